@@ -23,6 +23,12 @@ export async function recordHistory(db: Client, seed: number, steps: number): Pr
   return record;
 }
 
+export async function collect<T>(items: AsyncIterable<T>): Promise<T[]> {
+  const all: T[] = [];
+  for await (const item of items) all.push(item);
+  return all;
+}
+
 function show(result: unknown): string {
   if (result instanceof Uint8Array) {
     const text = toHex(result);
@@ -66,7 +72,7 @@ class History {
       ['raw.batchDelete', () => raw.batchDelete(this.#keys('r', 5), { atomic: true })],
       ['raw.compareAndSwap', () => raw.compareAndSwap(key(), previous(), 'x')],
       ['raw.atomic', () => raw.atomic().compare('r/{a}1', previous()).put('r/{a}1', 'x').delete('r/{a}2').commit()],
-      ['raw.scan', () => Array.fromAsync(raw.scan(this.#range('r')))],
+      ['raw.scan', () => collect(raw.scan(this.#range('r')))],
       ['raw.checksum', () => raw.checksum({ prefix: 'r/' })],
     ];
   }
@@ -82,8 +88,8 @@ class History {
       ['delete', () => db.transaction((txn) => txn.delete(this.#key('u')), options)],
       ['get', async () => (await db.snapshot()).get(this.#key('u'))],
       ['batchGet', async () => (await db.snapshot()).batchGet(this.#keys('u', 50))],
-      ['scan', async () => Array.fromAsync((await db.snapshot()).scan(this.#range('u')))],
-      ['scan of t/', async () => Array.fromAsync((await db.snapshot()).scan(this.#range('t')))],
+      ['scan', async () => collect((await db.snapshot()).scan(this.#range('u')))],
+      ['scan of t/', async () => collect((await db.snapshot()).scan(this.#range('t')))],
     ];
   }
 
@@ -106,7 +112,7 @@ class History {
       ['txn.insert', () => txn.insert(key, this.#value())],
       ['txn.delete', () => txn.delete(key)],
       ['txn.getForUpdate', () => txn.getForUpdate(key)],
-      ['txn.scan', () => Array.fromAsync(txn.scan({ prefix: 't/', reverse: prng.chance(0.5), pageSize: 2 }))],
+      ['txn.scan', () => collect(txn.scan({ prefix: 't/', reverse: prng.chance(0.5), pageSize: 2 }))],
       ['txn.commit', () => txn.commit()],
       ['txn.commit', () => txn.commit()],
       ['txn.rollback', () => txn.rollback()],

@@ -11,6 +11,7 @@ import {
   ClosedError,
   OverloadedError,
   RequestRejectedError,
+  type Snapshot,
   UndeterminedError,
   WriteConflictError,
 } from '@tessera/client';
@@ -18,7 +19,7 @@ import { encodeBytes } from '@tessera/codec';
 import type { EmbeddedOptions } from '@tessera/embedded';
 import { PD } from '@tessera/proto/pdpb';
 import { VirtualWorld } from '../support/virtual-database.ts';
-import { recordHistory } from './transport-history.ts';
+import { collect, recordHistory } from './transport-history.ts';
 
 const TRANSPORTS = ['direct', 'grpc'] as const;
 const MIB = 1024 * 1024;
@@ -57,7 +58,7 @@ for (const transport of TRANSPORTS) {
     await txn.batchPut(pairsOf(30, 'old'));
     await txn.commit();
     const snapshot = await db.snapshot();
-    const kept = await Array.fromAsync(snapshot.scan({ prefix: 'k/' }));
+    const kept = await collect(snapshot.scan({ prefix: 'k/' }));
     must(await snapshot.get('k/a'), 'a value').fill(0);
     for (const found of await snapshot.batchGet(['k/a', keyOf(0)])) found?.fill(0);
     let count = 0;
@@ -70,7 +71,7 @@ for (const transport of TRANSPORTS) {
     assert.equal(await read(db, 'k/a'), 'one');
     // Later scans reuse the store's response buffers.
     await db.transaction((other) => other.batchPut(pairsOf(30, 'new')));
-    await Array.fromAsync((await db.snapshot()).scan({ prefix: 'k/' }));
+    await collect((await db.snapshot()).scan({ prefix: 'k/' }));
     const texts = kept.map((pair) => [fromUtf8(pair.key), fromUtf8(pair.value)]);
     assert.deepEqual(texts, [...pairsOf(30, 'old'), ['k/a', 'one']]);
   });
@@ -102,7 +103,7 @@ for (const transport of TRANSPORTS) {
 
   contract('a large transaction is atomic and isolated, also across a split', {}, async (db) => {
     const values = async (): Promise<string[]> => {
-      const pairs = await Array.fromAsync((await db.snapshot()).scan({ prefix: 'k/' }));
+      const pairs = await collect((await db.snapshot()).scan({ prefix: 'k/' }));
       return [`${pairs.length}`, ...new Set(pairs.map(({ value }) => fromUtf8(value)))];
     };
     await db.transaction((txn) => txn.batchPut(pairsOf(600, 'first')));
@@ -116,6 +117,28 @@ for (const transport of TRANSPORTS) {
     await db.transaction((txn) => txn.batchPut(pairsOf(600, 'second')));
     assert.deepEqual(await values(), ['600', 'second']);
     assert.equal(fromUtf8(must(await before.get(keyOf(400)), 'a value')), 'first');
+  });
+
+  contract('reads are repeatable while one-phase commits are in flight', {}, async (db) => {
+    const readers = {
+      get: async (snapshot: Snapshot) => [await snapshot.get('k/a')],
+      scan: async (snapshot: Snapshot) => (await collect(snapshot.scan({ prefix: 'k/' }))).map(({ value }) => value),
+    };
+    await db.transaction((txn) => txn.put('k/a', 'initial'));
+    for (const [name, reader] of Object.entries(readers)) {
+      // The first read runs before the prewrite, between its proposal and its apply, or after it.
+      for (const delay of [0, 1, 2, 4, 8, 16, 32, 64]) {
+        // With causal consistency, only the reads that the store has seen push the commit timestamp.
+        const writer = await db.begin({ causalConsistency: true });
+        await writer.put('k/a', `${name} ${delay}`);
+        const snapshot = await db.snapshot();
+        const committed = writer.commit();
+        for (let i = 0; i < delay; i++) await undefined;
+        const first = await reader(snapshot);
+        await committed;
+        assert.deepEqual(await reader(snapshot), first, `${name} after ${delay} microtasks`);
+      }
+    }
   });
 
   const smallEntries = { storeConfig: { 'raftstore.raft-entry-max-size': '128KiB' } };

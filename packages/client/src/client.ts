@@ -12,7 +12,7 @@ import type { PdClient } from '@tessera/pd-client';
 import { ClientWorld } from './client-world.ts';
 import { connectError, connectPd } from './connect-pd.ts';
 import { copyArgument } from './copy-argument.ts';
-import { DirectConnection, type DirectStore } from './direct-connection.ts';
+import { DirectConnection } from './direct-connection.ts';
 import { InvalidArgumentError } from './errors.ts';
 import { type KeySpace, TXN_V1_KEYS, V1_KEYS, v2Keys } from './key-space.ts';
 import { GC_OPTIONS, SNAPSHOT_OPTIONS } from './known-options.ts';
@@ -22,6 +22,7 @@ import type { Bytes } from './raw-options.ts';
 import type { RequestTrace } from './request-trace.ts';
 import { type CallOptions, Router } from './router.ts';
 import { StoreConnection } from './store-connection.ts';
+import type { DirectStore } from './store-transport.ts';
 import type { AnyDefinition, ColumnName, Columns, PrimaryKey, TableDefinition } from './table/definition.ts';
 import type { AnyTable, Table } from './table/table.ts';
 import type { TableInfo } from './table/table-info.ts';
@@ -101,11 +102,6 @@ export type ClientEnv = Pick<Env, 'clock' | 'random' | 'network' | 'tasks' | 'lo
 
 /** The retry budget that client-go uses for one raw operation. */
 const DEFAULT_TIMEOUT_MS = 20_000;
-/**
- * The largest transaction that an embedded database commits with one request. The store runs such a request without
- * yielding, which takes about 10 ms at this size.
- */
-const DIRECT_ONE_PC_BYTES = 512 * 1024;
 const DEFAULT_KEYSPACE = 'DEFAULT';
 const CONNECT_OPTIONS = new OptionCheck<ConnectOptions>({
   pdEndpoints: true,
@@ -215,7 +211,7 @@ export class Client {
       context: { clusterId, apiVersion: raw.apiVersion, requestSource: options.name, ...traced, ...grouped },
       timeoutMs: options.timeoutMs,
       maxInFlight: options.maxInFlight,
-      onePcBytesMax: directStore && Math.min(DIRECT_ONE_PC_BYTES, directStore.entryBytesMax / 4),
+      directStore,
       openStore: ({ host, port }, sink) => {
         const openGrpc = (): StoreConnection =>
           new StoreConnection(env, { host, port, ...credentials }, sink, onTrace && { traceId, onTrace });

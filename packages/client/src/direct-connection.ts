@@ -17,18 +17,12 @@ import type { Tasks } from '@tessera/env';
 import type { ClientReceiver, ClientStream, GrpcError, Metadata } from '@tessera/grpc';
 import type { Method } from '@tessera/proto';
 import type { AnyCall, RegionResponse } from './call.ts';
-import type { CallSink, StoreTransport } from './store-transport.ts';
+import type { CallSink, DirectReceiver, DirectStore, StoreTransport } from './store-transport.ts';
 
 /** About a millisecond of point reads. An event-loop iteration costs as much as three of them. */
 const CALLS_PER_ITERATION = 256;
 
-/** A store in this process. See `DirectService` of the store for the contract. */
-export interface DirectStore {
-  readonly entryBytesMax: number;
-  call(method: object, request: object, receiver: Pick<Attempt, 'responded' | 'failed'>): boolean;
-}
-
-class Attempt {
+class Attempt implements DirectReceiver {
   readonly #call: AnyCall;
   readonly #sink: CallSink;
   readonly #tasks: Tasks;
@@ -81,10 +75,20 @@ export class DirectConnection implements StoreTransport {
 
   submit(call: AnyCall): void {
     call.connection = this;
-    if (this.#submitted++ === 0) this.#tasks.defer(this.#endIteration);
-    if (this.#submitted > CALLS_PER_ITERATION) this.#queue.push(call);
+    if (!this.#charge(1)) this.#queue.push(call);
     else if (call.command.effect === 'read') this.#start(call);
     else if (this.#queue.push(call) === 1) void Promise.resolve().then(this.#startQueued);
+  }
+
+  immediate(cost: number): DirectStore | undefined {
+    return this.#charge(cost) ? this.#store : undefined;
+  }
+
+  /** Counts `cost` calls, and returns whether this event-loop iteration still allows them. */
+  #charge(cost: number): boolean {
+    if (this.#submitted === 0) this.#tasks.defer(this.#endIteration);
+    this.#submitted += cost;
+    return this.#submitted <= CALLS_PER_ITERATION;
   }
 
   readonly #endIteration = (): void => {

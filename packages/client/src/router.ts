@@ -42,18 +42,23 @@ import { outOfTime, undetermined } from './outcome.ts';
 import { type BackoffClass, reactTo } from './reaction.ts';
 import type { CachedRegion, ContextBase } from './region-cache.ts';
 import type { Place } from './region-loader.ts';
-import type { CallSink, StoreTransport } from './store-transport.ts';
+import type { CallSink, DirectStore, StoreTransport } from './store-transport.ts';
 
 /** The default limit of calls in flight. Each takes about 1 KiB, excluding its keys and values. */
 const DEFAULT_MAX_IN_FLIGHT = 100_000;
+/**
+ * The largest transaction that an embedded database commits with one request. The store runs such a request without
+ * yielding, which takes about 10 ms at this size.
+ */
+const DIRECT_ONE_PC_BYTES = 512 * 1024;
 
 export interface RouterOptions {
   readonly pd: PdClient;
   readonly context: ContextBase;
   readonly timeoutMs: number;
   readonly maxInFlight?: number | undefined;
-  /** See {@link Router.onePcBytesMax}. Default: 0. */
-  readonly onePcBytesMax?: number | undefined;
+  /** The store of an embedded database. */
+  readonly directStore?: DirectStore | undefined;
   readonly openStore: (endpoint: Endpoint, sink: CallSink) => StoreTransport;
 }
 
@@ -77,6 +82,8 @@ export class Router implements CallOwner, CallSink {
   readonly map: ClusterMap;
   /** The open watches, which fail when the client closes. */
   readonly watches = new Set<{ fail(error: ClientError): void }>();
+  /** Whether the only store is in this process. */
+  readonly isDirect: boolean;
   /** A transaction of up to this size is not split into batches if one region can commit it in one phase. */
   readonly onePcBytesMax: number;
   readonly #wheel: DeadlineWheel;
@@ -86,7 +93,8 @@ export class Router implements CallOwner, CallSink {
     this.#env = env;
     this.#timeoutMs = options.timeoutMs;
     this.#maxInFlight = options.maxInFlight ?? DEFAULT_MAX_IN_FLIGHT;
-    this.onePcBytesMax = options.onePcBytesMax ?? 0;
+    this.isDirect = options.directStore !== undefined;
+    this.onePcBytesMax = Math.min(DIRECT_ONE_PC_BYTES, (options.directStore?.entryBytesMax ?? 0) / 4);
     const openStore = (endpoint: Endpoint): StoreTransport => options.openStore(endpoint, this);
     this.map = new ClusterMap(options.pd, options.context, () => env.clock.monotonicMs(), openStore);
     this.#wheel = new DeadlineWheel(env.clock);
@@ -116,6 +124,15 @@ export class Router implements CallOwner, CallSink {
       call.reject = reject;
       this.#start(call);
     });
+  }
+
+  /**
+   * Returns the cached region for a read that bypasses {@link run}. Returns undefined if there is none, or if `run`
+   * would reject the call.
+   */
+  admitImmediate(place: Place, { timeoutMs = this.#timeoutMs, signal }: CallOptions): CachedRegion | undefined {
+    if (this.#closed || signal?.aborted === true || !(timeoutMs > 0)) return undefined;
+    return this.#wheel.size < this.#maxInFlight ? this.map.region(place) : undefined;
   }
 
   /** Looks up the region for a location, in order to group keys. Rejects with ClientError only. */

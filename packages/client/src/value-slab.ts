@@ -3,11 +3,14 @@
  * would keep a whole buffer alive. A separate buffer for each value would cost 0.7-1.3 us, while a whole get costs
  * about 1.2 us. Small values therefore share slabs, like Node's Buffer pool, and one value retains at most one slab.
  */
-import { EMPTY_BYTES } from '@tessera/base';
+import { copyPart, EMPTY_BYTES } from '@tessera/base';
 
 const SLAB_BYTES = 16 * 1024;
 /** Larger values get their own buffer, so that a slab always holds several values. */
 const OWN_BUFFER_FROM = SLAB_BYTES / 4;
+
+/** Up to this length a loop is cheaper than a call into native code. */
+const SHORT_BYTES = 32;
 
 export class ValueSlab {
   #buffer = new ArrayBuffer(SLAB_BYTES);
@@ -18,14 +21,30 @@ export class ValueSlab {
     const length = view.length;
     if (length === 0) return EMPTY_BYTES;
     if (length >= OWN_BUFFER_FROM) return new Uint8Array(view);
+    const at = this.#reserve(length);
+    this.#bytes.set(view, at);
+    return new Uint8Array(this.#buffer, at, length);
+  }
+
+  /** Copies `source[start, end)` without creating a view of it. */
+  copyPart(source: Uint8Array, start: number, end: number): Uint8Array {
+    const length = end - start;
+    if (length === 0 || length >= OWN_BUFFER_FROM) return this.copy(source.subarray(start, end));
+    const at = this.#reserve(length);
+    const bytes = this.#bytes;
+    if (length > SHORT_BYTES) copyPart(bytes, at, source, start, end);
+    else for (let i = 0; i < length; i++) bytes[at + i] = source[start + i] as number;
+    return new Uint8Array(this.#buffer, at, length);
+  }
+
+  /** Returns the offset of `length` free bytes in the current slab. */
+  #reserve(length: number): number {
     if (this.#used + length > SLAB_BYTES) {
       this.#buffer = new ArrayBuffer(SLAB_BYTES);
       this.#bytes = new Uint8Array(this.#buffer);
       this.#used = 0;
     }
-    const start = this.#used;
-    this.#bytes.set(view, start);
     this.#used += length;
-    return new Uint8Array(this.#buffer, start, length);
+    return this.#used - length;
   }
 }

@@ -5,11 +5,11 @@
  * HOT
  */
 import type { CallPlace } from '../call.ts';
-import type { ImmediateScan, ScannedRows } from '../direct-connection.ts';
 import type { StoreRange } from '../fan-out.ts';
 import type { KeySpace } from '../key-space.ts';
 import type { KvPair, Page } from '../kv-pair.ts';
 import type { CallOptions, Router } from '../router.ts';
+import type { ImmediateScan, ScannedRows } from '../store-transport.ts';
 import type { ValueSlab } from '../value-slab.ts';
 
 /** Larger pages are read in the steps of the store's read pool. */

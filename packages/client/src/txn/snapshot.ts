@@ -11,6 +11,7 @@ import type { KvPair, Page } from '../kv-pair.ts';
 import { PageEntries } from '../page-entries.ts';
 import { type Bytes, ownRange, toBytes } from '../raw-options.ts';
 import { type Step, walk, walkPlace, withStop } from '../scan.ts';
+import type { ImmediateReads } from './immediate-reads.ts';
 import { type Lock, Locked } from './key-errors.ts';
 import type { ReadMarks } from './lock-resolver.ts';
 import type { Operation } from './operation.ts';
@@ -70,6 +71,9 @@ export class Snapshot implements ReadMarks {
   async getStoreKey(key: Uint8Array, options: ReadOptions): Promise<Uint8Array | undefined> {
     const { keys, commands } = this.#world;
     const place = { key: keys.regionKey(key) };
+    const immediate = this.#immediate();
+    const value = immediate === undefined ? 'declined' : immediate.get(key, place, this.ts, options);
+    if (value !== 'declined') return value;
     return await this.#ask(commands.get, { key, version: this.ts }, place, this.#world.operation('get', options));
   }
 
@@ -135,6 +139,8 @@ export class Snapshot implements ReadMarks {
     const { reverse = false, keyOnly = false } = options;
     const pageSize = Math.min(pageSizeOf(options), limit);
     return walk(this.#world.keys, { range, reverse, limit, pageSize }, async (part, most, stop) => {
+      const page = reverse ? undefined : this.#immediate()?.page(part, most, keyOnly, this.ts, options);
+      if (page !== undefined) return page;
       const operation = this.#world.operation('scan', options);
       return await this.#page(part, most, reverse, keyOnly, operation.with(withStop(operation.limits, stop)));
     });
@@ -195,6 +201,13 @@ export class Snapshot implements ReadMarks {
       new KeyLockedError(operation.name, this.#world.keys.userKey(lock.key), lock.startTs);
     if (waitMs > 0) await operation.pause('txnLockFast', 'a key is locked', late, waitMs);
     else await operation.pause('txnLockGone', 'blocked by a lock', late);
+  }
+
+  /** Returns the reads that need no call, if the store is in this process and this snapshot has no special needs. */
+  #immediate(): ImmediateReads | undefined {
+    const { immediate, safePoints } = this.#world;
+    if (immediate === undefined || this.#extra !== undefined || this.#reading !== undefined) return undefined;
+    return safePoints.needsCheck(this.ts) ? undefined : immediate;
   }
 
   /** Adds this snapshot's context and choice of replica to the location of a request. */

@@ -9,6 +9,7 @@ import type { CallOptions, Router } from '../router.ts';
 import { ValueSlab } from '../value-slab.ts';
 import { Background } from './background.ts';
 import { ConflictQueues } from './conflict-queues.ts';
+import { ImmediateReads } from './immediate-reads.ts';
 import { LockResolver } from './lock-resolver.ts';
 import { Operation } from './operation.ts';
 import { SafePoints } from './safe-points.ts';
@@ -24,6 +25,8 @@ export class TxnWorld {
   /** The route of requests that need no additional context. */
   readonly route: Route;
   readonly commands: TxnCommands;
+  /** Present if the store is in this process. */
+  readonly immediate: ImmediateReads | undefined;
   readonly background: Background;
   readonly resolver: LockResolver;
   readonly safePoints: SafePoints;
@@ -48,7 +51,9 @@ export class TxnWorld {
     this.router = router;
     this.keys = keys;
     this.route = { router, keys };
-    this.commands = txnCommands(keys, new ValueSlab());
+    const slab = new ValueSlab();
+    this.commands = txnCommands(keys, slab);
+    this.immediate = router.isDirect ? new ImmediateReads(router, keys, slab) : undefined;
     this.background = new Background(env.log);
     this.resolver = new LockResolver(this);
     this.conflicts = new ConflictQueues(env.clock);

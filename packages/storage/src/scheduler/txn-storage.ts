@@ -24,6 +24,7 @@ import { CommandJob } from './command-job.ts';
 import { deleteRange } from './delete-range.ts';
 import { DoubtedRequests } from './doubted-requests.ts';
 import { flashback, prepareFlashback } from './flashback.ts';
+import { ImmediateReads } from './immediate-reads.ts';
 import { kvBatchGet, kvBufferBatchGet, kvScan, kvScanLock, mvccGetByKey, mvccGetByStartTs } from './long-commands.ts';
 import { defaultPessimisticTxnConfig, type PessimisticTxnConfig } from './pessimistic-config.ts';
 import { PessimisticLockJob } from './pessimistic-lock-job.ts';
@@ -32,7 +33,7 @@ import { type RegionObserver, RegionTxns } from './region-txn.ts';
 import { checkKeySizes, checkTxnApi, checkWriteApi, type TxnCommandKind, type TxnRequest } from './txn-command.ts';
 import type { TxnJob } from './txn-job.ts';
 import { rangeOfRegion } from './txn-range.ts';
-import { type TxnLongRead, TxnReads } from './txn-reads.ts';
+import { type TxnLongRead, type TxnReadOptions, TxnReads } from './txn-reads.ts';
 import { TxnScheduler, type TxnSchedulerOptions } from './txn-scheduler.ts';
 import type { TxnStats } from './txn-stats.ts';
 import * as writes from './write-commands.ts';
@@ -68,6 +69,8 @@ export class TxnStorage {
   readonly #api: StorageApi;
   readonly #options: TxnSchedulerOptions;
   readonly #regions: RegionTxns;
+  /** The reads of a client in the same process. */
+  readonly immediate: ImmediateReads;
   readonly #reads: TxnReads;
   readonly #scheduler: TxnScheduler;
 
@@ -101,14 +104,16 @@ export class TxnStorage {
       readerOf: scheduler.readerOf.bind(scheduler),
       count: scheduler.count.bind(scheduler),
     };
-    this.#reads = new TxnReads({
+    const readOptions: TxnReadOptions = {
       ...options,
       world,
       stats: scheduler.stats,
       safeTs: (regionId) => this.safeTs(regionId),
       leads: (regionId) => this.#regions.of(regionId).term !== 0,
       doubted: this.#doubted,
-    });
+    };
+    this.#reads = new TxnReads(readOptions);
+    this.immediate = new ImmediateReads(readOptions);
   }
 
   /** The observer to which the raftstore reports region changes. */

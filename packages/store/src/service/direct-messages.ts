@@ -37,7 +37,7 @@ export class MessageConverter {
   readonly #rangeClass: MessageClass;
   /** A client sends the same context object with every request to a region. */
   #contextInit: unknown;
-  #context: object | undefined;
+  #context: kvrpcpb.Context | undefined;
   #bytes = 0;
   #elements = 0;
 
@@ -85,7 +85,7 @@ export class MessageConverter {
       return given.constructor === Uint8Array ? given : new Uint8Array(given.buffer, given.byteOffset, given.length);
     }
     if (Array.isArray(given)) return this.#list(name, given);
-    if (name === 'context') return this.#contextOf(given);
+    if (name === 'context') return this.context(given);
     const type = name === 'ranges' ? this.#rangeClass : NESTED.get(name);
     return type === undefined ? undefined : this.#message(type, given);
   }
@@ -102,11 +102,11 @@ export class MessageConverter {
     return list;
   }
 
-  /** The result is shared between requests and therefore frozen, like a context that the codec has cached. */
-  #contextOf(init: object): object | undefined {
+  /** Converts a context. The result is shared between requests and therefore frozen, like a context that the codec has cached. */
+  context(init: object): kvrpcpb.Context | undefined {
     if (init !== this.#contextInit) {
       this.#contextInit = init;
-      this.#context = Object.freeze(this.#message(kvrpcpb.Context, init));
+      this.#context = Object.freeze(this.#message(kvrpcpb.Context, init)) as kvrpcpb.Context | undefined;
     }
     return this.#context;
   }

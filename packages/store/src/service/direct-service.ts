@@ -6,10 +6,11 @@
  * HOT: one reply object and one converted message in each direction per call.
  */
 import { concatBytes } from '@tessera/base';
+import { TS_MAX } from '@tessera/codec';
 import { GrpcError, Status } from '@tessera/grpc';
 import * as coprocessor from '@tessera/proto/coprocessor';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
-import { schedulerIsBusy } from '@tessera/storage';
+import { type ImmediateScan, schedulerIsBusy } from '@tessera/storage';
 import { COPROCESSOR } from '../metrics/request-metrics.ts';
 import type { Command, ContextRequest } from './command.ts';
 import { CommandReply } from './command-reply.ts';
@@ -22,6 +23,8 @@ import { TXN_BATCH_COMMANDS, TXN_COMMANDS } from './txn-commands.ts';
 
 /** The same limit as on a BatchCommands stream. */
 const IN_FLIGHT_MAX = 65_536;
+/** Longer than any key that can be stored. A request with such keys may exceed its budget. */
+const KEY_BYTES_MAX = 1024 * 1024;
 
 /** Receives the outcome of a direct call, exactly once. Its methods must not throw or call the store. */
 export interface DirectReceiver {
@@ -43,13 +46,14 @@ export class DirectService {
   readonly #context: ServiceContext;
   readonly #routes = new Map<object, Route>();
   readonly #calls = { inFlight: 0 };
+  readonly #converter = new MessageConverter(kvrpcpb.KeyRange);
   #isStopped = false;
 
   constructor(context: ServiceContext, entryBytesMax: number) {
     this.#context = context;
     this.entryBytesMax = entryBytesMax;
     const batched = Object.entries({ ...RAW_BATCH_COMMANDS, ...TXN_BATCH_COMMANDS });
-    const [ofKeys, ofPlans] = [new MessageConverter(kvrpcpb.KeyRange), new MessageConverter(coprocessor.KeyRange)];
+    const [ofKeys, ofPlans] = [this.#converter, new MessageConverter(coprocessor.KeyRange)];
     for (const command of [...RAW_COMMANDS, ...TXN_COMMANDS]) {
       const kind = batched.find(([, { method }]) => method === command.method)?.[0] as CommandKind | undefined;
       this.#routes.set(command.method, { command, kind, converter: command.type === COPROCESSOR ? ofPlans : ofKeys });
@@ -78,6 +82,26 @@ export class DirectService {
     if (this.#calls.inFlight > IN_FLIGHT_MAX) reply.done({ regionError: schedulerIsBusy() });
     else serve(context, command, request, reply);
     return true;
+  }
+
+  /** Reads a key at the leader immediately, or declines; see `ImmediateReads`. The value is borrowed. */
+  get(init: object, key: Uint8Array, ts: bigint): Uint8Array | undefined | 'declined' {
+    const context = this.#admit(init, key.length, ts);
+    return context === undefined ? 'declined' : this.#context.txn.immediate.get(context, key, ts);
+  }
+
+  /** Scans a range at the leader immediately, or declines; see `ImmediateReads`. */
+  scan(init: object, scan: ImmediateScan, ts: bigint): 'complete' | 'more' | 'declined' {
+    const context = this.#admit(init, scan.start.length + scan.end.length, ts);
+    return context === undefined ? 'declined' : this.#context.txn.immediate.scan(context, scan, ts);
+  }
+
+  /** Returns the context of an immediate read, unless the read needs the checks or the accounting of `call`. */
+  #admit(init: object, keyBytes: number, ts: bigint): kvrpcpb.Context | undefined {
+    const { gate, clusterId, resources } = this.#context;
+    if (this.#isStopped || gate !== undefined || keyBytes > KEY_BYTES_MAX || ts < 0n || ts > TS_MAX) return undefined;
+    const context = this.#converter.context(init);
+    return context?.clusterId === clusterId && resources.laneOf(context) === undefined ? context : undefined;
   }
 }
 

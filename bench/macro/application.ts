@@ -1,0 +1,42 @@
+/**
+ * `npm run build && npm run bench -- application [ROW...]`: the operations of a typical application on the embedded
+ * database and on Node's SQLite (WAL, `synchronous = FULL`), with 100,000 keys and 100,000 rows. Each side runs in its own
+ * process. It measures the built package, because loading TypeScript sources would dominate the start and the memory.
+ * `BENCH_MODULE` names the `embedded.js` of another build.
+ *
+ * Rows: `open` (milliseconds of CPU time since the process started), `load`, `get-1`, `get-64`, `scan20-1`, `update-1`,
+ * `update-64`, `insert-rows`, `row-by-key`, `row-by-unique`, `rows20-by-index` (microseconds of CPU time per operation),
+ * and `memory` (MiB resident at the end). The number after a hyphen counts concurrent callers.
+ */
+import { execFileSync } from 'node:child_process';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { stripTypeScriptTypes } from 'node:module';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { BenchUnavailable, type Row } from '../harness/row.ts';
+
+export async function run(rows: readonly string[]): Promise<Row[]> {
+  const module = resolve(process.env['BENCH_MODULE'] ?? join(import.meta.dirname, '../../dist/embedded.js'));
+  if (!existsSync(module)) throw new BenchUnavailable(`${module} does not exist; run npm run build first`);
+  const directory = mkdtempSync(join(tmpdir(), 'tessera-bench-application-'));
+  try {
+    // The measured processes must not pay for removing the types.
+    const program = join(directory, 'workload.mjs');
+    const source = readFileSync(new URL('./application/workload.ts', import.meta.url), 'utf8');
+    writeFileSync(program, stripTypeScriptTypes(source));
+    const measure = (side: string): Record<string, number> => {
+      const args = ['--no-warnings', program, side, module, mkdtempSync(join(directory, side)), ...rows];
+      return JSON.parse(execFileSync(process.execPath, args, { encoding: 'utf8' }));
+    };
+    const [ours, theirs] = [measure('tessera'), measure('sqlite')];
+    const short = (value: number): number => Number(value.toPrecision(3));
+    const table = Object.entries(ours).map(([name, tessera]) => {
+      const sqlite = theirs[name] ?? Number.NaN;
+      return [name, { tessera: short(tessera), sqlite: short(sqlite), ratio: short(tessera / sqlite) }];
+    });
+    console.table(Object.fromEntries(table));
+    return [];
+  } finally {
+    rmSync(directory, { recursive: true, force: true });
+  }
+}

@@ -1,0 +1,163 @@
+/**
+ * One side of the `application` benchmark. Arguments: the side, the built module, an empty directory, and the rows to
+ * measure (default: all). It prints the figures as JSON. It runs from a temporary copy, so it imports only types and
+ * Node's modules.
+ */
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
+import type * as embedded from '@tessera/embedded';
+
+const ROWS = 100_000;
+const ROWS_PER_TRANSACTION = 500;
+const VALUE = 'v'.repeat(100);
+const WARM_UP_MS = 1500;
+const WINDOW_MS = 500;
+
+const [side, module = '', directory = '', ...wanted] = process.argv.slice(2);
+const figures: Record<string, number> = {};
+
+const key = (i: number): string => `user/${String(i).padStart(9, '0')}`;
+const row = (i: number) => ({ id: i, email: `u${i}@example.org`, team: i % 1000, score: i % 97 });
+const range = (from: number, count: number): number[] => Array.from({ length: count }, (_, i) => from + i);
+
+function cpuUs(): number {
+  const { user, system } = process.cpuUsage();
+  return user + system;
+}
+
+type Operation = (i: number) => unknown;
+
+interface Database extends Record<'get' | 'scan' | 'update' | 'byKey' | 'byUnique' | 'byIndex', Operation> {
+  load(ids: number[]): unknown;
+  insert(ids: number[]): unknown;
+  close(): unknown;
+}
+
+async function tessera(): Promise<Database> {
+  const db = await (createRequire(module)(module) as typeof embedded).openEmbedded(directory);
+  figures['open'] = cpuUs() / 1000;
+  const users = await db.table({
+    name: 'users',
+    columns: { id: 'int', email: 'text', team: 'int', score: 'int' },
+    primaryKey: 'id',
+    indexes: { byTeam: ['team'] },
+    uniqueIndexes: { byEmail: ['email'] },
+  });
+  return {
+    load: (ids) =>
+      db.transaction(async (txn) => {
+        for (const i of ids) await txn.put(key(i), VALUE);
+      }),
+    get: async (i) => (await db.snapshot()).get(key(i)),
+    scan: async (i) => Array.fromAsync((await db.snapshot()).scan({ start: key(i), end: 'user0', limit: 20 })),
+    update: (i) =>
+      db.transaction(async (txn) => {
+        await txn.get(key(i));
+        await txn.put(key(i), VALUE);
+      }),
+    insert: (ids) => users.insert(ids.map(row)),
+    byKey: (i) => users.get(i),
+    byUnique: (i) => users.where({ email: row(i).email }).first(),
+    byIndex: (i) =>
+      users
+        .where({ team: i % 1000 })
+        .limit(20)
+        .all(),
+    close: () => db.close(),
+  };
+}
+
+async function sqlite(): Promise<Database> {
+  const db = new (await import('node:sqlite')).DatabaseSync(join(directory, 'db'));
+  db.exec(`PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL;
+    CREATE TABLE kv (k TEXT PRIMARY KEY, v TEXT) WITHOUT ROWID;
+    CREATE TABLE users (id INTEGER PRIMARY KEY, email TEXT UNIQUE, team INT, score INT);
+    CREATE INDEX by_team ON users (team)`);
+  figures['open'] = cpuUs() / 1000;
+  const put = db.prepare('INSERT OR REPLACE INTO kv VALUES (?, ?)');
+  const get = db.prepare('SELECT v FROM kv WHERE k = ?');
+  const scan = db.prepare('SELECT * FROM kv WHERE k >= ? LIMIT 20');
+  const insert = db.prepare('INSERT INTO users VALUES (?, ?, ?, ?)');
+  const byKey = db.prepare('SELECT * FROM users WHERE id = ?');
+  const byUnique = db.prepare('SELECT * FROM users WHERE email = ?');
+  const byIndex = db.prepare('SELECT * FROM users WHERE team = ? LIMIT 20');
+  const transaction = (body: () => void): void => {
+    db.exec('BEGIN');
+    body();
+    db.exec('COMMIT');
+  };
+  return {
+    load: (ids) =>
+      transaction(() => {
+        for (const i of ids) put.run(key(i), VALUE);
+      }),
+    get: (i) => get.get(key(i)),
+    scan: (i) => scan.all(key(i)),
+    update: (i) =>
+      transaction(() => {
+        get.get(key(i));
+        put.run(key(i), VALUE);
+      }),
+    insert: (ids) =>
+      transaction(() => {
+        for (const i of ids) insert.run(...Object.values(row(i)));
+      }),
+    byKey: (i) => byKey.get(i),
+    byUnique: (i) => byUnique.get(row(i).email),
+    byIndex: (i) => byIndex.all(i % 1000),
+    close: () => db.close(),
+  };
+}
+
+const isWanted = (name: string): boolean => wanted.length === 0 || wanted.includes(name);
+
+async function fill(name: string, write: (ids: number[]) => unknown): Promise<void> {
+  const before = cpuUs();
+  for (let from = 0; from < ROWS; from += ROWS_PER_TRANSACTION) await write(range(from, ROWS_PER_TRANSACTION));
+  figures[name] = (cpuUs() - before) / ROWS;
+}
+
+/** Records the median of three windows after a warm-up. */
+async function measure(
+  name: string,
+  operation: Operation,
+  callers: number,
+  isRight: (result: unknown, i: number) => boolean = () => true,
+): Promise<void> {
+  if (!isWanted(name)) return;
+  const window = async (durationMs: number): Promise<number> => {
+    const [endMs, before] = [performance.now() + durationMs, cpuUs()];
+    let count = 0;
+    const caller = async (): Promise<void> => {
+      for (; performance.now() < endMs; count++) {
+        const i = Math.floor(Math.random() * (ROWS - 20));
+        if (!isRight(await operation(i), i)) throw new Error(`${name} returned a wrong result for ${i}`);
+      }
+    };
+    await Promise.all(range(0, callers).map(caller));
+    return (cpuUs() - before) / count;
+  };
+  await window(WARM_UP_MS);
+  const windows = [await window(WINDOW_MS), await window(WINDOW_MS), await window(WINDOW_MS)];
+  figures[name] = windows.sort((a, b) => a - b)[1] as number;
+}
+
+const exists = (value: unknown): boolean => value !== undefined;
+const isRow = (found: unknown, i: number): boolean => (found as { id: number }).id === i;
+const areTwenty = (rows: unknown): boolean => (rows as unknown[]).length === 20;
+
+const db = await (side === 'tessera' ? tessera() : sqlite());
+await fill('load', db.load);
+await measure('get-1', db.get, 1, exists);
+await measure('get-64', db.get, 64, exists);
+await measure('scan20-1', db.scan, 1, areTwenty);
+await measure('update-1', db.update, 1);
+await measure('update-64', db.update, 64);
+if (['insert-rows', 'row-by-key', 'row-by-unique', 'rows20-by-index'].some(isWanted))
+  await fill('insert-rows', db.insert);
+await measure('row-by-key', db.byKey, 1, isRow);
+await measure('row-by-unique', db.byUnique, 1, isRow);
+await measure('rows20-by-index', db.byIndex, 1, areTwenty);
+figures['memory'] = process.memoryUsage.rss() / 2 ** 20;
+await db.close();
+console.log(JSON.stringify(figures));
