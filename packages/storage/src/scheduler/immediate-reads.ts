@@ -76,7 +76,8 @@ export class ImmediateReads {
     if (region === undefined) return 'declined';
     const range = rangeInRegion(start, end, false, region.region);
     // Nothing has run since the snapshot was taken, so the in-memory locks can be checked after it.
-    if ('regionError' in range || concurrency.checkRange(range.lower, range.upper, view) !== undefined) return 'declined';
+    if ('regionError' in range || concurrency.checkRange(range.lower, range.upper, view) !== undefined)
+      return 'declined';
     const block = this.#block;
     const rows = new MvccRows(region.data, view, { keyOnly, goesOn: true, expectedRows: limit, block });
     try {
