@@ -38,3 +38,14 @@ test('tables of pairs: each ends at some 8 MiB, whole and in order, and together
     memory.free(tables.flatMap(({ pieces }) => pieces));
   }
 });
+
+test('SST files for ingestion: carry the range index from which TiKV estimates the size of a region', async () => {
+  const pairs = ['a', 'b', 'c'].map((key) => ({ key: utf8(key), value: utf8('value') }));
+  const form = { kind: 'raw', api: 'V1', ts: 1n, expirySeconds: 0 } as const;
+  const [file] = await tablesOf(pairs, 0, pairs.length, form, new PieceMemory(PIECE_BYTES_MAX), microtasks);
+  const u64 = (value: number): Uint8Array => Uint8Array.of(0, 0, 0, 0, 0, 0, 0, value);
+  // The first and the last data key, each with the cumulative number of bytes and keys.
+  const index = concatBytes(u64(2), utf8('za'), u64(7), u64(1), u64(2), utf8('zc'), u64(21), u64(3));
+  const bytes = Buffer.from(concatBytes(...(file?.pieces ?? [])));
+  assert.ok(bytes.includes(Buffer.from(concatBytes(utf8('tikv.range_index'), index))));
+});

@@ -12,7 +12,7 @@ import {
   writeEncodedBytes,
   writeU64Desc,
 } from '@tessera/codec';
-import { CF, type ColumnFamily, TableBuilder } from '@tessera/engine';
+import { CF, type ColumnFamily, RangeIndex, TableBuilder } from '@tessera/engine';
 import type { Tasks } from '@tessera/env';
 
 /** The settings of the engine's lower levels, without compression. Compactions compress the data later, in the background. */
@@ -100,7 +100,8 @@ class GrowingTable {
   constructor(cf: ColumnFamily, cfName: string, memory: PieceMemory) {
     this.#cfName = cfName;
     this.#memory = memory;
-    this.#builder = new TableBuilder(cf, TABLE);
+    // A TiKV store that ingests the file needs the range index to estimate the region's size and to split it.
+    this.#builder = new TableBuilder(cf, { ...TABLE, collectors: [new RangeIndex()] });
     this.#builder.take(memory.room());
   }
 

@@ -12,6 +12,7 @@ export { type OpenedSnapshot, openSnapshot } from './lsm/read/sequential-snapsho
 export { type EngineStats, GARBAGE_BOUNDS } from './lsm/statistics.ts';
 export { compareRanges, copyRange, KIND_PUT } from './lsm/table/coding.ts';
 export { ExternalTableWriter, externalTableBounds, readExternalTable } from './lsm/table/external-table.ts';
+export { RangeIndex } from './lsm/table/range-index.ts';
 export type { Compression } from './lsm/table/sealed-block.ts';
 export { TableBuilder, type TableCollector, type TableOptions } from './lsm/table/table-builder.ts';
 export type { EntryVisitor } from './lsm/table/table-check.ts';

@@ -23,7 +23,6 @@ export { withoutParting } from './region/key-groups.ts';
 export { newEpoch, newPeer, newRegion, sameEpoch } from './region/region.ts';
 export { RegionKv } from './region-kv.ts';
 export { describeRange } from './repair/repairs.ts';
-export { RangeIndex } from './snapshot/range-index.ts';
 export { RateLimiter } from './snapshot/rate-limiter.ts';
 export type { SnapshotReceiver } from './snapshot/snapshot-receiver.ts';
 export type { SentSnapshot } from './snapshot/snapshots.ts';

@@ -10,13 +10,13 @@ import {
   type EngineSnapshot,
   ExternalTableWriter,
   type KvEngine,
+  RangeIndex,
   runRead,
   WriteBatch,
 } from '@tessera/engine';
 import type { Disk, Tasks } from '@tessera/env';
 import type { Region } from '@tessera/proto/metapb';
 import { PlainRowsWriter } from './plain-rows.ts';
-import { RangeIndex } from './range-index.ts';
 import { DATA_FAMILIES, removeFiles, type SnapshotFile, type SnapshotFormat, tableName } from './snapshot.ts';
 
 /** The number of keys to read before yielding. This takes less than a millisecond. */

@@ -6,10 +6,9 @@
 import { type Cipheriv, createCipheriv, createHash } from 'node:crypto';
 import type { PieceMemory } from '@tessera/base';
 import { Crc64Xor } from '@tessera/codec';
-import { type ColumnFamily, KIND_PUT, TableBuilder } from '@tessera/engine';
+import { type ColumnFamily, KIND_PUT, RangeIndex, TableBuilder } from '@tessera/engine';
 import type { CipherInfo } from '@tessera/proto/backup';
 import { EncryptionMethod } from '@tessera/proto/encryptionpb';
-import { RangeIndex } from '@tessera/raftstore';
 import type { RawSink } from './raw-rows.ts';
 
 export const IV_BYTES = 16;

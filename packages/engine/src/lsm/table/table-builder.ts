@@ -211,8 +211,8 @@ export class TableBuilder {
   }
 
   /**
-   * HOT. Adds a put without a sequence number to an external SST file that has no collectors. The key is `key[0,
-   * keyLength)`. Both buffers are borrowed for the call.
+   * HOT. Adds a put without a sequence number to an external SST file whose collectors need only the length of the
+   * value. The key is `key[0, keyLength)`. Both buffers are borrowed for the call.
    */
   put(key: Uint8Array, keyLength: number, value: Uint8Array): void {
     const keyView = this.#keyView.of(key);

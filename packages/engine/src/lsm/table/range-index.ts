@@ -5,7 +5,7 @@
  *   tikv.range_index = (key length u64, key, cumulative bytes u64, cumulative keys u64)*      big-endian
  */
 import { concatBytes } from '@tessera/base';
-import type { TableCollector } from '@tessera/engine';
+import type { TableCollector } from './table-builder.ts';
 
 const NAME = 'tikv.range_index';
 /** TiKV's defaults (`prop-size-index-distance`, `prop-keys-index-distance`). */
