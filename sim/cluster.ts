@@ -5,6 +5,7 @@
 import { must, Prng, utf8 } from '@tessera/base';
 import type { Region } from '@tessera/proto/metapb';
 import { newEpoch, newPeer, newRegion, type Observer } from '@tessera/raftstore';
+import { CheckFailure } from './check-failure.ts';
 import { DirectKv } from './direct-kv.ts';
 import { Operators } from './operators.ts';
 import type { Order } from './plan.ts';
@@ -13,10 +14,13 @@ import type { SimMachine } from './sim-machine.ts';
 import { SimNet } from './sim-net.ts';
 import { SimStore } from './sim-store.ts';
 import { type RunOptions, Simulation } from './simulation.ts';
+import { proposeRejectedWrite, readFromFollowers } from './tikv-guests.ts';
 import { judged, kindsFor } from './tikv-rules.ts';
 import { SPLIT_KEYS, Workload } from './workload.ts';
 
 const STORES_MAX = 7;
+const REJECTED_WRITE_EVERY_MS = 300;
+const REPLICA_READ_ATTEMPTS = 30;
 
 /** Creates the initial regions on stores 1 to 3. The first region holds all keys of the workload. */
 function firstRegions(count: number): Region[] {
@@ -34,6 +38,7 @@ export class Cluster extends Simulation<SimStore> {
   readonly #net: SimNet;
   readonly #settings: Settings;
   #first: readonly Region[] = [];
+  #isMended = false;
 
   constructor(options: RunOptions) {
     super(options, []);
@@ -93,7 +98,31 @@ export class Cluster extends Simulation<SimStore> {
     this.#first = [];
     // With a simulated TiKV store in the cluster, the first election takes as long as in TiKV.
     const isLed = ({ store }: SimStore): boolean => store?.peers.get(1)?.isLeader === true;
-    if (this.scenario.guests === true) await this.pass(10_000, () => [...this.stores.values()].some(isLed));
+    if (this.scenario.guests !== true) return;
+    await this.pass(10_000, () => [...this.stores.values()].some(isLed));
+    this.#proposeRejectedWrites(new Prng(this.setup.u32()));
+  }
+
+  #proposeRejectedWrites(prng: Prng): void {
+    if (this.#isMended) return;
+    for (const led of this.#operators.leaders()) proposeRejectedWrite(led, prng);
+    this.scheduler.after(REJECTED_WRITE_EVERY_MS, () => this.#proposeRejectedWrites(prng));
+  }
+
+  /** Requires that every follower of a simulated TiKV leader serves replica reads. */
+  protected override async inspect(): Promise<void> {
+    if (this.scenario.guests !== true) return;
+    const served = new Set<number>();
+    for (let attempt = 1; ; attempt++) {
+      const peers = this.#operators
+        .leaders()
+        .flatMap((led) => readFromFollowers(led, this.stores, (id) => served.add(id)));
+      await this.pass(1000);
+      const silent = peers.filter((id) => !served.has(id));
+      if (silent.length === 0) return;
+      if (attempt === REPLICA_READ_ATTEMPTS)
+        throw new CheckFailure('tikv', `peers ${silent.join(', ')} serve no replica reads under a TiKV leader`);
+    }
   }
 
   protected override startMachine(machine: SimMachine): Promise<void> {
@@ -141,6 +170,7 @@ export class Cluster extends Simulation<SimStore> {
   }
 
   protected override mend(): void {
+    this.#isMended = true;
     this.#net.faults = { loss: 0, duplication: 0, lateBreaks: 0 };
   }
 

@@ -179,4 +179,10 @@ export const REGRESSIONS: readonly Regression[] = [
     seconds: 20,
     story: 'overlapping calls of one transaction lost updates and wrote duplicates, and builds published empty indexes',
   },
+  {
+    scenario: 'guests',
+    seed: 1,
+    seconds: 20,
+    story: 'with a TiKV peer, raft batches and replica reads were lost, rejected writes applied, and transfers stalled',
+  },
 ];

@@ -6,14 +6,17 @@
 import { EntryType } from '@tessera/proto/eraftpb';
 import { AdminCmdType, CmdType, RaftCmdRequest } from '@tessera/proto/raft_cmdpb';
 import { ExtraMessageType, type RaftMessage, RaftSnapshotData } from '@tessera/proto/raft_serverpb';
+import { BatchRaftMessage } from '@tessera/proto/tikvpb';
 import { decodeConfChange, type Entry, MessageType } from '@tessera/raft';
 import type { StoreKind, Transport } from '@tessera/raftstore';
 import { CheckFailure } from './check-failure.ts';
 
 const EVERY = 3;
+/** TiKV stamps every batch of raft messages with the Unix time in nanoseconds, which exceeds 2^53. */
+const NOW_NS = 1_790_000_000_123_456_789n;
 const FAMILIES = 'default lock write';
 
-function isGuest(storeId: number): boolean {
+export function isGuest(storeId: number): boolean {
   return storeId % EVERY === 0;
 }
 
@@ -43,13 +46,23 @@ export function judged(from: number, transport: Transport, fail: (failure: Check
         // A TiKV leader with a valid lease leaves the sender of this response unset.
         if (isGuest(from) && envelope.message?.msgType === MessageType.MsgReadIndexResp) envelope.message.from = 0;
       }
-      transport.send(to, messages);
+      transport.send(to, isGuest(from) ? asBatchFromTikv(messages) : messages);
     },
     sendSnapshot: (to, head, chunks, done) => {
       check(to, snapshotFlaw(head));
       transport.sendSnapshot(to, head, chunks, done);
     },
   };
+}
+
+/** Returns what a store decodes from TiKV's batch of these messages. A batch that it cannot decode is lost. */
+function asBatchFromTikv(msgs: readonly RaftMessage[]): readonly RaftMessage[] {
+  const bytes = BatchRaftMessage.encode({ msgs, lastObservedTime: NOW_NS });
+  try {
+    return BatchRaftMessage.decode(bytes).msgs;
+  } catch {
+    return [];
+  }
 }
 
 function flawOf({ regionId, regionEpoch, extraMsg, message }: RaftMessage): string | undefined {
