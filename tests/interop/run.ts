@@ -19,10 +19,19 @@ import { PUSH_DOWN } from './push-down.ts';
 import { RAFT_RS } from './raft-rs.ts';
 import { READ_ONLY_USERS } from './read-only-users.ts';
 import type { CaseResult, Mode, ScenarioSuite, Suite } from './suite.ts';
+import { TIKV_MIGRATION } from './tikv/migration.ts';
 import { UNDER_FAULTS } from './under-faults.ts';
 
 const SUITES: readonly Suite[] = [...CLIENT_SUITES, ...PUSH_DOWN, IMPORTER, GO_YCSB, DEMO_PACKAGES];
-const SCENARIOS: readonly ScenarioSuite[] = [RAFT_RS, ETCD, FULL_DISK, PROMETHEUS, ...READ_ONLY_USERS, ...UNDER_FAULTS];
+const SCENARIOS: readonly ScenarioSuite[] = [
+  RAFT_RS,
+  ETCD,
+  FULL_DISK,
+  PROMETHEUS,
+  ...READ_ONLY_USERS,
+  ...UNDER_FAULTS,
+  ...TIKV_MIGRATION,
+];
 /** Kills that a suite has to live through. */
 const KILLS_MIN = 3;
 
