@@ -20,6 +20,7 @@ const subcommands = (argv: readonly string[]): Subcommands => ({
   list: async () => (await import('./bulk/backup.ts')).listCommand(),
   import: async () => (await import('./bulk/import.ts')).importCommand(),
   export: async () => (await import('./bulk/export.ts')).exportCommand(),
+  migrate: async () => (await import('./migrate.ts')).migrateCommand(),
   // An empty command line loads every command.
   completion: async () => (await import('./completion/completion.ts')).completionCommand(() => createProgram([])),
 });
