@@ -29,6 +29,19 @@ import {
 /** Caps the exponential backoff after failed elections at eight times the usual range of the random timeout. */
 const DOUBLINGS_MAX = 3;
 
+/** The part of `Amnesia` that the roles consult. */
+interface AmnesiaState {
+  readonly isPolling: boolean;
+  readonly committed: number;
+  readonly claimedEnd: { readonly term: number; readonly index: number };
+  readonly awaited: readonly number[];
+  isCoveredBy(index: number, term: number): boolean;
+  continuationOf(index: number, term: number): readonly Entry[];
+  heard(from: number): void;
+  onResponse(response: Message): void;
+  tick(): void;
+}
+
 export class RaftCore {
   readonly config: ResolvedConfig;
   readonly id: number;
@@ -52,11 +65,8 @@ export class RaftCore {
   retired = false;
   /** The node accepts no more entries and requests a snapshot from the leader instead (`follower.ts`). */
   wantsSnapshot = false;
-  /**
-   * A leader has claimed that this node acknowledged entries up to this index. While the log is shorter, the node may
-   * have lost entries that count towards a quorum, so it neither votes nor campaigns.
-   */
-  claimedIndex = 0;
+  /** Set while the node may lack entries or votes that it has acknowledged (`amnesia.ts`). */
+  amnesia: AmnesiaState | undefined;
   /** MsgTimeoutNow was sent in this term. It may arrive at any time, so the lease is no longer valid. */
   leaseBroken = false;
   /** An index at or after the last configuration change in the log. No new change is accepted until it is applied. */
@@ -121,6 +131,7 @@ export class RaftCore {
 
   /** Acknowledges to `to` (the leader, which may be this node) that our log matches its log up to `index`. */
   acknowledge(to: number, index: number): void {
+    if (this.amnesia?.isPolling === true) return;
     const last = this.afterAppend.at(-1);
     if (
       this.config.batchAppend &&

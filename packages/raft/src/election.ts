@@ -20,7 +20,7 @@ export type Campaign = 'pre-vote' | 'vote' | 'transfer';
 /** Starts an election if this node is eligible. */
 export function campaign(core: RaftCore, kind: Campaign): void {
   if (core.role === 'leader') return;
-  if (!core.promotable || core.log.lastIndex < core.claimedIndex) {
+  if (!core.promotable || core.amnesia !== undefined) {
     core.config.logger.debug?.('raft: cannot campaign because this node is not promotable', {
       id: core.id,
       term: core.term,
@@ -95,8 +95,8 @@ export function handleVoteRequest(core: RaftCore, request: Message): void {
   const preVote = request.msgType === MessageType.MsgRequestPreVote;
   const free = core.vote === NONE && core.leader === NONE;
   const mayVote = core.vote === request.from || free || (preVote && request.term > core.term);
-  const granted =
-    mayVote && core.log.lastIndex >= core.claimedIndex && core.log.isUpToDate(request.index, request.logTerm);
+  const coversLoss = core.amnesia?.isCoveredBy(request.index, request.logTerm) ?? true;
+  const granted = mayVote && coversLoss && core.log.isUpToDate(request.index, request.logTerm);
   const response = core.message(responseType(preVote), request.from);
   if (granted) {
     // A granted pre-vote carries the requested term, which may differ from ours.

@@ -76,10 +76,12 @@ export function handleAppend(core: RaftCore, append: Message): void {
 }
 
 export function handleHeartbeat(core: RaftCore, heartbeat: Message): void {
-  core.log.commitTo(heartbeat.commit);
+  const { amnesia } = core;
+  // The commit index relies on what this node has acknowledged, and its log may now hold other entries.
+  if (amnesia === undefined) core.log.commitTo(heartbeat.commit);
   askForSnapshot(core, heartbeat.from);
   const response = core.message(MessageType.MsgHeartbeatResponse, heartbeat.from);
-  response.context = heartbeat.context;
+  if (amnesia?.isPolling !== true) response.context = heartbeat.context;
   core.send(response);
 }
 

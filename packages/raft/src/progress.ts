@@ -6,7 +6,7 @@
  *   snapshot   no appends are sent until the snapshot arrives, fails or turns out to be unnecessary
  *
  * Invariants: match < next. In `replicate`, the entries in (match, next) are in flight. In `snapshot`, next =
- * pendingSnapshot + 1. `match` never decreases within a term, because the commit index is computed from it. HOT.
+ * pendingSnapshot + 1. Within a term, `match` decreases only if the peer reports that it has lost entries. HOT.
  */
 import { assert } from '@tessera/base';
 import { Inflights } from './inflights.ts';
@@ -45,7 +45,7 @@ export class Progress {
     this.inflights = new Inflights(maxInflightMsgs, maxInflightBytes);
   }
 
-  /** Resets the progress for a new term. */
+  /** Resets the progress for a new term, or for a peer that has lost entries. */
   reset(next: number): void {
     this.match = 0;
     this.next = next;

@@ -147,25 +147,6 @@ test('raft: malformed messages are rejected and change nothing', () => {
   assert.deepEqual(run(raft, storage), []);
 });
 
-test('raft: after a heartbeat that commits beyond its log, a node neither votes nor campaigns until it has caught up', () => {
-  const storage = new MemoryStorage(voters(1, 2, 3));
-  const raft = new Raft(config(storage));
-  const heartbeat = newMessage(MessageType.MsgHeartbeat, 2, 1, 1);
-  heartbeat.commit = 1;
-  assert.equal(raft.step(heartbeat), 'malformed');
-  for (let i = 0; i < 50; i++) raft.tick();
-  assert.deepEqual(run(raft, storage), []);
-  const isRejected = (term: number): boolean | undefined => {
-    const request = newMessage(MessageType.MsgRequestVote, 3, 1, term);
-    Object.assign(request, { index: 1, logTerm: 1, context: utf8('CampaignTransfer') });
-    raft.step(request);
-    return run(raft, storage).at(-1)?.reject;
-  };
-  assert.equal(isRejected(2), true);
-  raft.step(append(2, 3, [0, 0], entry(1, 1)));
-  assert.equal(isRejected(4), false);
-});
-
 test('raft: forwarded proposals are accepted without modifying the message', () => {
   const { raft, storage } = leader();
   const message = newMessage(MessageType.MsgPropose, 2, 1, 0);

@@ -11,6 +11,7 @@
  * The node has no clock and does no I/O. It is not reentrant, so its storage must not call back into it.
  */
 import { EMPTY_BYTES, must, TesseraError } from '@tessera/base';
+import { isReport } from './amnesia.ts';
 import { type AnyConfChange, asConfChangeV2, encodeConfChange } from './conf-change-codec.ts';
 import { applyChange, checkConfiguration, fromConfState } from './confchange.ts';
 import { resolveConfig } from './config.ts';
@@ -21,7 +22,7 @@ import { checkQuorum, leaseValid, onConfigurationChanged, propose, proposeConfCh
 import { Outbox } from './outbox.ts';
 import { announceCommitTo, broadcastHeartbeat, sendAppends } from './replication.ts';
 import { type PeerStatus, peerStatus, type RaftStatus, raftStatus } from './status.ts';
-import { step } from './step.ts';
+import { beginAmnesia, step } from './step.ts';
 import type { Unavailable } from './storage.ts';
 import {
   type ConfState,
@@ -29,6 +30,7 @@ import {
   EntryType,
   isLocalMessage,
   isResponse,
+  type LogLoss,
   type Message,
   MessageType,
   NONE,
@@ -66,6 +68,7 @@ export class Raft {
     const core = this.#core;
     core.ticks++;
     core.electionElapsed++;
+    core.amnesia?.tick();
     if (core.role === 'leader') {
       this.#tickLeader();
     } else if (core.promotable && core.electionElapsed >= core.randomizedElectionTicks + this.#patience) {
@@ -93,7 +96,8 @@ export class Raft {
   /** Processes a message from another node. The node takes ownership of its bytes, which must not be modified. */
   step(message: Message): StepResult {
     if (isLocalMessage(message.msgType)) return 'local-message';
-    if (isResponse(message.msgType) && this.#core.tracker.find(message.from) === undefined) return 'peer-not-found';
+    const isStranger = isResponse(message.msgType) && this.#core.tracker.find(message.from) === undefined;
+    if (isStranger && !isReport(message)) return 'peer-not-found';
     return step(this.#core, message);
   }
 
@@ -209,6 +213,24 @@ export class Raft {
   }
 
   /**
+   * Declares that this node may have lost entries or a vote. It neither votes nor counts towards a quorum until the
+   * other voters have reported their logs (`amnesia.ts`). The owner must repeat the call after every restart until
+   * {@link hasAmnesia} is false and the node's hard state is durable.
+   */
+  beginAmnesia(loss: LogLoss): void {
+    if (this.#core.amnesia === undefined) beginAmnesia(this.#core, loss);
+  }
+
+  get hasAmnesia(): boolean {
+    return this.#core.amnesia !== undefined;
+  }
+
+  /** The voters whose reports a node with amnesia is waiting for. */
+  get awaitedVoters(): readonly number[] {
+    return this.#core.amnesia?.awaited ?? [];
+  }
+
+  /**
    * Recovers from quorum loss. The members in `lost` will never return, so this node campaigns, and commits as leader,
    * with a majority of the remaining members. Entries that only the lost members had are lost.
    *
@@ -219,6 +241,8 @@ export class Raft {
     const core = this.#core;
     if (lost.length === 0 && core.tracker.lost.length === 0) return;
     core.tracker.lost = lost;
+    // The operator has accepted the loss of entries, and the lost members will never report.
+    if (lost.length > 0) core.amnesia = undefined;
     if (lost.length === 0) core.becomeFollower(core.term, NONE);
     else onConfigurationChanged(core, core.tracker.configuration);
     this.campaign();
@@ -342,6 +366,11 @@ export class Raft {
     return this.#core.term;
   }
 
+  /** The node that has this node's vote in the current term, or 0. */
+  get vote(): number {
+    return this.#core.vote;
+  }
+
   /** Known leader of this term, or 0. */
   get leader(): number {
     return this.#core.leader;
@@ -417,6 +446,7 @@ export class Raft {
     const { lastIndex } = log;
     return (
       leader !== NONE &&
+      this.#core.amnesia === undefined &&
       log.applied === lastIndex &&
       log.stableIndex === lastIndex &&
       log.unstable.snapshot === undefined &&

@@ -1,4 +1,5 @@
 /** The entry point for messages. Applies the term rules, which are common to all roles, and then dispatches by role. */
+import { Amnesia, answerPoll, isPoll, isReport } from './amnesia.ts';
 import type { RaftCore } from './core.ts';
 import {
   breaksPromise,
@@ -17,13 +18,25 @@ import {
   isWellFormed,
 } from './follower.ts';
 import { handleAppendResponse, handleHeartbeatResponse, handlePropose, handleReadIndex, transferTo } from './leader.ts';
-import { type Message, MessageType, NONE, newMessage, type StepResult } from './types.ts';
+import { type LogLoss, type Message, MessageType, NONE, newMessage, type StepResult } from './types.ts';
 
 export function step(core: RaftCore, message: Message): StepResult {
   const { msgType } = message;
   // Client requests forwarded by a follower have no term.
   if (msgType === MessageType.MsgPropose) return stepPropose(core, message);
   if (msgType === MessageType.MsgReadIndex) return stepReadIndex(core, message);
+  if (isPoll(message)) {
+    core.amnesia?.heard(message.from);
+    answerPoll(core, message);
+    return 'ok';
+  }
+  if (core.amnesia !== undefined) {
+    core.amnesia.heard(message.from);
+    if (msgType === MessageType.MsgRequestPreVoteResponse) {
+      core.amnesia.onResponse(message);
+      return 'ok';
+    }
+  } else if (isReport(message)) return 'ok';
   if (message.term === 0 || (msgType === MessageType.MsgAppend && !isWellFormed(message))) return 'malformed';
   if (message.term < core.term) {
     answerOldTerm(core, message);
@@ -65,18 +78,26 @@ export function step(core: RaftCore, message: Message): StepResult {
 }
 
 /**
- * A leader sends a commit index only up to what the follower has acknowledged. A higher one means that either the message
- * is wrong or this node has lost entries. Neither affects other raft groups, so the node only stops responding to that
- * leader and abstains from elections. The leader then reports it as down, and it is replaced.
+ * A leader sends a commit index only up to what the follower has acknowledged. A higher one means that this node has
+ * lost entries, or that the message is wrong. The node does not respond, and its poll makes the leader start again.
  */
 function rejectHeartbeat(core: RaftCore, { from, commit }: Message): StepResult {
-  const { lastIndex } = core.log;
-  if (core.claimedIndex <= lastIndex) {
-    const text = 'raft: a heartbeat commits entries that the log lacks; this replica stops voting and must be replaced';
-    core.config.logger.error?.(text, { id: core.id, from, commit, lastIndex });
-  }
-  core.claimedIndex = Math.max(core.claimedIndex, commit);
-  return 'malformed';
+  if (core.amnesia !== undefined) return 'ok';
+  const text =
+    'raft: a heartbeat commits entries that the log lacks; this replica does not vote until it has caught up';
+  core.config.logger.error?.(text, { id: core.id, from, commit, lastIndex: core.log.lastIndex });
+  beginAmnesia(core, { committed: 0, fragments: [] }).heard(from);
+  return 'entries-lost';
+}
+
+export function beginAmnesia(core: RaftCore, loss: LogLoss): Amnesia {
+  // The node may still believe that it leads, or that it follows a leader whose successor it has helped to elect.
+  if (core.role !== 'follower') core.becomeFollower(core.term, NONE);
+  const lastTerm = Math.max(0, ...loss.fragments.map((fragment) => fragment.at(-1)?.term ?? 0));
+  if (lastTerm > core.term) core.becomeFollower(lastTerm, NONE);
+  const amnesia = new Amnesia(core, loss);
+  core.amnesia = amnesia;
+  return amnesia;
 }
 
 /** Adopts the later term of a message, unless its type does not justify that. Returns false to ignore the message. */

@@ -126,8 +126,18 @@ export type StepResult =
   | 'local-message'
   /** A response from a node that is not in the configuration. */
   | 'peer-not-found'
+  /** The message shows that this node has lost entries. It now has amnesia, which the owner must persist. */
+  | 'entries-lost'
   /** The message's fields are inconsistent, which indicates a faulty sender. */
   | 'malformed';
+
+/** What a node still knows about the part of its log that it has lost. */
+export interface LogLoss {
+  /** An index that is known to be committed, or 0. */
+  readonly committed: number;
+  /** The readable entries after a gap in the log. Each fragment is a consecutive part of some leader's log. */
+  readonly fragments: readonly (readonly Entry[])[];
+}
 
 export interface SoftState {
   readonly leader: number;
