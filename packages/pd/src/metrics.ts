@@ -99,7 +99,7 @@ export class Metrics {
   readonly #dbSize = this.#gauge('etcd_mvcc_db_total_size_in_bytes', 'Memory used by the etcd key-value store', []);
   readonly #etcdState = this.#gauge(
     'pd_server_etcd_state',
-    'Term, committed index and applied index of the PD Raft log',
+    'Term, committed index and applied index of the PD Raft log, and whether the member is recovering lost entries',
     ['type'],
   );
 
@@ -187,6 +187,7 @@ export class Metrics {
     this.#etcdState.set({ type: 'appliedIndex' }, log.appliedIndex);
     this.#etcdState.set({ type: 'committedIndex' }, log.raft.committed);
     this.#etcdState.set({ type: 'term' }, log.term);
+    this.#etcdState.set({ type: 'journalRecovering' }, log.raft.hasAmnesia ? 1 : 0);
     const replication = pd === undefined ? '' : replicationMetrics(pd.replication);
     return `${await this.#registry.metrics()}\n${this.times.text()}${replication}`;
   }

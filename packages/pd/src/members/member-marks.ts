@@ -66,6 +66,11 @@ export class MemberMarks {
     return marks;
   }
 
+  /** Whether the data directory has marks of more than one member. */
+  static async knowsOthers(options: MarksOptions): Promise<boolean> {
+    return ((await new MemberMarks(options, 0).#read(MARKS_FILE))?.marks.length ?? 0) > 1;
+  }
+
   /** The evidence with which this member was rejected at an earlier start, if it was. */
   get dataLoss(): string | undefined {
     return this.#dataLoss;

@@ -32,6 +32,13 @@ export function dataLossError(member: MemberIdentity, evidence: string, hasOther
   );
 }
 
+/** A loss that the other members can repair, if there are any. */
+export class TruncatedJournalError extends TesseraError {
+  constructor({ code, message }: TesseraError) {
+    super(code, message);
+  }
+}
+
 export function removedError({ name, directory }: MemberIdentity): TesseraError {
   const steps = `To add it again, delete ${directory} and ${JOIN_STEP}.`;
   return new TesseraError('PD:member:ErrRemoved', `PD member ${name} was removed from its cluster. ${steps}`);

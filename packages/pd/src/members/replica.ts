@@ -1,5 +1,5 @@
 /** This member's replica of the Raft log, together with its peer port. */
-import { type Logger, must } from '@tessera/base';
+import { type Logger, must, TesseraError } from '@tessera/base';
 import { type Env, SpacePlaceholder } from '@tessera/env';
 import type * as pdpb from '@tessera/proto/pdpb';
 import { Peer } from '@tessera/proto/pdpeer';
@@ -8,6 +8,7 @@ import { initialMembers, splitUrls } from '../config/config.ts';
 import type { PdConfig } from '../config/items.ts';
 import type { Lifetime } from '../lifetime.ts';
 import type { Metrics } from '../metrics.ts';
+import { JournalCorruptError } from '../state/journal-format.ts';
 import type { LogStart } from '../state/log-start.ts';
 import { idOf, raftIdOf } from '../state/members.ts';
 import { ReplicatedLog } from '../state/replicated-log.ts';
@@ -15,12 +16,13 @@ import type { TlsFiles } from '../tls.ts';
 import type { Users } from '../users/users.ts';
 import { PD_GIT_HASH, PD_VERSION } from '../version.ts';
 import { checkClusterOptions, checkJoinedCluster, foundingOf } from './founding.ts';
+import { JournalRepair } from './journal-repair.ts';
 import type { MemberChannels } from './member-channels.ts';
 import { MemberMarks } from './member-marks.ts';
 import { openPeerPort } from './peer-port.ts';
 import { registerPeerService } from './peer-service.ts';
 import { PeerTransport } from './peer-transport.ts';
-import { dataLossError, type MemberIdentity, removedError } from './rejections.ts';
+import { dataLossError, type MemberIdentity, removedError, TruncatedJournalError } from './rejections.ts';
 import { RestartGuard } from './restart-guard.ts';
 
 export interface ReplicaOptions {
@@ -53,6 +55,7 @@ export interface Replica {
 
 /** The interval at which a member without a leader checks whether it was removed. */
 const REMOVAL_CHECK_MS = 2000;
+const RECOVERY_CHECK_MS = 1000;
 
 export async function openReplica(options: ReplicaOptions): Promise<Replica> {
   const { env, config, directory, tls, users, log, channels, metrics, lifetime, components, signal } = options;
@@ -89,24 +92,52 @@ export async function openReplica(options: ReplicaOptions): Promise<Replica> {
   const { tasks, clock, random } = env;
   const joinOptions = { config, channels, clock, log, peerUrls, signal };
   components.defer(() => marks?.close());
-  durable = await ReplicatedLog.open({
-    placeholder,
-    disk: options.journalDisk,
-    tasks,
-    clock,
-    random,
-    log,
-    directory: `${directory}/journal`,
-    founding: foundingOf(joinOptions, about),
-    verify: async (start) => {
-      marks = await openMarks(options, start, identityOf(start.memberId));
-    },
-    transport,
-    tickMs: config['tick-interval'],
-    electionMs: config['election-interval'],
-    onFailure: (error) => lifetime.stop(error),
-    onSync: (durationMs) => metrics.sync(durationMs),
-  });
+  const founding = foundingOf(joinOptions, about);
+  const { journalDisk: disk } = options;
+  const repair = new JournalRepair({ disk, log, directory, name: config.name, configuredId: founding.memberId });
+  components.defer(() => repair.close());
+  const openLog = async (): Promise<ReplicatedLog> => {
+    const loss = await repair.resume();
+    const forced = config['force-new-cluster'];
+    if (
+      forced &&
+      loss !== undefined &&
+      !(await disk.list(`${directory}/journal`)).some((one) => one.endsWith('.snap'))
+    ) {
+      const text = 'cannot force a new cluster: this member has lost its state; use a member that has data';
+      throw new TesseraError('PD:member:ErrForceNewCluster', text);
+    }
+    const opening = await ReplicatedLog.open({
+      placeholder,
+      disk,
+      tasks,
+      clock,
+      random,
+      log,
+      directory: `${directory}/journal`,
+      founding,
+      verify: async (start) => {
+        marks = await openMarks(options, start, identityOf(start.memberId), loss !== undefined);
+      },
+      transport,
+      tickMs: config['tick-interval'],
+      electionMs: config['election-interval'],
+      onFailure: (error) => lifetime.stop(error),
+      onSync: (durationMs) => metrics.sync(durationMs),
+    });
+    if (loss !== undefined && !forced) {
+      opening.raft.beginAmnesia({ ...loss, committed: Math.max(loss.committed, marks?.highestIndex ?? 0) });
+    }
+    return opening;
+  };
+  try {
+    durable = await openLog();
+  } catch (error) {
+    const isDamaged = error instanceof JournalCorruptError || error instanceof TruncatedJournalError;
+    const hasOthers = !isAlone || (await MemberMarks.knowsOthers({ disk: env.disk, clock, log, directory }));
+    if (!isDamaged || !(await repair.begin(error, hasOthers))) throw error;
+    durable = await openLog();
+  }
   const opened = durable;
   components.defer(() => opened.close());
   checkClusterOptions(config, durable, identityOf(durable.memberId));
@@ -135,10 +166,17 @@ export async function openReplica(options: ReplicaOptions): Promise<Replica> {
     },
     closing: lifetime.ending,
     onRejected: rejection.resolve,
+    onAmnesia: () => repair.record(),
   });
   guard = restartGuard;
   registerPeerService(port.server, durable, transport, guard);
   watchForRemoval(opened, channels, lifetime, onRemoved);
+  lifetime.every(RECOVERY_CHECK_MS, () => {
+    // Once the log is settled, the term and the entries with which the amnesia ended are durable.
+    if (!repair.isRecorded || !opened.raft.settled) return;
+    repair.end();
+    log.info?.('this member has caught up after the loss of journal entries, and votes again');
+  });
   return {
     durable,
     self: { ...about, memberId: durable.memberId },
@@ -148,14 +186,19 @@ export async function openReplica(options: ReplicaOptions): Promise<Replica> {
   };
 }
 
-/** Rejects if the member's own files prove that it has lost data. */
-async function openMarks(options: ReplicaOptions, start: LogStart, identity: MemberIdentity): Promise<MemberMarks> {
+/** Rejects if the member's own files prove that it has lost data, unless it is recovering from that loss. */
+async function openMarks(
+  options: ReplicaOptions,
+  start: LogStart,
+  identity: MemberIdentity,
+  isRecovering: boolean,
+): Promise<MemberMarks> {
   const { env, config, log, isEmbedded } = options;
   const directory = isEmbedded ? undefined : options.directory;
   const marks = await MemberMarks.load({ disk: env.disk, clock: env.clock, log, directory }, raftIdOf(start.memberId));
   if (config['force-new-cluster']) marks.reset();
   const lastIndex = start.storage.lastIndex();
-  const isTruncated = marks.ownIndex > lastIndex;
+  const isTruncated = marks.ownIndex > lastIndex && !isRecovering;
   const evidence = isTruncated
     ? `its journal ends at index ${lastIndex}, but it had reached index ${marks.ownIndex}`
     : marks.dataLoss;
@@ -164,7 +207,8 @@ async function openMarks(options: ReplicaOptions, start: LogStart, identity: Mem
     return marks;
   }
   const isAlone = isTruncated && marks.all().length === 1 && start.state.members.all().length === 1;
-  throw dataLossError(identity, evidence, !isAlone);
+  const error = dataLossError(identity, evidence, !isAlone);
+  throw isTruncated && marks.dataLoss === undefined ? new TruncatedJournalError(error) : error;
 }
 
 /**

@@ -3,8 +3,9 @@
  * directory is an older copy, so every start begins with a probation, in which the member polls the other members.
  *
  * 1. Until the first poll has finished, the member ignores all raft messages.
- * 2. If a mark, a heartbeat or the member list proves that the member had more than it has now, the member exits with
- *    the steps to rejoin. Marks and heartbeats are also checked after the probation.
+ * 2. If a mark or a heartbeat proves that the member had more entries than it has now, it gets amnesia and recovers from
+ *    the others. If the directory does not even know the member's last start, another process may be using the same id,
+ *    so the member exits with the steps to rejoin. Marks and heartbeats are also checked after the probation.
  * 3. Otherwise the member assumes that it has forgotten something that nobody can prove. It adopts the highest term of
  *    the others, grants no vote in a term that another member has entered, and helps to elect only a candidate whose
  *    log is as complete as that of every reachable voter.
@@ -37,6 +38,8 @@ export interface RestartGuardOptions {
   readonly closing: AbortSignal;
   /** Called once, with the error with which this member must exit. */
   readonly onRejected: (error: Error) => void;
+  /** Called when this member has turned out to lack entries. The loss must be recorded on disk. */
+  readonly onAmnesia: () => void;
 }
 
 interface LogEnd {
@@ -83,11 +86,13 @@ export class RestartGuard {
   learn(marks: readonly Mark[]): void {
     const { durable } = this.#options;
     const own = marks.find(({ node }) => node === durable.raft.id);
-    if (own !== undefined && own.index > durable.raft.lastIndex) {
-      this.#lostData(`its log ends at index ${durable.raft.lastIndex}, but it acknowledged index ${own.index} before`);
-    } else if (own !== undefined && this.#options.marks.isUnknownStart(own.start)) {
+    if (own !== undefined && this.#options.marks.isUnknownStart(own.start)) {
       this.#lostData('the other members know of a start of this member that the directory does not record');
     } else if (this.#phase !== 'rejected') {
+      const { lastIndex } = durable.raft;
+      if (own !== undefined && own.index > lastIndex) {
+        this.#lostEntries(`its log ends at index ${lastIndex}, but it acknowledged index ${own.index} before`);
+      }
       // The mark of a node that is no member would block elections after the next restart. On probation, however, the
       // member list may be outdated.
       const isMember = ({ node }: Mark): boolean => durable.state.members.byRaftId(node) !== undefined;
@@ -145,6 +150,19 @@ export class RestartGuard {
     return defect !== undefined;
   }
 
+  #lostEntries(evidence: string): void {
+    const { durable, log, onAmnesia } = this.#options;
+    if (this.#phase === 'rejected' || durable.raft.hasAmnesia) return;
+    if (durable.isBlank || durable.isOnlyVoter) {
+      this.#lostData(evidence);
+      return;
+    }
+    log.error?.('this member has lost journal entries, and does not vote until it has caught up', { evidence });
+    durable.raft.beginAmnesia({ committed: 0, fragments: [] });
+    durable.wake();
+    onAmnesia();
+  }
+
   #lostData(evidence: string): void {
     if (this.#phase === 'rejected') return;
     this.#phase = 'rejected';
@@ -163,9 +181,9 @@ export class RestartGuard {
     const { raft } = this.#options.durable;
     if (term < raft.term) return;
     if (commit > raft.lastIndex) {
-      this.#lostData(`its log ends at index ${raft.lastIndex}, but it acknowledged index ${commit} before`);
+      this.#lostEntries(`its log ends at index ${raft.lastIndex}, but it acknowledged index ${commit} before`);
     } else if (commit > 0 && term > this.#termAtStart && !this.#hasAcknowledged && this.#phase !== 'trusted') {
-      this.#lostData(`it has forgotten the entries that it acknowledged in term ${term}`);
+      this.#lostEntries(`it has forgotten the entries that it acknowledged in term ${term}`);
     }
   }
 
@@ -262,7 +280,7 @@ export class RestartGuard {
   #checkMembership(url: string, { clusterId, members, removedMemberId }: MembersResponse): void {
     const { durable, identity } = this.#options;
     if (removedMemberId.includes(durable.memberId)) this.reject(removedError(identity));
-    if (!durable.isBlank) return;
+    if (!durable.isBlank || durable.raft.hasAmnesia) return;
     const record = members.find((one) => idOf(one) === durable.memberId);
     if ((record?.member?.clientUrls.length ?? 0) > 0) {
       this.#lostData(`its journal is empty, but the member at ${url} knows that it has run before`);

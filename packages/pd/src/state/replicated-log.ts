@@ -261,7 +261,8 @@ export class ReplicatedLog implements LogWriterOwner {
   receive(message: Message): void {
     if (this.#stopped) return;
     this.raft.step(message);
-    if (message.from === this.raft.leader) this.#ticker.heard();
+    // A member with amnesia needs its ticks to poll the other members.
+    if (message.from === this.raft.leader && !this.raft.hasAmnesia) this.#ticker.heard();
     this.wake();
   }
 
