@@ -88,6 +88,11 @@ export class CalmCluster {
     return must(this.#client, 'the client is connected');
   }
 
+  /** Returns the store that runs on `machine`. */
+  store(machine: number): ProductStore {
+    return must(this.#stores[machine - 1], 'a store runs on this machine');
+  }
+
   /** Advances virtual time by `forMs`, or until `done` is true. Returns whether `done` became true. */
   async pass(forMs: number, done: () => boolean = () => false): Promise<boolean> {
     await this.scheduler.run(this.scheduler.nowMs + forMs, () => this.#failure !== undefined || done());
@@ -117,8 +122,8 @@ export class CalmCluster {
   }
 
   /** Calls PD's HTTP API. */
-  async http<T>(path: string, body?: unknown): Promise<T> {
-    const init = body === undefined ? {} : { method: 'POST', body: JSON.stringify(body) };
+  async http<T>(path: string, body?: unknown, method = body === undefined ? 'GET' : 'POST'): Promise<T> {
+    const init = body === undefined ? { method } : { method, body: JSON.stringify(body) };
     const url = `http://${hostOf(PD_ID)}:${PD_PORT}/pd/api/v1${path}`;
     const response = await this.wait(this.#network.request(url, init));
     const text = Buffer.from(response.body).toString();

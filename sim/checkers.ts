@@ -43,7 +43,9 @@ export class Checkers {
   readonly #leftMs = new Map<number, number>();
   /** True if this run injects no faults. */
   calm = false;
-  readonly counts = { elections: 0, splits: 0, merges: 0, destroyed: 0, members: 0, comparisons: 0 };
+  /** Whether a fault has damaged the store's Raft log. A power loss alone must never be taken for that. */
+  mayLoseLog: (storeId: number) => boolean = () => false;
+  readonly counts = { elections: 0, splits: 0, merges: 0, destroyed: 0, members: 0, comparisons: 0, logLosses: 0 };
 
   constructor(trace: Trace, failed: (failure: CheckFailure) => void) {
     this.#trace = trace;
@@ -100,6 +102,11 @@ export class Checkers {
       merged: (target, source) => {
         this.counts.merges++;
         this.#trace.note(`store ${storeId}: region ${source.id} becomes part of ${target.id}`);
+      },
+      logLost: (cause, evidence) => {
+        this.counts.logLosses++;
+        this.#trace.note(`store ${storeId}: ${cause}: ${evidence}`);
+        if (!this.mayLoseLog(storeId)) this.#failed(new CheckFailure('disk', `store ${storeId} reports: ${evidence}`));
       },
       destroyed: (regionId, peerId) => {
         this.counts.destroyed++;

@@ -8,6 +8,7 @@ import { RegionKv } from '@tessera/raftstore';
 import { Checkers } from './checkers.ts';
 import { FEED_MUTANTS } from './feed-mutants.ts';
 import { FILE_MUTANTS } from './file-mutants.ts';
+import { LOG_MUTANTS } from './log-mutants.ts';
 import type { Mutant } from './mutant.ts';
 import { alterSome, completeAnyhow, holdGathered, leaseOf, onPeers, writeApart } from './mutant-tools.ts';
 import { TABLE_MUTANTS } from './tables/table-mutants.ts';
@@ -261,5 +262,6 @@ export const MUTANTS: readonly Mutant[] = [
   ...FILE_MUTANTS,
   ...TXN_MUTANTS,
   ...FEED_MUTANTS,
+  ...LOG_MUTANTS,
   ...TABLE_MUTANTS,
 ];

@@ -5,6 +5,7 @@
 import type { Prng } from '@tessera/base';
 import type { FileFault } from './file-faults.ts';
 import type { Links } from './links.ts';
+import { LogFaults } from './log-faults.ts';
 import type { Fault } from './plan.ts';
 import type { Scheduler } from './scheduler.ts';
 import type { SimMachine } from './sim-machine.ts';
@@ -34,6 +35,7 @@ const STALL_GAP_MS = 3000;
 
 export class Nemesis {
   readonly #victims: Victims;
+  readonly #logFaults: LogFaults;
   readonly #stalledMs = new Map<number, number>();
   readonly #slowed = new Set<number>();
   /** Pending power losses, which are triggered when a store creates a region. */
@@ -41,6 +43,7 @@ export class Nemesis {
 
   constructor(victims: Victims) {
     this.#victims = victims;
+    this.#logFaults = new LogFaults(victims);
   }
 
   /** Injects a fault. Returns a description for the trace, or undefined if the fault was not applicable. */
@@ -63,6 +66,10 @@ export class Nemesis {
       case 'sync-error':
       case 'bit-rot':
         return this.#disk(fault, store, prng);
+      case 'log-damage':
+      case 'logs-damage':
+      case 'rollback':
+        return this.#logFaults.act(fault, prng);
       case 'disk-fills':
         return this.#fill(store, prng);
       case 'pd-down':
@@ -94,6 +101,7 @@ export class Nemesis {
   /** Stops injecting faults. */
   rest(): void {
     this.#cuts.length = 0;
+    this.#logFaults.rest();
   }
 
   #process(fault: 'crash' | 'crash-at' | 'kill' | 'storm' | 'pause' | 'lose', store: SimMachine, prng: Prng): string {
@@ -278,6 +286,7 @@ export class Nemesis {
         disk.faults.syncFails = true;
         return `the next sync of store ${id} fails`;
       case 'bit-rot':
+        store.hasLostLog = true;
         return rot(store, prng);
     }
   }

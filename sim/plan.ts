@@ -32,6 +32,12 @@ export type Fault =
   | 'corrupt-store'
   | 'corrupt-file'
   | 'corrupt-files'
+  /** The Raft log of one store is corrupted or truncated, or loses a write or a file. */
+  | 'log-damage'
+  /** All stores stop, and the Raft logs of several or all of them are damaged. Every entry keeps a readable copy. */
+  | 'logs-damage'
+  /** A store restarts on a copy of its disk that is some seconds old. */
+  | 'rollback'
   | 'lose'
   | 'pd-down'
   | 'pd-stall'

@@ -4,7 +4,7 @@ import type { Clock, Tasks } from '@tessera/env';
 import { createPd, defaultPdConfig, type Pd, type PdConfig, type PdObserver } from '@tessera/pd';
 import { RaftLog } from '@tessera/raft-log';
 import { type Observer, RaftStore, type RaftstoreConfig } from '@tessera/raftstore';
-import { createStore, defaultStoreConfig, type Store, type StoreConfig } from '@tessera/store';
+import { createStore, defaultStoreConfig, type Store, type StoreConfig, type StoreOptions } from '@tessera/store';
 import type { SharedPlace } from './shared-place.ts';
 import type { SimInternet } from './sim-internet.ts';
 import { type MachineOptions, SimMachine } from './sim-machine.ts';
@@ -156,7 +156,7 @@ export class ProductStore extends ProductNode {
     return this.#product !== undefined && this.store?.stopped === false;
   }
 
-  async start(worlds: Worlds): Promise<void> {
+  async start(worlds: Worlds, options: StoreOptions = {}): Promise<void> {
     const { process, env } = this.boot((one) => this.options.internet.networkOf(this.id, one));
     const { disk } = this;
     worlds.set(env.clock, env.tasks, this);
@@ -169,7 +169,7 @@ export class ProductStore extends ProductNode {
     });
     try {
       const world = { ...env, disk: this.#place?.seenBy(env.disk, process) ?? env.disk };
-      const product = await createStore(world, config, { processMetrics: false });
+      const product = await createStore(world, config, { ...options, processMetrics: false });
       if (!process.alive || this.process !== process) return;
       this.#product = product;
       void product.stopped.then((error) => {
@@ -261,6 +261,7 @@ function both(product: Observer, checks: Observer): Required<Observer> {
       checks.merged?.(...event);
     },
     failed: (error) => product.failed?.(error),
+    logLost: (...event) => checks.logLost?.(...event),
     leaderChanged: (...event) => {
       product.leaderChanged?.(...event);
       checks.leaderChanged?.(...event);

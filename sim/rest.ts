@@ -35,6 +35,7 @@ export function findUnrest(stores: ReadonlyMap<number, StoreView>, lost: Readonl
   }
   for (const { id, store } of stores.values()) {
     for (const peer of store?.peers.values() ?? []) {
+      if (peer.initialized && peer.raft.hasAmnesia) return `peer ${peer.peerId} on store ${id} still has amnesia`;
       const member = regions.get(peer.region.id)?.peers.some((one) => one.id === peer.peerId);
       if (peer.initialized && member !== true) return `store ${id} keeps peer ${peer.peerId} of ${peer.region.id}`;
     }

@@ -1,5 +1,6 @@
 /** The named scenarios. Each defines the faults, operators and calls of a run, and the ranges of its settings. */
 import { FILE_SCENARIOS } from './file-scenarios.ts';
+import { LOG_SCENARIOS } from './log-scenarios.ts';
 import { MERGE_SCENARIOS } from './merge-scenarios.ts';
 import { PD_SCENARIOS } from './pd/pd-scenarios.ts';
 import { BASE, LAGGING, type Scenario, STALLS, SWAPPING, TXN } from './scenario.ts';
@@ -296,6 +297,7 @@ export const SCENARIOS = {
   ...FILE_SCENARIOS,
   calm: { ...BASE, about: 'orders and calls without faults', faults: {} },
   ...MERGE_SCENARIOS,
+  ...LOG_SCENARIOS,
 } as const satisfies Record<string, Scenario>;
 
 export type ScenarioName = keyof typeof SCENARIOS;

@@ -29,6 +29,8 @@ export abstract class SimMachine {
   readonly #lies: SimDiskFaults;
   #disk = new SimDisk();
   process: SimProcess | undefined;
+  /** Whether a fault has ever removed durable data from the Raft log, so that the store may report a loss. */
+  hasLostLog = false;
 
   constructor({ id, scheduler, prng, clock, diskSpeed, diskLies }: MachineOptions) {
     this.id = id;

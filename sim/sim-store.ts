@@ -79,7 +79,7 @@ export class SimStore extends SimMachine {
     });
     const heldSnapshots = countSnapshots(lsm);
     const engine = wrapEngine?.(lsm) ?? lsm;
-    const raftLog = await RaftLog.open(env, { directory: '/raft', ...smallLog(segmentBytes) });
+    const raftLog = await RaftLog.open(env, { directory: '/raft', salvage: true, ...smallLog(segmentBytes) });
     const transport = this.#options.transport(id);
     const observer = this.#options.observer(this);
     const store = await RaftStore.open(env, {

@@ -61,6 +61,7 @@ export abstract class Simulation<Store extends SimMachine & StoreView> {
     this.options = options;
     this.scenario = SCENARIOS[options.scenario];
     this.checkers.calm = Object.keys(this.scenario.faults).length === 0;
+    this.checkers.mayLoseLog = (id) => this.stores.get(id)?.hasLostLog === true;
     this.setup = new Prng(options.seed);
     this.prng = new Prng(this.setup.u32());
     this.plan = drawPlan(this.scenario, new Prng(this.setup.u32()), options.seconds);

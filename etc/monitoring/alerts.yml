@@ -65,6 +65,21 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations: { summary: "{{ $labels.instance }} is throttling writes because of a compaction backlog." }
+      - alert: RaftLogLost
+        expr: >-
+          tessera_raft_log_losses_total > 0 unless tessera_raft_log_losses_total offset 1h > 0
+        labels: { severity: warning }
+        annotations:
+          { summary: "{{ $labels.instance }} has found its raft log corrupt or its data directory outdated." }
+      - alert: RaftLogRecoveryStuck
+        expr: tessera_raft_log_recovering_peers > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations: { summary: "Replicas on {{ $labels.instance }} may have lost entries and still cannot vote." }
+      - alert: PdJournalRecovering
+        expr: pd_server_etcd_state{type="journalRecovering"} > 0
+        labels: { severity: warning }
+        annotations: { summary: "The journal of {{ $labels.instance }} is damaged, and the member cannot vote yet." }
       - alert: SlowDisk
         expr: tikv_raftstore_slow_score > 50
         for: 5m

@@ -7,6 +7,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng, silentLogger } from '@tessera/base';
 import type { Disk, Env } from '@tessera/env';
+import { ManualClock } from '@tessera/env/memory';
 import { type LogEntry, RaftLog, RaftLogError, type RaftLogOptions } from '@tessera/raft-log';
 import { SimDisk } from '../../sim/sim-disk.ts';
 import { encrypted } from '../support/encrypted.ts';
@@ -23,7 +24,7 @@ const REGIONS = 4;
 function envOf(disk: Disk, seed: number): Env {
   const prng = new Prng(seed);
   const random = { u32: () => prng.u32(), fill: (bytes: Uint8Array) => prng.fill(bytes) };
-  return { disk, random, log: silentLogger } as unknown as Env;
+  return { disk, random, clock: new ManualClock(), log: silentLogger } as unknown as Env;
 }
 
 /** What a region's log should be: entries by index, and the state. */
@@ -246,7 +247,7 @@ test('raft log: a failed write or sync stops the log for good and is never retri
   }
 });
 
-test('raft log: a flipped bit anywhere is found and named, or lies in the last batch or outside of data', async () => {
+test('raft log: a flipped bit anywhere is found and named, or lies outside of data', async () => {
   const build = async (): Promise<SimDisk> => {
     const disk = new SimDisk();
     const log = await RaftLog.open(envOf(disk, 7), { ...OPTIONS, purgeBytes: 1 << 20 });
@@ -261,7 +262,6 @@ test('raft log: a flipped bit anywhere is found and named, or lies in the last b
   const clean = await RaftLog.open(envOf(reference, 8), OPTIONS);
   const whole = await describeLog(clean);
   await clean.close();
-  const entriesOf = (text: string): number => text.split(' ').length;
   let detected = 0;
   for (const path of reference.paths()) {
     for (let offset = 0; offset < 4096; offset += 61) {
@@ -270,8 +270,7 @@ test('raft log: a flipped bit anywhere is found and named, or lies in the last b
       try {
         const log = await RaftLog.open(envOf(disk, 9), { ...OPTIONS, purgeBytes: 1 << 20 });
         const found = await describeLog(log);
-        // The one case that cannot be told from a torn write: the very last batch.
-        if (found !== whole) assert.equal(entriesOf(found), entriesOf(whole) - 1, `${path} at ${offset}`);
+        assert.equal(found, whole, `${path} at ${offset}`);
         await log.close();
       } catch (error) {
         assert.ok(error instanceof RaftLogError, String(error));

@@ -2,6 +2,7 @@
 import type { Logger } from '@tessera/base';
 import { descriptorsMax, nodeMemory, threadCpuSeconds } from '@tessera/env/node';
 import {
+  ConfigError,
   createStore,
   defaultStoreConfig,
   memoryLimit,
@@ -31,6 +32,7 @@ interface StoreFlags {
   readonly threads: number;
   readonly logLevel?: string;
   readonly logFile?: string;
+  readonly replace?: boolean;
   readonly configCheck?: boolean;
   readonly configInfo?: boolean;
   readonly printSampleConfig?: boolean;
@@ -60,6 +62,7 @@ export function storeCommand(): Command {
     )
     .option('-L, --log-level <level>', 'log level: debug, info, warn or error')
     .option('-f, --log-file <file>', 'write logs to this file instead of stderr')
+    .option('--replace', 'if the data is beyond repair, move it aside and get it again from the other stores')
     .option('--config-check', 'validate the configuration and exit')
     .option('--config-info', 'print the effective configuration as JSON and exit')
     .option('--print-sample-config', 'print a sample config file with all keys and their defaults, and exit')
@@ -104,6 +107,11 @@ async function runStore(flags: StoreFlags): Promise<void> {
   checkCertificates(wanted);
   if (flags.configCheck === true) return printConfigCheck(wanted.ignoredKeys);
   if (flags.configInfo === true) return print(json(wanted));
+  if (flags.replace === true && flags.threads > 1) {
+    throw new ConfigError(
+      '--replace works on one store: start it with its own --data-dir and --addr, without --threads',
+    );
+  }
   relaunch(memoryLaunch(memoryLimit(wanted, nodeMemory(1).totalBytes)));
   if (flags.threads > 1) widenDiskPool(flags.threads);
   const log = { level: wanted['log.level'], format: wanted['log.format'], file: wanted['log.file.filename'] };
@@ -121,6 +129,7 @@ async function runStore(flags: StoreFlags): Promise<void> {
       }
       const store = await createStore(env, config, {
         signal,
+        replace: flags.replace === true,
         cpuSeconds: threadCpuSeconds,
         ...given({ configPath: flags.config }),
         ...slowLogOf(config),

@@ -39,6 +39,11 @@ export class PdClient {
     this.#tso = new TsoClient(env, this.#members, this.#caller, attemptTimeoutMs, options.directTso);
   }
 
+  /** Returns a client that connects with its first call. `options.clusterId` guards against the wrong cluster. */
+  static create(env: PdEnv, options: PdClientOptions & { readonly clusterId: bigint }): PdClient {
+    return new PdClient(env, options);
+  }
+
   /** Connects and resolves when a leader is known. Retries until the timeout. */
   static async connect(env: PdEnv, options: PdClientOptions, call: PdCallOptions = {}): Promise<PdClient> {
     const client = new PdClient(env, options);

@@ -8,7 +8,8 @@
  *           12  4  crc32 of bytes 16..32
  *           16  8  segment id
  *           24  8  nonce, random
- *           32     zeros to 512
+ *           32  1  1 if the rest of the file was all zeros when the header was written (not checksummed)
+ *           33     zeros to 512
  *
  *   batch    0  4  magic "TRLB"
  *            4  4  crc32 of bytes 8..32+length
@@ -32,7 +33,7 @@ export const HEADER_BYTES = 512;
 export const BATCH_HEADER_BYTES = 32;
 const VERSION = 1;
 const SEGMENT_MAGIC = [0x54, 0x53, 0x52, 0x41, 0x46, 0x54, 0x4c, 0x47] as const;
-const BATCH_MAGIC = 0x424c5254;
+export const BATCH_MAGIC = 0x424c5254;
 
 /** Has a code `KV:RaftLog:<Name>`: Corruption (the details contain the file and offset), Failed, Closed or Invalid. */
 export class RaftLogError extends TesseraError {
@@ -70,8 +71,11 @@ export interface SegmentHeader {
   readonly nonce: bigint;
 }
 
-export function encodeSegmentHeader(header: SegmentHeader): Uint8Array {
+export const ZERO_FILLED_OFFSET = 32;
+
+export function encodeSegmentHeader(header: SegmentHeader, isZeroFilled = false): Uint8Array {
   const block = new Uint8Array(HEADER_BYTES);
+  block[ZERO_FILLED_OFFSET] = isZeroFilled ? 1 : 0;
   block.set(SEGMENT_MAGIC);
   const data = view(block);
   data.setUint32(8, VERSION, true);
@@ -87,6 +91,9 @@ export function decodeSegmentHeader(file: string, block: Uint8Array): SegmentHea
   const data = view(block);
   if (data.getUint32(12, true) !== crc32(block.subarray(16, 32))) return undefined;
   const version = data.getUint32(8, true);
+  // The checksum does not cover the version. A single flipped bit is corruption, so later formats must avoid such
+  // numbers (3, 5, 9 and so on).
+  if (version !== VERSION && isPowerOfTwo((version ^ VERSION) >>> 0)) return undefined;
   if (version !== VERSION) {
     throw new RaftLogError(
       'KV:RaftLog:Invalid',
@@ -94,6 +101,10 @@ export function decodeSegmentHeader(file: string, block: Uint8Array): SegmentHea
     );
   }
   return { id: Number(data.getBigUint64(16, true)), nonce: data.getBigUint64(24, true) };
+}
+
+function isPowerOfTwo(value: number): boolean {
+  return (value & (value - 1)) === 0;
 }
 
 /** Fills in the header of a batch whose payload starts at byte 32 of `block`. */

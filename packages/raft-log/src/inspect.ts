@@ -2,6 +2,7 @@
 import { silentLogger } from '@tessera/base';
 import type { Disk } from '@tessera/env';
 import { parseSegmentFileName, RaftLogError } from './format.ts';
+import { PSEUDO_REGION_BASE } from './items.ts';
 import { type Place, recover } from './recovery.ts';
 
 export interface InspectedRegion {
@@ -19,7 +20,7 @@ export interface InspectedRaftLog {
   readonly nextSequence: number;
   /** A batch that the next start will drop: it was torn by a power loss or is still being written. */
   readonly torn: Place | undefined;
-  /** The corruption that would prevent the log from opening. Each message names the file and offset. */
+  /** The corruption that the next start will find. Each message names the file and offset. */
   readonly damages: readonly string[];
 }
 
@@ -32,13 +33,15 @@ export async function inspectRaftLog(disk: Disk, directory: string): Promise<Ins
   const { regions, segments, nextSequence, torn } = await recover(disk, directory, ids, silentLogger, ({ message }) => {
     damages.push(message);
   });
-  const inspected = [...regions].map(([region, index]): InspectedRegion => {
-    let entryBytes = 0;
-    for (const slot of index.slots()) entryBytes += slot.length;
-    const { firstIndex, lastIndex } = index;
-    const lastTerm = lastIndex === undefined ? undefined : index.at(lastIndex)?.term;
-    return { region, firstIndex, lastIndex, lastTerm, entryBytes, stateBytes: index.state?.length ?? 0 };
-  });
+  const inspected = [...regions]
+    .filter(([id]) => id > 0 && id < PSEUDO_REGION_BASE)
+    .map(([region, index]): InspectedRegion => {
+      let entryBytes = 0;
+      for (const slot of index.slots()) entryBytes += slot.length;
+      const { firstIndex, lastIndex } = index;
+      const lastTerm = lastIndex === undefined ? undefined : index.at(lastIndex)?.term;
+      return { region, firstIndex, lastIndex, lastTerm, entryBytes, stateBytes: index.state?.length ?? 0 };
+    });
   return {
     segments: segments.map(({ id, sizeBytes, writeOffset }) => ({ id, sizeBytes, usedBytes: writeOffset })),
     regions: inspected.sort((a, b) => a.region - b.region),

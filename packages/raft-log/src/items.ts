@@ -14,6 +14,9 @@ import type { Disk } from '@tessera/env';
 
 export const ITEM = { entries: 1, state: 2, compact: 3, remove: 4, rewrite: 5 } as const;
 
+/** The owner stores records of its own as the states of region 0 and of the regions from this id on. */
+export const PSEUDO_REGION_BASE = 2 ** 50;
+
 /** One entry of a region's log. */
 export interface LogEntry {
   readonly index: number;

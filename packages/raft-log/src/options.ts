@@ -17,4 +17,9 @@ export interface RaftLogOptions {
    * the same offset would share a key stream. Costs one new segment per start. Default false.
    */
   readonly freshSegment?: boolean;
+  /**
+   * Opens a corrupt log with everything that is readable, instead of rejecting. The owner must then check
+   * `RaftLog.damage` before it trusts the log. Default false.
+   */
+  readonly salvage?: boolean;
 }

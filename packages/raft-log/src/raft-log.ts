@@ -10,6 +10,7 @@
 import { assert, copyBytes, type Logger, must } from '@tessera/base';
 import { type Env, makeDurableDirectory } from '@tessera/env';
 import { EntryCache } from './entry-cache.ts';
+import { EXTENT_FILE, ExtentWriter } from './extent.ts';
 import {
   alignUp,
   BATCH_HEADER_BYTES,
@@ -20,7 +21,7 @@ import {
 } from './format.ts';
 import { ITEM, type LogEntry, PayloadWriter } from './items.ts';
 import type { RaftLogOptions } from './options.ts';
-import { recover } from './recovery.ts';
+import { type Recovered, recover } from './recovery.ts';
 import { type BatchPlace, liveIn, RegionIndex, runsOf, type Slot } from './region-index.ts';
 import { RECYCLED_SUFFIX, SegmentFiles, writeDurably } from './segments.ts';
 
@@ -52,14 +53,28 @@ export class RaftLog {
   readonly cache: EntryCache;
   #failure: RaftLogError | undefined;
   #idle: (() => void)[] = [];
+  readonly #extent: ExtentWriter;
+  /** The corruption that `open` found with the option `salvage`. Any change may then be missing from any region. */
+  readonly damage: readonly RaftLogError[];
+  /** Whether `open` found no segment. */
+  readonly isNew: boolean;
+  readonly #earlierRuns: Map<number, Slot[][]>;
+  /** The segments up to this id were recovered. */
+  readonly #lastRecovered: number;
 
   private constructor(
     env: Env,
     options: RaftLogOptions,
     files: SegmentFiles,
-    regions: Map<number, RegionIndex>,
-    nextSequence: number,
+    { regions, earlierRuns, segments, nextSequence }: Recovered,
+    damage: readonly RaftLogError[],
   ) {
+    this.damage = damage;
+    this.isNew = segments.length === 0;
+    this.#earlierRuns = earlierRuns;
+    this.#lastRecovered = segments.at(-1)?.id ?? 0;
+    const firstSegment = must(files.segments[0], 'raft log: a segment').id;
+    this.#extent = new ExtentWriter(env, options.directory, { firstSegment, sequence: nextSequence - 1 });
     this.#directory = options.directory;
     this.#log = env.log;
     this.#pending = new PayloadWriter(BATCH_HEADER_BYTES, env.disk);
@@ -76,7 +91,7 @@ export class RaftLog {
 
   /**
    * Opens or creates the log in `directory`. If the log is corrupt, rejects with a {@link RaftLogError} that names the
-   * file and offset.
+   * file and offset, unless `options.salvage` is set.
    */
   static async open(env: Env, options: RaftLogOptions): Promise<RaftLog> {
     const { directory } = options;
@@ -87,12 +102,18 @@ export class RaftLog {
       const id = parseSegmentFileName(name);
       if (id !== undefined) ids.push(id);
       else if (name.endsWith(RECYCLED_SUFFIX)) recycled.push(name);
-      else env.log.warn?.('raft log: ignoring an unknown file', { file: `${directory}/${name}` });
+      else if (name !== EXTENT_FILE)
+        env.log.warn?.('raft log: ignoring an unknown file', { file: `${directory}/${name}` });
     }
     ids.sort((a, b) => a - b);
-    const { regions, segments, unused, nextSequence } = await recover(env.disk, directory, ids, env.log);
+    const damage: RaftLogError[] = [];
+    const onDamage = options.salvage === true ? (error: RaftLogError) => void damage.push(error) : undefined;
+    const recovered = await recover(env.disk, directory, ids, env.log, onDamage);
+    const { segments, unused, torn } = recovered;
     const last = segments.at(-1);
-    if (options.freshSegment === true && last !== undefined) last.writeOffset = last.sizeBytes;
+    // A batch that is written over a torn one could be torn too, and the mixture would look like corruption.
+    const isSealed = options.freshSegment === true || damage.length > 0 || torn !== undefined;
+    if (isSealed && last !== undefined) last.writeOffset = last.sizeBytes;
     for (const id of unused) {
       const name = segmentFileName(id);
       await env.disk.rename(`${directory}/${name}`, `${directory}/${name}${RECYCLED_SUFFIX}`);
@@ -110,7 +131,60 @@ export class RaftLog {
     };
     const nextId = (segments.at(-1)?.id ?? 0) + 1;
     const files = await SegmentFiles.open(segmentOptions, segments, recycled, nextId);
-    return new RaftLog(env, options, files, regions, nextSequence);
+    const log = new RaftLog(env, options, files, recovered, damage);
+    // The old extent may be the only evidence of a loss, so it remains until the owner has written something.
+    if (damage.length === 0) await log.#extent.write();
+    return log;
+  }
+
+  /**
+   * After `open` with `salvage`, reads the region's entries from `low` on, as runs of entries that are known to
+   * continue each other. The other methods see only the last run. Call it before changing the region.
+   */
+  async salvage(region: number, low: number): Promise<LogEntry[][]> {
+    const runs: LogEntry[][] = [];
+    let batch: { readonly place: BatchPlace; readonly bytes: Uint8Array } | undefined;
+    for (const slots of [...(this.#earlierRuns.get(region) ?? []), this.#regions.get(region)?.slots() ?? []]) {
+      const run: LogEntry[] = [];
+      for (const { index, term, place, position, length } of slots) {
+        if (index < low) continue;
+        if (batch?.place !== place) batch = { place, bytes: await this.#files.readBatch(place) };
+        run.push({ index, term, data: copyBytes(batch.bytes.subarray(position, position + length)) });
+      }
+      if (run.length > 0) runs.push(run);
+    }
+    return runs;
+  }
+
+  /**
+   * Deletes all segments that `open` found, after moving their live contents. The next `open` finds no corruption, so
+   * the owner must have recorded the loss in the log by then. Nothing else may use the log during this call.
+   */
+  async dropDamaged(): Promise<void> {
+    this.#earlierRuns.clear();
+    await this.flushed();
+    if (this.#files.active.id <= this.#lastRecovered) await this.#files.rotate(0);
+    while (must(this.#files.segments[0], 'raft log: a segment').id <= this.#lastRecovered) {
+      const oldest = must(this.#files.segments[0], 'raft log: a segment').id;
+      for (const { index, slots } of liveIn(this.#regions.values(), oldest) ?? []) {
+        await this.#rewrite(oldest, index, slots);
+      }
+      await this.flushed();
+      await this.#dropOldest();
+    }
+    // Recovery has skipped the files without any readable batch.
+    await this.#files.removeBefore(this.#lastRecovered);
+    await this.#extent.write();
+  }
+
+  async #dropOldest(): Promise<void> {
+    await this.#extent.write(must(this.#files.segments[1], 'raft log: the active segment cannot be dropped').id);
+    await this.#files.dropOldest();
+  }
+
+  /** The sequence number of the last durable batch. It only decreases if the log loses batches. */
+  get syncedSequence(): number {
+    return this.#syncedSequence;
   }
 
   /** Returns the regions that have entries or state. */
@@ -262,6 +336,7 @@ export class RaftLog {
     await writeDurably(segment.file, block, segment.writeOffset);
     segment.writeOffset += length;
     this.#syncedSequence = sequence;
+    this.#extent.synced(sequence);
     if (segment.writeOffset * 2 > segment.sizeBytes) this.#files.prepareNext();
     this.cache.evict(this.#syncedSequence);
   }
@@ -333,7 +408,7 @@ export class RaftLog {
       await this.flushed();
       const left = liveIn(this.#regions.values(), oldest);
       assert(left?.length === 0, 'raft log: a segment to be dropped holds live entries');
-      await this.#files.dropOldest();
+      await this.#dropOldest();
     }
     return [];
   }
@@ -387,6 +462,7 @@ export class RaftLog {
     this.#files.giveUp();
     if (this.#flushing) await new Promise<void>((resolve) => this.#idle.push(resolve));
     this.#failure ??= new RaftLogError('KV:RaftLog:Closed', `${this.#directory}: the raft log is closed`);
+    await this.#extent.close();
     await this.#files.close();
   }
 }

@@ -1,18 +1,21 @@
 /**
  * Raft log recovery: reads every segment in order and rebuilds the index of each region.
  *
- * - A torn last batch (a power loss during its write, so it was never acknowledged) is dropped with a warning.
+ * - A torn last batch (a power loss during its write, so it was never acknowledged) is dropped with a warning. An
+ *   unreadable last batch counts as torn unless `EXTENT` records it as synced, or all its sectors were written.
  * - A trailing segment that is empty or has no header yet (it was preallocated) is reused.
  * - Anything else is corruption: an unreadable batch followed by a readable one, a missing segment, or a gap in a
- *   region's entries. The log then fails to open, and the error names the file and offset. `inspect.ts` instead
- *   collects every error and continues.
+ *   region's entries. The error names the file and offset. If the caller collects the errors instead of throwing them,
+ *   recovery continues and keeps everything that is readable.
  */
 import { copyBytes, type Logger } from '@tessera/base';
 import type { Disk } from '@tessera/env';
+import { readExtent } from './extent.ts';
 import {
   ALIGNMENT,
   alignUp,
   BATCH_HEADER_BYTES,
+  BATCH_MAGIC,
   corruption,
   decodeBatchHeader,
   decodeSegmentHeader,
@@ -20,6 +23,7 @@ import {
   RaftLogError,
   type SegmentHeader,
   segmentFileName,
+  ZERO_FILLED_OFFSET,
 } from './format.ts';
 import { ITEM, readPayload } from './items.ts';
 import { type BatchPlace, RegionIndex, type Slot } from './region-index.ts';
@@ -32,6 +36,8 @@ export interface RecoveredSegment extends SegmentHeader {
 
 export interface Recovered {
   readonly regions: Map<number, RegionIndex>;
+  /** For regions whose entries corruption has interrupted: the runs of entries before the last one, which is indexed. */
+  readonly earlierRuns: Map<number, Slot[][]>;
   /** Oldest first. */
   readonly segments: RecoveredSegment[];
   /** Trailing files without a valid header, which must be prepared again. */
@@ -66,6 +72,8 @@ interface Draft {
 interface SegmentEnd extends Place {
   /** The bytes at this position are neither zeros nor left over from an earlier use of the file. */
   readonly torn: boolean;
+  /** All sectors of the unreadable batch at this position were written, so no power loss has torn it. */
+  readonly isComplete: boolean;
 }
 
 export async function recover(
@@ -78,29 +86,43 @@ export async function recover(
   const replay = new Replay(onDamage);
   const segments: RecoveredSegment[] = [];
   const unused: number[] = [];
+  const extent = await readExtent(disk, directory);
+  const pathOf = (id: number): string => `${directory}/${segmentFileName(id)}`;
+  if (extent !== undefined && extent.firstSegment < (ids[0] ?? Number.POSITIVE_INFINITY)) {
+    replay.damaged(corruption(pathOf(extent.firstSegment), 0, 'segment is missing'));
+  }
   for (const [position, id] of ids.entries()) {
-    const file = `${directory}/${segmentFileName(id)}`;
+    const file = pathOf(id);
     const before = ids[position - 1];
     if (before !== undefined && id !== before + 1) {
-      replay.damaged(corruption(`${directory}/${segmentFileName(before + 1)}`, 0, 'segment is missing'));
+      replay.damaged(corruption(pathOf(before + 1), 0, 'segment is missing'));
     }
     const bytes = await disk.readFile(file);
-    const header = decodeSegmentHeader(file, bytes);
+    const stored = decodeSegmentHeader(file, bytes);
     // A recycled file keeps its old header until the new one is written.
-    if (header === undefined || header.id !== id) {
-      replay.checkUnused(file, bytes);
+    const header = stored?.id === id ? stored : replay.lostHeader(file, id, bytes);
+    if (header === undefined) {
       unused.push(id);
       continue;
     }
     if (unused.length > 0) {
-      replay.damaged(corruption(`${directory}/${segmentFileName(id - 1)}`, 0, 'unreadable segment header'));
+      replay.damaged(corruption(pathOf(id - 1), 0, 'unreadable segment header'));
       unused.length = 0;
     }
     segments.push({ ...header, writeOffset: replay.segment(file, header, bytes), sizeBytes: bytes.length });
   }
-  const torn = replay.end?.torn === true ? { file: replay.end.file, offset: replay.end.offset } : undefined;
+  const { end, nextSequence } = replay;
+  const synced = extent?.sequence ?? 0;
+  const isLost = synced >= nextSequence || end?.isComplete === true;
+  if (isLost) {
+    const file = end?.file ?? pathOf(ids[0] ?? extent?.firstSegment ?? 1);
+    replay.damaged(corruption(file, end?.offset ?? 0, `batch ${nextSequence} was written but is unreadable`));
+  }
+  const torn = end?.torn === true && !isLost ? { file: end.file, offset: end.offset } : undefined;
   if (torn !== undefined) log.warn?.('raft log: dropped a torn batch at the end', torn);
-  return { regions: replay.regions(directory), segments, unused, nextSequence: replay.nextSequence, torn };
+  // Sequence numbers are not reused, and the gap keeps the loss visible until the owner has dealt with it.
+  const next = isLost ? Math.max(nextSequence, synced) + 1 : nextSequence;
+  return { ...replay.regions(directory), segments, unused, nextSequence: next, torn };
 }
 
 class Replay {
@@ -109,6 +131,8 @@ class Replay {
   /** The expected sequence number of the next batch. Undefined accepts any. */
   #expected: number | undefined;
   nextSequence = 1;
+  /** The sequence numbers at which batches may be missing. */
+  readonly #losses: number[] = [];
   /** The end of the last segment that contains a batch. */
   end: SegmentEnd | undefined;
 
@@ -118,6 +142,7 @@ class Replay {
 
   damaged(damage: RaftLogError): void {
     this.#onDamage(damage);
+    this.#losses.push(this.nextSequence);
     this.#expected = undefined;
   }
 
@@ -133,6 +158,11 @@ class Replay {
         offset = next;
         continue;
       }
+      if (batch.sequence !== this.nextSequence && this.#isMisplaced(bytes, offset, header.nonce, batch.sequence)) {
+        this.damaged(corruption(file, offset, `expected batch ${this.nextSequence} but found batch ${batch.sequence}`));
+        offset += ALIGNMENT;
+        continue;
+      }
       this.#checkSequence(file, offset, batch.sequence);
       const end = offset + BATCH_HEADER_BYTES + batch.payloadBytes;
       const place = { segment: header.id, offset, bytes: end - offset, sequence: batch.sequence };
@@ -141,8 +171,10 @@ class Replay {
       this.nextSequence = batch.sequence + 1;
       this.#expected = this.nextSequence;
     }
-    if (offset > HEADER_BYTES || this.end === undefined || looksLikeBatch(bytes, offset, header.nonce)) {
-      this.end = { file, offset, torn: looksLikeBatch(bytes, offset, header.nonce) };
+    const isComplete = isCompleteBatch(bytes, offset, header.nonce, this.nextSequence);
+    const torn = isComplete || looksLikeBatch(bytes, offset, header.nonce) || hasOrphanedSectors(bytes, offset);
+    if (offset > HEADER_BYTES || this.end === undefined || torn) {
+      this.end = { file, offset, torn, isComplete };
     }
     return offset;
   }
@@ -150,15 +182,24 @@ class Replay {
   /**
    * A segment receives batches only after its header is synced. A file without a valid header can therefore contain
    * only batches from an earlier use, with lower sequence numbers. A higher one shows that the header was lost, and
-   * acknowledged entries with it.
+   * the header is then rebuilt from that batch. Returns undefined for an unused file.
    */
-  checkUnused(file: string, bytes: Uint8Array): void {
+  lostHeader(file: string, id: number, bytes: Uint8Array): SegmentHeader | undefined {
     for (let at = HEADER_BYTES; at + BATCH_HEADER_BYTES <= bytes.length; at += ALIGNMENT) {
       const batch = decodeBatchHeader(bytes, at, undefined);
-      if (batch === undefined || batch.sequence < (this.#expected ?? 0)) continue;
+      if (batch === undefined || batch.sequence < this.nextSequence) continue;
       this.damaged(corruption(file, 0, 'unreadable segment header'));
-      return;
+      return { id, nonce: new DataView(bytes.buffer, bytes.byteOffset + at).getBigUint64(8, true) };
     }
+    return undefined;
+  }
+
+  /** Whether a misdirected write has put this batch here. Replaying it out of order would undo or hide other changes. */
+  #isMisplaced(bytes: Uint8Array, offset: number, nonce: bigint, sequence: number): boolean {
+    if (sequence < this.nextSequence) return true;
+    const next = nextBatch(bytes, offset, nonce);
+    const following = next === undefined ? undefined : decodeBatchHeader(bytes, next, nonce)?.sequence;
+    return following !== undefined && following >= this.nextSequence && following < sequence;
   }
 
   /** A gap in the sequence numbers means that a batch in between is unreadable. */
@@ -220,25 +261,38 @@ class Replay {
     });
   }
 
-  regions(directory: string): Map<number, RegionIndex> {
+  /**
+   * Whether `next` may not continue `last` although its index does. A lost batch between them may have overwritten
+   * `last`, unless both have the same term.
+   */
+  #mayBeUnrelated(last: Slot, next: Slot): boolean {
+    if (last.term === next.term) return false;
+    return this.#losses.some((sequence) => last.place.sequence < sequence !== next.place.sequence < sequence);
+  }
+
+  regions(directory: string): Pick<Recovered, 'regions' | 'earlierRuns'> {
     const regions = new Map<number, RegionIndex>();
+    const earlierRuns = new Map<number, Slot[][]>();
+    const gaps: RaftLogError[] = [];
     for (const [id, draft] of this.#drafts) {
       let region = new RegionIndex(id);
+      let last: Slot | undefined;
       for (const slot of [...draft.slots.values()].sort((a, b) => a.index - b.index)) {
-        const last = region.lastIndex;
-        if (last !== undefined && slot.index !== last + 1) {
-          this.damaged(
-            new RaftLogError('KV:RaftLog:Corruption', `${directory}: region ${id} is missing entry ${last + 1}`),
-          );
+        if (last !== undefined && (slot.index !== last.index + 1 || this.#mayBeUnrelated(last, slot))) {
+          const text = `${directory}: region ${id} is missing entry ${last.index + 1}`;
+          if (slot.index !== last.index + 1) gaps.push(new RaftLogError('KV:RaftLog:Corruption', text));
+          earlierRuns.set(id, [...(earlierRuns.get(id) ?? []), [...region.slots()]]);
           region = new RegionIndex(id);
         }
         region.append(slot);
+        last = slot;
       }
       region.state = draft.state;
       region.statePlace = draft.statePlace;
       regions.set(id, region);
     }
-    return regions;
+    for (const gap of gaps) this.#onDamage(gap);
+    return { regions, earlierRuns };
   }
 }
 
@@ -255,4 +309,41 @@ function looksLikeBatch(bytes: Uint8Array, offset: number, nonce: bigint): boole
   if (offset + 16 > bytes.length) return false;
   const data = new DataView(bytes.buffer, bytes.byteOffset + offset, 16);
   return data.getBigUint64(8, true) === nonce;
+}
+
+const ZEROS = new Uint8Array(64 << 10);
+
+function isZero(bytes: Uint8Array): boolean {
+  for (let at = 0; at < bytes.length; at += ZEROS.length) {
+    const chunk = bytes.subarray(at, at + ZEROS.length);
+    if (Buffer.compare(chunk, ZEROS.subarray(0, chunk.length)) !== 0) return false;
+  }
+  return true;
+}
+
+/** Returns whether a zero-filled file has later sectors of a batch whose first sector was not written. */
+function hasOrphanedSectors(bytes: Uint8Array, offset: number): boolean {
+  const rest = bytes.subarray(offset);
+  return bytes[ZERO_FILLED_OFFSET] === 1 && isZero(rest.subarray(0, ALIGNMENT)) && !isZero(rest);
+}
+
+/**
+ * Returns whether `offset` holds a batch that was written completely. A disk writes each sector atomically, and in a
+ * zero-filled file an unwritten sector is all zeros. A recycled file gives no such evidence, and neither does an
+ * encrypted one, whose unwritten sectors read as noise.
+ */
+function isCompleteBatch(bytes: Uint8Array, offset: number, nonce: bigint, sequence: number): boolean {
+  if (offset + ALIGNMENT > bytes.length) return false;
+  const data = new DataView(bytes.buffer, bytes.byteOffset + offset, BATCH_HEADER_BYTES);
+  // Corruption may have hit the nonce.
+  const isNext = data.getUint32(0, true) === BATCH_MAGIC && data.getBigUint64(16, true) === BigInt(sequence);
+  if (!isNext && data.getBigUint64(8, true) !== nonce) return false;
+  const end = alignUp(offset + BATCH_HEADER_BYTES + data.getUint32(24, true));
+  // The first sector is written, so a length that the writer cannot have chosen is corrupt.
+  if (end > bytes.length || end === offset + ALIGNMENT) return true;
+  if (bytes[ZERO_FILLED_OFFSET] !== 1 || end === bytes.length) return false;
+  for (let at = offset + ALIGNMENT; at < end; at += ALIGNMENT) {
+    if (isZero(bytes.subarray(at, at + ALIGNMENT))) return false;
+  }
+  return isZero(bytes.subarray(end, end + ALIGNMENT));
 }

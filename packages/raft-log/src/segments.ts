@@ -12,6 +12,7 @@ import {
   decodeBatchHeader,
   encodeSegmentHeader,
   HEADER_BYTES,
+  parseSegmentFileName,
   RaftLogError,
   segmentFileName,
 } from './format.ts';
@@ -114,7 +115,7 @@ export class SegmentFiles {
    * Reads and verifies a batch. Rejects with Corruption if it is unreadable, or with Invalid if its segment was purged.
    */
   async readBatch(place: BatchPlace): Promise<Uint8Array> {
-    const segment = this.segments[place.segment - (this.segments[0]?.id ?? 0)];
+    const segment = this.segments.find(({ id }) => id === place.segment);
     if (segment === undefined) throw new RaftLogError('KV:RaftLog:Invalid', `segment ${place.segment} was purged`);
     const bytes = new Uint8Array(place.bytes);
     const read = segment.file.read(bytes, place.offset);
@@ -230,7 +231,7 @@ export class SegmentFiles {
     const file = await disk.open(path, 'reuse');
     try {
       const nonce = new DataView(random.fill(new Uint8Array(8)).buffer).getBigUint64(0);
-      await file.write(encodeSegmentHeader({ id, nonce }), 0);
+      await file.write(encodeSegmentHeader({ id, nonce }, used === undefined), 0);
       await file.sync();
       await disk.syncDirectory(directory);
       return { id, nonce, file, sizeBytes, writeOffset: HEADER_BYTES, reads: new Set() };
@@ -257,6 +258,15 @@ export class SegmentFiles {
     const name = `${segmentFileName(id)}${RECYCLED_SUFFIX}`;
     await disk.rename(this.#path(id), `${directory}/${name}`);
     this.#recycled.push(name);
+  }
+
+  /** Deletes the segment files below `id` that are not open. */
+  async removeBefore(id: number): Promise<void> {
+    const { disk, directory } = this.#options;
+    for (const name of await disk.list(directory)) {
+      if ((parseSegmentFileName(name) ?? id) < id) await disk.remove(`${directory}/${name}`);
+    }
+    await disk.syncDirectory(directory);
   }
 
   /** Deletes the files that were kept for reuse. */

@@ -223,7 +223,10 @@ test('raftstore: an uninitialized successor of a removed peer keeps its vote acr
   const candidates = leader.region.peers;
   const askedBy = async (candidate: MetaPeer | undefined): Promise<number | undefined> => {
     const { store } = stores.node(storeId);
-    receiveMessages(store, [voteRequest(1, must(candidate, 'a candidate'), { id: 900, storeId })]);
+    const request = voteRequest(1, must(candidate, 'a candidate'), { id: 900, storeId });
+    // A restarted store ignores another store until it has been greeted.
+    const greeting = Object.assign(new RaftMessage(), { fromPeer: request.fromPeer, toPeer: request.toPeer });
+    receiveMessages(store, [greeting, request]);
     await stores.settle();
     return store.peers.get(1)?.storage.hardState.vote;
   };

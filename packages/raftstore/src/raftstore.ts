@@ -32,6 +32,7 @@ import { SlowScore } from './common/slow-score.ts';
 import { PeerLifecycle } from './lifecycle/peer-lifecycle.ts';
 import { bootstrapRegion, restart } from './lifecycle/restart.ts';
 import { installSnapshot } from './lifecycle/snapshot-install.ts';
+import { Amnesia } from './liveness/amnesia.ts';
 import { Hibernation } from './liveness/hibernation.ts';
 import { Outbox } from './outbound/outbox.ts';
 import { SpareReplicas } from './outbound/spare-replicas.ts';
@@ -79,6 +80,7 @@ export class RaftStore {
   readonly splits: SplitCheck;
   readonly merging: Merging;
   readonly hibernation: Hibernation;
+  readonly amnesia: Amnesia;
   readonly others: OtherStores;
   readonly consistency: ConsistencyCheck;
   readonly repairs: Repairs;
@@ -130,6 +132,7 @@ export class RaftStore {
     this.splits = new SplitCheck(this);
     this.merging = new Merging(this);
     this.hibernation = new Hibernation(this);
+    this.amnesia = new Amnesia(this);
     this.consistency = new ConsistencyCheck(this);
     this.lifecycle = new PeerLifecycle(this);
     this.repairs = new Repairs(this, options.transport);
@@ -145,6 +148,7 @@ export class RaftStore {
       applies,
       this.#spares,
       this.repairs,
+      this.amnesia,
     ]);
   }
 
@@ -166,7 +170,7 @@ export class RaftStore {
    * Pass `restarted` also if the peer replaces one that has responded to messages, because that peer may have voted.
    */
   createPeer(peerId: number, region: Region, apply: ApplyState, restarted = false): Peer {
-    const known = restarted || this.raftLog.state(region.id) !== undefined;
+    const known = restarted || this.raftLog.state(region.id) !== undefined || this.amnesia.suspects(peerId);
     const storage: PeerStorage = new PeerStorage(this.raftLog, region.id, apply, confStateOf(region), {
       fetched: (reader) => {
         if (peer.destroyed || this.#stopped) return;
@@ -183,6 +187,7 @@ export class RaftStore {
     this.peers.set(region.id, peer);
     peer.keepTime(this.others);
     this.replicating.tell(peer);
+    this.amnesia.onPeerCreated(peer);
     if (peer.initialized) this.regions.add(peer);
     this.hibernation.awake.add(peer);
     this.markDirty(peer);

@@ -4,6 +4,7 @@ import type { SpacePlaceholder } from '@tessera/env';
 import type { Credentials } from '@tessera/grpc';
 import type { PdClient } from '@tessera/pd-client';
 import type { BootOptions } from './boot/boot.ts';
+import type { ClusterState } from './boot/cluster-state.ts';
 import type { StoreIdent } from './boot/store-ident.ts';
 import type { OnlineConfig } from './config/online-config.ts';
 import type { MemoryBudget } from './memory/memory-budget.ts';
@@ -25,6 +26,7 @@ export interface StoreContext extends BootOptions {
   /** Undefined when `security.users` is off. */
   readonly users: Users | undefined;
   readonly pd: PdClient;
+  readonly clusterState: ClusterState;
   readonly ident: StoreIdent;
   /** See `Established`. */
   readonly isRecovering: boolean;

@@ -21,6 +21,8 @@ export interface StoreOptions {
    * the start if the store runs API V2 and contains keys that were written with API V1.
    */
   readonly embedded?: { readonly onHiddenV1Data: () => void };
+  /** If the data is beyond repair, moves it aside and gets it again from the other stores. */
+  readonly replace?: boolean;
   readonly gitHash?: string;
   /** Returns the cumulative CPU time of the store's thread, which is reported to PD. */
   readonly cpuSeconds?: () => number;

@@ -2,21 +2,24 @@
  * Assembles a store. All dependencies are injected as ports and configuration, so that `main`, tests and the simulator
  * build it in the same way. Components start in TiKV's order and stop in reverse order.
  */
-import { describeError, Prng } from '@tessera/base';
+import { describeError, must, Prng } from '@tessera/base';
 import type { Env } from '@tessera/env';
 import type { GrpcServer } from '@tessera/grpc';
 import { openProfiling, type Profiling } from '@tessera/profiling';
 import { Recovery, takeStoreReads } from '@tessera/raftstore';
 import { openRangeBalance } from './balance/range-balance.ts';
 import { settleApi } from './boot/api-version.ts';
-import { type BootOptions, describeStore, establishIdent, joinCluster, registeredStores } from './boot/boot.ts';
+import { type BootOptions, establishIdent, identForStartWithoutPd, registeredStores } from './boot/boot.ts';
+import { ClusterState } from './boot/cluster-state.ts';
 import { takeDirectory } from './boot/data-directory.ts';
 import { beginFirstRegion, untilLeadersKnown } from './boot/first-region.ts';
 import { listenGrpc, listenStatus, statusAddressOf, withPort } from './boot/listeners.ts';
+import { checkForOlderCopy, register, registerLate } from './boot/registration.ts';
+import { beginReplacement, decideReplacement, finishReplacement, isBeyondRepair } from './boot/replace.ts';
 import { StoreHeartbeat } from './boot/store-heartbeat.ts';
 import { writeIdent } from './boot/store-ident.ts';
 import { openTrust } from './boot/trust.ts';
-import { refuseTwin } from './boot/twin.ts';
+import { refuseTwin, refuseTwinAt } from './boot/twin.ts';
 import { openBuckets } from './buckets/open.ts';
 import { BusyKeys } from './busy-keys/busy-keys.ts';
 import { checkStoreConfig } from './config/config.ts';
@@ -34,6 +37,7 @@ import { openLoadSplit } from './load-split/open.ts';
 import { openLogBackup } from './log-backup/open-log-backup.ts';
 import { guardMemory, settleMemory } from './memory/memory.ts';
 import { BackgroundMetrics } from './metrics/background-metrics.ts';
+import { logLossMetrics } from './metrics/log-loss-metrics.ts';
 import { RaftMetrics } from './metrics/raft-metrics.ts';
 import { RequestMetrics } from './metrics/request-metrics.ts';
 import { StoreMetrics } from './metrics/store-metrics.ts';
@@ -46,8 +50,8 @@ import { RegionReporter } from './raft/region-reporter.ts';
 import { registerRegionService } from './raft/region-service.ts';
 import { type Replicated, replicate } from './raft/replicate.ts';
 import { ReplicationModes } from './raft/replication-mode.ts';
-import { reportedVersion } from './raft/reported-version.ts';
 import { StalePeers } from './raft/stale-peers.ts';
+import { knownStoreOf } from './raft/store-kinds.ts';
 import { openRangeDeleter } from './range-deletion/open-range-deleter.ts';
 import { registerRecovery } from './recovery/recover-data.ts';
 import { SelfRepair } from './repair/self-repair.ts';
@@ -91,6 +95,12 @@ export interface Store {
  */
 export async function createStore(env: Env, given: StoreConfig, options: StoreOptions = {}): Promise<Store> {
   checkStoreConfig(given);
+  const store = await openStore(env, given, options);
+  return store ?? must(await openStore(env, given, { ...options, replace: false }), 'the store has started');
+}
+
+/** Resolves with undefined if the data must be replaced, which the next start does. */
+async function openStore(env: Env, given: StoreConfig, options: StoreOptions): Promise<Store | undefined> {
   const log = env.log.child({ name: 'store' });
   const { config, budget } = settleMemory(env, given, log);
   await using parts = new AsyncDisposableStack();
@@ -102,14 +112,21 @@ export async function createStore(env: Env, given: StoreConfig, options: StoreOp
   }
   const { encryption, placeholder } = await takeDirectory(env, config, log, parts);
   const background = new BackgroundMetrics();
-  const trust = await openTrust(bootOptions, options.pdClient, parts, background);
-  const { certificates, pd } = trust;
+  const clusterState = await ClusterState.open(env.disk, config['storage.data-dir'], log);
+  parts.defer(() => clusterState.close());
+  const { facts } = clusterState;
+  const saved = options.pdClient === undefined ? await identForStartWithoutPd(bootOptions, facts) : undefined;
+  const trust = await openTrust(bootOptions, options.pdClient, parts, background, saved?.clusterId);
+  const { certificates, pd, isPdDown } = trust;
   const online = new OnlineConfig(config, env.memory?.totalBytes);
   const observers = new Observers();
   const stopTime = new StopTime(env.clock, () => online.current['server.graceful-shutdown-timeout']);
   const stopped = stopOf(observers);
-  const { ident: known, isRecovering } = await establishIdent(bootOptions, pd, env.disk);
-  await refuseTwin(bootOptions, trust, known);
+  const { ident: known, isRecovering } = isPdDown
+    ? { ident: must(saved, 'a store that starts without PD has an identity'), isRecovering: false }
+    : await establishIdent(bootOptions, pd, env.disk);
+  if (isPdDown) await refuseTwinAt(bootOptions, trust, known, facts.address);
+  else await refuseTwin(bootOptions, trust, known);
   const storeContext: StoreContext = {
     ...bootOptions,
     ...trust,
@@ -117,6 +134,7 @@ export async function createStore(env: Env, given: StoreConfig, options: StoreOp
     placeholder,
     options,
     online,
+    clusterState,
     ident: known,
     isRecovering,
     observers,
@@ -125,10 +143,30 @@ export async function createStore(env: Env, given: StoreConfig, options: StoreOp
     parts,
     stopTime,
   };
-  const stores = await registeredStores(bootOptions, pd);
-  const replication = await replicate(storeContext, stores);
+  const stores = isPdDown ? [] : await registeredStores(bootOptions, pd);
+  const isReplacing = await beginReplacement(storeContext);
+  let replication: Replicated;
+  try {
+    const context = isReplacing ? { ...storeContext, ident: { ...known, engineUsed: false } } : storeContext;
+    replication = await replicate(context, isPdDown ? facts.stores : stores.map(knownStoreOf));
+  } catch (error) {
+    if (!isBeyondRepair(error) || options.embedded !== undefined) throw error;
+    if (options.replace !== true) {
+      log.error?.('the data of this store cannot be opened; `tessera store --replace` gets it from the other stores');
+      throw error;
+    }
+    await decideReplacement(storeContext, error);
+    return undefined;
+  }
+  if (isReplacing) await finishReplacement(storeContext, replication.store);
+  if (isPdDown && facts.replication !== undefined) {
+    const groups = new Map(facts.replication.groups);
+    replication.store.replicating.switchTo({ ...facts.replication, groups, availableStores: new Set() });
+  }
+  await checkForOlderCopy(storeContext, replication.store, stores);
   const ident = { ...(await settleApi(replication, known, config, options)), engineUsed: true };
-  if (!known.engineUsed || known.api !== ident.api) await writeIdent(env.disk, config['storage.data-dir'], ident);
+  if (!known.engineUsed || isReplacing || known.api !== ident.api)
+    await writeIdent(env.disk, config['storage.data-dir'], ident);
   const service = buildService(storeContext, replication);
 
   const listener = await listenGrpc(env, config, certificates, (socket) => service.server.onSocket(socket));
@@ -149,16 +187,26 @@ export async function createStore(env: Env, given: StoreConfig, options: StoreOp
     online.chosen['server.status-addr'] = withPort(config['server.status-addr'], statusListener.port);
   }
 
-  const startSeconds = Math.floor(env.clock.wallMs() / 1000);
-  const version = { version: reportedVersion(stores), gitHash: options.gitHash ?? '' };
-  const store = describeStore(ident.storeId, config, { address, statusAddress }, startSeconds, version);
-  const joined = await joinCluster(bootOptions, pd, env.disk, ident, store);
-  await beginFirstRegion(env.disk, config, replication, joined);
+  const registrant = { store: replication.store, ident, address, statusAddress };
+  if (!isPdDown)
+    await beginFirstRegion(env.disk, config, replication, await register(storeContext, registrant, stores));
   const { heartbeat, space } = reporting;
   await space.start(parts);
   parts.defer(async () => heartbeat.close());
-  await heartbeat.start(bootOptions.signal);
-  await untilLeadersKnown(storeContext, replication);
+  if (isPdDown) {
+    const closing = new AbortController();
+    const registering = registerLate(storeContext, registrant, closing.signal).then(
+      () => heartbeat.start(closing.signal),
+      (error: unknown) => (closing.signal.aborted ? undefined : replication.store.fail(error)),
+    );
+    parts.defer(() => {
+      closing.abort();
+      return registering;
+    });
+  } else {
+    await heartbeat.start(bootOptions.signal);
+    await untilLeadersKnown(storeContext, replication);
+  }
   bootOptions.signal.throwIfAborted();
   service.context.health.serving = true;
   void stopped.then((error) => {
@@ -268,6 +316,7 @@ function startReporting(
   profiling: Profiling,
 ): Reporting {
   const { env, encryption, online, options, ident, log, pd, parts, observers, config, background } = storeContext;
+  const { clusterState } = storeContext;
   const { store, kv, engine } = replication;
   const { clock, tasks } = env;
   const admin = new RegionAdmin({ store, kv, pd, log: log.child({ name: 'region-admin' }) });
@@ -300,7 +349,16 @@ function startReporting(
     cpuSeconds: options.cpuSeconds,
     recovery: new Recovery(store),
     replication: new ReplicationModes(store, pd, log),
+    amnesia: store.amnesia,
+    onResponse: () => {
+      const { mode } = store.replicating;
+      void clusterState.update({
+        replication: mode && { state: mode.state, stateId: mode.stateId, groups: [...mode.groups] },
+        ...(!store.pause.active && !storeContext.isRecovering && { needsPd: undefined }),
+      });
+    },
     onTombstone: () => {
+      void clusterState.update({ needsPd: 'it was removed from the cluster' });
       log.error?.('PD has removed this store: it stops serving', { store: ident.storeId });
       service.context.health.serving = false;
       store.close();
@@ -310,6 +368,7 @@ function startReporting(
   });
   const memory = guardMemory(env, storeContext.budget, online, replication, log);
   parts.defer(async () => memory?.close());
+  background.more.push(() => logLossMetrics(store.amnesia));
   const raft = new RaftMetrics();
   observers.add(raft);
   const safeTs = (regionId: number): bigint => service.context.txn.safeTs(regionId);

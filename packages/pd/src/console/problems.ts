@@ -105,6 +105,7 @@ function storeProblems(pd: PdContext, store: StoreRow): Problem[] {
       link: `#/slow?store=${store.id}`,
     });
   }
+  if (!away) problems.push(...logLossProblems(pd, store.id, name));
   return problems;
 }
 
@@ -126,6 +127,22 @@ function corruptionProblems(pd: PdContext, { id }: StoreRow, name: string, link:
   if (corruptFiles === 0) return [];
   const what = `${name} has found and replaced ${count(corruptFiles, 'corrupt file')} since it started.`;
   return [{ level: 'warn', what, todo: `Check its disk, and run: tessera ctl store scrub ${id}`, link }];
+}
+
+/** Stores report these counts among the named values of their heartbeats. */
+function logLossProblems(pd: PdContext, storeId: number, name: string): Problem[] {
+  const values = pd.cluster.stores.get(storeId)?.stats?.opLatencies ?? [];
+  const valueFor = (wanted: string): number => Number(values.find(({ key }) => key === wanted)?.value ?? 0);
+  const link = `#/regions?store=${storeId}`;
+  const recovering = valueFor('raft-log-recovering-peers');
+  if (recovering > 0) {
+    const what = `${name} may have lost raft log entries: ${count(recovering, 'replica')} cannot vote yet.`;
+    const todo = 'They recover automatically when all other replicas are reachable. Start any store that is down.';
+    return [{ level: 'warn', what, todo, link }];
+  }
+  if (valueFor('raft-log-losses') === 0) return [];
+  const what = `${name} has recovered from a corrupt raft log or an older copy of its directory.`;
+  return [{ level: 'info', what, todo: 'Its log names the cause. Check its disk.', link }];
 }
 
 function leavingProblem(name: string, { leaving, regions }: StoreRow, link: string): Problem {

@@ -181,7 +181,13 @@ export class Merging {
     const entries = source.raft.entries(merge.minIndex, merge.commit + 1);
     // The entries are being read from disk. The next check retries.
     if (entries === 'fetching') return;
-    assert(entries !== 'compacted', 'entries that CommitMerge must carry were compacted');
+    // Only a repair of this store's raft log drops these entries. A leader on another store can still propose them.
+    if (entries === 'compacted') {
+      const other = target.region.peers.find(({ id }) => id !== target.peerId && target.raft.caughtUp(id));
+      if (other !== undefined) target.raft.transferLeader(other.id);
+      this.#store.activate(target);
+      return;
+    }
     assert(entries.at(-1)?.index === merge.commit, 'CommitMerge must carry all entries up to PrepareMerge');
     const commitMerge = { source: source.region, commit: merge.commit, entries };
     const request = { cmdType: AdminCmdType.CommitMerge, commitMerge };
@@ -209,6 +215,11 @@ export class Merging {
     }
     source.confirmMerge(target.region);
     this.#sources.add(source);
+    // A source that has lost entries may lack the start that CommitMerge relies on. A snapshot of the target replaces it.
+    const base = (request.entries[0]?.index ?? 0) - 1;
+    if (source.raft.hasAmnesia && source.raft.committed < base) {
+      throw new UnknownEntryError(`its merge source ${source.region.id} has lost entries up to ${base}`);
+    }
     this.#waiting.set(target, request);
     this.#catchUp(source, request);
     return undefined;
@@ -225,6 +236,7 @@ export class Merging {
 
   #catchUp(source: Peer, { commit, entries }: CommitMergeRequest): void {
     if (source.installing || source.raft.committed >= commit) return;
+    if (source.raft.lastIndex + 1 < (entries[0]?.index ?? 0)) return;
     if (source.raft.takeCommitted(entries)) this.#store.activate(source);
   }
 

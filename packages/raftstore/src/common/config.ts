@@ -107,6 +107,8 @@ export interface RaftstoreConfig {
    * because only one of them may have all entries that another has applied. Client requests are rejected.
    */
   readonly isRecovering: boolean;
+  /** Continues with what a corrupt or older raft log holds, without waiting for other replicas. Writes may be lost. */
+  readonly acceptsLogLoss: boolean;
 }
 
 const MIB = 1024 * 1024;
@@ -162,6 +164,7 @@ export const DEFAULT_RAFTSTORE_CONFIG: RaftstoreConfig = {
   maxPeerDownMs: 600_000,
   memtablesMax: 8,
   isRecovering: false,
+  acceptsLogLoss: false,
 };
 
 export function electionMsOf({ electionTicks, tickMs }: RaftstoreConfig): number {

@@ -114,6 +114,8 @@ export interface Observer {
   mergeOver?(regionId: number): void;
   /** An entry was applied on this store. The simulator's checkers use this. */
   applied?(regionId: number, entry: Entry): void;
+  /** The store has detected that its raft log lacks batches that were durable (`amnesia.ts`). */
+  logLost?(cause: 'corrupt-log' | 'older-copy', evidence: string): void;
   /** The store has stopped after a disk failure or a violated invariant, and serves no more requests. */
   failed?(error: unknown): void;
 }

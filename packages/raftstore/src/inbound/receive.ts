@@ -13,6 +13,7 @@ import type { Merging } from '../admin/merging.ts';
 import { heard } from '../admin/region-stats.ts';
 import type { ApplyQueue } from '../apply/apply-queue.ts';
 import type { PeerLifecycle } from '../lifecycle/peer-lifecycle.ts';
+import type { Amnesia } from '../liveness/amnesia.ts';
 import type { Hibernation } from '../liveness/hibernation.ts';
 import { termOf } from '../outbound/outbox.ts';
 import type { Peer } from '../peer/peer.ts';
@@ -27,6 +28,7 @@ import { classify } from './classify.ts';
 
 interface ReceivingStore extends TransferringStore {
   readonly applies: ApplyQueue;
+  readonly amnesia: Amnesia;
   readonly hibernation: Hibernation;
   readonly lifecycle: Pick<PeerLifecycle, 'destroy'>;
   readonly merging: Merging;
@@ -62,7 +64,11 @@ function receive(store: ReceivingStore, message: RaftMessage): void {
   store.hibernation.heard(fromPeer.storeId);
   store.space.heard(fromPeer.storeId, message.diskUsage);
   if (regionId === 0) store.hibernation.onStoreMessage(message);
-  if (regionId === 0 || store.ending.has(regionId)) return;
+  if (regionId === 0) {
+    const isResponse = message.extraMsg?.type === ExtraMessageType.MsgHibernateResponse;
+    store.amnesia.onGreeting(fromPeer.storeId, message, isResponse);
+  }
+  if (regionId === 0 || store.ending.has(regionId) || !store.amnesia.admits(fromPeer.storeId)) return;
   if (message.mergeTarget !== undefined) {
     store.merging.onMerged(message);
     return;
@@ -135,7 +141,7 @@ function step(store: ReceivingStore, peer: Peer, envelope: RaftMessage): void {
   if (!peer.initialized && peer.storage.awaited.keeps(envelope, (key) => store.regions.find(key))) return;
   if (stepTransferHandshake(store, peer, message)) return;
   if (message.msgType === MessageType.MsgReadIndex && !checkLocks(store, peer, message)) return;
-  peer.raft.step(message);
+  if (peer.raft.step(message) === 'entries-lost') store.amnesia.onEntriesLost(peer);
   if (isMember && peer.isLeader && heard(peer, message.from, store.nowMs())) {
     store.observer.heartbeatDue?.(peer.region.id);
   }

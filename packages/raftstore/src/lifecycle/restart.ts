@@ -6,6 +6,7 @@ import { must } from '@tessera/base';
 import { WriteBatch } from '@tessera/engine';
 import type { Region } from '@tessera/proto/metapb';
 import { PeerState } from '@tessera/proto/raft_serverpb';
+import type { Amnesia } from '../liveness/amnesia.ts';
 import type { Hibernation } from '../liveness/hibernation.ts';
 import type { Peer } from '../peer/peer.ts';
 import type { ApplyState } from '../region/local-state.ts';
@@ -17,17 +18,19 @@ import {
   putRegionState,
 } from '../region/local-state.ts';
 import { peerOnStore } from '../region/region.ts';
+import { repairLog } from './log-repair.ts';
 import type { InstallingStore } from './snapshot-install.ts';
 import { resumeInstall } from './snapshot-install.ts';
 
 interface StartingStore extends InstallingStore {
+  readonly amnesia: Amnesia;
   readonly hibernation: Hibernation;
   createPeer(peerId: number, region: Region, apply: ApplyState): Peer;
 }
 
 /** Restores the store's regions. Rejects if required state is missing. */
 export async function restart(store: StartingStore): Promise<void> {
-  const stored = await loadRegions(store.engine);
+  const { regions: stored, corruption } = await repairLog(store, await loadRegions(store.engine));
   const broken = stored.filter(({ state }) => state === PeerState.Applying);
   const found = await store.snapshots.recover(
     broken.map(({ region, apply }) => ({
@@ -55,6 +58,7 @@ export async function restart(store: StartingStore): Promise<void> {
       resumeInstall(store, peer, must(found.get(region.id), 'an interrupted installation has its snapshot files'));
     } else campaignAlone(peer);
   }
+  store.amnesia.onRestored(corruption);
 }
 
 export async function bootstrapRegion(store: StartingStore, region: Region): Promise<void> {

@@ -22,6 +22,7 @@ interface Sender {
   readonly others: OtherStores;
   readonly replicating: Replicating;
   readonly hibernation: { readonly incarnation: number };
+  readonly amnesia: { greetingFor(storeId: number): Uint8Array };
   readonly stopped: boolean;
   readonly space: { readonly usage: DiskUsage };
   markDirty(peer: Peer): void;
@@ -187,6 +188,7 @@ export class Outbox {
     const times = { electionMs: electionMsOf(config), tickMs: config.tickMs, patienceMs: others.ownPatienceMs };
     out.extraCtx = encodeGreeting(times, others.ownPdLink);
     out.diskUsage = this.#store.space.usage;
+    out.startKey = this.#store.amnesia.greetingFor(storeId);
     this.#greeted.add(storeId);
     this.#push(storeId, out);
   }

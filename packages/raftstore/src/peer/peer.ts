@@ -549,7 +549,7 @@ export class Peer implements PeerState {
   }
 
   advanceApplied(index: number, term: number): void {
-    this.#apply = { ...this.#apply, applied: index };
+    this.#apply = { ...this.#apply, applied: index, appliedTerm: term };
     this.#appliedTerm = term;
   }
 

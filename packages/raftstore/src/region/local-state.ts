@@ -26,6 +26,8 @@ import { HardState } from '@tessera/raft';
 
 export interface ApplyState {
   readonly applied: number;
+  /** The term of the applied entry, stored as `commit_term`. It lets a peer continue without its raft log. */
+  readonly appliedTerm?: number | undefined;
   readonly truncatedIndex: number;
   readonly truncatedTerm: number;
 }
@@ -56,8 +58,13 @@ export function putRegionState(
 }
 
 export function putApplyState(batch: WriteBatch, regionId: number, state: ApplyState): void {
-  const { applied, truncatedIndex: index, truncatedTerm: term } = state;
-  const bytes = RaftApplyState.encode({ appliedIndex: applied, truncatedState: { index, term } });
+  const { applied, appliedTerm = 0, truncatedIndex: index, truncatedTerm: term } = state;
+  const bytes = RaftApplyState.encode({
+    appliedIndex: applied,
+    commitIndex: applied,
+    commitTerm: appliedTerm,
+    truncatedState: { index, term },
+  });
   batch.put(CF.raft, applyStateKey(regionId), bytes);
 }
 
@@ -124,6 +131,7 @@ export async function loadRegions(engine: KvEngine): Promise<StoredRegion[]> {
       const stored = bytes === undefined ? undefined : RaftApplyState.decode(bytes);
       const apply = {
         applied: stored?.appliedIndex ?? 0,
+        ...(stored !== undefined && stored.commitTerm > 0 && { appliedTerm: stored.commitTerm }),
         truncatedIndex: stored?.truncatedState?.index ?? 0,
         truncatedTerm: stored?.truncatedState?.term ?? 0,
       };

@@ -99,6 +99,7 @@ export class TestStores {
     const raftLog = await RaftLog.open(env, {
       directory: '/raft',
       segmentBytes: 1 << 20,
+      salvage: true,
       ...(config?.logBytesMax !== undefined && { purgeBytes: config.logBytesMax }),
     });
     const store = await RaftStore.open(env, {

@@ -31,6 +31,8 @@ export interface PreparationWorld {
   readonly clock: Clock;
   readonly store: RaftStore;
   readonly streams: Pick<PeerStreams, 'add' | 'delete'>;
+  /** Called whenever a snapshot of the volume may follow. */
+  readonly onPrepare?: () => void;
 }
 
 /** The metrics have TiKV's names. */
@@ -95,6 +97,7 @@ class VolumePreparation implements StreamReceiver {
     const { pause } = this.#world.store;
     const { ty, leaseInSeconds, regions } = pb.PrepareSnapshotBackupRequest.decode(bytes.slice());
     if (ty === UpdateLease) {
+      this.#world.onPrepare?.();
       this.#send({ ty: UpdateLeaseResult, lastLeaseIsValid: pause.extend(leaseInSeconds * 1000) });
     } else if (ty === WaitApply) {
       for (const region of regions) this.#wait(region);

@@ -9,8 +9,10 @@ import type { Credentials } from '@tessera/grpc';
 import { PdClient, type PdClientOptions, PdError } from '@tessera/pd-client';
 import * as metapb from '@tessera/proto/metapb';
 import * as pdpb from '@tessera/proto/pdpb';
+import { DRAutoSyncState } from '@tessera/proto/replication_modepb';
 import type { StoreConfig } from '../config/items.ts';
 import { gitHashForPd } from '../raft/store-kinds.ts';
+import type { ClusterFacts } from './cluster-state.ts';
 import { readIdent, regionOf, StoreError, type StoreIdent, writeIdent } from './store-ident.ts';
 
 export interface BootOptions {
@@ -25,7 +27,7 @@ export interface BootOptions {
  * Retries `call` every `pd.retry-interval`, up to `pd.retry-max-count` times, while PD is unreachable. Any response
  * from PD is final. Aborting the startup cancels the wait immediately, even during a call.
  */
-async function retryWhilePdIsDown<T>(
+export async function retryWhilePdIsDown<T>(
   options: BootOptions,
   what: string,
   call: (abortable: { readonly signal: AbortSignal }) => Promise<T>,
@@ -37,8 +39,7 @@ async function retryWhilePdIsDown<T>(
     try {
       return await call({ signal });
     } catch (error) {
-      const mayPass = error instanceof PdError && (error.kind === 'unavailable' || error.kind === 'deadline');
-      if (!mayPass || attempt >= attemptsMax) throw error;
+      if (!isPdUnreachable(error) || attempt >= attemptsMax) throw error;
       if ((attempt - 1) % config['pd.retry-log-every'] === 0) {
         log.warn?.(`${what}: PD is unreachable, retrying`, { attempt, endpoints: config['pd.endpoints'], error });
       }
@@ -47,19 +48,61 @@ async function retryWhilePdIsDown<T>(
   }
 }
 
-export function connectPd(
+export function isPdUnreachable(error: unknown): boolean {
+  return error instanceof PdError && (error.kind === 'unavailable' || error.kind === 'deadline');
+}
+
+/** With two attempts, a store that can start without PD waits for about four seconds, which covers a PD election. */
+const RETRIES_BEFORE_STARTING_ALONE = 1;
+
+/** If `knownClusterId` is given and PD is unreachable, returns a client that connects later. */
+export async function connectPd(
   options: BootOptions,
   credentials: Credentials,
   onCall: PdClientOptions['onCall'],
-): Promise<PdClient> {
+  knownClusterId: bigint | undefined,
+): Promise<{ readonly pd: PdClient; readonly isPdDown: boolean }> {
   const { env, config, log } = options;
-  const endpoints = config['pd.endpoints'];
+  const clientOptions = { endpoints: config['pd.endpoints'], ...credentials, onCall, callerId: 'tikv-store' };
   // The timeout is short, so that the retries happen in `retryWhilePdIsDown`, which counts and logs them.
   const timeoutMs = 2000;
   const pdEnv = { ...env, log: log.child({ name: 'pd-client' }) };
-  return retryWhilePdIsDown(options, 'connect', (abortable) =>
-    PdClient.connect(pdEnv, { endpoints, ...credentials, onCall, callerId: 'tikv-store' }, { ...abortable, timeoutMs }),
-  );
+  const retries = knownClusterId === undefined ? config['pd.retry-max-count'] : RETRIES_BEFORE_STARTING_ALONE;
+  try {
+    const limited = { ...options, config: { ...config, 'pd.retry-max-count': retries } };
+    const pd = await retryWhilePdIsDown(limited, 'connect', (abortable) =>
+      PdClient.connect(pdEnv, clientOptions, { ...abortable, timeoutMs }),
+    );
+    return { pd, isPdDown: false };
+  } catch (error) {
+    if (knownClusterId === undefined || !isPdUnreachable(error)) throw error;
+    log.warn?.('PD is unreachable: starting with the saved cluster state, and registering when PD returns');
+    return { pd: PdClient.create(pdEnv, { ...clientOptions, clusterId: knownClusterId }), isPdDown: true };
+  }
+}
+
+/**
+ * Returns the store's identity if it may start while PD is down. It must have registered before under its present
+ * address, which is the only one at which the other stores can reach it.
+ */
+export async function identForStartWithoutPd(
+  { env, config, log }: BootOptions,
+  { address, replication, needsPd }: ClusterFacts,
+): Promise<StoreIdent | undefined> {
+  const ident = address === '' ? undefined : await readIdent(env.disk, config['storage.data-dir']);
+  if (ident === undefined || ident.region !== undefined || !ident.engineUsed) return undefined;
+  let reason = needsPd;
+  if (address !== (config['server.advertise-addr'] || config['server.addr']))
+    reason = `it was registered as ${address}`;
+  // A saved user list could contain tokens that were revoked while this store was down.
+  else if (config['security.users']) reason = 'security.users needs the current list of users';
+  // In any other state, PD may since have returned to synchronous replication, which this store would not enforce.
+  else if (replication !== undefined && replication.state !== DRAutoSyncState.SYNC) {
+    reason = 'DR auto-sync was not in the sync state';
+  }
+  if (reason === undefined) return ident;
+  log.info?.('this store cannot start without PD', { reason });
+  return undefined;
 }
 
 export interface Established {
@@ -96,7 +139,7 @@ export async function establishIdent(options: BootOptions, pd: PdClient, disk: D
   return { ident, isRecovering };
 }
 
-async function isSnapshotRecovering(options: BootOptions, pd: PdClient): Promise<boolean> {
+export async function isSnapshotRecovering(options: BootOptions, pd: PdClient): Promise<boolean> {
   try {
     const { marked } = await retryWhilePdIsDown(options, 'snapshot recovery mark', (abortable) =>
       pd.call(pdpb.PD.IsSnapshotRecovering, {}, abortable),

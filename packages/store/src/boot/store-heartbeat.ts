@@ -6,7 +6,7 @@ import { describeError, type Logger } from '@tessera/base';
 import type { Clock, Timer } from '@tessera/env';
 import { type PdClient, PdError } from '@tessera/pd-client';
 import * as pdpb from '@tessera/proto/pdpb';
-import { type Recovery, type SentSnapshot, SlowTrend, type StoreReads } from '@tessera/raftstore';
+import { type RaftStore, type Recovery, type SentSnapshot, SlowTrend, type StoreReads } from '@tessera/raftstore';
 import type { DiskGuard } from '../disk/disk-guard.ts';
 import type { BackgroundMetrics } from '../metrics/background-metrics.ts';
 import { hotPeers, queryStats } from '../raft/read-traffic.ts';
@@ -42,6 +42,12 @@ export interface StoreHeartbeatOptions {
   /** Executes PD's recovery plans for regions that have lost their quorum. */
   readonly recovery: Pick<Recovery, 'start'>;
   readonly replication: Pick<ReplicationModes, 'status' | 'obey' | 'isAwaited'>;
+  readonly amnesia: Pick<
+    RaftStore['amnesia'],
+    'position' | 'peerCount' | 'counts' | 'suspectsAllIds' | 'boundSuspectIds'
+  >;
+  /** Called after each successful heartbeat. */
+  onResponse(): void;
   /** Called when PD has permanently removed this store. */
   onTombstone(): void;
 }
@@ -63,6 +69,14 @@ const RECOVERY_MS = 60_000;
 
 /** The name under which the event loop's CPU usage is reported. TiKV reports its thread pools here. */
 const CPU_KEY = 'store-loop';
+
+/**
+ * PD returns a store's last statistics unchanged, so these entries of `op_latencies` work with any PD. The position lets
+ * the next start detect an older copy of the directory, and the console shows the replicas that are catching up.
+ */
+export const LOG_POSITION_KEY = 'raft-log-position';
+const AMNESIA_KEY = 'raft-log-recovering-peers';
+const LOSSES_KEY = 'raft-log-losses';
 
 export class StoreHeartbeat {
   sent = 0;
@@ -113,6 +127,9 @@ export class StoreHeartbeat {
       if (this.#report === storeReport) this.#report = undefined;
       if (recoveryPlan !== undefined) this.#executePlan(recoveryPlan);
       await replication.obey(replicationStatus);
+      this.#options.onResponse();
+      const { amnesia, pd } = this.#options;
+      if (amnesia.suspectsAllIds) amnesia.boundSuspectIds(await pd.allocId(1, { timeoutMs: this.intervalMs, signal }));
     } catch (error) {
       this.failed++;
       this.#onFailure(error);
@@ -156,7 +173,7 @@ export class StoreHeartbeat {
   }
 
   #stats(): pdpb.StoreStatsInit {
-    const { storeId, startSeconds, regions, snapshots, takeReads, space } = this.#options;
+    const { storeId, startSeconds, regions, snapshots, takeReads, space, amnesia } = this.#options;
     const last = this.#reported;
     const now = this.#written();
     this.#reported = now;
@@ -191,6 +208,11 @@ export class StoreHeartbeat {
       keysRead: reads.keysRead,
       queryStats: queryStats(reads),
       cpuUsages: cpuUsages(last, now),
+      opLatencies: [
+        { key: LOG_POSITION_KEY, value: amnesia.position },
+        { key: AMNESIA_KEY, value: amnesia.peerCount },
+        { key: LOSSES_KEY, value: amnesia.counts['corrupt-log'] + amnesia.counts['older-copy'] },
+      ],
       peerStats: hotPeers(reads, now.atSeconds - last.atSeconds),
       interval: { startTimestamp: last.atSeconds, endTimestamp: now.atSeconds },
     };

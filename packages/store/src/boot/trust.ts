@@ -15,25 +15,31 @@ export interface Trust {
   /** The credentials for connections to other servers. */
   readonly credentials: Credentials;
   readonly pd: PdClient;
+  /** PD was unreachable, and the store starts without it. */
+  readonly isPdDown: boolean;
   /** Undefined when `security.users` is off. */
   readonly users: Users | undefined;
 }
 
-/** `given` is an existing PD client, which the caller must close. */
+/** `given` is an existing PD client, which the caller must close. See `connectPd` for `knownClusterId`. */
 export async function openTrust(
   options: BootOptions,
   given: PdClient | undefined,
   parts: AsyncDisposableStack,
   background: BackgroundMetrics,
+  knownClusterId: bigint | undefined,
 ): Promise<Trust> {
   const { env, config, log } = options;
   const certificates = await Certificates.load({ ...env, log }, config);
   parts.defer(async () => certificates?.close());
   const token = await readClusterToken(env.disk, config['security.cluster-token-path']);
   const credentials = { tls: certificates && { material: certificates.material }, token };
-  const pd = given ?? (await connectPd(options, credentials, background.pdCall.bind(background)));
+  const { pd, isPdDown } =
+    given === undefined
+      ? await connectPd(options, credentials, background.pdCall.bind(background), knownClusterId)
+      : { pd: given, isPdDown: false };
   if (given === undefined) parts.defer(async () => pd.close());
   const users = await Users.open({ ...options, pd, credentials });
   parts.defer(async () => users?.close());
-  return { certificates, credentials, pd, users };
+  return { certificates, credentials, pd, isPdDown, users };
 }

@@ -17,16 +17,27 @@ import type { Trust } from './trust.ts';
 /** A stale address may belong to a machine that no longer exists. */
 const TIMEOUT_MS = 1000;
 
-/** Must be called before this store listens, so that it cannot detect itself. */
 export async function refuseTwin(
-  { env, config, log, signal }: BootOptions,
-  { pd, credentials }: Pick<Trust, 'pd' | 'credentials'>,
+  options: BootOptions,
+  trust: Pick<Trust, 'pd' | 'credentials'>,
   ident: StoreIdent,
 ): Promise<void> {
-  const text = await knownAddress(pd, ident.storeId, signal);
-  const address = parseAddress(text);
+  const { config, signal } = options;
+  const text = await knownAddress(trust.pd, ident.storeId, signal);
   // If another process listens on our own address, binding the port fails anyway.
-  if (address === undefined || text === (config['server.advertise-addr'] || config['server.addr'])) return;
+  if (text !== (config['server.advertise-addr'] || config['server.addr']))
+    await refuseTwinAt(options, trust, ident, text);
+}
+
+/** If `text` can be this store's own address, call it before the store listens, so that it cannot detect itself. */
+export async function refuseTwinAt(
+  { env, config, log, signal }: BootOptions,
+  { credentials }: Pick<Trust, 'credentials'>,
+  ident: StoreIdent,
+  text: string,
+): Promise<void> {
+  const address = parseAddress(text);
+  if (address === undefined) return;
   const { network, clock, tasks } = env;
   const client = new GrpcClient({ network, clock, tasks, log, ...address, ...credentials });
   const options = { timeoutMs: TIMEOUT_MS, signal };

@@ -221,6 +221,11 @@ export const ITEMS = {
   'raft-engine.purge-threshold': size(1024 * MIB, 'Purge old segment files when the raft log exceeds this size.', {
     min: 2 * MIB,
   }),
+  'raft-engine.recovery-mode': text(
+    'tolerate-tail-corruption',
+    'What a store does with a corrupt or outdated raft log. By default it restores the entries from other replicas, and does not start if a region has none. With tolerate-any-corruption it continues at once and may lose acknowledged writes; use that for one start only. absolute-consistency is the same as the default.',
+    { oneOf: ['tolerate-tail-corruption', 'absolute-consistency', 'tolerate-any-corruption'] },
+  ),
   'raft-engine.memory-limit': size(64 * MIB, 'Size of the cache for raft log entries.', {
     min: 0,
   }),

@@ -103,7 +103,7 @@ function openImports(
 }
 
 function openBackups(
-  { env, online, ident, log, background }: StoreContext,
+  { env, online, ident, log, background, clusterState }: StoreContext,
   { store, kv, engine }: Replicated,
   { server, peerStreams, storages }: BulkParts,
 ): void {
@@ -133,6 +133,8 @@ function openBackups(
     flushCausalTs: async () => (api === 'V2' ? await timestamp() : undefined),
     streams: peerStreams,
   }).register(server);
-  registerVolumePreparation(server, { clock: env.clock, store, streams: peerStreams });
+  // A store that is restored from the snapshot must learn from PD that it is in snapshot recovery.
+  const onPrepare = (): void => void clusterState.update({ needsPd: 'its data may be from a volume snapshot' });
+  registerVolumePreparation(server, { clock: env.clock, store, streams: peerStreams, onPrepare });
   background.more.push(() => pauseMetrics(store.pause, env.clock.wallMs()));
 }

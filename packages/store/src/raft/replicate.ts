@@ -1,14 +1,14 @@
 /** Sets up replication at startup: the transport to other stores, and the regions of this store. */
 import { endsWithin } from '@tessera/env';
 import type { GrpcClient } from '@tessera/grpc';
-import { PdError } from '@tessera/pd-client';
-import type { Store } from '@tessera/proto/metapb';
 import type { RaftStore } from '@tessera/raftstore';
+import { isPdUnreachable } from '../boot/boot.ts';
+import type { KnownStore } from '../boot/cluster-state.ts';
 import { ImportFiles } from '../import/import-files.ts';
 import type { StoreContext } from '../store-context.ts';
 import { RaftTransport, type RaftTransportStats } from './raft-transport.ts';
 import { openReplication, type Replication } from './replication.ts';
-import { kindOfStore } from './store-kinds.ts';
+import { knownStoreOf } from './store-kinds.ts';
 
 export interface Replicated extends Replication {
   /** Returns a client of another store. */
@@ -23,16 +23,18 @@ const LOOKUP_MS = 2000;
 /** How long PD may take to confirm a known address before that address is used. */
 const REFRESH_MS = 500;
 
-/** `stores` are the stores that are registered with PD. */
-export async function replicate(storeContext: StoreContext, stores: readonly Store[]): Promise<Replicated> {
+/** `stores` are the stores that are registered with PD, or were when this store last reached it. */
+export async function replicate(storeContext: StoreContext, stores: readonly KnownStore[]): Promise<Replicated> {
   const { env, encryption, log, credentials, pd, options, parts } = storeContext;
   const { network, clock, tasks } = env;
   let raftstore: RaftStore | undefined;
-  const addresses = new Map(stores.map((store) => [store.id, store.peerAddress || store.address]));
+  const addresses = new Map(stores.map((store) => [store.id, store.address]));
   const lookUp = async (storeId: number): Promise<void> => {
     const { store } = await pd.getStore(storeId, { timeoutMs: LOOKUP_MS });
-    raftstore?.others.described(storeId, kindOfStore(store));
-    addresses.set(storeId, store.peerAddress || store.address);
+    const known = knownStoreOf(store);
+    raftstore?.others.described(storeId, known.kind);
+    addresses.set(storeId, known.address);
+    storeContext.clusterState.learnStore(known);
   };
   const addressOf = async (storeId: number): Promise<string> => {
     if (addresses.has(storeId)) {
@@ -52,7 +54,7 @@ export async function replicate(storeContext: StoreContext, stores: readonly Sto
   parts.defer(async () => transport.close());
   const parted = { ...storeContext, env: { ...env, disk: encryption.disk }, transport, engine: options.engine };
   const others = stores.filter(({ id }) => id !== storeContext.ident.storeId);
-  const otherStores = new Map(others.map((store) => [store.id, kindOfStore(store)]));
+  const otherStores = new Map(others.map((store) => [store.id, store.kind]));
   const directory = `${storeContext.config['storage.data-dir']}/import`;
   const imports = await ImportFiles.open(encryption.disk, directory, log.child({ name: 'import' }));
   parts.defer(async () => imports.close());
@@ -62,5 +64,5 @@ export async function replicate(storeContext: StoreContext, stores: readonly Sto
 }
 
 function ignoreUnreachable(error: unknown): void {
-  if (!(error instanceof PdError && (error.kind === 'unavailable' || error.kind === 'deadline'))) throw error;
+  if (!isPdUnreachable(error)) throw error;
 }

@@ -141,6 +141,7 @@ function raftLogOptions(config: StoreConfig) {
     segmentBytes: config['raft-engine.target-file-size'],
     purgeBytes: config['raft-engine.purge-threshold'],
     cacheBytes: config['raft-engine.memory-limit'],
+    salvage: true,
     freshSegment: config['security.encryption.data-encryption-method'] !== 'plaintext',
   };
 }
@@ -169,6 +170,7 @@ function raftstoreConfig(config: StoreConfig): Partial<RaftstoreConfig> {
     transferLagMax: config['raftstore.leader-transfer-max-log-lag'],
     logGcThreshold: config['raftstore.raft-log-gc-threshold'],
     logGcCountLimit: config['raftstore.raft-log-gc-count-limit'],
+    acceptsLogLoss: config['raft-engine.recovery-mode'] === 'tolerate-any-corruption',
     logBytesMax: config['raft-engine.purge-threshold'],
     logTrimBytes: config['raft-engine.purge-threshold'] / LOG_TRIM_SHARE,
     snapshotsMax: config['server.concurrent-send-snap-limit'],
@@ -202,7 +204,7 @@ async function checkEngineIdent(engine: KvEngine, ident: StoreIdent, dataDir: st
     if (ident.engineUsed) {
       throw new StoreError(
         'KV:Store:EngineLost',
-        `the data of store ${ident.storeId} is gone from ${dataDir}/db: restore it, or remove the store from PD and start with an empty directory`,
+        `the data of store ${ident.storeId} is gone from ${dataDir}/db: restore it, or start the store with --replace to get the data from the other stores`,
       );
     }
     const batch = new WriteBatch();

@@ -5,6 +5,7 @@
  */
 import type { Store } from '@tessera/proto/metapb';
 import type { StoreKind } from '@tessera/raftstore';
+import type { KnownStore } from '../boot/cluster-state.ts';
 
 /** TiKV reports the commit that it was built from as its git hash. Tessera's first release left the field empty. */
 const OURS = 'tessera';
@@ -16,4 +17,8 @@ export function gitHashForPd(gitHash: string): string {
 export function kindOfStore({ gitHash }: Pick<Store, 'gitHash'>): StoreKind {
   if (gitHash === '') return 'release1';
   return gitHash === OURS || gitHash.startsWith(`${OURS}-`) ? 'current' : 'tikv';
+}
+
+export function knownStoreOf(store: Store): KnownStore {
+  return { id: store.id, address: store.peerAddress || store.address, kind: kindOfStore(store) };
 }

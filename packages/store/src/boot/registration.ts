@@ -1,0 +1,100 @@
+/**
+ * Registers a store with PD once its data is open. A store that has started without PD does this in the background, and
+ * then repeats the checks that it had to skip. If one fails, the store stops with the error that its start would have had.
+ */
+import type * as metapb from '@tessera/proto/metapb';
+import type { RaftStore } from '@tessera/raftstore';
+import { reportedVersion } from '../raft/reported-version.ts';
+import { knownStoreOf } from '../raft/store-kinds.ts';
+import type { StoreContext } from '../store-context.ts';
+import {
+  type BootOptions,
+  describeStore,
+  isSnapshotRecovering,
+  joinCluster,
+  registeredStores,
+  retryWhilePdIsDown,
+} from './boot.ts';
+import { LOG_POSITION_KEY } from './store-heartbeat.ts';
+import { StoreError, type StoreIdent } from './store-ident.ts';
+import { refuseTwin } from './twin.ts';
+
+export interface Registrant {
+  readonly store: RaftStore;
+  readonly ident: StoreIdent;
+  readonly address: string;
+  readonly statusAddress: string;
+}
+
+/** Compares the data directory with what PD knows of this store. Call it before the first heartbeat. */
+export async function checkForOlderCopy(
+  context: StoreContext,
+  store: RaftStore,
+  stores: readonly metapb.Store[],
+): Promise<void> {
+  const { pd, ident, clusterState } = context;
+  const own = stores.find(({ id }) => id === ident.storeId);
+  // The PD of an embedded database shares its directory, so both are always copied together.
+  if (own === undefined || context.options.embedded !== undefined) return;
+  const { startSeconds } = clusterState.facts;
+  if (startSeconds > 0 && Number(own.startTimestamp) > startSeconds) {
+    store.amnesia.onOlderCopy(
+      `PD knows of a start at Unix time ${own.startTimestamp} that the directory does not record`,
+    );
+  }
+  const { stats } = await retryWhilePdIsDown(context, 'own store', (abortable) => pd.getStore(own.id, abortable));
+  const position = stats?.opLatencies.find(({ key }) => key === LOG_POSITION_KEY)?.value ?? 0;
+  store.amnesia.checkPosition(Number(position), 'PD');
+  // Registering replaces PD's evidence, so a loss must be on disk first.
+  if (store.amnesia.suspectsAllIds) await store.raftLog.flushed();
+}
+
+export async function register(
+  context: StoreContext,
+  { ident, address, statusAddress }: Registrant,
+  stores: readonly metapb.Store[],
+): Promise<StoreIdent> {
+  const { env, config, pd, options, clusterState } = context;
+  const previous = clusterState.facts.startSeconds;
+  const registered = Number(stores.find(({ id }) => id === ident.storeId)?.startTimestamp ?? 0);
+  // Each start has a later time than the last one, so that PD's record identifies it.
+  let startSeconds = Math.max(Math.floor(env.clock.wallMs() / 1000), previous + 1, registered + 1);
+  const others = stores.filter(({ id }) => id !== ident.storeId).map(knownStoreOf);
+  const isSaved = await clusterState.update({ startSeconds, stores: others.sort((a, b) => a.id - b.id) });
+  if (!isSaved && previous > 0) startSeconds = previous;
+  const version = { version: reportedVersion(stores), gitHash: options.gitHash ?? '' };
+  const meta = describeStore(ident.storeId, config, { address, statusAddress }, startSeconds, version);
+  try {
+    const joined = await joinCluster(context, pd, env.disk, ident, meta);
+    await clusterState.update({ address, needsPd: context.isRecovering ? 'snapshot recovery has begun' : undefined });
+    return joined;
+  } catch (error) {
+    if (error instanceof StoreError) await clusterState.update({ needsPd: error.message });
+    throw error;
+  }
+}
+
+/** Waits for PD without a limit. Resolves when the store is registered, and rejects if it must stop. */
+export async function registerLate(given: StoreContext, registrant: Registrant, signal: AbortSignal): Promise<void> {
+  const patient: Pick<BootOptions, 'config' | 'signal'> = {
+    config: { ...given.config, 'pd.retry-max-count': -1 },
+    signal,
+  };
+  const context = { ...given, ...patient };
+  const { pd, clusterState, log } = context;
+  try {
+    if (await isSnapshotRecovering(context, pd)) {
+      const text = 'PD is marked for snapshot recovery, but this store has started without PD: restart it';
+      throw new StoreError('KV:Store:SnapshotRecovery', text);
+    }
+    await refuseTwin(context, context, registrant.ident);
+    const stores = await registeredStores(context, pd);
+    await checkForOlderCopy(context, registrant.store, stores);
+    await register(context, registrant, stores);
+    log.info?.('PD is reachable, and the store has registered');
+  } catch (error) {
+    // A supervisor would otherwise restart the store without PD again and again.
+    if (!signal.aborted) await clusterState.update({ needsPd: clusterState.facts.needsPd ?? 'PD has rejected it' });
+    throw error;
+  }
+}
