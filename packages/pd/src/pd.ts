@@ -44,6 +44,8 @@ export interface Pd {
   /**
    * Allocates `count` consecutive timestamps for a client in the same process, and returns the first. Returns undefined
    * if the request would have to wait, in which case the client uses the Tso RPC.
+   *
+   * @internal
    */
   tryTimestamps(count: number): bigint | undefined;
   /** Closes open calls, persists all proposals and unlocks the data directory. Idempotent; never rejects. */

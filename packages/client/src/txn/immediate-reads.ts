@@ -12,8 +12,10 @@ import type { CallOptions, Router } from '../router.ts';
 import type { ImmediateScan, ScannedRows } from '../store-transport.ts';
 import type { ValueSlab } from '../value-slab.ts';
 
-/** Larger pages are read in the steps of the store's read pool. */
+/** Larger pages and batches are read in the steps of the store's read pool. */
 const ROWS_MAX = 256;
+const KEYS_MAX = 64;
+const BATCH_BYTES_MAX = 256 * 1024;
 /** Scanning this many rows takes as long as one point read. */
 const ROWS_PER_CALL = 8;
 
@@ -34,6 +36,25 @@ export class ImmediateReads {
     if (region === undefined || store === undefined) return 'declined';
     const value = store.get(region.context, key, ts);
     return typeof value === 'object' ? this.#slab.copy(value) : value;
+  }
+
+  /** Returns the values in the order of `keys`, or undefined if the store declines any of them. */
+  getAll(keys: readonly Uint8Array[], ts: bigint, options: CallOptions): (Uint8Array | undefined)[] | undefined {
+    if (keys.length === 0 || keys.length > KEYS_MAX) return undefined;
+    const region = this.#router.admitImmediate({ key: this.#keys.regionKey(keys[0] as Uint8Array) }, options);
+    const store = region && this.#router.map.stores.connection(region.leader.storeId)?.immediate?.(keys.length);
+    if (region === undefined || store === undefined) return undefined;
+    const values: (Uint8Array | undefined)[] = [];
+    let bytes = 0;
+    for (const key of keys) {
+      // The store declines a key that is not in the region of the first one.
+      const value = store.get(region.context, key, ts);
+      if (value === 'declined') return undefined;
+      bytes += value?.length ?? 0;
+      if (bytes > BATCH_BYTES_MAX) return undefined;
+      values.push(value && this.#slab.copy(value));
+    }
+    return values;
   }
 
   /** Reads one page of a forward scan, or returns undefined if the store declines. */

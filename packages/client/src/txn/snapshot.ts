@@ -55,6 +55,8 @@ export class Snapshot implements ReadMarks {
   async batchGet(keys: Iterable<Bytes>, options: ReadOptions = {}): Promise<(Uint8Array | undefined)[]> {
     CALL_OPTIONS.check('snapshot.batchGet', options);
     const storeKeys = Array.from(keys, (key) => this.#world.keys.storeKey(toBytes(key)));
+    const values = this.#immediate()?.getAll(storeKeys, this.ts, options);
+    if (values !== undefined) return values;
     const found = await this.getStoreKeys(storeKeys, this.#world.operation('batchGet', options));
     return storeKeys.map((key) => found.get(this.#world.keys.regionKey(key)));
   }

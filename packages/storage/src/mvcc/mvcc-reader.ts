@@ -80,7 +80,7 @@ function versionIn(row: NearRow): Version {
 /**
  * Builds a versioned key for a call that only borrows it. The buffer is reused, since most keys have the same length.
  */
-class KeyAt {
+export class KeyAt {
   #bytes = new Uint8Array(0);
 
   of(key: Uint8Array, ts: bigint): Uint8Array {

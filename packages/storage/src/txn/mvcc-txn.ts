@@ -14,13 +14,12 @@ import {
   type LockRecord,
   SharedLocks,
   TIMESTAMP_BYTES,
-  versionedKey,
   type WriteKind,
   type WriteRecord,
 } from '@tessera/codec';
 import { CF, type WriteBatch } from '@tessera/engine';
 import type { LockedKey } from '../mvcc/lock-scan.ts';
-import type { MvccReader } from '../mvcc/mvcc-reader.ts';
+import { KeyAt, type MvccReader } from '../mvcc/mvcc-reader.ts';
 import type { ConcurrencyManager, MemoryLock } from './concurrency-manager.ts';
 
 /** The store and region state that is available to an action, in addition to the data. */
@@ -62,6 +61,9 @@ interface ChangedLocks {
   readonly key: Uint8Array;
   readonly locks: SharedLocks | undefined;
 }
+
+/** The batch copies each key, so one buffer serves all of them. */
+const versioned = new KeyAt();
 
 export class MvccTxn {
   /** The transaction that the next change belongs to. ResolveLock handles several transactions in one command. */
@@ -184,23 +186,23 @@ export class MvccTxn {
   }
 
   putValue(key: Uint8Array, value: Uint8Array): void {
-    this.batch.put(CF.default, versionedKey(key, this.startTs), value);
+    this.batch.put(CF.default, versioned.of(key, this.startTs), value);
     this.#sizeBytes += key.length + TIMESTAMP_BYTES + value.length;
   }
 
   deleteValue(key: Uint8Array, startTs: bigint): void {
-    this.batch.delete(CF.default, versionedKey(key, startTs));
+    this.batch.delete(CF.default, versioned.of(key, startTs));
     this.#sizeBytes += key.length + TIMESTAMP_BYTES;
   }
 
   putWrite(key: Uint8Array, commitTs: bigint, write: WriteRecord): void {
     const value = encodeWriteRecord(write);
-    this.batch.put(CF.write, versionedKey(key, commitTs), value);
+    this.batch.put(CF.write, versioned.of(key, commitTs), value);
     this.#sizeBytes += key.length + TIMESTAMP_BYTES + value.length;
   }
 
   deleteWrite(key: Uint8Array, commitTs: bigint): void {
-    this.batch.delete(CF.write, versionedKey(key, commitTs));
+    this.batch.delete(CF.write, versioned.of(key, commitTs));
     this.#sizeBytes += key.length + TIMESTAMP_BYTES;
   }
 

@@ -23,7 +23,6 @@ const U64_MAX = 0xffff_ffff_ffff_ffffn;
 const NESTED: ReadonlyMap<string, MessageClass> = new Map<string, MessageClass>([
   ['regionEpoch', metapb.RegionEpoch],
   ['peer', metapb.Peer],
-  ['mutations', kvrpcpb.Mutation],
   ['forUpdateTsConstraints', kvrpcpb.PrewriteRequest_ForUpdateTSConstraint],
   ['txnInfos', kvrpcpb.TxnInfo],
   ['pairs', kvrpcpb.KvPair],
@@ -79,11 +78,7 @@ export class MessageConverter {
       return given;
     }
     if (typeof given !== 'object' || given === null) return undefined;
-    if (given instanceof Uint8Array) {
-      this.#bytes += given.length;
-      // The store expects plain arrays, whose `slice` copies. A Buffer's does not.
-      return given.constructor === Uint8Array ? given : new Uint8Array(given.buffer, given.byteOffset, given.length);
-    }
+    if (given instanceof Uint8Array) return this.#plain(given);
     if (Array.isArray(given)) return this.#list(name, given);
     if (name === 'context') return this.context(given);
     const type = name === 'ranges' ? this.#rangeClass : NESTED.get(name);
@@ -95,11 +90,28 @@ export class MessageConverter {
     if (this.#elements > ELEMENTS_MAX) return undefined;
     const list: unknown[] = [];
     for (let i = 0; i < given.length; i++) {
-      const value = this.#value(name, given[i]);
+      const value =
+        name === 'mutations' ? this.#mutation(given[i] as kvrpcpb.MutationInit) : this.#value(name, given[i]);
       if (value === undefined) return undefined;
       list.push(value);
     }
     return list;
+  }
+
+  /** A bulk load consists of little else, and converting by field name would be a twentieth of its cost. */
+  #mutation({ op = 0, key, value, assertion = 0 }: kvrpcpb.MutationInit): kvrpcpb.Mutation {
+    const mutation = new kvrpcpb.Mutation();
+    mutation.op = op;
+    if (key !== undefined) mutation.key = this.#plain(key);
+    if (value !== undefined) mutation.value = this.#plain(value);
+    mutation.assertion = assertion;
+    return mutation;
+  }
+
+  /** The store expects plain arrays, whose `slice` copies. A Buffer's does not. */
+  #plain(bytes: Uint8Array): Uint8Array {
+    this.#bytes += bytes.length;
+    return bytes.constructor === Uint8Array ? bytes : new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
   }
 
   /** Converts a context. The result is shared between requests and therefore frozen, like a context that the codec has cached. */
