@@ -2,6 +2,7 @@
  * A seeded history of client calls, which records every result and error. The two transports of an embedded database
  * must produce the same record. Timestamps differ between runs, so they are masked.
  */
+import { crc32 } from 'node:zlib';
 import { Prng, toHex } from '@tessera/base';
 import type { Client, Transaction } from '@tessera/client';
 
@@ -15,7 +16,7 @@ export async function recordHistory(db: Client, seed: number, steps: number): Pr
   const record: string[] = [];
   for (let i = 0; i < steps; i++) {
     const [name, call] = history.pick();
-    const outcome = await call().then(show, (error: Error) => `${error.name}: ${error.message}`);
+    const outcome = await call().then(describe, (error: Error) => `${error.name}: ${error.message}`);
     record.push(`${i} ${name} ${outcome.replace(/\d{15,}/g, 'TS')}`);
     // Locks that are released in the background would make later outcomes depend on timing.
     await db.drain();
@@ -29,15 +30,20 @@ export async function collect<T>(items: AsyncIterable<T>): Promise<T[]> {
   return all;
 }
 
-function show(result: unknown): string {
-  if (result instanceof Uint8Array) {
-    const text = toHex(result);
-    // The application owns its results, so this must not affect any later one.
-    result.fill(0xee);
-    return text;
-  }
-  if (typeof result !== 'object' || result === null) return String(result);
-  return `{${Object.entries(result).map(([name, value]) => `${name}:${show(value)}`)}}`;
+function describe(result: unknown): string {
+  const arrays: Uint8Array[] = [];
+  const show = (part: unknown): string => {
+    if (part instanceof Uint8Array) {
+      arrays.push(part);
+      return part.length <= 6 ? toHex(part) : `${part.length}#${crc32(part)}`;
+    }
+    if (typeof part !== 'object' || part === null) return String(part);
+    return `{${Object.entries(part).map(([name, value]) => `${name}:${show(value)}`)}}`;
+  };
+  const text = show(result);
+  // The application owns its results, so this must not affect any later one.
+  for (const bytes of arrays) bytes.fill(0xee);
+  return text;
 }
 
 type Step = readonly [name: string, call: () => Promise<unknown>];
