@@ -15,6 +15,7 @@ export interface LogSettings {
 export interface Server {
   /** Resolves with the fatal error if the server stops on its own. */
   readonly stopped?: Promise<Error | undefined>;
+  evictLeaders?(): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -67,6 +68,7 @@ export async function serve(
   const cause = await Promise.race(server.stopped === undefined ? [stop] : [stop, server.stopped]);
   log.info?.('stopping', { cause: cause instanceof Error ? cause.message : cause });
   limit.begin();
+  await server.evictLeaders?.();
   await server.close();
   if (cause instanceof Error) throw cause;
   log.info?.('stopped', { component: name });

@@ -31,6 +31,7 @@ try {
   });
   post({ kind: 'ready', id: store.id, address: store.address, statusAddress: store.statusAddress });
   const fault = await Promise.race([stop.promise, store.stopped]);
+  await store.evictLeaders();
   await store.close();
   post(fault === undefined ? { kind: 'stopped' } : { kind: 'failed', ...failureOf(fault) });
 } catch (error) {

@@ -42,6 +42,7 @@ import { RaftMetrics } from './metrics/raft-metrics.ts';
 import { RequestMetrics } from './metrics/request-metrics.ts';
 import { StoreMetrics } from './metrics/store-metrics.ts';
 import { TxnMetrics } from './metrics/txn-metrics.ts';
+import { type EvictionOptions, evictLeaders } from './raft/leader-eviction.ts';
 import { Observers, stopOf } from './raft/observers.ts';
 import { watchPdIsolation } from './raft/pd-isolation.ts';
 import { registerRaftService } from './raft/raft-service.ts';
@@ -82,6 +83,11 @@ export interface Store {
   readonly direct: DirectService;
   /** Resolves with the error if the store stops because of a failed sync, lost metadata or a violated invariant. */
   readonly stopped: Promise<Error>;
+  /**
+   * Transfers this store's leaders to other stores, so that clients need not wait for elections after {@link close}. It
+   * uses part of `server.graceful-shutdown-timeout`, so call it only directly before closing.
+   */
+  evictLeaders(): Promise<void>;
   /**
    * Waits for in-flight calls and then stops the store, within `server.graceful-shutdown-timeout` unless the disk
    * hangs. Idempotent.
@@ -218,7 +224,15 @@ async function openStore(env: Env, given: StoreConfig, options: StoreOptions): P
   const direct = new DirectService(service.context, config['raftstore.raft-entry-max-size']);
   const all = parts.move();
   let closing: Promise<void> | undefined;
-  return { id: ident.storeId, address, statusAddress, direct, stopped, close: () => (closing ??= all.disposeAsync()) };
+  return {
+    id: ident.storeId,
+    address,
+    statusAddress,
+    direct,
+    stopped,
+    evictLeaders: () => evictLeaders(reporting.eviction, stopTime.evictionMs()),
+    close: () => (closing ??= all.disposeAsync()),
+  };
 }
 
 interface Service {
@@ -304,6 +318,7 @@ async function takeProfiles({ env, log, config, parts }: StoreContext): Promise<
 }
 
 interface Reporting {
+  readonly eviction: EvictionOptions;
   readonly space: DiskGuard;
   readonly heartbeat: StoreHeartbeat;
   readonly status: StatusServer;
@@ -420,5 +435,5 @@ function startReporting(
     allowedCommonNames: config['security.cert-allowed-cn'],
     peerOf: (regionId) => store.peers.get(regionId),
   });
-  return { heartbeat, space, status };
+  return { eviction: { clock, store, instruct }, heartbeat, space, status };
 }

@@ -9,27 +9,19 @@
  * pass through `unknown` at about the same time, so no store is isolated while another is connected, and no leader moves.
  */
 import type { Logger } from '@tessera/base';
-import { type Clock, sleep } from '@tessera/env';
+import { sleep } from '@tessera/env';
 import type { PdClient } from '@tessera/pd-client';
-import { PeerRole } from '@tessera/proto/metapb';
-import * as pdpb from '@tessera/proto/pdpb';
-import type { RaftStore } from '@tessera/raftstore';
+import { type EvictionOptions, transferLeaders } from './leader-eviction.ts';
 
 /** The interval between two probes. An interval in which PD has not responded counts as a failure. */
 const PROBE_MS = 500;
 const FAILURES_UNTIL_ISOLATED = 4;
 /** Covers the longest reconnection backoff of a store that has not yet noticed that PD is back. */
 const SUCCESSES_UNTIL_CONNECTED = 10;
-/** The maximum number of transfers after one probe. Each transfer is an election. */
-const TRANSFERS_MAX = 512;
 
-export interface PdIsolationOptions {
-  readonly clock: Clock;
+export interface PdIsolationOptions extends EvictionOptions {
   readonly pd: PdClient;
-  readonly store: RaftStore;
   readonly log: Logger;
-  /** Executes an operator step as if PD had sent it. */
-  readonly instruct: (step: pdpb.RegionHeartbeatResponse) => void;
 }
 
 /** Probes PD until `parts` is disposed. */
@@ -72,31 +64,9 @@ async function probeUntilAborted(options: PdIsolationOptions, signal: AbortSigna
       continue;
     }
     store.others.ownPdLink = 'isolated';
-    if (transferLeaders(options) === 0 || hasWarned) continue;
+    const isConnected = (storeId: number): boolean => store.others.pdLinkOf(storeId) === 'connected';
+    if (transferLeaders(options, isConnected) === 0 || hasWarned) continue;
     log.warn?.('this store cannot reach PD although other stores can; it transfers its leaders to them');
     hasWarned = true;
   }
-}
-
-/** Returns the number of transfers that were requested. Regions that are in use go before hibernated regions. */
-function transferLeaders({ store, instruct }: PdIsolationOptions): number {
-  const { others, hibernation } = store;
-  const canTakeOver = (storeId: number): boolean =>
-    others.pdLinkOf(storeId) === 'connected' && hibernation.isAlive(storeId);
-  if (![...store.regions.stores.keys()].some(canTakeOver)) return 0;
-  let count = 0;
-  for (const peer of new Set([...hibernation.awake, ...store.peers.values()])) {
-    if (!peer.isLeader || peer.raft.transferee !== 0) continue;
-    const { id, regionEpoch, peers } = peer.region;
-    const targets = peers.filter(({ role, storeId }) => role === PeerRole.Voter && canTakeOver(storeId));
-    if (targets.length === 0) continue;
-    const step = {
-      regionId: id,
-      regionEpoch,
-      transferLeader: { peer: targets[store.env.random.u32() % targets.length] },
-    };
-    instruct(pdpb.RegionHeartbeatResponse.decode(pdpb.RegionHeartbeatResponse.encode(step)));
-    if (++count === TRANSFERS_MAX) break;
-  }
-  return count;
 }

@@ -125,6 +125,22 @@ test('replication: new members get a snapshot, serve replica reads, and one of t
     assert.equal(await cluster.get(again, 'later', true), '3');
   }));
 
+test('replication: a store evicts its leaders before it stops, and gives up if no other store takes them', () =>
+  withStores(3, async (cluster) => {
+    const [first, ...others] = cluster.members as [Store, Store, Store];
+    for (const store of others) await cluster.addVoter(store);
+    await cluster.put('k', 'v');
+    await cluster.withTime(first.evictLeaders(), 10);
+    await cluster.advance(100);
+    const leader = cluster.leaderStore;
+    assert.notEqual(leader, first);
+    assert.equal(await cluster.get(leader, 'k'), 'v');
+    for (const store of cluster.members) if (store !== leader) await cluster.withTime(store.close(), 10);
+    const startMs = cluster.env.clock.monotonicMs();
+    await cluster.withTime(leader.evictLeaders(), 10);
+    assert.ok(cluster.env.clock.monotonicMs() - startMs < 1500);
+  }));
+
 test('replication: PD moves the leader, removes a member, and the removed store forgets the region', () =>
   withStores(3, async (cluster) => {
     const [first, second, third] = cluster.members as [Store, Store, Store];

@@ -1,10 +1,11 @@
 /**
  * Divides `server.graceful-shutdown-timeout` among the steps of a shutdown. The timeout starts with the first step.
- * Client calls may never complete, so they get only three quarters of it. The final flush, which speeds up the next
- * startup, gets half of the remainder.
+ * Leader transfers get up to half of it. Client calls may never complete, so they get only three quarters of what is
+ * left. The final flush, which speeds up the next startup, gets half of the remainder.
  */
 import type { Clock } from '@tessera/env';
 
+const EVICTION_SHARE = 1 / 2;
 const CALLS_SHARE = 3 / 4;
 const FLUSH_SHARE = 1 / 2;
 
@@ -22,6 +23,11 @@ export class StopTime {
     const nowMs = this.#clock.monotonicMs();
     this.#endMs ??= nowMs + this.#limitMs();
     return Math.max(0, this.#endMs - nowMs);
+  }
+
+  /** Returns the time allowed for leader transfers, starting now. */
+  evictionMs(): number {
+    return this.#leftMs * EVICTION_SHARE;
   }
 
   /** Returns the time allowed for in-flight calls, starting now. */
