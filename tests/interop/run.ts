@@ -13,6 +13,7 @@ import { ETCD } from './etcd.ts';
 import { FULL_DISK } from './full-disk.ts';
 import { GO_YCSB } from './go-ycsb.ts';
 import { type Ground, hurtGround, quietGround } from './ground.ts';
+import { HELM } from './helm.ts';
 import { IMPORTER } from './importer.ts';
 import { PROMETHEUS } from './prometheus.ts';
 import { PUSH_DOWN } from './push-down.ts';
@@ -28,6 +29,7 @@ const SCENARIOS: readonly ScenarioSuite[] = [
   ETCD,
   FULL_DISK,
   PROMETHEUS,
+  HELM,
   ...READ_ONLY_USERS,
   ...UNDER_FAULTS,
   ...TIKV_MIGRATION,

@@ -1,0 +1,114 @@
+{{/* Templates that take a list expect the root context and a component, which is "pd" or "store". */}}
+
+{{- define "tessera.scheme" -}}
+{{ if .Values.tlsSecret }}https{{ else }}http{{ end }}
+{{- end }}
+
+{{/* The DNS domain of a component's pods. */}}
+{{- define "tessera.domain" -}}
+{{ (first .).Release.Name }}-{{ last . }}-peer.{{ (first .).Release.Namespace }}.svc
+{{- end }}
+
+{{- define "tessera.selector" -}}
+app.kubernetes.io/name: tessera
+app.kubernetes.io/instance: {{ (first .).Release.Name | quote }}
+app.kubernetes.io/component: {{ last . }}
+{{- end }}
+
+{{- define "tessera.pdEndpoints" -}}
+{{- range $i := until (int .Values.pd.replicas) -}}
+{{ if $i }},{{ end }}{{ include "tessera.scheme" $ }}://{{ $.Release.Name }}-pd-{{ $i }}.{{ include "tessera.domain" (list $ "pd") }}:2379
+{{- end -}}
+{{- end }}
+
+{{- define "tessera.initialCluster" -}}
+{{- range $i := until (int .Values.pd.replicas) -}}
+{{- $name := printf "%s-pd-%d" $.Release.Name $i -}}
+{{ if $i }},{{ end }}{{ $name }}={{ include "tessera.scheme" $ }}://{{ $name }}.{{ include "tessera.domain" (list $ "pd") }}:2380
+{{- end -}}
+{{- end }}
+
+{{- define "tessera.config" -}}
+{{- $values := (first .).Values -}}
+{{- if $values.tlsSecret }}
+security.{{ if eq (last .) "pd" }}cacert-path{{ else }}ca-path{{ end }} = "/etc/tessera/tls/ca.crt"
+security.cert-path = "/etc/tessera/tls/tls.crt"
+security.key-path = "/etc/tessera/tls/tls.key"
+{{- end }}
+{{- if $values.clusterTokenSecret }}
+security.users = true
+security.cluster-token-path = "/etc/tessera/auth/token"
+{{- end }}
+{{ (index $values (last .)).config }}
+{{- end }}
+
+{{/* The flags with which `tessera ctl` connects from inside a pod, as a YAML list. */}}
+{{- define "tessera.ctlFlags" -}}
+{{- if .Values.tlsSecret }}
+- --ca-path=/etc/tessera/tls/ca.crt
+- --cert-path=/etc/tessera/tls/tls.crt
+- --key-path=/etc/tessera/tls/tls.key
+{{- end }}
+{{- if .Values.clusterTokenSecret }}
+- --token-file=/etc/tessera/auth/token
+{{- end }}
+{{- end }}
+
+{{- define "tessera.pd.container" -}}
+{{- $scheme := include "tessera.scheme" . -}}
+{{- $host := printf "$(POD).%s" (include "tessera.domain" (list . "pd")) -}}
+args:
+  - pd
+  - --config=/etc/tessera/config/pd.toml
+  - --name=$(POD)
+  - --data-dir=/data/pd
+  - --client-urls={{ $scheme }}://0.0.0.0:2379
+  - --advertise-client-urls={{ $scheme }}://{{ $host }}:2379
+  - --peer-urls={{ $scheme }}://0.0.0.0:2380
+  - --advertise-peer-urls={{ $scheme }}://{{ $host }}:2380
+  - --initial-cluster={{ include "tessera.initialCluster" . }}
+ports:
+  - { name: client, containerPort: 2379 }
+  - { name: peer, containerPort: 2380 }
+startupProbe: { tcpSocket: { port: client }, periodSeconds: 2, failureThreshold: 150 }
+livenessProbe: { tcpSocket: { port: client }, periodSeconds: 10, failureThreshold: 6 }
+readinessProbe:
+  periodSeconds: 10
+  timeoutSeconds: 5
+  {{- if .Values.tlsSecret }}
+  # PD requires a client certificate, which an HTTP probe cannot present.
+  exec:
+    command:
+      - tessera
+      - ctl
+      - --pd=https://localhost:2379
+      {{- include "tessera.ctlFlags" . | nindent 6 }}
+      - member
+      - leader
+      - show
+  {{- else }}
+  httpGet: { path: /pd/api/v2/readyz, port: client }
+  {{- end }}
+{{- end }}
+
+{{- define "tessera.store.container" -}}
+{{- $host := printf "$(POD).%s" (include "tessera.domain" (list . "store")) -}}
+{{- $status := printf "{ path: /status, port: status, scheme: %s }" (include "tessera.scheme" . | upper) -}}
+args:
+  - store
+  - --config=/etc/tessera/config/store.toml
+  - --data-dir=/data/store
+  - --addr=0.0.0.0:20160
+  - --advertise-addr={{ $host }}:20160
+  - --status-addr=0.0.0.0:20180
+  - --advertise-status-addr={{ $host }}:20180
+  - --pd={{ include "tessera.pdEndpoints" . }}
+  # PD keeps the replicas of a region on different hosts.
+  - --labels=host=$(NODE)
+ports:
+  - { name: grpc, containerPort: 20160 }
+  - { name: status, containerPort: 20180 }
+startupProbe: { httpGet: {{ $status }}, periodSeconds: 2, failureThreshold: 300 }
+livenessProbe: { tcpSocket: { port: grpc }, periodSeconds: 10, failureThreshold: 12 }
+readinessProbe: { httpGet: {{ $status }}, periodSeconds: 5 }
+{{- end }}

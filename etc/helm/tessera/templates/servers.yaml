@@ -1,0 +1,109 @@
+{{- range $component := list "pd" "store" }}
+{{- $server := index $.Values $component }}
+{{- $name := printf "%s-%s" $.Release.Name $component }}
+{{- $labels := include "tessera.selector" (list $ $component) }}
+{{- $config := include "tessera.config" (list $ $component) }}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}
+  labels: {{- $labels | nindent 4 }}
+data:
+  {{ $component }}.toml: {{ $config | quote }}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $name }}-peer
+  labels: {{- $labels | nindent 4 }}
+spec:
+  clusterIP: None
+  # Servers must be able to resolve each other before they are ready.
+  publishNotReadyAddresses: true
+  selector: {{- $labels | nindent 4 }}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: {{ $name }}
+  labels: {{- $labels | nindent 4 }}
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {{- $labels | nindent 6 }}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ $name }}
+  labels: {{- $labels | nindent 4 }}
+spec:
+  serviceName: {{ $name }}-peer
+  replicas: {{ $server.replicas }}
+  # No PD member becomes ready without a quorum, so the pods start together. Upgrades still replace one at a time.
+  podManagementPolicy: Parallel
+  updateStrategy: { type: RollingUpdate }
+  minReadySeconds: {{ $server.minReadySeconds }}
+  selector:
+    matchLabels: {{- $labels | nindent 6 }}
+  template:
+    metadata:
+      labels: {{- $labels | nindent 8 }}
+      annotations:
+        # A changed configuration restarts the pods.
+        checksum/config: {{ sha256sum $config | quote }}
+    spec:
+      # On SIGTERM, a server transfers its leaderships and then finishes its requests.
+      terminationGracePeriodSeconds: 60
+      automountServiceAccountToken: false
+      securityContext: { runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000, runAsNonRoot: true }
+      imagePullSecrets: {{ toJson $.Values.image.pullSecrets }}
+      nodeSelector: {{ toJson $server.nodeSelector }}
+      tolerations: {{ toJson $server.tolerations }}
+      affinity:
+        podAntiAffinity:
+          {{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (fromYaml $labels)) }}
+          {{- if eq $.Values.antiAffinity "required" }}
+          requiredDuringSchedulingIgnoredDuringExecution: [{{ toJson $term }}]
+          {{- else }}
+          preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, podAffinityTerm: {{ toJson $term }} }]
+          {{- end }}
+      containers:
+        - name: {{ $component }}
+          image: "{{ $.Values.image.repository }}:{{ $.Values.image.tag }}"
+          imagePullPolicy: {{ $.Values.image.pullPolicy }}
+          {{- include (printf "tessera.%s.container" $component) $ | nindent 10 }}
+          env:
+            - name: POD
+              valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            - name: NODE
+              valueFrom: { fieldRef: { fieldPath: spec.nodeName } }
+          securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
+          resources: {{ toJson $server.resources }}
+          volumeMounts:
+            - { name: data, mountPath: /data }
+            - { name: config, mountPath: /etc/tessera/config, readOnly: true }
+            {{- if $.Values.tlsSecret }}
+            - { name: tls, mountPath: /etc/tessera/tls, readOnly: true }
+            {{- end }}
+            {{- if $.Values.clusterTokenSecret }}
+            - { name: auth, mountPath: /etc/tessera/auth, readOnly: true }
+            {{- end }}
+      volumes:
+        - { name: config, configMap: { name: {{ $name }} } }
+        {{- with $.Values.tlsSecret }}
+        - { name: tls, secret: { secretName: {{ quote . }} } }
+        {{- end }}
+        {{- with $.Values.clusterTokenSecret }}
+        - { name: auth, secret: { secretName: {{ quote . }} } }
+        {{- end }}
+  volumeClaimTemplates:
+    - metadata: { name: data }
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with $server.storage.className }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources: { requests: { storage: {{ $server.storage.size }} } }
+{{- end }}

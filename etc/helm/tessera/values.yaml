@@ -1,0 +1,44 @@
+# An image that was built from etc/docker/Dockerfile.
+image:
+  repository: tessera
+  tag: latest
+  pullPolicy: IfNotPresent
+  pullSecrets: []
+
+# "required" never puts two PD members, or two stores, on one node. "preferred" allows it if there are too few nodes.
+antiAffinity: required
+
+# The name of a Secret with ca.crt, tls.crt and tls.key, which enables mutual TLS. The certificate must be valid for
+# server and client authentication, and for the names that docs/operations/kubernetes.md lists.
+tlsSecret: ""
+
+# The name of a Secret whose key "token" holds the cluster token, which enables authentication and authorization.
+clusterTokenSecret: ""
+
+pd:
+  # Set this before the first installation. To add members later, see docs/operations/pd-high-availability.md.
+  replicas: 3
+  # Further settings in TOML. Write dotted keys, because the chart adds its own security keys to the same file.
+  config: |
+    gc.enable = true
+  storage: { size: 10Gi, className: "" }
+  resources:
+    requests: { cpu: 500m, memory: 512Mi }
+    limits: { memory: 2Gi }
+  # How long a restarted pod must be ready before a rolling upgrade continues with the next one.
+  minReadySeconds: 10
+  nodeSelector: {}
+  tolerations: []
+
+store:
+  replicas: 3
+  config: ""
+  storage: { size: 100Gi, className: "" }
+  # A store limits its memory use to 75% of the container's limit.
+  resources:
+    requests: { cpu: "1", memory: 4Gi }
+    limits: { memory: 4Gi }
+  # Raise this if a restarted store needs longer to catch up with the writes that it missed.
+  minReadySeconds: 60
+  nodeSelector: {}
+  tolerations: []
