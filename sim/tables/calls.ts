@@ -1,7 +1,14 @@
 /** Random calls on a table, and how a client executes them. */
 import type { Prng } from '@tessera/base';
-import { ClientError, type Columns, DuplicateRowError, InvalidArgumentError, type Table } from '@tessera/client';
-import { CORRUPTED, lend, overwrite, type PlainRow, type Schema } from './schema.ts';
+import {
+  ClientError,
+  type Columns,
+  DuplicateRowError,
+  InvalidArgumentError,
+  type Selection,
+  type Table,
+} from '@tessera/client';
+import { CORRUPTED, COUNTER, lend, overwrite, type PlainRow, type Schema } from './schema.ts';
 
 export type AnyTable = Table<Columns, string>;
 export type Key = readonly unknown[];
@@ -9,7 +16,9 @@ export type Key = readonly unknown[];
 export type Write =
   | { readonly kind: 'insert' | 'upsert'; readonly rows: readonly PlainRow[] }
   | { readonly kind: 'update'; readonly key: Key; readonly changes: PlainRow }
-  | { readonly kind: 'delete'; readonly key: Key };
+  | { readonly kind: 'delete'; readonly key: Key }
+  /** Updates the rows of a query and returns them, or deletes them if there are no `changes`. */
+  | { readonly kind: 'change'; readonly select: Select; readonly changes: PlainRow | undefined };
 
 export interface Select {
   readonly kind: 'select';
@@ -17,12 +26,17 @@ export interface Select {
   /** A total order, or empty for any order. */
   readonly order: readonly (readonly [column: string, direction: 'ascending' | 'descending'])[];
   readonly limit: number | undefined;
+  /** The selected columns. The default is all. */
+  readonly columns?: readonly string[] | undefined;
+  /** Reads the result in pages of this size, with cursors. */
+  readonly pageRows?: number | undefined;
 }
 
 export type Read =
   | Select
   | { readonly kind: 'count'; readonly where: PlainRow }
-  | { readonly kind: 'get'; readonly key: Key };
+  | { readonly kind: 'get'; readonly key: Key }
+  | { readonly kind: 'getMany'; readonly keys: readonly Key[] };
 export type Call = Write | Read;
 
 export type Outcome =
@@ -32,7 +46,7 @@ export type Outcome =
   | { readonly kind: 'failed' };
 
 export function isWrite(call: Call): call is Write {
-  return call.kind !== 'select' && call.kind !== 'count' && call.kind !== 'get';
+  return call.kind !== 'select' && call.kind !== 'count' && call.kind !== 'get' && call.kind !== 'getMany';
 }
 
 export class CallGenerator {
@@ -49,26 +63,58 @@ export class CallGenerator {
     this.#hotKey = prng.pick(schema.keys);
   }
 
-  write(): Write {
+  /** A pessimistic write by condition depends on two states of the table, which the replay does not model. */
+  write(isPessimistic: boolean): Write {
     const prng = this.#prng;
+    if (!isPessimistic && prng.chance(0.12)) {
+      return {
+        kind: 'change',
+        select: this.#ordered(this.#condition(1)),
+        changes: prng.chance(0.75) ? this.#changes() : undefined,
+      };
+    }
     const kind = prng.pick(['insert', 'insert', 'upsert', 'upsert', 'update', 'update', 'update', 'delete'] as const);
     if (kind === 'delete') return { kind, key: this.#key() };
     if (kind !== 'update') return { kind, rows: Array.from({ length: prng.pick([1, 1, 2, 3]) }, () => this.#row()) };
+    return { kind, key: this.#key(), changes: this.#changes() };
+  }
+
+  #changes(): PlainRow {
+    const prng = this.#prng;
     const names = this.#columns.filter((name) => !this.#schema.primaryKey.includes(name) && prng.chance(0.3));
-    const changes = names.map((name) => [name, prng.chance(0.2) ? undefined : this.#valueOrNull(name)]);
-    return { kind, key: this.#key(), changes: Object.fromEntries(changes) };
+    const changeOf = (name: string): unknown =>
+      name === COUNTER && prng.chance(0.7) ? { increment: prng.int(-3, 4) } : this.#valueOrNull(name);
+    return Object.fromEntries(names.map((name) => [name, prng.chance(0.2) ? undefined : changeOf(name)]));
   }
 
   read(): Read {
     const prng = this.#prng;
     if (prng.chance(0.15)) return { kind: 'get', key: this.#key() };
+    if (prng.chance(0.05)) return { kind: 'getMany', keys: Array.from({ length: prng.int(0, 4) }, () => this.#key()) };
     const where = this.#condition(2);
     if (prng.chance(0.25)) return { kind: 'count', where };
-    if (prng.chance(0.6)) return { kind: 'select', where, order: [], limit: undefined };
+    const columns = prng.chance(0.2) ? [prng.pick(this.#columns)] : undefined;
+    if (prng.chance(0.4)) return { kind: 'select', where, order: [], limit: undefined, columns };
+    const select = { ...this.#ordered(where), columns };
+    return prng.chance(0.3) ? { ...select, limit: undefined, pageRows: prng.pick([1, 2, 4]) } : select;
+  }
+
+  /** The sort columns are often those of an index, and the condition often fixes the first column of `byB`. */
+  #ordered(condition: PlainRow): Select {
+    const prng = this.#prng;
     const direction = prng.pick(['ascending', 'descending'] as const);
-    const names = new Set([...(prng.chance(0.5) ? [prng.pick(this.#columns)] : []), ...this.#schema.primaryKey]);
-    const order = [...names].map((name) => [name, direction] as const);
-    return { kind: 'select', where, order, limit: prng.chance(0.3) ? undefined : prng.pick([1, 3]) };
+    const any = prng.pick(this.#columns.filter((name) => name !== CORRUPTED.column));
+    const first = prng.pick([[], [any], [any], ['a'], ['b', 'a'], ['u']]);
+    const order = [...new Set([...first, ...this.#schema.primaryKey])].map((name) => [name, direction] as const);
+    const fixed = prng.chance(0.25)
+      ? { b: { in: Array.from({ length: prng.int(1, 5) }, () => this.#value('b')) } }
+      : {};
+    return {
+      kind: 'select',
+      where: { ...condition, ...fixed },
+      order,
+      limit: prng.chance(0.3) ? undefined : prng.pick([1, 3]),
+    };
   }
 
   #key(): Key {
@@ -140,10 +186,32 @@ function start(table: AnyTable, call: Call): Promise<unknown> {
       return table[call.kind](call.key as never);
     case 'count':
       return table.where(call.where as never).count();
-    case 'select': {
-      let query = table.where(call.where as never);
-      for (const [column, direction] of call.order) query = query.orderBy(column, direction);
-      return (call.limit === undefined ? query : query.limit(call.limit)).all();
+    case 'getMany':
+      return table.getMany(call.keys as never);
+    case 'change': {
+      const query = queryOf(table, call.select);
+      const options = { returning: true };
+      return call.changes === undefined ? query.delete(options) : query.update(call.changes as never, options);
     }
+    case 'select':
+      return call.pageRows === undefined ? queryOf(table, call).all() : readPages(queryOf(table, call), call.pageRows);
   }
+}
+
+function queryOf(table: AnyTable, { where, order, limit, columns }: Select): Selection<Columns, object> {
+  let query: Selection<Columns, object> = table.where(where as never);
+  for (const [column, direction] of order) query = query.orderBy(column, direction);
+  if (columns !== undefined) query = query.select(...columns);
+  return limit === undefined ? query : query.limit(limit);
+}
+
+async function readPages(query: Selection<Columns, object>, limit: number): Promise<object[]> {
+  const rows: object[] = [];
+  for (let cursor: string | undefined; rows.length <= 100; ) {
+    const page = await query.page({ limit, cursor });
+    rows.push(...page.rows);
+    cursor = page.cursor;
+    if (cursor === undefined) break;
+  }
+  return rows;
 }

@@ -98,19 +98,21 @@ function checkWrite(
     fail(txn, `${show(write)} was rejected as a duplicate in ${outcome.columns}, but SQLite has none`);
   }
   if (violations.has('id') || violations.has('u')) fail(txn, `${show(write)} wrote a duplicate in ${[...violations]}`);
-  if (outcome.value !== value) fail(txn, `${show(write)} returned ${outcome.value}`);
+  const returned = Array.isArray(outcome.value) ? outcome.value.map((row) => table.toSql(row, columns)) : outcome.value;
+  if (show(returned) !== show(value)) fail(txn, `${show(write)} returned ${show(returned)}, not ${show(value)}`);
   table.apply(images);
   return images;
 }
 
-function checkRead(table: SqliteTable, columns: readonly string[], txn: TableTxn, read: Read, outcome: Outcome): void {
+function checkRead(table: SqliteTable, all: readonly string[], txn: TableTxn, read: Read, outcome: Outcome): void {
+  const columns = (read.kind === 'select' && read.columns) || all;
   const value = outcome.kind === 'returned' ? outcome.value : undefined;
   const describe = (result: number | readonly object[]): string => {
     if (typeof result === 'number') return String(result);
     const rows = result.map(show);
     return `[${read.kind === 'select' && read.order.length === 0 ? rows.sort() : rows}]`;
   };
-  const rows = (read.kind === 'get' ? [value].filter((row) => row !== undefined) : value) as PlainRow[] | number;
+  const rows = typeof value === 'number' ? value : ([value].flat().filter((row) => row !== undefined) as PlainRow[]);
   const actual = describe(typeof rows === 'number' ? rows : rows.map((row) => table.toSql(row, columns)));
   const expected = describe(table.read(read, columns));
   if (actual !== expected) fail(txn, `${show(read)} returned\n  ${actual}\nbut SQLite returns\n  ${expected}`);

@@ -68,6 +68,16 @@ const KINDS: readonly Kind[] = [
   { type: 'duration', values: [-DURATION_MAX, -1000, -1, 0, 1, 999, DURATION_MAX], toSql: BigInt },
 ];
 
+/** The column that updates increment. Its values are small, so that it cannot overflow. */
+export const COUNTER = 'n';
+const SMALL_INT: Kind = { type: 'int', values: [-1, 0, 1, 127], toSql: BigInt };
+/** The TTL column. Its times are far from the simulated clock, so a row has either always or never expired. */
+const EXPIRY: Kind = {
+  type: 'datetime',
+  values: [0, 7e12, 7e12 + 1, 8e12].map((ms) => new Date(ms)),
+  toSql: (value: Date) => BigInt(value.getTime()),
+};
+
 /** The last version adds a unique index, whose build fails while the table contains duplicates. */
 export const LAST_VERSION = 3;
 /** Clients corrupt this index on purpose, and query its column only after the final repair. */
@@ -84,7 +94,20 @@ export class Schema {
     const shape = prng.pick(['integer', 'integer', 'other', 'composite'] as const);
     const id = shape === 'integer' ? prng.pick([INT, BIGINT, BIGINT]) : any();
     const primary = shape === 'composite' ? { id, part: any() } : { id };
-    this.kinds = new Map(Object.entries({ ...primary, a: any(), b: any(), u: any(), v: any(), w: INT, c: any() }));
+    const ttl = prng.chance(0.4) ? { expiry: EXPIRY } : {};
+    this.kinds = new Map(
+      Object.entries({
+        ...primary,
+        a: any(),
+        b: any(),
+        u: any(),
+        v: any(),
+        w: INT,
+        [COUNTER]: SMALL_INT,
+        ...ttl,
+        c: any(),
+      }),
+    );
     this.primaryKey = shape === 'composite' ? ['id', 'part'] : ['id'];
     this.keys =
       shape === 'composite'
@@ -120,6 +143,7 @@ export class Schema {
         ...(version >= 1 && { byB: ['b', 'a'] }),
         ...(version >= 2 && { byC: ['c'] }),
       },
+      ...(this.kinds.has('expiry') && { ttl: { column: 'expiry' } }),
       uniqueIndexes: { byU: ['u'], ...(version >= LAST_VERSION && { byV: ['v'] }) },
     };
   }

@@ -14,7 +14,7 @@ export interface RowImage {
 
 export interface WriteResult {
   /** What the call returns. */
-  readonly value: boolean | undefined;
+  readonly value: boolean | undefined | readonly SqlRow[];
   readonly images: readonly RowImage[];
   /** The constraints that the write violates, by their first column: `id`, `u` or `v`. */
   readonly violations: ReadonlySet<string>;
@@ -65,31 +65,56 @@ export class SqliteTable {
       for (const name of ['u', 'v']) {
         if (this.#query(`SELECT 1 FROM t WHERE ${name} = ?`, [row?.[name] ?? null]).length > 1) violations.add(name);
       }
+      // An expired row is the same as none, once the call that writes it has ended.
+      if (row?.['expiry'] === 0n) images.push({ key, row: undefined });
     };
     return this.tentatively(() => {
       if ('rows' in write) {
         for (const row of write.rows) {
           const key = this.#key(this.#schema.primaryKey.map((name) => row[name]));
-          const before = this.#row(key);
+          const stored = this.#row(key);
+          const before = stored?.['expiry'] === 0n ? undefined : stored;
           if (write.kind === 'insert' && before !== undefined) violations.add('id');
           put(key, { ...before, ...this.toSql(row, columns) });
         }
         return { value: undefined, images, violations };
       }
+      if (write.kind === 'change') {
+        const { changes } = write;
+        const rows = (this.read(write.select, ['*']) as SqlRow[]).map((before) => {
+          const after = changes && this.#changed(before, changes);
+          put(
+            this.#schema.primaryKey.map((name) => before[name] as SqlValue),
+            after,
+          );
+          return Object.fromEntries(columns.map((name) => [name, (after ?? before)[name] as SqlValue]));
+        });
+        return { value: rows, images, violations };
+      }
       const key = this.#key(write.key);
       const before = this.#row(key);
       if (write.kind === 'delete' || before === undefined) put(key, undefined);
-      else {
-        const changed = Object.keys(write.changes).filter((name) => write.changes[name] !== undefined);
-        put(key, { ...before, ...this.toSql(write.changes, changed) });
-      }
+      else put(key, this.#changed(before, write.changes));
       return { value: before !== undefined, images, violations };
     });
+  }
+
+  #changed(before: SqlRow, changes: PlainRow): SqlRow {
+    const after = { ...before };
+    for (const [name, change] of Object.entries(changes)) {
+      if (change?.constructor === Object) {
+        const parameters = [before[name] ?? null, BigInt((change as { increment: number }).increment)];
+        after[name] = this.#query('SELECT coalesce(?, 0) + ? AS sum', parameters)[0]?.['sum'] as SqlValue;
+      } else if (change !== undefined) after[name] = this.#schema.toSql(name, change);
+    }
+    return after;
   }
 
   /** The rows of a `get` or `select`, or the number of a `count`. */
   read(read: Read, columns: readonly string[]): SqlRow[] | number {
     if (read.kind === 'get') return this.#query(`SELECT ${columns} FROM t WHERE ${this.#byKey}`, this.#key(read.key));
+    if (read.kind === 'getMany')
+      return read.keys.flatMap((key) => this.read({ kind: 'get', key }, columns) as SqlRow[]);
     const parameters: SqlValue[] = [];
     const select = `SELECT ${columns} FROM t WHERE ${this.#condition(read.where, parameters)}`;
     if (read.kind === 'count') return this.#query(select, parameters).length;

@@ -25,6 +25,12 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
     apply: () => replace(LiveTable.prototype, 'awaitLeases', async () => {}),
   },
   {
+    name: 'expired-row-is-written',
+    what: 'writes and point reads do not notice that a row has expired',
+    scenario: 'tables',
+    apply: () => replace(Layout.prototype, 'isExpired', () => false),
+  },
+  {
     name: 'new-column-erased',
     what: 'a client rewrites a row without a column that was added after it cached the definition',
     scenario: 'tables',

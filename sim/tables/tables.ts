@@ -116,15 +116,22 @@ export class Tables extends TxnLoad {
     for (let groups = prng.int(1, 4); groups > 0; groups--) {
       if (pauseMsMax > 0) await sleep(env.clock, prng.int(0, pauseMsMax));
       const calls = Array.from({ length: prng.pick([1, 2, 4]) }, () =>
-        prng.chance(writeChance) ? generator.write() : generator.read(),
+        prng.chance(writeChance) ? generator.write(pessimistic) : generator.read(),
       );
-      await run(table.within(txn), record, calls);
+      // Each page is a call of its own, so a write must not overlap with the reading of pages.
+      const isPaged = (call: Call): boolean => call.kind === 'select' && call.pageRows !== undefined;
+      await run(
+        table.within(txn),
+        record,
+        calls.filter((call) => !isPaged(call)),
+      );
+      await run(table.within(txn), record, calls.filter(isPaged));
     }
     if (prng.chance(0.05)) return;
     if (!this.calm && prng.chance(0.01)) this.fleet.dieAfter(id, prng.int(1, 60));
     // A write that the application did not await belongs to the transaction too. Its result is recorded before the
     // commit sends anything.
-    const unawaited = run(table.within(txn), record, prng.chance(0.1) ? [generator.write()] : []);
+    const unawaited = run(table.within(txn), record, prng.chance(0.1) ? [generator.write(pessimistic)] : []);
     await Promise.all([unawaited, txn.commit()]);
   }
 
