@@ -4,11 +4,16 @@ import { copyBytes } from '@tessera/base';
 
 /** Copies arrays, plain objects, bytes and dates recursively. Any other value is returned as it is. */
 export function copyArgument(value: unknown): unknown {
+  if (typeof value !== 'object' || value === null) return value;
   if (Array.isArray(value)) return value.map(copyArgument);
   if (value instanceof Uint8Array) return copyBytes(value);
   if (value instanceof Date) return new Date(value);
   if (!isPlain(value)) return value;
-  return Object.fromEntries(Object.entries(value).map(([name, member]) => [name, copyArgument(member)]));
+  const copy = { ...value };
+  for (const name of Object.keys(copy)) {
+    if (typeof copy[name] === 'object') copy[name] = copyArgument(copy[name]);
+  }
+  return copy;
 }
 
 export function isPlain(value: unknown): value is Readonly<Record<string, unknown>> {

@@ -130,12 +130,24 @@ function decimalKind(length: number, decimal: number): Kind | undefined {
   };
 }
 
+/** Short ASCII strings are common, and `TextEncoder` is slow for them because it allocates outside the heap. */
+function bytesOfText(text: string): Uint8Array {
+  if (text.length > 64) return utf8(text);
+  const bytes = new Uint8Array(text.length);
+  for (let i = 0; i < text.length; i++) {
+    const code = text.charCodeAt(i);
+    if (code >= 0x80) return utf8(text);
+    bytes[i] = code;
+  }
+  return bytes;
+}
+
 function textKind(collation: string): Kind | undefined {
   const collate = COLLATIONS[collation];
   if (collate === undefined) return undefined;
   return {
     type: new FieldType({ type: ColumnType.VarChar, collate, charset: 'utf8mb4', length: -1 }),
-    toStored: (value) => (typeof value === 'string' && value.isWellFormed() ? utf8(value) : undefined),
+    toStored: (value) => (typeof value === 'string' && value.isWellFormed() ? bytesOfText(value) : undefined),
     fromStored: (value) => fromUtf8(value as Uint8Array),
   };
 }

@@ -48,6 +48,7 @@ export class Index {
   readonly prefix: Uint8Array;
   readonly #primary: readonly Column[];
   readonly #hasIntHandles: boolean;
+  readonly #hasSortKeys: boolean;
 
   /** `primary` lists the columns of the primary key. */
   constructor(tableId: number, primary: readonly Column[], { id, name, state, isUnique, columns }: IndexOptions) {
@@ -59,6 +60,7 @@ export class Index {
     this.prefix = indexPrefix(tableId, id);
     this.#primary = primary;
     this.#hasIntHandles = isIntHandle(primary);
+    this.#hasSortKeys = columns.some(needsRestoring);
   }
 
   /** `values` are the indexed values. `handle` is the encoding of the `primary` values in the row's key. */
@@ -74,12 +76,21 @@ export class Index {
     return { key: sink.take(), value: this.#value(values, isDistinct ? handle : undefined, primary) };
   }
 
+  /** The key of the entry with a value that is not null, in a unique index of one column. */
+  uniqueKey(value: Value | null): Uint8Array {
+    const sink = emptySink();
+    sink.raw(this.prefix);
+    writeKeyDatum(value, (this.columns[0] as Column).type, sink);
+    return sink.take();
+  }
+
   /** `handle` is given only if the key does not contain it. */
   #value(
     values: readonly (Value | null)[],
     handle: Uint8Array | undefined,
     primary: readonly (Value | null)[],
   ): Uint8Array {
+    if (this.#hasIntHandles && !this.#hasSortKeys) return handle === undefined ? NO_VALUE : flipSignBit(handle);
     const sink = emptySink();
     if (!this.#hasIntHandles) {
       sink.raw(CLUSTERED);
@@ -96,7 +107,6 @@ export class Index {
     }
     const intHandle = handle && flipSignBit(handle);
     const stored = pairs(this.columns, values);
-    if (!stored.some(needsRestoring)) return intHandle ?? NO_VALUE;
     sink.u8(0);
     sink.raw(writeRow(stored));
     const end = sink.length;
@@ -108,6 +118,9 @@ export class Index {
 
   /** Returns the handle of the row that an entry refers to. */
   handleOf({ key, value }: IndexEntry): Uint8Array {
+    // These two common cases need no parsing of the key.
+    if (this.#hasIntHandles && !this.isUnique) return lastBytes(key);
+    if (this.#hasIntHandles && value.length === INT_HANDLE_BYTES) return flipSignBit(value);
     const end = keyDatumsEnd(key, this.prefix.length, this.columns.length);
     if (end < key.length) return copyBytes(key.subarray(this.#hasIntHandles ? end + 1 : end));
     if (this.#hasIntHandles) return flipSignBit(value.subarray(value.length - INT_HANDLE_BYTES));
@@ -133,8 +146,15 @@ function pairs(columns: readonly Column[], values: readonly (Value | null)[]): S
 }
 
 /** Whether the key holds only a collation sort key, from which the string cannot be restored. */
-function needsRestoring({ type }: StoredPair): boolean {
+function needsRestoring({ type }: Pick<Column, 'type'>): boolean {
   return type.collate < 0 && type.collate !== BYTEWISE;
+}
+
+/** Copies the integer handle at the end of a key. A loop is faster than creating a view of so few bytes. */
+function lastBytes(key: Uint8Array): Uint8Array {
+  const handle = new Uint8Array(INT_HANDLE_BYTES);
+  for (let i = 0; i < INT_HANDLE_BYTES; i++) handle[i] = key[key.length - INT_HANDLE_BYTES + i] as number;
+  return handle;
 }
 
 /** Flips the sign bit, which converts an integer between its encodings in values and in keys. */

@@ -83,11 +83,15 @@ export class LiveTable {
     snapshot: Snapshot,
     options: CallOptions,
   ): readonly Index[] | Promise<readonly Index[]> {
-    const known = this.#known;
-    const isCovered = layout === known.layout && snapshot.ts >= known.sinceTs && snapshot.ts <= known.ts + LEASE;
-    return isCovered || layout.publicIndexes.length === 0
+    return this.covers(layout, snapshot) || layout.publicIndexes.length === 0
       ? layout.publicIndexes
       : this.#indexesAt(layout, snapshot, options);
+  }
+
+  /** Whether the public indexes of `layout` are known to be complete in `snapshot`, without reading the catalog. */
+  covers(layout: Layout, { ts }: Snapshot): boolean {
+    const known = this.#known;
+    return layout === known.layout && ts >= known.sinceTs && ts <= known.ts + LEASE;
   }
 
   async #indexesAt(layout: Layout, snapshot: Snapshot, options: CallOptions): Promise<readonly Index[]> {

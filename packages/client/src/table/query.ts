@@ -34,6 +34,7 @@ import {
 } from './table-options.ts';
 import { accessOf, openReader, readAll } from './table-read.ts';
 import { runWrite } from './table-world.ts';
+import { isUniqueLookup, lookUpUnique } from './unique-lookup.ts';
 
 export type Direction = 'ascending' | 'descending' | 'asc' | 'desc';
 
@@ -192,6 +193,8 @@ export class Query<C extends Columns, R = Row<C>> {
   }
 
   async #rows(parts: QueryParts, options: CallOptions): Promise<R[]> {
+    const found = isUniqueLookup(parts) ? await lookUpUnique(parts, options) : undefined;
+    if (found !== undefined) return found as R[];
     const run = await QueryRun.open(parts, options);
     return run.output(await readAll(openReader(run.source, run.query))) as R[];
   }

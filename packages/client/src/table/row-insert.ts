@@ -1,10 +1,11 @@
 /** Inserts and upserts, including the values that they generate. */
 import type { CallOptions } from '../router.ts';
 import type { Transaction } from '../txn/transaction.ts';
+import { AlreadyExistsError } from '../txn/txn-errors.ts';
 import type { Column } from './column.ts';
 import type { Assignments, PlainRow } from './layout.ts';
 import { duplicate, type RowChange, type WriteResult, writeRows } from './row-writer.ts';
-import { type TableWorld, timeOf } from './table-world.ts';
+import { runWrite, type TableWorld, timeOf } from './table-world.ts';
 
 /** Thrown inside a write if a row with a generated id exists, because another client chose that id explicitly. */
 const ID_TAKEN = new Error('a generated id is taken');
@@ -35,7 +36,41 @@ export class NewRows {
     }
   }
 
-  async write(txn: Transaction, options: CallOptions): Promise<WriteResult> {
+  /** Writes the rows in `txn`, or else in a transaction of their own. */
+  async write(txn: Transaction | undefined, options: CallOptions): Promise<WriteResult> {
+    const world = this.#world;
+    if (txn === undefined && this.#mustBeNew) {
+      try {
+        return await world.client.transaction((own) => this.#writeUnread(own, options), options);
+      } catch (error) {
+        // The key may belong to an expired row or have a generated id. Otherwise the second attempt names the duplicate.
+        if (!(error instanceof AlreadyExistsError)) throw error;
+      }
+    }
+    return await runWrite(world, txn, options, (own) => this.#readAndWrite(own, options));
+  }
+
+  /** Inserts the rows without reading anything. The stores check in the commit that their unique keys are new. */
+  async #writeUnread(txn: Transaction, options: CallOptions): Promise<WriteResult> {
+    const { live } = this.#world;
+    if (this.#numbered.size > 0 && !this.#hasIds) await this.#number(options);
+    const layout = await live.layout(options);
+    const indexes = layout.indexes.filter(({ state }) => state !== 'deleting');
+    const outcomes = this.#rows.map((row) => {
+      const after = layout.assign(undefined, row);
+      const handle = layout.handleOf(after);
+      txn.putOwned(layout.rowKey(handle), layout.rowValue(after), true);
+      for (const index of indexes) {
+        const { key, value } = layout.entryOf(index, handle, after);
+        txn.putOwned(key, value, index.isUnique);
+      }
+      return { before: undefined, after, wasExpired: false };
+    });
+    txn.limitCommit(layout, () => live.commitLimit(layout));
+    return { layout, outcomes };
+  }
+
+  async #readAndWrite(txn: Transaction, options: CallOptions): Promise<WriteResult> {
     const world = this.#world;
     for (;;) {
       if (this.#numbered.size > 0 && !this.#hasIds) await this.#number(options);

@@ -86,6 +86,14 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
   /** The row with this primary key, or undefined if there is none. */
   async get(key: Key<C, P>, options?: CallOptions): Promise<Row<C> | undefined> {
     const handle = this.#handleOf(key);
+    // HOT: the common call avoids the closures and promises of the general path.
+    const { client, live } = this.#world;
+    if (options === undefined && this.#txn === undefined) {
+      const leased = live.layout();
+      const layout = leased instanceof Promise ? await leased : leased;
+      const rowKey = layout.rowKey(handle);
+      return this.#rowOf(layout, rowKey, await (await client.snapshot()).get(rowKey));
+    }
     return await this.#read('get', options, async (from, layout, limits) => {
       const rowKey = layout.rowKey(handle);
       return this.#rowOf(layout, rowKey, await from.get(rowKey, limits));
@@ -175,9 +183,7 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
     const names = returnedNames(world.live.cachedLayout, options.returning);
     const isList = Array.isArray(given);
     const rows = new NewRows(world, isList ? given : [given as PlainRow], method === 'insert');
-    const result = await this.#call(method, options, (limits) =>
-      runWrite(world, this.#txn, limits, (txn) => rows.write(txn, limits)),
-    );
+    const result = await this.#call(method, options, (limits) => rows.write(this.#txn, limits));
     if (names === false) return undefined;
     return isList ? changedRows(result, names) : changedRows(result, names)[0];
   }

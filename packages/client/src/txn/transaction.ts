@@ -200,6 +200,17 @@ export class Transaction {
     await this.#writeAll(writes, {});
   }
 
+  /**
+   * @internal Buffers a write of an optimistic transaction without copying its bytes. With `mustBeNew`, it behaves like
+   * {@link Transaction.insert}.
+   */
+  putOwned(key: Uint8Array, value: Uint8Array, mustBeNew: boolean): void {
+    this.#check();
+    const storeKey = this.#world.keys.storeKey(key);
+    if (mustBeNew) this.#buffer.insert(storeKey, value, key, false);
+    else this.#buffer.put(storeKey, value);
+  }
+
   #writeAll(writes: readonly PendingWrite[], options: LockOptions): Promise<void> {
     const storeKeys = writes.map(({ key }) => key);
     return this.#write(storeKeys, {}, options, () => this.#buffer.writeAll(writes));
