@@ -133,6 +133,7 @@ export class LsmEngine implements KvEngine {
     });
     this.#compactor = new Compactor({
       context: this.#context,
+      flushedSequence: () => this.#versions.flushedSequence,
       runner: this.#runner,
       current: () => this.#versions.current,
       snapshots: () => this.#snapshots.sequences(),

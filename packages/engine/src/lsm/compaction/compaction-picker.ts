@@ -29,8 +29,33 @@ export function pickCompaction(version: Version, options: ResolvedOptions): Comp
       }
     }
   }
-  if (pick === undefined) return undefined;
-  const { cf, level } = pick;
+  return pick && compactionFrom(version, pick.cf, pick.level);
+}
+
+/**
+ * The maximum size of the upper levels of an idle column family, as a fraction of its deepest level. They may hold newer
+ * versions of the same keys, so this bounds the space amplification.
+ */
+const IDLE_UPPER_SHARE = 0.2;
+
+/** Chooses a compaction that moves data towards the deepest level, for an engine that receives no writes. */
+export function pickIdleCompaction(version: Version, options: ResolvedOptions): Compaction | undefined {
+  for (const cf of COLUMN_FAMILIES) {
+    const sizes = Array.from({ length: LEVELS }, (_, level) => bytesWithBlobs(version.level(cf, level)));
+    const deepest = Math.max(1, sizes.findLastIndex(Boolean));
+    const upperBytes = sizes.slice(0, deepest).reduce((sum, bytes) => sum + bytes, 0);
+    if (upperBytes <= Math.max(options.tableBytes, IDLE_UPPER_SHARE * (sizes[deepest] as number))) continue;
+    return compactionFrom(version, cf, sizes.findIndex(Boolean));
+  }
+  return undefined;
+}
+
+/** Returns the size of the files together with the blob values that they reference. */
+export function bytesWithBlobs(files: readonly TableFile[]): number {
+  return files.reduce((total, file) => file.blobs.reduce((sum, use) => sum + use.bytes, total + file.sizeBytes), 0);
+}
+
+function compactionFrom(version: Version, cf: ColumnFamily, level: number): Compaction {
   // Level 0 files overlap, so take all of them. From a deeper level, take one file.
   const inputs = level === 0 ? version.level(cf, 0) : [cheapest(version, cf, level)];
   return compactionOf(version, cf, level, level + 1, inputs);

@@ -8,7 +8,7 @@ import type { Health } from '../health.ts';
 import type { ResolvedOptions } from '../options.ts';
 import type { CompactionReason } from '../statistics.ts';
 import { LEVELS, overlaps, type TableFile, type Version, type VersionEdit } from '../version/version.ts';
-import { areDisjoint, type Compaction, compactionOf, pickCompaction } from './compaction-picker.ts';
+import { areDisjoint, type Compaction, compactionOf, pickCompaction, pickIdleCompaction } from './compaction-picker.ts';
 import { coveredTables, hasRangeDeletions } from './covered-tables.ts';
 import { OutOfSpaceCompactions } from './disk-space.ts';
 import { Garbage } from './garbage.ts';
@@ -20,6 +20,8 @@ export interface CompactorOwner {
   current(): Version;
   /** Returns the sequence numbers of live snapshots in ascending order. */
   snapshots(): number[];
+  /** Returns the sequence number up to which writes are in SST files. */
+  flushedSequence(): number;
   install(makeEdit: (current: Version) => VersionEdit | undefined): Promise<void>;
   /** Resolves when the deletions issued by compaction filters so far are durable. */
   syncFiltered(): Promise<void>;
@@ -35,6 +37,10 @@ export class Compactor {
   #running = false;
   /** The last version that was found to have no file covered by a range deletion. */
   #uncovered: Version | undefined;
+  /** The flushed sequence number at the last garbage check. */
+  #checkedSequence: number | undefined;
+  /** Set if two garbage checks saw the same flushed sequence number. The engine counts as idle until the next flush. */
+  #idleSequence: number | undefined;
   readonly #outOfSpace = new OutOfSpaceCompactions();
   readonly garbage: Garbage;
 
@@ -72,6 +78,9 @@ export class Compactor {
 
   /** Estimates the garbage in all SST files and starts any compactions that this makes due. */
   async collectGarbage(): Promise<void> {
+    const flushed = this.#owner.flushedSequence();
+    if (flushed === this.#checkedSequence) this.#idleSequence = flushed;
+    this.#checkedSequence = flushed;
     await this.#lookForGarbage();
     // The filter may drop more by now, so a compaction that ran out of space may fit.
     this.#outOfSpace.clear();
@@ -155,6 +164,7 @@ export class Compactor {
 
   async #compactDue(compaction: Compaction, reason: CompactionReason): Promise<void> {
     const { statistics } = this.#owner.runner;
+    const [version, oldestSnapshot] = [this.#owner.current(), this.#owner.snapshots()[0]];
     let outputs: readonly TableFile[];
     try {
       outputs = await this.#compact(compaction, reason);
@@ -165,14 +175,14 @@ export class Compactor {
     }
     if (reason === 'blobs') statistics.blobGcs++;
     if (reason !== 'garbage') return;
-    this.garbage.compacted(compaction, outputs);
+    this.garbage.compacted(compaction, outputs, version, oldestSnapshot);
     // The outputs may shadow more versions in deeper levels.
     await this.#lookForGarbage(outputs);
   }
 
   /**
-   * Yields due compactions by priority: oversized levels, SST files with garbage, and then blob garbage collection,
-   * which rewrites SST files within their level.
+   * Yields due compactions by priority: oversized levels, SST files with garbage, blob garbage collection, which
+   * rewrites SST files within their level, and the upper levels of an idle engine.
    */
   *#due(): Generator<{ readonly compaction: Compaction; readonly reason: CompactionReason }, void> {
     const version = this.#owner.current();
@@ -182,9 +192,12 @@ export class Compactor {
     const forGarbage = this.garbage.pick(version, this.#owner.snapshots()[0]);
     if (forGarbage !== undefined) yield { compaction: forGarbage, reason: 'garbage' };
     const blobs = pickBlobGc(version, options);
-    if (blobs === undefined) return;
-    const { cf, level, inputs } = blobs;
-    yield { compaction: compactionOf(version, cf, level, level, inputs), reason: 'blobs' };
+    if (blobs !== undefined) {
+      const { cf, level, inputs } = blobs;
+      yield { compaction: compactionOf(version, cf, level, level, inputs), reason: 'blobs' };
+    }
+    const whileIdle = this.#idleSequence === this.#owner.flushedSequence() && pickIdleCompaction(version, options);
+    if (whileIdle) yield { compaction: whileIdle, reason: 'size' };
   }
 
   async #compact(compaction: Compaction, reason: CompactionReason): Promise<readonly TableFile[]> {

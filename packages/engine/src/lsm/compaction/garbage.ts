@@ -1,21 +1,25 @@
 /**
  * Chooses compactions that reclaim space even though no level is oversized. The candidates are SST files with many
  * tombstones, or with many entries that the compaction filter would remove (MVCC garbage). The manifest counts
- * tombstones, and the owner's policy estimates the rest from each file's properties.
+ * tombstones, and the owner's policy estimates the rest from each file's properties. Deletions of values in blob files are
+ * weighed by bytes, because a few of them can hold most of the space.
  */
 import type { ColumnFamily } from '../../kv-engine.ts';
 import { CF, COLUMN_FAMILIES } from '../../kv-engine.ts';
 import type { ResolvedOptions } from '../options.ts';
 import { deletedKeysIn } from '../read/estimates.ts';
 import { SEQUENCE_MAX } from '../table/coding.ts';
+import { RangeTombstones } from '../table/range-tombstones.ts';
 import { filesOverlap, LEVELS, type TableFile, type Version } from '../version/version.ts';
-import { type Compaction, compactionOf } from './compaction-picker.ts';
+import { bytesWithBlobs, type Compaction, compactionOf } from './compaction-picker.ts';
 import { olderTables, shareWithOlderVersions } from './hidden-versions.ts';
 
 /**
  * If a rewrite drops less than this fraction, its outputs are not picked again until another compaction replaces them.
  */
 const FRUITFUL_SHARE = 0.1;
+/** Less blob data than this does not justify a compaction, unless the disk is nearly full. */
+const FREED_BLOB_BYTES_MIN = 1024 * 1024;
 
 export class Garbage {
   readonly #options: ResolvedOptions;
@@ -27,6 +31,8 @@ export class Garbage {
    * holds until the file is merged with those files.
    */
   readonly #hidingShares = new Map<number, number>();
+  /** The range deletion that each file has already been rewritten for, as a sequence number. */
+  readonly #rewrittenFor = new Map<number, number>();
   /** The mean entry size in the default column family. It stores long values, which are freed with their versions. */
   #valueBytes = 0;
 
@@ -49,7 +55,7 @@ export class Garbage {
       if (garbage > 0) this.#redundant.set(file.number, garbage);
       else this.#redundant.delete(file.number);
     }
-    for (const known of [this.#redundant, this.#fruitless, this.#hidingShares]) {
+    for (const known of [this.#redundant, this.#fruitless, this.#hidingShares, this.#rewrittenFor]) {
       for (const number of known.keys()) if (!live.has(number)) known.delete(number);
     }
   }
@@ -76,7 +82,11 @@ export class Garbage {
     let best = 0;
     let found: PlacedFile | undefined;
     for (const placed of placedFiles(version)) {
-      const share = this.#shareOf(version, placed.file, oldestSnapshot);
+      if (oldestSnapshot !== undefined && oldestSnapshot < placed.file.largestSequence) continue;
+      const share = Math.max(
+        this.#shareOf(version, placed.file, oldestSnapshot),
+        this.#blobShareOf(version, placed, oldestSnapshot),
+      );
       if (share <= best) continue;
       best = share;
       found = placed;
@@ -92,17 +102,46 @@ export class Garbage {
 
   /**
    * Records the result of a compaction chosen by {@link pick}. Moving tombstones down always counts as progress,
-   * because the keys that they delete may be deeper.
+   * because the keys that they delete may be deeper. `version` and `oldestSnapshot` are from before the compaction.
    */
-  compacted({ level, outputLevel, inputs }: Compaction, outputs: readonly TableFile[]): void {
+  compacted(
+    { level, outputLevel, inputs }: Compaction,
+    outputs: readonly TableFile[],
+    version: Version,
+    oldestSnapshot: number | undefined,
+  ): void {
+    for (const file of outputs) this.#rewrittenFor.set(file.number, newestRangeDeletion(version, file, oldestSnapshot));
     if (level !== outputLevel) return;
     if (entriesOf(outputs) <= entriesOf(inputs) * (1 - FRUITFUL_SHARE)) return;
     for (const { number } of outputs) this.#fruitless.add(number);
   }
 
+  /** Estimates the blob bytes that compacting the file would free, as a fraction of those and the bytes it rewrites. */
+  #blobShareOf(version: Version, { file, level }: PlacedFile, oldestSnapshot: number | undefined): number {
+    if (version.blobs.size === 0) return 0;
+    const { tableBytes, freeBytesMin, garbage } = this.#options;
+    const freedMin = freeBytesMin > 0 ? 1 : Math.min(tableBytes, FREED_BLOB_BYTES_MIN);
+    const shareOf = (freed: number, rewritten: readonly TableFile[]): number =>
+      shareAbove(
+        freed,
+        freed + rewritten.reduce((sum, one) => sum + one.sizeBytes, 0),
+        freedMin,
+        garbage.tombstonesPercent,
+      );
+    // Only a rewrite shows which values a range deletion covers, so assume that it covers all of them.
+    const applied = this.#rewrittenFor.get(file.number) ?? 0;
+    if (file.blobs.length > 0 && newestRangeDeletion(version, file, oldestSnapshot) > applied) {
+      const share = shareOf(blobBytesOf([file]), [file]);
+      if (share > 0) return share;
+    }
+    if (file.deletions === 0) return 0;
+    const older = olderTables(version, level, file);
+    const hiddenShare = Math.min(1, file.deletions / Math.max(1, entriesOf(older)));
+    return shareOf(hiddenShare * blobBytesOf(older), [file, ...older]);
+  }
+
   #shareOf(version: Version, file: TableFile, oldestSnapshot: number | undefined): number {
     if (file.entries === 0 || this.#fruitless.has(file.number)) return 0;
-    if (oldestSnapshot !== undefined && oldestSnapshot < file.largestSequence) return 0;
     const { tombstonesPercent, redundantPercent } = this.#options.garbage;
     // On a nearly full disk, small files qualify too, because their few entries may reference large blob values.
     const isTight = this.#options.freeBytesMin > 0;
@@ -134,15 +173,30 @@ function entriesOf(files: readonly TableFile[]): number {
   return files.reduce((sum, file) => sum + file.entries, 0);
 }
 
+function blobBytesOf(files: readonly TableFile[]): number {
+  return files.flatMap((file) => file.blobs).reduce((sum, use) => sum + use.bytes, 0);
+}
+
+/**
+ * Returns the sequence number of the newest range deletion that overlaps the file, is newer than all of its entries and
+ * is visible to every snapshot, or 0 if there is none.
+ */
+function newestRangeDeletion(version: Version, file: TableFile, oldestSnapshot = SEQUENCE_MAX): number {
+  const deletions = version.tombstones(file.cf);
+  if (!(deletions instanceof RangeTombstones)) return 0;
+  let newest = 0;
+  deletions.each(file.smallest, `${file.largest}\0`, (_start, _end, sequences) => {
+    for (const sequence of sequences) {
+      if (sequence > file.largestSequence && sequence <= oldestSnapshot) newest = Math.max(newest, sequence);
+    }
+  });
+  return newest;
+}
+
 /** Returns the mean size of an entry that is not a tombstone, including its data in blob files. */
 function meanBytes(files: readonly TableFile[]): number {
-  let bytes = 0;
-  let values = 0;
-  for (const file of files) {
-    bytes += file.blobs.reduce((sum, use) => sum + use.bytes, file.sizeBytes);
-    values += file.entries - file.deletions;
-  }
-  return values === 0 ? 0 : bytes / values;
+  const values = files.reduce((sum, file) => sum + file.entries - file.deletions, 0);
+  return values === 0 ? 0 : bytesWithBlobs(files) / values;
 }
 
 function shareAbove(part: number, whole: number, min: number, percent: number): number {
