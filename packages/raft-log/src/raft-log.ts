@@ -42,6 +42,8 @@ export class RaftLog {
   readonly #segmentBytes: number;
   readonly #purgeBytes: number;
   readonly #rewriteBytes: number;
+  /** The active segment at the last call of `dropUnusedFiles`. */
+  #checkedSegment = 0;
   #pending: PayloadWriter;
   #pendingPlace: BatchPlace = { segment: 0, offset: 0, bytes: 0, sequence: 0 };
   #pendingDone: FlushDone[] = [];
@@ -411,6 +413,19 @@ export class RaftLog {
       await this.#dropOldest();
     }
     return [];
+  }
+
+  /** Whether the entry is in a segment that `purge(keepBytes)` would have to free. */
+  isInOldSegment(region: number, index: number, keepBytes: number): boolean {
+    const segment = this.#regions.get(region)?.at(index)?.place.segment;
+    return segment !== undefined && this.#files.isOld(segment, keepBytes);
+  }
+
+  /** Deletes the files that are kept for reuse if the log has not needed a new segment since the previous call. */
+  async dropUnusedFiles(): Promise<void> {
+    const isUnused = this.#checkedSegment === this.#files.active.id;
+    this.#checkedSegment = this.#files.active.id;
+    if (isUnused) await this.#files.dropRecycled();
   }
 
   /** Frees space on a full disk: deletes the oldest segments while they are mostly dead, and all recycled files. */

@@ -111,6 +111,12 @@ export class SegmentFiles {
     return this.segments.reduce((sum, segment) => sum + segment.sizeBytes, 0);
   }
 
+  /** Whether the segment is not the active one, and exceeds `keepBytes` together with all newer segments. */
+  isOld(id: number, keepBytes: number): boolean {
+    if (id === this.active.id || id < (this.segments[0]?.id ?? 0)) return false;
+    return this.segments.reduce((sum, segment) => (segment.id >= id ? sum + segment.sizeBytes : sum), 0) > keepBytes;
+  }
+
   /**
    * Reads and verifies a batch. Rejects with Corruption if it is unreadable, or with Invalid if its segment was purged.
    */

@@ -121,6 +121,21 @@ test('raft log gc: persisted segments are purged well before the limit, and a re
   await stores.close();
 });
 
+test('raft log gc: short logs of large entries do not keep the segments of an idle store', async () => {
+  const keep = 2 << 20;
+  const { stores } = await open({ logGcTicks: 1, logGcThreshold: 1000, logTrimBytes: keep });
+  const { raftLog, engine, env } = stores.node(1);
+  await putRows(stores, 0, 3000);
+  await stores.advance(1000);
+  await engine.flush();
+  await stores.advance(10_000);
+  assert.ok(raftLog.totalBytes <= keep, `${raftLog.totalBytes} bytes of log`);
+  const files = await env.disk.list('/raft');
+  assert.ok(files.length > 0 && !files.some((name) => name.endsWith('.recycled')), `${files}`);
+  await expectRows(stores, 3000);
+  await stores.close();
+});
+
 test('log gc: an idle region stops compacting on a disk that is slower than the GC interval', async () => {
   const stores = await TestStores.open({ count: 3, config: { logGcTicks: 1, logGcThreshold: 2 } });
   for (const { store } of stores.nodes.values()) {

@@ -13,8 +13,10 @@ import type { StoreCore } from '../store/store-core.ts';
  * 4 MiB, a sixteenth of a segment.
  */
 const TRIM_LIVE_SHARE = 1 / 32;
-/** The compaction threshold, in entries, when disk space is low. */
+/** The compaction threshold, in entries, when disk space is low or the entries keep an old segment alive. */
 const TIGHT_THRESHOLD = 2;
+/** Recycled segment files are deleted if this many checks pass without a new segment: a minute by default. */
+const RECYCLED_CHECKS = 20;
 
 interface StoreWithSpace extends StoreCore {
   readonly space: { readonly isTight: boolean };
@@ -64,21 +66,25 @@ export class LogGc {
     const liveBytesMax = config.logTrimBytes * TRIM_LIVE_SHARE;
     if (raftLog.totalBytes > config.logBytesMax) void this.#purge();
     else if (this.#store.space.isTight) void this.#trim(() => raftLog.shrink());
+    else if (this.#ticks % (config.logGcTicks * RECYCLED_CHECKS) === 0)
+      void this.#trim(() => raftLog.dropUnusedFiles());
     else if (raftLog.totalBytes > config.logTrimBytes) {
       void this.#trim(() => raftLog.purge(config.logTrimBytes, liveBytesMax));
     }
   }
 
   #propose(peer: Peer): void {
-    const { config, space } = this.#store;
+    const { config, space, raftLog } = this.#store;
     let index = neededByNobody(peer);
     const { truncatedIndex, applied } = peer.apply;
     // A member that lags too far behind will need a snapshot.
     if (applied - truncatedIndex > config.logGcCountLimit) {
       index = Math.max(index, applied - Math.floor(config.logGcCountLimit / 2));
     }
+    // With many regions, logs below the usual threshold add up to gigabytes if their entries are large.
+    const isUrgent = space.isTight || raftLog.isInOldSegment(peer.region.id, truncatedIndex + 1, config.logTrimBytes);
     // CompactLog is itself an entry, so the threshold must be above one.
-    const threshold = space.isTight ? Math.min(config.logGcThreshold, TIGHT_THRESHOLD) : config.logGcThreshold;
+    const threshold = isUrgent ? Math.min(config.logGcThreshold, TIGHT_THRESHOLD) : config.logGcThreshold;
     if (index - truncatedIndex < threshold) return;
     const compactTerm = peer.raft.termAt(index);
     if (compactTerm === undefined) return;
