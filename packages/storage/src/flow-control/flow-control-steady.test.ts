@@ -9,7 +9,6 @@ import type { EngineSignals } from '@tessera/engine';
 import { type FlowControlConfig, FlowController, REFUSED } from './flow-controller.ts';
 
 const MIB = 1024 * 1024;
-const MEMTABLE_BYTES = 64 * MIB;
 const LEVEL1_BYTES = 256 * MIB;
 const STEP_MS = 10;
 const OBSERVE_MS = 50;
@@ -24,30 +23,37 @@ const CONFIG: FlowControlConfig = {
 
 const sum = (sizes: readonly number[]): number => sizes.reduce((total, size) => total + size, 0);
 
-/** Flushes go first; a compaction rewrites all of level 0 and what is below it. */
+/** Flushes go first and take all full memtables at once, as in the engine. A compaction rewrites all of level 0 and what is below it. */
 class SlowEngine {
+  readonly #memtableBytes: number;
   #newest = 0;
+  /** The number of memtables in the running flush. */
+  #flushing = 0;
   #full: number[] = [];
   #level0: number[] = [];
   #level1 = 0;
   #flushed = 0;
   #compaction: { files: number; bytes: number; left: number } | undefined;
 
+  constructor(memtableBytes: number) {
+    this.#memtableBytes = memtableBytes;
+  }
+
   write(bytes: number): void {
     this.#newest += bytes;
-    if (this.#newest < MEMTABLE_BYTES) return;
+    if (this.#newest < this.#memtableBytes) return;
     this.#full.push(this.#newest);
     this.#newest = 0;
   }
 
   /** Lets the disk write `bytes` more. */
   advance(bytes: number): void {
-    const [oldest] = this.#full;
-    if (oldest !== undefined) {
+    this.#flushing ||= this.#full.length;
+    if (this.#flushing > 0) {
       this.#flushed += bytes;
-      if (this.#flushed < oldest) return;
-      this.#level0.push(oldest);
-      this.#full.shift();
+      if (this.#flushed < sum(this.#full.slice(0, this.#flushing))) return;
+      this.#level0.push(sum(this.#full.splice(0, this.#flushing)));
+      this.#flushing = 0;
       this.#flushed = 0;
     } else if (this.#compaction !== undefined) {
       this.#compaction.left -= bytes;
@@ -71,16 +77,19 @@ class SlowEngine {
   }
 }
 
-for (const [diskMib, wantedMib, valueBytes] of [
+for (const [diskMib, wantedMib, valueBytes, memtableMib = 64] of [
   [8, 12, 4096],
   [8, 100, 4096],
   [8, 40, 65_536],
   [2, 12, 4096],
   [1, 40, 4096],
+  [2, 40, 8192, 1],
+  [0.5, 40, 8192, 1],
+  [4, 100, 8192, 4],
 ] as const) {
-  test(`flow control: writes progress every second: disk ${diskMib} MiB/s, demand ${wantedMib} MiB/s, values of ${valueBytes} bytes`, () => {
+  test(`flow control: writes progress every second: disk ${diskMib} MiB/s, demand ${wantedMib} MiB/s, values of ${valueBytes} bytes, memtables of ${memtableMib} MiB`, () => {
     const controller = new FlowController(CONFIG);
-    const engine = new SlowEngine();
+    const engine = new SlowEngine(memtableMib * MIB);
     /** When each writer may continue, and when its delayed write is due. */
     const readyMs = new Float64Array(WRITERS);
     const dueMs = new Float64Array(WRITERS).fill(-1);
@@ -115,7 +124,9 @@ for (const [diskMib, wantedMib, valueBytes] of [
     }
     const silent = puts.filter((count) => count === 0).length;
     assert.equal(silent, 0, `${silent} seconds without a write`);
-    assert.ok(memtables < 10 && files < 40, `${memtables} memtables and ${files} tables of level 0 waited`);
+    // Small memtables produce more files during one compaction.
+    const isBounded = memtableMib === 64 ? memtables < 10 && files < 40 : memtables <= 10 && files < 80;
+    assert.ok(isBounded, `${memtables} memtables and ${files} L0 files waited`);
     assert.ok(controller.delayed > 0);
   });
 }

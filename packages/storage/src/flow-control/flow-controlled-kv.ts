@@ -13,6 +13,8 @@ import { type FlowControlConfig, FlowController, REFUSED, shortened } from './fl
 
 /** The interval at which the engine's signals are sampled while writes arrive or wait. */
 const OBSERVE_MS = 50;
+/** They are also sampled after this many bytes, because several small memtables can fill up within one interval. */
+const OBSERVE_BYTES = 512 * 1024;
 /** Limits the memory of queued batches, which are copies. Corresponds to TiKV's scheduler-pending-write-threshold. */
 const WAITING_BYTES_MAX = 100 * 1024 * 1024;
 
@@ -44,6 +46,7 @@ export class FlowControlledKv implements RaftKv {
   #waitingBytes = 0;
   #timer: Timer | undefined;
   #observedMs = Number.NEGATIVE_INFINITY;
+  #unobservedBytes = 0;
   #closed = false;
 
   constructor(options: FlowControlledKvOptions) {
@@ -82,7 +85,8 @@ export class FlowControlledKv implements RaftKv {
   write(context: kvrpcpb.Context, batch: WriteBatch, listener: WriteListener, term?: number): void {
     const nowMs = this.#options.clock.monotonicMs();
     const { controller } = this;
-    if (nowMs - this.#observedMs >= OBSERVE_MS) this.#observe(nowMs);
+    this.#unobservedBytes += batch.sizeBytes;
+    if (nowMs - this.#observedMs >= OBSERVE_MS || this.#unobservedBytes >= OBSERVE_BYTES) this.#observe(nowMs);
     const waitMs = controller.admit(batch.sizeBytes, nowMs);
     if (waitMs === 0 && this.#waiting.length === 0) {
       this.direct.write(context, batch, listener, term);
@@ -104,6 +108,7 @@ export class FlowControlledKv implements RaftKv {
 
   #observe(nowMs: number): void {
     this.#observedMs = nowMs;
+    this.#unobservedBytes = 0;
     const left = this.controller.observe(this.#options.signals(), nowMs);
     if (left < 1) for (const waiting of this.#waiting) waiting.dueMs = shortened(waiting.dueMs, nowMs, left);
   }

@@ -4,7 +4,8 @@
  *
  * - If the number of memtables or L0 files exceeds its threshold, writes are rate-limited. The limit starts at the
  *   recent write throughput, or at the flush throughput if that is lower, and falls smoothly to a tenth of it at twice
- *   the threshold. At twice the memtable threshold, writes are rejected to bound memory use.
+ *   the threshold. At twice the memtable threshold, writes are rejected to bound memory use. A flush frees all of its
+ *   memtables at once, so the limit also spreads the remaining memtables over the time that the flush may still take.
  * - Between the soft and hard limits for pending compaction bytes, a growing fraction of writes is rejected. At the
  *   hard limit, all are.
  *
@@ -34,6 +35,8 @@ const RATE_MIN = 16 * 1024;
 const RATE_SHARE_MIN = 0.1;
 /** A lower bound for the initial rate limit, which is otherwise the recent write throughput. */
 const BASE_RATE_MIN = 1024 * 1024;
+/** The remaining time that is assumed for a flush that has just started. */
+const FLUSH_MS_MIN = 2000;
 /** Throughput is sampled in intervals of this length. The estimate is the 90th percentile of the last 5 s. */
 const SAMPLE_MS = 100;
 const SAMPLES = 50;
@@ -146,7 +149,16 @@ export class FlowController {
     this.#severity = severity;
     this.#isFull = byMemtables >= 1;
     const share = RATE_SHARE_MIN + (1 - RATE_SHARE_MIN) * (1 - severity) ** 2;
-    this.#rate = Math.max(RATE_MIN, share * Math.min(this.#baseRate, this.#speed.bytesPerSec));
+    const limit = share * Math.min(this.#baseRate, this.#speed.bytesPerSec);
+    this.#rate = Math.max(RATE_MIN, Math.min(limit, this.#rateWithinMemory(signals)));
+  }
+
+  /** Assumes that the flush in progress takes as long again as it has taken so far, so it needs no measured speed. */
+  #rateWithinMemory({ immutableMemtables, memtableBytes }: EngineSignals): number {
+    const { memtablesThreshold } = this.#config;
+    if (immutableMemtables <= memtablesThreshold || memtableBytes === 0) return Number.POSITIVE_INFINITY;
+    const leftBytes = ((2 * memtablesThreshold - immutableMemtables) * memtableBytes) / (immutableMemtables + 1);
+    return (leftBytes * 1000) / Math.max(FLUSH_MS_MIN, this.#speed.runningMs);
   }
 
   /** Returns the delay in milliseconds for a write of `bytes`, or {@link REFUSED}. */

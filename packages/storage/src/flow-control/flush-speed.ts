@@ -25,6 +25,11 @@ export class FlushSpeed {
     return this.#bytesPerSec;
   }
 
+  /** How long the flush in progress had been running at the last observation. */
+  get runningMs(): number {
+    return this.#observedMs - this.#startMs;
+  }
+
   observe({ immutableMemtables, memtableBytes }: EngineSignals, nowMs: number): void {
     const seconds = (nowMs - this.#startMs) / 1000;
     const freedBytes = this.#memtableBytes - memtableBytes;
