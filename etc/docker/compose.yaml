@@ -12,10 +12,15 @@ x-store: &store
   # Must exceed server.graceful-shutdown-timeout (20 s), during which a store drains requests and flushes memtables.
   stop_grace_period: 40s
 
+configs:
+  pd.toml:
+    content: gc.enable = true
+
 services:
   pd:
     image: tessera
-    command: pd --name pd --data-dir /data --client-urls http://0.0.0.0:2379 --advertise-client-urls http://pd:2379
+    configs: [pd.toml]
+    command: pd --config /pd.toml --name pd --data-dir /data --client-urls http://0.0.0.0:2379 --advertise-client-urls http://pd:2379
     ports: ["127.0.0.1:2379:2379"]
     volumes: ["pd:/data"]
     restart: unless-stopped

@@ -5,6 +5,14 @@
 # `tessera ctl store delete ID` for the last store and wait until `tessera ctl store list` shows Tombstone.
 # Voluntary disruptions evict one store at a time, so two of three replicas remain available.
 apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: tessera-pd
+  labels: { app.kubernetes.io/name: tessera, app.kubernetes.io/component: pd }
+data:
+  pd.toml: gc.enable = true
+---
+apiVersion: v1
 kind: Service
 metadata:
   name: tessera-pd
@@ -50,6 +58,7 @@ spec:
           image: tessera
           args:
             - pd
+            - --config=/etc/tessera/pd.toml
             - --name=$(POD)
             - --data-dir=/data/pd
             - --client-urls=http://0.0.0.0:2379
@@ -65,6 +74,9 @@ spec:
           resources: { requests: { cpu: 500m, memory: 512Mi }, limits: { memory: 2Gi } }
           volumeMounts:
             - { name: data, mountPath: /data }
+            - { name: config, mountPath: /etc/tessera, readOnly: true }
+      volumes:
+        - { name: config, configMap: { name: tessera-pd } }
   volumeClaimTemplates:
     - metadata: { name: data }
       spec:

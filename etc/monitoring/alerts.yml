@@ -93,10 +93,10 @@ groups:
         labels: { severity: warning }
         annotations: { summary: "The p99 write latency on {{ $labels.instance }} exceeds one second." }
       - alert: GarbageStays
-        expr: time() - max(pd_gc_gc_safepoint{type="gc_safepoint"}) / 1000 > 86400 and max(pd_gc_gc_safepoint) > 0
+        expr: time() - max(pd_gc_gc_safepoint{type="gc_safepoint"}) / 1000 > 86400
         for: 1h
         labels: { severity: warning }
-        annotations: { summary: "The GC safe point is over a day old, so old MVCC versions accumulate." }
+        annotations: { summary: "Garbage collection is off or blocked, so old MVCC versions accumulate. To enable it, run: tessera ctl config set gc.enable true" }
       - alert: CriticalError
         expr: increase(tikv_critical_error_total[5m]) > 0
         labels: { severity: critical }

@@ -164,7 +164,8 @@ function build(
   const replicating = { storage, keys, clock, log, cluster, ids, rules: placementRules, config: current };
   const minResolvedTs = new MinResolvedTs(storage, keys, clock, cluster.stores, cluster.regions.tree);
   runPeriodicTasks(parts, { storage, cluster, settings, minResolvedTs, scope });
-  openGarbageCollector(env, parts, { group, storage, settings, minResolvedTs }, scope);
+  const gc = new Gc(storage, keys, clock);
+  openGarbageCollector(env, parts, { group, gc, storage, settings, minResolvedTs }, scope);
   return {
     clusterId,
     memberId: group.log.memberId,
@@ -180,7 +181,7 @@ function build(
     scheduling: scheduling.coordinator,
     schedulers: scheduling.schedulers,
     tso: createTso(parts, storage, keys),
-    gc: new Gc(storage, keys, clock),
+    gc,
     keyspaces,
     placementRules,
     regionLabels,

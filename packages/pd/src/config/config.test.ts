@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ConfigError, configJson, defaultPdConfig, inertKeys, parsePdConfig, samplePdConfig } from './config.ts';
 
-test('config: the sample is a valid config with the default values', () => {
-  assert.deepEqual(parsePdConfig(samplePdConfig()), defaultPdConfig());
+test('config: the sample is a valid config with the default values and garbage collection', () => {
+  assert.deepEqual(parsePdConfig(samplePdConfig()), { ...defaultPdConfig(), 'gc.enable': true });
 });
 
 test('config: values of every type are parsed from TOML', () => {

@@ -272,13 +272,15 @@ export function configJson(config: PdConfig, prefix = ''): Record<string, unknow
   return json;
 }
 
-/** Returns a config file with every key at its default. */
+/** Returns a config file with every key at its default, except that it enables garbage collection. */
 export function samplePdConfig(): string {
-  const sample = CONFIG.sample('PD configuration with the default values.', ({ about = '', inert, online }) =>
-    inert === true
-      ? 'Accepted for compatibility; has no effect.'
-      : `${about}${online === true ? ' Can be changed online.' : ''}`,
+  const sample = CONFIG.sample(
+    'PD configuration with the default values, except for gc.enable.',
+    ({ about = '', inert, online }) =>
+      inert === true
+        ? 'Accepted for compatibility; has no effect.'
+        : `${about}${online === true ? ' Can be changed online.' : ''}`,
   );
   // Setting this key differs from leaving it at its default.
-  return sample.replace(/^max-replicas =/m, '# $&');
+  return sample.replace(/^max-replicas =/m, '# $&').replace(/^(\[gc\]\n(?:#.*\n)*enable = )false/m, '$1true');
 }

@@ -95,6 +95,8 @@ test('console: describes problems and their remedies', async () => {
   const stream = f.stream(PD.RegionHeartbeat);
   stream.send({ header: f.header, region: REGION, leader: { id: 3, storeId: 1 }, term: 6 });
   await f.pass(1000);
+  assert.match((await problems()).join(), /^warn: Garbage collection is off.*config set gc.enable true$/);
+  await f.http('/pd/api/v1/config', 'POST', { 'gc.enable': true });
   assert.deepEqual(await problems(), []);
 
   await beat(f, { available: 50, slowScore: 90 });

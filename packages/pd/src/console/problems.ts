@@ -2,6 +2,7 @@
 import type { Problem, StoreRow } from '@tessera/dashboard/api';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import type { PdContext } from '../context.ts';
+import { GC_OFF, isGcOff } from '../garbage/gc-status.ts';
 import { labelOf } from '../placement/rule.ts';
 import { isVoter } from '../schedule/model.ts';
 import type { View } from '../schedule/view.ts';
@@ -65,6 +66,7 @@ export function problemsOf(pd: PdContext, stores: readonly StoreRow[], found: Fi
     });
   }
   problems.push(...placementProblems(pd, found), ...memberProblems(pd), ...barrierProblems(pd));
+  if (isGcOff(pd)) problems.push({ level: 'warn', ...GC_OFF, link: '#/settings?find=gc.enable' });
   return problems.sort((a, b) => LEVELS.indexOf(a.level) - LEVELS.indexOf(b.level));
 }
 

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { silentLogger } from '@tessera/base';
 import { composeTimestamp } from '@tessera/codec';
 import { createMemoryEnv } from '@tessera/env/memory';
 import { GarbageCollector } from './garbage-collector.ts';
@@ -11,16 +12,19 @@ class Refused extends Error {
 }
 
 /** With `follows`, the resolved timestamp keeps up with the clock. */
-function fixture({ isEnabled = false, speaks = 1, hasTidb = false, follows = false } = {}) {
-  const { clock, log } = createMemoryEnv();
+function fixture({ isEnabled = false, speaks = 1, hasTidb = false, follows = false, minutes = 10 } = {}) {
+  const { clock } = createMemoryEnv();
+  const warnings: string[] = [];
+  const log = { ...silentLogger, warn: (message: string) => void warnings.push(message) };
   const calls: string[] = [];
   const state = { resolvedMs: clock.wallMs(), error: undefined as Error | undefined, hasTidb };
   const collector = new GarbageCollector({
     clock,
     log,
-    config: () => ({ 'gc.enable': isEnabled, 'gc.life-time': 20 * MINUTE, 'gc.run-interval': 10 * MINUTE }),
+    config: () => ({ 'gc.enable': isEnabled, 'gc.life-time': 20 * MINUTE, 'gc.run-interval': minutes * MINUTE }),
     minResolvedTs: () => composeTimestamp(follows ? clock.wallMs() : state.resolvedMs, 0),
     hasTidb: () => state.hasTidb,
+    isOff: () => !isEnabled,
     connect: async (apiVersion) => {
       const call = async (what: string): Promise<void> => {
         calls.push(`V${apiVersion} ${what}`);
@@ -49,7 +53,7 @@ function fixture({ isEnabled = false, speaks = 1, hasTidb = false, follows = fal
     }
     return calls.splice(0);
   };
-  return { state, pass, clock, collector };
+  return { state, pass, clock, collector, warnings };
 }
 
 test('garbage collector: runs every ten minutes when enabled', async () => {
@@ -74,6 +78,19 @@ test('garbage collector: resolves locks that stall the resolved timestamp, also 
   assert.deepEqual(await off.pass(2), []);
   const on = fixture({ isEnabled: true });
   assert.deepEqual((await on.pass(12)).filter((call) => call === 'V1 gc 20').length, 1);
+});
+
+test('garbage collector: frequent collections do not postpone the scan for locks', async () => {
+  assert.ok((await fixture({ isEnabled: true, minutes: 1 }).pass(3)).includes('V1 resolve'));
+});
+
+test('garbage collector: warns once a day while it is off', async () => {
+  const { pass, warnings } = fixture({ follows: true });
+  await pass(25 * 60);
+  assert.deepEqual(
+    warnings.map((line) => /gc.enable true/.test(line)),
+    [true, true],
+  );
 });
 
 test('garbage collector: defers to TiDB, and retries after an error', async () => {

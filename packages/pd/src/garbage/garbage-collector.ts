@@ -12,6 +12,7 @@ import { physicalMsOf } from '@tessera/codec';
 import type { Clock } from '@tessera/env';
 import type { PdConfig } from '../config/items.ts';
 import { isoTime } from '../iso-time.ts';
+import { GC_OFF } from './gc-status.ts';
 
 /** The client methods that the collector needs. */
 export interface Collecting {
@@ -24,6 +25,7 @@ type ApiVersion = 1 | 2;
 
 /** Long enough for another transaction to resolve the locks of a crashed client, or for a store to restart. */
 const STALL_MS = 120_000;
+const WARNING_INTERVAL_MS = 86_400_000;
 
 export interface GarbageCollectorParts {
   readonly clock: Clock;
@@ -33,14 +35,17 @@ export interface GarbageCollectorParts {
   readonly minResolvedTs: () => bigint;
   /** Whether the cluster has a TiDB server. TiDB runs its own GC and may retain versions for longer. */
   readonly hasTidb: () => boolean;
+  /** Whether nothing collects garbage in this cluster. */
+  readonly isOff: () => boolean;
   readonly connect: (apiVersion: ApiVersion) => Promise<Collecting>;
 }
 
 export class GarbageCollector {
   readonly #parts: GarbageCollectorParts;
   #collectedMs: number;
-  /** The time of the last scan for locks. */
+  /** The time of the last scan for all locks. A collection does not count: it sees only those older than its safe point. */
   #scannedMs: number;
+  #warningDueMs = 0;
   #isRunning = false;
   #hasStopped = false;
   #client: Collecting | undefined;
@@ -64,16 +69,21 @@ export class GarbageCollector {
     const { clock, config, log } = this.#parts;
     const nowMs = clock.monotonicMs();
     const { 'gc.enable': isEnabled, 'gc.life-time': keepMs, 'gc.run-interval': intervalMs } = config();
-    const collects = isEnabled && nowMs - this.#collectedMs >= intervalMs;
-    if (this.#isRunning || !(collects || this.#isStalled(nowMs))) return;
+    if (nowMs >= this.#warningDueMs && this.#parts.isOff()) {
+      this.#warningDueMs = nowMs + WARNING_INTERVAL_MS;
+      log.warn?.(`${GC_OFF.what} ${GC_OFF.todo}`);
+    }
+    const isStalled = this.#isStalled(nowMs);
+    const collects = !isStalled && isEnabled && nowMs - this.#collectedMs >= intervalMs;
+    if (this.#isRunning || !(collects || isStalled)) return;
     this.#isRunning = true;
     try {
       await this.#run(collects ? keepMs : undefined);
     } catch (error) {
       if (!this.#hasStopped) log.warn?.('garbage collection failed', { error: describeError(error) });
     } finally {
-      this.#scannedMs = clock.monotonicMs();
-      if (collects) this.#collectedMs = this.#scannedMs;
+      if (collects) this.#collectedMs = clock.monotonicMs();
+      else this.#scannedMs = clock.monotonicMs();
       this.#isRunning = false;
     }
   }

@@ -5,16 +5,21 @@ import type { PdContext } from '../context.ts';
 import type { Scope } from '../scope.ts';
 import type { Trust } from '../trust.ts';
 import { GarbageCollector } from './garbage-collector.ts';
+import { hasTidb, isGcOff } from './gc-status.ts';
 
 /** The interval at which the collector checks whether a run is due. */
 const TICK_MS = 10_000;
-/** The etcd key prefixes under which TiDB servers register. */
-const TIDB_SERVERS = ['/tidb/server/info/', '/topology/tidb/'];
 
 export function openGarbageCollector(
   env: Env,
   { tls, clusterToken }: Trust,
-  { group, settings, storage, minResolvedTs }: Pick<PdContext, 'group' | 'settings' | 'storage' | 'minResolvedTs'>,
+  {
+    group,
+    gc,
+    settings,
+    storage,
+    minResolvedTs,
+  }: Pick<PdContext, 'group' | 'gc' | 'settings' | 'storage' | 'minResolvedTs'>,
   scope: Scope,
 ): void {
   const collector = new GarbageCollector({
@@ -22,7 +27,8 @@ export function openGarbageCollector(
     log: env.log.child({ component: 'gc' }),
     config: () => settings.current,
     minResolvedTs: () => minResolvedTs.cluster,
-    hasTidb: () => TIDB_SERVERS.some((prefix) => storage.list(prefix).length > 0),
+    hasTidb: () => hasTidb({ storage }),
+    isOff: () => isGcOff({ clock: env.clock, gc, settings, storage }),
     connect: async (apiVersion) => {
       // Load the client lazily, because most members never need it.
       const { connect } = await import('@tessera/client');
