@@ -42,7 +42,7 @@ async function refused(member: Member): Promise<string> {
   return `${err}\n${log}`;
 }
 
-test('damaged files: the store refuses to start and names file and offset; the others serve', async () => {
+test('damaged files: a corrupt manifest stops the start with file and offset, and a corrupt raft log is repaired', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'tessera-broken-'));
   try {
     const cluster = await Cluster.start({ directory, stores: 3 });
@@ -55,22 +55,19 @@ test('damaged files: the store refuses to start and names file and offset; the o
 
     const saved = join(directory, 'saved');
     cpSync(store.dataDir, saved, { recursive: true });
-    // Tables are checked when they are read.
-    const damages: readonly (readonly [pattern: RegExp, at: (size: number) => number])[] = [
-      [/^MANIFEST/, (size) => size >> 1],
-      [/\.raftlog$/, () => 20],
-    ];
-    for (const [pattern, at] of damages) {
-      const file = largest(store.dataDir, pattern);
-      flip(file, at);
-      const said = await refused(store);
-      assert.match(said, new RegExp(basename(file).replaceAll('.', '\\.')), 'names the file');
-      assert.match(said, /offset \d+/, 'names the offset');
-      rmSync(store.dataDir, { recursive: true });
-      cpSync(saved, store.dataDir, { recursive: true });
-    }
+    const manifest = largest(store.dataDir, /^MANIFEST/);
+    flip(manifest, (size) => size >> 1);
+    const said = await refused(store);
+    assert.match(said, new RegExp(basename(manifest)), 'names the file');
+    assert.match(said, /offset \d+/, 'names the offset');
     await expectAll(client, KEYS, 'without');
+
+    rmSync(store.dataDir, { recursive: true });
+    cpSync(saved, store.dataDir, { recursive: true });
+    const segment = largest(store.dataDir, /\.raftlog$/);
+    flip(segment, () => 20);
     await store.start();
+    assert.match(readFileSync(store.logFile, 'utf8'), new RegExp(`the raft log is corrupt.*${basename(segment)}`));
     await cluster.replicated(3, REPLICATED_MS);
     await client.close();
     await cluster.stop();

@@ -210,6 +210,11 @@ test('ctl: a corrupt Raft log is listed as far as possible, and corruption is di
   // Three batches a segment: the tenth is the only one of the fourth.
   assert.equal(await run('verify'), 0, err);
   await flip(last, 512 + 100);
+  assert.equal(await run('verify'), 1);
+  assert.match(err, new RegExp(`${last}: batch 10 was written but is unreadable at offset 512\\b`));
+  // A power loss leaves a sector unwritten, and no record that the batch was synced.
+  await writeFile(join(directory, last), (await readFile(join(directory, last))).fill(0, 1024, 1536));
+  await rm(join(directory, 'EXTENT'));
   assert.equal(await run('verify'), 0, err);
   assert.match(out, new RegExp(`${last}: a torn batch at offset 512\\b`));
   await flip(first, 512 + 1024 + 100);

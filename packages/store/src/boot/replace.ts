@@ -16,7 +16,12 @@ import { retryWhilePdIsDown } from './boot.ts';
 import { StoreError, writeIdent } from './store-ident.ts';
 
 const MARKER = 'REPLACING';
-const BEYOND_REPAIR = new Set(['KV:Engine:Corruption', 'KV:Store:EngineLost', 'KV:RaftLog:Corruption']);
+const BEYOND_REPAIR = new Set([
+  'KV:Engine:Corruption',
+  'KV:Engine:MetadataLost',
+  'KV:Store:EngineLost',
+  'KV:RaftLog:Corruption',
+]);
 const SCAN_LIMIT = 1024;
 
 export function isBeyondRepair(error: unknown): error is TesseraError {
