@@ -130,8 +130,8 @@ export class LogFaults {
     victim.hasLostLog = true;
     await writeFiles(victim.disk, files);
     // A second stop shows whether the store remembers the loss after it has repaired its log.
-    if (prng.chance(0.5)) return;
-    await this.#sleep(prng.int(300, 1800));
+    if (prng.chance(0.3)) return;
+    await this.#sleep(prng.int(700, 1500));
     if (!this.#isResting) this.#targets.stop(victim, 'crash', prng.int(20, 200));
   }
 

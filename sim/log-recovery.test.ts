@@ -140,6 +140,19 @@ test('replace: a store with a corrupt manifest gets its data from the others, an
   await cluster.close();
 });
 
+test('corrupt raft log: the first store of a new cluster recovers its last batch from the others', async () => {
+  const { cluster, stores } = await threeReplicas();
+  const [a, b] = stores;
+  await put(cluster, 'corrupted');
+  a.kill();
+  await corrupt(a, '.raftlog', 'corrupted');
+  await start(cluster, a);
+  await cluster.pass(3000);
+  b.kill();
+  assert.equal(await get(cluster), 'corrupted');
+  await cluster.close();
+});
+
 test('single replica: a corrupt last batch stops the start until the operator accepts the loss', async () => {
   const config: { -readonly [K in keyof StoreConfig]?: StoreConfig[K] } = { ...SMALL };
   const cluster = await CalmCluster.start({ seed: 1, stores: [config] });

@@ -19,6 +19,7 @@ export { QUERY_KINDS, type QueryKind, type ReadTraffic, readQueriesOf } from './
 export { RaftStore } from './raftstore.ts';
 export type { ReadCounts } from './read-counts.ts';
 export { Recovery } from './recovery/recovery.ts';
+export { isOnlyVoter } from './region/amnesia-record.ts';
 export { withoutParting } from './region/key-groups.ts';
 export { newEpoch, newPeer, newRegion, sameEpoch } from './region/region.ts';
 export { RegionKv } from './region-kv.ts';

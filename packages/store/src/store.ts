@@ -155,6 +155,8 @@ async function openStore(env: Env, given: StoreConfig, options: StoreOptions): P
   try {
     const context = isReplacing ? { ...storeContext, ident: { ...known, engineUsed: false } } : storeContext;
     replication = await replicate(context, isPdDown ? facts.stores : stores.map(knownStoreOf));
+    if (isReplacing) await finishReplacement(storeContext, replication.store);
+    await checkForOlderCopy(storeContext, replication.store, stores);
   } catch (error) {
     if (!isBeyondRepair(error) || options.embedded !== undefined) throw error;
     if (options.replace !== true) {
@@ -164,12 +166,10 @@ async function openStore(env: Env, given: StoreConfig, options: StoreOptions): P
     await decideReplacement(storeContext, error);
     return undefined;
   }
-  if (isReplacing) await finishReplacement(storeContext, replication.store);
   if (isPdDown && facts.replication !== undefined) {
     const groups = new Map(facts.replication.groups);
     replication.store.replicating.switchTo({ ...facts.replication, groups, availableStores: new Set() });
   }
-  await checkForOlderCopy(storeContext, replication.store, stores);
   const ident = { ...(await settleApi(replication, known, config, options)), engineUsed: true };
   if (!known.engineUsed || isReplacing || known.api !== ident.api)
     await writeIdent(env.disk, config['storage.data-dir'], ident);

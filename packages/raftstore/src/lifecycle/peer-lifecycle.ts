@@ -19,6 +19,7 @@ import type { Hibernation } from '../liveness/hibernation.ts';
 import type { Outbox } from '../outbound/outbox.ts';
 import { acceptTransfer } from '../outbound/transfer-offer.ts';
 import type { Peer } from '../peer/peer.ts';
+import { isOnlyVoter } from '../region/amnesia-record.ts';
 import type { ApplyState } from '../region/local-state.ts';
 import {
   INITIAL_APPLY_STATE,
@@ -77,6 +78,10 @@ export class PeerLifecycle implements ApplyTarget {
     if (before.startKey !== peer.region.startKey || before.endKey !== peer.region.endKey) peer.stats.resized();
     this.#store.merging.moved(peer.region.id);
     this.#store.observer.regionChanged?.(peer.region);
+    // If the raft log is lost, only the engine can show that other voters are able to restore it.
+    if (isOnlyVoter(before, this.#store.storeId) && !isOnlyVoter(peer.region, this.#store.storeId)) {
+      this.context.afterWrite(() => this.#store.flushEngine(() => {}));
+    }
     if (!peer.isLeader) return;
     this.#store.observer.heartbeatDue?.(peer.region.id);
     for (const removed of before.peers) {

@@ -3,7 +3,7 @@
  * then repeats the checks that it had to skip. If one fails, the store stops with the error that its start would have had.
  */
 import type * as metapb from '@tessera/proto/metapb';
-import type { RaftStore } from '@tessera/raftstore';
+import { isOnlyVoter, type RaftStore } from '@tessera/raftstore';
 import { reportedVersion } from '../raft/reported-version.ts';
 import { knownStoreOf } from '../raft/store-kinds.ts';
 import type { StoreContext } from '../store-context.ts';
@@ -36,6 +36,7 @@ export async function checkForOlderCopy(
   const own = stores.find(({ id }) => id === ident.storeId);
   // The PD of an embedded database shares its directory, so both are always copied together.
   if (own === undefined || context.options.embedded !== undefined) return;
+  const alone = [...store.peers.values()].filter(({ region }) => isOnlyVoter(region, own.id));
   const { startSeconds } = clusterState.facts;
   if (startSeconds > 0 && Number(own.startTimestamp) > startSeconds) {
     store.amnesia.onOlderCopy(
@@ -46,7 +47,18 @@ export async function checkForOlderCopy(
   const position = stats?.opLatencies.find(({ key }) => key === LOG_POSITION_KEY)?.value ?? 0;
   store.amnesia.checkPosition(Number(position), 'PD');
   // Registering replaces PD's evidence, so a loss must be on disk first.
-  if (store.amnesia.suspectsAllIds) await store.raftLog.flushed();
+  if (!store.amnesia.suspectsAllIds) return;
+  await store.raftLog.flushed();
+  // A copy from a time when this store had a region's only voter would elect itself without asking the present voters.
+  for (const { region } of alone) {
+    const known = await retryWhilePdIsDown(context, 'region', (abortable) => pd.getRegionById(region.id, abortable));
+    if (known === undefined || isOnlyVoter(known.region, own.id)) continue;
+    throw new StoreError(
+      'KV:Store:EngineLost',
+      `${context.config['storage.data-dir']} is an older copy from before region ${region.id} had other voters: ` +
+        'start the store with its current directory, or with --replace to get the data from the other stores',
+    );
+  }
 }
 
 export async function register(

@@ -8,8 +8,7 @@
  */
 import { EMPTY_BYTES, TesseraError, utf8 } from '@tessera/base';
 import { type Disk, makeDurableDirectory } from '@tessera/env';
-import { PeerRole } from '@tessera/proto/metapb';
-import type { RaftStore } from '@tessera/raftstore';
+import { isOnlyVoter, type RaftStore } from '@tessera/raftstore';
 import { replaceFile } from '../config/config-file.ts';
 import type { StoreContext } from '../store-context.ts';
 import { retryWhilePdIsDown } from './boot.ts';
@@ -37,9 +36,7 @@ export async function decideReplacement(context: StoreContext, cause: TesseraErr
     const page = await retryWhilePdIsDown(context, 'regions', (abortable) =>
       pd.scanRegions(start, EMPTY_BYTES, SCAN_LIMIT, abortable),
     );
-    const alone = page.find(({ region }) =>
-      region.peers.every(({ storeId, role }) => storeId === ident.storeId || role === PeerRole.Learner),
-    );
+    const alone = page.find(({ region }) => isOnlyVoter(region, ident.storeId));
     if (alone !== undefined || (page.length === 0 && start.length === 0)) {
       const reason = alone === undefined ? 'PD knows no region yet' : `region ${alone.region.id} has no other voter`;
       const text = `store ${ident.storeId} cannot be replaced, because ${reason}: restore a backup (${cause.message})`;
