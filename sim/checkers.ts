@@ -1,6 +1,6 @@
 /**
- * Invariants that are checked continuously during a run: one leader per term, one entry per log index, and equal data
- * on replicas with the same applied index.
+ * Invariants that are checked continuously during a run: one leader per term, no lease of an earlier leader, one entry
+ * per log index, and equal data on replicas with the same applied index.
  */
 import { compareBytes, crc32c, toHex } from '@tessera/base';
 import { CF, runRead } from '@tessera/engine';
@@ -41,6 +41,8 @@ export class Checkers {
   readonly #leads = new Map<number, number>();
   /** The time at which each region's previous leader stepped down. */
   readonly #leftMs = new Map<number, number>();
+  /** The stores whose leases are checked. */
+  stores: () => Iterable<StoreView> = () => [];
   /** True if this run injects no faults. */
   calm = false;
   /** Whether a fault has damaged the store's Raft log. A power loss alone must never be taken for that. */
@@ -64,6 +66,7 @@ export class Checkers {
           return;
         }
         leading.set(region.id, peerId);
+        this.#checkLeases(region.id, term);
         this.#leads.set(region.id, peerId);
         // After a longer gap, the peer may have won an ordinary election with the change in its log.
         const isOrdered = this.#trace.nowMs - (this.#leftMs.get(region.id) ?? Number.NEGATIVE_INFINITY) < ORDERED_MS;
@@ -78,6 +81,7 @@ export class Checkers {
         this.#leaders.set(key, peerId);
       },
       applied: (regionId, { index, term, data }) => {
+        this.#checkLeases(regionId, term);
         const key = `${regionId}/${index}`;
         const entry = `${term}:${data.length}:${crc32c(data)}`;
         const other = this.#entries.get(key);
@@ -113,6 +117,19 @@ export class Checkers {
         this.#trace.note(`store ${storeId}: end of peer ${peerId} of region ${regionId}`);
       },
     };
+  }
+
+  /**
+   * Once `term` has a leader, no leader of an earlier term may hold a lease. This includes paused stores, and does not
+   * depend on a client reading at the right moment.
+   */
+  #checkLeases(regionId: number, term: number): void {
+    for (const { id, up, store } of this.stores()) {
+      const peer = up && store?.stopped === false ? store.peers.get(regionId) : undefined;
+      if (store === undefined || peer === undefined || peer.term >= term || !peer.leaseValid(store.nowMs())) continue;
+      const text = `region ${regionId}: store ${id} holds a lease of term ${peer.term}, but term ${term} has a leader`;
+      this.#failed(new CheckFailure('lease', text));
+    }
   }
 
   /** Regions of one store never overlap. */

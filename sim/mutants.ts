@@ -9,6 +9,7 @@ import { Checkers } from './checkers.ts';
 import { FEED_MUTANTS } from './feed-mutants.ts';
 import { FILE_MUTANTS } from './file-mutants.ts';
 import { LOG_MUTANTS } from './log-mutants.ts';
+import { LEASE_MUTANTS } from './lease-mutants.ts';
 import type { Mutant } from './mutant.ts';
 import { alterSome, completeAnyhow, holdGathered, leaseOf, onPeers, writeApart } from './mutant-tools.ts';
 import { TABLE_MUTANTS } from './tables/table-mutants.ts';
@@ -261,6 +262,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   ...FILE_MUTANTS,
   ...TXN_MUTANTS,
+  ...LEASE_MUTANTS,
   ...FEED_MUTANTS,
   ...LOG_MUTANTS,
   ...TABLE_MUTANTS,

@@ -23,6 +23,8 @@ export function drawSettings(prng: Prng, { memtableKib, product }: Scenario): Se
       batchWritersMin: heartbeatTicks > 2 ? 2 : 16,
       // In a third of the runs, regions hibernate as soon as they can.
       awakePeersMax: segmentBytes === 16 * 1024 ? 0 : 128,
+      // In a sixth of the runs, each region has only its own lease.
+      storeLeases: segmentBytes !== 32 * 1024 || heartbeatTicks % 2 === 0,
       entryBytesMax: prng.pick([2048, 64 * 1024]),
       messageBytesMax: prng.pick([256, 4096, 1024 * 1024]),
       inflightMax: prng.pick([2, 16, 256]),

@@ -69,6 +69,8 @@ export class RaftCore {
   amnesia: AmnesiaState | undefined;
   /** MsgTimeoutNow was sent in this term. It may arrive at any time, so the lease is no longer valid. */
   leaseBroken = false;
+  /** The term whose leader this follower has fortified (`Raft.fortify`), or 0. */
+  fortifiedTerm = 0;
   /** An index at or after the last configuration change in the log. No new change is accepted until it is applied. */
   pendingConfIndex = 0;
   /** Payload size of the entries that this leader has accepted but not applied yet. */
@@ -244,8 +246,17 @@ export class RaftCore {
   /** While true, this node has promised the leader not to vote for another candidate. */
   get promisedLeader(): boolean {
     if (!this.config.checkQuorum) return false;
-    if (this.config.restarted && this.ticks < this.electionTicks) return true;
+    if (this.promisedBeforeRestart) return true;
     return this.leader !== NONE && this.electionElapsed < this.electionTicks + this.patienceTicks;
+  }
+
+  /** Whether a promise that this node made before its restart may still be in force. */
+  get promisedBeforeRestart(): boolean {
+    return this.config.checkQuorum && this.config.restarted && this.ticks < this.electionTicks;
+  }
+
+  get fortified(): boolean {
+    return this.fortifiedTerm === this.term && this.term > 0;
   }
 
   // ---- log

@@ -27,6 +27,7 @@ export function campaign(core: RaftCore, kind: Campaign): void {
     });
     return;
   }
+  if (core.fortified && kind !== 'transfer') return;
   // An unapplied configuration change may remove this node or change the set of voters.
   if (core.log.mayHoldConfChange(core.config.maxApplyingBytes)) {
     core.config.logger.info?.('raft: cannot campaign until a pending configuration change is applied', { id: core.id });
@@ -88,11 +89,29 @@ export function breaksPromise(core: RaftCore, request: Message): boolean {
 }
 
 /**
+ * Whether a message of a later term ends a fortification, because it proves that the fortified leader has handed over
+ * or has been replaced. Any other message could come from a candidate that has not won, while the lease is still valid.
+ */
+export function endsFortification(message: Message): boolean {
+  switch (message.msgType) {
+    case MessageType.MsgAppend:
+    case MessageType.MsgHeartbeat:
+    case MessageType.MsgSnapshot:
+    case MessageType.MsgTimeoutNow:
+      return true;
+    default:
+      return message.msgType === MessageType.MsgRequestVote && equalBytes(message.context, TRANSFER_CONTEXT);
+  }
+}
+
+/**
  * Handles a vote request for our term, or a pre-vote for a later one. Learners vote too, because they may have been
  * promoted without knowing it yet.
  */
 export function handleVoteRequest(core: RaftCore, request: Message): void {
   const preVote = request.msgType === MessageType.MsgRequestPreVote;
+  // Another message may have raised the term since the restart, so `enterTerm` has not checked this request.
+  if (core.promisedBeforeRestart && core.vote !== request.from && breaksPromise(core, request)) return;
   const free = core.vote === NONE && core.leader === NONE;
   const mayVote = core.vote === request.from || free || (preVote && request.term > core.term);
   const coversLoss = core.amnesia?.isCoveredBy(request.index, request.logTerm) ?? true;

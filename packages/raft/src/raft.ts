@@ -270,6 +270,39 @@ export class Raft {
     return index === Number.POSITIVE_INFINITY ? undefined : Math.max(0, log.committed - index);
   }
 
+  /**
+   * Binds a follower to the leader of its term until `defortify`, however much time passes. It neither campaigns nor
+   * votes, and keeps its term, unless the leader transfers its leadership or a later leader contacts it. Returns false
+   * if the node knows no leader. The promise is not durable: a restarted node only waits for one election timeout.
+   */
+  fortify(): boolean {
+    const core = this.#core;
+    if (core.role !== 'follower' || core.leader === NONE) return false;
+    core.fortifiedTerm = core.term;
+    return true;
+  }
+
+  defortify(): void {
+    this.#core.fortifiedTerm = 0;
+  }
+
+  get fortified(): boolean {
+    return this.#core.fortified;
+  }
+
+  /**
+   * Tells a follower that the leader of `term` has committed its own entry at `index`. Returns true if the commit index
+   * has advanced, which requires that the log has this entry.
+   */
+  learnCommit(index: number, term: number): boolean {
+    return this.#core.role === 'follower' && this.#core.log.tryCommit(index, term);
+  }
+
+  /** Makes a leader step down now, because the owner knows that it cannot reach a quorum. */
+  stepDown(): void {
+    if (this.#core.role === 'leader') this.#core.becomeFollower(this.#core.term, NONE);
+  }
+
   /** Makes a follower forget its leader without starting an election. Ignored with lease-based reads. */
   forgetLeader(): void {
     forgetLeader(this.#core);
@@ -468,6 +501,7 @@ export class Raft {
    */
   rouse(overdue: boolean): void {
     const core = this.#core;
+    core.heartbeatElapsed = 0;
     core.electionElapsed = overdue && core.role !== 'leader' ? core.electionTicks + this.#patience : 0;
   }
 

@@ -4,6 +4,7 @@ import type { RaftCore } from './core.ts';
 import {
   breaksPromise,
   campaign,
+  endsFortification,
   handleVoteRequest,
   handleVoteResponse,
   isVoteRequest,
@@ -102,6 +103,7 @@ export function beginAmnesia(core: RaftCore, loss: LogLoss): Amnesia {
 
 /** Adopts the later term of a message, unless its type does not justify that. Returns false to ignore the message. */
 function enterTerm(core: RaftCore, message: Message): boolean {
+  if (core.fortified && !endsFortification(message)) return false;
   if (isVoteRequest(message) && breaksPromise(core, message)) return false;
   switch (message.msgType) {
     case MessageType.MsgRequestPreVote:

@@ -238,6 +238,7 @@ export class RaftStore {
       peer.dequeue();
       if (!peer.destroyed && !peer.installing) this.#runPeer(peer, nowMs, appends);
     }
+    this.hibernation.fortification.flush();
     this.outbox.flush();
     if (appends.length > 0) {
       this.#syncs++;
@@ -250,6 +251,7 @@ export class RaftStore {
       });
     }
     this.applies.drain();
+    this.#batcher.endIteration(nowMs);
     this.outbox.flush();
     this.applyContext.reply();
   }
@@ -264,7 +266,10 @@ export class RaftStore {
     }
     const { softState, messages, append, apply, readStates } = peer.raft.ready();
     if (softState !== undefined) this.#onSoftState(peer);
-    if (apply !== undefined) this.#spares.committed(peer, nowMs);
+    if (apply !== undefined) {
+      this.#spares.committed(peer, nowMs);
+      this.hibernation.fortification.committed(peer);
+    }
     for (const message of messages) this.outbox.add(peer, message, this.#spares.mayBeLate(peer, message));
     for (const state of readStates) peer.onReadState(state);
     if (apply !== undefined) this.applies.add(peer, apply, nowMs);
@@ -279,6 +284,8 @@ export class RaftStore {
 
   #onSoftState(peer: Peer): void {
     peer.onLeaderChange();
+    // A former leader must be ticked, to release its followers.
+    if (peer.asleep) this.hibernation.wake(peer);
     peer.keepTime(this.others);
     this.replicating.newLeader(peer);
     const { raft, region, peerId } = peer;

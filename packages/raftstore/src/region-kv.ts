@@ -249,8 +249,8 @@ export class RegionKv implements RaftKv {
       return peerHalted(peer);
     }
     if (error !== undefined || peer === undefined) {
-      // Wake a hibernated region that has no known leader, so that it elects one.
-      if (error?.notLeader !== undefined && peer?.asleep === true && peer.leader === undefined)
+      // A region that has a request and no leader elects one now, ahead of those that are queued to be woken.
+      if (error?.notLeader !== undefined && peer?.asleep === true && this.#store.hibernation.lacksLeader(peer))
         this.#store.activate(peer);
       return error;
     }

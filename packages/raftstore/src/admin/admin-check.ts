@@ -42,7 +42,7 @@ export function transferFlaw(store: CheckingStore, peer: Peer, to: MetaPeer | un
     return `the transfer target, peer ${target.id}, lags behind by ${lag} entries`;
   }
   // A hibernated region receives no messages. The transfer wakes it.
-  const isSilent = !peer.asleep && silentMs(store, peer, target) >= peer.raft.electionTicks * tickMs;
+  const isSilent = silentMs(store, peer, target) >= peer.raft.electionTicks * tickMs;
   return isSilent ? `the transfer target, peer ${target.id}, is not responding` : undefined;
 }
 

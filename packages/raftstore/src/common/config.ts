@@ -72,6 +72,8 @@ export interface RaftstoreConfig {
   readonly snapshotIdleTicks: number;
   /** `hibernate-regions`: the number of idle ticks after which a region hibernates. 0 disables hibernation. */
   readonly hibernateTicks: number;
+  /** `store-leases`: base leases and liveness on support between stores (`fortification.ts`). It needs hibernation. */
+  readonly storeLeases: boolean;
   /** While more peers than this are awake on a store, its leaders hibernate one heartbeat after their last request. */
   readonly awakePeersMax: number;
   /** After this many ticks without a leader, a peer asks the other members whether it has been removed. */
@@ -146,6 +148,7 @@ export const DEFAULT_RAFTSTORE_CONFIG: RaftstoreConfig = {
   // Two election timeouts. With less, regions would hibernate between occasional writes. With more, a restart costs
   // more.
   hibernateTicks: 20,
+  storeLeases: true,
   // The heartbeats of this many peers use a few percent of a core.
   awakePeersMax: 128,
   staleCheckTicks: 100,

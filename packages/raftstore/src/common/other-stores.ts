@@ -49,7 +49,7 @@ const RELEASE1: OtherStore = { kind: 'release1', times: { electionMs: 1000, tick
 const SILENT: OtherStore = { kind: 'current', times: undefined };
 
 /** The maximum lease as a fraction of the election timeout. The remainder allows for clock drift. */
-const LEASE_SHARE_MAX = 0.9;
+export const LEASE_SHARE_MAX = 0.9;
 const GREETING_BYTES = 9;
 const GREETING_BYTES_PATIENT = 13;
 const GREETING_VERSION = 1;
@@ -70,6 +70,11 @@ export function encodeGreeting(
   view.setUint32(9, patienceMs, true);
   bytes[GREETING_BYTES_PATIENT] = PD_LINKS.indexOf(pdLink);
   return bytes;
+}
+
+/** Returns what follows the fields of `encodeGreeting` (`lease-message.ts`). */
+export function greetingExtension(bytes: Uint8Array): Uint8Array {
+  return bytes.subarray(GREETING_BYTES_PATIENT + 1);
 }
 
 function decodeGreeting(bytes: Uint8Array): StoreTimes | undefined {

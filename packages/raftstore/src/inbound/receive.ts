@@ -142,6 +142,7 @@ function step(store: ReceivingStore, peer: Peer, envelope: RaftMessage): void {
   if (stepTransferHandshake(store, peer, message)) return;
   if (message.msgType === MessageType.MsgReadIndex && !checkLocks(store, peer, message)) return;
   if (peer.raft.step(message) === 'entries-lost') store.amnesia.onEntriesLost(peer);
+  if (message.msgType === MessageType.MsgRequestPreVote) store.hibernation.onCandidate(peer, message.from);
   if (isMember && peer.isLeader && heard(peer, message.from, store.nowMs())) {
     store.observer.heartbeatDue?.(peer.region.id);
   }

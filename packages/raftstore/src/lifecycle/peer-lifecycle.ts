@@ -87,6 +87,7 @@ export class PeerLifecycle implements ApplyTarget {
     for (const removed of before.peers) {
       if (peerById(peer.region, removed.id) === undefined && removed.id !== peer.peerId) {
         this.#store.outbox.tellRemoved(peer.region, removed, peer.peerId);
+        this.#store.hibernation.fortification.removed(peer, removed);
       }
     }
   }

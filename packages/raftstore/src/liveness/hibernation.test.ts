@@ -10,8 +10,9 @@ import type { Peer } from '../peer/peer.ts';
 import { newPeer, peerOnStore } from '../region/region.ts';
 import { TestStores, type TestStoresOptions } from '../testing/test-stores.ts';
 
+/** These tests cover regions without store leases. `fortification.test.ts` covers the others. */
 async function withStores(options: TestStoresOptions, run: (stores: TestStores) => Promise<void>): Promise<void> {
-  const stores = await TestStores.open({ count: 3, ...options });
+  const stores = await TestStores.open({ count: 3, ...options, config: { storeLeases: false, ...options.config } });
   try {
     await run(stores);
   } finally {

@@ -8,8 +8,9 @@
  *   hibernated leader --a read needs a ReadIndex round--> reading --round done, nothing else happened--> hibernated
  *   hibernated follower --the leader's store is unreachable or restarted--> awake and overdue (campaigns soon)
  *
- * When requests are spread over thousands of regions, heartbeats during the idle period would be most of a store's
- * work. While many peers are awake, a leader therefore starts to hibernate after its first heartbeat.
+ * A fortified region (`fortification.ts`) needs neither the idle period nor the request. Each of its peers hibernates on
+ * the first tick on which it has nothing to do. For other regions, heartbeats during the idle period could be most of a
+ * store's work. While many peers are awake, their leaders therefore start to hibernate after the first heartbeat.
  *
  * Leases remain safe. A follower rejects other candidates for `electionTicks` of its own ticks after the last message
  * from its leader. A hibernated follower does not tick, so that period only gets longer. It is overdue only if the
@@ -21,13 +22,15 @@
 import type { Peer as MetaPeer, Region } from '@tessera/proto/metapb';
 import { PeerRole } from '@tessera/proto/metapb';
 import { type ExtraMessage, ExtraMessageType, type RaftMessage } from '@tessera/proto/raft_serverpb';
-import type { Outbox } from '../outbound/outbox.ts';
+import { greetingExtension } from '../common/other-stores.ts';
 import type { Peer } from '../peer/peer.ts';
-import type { StoreCore } from '../store/store-core.ts';
+import { Fortification, type SendingStore } from './fortification.ts';
 import { StoreLiveness } from './store-liveness.ts';
 
 /** The maximum number of queued regions to wake per tick. */
 const WAKES_PER_TICK = 128;
+/** The same for regions that must elect a leader. A third of 10,000 regions then starts within 1.4 s. */
+const ELECTIONS_PER_TICK = 256;
 /**
  * A hibernated follower checks its membership this many times less often than an awake follower without a leader. That
  * is every five minutes by default.
@@ -41,13 +44,11 @@ interface Question {
   readonly agreed: Set<number>;
 }
 
-interface SendingStore extends StoreCore {
-  readonly outbox: Outbox;
-}
-
 export class Hibernation {
   readonly #store: SendingStore;
   readonly #liveness: StoreLiveness;
+  readonly fortification: Fortification;
+  readonly #isAlive = (storeId: number): boolean => this.#liveness.isAlive(storeId);
   /** The peers that are ticked. */
   readonly awake = new Set<Peer>();
   readonly #questions = new Map<Peer, Question>();
@@ -55,7 +56,7 @@ export class Hibernation {
   readonly #queue = new Set<Peer>();
   /**
    * Hibernated followers that must elect a new leader, a few per tick. The value is the term whose leader has
-   * restarted, or 0 if the leader's store is only unreachable and may return before the follower is woken.
+   * restarted or stepped down, or 0 if the leader's store is only unreachable and may return before the follower is woken.
    */
   readonly #leaderless = new Map<Peer, number>();
   /** A random id of this run of the store process. */
@@ -81,6 +82,20 @@ export class Hibernation {
       back: (storeId) => this.#onBack(storeId),
       restarted: (storeId) => this.#onRestarted(storeId),
     });
+    this.fortification = new Fortification(store, {
+      incarnation: this.incarnation,
+      silentAfterTicks,
+      queried: (leader) => {
+        this.wake(leader);
+        this.#reassure(leader);
+      },
+      released: (follower) => this.#onLeaderLost(follower, follower.term),
+      withdrawn: (follower, storeId) => {
+        if (!this.#liveness.isAlive(storeId)) this.#onLeaderLost(follower, 0);
+        else if (follower.asleep) this.#queue.add(follower);
+      },
+      renewed: (storeId) => this.#wakeLeadersWith(storeId),
+    });
   }
 
   /** The monotonic time of the last message from the store, or 0 if there was none. */
@@ -105,18 +120,16 @@ export class Hibernation {
     this.#questions.delete(peer);
     this.#queue.delete(peer);
     this.#leaderless.delete(peer);
+    this.fortification.end(peer);
   }
 
   // ---- ticks
 
   tick(): void {
     const { config, regions, outbox } = this.#store;
-    if (this.#ticks++ % config.heartbeatTicks === 0) {
-      for (const storeId of regions.stores.keys()) outbox.greet(storeId);
-      this.#store.schedule();
-    }
     if (config.hibernateTicks > 0) {
       this.#liveness.tick(regions.stores.keys());
+      this.fortification.tick();
       this.#wakeSome();
       this.#askForSleepers();
     }
@@ -124,16 +137,25 @@ export class Hibernation {
       if (peer.destroyed) this.end(peer);
       else if (!peer.installing) this.#tickPeer(peer);
     }
+    // This comes last, so that the greetings carry the notices of this tick.
+    if (this.#ticks++ % config.heartbeatTicks === 0) {
+      for (const storeId of regions.stores.keys()) outbox.greet(storeId);
+      this.#store.schedule();
+    }
   }
 
   #tickPeer(peer: Peer): void {
     const { config, outbox } = this.#store;
-    if (peer.onlyReading && this.#mayLeaderSleep(peer)) {
+    if (peer.isLeader ? this.#leaderCanRest(peer) : followerCanRest(peer)) {
       this.#sleep(peer);
       return;
     }
+    // Clients need not wait for raft's quorum check, which takes up to two more election timeouts.
+    if (this.#isCutOff(peer) && (peer.hasProposals || !peer.reads.idle)) peer.raft.stepDown();
     if (config.isRecovering) peer.raft.setElectionTimeout(Number.POSITIVE_INFINITY);
     peer.tick();
+    if (peer.raft.fortified) this.fortification.tickFollower(peer);
+    if (!peer.isLeader) this.fortification.tickFormerLeader(peer);
     if (peer.silentTicks > 0 && peer.silentTicks % config.staleCheckTicks === 0) {
       outbox.askMembership(peer);
       if (peer.initialized) this.#store.observer.leaderMissing?.(peer.region, peer.peerId);
@@ -148,9 +170,23 @@ export class Hibernation {
     if (isHurried || idleTicks >= config.hibernateTicks) this.#ask(peer);
   }
 
-  /**
-   * Whether a hibernated follower has lost its leader: the leader's store is unreachable or has restarted in this term.
-   */
+  /** Whether a leader can hibernate without asking its followers. Also asks them to fortify it. */
+  #leaderCanRest(leader: Peer): boolean {
+    const isFortified = this.fortification.fortify(leader, this.#isAlive);
+    return (isFortified || leader.onlyReading) && this.#mayLeaderSleep(leader);
+  }
+
+  /** Whether the peer is a fortified leader, and the stores of a quorum have been unreachable for an election timeout. */
+  #isCutOff(peer: Peer): boolean {
+    return peer.isLeader && !peer.forced && peer.storeLease.term === peer.term && this.#lacksLiveQuorum(peer);
+  }
+
+  /** Whether a hibernated follower knows no leader, or has lost it. */
+  lacksLeader(peer: Peer): boolean {
+    return peer.leader === undefined || this.#isOverdue(peer);
+  }
+
+  /** Whether a hibernated follower's leader is on an unreachable store, or has restarted or stepped down in this term. */
   #isOverdue(peer: Peer): boolean {
     const { leader } = peer;
     if (peer.isLeader || leader === undefined) return false;
@@ -158,7 +194,7 @@ export class Hibernation {
   }
 
   #wakeSome(): void {
-    let left = WAKES_PER_TICK;
+    let left = ELECTIONS_PER_TICK;
     for (const peer of this.#leaderless.keys()) {
       if (left === 0) break;
       // If the leader's store has returned meanwhile, the follower stays hibernated.
@@ -167,6 +203,7 @@ export class Hibernation {
         left--;
       } else this.#leaderless.delete(peer);
     }
+    left = Math.min(left, WAKES_PER_TICK);
     for (const peer of this.#queue) {
       if (left-- <= 0) break;
       this.#queue.delete(peer);
@@ -204,17 +241,15 @@ export class Hibernation {
     if (!peer.isLeader || !peer.settled || peer.appliedTerm !== peer.term) return false;
     // A TiKV peer's response does not specify the index that it agrees to.
     if (this.#store.others.has(peer.region, 'tikv')) return false;
-    let voters = 0;
-    let alive = 0;
     for (const { id, storeId, role } of peer.region.peers) {
       if (role !== PeerRole.Voter && role !== PeerRole.Learner) return false;
-      const lives = id === peer.peerId || this.#liveness.isAlive(storeId);
-      if (id !== peer.peerId && lives && !peer.raft.caughtUp(id)) return false;
-      if (role !== PeerRole.Voter) continue;
-      voters++;
-      if (lives) alive++;
+      if (id !== peer.peerId && this.#liveness.isAlive(storeId) && !peer.raft.caughtUp(id)) return false;
     }
-    return alive * 2 > voters;
+    return !this.#lacksLiveQuorum(peer);
+  }
+
+  #lacksLiveQuorum({ region, peerId }: Peer): boolean {
+    return hasNoQuorum(region, ({ id, storeId }) => id === peerId || this.#liveness.isAlive(storeId));
   }
 
   /** The members that must agree before the leader hibernates. */
@@ -265,7 +300,7 @@ export class Hibernation {
     const overdue = this.#isOverdue(peer);
     this.#rouse(peer, overdue);
     const { leader } = peer;
-    if (!overdue && leader !== undefined && !peer.isLeader && !byLeader) {
+    if (!overdue && leader !== undefined && !peer.isLeader && !byLeader && !peer.raft.fortified) {
       this.#say(peer, leader, ExtraMessageType.MsgRegionWakeUp, peer.term, 0);
     }
   }
@@ -287,7 +322,10 @@ export class Hibernation {
     this.#queue.delete(peer);
     this.#leaderless.delete(peer);
     this.awake.add(peer);
-    peer.raft.rouse(overdue);
+    // A fortified follower cannot campaign. If its leader's store has restarted, that store releases it.
+    peer.raft.rouse(overdue && !peer.raft.fortified);
+    if (overdue) this.fortification.query(peer);
+    if (!peer.isLeader) return;
     // The members sent nothing during hibernation, so use the last message from their stores.
     for (const { id, storeId } of peer.region.peers) peer.stats.heardMs.set(id, this.#liveness.heardMs(storeId));
   }
@@ -297,6 +335,13 @@ export class Hibernation {
   /** Called for every message from another store. */
   heard(storeId: number): void {
     this.#liveness.heard(storeId, this.#store.nowMs());
+    this.fortification.support.heard(storeId);
+  }
+
+  /** Called after a pre-vote request from `peerId`. That member is not fortified, and it may know of a failure. */
+  onCandidate(peer: Peer, peerId: number): void {
+    if (peer.isLeader) peer.storeLease.remove(peerId);
+    else this.fortification.query(peer);
   }
 
   /**
@@ -305,8 +350,9 @@ export class Hibernation {
    * A response is never responded to. Otherwise two stores that no longer share a region would exchange messages
    * forever.
    */
-  onStoreMessage({ fromPeer, extraMsg }: RaftMessage): void {
+  onStoreMessage({ fromPeer, extraMsg, extraCtx }: RaftMessage): void {
     const storeId = fromPeer?.storeId ?? 0;
+    this.fortification.greeted(storeId, extraMsg?.index ?? 0, greetingExtension(extraCtx));
     if (this.#store.regions.stores.has(storeId)) this.#liveness.named(storeId, extraMsg?.index ?? 0);
     else if (this.#store.config.hibernateTicks > 0 && extraMsg?.type === ExtraMessageType.MsgHibernateRequest) {
       this.#store.outbox.greet(storeId, true);
@@ -325,6 +371,8 @@ export class Hibernation {
       this.#sleepWhenAgreed(peer, question);
     } else if (type === ExtraMessageType.MsgRegionWakeUp) {
       this.#questions.delete(peer);
+      // A fortified follower does not send this message.
+      peer.storeLease.remove(from.id);
       this.wake(peer);
       if (peer.isLeader) this.#reassure(peer);
     }
@@ -339,6 +387,18 @@ export class Hibernation {
   }
 
   // ---- store failures and restarts
+
+  /** Lets a follower campaign without waiting for a full election timeout. `term` is as in `#leaderless`. */
+  #onLeaderLost(follower: Peer, term: number): void {
+    if (!follower.asleep) follower.raft.rouse(true);
+    else if (term !== 0 || !this.#leaderless.has(follower)) this.#leaderless.set(follower, term);
+  }
+
+  #wakeLeadersWith(storeId: number): void {
+    for (const peer of this.#store.regions.peers) {
+      if (peer.resting && peer.isLeader && has(peer.region, storeId)) this.#queue.add(peer);
+    }
+  }
 
   #onSilent(storeId: number): void {
     for (const peer of this.#store.regions.peers) {
@@ -364,9 +424,24 @@ export class Hibernation {
   #onRestarted(storeId: number): void {
     for (const peer of this.#store.regions.peers) {
       if (peer.asleep && !peer.isLeader && peer.leader?.storeId === storeId) this.#leaderless.set(peer, peer.term);
-      else if (peer.resting && peer.isLeader && has(peer.region, storeId)) this.#queue.add(peer);
     }
+    this.#wakeLeadersWith(storeId);
   }
+}
+
+/** A fortified follower needs no ticks once it has applied its whole log, because it cannot campaign anyway. */
+function followerCanRest(peer: Peer): boolean {
+  return peer.raft.fortified && peer.settled && peer.halted === undefined && peer.leader !== undefined;
+}
+
+/** Whether at most half of the voters are `reachable`. Always false in a joint configuration. */
+function hasNoQuorum({ peers }: Region, reachable: (member: MetaPeer) => boolean): boolean {
+  let margin = 0;
+  for (const member of peers) {
+    if (member.role === PeerRole.Voter) margin += reachable(member) ? 1 : -1;
+    else if (member.role !== PeerRole.Learner) return false;
+  }
+  return margin <= 0;
 }
 
 function has(region: Region, storeId: number): boolean {

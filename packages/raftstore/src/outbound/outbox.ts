@@ -21,8 +21,11 @@ interface Sender {
   readonly snapshots: Snapshots;
   readonly others: OtherStores;
   readonly replicating: Replicating;
-  readonly hibernation: { readonly incarnation: number };
   readonly amnesia: { greetingFor(storeId: number): Uint8Array };
+  readonly hibernation: {
+    readonly incarnation: number;
+    readonly fortification: { extendGreeting(storeId: number, greeting: Uint8Array): Uint8Array };
+  };
   readonly stopped: boolean;
   readonly space: { readonly usage: DiskUsage };
   markDirty(peer: Peer): void;
@@ -186,7 +189,7 @@ export class Outbox {
     // A store that validates messages as TiKV does would drop a message without an epoch and log an error.
     out.regionEpoch = newEpoch(0, 0);
     const times = { electionMs: electionMsOf(config), tickMs: config.tickMs, patienceMs: others.ownPatienceMs };
-    out.extraCtx = encodeGreeting(times, others.ownPdLink);
+    out.extraCtx = hibernation.fortification.extendGreeting(storeId, encodeGreeting(times, others.ownPdLink));
     out.diskUsage = this.#store.space.usage;
     out.startKey = this.#store.amnesia.greetingFor(storeId);
     this.#greeted.add(storeId);

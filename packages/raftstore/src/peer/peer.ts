@@ -4,8 +4,9 @@
  *
  * Lease: a leader serves reads locally for `leaseMs` after it sent a request that a quorum acknowledged (a proposal
  * that committed, or a ReadIndex round), because those voters reject other candidates for an election timeout.
+ * It also does so while it has a store lease (`store-lease.ts`).
  *
- *   leaseValid => isLeader, all entries of earlier terms are applied, no transfer has started, now < leaseUntilMs
+ *   leaseValid => isLeader, all entries of earlier terms are applied, no transfer has started, one of the leases holds
  *
  * The lease is not renewed while a split is in flight. The new regions may elect leaders on other stores before the
  * split is applied here, but not before an election timeout has passed.
@@ -39,6 +40,7 @@ import { PeerReads, type Replies } from './peer-reads.ts';
 import { PeerStats } from './peer-stats.ts';
 import type { PeerStorage } from './peer-storage.ts';
 import type { BatchingState } from './proposal-batcher.ts';
+import { StoreLease } from './store-lease.ts';
 import { WriterCount } from './writer-count.ts';
 
 type Lifecycle =
@@ -88,6 +90,7 @@ export class Peer implements PeerState {
   readonly storage: PeerStorage;
   readonly raft: Raft;
   readonly reads: PeerReads;
+  readonly storeLease = new StoreLease();
   readonly stats = new PeerStats();
   readonly writers = new WriterCount();
   /** The proposal batcher's state for this peer. */
@@ -232,11 +235,19 @@ export class Peer implements PeerState {
   leaseValid(nowMs: number): boolean {
     const { raft } = this;
     return (
-      nowMs < this.#leaseUntilMs &&
+      (nowMs < this.#leaseUntilMs || this.hasStoreLease(nowMs)) &&
       raft.isLeader &&
       this.#appliedTerm === raft.term &&
       raft.transferee === 0 &&
       !raft.leaseBroken
+    );
+  }
+
+  /** Whether a quorum has fortified this peer in its current term, and is still bound to it. */
+  hasStoreLease(nowMs: number): boolean {
+    const { storeLease } = this;
+    return (
+      storeLease.term === this.term && this.#rangeIndex === 0 && storeLease.holds(this.#region, this.peerId, nowMs)
     );
   }
 

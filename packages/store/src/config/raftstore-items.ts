@@ -30,6 +30,10 @@ export const RAFTSTORE_ITEMS = {
     true,
     'Let idle regions hibernate, so that they need no ticks and no raft heartbeats.',
   ),
+  'raftstore.store-leases': flag(
+    true,
+    'Derive leader leases from heartbeats between stores, so that regions need no heartbeats or lease renewals of their own. Requires `raftstore.hibernate-regions`.',
+  ),
   'raftstore.max-peer-down-duration': duration(
     10 * MINUTE,
     'Report a replica to PD as down when it has been unreachable for this long.',

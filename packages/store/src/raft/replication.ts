@@ -167,6 +167,7 @@ function raftstoreConfig(config: StoreConfig): Partial<RaftstoreConfig> {
     messageBytesMax: config['raftstore.raft-max-size-per-msg'],
     logGcTicks: Math.max(1, Math.round(config['raftstore.raft-log-gc-tick-interval'] / tickMs)),
     defersSpares: config['raftstore.defer-spare-replicas'],
+    storeLeases: config['raftstore.store-leases'],
     transferLagMax: config['raftstore.leader-transfer-max-log-lag'],
     logGcThreshold: config['raftstore.raft-log-gc-threshold'],
     logGcCountLimit: config['raftstore.raft-log-gc-count-limit'],
