@@ -3,7 +3,7 @@
  * messages, two syncs and two wake-ups on every replica. Concurrent writers therefore share entries.
  *
  * With few writers, the leader proposes immediately. Only writes that arrive during a sync on this store wait, for that
- * one sync.
+ * one sync. If many regions have such writers, `group-commit.ts` decides instead.
  *
  * With many writers (recently `batchWritersMin` or more), the leader waits until most of them have sent their next
  * write. A client sends its next write right after a response. If the leader proposed immediately, that client would
@@ -16,6 +16,7 @@
  * most {@link WAIT_MAX_MS} in total.
  */
 import type { Clock, Timer } from '@tessera/env';
+import { GroupCommit } from './group-commit.ts';
 import { RETURN_MIN_MS } from './return-time.ts';
 import type { WriterCount } from './writer-count.ts';
 
@@ -52,6 +53,7 @@ interface Owner<P> {
 
 export class ProposalBatcher<P extends BatchingPeer> {
   readonly #owner: Owner<P>;
+  readonly #group: GroupCommit<P>;
   #waitForSync: P[] = [];
   /** The timer wakes all of these peers at {@link #timerMs}, when the first is due. */
   #waitForWriters: P[] = [];
@@ -69,6 +71,7 @@ export class ProposalBatcher<P extends BatchingPeer> {
 
   constructor(owner: Owner<P>) {
     this.#owner = owner;
+    this.#group = new GroupCommit(owner);
   }
 
   /** Whether the peer should propose its batched writes now. If not, the batcher marks it dirty when they are due. */
@@ -77,9 +80,16 @@ export class ProposalBatcher<P extends BatchingPeer> {
     const hasFewWriters = peer.writers.concurrent < this.#owner.config.batchWritersMin;
     const isDue =
       peer.unproposedBytes > BATCH_BYTES_MAX ||
-      (hasFewWriters ? !this.#isHeldForSync(peer, isSyncing) : !this.#isHeldForWriters(peer, nowMs));
+      (hasFewWriters ? !this.#isHeldForStore(peer, nowMs, isSyncing) : !this.#isHeldForWriters(peer, nowMs));
     if (isDue && peer.batching.waitsForWriters) this.#stopWaiting(peer);
     return isDue;
+  }
+
+  #isHeldForStore(peer: P, nowMs: number, isSyncing: boolean): boolean {
+    const group = this.#group;
+    if (group.holds(peer, nowMs) || this.#isHeldForSync(peer, isSyncing && !group.isBusy(nowMs))) return true;
+    group.add(peer, nowMs);
+    return false;
   }
 
   #isHeldForSync(peer: P, isSyncing: boolean): boolean {
@@ -119,7 +129,7 @@ export class ProposalBatcher<P extends BatchingPeer> {
   #stopWaiting(peer: P): void {
     peer.batching.waitsForWriters = false;
     this.#waitForWriters.splice(this.#waitForWriters.indexOf(peer), 1);
-    if (this.#waitForWriters.length === 0) this.close();
+    if (this.#waitForWriters.length === 0) this.#cancelTimer();
   }
 
   /** Called when a sync has finished. */
@@ -130,7 +140,17 @@ export class ProposalBatcher<P extends BatchingPeer> {
     for (const peer of waiting) this.#owner.markDirty(peer);
   }
 
+  /** Called at the end of each iteration of the ready loop. */
+  endIteration(nowMs: number): void {
+    this.#group.endIteration(nowMs);
+  }
+
   close(): void {
+    this.#cancelTimer();
+    this.#group.close();
+  }
+
+  #cancelTimer(): void {
     this.#timer?.cancel();
     this.#timer = undefined;
   }
