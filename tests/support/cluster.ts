@@ -30,6 +30,10 @@ export interface ClusterOptions {
   readonly status?: boolean;
   /** What runs at the start, by the member's name: another release. Default: this one. */
   readonly mainOf?: (name: string) => string | undefined;
+  /** Further command-line arguments, by the member's name. They override the defaults. */
+  readonly argsOf?: (name: string) => readonly string[];
+  /** Called when the members have their ports, before any of them starts. */
+  readonly beforeStart?: (cluster: Cluster) => void;
 }
 
 /** One process of the cluster. */
@@ -117,6 +121,7 @@ export class Member {
 /** What tests ask of PD's answer about one region. */
 export interface RegionView {
   readonly id: number;
+  readonly start_key?: string;
   readonly leader?: { readonly id?: number; readonly store_id?: number };
   readonly peers?: readonly { readonly id: number; readonly store_id: number; readonly role_name?: string }[];
   readonly pending_peers?: readonly unknown[];
@@ -150,6 +155,7 @@ export class Cluster {
     mkdirSync(directory, { recursive: true });
     const cluster = new Cluster(await placementDriver(options), options);
     for (let i = 1; i <= options.stores; i++) await cluster.newStore();
+    options.beforeStart?.(cluster);
     try {
       // The first members of a cluster wait for each other.
       await Promise.all(cluster.pds.map((pd) => pd.start()));
@@ -181,6 +187,7 @@ export class Cluster {
       '--labels',
       `host=h${i}`,
       ...configured(directory, `store${i}`, storeConfig),
+      ...(this.#options.argsOf?.(`store${i}`) ?? []),
     ];
     const store = new Member(`store${i}`, place, port, directory, args, statusAddress);
     store.main = this.#options.mainOf?.(store.name);
@@ -261,6 +268,7 @@ async function placementDriver(options: ClusterOptions): Promise<Member[]> {
     const urls = ['--client-urls', `http://${place.host}:${client}`, '--peer-urls', `http://${place.host}:${peer}`];
     const others = count === 1 ? [] : ['--name', nameOf(i), '--initial-cluster', initial];
     const args = ['pd', ...urls, ...others, ...configured(directory, nameOf(i), pdConfig)];
+    args.push(...(options.argsOf?.(nameOf(i)) ?? []));
     const member = new Member(nameOf(i), place, client, directory, args);
     member.main = mainOf?.(member.name);
     return member;
@@ -298,7 +306,7 @@ export function pause(ms: number): Promise<void> {
 const PORT_MIN = 21_000;
 const PORT_MAX = 32_000;
 
-async function unusedPort(): Promise<number> {
+export async function unusedPort(): Promise<number> {
   for (let attempt = 0; attempt < 100; attempt++) {
     const port = PORT_MIN + Math.floor(Math.random() * (PORT_MAX - PORT_MIN));
     if (await isFree(port)) return port;
