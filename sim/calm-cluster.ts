@@ -23,7 +23,7 @@ import { SimInternet } from './sim-internet.ts';
 import { SimProcess } from './sim-process.ts';
 import { hostOf } from './sim-socket.ts';
 
-const CLIENT_ID = 200;
+export const CLIENT_ID = 200;
 const START_MS = 60_000;
 
 export interface CalmOptions {
@@ -137,6 +137,16 @@ export class CalmCluster {
       this.#links.cut(machine, other, forMs);
       this.#links.cut(other, machine, forMs);
     }
+  }
+
+  /** Drops the traffic from each of `others` to `machine`, but not in the opposite direction. */
+  deafen(machine: number, others: readonly number[], forMs: number): void {
+    for (const other of others) this.#links.cut(other, machine, forMs);
+  }
+
+  /** Returns the store on `machine`, for example to kill or pause it. */
+  store(machine: number): ProductStore {
+    return must(this.#stores[machine - 1], 'a machine with a store');
   }
 
   /** Kills PD. It stays down until {@link pdComesBack}. */

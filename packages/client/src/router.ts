@@ -15,6 +15,7 @@ import { DeadlineWheel, type Env } from '@tessera/env';
 import { type GrpcError, Status } from '@tessera/grpc';
 import type { Endpoint, PdClient } from '@tessera/pd-client';
 import type * as errorpb from '@tessera/proto/errorpb';
+import type * as metapb from '@tessera/proto/metapb';
 import { Budget } from './budget.ts';
 import {
   type AnyCall,
@@ -38,6 +39,7 @@ import {
   RefusedError,
 } from './errors.ts';
 import { fatalPdError, locate } from './locate.ts';
+import { MovedLeaders } from './moved-leaders.ts';
 import { outOfTime, undetermined } from './outcome.ts';
 import { type BackoffClass, reactTo } from './reaction.ts';
 import type { CachedRegion, ContextBase } from './region-cache.ts';
@@ -87,6 +89,7 @@ export class Router implements CallOwner, CallSink {
   /** A transaction of up to this size is not split into batches if one region can commit it in one phase. */
   readonly onePcBytesMax: number;
   readonly #wheel: DeadlineWheel;
+  readonly #movedLeaders: MovedLeaders;
   #closed = false;
 
   constructor(env: RouterEnv, options: RouterOptions) {
@@ -98,6 +101,7 @@ export class Router implements CallOwner, CallSink {
     const openStore = (endpoint: Endpoint): StoreTransport => options.openStore(endpoint, this);
     this.map = new ClusterMap(options.pd, options.context, () => env.clock.monotonicMs(), openStore);
     this.#wheel = new DeadlineWheel(env.clock);
+    this.#movedLeaders = new MovedLeaders(options.pd, (call, leader) => this.#followLeader(call, leader));
   }
 
   get inFlight(): number {
@@ -233,6 +237,25 @@ export class Router implements CallOwner, CallSink {
         this.#retry(call, 'tikvRpc', `store unreachable (${error.message})`, error);
       }
     }
+  }
+
+  stalled(calls: readonly AnyCall[]): void {
+    this.#movedLeaders.check(calls);
+  }
+
+  /** Abandons an attempt at a former leader, as if its connection had broken. */
+  #followLeader(call: AnyCall, leader: metapb.Peer): void {
+    const { region, peer, requestId } = call;
+    if (region !== undefined && peer !== undefined) this.map.apply(region, peer, { kind: 'switch-leader', leader });
+    const wasSent = requestId !== 0;
+    // The store may still receive the attempt. Transactions tolerate a late duplicate, but a raw write could overwrite a
+    // later one.
+    const { effect, name } = call.command;
+    if (wasSent && (effect === 'once' || (effect === 'write' && name.startsWith('Raw')))) return;
+    call.connection?.forget(call);
+    call.connection = undefined;
+    if (wasSent) call.maybeApplied = true;
+    this.#retry(call, 'updateLeader', 'the store does not respond, and the leader has moved', undefined);
   }
 
   expired(call: AnyCall): void {

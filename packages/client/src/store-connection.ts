@@ -22,6 +22,7 @@ import type { Method } from '@tessera/proto';
 import * as tikvpb from '@tessera/proto/tikvpb';
 import type { AnyCall, RegionResponse } from './call.ts';
 import { listenToTraces, type RequestTrace } from './request-trace.ts';
+import { StallWatch } from './stall-watch.ts';
 import type { CallSink, StoreTransport } from './store-transport.ts';
 
 /** client-go's max-batch-size. It limits how long decoding a frame delays the first request in it. */
@@ -45,6 +46,7 @@ export class StoreConnection implements StoreTransport {
   readonly #pending = new TransientMap<number, AnyCall>();
   /** Calls that wait for the next flush or for the stream to become writable. `maxInFlight` bounds the length. */
   #queue: AnyCall[] = [];
+  readonly #stalls: StallWatch;
   #flushDue = false;
   #stream: Stream | undefined;
   /** The receiver of the current stream. Events of older streams are ignored. */
@@ -53,6 +55,7 @@ export class StoreConnection implements StoreTransport {
   #unaryCalls = 0;
   #unaryOnly = false;
   #retired = false;
+  #isClosed = false;
 
   constructor(
     env: ConnectionEnv,
@@ -62,6 +65,8 @@ export class StoreConnection implements StoreTransport {
   ) {
     this.#env = env;
     this.#sink = sink;
+    const isWaiting = (): boolean => this.#pending.size + this.#queue.length > 0;
+    this.#stalls = new StallWatch(env.clock, isWaiting, () => sink.stalled(this.#batchedCalls()));
     const { clock, network, tasks, log } = env;
     const { host, port } = address;
     // The router paces retries. A long reconnect backoff would only delay the detection of a restarted store.
@@ -93,6 +98,8 @@ export class StoreConnection implements StoreTransport {
   /** Unregisters a call that was settled without a response. A late response is dropped. */
   forget(call: AnyCall): void {
     if (call.requestId !== 0) this.#pending.delete(call.requestId);
+    // A call that is retried elsewhere must not be sent from this queue later.
+    else if (!call.settled) this.#queue = this.#queue.filter((queued) => queued !== call);
     call.requestId = 0;
     this.#closeIfDone();
   }
@@ -113,16 +120,19 @@ export class StoreConnection implements StoreTransport {
   }
 
   close(): void {
+    this.#isClosed = true;
+    this.#stalls.close();
     this.#channel.close();
   }
 
   #closeIfDone(): void {
-    if (this.#retired && this.inFlight === 0) this.#channel.close();
+    if (this.#retired && this.inFlight === 0) this.close();
   }
 
   #flush(): void {
     const queue = this.#queue;
     this.#queue = [];
+    if (queue.length > 0 && !this.#isClosed) this.#stalls.sent();
     for (let from = 0; from < queue.length; ) {
       const stream = this.#stream ?? this.#open();
       if (!stream.writable) {
@@ -172,6 +182,7 @@ export class StoreConnection implements StoreTransport {
   }
 
   #answered({ responses, requestIds }: tikvpb.BatchCommandsResponse): void {
+    this.#stalls.heard();
     for (let i = 0; i < requestIds.length; i++) {
       const id = requestIds[i] as number;
       const call = this.#pending.get(id);
@@ -202,9 +213,13 @@ export class StoreConnection implements StoreTransport {
     this.#closeIfDone();
   }
 
+  #batchedCalls(): AnyCall[] {
+    return [...Array.from(this.#pending, ([, call]) => call), ...this.#queue];
+  }
+
   /** Returns all pending calls to the router, or resends them as unary calls if the store lacks BatchCommands. */
   #giveBack(error: GrpcError): void {
-    const calls = [...Array.from(this.#pending, ([, call]) => call), ...this.#queue];
+    const calls = this.#batchedCalls();
     this.#pending.clear();
     this.#queue = [];
     for (const call of calls) {

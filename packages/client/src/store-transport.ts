@@ -11,6 +11,8 @@ export interface CallSink {
   answered(call: AnyCall, response: RegionResponse): void;
   /** If `error.unprocessed` is set, the store did not receive the call. */
   failed(call: AnyCall, error: GrpcError): void;
+  /** The store has sent nothing for a while, and these calls are waiting for it. They remain pending. */
+  stalled(calls: readonly AnyCall[]): void;
 }
 
 export interface StoreTransport extends CallHolder {
