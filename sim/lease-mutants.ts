@@ -45,16 +45,22 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'support-ends-early',
-    what: 'a store counts four ticks of silence for each tick',
+    what: 'a store ends its support, and lets its followers campaign, after a quarter of the election timeout',
     scenario: 'store-leases',
     apply: () =>
-      onPeers((_, { hibernation }) => {
+      onPeers(({ raft }, { hibernation }) => {
         const { support } = hibernation.fortification;
         const tick = Object.getPrototypeOf(support).tick.bind(support);
         support.tick = () => {
           for (let i = 0; i < 4; i++) tick();
         };
-        hibernation.isAlive = () => false;
+        const defortify = raft.defortify.bind(raft);
+        const rouse = raft.rouse.bind(raft);
+        raft.defortify = () => {
+          defortify();
+          rouse(true);
+          raft.rouse = () => rouse(true);
+        };
       }),
   },
   {
