@@ -144,11 +144,6 @@ export class CalmCluster {
     for (const other of others) this.#links.cut(other, machine, forMs);
   }
 
-  /** Returns the store on `machine`, for example to kill or pause it. */
-  store(machine: number): ProductStore {
-    return must(this.#stores[machine - 1], 'a machine with a store');
-  }
-
   /** Kills PD. It stays down until {@link pdComesBack}. */
   pdGoes(): void {
     this.#pd.kill();

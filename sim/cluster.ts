@@ -91,6 +91,7 @@ export class Cluster extends Simulation<SimStore> {
   }
 
   protected override async bringUp(): Promise<void> {
+    this.checkers.stores = () => this.stores.values();
     const { regions } = this.scenario;
     this.#first = firstRegions(regions === undefined ? 1 : this.prng.int(...regions));
     for (const store of this.stores.values()) this.start(store);

@@ -142,6 +142,7 @@ export class ProductCluster extends Simulation<ProductStore> {
   }
 
   protected override async bringUp(): Promise<void> {
+    this.checkers.stores = () => this.stores.values();
     for (const pd of this.pds) this.start(pd);
     for (const store of this.stores.values()) this.start(store);
     const { apiVersion, load, pds } = this.scenario;

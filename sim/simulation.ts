@@ -122,7 +122,6 @@ export abstract class Simulation<Store extends SimMachine & StoreView> {
   /** Throws if the run fails. Resolves with a summary that is identical for two runs of the same seed. */
   async run(): Promise<string> {
     const undo = this.options.mutant?.apply?.();
-    this.checkers.stores = () => this.stores.values();
     try {
       await this.bringUp();
       const { keep } = this.options;

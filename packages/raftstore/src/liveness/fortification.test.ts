@@ -165,7 +165,10 @@ test('store leases: a member that misses its removal is notified again', async (
   const peer = must(peerById(leader.region, follower.peerId), 'a member');
   stores.deaf.add(`1/${peer.storeId}`);
   const changePeerV2 = { changes: [{ changeType: ConfChangeType.RemoveNode, peer }] };
-  await stores.admin(leader, AdminRequest.decode(AdminRequest.encode({ cmdType: AdminCmdType.ChangePeerV2, changePeerV2 })));
+  await stores.admin(
+    leader,
+    AdminRequest.decode(AdminRequest.encode({ cmdType: AdminCmdType.ChangePeerV2, changePeerV2 })),
+  );
   await stores.advance(100);
   stores.deaf.clear();
   assert.ok(follower.asleep);

@@ -153,7 +153,8 @@ export class Fortification {
    * timeout that would make it ask.
    */
   removed({ region, peerId }: Peer, member: MetaPeer): void {
-    if (this.#isEnabled && !this.#lacksLeases(member.storeId)) this.#removals.add({ region, member, leaderId: peerId, ticks: 0 });
+    if (this.#isEnabled && !this.#lacksLeases(member.storeId))
+      this.#removals.add({ region, member, leaderId: peerId, ticks: 0 });
   }
 
   #repeatRemovals(): void {
