@@ -2,8 +2,7 @@
  * A seeded history of client calls, which records every result and error. The two transports of an embedded database
  * must produce the same record. Timestamps differ between runs, so they are masked.
  */
-import { crc32 } from 'node:zlib';
-import { Prng, toHex } from '@tessera/base';
+import { crc32, Prng, toHex } from '@tessera/base';
 import type { Client, Transaction } from '@tessera/client';
 
 const KEYS = 300;
@@ -112,10 +111,12 @@ class History {
     }
     // An optimistic commit would wait for the locks of the pessimistic transaction.
     const key = `t/${slot === 0 ? 'p' : 'o'}${prng.int(0, 3)}`;
+    // A commit of several requests may report any of their conflicts, so these transactions stay small.
+    const value = this.#value().subarray(0, 300);
     return [
       ['txn.get', () => txn.get(key)],
-      ['txn.put', () => txn.put(key, this.#value())],
-      ['txn.insert', () => txn.insert(key, this.#value())],
+      ['txn.put', () => txn.put(key, value)],
+      ['txn.insert', () => txn.insert(key, value)],
       ['txn.delete', () => txn.delete(key)],
       ['txn.getForUpdate', () => txn.getForUpdate(key)],
       ['txn.scan', () => collect(txn.scan({ prefix: 't/', reverse: prng.chance(0.5), pageSize: 2 }))],
