@@ -18,6 +18,7 @@ import {
   type RegionResponse,
   type ReplicaChoice,
 } from './call.ts';
+import { ClientError, UndeterminedError } from './errors.ts';
 import type { KeySpace } from './key-space.ts';
 import type { CachedRegion } from './region-cache.ts';
 import type { Router } from './router.ts';
@@ -227,6 +228,28 @@ export function fanOutKeys<Item, Request extends RegionRequest, Response extends
     router.run(command, request(piece), place, within),
   );
   return fanOut(operation, items, limits);
+}
+
+/**
+ * Like {@link fanOutKeys}, for a raw write. A regrouped sub-request is a new call, which does not know that an earlier
+ * attempt may have taken effect. Only the shared budget does.
+ */
+export async function fanOutWrite<Item, Request extends RegionRequest, Response extends RegionResponse, Output>(
+  route: Route,
+  command: Command<Request, Response, Output>,
+  measure: Measure<Item>,
+  request: (items: readonly Item[]) => Request,
+  items: readonly Item[],
+  callLimits: CallLimits,
+): Promise<void> {
+  const limits = operationLimits(callLimits);
+  try {
+    await fanOutKeys(route, command, measure, request, items, limits);
+  } catch (error) {
+    if (!limits.budget.maybeApplied || !(error instanceof ClientError) || error instanceof UndeterminedError)
+      throw error;
+    throw new UndeterminedError(`${command.name}: outcome unknown (${error.message})`, { cause: error });
+  }
 }
 
 /** Runs a command on a range, split at region boundaries. */

@@ -12,7 +12,16 @@
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import type { Command, RegionRequest, RegionResponse } from './call.ts';
 import { InvalidArgumentError } from './errors.ts';
-import { fanOutKeys, fanOutRange, KEY, PAIR, type Route, type StorePair, type StoreRange } from './fan-out.ts';
+import {
+  fanOutKeys,
+  fanOutRange,
+  fanOutWrite,
+  KEY,
+  PAIR,
+  type Route,
+  type StorePair,
+  type StoreRange,
+} from './fan-out.ts';
 import type { KeySpace } from './key-space.ts';
 import {
   RAW_OPTIONS,
@@ -173,7 +182,7 @@ export class RawClient {
     const ttls = ttl === 0 ? [] : [ttl];
     const request = (piece: readonly StorePair[]) => ({ pairs: piece, cf, ttl, ttls, forCas });
     const limits = this.#router.limits(options);
-    await fanOutKeys(this.#route, this.#commands.batchPut, PAIR, request, [...latest.values()], limits);
+    await fanOutWrite(this.#route, this.#commands.batchPut, PAIR, request, [...latest.values()], limits);
   }
 
   /** Deletes many keys. It is not atomic, so some may be deleted after a failure. */
@@ -183,7 +192,7 @@ export class RawClient {
     const { cf = '', atomic: forCas = false } = options;
     const request = (piece: readonly Uint8Array[]) => ({ keys: piece, cf, forCas });
     const limits = this.#router.limits(options);
-    await fanOutKeys(this.#route, this.#commands.batchDelete, KEY, request, storeKeys, limits);
+    await fanOutWrite(this.#route, this.#commands.batchDelete, KEY, request, storeKeys, limits);
   }
 
   // Ranges
