@@ -6,6 +6,7 @@
 import { equalBytes, latin1, type Prng } from '@tessera/base';
 import { CF, type KeySpan, LsmEngine, spansWithin, spansWithout } from '@tessera/engine';
 import type { Region } from '@tessera/proto/metapb';
+import { CheckFailure } from './check-failure.ts';
 import type { StoreView } from './checkers.ts';
 import type { Scheduler } from './scheduler.ts';
 import type { SimMachine } from './sim-machine.ts';
@@ -76,6 +77,18 @@ export class FileFaults {
       if (lost !== undefined) return `store ${store.id} has not repaired ${lost.file}`;
     }
     return undefined;
+  }
+
+  /** After all repairs, a scrub must find nothing: neither a forgotten fault nor a false alarm. */
+  async checkIntact(): Promise<void> {
+    if (this.counts.corruptions === 0) return;
+    for (const store of this.#stores.values()) {
+      const damage = engineOf(store)?.damage;
+      for (const { number } of damage?.files() ?? []) {
+        if (await damage?.verify(number, async () => {})) continue;
+        throw new CheckFailure('disk', `store ${store.id} reports file ${number} as corrupt after all repairs`);
+      }
+    }
   }
 
   async #inject(fault: FileFault, store: Store, prng: Prng): Promise<string | undefined> {

@@ -131,6 +131,7 @@ export abstract class Simulation<Store extends SimMachine & StoreView> {
       this.#watch();
       await this.pass(this.options.seconds * 1000);
       await this.#heal();
+      await this.wait(this.#fileFaults.checkIntact());
       await this.inspect();
       this.workload.judge();
       const leak = (await this.wait(this.closeAll())).find((text) => text !== undefined);

@@ -3,6 +3,7 @@
  * read; it never shows as other data. Decoders fed with nonsense throw an EngineError, they do not crash, hang or eat memory.
  */
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { it } from 'node:test';
 import { latin1, Prng } from '@tessera/base';
 import { FILE_HEADER_BYTES } from '@tessera/encryption';
@@ -193,4 +194,26 @@ it('foreign files in the directory: left alone', async () => {
   await file.write(Uint8Array.of(1), 0);
   assert.equal(await outcome(disk, PLAIN), contents);
   assert.ok(disk.files().has('/db/notes.txt'));
+});
+
+it('scrub: accepts the ingested files of RocksDB and pebble, and salvages their intact blocks', async () => {
+  for (const name of ['pebble-two-levels', 'rocksdb-5-two-levels', 'rocksdb-6-crc32c-two-levels', 'rocksdb-7']) {
+    const disk = new TornDisk();
+    const file = await disk.open('/foreign.sst', 'create');
+    await file.write(readFileSync(`${import.meta.dirname}/foreign-tables/${name}.sst`), 0);
+    const engine = await LsmEngine.open(optionsOn(disk));
+    await engine.ingest([{ cf: CF.default, path: '/foreign.sst' }]);
+    const [ingested = assert.fail()] = engine.version.files();
+    assert.equal(await engine.damage.verify(ingested.number, async () => {}), true, name);
+    await (await disk.open(ingested.table.path, 'read-write')).write(Uint8Array.of(0xff, 0xff), 10);
+    assert.equal(await engine.damage.verify(ingested.number, async () => {}), false, name);
+    while (engine.damage.counts.replacedFiles === 0) await engine.settle();
+    const [salvaged] = engine.version.files();
+    assert.ok((salvaged?.entries ?? 0) > ingested.entries / 2, name);
+    assert.deepEqual(
+      engine.damage.lostRanges().map(({ start, end }) => [start, end]),
+      [[ingested.smallest, salvaged?.smallest]],
+    );
+    await engine.close();
+  }
 });

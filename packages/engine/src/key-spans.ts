@@ -8,23 +8,24 @@ export interface KeySpan {
 /** Returns the parts of `spans` that are inside `bounds`. */
 export function spansWithin<T extends KeySpan>(spans: readonly T[], { start, end }: KeySpan): T[] {
   return spans
-    .map((span) => ({ ...span, start: span.start < start ? start : span.start, end: span.end > end ? end : span.end }))
-    .filter((span) => span.start < span.end);
+    .filter((span) => span.start < end && start < span.end && start < end && span.start < span.end)
+    .map((span) => ({ ...span, start: span.start < start ? start : span.start, end: span.end > end ? end : span.end }));
 }
 
 /** Returns the parts of `spans` that are outside all of `holes`, in their original order. */
 export function spansWithout<T extends KeySpan>(spans: readonly T[], holes: readonly KeySpan[]): readonly T[] {
-  let left = spans;
-  for (const { start, end } of holes) {
-    left = left.flatMap((span) => {
-      if (end <= span.start || start >= span.end) return [span];
-      return [
-        { ...span, end: start },
-        { ...span, start: end },
-      ].filter((part) => part.start < part.end);
-    });
-  }
-  return left;
+  const sorted = unionOfSpans(holes);
+  return spans.flatMap((span) => {
+    const parts: T[] = [];
+    let { start } = span;
+    for (const hole of sorted) {
+      if (hole.start >= span.end) break;
+      if (hole.start > start) parts.push({ ...span, start, end: hole.start });
+      if (hole.end > start) start = hole.end;
+    }
+    if (start < span.end) parts.push(start === span.start ? span : { ...span, start });
+    return parts;
+  });
 }
 
 /** Returns the union of `spans` as sorted ranges that neither overlap nor touch. */

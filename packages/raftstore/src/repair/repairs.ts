@@ -36,6 +36,9 @@ type Store = RepairingStore &
 const ROUNDS_MAX = 4;
 /** The pause after a round that left something to repair. */
 const RETRY_TICKS = 5;
+/** A lost level 0 file can overlap every region of the store. Comparing that many with the lost ranges takes time. */
+const MANY_REPLICAS = 100;
+const SLOW_SURVEY_TICKS = 10;
 const DATA_KEYS: KeySpan = { start: String.fromCharCode(DATA_PREFIX), end: String.fromCharCode(DATA_PREFIX + 1) };
 
 /** A quarantined replica. */
@@ -141,7 +144,7 @@ export class Repairs {
     this.#ticks++;
     const lost = this.#lostRanges();
     if (lost.length === 0 && this.#quarantined.size === 0) return;
-    this.#survey(lost);
+    if (this.#quarantined.size < MANY_REPLICAS || this.#ticks % SLOW_SURVEY_TICKS === 0) this.#survey(lost);
     for (const quarantine of this.#quarantined.values()) this.#steer(quarantine);
     const due = [...this.#quarantined.values()].filter((one) => !one.isRepairing && one.nextRoundTick <= this.#ticks);
     // Replicas that cannot be repaired must not starve the others.
@@ -199,14 +202,14 @@ export class Repairs {
   #release({ peer, sinceMs }: Quarantine): void {
     const store = this.#store;
     this.#quarantined.delete(peer);
+    // Until the flush, a crash would undo the repairs.
+    if (this.#quarantined.size === 0) store.flushEngine(() => {});
     if (peer.destroyed) return;
     peer.setIntegrity('intact');
     store.markDirty(peer);
     this.counts.repairedReplicas++;
     const ms = Math.round(store.nowMs() - sinceMs);
     store.env.log.info?.('released a replica from quarantine', { region: peer.region.id, ms });
-    // Until the flush, a crash would undo the repair.
-    if (this.#quarantined.size === 0) store.flushEngine(() => {});
   }
 
   /** Moves leadership to an intact replica. A leader that cannot do so serves the keys that it has not lost. */
@@ -214,7 +217,7 @@ export class Repairs {
     const store = this.#store;
     const { peer, damagedStores } = quarantine;
     const patienceTicks = 2 * peer.raft.electionTicks;
-    if (peer.installing) return;
+    if (peer.installing || peer.destroyed) return;
     if (!peer.isLeader) {
       quarantine.ledTicks = 0;
       const { leader } = peer.raft;
@@ -290,7 +293,7 @@ export class Repairs {
       });
     }
     quarantine.unrecoverable = unrecoverable;
-    if (!peer.isLeader) return;
+    if (!peer.isLeader || peer.destroyed) return;
     await this.#accept(confirmed.filter(isAccepted)).catch((error) => {
       env.log.warn?.('failed to accept the loss of data', { region: region.id, error: describeError(error) });
     });

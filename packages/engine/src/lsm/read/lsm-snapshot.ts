@@ -25,7 +25,6 @@ import { BlockCursor, Found } from '../table/block-cursor.ts';
 import { KIND_BLOB, KIND_DELETE, KIND_PUT } from '../table/coding.ts';
 import { RangeTombstones } from '../table/range-tombstones.ts';
 import type { BlockSource, DataBlock, MissingBlocks, Table, TableMeta } from '../table/table.ts';
-import { stillLost } from '../version/lost-ranges.ts';
 import { fileAtOrAfter, overlaps, type TableFile } from '../version/version.ts';
 import type { Gaps } from './gaps.ts';
 import { GuardedIterator } from './guarded-iterator.ts';
@@ -140,7 +139,7 @@ export class LsmSnapshot implements EngineSnapshot, BlockSource {
 
   /** The ranges that this snapshot cannot read. */
   get lost(): readonly LostRange[] {
-    this.#lost ??= stillLost(this.view.version.lost, this.view.memtables, this.sequence);
+    this.#lost ??= this.view.lostAt(this.sequence);
     return this.#lost;
   }
 

@@ -3,9 +3,10 @@
  * except that the active memtable receives writes with higher sequence numbers. Rotations, flushes and compactions
  * create a new view, and snapshots keep the one they started with.
  */
-import type { ColumnFamily } from '../../kv-engine.ts';
+import type { ColumnFamily, LostRange } from '../../kv-engine.ts';
 import type { Memtable } from '../memtable/memtable.ts';
 import type { RangeTombstones } from '../table/range-tombstones.ts';
+import { stillLost } from '../version/lost-ranges.ts';
 import type { Version } from '../version/version.ts';
 import { Gaps } from './gaps.ts';
 
@@ -18,6 +19,8 @@ export class View {
   /** Ranges that MVCC reads have reported through `tellGap`. */
   readonly versionGaps: Gaps;
   references = 0;
+  /** The result of {@link lostAt}, and the sequence number of the newest range deletion that it accounts for. */
+  #lost: { readonly deletedAt: number; readonly ranges: readonly LostRange[] } | undefined;
 
   constructor(memtables: readonly Memtable[], version: Version, gaps = new Gaps(), versionGaps = new Gaps()) {
     this.gaps = gaps;
@@ -36,6 +39,18 @@ export class View {
     if (--this.references > 0) return;
     this.version.release();
     for (const memtable of this.memtables) memtable.release();
+  }
+
+  /** Returns the ranges that are lost for a reader at `sequence`. */
+  lostAt(sequence: number): readonly LostRange[] {
+    const { version, memtables } = this;
+    if (version.lost.length === 0) return version.lost;
+    const deletedAt = Math.max(...memtables.flatMap(({ tombstones }) => tombstones.map(({ newest }) => newest)));
+    if (deletedAt > sequence) return stillLost(version.lost, memtables, sequence);
+    if (this.#lost?.deletedAt !== deletedAt) {
+      this.#lost = { deletedAt, ranges: stillLost(version.lost, memtables, sequence) };
+    }
+    return this.#lost.ranges;
   }
 
   /** Range deletions of the memtables that have any. */

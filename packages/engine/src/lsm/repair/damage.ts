@@ -28,7 +28,7 @@ import { wrongSizes } from '../startup.ts';
 import { SEQUENCE_MAX } from '../table/coding.ts';
 import { Table } from '../table/table.ts';
 import { TableBuilder } from '../table/table-builder.ts';
-import { lossDetails, stillLost, undeleted, withoutSpans, withRanges } from '../version/lost-ranges.ts';
+import { lossDetails, undeleted, withoutSpans, withRanges } from '../version/lost-ranges.ts';
 import type { TableFile, Version, VersionEdit } from '../version/version.ts';
 import { type ScanContext, scanBlobFile, TableScan } from './file-scan.ts';
 import { Mirror } from './mirror.ts';
@@ -106,8 +106,7 @@ export class Damage implements EngineDamage {
   }
 
   lostRanges(): readonly LostRange[] {
-    const { version, memtables } = this.#owner.view();
-    return stillLost(version.lost, memtables, SEQUENCE_MAX);
+    return this.#owner.view().lostAt(SEQUENCE_MAX);
   }
 
   async acceptLoss(cf: ColumnFamily, spans: readonly KeySpan[]): Promise<void> {

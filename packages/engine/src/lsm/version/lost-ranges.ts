@@ -8,8 +8,6 @@ import { byStart, type KeySpan, spansWithout } from '../../key-spans.ts';
 import { CF_NAMES, type ColumnFamily, EngineError, type LostRange } from '../../kv-engine.ts';
 import type { RangeTombstones } from '../table/range-tombstones.ts';
 
-export const NOTHING_LOST: readonly LostRange[] = [];
-
 export function withoutSpans(
   lost: readonly LostRange[],
   cf: ColumnFamily,
@@ -46,7 +44,6 @@ export function stillLost(
   memtables: readonly { readonly tombstones: readonly RangeTombstones[] }[],
   sequence: number,
 ): readonly LostRange[] {
-  if (lost.length === 0) return NOTHING_LOST;
   return lost.flatMap((range) => {
     const tombstones = memtables.map((memtable) => memtable.tombstones[range.cf] as RangeTombstones);
     return undeleted(range, tombstones, 0, sequence);
