@@ -172,7 +172,9 @@ export class Damage implements EngineDamage {
       .then((isCorrupt) => (isCorrupt ? this.#owner.exclusively(() => this.#rewriteAll(path)) : undefined))
       // The next read of the corrupt data, or the next compaction or scrub, tries again.
       .catch((failure) => health.backgroundFailed(`salvage of ${path}`, failure))
-      .finally(() => this.#handling.delete(path));
+      .finally(() => this.#handling.delete(path))
+      // The repair may have finished before the rewrite.
+      .then(() => (health.closed ? undefined : this.versionChanged()));
     const handling = { assessed: assessment.then(ignore, ignore), finished: this.#owner.during(finished) };
     this.#handling.set(path, handling);
     return handling;
