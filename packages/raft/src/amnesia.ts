@@ -226,6 +226,8 @@ export class Amnesia {
     const { from, term, context } = response;
     const isFull = isReport(response);
     if (!response.reject || (isFull && !equalBytes(context.subarray(0, POLL_BYTES), this.#context))) return;
+    // A later term would end the promise to a fortified leader. The member is polled again.
+    if (term > core.term && core.fortified) return;
     if (term > core.term) core.becomeFollower(term, NONE);
     const known = this.#reports.get(from);
     if (known === undefined ? this.#reports.size < CONTACTS_MAX : isFull && known.end === undefined) {
