@@ -25,7 +25,7 @@ export interface CsvOptions {
    * Set if the records are the rows of a table. An empty field without quotes is then null, and formulas are unescaped
    * by default. With `hasEmptyKeys`, a row of empty fields is a record if one of them is quoted.
    */
-  readonly table?: { readonly hasEmptyKeys: boolean } | undefined;
+  readonly table?: { readonly hasEmptyKeys: boolean; readonly nullableStrings: readonly string[] } | undefined;
   /** The remaining options are detected from the header if they are undefined. */
   readonly separator?: string | undefined;
   readonly trim?: boolean | undefined;
@@ -66,7 +66,7 @@ class CsvTable {
   readonly #unescapes: boolean;
   readonly #summaryRows: SummaryRows | undefined;
   /** The kinds of warning that are reported only once per file. */
-  readonly #warned = new Set<'spaces' | 'unnamed' | 'formula'>();
+  readonly #warned = new Set<'spaces' | 'unnamed' | 'formula' | 'empty'>();
 
   constructor(file: TextFile, header: CsvRow, above: readonly CsvRow[], options: CsvOptions) {
     const names = header.cells.map(tidy);
@@ -108,6 +108,7 @@ class CsvTable {
         const cell = this.#cell(row, i);
         const isNull = cell === '' && this.#options.table !== undefined && row.isQuoted[i] !== true;
         fields.set(name, isNull ? undefined : cell);
+        if (cell === '' && !isNull) this.#checkEmpty(name, line);
       } else if (this.#options.usesAllColumns && cells[i]?.trim() !== '') {
         this.#warnOnce('unnamed', line, `column ${i + 1} has no name in the header, so it is not imported`);
       }
@@ -118,6 +119,17 @@ class CsvTable {
 
   finish(): void {
     this.#summaryRows?.finish();
+  }
+
+  /** A program that quotes every field may write null in the same way as an empty string. */
+  #checkEmpty(name: string, line: number): void {
+    const isNullable = this.#options.table?.nullableStrings.some((column) => isSameName(column, name)) === true;
+    if (!isNullable || this.#header.isQuoted.includes(false)) return;
+    this.#warnOnce(
+      'empty',
+      line,
+      `"" in column ${shown(name)} is read as an empty string. For null, remove the quotes`,
+    );
   }
 
   /** Quoting is compared too, so that `tessera export` can write a record that equals the header. */
@@ -168,7 +180,7 @@ class CsvTable {
     this.#options.warnings.add(`${this.#file.where(line)}: ${problem}`);
   }
 
-  #warnOnce(kind: 'spaces' | 'unnamed' | 'formula', line: number, problem: string): void {
+  #warnOnce(kind: 'spaces' | 'unnamed' | 'formula' | 'empty', line: number, problem: string): void {
     if (this.#warned.has(kind)) return;
     this.#warned.add(kind);
     this.#warn(line, problem);

@@ -151,8 +151,10 @@ class RowSource {
     for (const [index, path] of this.#paths.entries()) {
       const file = new TextFile(path, { encoding, recordLengthMax: maxRecordSize });
       const finishedBytes = this.readBytes;
+      let isEmpty = true;
       for await (const records of this.#records(path, file)) {
         this.readBytes = finishedBytes + file.readBytes;
+        isEmpty &&= records.length === 0;
         yield records.map((record) => {
           const { line } = record;
           const row = this.#rowOf(file, record);
@@ -161,6 +163,7 @@ class RowSource {
           return { row, file, line };
         });
       }
+      if (isEmpty) this.warnings.add(`${file.name} has no records`);
     }
     await keys?.finish();
     this.warnings.finish();
@@ -184,12 +187,18 @@ class RowSource {
       throw new UsageError(`specify the format of ${file.name} with --format csv, tsv, jsonl or json`);
     }
     const { columns } = this.#definition;
+    const isString = (name: string): boolean => /^(?:text|bytes)/.test(columns[name] ?? '');
     return csvRecords(file, {
       columns: this.#required.map(tidy),
       usesAllColumns: true,
       warnings: this.warnings,
       isSkipped,
-      table: { hasEmptyKeys: this.#primaryKey.every((name) => /^(?:text|bytes)/.test(columns[name] ?? '')) },
+      table: {
+        hasEmptyKeys: this.#primaryKey.every(isString),
+        nullableStrings: Object.keys(columns)
+          .filter((name) => isString(name) && columns[name]?.endsWith('?'))
+          .map(tidy),
+      },
       separator: separator === '\\t' || separator === 'tab' ? '\t' : separator,
       trim,
       escapeFormulas,

@@ -51,6 +51,8 @@ test('tables: export and import restore every value, bad records name their line
     await store.close();
     rmSync(root, { recursive: true, force: true });
   });
+  // Each command listens for signals, as if it had a process of its own.
+  process.setMaxListeners(0);
   let [out, err] = ['', ''];
   terminal.out = (text) => void (out += text);
   terminal.err = (text) => void (err += text);
@@ -82,11 +84,16 @@ test('tables: export and import restore every value, bad records name their line
     ['id,day\na,2023-02-29\n', /line 2: column day: '2023-02-29' is not a valid date/],
     ['id,colour\na,red\n', /line 2: the table has no column "colour"/],
     ['id,at\na,2024-01-01 10:00\n', /without a time zone/],
+    ['"id","note"\n"a",""\n', /is read as an empty string/],
   ] as const) {
     writeFileSync(file, text);
     await run(2, 'import', file, '--table', 'things', '--strict');
     assert.match(err, message);
   }
+
+  writeFileSync(file, 'id,price\na,1.23450E+03\nb,-25e-3\nc,.5\nd,1e2\n');
+  const prices = await run(0, 'import', file, '--table', 'things', '--definition', definition, '--dry-run');
+  assert.deepEqual(prices.match(/(?<="price":")[^"]*/g), ['1234.5', '-0.025', '0.5', '100']);
 
   assert.match(await run(0, 'ctl', 'table', 'list'), /^things +\d+ +12 +id +byN$/m);
   assert.match(await run(0, 'ctl', 'table', 'describe', 'things'), /^byN +n +yes +ready$/m);

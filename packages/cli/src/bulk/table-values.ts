@@ -38,10 +38,7 @@ const PARSERS: Readonly<Record<string, Parser>> = {
   duration: { ...INT, example: '1500 (milliseconds)' },
   bigint: { example: '1234', parse: (text) => (INTEGER.test(text) ? BigInt(text.replace(INTEGER, '$1')) : undefined) },
   real: { example: '1234.5', parse: (text) => (REAL.test(text) ? Number(text) : undefined) },
-  decimal: {
-    example: '1234.5',
-    parse: (text) => (/^[+-]?\d+(?:\.\d+)?$/.test(text) ? text.replace('+', '') : undefined),
-  },
+  decimal: { example: '1234.5', parse: parseDecimal },
   bytes: { example: '00FF (hexadecimal)', parse: fromHex },
   boolean: { example: 'true or false', parse: (text) => BOOLEANS.get(text.toLowerCase()) },
   date: {
@@ -95,6 +92,19 @@ export function parseValue(column: string, type: string, given: string | undefin
   if (value !== undefined) return value;
   const problem = text === '' ? 'is empty, but is not nullable' : `has ${shown(text)}, which is not a valid ${base}`;
   throw new UsageError(`column ${shown(column)} ${problem}. Write it like ${example}`);
+}
+
+/** Applies an exponent without rounding. */
+function parseDecimal(text: string): string | undefined {
+  const [, sign, whole = '', fraction = '', exponent = '0'] =
+    /^([+-]?)(\d*)\.?(\d*)(?:e([+-]?\d\d?))?$/i.exec(text) ?? [];
+  if (whole + fraction === '') return undefined;
+  const point = whole.length + Number(exponent);
+  const digits = ('0'.repeat(Math.max(0, -point)) + whole + fraction).padEnd(point, '0');
+  const [before, after] = [digits.slice(0, Math.max(0, point)), digits.slice(Math.max(0, point))];
+  // Without an exponent, trailing zeros stay, so that a column with two decimal places rejects the ambiguous 1.000.
+  const kept = /e/i.test(text) ? after.replace(/0+$/, '') : after;
+  return `${sign === '-' ? '-' : ''}${before || '0'}${kept && `.${kept}`}`;
 }
 
 function parseDatetime(text: string, warn: Warn): Date | undefined {
