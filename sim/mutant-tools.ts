@@ -26,6 +26,8 @@ export function leaseOf(leaseMs: number): (peer: Peer) => void {
       const lying = Object.create(others, {
         leaseMs: { value: () => leaseMs },
         electionMs: { value: others.electionMs.bind(others) },
+        patienceMs: { value: others.patienceMs.bind(others) },
+        kindOf: { value: others.kindOf.bind(others) },
       });
       keepTime(lying);
     };
