@@ -8,6 +8,7 @@
 import { silentLogger } from '@tessera/base';
 import type { Env, TlsOptions } from '@tessera/env';
 import { createNodeEnv, warnProgram } from '@tessera/env/node';
+import type { DirectStore } from '@tessera/grpc';
 import type { PdClient } from '@tessera/pd-client';
 import { ClientWorld } from './client-world.ts';
 import { connectError, connectPd } from './connect-pd.ts';
@@ -22,7 +23,6 @@ import type { Bytes } from './raw-options.ts';
 import type { RequestTrace } from './request-trace.ts';
 import { type CallOptions, Router } from './router.ts';
 import { StoreConnection } from './store-connection.ts';
-import type { DirectStore } from './store-transport.ts';
 import type { AnyDefinition, ColumnName, Columns, PrimaryKey, TableDefinition } from './table/definition.ts';
 import type { AnyTable, Table } from './table/table.ts';
 import type { TableInfo } from './table/table-info.ts';

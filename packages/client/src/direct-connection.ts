@@ -14,10 +14,10 @@
  * HOT: one object per call.
  */
 import type { Tasks } from '@tessera/env';
-import type { ClientReceiver, ClientStream, GrpcError, Metadata } from '@tessera/grpc';
+import type { ClientReceiver, ClientStream, DirectReceiver, DirectStore, GrpcError, Metadata } from '@tessera/grpc';
 import type { Method } from '@tessera/proto';
 import type { AnyCall, RegionResponse } from './call.ts';
-import type { CallSink, DirectReceiver, DirectStore, StoreTransport } from './store-transport.ts';
+import type { CallSink, StoreTransport } from './store-transport.ts';
 
 /** About a millisecond of point reads. An event-loop iteration costs as much as three of them. */
 const CALLS_PER_ITERATION = 256;

@@ -12,7 +12,7 @@
  */
 import { describeError } from '@tessera/base';
 import { DeadlineWheel, type Env } from '@tessera/env';
-import { type GrpcError, Status } from '@tessera/grpc';
+import { type DirectStore, type GrpcError, Status } from '@tessera/grpc';
 import type { Endpoint, PdClient } from '@tessera/pd-client';
 import type * as errorpb from '@tessera/proto/errorpb';
 import type * as metapb from '@tessera/proto/metapb';
@@ -44,7 +44,7 @@ import { outOfTime, undetermined } from './outcome.ts';
 import { type BackoffClass, reactTo } from './reaction.ts';
 import type { CachedRegion, ContextBase } from './region-cache.ts';
 import type { Place } from './region-loader.ts';
-import type { CallSink, DirectStore, StoreTransport } from './store-transport.ts';
+import type { CallSink, StoreTransport } from './store-transport.ts';
 
 /** The default limit of calls in flight. Each takes about 1 KiB, excluding its keys and values. */
 const DEFAULT_MAX_IN_FLIGHT = 100_000;

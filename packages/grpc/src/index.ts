@@ -1,6 +1,7 @@
 /** gRPC over HTTP/2 on the socket port of env: server and client. */
 export { GrpcClient } from './client.ts';
 export { forgetTimeouts } from './client-call.ts';
+export type { DirectReceiver, DirectScan, DirectStore, ScannedRows } from './direct.ts';
 export { DEFAULT_BUDGET, DEFAULT_LIMITS } from './limits.ts';
 export { MethodTable } from './method-table.ts';
 export { PushedStream } from './pushed-stream.ts';

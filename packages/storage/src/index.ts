@@ -19,7 +19,6 @@ export { continueRequest, type Reply, type RequestWork, WorkTimes } from './repl
 export { SafeTsTable } from './resolved-ts/safe-ts-table.ts';
 export { type Admissible, type GroupSettings, type Lane, unitsOf } from './resource-control/lanes.ts';
 export { ResourceControl } from './resource-control/resource-control.ts';
-export type { ImmediateScan } from './scheduler/immediate-reads.ts';
 export { defaultPessimisticTxnConfig, type PessimisticTxnConfig } from './scheduler/pessimistic-config.ts';
 export type { RegionObserver } from './scheduler/region-txn.ts';
 export { TXN_COMMANDS } from './scheduler/txn-command.ts';

@@ -4,7 +4,7 @@
  */
 import { describeError, must, Prng } from '@tessera/base';
 import type { Env } from '@tessera/env';
-import type { GrpcServer } from '@tessera/grpc';
+import type { DirectStore, GrpcServer } from '@tessera/grpc';
 import { openProfiling, type Profiling } from '@tessera/profiling';
 import { Recovery, takeStoreReads } from '@tessera/raftstore';
 import { openRangeBalance } from './balance/range-balance.ts';
@@ -79,8 +79,8 @@ export interface Store {
   readonly address: string;
   /** Empty if there is no status port. */
   readonly statusAddress: string;
-  /** Serves a client in the same process without gRPC. */
-  readonly direct: DirectService;
+  /** @internal Serves a client in the same process without gRPC. */
+  readonly direct: DirectStore;
   /** Resolves with the error if the store stops because of a failed sync, lost metadata or a violated invariant. */
   readonly stopped: Promise<Error>;
   /**

@@ -4,12 +4,13 @@
  *
  * HOT
  */
+
+import type { DirectScan, ScannedRows } from '@tessera/grpc';
 import type { CallPlace } from '../call.ts';
 import type { StoreRange } from '../fan-out.ts';
 import type { KeySpace } from '../key-space.ts';
 import type { KvPair, Page } from '../kv-pair.ts';
 import type { CallOptions, Router } from '../router.ts';
-import type { ImmediateScan, ScannedRows } from '../store-transport.ts';
 import type { ValueSlab } from '../value-slab.ts';
 
 /** Larger pages and batches are read in the steps of the store's read pool. */
@@ -73,7 +74,7 @@ export class ImmediateReads {
 }
 
 /** Copies the rows of a scan into pairs with user keys. */
-class PageBuilder implements ImmediateScan {
+class PageBuilder implements DirectScan {
   readonly start: Uint8Array;
   readonly end: Uint8Array;
   readonly limit: number;

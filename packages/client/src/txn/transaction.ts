@@ -7,7 +7,7 @@
  * the transaction is rolled back, except after UndeterminedError. A pessimistic transaction that is neither committed
  * nor rolled back keeps its locks until its client is closed.
  */
-import { copyBytes, latin1 } from '@tessera/base';
+import { copyBytes, latin1, prefixEnd } from '@tessera/base';
 import type { ContextExtra } from '../call.ts';
 import { InvalidArgumentError, UndeterminedError } from '../errors.ts';
 import type { StoreRange } from '../fan-out.ts';
@@ -114,6 +114,11 @@ export class Transaction {
   /** The current state. Unless it is 'active', reads, writes and `commit` reject with {@link TransactionEndedError}. */
   get state(): TransactionState {
     return this.#state;
+  }
+
+  /** @deprecated The client no longer uses this. Returns whether the transaction writes the store key, or the prefix. */
+  hasWritten({ key, isPrefix }: { readonly key: Uint8Array; readonly isPrefix?: boolean }): boolean {
+    return isPrefix ? this.#buffer.touches({ start: key, end: prefixEnd(key) }) : this.#buffer.get(key) !== undefined;
   }
 
   /** @internal The writes so far, with their store keys. They remain available after the end. */

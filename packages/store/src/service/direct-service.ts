@@ -7,10 +7,10 @@
  */
 import { concatBytes } from '@tessera/base';
 import { TS_MAX } from '@tessera/codec';
-import { GrpcError, Status } from '@tessera/grpc';
+import { type DirectReceiver, type DirectScan, type DirectStore, GrpcError, Status } from '@tessera/grpc';
 import * as coprocessor from '@tessera/proto/coprocessor';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
-import { type ImmediateScan, schedulerIsBusy } from '@tessera/storage';
+import { schedulerIsBusy } from '@tessera/storage';
 import { COPROCESSOR } from '../metrics/request-metrics.ts';
 import type { Command, ContextRequest } from './command.ts';
 import { CommandReply } from './command-reply.ts';
@@ -26,13 +26,6 @@ const IN_FLIGHT_MAX = 65_536;
 /** Longer than any key that can be stored. A request with such keys may exceed its budget. */
 const KEY_BYTES_MAX = 1024 * 1024;
 
-/** Receives the outcome of a direct call, exactly once. Its methods must not throw or call the store. */
-export interface DirectReceiver {
-  /** The bytes of the response are borrowed for the call. */
-  responded(response: object): void;
-  failed(error: GrpcError): void;
-}
-
 interface Route {
   readonly command: Command;
   /** The command's name in BatchCommands, if it has one. */
@@ -40,8 +33,7 @@ interface Route {
   readonly converter: MessageConverter;
 }
 
-export class DirectService {
-  /** `raftstore.raft-entry-max-size`, which limits the size of one write. */
+export class DirectService implements DirectStore {
   readonly entryBytesMax: number;
   readonly #context: ServiceContext;
   readonly #routes = new Map<object, Route>();
@@ -91,7 +83,7 @@ export class DirectService {
   }
 
   /** Scans a range at the leader immediately, or declines; see `ImmediateReads`. */
-  scan(init: object, scan: ImmediateScan, ts: bigint): 'complete' | 'more' | 'declined' {
+  scan(init: object, scan: DirectScan, ts: bigint): 'complete' | 'more' | 'declined' {
     const context = this.#admit(init, scan.start.length + scan.end.length, ts);
     return context === undefined ? 'declined' : this.#context.txn.immediate.scan(context, scan, ts);
   }
