@@ -11,6 +11,7 @@ import { join, posix, relative } from 'node:path';
 import { type BuiltConsole, buildConsole } from '@tessera/dashboard/build';
 import { build, type Plugin } from 'esbuild';
 import { filesMatching, isTest, ROOT, readText } from '../house.ts';
+import { replaceSourceMaps } from './source-index.ts';
 
 const PROGRAM = 'packages/cli/src/main.ts';
 /** Bundled CommonJS code uses this to load Node's built-in modules. */
@@ -117,9 +118,12 @@ export async function bundle({ outDir, faces, external, target }: Bundle): Promi
     lineLimit: 160,
     charset: 'utf8',
     legalComments: 'none',
+    sourcemap: 'external',
+    sourcesContent: false,
     metafile: true,
     logLevel: 'warning',
   });
+  replaceSourceMaps(outDir);
   writeLicences(outDir, [...Object.keys(metafile.inputs), ...console.inputs]);
 }
 

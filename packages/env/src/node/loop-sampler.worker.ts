@@ -7,6 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parentPort, workerData } from 'node:worker_threads';
 import type { CallNode } from '../profiler.ts';
 import type { FromSampler, SamplerData, ToSampler } from './loop-sampler.ts';
+import { sourceOf } from './source-index.ts';
 
 if (parentPort === null) throw new Error('this module must run as a worker thread');
 const owner = parentPort;
@@ -22,7 +23,8 @@ const STACK = `(() => {
   const frames = new Error().stack;
   Error.prepareStackTrace = prepareStackTrace;
   Error.stackTraceLimit = stackTraceLimit;
-  const told = (frame) => [frame.getFunctionName(), frame.getFileName(), frame.getEnclosingLineNumber()];
+  const told = (frame) =>
+    [frame.getFunctionName(), frame.getFileName(), frame.getEnclosingLineNumber(), frame.getEnclosingColumnNumber()];
   return JSON.stringify(frames.slice(2).map(told));
 })()`;
 const QUESTION = { method: 'Runtime.evaluate', params: { expression: STACK, silent: true } } as const;
@@ -34,7 +36,12 @@ const QUESTION = { method: 'Runtime.evaluate', params: { expression: STACK, sile
 const INTERVALS_MAX = 4;
 
 /** Innermost first. */
-type Told = readonly (readonly [name: string | null, file: string | null, line: number | null])[];
+type Told = readonly (readonly [
+  name: string | null,
+  file: string | null,
+  line: number | null,
+  column: number | null,
+])[];
 
 interface Answer {
   readonly result?: { readonly result?: { readonly value?: unknown } };
@@ -73,8 +80,9 @@ const newRoot = (): Place => new Place('(root)', '', 0);
 let root = newRoot();
 
 function add(frames: Told, samples: number): void {
-  const place = frames.reduceRight((caller, [name, file, line]) => {
-    return caller.child(name || '(anonymous)', (file ?? '').replace(/^file:\/\//, ''), line ?? 0);
+  const place = frames.reduceRight((caller, [name, url, line, column]) => {
+    const source = sourceOf(url ?? '', line ?? 0, column ?? 0);
+    return caller.child(name || '(anonymous)', source.file, source.line);
   }, root);
   place.self += samples;
 }

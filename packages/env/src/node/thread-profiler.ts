@@ -1,6 +1,7 @@
 /** Profiles the current thread through V8's inspector, which is loaded on first use. */
 import type { Session } from 'node:inspector';
 import type { CallNode, ThreadProfile } from '../profiler.ts';
+import { sourceOf } from './source-index.ts';
 
 /**
  * A sample costs 0.1 ms. TiKV's `memory.profiling-sample-per-bytes`, an eighth of this, would cost a busy thread 2%.
@@ -12,6 +13,7 @@ interface CallFrame {
   readonly functionName: string;
   readonly url: string;
   readonly lineNumber: number;
+  readonly columnNumber: number;
 }
 
 interface CpuProfile {
@@ -141,8 +143,11 @@ function sampleHeap(): Session {
 }
 
 function frameOf(frame: CallFrame | undefined): Omit<CallNode, 'self' | 'children'> {
-  const file = (frame?.url ?? '').replace(/^file:\/\//, '');
-  return { name: frame?.functionName || '(anonymous)', file, line: Math.max(0, (frame?.lineNumber ?? -1) + 1) };
+  const { url = '', lineNumber = -1, columnNumber = -1 } = frame ?? {};
+  return {
+    name: frame?.functionName || '(anonymous)',
+    ...sourceOf(url, Math.max(0, lineNumber + 1), columnNumber + 1),
+  };
 }
 
 function hasSamples(node: CallNode): boolean {
