@@ -8,13 +8,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { type Client, connect } from '@tessera/client';
+import { open as openKv } from '@tessera/kv';
 import axe from 'axe-core';
 import type { Browser, Page } from 'playwright-core';
 import { chromiumPath, openBrowser } from '../support/browser.ts';
 import { MadeCluster } from '../support/made-cluster.ts';
 import { killAll, Program } from './program.ts';
 
-const PAGES = ['', 'heat', 'regions', 'moves', 'keys', 'locks', 'slow', 'profiles', 'settings'];
+const PAGES = ['', 'heat', 'regions', 'moves', 'keys', 'tables', 'locks', 'slow', 'profiles', 'settings'];
 const path = chromiumPath();
 const options = path === undefined ? { skip: 'no Chromium on the PATH, nor in TESSERA_CHROMIUM' } : {};
 
@@ -124,6 +125,22 @@ test('console: the versions of a transactional key, and the lock that a transact
   await page.getByRole('link', { name: 'Locks' }).click();
   await page.getByRole('region', { name: 'Locks' }).getByText('PessimisticLock').waitFor();
   await holder.rollback();
+  assert.deepEqual(complaints, []);
+  await page.context().close();
+});
+
+test('console: shows entries of the application API, and pages through the rows of a table', options, async () => {
+  await using db = await openKv(`tessera://${new URL(url).host}`);
+  await db.set(['users', 'ada'], { name: 'Ada' });
+  const table = await db.table({ name: 'people', columns: { id: 'int', name: 'text' }, primaryKey: 'id' });
+  await table.insert(Array.from({ length: 51 }, (_, id) => ({ id, name: `person ${id}` })));
+  const complaints: string[] = [];
+  const page = await open(`${url}#/keys`, complaints);
+  await page.getByRole('link', { name: '["users", "ada"]' }).click();
+  assert.equal(await page.getByLabel('Decoded value').inputValue(), '{"name": "Ada"}');
+  await page.getByRole('link', { name: 'Tables' }).click();
+  await page.getByRole('link', { name: 'Next page' }).click();
+  await page.getByRole('cell', { name: 'person 50', exact: true }).waitFor();
   assert.deepEqual(complaints, []);
   await page.context().close();
 });

@@ -192,6 +192,10 @@ test('users: the console shows and changes the keys that its user may see', asyn
   assert.deepEqual(await listed(`mode=raw&from=${toHex(utf8('con/2'))}`), ['con/2']);
   assert.deepEqual(await listed(`mode=raw&from=${toHex(utf8('d'))}`), []);
   assert.deepEqual(await listed('mode=txn'), []);
+  assert.deepEqual(JSON.parse((await http('/dashboard/api/keys/spaces?start', token)).text).start.mode, 'raw');
+  for (const path of ['tables', 'tables/rows?table=t', `keys/${toHex(utf8('other'))}?mode=txn`]) {
+    assert.equal((await http(`/dashboard/api/${path}`, token)).status, 403, path);
+  }
   assert.equal((await http('/dashboard/api/overview', token)).status, 200);
   assert.equal((await http('/dashboard/api/slow', token)).status, 403);
 });

@@ -10,6 +10,7 @@ import type { Env, HttpResponse } from '@tessera/env';
 import { createNodeEnv } from '@tessera/env/node';
 import { type ClientStream, GrpcClient } from '@tessera/grpc';
 import { createPd, parsePdConfig } from '@tessera/pd';
+import { encodeLoadReport, type LoadReport } from '@tessera/profiling/load-report';
 import * as pdpb from '@tessera/proto/pdpb';
 
 const { PD } = pdpb;
@@ -28,6 +29,8 @@ export interface MadeOptions {
     region: number,
     minutesAgo: number,
   ) => { readonly readBytes: number; readonly writtenBytes: number };
+  /** The load that a store reported that many minutes ago. It is then reported every ten seconds for the last hour. */
+  readonly load?: (storeId: number, minutesAgo: number) => LoadReport;
   /** What the status port of a store answers. */
   readonly status?: (storeId: number, target: string) => HttpResponse;
 }
@@ -39,6 +42,8 @@ export class MadeCluster implements AsyncDisposable {
   readonly #header: pdpb.RequestHeaderInit;
   readonly #options: MadeOptions;
   readonly #streams: ClientStream<pdpb.RegionHeartbeatRequestInit>[] = [];
+  /** The bytes that each store read and wrote in the last minute. */
+  #sums: readonly { readonly read: number; readonly written: number }[] = [];
 
   private constructor(
     parts: AsyncDisposableStack,
@@ -76,6 +81,11 @@ export class MadeCluster implements AsyncDisposable {
     for (let minute = options.minutes; minute >= 0; minute--) {
       agoMs = minute * MINUTE_MS;
       await cluster.report(minute, clock.wallMs());
+      if (options.load === undefined || minute === 0 || minute > 61) continue;
+      for (let sixth = 1; sixth < 6; sixth++) {
+        agoMs = (minute - sixth / 6) * MINUTE_MS;
+        await cluster.#reportStores(minute - sixth / 6, clock.wallMs());
+      }
     }
     return cluster;
   }
@@ -96,6 +106,7 @@ export class MadeCluster implements AsyncDisposable {
         address: `127.0.0.1:${20_000 + id}`,
         statusAddress: `127.0.0.1:${port}`,
         version: '8.5.0',
+        gitHash: 'tessera',
         labels,
       };
       if (id === 1) {
@@ -144,7 +155,15 @@ export class MadeCluster implements AsyncDisposable {
         approximateKeys: 400_000,
       });
     }
-    for (const [i, { read, written }] of sums.entries()) {
+    this.#sums = sums;
+    await this.#reportStores(minutesAgo, nowMs);
+  }
+
+  async #reportStores(minutesAgo: number, nowMs: number): Promise<void> {
+    const seconds = Math.floor(nowMs / 1000);
+    const interval = { startTimestamp: seconds - 60, endTimestamp: seconds };
+    for (const [i, { read, written }] of this.#sums.entries()) {
+      const load = this.#options.load?.(i + 1, minutesAgo);
       const stats = {
         storeId: i + 1,
         capacity: 500 * GIB,
@@ -154,6 +173,7 @@ export class MadeCluster implements AsyncDisposable {
         bytesRead: read,
         bytesWritten: written,
         slowScore: 1,
+        opLatencies: load === undefined ? [] : encodeLoadReport(load),
         interval,
       };
       await this.#client.unary(PD.StoreHeartbeat, { header: this.#header, stats });

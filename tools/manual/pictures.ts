@@ -5,11 +5,13 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { toHex, utf8 } from '@tessera/base';
+import { VERSION } from '@tessera/base/version';
+import { LATENCY_BOUNDS, type LoadReport } from '@tessera/profiling/load-report';
 import { chromiumPath, openBrowser } from '../../tests/support/browser.ts';
 import { MadeCluster } from '../../tests/support/made-cluster.ts';
 import { ROOT } from '../house.ts';
 
-const SIZE = { width: 1000, height: 720 };
+const SIZE = { width: 1200, height: 940 };
 const TABLES = ['cart', 'event', 'order', 'price', 'user'];
 const REGIONS_OF_TABLE = 40;
 const borders = TABLES.flatMap((table) =>
@@ -35,6 +37,28 @@ function traffic(region: number, minutesAgo: number): { readBytes: number; writt
   };
 }
 
+/** Models a steady load, and a batch job on store 3 that ran for ten minutes. */
+function load(storeId: number, minutesAgo: number): LoadReport {
+  const isBatch = storeId === 3 && minutesAgo > 18 && minutesAgo < 28;
+  const noise = 1 + 0.08 * Math.sin(storeId * 31 + minutesAgo ** 2 * 97);
+  const requests = (30_000 + 4000 * Math.sin(minutesAgo / 9) + storeId * 2000 + (isBatch ? 45_000 : 0)) * noise;
+  const weights = LATENCY_BOUNDS.map((_, bucket) => Math.exp(-((bucket - (isBatch ? 6 : 4) * noise) ** 2) / 3));
+  const weight = weights.reduce((sum, one) => sum + one, 0);
+  return {
+    intervalMs: 10_000,
+    requests,
+    regionErrors: isBatch && minutesAgo > 26 ? 90 * noise : 0,
+    conflicts: (isBatch ? 160 : 8) * noise ** 4,
+    failures: 0,
+    latencies: weights.map((one) => (requests * one) / weight),
+    cpuMs: requests / 11,
+    memoryBytes: (1.4 - minutesAgo / 600 + (isBatch ? 0.5 : 0)) * 2 ** 30,
+    disk: undefined,
+    release: VERSION,
+    isEmbedded: false,
+  };
+}
+
 /** Sampled keys: most belong to the frequently read user. */
 const noted = Array.from({ length: 300 }, (_, i) => {
   const key =
@@ -52,6 +76,7 @@ await using cluster = await MadeCluster.start({
   stores: 4,
   borders,
   minutes: 362,
+  load,
   traffic: (region, minutesAgo) => {
     const { readBytes, writtenBytes } = traffic(region, minutesAgo);
     return { readBytes: Math.round(readBytes), writtenBytes: Math.round(writtenBytes) };
@@ -70,5 +95,8 @@ for (const [name, page, colorScheme] of [
   await tab.goto(`${cluster.url}/dashboard/#/${page}`);
   await tab.locator('canvas').first().waitFor();
   if (page === 'heat') await tab.getByText('Hot keys in the last minute').waitFor();
-  await tab.screenshot({ path: join(directory, `console-${name}.png`) });
+  await tab.getByText('Loading…').first().waitFor({ state: 'detached' });
+  // Charts are drawn in an effect, which follows the next frame.
+  await tab.waitForTimeout(500);
+  await tab.screenshot({ path: join(directory, `console-${name}.png`), fullPage: page === '' });
 }

@@ -38,12 +38,15 @@ export const PD_ROUTES: HttpRules = table({
     GET|POST /dashboard/api/keys
     GET /dashboard/api/keys/spaces
     GET /dashboard/api/keys/{key}
+    GET /dashboard/api/load
     GET /dashboard/api/operators
     GET /dashboard/api/overview
     GET /dashboard/api/regions
     GET /dashboard/api/regions/{id}
     GET /dashboard/api/settings
     GET /dashboard/api/settings/stores
+    GET /dashboard/api/tables
+    GET /dashboard/api/tables/rows
     GET /metrics
     GET /pd/api/v1/admin/cluster/markers/pitr-restore-mode
     GET /pd/api/v1/admin/cluster/markers/snapshot-recovering

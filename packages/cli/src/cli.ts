@@ -1,11 +1,11 @@
 /** Builds the command tree and turns every outcome into an exit code. */
+import { VERSION } from '@tessera/base/version';
 import { STORE_VERSION } from '@tessera/store/version';
 import { Command, CommanderError, InvalidArgumentError } from 'commander';
 import { failureOf } from './failure.ts';
 import { programName } from './hint.ts';
 import { addSubcommands, type Subcommands } from './subcommands.ts';
 import { terminal, visible } from './terminal.ts';
-import { VERSION } from './version.ts';
 
 /** Returns the loaders of the top-level commands. `argv` begins with the name of the command. */
 const subcommands = (argv: readonly string[]): Subcommands => ({
@@ -14,6 +14,7 @@ const subcommands = (argv: readonly string[]): Subcommands => ({
   store: async () => (await import('./store.ts')).storeCommand(),
   ctl: async () => (await import('./ctl/ctl.ts')).ctlCommand(argv.slice(1)),
   shell: async () => (await import('./shell.ts')).shellCommand(),
+  console: async () => (await import('./console.ts')).consoleCommand(),
   backup: async () => (await import('./bulk/backup.ts')).backupCommand(),
   restore: async () => (await import('./bulk/backup.ts')).restoreCommand(),
   verify: async () => (await import('./bulk/backup.ts')).verifyCommand(),

@@ -1,9 +1,9 @@
 /** Runs a server until Ctrl-C or SIGTERM: creates the logger, starts the server and shuts it down gracefully. */
+import { VERSION } from '@tessera/base/version';
 import type { Env } from '@tessera/env';
 import { createNodeEnv, createNodeLogger, type LogLevel, type NodeLogger } from '@tessera/env/node';
 import type { StoreConfig } from '@tessera/store';
 import { stopSignal } from './signals.ts';
-import { VERSION } from './version.ts';
 
 export interface LogSettings {
   readonly level: string;

@@ -8,13 +8,14 @@
 import { silentLogger } from '@tessera/base';
 import type { Env, TlsOptions } from '@tessera/env';
 import { createNodeEnv, warnProgram } from '@tessera/env/node';
-import type { DirectStore } from '@tessera/grpc';
+import type { DirectStore, Metadata } from '@tessera/grpc';
 import type { PdClient } from '@tessera/pd-client';
 import { ClientWorld } from './client-world.ts';
 import { connectError, connectPd } from './connect-pd.ts';
 import { copyArgument } from './copy-argument.ts';
 import { DirectConnection } from './direct-connection.ts';
 import { InvalidArgumentError } from './errors.ts';
+import type { Inspector } from './inspector.ts';
 import { type KeySpace, TXN_V1_KEYS, V1_KEYS, v2Keys } from './key-space.ts';
 import { GC_OPTIONS, SNAPSHOT_OPTIONS } from './known-options.ts';
 import { OptionCheck } from './option-check.ts';
@@ -85,6 +86,12 @@ export interface ConnectOptions {
    * @internal
    */
   readonly direct?: { readonly store: DirectStore; readonly tso: (count: number) => bigint | undefined };
+  /**
+   * Set by the console: gRPC metadata for every request to a store, which names the user on whose behalf it acts.
+   *
+   * @internal
+   */
+  readonly storeMetadata?: Metadata;
   /** Cancels the connection attempt. */
   readonly signal?: AbortSignal;
   /**
@@ -116,6 +123,7 @@ const CONNECT_OPTIONS = new OptionCheck<ConnectOptions>({
   onTrace: true,
   isAlone: true,
   direct: true,
+  storeMetadata: true,
   signal: true,
   onClose: true,
   env: true,
@@ -194,11 +202,13 @@ export class Client {
       readonly aloneSince: bigint;
       /** @internal */
       readonly directStore?: DirectStore | undefined;
+      /** @internal */
+      readonly storeMetadata?: Metadata;
     },
   ) {
     const { clusterId } = pd;
     const { raw, txn, keyspaceId } = keySpaces;
-    const credentials = { tls: options.tls, token: options.token };
+    const credentials = { tls: options.tls, token: options.token, metadata: options.storeMetadata };
     this.pd = pd;
     this.world = new ClientWorld(env, credentials, keyspaceId);
     this.#onClose = options.onClose ?? (async () => {});
@@ -320,6 +330,12 @@ export class Client {
     const now = await this.#txn.timestamp(operation);
     const { resolvedLocks } = await resolveLocks(world, world.keys, now, operation);
     return resolvedLocks;
+  }
+
+  /** @internal Returns the reads that report locks instead of resolving them, for the console. */
+  async inspector(): Promise<Inspector> {
+    const { Inspector } = await import('./inspector.ts');
+    return new Inspector(this.#txn);
   }
 
   // Shutdown

@@ -77,7 +77,13 @@ export function FlameGraph({ root, isBytes }: { readonly root: Frame; readonly i
   const setPath = (to: readonly Frame[]): void => setNames(to.slice(1).map(({ name }) => name));
   const [wanted, setWanted] = useState('');
   const lines = useMemo(() => layOut(path), [path]);
-  const own = useMemo(() => ownValues(root).slice(0, 10), [root]);
+  const own = useMemo(
+    () =>
+      ownValues(root)
+        .filter(({ value }) => value > 0)
+        .slice(0, 10),
+    [root],
+  );
   const amount = (value: number): string => {
     const share = `${((value / (root.value || 1)) * 100).toFixed(1)} %`;
     return isBytes ? `${bytes(value)}, ${share}` : share;

@@ -31,6 +31,21 @@ export function rate(perSecond: number, isBytes = true): string {
   return `${isBytes ? bytes(perSecond) : count(perSecond)}/s`;
 }
 
+/** Formats a rate in few characters, for axes and table cells. */
+export function perSecond(value: number): string {
+  if (value < 1000) return `${short(value)}/s`;
+  return value < 1e6 ? `${Number((value / 1e3).toPrecision(3))}k/s` : `${Number((value / 1e6).toPrecision(3))}M/s`;
+}
+
+export function latency(ms: number): string {
+  if (ms === 0) return '0';
+  return ms < 1 ? `${Math.round(ms * 1000)}${NEXT}µs` : span(ms);
+}
+
+export function percent(fraction: number): string {
+  return `${short(Number((fraction * 100).toPrecision(4)))}${NEXT}%`;
+}
+
 export function plural(number: number, one: string, many = `${one}s`): string {
   return `${number} ${number === 1 ? one : many}`;
 }

@@ -2,13 +2,15 @@
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { Busy, BusyRange, Heat } from '../src/api.ts';
-import { hour, rate, time } from './format.ts';
-import { type Area, busiest, columnAt, paint, placeOf } from './heat-picture.ts';
-import { shorten, show, showRange } from './key-text.ts';
+import { hour, perSecond, rate, time } from './format.ts';
+import { type Area, busiest, columnAt, legendOf, paint, placeOf } from './heat-picture.ts';
+import { type TableNames, tableKey } from './key-formats.ts';
+import { shorten, showBorder, showKey, showRange } from './key-text.ts';
 import { useLive } from './live.ts';
 import { Choice, State, Table } from './parts.tsx';
 import { go, linkTo, type Route } from './route.ts';
 import { Sources } from './sources.tsx';
+import { useTableNames } from './tables-page.tsx';
 
 const METRICS = [
   { value: 'writtenBytes', text: 'Bytes written' },
@@ -19,6 +21,8 @@ const METRICS = [
 const EVERY_MS = 15_000;
 /** Number of one-minute columns from which the hottest regions are computed. */
 const RECENT_COLUMNS = 10;
+/** Maximum number of intervals between the labels of the key axis. */
+const AXIS_STEPS = 10;
 
 export function HeatPage({ route }: { readonly route: Route }): JSX.Element {
   const metric = route.params.get('metric') ?? 'writtenBytes';
@@ -26,6 +30,7 @@ export function HeatPage({ route }: { readonly route: Route }): JSX.Element {
   const live = useLive<Heat>(`api/heat?${new URLSearchParams({ metric, from, to })}`, EVERY_MS);
   const { data } = live;
   const isBytes = metric.endsWith('Bytes');
+  const names = useTableNames(undefined, data?.keys.some((key) => key.startsWith('7480')) === true);
   return (
     <>
       <div class="controls">
@@ -40,8 +45,13 @@ export function HeatPage({ route }: { readonly route: Route }): JSX.Element {
       {from === '' && to === '' ? <HotKeys /> : null}
       {data === undefined ? null : (
         <>
-          <Picture heat={data} isBytes={isBytes} onZoom={(start, end) => go(route, { from: start, to: end })} />
-          <Busiest heat={data} isBytes={isBytes} />
+          <Picture
+            heat={data}
+            names={names}
+            isBytes={isBytes}
+            onZoom={(start, end) => go(route, { from: start, to: end })}
+          />
+          <Busiest heat={data} names={names} isBytes={isBytes} />
         </>
       )}
     </>
@@ -50,12 +60,13 @@ export function HeatPage({ route }: { readonly route: Route }): JSX.Element {
 
 interface PictureProps {
   readonly heat: Heat;
+  readonly names: TableNames;
   readonly isBytes: boolean;
   /** Called with the key range to zoom into, in hex. */
   readonly onZoom: (start: string, end: string) => void;
 }
 
-function Picture({ heat, isBytes, onZoom }: PictureProps): JSX.Element {
+function Picture({ heat, names, isBytes, onZoom }: PictureProps): JSX.Element {
   const canvas = useRef<HTMLCanvasElement>(null);
   const [columns, rows] = [heat.rates.length, heat.keys.length - 1];
   const [startMs, endMs] = [heat.startsMs[0] ?? 0, heat.endsMs.at(-1) ?? 0];
@@ -94,6 +105,8 @@ function Picture({ heat, isBytes, onZoom }: PictureProps): JSX.Element {
   };
   return (
     <div class="heat">
+      <Legend heat={heat} isBytes={isBytes} />
+      <KeyAxis heat={heat} names={names} />
       <div
         class="map"
         // biome-ignore lint/a11y/noNoninteractiveTabindex: arrow keys move from cell to cell
@@ -129,8 +142,47 @@ function Picture({ heat, isBytes, onZoom }: PictureProps): JSX.Element {
         {area === undefined
           ? 'Hover over a cell to see its key range. Drag to zoom in. Data for the last two minutes is incomplete.'
           : null}
-        {area === undefined ? null : <Cell heat={heat} area={area} isBytes={isBytes} onZoom={() => zoom(area)} />}
+        {area === undefined ? null : (
+          <Cell heat={heat} names={names} area={area} isBytes={isBytes} onZoom={() => zoom(area)} />
+        )}
       </p>
+    </div>
+  );
+}
+
+/** Labels evenly spaced row boundaries with their keys. */
+function KeyAxis({ heat, names }: Pick<PictureProps, 'heat' | 'names'>): JSX.Element {
+  const rows = Math.max(1, heat.keys.length - 1);
+  const steps = Math.min(rows, AXIS_STEPS);
+  const labelled = Array.from({ length: steps + 1 }, (_, i) => Math.round((i * rows) / steps));
+  return (
+    <ol class="key-axis" aria-label="Key axis">
+      {labelled.map((row) => {
+        const key = heat.keys[row] ?? '';
+        const text = key === '' ? `${row === 0 ? 'first' : 'last'} key` : showBorder(key, names);
+        return (
+          <li key={row} style={{ top: `${(100 * row) / rows}%` }} title={text}>
+            {key === '' ? <span class="key">{text}</span> : <code class="key">{text}</code>}
+          </li>
+        );
+      })}
+    </ol>
+  );
+}
+
+function Legend({ heat, isBytes }: Pick<PictureProps, 'heat' | 'isBytes'>): JSX.Element {
+  const { gradient, rates } = legendOf(heat);
+  const labels = rates.map((value) => (isBytes ? rate(value) : perSecond(value)));
+  return (
+    <div
+      class="legend"
+      role="img"
+      aria-label={`Legend: a logarithmic scale from dark to bright, up to ${labels.at(-1)}`}
+    >
+      <i style={{ background: gradient }} />
+      {labels.map((label, i) => (
+        <span key={i}>{label}</span>
+      ))}
     </div>
   );
 }
@@ -158,11 +210,12 @@ function frameOf(heat: Heat, { column, row, columnEnd, rowEnd }: Area): Record<s
 
 function Cell(props: {
   readonly heat: Heat;
+  readonly names: TableNames;
   readonly area: Area;
   readonly isBytes: boolean;
   readonly onZoom: () => void;
 }): JSX.Element {
-  const { heat, area, isBytes, onZoom } = props;
+  const { heat, names, area, isBytes, onZoom } = props;
   const [start, end] = [heat.keys[area.row] ?? '', heat.keys[area.rowEnd] ?? ''];
   const values = heat.rates.slice(area.column, area.columnEnd).map((column) => {
     return column.slice(area.row, area.rowEnd).reduce((sum, value) => sum + value, 0);
@@ -172,7 +225,7 @@ function Cell(props: {
   return (
     <>
       <strong>{rate(mean, isBytes)}</strong> from {time(fromMs, false)} to {time(toMs, false)}:{' '}
-      <code>{showRange(start, end)}</code> <a href={linkTo('regions', { from: start, to: end })}>Regions</a>{' '}
+      <code>{showRange(start, end, names)}</code> <a href={linkTo('regions', { from: start, to: end })}>Regions</a>{' '}
       <button type="button" onClick={onZoom}>
         Zoom in
       </button>
@@ -184,6 +237,7 @@ function Cell(props: {
 function HotKeys(): JSX.Element | null {
   const live = useLive<Busy>('api/busy', EVERY_MS);
   const { data } = live;
+  const names = useTableNames(undefined, data?.ranges.some(({ first }) => tableKey(first)) === true);
   if (data === undefined) return <State live={live} />;
   return (
     <>
@@ -193,7 +247,7 @@ function HotKeys(): JSX.Element | null {
           <h2>Hot keys in the last minute</h2>
           <Table label="Hot keys in the last minute" heads={['Keys', 'Requests', 'Share', 'Type', '']}>
             {data.ranges.map((range) => (
-              <HotKeyRow key={range.first} range={range} />
+              <HotKeyRow key={range.first} range={range} names={names} />
             ))}
           </Table>
           <h2>By region, over time</h2>
@@ -203,8 +257,8 @@ function HotKeys(): JSX.Element | null {
   );
 }
 
-function HotKeyRow({ range }: { readonly range: BusyRange }): JSX.Element {
-  const [first, last] = [shorten(show(range.first)), shorten(show(range.last))];
+function HotKeyRow({ range, names }: { readonly range: BusyRange; readonly names: TableNames }): JSX.Element {
+  const [first, last] = [shorten(showKey(range.first, names)), shorten(showKey(range.last, names))];
   const [regionId, ...others] = range.regionIds;
   return (
     <tr>
@@ -230,7 +284,7 @@ function kindOf(reads: number): string {
   return reads < 0.05 ? 'writes' : `${Math.round(reads * 100)} % reads`;
 }
 
-function Busiest({ heat, isBytes }: { readonly heat: Heat; readonly isBytes: boolean }): JSX.Element {
+function Busiest({ heat, names, isBytes }: Omit<PictureProps, 'onZoom'>): JSX.Element {
   const rows = busiest(heat, RECENT_COLUMNS, 8);
   return (
     <>
@@ -243,7 +297,7 @@ function Busiest({ heat, isBytes }: { readonly heat: Heat; readonly isBytes: boo
             return (
               <tr key={start}>
                 <th scope="row">
-                  <code>{showRange(start, end)}</code>
+                  <code>{showRange(start, end, names)}</code>
                 </th>
                 <td>{rate(amount, isBytes)}</td>
                 <td>{Math.round(share * 100)} %</td>

@@ -41,6 +41,20 @@ export function columnAt(heat: Heat, place: number): number {
   return (behind === -1 ? heat.startsMs.length : behind) - 1;
 }
 
+/** Returns the rate that gets the brightest colour. */
+function peakOf({ rates }: Heat): number {
+  return rates.reduce((max, column) => column.reduce((a, b) => Math.max(a, b), max), 1);
+}
+
+/** Returns the palette as a CSS gradient, and the rates at evenly spaced points along it. */
+export function legendOf(heat: Heat): { readonly gradient: string; readonly rates: readonly number[] } {
+  const peak = Math.log1p(peakOf(heat));
+  return {
+    gradient: `linear-gradient(to right, ${STOPS.map((stop) => `rgb(${stop.join(' ')})`).join(', ')})`,
+    rates: [0, 1 / 3, 2 / 3, 1].map((share) => Math.expm1(share * peak)),
+  };
+}
+
 const MINUTE_MS = 60_000;
 
 /**
@@ -54,7 +68,7 @@ export function paint(canvas: HTMLCanvasElement, heat: Heat): void {
   canvas.height = Math.max(1, height);
   const context = canvas.getContext('2d');
   if (context === null || width === 0 || height <= 0) return;
-  const most = rates.reduce((max, column) => column.reduce((a, b) => Math.max(a, b), max), 1);
+  const most = peakOf(heat);
   const image = context.createImageData(width, height);
   for (const [i, column] of rates.entries()) {
     const [from, to] = [Math.round(placeOf(heat, i) * width), Math.round(placeOf(heat, i + 1) * width)];

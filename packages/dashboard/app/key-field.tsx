@@ -1,7 +1,8 @@
-/** An input for a raw or transactional key, written as text, with escapes or in hex. */
+/** An input for a raw or transactional key, written as text, with escapes, in hex or as a tuple. */
 import type { JSX } from 'preact';
 import { useId, useState } from 'preact/hooks';
 import type { KeyMode } from '../src/api.ts';
+import { parseApplicationKey } from './key-formats.ts';
 import { ENCODINGS, type Encoding, parse } from './key-text.ts';
 import { messageOf } from './live.ts';
 import { Select } from './parts.tsx';
@@ -16,18 +17,21 @@ export function KeyField(props: {
   readonly button: string;
   /** If absent, the user selects the mode. */
   readonly mode?: KeyMode;
+  /** Whether the field initially expects a tuple key of the application API. */
+  readonly isTuple?: boolean;
   /** Called with the key in hex. */
   readonly onKey: (key: string, mode: KeyMode) => void;
 }): JSX.Element {
   const id = useId();
   const [text, setText] = useState('');
-  const [encoding, setEncoding] = useState<Encoding>('text');
+  const [encoding, setEncoding] = useState<Encoding | 'tuple'>(props.isTuple === true ? 'tuple' : 'text');
   const [mode, setMode] = useState<KeyMode>('raw');
   const [error, setError] = useState('');
   const submit = (event: Event): void => {
     event.preventDefault();
     try {
-      props.onKey(parse(text, encoding), props.mode ?? mode);
+      if (encoding === 'tuple') props.onKey(parseApplicationKey(text), 'txn');
+      else props.onKey(parse(text, encoding), props.mode ?? mode);
       setError('');
     } catch (problem) {
       setError(messageOf(problem));
@@ -37,13 +41,19 @@ export function KeyField(props: {
     <form class="controls" onSubmit={submit}>
       <span class="field">
         <label for={id}>{props.label}</label>
-        <input id={id} value={text} spellcheck={false} onInput={(event) => setText(event.currentTarget.value)} />
+        <input
+          id={id}
+          value={text}
+          placeholder={encoding === 'tuple' ? '["users", "ada"]' : ''}
+          spellcheck={false}
+          onInput={(event) => setText(event.currentTarget.value)}
+        />
       </span>
       <Select
         label="Encoding"
         value={encoding}
-        options={ENCODINGS.map((value) => ({ value, text: value }))}
-        onChange={(value) => setEncoding(value as Encoding)}
+        options={[...ENCODINGS, 'tuple'].map((value) => ({ value, text: value }))}
+        onChange={(value) => setEncoding(value as typeof encoding)}
       />
       {props.mode === undefined ? (
         <Select label="API" value={mode} options={MODES} onChange={(value) => setMode(value as KeyMode)} />

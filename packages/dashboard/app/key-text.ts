@@ -2,21 +2,14 @@
  * Converts keys and values between hex, which PD's API uses, and the displayed forms: text where the bytes are
  * printable, and escapes otherwise.
  */
+import { applicationKey, applicationValue, bytesOf, hexOf, type TableNames, tableKey } from './key-formats.ts';
 
 export type Encoding = 'text' | 'escaped' | 'hex';
 export const ENCODINGS: readonly Encoding[] = ['text', 'escaped', 'hex'];
 
-function bytesOf(hex: string): Uint8Array {
-  return Uint8Array.from(hex.match(/../g) ?? [], (pair) => Number.parseInt(pair, 16));
-}
-
 /** Keeps a byte order mark, because it is part of the value and an edit must not drop it. */
 const PLAIN = new TextDecoder('utf-8', { ignoreBOM: true });
 const STRICT = new TextDecoder('utf-8', { ignoreBOM: true, fatal: true });
-
-function hexOf(bytes: Iterable<number>): string {
-  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0').toUpperCase()).join('');
-}
 
 // Control characters, and characters that change the direction or position of the following text.
 const HIDDEN = /[\p{Cc}\p{Cf}\p{Co}\p{Zl}\p{Zp}\\]/u;
@@ -31,6 +24,18 @@ export function show(hex: string): string {
     // The bytes are not valid UTF-8.
   }
   return escaped(bytes);
+}
+
+/** Formats a key. Keys of the application API and of tables are decoded. */
+export function showKey(hex: string, names?: TableNames): string {
+  const table = tableKey(hex, names);
+  if (table !== undefined) return `${table.text} ${show(table.rest)}`.trimEnd();
+  return applicationKey(hex) ?? show(hex);
+}
+
+/** Formats the value of a key. Values of the application API are decoded. */
+export function showValue(keyHex: string, hex: string): string {
+  return applicationValue(keyHex, hex)?.text ?? show(hex);
 }
 
 function escaped(bytes: Uint8Array): string {
@@ -109,15 +114,19 @@ function fromBorder(hex: string): string | undefined {
 }
 
 /** Formats a region boundary as a user key. */
-function showBorder(hex: string): string {
-  return shorten(show(fromBorder(hex) ?? hex));
+export function showBorder(hex: string, names?: TableNames): string {
+  const key = fromBorder(hex) ?? hex;
+  // Under API V2, a transactional key begins with `x` and three bytes of keyspace ID, of which the first is rarely used.
+  const [, keyspace, inner = ''] = /^7800(\w{4})((?:F56B76|7480)\w*)$/i.exec(key) ?? [];
+  if (keyspace === undefined) return shorten(showKey(key, names));
+  return `keyspace ${Number.parseInt(keyspace, 16)}: ${shorten(showKey(inner))}`;
 }
 
 /** Formats the key range between two region boundaries. An empty boundary means unbounded. */
-export function showRange(start: string, end: string): string {
+export function showRange(start: string, end: string, names?: TableNames): string {
   if (start === '' && end === '') return 'all keys';
-  if (start === '') return `before ${showBorder(end)}`;
-  return end === '' ? `${showBorder(start)} and after` : `${showBorder(start)} … ${showBorder(end)}`;
+  if (start === '') return `before ${showBorder(end, names)}`;
+  return `${showBorder(start, names)} ${end === '' ? 'and after' : `… ${showBorder(end, names)}`}`;
 }
 
 export function shorten(text: string, most = 40): string {

@@ -3,7 +3,8 @@ import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { KeyChange, KeyDetail } from '../src/api.ts';
 import { bytes, span, time } from './format.ts';
-import { ENCODINGS, type Encoding, format, isText, parse, shorten, show } from './key-text.ts';
+import { applicationValue, type TableNames } from './key-formats.ts';
+import { ENCODINGS, type Encoding, format, isText, parse, shorten, showKey, showValue } from './key-text.ts';
 import { change, messageOf, useLive } from './live.ts';
 import { Choice, State, Table } from './parts.tsx';
 import { linkTo } from './route.ts';
@@ -11,18 +12,20 @@ import { linkTo } from './route.ts';
 interface Props {
   readonly hex: string;
   readonly query: string;
+  readonly names: TableNames;
   readonly place: Pick<KeyChange, 'mode' | 'keyspace'>;
   readonly isWritable: boolean;
   readonly onClose: () => void;
 }
 
-export function KeyView({ hex, query, place, isWritable, onClose }: Props): JSX.Element {
+export function KeyView({ hex, query, names, place, isWritable, onClose }: Props): JSX.Element {
   const live = useLive<KeyDetail>(`api/keys/${hex}?${query}`, 3000);
   const { data } = live;
+  const decoded = data && applicationValue(hex, data.value);
   return (
     <section class="card" aria-label="Key details">
       <h2>
-        <code>{shorten(show(hex), 80)}</code>{' '}
+        <code>{shorten(showKey(hex, names), 80)}</code>{' '}
         <button type="button" onClick={onClose}>
           Close
         </button>
@@ -31,22 +34,41 @@ export function KeyView({ hex, query, place, isWritable, onClose }: Props): JSX.
       {data === undefined ? null : (
         <>
           <p class="quiet">
-            {data.found ? bytes(data.valueBytes) : 'Key not found'}, in{' '}
-            <a href={linkTo('regions', { id: data.regionId })}>region {data.regionId}</a>
+            {data.found ? bytes(data.valueBytes) : 'Key not found'}
+            {data.regionId === 0 ? null : (
+              <>
+                , in <a href={linkTo('regions', { id: data.regionId })}>region {data.regionId}</a>
+              </>
+            )}
+            {decoded?.expiresMs === undefined ? null : `, ${expiryText(decoded.expiresMs)}`}
             {data.ttlSeconds === undefined ? null : `, expires in ${span(data.ttlSeconds * 1000)}`}
           </p>
           {data.lock === undefined ? null : (
             <p class="note warn">
               Locked by transaction {data.lock.startTs} since {time(data.lock.startedMs)} ({data.lock.kind}). Its
-              primary key is <code>{shorten(show(data.lock.primary))}</code>.
+              primary key is <code>{shorten(showKey(data.lock.primary, names))}</code>.
             </p>
           )}
-          <Value detail={data} place={place} isWritable={isWritable} />
-          {data.versions === undefined ? null : <Versions versions={data.versions} />}
+          {decoded === undefined ? (
+            <Value detail={data} place={place} isWritable={isWritable} />
+          ) : (
+            <>
+              <textarea aria-label="Decoded value" rows={3} readOnly value={decoded.text} />
+              <details>
+                <summary>Stored bytes</summary>
+                <Value detail={data} place={place} isWritable={isWritable} />
+              </details>
+            </>
+          )}
+          {data.versions === undefined ? null : <Versions hex={hex} versions={data.versions} />}
         </>
       )}
     </section>
   );
+}
+
+export function expiryText(expiresMs: number): string {
+  return `${expiresMs > Date.now() ? 'expires' : 'expired'} at ${time(expiresMs)}`;
 }
 
 type ValueProps = Pick<Props, 'place' | 'isWritable'> & { readonly detail: KeyDetail };
@@ -143,7 +165,8 @@ function Value({ detail, place, isWritable }: ValueProps): JSX.Element {
   );
 }
 
-function Versions({ versions }: { readonly versions: NonNullable<KeyDetail['versions']> }): JSX.Element {
+function Versions(props: { readonly hex: string; readonly versions: NonNullable<KeyDetail['versions']> }): JSX.Element {
+  const { hex, versions } = props;
   return (
     <>
       <h3>Versions</h3>
@@ -155,7 +178,7 @@ function Versions({ versions }: { readonly versions: NonNullable<KeyDetail['vers
               <th scope="row">{time(version.committedMs)}</th>
               <td>{version.kind}</td>
               <td>
-                <code>{version.value === undefined ? '' : shorten(show(version.value), 60)}</code>
+                <code>{version.value === undefined ? '' : shorten(showValue(hex, version.value), 60)}</code>
               </td>
               <td>{version.commitTs}</td>
               <td>{version.startTs}</td>

@@ -1,19 +1,32 @@
 /** The key browser: pages of keys and values, the details of one key, and editing if the settings allow it. */
 import type { JSX } from 'preact';
-import type { KeyMode, KeyPage, KeySpaces } from '../src/api.ts';
+import { useEffect, useState } from 'preact/hooks';
+import { APPLICATION_PREFIX, type KeyMode, type KeyPage, type KeySpaces, type Pair } from '../src/api.ts';
 import { bytes, time } from './format.ts';
 import { KeyField, MODES } from './key-field.tsx';
-import { shorten, show } from './key-text.ts';
-import { KeyView } from './key-view.tsx';
+import { applicationValue, type TableNames, tableKey } from './key-formats.ts';
+import { shorten, showKey, showValue } from './key-text.ts';
+import { expiryText, KeyView } from './key-view.tsx';
 import { useLive } from './live.ts';
 import { Choice, Select, State, Table } from './parts.tsx';
-import { go, linkTo, type Route } from './route.ts';
+import { adjust, go, linkTo, type Route } from './route.ts';
+import { useTableNames } from './tables-page.tsx';
 
 const EVERY_MS = 10_000;
 
 export function KeysPage({ route }: { readonly route: Route }): JSX.Element {
-  const spaces = useLive<KeySpaces>('api/keys/spaces', 60_000);
+  // A URL without parameters is replaced by that of the first data. It then stays there while the data changes.
+  const isBare = route.params.size === 0;
+  const [findsStart, setFindsStart] = useState(isBare);
+  const spaces = useLive<KeySpaces>(`api/keys/spaces${findsStart ? '?start' : ''}`, 60_000);
+  const start = spaces.data?.start;
+  useEffect(() => {
+    if (!isBare) return;
+    setFindsStart(true);
+    if (start !== undefined) adjust(route, { ...start });
+  }, [isBare, start]);
   if (spaces.data === undefined) return <State live={spaces} />;
+  if (isBare && start !== undefined) return <p class="note">Loading…</p>;
   return <Keys route={route} spaces={spaces.data} />;
 }
 
@@ -26,6 +39,9 @@ function Keys({ route, spaces }: { readonly route: Route; readonly spaces: KeySp
   const query = new URLSearchParams({ mode, ...(keyspace === undefined ? {} : { keyspace }) }).toString();
   const live = useLive<KeyPage>(`api/keys?${query}&from=${from}`, EVERY_MS);
   const { data } = live;
+  const hasTableKeys = [key ?? '', ...(data?.pairs ?? []).map((pair) => pair.key)].some((hex) => tableKey(hex));
+  const names = useTableNames(keyspace, hasTableKeys);
+  const isTuple = mode === 'txn' && from.startsWith(APPLICATION_PREFIX);
   return (
     <>
       <div class="controls">
@@ -43,13 +59,20 @@ function Keys({ route, spaces }: { readonly route: Route; readonly spaces: KeySp
             onChange={(value) => go(route, { keyspace: value, from: '', key: undefined })}
           />
         )}
-        <KeyField label="Go to key" button="Go" mode={mode} onKey={(hex) => go(route, { from: hex, key: hex })} />
+        <KeyField
+          label="Go to key"
+          button="Go"
+          mode={mode}
+          isTuple={isTuple}
+          onKey={(hex, keyMode) => go(route, { mode: keyMode, from: hex, key: hex })}
+        />
       </div>
       {key === null ? null : (
         <KeyView
           key={`${query} ${key}`}
           hex={key}
           query={query}
+          names={names}
           place={{ mode, ...(keyspace === undefined ? {} : { keyspace: Number(keyspace) }) }}
           isWritable={spaces.writable}
           onClose={() => go(route, { key: undefined })}
@@ -62,27 +85,46 @@ function Keys({ route, spaces }: { readonly route: Route; readonly spaces: KeySp
             <tr key={pair.key}>
               <th scope="row">
                 <a href={linkTo('keys', { ...Object.fromEntries(params), key: pair.key })}>
-                  <code>{shorten(show(pair.key), 80)}</code>
+                  <code>{shorten(showKey(pair.key, names), 80)}</code>
                 </a>
               </th>
               <td>
-                {pair.lock === undefined ? (
-                  <code>{shorten(show(pair.value), 80)}</code>
-                ) : (
-                  `locked by transaction ${pair.lock.startTs} since ${time(pair.lock.startedMs)}`
-                )}
+                <ListedValue pair={pair} names={names} keyspace={keyspace} />
               </td>
               <td>{pair.lock === undefined ? bytes(pair.valueBytes) : ''}</td>
             </tr>
           ))}
         </Table>
       )}
-      <p class="controls">
-        {from === '' ? null : <a href={linkTo('keys', { ...Object.fromEntries(params), from: '' })}>First page</a>}
+      <p class="controls pages">
+        {from === '' ? null : (
+          <a href={linkTo('keys', { ...Object.fromEntries(params), mode, from: '' })}>First page</a>
+        )}
         {data?.next === undefined ? null : (
           <a href={linkTo('keys', { ...Object.fromEntries(params), from: data.next })}>Next page</a>
         )}
       </p>
+    </>
+  );
+}
+
+function ListedValue(props: {
+  readonly pair: Pair;
+  readonly names: TableNames;
+  readonly keyspace: string | undefined;
+}): JSX.Element {
+  const { key, value, valueBytes, lock } = props.pair;
+  if (lock !== undefined) return <>{`locked by transaction ${lock.startTs} since ${time(lock.startedMs)}`}</>;
+  const row = tableKey(key);
+  const table = row?.isRow === true ? props.names.get(row.tableId) : undefined;
+  if (table !== undefined) return <a href={linkTo('tables', { keyspace: props.keyspace, table })}>a row of {table}</a>;
+  const expiresMs = applicationValue(key, value)?.expiresMs;
+  const text = showValue(key, value);
+  // The end of a truncated value is not known.
+  const shown = value.length < 2 * valueBytes ? `${text.slice(0, 80)}…` : shorten(text, 80);
+  return (
+    <>
+      <code>{shown}</code> {expiresMs === undefined ? null : <small>{expiryText(expiresMs)}</small>}
     </>
   );
 }

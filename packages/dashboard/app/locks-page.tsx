@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import type { KeySpaces, Locks } from '../src/api.ts';
 import { span, time } from './format.ts';
-import { shorten, show } from './key-text.ts';
+import { shorten, showKey } from './key-text.ts';
 import { useLive } from './live.ts';
 import { Select, State, Table } from './parts.tsx';
 import { go, linkTo, type Route } from './route.ts';
@@ -17,7 +17,7 @@ export function LocksPage({ route }: { readonly route: Route }): JSX.Element {
   const inSpace = keyspace === '' ? {} : { keyspace };
   const keyLink = (key: string): JSX.Element => (
     <a href={linkTo('keys', { mode: 'txn', ...inSpace, key })}>
-      <code>{shorten(show(key), 60)}</code>
+      <code>{shorten(showKey(key), 60)}</code>
     </a>
   );
   return (
@@ -43,7 +43,7 @@ export function LocksPage({ route }: { readonly route: Route }): JSX.Element {
                   <th scope="row">{wait.transaction}</th>
                   <td>{wait.waitsFor}</td>
                   <td>
-                    <code>{shorten(show(wait.key), 60)}</code>
+                    <code>{shorten(showKey(wait.key), 60)}</code>
                   </td>
                   <td>{span(wait.waitedMs)}</td>
                   <td>{wait.storeId}</td>

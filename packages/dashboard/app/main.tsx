@@ -12,6 +12,7 @@ import { RegionsPage } from './regions-page.tsx';
 import { linkTo, type Route, useRoute } from './route.ts';
 import { SettingsPage } from './settings-page.tsx';
 import { SlowPage } from './slow-page.tsx';
+import { TablesPage } from './tables-page.tsx';
 import './styles.css';
 
 interface Page {
@@ -26,6 +27,7 @@ const PAGES: readonly [Page, ...Page[]] = [
   { name: 'regions', title: 'Regions', Content: RegionsPage },
   { name: 'moves', title: 'Operators', Content: MovesPage },
   { name: 'keys', title: 'Keys', Content: KeysPage },
+  { name: 'tables', title: 'Tables', Content: TablesPage },
   { name: 'locks', title: 'Locks', Content: LocksPage },
   { name: 'slow', title: 'Slow requests', Content: SlowPage },
   { name: 'profiles', title: 'Flame graphs', Content: ProfilesPage },

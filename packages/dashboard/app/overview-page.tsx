@@ -1,11 +1,11 @@
-/** The overview page: cluster health, problems with their remedies, and the disk usage and traffic of each store. */
+/** The overview page: cluster health, problems with their remedies, the load of the last hour, and the stores. */
 import type { JSX } from 'preact';
 import type { Leaving, Overview, Problem, StoreRow } from '../src/api.ts';
-import { bytes, count, plural, rate, span, time } from './format.ts';
+import { bytes, count, latency, percent, perSecond, plural, rate, span, time } from './format.ts';
 import { useLive } from './live.ts';
+import { errorRate, LoadCharts } from './load-charts.tsx';
 import { Meter, State, Table } from './parts.tsx';
-import { linkTo } from './route.ts';
-import { TrafficChart } from './traffic-chart.tsx';
+import { linkTo, type Route } from './route.ts';
 
 const LEVELS = { bad: 'Critical', warn: 'Warning', info: 'Info' } as const;
 const STATES: Readonly<Record<StoreRow['state'], string>> = {
@@ -19,37 +19,35 @@ const STATES: Readonly<Record<StoreRow['state'], string>> = {
 /** The duration of two missed store heartbeats. */
 const SILENT_MS = 20_000;
 
-export function OverviewPage(): JSX.Element {
+export function OverviewPage({ route }: { readonly route: Route }): JSX.Element {
   const live = useLive<Overview>('api/overview');
   const { data } = live;
   if (data === undefined) return <State live={live} />;
-  const { stores, regions, traffic } = data;
+  const { stores, regions, disks, isEmbedded } = data;
   const sum = (of: (store: StoreRow) => number): number => stores.reduce((total, store) => total + of(store), 0);
-  const capacity = sum((store) => store.capacityBytes);
   const up = stores.filter(({ state }) => state === 'Up').length;
   return (
     <>
       <State live={live} />
-      <Problems problems={data.problems} />
+      <Problems problems={data.problems} subject={isEmbedded ? 'database' : 'cluster'} />
       <dl class="tiles">
         <Tile name="Stores up" value={`${up} of ${stores.length}`} />
         <Tile name="Data" value={bytes(sum((store) => store.usedBytes))} more="including replicas" />
         <Tile
-          name="Disks"
-          value={capacity === 0 ? '–' : bytes(capacity)}
-          more={`${bytes(sum((s) => s.availableBytes))} free`}
+          name="Disk space"
+          value={disks.count === 0 ? '–' : bytes(disks.capacityBytes)}
+          more={`${bytes(disks.availableBytes)} free, ${plural(disks.count, 'disk')}`}
         />
         <Tile name="Regions" value={count(regions)} more={plural(data.runningOperators, 'operator')} />
         <Tile name="Read" value={rate(sum((store) => store.readBytes))} />
         <Tile name="Written" value={rate(sum((store) => store.writtenBytes))} more="including replicas" />
       </dl>
-      <h2>Traffic</h2>
-      <TrafficChart traffic={traffic} />
+      <LoadCharts route={route} overview={data} />
       <h2>Stores</h2>
-      <Stores stores={stores} />
+      <Stores stores={stores} isEmbedded={isEmbedded} />
       {stores.map(({ id, leaving }) => leaving && <LeavingStore key={id} id={id} leaving={leaving} />)}
       <p class="quiet">
-        Cluster {data.clusterId}, placement driver {data.version}, as of {time(data.nowMs)}
+        Tessera {data.version}, {isEmbedded ? 'embedded' : `cluster ${data.clusterId}`}, as of {time(data.nowMs)}
       </p>
     </>
   );
@@ -74,8 +72,9 @@ function Tile({
   );
 }
 
-function Problems({ problems }: { readonly problems: readonly Problem[] }): JSX.Element {
-  if (problems.length === 0) return <p class="note good">The cluster is healthy.</p>;
+function Problems(props: { readonly problems: readonly Problem[]; readonly subject: string }): JSX.Element {
+  const { problems, subject } = props;
+  if (problems.length === 0) return <p class="note good">The {subject} is healthy.</p>;
   return (
     <ul class="problems" aria-label="Problems">
       {problems.map(({ level, what, todo, link }) => (
@@ -90,32 +89,55 @@ function Problems({ problems }: { readonly problems: readonly Problem[] }): JSX.
   );
 }
 
-function Stores({ stores }: { readonly stores: readonly StoreRow[] }): JSX.Element {
+const STORE_HEADS = [
+  'Store',
+  'State',
+  'Requests',
+  'p99',
+  'Errors',
+  'CPU',
+  'Memory',
+  'Read / written',
+  'Disk',
+  'Leaders / regions',
+  'Version',
+];
+
+function Cell(props: { readonly value: number | undefined; readonly format: (value: number) => string }): JSX.Element {
+  return <td class="short">{props.value === undefined ? '–' : props.format(props.value)}</td>;
+}
+
+function Stores({ stores, isEmbedded }: Pick<Overview, 'stores' | 'isEmbedded'>): JSX.Element {
   return (
-    <Table
-      label="Stores"
-      heads={['Store', 'State', 'Disk', 'Leaders', 'Regions', 'Read', 'Written', 'Version', 'Labels']}
-    >
+    <Table label="Stores" heads={STORE_HEADS}>
       {stores.map((store) => {
         const used = store.capacityBytes === 0 ? 0 : 1 - store.availableBytes / store.capacityBytes;
         return (
           <tr key={store.id}>
             <th scope="row">
-              <a href={linkTo('regions', { store: store.id })}>{store.id}</a> <small>{store.address}</small>
+              <a href={linkTo('regions', { store: store.id })}>{store.id}</a>{' '}
+              <small>{isEmbedded ? 'embedded' : store.address}</small>
+              <small class="labels">{store.labels.join(', ')}</small>
             </th>
             <td>
               <span class={`state ${store.state}`}>{STATES[store.state]}</span>
               {store.silentMs < SILENT_MS ? null : <small> {span(store.silentMs)} ago</small>}
             </td>
+            <Cell value={store.load?.requests} format={perSecond} />
+            <Cell value={store.load?.p99Ms} format={latency} />
+            <Cell value={store.load && errorRate(store.load)} format={perSecond} />
+            <Cell value={store.load?.cpuCores} format={percent} />
+            <Cell value={store.load?.memoryBytes} format={bytes} />
+            <td class="short">
+              {rate(store.readBytes)} <br /> {rate(store.writtenBytes)}
+            </td>
             <td>
               <Meter share={used} text={`${Math.round(used * 100)} % of ${bytes(store.capacityBytes)}`} />
             </td>
-            <td>{store.leaders}</td>
-            <td>{store.regions}</td>
-            <td>{rate(store.readBytes)}</td>
-            <td>{rate(store.writtenBytes)}</td>
+            <td class="short">
+              {store.leaders} / {store.regions}
+            </td>
             <td>{store.version}</td>
-            <td>{store.labels.join(', ')}</td>
           </tr>
         );
       })}

@@ -20,7 +20,7 @@ const EVERY_MS = 60_000;
 
 export function ProfilesPage({ route }: { readonly route: Route }): JSX.Element {
   const { params } = route;
-  const stores = useLive<Overview>('api/overview', EVERY_MS).data?.stores;
+  const { stores, isEmbedded = false } = useLive<Overview>('api/overview', EVERY_MS).data ?? {};
   const store = params.get('store') ?? String(stores?.[0]?.id ?? 0);
   const [kind, minutes, until] = [params.get('kind') ?? 'cpu', params.get('minutes') ?? '5', params.get('until') ?? ''];
   const query = new URLSearchParams({
@@ -29,8 +29,15 @@ export function ProfilesPage({ route }: { readonly route: Route }): JSX.Element 
     minutes,
     ...(until === '' ? {} : { until: String(Date.parse(until)) }),
   });
-  const live = useLive<Flame>(stores === undefined ? undefined : `api/flame?${query}`, EVERY_MS);
+  const live = useLive<Flame>(stores === undefined || isEmbedded ? undefined : `api/flame?${query}`, EVERY_MS);
   const { data } = live;
+  if (isEmbedded) {
+    return (
+      <p class="note">
+        An embedded database does not profile the process of its application. Use <code>node --cpu-prof</code> for that.
+      </p>
+    );
+  }
   return (
     <>
       <div class="controls">

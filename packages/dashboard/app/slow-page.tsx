@@ -1,8 +1,8 @@
-/** The slow request page, for all stores or for one. */
+/** The slow request page: the requests of all stores or of one, grouped by type and cause. */
 import type { JSX } from 'preact';
-import type { SlowRequest, SlowRequests } from '../src/api.ts';
+import type { SlowGroup, SlowRequest, SlowRequests } from '../src/api.ts';
 import { span, time } from './format.ts';
-import { shorten, show } from './key-text.ts';
+import { shorten, showKey } from './key-text.ts';
 import { useLive } from './live.ts';
 import { Choice, Select, State, Table } from './parts.tsx';
 import { go, linkTo, type Route } from './route.ts';
@@ -19,9 +19,8 @@ export function SlowPage({ route }: { readonly route: Route }): JSX.Element {
   const store = route.params.get('store') ?? '';
   // Round to whole minutes. Otherwise every response would change the URL and trigger another request.
   const since = (Math.floor(Date.now() / 60_000) - Number(minutes)) * 60_000;
-  const live = useLive<SlowRequests>(`api/slow?since=${since}&limit=500&store=${Number(store) || 0}`, 5000);
+  const live = useLive<SlowRequests>(`api/slow?since=${since}&limit=0&store=${Number(store) || 0}`, 5000);
   const { data } = live;
-  const requests = data?.requests ?? [];
   return (
     <>
       <div class="controls">
@@ -40,20 +39,15 @@ export function SlowPage({ route }: { readonly route: Route }): JSX.Element {
       {data === undefined ? null : (
         <>
           <Sources sources={data.sources} what="slow requests" />
-          {requests.length === 0 ? (
+          {data.groups.length === 0 ? (
             <p class="note">
               No request exceeded <code>slow-log-threshold</code> (one second by default). You can change it in the{' '}
               <a href={linkTo('settings')}>settings</a>.
             </p>
-          ) : null}
-          {requests.length === 0 ? null : (
-            <Table
-              label="Slowest requests"
-              isStacked
-              heads={['Duration', 'Main cause', 'Request', 'Key', 'Time', 'Store', 'Region', 'Details']}
-            >
-              {requests.map((request, i) => (
-                <Row key={i} request={request} />
+          ) : (
+            <Table label="Slow requests by type and cause" heads={GROUP_HEADS}>
+              {data.groups.map((group) => (
+                <Group key={groupId(group)} route={route} group={group} />
               ))}
             </Table>
           )}
@@ -63,44 +57,56 @@ export function SlowPage({ route }: { readonly route: Route }): JSX.Element {
   );
 }
 
-/** Descriptions of the non-overlapping stages of a request. */
-const PARTS: Readonly<Record<string, string>> = {
-  latchWaitMs: 'latch wait (other requests on the same keys)',
-  lockWaitMs: 'lock wait (another transaction)',
-  throttleMs: 'flow control (compaction backlog)',
-  proposeMs: 'propose wait (busy store)',
-  commitMs: 'Raft replication',
-  applyMs: 'applying to the storage engine',
-  snapshotMs: 'snapshot wait (confirming the leader)',
-  scheduleWaitMs: 'queued after other long reads',
-  blockReadMs: 'disk reads',
-  processMs: 'processing',
-};
+const groupId = ({ type, cause }: SlowGroup): string => `${type}: ${cause}`;
 
-function longestPart(details: SlowRequest['details']): string {
-  const numbers = new Map(Object.entries(details ?? {}).map(([name, value]) => [name, Number(value)]));
-  const part = (name: string): number => numbers.get(name) ?? 0;
-  const [longest] = Object.keys(PARTS).sort((a, b) => part(b) - part(a));
-  if (longest === undefined || part(longest) === 0) return '';
-  // Replication and the local sync run concurrently, so the disk is the cause only if the sync took about as long.
-  const isDisk = longest === 'commitMs' && part('persistMs') > 0.9 * part('commitMs');
-  return isDisk ? 'disk sync' : (PARTS[longest] ?? '');
+const GROUP_HEADS = ['Request', 'Main cause', 'Count', 'Median', 'Maximum', 'Last seen', 'Stores'];
+
+/** A row that expands to the slowest requests of its group. */
+function Group({ route, group }: { readonly route: Route; readonly group: SlowGroup }): JSX.Element {
+  const isOpen = route.params.get('group') === groupId(group);
+  const toggle = linkTo('slow', { ...Object.fromEntries(route.params), group: isOpen ? '' : groupId(group) });
+  return (
+    <>
+      <tr class={isOpen ? 'selected' : undefined}>
+        <th scope="row" class="short">
+          <a href={toggle} aria-expanded={isOpen}>
+            {isOpen ? '▾' : '▸'} {group.type}
+          </a>
+        </th>
+        <td>{group.cause}</td>
+        <td>{group.count}</td>
+        <td>{span(group.medianMs)}</td>
+        <td>{span(group.maxMs)}</td>
+        <td>{time(group.lastMs)}</td>
+        <td>{group.storeIds.join(', ')}</td>
+      </tr>
+      {isOpen ? (
+        <tr class="selected">
+          <td colSpan={GROUP_HEADS.length}>
+            <Table label="Slowest requests" isStacked heads={['Duration', 'Key', 'Time', 'Store', 'Region', 'Details']}>
+              {group.slowest.map((request, i) => (
+                <Row key={i} request={request} />
+              ))}
+            </Table>
+          </td>
+        </tr>
+      ) : null}
+    </>
+  );
 }
 
 function Row({ request }: { readonly request: SlowRequest }): JSX.Element {
-  const { durationMs, type, time: at, storeId, regionId, key, startTs, details } = request;
+  const { durationMs, time: at, storeId, regionId, key, startTs, details } = request;
   return (
     <tr>
       <th scope="row">{span(durationMs)}</th>
-      <td>{longestPart(details)}</td>
-      <td>{type}</td>
       <td>
-        {key === undefined ? null : <code>{shorten(show(key))}</code>}
-        {startTs === undefined ? null : <small> transaction {startTs}</small>}
+        {key === undefined ? null : <code>{shorten(showKey(key))}</code>}
+        {startTs === undefined ? null : <small class="labels">transaction {startTs}</small>}
       </td>
       <td>{time(at)}</td>
-      <td>store {storeId}</td>
-      <td>
+      <td class="short">store {storeId}</td>
+      <td class="short">
         <a href={linkTo('regions', { id: regionId })}>region {regionId}</a>
       </td>
       <td>

@@ -6,13 +6,20 @@
 /** Write requests must carry this header, which a page of another origin cannot send. */
 export const CHANGE_HEADER = 'x-tessera-console';
 
+/** The first bytes of every key of the application API (`tessera-kv/kv`). */
+export const APPLICATION_PREFIX = 'F56B76';
+
 export interface Overview {
   readonly clusterId: string;
+  /** The Tessera release of the PD leader. */
   readonly version: string;
+  readonly isEmbedded: boolean;
   readonly nowMs: number;
   /** Sorted by severity, most severe first. */
   readonly problems: readonly Problem[];
   readonly stores: readonly StoreRow[];
+  /** A file system that several stores share is counted once. */
+  readonly disks: { readonly count: number; readonly capacityBytes: number; readonly availableBytes: number };
   readonly regions: number;
   readonly runningOperators: number;
   /** Bytes per second at each time, oldest first. The last minute is excluded. */
@@ -21,6 +28,24 @@ export interface Overview {
     readonly read: readonly number[];
     readonly written: readonly number[];
   };
+}
+
+/** The load during ten seconds. Counts are per second. A value is absent if no store has reported it. */
+export interface LoadPoint {
+  readonly time: number;
+  readonly requests?: number | undefined;
+  readonly regionErrors?: number | undefined;
+  readonly conflicts?: number | undefined;
+  readonly failures?: number | undefined;
+  readonly p50Ms?: number | undefined;
+  readonly p99Ms?: number | undefined;
+  readonly cpuCores?: number | undefined;
+  readonly memoryBytes?: number | undefined;
+}
+
+/** The last hour of the cluster or of one store, oldest first. */
+export interface Load {
+  readonly points: readonly LoadPoint[];
 }
 
 export interface Problem {
@@ -36,7 +61,10 @@ export interface StoreRow {
   readonly address: string;
   readonly state: 'Up' | 'Disconnected' | 'Down' | 'Offline' | 'Tombstone';
   readonly labels: readonly string[];
+  /** The Tessera release, or `TiKV` and its version. */
   readonly version: string;
+  /** The most recent load. Absent while the store sends no heartbeats. */
+  readonly load?: LoadPoint | undefined;
   readonly capacityBytes: number;
   readonly availableBytes: number;
   readonly usedBytes: number;
@@ -148,6 +176,14 @@ export interface KeySpaces {
   readonly writable: boolean;
   /** Empty under API V1, which has no keyspaces. */
   readonly keyspaces: readonly { readonly id: number; readonly name: string }[];
+  /** Where the first data was found. Present only if there is some, and if the request has the parameter `start`. */
+  readonly start?: KeyStart;
+}
+
+export interface KeyStart {
+  readonly mode: KeyMode;
+  readonly keyspace?: number;
+  readonly from: string;
 }
 
 export type KeyMode = 'raw' | 'txn';
@@ -207,6 +243,30 @@ export interface KeyChange {
   readonly value?: string;
 }
 
+export interface TableSummary {
+  readonly name: string;
+  /** The ID in the table's keys. */
+  readonly id: number;
+  readonly columns: readonly { readonly name: string; readonly type: string }[];
+  readonly primaryKey: readonly string[];
+  readonly indexes: readonly {
+    readonly name: string;
+    readonly columns: readonly string[];
+    readonly unique: boolean;
+    readonly state: string;
+    readonly error?: string;
+  }[];
+}
+
+export interface TableRows {
+  readonly table: string;
+  readonly columns: readonly string[];
+  /** The cells as display text, truncated if they are long. A null column is null. */
+  readonly rows: readonly (readonly (string | null)[])[];
+  /** The cursor of the next page. Absent on the last page. */
+  readonly next?: string;
+}
+
 export interface Locks {
   readonly locks: readonly LockInfo[];
   readonly waits: readonly {
@@ -240,7 +300,24 @@ export interface SlowRequest {
   readonly details: Readonly<Record<string, unknown>>;
 }
 
+/** The slow requests of one type that have the same main cause. */
+export interface SlowGroup {
+  readonly type: string;
+  readonly cause: string;
+  readonly count: number;
+  readonly totalMs: number;
+  readonly medianMs: number;
+  readonly maxMs: number;
+  /** The time of the most recent request. */
+  readonly lastMs: number;
+  readonly storeIds: readonly number[];
+  /** The ten slowest requests. */
+  readonly slowest: readonly SlowRequest[];
+}
+
 export interface SlowRequests {
+  /** All requests of the period, regardless of `limit`. The group with the largest total duration comes first. */
+  readonly groups: readonly SlowGroup[];
   /** Slowest first. */
   readonly requests: readonly SlowRequest[];
   readonly sources: readonly SourceState[];

@@ -9,6 +9,8 @@ import { fileURLToPath } from 'node:url';
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 const APP = 'packages/dashboard/app';
+/** Inputs outside of `app`: the constants that it shares with PD, and the library versions. */
+const SHARED = ['packages/dashboard/src/api.ts', 'package-lock.json'];
 const KEPT = join(ROOT, 'node_modules/.cache/tessera-console');
 
 export interface BuiltConsole {
@@ -35,8 +37,8 @@ function keyOfSources(): string {
     .filter((entry) => entry.isFile())
     .map((entry) => join(entry.parentPath, entry.name))
     .sort();
-  // The lock file determines the library versions, and this file determines the build options.
-  for (const path of [...sources, join(ROOT, 'package-lock.json'), fileURLToPath(import.meta.url)]) {
+  // This file determines the build options.
+  for (const path of [...sources, ...SHARED.map((shared) => join(ROOT, shared)), fileURLToPath(import.meta.url)]) {
     hash.update(`${path.slice(ROOT.length)}\0`).update(readFileSync(path));
   }
   return hash.digest('hex').slice(0, 32);

@@ -14,10 +14,11 @@ import { type Client, type ConnectOptions, connect } from '@tessera/client';
 import { OptionCheck } from '@tessera/client/option-check';
 import { DiskError, type Env, makeDurableDirectory } from '@tessera/env';
 import { MemoryNetwork } from '@tessera/env/memory';
-import { createNodeEnv, nodeVariables, warnProgram } from '@tessera/env/node';
+import { createNodeEnv, nodeVariables, threadCpuSeconds, warnProgram } from '@tessera/env/node';
 import { createPd, parsePdConfig } from '@tessera/pd';
 import { createStore, parseStoreConfig, type Store } from '@tessera/store';
 import { readIdent } from '@tessera/store/ident';
+import { type ConsoleOptions, consoleOptionsOf, serveConsole } from './console-server.ts';
 import { StartupHelpers } from './startup-helpers.ts';
 
 /** Options of {@link openEmbedded}. With API V2, `keyspace` is created when it is first opened. */
@@ -39,6 +40,8 @@ export interface EmbeddedOptions extends Pick<ConnectOptions, 'timeoutMs' | 'max
   readonly keepVersionsMs?: number;
   /** Keys of the store's configuration file, such as `storage.block-cache.capacity`. */
   readonly storeConfig?: Readonly<Record<string, unknown>>;
+  /** Serves the web console until the database is closed. `true` means http://127.0.0.1:2389/dashboard. Default: false. */
+  readonly console?: boolean | ConsoleOptions;
   /** Called when the store stops because of a fatal error, such as a failed fsync. The database is then closed. */
   readonly onFailure?: (error: Error) => void;
   /** Receives the log of the placement driver and the store. Default: nothing is logged. */
@@ -72,6 +75,7 @@ const OPTIONS = new OptionCheck<EmbeddedOptions>({
   enableTtl: true,
   keepVersionsMs: true,
   storeConfig: true,
+  console: true,
   onFailure: true,
   log: true,
   env: true,
@@ -81,6 +85,7 @@ const OPTIONS = new OptionCheck<EmbeddedOptions>({
 // These addresses exist only on the database's own in-memory network.
 const PD_ADDRESS = '127.0.0.1:2379';
 const STORE_ADDRESS = '127.0.0.1:20160';
+const STATUS_ADDRESS = '127.0.0.1:20180';
 
 /** Where an embedded store differs from a store in a cluster, unless `storeConfig` overrides it. */
 const STORE_DEFAULTS = {
@@ -97,6 +102,7 @@ const STORE_DEFAULTS = {
  */
 export async function openEmbedded(directory: string, options: EmbeddedOptions = {}): Promise<Client> {
   OPTIONS.check('openEmbedded', options);
+  const consoleOptions = consoleOptionsOf(options.console);
   const outer = options.env ?? createNodeEnv({ log: options.log ?? silentLogger });
   const helpers = new StartupHelpers(outer);
   const env: Env = { ...outer, helpers, network: new MemoryNetwork(outer.tasks, outer.memory) };
@@ -113,6 +119,7 @@ export async function openEmbedded(directory: string, options: EmbeddedOptions =
       'client-urls': `http://${PD_ADDRESS}`,
       'gc.enable': keepVersionsMs !== undefined,
       ...(keepVersionsMs === undefined ? {} : { 'gc.life-time': keepVersionsMs }),
+      ...given({ 'dashboard.allowed-hosts': consoleOptions?.allowedHosts }),
       // There is no operator who could create the keyspace.
       ...(apiVersion === 2 && keyspace !== undefined ? { 'keyspace.pre-alloc': [keyspace] } : {}),
     });
@@ -134,6 +141,10 @@ export async function openEmbedded(directory: string, options: EmbeddedOptions =
         `${directory} contains data of both API versions and is now open with version ${apiVersion}; ` +
           `to read the other data, open it with apiVersion ${apiVersion === 1 ? 2 : 1}`,
       );
+    }
+    if (consoleOptions !== undefined) {
+      const listener = await serveConsole(outer.network, env.network, pd.clientUrl, consoleOptions);
+      parts.defer(() => listener.close());
     }
     const { timeoutMs, maxInFlight, transport = nodeVariables['TESSERA_TEST_TRANSPORT'] } = options;
     helpers.isServing = true;
@@ -171,15 +182,16 @@ interface StartedStore {
 async function startStore(
   env: Env,
   directory: string,
-  { storeConfig, signal }: EmbeddedOptions,
+  { storeConfig, signal, console }: EmbeddedOptions,
   apiVersion: 1 | 2,
   enableTtl: boolean,
 ): Promise<StartedStore> {
+  const hasConsole = Boolean(console);
   const settings = {
     ...STORE_DEFAULTS,
     ...storeConfig,
     'server.addr': STORE_ADDRESS,
-    'server.status-addr': '',
+    'server.status-addr': hasConsole ? STATUS_ADDRESS : '',
     'storage.data-dir': join(directory, 'store'),
     'storage.enable-ttl': enableTtl,
     'storage.api-version': apiVersion,
@@ -192,7 +204,8 @@ async function startStore(
   };
   const store = await createStore(env, config, {
     processMetrics: false,
-    embedded: { onHiddenV1Data },
+    embedded: { onHiddenV1Data, hasConsole },
+    ...(hasConsole && { cpuSeconds: threadCpuSeconds }),
     ...given({ signal }),
   });
   return { store, hasHiddenV1Data };

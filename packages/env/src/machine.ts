@@ -13,4 +13,6 @@ export interface Machine {
   load(): Promise<readonly MachineItem[]>;
   /** Returns kernel settings. */
   system(): Promise<readonly MachineItem[]>;
+  /** Returns a number that is equal for all paths on one file system of one machine, or undefined if it is unknown. */
+  fileSystemId(path: string): Promise<number | undefined>;
 }

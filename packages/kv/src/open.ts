@@ -2,6 +2,7 @@
 import { setMaxListeners } from 'node:events';
 import { describeError } from '@tessera/base';
 import { type Client, type ConnectOptions, connect, InvalidArgumentError } from '@tessera/client';
+import type { ConsoleOptions } from '@tessera/embedded';
 import { type Env, InlineHelpers } from '@tessera/env';
 import { createApplicationEnv, holdProcess } from '@tessera/env/application';
 import { warnProgram } from '@tessera/env/node';
@@ -32,6 +33,11 @@ export interface OpenOptions {
   readonly token?: string | undefined;
   /** Keys of the store's configuration file for an embedded database, such as `storage.block-cache.capacity`. */
   readonly storeConfig?: Readonly<Record<string, unknown>> | undefined;
+  /**
+   * Serves the web console of an embedded database, which keeps the process alive until `close`. `true` means
+   * http://127.0.0.1:2389/dashboard. Default: false.
+   */
+  readonly console?: boolean | ConsoleOptions | undefined;
   /** Receives the errors of queue handlers and other background work. Default: a process warning. */
   readonly onError?: ((error: unknown) => void) | undefined;
   /** Cancels the opening. */
@@ -49,6 +55,7 @@ const OPEN: Rules<OpenOptions> = {
   tls: ANY,
   token: NAME,
   storeConfig: ANY,
+  console: ANY,
   onError: FUNCTION,
   signal: SIGNAL,
   env: ANY,
@@ -79,6 +86,9 @@ export async function open(location: string | URL, options: OpenOptions = {}): P
   // PD's own collector first runs after ten minutes, which a short-lived process would never reach.
   const { keepVersionsMs: keepMs = target.kind === 'cluster' ? Infinity : KEEP_MS } = options;
   if (keepMs < Infinity) void repeat(scope, () => client.gc({ keepMs }), KEEP_MS);
+  if (options.console && target.kind !== 'cluster') {
+    void holdProcess(new Promise((resolve) => closing.signal.addEventListener('abort', resolve)));
+  }
   return new Database(scope, closing);
 }
 
@@ -102,7 +112,7 @@ async function openClient(
   if (target.kind === 'cluster')
     return await connect({ pdEndpoints: target.endpoints, env, ...common, ...given({ tls, token }) });
   const { openEmbedded } = await import('@tessera/embedded');
-  const embedded = { ...common, ...given({ storeConfig }), onFailure };
+  const embedded = { ...common, ...given({ storeConfig, console: options.console }), onFailure };
   if (target.kind === 'directory') return await openEmbedded(target.path, { ...embedded, env });
   const { MemoryDisk } = await import('@tessera/env/memory');
   // Worker threads cannot reach an in-memory disk.

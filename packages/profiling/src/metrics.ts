@@ -51,6 +51,17 @@ export class HistogramFamily {
     return this.#counts.subarray(series * width, (series + 1) * width).reduce((sum, n) => sum + n, 0);
   }
 
+  /** Returns the number of observations in each bucket, summed over all series except `excluded`. */
+  bucketTotals(excluded: number): number[] {
+    const width = this.#bounds.length + 1;
+    const totals = new Array<number>(width).fill(0);
+    for (let at = 0; at < this.#counts.length; at++) {
+      if (Math.floor(at / width) === excluded) continue;
+      totals[at % width] = (totals[at % width] as number) + (this.#counts[at] as number);
+    }
+    return totals;
+  }
+
   /** Formats the non-empty series in the Prometheus text format. */
   text(): string {
     let out = `# HELP ${this.#name} ${this.#help}\n# TYPE ${this.#name} histogram\n`;

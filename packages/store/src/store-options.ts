@@ -18,9 +18,10 @@ export interface StoreOptions {
   readonly slowLog?: Logger;
   /**
    * Present for the store of an embedded database, in which no key belongs to TiDB. `onHiddenV1Data` is called during
-   * the start if the store runs API V2 and contains keys that were written with API V1.
+   * the start if the store runs API V2 and contains keys that were written with API V1. Without
+   * `hasConsole`, the store does not report its load to PD.
    */
-  readonly embedded?: { readonly onHiddenV1Data: () => void };
+  readonly embedded?: { readonly onHiddenV1Data: () => void; readonly hasConsole?: boolean };
   /** If the data is beyond repair, moves it aside and gets it again from the other stores. */
   readonly replace?: boolean;
   readonly gitHash?: string;

@@ -37,6 +37,7 @@ import { openLoadSplit } from './load-split/open.ts';
 import { openLogBackup } from './log-backup/open-log-backup.ts';
 import { guardMemory, settleMemory } from './memory/memory.ts';
 import { BackgroundMetrics } from './metrics/background-metrics.ts';
+import { LoadReporter } from './metrics/load-reporter.ts';
 import { logLossMetrics } from './metrics/log-loss-metrics.ts';
 import { RaftMetrics } from './metrics/raft-metrics.ts';
 import { RequestMetrics } from './metrics/request-metrics.ts';
@@ -345,13 +346,18 @@ function startReporting(
   openRangeBalance({ clock, pd, store, log, instruct, isHeard: () => reporter.connected }, parts);
   watchPdIsolation({ clock, pd, store, log, instruct }, parts);
   service.context.health.slowScore = () => store.slowness.value;
-  const space = new DiskGuard({ ...storeContext, clock, disk: env.disk, engine, store });
+  const isEmbedded = options.embedded !== undefined;
+  const reportsLoad = !isEmbedded || options.embedded?.hasConsole === true;
+  const machine = reportsLoad ? env.machine : undefined;
+  const space = new DiskGuard({ ...storeContext, clock, disk: env.disk, machine, engine, store });
+  const loadParts = { clock, memory: env.memory, requests: service.context.metrics, space, isEmbedded };
   const heartbeat = new StoreHeartbeat({
     clock,
     log,
     pd,
     space,
     background,
+    load: reportsLoad ? new LoadReporter({ ...loadParts, cpuSeconds: options.cpuSeconds }) : undefined,
     storeId: ident.storeId,
     startSeconds: Math.floor(clock.wallMs() / 1000),
     written: () => store.written,

@@ -2,8 +2,9 @@
  * Host information from Node and, on Linux, /proc. The names are those of TiDB's `cluster_hardware`, `cluster_load` and
  * `cluster_systeminfo` tables.
  */
-import { readFile, statfs } from 'node:fs/promises';
-import { arch, cpus, freemem, loadavg, networkInterfaces, totalmem } from 'node:os';
+import { createHash } from 'node:crypto';
+import { readFile, stat, statfs } from 'node:fs/promises';
+import { arch, cpus, freemem, hostname, loadavg, networkInterfaces, totalmem } from 'node:os';
 import { setTimeout as wait } from 'node:timers/promises';
 import type { Machine, MachineItem } from '../machine.ts';
 
@@ -114,4 +115,11 @@ async function system(): Promise<readonly MachineItem[]> {
   ];
 }
 
-export const nodeMachine: Machine = { hardware, load, system };
+async function fileSystemId(path: string): Promise<number | undefined> {
+  // Containers on one machine have different host names, but share the boot ID.
+  const machine = (await textOf('/proc/sys/kernel/random/boot_id')) ?? hostname();
+  const found = await stat(path).catch(() => undefined);
+  return found && createHash('sha256').update(`${machine}/${found.dev}`).digest().readUIntBE(0, 6);
+}
+
+export const nodeMachine: Machine = { hardware, load, system, fileSystemId };

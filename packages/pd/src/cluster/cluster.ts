@@ -9,6 +9,7 @@ import type * as pdpb from '@tessera/proto/pdpb';
 import type { TemporarySettings } from '../config/temporary.ts';
 import { type PdStorage, readU64, u64Bytes } from '../state/pd-storage.ts';
 import { HeatMap } from '../traffic/heat-map.ts';
+import { LoadHistory } from '../traffic/load-history.ts';
 import { DrainProgress } from './drain-progress.ts';
 import { ALREADY_BOOTSTRAPPED, Failure, NOT_BOOTSTRAPPED, unknown } from './failure.ts';
 import { HeartbeatStreams } from './heartbeat-streams.ts';
@@ -51,6 +52,8 @@ export class Cluster {
   readonly hotBuckets = new HotBuckets();
   /** Read and write traffic by key range, for the console. */
   readonly traffic = new HeatMap();
+  /** The load of each store during the last hour, for the console. */
+  readonly load = new LoadHistory();
   readonly #options: ClusterOptions;
   #record: metapb.Cluster | undefined;
 
@@ -124,6 +127,7 @@ export class Cluster {
     const store = this.stores.heartbeat(stats);
     if (store instanceof Failure) return store;
     this.heat.storeReported(stats);
+    this.load.record(stats, this.#options.clock.wallMs());
     for (const regionId of stats.damagedRegionsId) {
       this.#options.log.error?.('store reports a corrupt region', { store: stats.storeId, region: regionId });
     }

@@ -12,8 +12,10 @@ import type {
   StoreSettings,
 } from '@tessera/dashboard/api';
 import type { HttpResponse } from '@tessera/env';
+import { encodeLoadReport } from '@tessera/profiling/load-report';
 import * as pdpb from '@tessera/proto/pdpb';
 import { Fixture, REGION, STORE } from '../testing/fixture.ts';
+import { slowGroups } from './slow-groups.ts';
 
 const { PD } = pdpb;
 
@@ -269,7 +271,8 @@ test('console: lists slow requests of all stores, slowest first, and reports old
       },
     });
   }
-  const { requests, sources } = await api<SlowRequests>(f, 'slow?since=3&limit=1');
+  const { requests, groups, sources } = await api<SlowRequests>(f, 'slow?since=3&limit=1');
+  assert.equal(groups[0]?.count, 2, 'the limit does not apply to groups');
   assert.deepEqual(requests, [{ ...entry, durationMs: 700, storeId: 1 }]);
   assert.deepEqual(
     sources.map(({ storeId, state }) => [storeId, state]),
@@ -290,6 +293,58 @@ test('console: lists slow requests of all stores, slowest first, and reports old
   assert.deepEqual(
     busy.sources.map(({ state }) => state),
     ['ok', 'older', 'unreachable'],
+  );
+  await f.close();
+});
+
+test('console: slow requests are grouped by type and cause, the most expensive group first', () => {
+  const request = (type: string, durationMs: number, details: Record<string, number>, storeId = 1) => {
+    return { storeId, time: durationMs, type, regionId: 2, durationMs, details };
+  };
+  const groups = slowGroups([
+    request('KvPrewrite', 900, { commitMs: 800, persistMs: 790 }),
+    request('KvPrewrite', 800, { commitMs: 700, persistMs: 5 }),
+    request('KvGet', 700, { processMs: 1 }),
+    ...Array.from({ length: 30 }, (_, i) => request('KvPrewrite', 130 - i, { latchWaitMs: 90 }, 1 + (i % 2))),
+  ]);
+  assert.deepEqual(
+    groups.map(({ type, cause, count }) => `${count} ${type}: ${cause}`),
+    [
+      '30 KvPrewrite: latch wait (other requests on the same keys)',
+      '1 KvPrewrite: disk sync',
+      '1 KvPrewrite: Raft replication',
+      '1 KvGet: outside the measured stages',
+    ],
+  );
+  const { medianMs, maxMs, lastMs, storeIds, slowest } = groups[0] ?? assert.fail();
+  assert.deepEqual([medianMs, maxMs, lastMs, storeIds, slowest.length], [115, 130, 130, [1, 2], 10]);
+});
+
+test('console: a shared disk is counted once, and each store is listed with its own release', async () => {
+  const f = await Fixture.bootstrapped();
+  const counts = { intervalMs: 10_000, requests: 0, regionErrors: 0, conflicts: 0, failures: 0, latencies: [] };
+  const report = (id: number) => {
+    const disk = { id, totalBytes: 1000, freeBytes: 900 };
+    return encodeLoadReport({ ...counts, cpuMs: 0, memoryBytes: 0, disk, release: '0.3.1-rc.1', isEmbedded: false });
+  };
+  const stores: readonly (readonly [gitHash: string, stats: Partial<pdpb.StoreStatsInit>])[] = [
+    ['tessera', { opLatencies: report(7) }],
+    ['tessera', { opLatencies: report(7) }],
+    // These two share another disk, but are limited to a tenth of it each.
+    ['tessera', { opLatencies: report(8), capacity: 100, available: 40 }],
+    ['tessera', { opLatencies: report(8), capacity: 100, available: 40 }],
+    ['tessera', {}],
+    ['a2c58c94', {}],
+  ];
+  for (const [i, [gitHash, stats]] of stores.entries()) {
+    await f.call(PD.PutStore, { store: { ...STORE, id: i + 1, address: `127.0.0.1:${20_160 + i}`, gitHash } });
+    await beat(f, stats, i + 1);
+  }
+  const overview = await api<Overview>(f, 'overview');
+  assert.deepEqual(overview.disks, { count: 4, capacityBytes: 3200, availableBytes: 2780 });
+  assert.deepEqual(
+    overview.stores.slice(3).map(({ version }) => version),
+    ['0.3.1-rc.1', 'before 0.3.0', 'TiKV 8.5.4'],
   );
   await f.close();
 });

@@ -10,14 +10,17 @@ import type { HttpRequest, HttpResponse } from '@tessera/env';
 import type { PdContext } from '../context.ts';
 import { Router, type UserRequest } from '../http/router.ts';
 import { registerBusyRanges } from './busy-page.ts';
+import { ConsoleClients } from './clients.ts';
 import { registerFlamePage } from './flame-page.ts';
 import { registerKeyPages } from './key-pages.ts';
+import { registerLockPage } from './lock-page.ts';
 import { registerOverview } from './overview.ts';
 import { registerRegionPages } from './region-pages.ts';
 import { API, CONSOLE } from './request.ts';
 import { registerSettingsPage } from './settings-page.ts';
 import { registerSlowPage } from './slow-page.ts';
 import type { StoreReach } from './store-reach.ts';
+import { registerTablePages } from './table-pages.ts';
 
 const POLICY = [
   "default-src 'none'",
@@ -46,7 +49,10 @@ export function createConsole(pd: PdContext, reach: StoreReach): (request: UserR
   const router = new Router(pd.gate);
   registerOverview(router, pd);
   registerRegionPages(router, pd);
-  registerKeyPages(router, pd, reach);
+  const clients = new ConsoleClients(pd, reach);
+  registerKeyPages(router, pd, clients);
+  registerTablePages(router, clients);
+  registerLockPage(router, reach, clients);
   registerSlowPage(router, pd, reach);
   registerBusyRanges(router, reach);
   registerFlamePage(router, pd, reach);

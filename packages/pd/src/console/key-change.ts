@@ -1,75 +1,40 @@
 /** Writes or deletes one key from the console, as a raw write or as a single-key transaction. */
+import type { HttpUser } from '@tessera/access';
+import type { Client } from '@tessera/client';
+import { KEYSPACE_ID_MAX } from '@tessera/codec';
 import type { KeyChange } from '@tessera/dashboard/api';
-import * as kvrpcpb from '@tessera/proto/kvrpcpb';
-import { Tikv } from '@tessera/proto/tikvpb';
-import type { PdContext } from '../context.ts';
 import { HttpError } from '../http/router.ts';
-import { composeTs, oneTimestamp } from '../services/tso-service.ts';
-import { type KeyAccess, KeySpace } from './key-access.ts';
+import type { ConsoleClients } from './clients.ts';
 import { bytesOf } from './request.ts';
 
-/** The lock TTL can be short, because the commit immediately follows the prewrite. */
-const LOCK_TTL_MS = 3000;
-
-export async function changeKey(pd: PdContext, keys: KeyAccess, change: KeyChange): Promise<void> {
-  const { mode, keyspace, key: hex, value: text } = change ?? {};
-  if ((mode !== 'raw' && mode !== 'txn') || typeof hex !== 'string' || hex === '') {
+export async function changeKey(clients: ConsoleClients, user: HttpUser | undefined, change: KeyChange): Promise<void> {
+  const { mode, keyspace, key: keyHex, value: valueHex } = change ?? {};
+  const hasValidValue = valueHex === undefined || typeof valueHex === 'string';
+  if ((mode !== 'raw' && mode !== 'txn') || typeof keyHex !== 'string' || keyHex === '' || !hasValidValue) {
     throw new HttpError(
       400,
       'the body must have mode (raw or txn) and key (hex), and a value (hex) unless the key is deleted',
     );
   }
-  if (keyspace !== undefined && !Number.isSafeInteger(keyspace)) throw new HttpError(400, 'keyspace must be a number');
-  const space = new KeySpace(mode, keyspace);
-  const key = space.storeKey(bytesOf('key', hex));
-  const value = text === undefined ? undefined : bytesOf('value', text);
-  if (mode === 'raw') await changeRaw(space, keys, key, value);
-  else await changeInTransaction(pd, space, keys, key, value);
-}
-
-async function changeRaw(
-  space: KeySpace,
-  keys: KeyAccess,
-  key: Uint8Array,
-  value: Uint8Array | undefined,
-): Promise<void> {
-  let error: string;
-  if (value === undefined) error = (await keys.call(space, key, Tikv.RawDelete, { key })).error;
-  else {
-    // Preserve the key's TTL. Stores without TTL support return 0.
-    const { ttl } = await keys.call(space, key, Tikv.RawGetKeyTTL, { key });
-    error = (await keys.call(space, key, Tikv.RawPut, { key, value, ttl })).error;
+  if (keyspace !== undefined && !(Number.isInteger(keyspace) && keyspace >= 0 && keyspace <= KEYSPACE_ID_MAX)) {
+    throw new HttpError(400, `keyspace must be a number from 0 to ${KEYSPACE_ID_MAX}, got ${JSON.stringify(keyspace)}`);
   }
-  if (error !== '') throw new HttpError(502, error);
-}
-
-async function changeInTransaction(
-  pd: PdContext,
-  space: KeySpace,
-  keys: KeyAccess,
-  key: Uint8Array,
-  value: Uint8Array | undefined,
-): Promise<void> {
-  const startVersion = composeTs(await oneTimestamp(pd));
-  const mutation = value === undefined ? { op: kvrpcpb.Op.Del, key } : { op: kvrpcpb.Op.Put, key, value };
-  const { errors } = await keys.call(space, key, Tikv.KvPrewrite, {
-    mutations: [mutation],
-    primaryLock: key,
-    startVersion,
-    lockTtl: LOCK_TTL_MS,
-    txnSize: 1,
+  const key = bytesOf('key', keyHex);
+  const value = valueHex === undefined ? undefined : bytesOf('value', valueHex);
+  await clients.use(user, keyspace, async (client) => {
+    if (mode === 'txn') await changeInTransaction(client, key, value);
+    else if (value === undefined) await client.raw.delete(key);
+    else await client.raw.put(key, value, { ttlSeconds: await clients.rawTtlSeconds(client, key) });
   });
-  const [refusal] = errors;
-  if (refusal !== undefined) throw new HttpError(409, describe(refusal));
-  const commitVersion = composeTs(await oneTimestamp(pd));
-  const { error } = await keys.call(space, key, Tikv.KvCommit, { startVersion, commitVersion, keys: [key] });
-  if (error !== undefined) throw new HttpError(409, describe(error));
 }
 
-function describe({ locked, conflict, abort, retryable }: kvrpcpb.KeyError): string {
-  if (locked !== undefined)
-    return `transaction ${locked.lockVersion} has locked the key; retry after it commits or rolls back`;
-  if (conflict !== undefined)
-    return 'write conflict: another transaction has written the key; check its value and retry';
-  return abort || retryable || 'the store rejected the write';
+async function changeInTransaction(client: Client, key: Uint8Array, value: Uint8Array | undefined): Promise<void> {
+  // The commit would wait for the lock, or resolve it.
+  const { lock } = await (await client.inspector()).history(key);
+  if (lock !== undefined) {
+    throw new HttpError(409, `transaction ${lock.startTs} has locked the key; retry after it commits or rolls back`);
+  }
+  await using txn = await client.begin();
+  await (value === undefined ? txn.delete(key) : txn.put(key, value));
+  await txn.commit();
 }

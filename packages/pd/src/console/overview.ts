@@ -1,14 +1,16 @@
 /** The console's overview API: a summary of the cluster and a list of its problems. */
-import type { Leaving, Overview, StoreRow } from '@tessera/dashboard/api';
+import { VERSION } from '@tessera/base/version';
+import type { Leaving, Load, Overview, Problem, StoreRow } from '@tessera/dashboard/api';
+import { type DiskReport, decodeLoadReport } from '@tessera/profiling/load-report';
 import * as metapb from '@tessera/proto/metapb';
 import type { StoreInfo } from '../cluster/stores.ts';
 import type { PdContext } from '../context.ts';
+import { GC_OFF } from '../garbage/gc-status.ts';
 import type { Router } from '../http/router.ts';
 import type { Operator } from '../schedule/operator.ts';
 import { METRICS, type Metric } from '../traffic/key-columns.ts';
-import { PD_VERSION } from '../version.ts';
 import { type Findings, problemsOf, surveyRegions } from './problems.ts';
-import { API } from './request.ts';
+import { API, numberParam } from './request.ts';
 
 /** Maximum number of regions to explain for a store that is being removed. Each explanation runs the checkers. */
 const MAX_EXPLAINED = 100;
@@ -29,21 +31,63 @@ export function registerOverview(router: Router, pd: PdContext): void {
   };
   router.on('GET', `${API}/overview`, (): Overview => {
     const found = survey();
-    const stores = pd.cluster.stores
-      .all()
-      .filter(({ meta }) => meta.state !== metapb.StoreState.Tombstone)
-      .map((store) => storeRow(pd, store));
+    const members = pd.cluster.stores.all().filter(({ meta }) => meta.state !== metapb.StoreState.Tombstone);
+    const stores = members.map((store) => storeRow(pd, store));
+    const reports = members.map(({ stats }) => decodeLoadReport(stats?.opLatencies));
+    const isEmbedded = reports.some((report) => report?.isEmbedded);
     return {
       clusterId: pd.clusterId.toString(),
-      version: PD_VERSION,
+      version: VERSION,
+      isEmbedded,
       nowMs: pd.clock.wallMs(),
-      problems: problemsOf(pd, stores, found),
+      problems: problemsOf(pd, stores, found).flatMap((problem) => (isEmbedded ? forEmbedded(problem) : problem)),
       stores,
+      disks: diskTotals(
+        stores,
+        reports.map((report) => report?.disk),
+      ),
       regions: pd.cluster.regions.tree.size,
       runningOperators: pd.scheduling.operators.size,
       traffic: traffic(pd),
     };
   });
+  router.on('GET', `${API}/load`, (request): Load => {
+    const storeId = numberParam(request, 'store', 0, Number.MAX_SAFE_INTEGER) || undefined;
+    return { points: pd.cluster.load.series(pd.clock.wallMs(), storeId) };
+  });
+}
+
+/** An embedded database has one replica by design, and its application decides about garbage collection. */
+function forEmbedded(problem: Problem): Problem[] {
+  if (problem.what.includes('but each region should have')) return [];
+  if (problem.what !== GC_OFF.what) return [problem];
+  const todo = 'open() collects them while the application runs. With openEmbedded, set keepVersionsMs.';
+  return [{ level: 'info', what: 'Old MVCC versions have not been garbage-collected in the last day.', todo }];
+}
+
+/**
+ * Sums the space of the stores. Stores that share a file system have at most its space together. A store that does not
+ * report its file system counts as a disk of its own.
+ */
+function diskTotals(stores: readonly StoreRow[], disks: readonly (DiskReport | undefined)[]): Overview['disks'] {
+  const spaces = stores.map((store, i) => ({ store, disk: disks[i] })).filter(({ store }) => store.capacityBytes > 0);
+  const groups = Map.groupBy(spaces, ({ store, disk }) => disk?.id ?? `store ${store.id}`);
+  const totals = { count: groups.size, capacityBytes: 0, availableBytes: 0 };
+  for (const sharing of groups.values()) {
+    const { disk } = sharing.reduce((a, b) => (b.store.silentMs < a.store.silentMs ? b : a));
+    const sum = (field: 'capacityBytes' | 'availableBytes'): number =>
+      sharing.reduce((total, { store }) => total + store[field], 0);
+    totals.capacityBytes += Math.min(sum('capacityBytes'), disk?.totalBytes ?? Infinity);
+    totals.availableBytes += Math.min(sum('availableBytes'), disk?.freeBytes ?? Infinity);
+  }
+  return totals;
+}
+
+/** The version in a store's metadata is the TiKV release whose protocol it speaks. TiKV's git hash is a commit. */
+function releaseOf({ meta, stats }: StoreInfo): string {
+  if (/^(?!tessera)./.test(meta.gitHash)) return `TiKV ${meta.version}`;
+  if (stats === undefined) return 'unknown';
+  return decodeLoadReport(stats.opLatencies)?.release ?? 'before 0.3.0';
 }
 
 function storeRow(pd: PdContext, store: StoreInfo): StoreRow {
@@ -51,15 +95,16 @@ function storeRow(pd: PdContext, store: StoreInfo): StoreRow {
   const seconds = (stats?.interval?.endTimestamp ?? 0) - (stats?.interval?.startTimestamp ?? 0);
   const seen = pd.cluster.stores.view(store);
   // The last rates of a store that has stopped sending heartbeats are stale.
-  const isOld = seen.state === 'Disconnected' || seen.state === 'Down' || seconds <= 0;
-  const rate = (amount = 0): number => (isOld ? 0 : amount / seconds);
+  const isSilent = seen.state === 'Disconnected' || seen.state === 'Down';
+  const rate = (amount = 0): number => (isSilent || seconds <= 0 ? 0 : amount / seconds);
   const load = pd.cluster.regions.tree.byStore.loadOf(meta.id);
   return {
     id: meta.id,
     address: meta.address,
     state: seen.state,
     labels: meta.labels.map(({ key, value }) => `${key}=${value}`),
-    version: meta.version,
+    version: releaseOf(store),
+    load: isSilent ? undefined : pd.cluster.load.latest(meta.id),
     capacityBytes: seen.capacityBytes,
     availableBytes: seen.availableBytes,
     usedBytes: seen.usedBytes,

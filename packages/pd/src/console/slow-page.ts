@@ -3,6 +3,7 @@ import type { SlowRequest, SlowRequests } from '@tessera/dashboard/api';
 import type { PdContext } from '../context.ts';
 import type { Router } from '../http/router.ts';
 import { API, numberParam } from './request.ts';
+import { slowGroups } from './slow-groups.ts';
 import type { StoreReach } from './store-reach.ts';
 
 const DAY_MS = 86_400_000;
@@ -26,6 +27,7 @@ export function registerSlowPage(router: Router, pd: PdContext, reach: StoreReac
       listOf<Omit<SlowRequest, 'storeId'>>(json).map((entry) => ({ ...entry, storeId: source.storeId })),
     );
     requests.sort((a, b) => b.durationMs - a.durationMs);
-    return { requests: requests.slice(0, limit), sources: answers.map(({ source }) => source) };
+    const sources = answers.map(({ source }) => source);
+    return { requests: requests.slice(0, limit), groups: slowGroups(requests), sources };
   });
 }

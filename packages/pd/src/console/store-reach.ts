@@ -2,18 +2,18 @@
  * Sends the console's requests to the gRPC and status ports of stores. PD contacts only registered stores, at their
  * registered addresses.
  */
-import type { HttpUser } from '@tessera/access';
-import { onBehalfOf } from '@tessera/access/cluster';
 import { describeError, fromUtf8 } from '@tessera/base';
 import type { SourceState } from '@tessera/dashboard/api';
-import type { Env, HttpClientRequest, TlsOptions } from '@tessera/env';
-import { GrpcClient } from '@tessera/grpc';
+import type { Env, HttpClientRequest } from '@tessera/env';
+import { type Credentials, GrpcClient } from '@tessera/grpc';
+import type { WaitForEntry } from '@tessera/proto/deadlock';
+import { Tikv } from '@tessera/proto/tikvpb';
 import type { StoreInfo, Stores } from '../cluster/stores.ts';
-import { HttpError } from '../http/router.ts';
 import type { Trust } from '../trust.ts';
 
 /** The timeout is short because a user is waiting for the response. */
 const TIMEOUT_MS = 5000;
+const LOCK_WAITS_TIMEOUT_MS = 3000;
 /** Maximum response size. A store's flame graph takes a few hundred kilobytes. */
 const MOST_BYTES = 16 * 2 ** 20;
 
@@ -22,17 +22,15 @@ export type StatusAnswer =
   | { readonly state: 'older' | 'unreachable'; readonly why: string };
 
 export class StoreReach {
-  readonly #env: Pick<Env, 'network' | 'clock' | 'tasks' | 'log'>;
+  readonly env: Pick<Env, 'network' | 'clock' | 'tasks' | 'log'>;
+  /** The certificate of this member and the cluster token. */
+  readonly credentials: Credentials;
   readonly #stores: Stores;
-  readonly #tls: TlsOptions | undefined;
-  /** The cluster token. */
-  readonly #token: string | undefined;
 
   constructor(env: Pick<Env, 'network' | 'clock' | 'tasks' | 'log'>, stores: Stores, trust: Trust) {
-    this.#env = env;
+    this.env = env;
     this.#stores = stores;
-    this.#tls = trust.tls?.clientOptions;
-    this.#token = trust.clusterToken;
+    this.credentials = { tls: trust.tls?.clientOptions, token: trust.clusterToken };
   }
 
   /** Returns the stores that are neither down nor removed. */
@@ -47,14 +45,14 @@ export class StoreReach {
     init: Pick<HttpClientRequest, 'method' | 'body'> = {},
   ): Promise<StatusAnswer> {
     if (meta.statusAddress === '') return { state: 'unreachable', why: 'the store has no status port' };
-    const tls = this.#tls === undefined ? {} : { tls: this.#tls };
-    const headers = this.#token === undefined ? {} : { headers: { authorization: `Bearer ${this.#token}` } };
-    const url = `${this.#tls === undefined ? 'http' : 'https'}://${meta.statusAddress}${path}`;
+    const { tls, token } = this.credentials;
+    const headers = token === undefined ? {} : { headers: { authorization: `Bearer ${token}` } };
+    const url = `${tls === undefined ? 'http' : 'https'}://${meta.statusAddress}${path}`;
     try {
-      const { status, body } = await this.#env.network.request(url, {
+      const { status, body } = await this.env.network.request(url, {
         timeoutMs: TIMEOUT_MS,
         ...init,
-        ...tls,
+        ...(tls && { tls }),
         ...headers,
       });
       if (status === 404) return { state: 'older', why: `the store does not support ${path.replace(/\?.*/s, '')}` };
@@ -79,48 +77,15 @@ export class StoreReach {
     );
   }
 
-  /**
-   * Opens connections for one console request. The stores enforce the permissions of `user`, or those of the cluster
-   * token if there is no user.
-   */
-  open(user?: HttpUser): StoreConnections {
-    const credentials = { token: this.#token, metadata: new Map(Object.entries(onBehalfOf(user))) };
-    return new StoreConnections((storeId) => {
-      const address = this.#stores.get(storeId)?.meta.address;
-      if (address === undefined) throw new HttpError(503, `store ${storeId} is not known`);
-      const { hostname, port } = new URL(`tcp://${address}`);
-      const tls = this.#tls === undefined ? {} : { tls: this.#tls };
-      const host = hostname.replace(/^\[(.*)\]$/, '$1');
-      return new GrpcClient({
-        ...this.#env,
-        host,
-        port: Number(port),
-        connectTimeoutMs: TIMEOUT_MS,
-        ...tls,
-        ...credentials,
-      });
-    });
-  }
-}
-
-export class StoreConnections implements Disposable {
-  readonly #connect: (storeId: number) => GrpcClient;
-  readonly #clients = new Map<number, GrpcClient>();
-
-  constructor(connect: (storeId: number) => GrpcClient) {
-    this.#connect = connect;
-  }
-
-  to(storeId: number): GrpcClient {
-    let client = this.#clients.get(storeId);
-    if (client === undefined) {
-      client = this.#connect(storeId);
-      this.#clients.set(storeId, client);
+  /** Returns the transactions that are waiting for a lock on a store. */
+  async lockWaits({ meta }: StoreInfo): Promise<readonly WaitForEntry[]> {
+    const { hostname, port } = new URL(`tcp://${meta.address}`);
+    const address = { host: hostname.replace(/^\[(.*)\]$/, '$1'), port: Number(port) };
+    const client = new GrpcClient({ ...this.env, ...address, ...this.credentials, connectTimeoutMs: TIMEOUT_MS });
+    try {
+      return (await client.unary(Tikv.GetLockWaitInfo, {}, { timeoutMs: LOCK_WAITS_TIMEOUT_MS })).entries;
+    } finally {
+      client.close();
     }
-    return client;
-  }
-
-  [Symbol.dispose](): void {
-    for (const client of this.#clients.values()) client.close();
   }
 }

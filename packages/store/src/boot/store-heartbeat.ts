@@ -9,6 +9,7 @@ import * as pdpb from '@tessera/proto/pdpb';
 import { type RaftStore, type Recovery, type SentSnapshot, SlowTrend, type StoreReads } from '@tessera/raftstore';
 import type { DiskGuard } from '../disk/disk-guard.ts';
 import type { BackgroundMetrics } from '../metrics/background-metrics.ts';
+import type { LoadReporter } from '../metrics/load-reporter.ts';
 import { hotPeers, queryStats } from '../raft/read-traffic.ts';
 import type { ReplicationModes } from '../raft/replication-mode.ts';
 import type { SelfRepair } from '../repair/self-repair.ts';
@@ -23,6 +24,8 @@ export interface StoreHeartbeatOptions {
   /** Cumulative CPU time, or undefined if it is not measured. */
   readonly cpuSeconds: (() => number) | undefined;
   readonly background: BackgroundMetrics;
+  /** Undefined in an embedded database that serves no console. */
+  readonly load: LoadReporter | undefined;
   readonly repair: Pick<SelfRepair, 'stats'>;
   /** Returns the totals since startup. */
   written(): { readonly bytes: number; readonly keys: number };
@@ -212,6 +215,7 @@ export class StoreHeartbeat {
         { key: LOG_POSITION_KEY, value: amnesia.position },
         { key: AMNESIA_KEY, value: amnesia.peerCount },
         { key: LOSSES_KEY, value: amnesia.counts['corrupt-log'] + amnesia.counts['older-copy'] },
+        ...(this.#options.load?.take() ?? []),
       ],
       peerStats: hotPeers(reads, now.atSeconds - last.atSeconds),
       interval: { startTimestamp: last.atSeconds, endTimestamp: now.atSeconds },

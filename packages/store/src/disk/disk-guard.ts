@@ -10,6 +10,7 @@ import {
   type Clock,
   type Disk,
   isNoSpace,
+  type Machine,
   placeholderBytesFor,
   reserveOf,
   type SpacePlaceholder,
@@ -17,6 +18,7 @@ import {
   type Timer,
   usageOfSpace,
 } from '@tessera/env';
+import type { DiskReport } from '@tessera/profiling/load-report';
 import type { RaftStore } from '@tessera/raftstore';
 import type { ConfigKey, StoreConfig } from '../config/items.ts';
 
@@ -42,6 +44,8 @@ const USAGE_NAMES = ['normal', 'almost full', 'already full'] as const;
 export interface DiskGuardOptions {
   readonly clock: Clock;
   readonly disk: Disk;
+  /** Identifies the file system for the console, which counts a disk once even if several stores share it. */
+  readonly machine?: Machine | undefined;
   readonly log: Logger;
   readonly config: StoreConfig;
   readonly engine: KvEngine;
@@ -54,6 +58,9 @@ export class DiskGuard {
   availableBytes = 0;
   /** The space that is kept free on the data disk. */
   reserveBytes = 0;
+  /** The whole file system of the data, regardless of `raftstore.capacity`. */
+  fileSystem: DiskReport | undefined;
+  #fileSystemId: number | undefined;
   readonly #options: DiskGuardOptions;
   /** The directories of the engine and of the raft log, which may be on different file systems. */
   #paths = { data: '', raft: '' };
@@ -94,6 +101,7 @@ export class DiskGuard {
     const existing = async (path: string): Promise<string> => ((await disk.stat(path)) === undefined ? dataDir : path);
     const data = await existing(`${dataDir}/db`);
     this.#paths = { data, raft: await existing(config['raft-engine.dir'] || `${dataDir}/raft-engine`) };
+    if (this.#options.machine !== undefined) this.#fileSystemId = await this.#options.machine.fileSystemId(data);
     await this.#check();
     this.#arm();
   }
@@ -142,6 +150,7 @@ export class DiskGuard {
     const { disk, config, engine, store, placeholder } = this.#options;
     const { totalBytes, freeBytes } = await disk.space(this.#paths.data);
     const raft = await disk.space(this.#paths.raft);
+    if (this.#fileSystemId !== undefined) this.fileSystem = { id: this.#fileSystemId, totalBytes, freeBytes };
     const usedBytes = this.usedBytes();
     const limitBytes = config['raftstore.capacity'];
     this.capacityBytes = limitBytes === 0 ? totalBytes : Math.min(limitBytes, totalBytes);

@@ -7,7 +7,9 @@
  */
 
 import type { Clock } from '@tessera/env';
+import { LATENCY_BOUNDS, type RequestCounts } from '@tessera/profiling/load-report';
 import { exponentialBuckets, family, HistogramFamily, type Sample } from '@tessera/profiling/metrics';
+import type { KeyErrorInit } from '@tessera/proto/kvrpcpb';
 import type { SlowLog } from '../slow-log/slow-log.ts';
 import { Traces } from '../trace/traces.ts';
 import { CoprocessorMetrics } from './coprocessor-metrics.ts';
@@ -68,6 +70,13 @@ export interface ReadListener {
   answered(regionId: number, command: { readonly isRaw: boolean }, request: object | undefined): void;
 }
 
+/** The fields through which responses report errors. */
+interface Outcome {
+  readonly regionError?: object | undefined;
+  readonly error?: string | KeyErrorInit | undefined;
+  readonly errors?: readonly KeyErrorInit[] | undefined;
+}
+
 // HOT
 export class RequestMetrics {
   /** Replies report slow requests to this log. */
@@ -77,6 +86,11 @@ export class RequestMetrics {
   /** Receives the reads of each region, for bucket statistics. */
   buckets: ReadListener | undefined;
   readonly sources = new RequestSources();
+  /** The number of reads that an embedded client has run directly. They are not timed. */
+  immediateReads = 0;
+  #regionErrors = 0;
+  #conflicts = 0;
+  #failures = 0;
   /** The number of requests that failed with a gRPC status, by type. */
   readonly #failed = new Uint32Array(REQUEST_TYPES.length);
   readonly #clock: Clock;
@@ -105,7 +119,7 @@ export class RequestMetrics {
     this.#durations = new HistogramFamily(
       'tikv_grpc_msg_duration_seconds',
       'Bucketed histogram of grpc server messages',
-      exponentialBuckets(5e-5, 2, 22),
+      LATENCY_BOUNDS,
       REQUEST_TYPES.map((type) => `type="${type}",priority="unknown"`),
     );
     const sizes = exponentialBuckets(1, 2, 10);
@@ -209,6 +223,39 @@ export class RequestMetrics {
   /** Returns the number of completed requests of a type. */
   count(type: RequestType): number {
     return this.#durations.count(REQUEST_TYPES.indexOf(type));
+  }
+
+  /** Counts the error in a response, if it has one. */
+  countError(type: number, response: object): void {
+    const { regionError, error, errors } = response as Outcome;
+    const first = error || errors?.[0];
+    if (regionError !== undefined) this.#regionErrors++;
+    else if (first !== undefined) {
+      if (typeof first === 'string' || first.abort) this.#failures++;
+      else this.#conflicts++;
+    } else if (type === COPROCESSOR) {
+      const { locked, otherError } = response as { readonly locked?: object; readonly otherError?: string };
+      if (otherError) this.#failures++;
+      else if (locked !== undefined) this.#conflicts++;
+    }
+  }
+
+  /** Counts a request whose command has thrown. */
+  countException(): void {
+    this.#failures++;
+  }
+
+  /** Returns the counts since startup. Health feedback is excluded, because even an idle client requests it. */
+  totals(): RequestCounts {
+    const latencies = this.#durations.bucketTotals(REQUEST_TYPES.indexOf('get_health_feedback'));
+    const requests = latencies.reduce((sum, count) => sum + count, this.immediateReads);
+    return {
+      requests,
+      regionErrors: this.#regionErrors,
+      conflicts: this.#conflicts,
+      failures: this.#failures,
+      latencies,
+    };
   }
 
   failed(type: number): void {

@@ -70,6 +70,7 @@ export abstract class CommandReply implements Reply<object>, RequestWork, SlowSo
   done(response: object): void {
     if (this.#isAnswered) return;
     try {
+      this.metrics.countError(this.command.type, response);
       this.respond(response);
     } catch (thrown) {
       this.fail(thrown);
@@ -81,6 +82,7 @@ export abstract class CommandReply implements Reply<object>, RequestWork, SlowSo
     const stack = thrown instanceof Error ? thrown.stack : undefined;
     this.#context.requestLog.error?.('request failed', { method: this.method, region: this.regionId, error, stack });
     if (this.#isAnswered) return;
+    this.metrics.countException();
     if (this.command.response === CoprocessorResponse) this.respond({ otherError: error });
     else this.respondFailed(`${this.method} failed: ${error}`);
     this.#isAnswered = true;

@@ -79,13 +79,17 @@ export class DirectService implements DirectStore {
   /** Reads a key at the leader immediately, or declines; see `ImmediateReads`. The value is borrowed. */
   get(init: object, key: Uint8Array, ts: bigint): Uint8Array | undefined | 'declined' {
     const context = this.#admit(init, key.length, ts);
-    return context === undefined ? 'declined' : this.#context.txn.immediate.get(context, key, ts);
+    const value = context === undefined ? 'declined' : this.#context.txn.immediate.get(context, key, ts);
+    if (value !== 'declined') this.#context.metrics.immediateReads++;
+    return value;
   }
 
   /** Scans a range at the leader immediately, or declines; see `ImmediateReads`. */
   scan(init: object, scan: DirectScan, ts: bigint): 'complete' | 'more' | 'declined' {
     const context = this.#admit(init, scan.start.length + scan.end.length, ts);
-    return context === undefined ? 'declined' : this.#context.txn.immediate.scan(context, scan, ts);
+    const outcome = context === undefined ? 'declined' : this.#context.txn.immediate.scan(context, scan, ts);
+    if (outcome !== 'declined') this.#context.metrics.immediateReads++;
+    return outcome;
   }
 
   /** Returns the context of an immediate read, unless the read needs the checks or the accounting of `call`. */

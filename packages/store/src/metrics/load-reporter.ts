@@ -1,0 +1,52 @@
+/** Turns the store's cumulative counters into the load report of each heartbeat, from which PD draws its charts. */
+import { VERSION } from '@tessera/base/version';
+import type { Env } from '@tessera/env';
+import { type DiskReport, encodeLoadReport, type RequestCounts } from '@tessera/profiling/load-report';
+import type { RecordPairInit } from '@tessera/proto/pdpb';
+
+export interface LoadReporterParts extends Pick<Env, 'clock' | 'memory'> {
+  readonly requests: { totals(): RequestCounts };
+  readonly space: { readonly fileSystem: DiskReport | undefined };
+  readonly cpuSeconds: (() => number) | undefined;
+  readonly isEmbedded: boolean;
+}
+
+interface Reading extends RequestCounts {
+  readonly atMs: number;
+  readonly cpuMs: number;
+}
+
+export class LoadReporter {
+  readonly #parts: LoadReporterParts;
+  #last: Reading;
+
+  constructor(parts: LoadReporterParts) {
+    this.#parts = parts;
+    this.#last = this.#read();
+  }
+
+  /** Returns the load since the previous call. */
+  take(): RecordPairInit[] {
+    const { memory, space, cpuSeconds, isEmbedded } = this.#parts;
+    const [last, now] = [this.#last, this.#read()];
+    this.#last = now;
+    return encodeLoadReport({
+      intervalMs: now.atMs - last.atMs,
+      requests: now.requests - last.requests,
+      regionErrors: now.regionErrors - last.regionErrors,
+      conflicts: now.conflicts - last.conflicts,
+      failures: now.failures - last.failures,
+      latencies: now.latencies.map((count, bucket) => count - (last.latencies[bucket] ?? 0)),
+      cpuMs: cpuSeconds === undefined ? undefined : now.cpuMs - last.cpuMs,
+      memoryBytes: memory?.usedBytes(),
+      disk: space.fileSystem,
+      release: VERSION,
+      isEmbedded,
+    });
+  }
+
+  #read(): Reading {
+    const { clock, requests, cpuSeconds } = this.#parts;
+    return { ...requests.totals(), atMs: clock.monotonicMs(), cpuMs: 1000 * (cpuSeconds?.() ?? 0) };
+  }
+}
