@@ -1,7 +1,7 @@
 /**
- * `npm run bench -- NAME [ROW...] [--json]`: runs bench/micro/NAME.ts or bench/macro/NAME.ts and prints a table, of the rows that are
- * named where the bench can choose; with `--json` the last line is one object for machines. Nothing here is asserted by a test: figures are read beside
- * the peer of the same run, because the machine is shared.
+ * `npm run bench -- NAME [ROW...] [--json]` runs bench/micro/NAME.ts or bench/macro/NAME.ts and prints a table. ROW
+ * selects rows if the benchmark supports that. With `--json`, the last line is a machine-readable object. No test
+ * asserts these figures. Because the machine is shared, compare them with the peer of the same run.
  */
 import { existsSync, readdirSync } from 'node:fs';
 import { cpus, loadavg } from 'node:os';
@@ -35,7 +35,7 @@ async function main(args: readonly string[]): Promise<number> {
   }
 }
 
-/** Modules beside each other in a folder are benches; what only helps one is in a folder below. */
+/** Lists the benchmarks, which are the modules directly in each folder. Their helpers are in subfolders. */
 function names(): string[] {
   return FOLDERS.filter(existsSync)
     .flatMap((folder) => readdirSync(folder))

@@ -1,6 +1,7 @@
 #!/usr/bin/env node
 /**
- * Where the `tessera` program of the built package begins, in JavaScript that any Node reads, so that an old one can say what it misses.
+ * Where the `tessera` program of the built package begins, in JavaScript that any Node reads, so that an old one can
+ * say what it misses.
  * `npx tessera` takes this file in a checkout, too: there the sources are run.
  */
 import { existsSync } from 'node:fs';

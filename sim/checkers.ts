@@ -121,7 +121,7 @@ export class Checkers {
 
   /**
    * Once `term` has a leader, no leader of an earlier term may hold a lease. This includes paused stores, and does not
-   * depend on a client reading at the right moment.
+   * depend on the timing of a client's read.
    */
   #checkLeases(regionId: number, term: number): void {
     for (const { id, up, store } of this.stores()) {

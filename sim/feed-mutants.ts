@@ -5,7 +5,7 @@ import type { Mutant } from './mutant.ts';
 export const FEED_MUTANTS: readonly Mutant[] = [
   {
     name: 'raw-feed-goes-on',
-    what: 'who follows raw pairs of API V1 is not told that the region has left the store or got another leader',
+    what: 'an API V1 RawKV subscriber is not notified that the region left the store or changed its leader',
     scenario: 'caches',
     apply: () => {
       const { end } = RegionFeed.prototype;

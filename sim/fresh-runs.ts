@@ -15,7 +15,7 @@ const RUNS = Math.ceil(50 / NAMES.length);
 export function testFreshSeeds(product: boolean, seed: number): void {
   const prng = new Prng(seed);
   for (const scenario of NAMES.filter((name) => SCENARIOS[name].product === product)) {
-    test(`simulator: ${RUNS} seeds of ${scenario} that nobody has seen pass`, async (context) => {
+    test(`simulator: ${RUNS} fresh seeds of ${scenario} pass`, async (context) => {
       for (let run = 0; run < RUNS; run++) {
         const options = { scenario, seed: prng.int(1, 2 ** 31), seconds: SECONDS };
         const { failure } = await runOnce(options);

@@ -20,7 +20,7 @@ function flawOf(calls: readonly RegisterCall[]): string {
   return verdict.kind === 'bad' ? verdict.flaw : verdict.kind;
 }
 
-test('register: what one copy could have answered passes', () => {
+test('register: accepts a history that a single copy could have produced', () => {
   assert.equal(flawOf([write('a', 1, 4), read(undefined, 2, 3), read('a', 5, 6)]), 'good');
   assert.equal(flawOf([write('a', 1, 10), write('b', 2, 9), read('a', 3, 4), read('b', 5, 6)]), 'good');
   assert.equal(flawOf([write('a', 1, OPEN), read(undefined, 2, 3), read('a', 5, 6)]), 'good');
@@ -28,7 +28,7 @@ test('register: what one copy could have answered passes', () => {
   assert.equal(flawOf([write('a', 1, 2), write(undefined, 3, OPEN), read(undefined, 4, 5)]), 'good');
 });
 
-test('register: stale, lost, undone and invented values are found', () => {
+test('register: detects stale, lost, undone and invented values', () => {
   assert.match(flawOf([write('a', 1, 2), read(undefined, 3, 4)]), /not linearizable/);
   assert.match(flawOf([write('a', 1, 2), write('b', 3, 4), read('a', 5, 6)]), /not linearizable/);
   assert.match(flawOf([write('a', 1, 10), read('a', 2, 3), read(undefined, 4, 5)]), /not linearizable/);
@@ -37,7 +37,7 @@ test('register: stale, lost, undone and invented values are found', () => {
   assert.match(flawOf(flicker), /not linearizable/);
 });
 
-test('register: swaps that saw what was there pass, two winners of one value do not', () => {
+test('register: accepts swaps that saw the current value, and rejects two winners for one value', () => {
   assert.equal(
     flawOf([write('a', 1, 2), swap('a', 'b', 'a', 3, 4), swap('a', 'c', 'b', 5, 6), read('b', 7, 8)]),
     'good',
@@ -49,19 +49,19 @@ test('register: swaps that saw what was there pass, two winners of one value do 
   assert.match(flawOf([write('a', 1, 2), swap('a', 'b', 'z', 3, 4)]), /never written/);
 });
 
-test('register: a search that needs too many steps says so', () => {
+test('register: reports a search that needs too many steps', () => {
   const calls = Array.from({ length: 60 }, (_, i) => write(`${i}`, 2 * i, 2 * i + 1));
   assert.equal(checkRegister(calls, undefined, 50).kind, 'unknown');
 });
 
-test('register: dozens of writes and deletions that wait at once are judged', () => {
+test('register: checks dozens of concurrently pending writes and deletions', () => {
   const calls = Array.from({ length: 60 }, (_, i) => write(i % 3 === 0 ? undefined : `${i}`, i, 1000 + i));
   for (let i = 0; i < 20; i++) calls.push(read(i % 2 === 0 ? undefined : `${59 - 3 * i}`, 100 + 2 * i, 101 + 2 * i));
   assert.equal(flawOf(calls), 'good');
   assert.match(flawOf([...calls, read('56', 500, 501)]), /not linearizable/);
 });
 
-test('register: histories of one copy pass, and with one answer changed are judged like a slow search judges them', () => {
+test('register: accepts single-copy histories, and agrees with a brute-force search when one response is changed', () => {
   const seen = { good: 0, bad: 0 };
   for (let seed = 1; seed <= 4000; seed++) {
     const prng = new Prng(seed);
@@ -116,7 +116,7 @@ function someOrderFits(left: readonly RegisterCall[], value: Value): boolean {
   });
 }
 
-test('list: misses, inventions and contradictions are found', () => {
+test('list: detects missing, invented and contradictory elements', () => {
   const append = (value: string, start: number, end: number, refused = false): AppendCall => {
     return { value, start, end, refused, client: 1 };
   };

@@ -3,8 +3,8 @@
  * files, and older copies of a whole disk. They are applied while the store is stopped.
  *
  * Every acknowledged entry must keep a good copy. A fault on one store therefore waits until all stores have recovered
- * from the last one. A fault on several stores is first tried on copies of their disks, and is skipped if an entry would
- * be unreadable everywhere.
+ * from the last one. A fault on several stores is first tried on copies of their disks, and is skipped if an entry
+ * would be unreadable everywhere.
  */
 import type { Prng } from '@tessera/base';
 import { createMemoryEnv } from '@tessera/env/memory';

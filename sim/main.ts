@@ -99,7 +99,7 @@ async function main(): Promise<number> {
     return (await run(parseCommand(process.argv.slice(2)))) ? 0 : 1;
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
-    process.stderr.write(`sim: ${error.message} (--help tells more)\n`);
+    process.stderr.write(`sim: ${error.message} (see --help)\n`);
     return 2;
   }
 }

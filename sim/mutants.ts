@@ -30,7 +30,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'lease-own-pace',
-    what: 'a leader takes the lease of its own settings, whatever its voters say',
+    what: 'a leader uses its own lease duration, regardless of what its voters promise',
     scenario: 'paces',
     apply: () => onPeers((peer, { config }) => leaseOf(config.leaseMs)(peer)),
   },
@@ -42,7 +42,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'lease-for-ever',
-    what: 'a peer that believes that it leads reads without asking',
+    what: 'a peer that believes that it is the leader reads without confirming it',
     scenario: 'leases',
     apply: () => onPeers((peer) => void (peer.leaseValid = () => peer.raft.isLeader && peer.appliedTerm === peer.term)),
   },
@@ -65,14 +65,14 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'lease-unapplied',
-    what: 'a lease read does not wait for what is committed and not applied',
+    what: 'a lease read does not wait for committed entries to be applied',
     scenario: 'mix',
     apply: () =>
       onPeers(({ reads }) => void (reads.addApplied = (read) => queueMicrotask(() => read.grant(undefined)))),
   },
   {
     name: 'read-index-alone',
-    what: 'a ReadIndex round asks nobody',
+    what: 'a ReadIndex round contacts no follower',
     scenario: 'leases',
     apply: () =>
       onPeers((peer) => {
@@ -86,7 +86,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'stale-replica-reads',
-    what: 'replicas answer from what they have',
+    what: 'replicas serve reads from their local state without a read index',
     scenario: 'mix',
     apply: () =>
       onPeers((peer) => {
@@ -142,7 +142,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'log-cut-early',
-    what: 'the raft log is cut below what the engine has only in memory',
+    what: 'the raft log is compacted beyond what the engine has flushed',
     scenario: 'storms',
     apply: () =>
       onPeers((peer, store) => {
@@ -183,19 +183,19 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'lead-to-demoted',
-    what: 'leadership may go to a member that a change under way demotes',
+    what: 'leadership may be transferred to a peer that a pending configuration change demotes',
     scenario: 'seats',
     apply: () => onPeers((peer) => void Object.defineProperty(peer.raft, 'confChangePending', { value: false })),
   },
   {
     name: 'gathered-across-terms',
-    what: 'writes wait for others and are proposed in whatever term their store leads by then',
+    what: 'batched writes are proposed in whichever term their store leads by then',
     scenario: 'swings',
     apply: () => onPeers(holdGathered),
   },
   {
     name: 'rows-differ',
-    what: 'a store applies a put with another value; nobody but the check of replicas may notice',
+    what: 'a store applies a put with another value; only the consistency check may detect it',
     scenario: 'calm',
     config: { consistencyCheckTicks: 5 },
     wrapEngine: alterSome,
@@ -247,7 +247,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'merge-taken-back',
-    what: 'a source whose merge takes more than a moment takes it back, whatever its target does',
+    what: 'a source region rolls back a slow merge, regardless of the state of its target',
     scenario: 'merges',
     apply: () =>
       onPeers((_, { merging }) => {

@@ -84,7 +84,7 @@ export class Nemesis {
         const afterMs = prng.pick([prng.int(0, 30), prng.int(30, 400)]);
         const cut = { afterMs, restartMs: prng.int(20, 1500) };
         this.#cuts.push(cut);
-        return `the power goes ${afterMs} ms after the next region begins`;
+        return `power loss ${afterMs} ms after the next region is created`;
       }
       default:
         return this.#process(fault, store, prng);
@@ -115,7 +115,7 @@ export class Nemesis {
       case 'crash-at': {
         const operations = prng.int(1, 40);
         store.crashAtOperation(operations);
-        return `power cut of store ${store.id} in disk operation ${operations} from now`;
+        return `power loss on store ${store.id} in disk operation ${operations} from now`;
       }
       case 'storm': {
         const hit = [...this.#victims.stores.values()].filter((one) => !one.down && prng.chance(0.7));
@@ -195,7 +195,7 @@ export class Nemesis {
       case 'one-way': {
         const out = prng.chance(0.5);
         for (const other of others) links.cut(out ? id : other, out ? other : id, forMs);
-        return `${store.label} ${out ? 'is not heard' : 'hears nothing'} for ${forMs} ms`;
+        return `${store.label} ${out ? 'cannot send' : 'cannot receive'} for ${forMs} ms`;
       }
       case 'partial': {
         const ids = [...stores.keys(), ...elsewhere];
@@ -228,7 +228,7 @@ export class Nemesis {
         this.#stalledMs.set(store.id, nowMs);
         const forMs = prng.int(1, STALL_MS_MAX);
         store.clock.stall(forMs);
-        return `clock of ${store.label} stands still for ${forMs} ms`;
+        return `clock of ${store.label} is frozen for ${forMs} ms`;
       }
       case 'wall-jump': {
         const byMs = prng.pick([-1, 1]) * prng.pick([50, 2000, 3_600_000]);
@@ -254,7 +254,7 @@ export class Nemesis {
         if (machine.disk.faults.limitBytes === limitBytes) delete machine.disk.faults.limitBytes;
       });
     }
-    return `disks of ${machines.map(({ label }) => label).join(', ')} have room for ${leftBytes} bytes for ${forMs} ms`;
+    return `disks of ${machines.map(({ label }) => label).join(', ')} have ${leftBytes} bytes free for ${forMs} ms`;
   }
 
   #disk(

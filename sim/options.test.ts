@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { HELP, parseCommand, UsageError } from './options.ts';
 import { SCENARIOS } from './scenarios.ts';
 
-test('options: what is not said has its default', () => {
+test('options: omitted options have their defaults', () => {
   const command = parseCommand([]);
   assert.deepEqual(command, {
     kind: 'run',
@@ -19,7 +19,7 @@ test('options: what is not said has its default', () => {
   });
 });
 
-test('options: what is said counts', () => {
+test('options: given options override the defaults', () => {
   const command = parseCommand('17 --scenario bank,mix --minutes 5 --keep 1-3 --no-shrink'.split(' '));
   assert.ok(command.kind === 'run');
   assert.equal(command.from, 17);
@@ -35,7 +35,7 @@ test('options: what is said counts', () => {
   assert.deepEqual(mutants, { kind: 'mutants', name: 'lease-5s', seeds: 3, seconds: 20 });
 });
 
-test('options: what makes no sense is said in one line', () => {
+test('options: invalid options are reported in one line', () => {
   const cases: readonly (readonly [string, RegExp])[] = [
     ['--wat', /^Unknown option '--wat'$/],
     ['seven', /^SEED must be a positive whole number, not "seven"$/],

@@ -19,7 +19,7 @@ const storesOf = ({ peers }: RegionJson): number[] => peers.map(({ store_id: id 
 const regionOf = (cluster: CalmCluster, key: string) =>
   cluster.http<RegionJson>(`/region/key/${encodeURIComponent(key)}`);
 
-test('placement: a rule puts one range on one zone; the rest of the data may be anywhere', async () => {
+test('placement: a rule pins one range to one zone, and the remaining data may be anywhere', async () => {
   const store = (zone: string, host: string) => ({ 'server.labels': { zone, host } });
   const cluster = await CalmCluster.start({
     seed: 1,
@@ -51,7 +51,7 @@ test('placement: a rule puts one range on one zone; the rest of the data may be 
   await cluster.close();
 });
 
-test('placement: a region that is read much is split, and its parts are read from different stores', async () => {
+test('placement: a read-hot region is split, and its parts are read from different stores', async () => {
   const cluster = await CalmCluster.start({
     seed: 2,
     pd: { 'schedule.hot-region-cache-hits-threshold': 2 },
@@ -92,7 +92,7 @@ test('placement: a region that is read much is split, and its parts are read fro
   await cluster.close();
 });
 
-test('placement: while PD is away, the stores of a granted range even out its leaders, and others stay', async () => {
+test('placement: while PD is down, the stores of a granted range balance its leaders, and other leaders stay', async () => {
   const cluster = await CalmCluster.start({
     seed: 3,
     // Only the stores move leaders.

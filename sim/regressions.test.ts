@@ -12,7 +12,7 @@ for (const { story, ...options } of REGRESSIONS) {
   });
 }
 
-test('simulator: two runs of one seed are the same', async () => {
+test('simulator: two runs of one seed are identical', async () => {
   const options = { scenario: 'mix', seed: 7, seconds: 10 } as const;
   const [first, second] = [await runOnce(options), await runOnce(options)];
   assert.ifError(first.failure);
@@ -20,7 +20,7 @@ test('simulator: two runs of one seed are the same', async () => {
   assert.equal(first.summary, second.summary);
 });
 
-test('simulator: it notices a lease that is too long, and writes that are acknowledged too early', async () => {
+test('simulator: detects a lease that is too long, and writes that are acknowledged too early', async () => {
   for (const name of ['lease-5s', 'ack-before-commit']) {
     const mutant = MUTANTS.find((one) => one.name === name) ?? assert.fail(name);
     assert.ok(await seedsUntilCaught(mutant, 20, 20), name);

@@ -14,28 +14,28 @@ export const REGRESSIONS: readonly Regression[] = [
     seed: 1,
     seconds: 20,
     story:
-      'a compare-and-swap read while its store led, waited for the disk while others led, and wrote when its store led again: a lost update',
+      'a compare-and-swap read while its store was the leader, waited for the disk while another store led, and wrote when its store led again: a lost update',
   },
   {
     scenario: 'storms',
     seed: 300029,
     seconds: 20,
     story:
-      'after a kill the raft log took a last batch from the page cache, synced the empty segment behind it instead, and a power cut lost what was acknowledged since',
+      'after a kill, the raft log recovered a last batch from the page cache but synced the empty segment after it, and a power loss then lost later acknowledged writes',
   },
   {
     scenario: 'members',
     seed: 810076,
     seconds: 20,
     story:
-      'two stores were drained at once and handed the lead of their regions to each other for ever, so that no learner came: a fault of our operators, not of the product',
+      'two stores were drained at once and endlessly transferred leadership to each other, so no learner was added: a bug in the simulated operators, not in the product',
   },
   {
     scenario: 'handover',
     seed: 2000005,
     seconds: 20,
     story:
-      'the lead went to a member that was to be demoted while the end of the joint state was under way: it led as a learner, gave up, and for an election timeout the region had no leader; a commit was given up, its locks stayed',
+      'leadership moved to a peer that was being demoted while the joint state was ending: it led as a learner and stepped down, the region had no leader for an election timeout, and an abandoned commit left its locks',
   },
   {
     scenario: 'bank',
@@ -49,21 +49,20 @@ export const REGRESSIONS: readonly Regression[] = [
     seed: 1000008,
     seconds: 20,
     story:
-      'a store ended while a slow disk held the chunk of a snapshot that it received: nobody waited for the write, and its file was left open',
+      'a store stopped while a slow disk was writing a chunk of a received snapshot: the write was not awaited, and its file stayed open',
   },
   {
     scenario: 'deadlocks',
     seed: 4000032,
     seconds: 20,
-    story:
-      'an engine closed its tables between two reads of one load, which opened its table again: a file stayed open',
+    story: 'an engine closed its SST files between two reads of one load, which reopened its file and leaked it',
   },
   {
     scenario: 'handover',
     seed: 3000069,
     seconds: 20,
     story:
-      'a prewrite waited for the disk while the lead went, and with it the locks in memory into a proposal: it answered that its lock was missing',
+      'a prewrite waited for the disk while a leader transfer moved the in-memory locks into a proposal, and then reported that its lock was missing',
   },
   {
     scenario: 'snapshots',
@@ -77,21 +76,21 @@ export const REGRESSIONS: readonly Regression[] = [
     seed: 16,
     seconds: 20,
     story:
-      'a new member voted before it had any data; its store started anew, found the tombstone of the member before it and removed the log with the vote: it voted again in the same term, and two led',
+      'a new peer voted before it had any data; its store restarted, found the tombstone of the previous peer and removed the log with the vote; the peer voted again in the same term, and two leaders were elected',
   },
   {
     scenario: 'merges',
     seed: 5014,
     seconds: 20,
     story:
-      'a snapshot of the same leader was on its way to a member when a merge was prepared: the log of that member began too late to carry it out',
+      'a snapshot from the same leader was in flight to a peer when a merge was prepared, so the log of that peer started too late to apply the merge',
   },
   {
     scenario: 'merges',
     seed: 40237,
     seconds: 20,
     story:
-      'a read of the log was answered with what had been read for an earlier, shorter question: a merge could have carried too little',
+      'a log read returned the result of an earlier, shorter request, so a merge could have carried too few entries',
   },
   {
     scenario: 'merge-handover',
@@ -104,47 +103,47 @@ export const REGRESSIONS: readonly Regression[] = [
     scenario: 'merge-handover',
     seed: 7500012,
     seconds: 20,
-    story: 'a pipelined lock was answered though a split was ahead of it in the log, behind which it was refused',
+    story: 'a pipelined lock was acknowledged although a split preceded it in the log and caused its rejection',
   },
   {
     scenario: 'merge-handover',
     seed: 7700010,
     seconds: 20,
-    story: 'the same behind the CommitMerge of a neighbour',
+    story: 'the same after the CommitMerge of a neighbor',
   },
   {
     scenario: 'merge-handover',
     seed: 77000001,
     seconds: 20,
     story:
-      'a prewrite was proposed behind a merge, which made it fail; the next merge took the locks of its region along, but not those that this prewrite was to replace',
+      'a prewrite was proposed after a merge, which made it fail; the next merge carried over the locks of its region, except those that this prewrite would have replaced',
   },
   {
     scenario: 'merge-cluster',
     seed: 78000002,
     seconds: 20,
     story:
-      'a replica refused its snapshot until another region of its store had caught up, and was offered it again and again before that region got one: both stayed behind',
+      'a replica rejected its snapshot until another region of its store had caught up, and was offered it repeatedly before that region got one, so both kept lagging',
   },
   {
     scenario: 'merge-logs',
     seed: 1596806896,
     seconds: 4,
     story:
-      'a log backup waited for ever for a transaction whose client was gone, as nobody read the key that it had locked',
+      'a log backup waited indefinitely for the transaction of a crashed client, because no reader encountered its lock',
   },
   {
     scenario: 'collector',
     seed: 7500015,
     seconds: 20,
-    story: 'a look for garbage opened its file again after the engine had closed it',
+    story: 'a garbage check reopened its file after the engine had closed it',
   },
   {
     scenario: 'merge-lists',
     seed: 13000007,
     seconds: 20,
     story:
-      'a merge moved a region while the leaders were read one after the other, and the simulator took what it had missed for lost: a fault of its own',
+      'a merge moved a region while the leaders were read sequentially, and the simulator reported the data that it missed as lost: a simulator bug',
   },
   {
     scenario: 'pd-members',
@@ -158,20 +157,21 @@ export const REGRESSIONS: readonly Regression[] = [
     seed: 2,
     seconds: 5,
     story:
-      'the answer to a single call did not fit the window of its client and waited for a word from it, which never came',
+      'the response to a unary call exceeded the flow-control window of its client, and waited for a frame that never came',
   },
   {
     scenario: 'full-disks',
     seed: 1200010,
     seconds: 20,
-    story: 'a region slept while a full follower got room, and its leader never sent that follower entries again',
+    story:
+      'a region hibernated while a full follower regained space, and its leader never sent that follower entries again',
   },
   {
     scenario: 'merge-coordinators',
     seed: 1300004,
     seconds: 20,
     story:
-      'a lock in memory went with its leader, another transaction committed the key, and our client locked it anew when it was read again: a lost update',
+      'an in-memory lock was lost with its leader, another transaction committed the key, and the Tessera client locked it again on the next read: a lost update',
   },
   {
     scenario: 'tables',

@@ -31,7 +31,7 @@ export const SCENARIOS = {
   },
   leases: {
     ...BASE,
-    about: 'leaders that are stopped or cut off while others elect; clocks that drift',
+    about: 'leaders are paused or partitioned while other peers hold elections, and clocks drift',
     stores: [3, 5],
     faultEveryMs: 2000,
     faults: { pause: 10, 'one-way': 5, isolate: 3, 'clock-rate': 3, 'clock-stall': 3, 'slow-link': 1 },
@@ -102,7 +102,7 @@ export const SCENARIOS = {
   guests: {
     ...BASE,
     about:
-      'stores of which some pass for TiKV: what they are sent is judged by its rules, and leases rest on longer promises',
+      'some stores pose as TiKV: messages to them are checked against its rules, and leases rest on longer promises',
     stores: [4, 6],
     faultEveryMs: 2500,
     faults: { isolate: 5, pause: 4, 'one-way': 2, kill: 3, crash: 2 },
@@ -112,7 +112,7 @@ export const SCENARIOS = {
   },
   storms: {
     ...BASE,
-    about: 'stores die by power cuts and kills, often several at once',
+    about: 'stores crash from power loss and kills, often several at once',
     faultEveryMs: 1800,
     faults: { crash: 4, 'crash-at': 8, kill: 6, storm: 4, 'slow-disk': 1 },
   },
@@ -133,7 +133,7 @@ export const SCENARIOS = {
   },
   members: {
     ...BASE,
-    about: 'members, leaders and ranges change all the time; stores join, drain, and are lost for good',
+    about: 'peers, leaders and ranges change continuously; stores join, drain and are permanently lost',
     stores: [4, 6],
     faultEveryMs: 2500,
     faults: { kill: 3, crash: 2, pause: 3, isolate: 3, partial: 2, lose: 1 },
@@ -142,7 +142,7 @@ export const SCENARIOS = {
   },
   transfers: {
     ...BASE,
-    about: 'leadership goes back and forth under swaps, stops and slow disks',
+    about: 'leadership moves back and forth during swaps, pauses and slow disk operations',
     faultEveryMs: 1200,
     faults: { 'slow-disk': 8, pause: 6, 'one-way': 2, 'slow-link': 2, partial: 1 },
     orderEveryMs: 60,
@@ -155,7 +155,7 @@ export const SCENARIOS = {
   },
   swaps: {
     ...SWAPPING,
-    about: 'swaps that read from slow disks while leadership goes away and comes back',
+    about: 'swaps read from slow disks while leadership is lost and regained',
     stores: [3, 4],
     faultEveryMs: 700,
     faults: { 'slow-disk': 10, pause: 1 },
@@ -172,8 +172,7 @@ export const SCENARIOS = {
   },
   begins: {
     ...LAGGING,
-    about:
-      'regions that begin by snapshot or split on stores that lose their power just then; streams that break at the very end',
+    about: 'stores lose power just as a snapshot or split creates a region, and streams break at the very end',
     faults: { 'cut-begin': 12, isolate: 5, pause: 2, crash: 2 },
     orderEveryMs: 200,
     orders: { members: 20, split: 3, transfer: 3 },
@@ -181,7 +180,7 @@ export const SCENARIOS = {
   },
   swings: {
     ...SWAPPING,
-    about: 'leaders that read slowly, hand over and lead again before their reads end, under swaps',
+    about: 'during swaps, leaders read slowly, and lose and regain leadership before their reads finish',
     stores: [3, 4],
     faultEveryMs: 3000,
     faults: { pause: 1, 'slow-disk': 1 },
@@ -191,7 +190,7 @@ export const SCENARIOS = {
   },
   seats: {
     ...BASE,
-    about: 'members and leaders change as fast as they can, and nothing fails: nobody is demoted while it leads',
+    about: 'peers and leaders change as fast as possible without faults, and no leader may be demoted',
     stores: [4, 5],
     faults: {},
     orderEveryMs: 12,
@@ -203,7 +202,7 @@ export const SCENARIOS = {
   'full-disks': {
     ...BASE,
     product: true,
-    about: 'the whole product on disks that fill up, are freed, and fill again, while processes die',
+    about: 'the whole product on disks that fill up, are freed, and fill again, while processes crash',
     faultEveryMs: 1200,
     faults: { 'disk-fills': 12, kill: 2, crash: 1, isolate: 1 },
     orderEveryMs: 1500,
@@ -215,7 +214,7 @@ export const SCENARIOS = {
   cluster: {
     ...BASE,
     product: true,
-    about: 'the whole product: PD, stores and our client over gRPC, under everything',
+    about: 'the whole product under all faults: PD, stores and the Tessera client over gRPC',
     faultEveryMs: 3000,
     faults: {
       crash: 4,
@@ -240,8 +239,8 @@ export const SCENARIOS = {
     mix: { swap: 30, get: 40, append: 15, list: 10, scan: 5 },
     delayMs: [1, 5, 20],
   },
-  bank: { ...TXN, load: 'bank', about: 'transactions: money goes round between accounts' },
-  ledger: { ...TXN, load: 'ledger', about: 'transactions: rows of a table, which stores count and add up' },
+  bank: { ...TXN, load: 'bank', about: 'transactions: transfers between bank accounts' },
+  ledger: { ...TXN, load: 'ledger', about: 'transactions: stores count and sum the rows of a table' },
   lists: { ...TXN, load: 'lists', about: 'transactions: lists that grow, judged as snapshots', orderEveryMs: 400 },
   coordinators: {
     ...TXN,
@@ -268,30 +267,29 @@ export const SCENARIOS = {
   feeds: {
     ...TXN,
     load: 'feeds',
-    about: 'transactions, and programs that follow them while regions split and move and everybody dies',
+    about: 'transactions and their watchers, while regions split and move and all processes crash',
     orderEveryMs: 500,
   },
   logs: {
     ...TXN,
     load: 'logs',
-    about: 'a log backup of transactions while regions split and move and everybody dies',
+    about: 'a log backup of transactions while regions split and move and all processes crash',
     orderEveryMs: 500,
   },
   caches: {
     ...TXN,
     load: 'caches',
-    about: 'API V1: copies of raw pairs, which watches keep fresh while regions split and move and stores die',
+    about: 'API V1: watches keep copies of raw data up to date while regions split and move and stores crash',
     orderEveryMs: 400,
     callEveryMs: 10,
   },
   ...TABLE_SCENARIOS,
-  modes: { ...TXN, load: 'modes', about: 'one history of transactions through every way to run them' },
+  modes: { ...TXN, load: 'modes', about: 'one transaction history in every commit mode' },
   versions: {
     ...BASE,
     product: true,
     apiVersion: 2,
-    about:
-      'API V2: raw pairs as versions, whose timestamps must not step back while leaders move and PD comes and goes',
+    about: 'API V2: the timestamps of raw versions must not decrease during leader transfers and PD restarts',
     faultEveryMs: 2500,
     faults: {
       crash: 2,

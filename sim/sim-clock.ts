@@ -34,7 +34,7 @@ export class MachineClock {
     return Math.floor(START_WALL_MS + this.#wallOffsetMs + this.monotonicMs());
   }
 
-  /** True milliseconds until the clock shows `localMs`, if nothing changes meanwhile. */
+  /** Returns the true milliseconds until the clock shows `localMs`, assuming that the clock is not adjusted. */
   untilMs(localMs: number): number {
     const standingMs = Math.max(0, this.#sinceMs - this.#scheduler.nowMs);
     return standingMs + Math.max(0, localMs - this.monotonicMs()) / this.#rate;

@@ -147,6 +147,6 @@ export class SimStore extends SimMachine {
     const { openFiles } = this.disk;
     if (openFiles.length > 0) return `store ${this.id} left files open: ${openFiles.join(' ')}`;
     if (process.timers !== 0) return `store ${this.id} left ${process.timers} timers`;
-    return this.#pending === 0 ? undefined : `store ${this.id} left ${this.#pending} calls without an answer`;
+    return this.#pending === 0 ? undefined : `store ${this.id} left ${this.#pending} calls without a response`;
   }
 }

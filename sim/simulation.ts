@@ -215,7 +215,7 @@ export abstract class Simulation<Store extends SimMachine & StoreView> {
    */
   protected machineFailed(machine: SimMachine, error: unknown, starts = false): void {
     const incarnation = machine.process;
-    if (isNoSpace(error) && !starts) this.fail(new CheckFailure('disk', `a full disk ended ${machine.label}`));
+    if (isNoSpace(error) && !starts) this.fail(new CheckFailure('disk', `a full disk terminated ${machine.label}`));
     this.trace.note(`${machine.label} stops: ${describeError(error)}`);
     const { disk } = machine;
     const broken = /\((ENOSPC|EIO)\)/.test(describeError(error));
@@ -332,7 +332,7 @@ export abstract class Simulation<Store extends SimMachine & StoreView> {
     };
     promise.then(done, done);
     await this.pass(LIVENESS_MS, () => settled);
-    if (!settled) throw new CheckFailure('liveness', 'something of the end takes for ever');
+    if (!settled) throw new CheckFailure('liveness', 'a step of the final phase never finishes');
     return await promise;
   }
 }

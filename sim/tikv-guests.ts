@@ -1,4 +1,6 @@
-/** What the stores that pose as TiKV (see `tikv-rules.ts`) do on their own, and what must work under their leadership. */
+/**
+ * What the stores that pose as TiKV (see `tikv-rules.ts`) do on their own, and what must work under their leadership.
+ */
 import { type Prng, utf8 } from '@tessera/base';
 import { CmdType, RaftCmdRequest, type RequestInit } from '@tessera/proto/raft_cmdpb';
 import { keyInRegion } from '@tessera/storage';
@@ -11,8 +13,8 @@ import { SPLIT_KEYS } from './workload.ts';
 const UNBOUNDED = new Uint8Array(0);
 
 /**
- * Makes a guest leader propose a write that TiKV rejects only when it applies it. The workload never hears of the write,
- * so its checks fail if any replica lets a part of it take effect.
+ * Makes a guest leader propose a write that TiKV rejects only when it applies it. The workload never hears of the
+ * write, so its checks fail if any replica lets a part of it take effect.
  */
 export function proposeRejectedWrite({ node, region: { id } }: Led, prng: Prng): void {
   if (!isGuest(node.id)) return;

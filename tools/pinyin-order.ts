@@ -1,6 +1,7 @@
 /**
- * `node tools/pinyin-order.ts ZH_XML`: writes the order of Chinese characters by which gb18030_chinese_ci sorts. ZH_XML is
- * `common/collation/zh.xml` of CLDR 24, whose order by pinyin MySQL took (npm's package `cldr` has it in version 2.0.1).
+ * `node tools/pinyin-order.ts ZH_XML`: writes the order of Chinese characters by which gb18030_chinese_ci sorts. ZH_XML
+ * is `common/collation/zh.xml` of CLDR 24, whose order by pinyin MySQL took (npm's package `cldr` has it in version
+ * 2.0.1).
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

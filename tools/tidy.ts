@@ -8,7 +8,9 @@ import { exists, filesMatching, isTest, readPackages, readText, sourceFiles } fr
 /** Assembled from fragments, so that this file does not violate its own rule. */
 const UNFINISHED = new RegExp(`\\b(${['TO' + 'DO', 'FIX' + 'ME', 'X'.repeat(3)].join('|')})\\b`);
 
-const OUTSIDE_THE_PRODUCT = /^(tools|tests|bench|sim|proto)\/|\.test\.ts$/;
+/** Paraphrases of standard terms. Character classes keep this file from violating its own rule. */
+const PARAPHRASES = /\b([a]new|[s]omebody|[w]hoever|for[ ](good|ever)|processor[ ]time|broken[ ]off|under[ ]way)\b/i;
+const USE_STANDARD_TERM = 'use the standard term; see the writing style in CONTRIBUTING.md';
 
 /** Lines that no file may have. */
 const FORBIDDEN: readonly { readonly pattern: RegExp; readonly why: string; readonly except?: RegExp }[] = [
@@ -28,15 +30,17 @@ const FORBIDDEN: readonly { readonly pattern: RegExp; readonly why: string; read
     why: 'ambient things come through the ports',
     except: /^(tools|tests|bench|examples)\/|\.test\.ts$/,
   },
+  { pattern: PARAPHRASES, why: USE_STANDARD_TERM },
   {
-    pattern: /\b(anew|dearer|mend(s|ed)?|somebody|whoever|for good|for ever|processor time|broken off|under way)\b/i,
-    why: 'use the standard term; see the writing style in CONTRIBUTING.md',
-    except: OUTSIDE_THE_PRODUCT,
+    pattern: /\b([d]earer|[m]end(s|ed)?)\b/i,
+    why: USE_STANDARD_TERM,
+    // These files have identifiers with such names.
+    except:
+      /^(bench\/macro\/threads|sim\/(cluster|product-cluster|sim-disk|simulation)|tests\/crash\/raft-log\.test)\.ts$/,
   },
   {
     pattern: /(\/\*\*|\|) (Of|And|Or) /,
     why: 'a description must be understandable on its own',
-    except: OUTSIDE_THE_PRODUCT,
   },
   { pattern: /@ts-(ignore|nocheck)/, why: 'fix the type, or say @ts-expect-error with the reason' },
   {

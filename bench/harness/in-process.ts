@@ -1,12 +1,12 @@
 /**
- * Measures synchronous work of this process: contenders take turns in short windows, so that a noisy neighbour
- * hits all of them alike, and each one's median window counts. Garbage collection is part of the CPU time.
+ * Measures synchronous work in this process. Contenders alternate in short windows, so that other load on the machine
+ * affects all of them equally, and the median window of each is reported. CPU time includes garbage collection.
  */
 import { type Figures, quantile, summary } from './row.ts';
 
 export interface Contender {
   readonly name: string;
-  /** Does `operations` operations once. */
+  /** Runs `operations` operations. */
   readonly run: () => void;
   readonly operations: number;
 }
@@ -18,7 +18,7 @@ export interface Windows {
 
 const DEFAULT_WINDOWS: Windows = { count: 15, ms: 100 };
 
-/** Figures in the order of `contenders`. */
+/** Returns the results in the order of `contenders`. */
 export function measureInTurns(contenders: readonly Contender[], windows: Windows = DEFAULT_WINDOWS): Figures[] {
   for (const contender of contenders) measureWindow(contender, windows.ms * 3);
   const taken: Figures[][] = contenders.map(() => []);

@@ -8,15 +8,15 @@ const SPLIT_AT_ONCE = 500;
 const REPLICATED_MS = 60_000;
 const LED_MS = 180_000;
 const BALANCED_MS = 300_000;
-/** Without a new leader for so long, they are balanced. */
+/** Leaders count as balanced when none has changed for this long. */
 const CALM_MS = 3000;
 
-/** Where a region begins. */
+/** Returns the start key of a region. */
 export function keyOf(region: number): string {
   return `region/${String(region).padStart(6, '0')}`;
 }
 
-/** Resolves when the cluster has {@link REGIONS} regions whose leaders have settled. Its stores need status ports. */
+/** Resolves when the cluster has {@link REGIONS} regions with stable leaders. The stores must have status ports. */
 export async function split(cluster: Cluster): Promise<void> {
   await cluster.replicated(cluster.stores.length, REPLICATED_MS);
   for (let from = 1; from < REGIONS; from += SPLIT_AT_ONCE) {
@@ -30,15 +30,15 @@ export async function split(cluster: Cluster): Promise<void> {
   await balanced(cluster);
 }
 
-/** Every region has had a leader. */
+/** Waits until every region has elected a leader. */
 async function led(cluster: Cluster): Promise<void> {
   for (const endMs = performance.now() + LED_MS; (await leadersBegun(cluster)) < REGIONS; ) {
-    if (performance.now() > endMs) throw new Error(`not all regions are led within ${LED_MS} ms`);
+    if (performance.now() > endMs) throw new Error(`some regions have no leader after ${LED_MS} ms`);
     await setTimeout(500);
   }
 }
 
-/** All regions begin with one leader's store; moving them costs more than the load. */
+/** Waits for leader balancing. All leaders start on one store, and moving them costs more than the workload. */
 async function balanced(cluster: Cluster): Promise<void> {
   const endMs = performance.now() + BALANCED_MS;
   for (let before = 0, now = await leadersBegun(cluster); now > before; now = await leadersBegun(cluster)) {
@@ -52,7 +52,7 @@ export function cpuOf(cluster: Cluster): number {
   return cluster.members.reduce((sum, { pid }) => sum + cpuUsOf(pid), 0);
 }
 
-/** Those that the placement driver's balance moves count, too. */
+/** Counts leader changes, including the transfers that PD makes for balancing. */
 export async function leadersBegun(cluster: Cluster): Promise<number> {
   let sum = 0;
   for (const { statusAddress } of cluster.stores) {

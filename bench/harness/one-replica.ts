@@ -6,7 +6,10 @@ import type { RaftKv, ReadGrant, RegionSnapshot, WriteListener } from '@tessera/
 
 export const TERM = 6;
 
-/** A region of one replica that applies at once; reads share a snapshot until a write, as those of a turn do. */
+/**
+ * A single-replica region that applies writes immediately. Reads share a snapshot until the next write, like the reads
+ * of one event-loop iteration in a store.
+ */
 export class OneReplica implements RaftKv {
   readonly engine: KvEngine;
   readonly #region = Object.assign(new metapb.Region(), { id: 2 });
@@ -49,7 +52,7 @@ export class OneReplica implements RaftKv {
   }
 
   write(_context: kvrpcpb.Context, batch: WriteBatch, listener: WriteListener): void {
-    // A snapshot that is left alive keeps every lock that was ever there.
+    // An open snapshot would retain every lock that was ever written.
     this.#shared?.data[Symbol.dispose]();
     this.#shared = undefined;
     this.engine.write(batch);

@@ -1,8 +1,8 @@
-/** Native modules that benches measure beside ours. They are large, so they are not among our dependencies. */
+/** Loads the native modules that benchmarks compare against. They are large, so they are not project dependencies. */
 import { createRequire } from 'node:module';
 import { join, resolve } from 'node:path';
 
-/** A module of `BENCH_PEERS`, a directory where it was installed, or of ours. */
+/** Loads a module from the directory `BENCH_PEERS`, or from the project's own dependencies. */
 export function peerModule(name: string): unknown {
   const peers = process.env['BENCH_PEERS'];
   const ours = join(import.meta.dirname, '../../packages/engine/index.js');

@@ -1,6 +1,7 @@
 /**
- * Three replicated stores in this process on the real disk, without sockets: raftstore, raft log and LSM engine with every sync.
- * Messages between stores are encoded and decoded as on a wire, and arrive in a later turn of the loop.
+ * Three replicated stores in this process, without sockets: raftstore, Raft log and LSM engine on the real disk, with
+ * every sync. Messages between stores are encoded and decoded as on the network, and arrive in a later event-loop
+ * iteration.
  */
 import { join } from 'node:path';
 import { must, silentLogger } from '@tessera/base';
@@ -32,7 +33,7 @@ interface Node {
   readonly raftLog: RaftLog;
 }
 
-/** Where a region is led, and by whom. */
+/** A region's leader and its store. */
 interface Led {
   readonly node: Node;
   readonly region: Region;
@@ -98,12 +99,12 @@ export class RaftCluster {
   async until(done: () => boolean): Promise<void> {
     const end = performance.now() + 120_000;
     while (!done()) {
-      if (performance.now() > end) throw new Error('the cluster does not come to rest');
+      if (performance.now() > end) throw new Error('the cluster did not become idle');
       await new Promise((resolve) => setTimeout(resolve, 5));
     }
   }
 
-  /** Splits until there are `count` regions, led evenly; region `i` of the result holds keys from `keyOf(i)` on. */
+  /** Splits into `count` regions with evenly spread leaders. Region `i` of the result starts at `keyOf(i)`. */
   async grow(count: number): Promise<number[]> {
     const ids = [1];
     while (ids.length < count) {
@@ -140,7 +141,9 @@ export class RaftCluster {
     return this.nodes.every(({ store }) => store.hibernation.awake.size === 0);
   }
 
-  /** `count` writes of one row each, `inFlight` at a time, round the regions; latencies in milliseconds. */
+  /**
+   * Makes `count` single-row writes, `inFlight` at a time, round-robin over the regions. Latencies are in milliseconds.
+   */
   async write(regions: readonly number[], count: number, inFlight: number, value: Uint8Array): Promise<number[]> {
     const targets = regions.map((id, i) => ({ ...must(this.led(id), 'a leader'), key: rowOf(i) }));
     const latencies: number[] = [];
@@ -175,12 +178,12 @@ export class RaftCluster {
   }
 }
 
-/** Where region `at` begins. */
+/** Returns the start key of region `at`. */
 function keyOf(at: number): Uint8Array {
   return Buffer.from(String(at).padStart(8, '0'));
 }
 
-/** A row in region `at`, as the engine has it. */
+/** Returns the engine key of a row in region `at`. */
 function rowOf(at: number): Uint8Array {
   return Buffer.from(`z${String(at).padStart(8, '0')}row`);
 }

@@ -1,6 +1,6 @@
 /**
- * What a bench hands back: one row a case, ours beside a peer measured in the same run. The shape is what
- * `npm run bench -- NAME --json` prints; row names are stable, so that results can be compared over time.
+ * Benchmark results: one row per case, comparing Tessera with a peer measured in the same run. `npm run bench -- NAME
+ * --json` prints this structure. Row names are stable, so that results can be compared over time.
  */
 export interface Figures {
   /** Microseconds of CPU per operation, user and system, all threads of the measured process. */
@@ -11,7 +11,7 @@ export interface Figures {
 }
 
 export interface Change {
-  /** Of the median pair: 1.5 is one and a half percent more. */
+  /** The change in the median pair: 1.5 means 1.5% more. */
   readonly percent: number;
   readonly low: number;
   readonly high: number;
@@ -22,13 +22,13 @@ export interface Row {
   readonly name: string;
   readonly ours: Figures;
   readonly peer: Figures & { readonly name: string };
-  /** CPU per operation of the peer over ours: above 1 we are cheaper. */
+  /** The peer's CPU time per operation divided by Tessera's. Above 1, Tessera is cheaper. */
   readonly ratio: number;
-  /** What ours cost more than the peer, where windows were taken in pairs. */
+  /** Tessera's extra cost relative to the peer, if windows were measured in pairs. */
   readonly cost?: Change;
 }
 
-/** A bench cannot run here: what is missing and how to get it. */
+/** The benchmark cannot run on this machine. The message says what is missing and how to install it. */
 export class BenchUnavailable extends Error {
   override name = 'BenchUnavailable';
 }
@@ -41,7 +41,7 @@ export function median(values: readonly number[]): number {
   return quantile(values, 0.5);
 }
 
-/** The value at rank `q` of `values`, 0 for none. */
+/** Returns the quantile `q` of `values`, or 0 if there are no values. */
 export function quantile(values: readonly number[], q: number): number {
   const sorted = Float64Array.from(values).sort();
   return sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * q))] ?? 0;

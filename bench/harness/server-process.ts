@@ -11,13 +11,13 @@ export interface ServerProcess {
   readonly pid: number;
   /** Microseconds of CPU used so far, user and system, all threads. */
   cpuUs(): number;
-  /** SIGTERM, SIGKILL when that does not help, then waits for the end. */
+  /** Sends SIGTERM, then SIGKILL if necessary, and waits for the process to exit. */
   stop(): Promise<void>;
-  /** SIGKILL, then waits for the end. */
+  /** Sends SIGKILL and waits for the process to exit. */
   kill(): Promise<void>;
 }
 
-/** Resolves with the first match of `ready` in the output; rejects with the output when the program ends before. */
+/** Resolves with the first match of `ready` in the output. Rejects with the output if the process exits first. */
 export async function startServer(
   program: string,
   args: readonly string[],
@@ -73,7 +73,7 @@ function stop(child: ChildProcess, signal: 'SIGTERM' | 'SIGKILL'): Promise<void>
   });
 }
 
-/** Microseconds of CPU that the threads of a process have used: `/proc/PID/stat` counts in steps that are longer than what an idle one does. */
+/** Returns the CPU time of a process's threads in microseconds. `/proc/PID/stat` is too coarse for an idle process. */
 export function cpuUsOf(pid: number): number {
   const threads = readdirSync(`/proc/${pid}/task`);
   return threads.reduce((sum, thread) => sum + Number(schedulerAccount(pid, thread).split(' ')[0]) / 1000, 0);
@@ -83,12 +83,15 @@ function schedulerAccount(pid: number, thread: string): string {
   try {
     return readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'utf8');
   } catch {
-    // It has ended since it was listed.
+    // The thread has exited since it was listed.
     return '0';
   }
 }
 
-/** Microseconds of CPU by the names of a process's threads, to the nanosecond (proc_pid_schedstat): clock ticks are coarse for a short window. */
+/**
+ * Returns a process's CPU time in microseconds by thread name, with nanosecond precision (proc_pid_schedstat). Clock
+ * ticks are too coarse for a short window.
+ */
 export function threadCpuUsOf(pid: number): Map<string, number> {
   const found = new Map<string, number>();
   for (const thread of readdirSync(`/proc/${pid}/task`)) {
@@ -97,13 +100,13 @@ export function threadCpuUsOf(pid: number): Map<string, number> {
       const [ns = '0'] = readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'utf8').split(' ');
       found.set(name, (found.get(name) ?? 0) + Number(ns) / 1000);
     } catch {
-      // It has ended.
+      // The thread has exited.
     }
   }
   return found;
 }
 
-/** A port that was free a moment ago, for programs that cannot be told to pick one. */
+/** Returns a port that was just free, for programs that cannot pick one themselves. */
 export function freePort(): Promise<number> {
   return new Promise((resolve, reject) => {
     const probe = createServer();

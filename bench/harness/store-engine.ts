@@ -1,4 +1,4 @@
-/** The engine of a store, with what was written in compacted tables and those in memory: what reads of a warm store meet. */
+/** A store's engine with all data in compacted, cached SST files, as in a warm store. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,13 +9,13 @@ import { createNodeEnv } from '@tessera/env/node';
 const ROOT = mkdtempSync(join(tmpdir(), 'tessera-bench-engine-'));
 process.on('exit', () => rmSync(ROOT, { recursive: true, force: true }));
 
-/** Gone with the process. */
+/** Creates a directory that is removed when the process exits. */
 export function temporaryDirectory(): string {
   return mkdtempSync(join(ROOT, 'engine-'));
 }
 
 export async function openStoreEngine(): Promise<LsmEngine> {
-  // Without helper threads an engine lends copies, as tests and the simulator want it.
+  // Without helper threads, the engine returns copies, which is the mode for tests and the simulator.
   const { disk, tasks, helpers } = createNodeEnv({ log: silentLogger });
   const options = {
     directory: temporaryDirectory(),
@@ -28,7 +28,7 @@ export async function openStoreEngine(): Promise<LsmEngine> {
   return await LsmEngine.open(options);
 }
 
-/** Brings what was filled in into tables and those into memory. */
+/** Compacts the written data into SST files and loads them into the cache. */
 export async function settle(engine: KvEngine): Promise<void> {
   if (!(engine instanceof LsmEngine)) return;
   await engine.flush();

@@ -1,12 +1,13 @@
 /**
  * `npm run build && npm run bench -- application [ROW...]`: the operations of a typical application on the embedded
- * database and on Node's SQLite (WAL, `synchronous = FULL`), with 100,000 keys and 100,000 rows. Each side runs in its own
- * process. It measures the built package, because loading TypeScript sources would dominate the start and the memory.
+ * database and on Node's SQLite (WAL, `synchronous = FULL`), with 100,000 keys and 100,000 rows. Each side runs in its
+ * own process. It measures the built package, because loading TypeScript sources would dominate the start and the
+ * memory.
  * `BENCH_MODULE` names the `embedded.js` of another build.
  *
  * Rows: `open` (milliseconds of CPU time since the process started), `load`, `get-1`, `get-64`, `scan20-1`, `update-1`,
- * `update-64`, `insert-rows`, `row-by-key`, `row-by-unique`, `rows20-by-index` (microseconds of CPU time per operation),
- * and `memory` (MiB resident at the end). The number after a hyphen counts concurrent callers.
+ * `update-64`, `insert-rows`, `row-by-key`, `row-by-unique`, `rows20-by-index` (microseconds of CPU time per
+ * operation), and `memory` (MiB resident at the end). The number after a hyphen counts concurrent callers.
  */
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

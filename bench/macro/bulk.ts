@@ -1,10 +1,14 @@
 /**
- * `npm run bench -- bulk`: many pairs at once into and out of an embedded database; CPU is of client, placement driver and store together, an
- * operation is a pair of 16 + 400 bytes that do not compress well. MiB a second of CPU are printed above the table.
+ * `npm run bench -- bulk`: bulk transfers into and out of an embedded database. CPU time covers the client, PD and the
+ * store. One operation is a key-value pair of 16 + 400 bytes that compresses poorly. MiB per CPU second are printed
+ * above the table.
  *
- * Rows: `import`: by tables, beside `batchPut`. `restore`: from a directory, beside the same. `backup`: to a directory, beside a scan of all pairs.
- * At the end gets are timed while a backup runs; `npm run bench -- bulk gets` does that alone. It wants two cores: one is the backup's.
- * `npm run bench -- bulk replicas` measures clusters of three stores, each a process: `import-3` with the same pairs, `import-3-text` with records.
+ * Rows: `import` (SST ingestion) and `restore` (from a directory) are compared with `batchPut`, and `backup` (to a
+ * directory) with a full scan.
+ * Finally, gets are timed during a backup; `npm run bench -- bulk gets` runs only that part. It needs two cores, one of
+ * them for the backup.
+ * `npm run bench -- bulk replicas` measures clusters of three store processes: `import-3` with the same data, and
+ * `import-3-text` with text records.
  */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
@@ -20,25 +24,25 @@ import type { LoadedRound } from './bulk/loading.ts';
 import { threeReplicas } from './bulk/replicas.ts';
 import { collect, env, keysOf, PAIR_BYTES, PAIRS, pairsOf, rangeOf, settle } from './bulk/rounds.ts';
 
-/** In the first ones V8 compiles what the others run. */
+/** Warm-up rounds, in which V8 compiles the code. */
 const WARM_UP = 4;
 const ROUNDS = 7;
-/** Without a backup, as long as one takes. */
+/** The length of a window without a backup, about as long as a backup takes. */
 const QUIET_MS = 1500;
 
 interface Contender {
   readonly name: string;
   readonly work: (round: number) => Promise<unknown>;
-  /** It writes: flushes and compactions follow. */
+  /** Whether the contender writes, and so causes flushes and compactions. */
   readonly settles?: boolean;
 }
 
-/** They take turns, because the machine is shared: the median of all rounds behind the first ones. */
+/** Alternates the contenders, because the machine is shared, and returns the median of the rounds after the warm-up. */
 async function measured(contenders: readonly Contender[]): Promise<Map<string, Figures>> {
   const rounds = contenders.map((): LoadedRound[] => []);
   for (let round = 0; round < WARM_UP + ROUNDS; round++) {
     for (const [i, { work, settles = false }] of contenders.entries()) {
-      // What the one before has left is not this one's.
+      // Do not charge this contender for the garbage of the previous one.
       collect();
       const startedMs = performance.now();
       const cpu = process.cpuUsage();
@@ -57,12 +61,12 @@ function figuresOf(name: string, rounds: readonly LoadedRound[]): Figures {
   const [ms, cpuUs] = [median('ms'), median('cpuUs')];
   const mib = (PAIRS * PAIR_BYTES) / 2 ** 20;
   console.log(
-    `${name}: ${Math.round((mib * 1e6) / cpuUs)} MiB a second of CPU, ${Math.round((PAIRS * 1e6) / cpuUs)} pairs`,
+    `${name}: ${Math.round((mib * 1e6) / cpuUs)} MiB per CPU second, ${Math.round((PAIRS * 1e6) / cpuUs)} pairs`,
   );
   return { cpuUsPerOp: cpuUs / PAIRS, opsPerSec: Math.round((PAIRS * 1000) / ms), p50Ms: ms, p99Ms: ms };
 }
 
-/** Two processes take turns: what they are is in `loading.ts`. */
+/** Alternates between two processes, which `loading.ts` describes. */
 async function measuredLoads(): Promise<Map<string, Figures>> {
   const ways = (['batchPut', 'tables'] as const).map((way) => {
     const rounds: LoadedRound[] = [];
@@ -87,7 +91,10 @@ async function measuredLoads(): Promise<Map<string, Figures>> {
   return new Map(ways.map(({ way, rounds }) => [way, figuresOf(way, rounds)]));
 }
 
-/** Prints how much longer gets take while `work` runs: one at a time, in the same process, in turn with a quiet while; medians, as in {@link measured}. */
+/**
+ * Prints how much slower sequential gets in this process become while `work` runs. Busy and idle windows alternate, and
+ * medians are reported as in {@link measured}.
+ */
 async function beside(db: Client, work: (round: number) => Promise<unknown>): Promise<void> {
   const p99Of = async (end: Promise<unknown>): Promise<number> => {
     const times: number[] = [];
@@ -115,7 +122,7 @@ async function beside(db: Client, work: (round: number) => Promise<unknown>): Pr
     busy.push(beside);
   }
   console.log(
-    `gets beside a backup: p99 ${quantile(busy, 0.5).toFixed(2)} ms, without ${quantile(idle, 0.5).toFixed(2)} ms`,
+    `gets during a backup: p99 ${quantile(busy, 0.5).toFixed(2)} ms, without ${quantile(idle, 0.5).toFixed(2)} ms`,
   );
 }
 

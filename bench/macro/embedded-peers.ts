@@ -1,9 +1,9 @@
 /**
- * `npm run bench -- embedded-peers`: the embedded database beside other databases inside a process. Pairs of 100 B; every write is on disk when
- * its call ends. SQLite is Node's own, LMDB is there where the optional package is; for level install `classic-level` somewhere and name the
- * directory: `BENCH_PEERS=DIRECTORY`.
+ * `npm run bench -- embedded-peers`: compares the embedded database with other in-process databases. Entries are 100 B,
+ * and every write is durable when its call returns. SQLite is built into Node, and LMDB is included if its optional
+ * package is installed. For LevelDB, install `classic-level` in any directory and set `BENCH_PEERS=DIRECTORY`.
  *
- * Rows, for each peer: `get-64`, `put-64`, `put-1`: so many calls in flight.
+ * Rows for each peer: `get-64`, `put-64` and `put-1`. The number is the count of calls in flight.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -64,7 +64,7 @@ async function lmdb(directory: string): Promise<Store> {
   return {
     name: 'lmdb',
     get: (name) => db.get(name),
-    // The first promise is for the commit, the second for the disk.
+    // The first promise resolves on commit, and the second when the data is on disk.
     put: (name, value) => db.put(name, value).then(() => db.flushed),
     close: () => db.close(),
   };

@@ -1,8 +1,9 @@
 /**
- * `npm run bench -- embedded`: the database inside this process; CPU is of client, placement driver and store together. The peer is the same over sockets. The time
- * to open is printed above the table.
+ * `npm run bench -- embedded`: the database inside this process. CPU time covers the client, PD and the store. The peer
+ * is the same setup over sockets. The time to open the database is printed above the table.
  *
- * Rows: `get-64`, `put-64`, `put-1`: raw pairs of 100 B, so many in flight. `txn-64`: a transaction of one key; `txn-2-64`: two keys read and written.
+ * Rows: `get-64`, `put-64` and `put-1` use raw entries of 100 B, with that many calls in flight. `txn-64` is a
+ * single-key transaction, and `txn-2-64` reads and writes two keys.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

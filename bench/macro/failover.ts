@@ -1,8 +1,9 @@
 /**
- * `npm run bench -- failover [ROW...]`: the store of a leader is lost; how long until its region takes writes again. Rows `kill` (SIGKILL),
- * `stop` (SIGSTOP) and `partition` (network namespaces: cut off from stores and placement driver). Row `pd`: the leading one of three members of the
- * placement driver is killed; how long until another gives a timestamp. The peer is the budget: 3 seconds.
- * p50 and p99 are median and worst of ten; the figures of CPU and rate mean nothing here.
+ * `npm run bench -- failover [ROW...]`: measures how long a region is unavailable for writes after its leader's store
+ * fails. Rows: `kill` (SIGKILL), `stop` (SIGSTOP) and `partition` (network namespaces isolate the store from the other
+ * stores and PD). Row `pd` kills the leader of three PD members and measures the time until another member issues a
+ * timestamp. The peer is the budget of 3 seconds.
+ * p50 and p99 are the median and the worst of ten failures. The CPU and throughput columns are meaningless here.
  */
 import { join } from 'node:path';
 import { namespacesMissing } from '../../tests/interop/chaos/network.ts';

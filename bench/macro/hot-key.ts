@@ -1,10 +1,10 @@
 /**
- * `npm run bench -- hot-key [ROW...]`: a hundred writers raise one counter, each in one transaction of our client after
- * another, on the real program with three stores. What counts is that they take turns: `p99 ms` is at most five times
- * `p50 ms`, and the line above the table says how many commits the luckiest and the unluckiest writer got. The peer is the
- * same with a counter for each writer, which nobody has to wait for.
+ * `npm run bench -- hot-key [ROW...]`: 100 writers increment one counter in consecutive transactions, with the Tessera
+ * client and three store processes. The goal is fairness: `p99 ms` should be at most five times `p50 ms`. The line
+ * above the table shows the highest and the lowest commit count of any writer. The peer has one counter per writer, and
+ * so no contention.
  *
- * Rows: `pessimistic-100`: read for update, put; `optimistic-100`: read, put, and again after a conflict.
+ * Rows: `pessimistic-100` reads for update and puts; `optimistic-100` reads, puts and retries after a conflict.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

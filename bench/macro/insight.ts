@@ -1,15 +1,16 @@
 /**
- * `npm run bench -- insight [ROW...]`: what it costs that a cluster can be looked into. The cluster of `rawkv` and `txn`, three stores, is asked by turns
- * with and without what is measured; the processes stay the same. `BENCH_STORES=1`: one store.
+ * `npm run bench -- insight [ROW...]`: the overhead of observability. The three-store cluster of `rawkv` and `txn` runs
+ * alternately with and without the measured feature, in the same processes. `BENCH_STORES=1` uses one store.
  *
- *   details-get, details-1pc,              answers with and without `exec_details_v2`, in turns of 20 ms that the leader takes. CPU is the
- *   details-2pc, details-pessimistic       leader's for a request; `cost` is a share of that of the whole cluster
- *   profiles-raw-get, profiles-raw-put,    continuous CPU profiles and the counting of allocations in all servers, 60 times as often as usual.
- *   profiles-get, profiles-1pc,            `cost` is a 60th of the difference
- *   profiles-2pc, profiles-pessimistic
- *   both-get, both-1pc, ...                the sum of the two, where both were measured
+ * - details-get, details-1pc, details-2pc, details-pessimistic: responses with and without `exec_details_v2`. The
+ *   leader switches every 20 ms. CPU time is the leader's per request, and `cost` is relative to the whole cluster's.
+ * - profiles-raw-get, profiles-raw-put, profiles-get, profiles-1pc, profiles-2pc, profiles-pessimistic: continuous CPU
+ *   profiling and allocation sampling in all servers, at 60 times the usual frequency. `cost` is 1/60 of the
+ *   difference.
+ * - both-get, both-1pc and so on: the sum of the two, where both were measured.
  *
- * 64 operations in flight. `BENCH_PAIRS` sets another number of pairs. `cost` is the median of the pairs, with the interval in which it lies with 95 % certainty.
+ * There are 64 operations in flight. `BENCH_PAIRS` sets the number of window pairs. `cost` is the median of the pairs,
+ * with its 95% confidence interval.
  */
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -55,7 +56,7 @@ export async function run(wanted: readonly string[]): Promise<Row[]> {
   return [...rows, ...details.flatMap((one) => both(one, rows))];
 }
 
-/** The two are measured apart, so their errors add up as independent ones do. */
+/** The two costs are measured separately, so their errors are combined as independent errors. */
 function both(details: Row, rows: readonly Row[]): Row[] {
   const one = details.cost;
   const other = rows.find(({ name }) => name === details.name.replace('details-', 'profiles-'))?.cost;
@@ -75,7 +76,7 @@ async function group(measured: Measured, cases: readonly Case[]): Promise<Row[]>
   parts.defer(() => loader.stop());
   const turnsFile = join(directory, 'turns.json');
   const within = ['env', `NODE_OPTIONS=--import=${TOGGLES}`, `BENCH_TOGGLE=${measured}`, `BENCH_TURNS=${turnsFile}`];
-  // Without profiles of their own.
+  // Disables the built-in continuous profiling.
   const pdConfig = '[profiling]\nsize-limit = 0\n';
   const storeConfig = ONE_REGION + pdConfig;
   const places = Array.from({ length: 1 + STORES }, () => ({ host: '127.0.0.1', within }));
@@ -98,7 +99,7 @@ async function group(measured: Measured, cases: readonly Case[]): Promise<Row[]>
   return rows;
 }
 
-/** The leader takes turns by itself, in one long window. */
+/** The leader switches the feature on and off automatically during one long window. */
 async function measureDetails(
   { name, kind }: Case,
   pairs: number,
@@ -135,7 +136,7 @@ async function measureProfiles(
 ): Promise<Row> {
   const taken: { readonly with: Figures[]; readonly without: Figures[] } = { with: [], without: [] };
   for (let i = 0; i < pairs; i++) {
-    // What comes first may have a warmer or a colder machine: by turns.
+    // Alternate the order, because the machine may be warmer or colder for the first window.
     for (const which of i % 2 === 0 ? (['with', 'without'] as const) : (['without', 'with'] as const)) {
       await toggle.set(which === 'with');
       taken[which].push(await loader.window(ours, kind, SHAPE, PROFILES_WINDOW_MS));
@@ -146,10 +147,10 @@ async function measureProfiles(
   return { ...figures, cost: scaled(pairedChange(paired), 1 / PROFILES_TIMES) };
 }
 
-/** For the signal to arrive, and for a thread to start. */
+/** Time for the signal to arrive and for a thread to start. */
 const SETTLE_MS = 1500;
 
-/** What servers have been told to begin or to end. */
+/** A feature that is switched on and off in the servers by a signal. */
 class Toggle implements AsyncDisposable {
   readonly #pids: readonly number[];
   #isOn = false;
@@ -169,7 +170,7 @@ class Toggle implements AsyncDisposable {
     await new Promise((resolve) => setTimeout(resolve, SETTLE_MS));
   }
 
-  /** What still runs would keep the stores alive. */
+  /** A feature that is still running would keep the stores from exiting. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.set(false);
   }

@@ -1,11 +1,11 @@
 /**
- * `npm run bench -- large`: ten million records of 100 bytes (`BENCH_RECORDS`) that one store takes over its protocol, in batches of 500 and in no
- * order of keys, eight batches in flight; regions split as they grow. At 1, 3 and 10 million a line says what the store holds: memory, open files,
- * bytes on disk, regions.
+ * `npm run bench -- large`: writes ten million records of 100 bytes (`BENCH_RECORDS`) to one store over gRPC, in random
+ * key order, in batches of 500 with eight batches in flight. Regions split as they grow. At 1, 3 and 10 million records
+ * it prints the store's memory, open files, disk usage and region count.
  *
- * Row `put`: CPU of the store for a record, flushes and compactions included; row `get`: of single reads of random keys, 64 in flight, once the
- * compactions have ended; another line has the reads before that. The peer is the same at the first million. Among ten
- * million records nearly each read meets a block that no other has brought into the cache.
+ * Row `put` is the store's CPU time per record, including flushes and compactions. Row `get` measures point reads of
+ * random keys, 64 in flight, after compactions have finished; a separate line reports reads before that. The peer is
+ * the same measurement at one million records. With ten million, nearly every read misses the block cache.
  */
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -21,7 +21,7 @@ const MARKS = [MILLION, 3 * MILLION, 10 * MILLION, RECORDS].filter((mark) => mar
 const BATCH = 500;
 const BATCHES_IN_FLIGHT = 8;
 const READS = 50_000;
-/** Compactions have ended when helper threads use less of a core. */
+/** Compactions count as finished when the helper threads use less than this share of a core. */
 const RESTING_SHARE = 0.02;
 const REST_SECONDS_MAX = 180;
 const READERS = 64;
@@ -46,7 +46,7 @@ export async function run(): Promise<Row[]> {
       const regions = (await cluster.regions()).length;
       console.log(`${mark / MILLION} million records: ${holdings(pid, join(directory, 'store1'))}, ${regions} regions`);
       console.log(
-        `  reads at once: ${early.cpuUsPerOp.toFixed(1)} us, ${early.opsPerSec} a second, p99 ${early.p99Ms.toFixed(1)} ms; compactions end after ${seconds} s more`,
+        `  immediate reads: ${early.cpuUsPerOp.toFixed(1)} us, ${early.opsPerSec} per second, p99 ${early.p99Ms.toFixed(1)} ms; compactions finish ${seconds} s later`,
       );
       rows.push(row(`put-${mark / MILLION}m`, put, 'the first million', first.put));
       rows.push(row(`get-${mark / MILLION}m`, get, 'the first million', first.get));
@@ -59,7 +59,7 @@ export async function run(): Promise<Row[]> {
   }
 }
 
-/** The numbers below 2^24 in an order without neighbours: an odd factor is a bijection. */
+/** Scatters the numbers below 2^24. Multiplication by an odd factor is a bijection. */
 function keyOf(i: number): string {
   return `record/${(Math.imul(i, 0x9e3779b1) & 0xffffff).toString(16).padStart(6, '0')}/${i >>> 24}`;
 }
@@ -94,7 +94,7 @@ async function together(count: number, run: () => Promise<void>): Promise<void> 
   await Promise.all(Array.from({ length: count }, run));
 }
 
-/** Waits until compactions have ended: so many seconds. */
+/** Waits until compactions have finished and returns the elapsed seconds. */
 async function rest(pid: number): Promise<number> {
   for (let seconds = 0, last = helpersUs(pid); ; ) {
     await new Promise((resolve) => setTimeout(resolve, 1000));

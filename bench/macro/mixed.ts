@@ -1,14 +1,16 @@
 /**
- * `npm run bench -- mixed [ROW...]`: point gets (KvGet, on four connections, each a millisecond after the last) of one store whose other clients read a table of 100,000 rows, all of it,
- * again and again. The peer is an idle store while the same clients are as busy with another one: what is compared is what a store does to its gets,
- * and not that programs share the processors. What counts is `p99 ms`. The lines above the table say how many times that of the peer it is, how many
- * times that of an idle store on an idle machine, and how much of the time the store itself has waited for a processor. Where `taskset` is there the
- * store has a processor of its own, and for root the program that sends the gets comes before all others: else the kernel lets it wait for the clients
- * that read the table, some milliseconds at a time.
+ * `npm run bench -- mixed [ROW...]`: point gets (KvGet on four connections, with 1 ms between gets) on a store whose
+ * other clients repeatedly read a whole table of 100,000 rows. The peer is an idle store while the same clients load
+ * another store, so the comparison shows interference inside the store and not competition for CPUs. The relevant
+ * column is `p99 ms`. The lines above the table relate it to the peer and to an idle store on an idle machine, and show
+ * how long the store waited for a CPU.
  *
- *   sum-2, sum-8     two and eight clients that let the store sum a column under a condition
- *   scan-2, scan-8   two and eight clients that fetch all rows by KvScan
- *   backup-1, restore-1, import-1, export-1   a client that moves raw pairs of 416 bytes
+ * If `taskset` is available, the store gets its own CPU. When run as root, the process that sends the gets has the
+ * highest priority; otherwise the kernel makes it wait several milliseconds at a time for the scanning clients.
+ *
+ *   sum-2, sum-8     two and eight clients that push down a filtered sum of a column
+ *   scan-2, scan-8   two and eight clients that fetch all rows with KvScan
+ *   backup-1, restore-1, import-1, export-1   one client that transfers raw entries of 416 bytes
  */
 import { fork, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -20,7 +22,7 @@ import { Loader, startOurs } from './kv-load/contenders.ts';
 import type { Scanning } from './mixed/scanners.ts';
 
 const ROWS = ['sum-2', 'sum-8', 'scan-2', 'scan-8', 'backup-1', 'restore-1', 'import-1', 'export-1'] as const;
-/** Paced: without a pause they would leave the clients that read the table no processor. */
+/** The gets are paced, because otherwise they would starve the scanning clients of CPU. */
 const GETS = { connections: 4, inFlight: 1, valueBytes: 100, pauseMs: 1 };
 const WINDOWS = 5;
 const WINDOW_MS = 1500;
@@ -30,13 +32,13 @@ type Store = Awaited<ReturnType<typeof startOurs>>;
 
 const pdOf = ({ target }: Store): string => (target.kind === 'tikv' ? `127.0.0.1:${target.pdPort}` : '');
 
-/** Milliseconds that the main thread was ready and had no processor. */
+/** Returns how many milliseconds the main thread was runnable but waiting for a CPU. */
 function waitedMs(pid: number): number {
   const [, waitedNs] = readFileSync(`/proc/${pid}/task/${pid}/schedstat`, 'latin1').split(' ');
   return Number(waitedNs) / 1e6;
 }
 
-/** Puts all threads of a process on some processors; programs that it starts later stay there. */
+/** Pins all threads of a process to the given CPUs. Its future child processes inherit the affinity. */
 function pin(pid: number, processors: string): void {
   if (cpus().length > 1) spawnSync('taskset', ['-apc', processors, String(pid)]);
 }
@@ -55,7 +57,7 @@ export async function run(wanted: readonly string[]): Promise<Row[]> {
     stores.push(store);
   }
   const [store, other] = stores as [Store, Store];
-  // Its main thread alone: the collector's helpers would take turns of some milliseconds there.
+  // Pin only the main thread, because garbage collection threads would occupy that CPU for milliseconds at a time.
   spawnSync('taskset', ['-pc', '0', String(store.stores?.[0]?.pid)]);
   spawnSync('chrt', ['-a', '--rr', '-p', '1', String(loader.pid)]);
   const scanners = fork(join(import.meta.dirname, 'mixed/scanners.ts'));
@@ -93,7 +95,7 @@ export async function run(wanted: readonly string[]): Promise<Row[]> {
     const times = (figures: Figures): string => (ours.p99Ms / figures.p99Ms).toFixed(1);
     console.log(
       `${name}: p99 is ${times(peer)} times that of an idle store beside them, ${times(summary(alone))} times that of one on an idle machine; ` +
-        `the store waited ${((100 * waited) / (WINDOWS * WINDOW_MS)).toFixed(0)} % of the time for a processor; the table was read ${passes.toFixed(0)} times`,
+        `the store waited ${((100 * waited) / (WINDOWS * WINDOW_MS)).toFixed(0)} % of the time for a CPU; the table was read ${passes.toFixed(0)} times`,
     );
     rows.push(row(name, ours, 'an idle store beside them', peer));
   }

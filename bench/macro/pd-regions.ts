@@ -1,7 +1,8 @@
 /**
- * `npm run bench -- pd-regions [ROW...]`: a placement driver with many regions. Row `burst`: timestamps and lookups, one after the other,
- * while 50,000 regions report as fast as they can; the peer is the same while nobody reports. Row `million`: prints how long a placement
- * driver that was killed takes to serve a million regions again, and the memory it has then; takes some minutes.
+ * `npm run bench -- pd-regions [ROW...]`: PD with many regions. Row `burst` measures sequential timestamp requests and
+ * region lookups while 50,000 regions send heartbeats as fast as possible; the peer has no heartbeats. Row `million`
+ * takes several minutes. It prints how long a killed PD needs to serve a million regions again, and its memory usage at
+ * that point.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -20,11 +21,11 @@ const BURST = 50_000;
 const MILLION = 1_000_000;
 const WINDOWS = 5;
 const CALM_MS = 1000;
-/** Regions are stored a second after they changed. */
+/** PD persists a region one second after it changes. */
 const STORED_MS = 5000;
 
 interface Stores {
-  /** Has all regions report; resolves when they have. The first time they are new. */
+  /** Makes all regions send a heartbeat, and resolves when they have. The first call registers the regions. */
   report(): Promise<void>;
   stop(): void;
 }
@@ -40,13 +41,13 @@ function startStores(pd: string, count: number): Stores {
     report: async () => {
       if (isKnown) child.stdin?.write('\n');
       isKnown = true;
-      if ((await lines.next()).done === true) throw new Error('the stores have ended');
+      if ((await lines.next()).done === true) throw new Error('the store process has exited');
     },
     stop: () => child.kill(),
   };
 }
 
-/** Asks for a timestamp and a region in turn until `end`. */
+/** Alternately requests a timestamp and a region until `end`. */
 async function window(client: PdClient, pid: number, end: Promise<void>): Promise<Figures> {
   const latenciesMs: number[] = [];
   let isOver = false;
@@ -106,7 +107,7 @@ async function million(cluster: Cluster): Promise<void> {
   const [tookMs, cpuMs] = [performance.now() - startedMs, cpuUsOf(pd.pid) / 1000];
   const { count } = (await cluster.ask('regions/count')) as { readonly count: number };
   console.log(
-    `million: ${count} regions are served ${(tookMs / 1000).toFixed(1)} s after the start, which took ${(cpuMs / 1000).toFixed(1)} s of processor time; ${residentMib(pd.pid)} MiB`,
+    `million: ${count} regions are served ${(tookMs / 1000).toFixed(1)} s after the start, which took ${(cpuMs / 1000).toFixed(1)} s of CPU time; ${residentMib(pd.pid)} MiB`,
   );
 }
 

@@ -1,6 +1,7 @@
 /**
- * `npm run bench -- rawkv-engines [ROW...]`: the three-store rows of `rawkv` on the store's own engine, beside the same cluster on the engine in memory. Counted
- * is the CPU of all processes of a cluster. Durability costs no more than 1.3 times what memory does: ratios from 0.77 on.
+ * `npm run bench -- rawkv-engines [ROW...]`: the three-store rows of `rawkv` on the LSM engine, compared with the same
+ * cluster on the in-memory engine. CPU time covers all processes of a cluster. Durability should cost at most 1.3 times
+ * as much, which is a ratio of 0.77 or more.
  */
 import type { Row } from '../harness/row.ts';
 import { besideMemory, measure } from './kv-load/contenders.ts';

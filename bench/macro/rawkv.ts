@@ -1,11 +1,12 @@
 /**
- * `npm run bench -- rawkv [ROW...]`: raw get and put end to end beside etcd, one node against one, then three against three
- * (`-3`). Rows: `get-64`, `put-64-3`, `put-256-3-1k`, `get-64-3-batch` and so on: operations in flight, nodes, size of values
- * (100 bytes, or 1 KiB with `-1k`), `-batch` (also `-1k-batch`) through BatchCommands (etcd has no such thing: its calls stay unary).
+ * `npm run bench -- rawkv [ROW...]`: end-to-end raw gets and puts compared with etcd, on one node and on three (`-3`).
+ * Row names such as `get-64`, `put-64-3`, `put-256-3-1k` and `get-64-3-batch` give the operations in flight, the node
+ * count and the value size (100 bytes, or 1 KiB with `-1k`). `-batch` and `-1k-batch` use BatchCommands; etcd has no
+ * equivalent, so its calls stay unary.
  *
- * Each server is a process of its own; another process loads them in turn through the same client, 20,000 keys, four
- * connections to the leader. Counted is the CPU of all processes of a cluster (ours: stores and placement driver). All
- * writes are synced before they are answered, all reads are linearizable.
+ * Each server is a separate process. Another process loads the clusters alternately through the same client, with
+ * 20,000 keys and four connections to the leader. CPU time covers all processes of a cluster, including PD. All writes
+ * are synced before they are acknowledged, and all reads are linearizable.
  */
 import type { Row } from '../harness/row.ts';
 import { type Match, measure, peerKind, type Shape, withContenders } from './kv-load/contenders.ts';
@@ -34,7 +35,7 @@ const ONE: readonly Match[] = [
   match('put', 64, 1, ''),
   match('put', 64, 1, '-batch'),
 ];
-/** Sizes of values in turn, because each needs the keys filled anew. */
+/** Grouped by value size, because the keys must be rewritten for each size. */
 export const THREE: readonly Match[] = SUFFIXES.flatMap((suffix) =>
   [64, 256].flatMap((inFlight) => [match('put', inFlight, 3, suffix), match('get', inFlight, 3, suffix)]),
 );

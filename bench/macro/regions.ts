@@ -1,10 +1,11 @@
 /**
- * `npm run bench -- regions`: what regions cost that nobody uses, and what their number does to a write. Three stores in
- * this process (`harness/raft-cluster.ts`); figures are for one store.
+ * `npm run bench -- regions`: the cost of idle regions, and the effect of the region count on writes. It runs three
+ * stores in this process (`harness/raft-cluster.ts`) and reports figures per store.
  *
- * Rows `idle-1000`, `idle-10000`: CPU of a region and second; the peer is the same region kept awake (not for 10,000, which would take more
- * than a core). Rows `put-64-r1000`, `put-64-r10000`: writes of 100 B spread over all regions, 64 in flight, CPU of all three stores; the peer is
- * one region. CPU share and memory are printed above the table.
+ * Rows `idle-1000` and `idle-10000` are the CPU time per region and second. The peer is the same region without
+ * hibernation (not run with 10,000 regions, which would need more than a core). Rows `put-64-r1000` and `put-64-r10000`
+ * spread 100 B writes over all regions, 64 in flight, and count the CPU time of all three stores; the peer has one
+ * region. CPU share and memory are printed above the table.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -33,7 +34,7 @@ export async function run(): Promise<Row[]> {
       const share = (idle.cpuUsPerOp * count) / 10_000;
       const perRegion = (grown.heap - before.heap) / count / STORES / 1024;
       console.log(
-        `${count} regions asleep: ${share.toFixed(2)} % of a core and ${perRegion.toFixed(1)} KiB of heap a region, for one store; process of three stores: ${grown.rss.toFixed(0)} MiB`,
+        `${count} hibernated regions: ${share.toFixed(2)} % of a core and ${perRegion.toFixed(1)} KiB of heap per region, for one store; process of three stores: ${grown.rss.toFixed(0)} MiB`,
       );
       rows.push(row(`idle-${count}`, idle, 'kept awake', count === 1000 ? awake : NONE));
       const ours: Figures[] = [];

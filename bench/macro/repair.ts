@@ -1,5 +1,6 @@
 /**
- * `npm run bench -- repair [ROW...]`: a 64 MiB SST file of the leading store becomes corrupt while clients read and write.
+ * `npm run bench -- repair [ROW...]`: a 64 MiB SST file of the leading store becomes corrupt while clients read and
+ * write.
  * Row `bit` flips one bit, and row `file` overwrites the whole file with zeros. The result, in the p50 column, is the
  * time from the fault until the store has a complete copy again. It includes detection, by a client's read or by a
  * scrub that starts with the fault. The baseline is the budget of 60 seconds. A failed request or a wrong value fails

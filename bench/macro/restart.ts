@@ -1,10 +1,12 @@
 /**
- * `npm run bench -- restart`: how long a store takes after `kill -9` until it answers reads, with everything that was acknowledged. A placement driver and a store,
- * each a process; raw pairs of 1 KiB at random keys are written with batches of 100 in flight, a sample of them is remembered, and the store is killed in the
- * middle of it. Then it starts again and the whole sample is read. `BENCH_GIB`: how much is written (2), `BENCH_ROUNDS`: kills (2), the second after half as much again.
+ * `npm run bench -- restart`: the time from `kill -9` until a store serves reads again, with all acknowledged writes.
+ * PD and the store are separate processes. The benchmark writes raw 1 KiB values to random keys with batches of 100 in
+ * flight, records a sample, and kills the store during the writes. It then restarts the store and reads the whole
+ * sample. `BENCH_GIB` sets the amount written (default 2), and `BENCH_ROUNDS` the number of kills (default 2; the
+ * second comes after half as much data again).
  *
- * Row `restart`: p50 from the start of the process until `ready`, p99 until the first read; CPU of the process until then. The peer is the same store after a
- * clean stop, which leaves nothing to replay.
+ * In row `restart`, p50 is the time from process start to `ready`, p99 is the time to the first read, and CPU is the
+ * process's CPU time until then. The peer is the same store after a clean shutdown, which leaves nothing to replay.
  */
 import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -74,7 +76,7 @@ class Cluster implements AsyncDisposable {
 
 function valueAt(number: number, version: number): Buffer {
   const value = Buffer.alloc(VALUE_BYTES, 'v');
-  // Half of it does not compress, as real data.
+  // Half of the value is incompressible, like real data.
   new Prng(number * 31 + version).fill(value.subarray(0, VALUE_BYTES / 2));
   value.writeUInt32LE(version, 0);
   return value;
@@ -82,7 +84,10 @@ function valueAt(number: number, version: number): Buffer {
 
 const keyOf = (number: number): string => `key-${String(number).padStart(8, '0')}`;
 
-/** Writes until `bytes` are acknowledged; then calls `cut` with writes still under way. Remembers acknowledged versions of a sample. */
+/**
+ * Writes until `bytes` are acknowledged, then calls `cut` with writes still in flight. Records the acknowledged
+ * versions of a sample of keys.
+ */
 async function write(
   client: Client,
   bytes: number,
@@ -98,7 +103,7 @@ async function write(
       const numbers = Array.from({ length: BATCH }, () => random.int(0, KEYS));
       const pairs = new Map(numbers.map((number) => [keyOf(number), valueAt(number, version)]));
       const sampled = numbers.filter((number) => number % SAMPLE_EVERY === 0);
-      // Until it is acknowledged either value may be there.
+      // Until the write is acknowledged, the key may have either value.
       for (const number of sampled) sample.delete(number);
       try {
         await client.raw.batchPut([...pairs]);
@@ -135,7 +140,7 @@ async function restart(cluster: Cluster, sample: ReadonlyMap<number, number>): P
   const firstReadMs = performance.now() - startedMs;
   const cpuUs = server.cpuUs();
   for (let i = 0; i < entries.length; i += 64) await Promise.all(entries.slice(i, i + 64).map(check));
-  console.log(`${entries.length} sampled pairs are there`);
+  console.log(`${entries.length} sampled keys verified`);
   return { readyMs, firstReadMs, cpuUs };
 }
 

@@ -1,8 +1,10 @@
 /**
- * `npm run bench -- spread`: raw gets and puts, 64 in flight, on three stores, each request to any of 10,000 regions (`BENCH_REGIONS`). Most requests
- * find their region asleep and its lease over, and no two share an entry of raft. CPU of stores and placement driver.
+ * `npm run bench -- spread`: raw gets and puts on three stores, 64 in flight, each to any of 10,000 regions
+ * (`BENCH_REGIONS`). Most requests find their region hibernated and its lease expired, and no two share a Raft entry.
+ * CPU time covers the stores and PD.
  *
- * The peer is the same cluster with all requests in one region; with `BENCH_BESIDE=COMMIT` it is a cluster of that commit under the same load.
+ * The peer is the same cluster with all requests in one region. With `BENCH_BESIDE=COMMIT`, it is a cluster built from
+ * that commit under the same load.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -17,11 +19,11 @@ import { ONE_REGION } from './kv-load/contenders.ts';
 
 const IN_FLIGHT = 64;
 const VALUE = Buffer.alloc(100, 'v');
-/** The client learns the regions meanwhile, and V8 compiles. */
+/** During the warm-up, the client fills its region cache and V8 compiles the code. */
 const WARM_UP_MS = 20_000;
 const WINDOWS = 3;
 const WINDOW_MS = 5000;
-/** Before a window: the regions of the one before go to sleep. */
+/** The pause before a window, in which the regions of the previous window hibernate. */
 const REST_MS = 3000;
 const NO_MERGES = '[schedule]\nmerge-schedule-limit = 0\n';
 
@@ -30,7 +32,7 @@ type Verb = 'get' | 'put';
 interface Subject {
   readonly cluster: Cluster;
   readonly client: Client;
-  /** How many of them the load goes to. */
+  /** The number of regions that receive load. */
   readonly regions: number;
 }
 

@@ -1,9 +1,11 @@
 /**
- * `npm run bench -- starved`: three stores with 10,000 regions (`BENCH_REGIONS`) that 32 clients read and write, before, while and after busy loops
- * take the processors from them: two for each core, or `BENCH_LOOPS`. A cluster that mistakes its own delay for the silence of others elects leaders
- * without end then. So a line for every fifteen seconds tells how many leaders began, how long the slowest request took and how many failed.
+ * `npm run bench -- starved`: 32 clients read and write 10,000 regions (`BENCH_REGIONS`) on three stores before, during
+ * and after CPU starvation by busy loops (two per core, or `BENCH_LOOPS`). A cluster that mistakes its own delays for
+ * missed heartbeats would hold elections endlessly. Every 15 seconds, a line reports the leader changes, the slowest
+ * request and the number of failures.
  *
- * Rows `loops` and `after`: CPU of all processes of the cluster for a request, and its latency. The peer is the time before the loops.
+ * Rows `loops` and `after` give the whole cluster's CPU time per request and the latency. The peer is the period before
+ * the loops.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -17,7 +19,7 @@ import { type Figures, quantile, type Row, row, summary } from '../harness/row.t
 const LOOPS = Number(process.env['BENCH_LOOPS'] ?? 2 * availableParallelism());
 const STORES = 3;
 const CLIENTS = 32;
-/** Between an answer and the next request of a client: the loops are to be what takes the processors. */
+/** A client's pause between a response and its next request, so that the busy loops are what consumes the CPUs. */
 const PAUSE_MS = 20;
 const WINDOW_MS = 15_000;
 const WINDOWS = { before: 1, loops: 6, after: 3 };
@@ -103,7 +105,7 @@ async function watch(name: string, windows: number, cluster: Cluster, load: Load
     const trouble = failures.length === 0 ? '0 failed' : `${failures.length} failed, such as ${String(failures[0])}`;
     const begun = (await leadersBegun(cluster)) - leaders;
     console.log(
-      `${name}: ${figures.opsPerSec} requests a second, slowest ${slowest} s, ${trouble}; ${begun} leaders began; load average ${loadavg()[0]?.toFixed(0)}`,
+      `${name}: ${figures.opsPerSec} requests per second, slowest ${slowest} s, ${trouble}; ${begun} leader changes; load average ${loadavg()[0]?.toFixed(0)}`,
     );
   }
   return summary(all);

@@ -1,7 +1,8 @@
 /**
- * `npm run bench -- steady-writes`: puts in every second while flushes and compactions may write only 8 MiB a second (`BENCH_MIB_PER_SEC`), 64 writers that
- * always want more, values of 4 KiB on random keys, for 75 seconds (`BENCH_SECONDS`). Flow control should slow writers down to what the disk takes, and
- * never stop them. A line for each second is printed above the table; the peer is the first ten seconds, before the disk is behind.
+ * `npm run bench -- steady-writes`: write throughput per second while flushes and compactions are limited to 8 MiB/s
+ * (`BENCH_MIB_PER_SEC`). 64 unthrottled writers put 4 KiB values to random keys for 75 seconds (`BENCH_SECONDS`). Flow
+ * control should slow them to the disk's rate without ever stalling them. One line per second is printed above the
+ * table. The peer is the first ten seconds, before the disk falls behind.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

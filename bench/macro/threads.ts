@@ -1,16 +1,18 @@
 /**
- * `npm run bench -- threads`: one process with 2, 4 and 8 stores (`tessera store --threads N`), as far as the machine has cores, or as many as
- * `BENCH_THREADS=2,4` says. The peer is as many processes with a store each. Every store leads a region of its own and has a process that loads
- * it: 64 operations in flight, values of 100 bytes. Rows `get-2`, `put-2`: CPU of all threads for an operation.
+ * `npm run bench -- threads`: one process with 2, 4 and 8 stores (`tessera store --threads N`), limited by the number
+ * of cores or selected with `BENCH_THREADS=2,4`. The peer is the same number of single-store processes. Each store
+ * leads its own region and has its own load generator, with 64 operations in flight and 100-byte values. Rows such as
+ * `get-2` and `put-2` give the CPU time of all threads per operation.
  *
- * A store and its load have a core, and each further store with its load gets one more:
+ * Each store shares one core with its load generator:
  *
  *     one store   core 0: store 1, load 1
  *     two         core 0: store 1, load 1     core 1: store 2, load 2
  *
- * So what an operation costs more beside other stores is what they share: caches, memory, garbage collection, the kernel. The lines above the table
- * tell how much work n cores do by that, and, as Gunther's law of scaling has it (n / (1 + s (n - 1)), s being the shared part), how much more of them
- * would: the median of the rounds, and the worst quarter of them. A disk that all stores share shows in the time that a put waits (p50), not in its CPU.
+ * Any extra cost per operation therefore comes from what the stores share: caches, memory, garbage collection and the
+ * kernel. The lines above the table show the resulting speedup on n cores, and extrapolate it to more cores with
+ * Gunther's scalability law, n / (1 + s (n - 1)), where s is the shared fraction. They give the median and the worst
+ * quartile of the rounds. A shared disk shows in the latency of puts (p50), not in their CPU time.
  */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -26,17 +28,20 @@ const SHAPE = { connections: 4, inFlight: 16, valueBytes: 100 };
 const ROUNDS = 20;
 const WINDOW_MS = 500;
 const WARM_UP_WINDOW_MS = 1500;
-/** Of the CPU: above it V8 still compiles what runs often, which is no cost of operations. Collecting garbage takes less. */
+/**
+ * Above this share of CPU time, V8 is still compiling hot code, which is not a cost of the operations. Garbage
+ * collection stays below it.
+ */
 const COMPILING_SHARE_MAX = 0.06;
 const WARM_UP_WINDOWS_MIN = 3;
 const WARM_UP_WINDOWS_MAX = 14;
 const PLACED_MS = 60_000;
 const VERBS = ['get', 'put'] as const;
 const PD = 'placement driver';
-/** Foretold where there are fewer cores. */
+/** Core counts to extrapolate to on smaller machines. */
 const MANY = [4, 8, 16];
 
-/** Regions stay as they are. */
+/** Disables the scheduling of regions. */
 const PD_CONFIG = `[schedule]
 leader-schedule-limit = 0
 region-schedule-limit = 0
@@ -45,7 +50,10 @@ merge-schedule-limit = 0
 [replication]
 max-replicas = 1
 `;
-/** A store that has given a region away flushes soon after. All do so, or some would answer from tables and others, for less, from memtables. */
+/**
+ * A store flushes soon after a region moves away. Make all stores flush, or some would read from SST files and others,
+ * more cheaply, from memtables.
+ */
 const STORE_CONFIG = `[storage]
 flush-interval = "2s"
 [split]
@@ -72,9 +80,9 @@ async function compare(stores: number): Promise<Row[]> {
     for (const host of hosts) await host.warmUp(verb);
     const windows: Figures[][] = hosts.map(() => []);
     for (let round = 0; round < ROUNDS; round++) {
-      // Cores of a virtual machine differ.
+      // The cores of a virtual machine differ in speed.
       one.pin(Math.floor(round / 2) % stores);
-      // Each follows each of the others equally often.
+      // Each contender follows each of the other two equally often.
       const order = round % 2 === 0 ? [0, 1, 2] : [0, 2, 1];
       for (const i of order) windows[i]?.push(await must(hosts[i], 'three hosts').window(verb, WINDOW_MS));
     }
@@ -87,7 +95,7 @@ async function compare(stores: number): Promise<Row[]> {
   return rows;
 }
 
-/** Compares windows that were taken next to each other, which a busy neighbour hits alike. */
+/** Compares adjacent windows, which other load on the machine affects equally. */
 function tell(name: string, stores: number, one: readonly Figures[], all: readonly Figures[]): void {
   const dearer = all.map(({ cpuUsPerOp }, i) => cpuUsPerOp / must(one[i], 'a window of each round').cpuUsPerOp);
   const speedup = (cores: number, quarter: number): string => {
@@ -111,7 +119,7 @@ class Host implements AsyncDisposable {
   #pd!: Program;
   readonly #stores: Program[] = [];
   #pdPort = 0;
-  /** CPU microseconds of an operation in the last window, by the names of threads. */
+  /** CPU microseconds per operation in the last window, by thread name. */
   #parts = new Map<string, number>();
 
   private constructor(processes: number, threads: number) {
@@ -170,7 +178,7 @@ class Host implements AsyncDisposable {
     await Promise.all(this.#loads((loader, contender) => loader.fill(contender, 'tikv-put', SHAPE)));
   }
 
-  /** Store i and its load share core `first + i`; helper threads go where there is room. */
+  /** Store i and its load generator share core `first + i`. Helper threads run on any free core. */
   pin(first = 0): void {
     const loops = this.#stores.flatMap(({ child: { pid = -1 } }) =>
       this.#threads === 1 ? [pid] : storeThreads(pid, this.#threads),
@@ -182,7 +190,7 @@ class Host implements AsyncDisposable {
     }
   }
 
-  /** A region for each store: cut at the prefixes of the loads, and moved there. */
+  /** Gives each store a region, by splitting at the workload prefixes and moving the regions. */
   async #place(stores: readonly number[]): Promise<void> {
     const cuts = stores.map((_, i) => Buffer.from(prefixOf(i)).toString('hex').toUpperCase());
     const endMs = performance.now() + PLACED_MS;
@@ -200,7 +208,7 @@ class Host implements AsyncDisposable {
       }
       if (placed === stores.length) return;
     }
-    throw new Error('the regions did not come to their stores');
+    throw new Error('the regions did not move to their stores');
   }
 
   async #regions(): Promise<readonly { id: number; start_key: string; leader?: { store_id?: number } }[]> {
@@ -209,7 +217,7 @@ class Host implements AsyncDisposable {
     return (regions as { id: number; start_key: string }[]).toSorted((a, b) => (a.start_key < b.start_key ? -1 : 1));
   }
 
-  /** Refused while another one is under way: the caller asks again. */
+  /** Adds an operator. PD rejects it while another is in progress, and the caller then retries. */
   async #order(operator: object): Promise<void> {
     const body = JSON.stringify(operator);
     await (await fetch(`http://127.0.0.1:${this.#pdPort}/pd/api/v1/operators`, { method: 'POST', body })).text();
@@ -239,7 +247,7 @@ class Host implements AsyncDisposable {
     }
   }
 
-  /** CPU of all stores for an operation; rates are of all together. */
+  /** Returns the CPU time of all stores per operation, and their combined throughput. */
   async window(verb: (typeof VERBS)[number], ms: number): Promise<Figures> {
     const before = this.#cpu();
     const each = await Promise.all(this.#loads((loader, to) => loader.window(to, `tikv-${verb}`, SHAPE, ms)));
@@ -273,7 +281,7 @@ class Host implements AsyncDisposable {
   }
 }
 
-/** The first threads that a process starts, in their order. */
+/** Returns the first threads that a process started, in start order. */
 function storeThreads(pid: number, count: number): number[] {
   const threads = readdirSync(`/proc/${pid}/task`)
     .map(Number)

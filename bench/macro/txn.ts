@@ -1,17 +1,18 @@
 /**
- * `npm run bench -- txn [ROW...]`: transactions on three stores beside etcd's Txn (compare, then put) on three nodes. Rows, with 64
- * and 256 in flight:
+ * `npm run bench -- txn [ROW...]`: transactions on three stores, compared with etcd's Txn (compare, then put) on three
+ * nodes. Rows, with 64 and 256 in flight:
  *
- *   get-64-3                   a point get of the newest version            beside a linearizable Range
- *   1pc-64-3                   one key, one phase                           beside a Txn of one key
- *   2pc-64-3                   two keys, prewrite and commit                beside a Txn of two keys
- *   async-64-3                 two keys, async commit                       beside a Txn of two keys
- *   pessimistic-64-3           lock (kept in memory), prewrite, commit      beside a Txn of one key
- *   pessimistic-64-3-written   the same with locks that go through raft     beside a Txn of one key
- *   pessimistic-64-3-locks     both beside each other: CPU of a transaction, latencies of the lock request alone
+ *   get-64-3                   a point get of the latest version            against a linearizable Range
+ *   1pc-64-3                   one key, one phase                           against a Txn of one key
+ *   2pc-64-3                   two keys, prewrite and commit                against a Txn of two keys
+ *   async-64-3                 two keys, async commit                       against a Txn of two keys
+ *   pessimistic-64-3           in-memory lock, prewrite, commit             against a Txn of one key
+ *   pessimistic-64-3-written   the same with locks replicated by Raft       against a Txn of one key
+ *   pessimistic-64-3-locks     the two lock modes: CPU time per transaction, latency of the lock request only
  *
- * The last three are measured together, in windows of one cluster in turn; `pessimistic-64-3` names all of them. And `1pc-1-3`, `1pc-8-3`: writers
- * that are too few to wait for one another. Timestamps come from the placement driver, whose CPU counts. 100 byte values; the rest as in `rawkv`.
+ * The last three are measured together, in alternating windows on one cluster; `pessimistic-64-3` selects all of them.
+ * `1pc-1-3` and `1pc-8-3` have too few writers to queue. Timestamps come from PD, whose CPU time is included. Values
+ * are 100 bytes, and everything else is as in `rawkv`.
  */
 import type { Row } from '../harness/row.ts';
 import { type Match, measure, measureLocks, peerKind, withContenders } from './kv-load/contenders.ts';

@@ -1,7 +1,7 @@
 /**
- * `npm run bench -- watch`: one store of 1,000 regions, into which another process writes 10,000 keys a second, all of them followed by a watch.
- * CPU is what the store and the placement driver need more for each change than in windows without the watch, which are the peer's. Latencies are
- * from the timestamp of the commit until the program has the change, in the order of commits.
+ * `npm run bench -- watch`: another process writes 10,000 keys per second to one store with 1,000 regions, and a watch
+ * covers all of them. CPU time is the extra cost per change in the store and PD, relative to windows without the watch
+ * (the peer). Latency runs from the commit timestamp until the application receives the change, in commit order.
  */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
@@ -16,9 +16,9 @@ import { regionKey, type Writing } from './watch/writer.ts';
 
 const REGIONS = 1000;
 const KEYS_PER_SECOND = 10_000;
-/** Flushes and collections of garbage fall into one window or another: few say little. */
+/** Flushes and garbage collections hit arbitrary windows, so many windows are needed. */
 const WINDOWS = 13;
-/** V8 compiles in them. */
+/** V8 compiles the code during these windows. */
 const WARM_UP_WINDOWS = 1;
 const WINDOW_MS = 6000;
 
@@ -60,7 +60,7 @@ export async function run(): Promise<Row[]> {
         if (change.kind !== 'gap') lags.push(Date.now() - Number(change.commitTs >> 18n));
       }
     })();
-    // Until all regions are followed.
+    // Wait until the watch covers all regions.
     const began = await watch.startTs;
     while (BigInt(watch.token ?? 0) <= began) await new Promise((resolve) => setTimeout(resolve, 50));
     const done = await write(WINDOW_MS);
@@ -72,7 +72,7 @@ export async function run(): Promise<Row[]> {
   }
   const extras = followed.map((cpuUs, i) => cpuUs - (alone[i] ?? 0));
   console.log(
-    `${Math.round(median(rates))} keys a second; a change costs the store ${median(extras).toFixed(1)} us more when it is followed (${Math.min(...extras).toFixed(1)} to ${Math.max(...extras).toFixed(1)})`,
+    `${Math.round(median(rates))} keys per second; a watched change costs the store ${median(extras).toFixed(1)} us more (${Math.min(...extras).toFixed(1)} to ${Math.max(...extras).toFixed(1)})`,
   );
   const figures = (cpuUsPerOp: number, of: readonly number[]): Figures => ({
     cpuUsPerOp,

@@ -1,6 +1,7 @@
 /**
- * `npm run bench -- write-gap [ROW...]`: the longest gap in writes when one of three stores fails, on real processes and
- * through the client. A row is a fault and a number of regions, such as `kill-12` or `pause-10000` (`BENCH_REGIONS`).
+ * `npm run bench -- write-gap [ROW...]`: the longest gap in writes when one of three stores fails, on real processes
+ * and through the client. A row is a fault and a number of regions, such as `kill-12` or `pause-10000`
+ * (`BENCH_REGIONS`).
  * `kill` or `12` selects several rows.
  *
  *   kill        SIGKILL

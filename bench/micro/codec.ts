@@ -1,10 +1,11 @@
 /**
- * `npm run bench -- codec`: BatchCommands of N raw requests, our generated code beside protobufjs.
+ * `npm run bench -- codec`: BatchCommands messages of N raw requests, comparing Tessera's generated code with
+ * protobufjs.
  *
- * A store decodes requests and encodes responses, a client the other way round; one operation is one sub-request.
- * The peer is the code that protobufjs compiles from the same .proto files (`Type#setup`), which is what its
- * `pbjs -t static` writes to a file. Ours encodes into a reused Writer as the transport does; protobufjs allocates
- * the result, which is what its API offers. Both sides must agree on every byte before anything is measured.
+ * A store decodes requests and encodes responses, and a client does the reverse. One operation is one sub-request. The
+ * peer is the code that protobufjs compiles from the same .proto files (`Type#setup`), which is what `pbjs -t static`
+ * writes to a file. Tessera encodes into a reused Writer, as its transport does; the protobufjs API allocates the
+ * result. Both must produce identical bytes before anything is measured.
  */
 import { equal } from 'node:assert/strict';
 import { Writer } from '@tessera/proto';
@@ -70,7 +71,7 @@ function encodeRow(name: string, count: number, codec: Codec, message: object, p
 }
 
 function compare(name: string, count: number, ours: () => unknown, theirs: () => unknown): Row {
-  // Many messages between two looks at the clock, which costs as much as a small message.
+  // Process many messages between clock readings, because a reading costs as much as a small message.
   const repeats = Math.ceil(1024 / count);
   const contender = (who: string, work: () => unknown): Contender => ({
     name: who,
@@ -84,7 +85,7 @@ function compare(name: string, count: number, ours: () => unknown, theirs: () =>
 }
 
 function must<T>(value: T | undefined): T {
-  if (value === undefined) throw new Error('measured fewer contenders than asked');
+  if (value === undefined) throw new Error('measured fewer contenders than requested');
   return value;
 }
 

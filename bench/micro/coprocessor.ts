@@ -1,7 +1,7 @@
 /**
- * `npm run bench -- coprocessor`: a plan over 100,000 rows (an integer key, two integers, a text of 20 bytes), beside reading all rows by
- * KvScan and evaluating them in the client. An operation is a row that is read. The lines above the table say what plain loops over the same columns
- * take when these are in memory.
+ * `npm run bench -- coprocessor`: a plan over 100,000 rows (an integer key, two integers and a 20-byte string),
+ * compared with fetching all rows by KvScan and evaluating them in the client. One operation is one row read. The lines
+ * above the table show the cost of plain loops over the same columns in memory.
  *
  *   count     SELECT COUNT(*)
  *   sum       SELECT SUM(a) WHERE b < 50           half of the rows
@@ -22,13 +22,13 @@ import { openStoreEngine, settle } from '../harness/store-engine.ts';
 
 const ROWS = 100_000;
 const BATCH = 1000;
-/** What a scan reads at once: its answer comes within the call. */
+/** The number of rows that a scan returns synchronously. */
 const PAGE = 250;
 const TABLE = 7;
 const GROUPS = 100;
 const READ_TS = 1000n;
 const INT = { tp: 8 };
-/** A row of format 2 with the columns 2 and 3, four bytes each, and 4, the text. */
+/** The header of a row in format 2. Columns 2 and 3 have four bytes each, and column 4 is the string. */
 const HEADER = [128, 0, 3, 0, 0, 0, 2, 3, 4, 4, 0, 8, 0, 28, 0];
 const VALUES_AT = HEADER.length;
 
@@ -86,7 +86,7 @@ interface Query {
   readonly name: string;
   readonly steps: readonly tipb.ExecutorInit[];
   readonly outputs: readonly number[];
-  /** The same in plain code over the columns a and b. */
+  /** Evaluates the same query in plain code over columns a and b. */
   evaluate(a: Int32Array, b: Int32Array): unknown;
 }
 
@@ -140,7 +140,7 @@ function decode<Init, Q>(type: { encode(init: Init): Uint8Array; decode(bytes: U
 
 async function openStorage(): Promise<{ txn: TxnStorage; kv: OneReplica }> {
   const kv = new OneReplica(await openStoreEngine());
-  // Time stands still, so that no read waits for a turn of the loop.
+  // The clock is frozen, so that no read yields to the event loop.
   const clock = { wallMs: () => Date.now(), monotonicMs: () => 0, setTimer: () => ({ cancel() {} }) };
   const tasks = { defer: (task: () => void) => queueMicrotask(task) };
   const txn = new TxnStorage({
@@ -168,7 +168,7 @@ function fill(txn: TxnStorage): void {
   }
 }
 
-/** All rows through messages, and the columns out of them. */
+/** Fetches all rows through encoded messages and extracts the columns. */
 function scanAll(txn: TxnStorage): { a: Int32Array; b: Int32Array } {
   const [a, b] = [new Int32Array(ROWS), new Int32Array(ROWS)];
   let rows = 0;
@@ -195,7 +195,7 @@ export async function run(wanted: readonly string[]): Promise<Row[]> {
   const { txn, kv } = await openStorage();
   fill(txn);
   await settle(kv.engine);
-  // What reads share is a snapshot of before.
+  // The snapshot that reads share is stale until the next write.
   kv.write(new kvrpcpb.Context(), new WriteBatch(16), { written: () => undefined });
   const queries = QUERIES.filter(({ name }) => wanted.length === 0 || wanted.includes(name));
   return queries.map(({ name, steps, outputs, evaluate }) => {

@@ -1,11 +1,13 @@
 /**
- * `npm run bench -- engine-background`: a million keys (`BENCH_KEYS=10000000` for more) of 28 bytes with values of 100 in random order, with flushes and
- * leveled compactions all the time, beside db_bench of rocksdb-tools with the same sizes of memtable, tables and levels, no log, no compression.
+ * `npm run bench -- engine-background`: writes a million 28-byte keys (`BENCH_KEYS=10000000` for more) with 100-byte
+ * values in random order, with continuous flushes and leveled compactions. The peer is db_bench from rocksdb-tools with
+ * the same memtable, SST file and level sizes, without WAL or compression.
  *
- *   fill-random         CPU of the whole process for one key, all background work included; p50/p99 of a batch of 100
- *   flush-compaction    CPU of the helpers for one MiB that they write; the rate is MiB a second of such CPU
- * Above the table: write and space amplification of both, delays of our loop, and the peak memory of our process, up to six memtables and
- * otherwise threads and their buffers. How far it is goes to stderr.
+ *   fill-random         process CPU time per key, including background work; p50/p99 per batch of 100
+ *   flush-compaction    helper thread CPU time per MiB written; the rate is MiB per second of that CPU time
+ *
+ * Printed above the table: write and space amplification of both engines, and Tessera's event-loop lag and peak memory
+ * (up to six memtables, plus threads and their buffers). Progress goes to stderr.
  */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -38,7 +40,7 @@ export async function run(): Promise<Row[]> {
   return fillBoth(Number(process.env['BENCH_KEYS'] ?? 1_000_000), '');
 }
 
-/** Rows of one size; `suffix` ends their names. */
+/** Returns the rows for one data size. `suffix` is appended to their names. */
 export function fillBoth(keys: number, suffix: string): Row[] {
   const root = mkdtempSync(join(tmpdir(), 'tessera-bench-background-'));
   try {
@@ -75,7 +77,7 @@ function fillOurs(directory: string, keys: number): Filled {
   const [peak, start] = [found.peakRssMib.toFixed(0), found.startRssMib.toFixed(0)];
   const memtables = (6 * FILL.memtableBytes) / MIB;
   console.log(`${keys} keys, ours: peak RSS ${peak} MiB, ${start} before; memtables up to ${memtables} of it`);
-  console.log(`${keys} keys, ours: delays of the loop, p99 ${found.loopP99Ms.toFixed(1)} ms`);
+  console.log(`${keys} keys, ours: event-loop lag, p99 ${found.loopP99Ms.toFixed(1)} ms`);
   return {
     ...found,
     fill: figures(found.cpuUs, found.batchP50Ms, found.batchP99Ms),
@@ -106,7 +108,7 @@ function native(directory: string, keys: number): Filled {
   ];
   console.error(`  native: ${keys} keys`);
   const fill = nativeRun([`--benchmarks=fillrandom,${SETTLE}`, ...options]);
-  // Of the whole run: write rate (13), wall time (14) and CPU time (15) of flushes and compactions; sizes are rounded to 0.1 GB.
+  // Totals for flushes and compactions: write rate (13), wall time (14) and CPU time (15). Sizes are rounded to 0.1 GB.
   const sums = [...fill.output.matchAll(/^ Sum .*$/gm)].map(([line]) => line.trim().split(/\s+/));
   const sum = sums.filter((cells) => cells.length > 15 && Number(cells[14]) > 0).at(-1);
   if (sum === undefined) throw new BenchUnavailable('db_bench prints no statistics');

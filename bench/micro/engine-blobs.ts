@@ -1,8 +1,11 @@
 /**
- * `npm run bench -- engine-blobs`: what value separation saves. Values of 1, 16 and 32 KiB are loaded once and then overwritten at random, with blob files and
- * without, everything else alike: CPU of the whole process for one update, flushes, compactions and collection of garbage until nothing is due included.
- * Memtable and levels are small against the data, as they are in a store: three levels below level 0 (`BENCH_LIVE_MIB` for other amounts of data, `BENCH_SIZES=32` for one size).
- * Write and space amplification are printed above the table. TiKV says of Titan: 1.7 times the updates at 1 KiB, 5.9 at 32 KiB.
+ * `npm run bench -- engine-blobs`: the benefit of value separation. Values of 1, 16 and 32 KiB are loaded once and then
+ * overwritten at random, with and without blob files. The result is the process's CPU time per update, including all
+ * resulting flushes, compactions and blob garbage collection.
+ * As in a store, the memtable and levels are small relative to the data, which fills three levels below L0.
+ * `BENCH_LIVE_MIB` sets the amount of data, and `BENCH_SIZES=32` selects one value size.
+ * Write and space amplification are printed above the table. TiKV reports for Titan 1.7 times the update throughput at
+ * 1 KiB, and 5.9 times at 32 KiB.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -86,7 +89,7 @@ async function updates(valueBytes: number, blobs: LsmOptions['blobs'] & object):
   }
 }
 
-/** As many writes as there are keys; waits where flow control would. */
+/** Makes as many writes as there are keys, and waits where flow control would. */
 async function write(engine: LsmEngine, keys: number, next: (i: number) => number, value: Uint8Array): Promise<void> {
   const perBatch = Math.max(1, Math.floor(BATCH_BYTES / value.length));
   const batch = new WriteBatch();
@@ -96,7 +99,7 @@ async function write(engine: LsmEngine, keys: number, next: (i: number) => numbe
     batch.clear();
     for (let j = 0; j < perBatch && i < keys; j++, i++) {
       view.setUint32(8, next(i));
-      // Nothing that compresses or repeats over versions.
+      // Keep values incompressible and different between versions.
       new DataView(value.buffer).setUint32(0, i);
       batch.put(CF.default, key, value);
     }

@@ -1,7 +1,8 @@
 /**
- * `npm run bench -- engine-deletions`: a scan of ten rows behind deleted ones (`BENCH_KEYS`, 400,000 by default), beside the same scan when there was never
- * anything before them. Rows: a deleted range and single deletions, each right after the deletion, with nothing of the tables in memory, again when they are flushed, and
- * when compactions are over. What the deletions themselves take, and the bytes that are left on disk, are printed above the table.
+ * `npm run bench -- engine-deletions`: a scan of ten rows that follow deleted rows (`BENCH_KEYS`, 400,000 by default),
+ * compared with the same scan without any deleted rows. The rows cover a range deletion and point deletions:
+ * immediately afterwards with a cold cache, after the flush, and after compactions. The duration of the deletions and
+ * the remaining disk usage are printed above the table.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

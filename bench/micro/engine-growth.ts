@@ -1,6 +1,7 @@
 /**
- * `npm run bench -- engine-growth`: how the cost of `engine-background` grows with the data. `BENCH_SIZES=1000000,3000000,10000000,30000000` for more: 30 million
- * keys need about 10 GB of disk and eight minutes of CPU. Figures of a size are printed as soon as they are there.
+ * `npm run bench -- engine-growth`: how the cost of `engine-background` grows with the data. For more sizes, set
+ * `BENCH_SIZES=1000000,3000000,10000000,30000000`; 30 million keys need about 10 GB of disk and eight CPU minutes. The
+ * results for each size are printed as soon as they are available.
  */
 import type { Row } from '../harness/row.ts';
 import { fillBoth } from './engine-background.ts';

@@ -1,18 +1,23 @@
 /**
- * `npm run bench -- engine [SHAPE...]`: the LSM engine beside native RocksDB (`db_bench`), the RocksDB binding and LMDB, each in processes of its own, one
- * after the other. Rows are named OPERATION-SHAPE-PEER (`100b` has no shape in its names); what a peer lacks is left out. Shapes:
+ * `npm run bench -- engine [SHAPE...]`: compares the LSM engine with native RocksDB (`db_bench`), the RocksDB binding
+ * and LMDB, one after the other in separate processes. Rows are named OPERATION-SHAPE-PEER (the shape is omitted for
+ * `100b`). Operations that a peer lacks are skipped. Shapes:
  *
- *   100b                     300,000 keys of 28 bytes, values of 100
- *   16b 1k 16k 256k          other values, 37 MiB; with `-blob` (from 1k on) ours and RocksDB separate the values
- *   churn-100b ... -16k-blob small memtables, every key overwritten three times at random: CPU of a write with all flushes and compactions (by
- *                            compiled code; `firstPassUs` includes the start of threads and the compilers),
- *                            write and space amplification, peak memory beside what was configured
- *   large-100b ... -256k-blob  ten million keys (`BENCH_KEYS`) or 2 GiB (`BENCH_MIB`), whichever is less: the rows of 100b, writes with all flushes and
- *                            compactions, amplification and memory; several minutes of CPU a shape and subject
+ * - 100b: 300,000 keys of 28 bytes with 100-byte values.
+ * - 16b, 1k, 16k, 256k: other value sizes, 37 MiB in total. With `-blob` (1k and above), Tessera and RocksDB use value
+ *   separation.
+ * - churn-100b to churn-16k-blob: small memtables, and every key is overwritten three times at random. Reports the CPU
+ *   time per write with all flushes and compactions, write and space amplification, and peak memory against the
+ *   configured limit. CPU time is for compiled code; `firstPassUs` includes thread startup and compilation.
+ * - large-100b to large-256k-blob: ten million keys (`BENCH_KEYS`) or 2 GiB (`BENCH_MIB`), whichever is less. Reports
+ *   the rows of 100b, writes with all flushes and compactions, amplification and memory. Takes several CPU minutes per
+ *   shape and subject.
  *
- * Without names: 100b and churn-100b, a minute of CPU; `all`: what is not large; `large`: all of those. `BENCH_ROUNDS`: alternating rounds, medians are shown (1). `BENCH_SUBJECTS=native`: only these
- * peers of native, binding, lmdb. The binding: `npm install --prefix DIR @nxtedition/rocksdb` and `BENCH_PEERS=DIR` (LMDB there too, or ours). `get-cold`: a cache of a quarter of the data, files in the page cache.
- * How far it is goes to stderr.
+ * The default is 100b and churn-100b, about one CPU minute. `all` selects every shape except the large ones, and
+ * `large` selects those. `BENCH_ROUNDS` sets the number of alternating rounds, whose medians are shown (default 1).
+ * `BENCH_SUBJECTS=native` selects peers among native, binding and lmdb. For the binding, run `npm install --prefix DIR
+ * @nxtedition/rocksdb` and set `BENCH_PEERS=DIR`; LMDB is loaded from there or from the project. `get-cold` uses a
+ * cache of a quarter of the data, with the files in the page cache. Progress goes to stderr.
  */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -48,7 +53,7 @@ function measure(shape: Shape, root: string): Row[] {
   const rounds = Number(process.env['BENCH_ROUNDS'] ?? 1);
   const wanted = (process.env['BENCH_SUBJECTS'] ?? PEERS.map(([suffix]) => suffix).join()).split(',');
   const found = new Map<string, Measured[]>();
-  // A process that runs new code for the first time compiles it, and takes 30 MiB for that: not what is asked here.
+  // Fill the compile cache first. Compiling new code takes 30 MiB, which would distort the memory figure.
   if (shape.kind === 'churn') runIn(root, 'ours', shape);
   for (let round = 0; round < rounds; round++) {
     for (const subject of ['ours', ...wanted]) {
@@ -77,10 +82,10 @@ function runIn(root: string, subject: string, shape: Shape): Measured | undefine
   }
 }
 
-/** Undefined where the subject is not installed. */
+/** Returns undefined if the subject is not installed. */
 function inProcess(subject: string, shape: Shape, directory: string): Measured | undefined {
   const script = join(import.meta.dirname, 'engine/measure.ts');
-  // As the program itself has it: type stripping alone takes 20 MB a thread.
+  // Use a compile cache as the server does, because type stripping alone takes 20 MB per thread.
   const env = { ...process.env, NODE_COMPILE_CACHE: join(tmpdir(), 'tessera-bench-compiled') };
   const child = spawnSync(process.execPath, ['--expose-gc', script, subject, shape.name, directory], {
     encoding: 'utf8',

@@ -1,12 +1,13 @@
 /**
- * `npm run bench -- feed`: what a store does for one change that somebody follows, from the applied entry to the encoded event: decoding,
- * the table of locks, reading what was replaced, encoding. One operation is one committed key: its prewrite and its commit.
+ * `npm run bench -- feed`: a store's cost per watched change, from the applied entry to the encoded event. This covers
+ * decoding, lock tracking, reading the old value and encoding. One operation is one committed key, with its prewrite
+ * and its commit.
  *
- *   values      the subscriber wants what was replaced
- *   changes     it does not
- *   idle        a region without changes is told once more that all is settled; one operation is one region
+ *   values      the subscriber requests old values
+ *   changes     the subscriber does not request old values
+ *   idle        the resolved timestamp of an unchanged region advances; one operation is one region
  *
- * The peer is the write of the same entries to an engine in memory.
+ * The peer writes the same entries to an in-memory engine.
  */
 import {
   encodeLockRecord,
@@ -26,7 +27,7 @@ import { type Row, row } from '../harness/row.ts';
 import { openStoreEngine, settle } from '../harness/store-engine.ts';
 
 const KEYS = 10_000;
-/** Of one entry: those that were written in one turn. */
+/** The number of keys per Raft entry, which batches the writes of one event-loop iteration. */
 const ENTRY_KEYS = 50;
 const ENTRIES = 20;
 const IDLE_REGIONS = 1000;

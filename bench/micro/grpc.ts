@@ -1,12 +1,13 @@
 /**
- * `npm run bench -- grpc`: what a gRPC server costs, ours beside @grpc/grpc-js.
+ * `npm run bench -- grpc`: the cost of Tessera's gRPC server compared with @grpc/grpc-js.
  *
- * Two server processes answer RawGet with a constant value of 100 bytes, alone and in BatchCommands streams; a third
- * process, our client, loads them in turn in short windows. Counted is the CPU of the server process. Both servers
- * decode the request and encode the response: ours with its generated code, the peer with protobufjs.
+ * Two server processes respond to RawGet with a constant 100-byte value, in unary calls and in BatchCommands streams. A
+ * third process loads them alternately in short windows with Tessera's client. Only the server's CPU time is counted.
+ * Both servers decode the request and encode the response: Tessera with its generated code, and the peer with
+ * protobufjs.
  *
- * `unary-64` and `batch-32` (eight frames of 32 in flight, one operation is one sub-request) use one connection,
- * `unary-64-c4` spreads the 64 calls over four, as client-go does.
+ * `unary-64` and `batch-32` (eight messages of 32 in flight; one operation is one sub-request) use one connection.
+ * `unary-64-c4` spreads the 64 calls over four connections, as client-go does.
  */
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,7 +1,7 @@
 /**
- * `npm run bench -- heartbeat`: what a placement driver does for a region heartbeat that says nothing new but traffic, from its bytes to the
- * end of its handling, without a network. The regions report in no order. Rows: with 10,000 and 100,000 regions; the peer is the same with
- * the processor's caches swept after every 64 heartbeats, as if the process had just been woken.
+ * `npm run bench -- heartbeat`: PD's cost of decoding and handling a region heartbeat in which only the traffic
+ * statistics changed, without a network. Regions report in random order. The rows use 10,000 and 100,000 regions. The
+ * peer evicts the CPU caches after every 64 heartbeats, as if the process had just woken up.
  */
 import { silentLogger } from '@tessera/base';
 import { createNodeEnv } from '@tessera/env/node';
@@ -39,7 +39,7 @@ function heartbeats(clusterId: bigint, count: number, round: number): Uint8Array
   });
 }
 
-/** Always the same order, which has nothing to do with that of the keys. */
+/** Returns a deterministic order that is unrelated to key order. */
 function shuffled<T>(items: T[]): T[] {
   let seed = 1;
   for (let i = items.length - 1; i > 0; i--) {

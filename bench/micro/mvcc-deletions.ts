@@ -1,7 +1,8 @@
 /**
- * `npm run bench -- mvcc-deletions`: a KvScan of ten rows behind deleted ones (`BENCH_KEYS`, 400,000 by default), on the engine of a store without network and
- * replication, beside the same scan when nothing was deleted. Rows: the first scan after the deletions, which passes all of them in slices, the next
- * ones, and those after garbage collection.
+ * `npm run bench -- mvcc-deletions`: a KvScan of ten rows that follow deleted rows (`BENCH_KEYS`, 400,000 by default),
+ * compared with the same scan without deletions. It uses a store's engine without network or replication. The rows
+ * cover the first scan after the deletions, which iterates over all of them in time slices, the subsequent scans, and
+ * scans after garbage collection.
  */
 import { silentLogger } from '@tessera/base';
 import { encodeWriteRecord, txnDataKey, versionedKey, WRITE_DEFAULTS } from '@tessera/codec';
@@ -51,7 +52,7 @@ class World {
     return world;
   }
 
-  /** What commits of single keys leave behind. */
+  /** Writes the records that single-key commits produce. */
   async commit(from: number, to: number, kind: 'put' | 'delete', ts: bigint): Promise<void> {
     const shortValue = kind === 'put' ? VALUE : undefined;
     const record = encodeWriteRecord({ ...WRITE_DEFAULTS, kind, startTs: ts - 1n, shortValue }).slice();

@@ -1,13 +1,13 @@
 /**
- * `npm run bench -- mvcc`: transactional reads and writes of a store without network and replication, beside raw ones on the same
- * engine in memory: what MVCC, locks and the scheduler cost.
+ * `npm run bench -- mvcc`: the cost of MVCC, locks and the scheduler. It compares transactional and raw operations on
+ * the same in-memory engine, without network or replication.
  *
- *   get       KvGet of a hot key with a short value                         beside RawGet
- *   scan-N    a row of KvScan where every key has N versions, newest read   beside a row of RawScan
- *   1pc       one-phase commit of one key                                   beside RawPut
- *   lock      pessimistic lock, kept in memory, and its rollback            beside RawPut
+ *   get       KvGet of a hot key with a short value                           against RawGet
+ *   scan-N    one row of KvScan, reading the latest of N versions per key     against one row of RawScan
+ *   1pc       one-phase commit of one key                                     against RawPut
+ *   lock      an in-memory pessimistic lock and its rollback                  against RawPut
  *
- * `BENCH_ENGINE=lsm`: both on the store's engine, reads from compacted tables in the block cache.
+ * With `BENCH_ENGINE=lsm`, both use the LSM engine and read compacted SST files from the block cache.
  */
 import { silentLogger, utf8 } from '@tessera/base';
 import { type KvEngine, MemoryEngine } from '@tessera/engine';
@@ -18,7 +18,7 @@ import { type Figures, type Row, row, summary } from '../harness/row.ts';
 import { openStoreEngine, settle } from '../harness/store-engine.ts';
 
 const KEYS = 10_000;
-/** What a scan reads at once: its answer comes within the call. */
+/** The number of rows that a scan returns synchronously. */
 const SCAN_ROWS = 250;
 const WINDOWS = 7;
 const WINDOW_MS = 250;
@@ -53,7 +53,7 @@ interface World {
 const keyOf = (i: number): Uint8Array => utf8(`user${String(i).padStart(12, '0')}`);
 const VALUE = new Uint8Array(100).fill(118);
 
-/** By the row that runs; closed when it is done. */
+/** The engines that the current row opened. They are closed when it finishes. */
 const opened: KvEngine[] = [];
 
 async function openEngine(): Promise<KvEngine> {
@@ -65,7 +65,7 @@ async function openEngine(): Promise<KvEngine> {
 
 async function world(): Promise<World> {
   const [kv, rawKv] = [new OneReplica(await openEngine()), new OneReplica(await openEngine())];
-  // Time stands still, so that no read waits for a turn of the loop.
+  // The clock is frozen, so that no read yields to the event loop.
   const clock = { wallMs: () => Date.now(), monotonicMs: () => 0, setTimer: () => ({ cancel() {} }) };
   const tasks = { defer: (task: () => void) => queueMicrotask(task) };
   const options = { clock, tasks, log: silentLogger, api: 'V1', maxKeySizeBytes: 8192 } as const;
@@ -102,12 +102,12 @@ async function fill(w: World, count: number, versions: number): Promise<void> {
     w.raw.put(decode(kvrpcpb.RawPutRequest, { key: keyOf(i), value: VALUE }), w.sink);
   }
   for (const engine of w.engines) await settle(engine);
-  // One write each: what reads share is a snapshot of before.
+  // Write once to each, because the snapshot that reads share is stale until the next write.
   put(w, [keyOf(0)]);
   w.raw.put(decode(kvrpcpb.RawPutRequest, { key: keyOf(0), value: VALUE }), w.sink);
 }
 
-/** An operation counts as `weight` of them. */
+/** One side of a comparison. Each call counts as `weight` operations. */
 interface Side {
   readonly weight: number;
   run(i: number): void;

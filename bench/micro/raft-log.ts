@@ -1,9 +1,9 @@
 /**
- * `npm run bench -- raft-log`: appending and syncing, our raft log beside the least a program could do: writing the
- * same bytes to a preallocated file and syncing it, through the same disk port.
+ * `npm run bench -- raft-log`: appending to and syncing the Raft log, compared with the lower bound of writing the same
+ * bytes to a preallocated file and syncing it through the same disk port.
  *
- * One operation is one batch made durable: entries of four regions, 4, 64 or 1024 KiB in all. The log also indexes,
- * checksums, compacts and recycles its segments meanwhile. Both sides have one batch in flight. Row `append-N`.
+ * One operation is one durable batch with entries of four regions, 4, 64 or 1024 KiB in total (rows `append-N`). The
+ * Raft log also indexes, checksums, compacts and recycles its segments. Both sides have one batch in flight.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -17,9 +17,9 @@ const REGIONS = 4;
 const ENTRIES_PER_REGION = 4;
 /** Small enough to recycle often within a bench, large enough for any batch. */
 const SEGMENT_BYTES = 16 << 20;
-/** Of each region: what a store keeps between two cuts, at these sizes. */
+/** The entries retained per region, which is what a store keeps between two log compactions at these sizes. */
 const KEPT_ENTRIES = 16;
-/** Appended before measuring: until segments are used again, as in a store that has run for a while. */
+/** Enough data that segments are being recycled before the measurement, as in a long-running store. */
 const WARM_UP_BYTES = 8 * SEGMENT_BYTES;
 const WINDOWS = 9;
 const WINDOW_MS = 300;

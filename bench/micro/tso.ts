@@ -1,9 +1,9 @@
 /**
- * `npm run bench -- tso`: timestamps from a placement driver of one member and from one of three, each member a process of its own. CPU
- * is that of all members.
+ * `npm run bench -- tso`: timestamp allocation by a single PD member, compared with three members (the peer). Each
+ * member is a separate process, and CPU time covers all members.
  *
- * Rows: `batch-10000`: each of four clients asks for 10,000 at a time, as busy transactional clients do; `batch-1000`: fewer at a time;
- * `single`: one client with one request in flight. The peer are three members.
+ * Rows: in `batch-10000`, each of four clients requests 10,000 timestamps at a time, as busy transactional clients do.
+ * `batch-1000` uses smaller batches, and `single` is one client with one request in flight.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -29,7 +29,7 @@ interface Subject {
   readonly clients: readonly PdClient[];
 }
 
-/** One client, for a window: `batch` callers at a time, as if so many transactions began at once. */
+/** Runs one client for one window with `batch` concurrent callers, as if that many transactions began at once. */
 async function ask(client: PdClient, batch: number, untilMs: number, latenciesMs: number[]): Promise<number> {
   let count = 0;
   let last = 0n;

@@ -1,4 +1,6 @@
-/** The data of an issue tracker: issues in a table, sessions and inboxes in collections, and notifications in a queue. */
+/**
+ * The data of an issue tracker: issues in a table, sessions and inboxes in collections, and notifications in a queue.
+ */
 import { randomBytes } from 'node:crypto';
 import type { Database } from '@tessera/kv';
 

@@ -93,7 +93,7 @@ export const LOADS = {
         weight(seed, region) * wander(seed, region, ms) * noise(seed, region, ms, 0.3),
   },
   recorded: {
-    about: 'people who pass four places of Melbourne, by the hour',
+    about: 'hourly pedestrian counts at four locations in Melbourne',
     make:
       (seed: number): RegionLoad =>
       (region, ms) =>

@@ -5,16 +5,16 @@ export const PD_SCENARIOS = {
   'pd-members': {
     ...PDS,
     load: 'pd',
-    about: 'three members of PD, each asked by itself for timestamps, ids, and what etcd answers',
+    about: 'three PD members each receive direct requests for timestamps, IDs and the etcd API',
   },
   'pd-far': {
     ...PDS,
     load: 'pd',
-    about: 'the same, in places that are up to 40 ms apart',
+    about: 'three PD members in locations that are up to 40 ms apart',
     delayMs: [20, 40],
   },
   'pd-cluster': {
     ...PDS,
-    about: 'the whole product with three members of PD, which die, are cut off, and have wrong clocks',
+    about: 'the whole product with three PD members, which crash, are partitioned, and have wrong clocks',
   },
 } as const satisfies Record<string, Scenario>;

@@ -8,7 +8,8 @@
  * - Slow transactions pause between their steps, which keeps every intermediate state open to attack.
  * - Crashed transactions stop after a random step. Their outcome is determined by the steps that they completed.
  *
- * At the end a read-only client must be able to resolve all remaining locks, and every key must have its expected value.
+ * At the end a read-only client must be able to resolve all remaining locks, and every key must have its expected
+ * value.
  */
 import type { Grant } from '@tessera/access';
 import { fromUtf8, utf8 } from '@tessera/base';

@@ -1,6 +1,7 @@
 /**
  * The `tables` workload. Clients that hold different versions of a table definition run transactions with overlapping
- * calls, upgrade their definitions (which starts online index builds), drop indexes, corrupt and repair one index, and crash.
+ * calls, upgrade their definitions (which starts online index builds), drop indexes, corrupt and repair one index, and
+ * crash.
  * Afterwards the whole history is replayed in SQLite (`replay.ts`).
  */
 import { Prng } from '@tessera/base';

@@ -74,7 +74,7 @@ export class Bank extends TxnLoad {
     }
     for (const [id, acknowledged] of before) {
       const count = Number(values.get(counterOf(id)) ?? 0);
-      if (count < acknowledged) this.flaw(`transfer ${acknowledged} of client ${id} is not there at ${ts}`);
+      if (count < acknowledged) this.flaw(`transfer ${acknowledged} of client ${id} is missing at ${ts}`);
     }
     if (this.#audits.length < AUDITS_MAX) this.#audits.push({ ts, text });
   }

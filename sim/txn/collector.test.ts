@@ -18,7 +18,7 @@ function flawOf(writers: readonly TxnRecord[], ts: bigint, value: string | undef
   return findReadFlaw([...writers, reader], ['a'], [reader], 0n);
 }
 
-test('collector: a read shows the last of what was acknowledged, or what nobody knows of', () => {
+test('collector: a read returns the last acknowledged write, or a write whose outcome is unknown', () => {
   const writers = [writer(1n, 5n, 'x'), writer(6n, 9n, 'y'), writer(7n, undefined, 'z'), writer(20n, 25n, undefined)];
   assert.equal(flawOf(writers, 8n, 'x'), undefined);
   assert.equal(flawOf(writers, 9n, 'y'), undefined);
@@ -31,7 +31,7 @@ test('collector: a read shows the last of what was acknowledged, or what nobody 
   assert.match(flawOf(writers, 6n, 'z') ?? '', /w1 committed/);
 });
 
-test('collector: garbage is what is below the safe point beside one put', () => {
+test('collector: everything below the safe point is garbage, except for one put', () => {
   const dump = (...kinds: readonly (readonly [bigint, 'put' | 'delete'])[]) =>
     new Map([
       [

@@ -156,7 +156,7 @@ export class Collector extends TxnLoad {
     this.#holds.length = 0;
     const { ts } = await this.readAt(prng, AUDITOR, KEYS);
     this.#collected = await this.#advance(AUDITOR, 0);
-    if (this.#collected < ts) throw new TxnAborted('somebody is in the way of the safe point');
+    if (this.#collected < ts) throw new TxnAborted('another transaction blocks the safe point');
   }
 
   /** A region that moved during garbage collection is scanned again only when the safe point advances. */

@@ -62,7 +62,7 @@ export class Deadlocks extends TxnLoad {
       .map(({ txn, waitsFor, key }) => `${txn} waits for ${waitsFor} at ${fromUtf8(key)}`)
       .join(', ');
     const flaw = (what: string): void => this.flaw(`deadlock of ${startTs} with ${lockTs}: ${what}: ${text}`);
-    if (waitChain.at(-1)?.txn !== startTs) flaw('the chain does not end with who was told');
+    if (waitChain.at(-1)?.txn !== startTs) flaw('the wait chain does not end with the notified transaction');
     for (const [at, { txn, waitsFor, key }] of waitChain.entries()) {
       const next = waitChain[(at + 1) % waitChain.length];
       if (next?.txn !== waitsFor) flaw(`link ${at} leads nowhere`);

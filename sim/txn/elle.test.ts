@@ -25,7 +25,7 @@ function kindOf(...texts: readonly string[]): string | undefined {
   )?.kind;
 }
 
-test('elle: what snapshot isolation allows', () => {
+test('elle: accepts the histories that snapshot isolation allows', () => {
   assert.equal(kindOf('a x 1', 'r x 1; a x 2', 'r x 1,2'), undefined);
   assert.equal(kindOf('a x 1; a x 2', '?r x 1,2; a x 3', '?a x 9', 'r x 1,2,3'), undefined);
   // Write skew: two rw edges next to each other.
@@ -34,7 +34,7 @@ test('elle: what snapshot isolation allows', () => {
   assert.equal(kindOf('a x 1', 'a y 1', 'r x 1; r y ', 'r x 1; r y 1'), undefined);
 });
 
-test('elle: what it forbids', () => {
+test('elle: detects the anomalies that snapshot isolation forbids', () => {
   const cases: readonly (readonly [string, ...string[]])[] = [
     ['G1a', '!a x 1', 'r x 1'],
     ['G1b', 'a x 1; a x 2', 'r x 1', 'r x 1,2'],

@@ -64,12 +64,12 @@ function findOddRead(
       }
       for (const value of values) {
         const writer = txns[writers.get(`${key}/${value}`) ?? -1];
-        if (writer === undefined) return { kind: 'garbage', text: `${where}: nobody appended ${value}` };
+        if (writer === undefined) return { kind: 'garbage', text: `${where}: no transaction appended ${value}` };
         if (writer.fate === 'aborted')
           return { kind: 'G1a', text: `${where}: ${value} is of the aborted ${writer.name}` };
         const last = writer.appends.findLast((append) => append.key === key)?.value;
         if (value === values.at(-1) && last !== value) {
-          return { kind: 'G1b', text: `${where}: ${writer.name} went on to append ${last}` };
+          return { kind: 'G1b', text: `${where}: ${writer.name} later appended ${last}` };
         }
       }
     }
@@ -81,7 +81,7 @@ function findLost(txns: readonly ListTxn[], orders: ReadonlyMap<string, readonly
   for (const { name, fate, appends } of txns) {
     const lost = appends.find(({ key, value }) => orders.get(key)?.includes(value) !== true);
     if (fate === 'committed' && lost !== undefined) {
-      return { kind: 'lost update', text: `${lost.value}, which ${name} appended to ${lost.key}, is not there` };
+      return { kind: 'lost update', text: `${lost.value}, which ${name} appended to ${lost.key}, is missing` };
     }
   }
   return undefined;

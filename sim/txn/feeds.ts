@@ -78,7 +78,8 @@ export class Feeds extends TxnLoad {
       const timer = env.clock.setTimer(visitMs, () => void watch.close());
       try {
         for await (const change of watch) {
-          if (change.kind === 'gap') throw new CheckFailure('change feed', 'it tells of tables that nobody loaded');
+          if (change.kind === 'gap')
+            throw new CheckFailure('change feed', 'it reports SST files that were never ingested');
           follower.seen.push(seenOf(change));
           follower.token = watch.token;
         }
@@ -101,7 +102,7 @@ export class Feeds extends TxnLoad {
       const missing = due.find(
         ({ key, commitTs }) => !seen.some((one) => one.key === key && one.commitTs === commitTs),
       );
-      if (missing !== undefined) return `who follows by ${order} has not heard of ${text(missing)}`;
+      if (missing !== undefined) return `the subscriber in ${order} order has not received ${text(missing)}`;
     }
     return undefined;
   }
@@ -161,7 +162,7 @@ function difference(seen: readonly Seen[], commits: readonly Seen[]): string | u
   for (let i = 0; i < Math.max(seen.length, commits.length); i++) {
     const [told, real] = [seen[i], commits[i]];
     if (told !== undefined && real !== undefined && text(told) === text(real)) continue;
-    return `change ${i} was told as ${text(told)} and is ${text(real)}`;
+    return `change ${i} was delivered as ${text(told)} but is ${text(real)}`;
   }
   return undefined;
 }

@@ -27,7 +27,7 @@ function flawOfRecords({ writes, values }: KeyDump): string | undefined {
   for (const { commitTs, write } of writes) {
     const { kind, startTs, shortValue, hasOverlappedRollback, gcFence } = write;
     if (kind === 'rollback') {
-      if (commitTs !== startTs) return `a rollback of ${startTs} lies at ${commitTs}`;
+      if (commitTs !== startTs) return `a rollback of ${startTs} is stored at ${commitTs}`;
       if (shortValue !== undefined && !isProtectedRollback(write)) return `the rollback of ${startTs} has a value`;
       if (hasOverlappedRollback) return `a rollback overlaps the rollback of ${startTs}`;
     } else {
@@ -47,7 +47,7 @@ function flawOfRecords({ writes, values }: KeyDump): string | undefined {
 
 function flawOfValues({ writes, values, locks }: KeyDump, { valuesWithoutRecord }: Allowances): string | undefined {
   for (const [startTs, value] of values) {
-    if (value.length <= SHORT_VALUE_BYTES_MAX) return `the value of ${startTs} is short, and lies apart`;
+    if (value.length <= SHORT_VALUE_BYTES_MAX) return `the value of ${startTs} is short, but is stored separately`;
     const isOfLock = locks.some((lock) => lock.startTs === startTs && lock.kind === 'put');
     const isOfRecord = writes.some(({ write }) => write.kind === 'put' && write.startTs === startTs);
     if (!isOfLock && !isOfRecord && !valuesWithoutRecord) return `the value of ${startTs} has neither lock nor record`;

@@ -18,7 +18,7 @@ function historyOf(
   return history;
 }
 
-test('history: what agrees has no flaw', () => {
+test('history: a consistent history has no violations', () => {
   const history = historyOf(
     [10n, { fate: 'committed', commitTs: 20n }, ['a', '1'], ['b', '1']],
     [15n, { fate: 'unknown' }, ['a', '2']],
@@ -37,7 +37,7 @@ test('history: what agrees has no flaw', () => {
   assert.equal(history.findFlaw(versions), undefined);
 });
 
-test('history: what does not agree is told', () => {
+test('history: inconsistencies are reported', () => {
   const cases: readonly [RegExp, TxnHistory, readonly Version[]][] = [
     [/lacks its write/, historyOf([10n, { fate: 'committed', commitTs: 20n }, ['a', '1']]), []],
     [/was aborted, and a has its write/, historyOf([10n, {}, ['a', '1']]), [put(10n, 20n, '1')]],
@@ -47,7 +47,7 @@ test('history: what does not agree is told', () => {
       [put(10n, 20n, '1')],
     ],
     [
-      /was told 20, and committed at 21/,
+      /was acknowledged at 20, but committed at 21/,
       historyOf([10n, { fate: 'committed', commitTs: 20n }, ['a', '1']]),
       [put(10n, 21n, '1')],
     ],

@@ -99,7 +99,7 @@ function flawOfFate(record: TxnRecord, versions: Versions): string | undefined {
     if (own?.value !== value) return `wrote "${value}" to ${key}, where "${own?.value}" is`;
     if (own?.commitTs !== present[0]?.own?.commitTs) return `committed at two timestamps`;
     if (fate === 'committed' && own?.commitTs !== commitTs)
-      return `was told ${commitTs}, and committed at ${own?.commitTs}`;
+      return `was acknowledged at ${commitTs}, but committed at ${own?.commitTs}`;
   }
   return undefined;
 }

@@ -39,7 +39,7 @@ const AHEAD = 30_000n << 18n;
 export const TXN_MUTANTS: readonly Mutant[] = [
   {
     name: 'commit-not-pushed',
-    what: 'a reader is told that a commit was pushed above it, and it was not',
+    what: 'a reader is wrongly informed that a commit was pushed above its timestamp',
     scenario: 'lists',
     apply: () =>
       replace(
@@ -54,7 +54,7 @@ export const TXN_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'max-ts-unsynced',
-    what: 'a new leader does not ask at which timestamps its forerunner was read',
+    what: 'a new leader ignores the timestamps at which its predecessor served reads',
     scenario: 'lists',
     apply: () => {
       const undo = onObservers((observer) => {
@@ -80,7 +80,7 @@ export const TXN_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'locks-unseen',
-    what: 'point reads do not look at locks',
+    what: 'point reads do not check locks',
     scenario: 'bank',
     apply: () =>
       replace(
@@ -97,7 +97,7 @@ export const TXN_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'memory-locks-unseen',
-    what: 'reads do not look at the locks of prewrites in flight',
+    what: 'reads do not check the locks of prewrites in flight',
     scenario: 'lists',
     apply: () => {
       const undo = replace(ConcurrencyManager.prototype, 'checkKey', () => () => undefined);
@@ -116,7 +116,7 @@ export const TXN_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'locks-left-behind',
-    what: 'pessimistic locks in memory do not go along when leadership is handed over',
+    what: 'in-memory pessimistic locks are not transferred with leadership',
     scenario: 'handover',
     apply: () =>
       onObservers((observer) => {
@@ -125,7 +125,7 @@ export const TXN_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'conflict-unchecked',
-    what: 'a prewrite does not look for newer versions',
+    what: 'a prewrite does not check for newer versions',
     scenario: 'lists',
     apply: () =>
       replace(
@@ -191,7 +191,7 @@ export const TXN_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'deadlock-unseen',
-    what: 'the store does not look for cycles among waiting transactions',
+    what: 'the store does not detect cycles among waiting transactions',
     scenario: 'deadlocks',
     apply: () =>
       onObservers((_, { detector }) => {

@@ -1,4 +1,4 @@
-/** A program backs up its open database, brings the backup into another one, and takes its own back in place. */
+/** An application backs up its open database, restores the backup into another database, and flashes back its own. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -13,7 +13,7 @@ import { pairsAt, writeHistory } from '../support/history.ts';
 const root = mkdtempSync(join(tmpdir(), 'tessera-program-'));
 after(() => rmSync(root, { recursive: true, force: true }));
 
-test('program: a backup that was broken off keeps its moment from garbage collection, and comes back while others write', async () => {
+test('program: an interrupted backup protects its timestamp from garbage collection, and is restored during concurrent writes', async () => {
   const random = new Prng(11);
   const place = join(root, 'place');
   const key = new Uint8Array(32).fill(7);
@@ -28,7 +28,7 @@ test('program: a backup that was broken off keeps its moment from garbage collec
   const steps: Progress[] = [];
   const { ts, pairs, resumed } = await backup(source, place, { key, onProgress: (step) => steps.push(step) });
   await writing;
-  assert.ok(resumed && safePoint < ts, `garbage before ${safePoint}, the backup is of ${ts}`);
+  assert.ok(resumed && safePoint < ts, `the safe point is ${safePoint}, and the backup timestamp is ${ts}`);
   const { done, total } = steps.at(-1) ?? {};
   assert.ok(total !== undefined && total > 0 && done === total);
 
@@ -41,7 +41,7 @@ test('program: a backup that was broken off keeps its moment from garbage collec
   assert.ok((await source.gc({ keepMs: 0 })).safePoint > ts);
 });
 
-test('program: a flashback beside a transaction, which runs again, and a watch, which tells what came back', async () => {
+test('program: a flashback makes a concurrent transaction retry, and a watch reports the restored values', async () => {
   await using db = await openEmbedded(join(root, 'back'), { storeConfig: { 'cdc.min-ts-interval': '20ms' } });
   const write = (pairs: Record<string, string>) =>
     db.transaction(async (txn) => await txn.batchPut(Object.entries(pairs)));
@@ -73,7 +73,7 @@ test('program: a flashback beside a transaction, which runs again, and a watch, 
   }
   assert.deepEqual([...cache].sort(), wanted);
 
-  // Milliseconds are no timestamp: everything would be gone.
+  // Milliseconds are not a timestamp. Accepting them would delete everything.
   await assert.rejects(flashback(db, BigInt(Date.now())), (error) => {
     return error instanceof InvalidArgumentError && /means 1970-/.test(error.message);
   });

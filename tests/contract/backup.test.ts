@@ -1,4 +1,4 @@
-/** Backups and restores of whole databases: what comes back is what was there. */
+/** Backup and restore of whole databases: the restored data equals the original. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -37,7 +37,9 @@ async function pairsAt(client: Client, ts: bigint): Promise<string[]> {
   return found;
 }
 
-/** Kills a restore as soon as something is in the database: from then on it can note nothing. */
+/**
+ * Simulates a crash of a restore as soon as the database has data. From then on, the restore cannot save checkpoints.
+ */
 async function restoreKilled(client: Client, { storage, ...where }: ReturnType<typeof placeAt>): Promise<void> {
   let isDead = false;
   const dying: typeof storage = {
@@ -57,7 +59,7 @@ async function restoreKilled(client: Client, { storage, ...where }: ReturnType<t
   await assert.rejects(restore(client, { ...where, storage: dying, progress }), /killed/);
 }
 
-/** Puts and deletions in transactions of a few keys; one value in ten is long. */
+/** Writes puts and deletes in small transactions. One value in ten is long. */
 async function write(client: Client, random: Prng, transactions: number): Promise<void> {
   for (let i = 0; i < transactions; i++) {
     await client.transaction(async (txn) => {
@@ -70,7 +72,7 @@ async function write(client: Client, random: Prng, transactions: number): Promis
   }
 }
 
-test('backup: while others write, the moment comes back to the byte; then what changed since', async () => {
+test('backup: a full backup during concurrent writes restores exactly, and so does an incremental backup', async () => {
   const random = new Prng(7);
   await using source = await openEmbedded(join(root, 'source'), SMALL);
   await write(source, random, 60);
@@ -98,12 +100,12 @@ test('backup: while others write, the moment comes back to the byte; then what c
   await restore(target, changes);
   assert.deepEqual(await pairsAt(target, now), await pairsAt(source, now));
   assert.notDeepEqual(await pairsAt(target, now), await pairsAt(target, ts));
-  // It is a database like any other.
+  // The restored database is fully usable.
   await target.transaction(async (txn) => txn.put('new', 'one'));
   await assert.rejects(restore(target, { ...full, cipher }), /the target is not empty/);
 });
 
-test('backup: one that was broken off goes on at its own moment, and so does a restore', async () => {
+test('backup: an interrupted backup resumes at its original timestamp, and an interrupted restore resumes too', async () => {
   const source = await openEmbedded(join(root, 'resumed'), SMALL);
   await write(source, new Prng(8), 40);
   const broken = placeAt('broken');
@@ -112,7 +114,7 @@ test('backup: one that was broken off goes on at its own moment, and so does a r
     signal: stop.signal,
     progress: ({ bytes }: { bytes: number }) => bytes > 0 && stop.abort(new Error('enough')),
   };
-  // Regions are what it is cut into: with one alone it would end before it hears of it.
+  // A backup proceeds region by region. With only one region, it would finish before the interruption.
   const range = { startKey: new Uint8Array(0), endKey: Buffer.from('key-5') };
   await assert.rejects(
     backup(source, { ...broken, ...halt, signal: AbortSignal.abort(new Error('enough')) }),
@@ -131,7 +133,7 @@ test('backup: one that was broken off goes on at its own moment, and so does a r
   await target.close();
 });
 
-test('backup: raw pairs, and files that are damaged, short or gone are named', async () => {
+test('backup: raw data is restored, and corrupt, truncated or missing files are reported by name', async () => {
   const source = await openEmbedded(join(root, 'raw'), SMALL);
   const pairs = Array.from(
     { length: 3000 },
@@ -172,7 +174,7 @@ test('backup: raw pairs, and files that are damaged, short or gone are named', a
   ] as const) {
     assert.match(flaws.find((line) => path.endsWith(line.split(':')[0] ?? '?')) ?? '', flaw);
   }
-  // There each value has a time at its end.
+  // In this database, each value ends with an expiry time.
   const expiring = await openEmbedded(join(root, 'raw-expiring'), { enableTtl: true });
   await assert.rejects(restore(expiring, place), /without storage.enable-ttl, and the cluster runs with it/);
   await expiring.raw.put('lease', 'mine');
@@ -185,7 +187,7 @@ test('backup: raw pairs, and files that are damaged, short or gone are named', a
   for (const one of [source, target, other]) await one.close();
 });
 
-test('backup: transactions beside raw pairs, where regions begin at keys of either kind', async () => {
+test('backup: transactional and raw data together, with region boundaries at both kinds of key', async () => {
   const storeConfig = {
     'coprocessor.region-max-size': '24KB',
     'coprocessor.region-split-size': '12KB',
@@ -196,7 +198,7 @@ test('backup: transactions beside raw pairs, where regions begin at keys of eith
   await write(source, new Prng(21), 20);
   const isRawBorder = async (): Promise<boolean> => {
     const regions = await source.pd.scanRegions(utf8('raw/'), utf8('raw0'), 100);
-    // So that a region has raw pairs alone.
+    // Ensure that one region has only raw data.
     return regions.filter(({ region }) => fromUtf8(region.startKey).startsWith('raw/0')).length > 2;
   };
   for (let i = 0; !(await isRawBorder()); i++) {
@@ -218,13 +220,13 @@ test('backup: transactions beside raw pairs, where regions begin at keys of eith
   assert.deepEqual(await pairsAt(target, ts), pairs);
 });
 
-test('backup: a keyspace comes back in the keyspace that restores it, whatever its number there', async () => {
+test('backup: a keyspace is restored into the keyspace of the restoring client, whatever its ID', async () => {
   const open = async (name: string): Promise<Client> =>
     await openEmbedded(join(root, name), { ...SMALL, apiVersion: 2 });
   await using sourceDb = await open('numbered');
   await using first = await makeKeyspace(sourceDb, 'first');
   await using source = await makeKeyspace(sourceDb, 'shop');
-  // Its own keyspace there has the number that the backup has here.
+  // In the target, another keyspace has the ID that the backup has in the source.
   await using targetDb = await open('renumbered');
   await using target = await makeKeyspace(targetDb, 'shop');
   await using bystander = await makeKeyspace(targetDb, 'bystander');
@@ -248,13 +250,13 @@ test('backup: a keyspace comes back in the keyspace that restores it, whatever i
   assert.equal(fromUtf8((await target.raw.get('raw')) ?? utf8('nothing')), 'ours');
   assert.equal(fromUtf8((await bystander.raw.get('raw')) ?? utf8('nothing')), 'theirs');
   assert.deepEqual(await pairsAt(bystander, ts), []);
-  // The deletion is newer than what would come.
+  // The deletion is newer than the data to be restored.
   await target.raw.delete('raw');
   await assert.rejects(restore(target, raw), /were deleted in the target/);
   await restore(bystander, { ...raw, allowNonEmpty: true });
 });
 
-test('backup: garbage collection and deletions of the cluster that restores', async () => {
+test('backup: garbage collection and deletions in the target cluster', async () => {
   await using source = await openEmbedded(join(root, 'garbage-source'), SMALL);
   await using target = await openEmbedded(join(root, 'garbage-target'), SMALL);
   await write(source, new Prng(14), 20);
@@ -262,32 +264,33 @@ test('backup: garbage collection and deletions of the cluster that restores', as
   const { meta } = await backup(source, place);
   const ts = meta.endVersion as bigint;
 
-  // Versions of the moment of the backup are garbage there: those that come are kept, since nothing newer replaces them.
+  // The backup's versions are below the target's safe point. They survive because no newer version replaces them.
   await target.gc({ keepMs: 0 });
   assert.equal((await restore(target, place)).checked, true);
   const pairs = await pairsAt(source, ts);
   assert.deepEqual(await pairsAt(target, await target.pd.getTimestamp()), pairs);
 
-  // What is deleted now is newer than the backup, which would come back unseen.
+  // These deletions are newer than the backup, so they would hide the restored data.
   await target.transaction(async (txn) => {
     for await (const { key } of txn.scan({})) await txn.delete(key);
   });
   await assert.rejects(restore(target, place), /were deleted in the target/);
-  // Emptied is not the same as never filled: an earlier backup is there, and all that it had is gone.
+  // An emptied range differs from one that was never written: an earlier backup was restored, and all its keys were
+  // deleted.
   const changes = placeAt('garbage-changes');
   await backup(source, { ...changes, since: ts });
   assert.equal((await restore(target, changes)).files, 0);
 
-  // A moment that is gone takes no place.
+  // A backup at a garbage-collected timestamp does not occupy its destination.
   await source.gc({ keepMs: 0 });
   const next = placeAt('next');
   await assert.rejects(backup(source, { ...next, ts }), /is too old: the GC safe point is/);
   assert.equal((await backup(source, next)).resumed, false);
-  // Its moment is later than the deletions, its pairs are older.
+  // The backup's timestamp is later than the deletions, but its versions are older.
   await assert.rejects(restore(target, next), /were deleted in the target/);
 });
 
-test('backup: a moment that is still to come is refused, and pushes no commit there', async () => {
+test('backup: a future timestamp is rejected and does not push commit timestamps', async () => {
   const db = await openEmbedded(join(root, 'future'), SMALL);
   const now = await db.pd.getTimestamp();
   const later = now + (3_600_000n << 18n);
@@ -312,7 +315,7 @@ test('backup: a moment that is still to come is refused, and pushes no commit th
   await db.close();
 });
 
-test('backup: a limit that makes files take many minutes breaks nothing off; whoever stops it does not wait for them', async () => {
+test('backup: a rate limit that makes files take minutes causes no timeout, and cancellation does not wait for them', async () => {
   const clock = new ManualClock();
   const memory = createMemoryEnv({ clock });
   const inTime = <T>(work: Promise<T>): Promise<T> => withTime(clock, work, 1000);
@@ -338,7 +341,7 @@ test('backup: a limit that makes files take many minutes breaks nothing off; who
   assert.ok((await stopped((signal) => restore(target, { ...slow, signal }))) < 60_000);
   const { checked } = await inTime(restore(target, slow));
   assert.equal(checked, true);
-  // As a restore leaves it that was killed.
+  // Recreate the state that a killed restore leaves.
   const store = new GrpcClient({ ...target.world.env, host: '127.0.0.1', port: 20160 });
   await inTime(store.unary(ImportSST.SetDownloadSpeedLimit, { speedLimit: 1 }));
   store.close();
@@ -348,7 +351,7 @@ test('backup: a limit that makes files take many minutes breaks nothing off; who
   await inTime(Promise.all([source.close(), target.close()]));
 });
 
-test('backup: the last region is in it, though PD did not know it for a moment, as after a split', async (t) => {
+test('backup: includes the last region even if PD briefly does not list it, as after a split', async (t) => {
   await using source = await openEmbedded(join(root, 'hole'));
   await source.transaction(async (txn) => {
     for (const key of ['a', 'z']) await txn.put(key, 'value');
@@ -359,7 +362,7 @@ test('backup: the last region is in it, though PD did not know it for a moment, 
   assert.equal((await backup(source, placeAt('hole-backup'))).pairs, 2);
 });
 
-test('backup: a first region that ends before every key of transactions is not taken for the last', async () => {
+test('backup: a first region that ends before all transactional keys is not mistaken for the last', async () => {
   const open = async (name: string): Promise<Client> => {
     const db = await openEmbedded(join(root, name));
     await db.pd.call(PD.SplitRegions, { splitKeys: [Uint8Array.of(0), encodeBytes(utf8('m'))], retryLimit: 5 });
@@ -384,7 +387,7 @@ test('backup: a first region that ends before every key of transactions is not t
   assert.deepEqual(await pairsAt(source, await source.pd.getTimestamp()), old);
 });
 
-test('volumes: a region that PD does not list yet is waited for, too', async (t) => {
+test('volumes: also waits for a region that PD does not list yet', async (t) => {
   await using db = await openEmbedded(join(root, 'held'));
   await db.pd.call(PD.SplitRegions, { splitKeys: [encodeBytes(utf8('m'))], retryLimit: 5 });
   const all = await db.pd.scanRegions(EMPTY_BYTES, EMPTY_BYTES, 100);

@@ -1,4 +1,4 @@
-/** The console's list of keys, over as many regions as they have. */
+/** The console's key listing across multiple regions. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -9,7 +9,7 @@ import { openEmbedded } from '@tessera/embedded';
 
 const URL_OF_KEYS = 'http://127.0.0.1:2379/dashboard/api/keys';
 
-test('console: keys are listed over all regions of a keyspace, raw pairs and those of transactions', async () => {
+test('console: lists raw and transactional keys across all regions of a keyspace', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'tessera-console-'));
   try {
     await using db = await openEmbedded(directory, {

@@ -1,4 +1,4 @@
-/** The Disk contract on the real file system and in memory, in the clear and encrypted. */
+/** Runs the Disk contract on the real file system and in memory, with and without encryption. */
 import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -35,7 +35,7 @@ for (const [name, wrap] of [
   });
 }
 
-test('encrypted disk: any mix of writes, truncations and reads is what a plain disk gives', async () => {
+test('encrypted disk: any mix of writes, truncations and reads behaves as on a plain disk', async () => {
   for (let seed = 1; seed <= 60; seed++) {
     const random = new Prng(seed);
     const plain = new MemoryDisk();

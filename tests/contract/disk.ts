@@ -1,6 +1,6 @@
 /**
- * What every Disk must do (packages/env/src/ports.ts). `makeDirectory` gives an empty directory on a fresh disk, with
- * what removes it.
+ * The contract of every Disk (packages/env/src/ports.ts). `makeDirectory` returns an empty directory on a fresh disk,
+ * and a way to remove it.
  */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
@@ -9,7 +9,7 @@ import { type Disk, DiskError, type OpenMode } from '@tessera/env';
 
 export interface DiskFixture extends AsyncDisposable {
   readonly disk: Disk;
-  /** Absolute; exists and is empty. */
+  /** The absolute path of an existing, empty directory. */
   readonly root: string;
 }
 
@@ -23,7 +23,7 @@ async function contentOf(disk: Disk, path: string): Promise<string> {
   return new TextDecoder().decode(await disk.readFile(path));
 }
 
-/** The rejection is a DiskError of that errno which names the path. */
+/** Matches a DiskError that has this errno and names the path. */
 function fault(errno: string, path: string): (error: unknown) => true {
   return (error) => {
     assert.ok(error instanceof DiskError, `a DiskError, not ${error}`);
@@ -43,7 +43,7 @@ export function diskContract(name: string, makeFixture: () => Promise<DiskFixtur
 }
 
 function files(makeFixture: () => Promise<DiskFixture>): void {
-  test('file: reads back what was written, also beyond the end and over the middle', async () => {
+  test('file: reads back writes, including appends past the end and overwrites', async () => {
     await using fixture = await makeFixture();
     const path = `${fixture.root}/a`;
     const file = await fixture.disk.open(path, 'create');
@@ -54,14 +54,14 @@ function files(makeFixture: () => Promise<DiskFixture>): void {
     assert.equal(await file.sizeBytes(), 15);
     assert.equal(await contentOf(fixture.disk, path), 'hello World\0\0\0!');
     const whole = await fixture.disk.readFile(path);
-    assert.equal(whole.constructor, Uint8Array, 'not a Buffer, whose slice is no copy');
+    assert.equal(whole.constructor, Uint8Array, 'not a Buffer, whose slice does not copy');
     const part = new Uint8Array(5);
     assert.equal(await file.read(part, 6), 5);
     assert.deepEqual(part, utf8('World'));
     await file.close();
   });
 
-  test('file: read gives fewer bytes only at the end', async () => {
+  test('file: a read is short only at the end of the file', async () => {
     await using fixture = await makeFixture();
     await write(fixture.disk, `${fixture.root}/a`, 'abc');
     const file = await fixture.disk.open(`${fixture.root}/a`, 'read');
@@ -74,7 +74,7 @@ function files(makeFixture: () => Promise<DiskFixture>): void {
     await file.close();
   });
 
-  test('file: what is read at once is what is there, or left to the slow way', async () => {
+  test('file: a synchronous read returns the stored bytes or defers to the asynchronous path', async () => {
     await using fixture = await makeFixture();
     const path = `${fixture.root}/now`;
     const file = await fixture.disk.open(path, 'create');
@@ -93,7 +93,7 @@ function files(makeFixture: () => Promise<DiskFixture>): void {
     assert.notEqual(file.readNow?.(new Uint8Array(10), 0), true, 'closed');
   });
 
-  test('file: truncate shortens, and grows with zeros where bytes were cut', async () => {
+  test('file: truncate shortens a file, and extends it with zeros where bytes were removed', async () => {
     await using fixture = await makeFixture();
     const path = `${fixture.root}/a`;
     const file = await fixture.disk.open(path, 'create');
@@ -106,7 +106,7 @@ function files(makeFixture: () => Promise<DiskFixture>): void {
     await file.close();
   });
 
-  test('file: the bytes of many concurrent writes all land at their positions', async () => {
+  test('file: concurrent writes all land at their positions', async () => {
     await using fixture = await makeFixture();
     const file = await fixture.disk.open(`${fixture.root}/a`, 'create');
     const expected = Array.from({ length: 64 }, (_, i) => String.fromCharCode(48 + i).repeat(1000));
@@ -115,7 +115,7 @@ function files(makeFixture: () => Promise<DiskFixture>): void {
     await file.close();
   });
 
-  test('file: a read-only one refuses writes, a closed one everything', async () => {
+  test('file: a read-only file rejects writes, and a closed file rejects everything', async () => {
     await using fixture = await makeFixture();
     const path = `${fixture.root}/a`;
     await write(fixture.disk, path, 'abc');
@@ -151,14 +151,14 @@ function files(makeFixture: () => Promise<DiskFixture>): void {
     });
   }
 
-  test('open: in a missing directory is ENOENT, for writing a directory EISDIR', async () => {
+  test('open: fails with ENOENT in a missing directory, and with EISDIR when writing a directory', async () => {
     await using fixture = await makeFixture();
     const { disk, root } = fixture;
     await assert.rejects(disk.open(`${root}/no/file`, 'create'), fault('ENOENT', `${root}/no/file`));
     await assert.rejects(disk.open(root, 'read-write'), fault('EISDIR', root));
   });
 
-  test('file: a durable write is a write, after a rename too', async () => {
+  test('file: a durable write behaves like a write, also after a rename', async () => {
     await using fixture = await makeFixture();
     const file = await fixture.disk.open(`${fixture.root}/a`, 'create');
     await file.write(utf8('hello world'), 0);
@@ -172,7 +172,7 @@ function files(makeFixture: () => Promise<DiskFixture>): void {
 }
 
 function names(makeFixture: () => Promise<DiskFixture>): void {
-  test('directory: lists names by their bytes', async () => {
+  test('directory: lists names in byte order', async () => {
     await using fixture = await makeFixture();
     const { disk, root } = fixture;
     // U+FF5E sorts before U+10000 by bytes and after it by UTF-16 units.
@@ -182,7 +182,7 @@ function names(makeFixture: () => Promise<DiskFixture>): void {
     await assert.rejects(disk.list(`${root}/a`), fault('ENOTDIR', `${root}/a`));
   });
 
-  test('directory: is made with its parents; an existing one is fine, a file in the way is not', async () => {
+  test('directory: is created with its parents, and may already exist but not as a file', async () => {
     await using fixture = await makeFixture();
     const { disk, root } = fixture;
     await disk.makeDirectory(`${root}/x/y/z`);
@@ -194,7 +194,7 @@ function names(makeFixture: () => Promise<DiskFixture>): void {
     await assert.rejects(disk.makeDirectory(`${root}/file/y`), fault('ENOTDIR', `${root}/file/y`));
   });
 
-  test('stat: size and kind; undefined where nothing is', async () => {
+  test('stat: returns the size and kind, or undefined for a missing path', async () => {
     await using fixture = await makeFixture();
     const { disk, root } = fixture;
     await write(disk, `${root}/a`, 'four');
@@ -260,7 +260,7 @@ function holders(makeFixture: () => Promise<DiskFixture>): void {
     await assert.rejects(disk.lock(root), fault('ELOCKED', root));
     await first.release();
     const second = await disk.lock(root);
-    await first.release(); // again: not the second one's
+    await first.release(); // a second release must not free the new holder's lock
     await assert.rejects(disk.lock(root), fault('ELOCKED', root));
     await second.release();
     await assert.rejects(disk.lock(`${root}/no`), fault('ENOENT', `${root}/no`));

@@ -1,4 +1,7 @@
-/** Encryption and blob files through real helper threads: flushes and compactions there read and write the same files as the loop. */
+/**
+ * Encryption and blob files with real helper threads, whose flushes and compactions use the same files as the main
+ * thread.
+ */
 import assert from 'node:assert/strict';
 import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -9,7 +12,7 @@ import { CF, LsmEngine, runRead, WriteBatch } from '@tessera/engine';
 import { createNodeEnv } from '@tessera/env/node';
 import { encrypted } from '../support/encrypted.ts';
 
-test('encryption: helper threads write and read encrypted tables and blob files', async () => {
+test('encryption: helper threads write and read encrypted SST files and blob files', async () => {
   const root = await mkdtemp(join(tmpdir(), 'tessera-encrypted-threads-'));
   const env = createNodeEnv({ log: silentLogger });
   const options = {

@@ -1,4 +1,4 @@
-/** Nothing of a key or a value is readable in any file that engine and raft log leave on an encrypted disk. */
+/** No key or value appears in plaintext in any file that the engine and the Raft log write to an encrypted disk. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '@tessera/base';
@@ -75,6 +75,6 @@ test('encryption: known keys and values are in the files of a plain disk and in 
     }
     counts.push(hits);
   }
-  assert.ok((counts[0] ?? 0) > 10, `${counts[0]} hits in the clear`);
+  assert.ok((counts[0] ?? 0) > 10, `${counts[0]} plaintext matches`);
   assert.equal(counts[1], 0);
 });

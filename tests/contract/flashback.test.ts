@@ -1,4 +1,4 @@
-/** A database goes back to an earlier moment in place, region by region, also when it was broken off. */
+/** Flashback returns a database to an earlier timestamp in place, region by region, even after an interruption. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -21,7 +21,7 @@ const SMALL = {
   'raftstore.region-split-check-diff': '10KB',
 };
 
-test('flashback: a range, then everything, broken off and begun again; what was read before stays readable', async () => {
+test('flashback: a range, then everything, interrupted and resumed; earlier snapshots stay readable', async () => {
   await using db = await openEmbedded(join(root, 'history'), { storeConfig: SMALL });
   const random = new Prng(3);
   await writeHistory(db, random, 12);
@@ -50,7 +50,7 @@ test('flashback: a range, then everything, broken off and begun again; what was 
   await writeHistory(db, random, 2);
 });
 
-/** A database whose regions begin at `borders`, and whose `keys` were all changed after `version`. */
+/** Creates a database whose regions start at `borders`, and whose `keys` were all changed after `version`. */
 async function changed(name: string, borders: readonly Uint8Array[], keys: readonly string[]) {
   const db = await openEmbedded(join(root, name));
   await db.pd.call(PD.SplitRegions, { splitKeys: [...borders], retryLimit: 5 });
@@ -65,7 +65,7 @@ async function changed(name: string, borders: readonly Uint8Array[], keys: reado
   return { db, version, wanted: keys.map((key) => `${key} old`) };
 }
 
-test('flashback: regions of raw pairs, in which no other key has room, open no neighbour before its time', async () => {
+test('flashback: regions that can hold only raw keys do not unlock a neighbor too early', async () => {
   const borders = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h', 'i', 'j'].map((last) => utf8(`raw/pairs/${last}`));
   const { db, version, wanted } = await changed('beside-raw', borders, ['a', 'raw/pairs/b', 'raw/z', 'z']);
   await using _ = db;
@@ -73,7 +73,7 @@ test('flashback: regions of raw pairs, in which no other key has room, open no n
   assert.deepEqual(await pairsAt(db), wanted);
 });
 
-test('flashback: regions that were merged, or that PD did not know, when it began', async (t) => {
+test('flashback: handles regions that were merged, or unknown to PD, when it started', async (t) => {
   const { db, version, wanted } = await changed('merged', [encodeBytes(utf8('m'))], ['a', 'c', 'e', 'n']);
   await using _ = db;
   const [first] = await db.pd.scanRegions(EMPTY_BYTES, EMPTY_BYTES, 1);

@@ -1,4 +1,4 @@
-/** Garbage collection over the real store: what clients that died have left behind. */
+/** Garbage collection on a real store, including the locks that crashed clients left behind. */
 import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -19,7 +19,7 @@ after(() => rm(ROOT, { recursive: true, force: true }));
 
 const PD = '127.0.0.1:2379';
 
-/** A transaction of a client that died when only its primary was committed, or before that. */
+/** Leaves the transaction of a client that crashed after committing only its primary key, or earlier. */
 async function halfCommitted(
   client: Client,
   keys: readonly [string, ...string[]],
@@ -29,7 +29,7 @@ async function halfCommitted(
   const store = new GrpcClient({ ...world.env, host: '127.0.0.1', port: 20160 });
   const storeKeys = keys.map((key) => world.withPrefix(utf8(key), false)) as [Uint8Array, ...Uint8Array[]];
   const [primaryLock] = storeKeys;
-  /** Again when the region was split meanwhile. */
+  /** Retries if the region was split concurrently. */
   const run = async <T extends { readonly regionError: unknown }>(
     key: Uint8Array,
     send: (context: ContextInit) => Promise<T>,
@@ -59,7 +59,7 @@ async function halfCommitted(
   }
 }
 
-test('garbage: transactions of other keyspaces are whole afterwards', async () => {
+test('garbage: transactions of other keyspaces stay atomic after garbage collection', async () => {
   await using db = await openEmbedded(join(ROOT, 'keyspaces'), { apiVersion: 2 });
   const { env } = db.world;
   const body = utf8(JSON.stringify({ name: 'other' }));
@@ -71,7 +71,7 @@ test('garbage: transactions of other keyspaces are whole afterwards', async () =
   assert.equal(made.status, 200, fromUtf8(made.body));
   await using other = await connect({ pdEndpoints: [PD], env, apiVersion: 2, keyspace: 'other' });
   await halfCommitted(other, ['a', 'b']);
-  // The record of the commit is garbage now.
+  // The commit record is now garbage.
   await other.transaction((txn) => txn.put('a', 'later'));
   const { resolvedLocks } = await db.gc({ keepMs: 0 });
   assert.equal(resolvedLocks, 1);
@@ -79,7 +79,7 @@ test('garbage: transactions of other keyspaces are whole afterwards', async () =
   assert.equal(fromUtf8((await snapshot.get('b')) ?? utf8('nothing')), 'of the dead');
 });
 
-test('garbage: what a killed program left is in nobody’s way when its database is opened again', async () => {
+test('garbage: the locks of a killed application block nothing when its database is reopened', async () => {
   const clock = new ManualClock();
   const env = createMemoryEnv({ clock });
   const inTime = <T>(work: Promise<T>): Promise<T> => withTime(clock, work);
@@ -97,7 +97,7 @@ test('garbage: what a killed program left is in nobody’s way when its database
     ['of the dead', 'of the dead', undefined, undefined],
   );
   await inTime(db.transaction((txn) => txn.put('d', 'of the living')));
-  // A watch tells nothing before the transactions that began earlier have ended.
+  // A watch delivers nothing until all earlier transactions have finished.
   const watch = db.watch({ from: snapshot.ts });
   const { value } = await inTime(watch[Symbol.asyncIterator]().next());
   assert.equal(value?.kind === 'put' && fromUtf8(value.value), 'of the living');
@@ -105,7 +105,7 @@ test('garbage: what a killed program left is in nobody’s way when its database
   await inTime(db.close());
 });
 
-test('garbage: a transaction that is alive goes on reading', async () => {
+test('garbage: a live transaction can still read', async () => {
   const clock = new ManualClock();
   const env = createMemoryEnv({ clock });
   const inTime = <T>(work: Promise<T>): Promise<T> => withTime(clock, work, 1000);
@@ -116,7 +116,7 @@ test('garbage: a transaction that is alive goes on reading', async () => {
   await inTime(db.transaction((other) => other.put('k', 'new')));
   const { ts: later } = await inTime(db.snapshot());
   await inTime(db.gc({ keepMs: 0 }));
-  // As long as clients may go without asking for the safe point.
+  // Wait for the longest interval at which clients refresh the safe point.
   await inTime(sleep(clock, 30_000));
   assert.equal(fromUtf8((await inTime(txn.get('k'))) ?? utf8('nothing')), 'old');
   await inTime(txn.commit());
@@ -139,7 +139,7 @@ for (const apiVersion of [1, 2] as const) {
     return { db, before, inTime };
   };
 
-  test(`garbage: collected by itself where versions have a life time, API V${apiVersion}`, async () => {
+  test(`garbage: is collected automatically if a GC lifetime is set, API V${apiVersion}`, async () => {
     const { db, before, inTime } = await open(15 * 60_000);
     assert.equal(await inTime(db.resolveLocks()), 0);
     await assert.rejects(inTime(before.get('k')), { name: 'SnapshotTooOldError' });
@@ -148,7 +148,7 @@ for (const apiVersion of [1, 2] as const) {
     await inTime(db.close());
   });
 
-  test(`garbage: elsewhere only transactions of dead clients end, API V${apiVersion}`, async () => {
+  test(`garbage: without a GC lifetime, only transactions of crashed clients are resolved, API V${apiVersion}`, async () => {
     const { db, before, inTime } = await open();
     assert.equal(await inTime(db.resolveLocks()), 0);
     assert.equal(fromUtf8((await inTime(before.get('k'))) ?? utf8('nothing')), 'old');

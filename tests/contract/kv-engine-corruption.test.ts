@@ -1,6 +1,7 @@
 /**
- * Bit rot and hostile bytes. A flipped bit in any file of the engine is reported with the file's name or changes nothing that is
- * read; it never shows as other data. Decoders fed with nonsense throw an EngineError, they do not crash, hang or eat memory.
+ * Bit rot and malformed input. A flipped bit in any engine file is either reported with the file's name or has no
+ * effect on reads; it never yields wrong data. On malformed input, decoders throw an EngineError and do not crash, hang
+ * or exhaust memory.
  */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
@@ -26,10 +27,10 @@ const optionsOn = (disk: TornDisk, more: Partial<LsmOptions> = {}): LsmOptions =
   ...more,
 });
 
-/** What the files are like. */
+/** The engine configuration that produces the files. */
 interface Kind {
   readonly wal: boolean;
-  /** Most values in blob files. */
+  /** Whether most values are stored in blob files. */
   readonly blobs?: boolean;
   readonly encrypted?: boolean;
 }
@@ -44,7 +45,7 @@ function optionsOf(disk: TornDisk, { wal, blobs, encrypted: isEncrypted }: Kind)
   };
 }
 
-/** A directory with tables on several levels, range deletions, an ingested look, a log. */
+/** Creates a directory with SST files on several levels, range deletions, an ingested file and a log. */
 async function makeFiles(kind: Kind): Promise<{ disk: TornDisk; contents: string }> {
   const { wal } = kind;
   const disk = new TornDisk();
@@ -63,7 +64,7 @@ async function makeFiles(kind: Kind): Promise<{ disk: TornDisk; contents: string
   const contents = await readAll(engine);
   await engine.settle();
   await engine.close();
-  // Copies are to be exact.
+  // Sync everything, so that copies are exact.
   for (const path of disk.files().keys()) await (await disk.open(path, 'read-write')).sync();
   await disk.syncDirectory('/db');
   return { disk, contents };
@@ -101,7 +102,7 @@ async function outcome(disk: TornDisk, kind: Kind): Promise<string | EngineError
 /** `TESSERA_ROT_EVERY_BYTE=1 npm test -- kv-engine-corruption --test-timeout=7200000` is the long version. */
 const EVERY_BYTE = process.env['TESSERA_ROT_EVERY_BYTE'] === '1';
 
-/** Every byte takes an hour: more of the structured ends of each file, a sample of the rest. */
+/** Testing every byte takes an hour, so sample: densely at the structured ends of each file, sparsely elsewhere. */
 function stride(offset: number, length: number, random: Prng, headerBytes: number): number {
   if (EVERY_BYTE) return 1;
   if (offset < headerBytes) return Math.min(random.int(1000, 2000), headerBytes - offset);
@@ -116,9 +117,9 @@ const KINDS: readonly (readonly [name: string, kind: Kind])[] = [
 ];
 
 for (const [name, kind] of KINDS) {
-  it(`bit rot: a flipped bit of any file is named or harmless: ${name}`, async () => {
+  it(`bit rot: a flipped bit in any file is reported or harmless: ${name}`, async () => {
     const { disk, contents } = await makeFiles(kind);
-    // Of an encrypted file's header there are two copies, and most of it is empty.
+    // An encrypted file has two copies of its header, which is mostly empty.
     const headerBytes = kind.encrypted === true ? FILE_HEADER_BYTES : 0;
     assert.equal(
       [...disk.files().keys()].some((path) => path.endsWith('.blob')),
@@ -130,7 +131,7 @@ for (const [name, kind] of KINDS) {
     let blobsReported = 0;
     for (const [path, bytes] of disk.files()) {
       for (let offset = 0; offset < bytes.length; offset += stride(offset, bytes.length, random, headerBytes)) {
-        // Headers and footers of blob files are for tools, values that nobody refers to are read by nobody.
+        // Only tools read the headers and footers of blob files, and unreferenced values are never read.
         const isRead = offset >= headerBytes && !path.endsWith('.blob');
         if (isRead) tried++;
         const copy = disk.crash(random);
@@ -139,7 +140,7 @@ for (const [name, kind] of KINDS) {
         await file.sync();
         const result = await outcome(copy, kind);
         if (typeof result === 'string') {
-          // The newest log's last record may look torn: it was synced, but nothing behind it says so.
+          // The last record of the newest log may look torn: it was synced, but no later record proves that.
           const lostTail = path.endsWith('.log') ? contents.replace('0 logged value\n', '') : contents;
           assert.ok(result === contents || result === lostTail, `${path} at ${offset}: other data`);
         } else {
@@ -157,7 +158,7 @@ for (const [name, kind] of KINDS) {
   });
 }
 
-it('hostile files: random bytes and cut files end in an EngineError or are harmless', async () => {
+it('malformed files: random bytes and truncated files cause an EngineError or are harmless', async () => {
   const { disk } = await makeFiles({ wal: true, blobs: true });
   const random = new Prng(3);
   for (let round = 0; round < 150; round++) {
@@ -172,7 +173,7 @@ it('hostile files: random bytes and cut files end in an EngineError or are harml
   }
 });
 
-it('missing files: a clear error at the start or at the first read', async () => {
+it('missing files: cause a clear error at startup or on the first read', async () => {
   const kind = { wal: false, blobs: true };
   const { disk, contents } = await makeFiles(kind);
   for (const path of disk.files().keys()) {
@@ -188,7 +189,7 @@ it('missing files: a clear error at the start or at the first read', async () =>
   }
 });
 
-it('foreign files in the directory: left alone', async () => {
+it('unrelated files in the directory are left untouched', async () => {
   const { disk, contents } = await makeFiles(PLAIN);
   const file = await disk.open('/db/notes.txt', 'create');
   await file.write(Uint8Array.of(1), 0);

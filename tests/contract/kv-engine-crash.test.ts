@@ -1,4 +1,7 @@
-/** Random histories of the LSM engine under crashes: the fixed seeds. `npm run metamorphic` runs others, and shortens what fails. */
+/**
+ * Random LSM engine histories with crashes, using fixed seeds. `npm run metamorphic` runs other seeds and shrinks
+ * failures.
+ */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { History, STEPS } from './kv-engine-history.ts';
@@ -9,11 +12,11 @@ for (let seed = 1; seed <= 12; seed++) {
 }
 
 for (let seed = 101; seed <= 104; seed++) {
-  it(`LsmEngine beside LMDB: the same history with crashes, ingestions, blobs and encryption, seed ${seed}`, () =>
+  it(`LsmEngine and LMDB: the same history with crashes, ingestions, blobs and encryption, seed ${seed}`, () =>
     runBesideLmdb(seed));
 }
 
-it('metamorphic: a failing history is cut down to the steps that matter', async () => {
+it('metamorphic: a failing history shrinks to the steps that matter', async () => {
   const fails = async (steps: readonly number[]): Promise<boolean> => steps.includes(17) && steps.includes(99);
   const all = Array.from({ length: STEPS }, (_, i) => i);
   assert.deepEqual(await shortened(all, fails), [17, 99]);

@@ -1,4 +1,4 @@
-/** The engine in a real process that runs out of descriptors: `ulimit -n` is far below the number of its tables. */
+/** The engine in a real process that runs out of file descriptors: `ulimit -n` is far below its number of SST files. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -17,7 +17,7 @@ interface Outcome {
   readonly warnings: readonly string[];
 }
 
-test('too many open files: an engine with more tables than the process may open works, and says what it gave up', async () => {
+test('too many open files: an engine with more SST files than the process may open works, and logs its reduced limit', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'tessera-narrow-'));
   try {
     const command = `ulimit -n ${DESCRIPTORS} && exec "$0" "$1" "$2"`;

@@ -1,9 +1,11 @@
 /**
- * Metamorphic runs of the LSM engine: random histories under random options, beside a sorted-map model, with a crash at any disk
- * operation and failing writes. After a crash the engine holds exactly a prefix of the writes, at least the acknowledged ones, and no
- * file that nobody needs. Each step draws from a generator of its own, so a history with steps left out does the rest as before:
- * that is how a failing one is made short (kv-engine-metamorphic.ts). Beside the model a second engine may take part, a native one: it gets
- * the same writes and must answer the same reads.
+ * Metamorphic tests of the LSM engine. Random histories run with random options against a sorted-map model, with
+ * failing writes and a crash at any disk operation. After a crash, the engine must hold exactly a prefix of the writes
+ * that includes all acknowledged ones, and no unreferenced file.
+ *
+ * Each step has its own random generator, so removing a step does not change the others. kv-engine-metamorphic.ts uses
+ * this to shrink failures. A second, native engine may also take part: it receives the same writes and must return the
+ * same results.
  */
 import assert from 'node:assert/strict';
 import { fromLatin1, Prng } from '@tessera/base';
@@ -50,7 +52,7 @@ function randomOptions(random: Prng, torn: TornDisk, isEncrypted: boolean): LsmO
   };
 }
 
-/** Mostly so small that every value, or every second one, is separated. */
+/** The threshold is usually so low that all or half of the values are separated. */
 function randomBlobs(random: Prng): NonNullable<LsmOptions['blobs']> {
   return {
     mode: random.pick(['normal', 'normal', 'normal', 'read-only', 'fallback']),
@@ -62,7 +64,7 @@ function randomBlobs(random: Prng): NonNullable<LsmOptions['blobs']> {
   };
 }
 
-/** A crash drawn for one operation of the disk: what it left, and what was promised by then. */
+/** A crash at one disk operation: the resulting disk, and what had been acknowledged by then. */
 interface Crash {
   readonly disk: TornDisk;
   readonly acknowledged: number;
@@ -79,7 +81,7 @@ export class History {
   #model = new ModelEngine();
   #live: { snapshot: EngineSnapshot; model: ModelEngine }[] = [];
   #crash: Crash | undefined;
-  /** Disk operations until the crash; none planned when negative. */
+  /** The number of disk operations until the crash. Negative if no crash is planned. */
   #untilCrash = -1;
   #failChance = 0;
   #external = 0;
@@ -87,7 +89,7 @@ export class History {
   readonly #native: KvEngine | undefined;
   stepsDone = 0;
 
-  /** `native` is empty, and stays the caller's. */
+  /** `native` must be empty. The caller keeps ownership of it. */
   constructor(seed: number, native?: KvEngine) {
     this.#seed = seed;
     this.#native = native;
@@ -96,7 +98,7 @@ export class History {
     this.#options = randomOptions(this.#random, this.#disk, this.#encrypted);
   }
 
-  /** All steps, or only these. */
+  /** Runs the given steps, by default all of them. */
   async run(steps: readonly number[] = Array.from({ length: STEPS }, (_, i) => i)): Promise<void> {
     await this.#open();
     for (const step of steps) {
@@ -158,7 +160,7 @@ export class History {
     this.#remember(this.#engine.write(batchOf(...ops)));
   }
 
-  /** Deletes the rows of a range one by one, and a few that are not there. */
+  /** Deletes the rows of a range individually, and a few nonexistent keys. */
   #neighbours(): Op[] {
     const random = this.#random;
     const cf = random.pick(COLUMN_FAMILIES);
@@ -167,7 +169,7 @@ export class History {
     return [...found, ['delete', cf, to]];
   }
 
-  /** What a sync that failed did not write, the next one writes. */
+  /** The next sync must write whatever a failed sync did not. */
   async #syncAgain(): Promise<void> {
     this.#write();
     await this.#engine.syncLog().catch(() => {});
@@ -181,7 +183,7 @@ export class History {
     this.#native?.write(batchOf(...ops));
   }
 
-  /** What a crash took is taken from the native engine as well. */
+  /** Removes from the native engine the writes that a crash lost. */
   #resetNative(): void {
     if (this.#native === undefined) return;
     const batch = new WriteBatch();
@@ -192,14 +194,14 @@ export class History {
     this.#native.write(batch);
   }
 
-  /** Reads may miss and load: never while the disk is made to fail. */
+  /** Reads may miss the cache and load blocks, so this must not run while disk failures are injected. */
   async #compare(snapshot: EngineSnapshot, model: ModelEngine, dispose: boolean): Promise<void> {
     const failChance = this.#failChance;
     this.#failChance = 0;
     const seed = this.#random.u32();
     const compare = async (): Promise<void> =>
       await runRead(this.#engine, snapshot, () => compareReads(snapshot, model, seed));
-    // A read may share a load that the engine began by itself while the disk still failed.
+    // A read may join a load that the engine started in the background while the disk was still failing.
     await compare().catch((error) => (error.code === 'KV:Engine:Io' ? compare() : Promise.reject(error)));
     if (this.#native !== undefined && model === this.#model) {
       using theirs = this.#native.snapshot();
@@ -243,7 +245,7 @@ export class History {
     });
     const writes = await this.#writeMeanwhile();
     await ingestion;
-    // The ingestion took its sequences somewhere between the writes: they show where.
+    // The ingestion's sequence numbers fall somewhere between the writes, whose own numbers reveal where.
     let pending = true;
     const takePlace = (): void => {
       pending = false;
@@ -261,7 +263,7 @@ export class History {
     if (failed !== undefined) throw failed;
   }
 
-  /** Writes at moments of something else that is under way; the model hears of them later. */
+  /** Writes concurrently with another operation in progress. The writes are applied to the model later. */
   async #writeMeanwhile(): Promise<{ ops: Op[]; end: number }[]> {
     const writes: { ops: Op[]; end: number }[] = [];
     for (let i = this.#random.int(0, 5); i > 0; i--) {
@@ -272,7 +274,7 @@ export class History {
     return writes;
   }
 
-  /** The model now is what the engine holds at this sequence. */
+  /** Records the current model as the engine's expected contents at this sequence number. */
   #remember(sequence: number): void {
     this.#models.set(sequence, new ModelEngine(this.#model.families));
   }
@@ -322,19 +324,19 @@ export class History {
   async #closeAndCheckFiles(): Promise<void> {
     this.#drop();
     this.#untilCrash = -1;
-    // One more edit: tables of an edit that failed are kept until the next one settles what counts.
+    // Force one more manifest edit: the SST files of a failed edit are kept until the next edit decides their fate.
     this.#write();
     await this.#engine.flush();
     await this.#engine.settle();
     await this.#engine.close();
     const tables = [...this.#engine.version.files()].map((file) => file.table.path).sort();
     const found = [...this.#disk.files().keys()].filter((path) => path.startsWith('/db/') && path.endsWith('.sst'));
-    assert.deepEqual(found.sort(), tables, 'no table stays that no version names');
+    assert.deepEqual(found.sort(), tables, 'no unreferenced SST file remains');
     const blobs = [...this.#engine.version.blobs.values()].map(({ file }) => file.path).sort();
     const blobFiles = [...this.#disk.files().keys()].filter(
       (path) => path.startsWith('/db/') && path.endsWith('.blob'),
     );
-    assert.deepEqual(blobFiles.sort(), blobs, 'no blob file stays that no version names');
+    assert.deepEqual(blobFiles.sort(), blobs, 'no unreferenced blob file remains');
   }
 }
 

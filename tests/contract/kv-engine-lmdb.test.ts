@@ -1,4 +1,4 @@
-/** The adapter over LMDB: the contract, and the same histories on it and on the LSM engine. */
+/** The LMDB adapter: the engine contract, and identical histories on LMDB and on the LSM engine. */
 import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -33,7 +33,7 @@ test('LmdbEngine: sequence and data survive a reopen; what is flushed is persist
   await second.close();
 });
 
-test('LmdbEngine: a key that LMDB cannot hold refuses the whole batch', async () => {
+test('LmdbEngine: a key that LMDB cannot store fails the whole batch', async () => {
   const engine = await openLmdb();
   const batch = new WriteBatch();
   batch.put(CF.default, fromLatin1('a'), fromLatin1('1'));

@@ -1,4 +1,4 @@
-/** The LSM engine under the contract, with sizes so small that flushes and compactions happen all the time. */
+/** Runs the engine contract on the LSM engine, with sizes so small that it flushes and compacts continuously. */
 import type { Prng } from '@tessera/base';
 import { COLUMN_FAMILIES, type KvEngine, LsmEngine, type LsmOptions } from '@tessera/engine';
 import { MemoryDisk, microtasks } from '@tessera/env/memory';

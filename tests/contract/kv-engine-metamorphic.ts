@@ -1,7 +1,7 @@
 /**
- * Metamorphic runs of the engine by command: `npm run metamorphic -- SEED [--minutes N] [--steps 1,2,3] [--native]`. Runs the history of SEED, and with
- * `--minutes` those of the seeds after it until the time is over; with `--native` LMDB takes part. What fails is run again with steps left out until none can go, and
- * printed with the line that replays it.
+ * `npm run metamorphic -- SEED [--minutes N] [--steps 1,2,3] [--native]` runs the engine history of SEED. With
+ * `--minutes`, it continues with the following seeds until the time is up. With `--native`, LMDB takes part. A failing
+ * history is shrunk until no step can be removed, and is printed with the command that replays it.
  */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -11,10 +11,10 @@ import { describeError } from '@tessera/base';
 import { LmdbEngine } from '@tessera/engine';
 import { History, STEPS } from './kv-engine-history.ts';
 
-/** A run without a step for so long hangs: it counts as failed. */
+/** A run that makes no progress for this long counts as hung, and fails. */
 const STEP_MS_MAX = 60_000;
 
-/** The history of a seed beside LMDB, too. `begun` hears of it. */
+/** Runs the history of a seed with LMDB as a second reference. `begun` is called with the history when it starts. */
 export async function runBesideLmdb(
   seed: number,
   steps?: readonly number[],
@@ -38,7 +38,7 @@ async function failureOf(seed: number, steps: readonly number[], native: boolean
   const late = new Promise<Error>((resolve) => {
     let seen = -1;
     timer = setInterval(() => {
-      if (running?.stepsDone === seen) resolve(new Error(`the history does not go on after ${seen} steps`));
+      if (running?.stepsDone === seen) resolve(new Error(`the history is stuck after ${seen} steps`));
       seen = running?.stepsDone ?? -1;
     }, STEP_MS_MAX);
   });
@@ -50,7 +50,7 @@ async function failureOf(seed: number, steps: readonly number[], native: boolean
   return await Promise.race([ended, late]).finally(() => clearInterval(timer));
 }
 
-/** Drops halves, quarters, ... single steps as long as what is left still fails. */
+/** Removes halves, then quarters, and finally single steps, as long as the remainder still fails. */
 export async function shortened(
   steps: readonly number[],
   fails: (steps: readonly number[]) => Promise<boolean>,

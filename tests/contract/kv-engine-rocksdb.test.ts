@@ -1,6 +1,6 @@
 /**
- * Our tables before RocksDB's eyes and RocksDB's tables before ours. Needs Debian's rocksdb-tools (sst_dump, db_bench);
- * skipped where they are missing.
+ * Checks that RocksDB reads Tessera's SST files and that Tessera reads RocksDB's. The tests need Debian's rocksdb-tools
+ * (sst_dump, db_bench) and are skipped without them.
  */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
@@ -48,7 +48,7 @@ function sstDump(directory: string, ...args: string[]): string {
 }
 
 for (const compression of ['none', 'zstd'] as const) {
-  it(`sst_dump: verifies and lists tables of ours, compression ${compression}`, { skip }, async () => {
+  it(`sst_dump: verifies and lists Tessera SST files, compression ${compression}`, { skip }, async () => {
     const options = optionsFor(`ours-${compression}`, compression);
     const engine = await LsmEngine.open(options);
     const expected: string[] = [];
@@ -81,14 +81,16 @@ for (const compression of ['none', 'zstd'] as const) {
   });
 }
 
-/** `db_bench` writes XXH3 unless told: 1 is crc32c, which TiKV's tables have. */
+/** `db_bench` writes XXH3 checksums by default. Kind 1 is crc32c, which TiKV's SST files use. */
 const THEIRS = [
   ...(['none', 'snappy', 'zlib', 'lz4', 'lz4hc', 'zstd'] as const).map((compression) => ({ compression, checksum: 4 })),
   { compression: 'none', checksum: 1 },
   { compression: 'lz4', checksum: 1 },
 ] as const;
 for (const { compression, checksum } of THEIRS) {
-  it(`ingest: tables that RocksDB wrote, compression ${compression}, checksum kind ${checksum}`, { skip }, async () => {
+  it(`ingest: SST files that RocksDB wrote, compression ${compression}, checksum kind ${checksum}`, {
+    skip,
+  }, async () => {
     const source = join(root, `theirs-${compression}-${checksum}`);
     const run = spawnSync(
       'db_bench',
@@ -136,7 +138,7 @@ for (const { compression, checksum } of THEIRS) {
   });
 }
 
-it('ldb: RocksDB ingests a table of ours over rows that it has, as TiKV does with a snapshot', { skip }, async () => {
+it('ldb: RocksDB ingests a Tessera SST file over existing rows, as TiKV does with a snapshot', { skip }, async () => {
   const path = join(root, 'travels.sst');
   const writer = await ExternalTableWriter.create(env.disk, path, CF.write, { forRocksDb: true });
   const rows = Array.from({ length: 3000 }, (_, i) => [`key${String(i).padStart(6, '0')}`, `new ${i}`] as const);
@@ -148,7 +150,7 @@ it('ldb: RocksDB ingests a table of ours over rows that it has, as TiKV does wit
     return run.stdout;
   };
   ldb('--create_if_missing', 'batchput', 'key000001', 'old', 'key1', 'stays');
-  // TiKV tells RocksDB not to write into the file.
+  // TiKV configures RocksDB not to modify the file.
   ldb('ingest_extern_sst', path, '--write_global_seqno=false');
   const expected = [...rows, ['key1', 'stays']].map(([key, value]) => `${key} : ${value}`);
   assert.deepEqual(ldb('scan').trim().split('\n'), expected);

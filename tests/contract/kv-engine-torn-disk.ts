@@ -1,6 +1,7 @@
 /**
- * A disk that crashes badly: of what was not synced, any part may have reached the platter, in any order, writes torn anywhere.
- * Directory entries likewise, each operation whole. `MemoryDisk` of env is the kind sister: there nothing unsynced survives.
+ * A disk with worst-case crash behavior. Any subset of the unsynced writes may survive, in any order and torn anywhere.
+ * The same holds for directory changes, except that each is atomic. By contrast, nothing unsynced survives on
+ * `MemoryDisk` in the env package.
  */
 import type { Prng } from '@tessera/base';
 import { type Disk, DiskError, type DiskFile, type FileStat, type OpenMode } from '@tessera/env';
@@ -20,7 +21,7 @@ class Inode {
     this.pending.push(write);
   }
 
-  /** What a crash may leave. */
+  /** Returns one possible content after a crash. */
   torn(random: Prng): Uint8Array<ArrayBuffer> {
     let bytes = this.durable.slice();
     for (const write of this.pending) {
@@ -39,7 +40,7 @@ function patched(bytes: Uint8Array, { position, bytes: added }: Write): Uint8Arr
   return result;
 }
 
-/** One change of directory entries; a rename is one change of two. */
+/** One atomic change of directory entries. A rename changes two entries. */
 type EntryChange = ReadonlyMap<string, Inode | undefined>;
 
 export class TornDisk implements Disk {
@@ -49,7 +50,7 @@ export class TornDisk implements Disk {
   /** Runs before every operation; may throw a {@link DiskError}. */
   before: (operation: string, path: string) => void = () => {};
 
-  /** A disk as a crash at this moment may leave it. */
+  /** Returns one possible state of the disk if it crashed now. */
   crash(random: Prng): TornDisk {
     const after = new TornDisk();
     const names = new Map(this.#durable);
@@ -75,7 +76,7 @@ export class TornDisk implements Disk {
     return after;
   }
 
-  /** All files, for tests that damage them. */
+  /** Returns all files, for tests that corrupt them. */
   files(): Map<string, Uint8Array> {
     return new Map([...this.#entries].map(([path, inode]) => [path, inode.bytes]));
   }
@@ -116,7 +117,7 @@ export class TornDisk implements Disk {
         target.set(part);
         return part.length;
       },
-      // Of every second kilobyte: the others are not in the page cache.
+      // Succeeds for every second kilobyte, as if the rest were not in the page cache.
       readNow: (target, position) => {
         if (((position >>> 10) & 1) === 1 || position + target.length > inode.bytes.length) return false;
         target.set(inode.bytes.subarray(position, position + target.length));
@@ -149,7 +150,7 @@ export class TornDisk implements Disk {
 
   async stat(path: string): Promise<FileStat | undefined> {
     this.before('stat', path);
-    // The only directory that is known: what makes directories looks for one that is there.
+    // Only the root directory is known. Code that creates directories looks for an existing ancestor.
     if (path === '/') return { sizeBytes: 0, modifiedMs: 0, directory: true };
     const inode = this.#entries.get(path);
     return inode === undefined ? undefined : { sizeBytes: inode.bytes.length, modifiedMs: 0, directory: false };

@@ -1,5 +1,6 @@
 /**
- * The contract of `KvEngine`: every implementation passes this suite. `makeEngine` opens an empty engine; the suite closes it.
+ * The contract of `KvEngine`: every implementation passes this suite. `makeEngine` opens an empty engine; the suite
+ * closes it.
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
@@ -19,7 +20,7 @@ import {
 const bytes = fromLatin1;
 
 export interface ContractOptions {
-  /** Called between steps of the random history: an LSM engine flushes or compacts a little here. */
+  /** Called between steps of the random history, so that an LSM engine can flush or compact. */
   readonly disturb?: (engine: KvEngine, random: Prng) => Promise<void>;
   readonly historySteps?: number;
 }
@@ -37,7 +38,7 @@ export function batchOf(...ops: readonly Op[]): WriteBatch {
   return batch;
 }
 
-/** A read that may miss, from a fresh snapshot. */
+/** Runs a read on a fresh snapshot, allowing cache misses. */
 async function read<T>(engine: KvEngine, operation: (snapshot: EngineSnapshot) => T): Promise<T> {
   using snapshot = engine.snapshot();
   return await runRead(engine, snapshot, () => operation(snapshot));
@@ -53,7 +54,7 @@ async function getText(engine: KvEngine, cf: ColumnFamily, key: string): Promise
 type Row = readonly [string, string];
 const row = (iterator: EngineIterator): Row => [latin1(iterator.key()), latin1(iterator.value())];
 
-/** All rows in bounds, forward; checks the backward walk gives the same. */
+/** Returns all rows within the bounds, and checks that backward iteration yields the same rows. */
 export function rows(snapshot: EngineSnapshot, cf: ColumnFamily, lower?: string, upper?: string): Row[] {
   const options = {
     lower: lower === undefined ? undefined : bytes(lower),
@@ -73,7 +74,7 @@ export function rows(snapshot: EngineSnapshot, cf: ColumnFamily, lower?: string,
   return forward;
 }
 
-/** A walk that may look a little further each time. */
+/** Iterates with a horizon that advances a little at a time. */
 function rowsByHorizons(iterator: EngineIterator, expected: readonly Row[], isBackward: boolean): Row[] {
   const random = new Prng(expected.length);
   const found: Row[] = [];
@@ -99,7 +100,7 @@ function rowsByHorizons(iterator: EngineIterator, expected: readonly Row[], isBa
   return found;
 }
 
-/** A forward walk that takes rows many at a time, and now and then one. */
+/** Iterates forward in batches of rows, with occasional single steps. */
 function rowsByBatches(iterator: EngineIterator, salt: number): Row[] {
   const random = new Prng(salt);
   const found: Row[] = [];
@@ -131,7 +132,7 @@ function rowsOf({ keyBytes, valueBytes, places, begin, end }: RowBatch): Row[] {
   return found;
 }
 
-/** The obvious engine: one sorted list a family, copied for every snapshot. */
+/** The reference engine: one sorted list per column family, copied for every snapshot. */
 export class ModelEngine {
   readonly families: Map<string, string>[];
 
@@ -155,7 +156,10 @@ export class ModelEngine {
   }
 }
 
-/** Few distinct keys, prefixes of one another, bytes over 0x7f: collisions and order edges are frequent. */
+/**
+ * Draws from few distinct keys that are prefixes of one another and have bytes above 0x7f, so that collisions and
+ * ordering edge cases are frequent.
+ */
 export function randomKey(random: Prng): string {
   const length = random.chance(0.05) ? 0 : random.int(1, 5);
   let key = '';
@@ -177,7 +181,7 @@ export function randomOps(random: Prng, count: number, maxValueBytes = 40): Op[]
   return ops;
 }
 
-/** Compares every kind of read of `snapshot` with `model`; repeatable, so it may miss. */
+/** Compares every kind of read on `snapshot` with `model`. It is repeatable, so cache misses are allowed. */
 export function compareReads(snapshot: EngineSnapshot, model: ModelEngine, seed: number): void {
   const random = new Prng(seed);
   const cf = random.pick(COLUMN_FAMILIES);
@@ -205,7 +209,7 @@ export function compareReads(snapshot: EngineSnapshot, model: ModelEngine, seed:
   compareWalk(snapshot, cf, expected, lower, upper, random);
 }
 
-/** A random walk of one iterator beside an index into `expected`. */
+/** Moves one iterator randomly and compares it with an index into `expected`. */
 function compareWalk(
   snapshot: EngineSnapshot,
   cf: ColumnFamily,
@@ -218,7 +222,7 @@ function compareWalk(
     lower: lower === undefined ? undefined : bytes(lower),
     upper: upper === undefined ? undefined : bytes(upper),
   });
-  assert.equal(iterator.valid, false, 'a new iterator stands nowhere');
+  assert.equal(iterator.valid, false, 'a new iterator is not positioned');
   let at = -1;
   let backward = false;
   for (let step = 0; step < 16; step++) {
@@ -273,7 +277,7 @@ export function kvEngineContract(
 
   describe(`KvEngine contract: ${name}`, () => {
     it(
-      'get: a written value in its family only',
+      'get: finds a value only in its own column family',
       withEngine(async (engine) => {
         engine.write(
           batchOf(['put', CF.default, 'k', 'v'], ['put', CF.lock, '', 'empty key'], ['put', CF.write, 'k', '']),
@@ -286,7 +290,7 @@ export function kvEngineContract(
     );
 
     it(
-      'write: operations of a batch apply in order and get one sequence',
+      'write: the operations of a batch apply in order and get one sequence number',
       withEngine(async (engine) => {
         assert.equal(engine.sequence, 0);
         const batch = batchOf(
@@ -307,7 +311,7 @@ export function kvEngineContract(
     );
 
     it(
-      'write: copies the batch, which may be used again',
+      'write: copies the batch, so that it can be reused',
       withEngine(async (engine) => {
         const batch = new WriteBatch();
         for (const value of ['one', 'two']) {
@@ -332,7 +336,7 @@ export function kvEngineContract(
     );
 
     it(
-      'snapshot: sees no later write, by get or by an iterator that is under way',
+      'snapshot: later writes are invisible to gets and to open iterators',
       withEngine(async (engine) => {
         engine.write(
           batchOf(['put', CF.default, 'a', '1'], ['put', CF.default, 'b', '1'], ['put', CF.default, 'c', '1']),
@@ -364,7 +368,7 @@ export function kvEngineContract(
     );
 
     it(
-      'iterator: keys order as unsigned bytes, shorter first',
+      'iterator: keys sort as unsigned bytes, shorter first',
       withEngine(async (engine) => {
         const keys = ['\xff\xff', '', 'a', '\x00', 'a\x00', '\x7f', '\x80', 'ab', '\xff'];
         for (const key of keys) engine.write(batchOf(['put', CF.write, key, key]));
@@ -408,7 +412,7 @@ export function kvEngineContract(
     );
 
     it(
-      'approximateStats: about the size of what is in the range',
+      'approximateStats: returns the approximate size of the range',
       withEngine(async (engine) => {
         const random = new Prng(1);
         for (let i = 0; i < 400; i++) {
@@ -429,7 +433,7 @@ export function kvEngineContract(
     );
 
     it(
-      'multiGet: values in the order of the keys',
+      'multiGet: returns values in the order of the keys',
       withEngine(async (engine) => {
         for (let i = 0; i < 50; i++) engine.write(batchOf(['put', CF.default, `k${i}`, `v${i}`]));
         await engine.flush();

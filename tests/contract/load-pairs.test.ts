@@ -1,4 +1,4 @@
-/** Loads by tables, in every form in which stores keep pairs, over several regions. */
+/** Bulk load by SST ingestion across several regions, in every storage format. */
 import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -13,17 +13,17 @@ after(() => rm(ROOT, { recursive: true, force: true }));
 
 const PAIRS = 3000;
 const keyOf = (i: number): string => `key-${String(i).padStart(6, '0')}`;
-/** Some are too long for a record of the write family. */
+/** Some values are too long to be inlined in the write column family. */
 const textOf = (i: number): string => `${i}`.repeat(i % 10 === 0 ? 100 : 2);
 
-/** Backwards, the first ones twice. */
+/** The keys are in reverse order, and the first ones appear twice. */
 const pairs = [...Array(PAIRS + 100).keys()]
   .reverse()
   .map((i) => ({ key: utf8(keyOf(i % PAIRS)), value: utf8(i < PAIRS ? textOf(i) : 'an earlier one') }));
 
 for (const options of [{ apiVersion: 1 }, { apiVersion: 1, enableTtl: true }, { apiVersion: 2 }] as const) {
   const api = `V${options.apiVersion}${'enableTtl' in options ? 'ttl' : ''}`;
-  test(`load by tables: what was brought can be read, API ${api}`, async () => {
+  test(`bulk load: the loaded data is readable, API ${api}`, async () => {
     await using db = await openEmbedded(join(ROOT, api), options);
     for (const raw of api === 'V1ttl' ? [true] : [true, false]) {
       const ttlSeconds = raw && api !== 'V1' ? 1000 : undefined;
@@ -48,7 +48,7 @@ for (const options of [{ apiVersion: 1 }, { apiVersion: 1, enableTtl: true }, { 
   });
 }
 
-test('load by tables: a watch tells where, behind what was committed before', async () => {
+test('bulk load: a watch reports the loaded range after earlier commits', async () => {
   await using db = await openEmbedded(join(ROOT, 'watched'), { storeConfig: { 'cdc.min-ts-interval': '50ms' } });
   await using watch = db.watch({ prefix: 'key-' });
   await watch.begun;
@@ -60,12 +60,12 @@ test('load by tables: a watch tells where, behind what was committed before', as
     told.push(change.kind === 'gap' ? `${Buffer.from(change.start)}..` : `${Buffer.from(change.key)}`);
     if (change.kind === 'gap') break;
   }
-  // Between the two come the pairs themselves, if the store is asked for changes only after the load.
+  // If the watch reaches the store only after the load, the entries themselves arrive between these two events.
   assert.deepEqual([told[0], told.at(-1)], ['key-000001', 'key-000000..']);
   loader.close();
 });
 
-test('load by tables: pairs that expire are refused where nothing does', async () => {
+test('bulk load: entries with a TTL are rejected if TTL is disabled', async () => {
   await using db = await openEmbedded(join(ROOT, 'refused'));
   const loader = new PairLoader(db, { raw: true, ttlSeconds: 10 });
   await assert.rejects(loader.load(pairs.slice(0, 1)), /ttl is not enabled/);

@@ -1,4 +1,7 @@
-/** A log of all changes beside a full backup: another database gets any moment of it, and what is damaged or gone is named. */
+/**
+ * Point-in-time recovery from a full backup and a log backup. Another database can be restored to any timestamp, and
+ * corrupt or missing files are reported.
+ */
 import assert from 'node:assert/strict';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -58,7 +61,7 @@ async function openDb(name: string, apiVersion: 1 | 2 = 1): Promise<Client> {
   return db;
 }
 
-test('log backup: any moment since the full backup comes back, over splits, a pause and a restart', async () => {
+test('log backup: restores any timestamp since the full backup, across splits, a pause and a restart', async () => {
   const random = new Prng(5);
   const cipher = cipherOfKey(new Uint8Array(32).fill(7));
   let source = await openDb('source');
@@ -106,7 +109,7 @@ test('log backup: any moment since the full backup comes back, over splits, a pa
   await assert.rejects(restoreLog(source, { ...log, from, to: last.ts }), /the log .* starts at/);
 });
 
-test('log backup: raw pairs of API V2 come back as of a moment, and transactions beside them do not', async () => {
+test('log backup: restores API V2 raw data to a timestamp, without the transactional data', async () => {
   const source = await openDb('raw-source', 2);
   const random = new Prng(9);
   const write = async (count: number): Promise<void> => {
@@ -132,7 +135,7 @@ test('log backup: raw pairs of API V2 come back as of a moment, and transactions
   for (let i = 0; i < 2; i++) {
     await write(60);
     const pairs = await pairsOf(source);
-    // From then on raw writes have timestamps above it.
+    // Later raw writes have timestamps above the checkpoint.
     moments.push({ ts: (await flushLog(source)).checkpoint, pairs });
   }
   await write(20);
@@ -145,7 +148,7 @@ test('log backup: raw pairs of API V2 come back as of a moment, and transactions
   }
 });
 
-test('log backup: a keyspace goes on in the keyspace that restores it, and the others are left out', async () => {
+test('log backup: a keyspace is restored into the keyspace of the restoring client, and other keyspaces are omitted', async () => {
   const sourceDb = await openDb('keyspace-source', 2);
   await using other = await makeKeyspace(sourceDb, 'other');
   await using source = await makeKeyspace(sourceDb, 'shop');
@@ -154,7 +157,7 @@ test('log backup: a keyspace goes on in the keyspace that restores it, and the o
   await using bystander = await makeKeyspace(targetDb, 'bystander');
   const log = placeAt('keyspace-log');
   await startLog(source, { ...log, name: 'all' });
-  // Without a pair yet: the backup alone says of which keyspace it is.
+  // The keyspace is still empty, so only the backup's metadata identifies it.
   const full = placeAt('keyspace-full');
   await backup(source, full);
   await writeHistory(other, new Prng(12), 2);
@@ -167,7 +170,7 @@ test('log backup: a keyspace goes on in the keyspace that restores it, and the o
   assert.deepEqual(await pairsAt(bystander), []);
 });
 
-test('log backup: tables that are loaded meanwhile are in it, from their moment on, with versions that are older than the log', async () => {
+test('log backup: includes ingested SST files from their ingestion time, with versions older than the log', async () => {
   const old = await openDb('tables-old');
   await writeHistory(old, new Prng(3), 4);
   const older = placeAt('tables-older');
@@ -206,12 +209,12 @@ test('log backup: tables that are loaded meanwhile are in it, from their moment 
   }
 });
 
-test('log backup: files that are damaged, cut off or gone are named', async () => {
+test('log backup: corrupt, truncated or missing files are reported by name', async () => {
   const source = await openDb('damaged');
   const log = placeAt('damaged-log');
   await startLog(source, { ...log, name: 'all' });
   const from = await source.pd.getTimestamp();
-  // The last one comes with the end of the log.
+  // The last flush happens when the log backup stops.
   for (let i = 0; (await readLog(log.storage)).flushes.length < 3; i++) {
     await writeHistory(source, new Prng(i), 1);
     await new Promise((resolve) => setTimeout(resolve, 400));
@@ -249,7 +252,7 @@ test('log backup: files that are damaged, cut off or gone are named', async () =
   await change(metas[0] ?? '', flip, /damaged|corrupt/);
   await change(metas[1] ?? '', half, /corrupt/);
   for (const path of [metas[0], metas.at(-1)]) await change(path ?? '', () => undefined, /not there|missing/);
-  // A store writes the last two while a list is read: it may have one of them, or none.
+  // A store writes the last two files during a listing, which may therefore contain one of them or neither.
   for (const late of [metas.slice(-2), metas.slice(-2, -1)]) {
     const { flaws } = await readLog({
       kind: 'local',
@@ -261,12 +264,12 @@ test('log backup: files that are damaged, cut off or gone are named', async () =
       list: async (prefix) =>
         (await log.storage.list(prefix)).filter(({ name }) => !late.includes(join(root, 'damaged-log', name))),
     });
-    assert.deepEqual(flaws, [], 'a log that goes on is whole');
+    assert.deepEqual(flaws, [], 'a running log backup is complete');
   }
   await restoreLog(source, { ...log, from, to });
 });
 
-test('log backup: comes back from places that may only be read', async (t) => {
+test('log backup: restores from read-only storage', async (t) => {
   const source = await openDb('kept-source');
   const [log, full] = [placeAt('kept-log'), placeAt('kept-full')];
   await startLog(source, { ...log, name: 'all' });

@@ -1,4 +1,7 @@
-/** Run by kv-engine-descriptors.test.ts in a process with few descriptors: an engine of many tables, with helper threads, on real files. */
+/**
+ * An engine with many SST files and helper threads on the real disk. kv-engine-descriptors.test.ts runs it in a process
+ * with few file descriptors.
+ */
 import assert from 'node:assert/strict';
 import { fromLatin1, latin1 } from '@tessera/base';
 import { CF, LsmEngine, runRead, WriteBatch } from '@tessera/engine';

@@ -1,4 +1,4 @@
-/** The Network contract on plain TCP, under mutual TLS, and in memory. */
+/** Runs the Network contract on plain TCP, with mutual TLS, and in memory. */
 import { silentLogger } from '@tessera/base';
 import { MemoryNetwork, microtasks } from '@tessera/env/memory';
 import { createNodeEnv } from '@tessera/env/node';

@@ -1,6 +1,6 @@
 /**
- * What every Network must do (packages/env/src/network.ts). `makeFixture` gives a network and, where connections are to
- * be under TLS, the options of both sides. Clients speak first, as the port demands.
+ * The contract of every Network (packages/env/src/network.ts). `makeFixture` returns a network and, for TLS, the
+ * options of both sides. Clients send first, as the port requires.
  */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
@@ -27,7 +27,7 @@ export interface NetworkFixture {
 
 type MakeFixture = () => Promise<NetworkFixture>;
 
-/** What a client says first; not HTTP/1.1. */
+/** The client's first bytes, which are not HTTP/1.1. */
 const HELLO = 'PRI * HTTP/2.0 hello';
 
 interface Pair extends AsyncDisposable {
@@ -36,7 +36,7 @@ interface Pair extends AsyncDisposable {
   readonly listener: Listener;
 }
 
-/** A listener and one connection to it on which the client has said HELLO. */
+/** Returns a listener and one connection to it, on which the client has sent HELLO. */
 async function pairOf(
   { network, tls }: NetworkFixture,
   options: { client?: RecorderOptions; server?: RecorderOptions } = {},
@@ -107,11 +107,11 @@ function bytes(makeFixture: MakeFixture): void {
     await client.until(() => client.sizeBytes === 24);
     await server.until(() => server.socket.bufferedBytes === 0);
     assert.deepEqual(done.slice(0, 3), [1, 2, 3]);
-    assert.equal(client.plain, true, 'chunks are Uint8Array, not Buffer, whose slice is no copy');
+    assert.equal(client.plain, true, 'chunks are Uint8Array, not Buffer, whose slice does not copy');
     assert.equal(Buffer.from(client.bytes).toString('hex'), [1, 2, 3, 4, 5, 6].map((v) => `0${v}`.repeat(4)).join(''));
   });
 
-  test('socket: a paused one gets no data until it resumes, and its peer sees the bytes pile up', async () => {
+  test('socket: a paused socket gets no data until it resumes, and its peer sees backpressure', async () => {
     await using pair = await pairOf(await makeFixture());
     const { client, server } = pair;
     client.socket.pause();
@@ -119,7 +119,7 @@ function bytes(makeFixture: MakeFixture): void {
     const part = new Uint8Array(1024 * 1024).fill(7);
     for (let i = 0; i < 32; i++) server.socket.write(part);
     assert.ok(server.socket.bufferedBytes > 0);
-    // A round trip on the other direction: whatever could arrive at the client has had its chance.
+    // After a round trip in the other direction, any deliverable data has reached the client.
     client.socket.write(utf8('ping'));
     await server.untilText(`${HELLO}ping`);
     const before = client.sizeBytes;
@@ -131,7 +131,7 @@ function bytes(makeFixture: MakeFixture): void {
     assert.equal(server.socket.bufferedBytes, 0);
   });
 
-  test('socket: an accepted one that is resumed and paused at once gets nothing, and then all in order before the end', async () => {
+  test('socket: an accepted socket that is resumed and immediately paused gets no data, then all data in order before EOF', async () => {
     await using pair = await pairOf(await makeFixture());
     const { client, server } = pair;
     server.socket.pause();
@@ -141,7 +141,7 @@ function bytes(makeFixture: MakeFixture): void {
       sent += word;
       server.socket.resume();
       server.socket.pause();
-      // The other direction: whatever could arrive at the server has had its chance.
+      // After traffic in the other direction, any deliverable data has reached the server.
       server.socket.write(utf8(word));
       await client.untilText(sent.slice(HELLO.length));
       assert.equal(server.sizeBytes, HELLO.length);
@@ -152,7 +152,7 @@ function bytes(makeFixture: MakeFixture): void {
     assert.equal(fromUtf8(server.bytes), sent);
   });
 
-  test('socket: chunks stay as they are, whatever arrives later on any connection', async () => {
+  test('socket: received chunks are not overwritten by later data on any connection', async () => {
     const fixture = await makeFixture();
     await using first = await pairOf(fixture);
     await using second = await pairOf(fixture);
@@ -169,7 +169,7 @@ function bytes(makeFixture: MakeFixture): void {
     assert.ok(Buffer.compare(second.server.bytes, Buffer.concat(sent[1] ?? [])) === 0);
   });
 
-  test('socket: "drained" comes after a small write too, if that had to wait', async () => {
+  test('socket: "drained" also follows a small write that had to wait', async () => {
     await using pair = await pairOf(await makeFixture());
     pair.server.socket.write(utf8('x'));
     const waited = pair.server.socket.bufferedBytes > 0;
@@ -221,7 +221,7 @@ function ends(makeFixture: MakeFixture): void {
     assert.deepEqual([server.count('closed'), server.events.at(-1)], [1, 'closed']);
   });
 
-  test('end: a side that handles "ended" may go on sending', async () => {
+  test('end: a side that handles "ended" may continue to send', async () => {
     await using pair = await pairOf(await makeFixture(), { server: { halfOpen: true } });
     const { client, server } = pair;
     client.socket.end();
@@ -243,7 +243,7 @@ function ends(makeFixture: MakeFixture): void {
     assert.deepEqual([client.count('closed'), server.count('closed')], [1, 1]);
   });
 
-  test('destroy: from within "data" stops further data at once', async () => {
+  test('destroy: a call from within "data" stops further data immediately', async () => {
     const fixture = await makeFixture();
     let target: Socket | undefined;
     await using pair = await pairOf(fixture, { client: { onData: () => target?.destroy() } });
@@ -262,7 +262,7 @@ function addresses(makeFixture: MakeFixture): void {
     return true;
   };
 
-  test('listen: a taken port is refused by name; after close it is free, and open connections live on', async () => {
+  test('listen: a port in use is rejected with its address; close frees it and keeps open connections', async () => {
     const fixture = await makeFixture();
     await using pair = await pairOf(fixture);
     const { network, tls } = fixture;
@@ -292,7 +292,7 @@ function addresses(makeFixture: MakeFixture): void {
 }
 
 function http(makeFixture: MakeFixture): void {
-  /** Serves `handler` and gives what asks it. */
+  /** Serves `handler` and returns a function that sends requests to it. */
   async function serving(fixture: NetworkFixture, handler: HttpHandler, maxHttpBodyBytes?: number) {
     const { network, tls } = fixture;
     const listener = await network.listen({
@@ -312,7 +312,7 @@ function http(makeFixture: MakeFixture): void {
     };
   }
 
-  test('HTTP: method, target, headers and body go in, status, headers and body come out', async () => {
+  test('HTTP: passes the method, target, headers and body in, and the status, headers and body out', async () => {
     await using server = await serving(await makeFixture(), (request) => ({
       status: 201,
       headers: { 'X-Kind': 'echo' },
@@ -325,7 +325,7 @@ function http(makeFixture: MakeFixture): void {
     assert.equal(fromUtf8(answer.body), 'POST /a/b?c=%20d 1 bödy');
   });
 
-  test('HTTP: a request tells the common name of the verified client certificate, and none without one', async () => {
+  test('HTTP: a request carries the common name of the verified client certificate, if there is one', async () => {
     const fixture = await makeFixture();
     await using server = await serving(fixture, ({ peerCommonName }) => ({ status: 200, body: `${peerCommonName}` }));
     assert.equal(fromUtf8((await server.ask('/')).body), String(fixture.tls?.clientName));

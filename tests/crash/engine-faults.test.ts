@@ -1,7 +1,7 @@
 /**
- * One operation of the disk fails, each in its turn, during each kind of background work of the engine: no space, no descriptors, a disk gone
- * read-only, an I/O error. Whoever waits hears of it, with the file's name; nothing is lost, and the engine goes on when the cause is gone,
- * or, after a failed sync, the next start does.
+ * Fails each disk operation in turn during each kind of engine background work: disk full, no file descriptors,
+ * read-only file system, or I/O error. Waiting callers get an error with the file's name, and no data is lost. The
+ * engine recovers when the cause is removed or, after a failed sync, on the next start.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -15,10 +15,10 @@ type Code = 'ENOSPC' | 'EIO' | 'EMFILE' | 'EROFS';
 const CODES: readonly Code[] = ['ENOSPC', 'EMFILE', 'EROFS', 'EIO'];
 const codeAt = (turn: number): Code => CODES[turn % CODES.length] as Code;
 
-/** With `TESSERA_CRASH_SEEDS=4` each operation meets each error. */
+/** With `TESSERA_CRASH_SEEDS=4`, every operation is tried with every error. */
 const SEEDS = Number(process.env['TESSERA_CRASH_SEEDS'] ?? 1);
 
-/** False when the work was done before it came to this operation. */
+/** Returns false if the work finished before this operation. */
 async function failAt(scenario: Scenario, operation: number, code: Code): Promise<boolean> {
   const subject = new Subject(scenario.options ?? {}, false);
   subject.engine = await subject.open();
@@ -45,7 +45,7 @@ async function failAt(scenario: Scenario, operation: number, code: Code): Promis
   }
   const held = isStopped ? subject.engine.persistedSequence : subject.engine.sequence;
   assert.ok(held >= before);
-  // An ingestion that failed leaves sequences that no write has.
+  // A failed ingestion leaves sequence numbers that belong to no write.
   const asBefore = failure !== undefined && !isStopped && scenario.writes !== true;
   const written = asBefore ? subject.model : (subject.models.get(held) ?? assert.fail(`no batch ended at ${held}`));
   const model = await heldOf(subject, written, failure === undefined);
@@ -78,7 +78,7 @@ for (const scenario of SCENARIOS) {
   });
 }
 
-test('read-only disk: flushes and starts say so by name, reads and writes in memory go on, and all is well when it is writable again', async () => {
+test('read-only disk: flushes and starts report it, in-memory reads and writes continue, and the engine recovers when it is writable', async () => {
   let readOnly = false;
   const writes = new Set(['write', 'truncate', 'mkdir', 'remove', 'rename', 'link']);
   const disk = new MemoryDisk({

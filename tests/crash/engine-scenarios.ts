@@ -1,4 +1,4 @@
-/** Each kind of background work of the engine, small, on a disk that tests make fail at any of its operations. */
+/** A small scenario for each kind of engine background work, on a disk that tests can fail at any operation. */
 import assert from 'node:assert/strict';
 import { fromLatin1, Prng } from '@tessera/base';
 import {
@@ -18,17 +18,19 @@ import { batchOf, ModelEngine, type Op, randomOps, rows } from '../contract/kv-e
 import { encrypted } from '../support/encrypted.ts';
 import { policy } from '../support/gone-policy.ts';
 
-/** An engine on a disk that misbehaves, and what it should hold. */
+/** An engine on a faulty disk, with its expected contents. */
 export class Subject {
   disk = new SimDisk();
   readonly #options: Partial<LsmOptions>;
   readonly #encrypted: boolean;
   engine!: LsmEngine;
   readonly model = new ModelEngine();
-  /** The contents at each sequence that may be the last. */
+  /** The expected contents at each sequence number that may be the last. */
   readonly models = new Map<number, ModelEngine>([[0, new ModelEngine()]]);
   readonly random = new Prng(5);
-  /** What the engine holds after work that takes no sequence; before its end either is right. */
+  /**
+   * The expected contents after work that consumes no sequence number. Until the work finishes, either state is valid.
+   */
   after: ModelEngine | undefined;
 
   constructor(options: Partial<LsmOptions>, isEncrypted: boolean) {
@@ -63,7 +65,7 @@ export class Subject {
     this.models.set(this.engine.write(batchOf(...ops)), new ModelEngine(this.model.families));
   }
 
-  /** Writes all over the key space, range deletions among them, and flushes. */
+  /** Writes across the key space, including range deletions, and flushes. */
   async fill(rounds: number): Promise<void> {
     for (let i = 0; i < rounds; i++) {
       this.write(...randomOps(this.random, 30), ['deleteRange', CF.default, 'b', 'bb']);
@@ -71,7 +73,7 @@ export class Subject {
     }
   }
 
-  /** A table made elsewhere, and what its ingestion does. */
+  /** Creates an external SST file and returns the operations that its ingestion amounts to. */
   async external(path: string, cf: ColumnFamily): Promise<Op[]> {
     const puts = new Map<string, string>();
     for (const op of randomOps(this.random, 20)) if (op[0] === 'put') puts.set(op[2], op[3]);
@@ -100,23 +102,23 @@ export class Subject {
 export interface Scenario {
   readonly name: string;
   readonly options?: Partial<LsmOptions>;
-  /** At least so many cuts at each operation, where few are at the one that matters. */
+  /** The minimum number of power losses per operation, for scenarios in which few of them hit the critical state. */
   readonly seeds?: number;
   prepare(subject: Subject): Promise<void>;
-  /** What it has written before it fails stays. */
+  /** Whether the scenario writes data, which persists even if it fails later. */
   readonly writes?: boolean;
-  /** Cut at each of its operations. */
+  /** The work that is interrupted at each of its disk operations. */
   run(subject: Subject): Promise<unknown>;
-  /** What must hold besides, on the disk after the cut. */
+  /** Additional checks on the disk after the power loss. */
   check?(subject: Subject): Promise<void>;
 }
 
 const BLOBS = { mode: 'normal', minBytes: 4, discardableRatio: 0.1, compression: 'none', fileBytes: 400 } as const;
 
-/** Two tables, and the contents once both are taken over. */
+/** Prepares two SST files, and the expected contents after both are ingested. */
 async function prepareIngestion(subject: Subject): Promise<void> {
   const effects = [...(await subject.external('/a.sst', CF.default)), ...(await subject.external('/b.sst', CF.write))];
-  // Each table takes a sequence of its own; both or none are there.
+  // Each file gets its own sequence number, but the ingestion is atomic.
   const after = new ModelEngine(subject.model.families);
   after.apply(effects);
   subject.models.set(subject.engine.sequence + 2, after);
@@ -153,7 +155,7 @@ export const SCENARIOS: readonly Scenario[] = [
     run: ({ engine }) => engine.compactRange(CF.default),
   },
   {
-    name: 'compaction with a filter that deletes in another family',
+    name: 'compaction with a filter that deletes in another column family',
     options: { policy: { module: policy, settings: () => ({}) } },
     writes: true,
     prepare: async (subject) => {
@@ -163,7 +165,7 @@ export const SCENARIOS: readonly Scenario[] = [
         ...keys.map((key): Op => ['put', CF.lock, key, 'held']),
       );
       await subject.engine.flush();
-      // What the filter deletes takes sequences; its own family changes without.
+      // The filter's deletions consume sequence numbers. Its own column family changes without them.
       const deleted = new ModelEngine(subject.model.families);
       deleted.apply(keys.map((key): Op => ['delete', CF.lock, key]));
       subject.models.set(subject.engine.sequence + keys.length, deleted);
@@ -182,7 +184,7 @@ export const SCENARIOS: readonly Scenario[] = [
     },
   },
   {
-    name: 'ingestion of two tables',
+    name: 'ingestion of two SST files',
     prepare: async (subject) => {
       await subject.fill(2);
       subject.write(['put', CF.default, 'before', 'ingestion']);
@@ -204,7 +206,7 @@ export const SCENARIOS: readonly Scenario[] = [
     prepare: (subject) => subject.fill(3),
     run: ({ engine }) => engine.checkpoint('/copy'),
     check: async (subject) => {
-      // Half of one has no CURRENT; one that has it is whole.
+      // An incomplete checkpoint has no CURRENT file. One that has the file is complete.
       if ((await subject.dataDisk.stat('/copy/CURRENT')) === undefined) return;
       const copy = await subject.open('/copy');
       await expectContents(copy, subject.model);
@@ -223,7 +225,7 @@ export const SCENARIOS: readonly Scenario[] = [
     run: ({ engine }) => engine.deleteFilesInRange(CF.default, fromLatin1(''), fromLatin1('\xff'.repeat(9))),
   },
   {
-    name: 'a log of its own, and the flush that ends it',
+    name: 'a write-ahead log, and the flush that retires it',
     options: { wal: true },
     prepare: (subject) => subject.fill(1),
     run: async (subject) => {
@@ -240,7 +242,7 @@ export const SCENARIOS: readonly Scenario[] = [
     },
   },
   {
-    name: 'a start on what another run left',
+    name: 'a start on the files of a previous run',
     options: { blobs: BLOBS },
     seeds: 5,
     prepare: async (subject) => {
@@ -264,7 +266,10 @@ export async function expectContents(engine: LsmEngine, model: ModelEngine): Pro
   }
 }
 
-/** What the engine holds: `model`, or with the effect of work that takes no sequence, which is sure when it `isOver`. */
+/**
+ * Returns the engine's contents, which must be `model` or include the effect of work that consumes no sequence number.
+ * That effect is required if `isOver` is true.
+ */
 export async function heldOf({ engine, after }: Subject, model: ModelEngine, isOver: boolean): Promise<ModelEngine> {
   if (after === undefined) return model;
   const isBefore =
@@ -276,9 +281,9 @@ export async function heldOf({ engine, after }: Subject, model: ModelEngine, isO
   return isBefore ? model : after;
 }
 
-/** Tables, blob files and manifests in the directory are those that the engine names. */
+/** Checks that the directory has exactly the SST files, blob files and manifests that the engine references. */
 export async function expectNoStray({ dataDisk, engine }: Subject): Promise<void> {
-  // An engine that opens goes on with compactions, and files go behind the edit that names them no more.
+  // An engine resumes compactions when it opens, and deletes files only after the edit that drops them.
   await engine.settle();
   for (let i = 0; i < 500; i++) await undefined;
   const named = [...engine.version.files()].map(({ table }) => table.path);

@@ -1,19 +1,20 @@
 /**
- * A power cut before every single operation of the disk (write, sync, rename, link, remove, directory sync) during each kind of background work of
- * the engine, on a disk that loses, tears and reorders what was not synced. Afterwards the engine holds a prefix of the writes, at least
- * what it had promised, and no file that nobody needs. Random histories are in tests/contract/kv-engine-history.ts.
+ * Simulates a power loss before every disk operation (write, sync, rename, link, remove, directory sync) during each
+ * kind of engine background work. The disk loses, tears and reorders unsynced writes. Afterwards, the engine must hold
+ * a prefix of the writes that includes all acknowledged ones, and no unreferenced file. Random histories are in
+ * tests/contract/kv-engine-history.ts.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { expectContents, expectNoStray, heldOf, SCENARIOS, type Scenario, Subject } from './engine-scenarios.ts';
 
-/** Power cuts tear differently under each; `TESSERA_CRASH_SEEDS=20 npm test -- crash/engine` is the long version. */
+/** Each seed tears writes differently. `TESSERA_CRASH_SEEDS=20 npm test -- crash/engine` is the long version. */
 const SEEDS = Number(process.env['TESSERA_CRASH_SEEDS'] ?? 1);
 
-/** With encryption nothing but the headers of files is different: these make every kind of file. */
+/** Encryption changes only the file headers, so it runs only with these scenarios, which create every kind of file. */
 const ENCRYPTED = /blobs and their collection|ingestion/;
 
-/** False when the work was done before the cut. */
+/** Returns false if the work finished before the power loss. */
 async function cutAt(scenario: Scenario, isEncrypted: boolean, cut: number, seed: number): Promise<boolean> {
   const subject = new Subject(scenario.options ?? {}, isEncrypted);
   subject.engine = await subject.open();
@@ -24,7 +25,7 @@ async function cutAt(scenario: Scenario, isEncrypted: boolean, cut: number, seed
     () => undefined,
     (error: unknown) => error,
   );
-  // The end of work nobody waits for, such as the removal of files, may be the one that meets the cut.
+  // The power loss may hit background work that is not awaited, such as file removal.
   for (let i = 0; i < 200; i++) await undefined;
   const wasCut = subject.disk.off;
   if (!wasCut && failure !== undefined) throw failure;
@@ -48,7 +49,7 @@ async function cutAt(scenario: Scenario, isEncrypted: boolean, cut: number, seed
 for (const isEncrypted of [false, true]) {
   for (const scenario of SCENARIOS) {
     if (isEncrypted && SEEDS === 1 && !ENCRYPTED.test(scenario.name)) continue;
-    test(`engine: ${scenario.name}: a power cut before any operation, ${isEncrypted ? 'encrypted' : 'plain'}`, async () => {
+    test(`engine: ${scenario.name}: a power loss before any operation, ${isEncrypted ? 'encrypted' : 'plain'}`, async () => {
       let cut = 1;
       for (let seed = 1; seed <= Math.max(SEEDS, scenario.seeds ?? 1); seed++) {
         for (cut = 1; await cutAt(scenario, isEncrypted, cut, seed * 1000 + cut); cut++);

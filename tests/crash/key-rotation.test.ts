@@ -1,7 +1,7 @@
 /**
- * A power cut before every operation of the disk while data keys and the master key are rotated under an engine that writes, on a disk that loses,
- * tears and reorders what was not synced. Afterwards the key dictionary opens, with the new master key or the one before, and the engine has
- * all that was on disk before, whichever keys it lies under.
+ * Simulates a power loss before every disk operation while data keys and the master key are rotated during writes. The
+ * disk loses, tears and reorders unsynced writes. Afterwards, the key dictionary must open with the new or the previous
+ * master key, and the engine must have all durable data, whichever keys encrypt it.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -16,7 +16,7 @@ const PLAIN = { type: 'plaintext', path: '' } as const;
 const FIRST = { type: 'file', path: '/keys/first' } as const;
 const SECOND = { type: 'file', path: '/keys/second' } as const;
 
-/** What the operator configures, one start after the other. */
+/** The configuration of each successive start. */
 const STARTS: readonly EncryptionConfig[] = [
   { method: 'aes256-ctr', dataKeyRotationPeriodMs: 1e9, masterKey: FIRST, previousMasterKey: PLAIN },
   { method: 'aes128-ctr', dataKeyRotationPeriodMs: 1e9, masterKey: FIRST, previousMasterKey: PLAIN },
@@ -38,7 +38,7 @@ async function makeDisk(): Promise<SimDisk> {
   return disk;
 }
 
-/** An engine under the encryption of one start. */
+/** Opens an engine with the encryption configuration of one start. */
 async function start(disk: SimDisk, config: EncryptionConfig): Promise<{ encryption: Encryption; engine: LsmEngine }> {
   const encryption = await Encryption.open({ ...createMemoryEnv({ seed: 3 }), disk }, '/data', config);
   const engine = await LsmEngine.open({
@@ -63,7 +63,7 @@ async function put(engine: LsmEngine, key: string): Promise<void> {
   await engine.flush();
 }
 
-/** All starts; what was on disk is added to `durable`. */
+/** Runs all starts, and adds the data that became durable to `durable`. */
 async function rotate(disk: SimDisk, durable: string[]): Promise<void> {
   for (const [i, config] of STARTS.entries()) {
     const { encryption, engine } = await start(disk, config);
@@ -77,7 +77,7 @@ async function rotate(disk: SimDisk, durable: string[]): Promise<void> {
   }
 }
 
-/** False when all was done before the cut. */
+/** Returns false if the work finished before the power loss. */
 async function cutAt(cut: number, seed: number): Promise<boolean> {
   const disk = await makeDisk();
   const durable: string[] = [];
@@ -104,7 +104,7 @@ async function cutAt(cut: number, seed: number): Promise<boolean> {
   return wasCut;
 }
 
-test('key rotation: a power cut before any operation leaves a dictionary that opens, and all that was on disk under any key', async () => {
+test('key rotation: after a power loss before any operation, the dictionary opens and all durable data is readable', async () => {
   let cut = 1;
   for (let seed = 1; seed <= SEEDS; seed++) {
     for (cut = 1; await cutAt(cut, seed * 1000 + cut); cut++);

@@ -1,7 +1,7 @@
 /**
- * The raft log under power cuts. A random history runs on a disk that loses power before its n-th operation, for every
- * n; afterwards the log must open and hold, for each region, some state between the last acknowledged flush and the last
- * change made: nothing acknowledged lost, nothing invented.
+ * The Raft log under power loss. A random history runs on a disk that loses power before its n-th operation, for every
+ * n. Afterwards, the log must open, and each region must be in a state between the last acknowledged flush and the last
+ * change: no acknowledged data is lost, and none is invented.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -27,7 +27,7 @@ function envOf(disk: Disk, seed: number): Env {
   return { disk, random, clock: new ManualClock(), log: silentLogger } as unknown as Env;
 }
 
-/** What a region's log should be: entries by index, and the state. */
+/** A region's expected log: its entries by index, and its state. */
 interface ModelRegion {
   entries: Map<number, { term: number; data: string }>;
   first: number;
@@ -45,7 +45,7 @@ function modelRegion(model: Model, region: number): ModelRegion {
   return found;
 }
 
-/** One text for one state of the whole log, to compare with. */
+/** Serializes the state of the whole log for comparison. */
 function describeModel(model: Model): string {
   const regions = [...model].filter(([, region]) => region.entries.size > 0 || region.state !== undefined);
   return regions
@@ -75,18 +75,18 @@ function bytesOf({ head, data }: LogEntry): Buffer {
   return Buffer.concat([head ?? Buffer.alloc(0), data]);
 }
 
-/** Makes one random change to log and model alike. */
+/** Applies one random change to both the log and the model. */
 function change(log: RaftLog, model: Model, prng: Prng, step: number): void {
   const region = prng.int(1, REGIONS + 1);
   const state = modelRegion(model, region);
   const action = prng.float();
   if (action < 0.6) {
-    // Mostly at the end, sometimes over the tail as a new leader would.
+    // Usually append, but sometimes overwrite the tail as a new leader would.
     const overwrite = state.entries.size > 0 && prng.chance(0.2);
     const first = overwrite ? prng.int(Math.max(state.first, state.last - 3), state.last + 1) : state.last + 1;
     const entries = Array.from({ length: prng.int(1, 4) }, (_, i) => {
       const bytes = Buffer.from(`${step}`.padEnd(prng.int(3, 300), 'x'));
-      // In one piece or in two.
+      // Pass the data in one or two chunks.
       const cut = prng.chance(0.5) ? 0 : prng.int(1, bytes.length);
       return {
         index: first + i,
@@ -119,11 +119,11 @@ type Wrap = (disk: SimDisk, seed: number) => Disk;
 
 interface Outcome {
   readonly operations: number;
-  /** Every state since the last acknowledged one, that one first. */
+  /** The last acknowledged state, followed by every later state. */
   readonly allowed: readonly string[];
 }
 
-/** Runs the history of `seed` until the power goes, or to its end. */
+/** Runs the history of `seed` until the power loss, or to its end. */
 async function runHistory(disk: SimDisk, seed: number, wrap: Wrap): Promise<Outcome> {
   const prng = new Prng(seed);
   const model: Model = new Map();
@@ -151,7 +151,7 @@ for (const [name, wrap, options] of [
   ['in the clear', (disk) => disk, OPTIONS],
   ['encrypted', encrypted, { ...OPTIONS, freshSegment: true }],
 ] as readonly (readonly [string, Wrap, RaftLogOptions])[]) {
-  test(`raft log: a power cut before any operation loses nothing acknowledged and invents nothing, ${name}`, async () => {
+  test(`raft log: a power loss before any operation loses no acknowledged data and invents none, ${name}`, async () => {
     for (const seed of [1, 2, 3]) {
       const { operations } = await runHistory(new SimDisk(), seed, wrap);
       assert.ok(operations > 100, `the history is long enough: ${operations}`);
@@ -163,7 +163,7 @@ for (const [name, wrap, options] of [
         const log = await RaftLog.open(envOf(wrap(after, seed + cut), cut), options);
         const found = await describeLog(log);
         assert.ok(allowed.includes(found), `seed ${seed} cut ${cut}: found ${found}, allowed ${allowed.join(' | ')}`);
-        // It goes on, and a second cut right after an acknowledged change keeps that change.
+        // The log remains usable, and a change that is acknowledged just before a second power loss survives it.
         log.putState(99, Buffer.from('again'));
         await log.flushed();
         const twice = await RaftLog.open(envOf(wrap(after.cutPower(cut, cut % 4 < 2), cut), cut), options);
@@ -174,12 +174,12 @@ for (const [name, wrap, options] of [
   });
 }
 
-test('raft log: what a start found after a kill survives the power cut that follows', async () => {
+test('raft log: data recovered after a kill survives a subsequent power loss', async () => {
   for (const seed of [1, 2, 3, 4]) {
     const { operations } = await runHistory(new SimDisk(), seed, (disk) => disk);
     for (let end = 1; end <= operations; end++) {
       const disk = new SimDisk();
-      // The process ends there; the machine, and with it the page cache, stays.
+      // Only the process crashes here. The machine and its page cache survive.
       disk.faults = { powerCutAt: end };
       await runHistory(disk, seed, (one) => one);
       const next = disk.kill();
@@ -195,11 +195,11 @@ test('raft log: what a start found after a kill survives the power cut that foll
   }
 });
 
-test('raft log: on an encrypted disk no place is written twice with one key stream', async () => {
+test('raft log: on an encrypted disk, no offset is written twice with the same key stream', async () => {
   const disk = new SimDisk();
   const written = new Map<string, string>();
   const raw = disk.open.bind(disk);
-  // The raw bytes of every write by file header (its IV) and place.
+  // Record the raw bytes of every write by file header (its IV) and offset.
   disk.open = async (path, mode) => {
     const file = await raw(path, mode);
     const write = file.write.bind(file);
@@ -230,7 +230,7 @@ test('raft log: on an encrypted disk no place is written twice with one key stre
   assert.ok(written.size > 400, `${written.size} places`);
 });
 
-test('raft log: a failed write or sync stops the log for good and is never retried', async () => {
+test('raft log: a failed write or sync stops the log permanently and is never retried', async () => {
   for (const code of ['EIO', 'ENOSPC'] as const) {
     const disk = new SimDisk();
     const log = await RaftLog.open(envOf(disk, 1), OPTIONS);
@@ -247,7 +247,7 @@ test('raft log: a failed write or sync stops the log for good and is never retri
   }
 });
 
-test('raft log: a flipped bit anywhere is found and named, or lies outside of data', async () => {
+test('raft log: a flipped bit anywhere is detected and reported, or is outside the data', async () => {
   const build = async (): Promise<SimDisk> => {
     const disk = new SimDisk();
     const log = await RaftLog.open(envOf(disk, 7), { ...OPTIONS, purgeBytes: 1 << 20 });
@@ -283,7 +283,7 @@ test('raft log: a flipped bit anywhere is found and named, or lies outside of da
   assert.ok(detected > 50, `${detected} flips were detected`);
 });
 
-test('raft log: an entry that left memory and rotted on disk is named, never returned', async () => {
+test('raft log: an evicted entry that is corrupt on disk is reported and never returned', async () => {
   const disk = new SimDisk();
   const log = await RaftLog.open(envOf(disk, 5), { ...OPTIONS, cacheBytes: 0, purgeBytes: 1 << 20 });
   const dataOf = (index: number): Buffer => Buffer.alloc(300, index);
@@ -309,11 +309,11 @@ test('raft log: an entry that left memory and rotted on disk is named, never ret
       disk.mend();
     }
   }
-  assert.ok(named > 50, `${named} reads met the damage`);
+  assert.ok(named > 50, `${named} reads hit the corruption`);
   await log.close();
 });
 
-test('raft log: entries can be read at every moment of a purge, and the bytes are theirs', async () => {
+test('raft log: entries can be read correctly at every step of a purge', async () => {
   const disk = new SimDisk();
   const log = await RaftLog.open(envOf(disk, 3), { ...OPTIONS, cacheBytes: 0, purgeBytes: 2 * 4096 });
   const textOf = (region: number, index: number): string => `${region}/${index}`.padEnd(120, 'x');

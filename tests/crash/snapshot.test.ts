@@ -1,7 +1,7 @@
 /**
- * Snapshots under power cuts. A follower that was away takes a snapshot in files; the power of the follower, or of the leader that makes
- * it, goes before the n-th operation of its disk, for many n. Afterwards the store must open, catch up, hold what the leader holds, and
- * leave no file behind.
+ * Raft snapshots under power loss. A follower that was down receives a snapshot as files. The follower or the sending
+ * leader loses power before its n-th disk operation, for many n. Afterwards, the store must open, catch up, match the
+ * leader and leave no stray file.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -66,7 +66,7 @@ class Cluster {
     return must(this.disks.get(id), 'the disk of a store');
   }
 
-  /** What is left of the store after the power went. */
+  /** Simulates a power loss, and keeps what survives of the store's disk. */
   async crash(id: number, seed: number): Promise<void> {
     const disk = this.disk(id).cutPower(seed, seed % 2 === 0);
     this.disks.set(id, disk);
@@ -107,14 +107,14 @@ function digestOf(snapshot: EngineSnapshot): string {
   return `${rows}:${digest}`;
 }
 
-/** One run with the power cut before operation `cutAt`. False: the victim had fewer. */
+/** Runs once with a power loss before operation `cutAt`. Returns false if the victim made fewer operations. */
 async function run(victim: Victim, cutAt: number, ingestBytesMin: number, isEncrypted = false): Promise<boolean> {
   const cluster = await Cluster.open(ingestBytesMin, isEncrypted);
   const { stores } = cluster;
   const leader = must(stores.leader(1), 'a leader');
   const from = stores.nodeOf(leader).store.storeId;
   const behind = from === 1 ? 2 : 1;
-  // It has rows that the snapshot has not.
+  // The follower has rows that are not in the snapshot.
   await stores.put(
     leader,
     Array.from({ length: 10 }, (_, i) => [utf8(`old${i}`), new Uint8Array(100)] as const),
@@ -151,7 +151,7 @@ async function run(victim: Victim, cutAt: number, ingestBytesMin: number, isEncr
   return wasCut;
 }
 
-/** Each run takes a third of a second: `SNAPSHOT_CUTS=1` cuts at every operation. */
+/** Each run takes a third of a second. `SNAPSHOT_CUTS=1` tests every operation. */
 const EVERY = Number(process.env['SNAPSHOT_CUTS'] ?? 9);
 
 for (const victim of ['receiver', 'sender'] as const) {

@@ -280,7 +280,9 @@ export class FuzzCluster {
     }
   }
 
-  /** Checks that every server responds. It is all that can be expected after an administrator has changed the cluster. */
+  /**
+   * Checks that every server responds. It is all that can be expected after an administrator has changed the cluster.
+   */
   async probeLiveness(): Promise<void> {
     await this.client(PD_PORT).unary(PD.GetMembers, {}, CALL);
     for (const { id } of this.#stores) await this.client(this.portOf(id)).unary(Tikv.RawGet, {}, CALL);

@@ -1,6 +1,6 @@
 /**
- * The program backs up three real stores, and logs their changes, while transactions run, regions split and stores are killed with -9; other databases
- * get the moment of the backup and later ones, to the byte.
+ * Takes a full backup and a log backup of three real stores while transactions run, regions split and stores are killed
+ * with SIGKILL. Other databases are then restored exactly, to the backup's timestamp and to later ones.
  */
 import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -48,7 +48,7 @@ async function pairsAt(client: Client, ts: bigint): Promise<string[]> {
   return found;
 }
 
-test('backup: a cluster that splits, writes and loses stores comes back as it was, at the backup and later', async () => {
+test('backup: a cluster with splits, writes and store failures is restored exactly, at the backup timestamp and later', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'tessera-backup-cluster-'));
   const cluster = await Cluster.start({ directory, stores: 3, storeConfig: STORE_CONFIG });
   const client = await connect({ pdEndpoints: cluster.pdEndpoints, timeoutMs: 60_000 });

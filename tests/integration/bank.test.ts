@@ -1,6 +1,6 @@
 /**
- * Money moves in transactions over three real stores while regions split, leaders move and a store is killed with -9 and comes back: none is made,
- * none is lost, and every snapshot sees the same sum.
+ * Bank transfers on three real stores while regions split, leaders move, and a store is killed with SIGKILL and
+ * restarted. Every snapshot must see the same total.
  */
 import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -75,7 +75,7 @@ class Customers {
     await client.transaction(work, options);
   }
 
-  /** Waits for so many more transfers; rejects when a customer has found something wrong. */
+  /** Waits for `count` more transfers. Rejects if a client has detected an error. */
   async more(count: number): Promise<void> {
     const target = this.transfers + count;
     while (this.transfers < target) await Promise.race([this.#done, pause(20)]);
@@ -87,7 +87,7 @@ class Customers {
   }
 }
 
-test('bank: transfers over splits, moves of leaders and kill -9 of a store', async () => {
+test('bank: transfers across splits, leader transfers and kill -9 of a store', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'tessera-bank-'));
   try {
     const cluster = await Cluster.start({ directory, stores: 3 });

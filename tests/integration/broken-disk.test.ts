@@ -1,4 +1,6 @@
-/** A store, or PD, whose files were damaged while it was down: what it says, and what the others do. */
+/**
+ * A store or PD whose files were corrupted while it was down: what it reports, and how the rest of the cluster behaves.
+ */
 import assert from 'node:assert/strict';
 import { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -30,19 +32,19 @@ async function expectAll(client: Client, count: number, value: string): Promise<
   }
 }
 
-/** Starts it, and it must end by itself; returns all it said. */
+/** Starts the member, expects it to exit, and returns its log. */
 async function refused(member: Member): Promise<string> {
   const { finished } = member.launch();
-  // One that starts all the same must not keep the test for ever.
+  // If the member starts anyway, it must not block the test indefinitely.
   const patience = setTimeout(() => void member.stop(), REFUSED_MS);
   const { code, err } = await finished;
   clearTimeout(patience);
   const log = readFileSync(member.logFile, 'utf8').split('\n').slice(-30).join('\n');
-  assert.notEqual(code, 0, `a damaged one must not start: ${log}`);
+  assert.notEqual(code, 0, `a member with corrupt files must not start: ${log}`);
   return `${err}\n${log}`;
 }
 
-test('damaged files: a corrupt manifest stops the start with file and offset, and a corrupt raft log is repaired', async () => {
+test('corrupt files: a corrupt manifest stops the start with file and offset, and a corrupt raft log is repaired', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'tessera-broken-'));
   try {
     const cluster = await Cluster.start({ directory, stores: 3 });
@@ -76,7 +78,7 @@ test('damaged files: a corrupt manifest stops the start with file and offset, an
   }
 });
 
-test('damaged journal: PD refuses to start and names file and offset; stores go on, and it goes on with the file mended', async () => {
+test('corrupt journal: PD fails to start and reports the file and offset; stores keep running, and PD starts once the file is restored', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'tessera-broken-pd-'));
   try {
     const cluster = await Cluster.start({ directory, stores: 1 });

@@ -1,6 +1,6 @@
 /**
- * Deadlocks over stores: the transactions of a cycle wait at leaders of different stores, and the wait-for graph is at a third one, which
- * changes. One of the cycle must hear of it long before its wait would be over.
+ * Deadlocks across stores. The transactions of a cycle wait at leaders on different stores, and the wait-for graph is
+ * on a third store, which changes. One transaction must get a deadlock error long before its wait times out.
  */
 import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -21,7 +21,9 @@ async function begin(client: Client): Promise<Transaction> {
   return await client.begin({ pessimistic: true });
 }
 
-/** As many transactions as keys lock one each, then each the next one's: how long until somebody hears of it. */
+/**
+ * Each transaction locks one key and then the next transaction's key. Returns the time until the deadlock is reported.
+ */
 async function cycle(client: Client, round: string): Promise<{ readonly ms: number; readonly chain: number }> {
   const keys = NAMES.map((name) => `${name}/${round}`);
   const txns = await Promise.all(keys.map(() => begin(client)));
@@ -29,7 +31,7 @@ async function cycle(client: Client, round: string): Promise<{ readonly ms: numb
   const startMs = performance.now();
   let heard: { ms: number; chain: number } | undefined;
   const waits = txns.map(async (txn, i) => {
-    // One after the other, so that the last one closes the cycle.
+    // Stagger the requests, so that the last one closes the cycle.
     await pause(100 * i);
     try {
       await txn.lockKeys([keys[(i + 1) % keys.length] as string]);
@@ -37,14 +39,14 @@ async function cycle(client: Client, round: string): Promise<{ readonly ms: numb
       if (!(error instanceof DeadlockError)) throw error;
       heard ??= { ms: performance.now() - startMs, chain: error.waitChain.length };
     }
-    // Lets the next one through.
+    // The rollback unblocks the next transaction.
     await txn.rollback().catch(() => {});
   });
   await Promise.all(waits);
-  return heard ?? assert.fail(`nobody heard of the deadlock of round ${round}`);
+  return heard ?? assert.fail(`the deadlock of round ${round} was not reported`);
 }
 
-test('deadlocks: found over three leaders, also when the store with the wait-for graph changes', async () => {
+test('deadlocks: are detected across three leaders, also when the wait-for graph moves to another store', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'tessera-deadlock-'));
   const cluster = await Cluster.start({ directory, stores: 3 });
   try {
@@ -53,7 +55,7 @@ test('deadlocks: found over three leaders, also when the store with the wait-for
     const splitKeys = ['b', 'l'].map((key) => encodeBytes(Buffer.from(key)));
     await client.pd.call(pdpb.PD.SplitRegions, { splitKeys, retryLimit: 10 });
     const ids = await Promise.all(cluster.stores.map((store) => cluster.idOf(store)));
-    /** Which store leads the region of each name. */
+    /** Moves the leader of each name's region to the given store. */
     const lead = async (wanted: readonly number[]): Promise<void> => {
       for (let tries = 0; tries < 100; tries++) {
         let right = 0;
@@ -69,16 +71,16 @@ test('deadlocks: found over three leaders, also when the store with the wait-for
         if (right === NAMES.length) return;
         await pause(200);
       }
-      assert.fail('leaders are not where they should be');
+      assert.fail('the leaders are not on the expected stores');
     };
-    // The first region's leader has the graph.
+    // The leader of the first region holds the wait-for graph.
     for (const [round, wanted] of [
       [0, 1, 2],
       [1, 2, 0],
       [2, 0, 1],
     ].entries()) {
       await lead(wanted);
-      // The first wait after a change may be told to the former holder, and asks again when it is over.
+      // The first wait after a move may be reported to the previous detector. It is retried when it times out.
       const { ms, chain } = await cycle(client, `round${round}`);
       assert.ok(ms < 5000, `round ${round}: ${ms} ms`);
       assert.ok(chain >= 2, `round ${round}: a chain of ${chain}`);

@@ -1,9 +1,9 @@
-/** For tests that damage a store's files while it is down. */
+/** Helpers for tests that corrupt a store's files while it is down. */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** Largest file below `directory` whose name fits. */
+/** Returns the largest file under `directory` whose name matches `pattern`. */
 export function largest(directory: string, pattern: RegExp): string {
   const files = readdirSync(directory, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile() && pattern.test(entry.name))

@@ -1,4 +1,7 @@
-/** A store whose disk fills up under load runs on; one whose disk goes read-only says so and ends. When the cause is gone both catch up. */
+/**
+ * A store whose disk fills up under load keeps running. A store whose disk becomes read-only reports that and exits.
+ * Both catch up when the cause is removed.
+ */
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
@@ -14,9 +17,9 @@ const REPLICATED_MS = 60_000;
 const FULL_MS = 60_000;
 const BATCH = 20;
 const VALUE_BYTES = 8 * 1024;
-/** PD gives no replica to a store with less space; nothing is taken from memory for it. */
+/** PD places no replica on a store with less space. The size does not reserve any memory. */
 const ROOMY = '4g';
-/** Log, tables and what compaction needs fit in for a while. */
+/** Enough space for the log, SST files and compactions for a short time. */
 const NARROW_BYTES = 32 << 20;
 const RESERVE_BYTES = 8 << 20;
 const IMAGE_BYTES = 4 * 1024 ** 3;
@@ -40,7 +43,7 @@ function mount(directory: string): void {
   mounts.push(directory);
 }
 
-/** A file system of its own in a file, that goes read-only at its first error, as most are set up. */
+/** Mounts a file system image that becomes read-only on its first error, which is the common configuration. */
 function mountImage(image: string, directory: string): void {
   mkdirSync(directory, { recursive: true });
   execFileSync('mount', ['-o', 'loop,errors=remount-ro', image, directory], { stdio: 'pipe' });
@@ -53,7 +56,9 @@ function makeImage(image: string): void {
   execFileSync('mkfs.ext4', ['-q', '-E', 'nodiscard', image], { stdio: 'pipe' });
 }
 
-/** An error of the kernel's making; files stay open for writing, which no remount by hand would allow. */
+/**
+ * Triggers a file system error in the kernel. A manual read-only remount would fail while files are open for writing.
+ */
 function breakFileSystem(directory: string): void {
   const device = execFileSync('findmnt', ['-no', 'SOURCE', directory], { encoding: 'utf8' }).trim();
   writeFileSync(`/sys/fs/ext4/${basename(device)}/trigger_fs_error`, 'tessera');
@@ -62,7 +67,7 @@ function breakFileSystem(directory: string): void {
 function repair(image: string, directory: string): void {
   execFileSync('umount', [directory]);
   mounts.splice(mounts.indexOf(directory), 1);
-  // 1: there was something to correct.
+  // Exit code 1 means that errors were corrected.
   const { status } = spawnSync('e2fsck', ['-fy', image]);
   assert.ok(status === 0 || status === 1, `e2fsck ends with ${status}`);
   mountImage(image, directory);
@@ -73,7 +78,7 @@ function resize(directory: string, size: string): void {
 }
 
 function unmountAll(): void {
-  // Lazily: a store that was just killed may not be gone yet.
+  // Unmount lazily, because a store that was just killed may not have exited yet.
   for (const directory of mounts.splice(0)) execFileSync('umount', ['-l', directory]);
 }
 
@@ -82,7 +87,7 @@ after(() => {
   unmountAll();
 });
 
-/** Why this cannot run here; undefined when it can. */
+/** Returns the reason why the test cannot run on this machine, or undefined if it can. */
 function missing(what: string, attempt: (probe: string) => void): string | undefined {
   const probe = mkdtempSync(join(tmpdir(), 'tessera-mount-'));
   try {
@@ -99,7 +104,7 @@ function missing(what: string, attempt: (probe: string) => void): string | undef
 const nameOf = (i: number): string => `key/${String(i).padStart(6, '0')}`;
 const textOf = (i: number): string => Buffer.from(new Prng(i).fill(new Uint8Array(VALUE_BYTES / 2))).toString('hex');
 
-/** Puts that were acknowledged; their number is the answer. */
+/** Writes keys and returns the number of acknowledged puts. */
 async function putUntil(client: Client, from: number, enough: (count: number) => boolean): Promise<number> {
   let count = from;
   while (!enough(count)) {
@@ -116,7 +121,7 @@ async function expectAll(client: Client, count: number): Promise<void> {
   }
 }
 
-/** Puts from `from` on until the store has ended. */
+/** Writes keys, starting at `from`, until the store exits. */
 async function fill(
   client: Client,
   store: Member,
@@ -132,9 +137,9 @@ async function fill(
   return { count, ...finished };
 }
 
-const skip = missing('a small file system is mounted here, which needs root and CAP_SYS_ADMIN', mount) ?? false;
+const skip = missing('mounting a small file system needs root and CAP_SYS_ADMIN', mount) ?? false;
 const skipImage =
-  missing('a file system in a file is mounted here and breaks: ext4, loop devices, root', (probe) => {
+  missing('mounting and breaking a file system image needs ext4, loop devices and root', (probe) => {
     const image = join(probe, 'image');
     const at = join(probe, 'mounted');
     makeImage(image);
@@ -143,12 +148,14 @@ const skipImage =
     repair(image, at);
   }) ?? false;
 
-test('full disk: writes go on elsewhere, the store runs on, and with space again it catches up', { skip }, () =>
-  runFull(''),
+test(
+  'full disk: writes continue on other stores, and the store keeps running and catches up when space is freed',
+  { skip },
+  () => runFull(''),
 );
-test('full disk of the tables alone: the same', { skip }, () => runFull('db'));
+test('full disk: the same holds when only the disk of the SST files is full', { skip }, () => runFull('db'));
 
-test('disk gone read-only: the store says so and ends, does not start on it, and catches up when it is repaired', {
+test('read-only disk: the store reports it and exits, does not start on it, and catches up after the repair', {
   skip: skipImage,
 }, async () => {
   const directory = mkdtempSync(join(tmpdir(), 'tessera-read-only-'));
@@ -184,7 +191,7 @@ test('disk gone read-only: the store says so and ends, does not start on it, and
   }
 });
 
-/** The cause is gone: the store starts, catches up, leads, and all that was acknowledged is there. */
+/** Checks recovery after the cause is removed: the store starts, catches up, leads, and has all acknowledged writes. */
 async function returns(cluster: Cluster, store: Member, client: Client, count: number): Promise<void> {
   await store.start();
   await cluster.replicated(3, REPLICATED_MS);
@@ -193,7 +200,10 @@ async function returns(cluster: Cluster, store: Member, client: Client, count: n
   await client.close();
 }
 
-/** Puts go on while the disk of their leader fills up: it hands over and runs on, also after a restart. With space again it catches up. */
+/**
+ * Puts continue while their leader's disk fills up. The store transfers leadership and keeps running, also after a
+ * restart. It catches up when space is freed.
+ */
 async function runFull(part: string): Promise<void> {
   const directory = mkdtempSync(join(tmpdir(), 'tessera-full-'));
   try {
@@ -207,12 +217,12 @@ async function runFull(part: string): Promise<void> {
     const client = await connect({ pdEndpoints: [cluster.pd.address] });
 
     const count = await putUntil(client, 0, (n) => n * VALUE_BYTES > 2 * NARROW_BYTES);
-    // The free space says little: the store counts what it has not flushed yet, and makes room whenever it is full.
+    // Free space is a poor indicator: the store counts unflushed data, and reclaims space whenever it is full.
     const filled = /disk usage normal -> (almost|already) full.*\[reserve=8MiB\] \[capacity=32MiB\]/;
     assert.match(readFileSync(store.logFile, 'utf8'), filled);
     await expectAll(client, count);
 
-    assert.equal((await store.stop('SIGTERM'))?.code, 0, 'runs until it is told to stop');
+    assert.equal((await store.stop('SIGTERM'))?.code, 0, 'runs until it receives a signal');
     await store.start();
     const more = await putUntil(client, count, (n) => n >= count + 10 * BATCH);
     await expectAll(client, more);

@@ -1,4 +1,4 @@
-/** kill -9 of a store and of the placement driver, each in its own process, under a client that knows nothing of it. */
+/** Kills a store process and a PD process with SIGKILL while an unsuspecting client writes. */
 import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -35,7 +35,7 @@ async function startStore(
   return { store, id, port: Number(address.split(':').at(-1)) };
 }
 
-/** Puts keys one after another until told to stop; a put may take as long as the client's own time-out. */
+/** Puts keys sequentially until it is stopped. A put may take up to the client's timeout. */
 class Load {
   puts = 0;
   #running = true;
@@ -52,7 +52,7 @@ class Load {
     }
   }
 
-  /** Resolves when so many more puts were answered; rejects when one failed. */
+  /** Resolves when `count` more puts were acknowledged. Rejects if one failed. */
   async more(count: number): Promise<void> {
     const target = this.puts + count;
     while (this.puts < target) await Promise.race([this.#done, new Promise((resolve) => setImmediate(resolve))]);
@@ -64,7 +64,7 @@ class Load {
   }
 }
 
-test('kill -9: a client under load outlives the store and the placement driver, and both come back as themselves', async () => {
+test('kill -9: a client under load survives crashes of the store and PD, and both restart with their identity', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'tessera-kill-'));
   try {
     const first = await startPd(directory);
@@ -78,7 +78,7 @@ test('kill -9: a client under load outlives the store and the placement driver, 
     const again = await startStore(directory, first.url, store.port);
     assert.equal(again.id, store.id);
     await load.more(100);
-    // Memory is gone with the process, as the README says; what is written from now on is served.
+    // The in-memory data is lost with the process, but new writes are served.
     await client.raw.put('after/store', '1');
     assert.equal(Buffer.from((await client.raw.get('after/store')) ?? []).toString(), '1');
 
@@ -87,7 +87,7 @@ test('kill -9: a client under load outlives the store and the placement driver, 
     const second = await startPd(directory, first.port);
     for (let i = 0; i < 3; i++) {
       const next = await client.pd.getTimestamp();
-      assert.ok(next > timestamp, 'timestamps never go back');
+      assert.ok(next > timestamp, 'timestamps never decrease');
       timestamp = next;
     }
     assert.equal(String((await client.pd.getAllStores())[0]?.id), store.id);

@@ -1,6 +1,6 @@
 /**
- * Values up to 64 MiB through an official client by single calls, from a store that has just started: it reads them from its
- * disk while the client says nothing, and answers through windows of 64 KiB.
+ * Transfers values of up to 64 MiB in unary calls of an official client. The store has just started, so it reads them
+ * from disk while the client is idle, and responds through 64 KiB flow-control windows.
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -22,7 +22,7 @@ const MIB = 1024 * 1024;
 const SIZES = [1, 65_000, 66_000, 300_000, 4 * MIB, 64 * MIB];
 const ANY_SIZE = { 'grpc.max_receive_message_length': -1, 'grpc.max_send_message_length': -1 };
 
-/** A call of the official client; it ends with DEADLINE_EXCEEDED when the answer does not leave. */
+/** Makes a call with the official client. It fails with DEADLINE_EXCEEDED if the response is never sent. */
 function call<Q, QI, R, RI>(client: grpc.Client, method: Method<Q, QI, R, RI>, request: QI): Promise<R> {
   const { path } = method;
   const encode = (init: QI): Buffer => Buffer.from(method.request.encode(init));
@@ -42,7 +42,7 @@ function call<Q, QI, R, RI>(client: grpc.Client, method: Method<Q, QI, R, RI>, r
 const bodyOf = (size: number): Buffer => Buffer.alloc(size, `value of ${size} bytes;`);
 const keyOf = (size: number): Buffer => Buffer.from(`key ${size}`);
 
-test('large values: an official client writes and reads 1 B to 64 MiB, also from a cold store and after silence', async () => {
+test('large values: an official client writes and reads 1 B to 64 MiB, also from a cold store and after an idle period', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'tessera-test-'));
   const storeConfig = '[raftstore]\nraft-entry-max-size = "65MB"\n';
   const cluster = await Cluster.start({ directory, stores: 1, storeConfig });

@@ -1,4 +1,4 @@
-/** What the program loads for one call: every module costs CPU, and a call of `ctl` is often one of many in a script. */
+/** Checks which modules a command loads. Every module costs CPU time, and scripts often call `ctl` many times. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 
 const ROOT = join(import.meta.dirname, '../..');
-/** Into a file: a process that exits may lose the end of what it writes to a pipe that is read late. */
+/** The hook writes to a file, because an exiting process may lose the end of its output if the pipe is read late. */
 const HOOK = `import { writeFileSync } from 'node:fs';
 import { registerHooks } from 'node:module';
 const lines = [];
@@ -27,7 +27,7 @@ function loads(...args: string[]): string {
   return readFileSync(file, 'utf8');
 }
 
-test('loading: a call of ctl loads no server, no logger, and nothing of Node that it does not use', () => {
+test('loading: a ctl command loads no server, no logger and no unused Node module', () => {
   const raw = loads('ctl', '--pd', '127.0.0.1:1', '--timeout', '0.1', 'raw', 'get', 'x');
   assert.match(raw, /loads .*packages\/client\//);
   assert.doesNotMatch(

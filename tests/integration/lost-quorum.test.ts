@@ -1,4 +1,7 @@
-/** Two of three stores are lost for good: the operator gives them up, and the cluster goes on with what the third one has. */
+/**
+ * Two of three stores are permanently lost. The operator removes them, and the cluster continues with the third store's
+ * data.
+ */
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -9,7 +12,7 @@ after(killAll);
 
 const LOST = ['remove-failed-stores', '2,3'];
 
-test('unsafe remove-failed-stores: one store of three that is left serves every region again', async () => {
+test('unsafe remove-failed-stores: the one remaining store of three serves every region again', async () => {
   const program = new Program(['playground', '--pd-port', '0', '--store-port', '0', '--status-port', '0']);
   const [, pd = ''] = await program.waitFor(/^ready: pd (\S+),/m);
   const { out } = await program.waitFor(/store 3 .*pid \d+/).then(({ input }) => ({ out: input }));
@@ -22,7 +25,7 @@ test('unsafe remove-failed-stores: one store of three that is left serves every 
     assert.match(refused.err, /store 2 is up and connected/);
 
     for (const id of [2, 3]) process.kill(Number(new RegExp(`store ${id} .*pid (\\d+)`).exec(out)?.[1]), 'SIGKILL');
-    // PD takes a store for lost after 20 s.
+    // PD considers a store lost after 20 s.
     let begun = refused;
     for (let i = 0; i < 60 && begun.code !== 0; i++) {
       await sleep(1000);

@@ -1,6 +1,6 @@
 /**
- * Transactions run on while the leading member of the placement driver is killed with -9, comes back, and the next one is killed: timestamps come
- * again by themselves, and none is smaller than one before.
+ * Transactions continue while the PD leader is killed with SIGKILL and restarted, and then the next leader is killed.
+ * Timestamp allocation resumes automatically, and timestamps never decrease.
  */
 import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -13,10 +13,13 @@ import { killAll } from './program.ts';
 
 after(killAll);
 
-/** For a busy machine. How long it takes is judged in virtual time (`members.test.ts`) and by `bench -- failover pd`. */
+/**
+ * A generous limit for a busy machine. The real failover time is checked in virtual time (`members.test.ts`) and by
+ * `bench -- failover pd`.
+ */
 const GAP_MS_MAX = 20_000;
 
-/** Asks for timestamps all the time. */
+/** Requests timestamps continuously. */
 class Asker {
   longestGapMs = 0;
   #running = true;
@@ -51,7 +54,7 @@ async function leaderOf(cluster: Cluster): Promise<Member> {
   return cluster.pds.find((pd) => pd.name === name) as Member;
 }
 
-test('placement driver: transactions go on when the leading one of three members is killed', async () => {
+test('placement driver: transactions continue when the leader of three members is killed', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'tessera-pds-'));
   try {
     const cluster = await Cluster.start({ directory, stores: 1, pds: 3 });

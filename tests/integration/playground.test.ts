@@ -1,4 +1,4 @@
-/** The README's first session, with real processes: start, use, Ctrl-C, restart, two at once, kill -9. */
+/** The README's quick start with real processes: start, use, Ctrl-C, restart, two playgrounds at once, and kill -9. */
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -36,7 +36,7 @@ test('playground: serves ctl, HTTP and clients, and stops cleanly on Ctrl-C', as
   assert.deepEqual([stores[0].id, stores[0].address], [1, store]);
   for (const { state } of stores) assert.equal(state, 'Up');
   const regions = JSON.parse((await ctl('--format', 'json', 'region', 'list')).out);
-  // One, or five when PD has had it split at the borders of the keyspace DEFAULT.
+  // There is one region, or five once PD has split it at the boundaries of the keyspace DEFAULT.
   assert.ok([1, 5].includes(regions.length), String(regions.length));
   assert.ok(regions[0].leaderStore > 0);
   assert.match((await ctl('tso')).out, /^\d+ {2}physical \d+/);
@@ -51,12 +51,12 @@ test('playground: serves ctl, HTTP and clients, and stops cleanly on Ctrl-C', as
   assert.match(out, /stopped\n$/);
 });
 
-/** Runs a line as a user types it. */
+/** Runs a command line as a user would type it. */
 async function type(line: string): Promise<string> {
   return (await promisify(execFile)('sh', ['-c', line])).stdout;
 }
 
-test('playground: every command that it prints works as it stands', async () => {
+test('playground: every command that it prints works unchanged', async () => {
   const { program, pd } = await playground(...ANY_PORTS);
   const listing = (await program.waitFor(READY)).input;
   const urls = [...listing.matchAll(/: curl (\S+)\)$/gm)].map(([, url]) => url ?? '');
@@ -98,8 +98,8 @@ test('playground: two at once with default ports both work', async () => {
   }
 });
 
-test('playground: where store and status ports go on in the same steps, a store does not take its own', async () => {
-  // From here on both would find the same one free.
+test('playground: when store and status ports advance in step, a store does not pick the same port for both', async () => {
+  // With these ports taken, both searches would find the same free port.
   const servers = [20160, 20170, 20180, 20190].map((port) =>
     createServer()
       .on('error', () => {})
@@ -116,7 +116,7 @@ test('playground: where store and status ports go on in the same steps, a store 
   }
 });
 
-test('playground: a named port that is taken is refused with its address and exit code 1', async () => {
+test('playground: an explicit port that is in use fails with its address and exit code 1', async () => {
   const server = createServer();
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const { port } = server.address() as { port: number };
@@ -129,7 +129,7 @@ test('playground: a named port that is taken is refused with its address and exi
   server.close();
 });
 
-test('playground: after kill -9 the same directory serves the same cluster, and timestamps go on', async () => {
+test('playground: after kill -9 the same directory serves the same cluster, and timestamps keep increasing', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'tessera-test-'));
   try {
     const first = await playground(...ANY_PORTS, '--data-dir', directory);
@@ -158,7 +158,7 @@ test('playground: after kill -9 the same directory serves the same cluster, and 
   }
 });
 
-test('store: one SIGTERM ends a store that still waits for its placement driver', async () => {
+test('store: one SIGTERM stops a store that is still waiting for PD', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'tessera-test-'));
   const args = ['store', '--pd', '127.0.0.1:1', '--addr', '127.0.0.1:0', '--status-addr', '', '--data-dir', directory];
   const store = new Program(args);

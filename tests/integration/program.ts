@@ -1,4 +1,4 @@
-/** Runs the real program as its user does: `node packages/cli/bin/tessera.js ...`. */
+/** Runs the real program as a user does: `node packages/cli/bin/tessera.js ...`. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
@@ -11,7 +11,7 @@ export interface Finished {
   readonly err: string;
 }
 
-/** Resolves when the program ends. */
+/** Resolves when the process exits. */
 export async function run(args: readonly string[]): Promise<Finished> {
   const program = new Program(args);
   return program.finished;
@@ -19,7 +19,7 @@ export async function run(args: readonly string[]): Promise<Finished> {
 
 const running = new Set<ChildProcess>();
 
-/** For a suite's end: a failed test must not leave its servers behind. */
+/** Called at the end of a suite, so that a failed test leaves no servers running. */
 export function killAll(): void {
   for (const child of running) child.kill('SIGKILL');
 }
@@ -30,7 +30,7 @@ export class Program {
   #out = '';
   #err = '';
 
-  /** `within` is what the program is started through, such as `ip netns exec NAME`; `main` the program, when it is not this one. */
+  /** `within` is a wrapper command such as `ip netns exec NAME`. `main` is the entry point of another release. */
   constructor(args: readonly string[], within: readonly string[] = [], main = MAIN) {
     const [command = '', ...rest] = [...within, process.execPath, main, ...args];
     this.child = spawn(command, rest, { stdio: ['ignore', 'pipe', 'pipe'] });
@@ -49,12 +49,12 @@ export class Program {
     });
   }
 
-  /** Resolves with the match once standard output holds one; rejects when the program ends before. */
+  /** Resolves with the first match on standard output. Rejects if the process exits first. */
   waitFor(pattern: RegExp): Promise<RegExpExecArray> {
     return this.#wait(pattern, this.child.stdout, () => this.#out);
   }
 
-  /** The same with standard error, where logs go. */
+  /** Like `waitFor`, but for standard error, where the logs go. */
   logged(pattern: RegExp): Promise<RegExpExecArray> {
     return this.#wait(pattern, this.child.stderr, () => this.#err);
   }
@@ -73,7 +73,7 @@ export class Program {
     });
   }
 
-  /** Sends the signal and resolves with how the program ended. */
+  /** Sends the signal and resolves with the exit status. */
   stop(signal: NodeJS.Signals): Promise<Finished> {
     this.child.kill(signal);
     return this.finished;

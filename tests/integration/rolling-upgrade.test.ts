@@ -12,10 +12,10 @@ import { killAll } from './program.ts';
 after(killAll);
 
 const REPLICATED_MS = 60_000;
-/** A leader that ends is replaced within 3 s; the rest is for a busy machine. */
+/** A stopped leader is replaced within 3 s. The rest is a margin for a busy machine. */
 const GAP_MS_MAX = 20_000;
 
-/** One transaction after another, each read again at some replica. */
+/** Runs transactions sequentially, and reads each one back from some replica. */
 class Load {
   count = 0;
   gapMsMax = 0;
@@ -35,7 +35,7 @@ class Load {
         await txn.put('counter', value);
         await txn.put(`row/${value.padStart(6, '0')}`, value);
       });
-      // A replica asks the leader, whichever release either of them is.
+      // A replica read contacts the leader, whichever releases the two stores run.
       const reader = await client.snapshot(undefined, { replicaRead: 'any' });
       assert.equal(Buffer.from((await reader.get('counter')) ?? []).toString(), value);
       this.count++;
@@ -60,7 +60,7 @@ async function upgradeFrom(commit: string): Promise<void> {
   const directory = mkdtempSync(join(tmpdir(), 'tessera-upgrade-'));
   try {
     const old = unpackRelease(commit, join(directory, 'release'));
-    // The third is new from the start: its replicas come as snapshots of an old leader.
+    // The third store runs the new release from the start, so it receives snapshots from an old leader.
     const mainOf = (name: string): string | undefined => (name === 'store3' ? undefined : old);
     const cluster = await Cluster.start({ directory, stores: 3, mainOf });
     const [first, second, third] = cluster.stores as [Member, Member, Member];
@@ -69,7 +69,7 @@ async function upgradeFrom(commit: string): Promise<void> {
     const load = new Load(client);
 
     await cluster.lead(third, REPLICATED_MS);
-    // And the other way: an old store loses a replica, and gets it back from a new leader.
+    // Test the other direction: an old store loses a replica and receives it again from a new leader.
     const [region] = await cluster.regions();
     const store_id = await cluster.idOf(second);
     const replica = async (): Promise<number | undefined> => {

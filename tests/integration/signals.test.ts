@@ -1,4 +1,7 @@
-/** SIGTERM and SIGINT to real processes in the states in which a start or stop waits. What needs no process is in `packages/store/src`. */
+/**
+ * Sends SIGTERM and SIGINT to real processes while their startup or shutdown is waiting. Tests that need no process are
+ * in `packages/store/src`.
+ */
 import assert from 'node:assert/strict';
 import { mkdtemp, readdir, rm } from 'node:fs/promises';
 import { createServer, type Server, type Socket } from 'node:net';
@@ -10,7 +13,7 @@ import { killAll, MAIN, Program } from './program.ts';
 
 after(killAll);
 
-/** Far less than the time-outs behind which a signal would have to wait, and enough for a busy machine. */
+/** Far below the timeouts that could delay a signal, but enough for a busy machine. */
 const STOP_MS_MAX = 8000;
 const ANY_PORTS = ['--pd-port', '0', '--store-port', '0', '--status-port', '0'];
 
@@ -23,7 +26,7 @@ async function stopMs(
   return { code, ms: performance.now() - startMs };
 }
 
-/** Takes connections and says nothing. */
+/** Starts a server that accepts connections and never responds. */
 async function silentServer(): Promise<{
   readonly address: string;
   readonly server: Server;
@@ -39,7 +42,7 @@ async function silentServer(): Promise<{
   return { address: `127.0.0.1:${port}`, server, first: first.promise };
 }
 
-test('signals: a store, one with threads, and ctl end at once while PD is silent', async () => {
+test('signals: a store, a multi-threaded store and ctl exit immediately while PD does not respond', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'tessera-signals-'));
   const any = ['--addr', '127.0.0.1:0', '--status-addr', ''];
   const commands = [
@@ -59,7 +62,7 @@ test('signals: a store, one with threads, and ctl end at once while PD is silent
   await rm(directory, { recursive: true });
 });
 
-test('signals: a placement driver that is still starting ends cleanly', async () => {
+test('signals: a placement driver that is still starting exits cleanly', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'tessera-signals-'));
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
     const program = new Program(['pd', '--client-urls', 'http://127.0.0.1:0', '--data-dir', directory]);
@@ -71,9 +74,9 @@ test('signals: a placement driver that is still starting ends cleanly', async ()
   await rm(directory, { recursive: true });
 });
 
-test('signals: the program is told by the older Node that started it', async () => {
+test('signals: the older Node that launched the program forwards signals to it', async () => {
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
-    // Without a terminal, whose Ctrl-C reaches both.
+    // There is no terminal, whose Ctrl-C would reach both processes.
     const program = new Program([MAIN, 'playground', '--stores', '1', ...ANY_PORTS], ['setsid'], '--no-strip-types');
     await program.waitFor(/^ready/m);
     const { code, ms } = await stopMs(program, signal);
@@ -82,12 +85,12 @@ test('signals: the program is told by the older Node that started it', async () 
   }
 });
 
-test('signals: a playground that is still starting ends soon, says no warning and leaves nothing behind', async () => {
+test('signals: a playground that is still starting exits promptly, without warnings or leftovers', async () => {
   const temporary = await mkdtemp(join(tmpdir(), 'tessera-signals-'));
   const moments = [/starting a placement/, /component=playground/, /PD is ready/, /component=store/, /store is ready/];
   for (const moment of moments) {
     const program = new Program(['playground', ...ANY_PORTS, '-L', 'info'], ['env', `TMPDIR=${temporary}`]);
-    // The first words come before the log, and before there is anything to end cleanly.
+    // The first output precedes the log, and there is nothing to shut down yet.
     const first = moment === moments[0];
     await (first ? program.waitFor(moment) : program.logged(moment));
     const startMs = performance.now();
@@ -101,7 +104,7 @@ test('signals: a playground that is still starting ends soon, says no warning an
   await rm(temporary, { recursive: true });
 });
 
-test('signals: a store without its PD and its quorum stops with clients connected; a second signal ends a playground, and nothing is lost', async () => {
+test('signals: a store without PD and quorum stops with clients connected; a second signal stops a playground without data loss', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'tessera-signals-'));
   const start = async (): Promise<{ readonly program: Program; readonly pd: string }> => {
     const program = new Program(['playground', ...ANY_PORTS, '--data-dir', directory]);
@@ -120,12 +123,12 @@ test('signals: a store without its PD and its quorum stops with clients connecte
     ['1', '2', '3'],
   );
   for (const [, pid] of pids.slice(0, 2)) process.kill(pid, 'SIGKILL');
-  // It can never be answered: a quorum is gone.
+  // This write can never be acknowledged, because the quorum is lost.
   const write = client.raw.put('never', 'answered').catch(() => {});
-  // Two signals of one kind that wait together would be one.
+  // Two pending signals of the same kind would be merged.
   program.child.kill('SIGINT');
   const { code, ms } = await stopMs(program, 'SIGTERM');
-  // Ended by the signal itself.
+  // The signal itself terminated the process.
   assert.equal(code, null);
   assert.ok(ms < STOP_MS_MAX, `${ms} ms`);
   await client.close();

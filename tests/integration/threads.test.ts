@@ -9,7 +9,7 @@ import { killAll, Program } from './program.ts';
 
 after(killAll);
 
-test('store --threads: two stores in one process serve, end together, and come back with their data', async () => {
+test('store --threads: two stores in one process serve, stop together, and restart with their data', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'tessera-test-'));
   const pd = new Program(['pd', '--client-urls', 'http://127.0.0.1:0', '--data-dir', join(directory, 'pd')]);
   const [, address = ''] = await pd.waitFor(/^ready: pd http:\/\/(\S+), /m);
@@ -27,7 +27,7 @@ test('store --threads: two stores in one process serve, end together, and come b
   assert.equal(hosts.length, 2);
   assert.ok(hosts[0] !== undefined && hosts[0] === hosts[1]);
   await first.store.stop('SIGKILL');
-  // One of them cannot start: none stays, and the process says why.
+  // If one store cannot start, all of them stop, and the process reports the reason.
   const ident = join(directory, 'stores', 'store-2', 'store-ident.json');
   const bytes = await readFile(ident);
   await writeFile(ident, 'not an identity');

@@ -1,4 +1,4 @@
-/** A cluster under mutual TLS with real processes: placement driver, store and ctl, each with its own certificate. */
+/** A cluster of real processes with mutual TLS: PD, a store and ctl, each with its own certificate. */
 import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -19,7 +19,7 @@ async function certificateFiles(authority: TestAuthority, directory: string, nam
   return { ca: path('ca'), cert: path('cert'), key: path('key') };
 }
 
-test('TLS: placement driver, store and ctl work under one authority, and strangers are refused', async () => {
+test('TLS: PD, a store and ctl work with one CA, and other certificates are rejected', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'tessera-tls-'));
   try {
     const authority = await TestAuthority.create();
@@ -66,7 +66,7 @@ test('TLS: placement driver, store and ctl work under one authority, and strange
 
     const other = await certificateFiles(await TestAuthority.create('another'), directory, 'other');
     const foreign = ['--ca-path', ctlFiles.ca, '--cert-path', other.cert, '--key-path', other.key];
-    assert.equal((await ctl(...foreign, 'tso')).code, 1, 'a certificate of another authority');
+    assert.equal((await ctl(...foreign, 'tso')).code, 1, 'a certificate of another CA');
     assert.equal((await ctl('tso')).code, 1, 'no certificate');
     assert.equal((await store.stop('SIGINT')).code, 0);
     assert.equal((await pd.stop('SIGINT')).code, 0);

@@ -1,4 +1,4 @@
-/** Users and their tokens through a whole cluster in this process: a placement driver, a store, and clients of several users. */
+/** Authentication and authorization in an in-process cluster: PD, a store and the clients of several users. */
 import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -19,7 +19,7 @@ const PD = '127.0.0.1:2379';
 const STATUS = '127.0.0.1:20180';
 const CLUSTER_TOKEN = 'f'.repeat(64);
 
-/** All that both servers log, at every level. */
+/** Everything that both servers log, at every level. */
 const logged: string[] = [];
 const write = (message: string, fields?: LogFields): void => {
   logged.push(message + JSON.stringify(fields, (_, value) => (typeof value === 'bigint' ? String(value) : value)));
@@ -64,7 +64,7 @@ async function addUser(name: string, grants: readonly object[], token = admin): 
   return made;
 }
 
-/** Stores learn of users each second. */
+/** Stores refresh the users every second. */
 async function soon(condition: () => Promise<boolean>): Promise<void> {
   for (let i = 0; i < 200; i++) {
     if (await condition()) return;
@@ -87,11 +87,11 @@ const refused = (pattern: RegExp) => (error: unknown) => {
   return true;
 };
 
-test('users: without a token, or with a wrong one, nobody gets in, and learns so at once', async () => {
+test('users: a missing or wrong token is rejected immediately', async () => {
   const startMs = env.clock.monotonicMs();
   await assert.rejects(connectAs(), refused(/no token: this cluster requires authentication/));
   await assert.rejects(connectAs('root.abcdefgh.0123456789abcdef0123456789abcdef'), refused(/wrong or was removed/));
-  assert.ok(env.clock.monotonicMs() - startMs < 5000, 'far below the time that is spent on a cluster that is away');
+  assert.ok(env.clock.monotonicMs() - startMs < 5000, 'far below the retry time for an unavailable cluster');
   const anonymous = await http('/pd/api/v1/stores');
   assert.deepEqual([anonymous.status, anonymous.headers?.['www-authenticate']], [401, 'Bearer']);
   assert.equal((await http('/metrics', undefined, 'GET', undefined, STATUS)).status, 401);
@@ -111,7 +111,7 @@ test('users: without a token, or with a wrong one, nobody gets in, and learns so
   );
 });
 
-test('users: a role for a prefix holds for every way to its keys', async () => {
+test('users: a role for a prefix is enforced by every API that accesses its keys', async () => {
   await using root = await connectAs(admin);
   const secrets = Object.fromEntries(Array.from({ length: 20 }, (_, i) => [`secret/${i}`, 'x']));
   await root.raw.batchPut(Object.entries(secrets));
@@ -200,7 +200,7 @@ test('users: the console shows and changes the keys that its user may see', asyn
   assert.equal((await http('/dashboard/api/slow', token)).status, 403);
 });
 
-test('users: what is taken away is gone within seconds, also from open streams', async () => {
+test('users: revocation takes effect within seconds, also for open streams', async () => {
   const token = await addUser('eve', [{ role: 'write', prefix: '' }]);
   await using eve = await connectAs(token);
   await eve.raw.put('eve', '1');
@@ -239,7 +239,7 @@ test('isAlone does not roll back the live transactions of a cluster that is reac
   await txn.commit();
 });
 
-test('users: no log line and no answer has a secret', async () => {
+test('users: no log line or response contains a secret', async () => {
   const { text } = await http('/pd/api/v1/users', admin);
   const shown = [...logged, text, (await http('/pd/api/v1/config', admin)).text];
   shown.push((await http('/config', admin, 'GET', undefined, STATUS)).text);

@@ -1,4 +1,7 @@
-/** The volumes of three stores are copied one after another while transactions run; the cluster that starts from the copies is that of one moment. */
+/**
+ * Copies the volumes of three stores one after another while transactions run. The cluster that starts from the copies
+ * is consistent at one timestamp.
+ */
 import assert from 'node:assert/strict';
 import { cpSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -12,7 +15,7 @@ import { killAll, Program, run } from './program.ts';
 
 after(killAll);
 
-test('volumes: a cluster that starts from snapshots of different moments is as of the moment before them', async () => {
+test('volumes: a cluster that starts from snapshots taken at different times is consistent at an earlier timestamp', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'tessera-volumes-'));
   const cluster = await Cluster.start({ directory, stores: 3 });
   const pd = cluster.pdEndpoints.join(',');
@@ -26,7 +29,7 @@ test('volumes: a cluster that starts from snapshots of different moments is as o
     const [, ts = ''] = await hold.waitFor(/"ts": ?"?(\d+)/);
     const to = BigInt(ts);
     const wanted = await pairsAt(client, to);
-    // The driver last: its timestamps must be above all.
+    // Copy PD last, because its timestamps must exceed all others.
     for (const member of [...cluster.stores, cluster.pd]) {
       await writeHistory(client, random, 2);
       member.pause();

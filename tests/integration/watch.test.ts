@@ -1,4 +1,4 @@
-/** Three real stores, one of which is killed: a watch goes on, and another begins where the first one ended. */
+/** One of three real stores is killed. A watch continues, and a second watch resumes where the first one stopped. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -14,7 +14,7 @@ after(() => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-test('watch: no change is missed or told twice over the death of a store, and from a token', async () => {
+test('watch: no change is missed or duplicated across a store crash, or when resuming from a token', async () => {
   const cluster = await Cluster.start({ directory, stores: 3 });
   await cluster.replicated(3, 60_000);
   await using client = await connect({ pdEndpoints: [cluster.pd.address], timeoutMs: 60_000 });

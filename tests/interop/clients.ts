@@ -1,4 +1,4 @@
-/** The suites around client-go, the tikv-client crate and tikv-client-java: our programs in go/, rust/ and java/. */
+/** The suites for client-go, the tikv-client crate and tikv-client-java. Their programs are in go/, rust/ and java/. */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { mustRun, runCommand, works } from './command.ts';
@@ -16,10 +16,10 @@ import {
 const HERE = import.meta.dirname;
 const BUILD = { timeoutMs: BUILD_TIMEOUT_MS };
 
-/** Under kills a case that was interrupted begins again. */
+/** While stores are being killed, interrupted cases are restarted. */
 const HURT_RUN_TIMEOUT_MS = 3 * RUN_TIMEOUT_MS;
 
-/** Runs a program that prints case lines; one that ends badly without naming a failed case is a failure itself. */
+/** Runs a program that prints case results. If it fails without naming a failed case, that is reported as a failure. */
 export async function runProgram(program: string, args: readonly string[], hurt: boolean): Promise<CaseResult[]> {
   const timeoutMs = hurt ? HURT_RUN_TIMEOUT_MS : RUN_TIMEOUT_MS;
   const env: Record<string, string> = hurt ? { INTEROP_HURT: '1' } : {};

@@ -1,4 +1,4 @@
-/** Runs a program to its end, with a time limit; its output is kept for the report of a failure. */
+/** Runs a program to completion with a time limit, and keeps its output for failure reports. */
 import { spawn, spawnSync } from 'node:child_process';
 
 export interface CommandResult {
@@ -13,7 +13,7 @@ export interface CommandOptions {
   readonly timeoutMs: number;
 }
 
-/** Enough for every case line of a suite; a program that prints without end must not fill our memory. */
+/** Enough for all case results of a suite, while bounding memory if a program prints endlessly. */
 const OUTPUT_CHARS_MAX = 4 << 20;
 
 export function runCommand(program: string, args: readonly string[], options: CommandOptions): Promise<CommandResult> {
@@ -46,7 +46,7 @@ export function runCommand(program: string, args: readonly string[], options: Co
   });
 }
 
-/** As {@link runCommand}, but anything but success throws with the end of the output. */
+/** Like {@link runCommand}, but throws with the end of the output if the program fails. */
 export async function mustRun(program: string, args: readonly string[], options: CommandOptions): Promise<string> {
   const { code, output, timedOut } = await runCommand(program, args, options);
   if (code !== 0) {

@@ -1,4 +1,7 @@
-/** `npm run demo:packages` as a suite: Debian's package index through our client, read back, scanned, and verified by client-go. */
+/**
+ * Runs `npm run demo:packages` as a suite: Tessera's client writes, reads and scans Debian's package index, and
+ * client-go verifies it.
+ */
 import { join } from 'node:path';
 import { findPackageIndexes } from '../../tools/demo-packages/packages-index.ts';
 import { runCommand } from './command.ts';

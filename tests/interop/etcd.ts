@@ -1,4 +1,4 @@
-/** Etcd's official Go client with three members of the placement driver, of which the leading one is killed again and again (`go/etcd`). */
+/** Runs etcd's official Go client against three PD members while their leader is killed repeatedly (`go/etcd`). */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,7 +10,7 @@ import { BUILD_TIMEOUT_MS, CACHE, type CaseResult, type ScenarioSuite } from './
 
 const PROGRAM = join(CACHE, 'go-etcd');
 const SECONDS_MIN = 45;
-/** Between the return of one member and the death of the next. */
+/** The pause between restarting one member and killing the next. */
 const CALM_MS = 6000;
 const KILLS_MIN = 3;
 

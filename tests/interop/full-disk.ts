@@ -1,4 +1,4 @@
-/** client-go beside a store that is allowed so little space that it fills up (`go/fulldisk`). */
+/** Runs client-go against a store whose capacity is so small that it fills up (`go/fulldisk`). */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,7 +1,8 @@
 /**
- * go-ycsb itself, built from the module proxy: workloads A to F over client-go of 2022. In raw mode through the BatchCommands
- * stream and by unary calls, then its own batched operations; in transactions, plain, with async commit and in one phase. With `dataintegrity` it compares every
- * value it reads; we check that every operation was counted and none failed.
+ * Runs workloads A to F of go-ycsb, which is built from the module proxy and uses a client-go from 2022. Raw mode runs
+ * through the BatchCommands stream, with unary calls, and with go-ycsb's batch operations. Transactions run with
+ * two-phase, async and one-phase commit. With `dataintegrity`, go-ycsb verifies every value that it reads. The suite
+ * checks that every operation was counted and that none failed.
  */
 import { cpSync, existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -38,7 +39,7 @@ function runs(): Run[] {
       found.push({ name: `workload-${letter}${suffix}`, workload: `workload${letter}`, properties });
     }
   }
-  // Batches of go-ycsb: only reads, updates and inserts have them.
+  // go-ycsb batches only reads, updates and inserts.
   for (const letter of 'abc') {
     found.push({
       name: `workload-${letter}-batched`,
@@ -65,7 +66,7 @@ export const GO_YCSB: Suite = {
     const module = `github.com/pingcap/go-ycsb@${VERSION}`;
     const options = { cwd: CACHE, env, timeoutMs: BUILD_TIMEOUT_MS };
     const downloaded: { Dir: string } = JSON.parse(await mustRun('go', ['mod', 'download', '-json', module], options));
-    // Built in a copy: `go install` refuses modules with replace lines, and the module cache is read only.
+    // Build in a copy, because `go install` rejects modules with replace directives and the module cache is read-only.
     rmSync(SOURCE, { recursive: true, force: true });
     cpSync(downloaded.Dir, SOURCE, { recursive: true });
     await mustRun('chmod', ['-R', 'u+w', SOURCE], options);
@@ -81,13 +82,13 @@ export const GO_YCSB: Suite = {
   },
 };
 
-/** What went wrong, undefined when nothing did. */
+/** Returns a description of the failure, or undefined on success. */
 async function ycsb(phase: 'load' | 'run', run: Run, target: Target): Promise<string | undefined> {
   const properties: Record<string, string> = {
     'tikv.pd': target.pd,
     'tikv.type': 'raw',
     'tikv.conncount': '2',
-    // A table a run, so that records of one do not meet the other's.
+    // Each run uses its own table, so that their records do not collide.
     table: run.name,
     recordcount: String(RECORDS),
     operationcount: String(OPERATIONS),
@@ -102,7 +103,7 @@ async function ycsb(phase: 'load' | 'run', run: Run, target: Target): Promise<st
   if (timedOut) return `${phase} did not end within ${RUN_TIMEOUT_MS / 1000} s`;
   if (code !== 0) return `${phase} ended with ${code}: ${output.slice(-600)}`;
   const wanted = phase === 'load' ? RECORDS : OPERATIONS;
-  // It counts batches, not what is in them.
+  // go-ycsb counts batches, not the operations in them.
   return judge(phase, output, 'batch.size' in run.properties ? wanted / BATCH : wanted);
 }
 
@@ -113,7 +114,7 @@ function judge(phase: 'load' | 'run', output: string, wanted: number): string | 
   for (const match of report.matchAll(/^(\w+)\s+- .*?Count: (\d+)/gm)) counts.set(match[1] ?? '', Number(match[2]));
   const failed = [...counts.keys()].filter((name) => name.includes('ERROR'));
   const failures = failed.reduce((sum, name) => sum + (counts.get(name) ?? 0), 0);
-  // Optimistic transactions on one key: the loser is told so, and go-ycsb does not try again.
+  // Optimistic transactions on the same key conflict, and go-ycsb does not retry the loser.
   const conflicts = [...output.matchAll(/^operation err: .*write conflict/gim)].length;
   if (failures > conflicts) {
     const reasons =

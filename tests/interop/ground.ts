@@ -1,4 +1,7 @@
-/** What suites run against: a quiet playground, or a cluster of three whose stores die and come back all the time. */
+/**
+ * The clusters that suites run against: a fault-free playground, or three stores that are killed and restarted
+ * continuously.
+ */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -11,9 +14,9 @@ import type { Mode } from './suite.ts';
 export interface Ground {
   /** `host:port` of the placement driver. */
   readonly pd: string;
-  /** Faults so far. */
+  /** The number of faults injected so far. */
   readonly faults: number;
-  /** Rejects when the cluster is not well again, or what hurt it failed. */
+  /** Rejects if the cluster does not recover, or if fault injection failed. */
   stop(): Promise<void>;
 }
 
@@ -46,7 +49,10 @@ export async function quietGround(mode: Mode): Promise<Ground> {
   }
 }
 
-/** Hurt by kills of stores, one at a time, and moved leaders, from its start to its stop. Files are kept when it ends badly. */
+/**
+ * Starts a cluster in which stores are killed one at a time and leaders are moved until it stops. Its files are kept on
+ * failure.
+ */
 export async function hurtGround(mode: Mode, seed: number): Promise<Ground> {
   const directory = mkdtempSync(join(tmpdir(), 'tessera-interop-kills-'));
   try {
@@ -55,7 +61,7 @@ export async function hurtGround(mode: Mode, seed: number): Promise<Ground> {
     const nemesis = new Nemesis(cluster, seed, 'store kills');
     const ending = new AbortController();
     const hurting = nemesis.run(Number.POSITIVE_INFINITY, ending.signal);
-    // Heard at the stop.
+    // `stop` reports the error.
     hurting.catch(() => {});
     return {
       pd: cluster.pd.address,

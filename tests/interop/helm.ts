@@ -1,6 +1,6 @@
 /**
- * Checks the Helm chart without Kubernetes: `helm lint`, validation against the Kubernetes schemas, and a cluster of local
- * processes with the rendered arguments, configuration files and readiness probes. Needs `helm` and
+ * Checks the Helm chart without Kubernetes: `helm lint`, validation against the Kubernetes schemas, and a cluster of
+ * local processes with the rendered arguments, configuration files and readiness probes. Needs `helm` and
  * `kubernetes-validate` (from PyPI) on the PATH.
  */
 import assert from 'node:assert/strict';

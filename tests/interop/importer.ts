@@ -1,4 +1,4 @@
-/** Bulk import by tables with client-go and kvproto, as TiDB Lightning does it (`go/importer`). */
+/** Bulk import by SST ingestion with client-go and kvproto, following TiDB Lightning's calls (`go/importer`). */
 import { join } from 'node:path';
 import { runProgram } from './clients.ts';
 import { mustRun, works } from './command.ts';

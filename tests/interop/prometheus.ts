@@ -1,6 +1,7 @@
 /**
- * Prometheus with the files of `etc/monitoring`, as they are but for addresses and patience: it finds all stores through the placement driver, every
- * alert rule can be evaluated, none fires while all is well, and the right ones do when a store is killed.
+ * Runs Prometheus with the files in `etc/monitoring`, changing only addresses and durations. It must discover all
+ * stores through PD and evaluate every alert rule. No alert may fire on a healthy cluster, and the expected ones must
+ * fire when a store is killed.
  */
 import assert from 'node:assert/strict';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -117,7 +118,7 @@ async function firing(api: string): Promise<readonly string[]> {
     .sort();
 }
 
-/** Until it holds; says what was missing last. */
+/** Retries until the check passes, and reports its last failure on timeout. */
 async function until(check: () => Promise<void>): Promise<void> {
   for (const endMs = performance.now() + WAIT_MS; ; await pause(PAUSE_MS)) {
     try {

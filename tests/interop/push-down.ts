@@ -1,4 +1,6 @@
-/** Recorded plans of the coprocessor through client-go (`go/pushdown`): each answer is TiKV's, byte for byte. */
+/**
+ * Replays recorded coprocessor plans through client-go (`go/pushdown`). Each response must match TiKV's byte for byte.
+ */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DIFFERENCES } from '../contract/coprocessor/differences.ts';
@@ -19,8 +21,8 @@ const PROGRAM = join(CACHE, 'go-pushdown');
 const RECORDINGS = join(CACHE, 'recorded-plans.json');
 
 /**
- * Answers that are the same in all their bytes. Errors and warnings are not: they name lines of TiKV's source; nor are summaries, which
- * have times. Requests without ranges have no region to go to.
+ * Selects the responses that can be compared byte for byte. Errors and warnings name lines of TiKV's source, and
+ * execution summaries contain times. Requests without ranges cannot be routed to a region.
  */
 function isExact({ name, tp, ranges, order, unstable, answer }: Recording): boolean {
   if (tp !== DAG || ranges.length === 0 || order !== undefined || unstable !== undefined || DIFFERENCES.has(name))

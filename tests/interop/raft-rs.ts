@@ -1,4 +1,4 @@
-/** Groups of our raft nodes and those of raft-rs, which is TiKV's (`raft/group.ts`). */
+/** Runs mixed groups of Tessera's Raft nodes and raft-rs nodes, which TiKV uses (`raft/group.ts`). */
 import { join } from 'node:path';
 import { mustRun, works } from './command.ts';
 import { runGroup } from './raft/group.ts';

@@ -51,12 +51,14 @@ export const READ_ONLY_USERS: readonly ScenarioSuite[] = [
   },
 ];
 
-/** Selects the crashes that a client is tested with. `prewritten` has the indexes of the keys; the primary has index 0. */
+/**
+ * Selects the crashes that a client is tested with. `prewritten` has the indexes of the keys; the primary has index 0.
+ */
 type Selection = (protocol: Protocol, prewritten: readonly number[]) => boolean;
 
 /**
- * Even with all rights, tikv-client 0.4.0 cannot resolve a lock whose primary key is missing, or an async commit that has
- * fallen back to two-phase commit. It also does not check whether an async commit is complete.
+ * Even with all rights, tikv-client 0.4.0 cannot resolve a lock whose primary key is missing, or an async commit that
+ * has fallen back to two-phase commit. It also does not check whether an async commit is complete.
  */
 function isResolvableInRust(protocol: Protocol, prewritten: readonly number[]): boolean {
   if (protocol === 'async with fallback') return false;

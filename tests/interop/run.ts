@@ -1,10 +1,12 @@
 /**
- * `npm run test:interop [-- SUITE... --minutes N --kills --seed N]`: official clients, which we did not write, against the real program.
+ * `npm run test:interop [-- SUITE... --minutes N --kills --seed N]` runs official third-party clients against the real
+ * program.
  *
- * For each API mode a playground is started on free ports with an empty directory; each suite whose toolchain is here
- * runs against it, the others say in one line what they miss. Scenarios then start clusters of their own and hurt them,
- * briefly or for `--minutes`. With `--kills` the suites run against a cluster of three whose stores are killed and restarted
- * all the while, each as often as it takes to live through a few kills. Ends with `N passed, N failed, N skipped`.
+ * For each API mode, a playground starts on free ports with an empty directory. Every suite whose toolchain is
+ * installed runs against it, and the rest report in one line what is missing. Scenarios then start their own clusters
+ * and inject faults, briefly or for `--minutes`. With `--kills`, the suites run against three stores that are killed
+ * and restarted continuously, and each suite repeats until it has survived a few kills. The last line is `N passed, N
+ * failed, N skipped`.
  */
 import { parseArgs } from 'node:util';
 import { CLIENT_SUITES } from './clients.ts';
@@ -34,14 +36,14 @@ const SCENARIOS: readonly ScenarioSuite[] = [
   ...UNDER_FAULTS,
   ...TIKV_MIGRATION,
 ];
-/** Kills that a suite has to live through. */
+/** The number of kills that a suite must survive. */
 const KILLS_MIN = 3;
 
 const totals = { passed: 0, failed: 0, skipped: 0 };
 
 interface Wish {
   readonly minutes: number;
-  /** Of the kills; undefined: none. */
+  /** The seed for the kills, or undefined for no kills. */
   readonly seed: number | undefined;
 }
 
@@ -58,7 +60,7 @@ async function main(wanted: readonly string[], { minutes, seed }: Wish): Promise
     const suites = ready.filter((suite) => suite.modes.includes(mode));
     if (suites.length > 0) await runMode(mode, suites, seed);
   }
-  // They are hurt by themselves.
+  // Scenarios inject their own faults.
   const scenarios = SCENARIOS.filter((one) => isWanted(one) && (seed === undefined || wanted.length > 0));
   for (const scenario of await prepare(scenarios)) {
     const start = performance.now();
@@ -108,13 +110,13 @@ async function runMode(mode: Mode, suites: readonly Suite[], seed: number | unde
   }
   try {
     await ground.stop();
-    if (seed !== undefined) console.log(`  the cluster is well after ${ground.faults} kills`);
+    if (seed !== undefined) console.log(`  the cluster is healthy after ${ground.faults} kills`);
   } catch (error) {
     report(`cluster ${name}`, [{ name: 'all-well-afterwards', failure: String(error) }], 0);
   }
 }
 
-/** Whether any case failed. */
+/** Prints the results and returns whether any case failed. */
 function report(name: string, results: readonly CaseResult[], ms: number): boolean {
   const failed = results.filter((result) => result.failure !== undefined);
   const passed = results.length - failed.length;

@@ -1,19 +1,19 @@
 /**
- * What an interop suite is: a program of ours around a client we did not write. Builds go to a cache outside the
- * repository, because a client's dependencies take minutes to build and do not change.
+ * An interop suite is a test program that uses a third-party client. Builds go to a cache outside the repository,
+ * because a client's dependencies take minutes to build and do not change.
  */
 import { mkdirSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 
-/** API of the playground: V1 with raw values that do not end, or may; V2 with keyspaces. */
+/** The playground's API version: V1 without or with TTL, or V2 with keyspaces. */
 export type Mode = 'v1' | 'v1ttl' | 'v2';
 
 export interface Target {
   readonly mode: Mode;
   /** `host:port` of the placement driver. */
   readonly pd: string;
-  /** Stores are killed meanwhile: locks in their memory go with them, and clients run out of patience. */
+  /** Whether stores are being killed, so that in-memory locks are lost and clients time out. */
   readonly hurt: boolean;
 }
 
@@ -25,19 +25,19 @@ export interface CaseResult {
 
 interface AnySuite {
   readonly name: string;
-  /** Why this suite cannot run here, in one line; undefined when it can. */
+  /** Returns a one-line reason why the suite cannot run on this machine, or undefined if it can. */
   missing(): string | undefined;
   /** Fetches and builds. Throws when that fails. */
   prepare(): Promise<void>;
 }
 
-/** Runs against a cluster that is there. */
+/** A suite that runs against an existing cluster. */
 export interface Suite extends AnySuite {
   readonly modes: readonly Mode[];
   run(target: Target): Promise<CaseResult[]>;
 }
 
-/** Starts a cluster of its own and hurts it, for so many minutes; 0: for as short as makes sense. */
+/** A suite that starts its own cluster and injects faults for the given minutes. 0 means the shortest useful run. */
 export interface ScenarioSuite extends AnySuite {
   run(minutes: number): Promise<CaseResult[]>;
 }
@@ -49,7 +49,7 @@ mkdirSync(CACHE, { recursive: true });
 export const BUILD_TIMEOUT_MS = 20 * 60_000;
 export const RUN_TIMEOUT_MS = 5 * 60_000;
 
-/** The `ok NAME` and `FAIL NAME: reason` lines that our programs print. */
+/** Parses the `ok NAME` and `FAIL NAME: reason` lines that the test programs print. */
 export function parseCases(output: string): CaseResult[] {
   const results: CaseResult[] = [];
   for (const line of output.split('\n')) {

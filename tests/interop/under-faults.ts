@@ -1,7 +1,8 @@
 /**
- * What is promised holds while processes die and the network is cut: `chaos/main.ts` runs a cluster of its own and hurts it,
- * a driver loads it through client-go and judges. `go/linear`: raw key-value is linearizable (porcupine); `go/isolation`:
- * transactions are isolated by snapshots and none is lost (exactly, by commit timestamps). Short unless `--minutes` says otherwise.
+ * Checks the guarantees under process crashes and network partitions. `chaos/main.ts` starts a cluster and injects
+ * faults, and a driver generates load through client-go and checks the results. `go/linear` checks that the raw KV API
+ * is linearizable, using porcupine. `go/isolation` checks snapshot isolation and durability exactly, by commit
+ * timestamps. Runs are short unless `--minutes` is given.
  */
 import { join } from 'node:path';
 import { namespacesMissing } from './chaos/network.ts';
@@ -9,14 +10,14 @@ import { mustRun, runCommand, works } from './command.ts';
 import { BUILD_TIMEOUT_MS, CACHE, type CaseResult, parseCases, type ScenarioSuite } from './suite.ts';
 
 const SHORT_SECONDS = 16;
-/** Start, stop, final reads and the verdict. */
+/** The time allowed for startup, shutdown, the final reads and the check. */
 const AROUND_MS = 5 * 60_000;
 const CHAOS = join(import.meta.dirname, 'chaos/main.ts');
 
 interface Faults {
   readonly name: string;
   missing(): string | undefined;
-  /** Of `chaos/main.ts`, and what it is started through. */
+  /** The arguments of `chaos/main.ts`, and its wrapper command. */
   readonly args: readonly string[];
   readonly within: readonly string[];
 }

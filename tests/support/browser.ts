@@ -4,7 +4,7 @@ import { delimiter, join } from 'node:path';
 import { type Browser, chromium } from 'playwright-core';
 
 const NAMES = ['chromium', 'chromium-browser', 'google-chrome', 'chrome'];
-/** What Chromium would look up elsewhere, for itself. */
+/** Flags that disable Chromium's own background network requests. */
 const QUIET = [
   '--disable-gpu',
   '--disable-quic',
@@ -14,7 +14,7 @@ const QUIET = [
   '--disable-sync',
 ];
 
-/** TESSERA_CHROMIUM, or the one on the PATH; undefined: there is none. */
+/** Returns TESSERA_CHROMIUM or the Chromium on the PATH, or undefined if there is none. */
 export function chromiumPath(): string | undefined {
   const named = process.env['TESSERA_CHROMIUM'];
   if (named !== undefined) return named;

@@ -1,4 +1,4 @@
-/** Certificates for tests, made anew in each run: an authority, and leaves signed by it. */
+/** Test certificates, generated in each run: a CA, and leaf certificates that it signs. */
 import 'reflect-metadata';
 import { webcrypto } from 'node:crypto';
 import * as x509 from '@peculiar/x509';

@@ -1,6 +1,6 @@
 /**
- * A cluster as its operator runs it: a placement driver and stores, each a process with files and ports of its own, that
- * can be killed, stopped and started again one by one. Ports stay the same over a restart.
+ * A cluster as an operator runs it. PD and the stores are separate processes with their own files and ports, and can be
+ * killed, paused and restarted individually. Ports stay the same across restarts.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
@@ -10,7 +10,7 @@ import { type Finished, Program } from '../integration/program.ts';
 /** Where a member runs. */
 export interface Place {
   readonly host: string;
-  /** What its program is started through: nothing, or `ip netns exec NAME`. */
+  /** The wrapper command: none, or `ip netns exec NAME`. */
   readonly within: readonly string[];
 }
 
@@ -19,16 +19,16 @@ const HERE: Place = { host: '127.0.0.1', within: [] };
 export interface ClusterOptions {
   readonly directory: string;
   readonly stores: number;
-  /** Members of the placement driver. Default: one. */
+  /** The number of PD members. Default: one. */
   readonly pds?: number;
-  /** TOML, the keys of TiKV and PD. */
+  /** TOML with TiKV's and PD's configuration keys. */
   readonly storeConfig?: string;
   readonly pdConfig?: string;
-  /** Of the placement driver's first member, then of each store; default: all on the loopback. */
+  /** The locations of the first PD member and then of each store. Default: all on the loopback interface. */
   readonly places?: readonly Place[];
-  /** Stores have a status port. */
+  /** Whether stores have a status port. */
   readonly status?: boolean;
-  /** What runs at the start, by the member's name: another release. Default: this one. */
+  /** Returns the entry point of the release that a member starts with, by the member's name. Default: this checkout. */
   readonly mainOf?: (name: string) => string | undefined;
   /** Further command-line arguments, by the member's name. They override the defaults. */
   readonly argsOf?: (name: string) => readonly string[];
@@ -42,11 +42,11 @@ export class Member {
   readonly place: Place;
   readonly port: number;
   readonly dataDir: string;
-  /** Where its log goes. */
+  /** The path of the member's log. */
   readonly logFile: string;
-  /** Empty: it has no status port. */
+  /** Empty if the member has no status port. */
   readonly statusAddress: string;
-  /** The program of its next start. Undefined: this release. */
+  /** The entry point for the next start. Undefined means this checkout. */
   main: string | undefined;
   readonly #args: readonly string[];
   #program: Program | undefined;
@@ -83,20 +83,20 @@ export class Member {
     return this.#paused;
   }
 
-  /** Resolves when it says that it serves; rejects with what it wrote when it ends before. */
+  /** Resolves when the process reports that it is ready. Rejects with its output if it exits first. */
   async start(): Promise<void> {
     const program = this.launch();
     await program.waitFor(/^ready: /m);
   }
 
-  /** Starts it and does not wait. */
+  /** Starts the process without waiting for it. */
   launch(): Program {
     const program = new Program(this.#args, this.place.within, this.main);
     this.#program = program;
     return program;
   }
 
-  /** Ends it, with `kill -9` unless told otherwise. */
+  /** Stops the process, by default with SIGKILL. */
   async stop(signal: NodeJS.Signals = 'SIGKILL'): Promise<Finished | undefined> {
     const program = this.#program;
     if (program === undefined) return undefined;
@@ -118,7 +118,7 @@ export class Member {
   }
 }
 
-/** What tests ask of PD's answer about one region. */
+/** The fields of PD's region response that tests use. */
 export interface RegionView {
   readonly id: number;
   readonly start_key?: string;
@@ -139,17 +139,19 @@ export class Cluster {
     this.#options = options;
   }
 
-  /** The first member of the placement driver, or the first that runs. */
+  /** The first PD member that is running, or else the first member. */
   get pd(): Member {
     return (this.pds.find((member) => member.running && !member.paused) ?? this.pds[0]) as Member;
   }
 
-  /** Of all members of the placement driver. */
+  /** The endpoints of all PD members. */
   get pdEndpoints(): string[] {
     return this.pds.map(({ address }) => address);
   }
 
-  /** Starts all and waits until every store serves. Regions get their replicas later: see {@link replicated}. */
+  /**
+   * Starts all members and waits until every store serves. Regions get their replicas later; see {@link replicated}.
+   */
   static async start(options: ClusterOptions): Promise<Cluster> {
     const { directory } = options;
     mkdirSync(directory, { recursive: true });
@@ -167,7 +169,7 @@ export class Cluster {
     return cluster;
   }
 
-  /** One store more, of an empty directory; starting it is up to the caller. */
+  /** Adds a store with an empty directory. The caller must start it. */
   async newStore(): Promise<Member> {
     const { directory, places, storeConfig, status } = this.#options;
     const i = this.stores.length + 1;
@@ -199,7 +201,7 @@ export class Cluster {
     return [...this.pds, ...this.stores];
   }
 
-  /** Asks PD's HTTP API. */
+  /** Sends a request to PD's HTTP API. */
   async ask(path: string, init: RequestInit = {}): Promise<unknown> {
     const signal = AbortSignal.timeout(3000);
     const response = await fetch(`http://${this.pd.address}/pd/api/v1/${path}`, { ...init, signal });
@@ -212,7 +214,7 @@ export class Cluster {
     return answer.regions ?? [];
   }
 
-  /** What PD calls this store. */
+  /** Returns the store's ID in PD. */
   async idOf(member: Member): Promise<number> {
     const answer = (await this.ask('stores')) as {
       readonly stores: readonly { readonly store: { readonly id: number; readonly address: string } }[];
@@ -222,7 +224,7 @@ export class Cluster {
     return found.store.id;
   }
 
-  /** Makes the store lead every region. From then on nobody evens leaders out. */
+  /** Makes the store lead every region, and disables leader balancing. */
   async lead(member: Member, timeoutMs: number): Promise<void> {
     const id = await this.idOf(member);
     await this.ask('config', { method: 'POST', body: '{"leader-schedule-limit":0}' });
@@ -239,7 +241,7 @@ export class Cluster {
     if (!done) throw new Error(`${member.name} does not lead every region within ${timeoutMs} ms`);
   }
 
-  /** Waits until every region has `replicas` voters that PD believes well, and a leader. */
+  /** Waits until every region has a leader and `replicas` voters that PD considers healthy. */
   async replicated(replicas: number, timeoutMs: number): Promise<void> {
     let last = '';
     const well = await until(timeoutMs, async () => {
@@ -288,7 +290,7 @@ function isWell(region: RegionView, replicas: number): boolean {
   return voters === replicas && ill === 0 && (region.leader?.store_id ?? 0) > 0;
 }
 
-/** Asks again and again; a question that fails is a no. */
+/** Polls a condition. An exception counts as false. */
 async function until(timeoutMs: number, question: () => Promise<boolean>): Promise<boolean> {
   const endMs = performance.now() + timeoutMs;
   while (performance.now() < endMs) {
@@ -302,7 +304,7 @@ export function pause(ms: number): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, ms));
 }
 
-/** Below the ports that the kernel picks for outgoing connections, so that none of them takes it while its owner is down. */
+/** These ports are below the kernel's ephemeral range, so no outgoing connection takes one while its owner is down. */
 const PORT_MIN = 21_000;
 const PORT_MAX = 32_000;
 

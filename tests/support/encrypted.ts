@@ -1,4 +1,4 @@
-/** A disk with encryption at rest for suites that bring their own disk: one fixed key, IVs under a seed. */
+/** Adds encryption at rest to a suite's own disk, with one fixed key and seeded IVs. */
 import { Prng, silentLogger } from '@tessera/base';
 import { type DataEncryptionMethod, EncryptedDisk, KeyRing } from '@tessera/encryption';
 import type { Disk } from '@tessera/env';

@@ -1,6 +1,7 @@
 /**
- * A policy for tests, which helper threads can import: removes entries under 'a' with the value 'gone' and then deletes the same key of the family
- * lock; gathers the first bytes of keys, and the number of puts, of each table.
+ * A test policy that helper threads can import. It removes entries under 'a' with the value 'gone', and then deletes
+ * the same key in the lock column family. For each SST file, it collects the first bytes of the keys and the number of
+ * puts.
  */
 import { latin1 } from '@tessera/base';
 import { CF, type CompactionFilter, type FilterJob, type PolicyModule, type TableCollector } from '@tessera/engine';

@@ -1,9 +1,9 @@
-/** Random transactions on a few hundred keys, and what a database holds, for tests that compare moments. */
+/** Writes random transactions on a few hundred keys and dumps a database, for tests that compare points in time. */
 import { createHash } from 'node:crypto';
 import { fromUtf8, type Prng } from '@tessera/base';
 import type { Client } from '@tessera/client';
 
-/** `key value`, in order, a long value by its hash; of now when no timestamp is given. */
+/** Returns sorted `key value` lines at `ts`, by default now. A long value is represented by its hash. */
 export async function pairsAt(client: Client, ts?: bigint): Promise<string[]> {
   const found: string[] = [];
   for await (const { key, value } of (await client.snapshot(ts)).scan({ pageSize: 500 })) {
@@ -13,7 +13,7 @@ export async function pairsAt(client: Client, ts?: bigint): Promise<string[]> {
   return found;
 }
 
-/** Puts and deletions in transactions of up to 80 keys; one value in ten is long. */
+/** Writes puts and deletes in transactions of up to 80 keys. One value in ten is long. */
 export async function writeHistory(client: Client, random: Prng, transactions: number): Promise<void> {
   for (let i = 0; i < transactions; i++) {
     await client.transaction(async (txn) => {

@@ -1,9 +1,9 @@
-/** Keyspaces of an embedded database of API V2. They are numbered in the order in which they are made. */
+/** Keyspaces of an embedded API V2 database. Their IDs are assigned in creation order. */
 import assert from 'node:assert/strict';
 import { fromUtf8, utf8 } from '@tessera/base';
 import { type Client, connect } from '@tessera/client';
 
-/** Of every embedded database, on a network of its own. */
+/** The PD address of every embedded database, on its private in-memory network. */
 const PD = '127.0.0.1:2379';
 
 export async function makeKeyspace(db: Client, name: string): Promise<Client> {

@@ -1,6 +1,7 @@
 /**
- * A real placement driver whose stores are made up: they report as many regions as are wanted, with traffic that a function draws, also
- * for hours that are over, and their status ports tell made slow requests and profiles. For pages that need a large or an old cluster.
+ * A real PD with fake stores, for console pages that need a large or long-running cluster. The stores report any number
+ * of regions with generated traffic, including past hours, and their status ports return synthetic slow requests and
+ * profiles.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -20,18 +21,18 @@ const REPLICAS = 3;
 
 export interface MadeOptions {
   readonly stores: number;
-  /** Where regions begin, in order, after the first one; each ends where the next begins. */
+  /** The sorted start keys of all regions except the first. Each region ends where the next begins. */
   readonly borders: readonly string[];
   /** How many minutes before now the stores began to report. */
   readonly minutes: number;
-  /** What a region reads and writes in a minute that was so long ago. */
+  /** Returns a region's reads and writes during a given past minute. */
   readonly traffic: (
     region: number,
     minutesAgo: number,
   ) => { readonly readBytes: number; readonly writtenBytes: number };
   /** The load that a store reported that many minutes ago. It is then reported every ten seconds for the last hour. */
   readonly load?: (storeId: number, minutesAgo: number) => LoadReport;
-  /** What the status port of a store answers. */
+  /** Returns the response of a store's status port. */
   readonly status?: (storeId: number, target: string) => HttpResponse;
 }
 
@@ -117,7 +118,7 @@ export class MadeCluster implements AsyncDisposable {
     }
   }
 
-  /** All stores and regions report once. */
+  /** Sends one heartbeat for every store and region. */
   async report(minutesAgo: number, nowMs: number): Promise<void> {
     const { stores, borders, traffic } = this.#options;
     const seconds = Math.floor(nowMs / 1000);

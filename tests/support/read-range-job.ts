@@ -1,4 +1,4 @@
-/** Reads a range of a snapshot beside the loop, a few rows at a time, and gives back `key=value` of each. */
+/** Reads a range of a snapshot in a helper thread, a few rows at a time, and returns each as `key=value`. */
 import { concatBytes, fromLatin1, latin1 } from '@tessera/base';
 import { CF, openSnapshot, runRead, type SnapshotInput } from '@tessera/engine';
 import type { Job } from '@tessera/env';

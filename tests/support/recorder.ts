@@ -1,9 +1,9 @@
-/** Attaches to a socket, writes down what happens, and lets a test wait for it without sleeping. */
+/** Records the events of a socket, and lets a test wait for them without sleeping. */
 import { concatBytes, fromUtf8 } from '@tessera/base';
 import type { Socket } from '@tessera/env';
 
 export interface RecorderOptions {
-  /** Handle `ended`, so that our direction stays open after the peer's. */
+  /** Handles `ended`, so that the local side stays open after the peer half-closes. */
   readonly halfOpen?: boolean;
   readonly onData?: (chunk: Uint8Array) => void;
 }
@@ -13,7 +13,7 @@ export class Recorder {
   readonly #chunks: Uint8Array[] = [];
   readonly events: string[] = [];
   sizeBytes = 0;
-  /** No chunk was a Buffer. */
+  /** True if no chunk was a Buffer. */
   plain = true;
   error: Error | undefined;
   #waiters: { condition: () => boolean; resolve: () => void }[] = [];
@@ -54,7 +54,7 @@ export class Recorder {
     this.check();
   }
 
-  /** Looks again at what is waited for; for conditions that are not about this socket's events. */
+  /** Re-evaluates the awaited condition, for conditions that do not depend on this socket's events. */
   check(): void {
     this.#waiters = this.#waiters.filter(({ condition, resolve }) => {
       if (!condition()) return true;

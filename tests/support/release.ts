@@ -17,7 +17,7 @@ export function hasRelease(commit: string): boolean {
   }
 }
 
-/** Unpacks the release into `directory`, beside the libraries that are installed here. Returns what node runs. */
+/** Unpacks the release into `directory`, using this checkout's installed libraries. Returns its entry point. */
 export function unpackRelease(commit: string, directory: string): string {
   mkdirSync(directory, { recursive: true });
   const archive = execFileSync('git', ['archive', commit, 'packages', 'package.json'], {

@@ -1,9 +1,10 @@
 /**
- * A seed that is another one for every state of the repository, and the same for the same one: whoever repeats a run of the tests meets what it met.
+ * A seed that is derived from the state of the repository. Every commit tests new cases, and a repeated run tests the
+ * same ones.
  */
 import { spawnSync } from 'node:child_process';
 
-/** From the tree that is checked out; by the clock where there is no git. */
+/** Derives the seed from the checked-out tree, or from the clock if git is unavailable. */
 export function seedOfTree(): number {
   const { stdout } = spawnSync('git', ['rev-parse', 'HEAD^{tree}'], { cwd: import.meta.dirname, encoding: 'utf8' });
   return /^[0-9a-f]{40}/.test(stdout ?? '') ? Number.parseInt(stdout.slice(0, 8), 16) : Date.now();

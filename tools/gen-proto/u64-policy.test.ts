@@ -77,7 +77,7 @@ const KEEP_ALL_BITS: Readonly<Record<string, string>> = {
   'tsopb.Participant.id': 'a hash',
   'pdpb.Member.member_id': 'random',
   'pdpb.AdvanceTxnSafePointRequest.target': 'a timestamp',
-  'pdpb.UpdateServiceGCSafePointRequest.TTL': 'the largest int64 means for ever and is sent back',
+  'pdpb.UpdateServiceGCSafePointRequest.TTL': 'the largest int64 means no expiry and is sent back',
   'kvrpcpb.Context.task_id': 'start ts, or random in raw mode',
   'kvrpcpb.PrewriteRequest.start_version': 'a timestamp',
   'kvrpcpb.TxnInfo.status': 'a commit timestamp',

@@ -52,7 +52,8 @@ interface WireField {
   readonly oneof?: string;
 }
 /**
- * TiKV is built with the eraftpb of tikv/raft-rs. The copy in kvproto, which serves other languages, lacks a field and has its number for another.
+ * TiKV is built with the eraftpb of tikv/raft-rs. The copy in kvproto, which serves other languages, lacks a field and
+ * has its number for another.
  */
 const OF_RAFT_RS: Readonly<Record<string, readonly WireField[]>> = {
   'eraftpb.Message': [

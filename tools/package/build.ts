@@ -1,4 +1,6 @@
-/** `npm run build` writes the published package to `dist/`: JavaScript for every supported Node.js, and declarations. */
+/**
+ * `npm run build` writes the published package to `dist/`: JavaScript for every supported Node.js, and declarations.
+ */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT } from '../house.ts';

@@ -1,6 +1,7 @@
 /**
- * A process with one embedded database that is loaded round by round, for `bench -- bulk`. Each way to load has its own, as users have: in one
- * process the collector looks through what both keep whenever either asks for memory, which costs loads by tables as much as their work.
+ * A process with one embedded database that is loaded in rounds, for `bench -- bulk`. Each load method has its own
+ * process, as in real use. In a shared process, every allocation would make the garbage collector scan the live objects
+ * of both, which doubles the cost of SST ingestion.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -14,7 +15,7 @@ const BATCH = 2000;
 
 export type Way = 'batchPut' | 'tables';
 
-/** Of `PAIRS` pairs. */
+/** The measurements of one round, per `PAIRS` key-value pairs. */
 export interface LoadedRound {
   readonly ms: number;
   readonly cpuUs: number;

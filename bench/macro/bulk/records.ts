@@ -1,10 +1,10 @@
 /**
- * Values as people store them: JSON with names, numbers, dates and sentences, the same in every run and no two alike. A block of sixteen KiB of them packs
- * to a third.
+ * Realistic values: JSON records with names, numbers, dates and sentences. They are distinct, and identical in every
+ * run. A 16 KiB block of them compresses to a third.
  */
 import { Prng, utf8 } from '@tessera/base';
 
-/** The most frequent come first: the word of rank r is drawn about 1/r times as often as the first, as in any text. */
+/** Ordered by frequency. As in natural text, the word of rank r is drawn about 1/r times as often as the first. */
 const WORDS =
   `the of and to in is that it for was on with as be at by this had not are but from or have an they which one you were her all she there
 would their we him been has when who will more no if out so said what up its about into than them can only other new some could time these two may then do first
@@ -29,7 +29,7 @@ const CITIES =
   );
 const TEXT_CHARS = 250;
 
-/** `count` records of some 400 bytes; `seed` says which. */
+/** Generates `count` records of about 400 bytes from `seed`. */
 export function recordsOf(count: number, seed: number): Uint8Array[] {
   const random = new Prng(seed);
   const of = (list: readonly string[]): string => random.pick(list);

@@ -1,7 +1,7 @@
 /**
- * `npm run bench -- bulk replicas`: pairs into two clusters of three stores, by tables into one and by `batchPut` into the other, in turn. CPU is of
- * this client, the stores and the placement driver, flushes and compactions included. Rows: `import-3`, whose values do not pack, and `import-3-text`,
- * whose values are records as people have them.
+ * `npm run bench -- bulk replicas`: alternately loads two clusters of three stores, one by SST ingestion and one by
+ * `batchPut`. CPU time covers this client, the stores and PD, including flushes and compactions. Rows: `import-3` has
+ * incompressible values, and `import-3-text` has realistic records.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -18,11 +18,11 @@ export interface Pair {
   readonly value: Uint8Array;
 }
 
-/** In the first ones V8 compiles what the others run, which a load of terabytes does once. */
+/** Warm-up rounds, in which V8 compiles the code. A load of terabytes pays that cost only once. */
 const WARM_UP = 6;
 const ROUNDS = 5;
 const BATCH = 2000;
-/** A cluster with nothing to do uses less than so much CPU in such a while. */
+/** An idle cluster uses less than this much CPU time per polling interval. */
 const QUIET_US = 70_000;
 const QUIET_MS = 250;
 
@@ -57,7 +57,7 @@ async function round({ cluster, load }: Side, pairs: readonly Pair[]): Promise<F
   };
 }
 
-/** `wanted` may name one row. */
+/** `wanted` may select a single row. */
 export async function threeReplicas(wanted: readonly string[]): Promise<Row[]> {
   const bytesBy = (round: number): readonly Pair[] => partsOf(round).flat();
   const recordsBy = (round: number): readonly Pair[] => {
@@ -117,7 +117,7 @@ async function measured(name: string, pairsOf: (round: number) => readonly Pair[
   ] as const) {
     const { cpuUsPerOp } = summary(figures);
     console.log(
-      `${name}, by ${by}: ${Math.round(1e6 / cpuUsPerOp)} pairs, ${Math.round((pairBytes * 1e6) / cpuUsPerOp / 2 ** 20)} MiB a second of CPU`,
+      `${name}, by ${by}: ${Math.round(1e6 / cpuUsPerOp)} pairs, ${Math.round((pairBytes * 1e6) / cpuUsPerOp / 2 ** 20)} MiB per CPU second`,
     );
   }
   return row(name, summary(tables.figures), 'batchPut', summary(puts.figures));

@@ -1,6 +1,6 @@
 /**
- * The leading one of three members of the placement driver is killed with -9, N times: `node pd-process.ts N`. Prints the milliseconds
- * from each kill to the first timestamp that another member gave, as JSON.
+ * `node pd-process.ts N` kills the leader of three PD members with SIGKILL, N times. It prints, as JSON, the
+ * milliseconds from each kill to the first timestamp from another member.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -11,7 +11,7 @@ import { PdClient } from '@tessera/pd-client';
 import { killAll } from '../../../tests/integration/program.ts';
 import { Cluster, pause } from '../../../tests/support/cluster.ts';
 
-/** Calm before each loss. */
+/** The idle time before each failure. */
 const SETTLE_MS = 1500;
 
 async function main(times: number): Promise<number[]> {

@@ -1,9 +1,9 @@
 /**
- * One way of losing a leader, ten times: `node process.ts kill|stop|partition N`; the last runs through `unshare -n`. Prints the
- * milliseconds from the loss to the first write that another store acknowledged, as JSON.
+ * `node process.ts kill|stop|partition N` makes a leader fail N times; `partition` must run under `unshare -n`. It
+ * prints, as JSON, the milliseconds from each failure to the first write that another store acknowledged.
  *
- * A prober asks the stores that are left in turn, over connections that are open already: what is measured is the cluster, not how a
- * client finds the new leader.
+ * A prober tries the remaining stores round-robin over open connections, so the result measures the cluster and not a
+ * client's leader discovery.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -23,7 +23,7 @@ const REPLICATED_MS = 90_000;
 const PROBE_PAUSE_MS = 10;
 const PROBE_MS_MAX = 300;
 const LOSS_MS_MAX = 30_000;
-/** Calm before each loss. */
+/** The idle time before each failure. */
 const SETTLE_MS = 1500;
 const KEY = Buffer.from('failover');
 
@@ -59,7 +59,7 @@ async function main(way: string, times: number): Promise<number[]> {
   }
 }
 
-/** Loses the leader's store once, and brings it back. */
+/** Makes the leader's store fail once, then restores it. */
 async function lose(way: string, cluster: Cluster, pd: PdClient, network: Network | undefined): Promise<number> {
   const region = await pd.getRegion(KEY);
   if (region?.leader === undefined) throw new Error('PD knows no leader');
@@ -67,14 +67,14 @@ async function lose(way: string, cluster: Cluster, pd: PdClient, network: Networ
   for (const peer of region.region.peers) {
     const { store } = await pd.getStore(peer.storeId);
     const member = cluster.stores.find(({ address }) => address === store.address);
-    if (member === undefined) throw new Error(`no process is at ${store.address}`);
+    if (member === undefined) throw new Error(`no process listens at ${store.address}`);
     const client = new GrpcClient({ ...env, host: member.place.host, port: member.port });
     await client.connect();
     probes.push({ member, client, peer });
   }
   const leader = region.leader.storeId;
   const lost = probes.find(({ peer }) => peer.storeId === leader)?.member;
-  if (lost === undefined) throw new Error('the leader is no peer');
+  if (lost === undefined) throw new Error('the leader is not a peer of the region');
   const others = probes.filter(({ member }) => member !== lost);
   const startMs = performance.now();
   if (way === 'kill') void lost.stop();

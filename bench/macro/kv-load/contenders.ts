@@ -1,4 +1,7 @@
-/** Starts the servers of a bench: ours and etcd, each process with a directory of its own, and asks the load process for windows. */
+/**
+ * Starts the Tessera and etcd servers of a benchmark, each with its own directory, and requests measurement windows
+ * from the load generator.
+ */
 import { type ChildProcess, fork, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -17,11 +20,11 @@ const FILL_PAUSE_MS = 3000;
 export interface Contender {
   readonly name: string;
   readonly target: Target;
-  /** Of all its processes. */
+  /** Returns the CPU time of all of the contender's processes. */
   cpuUs(): number;
   readonly pids?: readonly number[];
   readonly stores?: readonly { readonly pid: number; readonly statusAddress: string }[];
-  /** Changes a key of every store's configuration while it runs. */
+  /** Changes a configuration key on every running store. */
   configure?(key: string, value: boolean): Promise<void>;
   stop(): Promise<void>;
 }
@@ -34,7 +37,7 @@ export interface Shape {
 }
 
 const NO_LOAD_SPLITS = '[split]\nqps-threshold = 1000000000\nbyte-threshold = "1TB"\n';
-/** The load knows one region: it must not be split, between its reads or however long it is written to. */
+/** The load generator uses a single region, so both load-based and size-based splits are disabled. */
 export const ONE_REGION = `${NO_LOAD_SPLITS}[coprocessor]
 region-split-size = "10GB"
 region-max-size = "15GB"
@@ -64,7 +67,7 @@ export async function startOurs(options: ClusterOptions, name = 'tessera'): Prom
   };
 }
 
-/** Our stores and placement driver as they were at `commit`. */
+/** Starts Tessera's stores and PD as built from `commit`. */
 async function startRelease(directory: string, nodes: number, commit: string): Promise<Contender> {
   const main = unpackRelease(commit, join(directory, 'release'));
   return await startOurs(
@@ -106,7 +109,7 @@ interface WindowFigures extends Figures {
   readonly locks: LoadResult['locks'];
 }
 
-/** The process that loads. */
+/** The load generator process. */
 export class Loader {
   readonly #process: ChildProcess = fork(join(import.meta.dirname, 'process.ts'));
 
@@ -118,14 +121,14 @@ export class Loader {
     this.#process.kill();
   }
 
-  /** Stores every key once; anew when the leader moved meanwhile. */
+  /** Writes every key once, and starts over if the leader changes. */
   async fill(contender: Contender, kind: Kind, shape: Shape): Promise<void> {
     await this.#again(contender, FILL_PAUSE_MS, () =>
       this.#ask({ ...shape, target: contender.target, kind, ms: 0, fill: true }),
     );
   }
 
-  /** One window; anew when the leader moved in it. */
+  /** Measures one window, and repeats it if the leader changes. */
   async window(contender: Contender, kind: Kind, shape: Shape, ms: number): Promise<WindowFigures> {
     return await this.#again(contender, ms, async () => {
       const before = contender.cpuUs();
@@ -161,7 +164,7 @@ export class Loader {
   }
 }
 
-/** A commit of this repository to measure beside, in the place of etcd: what changed since. */
+/** A commit of this repository to compare with instead of etcd. */
 const COMMIT = process.env['BENCH_BESIDE'];
 
 /** Starts both, lets `use` measure, and stops them. */
@@ -178,7 +181,7 @@ export async function withContenders<T>(
 
 const MEMORY_STORE = join(import.meta.dirname, 'memory-store.ts');
 
-/** Ours three times, and ours three times on the engine in memory. */
+/** Starts two three-store clusters: one on the LSM engine and one on the in-memory engine. */
 export async function besideMemory<T>(
   use: (loader: Loader, ours: Contender, memory: Contender) => Promise<T>,
 ): Promise<T> {
@@ -218,15 +221,18 @@ export interface Match {
 
 const WINDOWS = 5;
 const WINDOW_MS = 1500;
-/** Of each row. V8 takes some 20 seconds of load to compile what a store runs; a server that has run for long is measured with that much. */
+/**
+ * The warm-up time for each row. V8 needs about 20 seconds of load to compile a store's hot code, so use that much to
+ * measure a long-running server.
+ */
 const WARM_UP_MS = Number(process.env['BENCH_WARM_SECS'] ?? 2) * 1000;
 
-/** What the peer is asked for: what ours is, when it is ours of another day. */
+/** Returns the peer's workload, which equals Tessera's if the peer is another Tessera commit. */
 export function peerKind({ target }: Contender, ours: Kind, peer: Kind): Kind {
   return target.kind === 'tikv' ? ours : peer;
 }
 
-/** Windows in turn, so that a noisy neighbour hits both. */
+/** Alternates the windows, so that other load on the machine affects both contenders. */
 export async function measure(match: Match, loader: Loader, ours: Contender, peer: Contender): Promise<Row> {
   const taken: [Figures[], Figures[]] = [[], []];
   const { shape } = match;
@@ -243,8 +249,9 @@ export async function measure(match: Match, loader: Loader, ours: Contender, pee
 const IN_MEMORY = 'pessimistic-txn.in-memory';
 
 /**
- * Pessimistic transactions whose locks stay in memory, the same with locks that go through raft, and the peer, in windows of one cluster in turn.
- * Three rows: each of the first two beside the peer, then both beside each other, with latencies of the lock requests alone.
+ * Measures pessimistic transactions with in-memory locks and with locks replicated through Raft on one cluster, and the
+ * peer, in alternating windows. Returns three rows: each lock mode against the peer, then the two modes against each
+ * other with the latencies of the lock requests only.
  */
 export async function measureLocks(match: Match, loader: Loader, ours: Contender, peer: Contender): Promise<Row[]> {
   const { name, shape } = match;

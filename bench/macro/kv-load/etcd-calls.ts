@@ -1,4 +1,4 @@
-/** What is asked of etcd. */
+/** The requests that the load generator sends to etcd. */
 import type { GrpcClient } from '@tessera/grpc';
 import * as etcd from '@tessera/proto/etcdserverpb';
 import type { Done } from './load.ts';
@@ -15,7 +15,7 @@ export function etcdPut(client: GrpcClient, key: Uint8Array, value: Uint8Array, 
   });
 }
 
-/** Puts all keys if all are there: etcd's way to write under a condition. */
+/** Puts all keys if all of them exist, which is a conditional write in etcd. */
 export function etcdTxn(client: GrpcClient, keys: readonly Uint8Array[], value: Uint8Array, done: Done): void {
   const request: etcd.TxnRequestInit = {
     compare: keys.map((key) => ({

@@ -1,7 +1,7 @@
-/** What the load process is asked for and answers. */
+/** The requests and responses of the load generator process. */
 export const KEYS = 20_000;
 
-/** `-batch`: one frame of BatchCommands with all operations of a connection at a time. */
+/** With `-batch`, each connection sends all its operations in one BatchCommands message at a time. */
 export type Kind =
   | 'tikv-get'
   | 'tikv-put'
@@ -17,9 +17,9 @@ export type Kind =
   | 'etcd-txn'
   | 'etcd-txn-2';
 
-/** Where the servers are. The load goes to the leader, as clients of either make it go. */
+/** The servers' addresses. The load goes to the leader, as it does with the clients of both systems. */
 export type Target =
-  /** `prefix`: of all keys of the load, which lie in one region. */
+  /** `prefix` is common to all keys of the workload, which are in one region. */
   | { readonly kind: 'tikv'; readonly pdPort: number; readonly prefix?: string }
   | { readonly kind: 'etcd'; readonly ports: readonly number[] };
 
@@ -27,10 +27,10 @@ export interface Load {
   readonly kind: Kind;
   readonly target: Target;
   readonly connections: number;
-  /** Operations on each connection. */
+  /** The number of operations in flight on each connection. */
   readonly inFlight: number;
   readonly valueBytes: number;
-  /** Between an answer and the next operation. */
+  /** The pause between a response and the next operation. */
   readonly pauseMs?: number;
   readonly ms: number;
   /** Stores every key once instead of running for a time. */
@@ -42,7 +42,7 @@ export interface LoadResult {
   readonly elapsedMs: number;
   readonly p50Ms: number;
   readonly p99Ms: number;
-  /** Of the lock requests of pessimistic transactions alone. */
+  /** The latencies of only the lock requests of pessimistic transactions. */
   readonly locks: { readonly p50Ms: number; readonly p99Ms: number };
 }
 

@@ -1,6 +1,6 @@
 /**
- * A store on the engine in memory, for `bench -- rawkv-engines`: the program is started through this (`Place.within`), which takes the flags of
- * `tessera store` that a cluster gives its stores and runs the store itself.
+ * A store on the in-memory engine, for `bench -- rawkv-engines`. It wraps the server command (`Place.within`), parses
+ * the `tessera store` flags that the cluster passes, and runs the store itself.
  */
 
 import { parseArgs } from 'node:util';
@@ -10,12 +10,12 @@ import { MemoryEngine } from '@tessera/engine';
 import { createNodeEnv, createNodeLogger, threadCpuSeconds } from '@tessera/env/node';
 import { createStore, parseStoreConfig } from '@tessera/store';
 
-// As the program has it.
+// Use the same V8 flags as the real server.
 for (const flag of SERVER_FLAGS) setFlagsFromString(flag);
 
 const text = { type: 'string' } as const;
 const { values } = parseArgs({
-  // Behind it: node, the program, `store`.
+  // Skip the wrapped command: node, the script and `store`.
   args: process.argv.slice(5),
   options: {
     pd: text,

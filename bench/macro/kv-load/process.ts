@@ -1,6 +1,6 @@
 /**
- * Loads one server or cluster for one window, in a process of its own: closed loops over our lean gRPC client, the same for both
- * peers. Every answer is checked: a server that fails fast must not look cheap.
+ * The load generator process, which loads one server or cluster for one window. It runs closed loops over Tessera's
+ * gRPC client for both contenders. Every response is checked, so that a server that fails fast does not look cheap.
  */
 import { silentLogger } from '@tessera/base';
 import { createNodeEnv } from '@tessera/env/node';
@@ -32,7 +32,7 @@ interface Leader {
   readonly pd: PdClient;
 }
 
-/** Where the region of the load is and who leads it, as any client learns it. */
+/** Looks up the workload's region and its leader, as a client does. */
 async function tikvLeader(pdPort: number, prefix = ''): Promise<Leader> {
   let pd = placement.get(pdPort);
   if (pd === undefined) {
@@ -50,7 +50,7 @@ async function tikvLeader(pdPort: number, prefix = ''): Promise<Leader> {
   };
 }
 
-/** One operation, whatever it takes. `second` is another key of the same loop, for those that write two. */
+/** One operation, which may take several requests. `second` is another key of the same loop, for two-key writes. */
 type Operation = (client: GrpcClient, key: Uint8Array, second: Uint8Array, done: Done) => void;
 
 function operationOf(load: Load, window: Window, leader: Leader | undefined): Operation {
@@ -108,7 +108,10 @@ function loop(operation: Operation, client: GrpcClient, window: Window, pauseMs 
 
 const SECOND = Buffer.from('/2');
 
-/** One frame of `inFlight` operations at a time; the next one leaves when all are answered, in however many frames. */
+/**
+ * Sends one message of `inFlight` operations at a time. The next is sent when all responses have arrived, in any number
+ * of messages.
+ */
 function batchLoop(load: Load, context: ContextInit, client: GrpcClient, window: Window): void {
   const { inFlight, valueBytes } = load;
   const isGet = load.kind === 'tikv-get-batch';
@@ -129,7 +132,7 @@ function batchLoop(load: Load, context: ContextInit, client: GrpcClient, window:
           kind === 'rawGet'
             ? answer?.value.length === valueBytes
             : kind === 'rawPut' && answer?.regionError === undefined;
-        if (!good) return window.ended('bad answer in a batch');
+        if (!good) return window.ended('unexpected response in a batch');
       }
       open -= frame.responses.length;
       if (open > 0) return;

@@ -1,4 +1,7 @@
-/** What is asked of a store: raw, and transactions as client-go sends them for one and two keys of one region. */
+/**
+ * The requests that the load generator sends to a store: raw requests, and transactions on one or two keys of one
+ * region as client-go sends them.
+ */
 import type { GrpcClient } from '@tessera/grpc';
 import type { PdClient } from '@tessera/pd-client';
 import { type Method, Reader } from '@tessera/proto';
@@ -36,8 +39,8 @@ export function rawPut(client: GrpcClient, context: ContextInit, key: Uint8Array
 }
 
 /**
- * Answers are decoded up to `exec_details_v2`, which comes last. What the load does with it is no cost of the store, but would be taken for one where
- * both share a core and its caches.
+ * Decodes responses only up to `exec_details_v2`, the last field. Decoding it is not a cost of the store, but would
+ * look like one when both processes share a core and its caches.
  */
 function withoutDetails<Q, QI, R, RI>(method: Method<Q, QI, R, RI>, field: number): Method<Q, QI, R, RI> {
   const { path, clientStreaming, serverStreaming, request, response } = method;
@@ -63,7 +66,7 @@ const KvPessimisticLock = withoutDetails(Tikv.KvPessimisticLock, 7);
 const LOCK_TTL_MS = 20_000;
 const TS_MAX = 0xffff_ffff_ffff_ffffn;
 
-/** The first word of a key error, which is all that a bench has to say about it. */
+/** Returns the kind of a key error, which is all that a benchmark reports. */
 function keyProblem(errors: readonly KeyError[]): string | undefined {
   const [first] = errors;
   return first === undefined ? undefined : `key error ${Object.keys(first).join(' ')} ${first.abort}${first.retryable}`;
@@ -79,7 +82,7 @@ export class TxnCalls {
     this.#context = { ...context, requestSource: 'external_bench' };
   }
 
-  /** A point get outside a transaction reads what is newest, without a timestamp. */
+  /** A point get outside a transaction reads the latest version without fetching a timestamp. */
   get(client: GrpcClient, key: Uint8Array, valueBytes: number, done: Done): void {
     client.call(KvGet, { context: this.#context, key, version: TS_MAX }, {}, (error, response) => {
       const bad = response?.error !== undefined || response?.value.length !== valueBytes;
@@ -104,7 +107,7 @@ export class TxnCalls {
     });
   }
 
-  /** Done when prewritten; the commit that follows is no part of its time, but of its cost. */
+  /** Completes after the prewrite. The following commit counts toward CPU time but not toward latency. */
   asyncCommit(client: GrpcClient, keys: readonly Uint8Array[], value: Uint8Array, done: Done, settled: Done): void {
     this.#begin(done, (start) => {
       const secondaries = keys.slice(1);
@@ -116,7 +119,7 @@ export class TxnCalls {
     });
   }
 
-  /** Lock, prewrite, commit. What the lock took is added to `lockLatencies`. */
+  /** Locks, prewrites and commits. The latency of the lock request is added to `lockLatencies`. */
   pessimistic(client: GrpcClient, key: Uint8Array, value: Uint8Array, done: Done, lockLatencies: number[]): void {
     this.#begin(done, (start) => {
       const startMs = performance.now();

@@ -1,6 +1,6 @@
 /**
- * For `bench -- insight`, loaded before a server: SIGUSR2 begins or ends what `BENCH_TOGGLE` names, in the same process, so that everything else stays as
- * it is.
+ * Preloaded into a server for `bench -- insight`. SIGUSR2 starts or stops the feature that `BENCH_TOGGLE` names, in the
+ * same process, so that nothing else changes.
  */
 import { mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { Session } from 'node:inspector';
@@ -15,15 +15,18 @@ import { exactCpuUsOf } from '../../harness/paired.ts';
 
 export type Measured = 'details' | 'profiles';
 
-/** Profiles are taken so many times as often as usual: what that costs can be told from the noise of a machine. */
+/** Profiles are taken this many times as often as usual, so that their cost stands out from the noise. */
 export const PROFILES_TIMES = 60;
 
-/** Short enough for whatever slows the machine down to slow down its neighbour too, long enough for hundreds of operations. */
+/**
+ * Short enough that a slowdown of the machine affects adjacent intervals alike, and long enough for hundreds of
+ * operations.
+ */
 export const TURN_MS = 20;
-/** On a busy machine a store may get less done in a turn, which then goes on. */
+/** An interval is extended until it has this many operations, which matters on a busy machine. */
 const TURN_OPERATIONS_MIN = 100;
 
-/** Microseconds of CPU an operation, turn by turn: the file that `BENCH_TURNS` names has them in the end. */
+/** CPU microseconds per operation in each interval. They are finally written to the file that `BENCH_TURNS` names. */
 export interface Turns {
   readonly with: number[];
   readonly without: number[];
@@ -36,7 +39,10 @@ interface Measurable {
 type Tables = Readonly<Record<string, Readonly<Record<string, Measurable>>>>;
 type End = () => Promise<void>;
 
-/** Answers tell of their cost or do not, by turns that the store takes by itself: nobody else can switch so often. The tables of commands are its own. */
+/**
+ * Switches execution details in responses on and off from inside the store, because no external process could switch
+ * this often. It uses the store's own command tables.
+ */
 async function detailsByTurns(): Promise<End> {
   const file = join(ROOT, 'packages/store/src/service/txn-commands.ts');
   const { TXN_COMMANDS = {}, TXN_BATCH_COMMANDS = {} } = (await import(file)) as Tables;
@@ -56,7 +62,7 @@ async function detailsByTurns(): Promise<End> {
   const timer = setInterval(() => {
     if (operations < TURN_OPERATIONS_MIN) return;
     const usedUs = exactCpuUsOf(process.pid) - beganUs;
-    // What comes first may have a warmer or a colder machine: with, without, without, with.
+    // The machine may be warmer or colder for the first interval, so the order is: with, without, without, with.
     const wasWith = turn % 4 === 0 || turn % 4 === 3;
     turns[wasWith ? 'with' : 'without'].push(usedUs / operations);
     turn++;
@@ -74,7 +80,7 @@ async function detailsByTurns(): Promise<End> {
   };
 }
 
-/** Pauses are shorter; work takes as long as it does. */
+/** Returns a clock with shorter timers. The duration of work is unchanged. */
 function hurried(clock: Clock): Clock {
   let skippedMs = 0;
   return {
@@ -88,9 +94,9 @@ function hurried(clock: Clock): Clock {
   };
 }
 
-/** The product's own profiler, in a hurry; without the heap sample that it takes every half hour. */
+/** Runs the real profiler at a higher frequency, without its half-hourly heap sample. */
 async function withProfiles(): Promise<End> {
-  // V8 samples allocations for whoever asks first.
+  // V8 samples allocations for the first session that requests it.
   const allocations = new Session();
   allocations.connect();
   allocations.post('HeapProfiler.startSampling', { samplingInterval: HEAP_SAMPLE_BYTES / PROFILES_TIMES });

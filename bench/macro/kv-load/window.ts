@@ -1,6 +1,6 @@
 /**
- * Counts and times one window. Loops ask `next` for their next key until it gives none. A loop has keys of its own, so that no two
- * operations under way meet on one key: conflicts are not what is measured.
+ * Counts and times the operations of one window. Loops call `next` for a key until it returns none. Each loop has its
+ * own keys, so that operations in flight never conflict.
  */
 import { KEYS, type Load } from './load.ts';
 
@@ -16,7 +16,7 @@ let lastKeys = keysWith(lastPrefix);
 export class Window {
   operations = 0;
   readonly latencies: number[] = [];
-  /** Of lock requests. */
+  /** The latencies of lock requests. */
   readonly lockLatencies: number[] = [];
   readonly #endMs: number;
   readonly #fill: boolean;
@@ -39,13 +39,13 @@ export class Window {
     this.#loops = load.connections * load.inFlight;
   }
 
-  /** Registers a loop; the answer is its number. */
+  /** Registers a loop and returns its number. */
   started(): number {
     this.#running++;
     return this.#begun++;
   }
 
-  /** Keeps the window open for work behind an operation, until one more {@link ended}. */
+  /** Keeps the window open for work that follows an operation, until one more call of {@link ended}. */
   hold(): void {
     this.#running++;
   }

@@ -1,4 +1,4 @@
-/** Many raw pairs into and out of a store, again and again: what `tessera backup`, `restore`, `import` and `export` do. */
+/** Repeated bulk transfers of raw data, as in `tessera backup`, `restore`, `import` and `export`. */
 import { backup, PairLoader, restore } from '@tessera/backup';
 import { silentLogger, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
@@ -15,7 +15,7 @@ const PAGE = 5000;
 const env = createNodeEnv({ log: silentLogger });
 const random = env.random.fill(new Uint8Array(1 << 20));
 
-/** Of one length: ranges of other parts do not lie between those of this one. */
+/** Returns the key prefix of a part. Prefixes have equal lengths, so that the ranges of two parts do not interleave. */
 const prefixOf = (part: number): string => `bulk${String(part).padStart(5, '0')}`;
 const rangeOf = (part: number) => ({ startKey: utf8(prefixOf(part)), endKey: utf8(prefixOf(part + 1)) });
 
@@ -30,7 +30,7 @@ export class BulkWork {
   readonly #client: Client;
   readonly #directory: string;
   readonly #loader: PairLoader;
-  /** Parts of keys that were used; the first one is there all the time. */
+  /** The number of key prefixes used so far. The first one always has data. */
   #parts = 1;
 
   private constructor(client: Client, directory: string) {
@@ -55,7 +55,7 @@ export class BulkWork {
     await backup(this.#client, { ...this.#placeOf(name), raw: true, range: rangeOf(0) });
   }
 
-  /** How many pairs it moved; an export ends early when nobody wants it any more. */
+  /** Returns the number of entries transferred. An export stops early when `isWanted` returns false. */
   async run(kind: BulkKind, isWanted: () => boolean): Promise<number> {
     if (kind === 'backup') await this.#backup(`${this.#parts++}`);
     else if (kind === 'restore')

@@ -1,6 +1,6 @@
 /**
- * A process of clients that do something large again and again, for `bench -- mixed`: as many as it was told last. They read a whole table, by KvScan or
- * by a sum that the store computes, or move many raw pairs: `bulk.ts`.
+ * A process whose clients repeat a large operation, for `bench -- mixed`. The last message sets the number of clients.
+ * They read a whole table with KvScan or a pushed-down sum, or transfer raw data in bulk (`bulk.ts`).
  */
 import { must } from '@tessera/base';
 import { type Client, connect } from '@tessera/client';
@@ -13,7 +13,7 @@ export interface Scanning {
   readonly pd: string;
   readonly clients: number;
   readonly kind: 'sum' | 'scan' | BulkKind;
-  /** For backups; it is there. */
+  /** An existing directory for backups. */
   readonly directory: string;
 }
 
@@ -39,7 +39,7 @@ async function open(pd: string): Promise<Store> {
   return { client, table };
 }
 
-/** By placement driver. */
+/** Keyed by PD address. */
 const opened = new Map<string, ReturnType<typeof open>>();
 let running = 0;
 let wanted: Scanning | undefined;
@@ -70,7 +70,7 @@ async function work(mine: Scanning, { client, table, bulk }: Store): Promise<voi
   }
 }
 
-/** Answers with how many times the table's rows were read or moved since the last message, when the next clients are under way. */
+/** Starts the next clients, then returns how many times the table was read or transferred since the last message. */
 async function change(next: Scanning): Promise<number> {
   const to = opened.get(next.pd) ?? open(next.pd);
   opened.set(next.pd, to);

@@ -1,6 +1,7 @@
 /**
- * Three stores that do nothing but report: `node stores.ts PD COUNT`. Tells PD of COUNT regions and prints `known`; for each line on standard
- * input all of them report again, as fast as PD takes it, and `done` is printed when the last one was taken in.
+ * Three fake stores that only send heartbeats: `node stores.ts PD COUNT`. The process registers COUNT regions with PD
+ * and prints `known`. For each line on standard input, all regions send another heartbeat as fast as PD accepts them,
+ * and `done` is printed when PD has processed the last one.
  */
 import { createInterface } from 'node:readline';
 import { silentLogger } from '@tessera/base';

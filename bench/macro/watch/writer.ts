@@ -1,4 +1,7 @@
-/** The process that writes, for `bench -- watch`: transactions at a steady rate, each of neighbouring keys, in regions by chance. */
+/**
+ * The writer process of `bench -- watch`. It commits transactions at a steady rate, each on adjacent keys in a random
+ * region.
+ */
 import { type Client, connect } from '@tessera/client';
 
 export interface Writing {
@@ -10,7 +13,7 @@ export interface Writing {
 
 export const KEYS_OF_TRANSACTION = 20;
 const VALUE = 'v'.repeat(100);
-/** More would only wait in the store where the rate is not reached. */
+/** If the target rate is not reached, more transactions would only queue in the store. */
 const IN_FLIGHT = 64;
 const TICK_MS = 10;
 

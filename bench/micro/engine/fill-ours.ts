@@ -1,7 +1,8 @@
 /**
- * Fills our engine with keys in random order, flushes and compactions in helper threads all the time, in a process of its own: CPU and memory are then
- * the engine's. Another engine is filled first, so that V8 has compiled what runs, as in a store that is up for a minute. Run by
- * `bench -- engine-background` as `node fill-ours.ts KEYS DIRECTORY`; prints one JSON object, and on stderr how far it is.
+ * Fills Tessera's engine with keys in random order while helper threads flush and compact. It runs in its own process,
+ * so that CPU time and memory are the engine's. Another engine is filled first, so that V8 has compiled the hot code,
+ * as in a store that has run for a minute. `bench -- engine-background` runs it as `node fill-ours.ts KEYS DIRECTORY`.
+ * It prints one JSON object, and its progress on stderr.
  */
 import { rmSync } from 'node:fs';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
@@ -13,9 +14,9 @@ import { quantile } from '../../harness/row.ts';
 import { DRAWN, directoryBytes, FILL, FILL_BATCH, FILL_VALUE, fillKey, MIB, rowsBytes } from './fill-shape.ts';
 
 export interface FilledOurs {
-  /** Of the whole process, a key. */
+  /** The CPU time of the whole process per key. */
   readonly cpuUs: number;
-  /** Of the helpers, a MiB written. */
+  /** The CPU time of the helper threads per MiB written. */
   readonly backgroundUs: number;
   readonly batchP50Ms: number;
   readonly batchP99Ms: number;
@@ -32,7 +33,7 @@ const WARM_UP_KEYS = 1_000_000;
 /** Small, so that each helper thread has flushed and compacted several times. */
 const WARM_UP_SIZES = { ...FILL, memtableBytes: FILL.memtableBytes / 8, levelBaseBytes: FILL.levelBaseBytes / 8 };
 
-/** One for both engines: helper threads stay. */
+/** Both engines share one environment, so that the helper threads are reused. */
 const env = createNodeEnv({ log: silentLogger });
 
 async function open(directory: string, sizes = FILL): Promise<LsmEngine> {
@@ -78,7 +79,10 @@ async function fillOurs(directory: string, keys: number): Promise<FilledOurs> {
   };
 }
 
-/** As a store does it: a turn writes some batches, then others run; where the engine falls behind, one waits for it. Hands back how long batches took. */
+/**
+ * Writes as a store does: a few batches per event-loop iteration, waiting when the engine falls behind. Returns the
+ * batch latencies.
+ */
 async function fill(engine: LsmEngine, keys: number): Promise<number[]> {
   const random = new Prng(7);
   const batch = new WriteBatch(64 * 1024);

@@ -1,6 +1,6 @@
 /**
- * One subject through one shape, in a process of its own: CPU and memory are then the subject's. Run by `bench -- engine` as
- * `node measure.ts SUBJECT SHAPE DIRECTORY`; prints one JSON object.
+ * Measures one subject with one shape in its own process, so that CPU time and memory are the subject's. `bench --
+ * engine` runs it as `node measure.ts SUBJECT SHAPE DIRECTORY`. It prints one JSON object.
  */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -34,14 +34,14 @@ const SUBJECTS: Readonly<Record<string, () => Subject>> = {
   lmdb: () => new Lmdb(),
 };
 const SAMPLE = 5000;
-/** Keys and reads of each kind. */
+/** The number of keys, and of reads of each kind, in the warm-up. */
 const WARM_UP = 50_000;
 const WARM_UP_BYTES = 16 * MIB;
-/** For the compilers and the collector, which work in threads of their own on what came before. */
+/** A pause for the compiler and garbage collector threads to finish earlier work. */
 const REST_MS = 300;
-/** The second half of them counts. */
+/** Only the second half of the passes is measured. */
 const CHURN_PASSES = 6;
-/** A scan is measured for so long, and once at least. */
+/** A scan is repeated for this long, and runs at least once. */
 const SCAN_US = 300_000;
 
 class Measurement {
@@ -85,7 +85,7 @@ class Measurement {
     await subject.close();
     await subject.open(join(this.#directory, 'random'), this.#shape, coldSizesOf(this.#shape));
     const coldReads = coldReadsOf(this.#shape);
-    // Once unmeasured, as db_bench does it: fills the cache.
+    // An unmeasured pass fills the cache, as in db_bench.
     for (const number of this.#draw(coldReads)) await subject.get(number);
     await this.#each('get-cold', coldReads, (number) => subject.get(number));
     await subject.close();
@@ -97,8 +97,8 @@ class Measurement {
   }
 
   /**
-   * Code that is compiled only after a while would count as the engine's cost. What was open before must not count as the next one's memory, so the
-   * collector is asked first: V8 then forgets what it has compiled for classes that have no object.
+   * Warms up, because late compilation would count as the engine's cost. Garbage is collected first, so that earlier
+   * engines do not count toward the next one's memory; V8 then discards the compiled code of classes without instances.
    */
   async #warmUp(): Promise<void> {
     globalThis.gc?.();
@@ -107,7 +107,7 @@ class Measurement {
     const keys = Math.min(WARM_UP, this.#shape.keys, Math.ceil(WARM_UP_BYTES / rowBytes(this.#shape)));
     const draw = (): Uint32Array => Uint32Array.from({ length: WARM_UP }, () => this.#random.int(0, keys));
     if (keys < WARM_UP) {
-      // Too few large rows fit for that.
+      // Too few large rows would fit for a warm-up.
       await subject.open(directory, this.#shape, sizesOf(this.#shape));
       const value = this.#value.subarray(0, WARM_UP_BYTES / WARM_UP);
       const others = Uint32Array.from({ length: 2 * WARM_UP }, () => this.#random.int(0, 2 * WARM_UP));
@@ -116,7 +116,7 @@ class Measurement {
       rmSync(directory, { recursive: true });
     }
     await subject.open(directory, this.#shape, sizesOf(this.#shape));
-    // Keys in order take another way than others.
+    // Sequential keys take a different code path than random keys.
     await this.#write(inOrder(keys), BATCH);
     await this.#write(draw().subarray(0, keys), BATCH);
     await subject.compact();
@@ -126,7 +126,7 @@ class Measurement {
       await subject.seek(number);
     }
     await subject.close();
-    // And so do blocks that the cache does not hold.
+    // So do blocks that miss the cache.
     await subject.open(directory, this.#shape, {
       ...sizesOf(this.#shape),
       cacheBytes: (keys * rowBytes(this.#shape)) / 4,
@@ -138,7 +138,7 @@ class Measurement {
 
   async #reads(count: number): Promise<void> {
     const subject = this.#subject;
-    // Once unmeasured: fills the cache.
+    // An unmeasured pass fills the cache.
     await subject.scan(false);
     await this.#each('get-hot', count, (number) => subject.get(number));
     await this.#each('get-missing', count, (number) => subject.get(number, 0x31));
@@ -153,7 +153,10 @@ class Measurement {
     }
   }
 
-  /** The first pass starts threads and compiles code, which takes longer than the work: a note. Memory is that of the first. */
+  /**
+   * The first pass starts threads and compiles code, which takes longer than the work, so its time is only a note.
+   * Memory is measured in the first pass.
+   */
   async #churn(): Promise<Measured> {
     const subject = this.#subject;
     const directory = join(this.#directory, 'churn');
@@ -175,7 +178,7 @@ class Measurement {
     return { rows: this.#rows, notes: this.#notes };
   }
 
-  /** Amplification and memory, after so many rows were drawn and written. */
+  /** Records amplification and memory after `rows` randomly drawn rows were written. */
   #noteWritten(directory: string, rows: number): void {
     const { memtableBytes, cacheBytes } = sizesOf(this.#shape);
     const written = this.#subject.writtenBytes();
@@ -187,7 +190,7 @@ class Measurement {
     const limitBytes = limitOf(sizesOf(this.#shape));
     this.#notes['limitMib'] = limitBytes / MIB;
     this.#notes['peakOfLimit'] = (this.#notes['peakRssMib'] * MIB) / limitBytes;
-    // Five wait at most, see `breathe`.
+    // At most five memtables wait for a flush; see `breathe`.
     this.#notes['memtablesMib'] = (6 * memtableBytes) / MIB;
     this.#notes['cacheMib'] = cacheBytes / MIB;
   }
@@ -207,7 +210,10 @@ class Measurement {
     this.#found(name, cpu / numbers.length, quantile(delays, 0.99));
   }
 
-  /** `delays` gets those of the batches of the last rows. Rows written only to be timed would be flushed and compacted at the cost of the next figure. */
+  /**
+   * `delays` receives the latencies of the last batches. Extra rows written only for timing would be flushed and
+   * compacted at the expense of the next measurement.
+   */
   async #write(numbers: Uint32Array, batch: number, delays?: number[], value = this.#value): Promise<void> {
     const pause = Math.max(batch, Math.floor((256 * 1024) / rowBytes(this.#shape) / batch) * batch);
     for (let i = 0; i < numbers.length; i += batch) {
@@ -219,7 +225,7 @@ class Measurement {
     }
   }
 
-  /** Runs of `count` reads, each of keys drawn anew. */
+  /** Measures runs of `count` reads, drawing new keys for each run. */
   async #each(name: string, count: number, one: (number: number) => unknown): Promise<void> {
     for (const number of this.#draw(count / 10)) await one(number);
     let reads = 0;

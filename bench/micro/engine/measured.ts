@@ -1,10 +1,10 @@
-/** What one subject hands back of one shape. */
+/** The results of one subject for one shape. */
 
-/** CPU microseconds an operation; 99th percentile in milliseconds of a sample, timed one by one apart from that. */
+/** CPU microseconds per operation, and the 99th percentile latency in milliseconds from a separately timed sample. */
 export interface Measured {
   readonly rows: Record<string, { readonly cpuUs: number; readonly p99Ms: number }>;
   readonly notes: Record<string, number>;
 }
 
-/** Exit code of the process of a subject that is not there. */
+/** The exit code of a subject's process if the subject is not installed. */
 export const NOT_INSTALLED = 3;

@@ -1,7 +1,8 @@
 /**
- * RocksDB in C++: `db_bench` of Debian's rocksdb-tools, one thread, no log, no compression, the same keys, values, batches and cache as ours. It does not
- * call through a language border. Figures are CPU time as ours, drawing of keys included. Of writes to memory alone it only prints wall time, which
- * we scale by the share of CPU its process got.
+ * Native RocksDB: `db_bench` from Debian's rocksdb-tools, with one thread, no WAL, no compression, and the same keys,
+ * values, batches and cache as Tessera. No calls cross a language boundary. Figures are CPU time and include key
+ * generation, like Tessera's. For memtable-only writes it prints only wall time, which is scaled by the process's CPU
+ * share.
  */
 import { spawnSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
@@ -28,7 +29,7 @@ export function measureNative(shape: Shape, directory: string): Measured {
 }
 
 const RUNS_MAX = 500;
-/** Values share the cache with blocks, as ours do. */
+/** Blob values share the cache with blocks, as in Tessera. */
 const BLOB_OPTIONS = [
   '--enable_blob_files=1',
   '--min_blob_size=1024',
@@ -39,19 +40,25 @@ const BLOB_OPTIONS = [
 interface Run {
   readonly output: string;
   readonly cpuUs: number;
-  /** CPU over wall time. */
+  /** CPU time divided by wall time. */
   readonly share: number;
 }
 
-/** As `settle` of ours: without the flush, what the last memtable holds would be missing in the statistics, and the compaction that it causes in the time. */
+/**
+ * Equivalent to Tessera's `settle`. Without the flush, the statistics would miss the last memtable, and the time would
+ * miss the compaction that it causes.
+ */
 export const SETTLE = 'flush,waitforcompaction,stats';
 
-/** As many as ours fills before its writer waits. More of them take more new memory, and a flush of several writes less. */
+/**
+ * As many memtables as Tessera fills before its writer waits. More would allocate more memory, and flushing several
+ * together writes less.
+ */
 export const MEMTABLES = '--max_write_buffer_number=6';
 
 /**
- * Each process needs a seed of its own. With the same one, `overwrite` would draw the very keys of `fillrandom`, and RocksDB would hold 63 % of the
- * keys where ours holds 89 %. The benchmarks of a process count on from its seed.
+ * Each process needs a seed of its own. With the same one, `overwrite` would draw the very keys of `fillrandom`, and
+ * RocksDB would hold 63 % of the keys where ours holds 89 %. The benchmarks of a process count on from its seed.
  */
 let seed = 0;
 const SEED_STEP = 1000;
@@ -137,7 +144,7 @@ function speed(shape: Shape, directory: string): Measured {
   return { rows, notes };
 }
 
-/** Behind each result, the CPU that the process has taken so far, in ticks. */
+/** Prints the process's CPU time so far, in ticks, after each result. */
 const WATCHED = `exec db_bench "$@" > >(grep --line-buffered -E 'micros/op|P99:' | while read -r line; do
   echo "$line"
   [[ $line == *micros/op* ]] && read -ra stat < /proc/$$/stat && echo "ticks $((stat[13] + stat[14]))"
@@ -145,15 +152,15 @@ done)`;
 const TICK_US = 10_000;
 
 /**
- * The CPU of many runs of a benchmark in a process that has filled its cache by `filling`. The share of CPU would not do here: so short a process
- * waits for the disk during much of its life, while it opens the database.
+ * Measures the CPU time of many runs of a benchmark after `filling` has warmed the cache. Scaling by CPU share would be
+ * wrong here, because such a short process spends much of its time waiting for the disk while it opens the database.
  */
 function read(args: readonly string[], filling: string, benchmark: string): Measured['rows'][string] {
   const once = dbBench([...args, `--benchmarks=${filling},${benchmark}`]);
   const last = [...once.output.matchAll(/([\d.]+) seconds (\d+) operations/g)].at(-1) ?? [];
   const [seconds, operations] = [Number(last[1]), Number(last[2])];
   const runs = Math.ceil(READ_SECONDS / Math.max(seconds, READ_SECONDS / RUNS_MAX));
-  // One more, since the process may be gone when its last result is seen.
+  // Add one run, because the process may have exited by the time its last result is read.
   const benchmarks = `--benchmarks=${filling}${`,${benchmark}`.repeat(runs + 1)}`;
   const { stdout } = spawnSync('bash', ['-c', WATCHED, 'db_bench', ...args, benchmarks, nextSeed()], {
     encoding: 'utf8',
@@ -176,7 +183,7 @@ function writes(shape: Shape, fresh: readonly string[], old: readonly string[]):
   return { rows, notes: {} };
 }
 
-/** CPU of a whole process each, flushes and compactions included, less what a process takes that does nothing. */
+/** Measures the CPU time of whole processes, including flushes and compactions, minus that of an idle process. */
 function largeWrites(shape: Shape, db: string, fresh: readonly string[], old: readonly string[]): Measured {
   const rows: Measured['rows'] = {};
   const startUs = dbBench([...fresh, '--benchmarks=stats']).cpuUs;
@@ -221,11 +228,14 @@ function churn(shape: Shape, directory: string): Measured {
   return { rows: { fill: { cpuUs: run.cpuUs / draws, p99Ms: 0 } }, notes };
 }
 
-/** MiB by flushes and compactions of the whole run: write rate (13) and wall time (14) of the last sum; sizes are rounded to 0.1 GB. */
+/**
+ * Returns the MiB written by flushes and compactions, from the write rate (13) and wall time (14) of the last summary.
+ * The printed sizes are rounded to 0.1 GB.
+ */
 function writtenMib(output: string): number {
   const sums = [...output.matchAll(/^ Sum .*$/gm)].map(([line]) => line.trim().split(/\s+/));
   if (sums.length === 0) throw new BenchUnavailable('db_bench prints no statistics');
   const sum = sums.filter((cells) => cells.length > 15 && Number(cells[14]) > 0).at(-1);
-  // None: nothing was flushed.
+  // There is no summary if nothing was flushed.
   return sum === undefined ? 0 : Number(sum[13]) * Number(sum[14]);
 }

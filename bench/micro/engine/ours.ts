@@ -10,7 +10,7 @@ const GETS_A_TURN = 32;
 
 export class Ours implements Subject {
   readonly #batch = new WriteBatch(64 * 1024);
-  /** One for all engines: helper threads stay, as a store's. */
+  /** All engines share one environment, so that helper threads are reused as in a store. */
   readonly #env = createNodeEnv({ log: silentLogger });
   #engine!: LsmEngine;
   #snapshot: EngineSnapshot | undefined;
@@ -41,7 +41,7 @@ export class Ours implements Subject {
 
   async breathe(): Promise<void> {
     await new Promise((resolve) => setImmediate(resolve));
-    // Asleep, as db_bench's writer is then.
+    // Sleep during a write stall, as db_bench's writer does.
     while (this.#engine.signals().immutableMemtables > 4) await setTimeout(5);
   }
 
@@ -57,7 +57,7 @@ export class Ours implements Subject {
   }
 
   get(number: number, last?: number): boolean | Promise<boolean> {
-    // As in a store, whose reads of a turn share one.
+    // As in a store, the reads of one event-loop iteration share a snapshot.
     if (++this.#gets % GETS_A_TURN === 0) this.#drop();
     const snapshot = this.#read();
     return runRead(this.#engine, snapshot, () => snapshot.get(CF.default, keyOf(number, last)) !== undefined);
@@ -70,7 +70,7 @@ export class Ours implements Subject {
     return runRead(this.#engine, snapshot, () => seeker.seek(keyOf(number)));
   }
 
-  /** Without a promise where all is in memory; a miss in the middle is loaded and the same call made again. */
+  /** Returns synchronously if all data is cached. On a cache miss, loads the block and repeats the call. */
   scan(reverse: boolean): number | Promise<number> {
     const iterator = this.#read().iterator(CF.default);
     if (!reverse) return this.#forward(iterator);
@@ -108,7 +108,9 @@ export class Ours implements Subject {
     await this.#engine.close();
   }
 
-  /** One snapshot for the gets of a turn, and for all other reads until the data moves. */
+  /**
+   * Returns a snapshot that is shared by the gets of one event-loop iteration, and by other reads until the data moves.
+   */
   #read(): EngineSnapshot {
     this.#snapshot ??= this.#engine.snapshot();
     return this.#snapshot;
@@ -121,7 +123,7 @@ export class Ours implements Subject {
   }
 }
 
-/** In the direction of the seek. */
+/** Iterates in the direction of the seek. */
 function walk(iterator: EngineIterator): number {
   let rows = 0;
   let bytes = 0;

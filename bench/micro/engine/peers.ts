@@ -1,7 +1,8 @@
 /**
- * Native bindings as subjects of `bench -- engine`: RocksDB (`@nxtedition/rocksdb`, which is kept up and ships its binaries in the package; 54 MB,
- * so not among our dependencies) and LMDB. Both by their fastest calls, documented or not: synchronous, many rows a call where there is one.
- * RocksDB's binding cannot leave out the write-ahead log; LMDB does not sync.
+ * Native bindings as subjects of `bench -- engine`: RocksDB and LMDB. `@nxtedition/rocksdb` is maintained and ships its
+ * binaries in the package, but at 54 MB it is not a project dependency. Both use their fastest calls, documented or
+ * not: synchronous, and batched where possible. The RocksDB binding cannot disable the write-ahead log, and LMDB does
+ * not sync.
  */
 import { peerModule } from '../../harness/peer-module.ts';
 import { keyOf, type Shape } from './shape.ts';
@@ -63,7 +64,7 @@ export class RocksBinding implements Subject {
 
   async breathe(): Promise<void> {}
 
-  /** The binding has no call for it: opening anew makes tables of what the log holds. */
+  /** The binding has no call for this, but reopening the database flushes the log to SST files. */
   async compact(): Promise<void> {
     await this.close();
     await this.#reopen();

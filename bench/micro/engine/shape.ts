@@ -1,28 +1,30 @@
-/** What a run of `bench -- engine` does: sizes, and the keys of db_bench, which all subjects use. */
+/** The workloads of `bench -- engine`: their sizes, and the db_bench key format that all subjects use. */
 const KEY_BYTES = 28;
 const MIB = 1024 * 1024;
 /** 300,000 rows of 128 bytes. */
 const FILL_BYTES = 37 * MIB;
 const KEYS_MAX = 300_000;
-/** Of `large` shapes; values of 100 bytes come to 1.2 GiB. */
+/** The data size of `large` shapes. With 100-byte values they reach only 1.2 GiB. */
 const LARGE_BYTES = Number(process.env['BENCH_MIB'] ?? 2048) * MIB;
 const LARGE_KEYS_MAX = Number(process.env['BENCH_KEYS'] ?? 10_000_000);
 
 export interface Shape {
-  /** Ends row names. */
+  /** The suffix of row names. */
   readonly name: string;
   readonly valueBytes: number;
   readonly keys: number;
-  /** Values of ours leave the tables. */
+  /** Whether Tessera stores values in blob files. */
   readonly blobs: boolean;
   /**
-   * `speed`: one operation after the other, data in memory. `churn`: small memtables, everything overwritten three times, flushes and compactions all the time.
-   * `large`: the operations of `speed` on far more data than memtables hold; writes include their flushes and compactions.
+   * - `speed`: sequential operations on data in memory.
+   * - `churn`: small memtables, every key overwritten three times, with continuous flushes and compactions.
+   * - `large`: the operations of `speed` on far more data than the memtables hold. Writes include their flushes and
+   *   compactions.
    */
   readonly kind: 'speed' | 'churn' | 'large';
 }
 
-/** Runs of each kind of read are repeated for so long: a hundred ticks of the clock that counts the CPU of `db_bench`. */
+/** Each kind of read is repeated for this long, which is 100 ticks of the clock that measures `db_bench`'s CPU time. */
 export const READ_SECONDS = 1;
 const BLOCK_BYTES = 16 * 1024;
 const COLD_READS_MIN = 20_000;
@@ -33,25 +35,25 @@ export function rowBytes(shape: Shape): number {
   return KEY_BYTES + shape.valueBytes;
 }
 
-/** Reads of each kind: of few large rows each is read often. */
+/** Returns the number of reads of each kind. With few large rows, each row is read many times. */
 export function readsOf(shape: Shape): number {
   return Math.min(100_000, Math.max(shape.keys, 50_000));
 }
 
-/** Enough to fill the cache first. */
+/** Returns the number of cold reads, which is enough to fill the cache first. */
 export function coldReadsOf(shape: Shape): number {
   const few = Math.min(COLD_READS_MIN, Math.ceil(COLD_BYTES_MIN / rowBytes(shape)));
-  // Half as many as there are blocks meet two fifths of them.
+  // Half as many reads as there are blocks touch two fifths of the blocks.
   const blocks = Math.min(shape.keys, (shape.keys * rowBytes(shape)) / BLOCK_BYTES);
   return Math.max(Math.min(50_000, Math.ceil(shape.keys / 10)), Math.ceil(blocks / 2), few);
 }
 
-/** Written one by one. */
+/** Returns the number of rows that are written individually. */
 export function singlesOf(shape: Shape): number {
   return Math.min(1_000_000, Math.ceil(shape.keys / 4));
 }
 
-/** Distinct keys among so many that are drawn at random. */
+/** Returns the expected number of distinct keys in `draws` random draws. */
 export function drawnOf(shape: Shape, draws: number): number {
   return shape.keys * (1 - Math.exp(-draws / shape.keys));
 }
@@ -73,12 +75,15 @@ export function sizesOf(shape: Shape): Sizes {
   return SIZES[shape.kind];
 }
 
-/** What the program takes with an idle heap, two helper threads, and what the heap may grow by (the parts of `memory-usage-limit`, docs/operations/memory.md). */
+/**
+ * The memory of an idle process, two helper threads and heap growth (the parts of `memory-usage-limit`; see
+ * docs/operations/memory.md).
+ */
 const FIXED_BYTES = (88 + 2 * 36 + 13) * MIB;
-/** Five memtables wait at most and one takes writes, each with the order of its keys. */
+/** At most five immutable memtables and one active memtable, each with its key index. */
 const MEMTABLES = (6 * 9) / 8;
 
-/** What the process may take of memory with these sizes: it is told nothing else. */
+/** Returns the process's memory budget for these sizes, which are its only memory settings. */
 export function limitOf({ memtableBytes, cacheBytes }: Sizes): number {
   return FIXED_BYTES + MEMTABLES * memtableBytes + cacheBytes;
 }
@@ -111,7 +116,7 @@ const VALUES: readonly (readonly [name: string, valueBytes: number])[] = [
   ['256k', 256 * 1024],
 ];
 
-/** Values that are worth a file of their own. */
+/** The minimum size of a value that is stored in a blob file. */
 const BLOB_BYTES_MIN = 1024;
 
 export function shapes(): Shape[] {
@@ -130,7 +135,10 @@ export function shapes(): Shape[] {
 const KEY = Buffer.from(new Uint8Array(KEY_BYTES).fill(0x30).buffer);
 const KEY_VIEW = new DataView(KEY.buffer);
 
-/** db_bench's keys: a number in the first eight bytes, the rest filler. One buffer for all; `last` makes one that nobody wrote. */
+/**
+ * Returns a db_bench key in a reused buffer: a number in the first eight bytes, then filler. Another `last` byte yields
+ * a key that was never written.
+ */
 export function keyOf(number: number, last = 0x30): Buffer {
   KEY_VIEW.setUint32(0, 0);
   KEY_VIEW.setUint32(4, number);

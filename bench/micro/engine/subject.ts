@@ -1,4 +1,4 @@
-/** What is measured: an engine behind the few operations that the rows need. */
+/** The interface of a measured engine, with the few operations that the benchmark needs. */
 import type { Shape } from './shape.ts';
 
 export interface SubjectOptions {
@@ -7,23 +7,23 @@ export interface SubjectOptions {
   readonly cacheBytes: number;
 }
 
-/** Promises only where the engine has no other way, or data is not in memory. */
+/** Methods return promises only if the engine has no synchronous call, or if the data is not in memory. */
 export interface Subject {
   open(directory: string, shape: Shape, options: SubjectOptions): Promise<void>;
-  /** One batch. */
+  /** Writes one batch. */
   write(numbers: Uint32Array, from: number, to: number, value: Uint8Array): void;
-  /** Between batches: lets background work go on, waits when it is behind. */
+  /** Called between batches. Lets background work run, and waits if it has fallen behind. */
   breathe(): Promise<void>;
-  /** All in compacted files. */
+  /** Moves all data into compacted files. */
   compact(): Promise<void>;
-  /** Flushes and compactions that are due are done. */
+  /** Waits for pending flushes and compactions. */
   settle(): Promise<void>;
-  /** Whether there was one. */
+  /** Returns whether the key exists. */
   get(number: number, last?: number): boolean | Promise<boolean>;
   seek(number: number): void | Promise<void>;
-  /** Length and a byte of every key and value; the number of rows. */
+  /** Reads the length and one byte of every key and value, and returns the number of rows. */
   scan(reverse: boolean): number | Promise<number>;
-  /** Bytes written to files so far, where the engine says. */
+  /** Returns the bytes written to files so far, if the engine reports them. */
   writtenBytes(): number | undefined;
   close(): Promise<void>;
 }

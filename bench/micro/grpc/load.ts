@@ -11,9 +11,9 @@ export interface Load {
   readonly ms: number;
   readonly kind: 'unary' | 'batch';
   readonly connections: number;
-  /** Calls, or messages of a stream, on each connection. */
+  /** The number of calls or stream messages in flight on each connection. */
   readonly inFlight: number;
-  /** Sub-requests of a message. */
+  /** The number of sub-requests per message. */
   readonly batch?: number;
 }
 
@@ -68,7 +68,7 @@ function clientOf(port: number, index: number): GrpcClient {
   return client;
 }
 
-/** One of the calls in flight: sends the next when the last is answered. */
+/** Keeps one call in flight, by sending the next when the response arrives. */
 function unaryLoop(client: GrpcClient, window: Window): void {
   let count = 0;
   let startMs = performance.now();
@@ -96,7 +96,7 @@ function batchLoop(client: GrpcClient, window: Window, inFlight: number, batch: 
     requests: Array.from({ length: batch }, () => ({ cmd: { kind: 'rawGet', value: GET } }) as const),
     requestIds: Array.from({ length: batch }, (_, i) => i + 1),
   };
-  // Answers of one stream come in order here, so the start times are a queue.
+  // These servers respond in order on each stream, so the start times form a queue.
   const starts: number[] = [];
   const stream: ClientStream<BatchCommandsRequestInit> = client.stream(Tikv.BatchCommands, {
     message: (response) => {

@@ -1,4 +1,6 @@
-/** The server under test, ours. Speaks to bench/micro/grpc.ts over IPC: its port, then CPU times on demand. */
+/**
+ * The Tessera server under test. It sends its port to bench/micro/grpc.ts over IPC, and then its CPU time on request.
+ */
 import { silentLogger } from '@tessera/base';
 import { createNodeEnv } from '@tessera/env/node';
 import { GrpcServer, type ServerCall, type StreamReceiver } from '@tessera/grpc';

@@ -28,7 +28,9 @@ export function markUserCall(call: object): void {
   userCalls.add(call);
 }
 
-/** False for calls of stores and PD members, and in a cluster without users. Known only for methods that need `admin`. */
+/**
+ * False for calls of stores and PD members, and in a cluster without users. Known only for methods that need `admin`.
+ */
 export function isUserCall(call: object): boolean {
   return userCalls.has(call);
 }

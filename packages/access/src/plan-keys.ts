@@ -1,4 +1,6 @@
-/** The keys that a coprocessor request may read: its ranges, and the rows that an index lookup in its plan can reach. */
+/**
+ * The keys that a coprocessor request may read: its ranges, and the rows that an index lookup in its plan can reach.
+ */
 import { concatBytes, EMPTY_BYTES } from '@tessera/base';
 import { BudgetError, checkBudget, DecodeError } from '@tessera/proto';
 import type * as coprocessor from '@tessera/proto/coprocessor';

@@ -5,7 +5,7 @@ import { composeTimestamp } from '@tessera/codec';
 import { ManualClock } from '@tessera/env/memory';
 import { awaitClock } from './await-clock.ts';
 
-test('clock of the cluster: a backup that lies seconds ahead is waited for, one that lies far ahead is refused', async () => {
+test('cluster clock: waits for a backup that is seconds ahead, and rejects one that is far ahead', async () => {
   const clock = new ManualClock(1_000_000);
   const pd = { getTimestamp: async () => composeTimestamp(clock.wallMs(), 0) };
   const client = { pd, world: { env: { clock } } } as unknown as Client;

@@ -5,7 +5,7 @@ import { ManualClock } from '@tessera/env/memory';
 import { GrpcError, Status } from '@tessera/grpc';
 import { BulkCluster, Retry } from './bulk-cluster.ts';
 
-test('bulk work: a store of an older release, or one that refuses the user, ends it at the first answer', async () => {
+test('bulk operations: fail on the first response from a store that is too old or that rejects the user', async () => {
   const cluster = new BulkCluster({ world: { env: { clock: new ManualClock(0) } } } as unknown as Client);
   const answers = [
     [new GrpcError(Status.UNIMPLEMENTED, 'unknown service'), /not saved: a store runs a release .* upgrade it first/],

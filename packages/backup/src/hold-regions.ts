@@ -55,7 +55,9 @@ export async function holdRegions(client: Client): Promise<HeldRegions> {
   }
 }
 
-/** Resolves with the number of regions when all have applied their logs. Right after a split PD may not know one yet. */
+/**
+ * Resolves with the number of regions when all have applied their logs. Right after a split PD may not know one yet.
+ */
 async function applyAll(cluster: BulkCluster, holds: ReadonlyMap<number, StoreHold>): Promise<number> {
   const regions = await cluster.regions(EMPTY_BYTES, EMPTY_BYTES);
   const queue = regions.entries();

@@ -31,7 +31,9 @@ export class KeyspaceMove {
     return isOfOne ? new KeyspaceMove(from, to) : undefined;
   }
 
-  /** Clamps the range to the keyspace and rewrites it. Encoded keys work too, because they start with the same bytes. */
+  /**
+   * Clamps the range to the keyspace and rewrites it. Encoded keys work too, because they start with the same bytes.
+   */
   range({ startKey, endKey }: UserRange): UserRange {
     const moved = (key: Uint8Array): Uint8Array | undefined =>
       startsWith(key, this.from) ? concatBytes(this.to, key.subarray(this.from.length)) : undefined;

@@ -1,7 +1,7 @@
 /**
- * Bulk-loads key-value pairs by SST ingestion, at a fraction of the cost of puts. The pairs are sorted and encoded as SST
- * files once, uploaded to every replica of a region, and ingested. A load takes no locks, so no other client may write the
- * same keys at the same time.
+ * Bulk-loads key-value pairs by SST ingestion, at a fraction of the cost of puts. The pairs are sorted and encoded as
+ * SST files once, uploaded to every replica of a region, and ingested. A load takes no locks, so no other client may
+ * write the same keys at the same time.
  */
 import { compareBytes, latin1, PieceMemory } from '@tessera/base';
 import type { Client } from '@tessera/client';
@@ -27,7 +27,9 @@ const API_VERSIONS: Readonly<Record<RawApi, number>> = { V1: 0, V1ttl: 1, V2: 2 
 export interface LoadOptions {
   readonly raw?: boolean | undefined;
   readonly ttlSeconds?: number | undefined;
-  /** How long to wait for an unavailable replica, because every replica needs the files. The default is three minutes. */
+  /**
+   * How long to wait for an unavailable replica, because every replica needs the files. The default is three minutes.
+   */
   readonly patienceMs?: number | undefined;
   readonly signal?: AbortSignal | undefined;
 }
@@ -123,7 +125,9 @@ interface BuiltTable extends Pick<FinishedTable, 'pieces'> {
   readonly meta: SSTMeta;
 }
 
-/** Uploads one file, with backpressure. Resolves when it has been sent; `ended` resolves when the store has synced it. */
+/**
+ * Uploads one file, with backpressure. Resolves when it has been sent; `ended` resolves when the store has synced it.
+ */
 async function upload(store: GrpcClient, { meta, pieces }: BuiltTable): Promise<{ readonly ended: Promise<void> }> {
   const { promise: ended, resolve, reject } = Promise.withResolvers<void>();
   // The upload may fail before the caller awaits `ended`.

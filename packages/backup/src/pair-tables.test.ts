@@ -8,7 +8,7 @@ import { type PairForm, PIECE_BYTES_MAX, tablesOf } from './pair-tables.ts';
 
 const MIB = 2 ** 20;
 
-test('tables of pairs: each ends at some 8 MiB, whole and in order, and together they have all pairs', async () => {
+test('SST files: each is about 8 MiB, complete and sorted, and together they hold all entries', async () => {
   const value = new Uint8Array(1000).map((_, i) => i);
   const pairs = Array.from({ length: 20_000 }, (_, i) => ({ key: utf8(`k${String(i).padStart(6, '0')}`), value }));
   const forms: readonly PairForm[] = [

@@ -1,7 +1,7 @@
 /**
  * Encodes sorted key-value pairs as the SST files of one region. A transactional pair becomes a record in the write CF,
- * with a long value in the default CF. A raw pair is encoded for the stores' API version. The files are built once for all
- * replicas, in a format that RocksDB can ingest too.
+ * with a long value in the default CF. A raw pair is encoded for the stores' API version. The files are built once for
+ * all replicas, in a format that RocksDB can ingest too.
  */
 import { crc32, EMPTY_BYTES, keepCompiled, type PieceMemory } from '@tessera/base';
 import {
@@ -15,7 +15,10 @@ import {
 import { CF, type ColumnFamily, RangeIndex, TableBuilder } from '@tessera/engine';
 import type { Tasks } from '@tessera/env';
 
-/** The settings of the engine's lower levels, without compression. Compactions compress the data later, in the background. */
+/**
+ * The settings of the engine's lower levels, without compression. Compactions compress the data later, in the
+ * background.
+ */
 const TABLE = {
   blockBytes: 16 * 1024,
   restartInterval: 16,

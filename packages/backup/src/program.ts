@@ -27,7 +27,9 @@ export interface ProgressOptions {
 export interface StorageOptions extends ProgressOptions {
   /** The encryption key of the backup: 16, 24 or 32 bytes. */
   readonly key?: Uint8Array;
-  /** Limits the throughput. For a backup this is the total of all stores, and for a restore it applies to each store. */
+  /**
+   * Limits the throughput. For a backup this is the total of all stores, and for a restore it applies to each store.
+   */
   readonly bytesPerSec?: number;
   /** With false, the stores reach cloud storage with their own credentials instead of this process's. Default true. */
   readonly sendCredentials?: boolean;
@@ -41,7 +43,9 @@ export interface BackupOptions extends StorageOptions {
 }
 
 export interface RestoreOptions extends StorageOptions {
-  /** Restore even if the database has keys or lacks the base backup. For a transactional key, the newer version wins. */
+  /**
+   * Restore even if the database has keys or lacks the base backup. For a transactional key, the newer version wins.
+   */
   readonly allowNonEmpty?: boolean;
   /** With false, the files are not read before the restore, and the result is not compared with the backup. */
   readonly checksum?: boolean;
@@ -89,7 +93,8 @@ export interface FlashbackResult {
 
 /**
  * Backs up a database while it serves reads and writes. `storageUrl` is a directory that all stores can reach, or an
- * `s3://`, `gcs://` or `azure://` URL. Garbage collection is held back during the backup. Rejects with {@link BackupError}.
+ * `s3://`, `gcs://` or `azure://` URL. Garbage collection is held back during the backup. Rejects with {@link
+ * BackupError}.
  */
 export async function backup(client: Client, storageUrl: string, options: BackupOptions = {}): Promise<BackupResult> {
   const { raw = false, since, bytesPerSec, signal, onProgress: progress } = options;

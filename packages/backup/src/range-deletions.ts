@@ -1,6 +1,6 @@
 /**
- * What range deletions mean for backups, restores and flashback. A range deletion destroys all versions and writes none,
- * so these commands learn about it only from the journal that stores keep in PD (`RangeDeletionJournal`).
+ * What range deletions mean for backups, restores and flashback. A range deletion destroys all versions and writes
+ * none, so these commands learn about it only from the journal that stores keep in PD (`RangeDeletionJournal`).
  *
  *   reading at a timestamp before it   impossible: the command fails
  *   incremental backup across it       the range is backed up in full, and the restore deletes it first

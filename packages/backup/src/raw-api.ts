@@ -1,6 +1,6 @@
 /**
- * Determines how the stores encode raw values. In API V1 with `storage.enable-ttl`, every value ends with an expiry time
- * that clients never see.
+ * Determines how the stores encode raw values. In API V1 with `storage.enable-ttl`, every value ends with an expiry
+ * time that clients never see.
  *
  * The setting is read from a store's configuration. It must not be probed with RawGetKeyTTL, because a TiKV without TTL
  * panics on that request.
@@ -73,7 +73,9 @@ async function fromStoreInfo(cluster: BulkCluster, storeId: number): Promise<Raw
   }
 }
 
-/** Rejects a raw backup whose values are encoded differently from the cluster's. They would gain or lose eight bytes. */
+/**
+ * Rejects a raw backup whose values are encoded differently from the cluster's. They would gain or lose eight bytes.
+ */
 export async function checkRawApi(client: Client, apiVersion: number): Promise<void> {
   const [source, target] = [RAW_APIS[apiVersion], await rawApiOf(client)];
   if (source === target) return;

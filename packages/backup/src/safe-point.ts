@@ -1,4 +1,6 @@
-/** A service safe point in PD, which keeps garbage collection (GC) from passing a timestamp that is still being read. */
+/**
+ * A service safe point in PD, which keeps garbage collection (GC) from passing a timestamp that is still being read.
+ */
 import { utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import type { Timer } from '@tessera/env';

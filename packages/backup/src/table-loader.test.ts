@@ -15,7 +15,10 @@ function regionOf(version: number): Region {
   return { id: 7, startKey, endKey, regionEpoch: { confVer: 3, version }, peers: MEMBERS } as unknown as Region;
 }
 
-/** A region of three members, whose store `leads[i]` leads when the region is looked up for the i-th time, with the epoch `versions[i]`. */
+/**
+ * A region of three members, whose store `leads[i]` leads when the region is looked up for the i-th time, with the
+ * epoch `versions[i]`.
+ */
 function clusterOf(leads: readonly number[], versions: readonly number[]) {
   const calls: string[] = [];
   let lookups = 0;
@@ -34,7 +37,7 @@ function clusterOf(leads: readonly number[], versions: readonly number[]) {
         __: unknown,
         options?: { readonly timeoutMs?: number },
       ): Promise<{ error?: Partial<RegionError> }> => {
-        assert.ok((options?.timeoutMs ?? 0) > 0, 'a region without a majority never answers');
+        assert.ok((options?.timeoutMs ?? 0) > 0, 'a region without a quorum never responds');
         calls.push(`ingest ${storeId}`);
         return storeId === leads.at(-1) ? {} : { error: { message: 'not the leader', notLeader: {} as never } };
       };
@@ -66,11 +69,11 @@ async function callsOf(leads: readonly number[], versions: readonly number[]): P
 
 const BROUGHT = ['bring 1', 'bring 2', 'bring 3'];
 
-test('loading tables: another leader ingests what all members have already', async () => {
+test('SST ingestion: a new leader ingests the files that all peers already have', async () => {
   assert.deepEqual(await callsOf([1, 2], [5, 5]), [...BROUGHT, 'ingest 1', 'ingest 2']);
 });
 
-test('loading tables: a region that was split meanwhile gets tables of its own', async () => {
+test('SST ingestion: a region that splits during the load gets its own SST files', async () => {
   assert.deepEqual(await callsOf([1, 2, 2], [5, 6, 6]), [...BROUGHT, 'ingest 1', ...BROUGHT, 'ingest 2']);
 });
 
@@ -88,12 +91,12 @@ async function callsWithFailures(failures: string[]): Promise<string> {
   return calls.join(' ');
 }
 
-test('loading tables: a retry sends the files only to the replicas that lack them', async () => {
+test('SST ingestion: a retry sends the files only to the replicas that lack them', async () => {
   assert.equal(await callsWithFailures(['unavailable', 'unavailable']), 'prepare 1 2 3 3 3 ingest 1');
   const exists = 'File "x" exists, cannot create SST upload cache';
   assert.equal(await callsWithFailures([exists]), 'prepare 1 2 3 prepare 1 2 3 ingest 1');
 });
 
-test('loading tables: a full store ends the load without a retry', async () => {
+test('SST ingestion: a full store fails the load without a retry', async () => {
   await assert.rejects(callsWithFailures(['DiskSpaceNotEnough']), /store 3 is out of disk space/);
 });

@@ -79,7 +79,9 @@ function interact(db: Database): Promise<void> {
   return new Promise((resolve) => repl.once('exit', resolve));
 }
 
-/** Runs piped input as the body of an async function. A REPL would start each line without awaiting the previous one. */
+/**
+ * Runs piped input as the body of an async function. A REPL would start each line without awaiting the previous one.
+ */
 async function runScript(db: Database): Promise<void> {
   const AsyncFunction = runScript.constructor as new (...parts: string[]) => (db: Database) => Promise<unknown>;
   const script = Buffer.from(await terminal.read()).toString();

@@ -1,5 +1,6 @@
 /**
- * Finds the calls that wait for a silent store although their regions have elected leaders elsewhere (`stall-watch.ts`).
+ * Finds the calls that wait for a silent store although their regions have elected leaders elsewhere
+ * (`stall-watch.ts`).
  * A store that is only slow keeps its leaders, so its calls are not repeated.
  */
 import type { PdClient } from '@tessera/pd-client';

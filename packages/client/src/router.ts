@@ -248,8 +248,8 @@ export class Router implements CallOwner, CallSink {
     const { region, peer, requestId } = call;
     if (region !== undefined && peer !== undefined) this.map.apply(region, peer, { kind: 'switch-leader', leader });
     const wasSent = requestId !== 0;
-    // The store may still receive the attempt. Transactions tolerate a late duplicate, but a raw write could overwrite a
-    // later one.
+    // The store may still receive the attempt. Transactions tolerate a late duplicate, but a raw write could overwrite
+    // a later one.
     const { effect, name } = call.command;
     if (wasSent && (effect === 'once' || (effect === 'write' && name.startsWith('Raw')))) return;
     call.connection?.forget(call);

@@ -185,7 +185,7 @@ test('api v2: modes, keyspaces and ranges', () => {
   assert.equal(rangeModeOf(utf8('ra'), utf8('')), 'unknown');
 });
 
-test('crc64: the XZ check value, and pairs in any order', () => {
+test('crc64: matches the XZ check value, and is independent of the order of entries', () => {
   assert.equal(crc64(utf8('123456789')), 0x995dc9bbdf1939fan);
   const [one, two, split] = [new Crc64Xor(), new Crc64Xor(), new Crc64Xor()];
   split.add(utf8('1234'), utf8('56789tail'), 5);

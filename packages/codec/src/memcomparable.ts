@@ -88,7 +88,9 @@ export function findEncodedEnd(bytes: Uint8Array): number {
   return end;
 }
 
-/** The bytes whose encoding starts at `offset`, owned by the caller. What follows is ignored; throws {@link CodecError}. */
+/**
+ * The bytes whose encoding starts at `offset`, owned by the caller. What follows is ignored; throws {@link CodecError}.
+ */
 export function decodeBytes(bytes: Uint8Array, offset = 0): Uint8Array {
   const end = encodedBytesEnd(bytes, offset);
   const out = new Uint8Array(decodedBytesLength(bytes, offset, end));

@@ -144,7 +144,7 @@ test('write record: a fence at or below the read timestamp hides it', () => {
   }
 });
 
-test('records: what is encoded decodes to the same', () => {
+test('records: encoding and decoding round-trip', () => {
   fc.assert(fc.property(anyLock, (lock) => assert.deepEqual(decodeLockRecord(encodeLockRecord(lock)), lock)));
   fc.assert(fc.property(anyWrite, (write) => assert.deepEqual(decodeWriteRecord(encodeWriteRecord(write)), write)));
 });

@@ -55,7 +55,7 @@ test('shared locks: behave as a set of holders, read from bytes or not', () => {
         if (remove) model.delete(startTs);
         else model.set(startTs, lock);
         locks = remove ? locks.without(startTs) : locks.with(lock);
-        assert.equal(before.size, size, 'what others hold does not change');
+        assert.equal(before.size, size, 'the locks of other holders do not change');
         if (reread) locks = SharedLocks.decode(Uint8Array.from(locks.encode()));
         assert.deepEqual(locks.get(startTs), model.get(startTs));
         assert.equal(locks.has(startTs), model.has(startTs));

@@ -41,8 +41,8 @@ export function timestampOfKey(key: Uint8Array, end = key.length): bigint {
  * Whether the data key in `[start, end)` of `bytes` has the shape of a transactional key: whole groups of the
  * memcomparable encoding, of which the last is padded. For a versioned key, pass the offset of its timestamp as `end`.
  *
- * The raw API V1 can store arbitrary keys in the lock and write CFs. Transactional code skips the keys for which this is
- * false, and the raw API rejects those for which it is true. HOT: it looks at two bytes only.
+ * The raw API V1 can store arbitrary keys in the lock and write CFs. Transactional code skips the keys for which this
+ * is false, and the raw API rejects those for which it is true. HOT: it looks at two bytes only.
  */
 export function isTxnKey(bytes: Uint8Array, start: number, end: number): boolean {
   const length = end - start - 1;

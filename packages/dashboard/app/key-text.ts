@@ -116,7 +116,8 @@ function fromBorder(hex: string): string | undefined {
 /** Formats a region boundary as a user key. */
 export function showBorder(hex: string, names?: TableNames): string {
   const key = fromBorder(hex) ?? hex;
-  // Under API V2, a transactional key begins with `x` and three bytes of keyspace ID, of which the first is rarely used.
+  // Under API V2, a transactional key begins with `x` and three bytes of keyspace ID, of which the first is rarely
+  // used.
   const [, keyspace, inner = ''] = /^7800(\w{4})((?:F56B76|7480)\w*)$/i.exec(key) ?? [];
   if (keyspace === undefined) return shorten(showKey(key, names));
   return `keyspace ${Number.parseInt(keyspace, 16)}: ${shorten(showKey(inner))}`;

@@ -1,4 +1,7 @@
-/** Chinese characters ordered by pinyin, as CLDR 24 has them (Unicode, Inc.; unicode.org/copyright.html). Written by tools/pinyin-order.ts. */
+/**
+ * Chinese characters ordered by pinyin, as CLDR 24 has them (Unicode, Inc.; unicode.org/copyright.html). Written by
+ * tools/pinyin-order.ts.
+ */
 export const PINYIN_ORDER: string = [
   '阿呵𥥩锕𠼞𨉚嗄啊𡉓哎哀唉𠳳埃娭挨欸㶼𡟓𢰇溾嗳𤸖銰锿噯鎄𠊎𫘤啀捱皑溰䠹嘊敱敳㱯𤸳皚𦩴癌𧪚騃𩪂𩮖䶣毐昹娾㢊矮𦥈𣤃𦥂蔼𩫇𧡋躷濭䨠䑂藹霭靄艾伌𡰽𥤦𡶃㤅㘷㕌㝶爱砹硋䀳隘㗒嗌塧嫒愛㾢碍𧰿𧵨𩈋叆𢟪𢟰暧瑷閡僾䅬䝽壒嬡懓㿄𥡽𦗍薆鴱𡁍懝𢣏𢣕曖𣜬璦𦗐𧏹餲𣋞𣝅𣩱𤢵皧瞹䔽𨶂馤𤻢礙𥴨𧓁譪譺鑀𪕭𪇈靉鱫安𡯏㸩侒峖䢿㫨桉氨㞄庵䀂菴谙㛺媕𢰍萻葊痷䅖腤鹌蓭誝𩽾𠽪鞌鞍𣚖盦諳𧩸馣盫𧫥𧫧𪁟鵪韽鶕𪘒𧮍玵𣵱啽雸𡪁儑𡽜䜙垵俺𠉬唵埯铵隌揞𥦍㽢㜝罯銨',
   '𦺽𩈴𤜁𤃷𩅝犴𠰑㟁岸按洝荌𣆛案𤞿胺𧖮豻堓婩𤟉䅁𡎑𡹼晻𣣚暗𡪙𥏮𣽥𨲊錌闇𩓤鮟㱘𥳬䬓䮗𩭢𩹎黯䯥肮𠵫骯𡕉卬岇昂昻䀚䒢㭿𤭒䩕𩑝䭹𩔘䇦䭺𦫫𡵙𢓋枊㼜盎𠹃𩉰𣉗𣖮𩜟醠凹㕭柪梎軪𧨲𤏶㩠䫜爊𩥊𪃨𧅃𡊛敖𣷫㿰厫隞嗷嗸嶅廒滶獓蔜遨𡏼㟼㠂摮熬獒璈𢧴𣊁磝𪉑𥂢翱聱螯𦪈謷謸翺鳌鏖䦋𩘮䥝𩮯𩱏鰲鷔䵅鼇㑃𢁱㤇抝芺拗袄镺媪媼𩑤𩈏𥜌𦽀襖𩣻䯠𪁾䴈㘬㘭岙扷坳垇岰𥑑𩑍傲奡奥奧嫯慠骜㜜𢕟𢳆隩墺嶴㥿懊澳㜩㠗擙䐿𤺾鏊䜒䫨𩕀驁𩟇䮯𩼈翶八仈𡚭扒𠛋朳玐夿岜𤜱𤣸芭',

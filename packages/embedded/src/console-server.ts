@@ -1,7 +1,7 @@
 /**
  * Serves the web console of an embedded database. PD listens only on the in-memory network, so a real port forwards the
- * requests under `/dashboard` to it, and nothing else. Headers are unchanged, so PD checks `Host` and `Origin` as it does
- * in a cluster.
+ * requests under `/dashboard` to it, and nothing else. Headers are unchanged, so PD checks `Host` and `Origin` as it
+ * does in a cluster.
  */
 import { InvalidArgumentError } from '@tessera/client';
 import { type HttpRequest, type HttpResponse, type Listener, type Network, NetworkError } from '@tessera/env';

@@ -1,8 +1,9 @@
 /**
- * Protects HTTP ports from web pages. A browser sends requests to any address on behalf of any page, including addresses
- * on the user's machine or private network. There are two attacks:
+ * Protects HTTP ports from web pages. A browser sends requests to any address on behalf of any page, including
+ * addresses on the user's machine or private network. There are two attacks:
  *
- * - Cross-site request forgery: a page of another origin cannot read the response, but its request can change something.
+ * - Cross-site request forgery: a page of another origin cannot read the response, but its request can change
+ *   something.
  * - DNS rebinding: the page's own host name is made to resolve to the server, so the page can also read responses.
  */
 import type { HttpRequest } from './network.ts';
@@ -34,8 +35,8 @@ export function isFromBrowser(headers: Headers): boolean {
 }
 
 /**
- * The first host name of the request that an attacker could control: one that is neither an IP address, nor `localhost`,
- * nor in `known`. Entries of `known` may have a port.
+ * The first host name of the request that an attacker could control: one that is neither an IP address, nor
+ * `localhost`, nor in `known`. Entries of `known` may have a port.
  */
 export function unknownHost(hosts: readonly (string | undefined)[], known: readonly string[]): string | undefined {
   const names = known.map(nameOf);

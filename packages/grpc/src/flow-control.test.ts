@@ -267,7 +267,7 @@ test('flow control: a paused call grants nothing until it is resumed', () => {
   call.pause();
   for (let i = 0; i < 10; i++) peer.send(dataFrame(1, message(bytesOf(9_995, 1))));
   assert.deepEqual(peer.lines(), []);
-  assert.equal(server.received.length, 10, 'what is under way arrives');
+  assert.equal(server.received.length, 10, 'messages in flight arrive');
   call.resume();
   server.turn();
   assert.deepEqual(peer.lines(), ['WINDOW_UPDATE 1 100000']);

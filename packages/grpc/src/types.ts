@@ -178,7 +178,9 @@ export interface ServerOptions {
   readonly tasks: Tasks;
   readonly log: Logger;
   readonly limits?: Partial<Limits>;
-  /** Returns the budget of a method's request messages. Default: `DEFAULT_BUDGET`, and a small one for health checks. */
+  /**
+   * Returns the budget of a method's request messages. Default: `DEFAULT_BUDGET`, and a small one for health checks.
+   */
   readonly budgetOf?: (path: string) => RequestBudget | undefined;
   /** Compress responses of at least this size for clients that accept gzip. By default, nothing is compressed. */
   readonly gzipFromBytes?: number;

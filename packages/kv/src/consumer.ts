@@ -2,8 +2,8 @@
  * Runs a handler for the jobs of a queue. One loop claims jobs for all free slots, so the handlers of one consumer do
  * not conflict with each other. Jobs from this process wake the loop at once, and all others are found by polling.
  *
- * Until garbage collection, a scan from the start of the schedule passes the deleted keys of all finished jobs. The loop
- * therefore continues at the time of its last job, and scans from the start once per second to find the jobs whose
+ * Until garbage collection, a scan from the start of the schedule passes the deleted keys of all finished jobs. The
+ * loop therefore continues at the time of its last job, and scans from the start once per second to find the jobs whose
  * transactions committed late.
  */
 import { holdProcess } from '@tessera/env/application';

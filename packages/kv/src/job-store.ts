@@ -6,8 +6,8 @@
  *                 +-- fail, or the lease expires --+--> dead, after maxAttempts --revive--> waiting
  *
  * A waiting or leased job has a state record and one key in the schedule, at the time when it can next be claimed. A
- * claim moves that key to the end of the lease, so the job of a crashed consumer becomes due without any recovery. Every
- * transition writes the state record, so concurrent transitions of one job conflict.
+ * claim moves that key to the end of the lease, so the job of a crashed consumer becomes due without any recovery.
+ * Every transition writes the state record, so concurrent transitions of one job conflict.
  */
 import { UnreadableEntryError } from './errors.ts';
 import type { KeyPart } from './key-codec.ts';

@@ -15,7 +15,9 @@ import type { Users } from './users/users.ts';
  */
 const STREAM_WINDOW_BYTES = 256 * 1024;
 
-/** During unsafe recovery a store heartbeat reports every replica of the store, with about fifteen elements for each. */
+/**
+ * During unsafe recovery a store heartbeat reports every replica of the store, with about fifteen elements for each.
+ */
 const STORE_REPORT_BUDGET = { ...DEFAULT_BUDGET, elements: 4 * DEFAULT_BUDGET.elements };
 
 export interface ClientPort {

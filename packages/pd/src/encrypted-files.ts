@@ -14,8 +14,8 @@ import { decodeLogHeader, JournalCorruptError } from './state/journal-format.ts'
 const ENCRYPTED_DIRECTORIES = ['journal', 'region-meta'];
 
 /**
- * Returns the disk for the encrypted directories, and adds its cleanup to `components`. Rejects with EncryptionError if a
- * master key is missing or wrong.
+ * Returns the disk for the encrypted directories, and adds its cleanup to `components`. Rejects with EncryptionError if
+ * a master key is missing or wrong.
  */
 export async function openEncryptedFiles(
   env: Env,
@@ -38,7 +38,9 @@ export async function openEncryptedFiles(
   return encryption.disk;
 }
 
-/** Syncs the encryption header of a file before content follows it, so that a power loss cannot leave only the content. */
+/**
+ * Syncs the encryption header of a file before content follows it, so that a power loss cannot leave only the content.
+ */
 class DurableHeaders extends DiskLayer {
   async open(path: string, mode: OpenMode): Promise<DiskFile> {
     const file = await this.below.open(path, mode);

@@ -27,7 +27,7 @@ test('mutual TLS: the list of common names applies to gRPC and HTTP', async (t) 
   const directory = await mkdtemp(join(tmpdir(), 'tessera-pd-tls-'));
   t.after(() => rm(directory, { recursive: true, force: true }));
   const own = await authority.issue('server-1');
-  const stranger = await authority.issue('somebody');
+  const stranger = await authority.issue('outsider');
   const file = (name: string): string => join(directory, name);
   for (const name of ['ca', 'cert', 'key'] as const) await writeFile(file(name), own[name] ?? '');
   const env = createNodeEnv({ log: silentLogger });
@@ -49,7 +49,7 @@ test('mutual TLS: the list of common names applies to gRPC and HTTP', async (t) 
   assert.equal((await ask(own, '/pd/api/v1/version'))[0], 200);
   assert.equal((await ask(own, '/dashboard/'))[0], 200);
   for (const path of ['/pd/api/v1/version', '/metrics', '/dashboard/api/overview', '/nowhere']) {
-    assert.deepEqual(await ask(stranger, path), [403, 'common name somebody is not allowed']);
+    assert.deepEqual(await ask(stranger, path), [403, 'common name outsider is not allowed']);
   }
   await assert.rejects(ask({ ca: own.ca, cert: undefined, key: undefined }, '/ping'), { name: 'NetworkError' });
 
@@ -80,5 +80,5 @@ test('mutual TLS: the list of common names applies to gRPC and HTTP', async (t) 
   await client.unary(pdpb.PD.Bootstrap, { header, store, region });
   assert.deepEqual(JSON.parse((await ask(own, '/dashboard/api/slow'))[1]).sources, [{ storeId: 1, state: 'ok' }]);
 
-  await rejectsWith(members(stranger), Status.UNAUTHENTICATED, 'common name somebody is not allowed');
+  await rejectsWith(members(stranger), Status.UNAUTHENTICATED, 'common name outsider is not allowed');
 });

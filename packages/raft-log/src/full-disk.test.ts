@@ -37,7 +37,7 @@ test('raft log: on a full disk it uses small segments, then waits for free space
 
   await fill();
   await log.close();
-  assert.equal(failure?.name, 'RaftLogError', 'whoever waits hears of the end');
+  assert.equal(failure?.name, 'RaftLogError', 'waiters are notified of the failure');
   quota.totalBytes += SEGMENT / 2;
   log = await RaftLog.open(env, options);
   assert.equal(log.lastIndex(1), last);

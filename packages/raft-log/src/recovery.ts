@@ -36,7 +36,9 @@ export interface RecoveredSegment extends SegmentHeader {
 
 export interface Recovered {
   readonly regions: Map<number, RegionIndex>;
-  /** For regions whose entries corruption has interrupted: the runs of entries before the last one, which is indexed. */
+  /**
+   * For regions whose entries corruption has interrupted: the runs of entries before the last one, which is indexed.
+   */
   readonly earlierRuns: Map<number, Slot[][]>;
   /** Oldest first. */
   readonly segments: RecoveredSegment[];
@@ -194,7 +196,9 @@ class Replay {
     return undefined;
   }
 
-  /** Whether a misdirected write has put this batch here. Replaying it out of order would undo or hide other changes. */
+  /**
+   * Whether a misdirected write has put this batch here. Replaying it out of order would undo or hide other changes.
+   */
   #isMisplaced(bytes: Uint8Array, offset: number, nonce: bigint, sequence: number): boolean {
     if (sequence < this.nextSequence) return true;
     const next = nextBatch(bytes, offset, nonce);

@@ -1,7 +1,8 @@
 /**
- * Recovery of a node that may have lost acknowledged entries or a vote, because its log was corrupt or is an older copy.
- * It follows "Protocol-Aware Recovery for Consensus-Based Storage" (Alagappan et al., FAST 2018): the node takes no part
- * in decisions until the other members have told it what it may have promised.
+ * Recovery of a node that may have lost acknowledged entries or a vote, because its log was corrupt or is an older
+ * copy.
+ * It follows "Protocol-Aware Recovery for Consensus-Based Storage" (Alagappan et al., FAST 2018): the node takes no
+ * part in decisions until the other members have told it what it may have promised.
  *
  *   polling       Every other voter is asked for its term and the end of its log. The node grants no vote, and
  *                 acknowledges neither entries nor read rounds, so it counts towards no quorum.
@@ -31,7 +32,9 @@ import {
 } from './types.ts';
 import { limit } from './unstable.ts';
 
-/** The context of a poll is this prefix and a nonce of four bytes. A report appends 1 if its sender leads, or else 0. */
+/**
+ * The context of a poll is this prefix and a nonce of four bytes. A report appends 1 if its sender leads, or else 0.
+ */
 const POLL_PREFIX = utf8('Amnesia');
 const POLL_BYTES = POLL_PREFIX.length + 4;
 const POLL_TERM = 1;

@@ -66,7 +66,7 @@ test('confchange: any sequence of changes keeps the configuration valid', () => 
           tracker.peers.filter((peer) => peer.isLearner).map((peer) => peer.id),
           configuration.learners,
         );
-        assert.ok(configuration.voters.length > 0, 'somebody can decide');
+        assert.ok(configuration.voters.length > 0, 'at least one voter remains');
       }
     }),
   );

@@ -446,7 +446,7 @@ test('raft: survivors of five nodes need each other, and one that still has a le
   assert.ok(raft.committedInTerm);
 });
 
-test('raft: a learner leads when nobody else is left, and becomes a voter by its own entry', () => {
+test('raft: a learner leads when no voter is left, and becomes a voter by its own entry', () => {
   const state = voters(2, 3);
   state.learners = [1];
   const storage = new MemoryStorage(state);

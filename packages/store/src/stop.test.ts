@@ -23,10 +23,10 @@ async function stopMs(cluster: TestCluster, store: Store): Promise<number> {
 }
 
 const OPEN: readonly (readonly [string, (client: GrpcClient) => void])[] = [
-  ['a client that has nothing to ask', (client) => void new TestBatch(client)],
+  ['an idle client', (client) => void new TestBatch(client)],
   ['a watcher of its health', (client) => client.stream(health.Health.Watch, RECEIVER).send({ service: '' })],
   ['a store that sends raft messages', (client) => client.stream(Tikv.BatchRaft, RECEIVER).send({ msgs: [] })],
-  ['a store that tells it who waits for whom', (client) => void client.stream(Deadlock.Detect, RECEIVER)],
+  ['a store that reports its wait-for edges', (client) => void client.stream(Deadlock.Detect, RECEIVER)],
   ['a store in the middle of a snapshot', (client) => void client.stream(Tikv.Snapshot, RECEIVER)],
 ];
 

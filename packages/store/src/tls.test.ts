@@ -106,7 +106,7 @@ test('mutual TLS: from PD to clients, with a list of common names', async (t) =>
     }
   };
   assert.equal(await check(own), health.HealthCheckResponse_ServingStatus.SERVING);
-  const stranger = await authority.issue('somebody');
+  const stranger = await authority.issue('outsider');
   await assert.rejects(
     check(stranger),
     (error) => error instanceof GrpcError && error.status === Status.UNAUTHENTICATED,

@@ -1,6 +1,7 @@
 /**
- * Tables in shapes that we read and do not write. RocksDB 11.8's `SstFileWriter` and pebble 1.1's `sstable.Writer` wrote them, with blocks of 96 bytes:
- * sixty rows `zkey000000` = `value 0`, and so on. A name tells the format version and what is not the default.
+ * SST file formats that Tessera reads but does not write. RocksDB 11.8's `SstFileWriter` and pebble 1.1's
+ * `sstable.Writer` wrote them with 96-byte blocks. Each has 60 rows, starting with `zkey000000` = `value 0`. A file's
+ * name gives its format version and its non-default options.
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -51,7 +52,7 @@ for (const name of ['rocksdb-7', 'rocksdb-6-crc32c-two-levels', 'rocksdb-5-two-l
     await again.close();
   });
 
-  it(`ingest: ${name} with any byte changed is refused`, async () => {
+  it(`ingest: ${name} is rejected if any byte is changed`, async () => {
     const bytes = bytesOf(name);
     assert.equal((await checkTable(bytes, name, tasks)).entries, ROWS.length);
     for (let at = 0; at < bytes.length; at++) {
@@ -62,6 +63,6 @@ for (const name of ['rocksdb-7', 'rocksdb-6-crc32c-two-levels', 'rocksdb-5-two-l
   });
 }
 
-it('ingest: an index with first keys is refused by name', async () => {
+it('ingest: an index with first keys is rejected with a specific error', async () => {
   await assert.rejects(checkTable(bytesOf('rocksdb-5-first-keys'), 'table', tasks), /indexes with first keys/);
 });

@@ -1,10 +1,12 @@
 /**
- * One run of the linearizability test: a placement driver and three stores as processes, the driver of `../go/linear` as
- * load, a nemesis that kills, stops and restarts them, or (with `--net`, started through `unshare -n`) cuts connections.
+ * One run of the linearizability test. PD and three stores run as processes, the driver in `../go/linear` generates
+ * load, and a nemesis kills, pauses and restarts them. With `--net`, under `unshare -n`, it partitions the network
+ * instead.
  *
  *   node tests/interop/chaos/main.ts --driver FILE [--seconds N] [--seed N] [--net] [--keep]
  *
- * Passes the driver's `ok` and `FAIL` lines on. Files of a failed run are kept and named.
+ * The driver's `ok` and `FAIL` lines are passed through. The files of a failed run are kept, and their location is
+ * printed.
  */
 import { spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -18,7 +20,7 @@ import { Network } from './network.ts';
 
 const STORES = 3;
 const REPLICATED_MS = 60_000;
-/** Of the load, before and after the faults. */
+/** The duration of fault-free load before and after the faults. */
 const QUIET_SECONDS = 2;
 const ALL_WELL_MS = 60_000;
 
@@ -65,7 +67,7 @@ async function main(driver: string): Promise<boolean> {
   return passed;
 }
 
-/** Runs load and faults side by side; true when the driver is content. */
+/** Runs the load and the faults concurrently. Returns true if the driver's checks pass. */
 async function load(driver: string, directory: string, cluster: Cluster, nemesis: Nemesis): Promise<boolean> {
   const seconds = Number(values.seconds);
   const flags = ['-seconds', String(seconds), '-seed', String(values.seed), '-out', directory];

@@ -1,6 +1,6 @@
 /**
- * Hurts a cluster for a while and heals it again, one fault at a time, chosen by a seed. A fault takes at most one store
- * of three away, except that all processes may die at once: what was acknowledged is on disk.
+ * Injects one fault at a time into a cluster and heals it again. A seed chooses the faults. A fault affects at most one
+ * of three stores, except that all processes may be killed at once, because acknowledged writes are durable.
  */
 import { Prng } from '@tessera/base';
 import { type Cluster, type Member, pause } from '../../support/cluster.ts';
@@ -8,7 +8,7 @@ import type { Links } from './network.ts';
 
 interface Fault {
   readonly name: string;
-  /** Hurts, waits `holdMs`, heals. */
+  /** Injects the fault, waits `holdMs`, and heals it. */
   inflict(holdMs: number): Promise<void>;
 }
 
@@ -16,19 +16,22 @@ const HOLD_MS_MIN = 600;
 const HOLD_MS_MAX = 4000;
 const CALM_MS_MIN = 800;
 const CALM_MS_MAX = 2500;
-/** Between two transfers of a leader, which go on under every other fault. */
+/** The pause between leader transfers, which continue during every other fault. */
 const TRANSFER_PAUSE_MS = 700;
 
 export class Nemesis {
   readonly #cluster: Cluster;
   readonly #random: Prng;
   readonly #faults: readonly Fault[];
-  /** Names of what was done, in order, with the time since the start in ms. */
+  /** The injected faults in order, each with the milliseconds since the start. */
   readonly story: string[] = [];
   #transfers = 0;
   #last = -1;
 
-  /** Connections are cut where there are links; else processes die, all kinds of them in all ways, or stores by `kill -9` alone. */
+  /**
+   * `what` selects the faults: network partitions if it is `Links`, otherwise either all kinds of failure of all
+   * processes, or only `kill -9` of stores.
+   */
   constructor(cluster: Cluster, seed: number, what: Links | 'deaths' | 'store kills' = 'deaths') {
     this.#cluster = cluster;
     this.#random = new Prng(seed);
@@ -40,7 +43,7 @@ export class Nemesis {
     return this.#transfers;
   }
 
-  /** Resolves when the time is over, or it is told to end, and all is healed. */
+  /** Resolves when the time is up or `signal` aborts, and all faults are healed. */
   async run(ms: number, signal?: AbortSignal): Promise<void> {
     const startMs = performance.now();
     const goesOn = (): boolean => performance.now() < startMs + ms && signal?.aborted !== true;
@@ -55,7 +58,7 @@ export class Nemesis {
     await transfers;
   }
 
-  /** Any but the last one. */
+  /** Chooses any fault except the previous one. */
   #choose(): Fault {
     let index = this.#random.int(0, this.#faults.length);
     if (index === this.#last) index = (index + 1) % this.#faults.length;
@@ -115,18 +118,18 @@ export class Nemesis {
         [...others, pd].flatMap((other) => [[store, other] as const, [other, store] as const]),
       );
       cut(
-        `${store.name} is heard and hears no store`,
+        `${store.name} can send to stores but not receive`,
         others.map((other) => [other, store] as const),
       );
       cut(
-        `${store.name} hears and is not heard by stores`,
+        `${store.name} can receive from stores but not send`,
         others.map((other) => [store, other] as const),
       );
       cut(`${store.name} and ${next.name} do not meet`, [
         [store, next],
         [next, store],
       ]);
-      cut(`${store.name} does not meet pd`, [
+      cut(`${store.name} is partitioned from pd`, [
         [store, pd],
         [pd, store],
       ]);
@@ -134,7 +137,7 @@ export class Nemesis {
     return faults;
   }
 
-  /** Moves the leader of some region to another of its voters, again and again; PD may be away. */
+  /** Repeatedly transfers the leader of a random region to another voter. PD may be unavailable. */
   async #transferLeaders(goesOn: () => boolean): Promise<void> {
     while (goesOn()) {
       await pause(TRANSFER_PAUSE_MS);

@@ -1,14 +1,14 @@
 /**
- * A network of our own: a bridge in this process's network namespace, and a namespace with one address for each member.
- * Nothing in it has a way out: this process itself runs in a new namespace (`unshare -n`), so no packet leaves the machine.
+ * A private network: a bridge in this process's network namespace, and one namespace with one address per member. This
+ * process itself runs in a new namespace (`unshare -n`), so no packet can leave the machine.
  *
- * A cut is a route in the sender's namespace that drops what goes to one address: packets vanish in one direction only,
- * as behind a broken switch, and both ends of open connections wait.
+ * A partition is a route in the sender's namespace that drops packets to one address. As with a broken switch, packets
+ * vanish in one direction only, and both ends of open connections keep waiting.
  */
 import { spawnSync } from 'node:child_process';
 import type { Place } from '../../support/cluster.ts';
 
-/** For tests of networks (RFC 2544), never routed in the world. */
+/** Reserved for network tests (RFC 2544), and never routed publicly. */
 const SUBNET = '198.18.0';
 const BRIDGE = 'tessera0';
 const FIRST_HOST = 10;
@@ -49,7 +49,7 @@ export class Network implements Links {
 
   cut(from: Place, to: Place): void {
     const name = this.#names.get(from);
-    if (name === undefined) throw new Error(`${from.host} is not of this network`);
+    if (name === undefined) throw new Error(`${from.host} is not in this network`);
     const route = `${to.host}/32`;
     ip('-n', name, 'route', 'add', 'blackhole', route);
     this.#cuts.push([name, route]);
@@ -69,7 +69,7 @@ function ip(...args: readonly string[]): void {
   if (status !== 0) throw new Error(`ip ${args.join(' ')}: ${error?.message ?? stderr.trim()}`);
 }
 
-/** Why this machine has no namespaces for us, in one line; undefined when it has. */
+/** Returns a one-line reason why network namespaces are unavailable, or undefined if they are available. */
 export function namespacesMissing(): string | undefined {
   if (process.getuid?.() !== 0) return 'network namespaces need root';
   if (spawnSync('ip', ['-V']).status !== 0) return 'the ip program is not installed';

@@ -73,7 +73,7 @@ func overwriteDelete(ctx context.Context, c *cluster) error {
 			return err
 		}
 	}
-	// Deleting what is not there is success too.
+	// Deleting a missing key succeeds too.
 	for range 2 {
 		if err := c.client.Delete(ctx, key); err != nil {
 			return err
@@ -95,7 +95,7 @@ func batch(ctx context.Context, c *cluster) error {
 	if err := c.client.BatchPut(ctx, keys, values); err != nil {
 		return fmt.Errorf("batch put: %w", err)
 	}
-	// In another order than stored, with a missing one and one asked twice.
+	// Request the keys in a different order, with one missing key and one duplicate.
 	asked := slices.Clone(keys)
 	slices.Reverse(asked)
 	asked = append(asked, c.key("missing"), keys[7])
@@ -129,7 +129,7 @@ func batch(ctx context.Context, c *cluster) error {
 	return nil
 }
 
-// fill stores n pairs under sorted keys.
+// fill stores n key-value pairs with sorted keys.
 func fill(ctx context.Context, c *cluster, n int) (keys, values [][]byte, err error) {
 	for i := range n {
 		keys = append(keys, c.key("%04d", i))
@@ -259,7 +259,7 @@ func columnFamilies(ctx context.Context, c *cluster) error {
 			return fmt.Errorf("put into %s: %w", cf, err)
 		}
 	}
-	// No name means default.
+	// An empty name means the default column family.
 	if err := expectValue(ctx, c, key, []byte("default")); err != nil {
 		return err
 	}
@@ -279,7 +279,7 @@ func columnFamilies(ctx context.Context, c *cluster) error {
 	if err := expectValue(ctx, c, key, []byte("default")); err != nil {
 		return err
 	}
-	// The transactional suites run on the same cluster, and this is no lock.
+	// Remove the entry, because the transactional suites use the same cluster and it is not a valid lock.
 	if err := c.client.Delete(ctx, key, rawkv.SetColumnFamily("lock")); err != nil {
 		return err
 	}
@@ -313,8 +313,8 @@ func sizes(ctx context.Context, c *cluster) error {
 	return expectValue(ctx, c, c.key("huge"), nil)
 }
 
-// From a byte to the largest that an entry of the log holds with its key. The store has to ask its disk or its peers first when nobody has
-// read for a while, so that it answers a client that says nothing meanwhile.
+// sizesAfterSilence tests values from one byte to the largest that fits in a Raft entry with its key. After an idle
+// period, the store must first read its disk or contact its peers, so it responds to a client that sends nothing more.
 func sizesAfterSilence(ctx context.Context, c *cluster) error {
 	const silence = 2 * time.Second
 	values := [][]byte{}

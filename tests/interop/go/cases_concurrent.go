@@ -15,7 +15,7 @@ import (
 func compareAndSwap(ctx context.Context, c *cluster) error {
 	key := c.key("k")
 	if _, _, err := c.client.CompareAndSwap(ctx, key, nil, []byte("a")); err == nil {
-		return fmt.Errorf("client-go must refuse without atomic mode")
+		return fmt.Errorf("client-go must reject the call without atomic mode")
 	}
 	client, err := newClient(c.pd)
 	if err != nil {
@@ -48,7 +48,7 @@ func compareAndSwap(ctx context.Context, c *cluster) error {
 	if err := expectValue(ctx, c, key, []byte("c")); err != nil {
 		return err
 	}
-	// The other writers of atomic mode.
+	// Test the other write methods in atomic mode.
 	if err := client.Put(ctx, key, []byte("d")); err != nil {
 		return err
 	}
@@ -64,7 +64,7 @@ func compareAndSwap(ctx context.Context, c *cluster) error {
 	return expectValue(ctx, c, key, nil)
 }
 
-// Counts up through compare-and-swap from many goroutines: no increment may be lost.
+// compareAndSwapRace increments a counter by compare-and-swap from many goroutines. No increment may be lost.
 func compareAndSwapRace(ctx context.Context, c *cluster) error {
 	const workers, increments = 8, 25
 	client, err := newClient(c.pd)
@@ -99,7 +99,8 @@ func compareAndSwapRace(ctx context.Context, c *cluster) error {
 		return err
 	}
 	if os.Getenv("INTEROP_HURT") != "" {
-		// When a store dies with the answer, client-go swaps again, is told no, and one more is counted. None may be lost.
+		// If a store crashes before it responds, client-go resends the swap, which then fails and is repeated, so the counter
+		// may be too high. It must never be too low.
 		count, err := client.Get(ctx, key)
 		if err != nil || binary.BigEndian.Uint64(count) >= workers*increments {
 			return err
@@ -151,7 +152,7 @@ func concurrent(ctx context.Context, c *cluster) error {
 	})
 }
 
-// Writers of one key with growing numbers: a reader never sees a number go back.
+// concurrentOverwrite writes increasing numbers to one key. A reader must never see the number decrease.
 func concurrentOverwrite(ctx context.Context, c *cluster) error {
 	key := c.key("k")
 	if err := c.client.Put(ctx, key, number(0)); err != nil {
@@ -196,7 +197,7 @@ func concurrentOverwrite(ctx context.Context, c *cluster) error {
 	return err
 }
 
-// What one client wrote, another that has just connected reads.
+// secondClient checks that a newly connected client reads what another client wrote.
 func secondClient(ctx context.Context, c *cluster) error {
 	if err := c.client.Put(ctx, c.key("k"), []byte("v")); err != nil {
 		return err
@@ -216,7 +217,7 @@ func secondClient(ctx context.Context, c *cluster) error {
 	return nil
 }
 
-// The calls that every client makes on PD.
+// placementDriver tests the PD calls that every client makes.
 func placementDriver(ctx context.Context, c *cluster) error {
 	pd := c.client.GetPDClient()
 	stores, err := pd.GetAllStores(ctx)
@@ -231,7 +232,7 @@ func placementDriver(ctx context.Context, c *cluster) error {
 	if err != nil || byID.Meta.Id != region.Meta.Id {
 		return fmt.Errorf("region by id: %+v, %v", byID, err)
 	}
-	// Timestamps from many goroutines are all different and rise within each.
+	// Timestamps are unique across goroutines, and increase within each.
 	const workers, each = 32, 50
 	seen := make([]map[[2]int64]bool, workers)
 	err = parallel(workers, func(worker int) error {
@@ -312,7 +313,7 @@ func ttl(ctx context.Context, c *cluster) error {
 	if err := expectKeys("reverse scan after expiry", keys, never, long); err != nil {
 		return err
 	}
-	// An expired key counts as absent; the new value does not inherit the old end.
+	// An expired key counts as absent, and the new value does not inherit the old expiry time.
 	client, err := newClient(c.pd)
 	if err != nil {
 		return err

@@ -14,7 +14,7 @@ import (
 	"github.com/tikv/client-go/v2/txnkv"
 )
 
-// createKeyspace makes sure that it is there.
+// createKeyspace creates the keyspace if it does not exist.
 func createKeyspace(pd, name string) error {
 	body := strings.NewReader(fmt.Sprintf(`{"name": %q}`, name))
 	response, err := http.Post("http://"+pd+"/pd/api/v2/keyspaces", "application/json", body)
@@ -26,10 +26,10 @@ func createKeyspace(pd, name string) error {
 
 func familiesRefused(ctx context.Context, c *cluster) error {
 	err := c.client.Put(ctx, c.key("k"), []byte("v"), rawkv.SetColumnFamily("default"))
-	return expectError("a family in API V2", err, "cf is deprecated in API V2, cf name: default")
+	return expectError("a column family in API V2", err, "cf is deprecated in API V2, cf name: default")
 }
 
-// Equal keys of two keyspaces are two keys, and a scan ends where its keyspace does.
+// keyspaces checks that equal keys in two keyspaces are distinct, and that a scan stops at the end of its keyspace.
 func keyspaces(ctx context.Context, c *cluster) error {
 	if err := createKeyspace(c.pd, "interop"); err != nil {
 		return err
@@ -68,7 +68,7 @@ func keyspaces(ctx context.Context, c *cluster) error {
 	return expectValue(ctx, c, c.key("k"), []byte("default"))
 }
 
-// Transactions of the same cluster and keyspace have keys of their own.
+// besideTransactions checks that raw and transactional keys in the same keyspace are separate.
 func besideTransactions(ctx context.Context, c *cluster) error {
 	client, err := txnkv.NewClient([]string{c.pd}, txnkv.WithAPIVersion(kvrpcpb.APIVersion_V2), txnkv.WithKeyspace("DEFAULT"))
 	if err != nil {
@@ -98,7 +98,7 @@ func besideTransactions(ctx context.Context, c *cluster) error {
 	return nil
 }
 
-// Regions end at encoded keys, which clients take apart.
+// splitV2 checks that clients can decode region boundaries, which are encoded keys.
 func splitV2(ctx context.Context, c *cluster) error {
 	keys, _, err := fill(ctx, c, 100)
 	if err != nil {

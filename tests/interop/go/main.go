@@ -1,9 +1,9 @@
-// Raw key-value through client-go, strictly verified.
+// Verifies the raw KV API through client-go.
 //
 //	interop-go PD_ADDRESS v1|v1ttl|v2 [MAX_BATCH_SIZE]
 //
-// Prints one line a case, `ok NAME` or `FAIL NAME: reason`; the exit code says whether all passed. MAX_BATCH_SIZE 0
-// makes client-go call one request at a time instead of through the BatchCommands stream.
+// The program prints `ok NAME` or `FAIL NAME: reason` for each case, and the exit code indicates whether all passed.
+// With MAX_BATCH_SIZE 0, client-go uses unary calls instead of the BatchCommands stream.
 package main
 
 import (
@@ -24,7 +24,7 @@ import (
 
 type testCase struct {
 	name string
-	// Separated by commas; "" runs in every mode.
+	// A comma-separated list of modes. Empty means every mode.
 	modes string
 	run   func(ctx context.Context, c *cluster) error
 }
@@ -32,7 +32,7 @@ type testCase struct {
 type cluster struct {
 	client *rawkv.Client
 	pd     string
-	// Keys of one case begin with this, so that cases do not meet.
+	// The prefix of the case's keys, which isolates cases from each other.
 	prefix string
 }
 
@@ -47,7 +47,7 @@ func main() {
 	}
 	pd, mode := os.Args[1], os.Args[2]
 	apiV2 = mode == "v2"
-	// A client that gives up asks for the level.
+	// client-go reads the log level when it stops retrying.
 	log.ReplaceGlobals(zap.NewNop(), &log.ZapProperties{Level: zap.NewAtomicLevelAt(zap.ErrorLevel)})
 	if len(os.Args) > 3 {
 		size, err := strconv.ParseUint(os.Args[3], 10, 32)
@@ -83,14 +83,14 @@ func main() {
 	}
 }
 
-// apiV2 is how clients speak to the stores.
+// apiV2 selects the API version that clients use.
 var apiV2 bool
 
 func newClient(pd string) (*rawkv.Client, error) {
 	return newClientIn(pd, "DEFAULT")
 }
 
-// newClientIn: only API V2 has keyspaces.
+// newClientIn connects to a keyspace. Only API V2 has keyspaces.
 func newClientIn(pd, keyspace string) (*rawkv.Client, error) {
 	if !apiV2 {
 		return rawkv.NewClientWithOpts(context.Background(), []string{pd})

@@ -1,4 +1,7 @@
-/** The judge of the `@grpc/grpc-js` package: its client on our server and our client on its server, plain and with TLS. */
+/**
+ * Tests against the `@grpc/grpc-js` package: its client with Tessera's server, and Tessera's client with its server,
+ * with and without TLS.
+ */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import * as grpc from '@grpc/grpc-js';
@@ -13,7 +16,7 @@ import { method, type Ports } from './service.ts';
 const ANY_SIZE = { 'grpc.max_receive_message_length': -1, 'grpc.max_send_message_length': -1 };
 const deadline = (): Date => new Date(Date.now() + 60_000);
 
-// ---- its client; node:http2 grants 64 KiB at a time
+// ---- The grpc-js client. node:http2 grants 64 KiB at a time.
 
 function serialize(name: string): (body: Uint8Array) => Buffer {
   return (body) => Buffer.from(method(name).request.encode(body));
@@ -76,7 +79,7 @@ async function judgeClient(prefix: string, client: grpc.Client): Promise<CaseRes
   return results;
 }
 
-// ---- its server
+// ---- The grpc-js server.
 
 type Bytes = Uint8Array;
 

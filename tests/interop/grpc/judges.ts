@@ -1,4 +1,4 @@
-/** How each judge is built and run. Builds go to the cache of the interop suites, outside the repository. */
+/** Builds and runs each third-party gRPC checker. Builds go to the interop cache outside the repository. */
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,16 +8,16 @@ import { judgeGrpcJs } from './grpc-js.ts';
 import { judgeOurClient } from './our-client.ts';
 import type { Ports } from './service.ts';
 
-/** Of the programs in other languages. */
+/** Returns the command-line arguments for the programs in other languages. */
 function addresses({ plain, tls, caFile }: Ports): string[] {
   return [`127.0.0.1:${plain}`, `127.0.0.1:${tls}`, caFile];
 }
 
 export interface Judge {
   readonly name: string;
-  /** Why it cannot run here, in one line; undefined when it can. */
+  /** Returns a one-line reason why the checker cannot run on this machine, or undefined if it can. */
   missing(): string | undefined;
-  /** Builds it when needed. Throws when that fails. */
+  /** Builds the checker if necessary and runs it. Throws if the build fails. */
   run(ports: Ports): Promise<CaseResult[]>;
 }
 
@@ -26,7 +26,7 @@ const BUILD = { timeoutMs: BUILD_TIMEOUT_MS };
 /** The newest release that the Go module proxy has. */
 const H2SPEC = 'github.com/summerwind/h2spec/cmd/h2spec@v2.2.1+incompatible';
 
-/** Runs a program of ours that prints case lines. */
+/** Runs a test program that prints case results. */
 async function runProgram(program: string, args: readonly string[]): Promise<CaseResult[]> {
   const { code, output, timedOut } = await runCommand(program, args, { timeoutMs: RUN_TIMEOUT_MS });
   const results = parseCases(output);
@@ -35,7 +35,7 @@ async function runProgram(program: string, args: readonly string[]): Promise<Cas
   return [...results, { name: 'program', failure: `${why}: ${output.slice(-1000)}` }];
 }
 
-/** An expected failure of h2spec, and why we leave it. */
+/** An expected h2spec failure, with the reason why it is accepted. */
 interface LedgerEntry {
   readonly test: string;
   readonly reason: string;
@@ -74,7 +74,7 @@ async function runH2spec(program: string, args: readonly string[]): Promise<Case
   }
 }
 
-/** JUnit XML as h2spec writes it: one `testcase` a line, empty when it passed. */
+/** Parses h2spec's JUnit XML, which has one `testcase` per line. The element is empty if the case passed. */
 function parseReport(xml: string): CaseResult[] {
   const results: CaseResult[] = [];
   const pattern = /<testcase package="([^"]*)" classname="([^"]*)"[^>]*>([\s\S]*?)<\/testcase>/g;
@@ -88,12 +88,12 @@ function parseReport(xml: string): CaseResult[] {
   return results;
 }
 
-/** A known failure passes; one that no longer fails must leave the ledger. */
+/** A known failure counts as a pass. One that no longer fails must be removed from the ledger. */
 function judgeByLedger(where: string, { name, failure }: CaseResult, ledger: readonly LedgerEntry[]): CaseResult {
   const known = ledger.some(({ test }) => test === name);
   const label = `${where} ${name}`;
   if (!known) return failure === undefined ? { name: label } : { name: label, failure };
-  return failure === undefined ? { name: label, failure: 'passes: take it off the ledger' } : { name: label };
+  return failure === undefined ? { name: label, failure: 'passes: remove it from the ledger' } : { name: label };
 }
 
 const go: Judge = {

@@ -1,6 +1,6 @@
 /**
- * Our client on a server that grants windows of 64 KiB which do not grow: whatever is larger leaves in parts, each after a
- * word from the server, also when the client has been silent before.
+ * Tests Tessera's client against a server with fixed 64 KiB flow-control windows. Larger messages must be sent in
+ * parts, each after a WINDOW_UPDATE, even if the client was idle before.
  */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -13,7 +13,7 @@ const MIB = 1024 * 1024;
 export const WINDOW_SIZES = [1, 65_000, 66_000, 300_000, 4 * MIB, 64 * MIB] as const;
 const LIMIT = { timeoutMs: 60_000 };
 
-/** The server answers after `delayMs`. */
+/** The server responds after `delayMs`. */
 async function later(client: GrpcClient, size: number, delayMs: number): Promise<void> {
   const answer = await client.unary(method('Later'), utf8(`${size} ${delayMs}`), LIMIT);
   assert.equal(answer.length, size);
@@ -26,7 +26,9 @@ async function requests(client: GrpcClient): Promise<void> {
   }
 }
 
-/** Messages larger than the window, each in a turn of its own, the last one just before the end. */
+/**
+ * Sends messages larger than the window, each in its own event-loop iteration, and half-closes right after the last.
+ */
 function upload(client: GrpcClient): Promise<string> {
   return new Promise((resolve, reject) => {
     let answer = '';

@@ -1,4 +1,7 @@
-/** Our client on a server of grpc-go that has the methods of service.ts: the other half of the `go` judge. */
+/**
+ * Tests Tessera's client against a grpc-go server with the methods of service.ts. This is the second half of the `go`
+ * checker.
+ */
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -32,7 +35,7 @@ async function refused(call: Promise<unknown>, status: Status, message?: string)
     if (message !== undefined) assert.equal(error.message, message);
     return error;
   }
-  throw new Error(`want status ${status}, got an answer`);
+  throw new Error(`want status ${status}, got a response`);
 }
 
 async function cancelled(client: GrpcClient): Promise<number> {
@@ -44,7 +47,7 @@ async function waitCancelled(client: GrpcClient, wanted: number): Promise<void> 
     if ((await cancelled(client)) >= wanted) return;
     await new Promise((resolve) => setTimeout(resolve, 5));
   }
-  throw new Error(`the server has not heard of ${wanted} cancelled calls`);
+  throw new Error(`the server has not seen ${wanted} cancelled calls`);
 }
 
 interface Streamed {
@@ -53,7 +56,7 @@ interface Streamed {
   readonly trailers: Metadata;
 }
 
-/** Sends `messages`, half-closes, and gathers what comes. */
+/** Sends `messages`, half-closes, and collects the responses. */
 function converse(client: GrpcClient, name: string, messages: readonly Uint8Array[], options?: CallOptions) {
   return new Promise<Streamed>((resolve, reject) => {
     const seen: Uint8Array[] = [];
@@ -148,7 +151,7 @@ const CASES: Readonly<Record<string, Case>> = {
   },
 };
 
-/** `program` is the grpc-go binary. Its last case is the server's graceful stop with a call open. */
+/** `program` is the grpc-go binary. The last case is a graceful server shutdown with an open call. */
 export async function judgeOurClient(program: string): Promise<CaseResult[]> {
   const server = spawn(program, ['serve'], { stdio: ['pipe', 'pipe', 'inherit'] });
   const [line] = (await once(server.stdout, 'data')) as [Buffer];
@@ -180,7 +183,7 @@ async function gracefulStop(client: GrpcClient, server: ChildProcess): Promise<v
     const stream = client.stream(method('Chat', true, true), {
       message: (bytes) => {
         seen.push(fromUtf8(bytes));
-        // The server stops while the call is open: it says so and serves it to its end.
+        // The server shuts down while the call is open. It announces the shutdown and completes the call.
         if (seen.length === 1) server.stdin?.end();
       },
       end: (error) => (error === undefined ? resolve(seen) : reject(error)),

@@ -1,13 +1,14 @@
 /**
- * Judges of the gRPC transport that we did not write: `node tests/interop/grpc/run.ts [h2spec|go|tonic|java|python|grpc-js ...]`.
+ * Checks the gRPC transport with third-party implementations:
+ * `node tests/interop/grpc/run.ts [h2spec|go|tonic|java|python|grpc-js ...]`.
  *
- * One server of ours, plain and with TLS, serves the methods of service.ts; h2spec checks HTTP/2 itself, and programs
- * around grpc-go, tonic, grpc-java, Python's grpcio and grpc-js call its methods; our client calls servers of grpc-go and
- * grpc-js. A judge whose toolchain is missing says so in one line.
+ * One Tessera server serves the methods of service.ts, with and without TLS. h2spec checks HTTP/2 itself, and programs
+ * that use grpc-go, tonic, grpc-java, Python's grpcio and grpc-js call the methods. Tessera's client calls grpc-go and
+ * grpc-js servers. A checker whose toolchain is missing reports that in one line.
  *
- * What all of them do, on windows of 64 KiB that do not grow: answers of 1 B to 64 MiB that are made after the request's
- * turn, one of them after two seconds of silence; requests of that size; streams with pauses; the same with TLS.
- * Ends with `N passed, N failed, N skipped`.
+ * All of them test the following with fixed 64 KiB windows, with and without TLS: asynchronous responses of 1 B to 64
+ * MiB, one of them after two idle seconds; requests of the same sizes; and streams with pauses.
+ * The last line is `N passed, N failed, N skipped`.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

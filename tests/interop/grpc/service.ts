@@ -1,27 +1,27 @@
 /**
- * The service that the judges call. Messages are google.protobuf.BytesValue (one bytes field), which every language has
- * or can write by hand, so that no protoc is needed.
+ * The service that the gRPC checkers call. Messages are google.protobuf.BytesValue (one bytes field), which every
+ * language has or can easily encode, so protoc is not needed.
  *
- *   Echo      unary   the message; header `x-echo` comes back as header, `x-echo-bin` as trailer
- *   Fail      unary   "CODE TEXT" as the status
- *   Hang      unary   never answers
- *   Cancelled unary   how many Hang and Chat calls were cancelled so far
- *   Chat      bidi    each message
- *   Upload    client  the number of bytes received
- *   Download  server  "COUNT SIZE": so many messages of so many bytes, pushed as fast as the client takes them;
- *                     "COUNT SIZE MS": after each a pause of so many milliseconds
- *   Later     unary   "SIZE MS": so many bytes after so many milliseconds, in a turn in which the client says nothing
+ *   Echo      unary   returns the message; header `x-echo` is returned as a header, `x-echo-bin` as a trailer
+ *   Fail      unary   "CODE TEXT": fails with that status
+ *   Hang      unary   never responds
+ *   Cancelled unary   returns how many Hang and Chat calls were cancelled so far
+ *   Chat      bidi    echoes each message
+ *   Upload    client  returns the number of bytes received
+ *   Download  server  "COUNT SIZE": sends COUNT messages of SIZE bytes as fast as the client accepts them;
+ *                     "COUNT SIZE MS": pauses for MS milliseconds after each
+ *   Later     unary   "SIZE MS": returns SIZE bytes after MS milliseconds, while the client sends nothing
  */
 import { fromUtf8, utf8 } from '@tessera/base';
 import type { Clock } from '@tessera/env';
 import { type GrpcServer, type Metadata, type ServerCall, Status, type StreamReceiver } from '@tessera/grpc';
 import { type MessageType, Reader, Writer } from '@tessera/proto';
 
-/** Where the judges find the service. */
+/** The addresses of the service. */
 export interface Ports {
   readonly plain: number;
   readonly tls: number;
-  /** PEM file of the authority that signed the certificate of `tls`, which is valid for localhost. */
+  /** The PEM file of the CA that signed the certificate of `tls`, which is valid for localhost. */
   readonly caFile: string;
 }
 
@@ -83,7 +83,7 @@ export function addTestService(server: GrpcServer, clock: Clock): void {
   });
 }
 
-/** Of a request that is text. */
+/** Parses the numbers in a textual request. */
 function numbersOf(bytes: Uint8Array): number[] {
   return fromUtf8(BytesValue.decode(bytes)).split(' ').map(Number);
 }

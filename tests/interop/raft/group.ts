@@ -1,6 +1,6 @@
 /**
- * A raft group of three whose nodes are ours and those of raft-rs, on a network that loses and reorders messages. While it runs nobody may apply another
- * entry than the others, nor read what is out of date; when the network is mended, all must come to the same end.
+ * A three-node Raft group of Tessera and raft-rs nodes, on a network that loses and reorders messages. No node may
+ * apply a different entry than the other nodes, or serve a stale read. When the network heals, all nodes must converge.
  */
 import { must, Prng, toHex, utf8 } from '@tessera/base';
 import { Message, MessageType } from '@tessera/raft';
@@ -8,11 +8,11 @@ import { type Command, ourNode, type RaftNode, raftRsNode } from './nodes.ts';
 
 const VOTERS = [1, 2, 3];
 const STEPS = 2500;
-/** After the trouble: several elections. */
+/** The rounds allowed for convergence after the faults, enough for several elections. */
 const ROUNDS_MAX = 600;
 const LOSS = 0.03;
 
-/** Which nodes are ours. */
+/** The IDs of the Tessera nodes in each mix. */
 const MIXES = [[1], [2], [3], [1, 2], [2, 3]] as const;
 
 interface Packet {
@@ -25,7 +25,7 @@ export interface GroupResult {
   readonly entries: number;
   readonly snapshots: number;
   readonly reads: number;
-  /** Kinds of nodes that led. */
+  /** The implementations that have been leader. */
   readonly leaders: ReadonlySet<string>;
 }
 
@@ -33,14 +33,14 @@ class Group {
   readonly nodes: readonly RaftNode[];
   readonly prng: Prng;
   readonly leaders = new Set<string>();
-  /** By index. */
+  /** The applied entries by index. */
   readonly log = new Map<number, string>();
   readonly #applied = new Map<number, number>();
-  /** By context: what was applied somewhere when the read began. */
+  /** For each read context, the highest index that any node had applied when the read began. */
   readonly #reads = new Map<string, number>();
   readonly stalled = new Set<number>();
   #packets: Packet[] = [];
-  /** Hears and says nothing. */
+  /** The node that is partitioned from the rest. */
   cut = 0;
   loss = LOSS;
   snapshots = 0;
@@ -82,7 +82,8 @@ class Group {
     }
     for (const { index, context } of reads) {
       const least = this.#reads.get(context) ?? 0;
-      if (index < least) throw new Error(`node ${node.id} reads at ${index}, and ${least} was applied before it asked`);
+      if (index < least)
+        throw new Error(`node ${node.id} reads at ${index}, but ${least} was applied before its request`);
       this.reads++;
     }
   }
@@ -143,7 +144,7 @@ async function step(group: Group, number: number): Promise<void> {
   } else for (let i = 0; i < 3; i++) await group.deliver();
 }
 
-/** Throws what went wrong. `program`: the built node of raft-rs. */
+/** Runs one group and throws on a violation. `program` is the raft-rs node's binary. */
 export async function runGroup(program: string, seed: number): Promise<GroupResult> {
   const group = new Group(program, seed);
   try {
@@ -161,7 +162,7 @@ export async function runGroup(program: string, seed: number): Promise<GroupResu
         return { entries: group.highest, snapshots, reads, leaders };
       }
     }
-    throw new Error(`the group is not whole after ${ROUNDS_MAX} rounds without faults`);
+    throw new Error(`the group has not converged after ${ROUNDS_MAX} rounds without faults`);
   } finally {
     for (const node of group.nodes) node.close();
   }

@@ -1,21 +1,24 @@
-/** A raft node of ours and one of raft-rs behind one face: a command goes in, and what it did comes out. */
+/** A common interface for Tessera's Raft node and a raft-rs node: each takes a command and returns its effects. */
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { type Prng, toHex } from '@tessera/base';
 import { ConfState, MemoryStorage, Message, Raft, Snapshot, SnapshotMetadata } from '@tessera/raft';
 
-/** `stall`, for ours only: its state machine can not go on, and it asks for a snapshot until one is there. */
+/**
+ * `stall` applies only to Tessera nodes: the state machine cannot proceed, and the node requests a snapshot until it
+ * gets one.
+ */
 export type Command =
   | { readonly kind: 'tick' | 'compact' | 'stall' }
   | { readonly kind: 'step' | 'propose' | 'read'; readonly bytes: Uint8Array }
-  /** The last two: of a snapshot that it sent. */
+  /** `arrived` and `lost` report the outcome of a snapshot that the node sent. */
   | { readonly kind: 'transfer' | 'arrived' | 'lost'; readonly to: number };
 
 export interface Outcome {
   readonly sent: Uint8Array[];
   readonly applied: { readonly index: number; readonly term: number; readonly data: string }[];
   readonly reads: { readonly index: number; readonly context: string }[];
-  /** Index of the snapshot that took the place of its log. */
+  /** The index of the snapshot that replaced the node's log. */
   snapshot: number | undefined;
 }
 
@@ -31,7 +34,7 @@ function nothing(): Outcome {
   return { sent: [], applied: [], reads: [], snapshot: undefined };
 }
 
-/** `program`: the built `src/main.rs`. */
+/** `program` is the binary built from `src/main.rs`. */
 export function raftRsNode(program: string, id: number, voters: readonly number[]): RaftNode {
   const child = spawn(program, [String(id), voters.join(',')], { stdio: ['pipe', 'pipe', 'inherit'] });
   const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]();

@@ -24,7 +24,9 @@ export const TRUNCATED_FILE = 'v1_stream_trancate_safepoint.txt';
 /** A part of a data file. It has the changes of one region, TiDB table and column family. */
 export interface LogFilePart extends LogPart {
   readonly info: DataFileInfo;
-  /** If not 0, the part has the contents of SST files that were ingested at this timestamp, with versions of any age. */
+  /**
+   * If not 0, the part has the contents of SST files that were ingested at this timestamp, with versions of any age.
+   */
   readonly ingestedTs: bigint;
 }
 
@@ -161,7 +163,9 @@ export interface LogSpan {
   readonly deletions: readonly RangeDeletion[];
 }
 
-/** Stores prefetch timestamps for raw writes (`causal-ts.alloc-ahead-buffer`, 3 s), so these may be this much too old. */
+/**
+ * Stores prefetch timestamps for raw writes (`causal-ts.alloc-ahead-buffer`, 3 s), so these may be this much too old.
+ */
 const RAW_AHEAD = 10_000n << 18n;
 
 /** Rejects if metadata is missing or corrupt, unless its name shows that it has only changes up to `after`. */
@@ -195,7 +199,9 @@ export function spanWithin(
   return spanOf(log, from, to, isRaw);
 }
 
-/** What a restore from the timestamp `from` to the timestamp `to` needs. All versions of raw keys are stored as values. */
+/**
+ * What a restore from the timestamp `from` to the timestamp `to` needs. All versions of raw keys are stored as values.
+ */
 export function spanOf({ flushes }: Pick<LogManifest, 'flushes'>, from: bigint, to: bigint, isRaw = false): LogSpan {
   const whole = flushes.flatMap(({ parts }) => parts).filter(({ info }) => info.type === FileType.Put);
   const tables = whole.filter(({ ingestedTs }) => ingestedTs > from && ingestedTs <= to);

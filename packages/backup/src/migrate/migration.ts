@@ -25,7 +25,9 @@ import { type IdentifyStore, IMPLEMENTATION_NAMES, type Implementation, PdAdmin,
 import { type Finding, type IgnorableCheck, preflight, storeText } from './preflight.ts';
 import { type MigrationRecord, RecordStore } from './record.ts';
 
-/** Regions with both kinds of peers reject merges, and the balancers could move a last replica before it is compared. */
+/**
+ * Regions with both kinds of peers reject merges, and the balancers could move a last replica before it is compared.
+ */
 const PAUSED_LIMITS = ['merge-schedule-limit', 'region-schedule-limit', 'hot-region-schedule-limit'];
 const POLL_MS = 1000;
 /** Longer than PD's default operator timeout for a step that moves a small region. */

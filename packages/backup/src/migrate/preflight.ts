@@ -50,7 +50,9 @@ const TIKV_VERSION_TESTED = '9.0.0-beta.2';
 /** TiKV does not announce its raft timing, so Tessera stores assume its defaults (`other-stores.ts` in raftstore). */
 const TIKV_LEASE_MS_MAX = 9000;
 const TIKV_ELECTION_MS_MIN = 10_000;
-/** Stores do not report their Tessera release. This key was added in 0.3.0, the first that can share regions with TiKV. */
+/**
+ * Stores do not report their Tessera release. This key was added in 0.3.0, the first that can share regions with TiKV.
+ */
 const KEY_OF_FIRST_SAFE_RELEASE = 'gc.ratio-threshold';
 const TIDB_TOPOLOGY = utf8('/topology/tidb/');
 const NO_KEY = new Uint8Array(0);

@@ -1,6 +1,6 @@
 /**
- * Reads the records of a CSV file. The header is the first row that has the columns that the templates use. It determines
- * the separator and whether cells are padded with spaces. Titles above it and blank rows are skipped.
+ * Reads the records of a CSV file. The header is the first row that has the columns that the templates use. It
+ * determines the separator and whether cells are padded with spaces. Titles above it and blank rows are skipped.
  */
 import { UsageError } from '../failure.ts';
 import { type CsvRow, CsvRowParser } from './csv-rows.ts';

@@ -1,6 +1,6 @@
 /**
- * Splits CSV text into rows of cells (RFC 4180). Each row may end with LF, CRLF or CR, because files that several programs
- * have appended to mix them. A quote inside an unquoted cell is an ordinary character, as in `5" disk`.
+ * Splits CSV text into rows of cells (RFC 4180). Each row may end with LF, CRLF or CR, because files that several
+ * programs have appended to mix them. A quote inside an unquoted cell is an ordinary character, as in `5" disk`.
  *
  * Unlike a general CSV library, this parser reports which cells were quoted. Only that distinguishes padding from data.
  */

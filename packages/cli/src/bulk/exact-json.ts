@@ -1,4 +1,7 @@
-/** Parses JSON without rounding its numbers. A number that is kept as text is written back unchanged by `JSON.stringify`. */
+/**
+ * Parses JSON without rounding its numbers. A number that is kept as text is written back unchanged by
+ * `JSON.stringify`.
+ */
 
 interface RawNumber {
   readonly rawJSON: string;

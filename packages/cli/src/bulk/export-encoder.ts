@@ -1,4 +1,7 @@
-/** Encodes key-value pairs in the formats of `tessera export`. Without `--columns`, `tessera import` restores every byte. */
+/**
+ * Encodes key-value pairs in the formats of `tessera export`. Without `--columns`, `tessera import` restores every
+ * byte.
+ */
 import { TesseraError, toHex } from '@tessera/base';
 import { UsageError } from '../failure.ts';
 import { fieldText, isJsonObject, parseKeepingNumbers } from './exact-json.ts';

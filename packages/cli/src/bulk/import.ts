@@ -1,4 +1,6 @@
-/** `tessera import` loads the records of data files as key-value pairs: by SST ingestion, or by ordinary writes if few. */
+/**
+ * `tessera import` loads the records of data files as key-value pairs: by SST ingestion, or by ordinary writes if few.
+ */
 import { formatSize, parseSize } from '@tessera/base';
 import { Command, Option } from 'commander';
 import { UsageError } from '../failure.ts';

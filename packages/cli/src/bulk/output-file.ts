@@ -1,4 +1,6 @@
-/** An output file that appears under its name only when it is complete and synced. Until then its name ends in `.part`. */
+/**
+ * An output file that appears under its name only when it is complete and synced. Until then its name ends in `.part`.
+ */
 import { once } from 'node:events';
 import { closeSync, createWriteStream, existsSync, fsyncSync, openSync, renameSync, rmSync } from 'node:fs';
 import type { Transform, Writable } from 'node:stream';

@@ -11,7 +11,9 @@ const LOAD_PAIRS = 1_000_000;
 const TXN_PAIRS = 500;
 /** Transactions run concurrently, because each spends most of its time waiting for disks. */
 const TXNS_AT_ONCE = 8;
-/** Ingestion needs every replica. A restarting store is back within this time, and ordinary writes need only a quorum. */
+/**
+ * Ingestion needs every replica. A restarting store is back within this time, and ordinary writes need only a quorum.
+ */
 const PATIENCE_MS = 30_000;
 /** After a failure, SST ingestion is tried again when this time has passed. */
 const WITHOUT_TABLES_MS = 120_000;

@@ -1,6 +1,6 @@
 /**
- * Recognizes CSV rows that a person added for readers: units below the header, and totals. These are heuristics, so such
- * a row is reported but still imported.
+ * Recognizes CSV rows that a person added for readers: units below the header, and totals. These are heuristics, so
+ * such a row is reported but still imported.
  */
 
 const TOTAL =

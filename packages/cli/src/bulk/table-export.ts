@@ -1,4 +1,6 @@
-/** `tessera export --table` writes the rows of one snapshot in primary key order. `tessera import` restores every value. */
+/**
+ * `tessera export --table` writes the rows of one snapshot in primary key order. `tessera import` restores every value.
+ */
 import { formatSize } from '@tessera/base';
 import type { Columns } from '@tessera/client';
 import { UsageError } from '../failure.ts';

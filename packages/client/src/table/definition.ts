@@ -84,7 +84,9 @@ type NullableName<C extends Columns> = { [N in keyof C]: C[N] extends `${string}
 /** A row as it is returned by reads. */
 export type Row<C extends Columns> = { -readonly [N in keyof C]: ValueOf<C[N]> };
 
-/** A row for an insert or upsert. Nullable columns may be omitted, and so may `O`: those with a default or generator. */
+/**
+ * A row for an insert or upsert. Nullable columns may be omitted, and so may `O`: those with a default or generator.
+ */
 export type NewRow<C extends Columns, O extends keyof C = never> = {
   readonly [N in Exclude<keyof C, NullableName<C> | O>]: ValueOf<C[N]>;
 } & {
@@ -113,8 +115,8 @@ export type Key<C extends Columns, P extends PrimaryKey<C>> =
 export type Indexes<C extends Columns> = Readonly<Record<string, readonly [ColumnName<C>, ...ColumnName<C>[]]>>;
 
 /**
- * `increment` numbers the rows 1, 2, 3 and so on, possibly with gaps. It requires a primary key of one `int` or `bigint`
- * column. `uuid` fills a text column with a UUID of version 7, which sorts by creation time.
+ * `increment` numbers the rows 1, 2, 3 and so on, possibly with gaps. It requires a primary key of one `int` or
+ * `bigint` column. `uuid` fills a text column with a UUID of version 7, which sorts by creation time.
  */
 export type Generator = 'increment' | 'uuid';
 

@@ -20,7 +20,9 @@ const CLOCK_LAG_MS = 1000;
 /** The first sweep comes early, so that short-lived processes reclaim space too. */
 const FIRST_SWEEP_MS = 2000;
 const SWEEP_INTERVAL_MS = 30_000;
-/** The pause is at least this multiple of the last sweep's duration, which limits the load of scanning a large table. */
+/**
+ * The pause is at least this multiple of the last sweep's duration, which limits the load of scanning a large table.
+ */
 const PAUSE_FACTOR = 20;
 
 /** For each client, the most recently opened handle of each table that it sweeps. */

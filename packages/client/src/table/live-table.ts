@@ -63,7 +63,10 @@ export class LiveTable {
     return this.#known.stored;
   }
 
-  /** The most recent layout, however old. It is good for converting arguments, because the types of columns never change. */
+  /**
+   * The most recent layout, however old. It is good for converting arguments, because the types of columns never
+   * change.
+   */
   get cachedLayout(): Layout {
     return this.#known.layout;
   }
@@ -148,7 +151,9 @@ export class LiveTable {
     return this.#known;
   }
 
-  /** After a migration, or after it was dropped and created again, a table remains usable if it has the same columns. */
+  /**
+   * After a migration, or after it was dropped and created again, a table remains usable if it has the same columns.
+   */
   #checkCompatible(stored: StoredTable): void {
     const before = this.#known.stored;
     const isRecreated = stored.id !== before.id;

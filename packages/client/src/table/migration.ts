@@ -120,9 +120,9 @@ function check({ primary, indexes }: Layout): void {
 }
 
 /**
- * Returns the stored table plus the nullable columns, indexes, generators and TTL that `wanted` adds, or `stored` itself
- * if there are none. `wanted` may omit all of these and use former names, as an earlier release of the application
- * does; the table keeps them. Throws {@link TableChangedError} on any other difference.
+ * Returns the stored table plus the nullable columns, indexes, generators and TTL that `wanted` adds, or `stored`
+ * itself if there are none. `wanted` may omit all of these and use former names, as an earlier release of the
+ * application does; the table keeps them. Throws {@link TableChangedError} on any other difference.
  */
 export function migrated(stored: StoredTable, wanted: StoredTable): StoredTable {
   const currentName = (name: string): string => findNamed(stored.columns, name)?.name ?? name;

@@ -1,4 +1,6 @@
-/** One execution of a query: it binds the query to the table's current layout, and converts rows for the application. */
+/**
+ * One execution of a query: it binds the query to the table's current layout, and converts rows for the application.
+ */
 import type { Value } from '@tessera/datum';
 import type { CallOptions } from '../router.ts';
 import type { Transaction } from '../txn/transaction.ts';

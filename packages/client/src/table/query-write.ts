@@ -31,7 +31,9 @@ export function changedRows({ layout, outcomes }: WriteResult, names: readonly s
   return outcomes.flatMap(({ before, after = before }) => (after === undefined ? [] : [layout.rowOf(after, columns)]));
 }
 
-/** Updates the rows of a query, or deletes them if there are no `assignments`. The caller must hold the queue of `txn`. */
+/**
+ * Updates the rows of a query, or deletes them if there are no `assignments`. The caller must hold the queue of `txn`.
+ */
 export async function writeSelected(
   txn: Transaction,
   parts: QueryParts,

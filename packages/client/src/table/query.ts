@@ -167,7 +167,9 @@ export class Query<C extends Columns, R = Row<C>> {
     for await (const page of this.pages()) yield* page;
   }
 
-  /** Iterates over the rows of one snapshot in non-empty batches, as they arrive. `timeoutMs` applies to each request. */
+  /**
+   * Iterates over the rows of one snapshot in non-empty batches, as they arrive. `timeoutMs` applies to each request.
+   */
   async *pages(options?: CallOptions): AsyncGenerator<R[], void, undefined> {
     const run = await QueryRun.open(this.#parts, { ...checkOptions('pages', options, CALL_NAMES, USE_WHERE) });
     const reader = openReader(run.source, run.query);

@@ -43,7 +43,8 @@ export class NewRows {
       try {
         return await world.client.transaction((own) => this.#writeUnread(own, options), options);
       } catch (error) {
-        // The key may belong to an expired row or have a generated id. Otherwise the second attempt names the duplicate.
+        // The key may belong to an expired row or have a generated id. Otherwise the second attempt names the
+        // duplicate.
         if (!(error instanceof AlreadyExistsError)) throw error;
       }
     }

@@ -5,7 +5,8 @@
  *
  * Transactions that lost are therefore retried one at a time, ordered by the start of their first attempt. A new
  * transaction that has written a key on which others are queued joins them instead of committing. The next transaction
- * runs when the previous one finishes or takes much longer than its last attempt, so slow work does not block the queue.
+ * runs when the previous one finishes or takes much longer than its last attempt, so slow work does not block the
+ * queue.
  *
  * A store reports only one key of a conflict, which need not be the key that is shared: inserts that take their id from
  * a counter conflict on a different row each time. A transaction therefore queues on every key that it wrote, and runs

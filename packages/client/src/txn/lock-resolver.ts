@@ -273,7 +273,9 @@ function isExpired({ startTs }: Lock, ttlMs: number, now: bigint): boolean {
   return physicalMsOf(startTs) + ttlMs < physicalMsOf(now);
 }
 
-/** Any writer can create a lock with any start timestamp, so an outcome holds only for locks with the same primary key. */
+/**
+ * Any writer can create a lock with any start timestamp, so an outcome holds only for locks with the same primary key.
+ */
 function txnId({ startTs, primary }: Lock): string {
   return `${startTs} ${latin1(primary)}`;
 }

@@ -116,7 +116,9 @@ export class Transaction {
     return this.#state;
   }
 
-  /** @deprecated The client no longer uses this. Returns whether the transaction writes the store key, or the prefix. */
+  /**
+   * @deprecated The client no longer uses this. Returns whether the transaction writes the store key, or the prefix.
+   */
   hasWritten({ key, isPrefix }: { readonly key: Uint8Array; readonly isPrefix?: boolean }): boolean {
     return isPrefix ? this.#buffer.touches({ start: key, end: prefixEnd(key) }) : this.#buffer.get(key) !== undefined;
   }

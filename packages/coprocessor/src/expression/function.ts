@@ -26,7 +26,10 @@ export interface FunctionCall {
   constant(index: number): Value | null | undefined;
 }
 
-/** A function returns its value directly if that takes one fast pass over the arguments, and otherwise as resumable work. */
+/**
+ * A function returns its value directly if that takes one fast pass over the arguments, and otherwise as resumable
+ * work.
+ */
 export type Result<T> = T | null | Work<T | null>;
 
 export type RowFunction = (context: EvalContext, ...values: never[]) => Result<Value>;

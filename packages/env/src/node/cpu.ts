@@ -1,8 +1,8 @@
 /** The CPU time of the calling thread. */
 
 /**
- * Returns the user and system time of this thread in seconds. Early releases of Node.js 22 cannot measure a single thread, so
- * the result there covers the whole process, including helper threads.
+ * Returns the user and system time of this thread in seconds. Early releases of Node.js 22 cannot measure a single
+ * thread, so the result there covers the whole process, including helper threads.
  */
 export function threadCpuSeconds(): number {
   const { user, system } = process.threadCpuUsage?.() ?? process.cpuUsage();

@@ -1,4 +1,7 @@
-/** The network port over node:net, node:tls and node:http: outgoing connections and requests; see listener.ts for the rest. */
+/**
+ * The network port over node:net, node:tls and node:http: outgoing connections and requests; see listener.ts for the
+ * rest.
+ */
 import type { IncomingMessage } from 'node:http';
 import { connect as connectTcp, type Socket as NetSocket } from 'node:net';
 import { connect as connectTls } from 'node:tls';

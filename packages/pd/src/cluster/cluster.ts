@@ -136,8 +136,8 @@ export class Cluster {
   }
 
   /**
-   * Takes a store out of service. Its regions move away, and then it becomes a tombstone. `whyNot` returns the reason if
-   * they have nowhere to go; `force` skips that check for a store that will never come back.
+   * Takes a store out of service. Its regions move away, and then it becomes a tombstone. `whyNot` returns the reason
+   * if they have nowhere to go; `force` skips that check for a store that will never come back.
    */
   async removeStore(id: number, force: boolean, whyNot: () => string | undefined): Promise<Failure | undefined> {
     const store = this.stores.get(id);

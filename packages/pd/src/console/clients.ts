@@ -33,8 +33,8 @@ export class ConsoleClients {
   }
 
   /**
-   * Runs `work` with a client, and converts the client's errors to {@link HttpError}. The stores enforce the permissions
-   * of `user`, or those of the cluster token if there is no user. `keyspace` is undefined under API V1.
+   * Runs `work` with a client, and converts the client's errors to {@link HttpError}. The stores enforce the
+   * permissions of `user`, or those of the cluster token if there is no user. `keyspace` is undefined under API V1.
    */
   async use<T>(
     user: HttpUser | undefined,

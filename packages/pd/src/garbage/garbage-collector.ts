@@ -43,7 +43,9 @@ export interface GarbageCollectorParts {
 export class GarbageCollector {
   readonly #parts: GarbageCollectorParts;
   #collectedMs: number;
-  /** The time of the last scan for all locks. A collection does not count: it sees only those older than its safe point. */
+  /**
+   * The time of the last scan for all locks. A collection does not count: it sees only those older than its safe point.
+   */
   #scannedMs: number;
   #warningDueMs = 0;
   #isRunning = false;

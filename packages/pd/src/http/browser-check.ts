@@ -1,4 +1,7 @@
-/** Rejects HTTP requests that a hostile web page may have sent. `foreign-page.ts` in `@tessera/env` describes the attacks. */
+/**
+ * Rejects HTTP requests that a hostile web page may have sent. `foreign-page.ts` in `@tessera/env` describes the
+ * attacks.
+ */
 import { type HttpRequest, type HttpResponse, isForeignChange, isFromBrowser, unknownHost } from '@tessera/env';
 import { API } from '../console/request.ts';
 import { REDIRECTOR } from '../members/forwarding.ts';

@@ -1,6 +1,7 @@
 /**
  * Members restart with damaged journals, and must recover from each other without repeating an id or losing a setting.
- * For a long run with fresh seeds: `PD_FROM=$RANDOM PD_SEEDS=400 node --test packages/pd/src/members/journal-repair.test.ts`.
+ * For a long run with fresh seeds: `PD_FROM=$RANDOM PD_SEEDS=400 node --test
+ * packages/pd/src/members/journal-repair.test.ts`.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

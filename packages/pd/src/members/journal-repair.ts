@@ -1,6 +1,6 @@
 /**
- * Lets a member with a corrupt or truncated journal recover from the other members. The journal is cut back to its intact
- * beginning, and the member has amnesia until it has caught up (`amnesia.ts` in `raft`).
+ * Lets a member with a corrupt or truncated journal recover from the other members. The journal is cut back to its
+ * intact beginning, and the member has amnesia until it has caught up (`amnesia.ts` in `raft`).
  *
  * The directory `journal-damaged` exists for as long as the amnesia lasts. It holds a copy of the damaged files, whose
  * entries after the corruption may be the only ones left, and the file `REBUILD` while the journal is being rewritten.
@@ -42,7 +42,9 @@ export class JournalRepair {
     return this.#isRecorded;
   }
 
-  /** Finishes an interrupted repair. Returns what is known of the loss, if the member has not recovered from one yet. */
+  /**
+   * Finishes an interrupted repair. Returns what is known of the loss, if the member has not recovered from one yet.
+   */
   async resume(): Promise<LogLoss | undefined> {
     const { disk } = this.#options;
     this.#isRecorded = (await disk.stat(this.#damaged)) !== undefined;

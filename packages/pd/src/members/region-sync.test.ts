@@ -79,7 +79,7 @@ test('regions: followers sync all regions, catch up incrementally after downtime
   await trio.start([third]);
   await trio.pass(1000);
   assert.deepEqual(await scan(third, FOLLOWER), await scan(leader));
-  assert.ok(!said.includes('completed a full region sync from the leader'), 'not everything anew');
+  assert.ok(!said.includes('completed a full region sync from the leader'), 'no full sync is needed');
 
   // The new leader returns the same regions before it has received any heartbeat.
   const last = await scan(leader);

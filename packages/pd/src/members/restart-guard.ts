@@ -3,7 +3,8 @@
  * directory is an older copy, so every start begins with a probation, in which the member polls the other members.
  *
  * 1. Until the first poll has finished, the member ignores all raft messages.
- * 2. If a mark or a heartbeat proves that the member had more entries than it has now, it gets amnesia and recovers from
+ * 2. If a mark or a heartbeat proves that the member had more entries than it has now, it gets amnesia and recovers
+ *    from
  *    the others. If the directory does not even know the member's last start, another process may be using the same id,
  *    so the member exits with the steps to rejoin. Marks and heartbeats are also checked after the probation.
  * 3. Otherwise the member assumes that it has forgotten something that nobody can prove. It adopts the highest term of

@@ -21,7 +21,9 @@ export class Fields {
     this.#fields = json as Record<string, unknown>;
   }
 
-  /** Rejects a field that resembles one of `known`. Other unknown fields may come from a newer client, and are ignored. */
+  /**
+   * Rejects a field that resembles one of `known`. Other unknown fields may come from a newer client, and are ignored.
+   */
   rejectMisspelt(known: readonly string[]): void {
     for (const name of Object.keys(this.#fields)) {
       const near = known.includes(name) ? undefined : nearestKey(name.toLowerCase(), known);

@@ -1,9 +1,10 @@
 /**
- * The request rate, latency, errors, CPU and memory of each store during the last hour, for the console. Store heartbeats
- * are the only input, so it needs no timer and sends no requests, and the history of a store outlives its crash.
+ * The request rate, latency, errors, CPU and memory of each store during the last hour, for the console. Store
+ * heartbeats are the only input, so it needs no timer and sends no requests, and the history of a store outlives its
+ * crash.
  *
- * Each store has a ring of 360 ten-second slots, which takes 45 KB. A heartbeat is added to every slot that its interval
- * covers, together with the length of that interval. Rates are therefore right for any heartbeat interval.
+ * Each store has a ring of 360 ten-second slots, which takes 45 KB. A heartbeat is added to every slot that its
+ * interval covers, together with the length of that interval. Rates are therefore right for any heartbeat interval.
  */
 import type { LoadPoint } from '@tessera/dashboard/api';
 import { decodeLoadReport, LATENCY_BOUNDS } from '@tessera/profiling/load-report';

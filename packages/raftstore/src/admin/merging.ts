@@ -215,7 +215,8 @@ export class Merging {
     }
     source.confirmMerge(target.region);
     this.#sources.add(source);
-    // A source that has lost entries may lack the start that CommitMerge relies on. A snapshot of the target replaces it.
+    // A source that has lost entries may lack the start that CommitMerge relies on. A snapshot of the target replaces
+    // it.
     const base = (request.entries[0]?.index ?? 0) - 1;
     if (source.raft.hasAmnesia && source.raft.committed < base) {
       throw new UnknownEntryError(`its merge source ${source.region.id} has lost entries up to ${base}`);

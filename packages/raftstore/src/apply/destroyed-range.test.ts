@@ -41,7 +41,7 @@ test('destroyed range: a write applied after the range was destroyed reappears o
   assert.deepEqual(
     left(stores).filter((count) => count > 0),
     [rows.length],
-    'raft brings it what is committed',
+    'raft delivers the committed entries',
   );
   const peer = behind.region.peers.find(({ id }) => id === behind.peerId);
   const transferLeader = Object.assign(new TransferLeaderRequest(), { peer });

@@ -21,7 +21,7 @@ test('flashback: every replica rejects earlier proposals that follow it in the l
   assert.equal((await late)?.flashbackInProgress?.flashbackStartTs, 77n);
   const cut = admin({ cmdType: AdminCmdType.CompactLog, compactLog: { compactIndex: 1, compactTerm: 1 } });
   await stores.settle();
-  assert.ok((await cut)?.flashbackInProgress, 'TiKV cuts no log of such a region either');
+  assert.ok((await cut)?.flashbackInProgress, 'TiKV does not compact the log of such a region either');
   await stores.restart(2);
   const states = (): unknown[] =>
     [1, 2, 3]

@@ -18,7 +18,7 @@ class Tables implements ImportedTables {
   readonly released: string[] = [];
 
   async locate({ uuid }: SSTMeta): Promise<ExternalTable> {
-    return must(this.files.get(fromUtf8(uuid)), 'the table is here');
+    return must(this.files.get(fromUtf8(uuid)), 'the SST file is present');
   }
 
   release(metas: readonly SSTMeta[]): void {

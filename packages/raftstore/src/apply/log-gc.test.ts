@@ -50,12 +50,12 @@ test('raft log gc: never passes the persisted engine state, so an engine crash l
     assert.equal(
       raftLog.firstIndex(1),
       first,
-      'the log was cut to here by all members, but the engine has it in memory only',
+      'all peers compacted the log to here, but the engine has not flushed it',
     );
     if (round % 3 === 2) continue;
     await engine.flush();
     await stores.advance(2000);
-    assert.ok((raftLog.firstIndex(1) ?? 0) > first, 'what is in tables may go');
+    assert.ok((raftLog.firstIndex(1) ?? 0) > first, 'flushed entries may be compacted');
     cuts++;
     await putRows(stores, rows, rows + 20);
     rows += 20;

@@ -1,8 +1,9 @@
 /**
  * The checks that TiKV makes when it applies a write command (`ApplyDelegate::exec_write_cmd` in its raftstore).
  *
- * A Tessera leader checks keys before it proposes them. A TiKV leader proposes them unchecked, and every replica rejects
- * the command at apply time. A Tessera replica under a TiKV leader must therefore reject exactly the same commands.
+ * A Tessera leader checks keys before it proposes them. A TiKV leader proposes them unchecked, and every replica
+ * rejects the command at apply time. A Tessera replica under a TiKV leader must therefore reject exactly the same
+ * commands.
  *
  * The checks are limited to commands that TiKV proposed. Replicas of earlier Tessera releases apply the commands of a
  * Tessera leader without checks, and all replicas must agree.

@@ -14,7 +14,7 @@ test('event-loop lag: a late tick starts a grace period that expires automatical
     if (lag.ticked(nowMs, 100)) patience.push(lag.patienceMs);
   };
   for (let i = 0; i < 10; i++) pass(i % 2 === 0 ? 100 : 350);
-  assert.deepEqual(patience, [], 'a busy turn is no delay');
+  assert.deepEqual(patience, [], 'a busy event-loop iteration is not lag');
   pass(3000);
   // Shorter delays change nothing.
   pass(700);

@@ -32,7 +32,8 @@ export interface StoreTimes {
   /** The store's tick interval. The election timeout is counted in ticks, so it may be one tick shorter. */
   readonly tickMs: number;
   /**
-   * The grace period that the store requests because of event-loop lag (`event-loop-lag.ts`). Safety does not depend on it.
+   * The grace period that the store requests because of event-loop lag (`event-loop-lag.ts`). Safety does not depend on
+   * it.
    */
   readonly patienceMs?: number;
 }

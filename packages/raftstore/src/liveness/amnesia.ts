@@ -3,9 +3,9 @@
  * the other voters have reported their logs (`amnesia.ts` in `raft`). This file decides which peers are affected, and
  * keeps that decision in the raft log until they have recovered.
  *
- * A loss is detected by the raft log at startup (`log-repair.ts`), by other stores or PD (`store-positions.ts`), or by a
- * leader's heartbeat. It affects all peers of the store. It also affects peers that the store has forgotten entirely and
- * creates again later, which are recognized by an id that was allocated before the loss.
+ * A loss is detected by the raft log at startup (`log-repair.ts`), by other stores or PD (`store-positions.ts`), or by
+ * a leader's heartbeat. It affects all peers of the store. It also affects peers that the store has forgotten entirely
+ * and creates again later, which are recognized by an id that was allocated before the loss.
  */
 import type { RaftMessage } from '@tessera/proto/raft_serverpb';
 import type { Outbox } from '../outbound/outbox.ts';

@@ -195,7 +195,9 @@ export class Fortification {
 
   // ---- followers
 
-  /** Ticks a fortified follower that cannot hibernate. If it hears nothing, it has missed a message or lost its leader. */
+  /**
+   * Ticks a fortified follower that cannot hibernate. If it hears nothing, it has missed a message or lost its leader.
+   */
   tickFollower(follower: Peer): void {
     if (follower.silentTicks > 0 && follower.silentTicks % RETRY_TICKS === 0) this.query(follower);
   }

@@ -8,9 +8,9 @@
  *   hibernated leader --a read needs a ReadIndex round--> reading --round done, nothing else happened--> hibernated
  *   hibernated follower --the leader's store is unreachable or restarted--> awake and overdue (campaigns soon)
  *
- * A fortified region (`fortification.ts`) needs neither the idle period nor the request. Each of its peers hibernates on
- * the first tick on which it has nothing to do. For other regions, heartbeats during the idle period could be most of a
- * store's work. While many peers are awake, their leaders therefore start to hibernate after the first heartbeat.
+ * A fortified region (`fortification.ts`) needs neither the idle period nor the request. Each of its peers hibernates
+ * on the first tick on which it has nothing to do. For other regions, heartbeats during the idle period could be most
+ * of a store's work. While many peers are awake, their leaders therefore start to hibernate after the first heartbeat.
  *
  * Leases remain safe. A follower rejects other candidates for `electionTicks` of its own ticks after the last message
  * from its leader. A hibernated follower does not tick, so that period only gets longer. It is overdue only if the
@@ -56,7 +56,8 @@ export class Hibernation {
   readonly #queue = new Set<Peer>();
   /**
    * Hibernated followers that must elect a new leader, a few per tick. The value is the term whose leader has
-   * restarted or stepped down, or 0 if the leader's store is only unreachable and may return before the follower is woken.
+   * restarted or stepped down, or 0 if the leader's store is only unreachable and may return before the follower is
+   * woken.
    */
   readonly #leaderless = new Map<Peer, number>();
   /** A random id of this run of the store process. */
@@ -176,7 +177,9 @@ export class Hibernation {
     return (isFortified || leader.onlyReading) && this.#mayLeaderSleep(leader);
   }
 
-  /** Whether the peer is a fortified leader, and the stores of a quorum have been unreachable for an election timeout. */
+  /**
+   * Whether the peer is a fortified leader, and the stores of a quorum have been unreachable for an election timeout.
+   */
   #isCutOff(peer: Peer): boolean {
     return peer.isLeader && !peer.forced && peer.storeLease.term === peer.term && this.#lacksLiveQuorum(peer);
   }
@@ -186,7 +189,9 @@ export class Hibernation {
     return peer.leader === undefined || this.#isOverdue(peer);
   }
 
-  /** Whether a hibernated follower's leader is on an unreachable store, or has restarted or stepped down in this term. */
+  /**
+   * Whether a hibernated follower's leader is on an unreachable store, or has restarted or stepped down in this term.
+   */
   #isOverdue(peer: Peer): boolean {
     const { leader } = peer;
     if (peer.isLeader || leader === undefined) return false;

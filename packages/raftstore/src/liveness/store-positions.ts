@@ -1,9 +1,9 @@
 /**
  * Lets stores detect that one of them was started on an older copy of its directory.
  *
- * A store's position grows with each durable batch of its raft log. Greetings announce it, and the other stores remember
- * it in their own logs. A greeting also returns the highest position that the receiver announced before its current
- * run. If that exceeds the position with which the run began, the receiver has lost batches.
+ * A store's position grows with each durable batch of its raft log. Greetings announce it, and the other stores
+ * remember it in their own logs. A greeting also returns the highest position that the receiver announced before its
+ * current run. If that exceeds the position with which the run began, the receiver has lost batches.
  *
  * The part of a greeting that this file owns is a list of little-endian doubles:
  *

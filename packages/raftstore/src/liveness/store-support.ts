@@ -2,10 +2,10 @@
  * Support between stores, after CockroachDB's store liveness. Every greeting requests support from its receiver, and
  * reports the support that the sender gives in return.
  *
- * A store gives support in *epochs*. An epoch belongs to one run of the supported store, and ends only when that run has
- * sent nothing for an election timeout, counted in the supporter's ticks. No message can end it early, so a delayed or
- * duplicated greeting is harmless. The supported store knows the send time of a request that arrived during the epoch,
- * and therefore a time on its own clock before which the epoch cannot end.
+ * A store gives support in *epochs*. An epoch belongs to one run of the supported store, and ends only when that run
+ * has sent nothing for an election timeout, counted in the supporter's ticks. No message can end it early, so a delayed
+ * or duplicated greeting is harmless. The supported store knows the send time of a request that arrived during the
+ * epoch, and therefore a time on its own clock before which the epoch cannot end.
  */
 import { LEASE_SHARE_MAX } from '../common/other-stores.ts';
 import type { Support } from '../peer/store-lease.ts';

@@ -11,7 +11,8 @@
  * replicas at the same time, so a spare that is faster than a needed follower replaces it. When a commit is overdue,
  * the batch is sent immediately, and there are no spares until the next commit.
  *
- * Raft sees only delayed messages (`deferred-appends.ts`). A wrong choice therefore adds latency but never loses a write.
+ * Raft sees only delayed messages (`deferred-appends.ts`). A wrong choice therefore adds latency but never loses a
+ * write.
  */
 import type { Clock, Timer } from '@tessera/env';
 import { type Message, MessageType } from '@tessera/raft';

@@ -8,7 +8,9 @@
  */
 import type { Clock, Timer } from '@tessera/env';
 
-/** The longest wait for a group. With slower rounds, as between cities or with a stalled region, groups are pipelined. */
+/**
+ * The longest wait for a group. With slower rounds, as between cities or with a stalled region, groups are pipelined.
+ */
 const WAIT_MAX_MS = 8;
 /** How long grouping continues after many regions were in flight. It spans several groups, whose sizes vary. */
 const BUSY_MS = 100;
@@ -27,7 +29,9 @@ export class GroupCommit<P extends { readonly hasProposals: boolean }> {
   #proposedMs = 0;
   #waiting = new Set<P>();
   #busyUntilMs = Number.NEGATIVE_INFINITY;
-  /** Whether writes must wait. It changes only between iterations, so that the writes of one iteration stay together. */
+  /**
+   * Whether writes must wait. It changes only between iterations, so that the writes of one iteration stay together.
+   */
   #isClosed = false;
   #timer: Timer | undefined;
   readonly #expire = (): void => {

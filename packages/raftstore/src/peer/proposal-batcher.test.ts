@@ -35,7 +35,7 @@ it('proposal batcher: with few writers, writes are proposed immediately or after
   assert.equal(isDue(true), false);
   batcher.synced();
   assert.deepEqual(dirty, [peer]);
-  assert.equal(isDue(true), true, 'though the next sync is under way');
+  assert.equal(isDue(true), true, 'although the next sync is in progress');
   peer.unproposedWrites = 0;
   assert.equal(isDue(), false, 'nothing to propose');
 });

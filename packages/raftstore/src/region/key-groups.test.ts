@@ -19,7 +19,7 @@ test('key groups: a split key moves to the start of its group, or to the end if 
     '{"json": 1}',
   ]);
   assert.deepEqual(cuts('{a}', '{a}/7'), ['{a~']);
-  assert.deepEqual(cuts('{a}/3', '{a}/7'), ['{a~'], 'a border from before');
+  assert.deepEqual(cuts('{a}/3', '{a}/7'), ['{a~'], 'a boundary that already existed');
   const long = `{${'x'.repeat(300)}}/1`;
   assert.deepEqual(cuts('', long), [long]);
 });

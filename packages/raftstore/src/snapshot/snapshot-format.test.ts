@@ -146,8 +146,8 @@ test('snapshot format: all rows arrive in either format, from memory and from fi
 });
 
 /**
- * Rows `zk00000` to `zk00039` with values `value 0` to `value 39`, gzipped: written by `SstFileWriter` of RocksDB 6.29.5 with the options that TiKV
- * has for the write family (table format 2, zstd, a filter without whole keys).
+ * Rows `zk00000` to `zk00039` with values `value 0` to `value 39`, gzipped: written by `SstFileWriter` of RocksDB
+ * 6.29.5 with the options that TiKV has for the write family (table format 2, zstd, a filter without whole keys).
  */
 const TABLE_OF_ROCKSDB = [
   'H4sIAAAAAAACA4VTTWwbRRTesU28No4d100Alx8TtWoqkcFN0hQwOdgObZ2kFdQJUVIhd+193ow8u2tmxn+5VK2CBAiiCintAakcUMWlF6rSqk',

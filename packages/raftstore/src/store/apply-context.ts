@@ -31,7 +31,9 @@ export class ApplyContext implements Replies {
     this.#replies.push(reply);
   }
 
-  /** Runs the pending replies, with `failure` if the store has stopped. Replies that they add wait for the next call. */
+  /**
+   * Runs the pending replies, with `failure` if the store has stopped. Replies that they add wait for the next call.
+   */
   reply(failure?: RegionError): void {
     const replies = this.#replies;
     if (replies.length === 0) return;

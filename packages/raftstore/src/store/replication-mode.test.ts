@@ -75,7 +75,7 @@ test('replication mode: a write waits for the second data center, except in the 
   stores.cut.add(3);
   assert.equal(await centres.writes(), false);
   centres.order(DRAutoSyncState.ASYNC_WAIT, [1, 2]);
-  assert.equal(await centres.writes(), false, 'others may still count on it');
+  assert.equal(await centres.writes(), false, 'other stores may still rely on it');
   centres.order(DRAutoSyncState.ASYNC, [1, 2]);
   assert.ok(await centres.writes());
   stores.cut.delete(3);
@@ -88,7 +88,7 @@ test('replication mode: a write waits for the second data center, except in the 
     );
     return leader.raft.committed - leader.raft.matchOf(other.id);
   };
-  assert.ok((await lag()) >= 4, 'nobody talks to stores that are not available');
+  assert.ok((await lag()) >= 4, 'unavailable stores receive no messages');
   assert.equal(await centres.state(), RegionReplicationState.SIMPLE_MAJORITY);
 
   stores.cut.add(3);
@@ -101,7 +101,7 @@ test('replication mode: a write waits for the second data center, except in the 
   assert.equal(await lag(), 0);
   assert.equal(await centres.state(), RegionReplicationState.INTEGRITY_OVER_LABEL);
   stores.cut.add(3);
-  assert.equal(await centres.writes(), false, 'PD was told that both have it, so both must');
+  assert.equal(await centres.writes(), false, 'PD was informed that both have it, so both must');
   for (const { store } of stores.nodes.values()) store.replicating.switchTo(undefined);
   assert.ok(await centres.writes());
   await stores.close();

@@ -74,7 +74,7 @@ test('flow control: writers are throttled, then get ServerIsBusy; the engine rej
   };
 
   await run(100);
-  assert.deepEqual([counts.busy, counts.done], [0, 100], 'as long as few memtables wait nobody notices');
+  assert.deepEqual([counts.busy, counts.done], [0, 100], 'writes are not throttled while few memtables await a flush');
   await run(60_000);
   assert.ok(kv.controller.delayed > 20, `${kv.controller.delayed} writes waited`);
   assert.ok(counts.busy > 10_000, `${counts.busy} were refused`);
@@ -96,7 +96,7 @@ test('flow control: writers are throttled, then get ServerIsBusy; the engine rej
   assert.equal(counts.done + counts.busy, counts.sent);
   const before = counts.done;
   await run(100);
-  assert.equal(counts.done - before, 100, 'nobody waits any more');
+  assert.equal(counts.done - before, 100, 'no write is still waiting');
   kv.close();
   await engine.close();
 });

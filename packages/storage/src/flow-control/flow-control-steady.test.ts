@@ -23,7 +23,10 @@ const CONFIG: FlowControlConfig = {
 
 const sum = (sizes: readonly number[]): number => sizes.reduce((total, size) => total + size, 0);
 
-/** Flushes go first and take all full memtables at once, as in the engine. A compaction rewrites all of level 0 and what is below it. */
+/**
+ * Flushes go first and take all full memtables at once, as in the engine. A compaction rewrites all of level 0 and what
+ * is below it.
+ */
 class SlowEngine {
   readonly #memtableBytes: number;
   #newest = 0;

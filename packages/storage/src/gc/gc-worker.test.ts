@@ -91,7 +91,7 @@ test('gc: follows the safe point of PD, which may be unreachable', async () => {
   for (let i = 0; i < 2; i++) {
     r.clock.advance(10_000);
     await settle();
-    assert.equal(rows(r, CF.write), 2, 'a client that has not asked yet may read the past');
+    assert.equal(rows(r, CF.write), 2, 'a client that has not refreshed the safe point may read old versions');
   }
   r.clock.advance(10_000);
   await settle();

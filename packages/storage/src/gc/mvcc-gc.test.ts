@@ -135,7 +135,11 @@ test('mvcc filter: removed values count as garbage in their blob files, which ar
   }
   await gc.compactAll();
   const full = gc.engine.stats().blobs;
-  assert.deepEqual([await gc.values(), full.files > 0], [160, true], 'nothing goes before the safe point moves');
+  assert.deepEqual(
+    [await gc.values(), full.files > 0],
+    [160, true],
+    'nothing is collected before the safe point advances',
+  );
   assert.ok(full.liveBytes > 160 * 300);
 
   gc.safePoint = 35n;

@@ -189,7 +189,7 @@ test('ttl filter: expired keys are dropped and can trigger a compaction, and the
   await gc.engine.compactRange(CF.default);
   put('old', 1500);
   for (let i = 0; i < 200; i++) put(`k${i}`, 1100 + i);
-  put('for ever', 0);
+  put('forever', 0);
   await gc.engine.flush();
   const keys = async (): Promise<string[]> => {
     using snapshot = gc.engine.snapshot();
@@ -206,6 +206,6 @@ test('ttl filter: expired keys are dropped and can trigger a compaction, and the
   gc.nowSeconds = 1600;
   await gc.engine.collectGarbage();
   await gc.engine.settle();
-  assert.deepEqual(await keys(), ['for ever']);
+  assert.deepEqual(await keys(), ['forever']);
   await gc.engine.close();
 });

@@ -86,7 +86,7 @@ class Mode {
       this.deferred.shift()?.();
       await undefined;
     }
-    return answer.value ?? assert.fail('not answered');
+    return answer.value ?? assert.fail('no response');
   }
 
   put(key: string, value: string, more: Partial<kvrpcpb.RawPutRequest> = {}): Promise<kvrpcpb.RawPutResponse> {
@@ -279,12 +279,12 @@ test('raw V2: time to live counts down, deleted keys have none', async () => {
     return notFound ? undefined : ttl;
   };
   await mode.put('k', 'v', { ttl: 10 });
-  await mode.put('for ever', 'v');
+  await mode.put('forever', 'v');
   mode.clock.advance(4000);
-  assert.deepEqual([await ttl('k'), await ttl('for ever'), await ttl('none')], [6, 0, undefined]);
-  await mode.delete('for ever');
+  assert.deepEqual([await ttl('k'), await ttl('forever'), await ttl('none')], [6, 0, undefined]);
+  await mode.delete('forever');
   mode.clock.advance(6000);
-  assert.deepEqual([await ttl('k'), await ttl('for ever')], [undefined, undefined]);
+  assert.deepEqual([await ttl('k'), await ttl('forever')], [undefined, undefined]);
 });
 
 test('raw V2: keyspaces and regions are isolated', async () => {

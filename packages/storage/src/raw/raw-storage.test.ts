@@ -81,7 +81,7 @@ test('raw put and get: values by column family, empty ones too', () => {
   assert.equal(read(r, 'empty'), '');
 });
 
-test('raw batches: put, get only what is there, delete, delete what is not there', () => {
+test('raw batches: put, get only existing keys, and delete existing and missing keys', () => {
   const r = rig();
   const written = new Answer(kvrpcpb.RawBatchPutResponse);
   r.storage.batchPut(
@@ -441,7 +441,7 @@ test('deadline: a request that waited too long is not run', () => {
   assert.equal(waiting.now.regionError?.message, 'Deadline is exceeded');
 });
 
-test('leadership: reads wait for confirmation, and are rejected if it is lost meanwhile', () => {
+test('leadership: reads wait for confirmation, and are rejected if leadership is lost first', () => {
   const r = rig();
   put(r, 'k', 'v');
   r.region.heldReads = [];

@@ -54,7 +54,7 @@ test('resource control: a group above its rate does not delay groups that are wi
   for (let turn = 0; turn < 100; turn++) {
     rig.send('steady', 1);
     assert.equal(rig.turn()[0], 'steady');
-    assert.ok(count(rig.ran, 'greedy') >= 7, 'the rest of the turn is for the others');
+    assert.ok(count(rig.ran, 'greedy') >= 7, 'the rest of the iteration is for other groups');
   }
 });
 
@@ -90,7 +90,7 @@ test('resource control: a higher group or request priority runs first, without s
   assert.ok(count(ran, 'high') > 14 * count(ran, 'low'));
   assert.ok(count(ran, 'low') > 10);
   rig.send('low', 5, 0.1, { overridePriority: 16 });
-  assert.ok(count(rig.turn(), 'low') >= 4, 'as high as the others, and less used');
+  assert.ok(count(rig.turn(), 'low') >= 4, 'the same priority as the other groups, and less usage');
 });
 
 test('resource control: background work gets the idle time, at least a tenth, and no more than its group allows', () => {

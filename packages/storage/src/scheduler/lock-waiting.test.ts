@@ -47,7 +47,11 @@ test('waiting: lasts no longer than requested, and never longer than the limit',
   assert.equal(stateOf(short), '-');
   r.clock.advance(12);
   assert.equal(stateOf(short), 'locked by 10');
-  assert.equal(short.now.errors[0]?.locked?.durationToLastUpdateMs, 0, 'nobody was seen to take the lock meanwhile');
+  assert.equal(
+    short.now.errors[0]?.locked?.durationToLastUpdateMs,
+    0,
+    'no other transaction was seen to acquire the lock',
+  );
   r.clock.advance(838);
   assert.equal(stateOf(long), '-');
   r.clock.advance(22);
@@ -85,7 +89,7 @@ test('waiting: the oldest waiter is woken with a conflict, and the key is reserv
   rollBack(r, 10n, ['a']);
   assert.deepEqual([old, middle, young].map(stateOf), ['conflict 10@0', '-', '-']);
   const newcomer = r.lock(20n, 20n, ['a'], waits);
-  assert.equal(stateOf(newcomer), '-', 'who has waited is served before it');
+  assert.equal(stateOf(newcomer), '-', 'an earlier waiter is served first');
   assert.equal(stateOf(r.lock(11n, 21n, ['a'], waits)), 'ok');
   r.clock.advance(500);
   assert.deepEqual([middle, young, newcomer].map(stateOf), ['-', '-', '-'], 'the key is taken: they wait on');
@@ -105,11 +109,11 @@ test('waiting: if the woken transaction does not retry, the next is woken, and a
   const [first, second] = [11n, 12n].map((ts) => r.lock(ts, ts, ['a'], waits)) as [LockAnswer, LockAnswer];
   rollBack(r, 10n, ['a']);
   const newcomer = r.lock(13n, 13n, ['a', 'b'], waits);
-  assert.equal(r.storage.detector.size, 0, 'nobody is waited for who holds nothing');
+  assert.equal(r.storage.detector.size, 0, 'there is no wait-for edge to a transaction without locks');
   r.clock.advance(20);
   assert.deepEqual([first, second, newcomer].map(stateOf), ['conflict 10@0', 'conflict 10@0', '-']);
   r.clock.advance(20);
-  assert.equal(stateOf(newcomer), 'ok', 'it was told of no conflict, as there was none');
+  assert.equal(stateOf(newcomer), 'ok', 'no conflict is reported, because there was none');
   rollBack(r, 13n, ['a', 'b']);
   r.clock.advance(20);
   assert.equal(r.storage.waits.queues, 0);
@@ -148,7 +152,8 @@ test('waiting: a hundred writers of one key are served fairly in either wake-up 
     const ask = (startTs: bigint): LockAnswer => r.lock(startTs, ++ts, ['a'], more);
     const writers = Array.from({ length: 100 }, () => ({ startTs: ++ts, answer: ask(ts), commits: 0 }));
     for (let round = 0; round < 350; round++) {
-      const holder = writers.find(({ answer }) => stateOf(answer) === 'ok') ?? assert.fail('nobody has the lock');
+      const holder =
+        writers.find(({ answer }) => stateOf(answer) === 'ok') ?? assert.fail('no transaction holds the lock');
       r.prewrite(holder.startTs, 'a', { a: '1' }, { forUpdateTs: ts, pessimisticActions: [1] });
       r.commit(holder.startTs, ++ts, ['a']);
       holder.commits++;
@@ -285,7 +290,7 @@ test('locks in memory: are not written, are visible to all commands, and are rep
   assert.equal(r.prewrite(11n, 'a', { a: '1' }).now.errors[0]?.locked?.lockVersion, 10n);
   assert.equal(r.get('a', 50n).now.notFound, true, 'they stop no read');
   const prewrite = r.prewrite(10n, 'a', { a: '1', b: '2' }, { forUpdateTs: 10n, pessimisticActions: [1, 1] });
-  assert.equal(r.storage.observer.beforeTransfer(2), undefined, 'what is being replaced is not written back');
+  assert.equal(r.storage.observer.beforeTransfer(2), undefined, 'a lock that is being replaced is not written back');
   r.region.heldWrites.shift()?.();
   assert.deepEqual(prewrite.now.errors, []);
   r.region.heldWrites = undefined;
@@ -316,7 +321,11 @@ test('locks in memory: are not replaced by a proposal for an older region epoch'
   r.storage.observer.mergeOver(2);
   const regionEpoch = Object.assign(new metapb.RegionEpoch(), { version: 1 });
   r.storage.observer.regionChanged(Object.assign(new metapb.Region(), r.region.region, { regionEpoch }));
-  assert.equal(r.storage.observer.beforeMerge(2)?.count, 1, 'the prewrite is refused, and the lock goes along');
+  assert.equal(
+    r.storage.observer.beforeMerge(2)?.count,
+    1,
+    'the prewrite is rejected, and the lock moves with the merge',
+  );
   r.region.heldWrites.shift()?.();
 });
 
@@ -365,7 +374,7 @@ test('locks in memory: go through Raft when memory is full, during a leader tran
   assert.equal(r.region.heldWrites.length, 0);
   const full = r.lock(11n, 11n, ['b']);
   assert.equal(r.region.heldWrites.length, 1);
-  assert.equal(stateOf(full), 'ok', 'pipelined: answered before it is applied');
+  assert.equal(stateOf(full), 'ok', 'a pipelined lock is acknowledged before it is applied');
   pessimistic.pipelined = false;
   const written = r.lock(12n, 12n, ['c']);
   assert.equal(stateOf(written), '-');
@@ -377,7 +386,7 @@ test('locks in memory: go through Raft when memory is full, during a leader tran
   r.region.engine.write(batch);
   const leaving = r.lock(13n, 13n, ['d']);
   assert.equal(r.region.heldWrites.length, 1, 'leadership is about to move');
-  assert.equal(stateOf(leaving), '-', 'the proposal may be dropped: it is not answered before');
+  assert.equal(stateOf(leaving), '-', 'the proposal may be dropped, so it is not acknowledged early');
   r.region.heldWrites.shift()?.();
   assert.equal(stateOf(leaving), 'ok');
   r.clock.advance(10_000);
@@ -386,7 +395,7 @@ test('locks in memory: go through Raft when memory is full, during a leader tran
   pessimistic.inMemory = false;
   r.region.changingRange = true;
   const behind = r.lock(15n, 15n, ['f']);
-  assert.equal(stateOf(behind), '-', 'behind a split the proposal is refused: it is not answered before');
+  assert.equal(stateOf(behind), '-', 'a proposal after a split is rejected, so it is not acknowledged early');
   r.region.refusal = epochNotMatch(undefined, r.region.region, []);
   r.region.heldWrites.shift()?.();
   assert.ok(behind.now.regionError?.epochNotMatch);
@@ -399,7 +408,7 @@ test('locks in memory: go through Raft when memory is full, during a leader tran
   assert.deepEqual(
     r.scanLock(100n).now.locks.map(({ key }) => fromUtf8(key)),
     ['a', 'b', 'c', 'd'],
-    'of a new term only what was written is left',
+    'only persisted locks survive into a new term',
   );
 });
 

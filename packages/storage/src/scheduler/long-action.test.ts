@@ -17,7 +17,7 @@ test('a command of thousands of keys: other requests run between its steps, and 
   const rival = r.prewrite(12n, keys[7] as string, { [keys[7] as string]: '2' });
   let turns = 0;
   for (let task = r.deferred.shift(); prewrite.value === undefined; task = r.deferred.shift()) {
-    assert.ok(task !== undefined, 'it goes on by itself');
+    assert.ok(task !== undefined, 'the action continues automatically');
     task();
     turns++;
     if (prewrite.value === undefined) assert.equal(rival.value, undefined);

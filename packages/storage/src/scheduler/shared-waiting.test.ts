@@ -49,7 +49,7 @@ function stateOf(answer: LockAnswer): string {
   return deadlock === undefined ? error.abort : `deadlock with ${deadlock.lockTs}`;
 }
 
-test('waiting for a shared lock: until its last holder is gone', async () => {
+test('waiting for a shared lock: lasts until the last holder releases it', async () => {
   const r = await rig();
   for (const ts of [10n, 11n, 12n]) share(r, ts, ['a']);
   close(r, 'a');
@@ -78,7 +78,11 @@ test('waiting to share: adjacent shared waiters are woken together', async () =>
   rollBack(r, 10n, ['a']);
   assert.deepEqual([...shared, alone, last].map(stateOf), ['conflict 10', 'conflict 10', '-', '-']);
   r.clock.advance(20);
-  assert.deepEqual([alone, last].map(stateOf), ['conflict 10', '-'], 'nobody came: the next one is woken');
+  assert.deepEqual(
+    [alone, last].map(stateOf),
+    ['conflict 10', '-'],
+    'the woken waiter did not return, so the next one is woken',
+  );
   r.clock.advance(20);
   assert.equal(stateOf(last), 'conflict 10');
 });
@@ -142,7 +146,7 @@ test('deadlock: is detected when a shared lock changes holders during a wait', a
     ['30>10', '30>11', '40>10', '40>11'],
   );
   rollBack(r, 10n, ['a']);
-  assert.equal(r.storage.detector.size, 2, 'who left is waited for no more');
+  assert.equal(r.storage.detector.size, 2, 'a holder that left is removed from the wait-for graph');
   rollBack(r, 11n, ['a']);
   assert.deepEqual([heir, waiter].map(stateOf), ['ok', '-']);
   r.lock(40n, 40n, ['b']);
@@ -187,7 +191,7 @@ test('shared locks: survive a split or merge, and do not delay stale reads', asy
   assert.equal(observer.beforeMerge(2), undefined, 'nor before a merge');
   r.region.heldWrites = [];
   const during = share(r, 11n, ['a']);
-  assert.equal(stateOf(during), '-', 'the proposal may be refused: it is not answered before');
+  assert.equal(stateOf(during), '-', 'the proposal may be rejected, so it is not acknowledged early');
   r.region.heldWrites.shift()?.();
   assert.equal(stateOf(during), 'ok');
   r.region.heldWrites = undefined;

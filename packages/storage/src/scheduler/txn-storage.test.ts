@@ -134,7 +134,7 @@ test('a write is rejected if the term has changed since its snapshot', async () 
   assert.ok(write.now.regionError?.staleCommand);
 });
 
-test('leadership: reads and writes wait for confirmation, and are rejected if it is lost meanwhile', async () => {
+test('leadership: reads and writes wait for confirmation, and are rejected if leadership is lost first', async () => {
   const r = await rig();
   r.region.heldReads = [];
   const [get, write, scan] = [r.get('a', 5n), r.prewrite(10n, 'a', { a: '1' }), r.scanLock(5n)];
@@ -167,7 +167,7 @@ test('stale reads: above the safe timestamp, a follower rejects them and the lea
   assert.ok(scan().now.regionError?.dataIsNotReady);
   r.storage.safeTs = () => 100n;
   assert.equal(scan().now.pairs.length, 1);
-  assert.equal(r.storage.concurrency.maxTs, 99n, 'nobody is told of what is settled');
+  assert.equal(r.storage.concurrency.maxTs, 99n, 'the resolved timestamp is not published');
 });
 
 test('resolved ts: is below in-flight prewrites and locks that write data, and all later commits are above it', async () => {
@@ -180,7 +180,7 @@ test('resolved ts: is below in-flight prewrites and locks that write data, and a
   };
   assert.deepEqual([r.storage.settle(region, 100n), await resolved(100n)], [100n, 100n]);
   const later = r.prewrite(20n, 'a', { a: '1' }, { tryOnePc: true, minCommitTs: 21n });
-  assert.equal(later.now.onePcCommitTs, 101n, 'above what was settled');
+  assert.equal(later.now.onePcCommitTs, 101n, 'above the resolved timestamp');
   r.region.heldWrites = [];
   r.prewrite(110n, 'b', { b: '1' }, { useAsyncCommit: true, secondaries: [], minCommitTs: 111n });
   assert.equal(r.storage.settle(region, 200n), 110n, 'a prewrite that only memory knows');
@@ -189,7 +189,7 @@ test('resolved ts: is below in-flight prewrites and locks that write data, and a
   assert.equal(r.storage.settle(region, 200n), 200n);
   assert.equal(await resolved(200n), 110n, 'its lock');
   r.prewrite(90n, 'c', {}, { mutations: [{ op: kvrpcpb.Op.Lock, key: utf8('c') }] });
-  assert.equal(await resolved(200n), 110n, 'who changes nothing stops nobody');
+  assert.equal(await resolved(200n), 110n, 'a transaction that changes nothing does not block the resolved timestamp');
   assert.equal(await resolved(50n), 50n);
 });
 
@@ -235,7 +235,7 @@ test('keys outside the region: nothing is read or written', async () => {
   assert.ok(outside.now.regionError?.keyNotInRegion);
 });
 
-test('resolve lock: of a whole region in steps, of several transactions, of keys', async () => {
+test('resolve lock: handles a whole region in steps, several transactions, and given keys', async () => {
   const r = await rig();
   const many = Object.fromEntries(Array.from({ length: 700 }, (_, i) => [`k${String(i).padStart(3, '0')}`, 'v']));
   r.prewrite(10n, 'k000', many);
@@ -430,7 +430,7 @@ test('rejections: API version and key size, with TiKV’s messages', async () =>
   );
 });
 
-test('delete range: all versions and locks of the range are gone', async () => {
+test('delete range: removes all versions and locks in the range', async () => {
   const r = await rig();
   r.write(10n, 20n, { a: '1', b: '2', c: 'x'.repeat(300) });
   r.prewrite(30n, 'b', { b: '3' });
@@ -466,7 +466,7 @@ test('mvcc: by key and by start timestamp', async () => {
   const byTs = r.send(Q2, R2, (s, q, a) => s.mvccGetByStartTs(q, a), { startTs: 30n }).now;
   assert.equal(fromUtf8(byTs.key), 'a');
   const none = r.send(Q2, R2, (s, q, a) => s.mvccGetByStartTs(q, a), { startTs: 31n }).now;
-  assert.deepEqual([none.key.length, none.info?.writes], [0, []], 'TiKV gives an empty one');
+  assert.deepEqual([none.key.length, none.info?.writes], [0, []], 'TiKV returns an empty one');
 });
 
 test('flow control: does not delay heartbeats or commands that finish transactions', async () => {
@@ -543,7 +543,7 @@ test('scan: an end key beyond the region is rejected, because a partial result w
   ] as const) {
     const { error, pairs } = scan(start, end, reverse);
     assert.match(error?.abort ?? '', /InvalidReqRange.*Request range exceeds bound, request range:\[/);
-    assert.equal(pairs.length, 1, 'the error is told twice, as TiKV does');
+    assert.equal(pairs.length, 1, 'the error is reported twice, as in TiKV');
   }
   for (const [start, end, reverse] of [
     ['b', 'm', false],
@@ -573,7 +573,7 @@ test('a pessimistic prewrite of a key without a lock is a late retry only when i
   r.write(start + 1n, start + 3n, { a: '1' });
   const prewrite = (ts: bigint) => r.prewrite(ts, 'a', { a: '2' }, { forUpdateTs: ts }).now.errors;
   assert.deepEqual(prewrite(start + 1n), []);
-  assert.deepEqual(r.scanLock(TS_MAX).now.locks, [], 'the committed one locks nothing anew');
+  assert.deepEqual(r.scanLock(TS_MAX).now.locks, [], 'the committed transaction acquires no new lock');
   assert.deepEqual(prewrite(start + 2n), []);
   assert.equal(r.scanLock(TS_MAX).now.locks.length, 1);
 });

@@ -65,7 +65,7 @@ test('commit: a pessimistic lock is dropped, not committed', () => {
   assert.deepEqual([store.locks(), store.writes('a')], [{}, []]);
 });
 
-test('commit: a protected rollback noted in the lock goes into the record', () => {
+test('commit: a protected rollback noted in the lock is carried into the write record', () => {
   const store = new TxnFixture();
   store.prewrite(5n, 'a', { a: '1' }, { useAsyncCommit: true });
   store.cleanup(20n, 'a');
@@ -314,7 +314,7 @@ test('flush: generations overwrite, older ones are ignored, values can be read b
   assert.equal(store.get('b', 20n), 'x'.repeat(300));
 });
 
-test('flush: what is read back has a limit', () => {
+test('flush: reading back buffered writes has a size limit', () => {
   const store = new TxnFixture();
   store.flush(5n, 1, 'a', { a: 'x'.repeat(1000) });
   const asked = decoded(kvrpcpb.BufferBatchGetRequest, {

@@ -59,7 +59,7 @@ test('max ts limit: a valid timestamp passes immediately, and all waiting reques
   await settle();
   r.write(10n, 20n, { k: 'v' });
   const before = oracle.asked;
-  assert.equal(r.read('k', 1000n * SECOND), 'v', 'the ordinary case waits for nobody');
+  assert.equal(r.read('k', 1000n * SECOND), 'v', 'the common case does not wait');
   oracle.now = 5000n * SECOND;
   const answers = [r.get('k', 4000n * SECOND), r.get('k', 4001n * SECOND)];
   assert.deepEqual(

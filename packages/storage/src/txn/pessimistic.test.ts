@@ -159,7 +159,7 @@ test('fair locking: locks despite a conflict, at the newer commit ts, and return
   const lock = store.lockOf('a');
   assert.deepEqual([lock?.forUpdateTs, lock?.lockedWithConflict], [22n, true]);
   const again = response(store.lock(10n, 20n, 'a', ['a'], force));
-  assert.equal(again.results?.[0]?.lockedWithConflictTs, 22n, 'a retry hears the same');
+  assert.equal(again.results?.[0]?.lockedWithConflictTs, 22n, 'a retry gets the same response');
 });
 
 test('fair locking: returns a normal result if there is no conflict', () => {

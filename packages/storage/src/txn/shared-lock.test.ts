@@ -53,7 +53,7 @@ test('shared locks: many transactions hold a key, and the first exclusive reques
   assert.equal(store.sharedLockOf('a')?.shrinkOnly, false);
 
   const first = lockAlone(store, 40n, 'a');
-  assert.equal('waits' in first, false, 'the client hears of it before it waits');
+  assert.equal('waits' in first, false, 'the client is notified before it waits');
   assert.deepEqual([first.locked?.lockType, fromUtf8(first.locked?.key ?? utf8(''))], [Op.SharedLock, 'a']);
   assert.deepEqual(
     first.locked?.sharedLockInfos?.map((one) => [one.lockVersion, one.lockType, fromUtf8(one.key ?? utf8(''))]),
@@ -71,7 +71,7 @@ test('shared locks: many transactions hold a key, and the first exclusive reques
   for (const ts of [10n, 20n, 30n]) store.pessimisticRollback(ts, 99n, ['a']);
   assert.deepEqual(store.lockOf('a'), undefined);
   assert.deepEqual(lockAlone(store, 40n, 'a'), {});
-  assert.deepEqual(share(store, 50n, ['a']), ['wait'], 'one that has it alone keeps out those who would share');
+  assert.deepEqual(share(store, 50n, ['a']), ['wait'], 'an exclusive holder blocks shared lock requests');
   assert.deepEqual(share(store, 40n, ['a']), ['wait'], 'even itself: a lock is not made smaller');
 });
 
@@ -84,7 +84,7 @@ test('shared locks: use TiKV’s encoding in the lock CF', () => {
   assert.equal(Buffer.from(value ?? []).toString('hex'), `486801${(record.length).toString(16)}${record}`);
 });
 
-test('shared locks: return values and existence, as often as asked', () => {
+test('shared locks: return values and existence on every request', () => {
   const store = new TxnFixture();
   store.put(1n, 2n, { a: 'A' });
   for (const forUpdateTs of [10n, 10n, 12n]) {
@@ -120,7 +120,7 @@ test('shared locks: block no read at any isolation level', () => {
   }
 });
 
-test('shared locks: prewrite turns the own lock into a prewritten one, commit writes a record for each', () => {
+test('shared locks: prewrite converts the holder’s own lock, and commit writes a record for each holder', () => {
   const store = new TxnFixture();
   store.put(1n, 2n, { a: 'A' });
   for (const ts of [10n, 11n, 12n]) share(store, ts, ['a']);
@@ -137,7 +137,7 @@ test('shared locks: prewrite turns the own lock into a prewritten one, commit wr
   assert.equal(store.get('a', 30n), 'A');
 });
 
-test('shared locks: what prewrite rejects', () => {
+test('shared locks: prewrite rejects invalid requests', () => {
   const store = new TxnFixture();
   share(store, 10n, ['a', 'b']);
   const put = (startTs: bigint, more: kvrpcpb.PrewriteRequestInit = {}) =>
@@ -214,7 +214,11 @@ test('shared locks: a shared key is never a primary, and does not affect the sta
   share(store, 10n, ['a']);
   assert.equal(store.status(10n, 'a', 0n, 20n).error?.primaryMismatch?.lockInfo?.lockType, Op.SharedLock);
   assert.equal(store.heartBeat(10n, 'a', 9999).error?.primaryMismatch?.lockInfo?.sharedLockInfos?.length, 1);
-  assert.equal(store.status(5n, 'a', 0n, 20n).commitVersion, 6n, 'its commit is found under the locks of others');
+  assert.equal(
+    store.status(5n, 'a', 0n, 20n).commitVersion,
+    6n,
+    'its commit is found under the locks of other holders',
+  );
   assert.equal(store.status(7n, 'a', 0n, 20n).action, kvrpcpb.Action.LockNotExistRollback);
   assert.deepEqual(errorNames([store.heartBeat(11n, 'a', 9999).error ?? {}]), ['txnNotFound']);
   assert.deepEqual(store.checkSecondaries(5n, ['a']).commitTs, 6n);
@@ -292,7 +296,7 @@ test('shared locks: agree with a model over random requests of many transactions
       }
       const isFree = key.shared.size === 0 && key.alone === undefined;
       const woken = store.last.released.some(({ isShared }) => !isShared);
-      if (what === 3) assert.equal(woken, before && isFree, 'who waits is woken when the key is free, not before');
+      if (what === 3) assert.equal(woken, before && isFree, 'a waiter is woken when the key is free, and not before');
       for (const [one, { alone, shared, shrinkOnly }] of keys) {
         const held = store.locks();
         const found = Object.entries(held).filter(([text]) => text === one || text.startsWith(`${one}@`));

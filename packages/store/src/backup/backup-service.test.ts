@@ -100,7 +100,7 @@ test('backup: an encrypted and compressed snapshot restores unchanged, with the 
     assert.equal(toHex(file.sha256), toHex(createHash('sha256').update(bytes).digest()));
     assert.equal(file.size, bytes.length);
     const plain = createDecipheriv('aes-256-ctr', cipherInfo.cipherKey, file.cipherIv).update(bytes);
-    assert.equal(toHex(plain.subarray(-8)).toLowerCase(), 'f7cff485b741e288', 'a table of RocksDB');
+    assert.equal(toHex(plain.subarray(-8)).toLowerCase(), 'f7cff485b741e288', 'a RocksDB SST file');
     assert.deepEqual([file.startVersion, file.endVersion, file.startKey.length, file.endKey.length], [0n, 25n, 0, 0]);
   }
   const other = await BulkClient.open({ 'storage.data-dir': '/other' }, { disk });

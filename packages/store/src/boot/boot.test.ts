@@ -200,7 +200,7 @@ async function filesBelow(disk: Disk, directory: string): Promise<string[]> {
   return found;
 }
 
-test('boot: a store whose engine is gone or foreign does not start', lsmOnly(), () =>
+test('boot: a store does not start if its engine is missing or belongs to another store', lsmOnly(), () =>
   withCluster(async (cluster) => {
     await cluster.startPd();
     const { disk } = cluster.env;
@@ -287,7 +287,7 @@ test('boot: after a crash between preparing and bootstrapping the prepared regio
     assert.equal((await readIdent(cluster.env.disk, '/store'))?.bootstrapped, true);
   }));
 
-test('boot: a prepared region is dropped when another store bootstrapped meanwhile', () =>
+test('boot: a prepared region is dropped when another store bootstrapped first', () =>
   withCluster(async (cluster) => {
     await cluster.startPd();
     await cluster.startStore();

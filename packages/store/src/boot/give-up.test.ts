@@ -13,7 +13,7 @@ for (const [fate, lose] of [
   test(`boot: a startup can be cancelled immediately at any step when PD ${fate}`, async () => {
     let outcome: unknown;
     for (let answers = 0; outcome === undefined || outcome instanceof Error; answers++) {
-      assert.ok(answers < REQUESTS_MAX, 'PD is asked without end');
+      assert.ok(answers < REQUESTS_MAX, 'requests to PD are retried endlessly');
       outcome = await startWith(answers, lose);
     }
   });

@@ -1,6 +1,7 @@
 /**
  * Registers a store with PD once its data is open. A store that has started without PD does this in the background, and
- * then repeats the checks that it had to skip. If one fails, the store stops with the error that its start would have had.
+ * then repeats the checks that it had to skip. If one fails, the store stops with the error that its start would have
+ * had.
  */
 import type * as metapb from '@tessera/proto/metapb';
 import { isOnlyVoter, type RaftStore } from '@tessera/raftstore';

@@ -1,7 +1,7 @@
 /**
- * Replaces the data of a store that cannot be opened (`tessera store --replace`). The engine's files are moved aside, and
- * the store starts empty under its old id and address. Its replicas count as having lost their entries, so they do not
- * vote until their leaders have sent snapshots.
+ * Replaces the data of a store that cannot be opened (`tessera store --replace`). The engine's files are moved aside,
+ * and the store starts empty under its old id and address. Its replicas count as having lost their entries, so they do
+ * not vote until their leaders have sent snapshots.
  *
  * The file `REPLACING` exists from the decision until the raft log has recorded the loss, so a start after a crash
  * continues the replacement.

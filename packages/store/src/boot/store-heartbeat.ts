@@ -74,8 +74,8 @@ const RECOVERY_MS = 60_000;
 const CPU_KEY = 'store-loop';
 
 /**
- * PD returns a store's last statistics unchanged, so these entries of `op_latencies` work with any PD. The position lets
- * the next start detect an older copy of the directory, and the console shows the replicas that are catching up.
+ * PD returns a store's last statistics unchanged, so these entries of `op_latencies` work with any PD. The position
+ * lets the next start detect an older copy of the directory, and the console shows the replicas that are catching up.
  */
 export const LOG_POSITION_KEY = 'raft-log-position';
 const AMNESIA_KEY = 'raft-log-recovering-peers';

@@ -54,7 +54,7 @@ test('buckets: a bucket whose data was deleted is merged into its neighbor', () 
   assert.equal(
     buckets.refine(() => NO_KEYS, SIZES),
     false,
-    'the first has nobody to its left',
+    'the first has no left neighbor',
   );
 });
 

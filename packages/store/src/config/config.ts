@@ -1,6 +1,6 @@
 /**
- * Parses, validates and prints the configuration. Invalid input causes a {@link ConfigError} whose message starts with the
- * path of the key.
+ * Parses, validates and prints the configuration. Invalid input causes a {@link ConfigError} whose message starts with
+ * the path of the key.
  */
 import { nearestKey, TesseraError } from '@tessera/base';
 import { ConfigTable, readToml, TomlFault, type TomlTable } from '@tessera/base/config';

@@ -1,6 +1,6 @@
 /**
- * The configuration that is in effect. An online change (POST /config) is atomic: all keys are validated before any of them
- * is applied, and the components that use them are then notified.
+ * The configuration that is in effect. An online change (POST /config) is atomic: all keys are validated before any of
+ * them is applied, and the components that use them are then notified.
  */
 import type { Disk } from '@tessera/env';
 import { CONFIG, ConfigError, checkStoreConfig, normalizeKey, unknownKey } from './config.ts';
@@ -55,7 +55,10 @@ export class OnlineConfig {
     return values;
   }
 
-  /** Writes the result of {@link update} to the configuration file. Without a file, a change lasts until the store exits. */
+  /**
+   * Writes the result of {@link update} to the configuration file. Without a file, a change lasts until the store
+   * exits.
+   */
   async persist(disk: Disk, path: string | undefined, values: ReadonlyMap<ConfigKey, unknown>): Promise<void> {
     if (path !== undefined) await updateConfigFile(disk, path, values, this.#memoryBytes);
   }

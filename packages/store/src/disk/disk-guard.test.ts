@@ -129,7 +129,7 @@ test('full disk: a burst of writes between two disk checks also stops at the res
       if (error !== undefined) assert.deepEqual([++refused, error.diskFull?.storeId], [refused, [store.id]]);
       answered++;
     };
-    // No time passes meanwhile.
+    // The clock does not advance during this loop.
     for (let i = 0; i < 64; i++) {
       void ask(i);
       while (answered <= i) await undefined;

@@ -189,7 +189,7 @@ test('feed: rejected subscriptions receive the same errors as from TiKV', async 
   await old.send(region(), { header: { clusterId: 1n, ticdcVersion: '4.0.7' }, checkpointTs: now });
   await cluster.advance(2000);
   assert.deepEqual(old.errors, [], 'an old client does not name its cluster');
-  assert.ok((old.resolved.get(region().id) ?? 0n) > 0n, 'and hears of each region in an event of its own');
+  assert.ok((old.resolved.get(region().id) ?? 0n) > 0n, 'and receives a separate event for each region');
   old.stream.cancel();
 });
 

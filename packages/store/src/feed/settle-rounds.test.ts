@@ -28,7 +28,7 @@ test('feed: rounds run every interval, and sooner after changes unless there are
   assert.equal(await roundsIn(5000), 5);
   settling.told();
   settling.told();
-  assert.equal(await roundsIn(250), 1, 'once behind the changes');
+  assert.equal(await roundsIn(250), 1, 'one round after the changes');
   regions = 10_000;
   settling.told();
   assert.equal(await roundsIn(250), 0, 'a round of 10,000 regions comes every 500 ms at most');

@@ -89,7 +89,7 @@ test('import: several SST files of a backup are merged, optionally keeping only 
       [await bulk.get('a', 100n), await bulk.get('b', 100n), await bulk.get('c', 100n)],
       ['new', `${LONG}30`, 'c'],
     );
-    assert.equal(await bulk.get('a', 15n), undefined, 'its history stays away');
+    assert.equal(await bulk.get('a', 15n), undefined, 'its history is not restored');
   } finally {
     await bulk.cluster.close();
   }

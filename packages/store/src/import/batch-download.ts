@@ -1,7 +1,7 @@
 /**
- * ImportSST/BatchDownload merges several SST files of a backup into one that a region can ingest. BatchDownloadLatestMVCC
- * keeps only the newest version of each key, so that the history in a compacted log backup is not loaded. These
- * correspond to `download_files_ext_*` in TiKV's importer.
+ * ImportSST/BatchDownload merges several SST files of a backup into one that a region can ingest.
+ * BatchDownloadLatestMVCC keeps only the newest version of each key, so that the history in a compacted log backup is
+ * not loaded. These correspond to `download_files_ext_*` in TiKV's importer.
  */
 import { compareBytes, EMPTY_BYTES } from '@tessera/base';
 import type { ExternalTable } from '@tessera/engine';

@@ -1,6 +1,7 @@
 /**
- * Keeps retried downloads from filling the disk. A client that retries, such as BR, repeats the same request under a new
- * UUID and never ingests the earlier result. So the store keeps only the result of the latest attempt of each request.
+ * Keeps retried downloads from filling the disk. A client that retries, such as BR, repeats the same request under a
+ * new UUID and never ingests the earlier result. So the store keeps only the result of the latest attempt of each
+ * request.
  */
 import { createHash } from 'node:crypto';
 import { compareBytes } from '@tessera/base';

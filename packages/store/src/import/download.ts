@@ -1,6 +1,6 @@
 /**
- * ImportSST/Download fetches an SST file of a backup from external storage and validates it. The file is rewritten if the
- * client requests another key prefix or timestamp, or if only part of it belongs to the region. This corresponds to
+ * ImportSST/Download fetches an SST file of a backup from external storage and validates it. The file is rewritten if
+ * the client requests another key prefix or timestamp, or if only part of it belongs to the region. This corresponds to
  * `do_download_ext` in TiKV's `components/sst_importer/src/sst_importer.rs`.
  */
 import { createDecipheriv } from 'node:crypto';

@@ -1,6 +1,7 @@
 /**
- * ImportSST/DuplicateDetect finds keys that an import wrote twice, or that existed before it. For such a key it returns all
- * versions above `minCommitTs` and the newest version below. This corresponds to TiKV's `src/import/duplicate_detect.rs`.
+ * ImportSST/DuplicateDetect finds keys that an import wrote twice, or that existed before it. For such a key it returns
+ * all versions above `minCommitTs` and the newest version below. This corresponds to TiKV's
+ * `src/import/duplicate_detect.rs`.
  */
 import { compareBytes, concatBytes, EMPTY_BYTES } from '@tessera/base';
 import {

@@ -1,5 +1,6 @@
 /**
- * The SST files that clients have sent for a later ingestion. They are stored in `{data-dir}/import` under TiKV's names:
+ * The SST files that clients have sent for a later ingestion. They are stored in `{data-dir}/import` under TiKV's
+ * names:
  *
  *   .temp/NAME   being written; removed at the next start
  *   NAME         validated and synced; kept until it has been ingested or is cleaned up

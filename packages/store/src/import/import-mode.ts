@@ -1,6 +1,7 @@
 /**
- * Store-wide settings that import clients control: import mode, in which pending compactions do not throttle writes; the
- * suspension of imports; and download speed limits. Each can expire, so that a crashed client does not leave it in effect.
+ * Store-wide settings that import clients control: import mode, in which pending compactions do not throttle writes;
+ * the suspension of imports; and download speed limits. Each can expire, so that a crashed client does not leave it in
+ * effect.
  */
 import type { Clock, Timer } from '@tessera/env';
 import type { SetDownloadSpeedLimitRequest } from '@tessera/proto/import_sstpb';

@@ -1,6 +1,6 @@
 /**
- * The import_sstpb.ImportSST service, which TiDB Lightning and BR use for bulk loads. The client sends SST files to every
- * replica of a region (Upload, Write, Download) and then requests the leader to ingest them.
+ * The import_sstpb.ImportSST service, which TiDB Lightning and BR use for bulk loads. The client sends SST files to
+ * every replica of a region (Upload, Write, Download) and then requests the leader to ingest them.
  */
 import { describeError, type Logger } from '@tessera/base';
 import { LsmEngine, runRead } from '@tessera/engine';
@@ -38,7 +38,9 @@ export interface ImportServiceOptions
   modeChanged(isImporting: boolean): void;
   /** Returns the reason why the region currently accepts no SST files, if there is one. */
   refusalOf(regionId: number): string | undefined;
-  /** Called after an ingestion, before the response. A returned message fails the request, so the client loads again. */
+  /**
+   * Called after an ingestion, before the response. A returned message fails the request, so the client loads again.
+   */
   ingested(regionId: number, tables: readonly sst.SSTMeta[]): Promise<string | undefined>;
   /** The calls that a stopping store does not wait for. */
   readonly streams: { add(call: ServerCall): void; delete(call: ServerCall): void };
@@ -215,7 +217,9 @@ export class ImportService {
     for (const { totalKvs, totalBytes } of metas) this.#options.background.imports.written(type, totalKvs, totalBytes);
   }
 
-  /** The client retries if this replica lags behind its epoch, and looks the region up again if the replica is ahead. */
+  /**
+   * The client retries if this replica lags behind its epoch, and looks the region up again if the replica is ahead.
+   */
   #checkRegion({ regionId, regionEpoch: asked }: sst.SSTMeta): void {
     const own = this.#options.regionOf(regionId)?.regionEpoch;
     const retry = { new: 'please retry write later', old: 'please rescan region later' };

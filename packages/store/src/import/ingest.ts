@@ -1,6 +1,6 @@
 /**
- * ImportSST/Ingest and MultiIngest. The leader verifies its copies of the SST files, proposes them as one raft entry, and
- * responds when it has applied the entry. A rejection is a region error, as for any other write.
+ * ImportSST/Ingest and MultiIngest. The leader verifies its copies of the SST files, proposes them as one raft entry,
+ * and responds when it has applied the entry. A rejection is a region error, as for any other write.
  *
  * A follower whose copy is missing or corrupt recovers from a snapshot of the leader. That works only if the leader can
  * apply the entry, so every condition of the apply step is checked here, before the proposal.

@@ -1,4 +1,7 @@
-/** Rewrites downloaded SST files for a region. It runs on a helper thread, because it decodes and compresses every entry. */
+/**
+ * Rewrites downloaded SST files for a region. It runs on a helper thread, because it decodes and compresses every
+ * entry.
+ */
 import { compareBytes, concatBytes, EMPTY_BYTES } from '@tessera/base';
 import { dataKey, decodeWriteRecord, TIMESTAMP_BYTES, versionedKey } from '@tessera/codec';
 import {
@@ -18,7 +21,10 @@ import { Rewrite } from './rewrite.ts';
 const READ_BYTES = 1024 * 1024;
 
 export interface Rewriting {
-  /** `one` rewrites one file and `all` merges several. `latest` keeps the newest versions, with long values in a second output. */
+  /**
+   * `one` rewrites one file and `all` merges several. `latest` keeps the newest versions, with long values in a second
+   * output.
+   */
   readonly way: 'one' | 'all' | 'latest';
   readonly tables: readonly ExternalTable[];
   readonly outputs: readonly ExternalTable[];

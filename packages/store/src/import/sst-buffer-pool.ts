@@ -1,6 +1,6 @@
 /**
- * Buffers that each hold one whole uploaded SST file. The file is validated in its buffer and written from there without
- * a copy. Buffers are reused, because every allocation of this size triggers a garbage collection.
+ * Buffers that each hold one whole uploaded SST file. The file is validated in its buffer and written from there
+ * without a copy. Buffers are reused, because every allocation of this size triggers a garbage collection.
  */
 import type { Disk } from '@tessera/env';
 

@@ -1,6 +1,7 @@
 /**
  * ImportSST/Upload receives a finished SST file in chunks and validates it before it responds. A file of the usual size
- * is buffered in memory, validated there, and written with direct I/O. Any other file is streamed to disk and read back.
+ * is buffered in memory, validated there, and written with direct I/O. Any other file is streamed to disk and read
+ * back.
  */
 import { crc32 } from '@tessera/base';
 import type { ColumnFamily, TableSummary } from '@tessera/engine';

@@ -128,8 +128,9 @@ export class Checkpoints {
   }
 
   /**
-   * Copies new range deletions from PD's journal to the log, and returns how far the checkpoint may advance. The journal
-   * is read after `flushedTs` was determined, so it lists every deletion that can have affected the log up to there.
+   * Copies new range deletions from PD's journal to the log, and returns how far the checkpoint may advance. The
+   * journal is read after `flushedTs` was determined, so it lists every deletion that can have affected the log up to
+   * there.
    */
   async #copyDeletions(task: LogTask, flushedTs: bigint): Promise<bigint> {
     const { pd, backup } = this.#options;

@@ -104,7 +104,7 @@ test('memory guard: above the mark the block cache shrinks gradually and GC runs
   assert.equal(world.cacheBytes, Math.floor(full / 8));
   assert.equal(world.guard.collections, 3);
   assert.ok(world.arenasDropped > 60);
-  assert.deepEqual(world.held, [false, false], 'what fills memory is not what would be refused');
+  assert.deepEqual(world.held, [false, false], 'rejecting requests would not relieve this memory pressure');
   world.garbage = HIGH / 2;
   world.later(5000);
   assert.ok(world.used < HIGH);

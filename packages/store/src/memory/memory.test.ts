@@ -55,7 +55,7 @@ test('memory: pressure evicts the entry cache and rejects writes; clients retry,
   assert.ok(cluster.log.lines.some((line) => /WARN memory usage is above the high-water mark/.test(line)));
   assert.ok(memory.collections >= 1);
   const read = await client.unary(Tikv.RawGet, { context: cluster.context(), key: utf8('a') });
-  assert.deepEqual(Buffer.from(read.value), Buffer.from('a'), 'reads go on');
+  assert.deepEqual(Buffer.from(read.value), Buffer.from('a'), 'reads continue');
   // The client keeps retrying, and memory becomes available after a while.
   let tries = 0;
   for (let error: typeof refused | undefined = refused; error !== undefined; tries++) {

@@ -75,8 +75,8 @@ export class EngineGc {
   }
 
   /**
-   * BR pauses GC while it applies versions out of order. The compaction filter does not see memtables, so it could drop a
-   * delete whose older put has not been flushed yet. GC therefore resumes only after a flush.
+   * BR pauses GC while it applies versions out of order. The compaction filter does not see memtables, so it could drop
+   * a delete whose older put has not been flushed yet. GC therefore resumes only after a flush.
    */
   #resume(): void {
     if (!this.#isPaused) return;

@@ -6,7 +6,8 @@
  * that is isolated transfers its leaders to stores that are connected.
  *
  * Both states require several consecutive probes with the same result. When PD itself fails or recovers, all stores
- * pass through `unknown` at about the same time, so no store is isolated while another is connected, and no leader moves.
+ * pass through `unknown` at about the same time, so no store is isolated while another is connected, and no leader
+ * moves.
  */
 import type { Logger } from '@tessera/base';
 import { sleep } from '@tessera/env';

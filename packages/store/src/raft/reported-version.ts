@@ -1,7 +1,8 @@
 /**
  * The version that a store registers with PD.
  *
- * PD rejects a store that is older than the cluster version, and raises the cluster version to that of the oldest store.
+ * PD rejects a store that is older than the cluster version, and raises the cluster version to that of the oldest
+ * store.
  * A store that always reported its own version could not join a newer TiKV cluster. After a migration from an older
  * one, the raised cluster version would keep the old TiKV from joining again.
  */

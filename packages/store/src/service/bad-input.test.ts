@@ -201,7 +201,7 @@ test('bad input: zero and maximum timestamps', async () => {
     assert.equal((await ask('get', { key: key('c'), version: 0n }))['notFound'], true);
     assert.equal(fromUtf8((await ask('get', { key: key('c'), version: MAX }))['value'] as Uint8Array), 'v');
     const latest = await ask('get', { key: key('l'), version: MAX });
-    assert.equal(latest['notFound'], true, 'a lock on its own primary does not stop who wants the latest');
+    assert.equal(latest['notFound'], true, 'a lock on its own primary does not block a read of the latest version');
     for (const [startVersion, commitVersion] of [
       [30n, 0n],
       [30n, 30n],

@@ -30,7 +30,9 @@ const REGION_ERRORS: ReadonlySet<CommandKind> = new Set([
   'checkSecondaryLocks',
 ]);
 
-/** The response to a command that threw. A write may have been proposed, so the client must not assume that it failed. */
+/**
+ * The response to a command that threw. A write may have been proposed, so the client must not assume that it failed.
+ */
 export function failure(kind: CommandKind, isRead: boolean, message: string): object {
   return isRead ? denial(kind, message) : { regionError: { message, undeterminedResult: { message } } };
 }

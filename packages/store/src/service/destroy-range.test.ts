@@ -91,9 +91,9 @@ test('unsafe destroy range: a power loss midway loses no other data, and nothing
         const rows = await left(cluster, client);
         const kept = rows.filter((row) => !row.startsWith('m'));
         assert.deepEqual(kept, outside, `power cut ${i}`);
-        if (cut === acknowledged) assert.deepEqual(rows, outside, 'what was acknowledged came back');
+        if (cut === acknowledged) assert.deepEqual(rows, outside, 'the acknowledged data was recovered');
         await destroy(client, cluster.context());
-        assert.deepEqual(await left(cluster, client), outside, `after power cut ${i}, done again`);
+        assert.deepEqual(await left(cluster, client), outside, `after power loss ${i} and a retry`);
       } finally {
         await cluster.withTime(again.close(), 1000);
       }

@@ -114,7 +114,10 @@ export class MessageConverter {
     return bytes.constructor === Uint8Array ? bytes : new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
   }
 
-  /** Converts a context. The result is shared between requests and therefore frozen, like a context that the codec has cached. */
+  /**
+   * Converts a context. The result is shared between requests and therefore frozen, like a context that the codec has
+   * cached.
+   */
   context(init: object): kvrpcpb.Context | undefined {
     if (init !== this.#contextInit) {
       this.#contextInit = init;

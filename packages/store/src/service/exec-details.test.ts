@@ -91,7 +91,7 @@ test('exec details: the time of a read event is divided among its responses', ()
   assert.equal(metrics.workedMs(10, undefined), 2);
   metrics.endEvent();
   clock.advance(50);
-  assert.equal(metrics.workedMs(10, undefined), 0, 'answered later: nobody is known to have worked');
+  assert.equal(metrics.workedMs(10, undefined), 0, 'an asynchronous response has no known processing time');
   assert.equal(metrics.workedMs(10, 61), 4);
   assert.equal(metrics.workedMs(10, -1), 0);
 });
@@ -108,14 +108,18 @@ test('exec details: the first get of a read event is measured, and later gets us
   assert.deepEqual([toldNs(), toldNs(), toldNs()], [10_000, 20_000, 30_000], 'nothing else is known yet');
   clock.advance(0.008);
   metrics.endEvent();
-  assert.equal(metrics.quickGet(clock.monotonicMs()), false, 'answered later');
+  assert.equal(metrics.quickGet(clock.monotonicMs()), false, 'responded asynchronously');
 
   const beganMs = clock.monotonicMs();
   metrics.begin(beganMs);
   clock.advance(0.01);
   assert.deepEqual([toldNs(), toldNs(), toldNs()], [10_000, 14_000, 18_000]);
   clock.advance(0.02);
-  assert.equal(Math.round(metrics.workedMs(beganMs, undefined) * 1e6), 12_000, 'the rest is for whoever looks next');
+  assert.equal(
+    Math.round(metrics.workedMs(beganMs, undefined) * 1e6),
+    12_000,
+    'the remainder is charged to the next measurement',
+  );
 });
 
 test('exec details: a read reports the same fields regardless of its duration', () => {

@@ -86,7 +86,7 @@ test('flashback: a region is reverted, serves only older reads in the meantime, 
 
     const [startTs, commitTs] = [1000n, 1001n];
     const early = await history.flashback(startTs, commitTs, target.ts);
-    assert.ok(early.regionError?.flashbackNotPrepared, 'a region that was not prepared refuses');
+    assert.ok(early.regionError?.flashbackNotPrepared, 'a region that was not prepared rejects the request');
     assert.deepEqual(await history.prepare(startTs, target.ts).then(({ error, regionError }) => [error, regionError]), [
       '',
       undefined,

@@ -163,7 +163,7 @@ test('a hundred megabytes: rejected in one request, and admitted in chunks as fa
     });
     await batch.send(commands);
     for (let i = 0; i < 50 && batch.answers.size < ids.length; i++) await settle();
-    assert.equal(batch.answers.size, ids.length, 'everybody is answered');
+    assert.equal(batch.answers.size, ids.length, 'every request gets a response');
     for (const [id, answer] of batch.answers) {
       assert.equal(answer?.kind, 'prewrite');
       const { regionError: busy, errors } = answer.value;
@@ -175,7 +175,7 @@ test('a hundred megabytes: rejected in one request, and admitted in chunks as fa
     batch.stream.cancel();
   }
   assert.equal(waiting.size, 0, 'it gets through');
-  assert.ok(refused > 0, 'no more than 100 MiB are under way at once');
+  assert.ok(refused > 0, 'no more than 100 MiB are in flight at once');
   assert.equal((await ask('scanLock', { maxVersion: MAX })).locks.length, 15);
   assert.equal((await ask('resolveLock', { startVersion })).error, undefined);
   assert.deepEqual((await ask('scanLock', { maxVersion: MAX })).locks, []);

@@ -220,7 +220,7 @@ test('batch: a slow command does not delay fast ones', async () => {
   assert.deepEqual([...batch.answers.keys()], [2, 3]);
   batch.stream.halfClose();
   await settle();
-  assert.equal(batch.ended, false, 'an answer is still owed');
+  assert.equal(batch.ended, false, 'a response is still pending');
   cluster.env.clock.advance(500);
   await settle();
   const slow = batch.answers.get(1);

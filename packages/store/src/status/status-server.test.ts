@@ -55,7 +55,7 @@ test('a browser is served only under a known host name, and other clients under 
   assert.equal(await statusOf('/status', { host, 'user-agent': 'Prometheus/2.53.0' }), 200);
 });
 
-test('metrics: names of TiKV, with what was served', lsmOnly(), async () => {
+test('metrics: use TiKV’s names and count the served requests', lsmOnly(), async () => {
   const context = cluster.context();
   const client = cluster.client();
   for (let i = 0; i < 3; i++) await client.unary(Tikv.RawGet, { context, key: utf8('k') });

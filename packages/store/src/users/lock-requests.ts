@@ -177,7 +177,9 @@ export class LockRequest {
     return { response: await this.#stores.send(Tikv.KvScanLock, { ...request, maxVersion: now }) };
   }
 
-  /** The locks of the transactions on `keys`. Without keys: their locks in the region on keys that the user may read. */
+  /**
+   * The locks of the transactions on `keys`. Without keys: their locks in the region on keys that the user may read.
+   */
   async *#locks(keys: readonly Uint8Array[], startTimestamps: readonly bigint[]): AsyncGenerator<readonly Lock[]> {
     const { now } = this.#options;
     const wanted = new Set(startTimestamps.filter((startTs) => startTs <= now));

@@ -39,7 +39,9 @@ export class TxnOutcomes {
     return physicalMsOf(lock.lockVersion) + lock.lockTtl <= physicalMsOf(this.#now);
   }
 
-  /** Inspects a key in the region of `context`. Without timestamps, KvCheckTxnStatus neither expires nor pushes a lock. */
+  /**
+   * Inspects a key in the region of `context`. Without timestamps, KvCheckTxnStatus neither expires nor pushes a lock.
+   */
   async traceOn(key: Uint8Array, startTs: bigint, context = this.#context): Promise<Trace> {
     const { error, lockInfo } = await this.#stores.send(Tikv.KvCheckTxnStatus, {
       context,

@@ -1,4 +1,4 @@
-// Cases of plain keys: watches, leases, transactions.
+// Test cases for plain keys: watches, leases and transactions.
 package main
 
 import (
@@ -12,14 +12,14 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// All values that the key has had, which are numbers, only grow.
+// neverBack checks that the key's numeric values increase throughout its history.
 func neverBack(client *clientv3.Client, key string) error {
 	current, err := retry(func(ctx context.Context) (*clientv3.GetResponse, error) { return client.Get(ctx, key) })
 	if err != nil {
 		return err
 	}
 	if len(current.Kvs) == 0 {
-		return errors.New("nobody has written anything")
+		return errors.New("nothing was written")
 	}
 	last := current.Kvs[0]
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
@@ -43,7 +43,7 @@ func neverBack(client *clientv3.Client, key string) error {
 	return errors.New("the history ends early")
 }
 
-// A watcher that lives through the death of its member gets every write once, in order.
+// watches checks that a watcher receives every write once and in order, even if its member crashes.
 func watches(w *world) error {
 	const key = "interop/watch"
 	watcher, err := w.client()
@@ -113,7 +113,7 @@ func seenBy(client *clientv3.Client, key string, from, to int64) (map[int64]stri
 	return nil, fmt.Errorf("the watch ended at revision %d of %d", last, to)
 }
 
-// A key lives as long as its lease is kept, whoever leads, and no longer than that by much.
+// leases checks that a key exists while its lease is kept alive, across leader changes, and expires soon afterwards.
 func leases(w *world) error {
 	client, err := w.client()
 	if err != nil {
@@ -154,12 +154,12 @@ func leases(w *world) error {
 	}
 	for w.working() {
 		if isThere, err := there("interop/lease/kept"); err != nil || !isThere {
-			return fmt.Errorf("the key went though its lease was kept (%v)", err)
+			return fmt.Errorf("the key expired although its lease was kept alive (%v)", err)
 		}
 		time.Sleep(200 * time.Millisecond)
 	}
 	stop()
-	// A new leader gives each lease its full time again.
+	// A new leader resets each lease to its full TTL.
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(200 * time.Millisecond) {
 		isKept, err := there("interop/lease/kept")
 		if err != nil {
@@ -178,7 +178,7 @@ func leases(w *world) error {
 	}
 }
 
-// Money moves between two keys, guarded by their revisions; the sum stays.
+// transfers moves money between two keys, guarded by their revisions. The total must not change.
 func transfers(w *world) error {
 	const a, b = "interop/txn/a", "interop/txn/b"
 	client, err := w.client()

@@ -1,9 +1,11 @@
-// Etcd's own Go client against the placement driver's etcd API, while its leading members die: what Kubernetes operators, TiCDC and TiDB build on it.
+// Runs etcd's Go client against PD's etcd API while PD leaders are killed. It covers the features that Kubernetes
+// operators, TiCDC and TiDB use.
 //
 //	interop-etcd SECONDS ENDPOINT...
 //
-// Each case works for so long and then looks at what it has. A call whose answer was lost counts as perhaps done. Prints `ok NAME` or
-// `FAIL NAME: reason` for each case; the exit code says whether all passed.
+// Each case runs for SECONDS and then checks its results. A call whose response was lost may or may not have taken
+// effect. The program prints `ok NAME` or `FAIL NAME: reason` for each case, and the exit code indicates whether all
+// passed.
 package main
 
 import (
@@ -19,7 +21,7 @@ import (
 	"go.uber.org/zap"
 )
 
-// Of one call: an election of the placement driver takes a second or two, more on a busy machine.
+// callTimeout limits one call. A PD election takes a second or two, and longer on a busy machine.
 const callTimeout = 15 * time.Second
 
 type world struct {
@@ -83,7 +85,7 @@ func main() {
 	}
 }
 
-// Until it succeeds; for what may be repeated.
+// retry repeats an idempotent call until it succeeds.
 func retry[T any](call func(context.Context) (T, error)) (T, error) {
 	var last error
 	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); time.Sleep(50 * time.Millisecond) {
@@ -96,7 +98,7 @@ func retry[T any](call func(context.Context) (T, error)) (T, error) {
 		last = err
 	}
 	var none T
-	return none, fmt.Errorf("no answer for a minute: %w", last)
+	return none, fmt.Errorf("no response for a minute: %w", last)
 }
 
 func number(response *clientv3.GetResponse) int {

@@ -1,4 +1,4 @@
-// Cases of the package concurrency: sessions, mutexes, elections.
+// Test cases for the concurrency package: sessions, mutexes and elections.
 package main
 
 import (
@@ -13,10 +13,11 @@ import (
 	"go.etcd.io/etcd/client/v3/concurrency"
 )
 
-// After a new leader each lease has its full time again: what a lost session holds is free only when leaders live longer than that.
+// A new leader resets each lease to its full TTL, so a lost session's locks are released only if a leader outlives the
+// TTL.
 const sessionSeconds = 3
 
-// Workers that each do their work in a session of their own, and begin another when it ends.
+// inSessions runs each worker in its own session, and starts a new session when one expires.
 func inSessions(w *world, workers int, work func(worker int, client *clientv3.Client, session *concurrency.Session) error) error {
 	failures := make([]error, workers)
 	var all sync.WaitGroup
@@ -50,7 +51,7 @@ func inSessions(w *world, workers int, work func(worker int, client *clientv3.Cl
 	return errors.Join(failures...)
 }
 
-// The counter is read, then written, and only a holder of the mutex may: nothing is lost, and nothing is counted twice.
+// mutexes reads and then writes a counter while holding a mutex. No increment may be lost or counted twice.
 func mutexes(w *world) error {
 	const key = "interop/mutex/counter"
 	var done, perhaps atomic.Int64
@@ -93,12 +94,12 @@ func mutexes(w *world) error {
 	}
 	count := int64(number(final))
 	if done.Load() < 10 || count < done.Load() || count > done.Load()+perhaps.Load() {
-		return fmt.Errorf("the counter is %d after %d increments and %d of unknown fate", count, done.Load(), perhaps.Load())
+		return fmt.Errorf("the counter is %d after %d increments and %d with unknown outcome", count, done.Load(), perhaps.Load())
 	}
 	return nil
 }
 
-// Whoever was elected writes its name, guarded by its election: terms never interleave.
+// elections has each winner write its name, guarded by its election. Terms must never interleave.
 func elections(w *world) error {
 	const key = "interop/election/log"
 	var terms atomic.Int64
@@ -119,10 +120,10 @@ func elections(w *world) error {
 			}
 			seen, err := election.Leader(ctx)
 			if err == nil && string(seen.Kvs[0].Value) != name {
-				// Only one whose session has ended may see another one in its office.
+				// A leader may see another leader's name only if its own session has expired.
 				check, err := client.Txn(ctx).If(owns).Commit()
 				if err == nil && check.Succeeded {
-					return fmt.Errorf("%s holds the office, and %s is named", name, seen.Kvs[0].Value)
+					return fmt.Errorf("%s is the leader, but the key names %s", name, seen.Kvs[0].Value)
 				}
 			}
 		}

@@ -1,8 +1,9 @@
-// What client-go makes of a cluster whose store has used up its space.
+// Tests client-go against a cluster whose store has run out of disk space.
 //
 //	interop-fulldisk PD_ADDRESS
 //
-// Prints one line a case, `ok NAME` or `FAIL NAME: reason`; the exit code says whether all passed. The cases build on each other.
+// The program prints `ok NAME` or `FAIL NAME: reason` for each case, and the exit code indicates whether all passed.
+// Each case depends on the previous ones.
 package main
 
 import (
@@ -28,16 +29,16 @@ import (
 const (
 	writers    = 8
 	valueBytes = 64 << 10
-	// More than the store of this suite holds.
+	// More values than this suite's store can hold.
 	valuesMax = 10_000
-	// A store looks at its disk, and makes room, in the background.
+	// A store checks its disk usage and reclaims space in the background.
 	roomAfter = time.Minute
 )
 
 type world struct {
 	raw *rawkv.Client
 	txn *txnkv.Client
-	// The first key of the fill and its value, and how many there are.
+	// The first key that was written, its value, and the number of keys.
 	first []byte
 	count int64
 }
@@ -59,7 +60,7 @@ func main() {
 		fmt.Fprintln(os.Stderr, "usage: interop-fulldisk PD_ADDRESS")
 		os.Exit(2)
 	}
-	// A client that gives up asks for the level.
+	// client-go reads the log level when it stops retrying.
 	log.ReplaceGlobals(zap.NewNop(), &log.ZapProperties{Level: zap.NewAtomicLevelAt(zap.ErrorLevel)})
 	if !run([]string{os.Args[1]}) {
 		os.Exit(1)
@@ -103,7 +104,7 @@ func value() []byte {
 	return bytes
 }
 
-// isDiskFull: the region error, in the words of TiKV, reaches the program.
+// isDiskFull checks that the region error reaches the application with TiKV's wording.
 func isDiskFull(err error) error {
 	if err == nil {
 		return errors.New("no error")
@@ -142,7 +143,7 @@ func fill(ctx context.Context, w *world) error {
 func readFirst(ctx context.Context, w *world) error {
 	got, err := w.raw.Get(ctx, key(0))
 	if err == nil && !bytes.Equal(got, w.first) {
-		return fmt.Errorf("%d bytes, not those that were put", len(got))
+		return fmt.Errorf("got %d bytes that differ from those written", len(got))
 	}
 	return err
 }

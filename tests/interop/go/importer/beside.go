@@ -20,18 +20,19 @@ import (
 const (
 	loaders = 5
 	rows    = 2000
-	// Of so many keys one is loaded again.
+	// One in this many keys is loaded twice.
 	everyTwice = 10
 )
 
-// Versions of earlier runs do not count.
+// besideRun distinguishes this run's versions from those of earlier runs.
 var besideRun = time.Now().UnixNano()
 
 func besideKey(loader, n int) []byte {
 	return fmt.Appendf(nil, "beside-%d-%d-%05d", besideRun, loader, n)
 }
 
-// Several load at once while their regions are split: all is there, and what was loaded twice is found.
+// besideSplits runs concurrent loaders while their regions split. All data must arrive, and duplicates must be
+// detected.
 func (i *importer) besideSplits(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
 	defer cancel()
@@ -86,7 +87,7 @@ func (i *importer) besideSplits(ctx context.Context) error {
 	return i.duplicates(ctx)
 }
 
-// loadParts goes region by region; whoever refuses knows another region, and the part is made anew.
+// loadParts loads region by region. If a store rejects a part because the region changed, the part is rebuilt.
 func (i *importer) loadParts(ctx context.Context, ts uint64, pairs []*import_sstpb.Pair) error {
 	for len(pairs) > 0 {
 		region, err := i.client.GetPDClient().GetRegion(ctx, pairs[0].Key)
@@ -134,7 +135,7 @@ func (i *importer) loadRegion(ctx context.Context, region *metapb.Region, leader
 	return err == nil && answer.Error == nil
 }
 
-// duplicates asks every region for keys with several versions, as Lightning does after a load.
+// duplicates queries every region for keys with several versions, as Lightning does after a load.
 func (i *importer) duplicates(ctx context.Context) error {
 	versions := map[string]int{}
 	for at, end := besideKey(0, 0), besideKey(loaders, 0); bytes.Compare(at, end) < 0; {

@@ -1,9 +1,10 @@
-// Bulk import through client-go and kvproto, as TiDB Lightning does it in physical mode.
+// Bulk import through client-go and kvproto, following TiDB Lightning's physical import mode.
 //
 //	interop-importer PD_ADDRESS
 //
-// Sorted pairs go to every member of each region (ImportSST/Write), its leader ingests them, and transactions read them. Prints `ok NAME` or
-// `FAIL NAME: reason` for each case; the exit code says whether all passed.
+// Sorted key-value pairs are written to every peer of each region (ImportSST/Write), the leader ingests them, and
+// transactions read them. The program prints `ok NAME` or `FAIL NAME: reason` for each case, and the exit code
+// indicates whether all passed.
 package main
 
 import (
@@ -55,7 +56,7 @@ func key(n int) []byte { return []byte(fmt.Sprintf("import-%06d", n)) }
 
 func value(n int) []byte { return []byte(strings.Repeat(fmt.Sprintf("value %d ", n), 1+n%60)) }
 
-// write sends pairs to one member and returns what it can ingest.
+// write sends key-value pairs to one peer and returns the SST files that it can ingest.
 func (i *importer) write(ctx context.Context, peer *metapb.Peer, meta *import_sstpb.SSTMeta, ts uint64, pairs []*import_sstpb.Pair) ([]*import_sstpb.SSTMeta, error) {
 	store, err := i.store(ctx, peer.StoreId)
 	if err != nil {
@@ -168,7 +169,8 @@ func (i *importer) modes(ctx context.Context) error {
 	return nil
 }
 
-// Before a restore BR asks every store whether it takes several tables at once, by a call that names none: any failure of the call ends the restore.
+// severalTables sends an empty multi-file ingest request. BR probes every store in this way before a restore, and
+// aborts if the call fails.
 func (i *importer) severalTables(ctx context.Context) error {
 	stores, err := i.client.GetPDClient().GetAllStores(ctx)
 	if err != nil {

@@ -6,17 +6,17 @@ import (
 	"sort"
 )
 
-// latest as a timestamp reads what is newest.
+// latest is the timestamp that reads the newest version.
 const latest = math.MaxUint64
 
-// version is one write record of a key, as a store has it.
+// version is one write record of a key, as stored.
 type version struct {
 	StartTS  uint64 `json:"startTs"`
 	CommitTS uint64 `json:"commitTs"`
 	Value    cell   `json:"value"`
 }
 
-// store is every version of every key, oldest first, when all is over.
+// store holds every version of every key at the end of the run, oldest first.
 type store map[string][]version
 
 type violation struct {
@@ -24,16 +24,16 @@ type violation struct {
 	text string
 }
 
-// judge compares what clients were told with what the stores have, exactly:
+// judge compares the results that clients received with the stored versions, exactly:
 //
-//   - what was committed is there, with the timestamp that was told; what was aborted is not; what is unknown is there
-//     whole, with one timestamp, or not at all; and nothing else is there;
-//   - a read at a timestamp finds the newest version at or below it (so snapshots are consistent, and no commit slips in
-//     below a timestamp that was read at);
-//   - nobody commits a key that another committed between his start and his commit; under a pessimistic lock, between
-//     the value that the lock returned and his commit (so no update is lost);
-//   - a transaction that begins after another was acknowledged has a start timestamp that sees it, and a read of what is
-//     newest sees at least that (so the order of commits is the order in time).
+//   - A committed transaction is stored with the reported timestamp, and an aborted one is not stored. A transaction with
+//     an unknown outcome is stored completely, with one timestamp, or not at all. Nothing else is stored.
+//   - A read at a timestamp finds the newest version at or below it. So snapshots are consistent, and no commit appears
+//     below a timestamp that was already read.
+//   - No transaction commits a key that another committed between its start and its commit or, with a pessimistic lock,
+//     between the value that the lock returned and its commit. So no update is lost.
+//   - A transaction that begins after another was acknowledged has a start timestamp that sees it, and so does a read of
+//     the latest version. So commit order agrees with real time.
 type judge struct {
 	records    []*record
 	byStart    map[uint64]*record
@@ -87,7 +87,7 @@ func (j *judge) checkKnown(key string, versions []version) {
 	}
 }
 
-// checkOutcome also learns the commit timestamps that nobody told.
+// checkOutcome also infers the commit timestamps that were not reported to clients.
 func (j *judge) checkOutcome(r *record) {
 	there := map[string]uint64{}
 	for key := range r.Writes {
@@ -152,7 +152,7 @@ func (j *judge) checkLock(key string, versions []version, v version, writer *rec
 	}
 }
 
-// at is the newest version at or below ts; the zero version when there is none.
+// at returns the newest version at or below ts, or the zero version if there is none.
 func at(versions []version, ts uint64) version {
 	n := sort.Search(len(versions), func(i int) bool { return versions[i].CommitTS > ts })
 	if n == 0 {
@@ -170,7 +170,7 @@ func (j *judge) checkReads(r *record) {
 	}
 }
 
-// checkOrder walks through time: what was acknowledged before a transaction begins, it must see.
+// checkOrder checks that a transaction sees everything that was acknowledged before it began.
 func (j *judge) checkOrder() {
 	type event struct {
 		time  int64
@@ -206,7 +206,8 @@ func (j *judge) checkOrder() {
 	}
 }
 
-// checkLatest: it may find any version that was not yet replaced, for certain, when it was asked for.
+// checkLatest checks a read of the latest version, which may return any version that was not certainly replaced before
+// the request.
 func (j *judge) checkLatest(r *record, one read, acknowledged uint64) {
 	versions := j.store[one.Key]
 	if one.Found == at(versions, acknowledged).Value {

@@ -12,16 +12,16 @@ import (
 )
 
 const (
-	// After so many writes a key is left for a new one: all versions of a key must fit one answer.
+	// A key is replaced after this many writes, because all its versions must fit in one response.
 	writesAKey = 150
 	slotCount  = 30
-	// After so many transfers a new bank opens.
+	// A new bank is opened after this many transfers.
 	transfersABank = 400
 	accounts       = 8
 	initialBalance = 100
-	// Of one transaction; a stopped store answers nothing.
+	// Transactions need a timeout, because a paused store never responds.
 	transactionTimeout = 8 * time.Second
-	// Between two transactions of one client: what is tested is their order, not their rate.
+	// The pause between a client's transactions. The test checks their order, not their throughput.
 	thinkTime     = 4 * time.Millisecond
 	accidentPause = 700 * time.Millisecond
 	splitsMax     = 24
@@ -44,11 +44,11 @@ type load struct {
 	// Every key that was used, in order.
 	used   []string
 	splits int
-	// Snapshots of a bank that held another sum than it was opened with.
+	// The number of snapshots in which a bank's total differed from its initial total.
 	badSums atomic.Int64
 }
 
-// slot is one of the plain keys in use at a time.
+// slot holds one of the plain keys that are currently in use.
 type slot struct {
 	key        string
 	generation int
@@ -73,7 +73,7 @@ func (l *load) renew(i int) {
 	l.used = append(l.used, s.key)
 }
 
-// plainKeys picks so many different keys, and counts them as written if they will be.
+// plainKeys picks n distinct keys, and counts a write for each if written is true.
 func (l *load) plainKeys(random *rand.Rand, n int, written bool) []string {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
@@ -92,7 +92,7 @@ func (l *load) plainKeys(random *rand.Rand, n int, written bool) []string {
 
 func accountKey(bank string, i int) string { return fmt.Sprintf("%s%02d", bank, i) }
 
-// openBank begins a bank with new accounts; until it is there, transfers go on in the old one.
+// openBank creates a bank with new accounts. Until it exists, transfers continue in the old bank.
 func (l *load) openBank(ctx context.Context) error {
 	l.mutex.Lock()
 	l.banks++
@@ -117,7 +117,7 @@ func (l *load) openBank(ctx context.Context) error {
 	return nil
 }
 
-// currentBank counts transfers; the one that is too many opens the next bank.
+// currentBank counts transfers, and opens the next bank when the limit is exceeded.
 func (l *load) currentBank(ctx context.Context, transfer bool) string {
 	l.mutex.Lock()
 	bank := l.bank
@@ -126,7 +126,7 @@ func (l *load) currentBank(ctx context.Context, transfer bool) string {
 	}
 	full := l.transfers == transfersABank
 	if full {
-		// If it fails, the next one tries again after as many transfers.
+		// If this fails, it is retried after the same number of transfers.
 		l.transfers = 0
 	}
 	l.mutex.Unlock()
@@ -136,7 +136,7 @@ func (l *load) currentBank(ctx context.Context, transfer bool) string {
 	return bank
 }
 
-// run loads until the time is over.
+// run generates load until the time is up.
 func (l *load) run() {
 	ctx, stop := context.WithTimeout(context.Background(), time.Duration(l.opts.seconds)*time.Second)
 	defer stop()
@@ -152,7 +152,7 @@ func (l *load) run() {
 func (l *load) loop(ctx context.Context, client int) {
 	random := rand.New(rand.NewSource(l.opts.seed*1000 + int64(client)))
 	for ctx.Err() == nil {
-		// A transaction may outlive the load: its outcome still counts.
+		// A transaction may outlast the load, and its outcome is still recorded.
 		one, done := context.WithTimeout(context.Background(), transactionTimeout)
 		switch n := random.Intn(100); {
 		case n < 40:
@@ -167,7 +167,8 @@ func (l *load) loop(ctx context.Context, client int) {
 	}
 }
 
-// accidents are clients that die within a commit, or lose their patience; so often in time, because each makes others wait.
+// accidents runs clients that crash or time out during a commit. They run at a fixed rate, because each one blocks
+// other transactions.
 func (l *load) accidents(ctx context.Context) {
 	random := rand.New(rand.NewSource(l.opts.seed*1000 + int64(l.opts.clients)))
 	for ctx.Err() == nil {
@@ -184,7 +185,7 @@ func (l *load) accidents(ctx context.Context) {
 	}
 }
 
-// splitter cuts the region of a key in use at that key, now and then.
+// splitter periodically splits a region at a key that is in use.
 func (l *load) splitter(ctx context.Context) {
 	random := rand.New(rand.NewSource(l.opts.seed))
 	for l.splits < splitsMax {

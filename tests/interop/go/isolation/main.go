@@ -1,11 +1,12 @@
-// Snapshot isolation of transactions under faults, judged exactly.
+// An exact check of snapshot isolation under faults.
 //
 //	interop-isolation PD_ADDRESS [-seconds 20] [-clients 16] [-seed 1] [-out DIRECTORY]
 //
-// Clients run transactions of every kind through client-go while somebody else kills stores: transfers of a bank,
-// reads and writes of several keys, snapshots from leaders and followers, clients that die within a commit. When all is
-// healed, every key's versions are asked for (MvccGetByKey) and compared with what the clients were told: see judge.go.
-// Ends with `ok NAME` or `FAIL NAME: reason` lines and `stats` lines; a bad history is written to DIRECTORY.
+// Clients run all kinds of transactions through client-go while another process kills stores: bank transfers, multi-key
+// reads and writes, snapshot reads from leaders and followers, and commits that crash midway. After the faults are
+// healed, every key's versions are fetched (MvccGetByKey) and compared with the clients' results; see judge.go.
+// The program prints `ok NAME` or `FAIL NAME: reason` lines and `stats` lines. A failing history is written to
+// DIRECTORY.
 package main
 
 import (
@@ -33,24 +34,24 @@ type options struct {
 	out     string
 }
 
-// Violations that are printed; all are in the file.
+// The maximum number of violations to print. The file has all of them.
 const printedMax = 10
 
 func main() {
 	opts := options{}
-	flag.IntVar(&opts.seconds, "seconds", 20, "length of the load")
+	flag.IntVar(&opts.seconds, "seconds", 20, "duration of the load")
 	flag.IntVar(&opts.clients, "clients", 16, "concurrent clients")
-	flag.Int64Var(&opts.seed, "seed", 1, "of the choice of operations")
-	flag.StringVar(&opts.out, "out", os.TempDir(), "where a bad history is written")
+	flag.Int64Var(&opts.seed, "seed", 1, "seed for the choice of operations")
+	flag.StringVar(&opts.out, "out", os.TempDir(), "directory for a failing history")
 	if len(os.Args) < 2 {
 		fmt.Fprintln(os.Stderr, "usage: interop-isolation PD_ADDRESS [flags]")
 		os.Exit(2)
 	}
 	opts.pd = os.Args[1]
 	_ = flag.CommandLine.Parse(os.Args[2:])
-	// A client that gives up asks for the level.
+	// client-go reads the log level when it stops retrying.
 	log.ReplaceGlobals(zap.NewNop(), &log.ZapProperties{Level: zap.NewAtomicLevelAt(zap.ErrorLevel)})
-	// Locks of the dead are waited for: seconds, not the usual 20.
+	// The test waits for the locks of crashed clients to expire, so shorten their TTL from the default of 20 s.
 	transaction.ManagedLockTTL = 5000
 	if !selfTest() || !run(opts) {
 		os.Exit(1)

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// cell is what a key holds: its value, or that it is absent. Values of one key are never written twice.
+// cell is a key's value, or its absence. The same value is never written twice to one key.
 type cell struct {
 	Present bool   `json:"present"`
 	Value   string `json:"value,omitempty"`
@@ -24,36 +24,37 @@ type outcome string
 const (
 	committed outcome = "committed"
 	aborted   outcome = "aborted"
-	// Nobody told us: all of it happened or nothing.
+	// No result was received: the transaction either committed completely or not at all.
 	unknown outcome = "unknown"
 )
 
-// read is what a transaction found at its start timestamp, or what a snapshot found at another.
+// read is the result of a read at a transaction's start timestamp or at a snapshot's timestamp.
 type read struct {
 	Key   string `json:"key"`
 	Found cell   `json:"found"`
 }
 
-// locked is what a pessimistic lock returned: the newest value, which nobody may replace until the commit.
+// locked is the result of a pessimistic lock: the newest value, which no other transaction may replace before the
+// commit.
 type locked struct {
 	Key         string `json:"key"`
 	Found       cell   `json:"found"`
 	ForUpdateTS uint64 `json:"forUpdateTs"`
 }
 
-// record is one transaction, or one snapshot that only reads.
+// record describes one transaction or one read-only snapshot.
 type record struct {
 	How     string  `json:"how"`
 	Client  int     `json:"client"`
 	Outcome outcome `json:"outcome"`
-	// Nanoseconds since the beginning of the history: before the start timestamp was asked for, after the answer to the commit.
+	// Nanoseconds since the start of the history: before the start timestamp was requested, and after the commit response.
 	Begin int64 `json:"begin"`
 	End   int64 `json:"end"`
-	// Of a snapshot: what it reads at; latest for "what is newest".
+	// For a snapshot, this is its read timestamp, or latest to read the newest version.
 	StartTS uint64 `json:"startTs"`
-	// Zero while it is not known.
+	// Zero while it is unknown.
 	CommitTS uint64 `json:"commitTs,omitempty"`
-	// The start timestamp is not from now: it says nothing about what was committed before.
+	// The start timestamp is in the past, so it implies nothing about earlier commits.
 	Stale       bool            `json:"stale,omitempty"`
 	Pessimistic bool            `json:"pessimistic,omitempty"`
 	Reads       []read          `json:"reads,omitempty"`

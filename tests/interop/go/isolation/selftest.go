@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// selfTest shows that the judge can say no: histories that no cluster may produce, and their neighbours that it may.
+// selfTest checks that the judge rejects invalid histories and accepts similar valid ones.
 func selfTest() bool {
 	value := func(text string) cell { return cell{true, text} }
 	writes := func(start, commit uint64, begin, end int64, key, text string) *record {

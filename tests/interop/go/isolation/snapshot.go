@@ -11,10 +11,10 @@ import (
 	"github.com/tikv/client-go/v2/txnkv/txnsnapshot"
 )
 
-// How long ago a stale read looks: a resolved timestamp must be newer, or the client asks the leader.
+// staleness is the age of a stale read. The resolved timestamp must be newer, or the client falls back to the leader.
 const staleness = 1500 * time.Millisecond
 
-// snapshot reads the bank, or plain keys, from any replica, now, as it was, or the newest.
+// snapshot reads the bank or plain keys from any replica, at the current timestamp, a past one, or the latest version.
 func (l *load) snapshot(ctx context.Context, random *rand.Rand, client int) {
 	rec := &record{Client: client, Outcome: committed, Begin: l.history.now()}
 	if random.Intn(4) == 0 {
@@ -77,8 +77,8 @@ func (l *load) readKeys(ctx context.Context, random *rand.Rand, snapshot *txnsna
 	return nil
 }
 
-// readBank scans all accounts, upwards or downwards, in small steps; the sum is the judge's own affair only in part: it is
-// checked here too, without any help from the stores' versions.
+// readBank scans all accounts in small batches, forward or backward. It also checks the total, independently of the
+// judge and the stored versions.
 func (l *load) readBank(ctx context.Context, random *rand.Rand, snapshot *txnsnapshot.KVSnapshot, rec *record) error {
 	bank := l.currentBank(ctx, false)
 	snapshot.SetScanBatchSize(2 + random.Intn(8))
@@ -107,7 +107,7 @@ func (l *load) readBank(ctx context.Context, random *rand.Rand, snapshot *txnsna
 		key := accountKey(bank, i)
 		rec.Reads = append(rec.Reads, read{key, found[key]})
 	}
-	// As it was, the bank may not have been open.
+	// At a past timestamp, the bank may not have existed yet.
 	if opened := !rec.Stale || len(found) > 0; opened && (len(found) != accounts || sum != accounts*initialBalance) {
 		fmt.Printf("FAIL bank: %d accounts hold %d, want %d: %v\n", len(found), sum, accounts*initialBalance, rec)
 		l.badSums.Add(1)

@@ -16,12 +16,13 @@ import (
 const (
 	keysAWrite = 16
 	readers    = 8
-	// Locks are cleared away by whoever meets them, in the background.
+	// Locks are resolved in the background by the clients that encounter them.
 	locksGone = 30 * time.Second
 	askMs     = 20_000
 )
 
-// settle writes every key once more, when all is healed: so no lock of a dead client is left, and no late commit can come.
+// settle writes every key once more after the faults are healed, so that no lock of a crashed client remains and no
+// late commit can succeed.
 func (l *load) settle(ctx context.Context) error {
 	for keys := range slices.Chunk(l.used, keysAWrite) {
 		for {
@@ -53,7 +54,7 @@ func (l *load) writeAll(ctx context.Context, keys []string) error {
 	return t.commit(ctx)
 }
 
-// readStores asks the leaders for all versions of every key.
+// readStores fetches all versions of every key from the leaders.
 func (l *load) readStores(ctx context.Context) (store, error) {
 	stored := store{}
 	var mutex sync.Mutex
@@ -81,7 +82,7 @@ func (l *load) readStores(ctx context.Context) (store, error) {
 	return stored, failure
 }
 
-// versionsOf is sorted by commit timestamp. A lock that stays is an error.
+// versionsOf returns a key's versions sorted by commit timestamp. A lock that persists is an error.
 func (l *load) versionsOf(ctx context.Context, key string) ([]version, error) {
 	until := time.Now().Add(locksGone)
 	for {

@@ -48,7 +48,7 @@ func (l *load) begin(how string, client int, m mode) (*txn, error) {
 	return &txn{inner, l, rec}, nil
 }
 
-// value makes one that is written once.
+// value returns a unique value.
 func (l *load) value(text string) cell {
 	return cell{true, fmt.Sprintf("%s#%d", text, l.counter.Add(1))}
 }
@@ -88,7 +88,7 @@ func cellOf(entry kv.ValueEntry, err error) (cell, error) {
 	return cell{err == nil, string(entry.Value)}, err
 }
 
-// lock takes keys and reads their newest values, with a new timestamp for every attempt.
+// lock locks keys and reads their newest values, with a new timestamp for every attempt.
 func (t *txn) lock(ctx context.Context, keys ...string) (map[string]cell, error) {
 	var raw [][]byte
 	for _, key := range keys {
@@ -118,7 +118,7 @@ func (t *txn) lock(ctx context.Context, keys ...string) (map[string]cell, error)
 	}
 }
 
-// commit also records what came of it.
+// commit commits the transaction and records the outcome.
 func (t *txn) commit(ctx context.Context) error {
 	err := t.Commit(ctx)
 	t.rec.Outcome = unknown
@@ -132,14 +132,14 @@ func (t *txn) commit(ctx context.Context) error {
 	return err
 }
 
-// isAborted: the answer says that the transaction did not happen.
+// isAborted reports whether the error proves that the transaction did not commit.
 func isAborted(err error) bool {
 	var exists *tikverr.ErrKeyExist
 	var cycle *tikverr.ErrDeadlock
 	return tikverr.IsErrWriteConflict(err) || errors.As(err, &exists) || errors.As(err, &cycle)
 }
 
-// rollback ends what has not come to its commit: it has not happened.
+// rollback aborts a transaction that has not started to commit, and records it as aborted.
 func (t *txn) rollback() {
 	_ = t.Rollback()
 	t.rec.Outcome = aborted
@@ -211,7 +211,7 @@ func (l *load) fill(t *txn, random *rand.Rand, keys []string) {
 	}
 }
 
-// dying is a client that does a part of its commit, and never the rest.
+// dying runs a client that crashes partway through its commit.
 func (l *load) dying(ctx context.Context, random *rand.Rand, client int) {
 	m := mode{async: random.Intn(2) == 0}
 	how := "dying-2pc"

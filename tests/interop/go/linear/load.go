@@ -11,11 +11,11 @@ import (
 )
 
 const (
-	// After so many operations a key is left for a new one: porcupine's work grows with the length of one key's history.
+	// A key is replaced after this many operations, because porcupine's work grows with the length of a key's history.
 	operationsAKey = 300
-	// Of one call; a stopped store answers nothing.
+	// Calls need a timeout, because a paused store never responds.
 	callTimeout = 4 * time.Second
-	// Between two operations of one client: what is tested is the order of operations, not their rate.
+	// The pause between a client's operations. The test checks their order, not their throughput.
 	thinkTime = 4 * time.Millisecond
 )
 
@@ -29,7 +29,7 @@ type load struct {
 	used []string
 }
 
-// slot is one of the keys in use at a time.
+// slot holds one of the keys that are currently in use.
 type slot struct {
 	key        string
 	generation int
@@ -42,7 +42,7 @@ func newLoad(client *rawkv.Client, opts options) *load {
 	return l
 }
 
-// take names the key of slot i for one operation.
+// take returns the key of slot i for one operation.
 func (l *load) take(i int) string {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
@@ -57,7 +57,7 @@ func (l *load) take(i int) string {
 	return s.key
 }
 
-// run loads until the time is over and says how many regions were split.
+// run generates load until the time is up, and returns the number of region splits.
 func (l *load) run() int {
 	ctx, stop := context.WithTimeout(context.Background(), time.Duration(l.opts.seconds)*time.Second)
 	defer stop()
@@ -77,7 +77,7 @@ func (l *load) loop(ctx context.Context, client int) {
 		i := random.Intn(len(l.slots))
 		key := []byte(l.take(i))
 		value := fmt.Sprintf("%d-%d", client, n)
-		// A call may outlive the load: its outcome still counts.
+		// A call may outlast the load, and its outcome is still recorded.
 		call, done := context.WithTimeout(withClient(context.Background(), client), callTimeout)
 		switch i % 3 {
 		case 0:
@@ -92,7 +92,7 @@ func (l *load) loop(ctx context.Context, client int) {
 	}
 }
 
-// What a call answers is the recorder's matter; a failed one is only not continued.
+// The recorder captures the results. After a failed call, the sequence simply stops.
 func (l *load) register(ctx context.Context, random *rand.Rand, key []byte, value string) {
 	switch n := random.Intn(10); {
 	case n < 5:
@@ -104,7 +104,7 @@ func (l *load) register(ctx context.Context, random *rand.Rand, key []byte, valu
 	}
 }
 
-// Each value is swapped for a new one that names it.
+// Each value is swapped for a new value that includes the old one.
 func (l *load) chain(ctx context.Context, key []byte, value string) {
 	old, err := l.client.Get(ctx, key)
 	if err == nil {
@@ -121,7 +121,7 @@ func (l *load) append(ctx context.Context, key []byte, value string) {
 	_, _, _ = l.client.CompareAndSwap(ctx, key, old, append(list, ','))
 }
 
-// readAll reads every key ever used, when all is healed: an acknowledged write that is lost shows here at the latest.
+// readAll reads every used key after the faults are healed, which exposes any acknowledged write that was lost.
 func (l *load) readAll() error {
 	deadline := time.Now().Add(60 * time.Second)
 	for _, key := range l.used {

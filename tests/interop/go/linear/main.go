@@ -1,10 +1,11 @@
-// Linearizability of raw key-value under faults, judged by porcupine.
+// Checks the linearizability of the raw KV API under faults, using porcupine.
 //
 //	interop-linear PD_ADDRESS [-seconds 20] [-clients 16] [-keys 9] [-seed 1] [-out DIRECTORY]
 //
-// Clients put, get, delete, compare-and-swap and append through client-go while somebody else kills stores; every RPC
-// that client-go sends is one operation of the history (see recorder.go why), and a splitter cuts regions between
-// the keys. Ends with `ok NAME` or `FAIL NAME: reason` lines and one `stats` line; a bad history is written to DIRECTORY.
+// Clients put, get, delete, compare-and-swap and append through client-go while another process kills stores, and a
+// splitter splits regions between the keys. Every RPC that client-go sends is one operation in the history; recorder.go
+// explains why. The program prints `ok NAME` or `FAIL NAME: reason` lines and one `stats` line. A failing history is
+// written to DIRECTORY.
 package main
 
 import (
@@ -34,20 +35,20 @@ type options struct {
 
 func main() {
 	opts := options{}
-	flag.IntVar(&opts.seconds, "seconds", 20, "length of the load")
+	flag.IntVar(&opts.seconds, "seconds", 20, "duration of the load")
 	flag.IntVar(&opts.clients, "clients", 16, "concurrent clients")
 	flag.IntVar(&opts.keys, "keys", 9, "keys in use at one time")
-	flag.Int64Var(&opts.seed, "seed", 1, "of the choice of operations")
-	flag.StringVar(&opts.out, "out", os.TempDir(), "where a bad history is written")
+	flag.Int64Var(&opts.seed, "seed", 1, "seed for the choice of operations")
+	flag.StringVar(&opts.out, "out", os.TempDir(), "directory for a failing history")
 	if len(os.Args) < 2 {
 		fmt.Fprintln(os.Stderr, "usage: interop-linear PD_ADDRESS [flags]")
 		os.Exit(2)
 	}
 	opts.pd = os.Args[1]
 	_ = flag.CommandLine.Parse(os.Args[2:])
-	// A client that gives up asks for the level.
+	// client-go reads the log level when it stops retrying.
 	log.ReplaceGlobals(zap.NewNop(), &log.ZapProperties{Level: zap.NewAtomicLevelAt(zap.ErrorLevel)})
-	// Unary calls, so that the interceptor sees each.
+	// Use unary calls, so that the interceptor sees every request.
 	config.UpdateGlobal(func(conf *config.Config) { conf.TiKVClient.MaxBatchSize = 0 })
 	if !selfTest() || !run(opts) {
 		os.Exit(1)
@@ -78,7 +79,7 @@ func run(opts options) bool {
 	return judge(operations, opts.out)
 }
 
-// Checks all keys, each apart from the others.
+// judge checks each key independently.
 func judge(operations []porcupine.Operation, out string) bool {
 	result, info := porcupine.CheckOperationsVerbose(model, operations, 3*time.Minute)
 	switch result {

@@ -16,7 +16,7 @@ const (
 	swap
 )
 
-// cell is what a key holds: its value, or that it is absent.
+// cell is a key's value, or its absence.
 type cell struct {
 	present bool
 	value   string
@@ -37,20 +37,20 @@ type input struct {
 	key  string
 	// New value of put and swap.
 	value string
-	// What swap wants to find.
+	// The value that a swap expects.
 	expected cell
 }
 
 type output struct {
-	// No answer came: it happened or not, now or later.
+	// No response arrived: the operation may take effect at any time, or never.
 	unknown bool
-	// What get found, and what a swap that failed found.
+	// The value that a get or a failed swap found.
 	found   cell
 	swapped bool
 }
 
-// One register with compare-and-swap a key. An operation with unknown outcome returns at the end of time, where its
-// effect harms nobody: so it needs no "did not happen" branch.
+// model has one compare-and-swap register per key. An operation with an unknown outcome returns at the end of time,
+// where its effect is invisible, so the model needs no "did not happen" branch.
 var model = porcupine.Model{
 	Partition: func(history []porcupine.Operation) [][]porcupine.Operation {
 		keys := map[string][]porcupine.Operation{}

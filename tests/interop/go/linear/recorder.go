@@ -12,14 +12,14 @@ import (
 	"google.golang.org/grpc"
 )
 
-// history has one operation an RPC, not one a call of the client: client-go sends a raw put or compare-and-swap again
-// when the outcome of the first try is unknown, so that one call can take effect twice, with a write of another client
-// between. No server can prevent that; what servers promise, they promise for each RPC.
+// history records one operation per RPC, not per client call. client-go resends a raw put or compare-and-swap if the
+// outcome of the first attempt is unknown, so one call can take effect twice, with another client's write in between.
+// No server can prevent that: the guarantees apply to each RPC.
 type history struct {
 	mutex      sync.Mutex
 	begin      time.Time
 	operations []porcupine.Operation
-	// Writes without an answer, requests answered by a region error that says nothing was done.
+	// The numbers of writes without a response, and of requests rejected by a region error that proves they had no effect.
 	unknown, refused int
 	closed           bool
 	lastSuccess      time.Time
@@ -108,7 +108,7 @@ func inputOf(request any) (input, bool) {
 	return input{}, false
 }
 
-// outputOf reads an answer; false when it says that nothing was done.
+// outputOf decodes a response. It returns false if the response proves that the request had no effect.
 func outputOf(reply any) (output, bool) {
 	var out output
 	var region *errorpb.Error
@@ -141,7 +141,7 @@ func outputOf(reply any) (output, bool) {
 	return out, true
 }
 
-// isOnlyText: an error of no kind says nothing about what happened.
+// isOnlyText reports whether an error has only a message, which implies nothing about the outcome.
 func isOnlyText(e *errorpb.Error) bool {
 	return e.NotLeader == nil && e.EpochNotMatch == nil && e.ServerIsBusy == nil && e.KeyNotInRegion == nil &&
 		e.StoreNotMatch == nil && e.RaftEntryTooLarge == nil && e.ReadIndexNotReady == nil &&

@@ -7,7 +7,7 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// selfTest shows that the judge can say no: histories that no server may produce, and their neighbours that it may.
+// selfTest checks that the checker rejects invalid histories and accepts similar valid ones.
 func selfTest() bool {
 	value := func(text string) cell { return cell{true, text} }
 	type step struct {

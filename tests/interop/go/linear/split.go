@@ -16,7 +16,7 @@ const (
 	splitPause = 1500 * time.Millisecond
 )
 
-// splitter cuts the region of a key in use at that key, now and then, and counts.
+// splitter periodically splits a region at a key that is in use, and returns the number of splits.
 func (l *load) splitter(ctx context.Context) int {
 	random := rand.New(rand.NewSource(l.opts.seed))
 	count := 0

@@ -1,10 +1,10 @@
-// Recorded plans of TiKV's coprocessor through client-go.
+// Replays recorded TiKV coprocessor plans through client-go.
 //
 //	interop-pushdown PD_ADDRESS v1|v2 RECORDINGS MAX_BATCH_SIZE
 //
-// Writes the recorded tables, sends every request, many at a time, and compares the bytes of the answers. Prints a line for each
-// group of requests, `ok NAME` or `FAIL NAME: reason`; the exit code says whether all passed. MAX_BATCH_SIZE 0 makes client-go send one
-// request at a time instead of through the BatchCommands stream.
+// The program writes the recorded tables, sends all requests concurrently, and compares the response bytes. It prints
+// `ok NAME` or `FAIL NAME: reason` for each group of requests, and the exit code indicates whether all passed. With
+// MAX_BATCH_SIZE 0, client-go uses unary calls instead of the BatchCommands stream.
 package main
 
 import (
@@ -33,7 +33,7 @@ import (
 
 const (
 	pairsOfTransaction = 500
-	// Requests at a time.
+	// The number of concurrent requests.
 	senders = 16
 	plans   = 103
 )
@@ -46,13 +46,13 @@ type request struct {
 	Ranges     []keyRange
 	PagingSize uint64
 	answer
-	// Messages of a stream; such a request has no other answer.
+	// The messages of a streaming request, which has no other response.
 	Stream []answer
 }
 
 type answer struct {
 	Answer []byte
-	// What it covers when it is a page, or a message.
+	// The key range that a page or a stream message covers.
 	Page *keyRange
 }
 
@@ -107,7 +107,7 @@ func run(pd, mode, file, batchSize string) error {
 	}
 	requests := recorded.Requests
 	if mode == "v2" {
-		// The client does not decode streams there.
+		// client-go does not decode streams in this mode.
 		requests = slices.DeleteFunc(requests, func(one request) bool { return len(one.Stream) > 0 })
 	}
 	failures := sendAll(ctx, client, ts, requests)
@@ -134,7 +134,7 @@ func load(ctx context.Context, client *txnkv.Client, recorded recordings) error 
 	return nil
 }
 
-// sendAll has an error, or none, for each request.
+// sendAll returns an error, or nil, for each request.
 func sendAll(ctx context.Context, client *txnkv.Client, ts uint64, requests []request) []error {
 	failures := make([]error, len(requests))
 	next := make(chan int)
@@ -206,7 +206,7 @@ func compare(got *coprocessor.Response, want answer) error {
 	return nil
 }
 
-// ask sends the request to the region of its first key: a table is smaller than a region.
+// ask sends the request to the region of its first key. Each table fits in one region.
 func ask(
 	ctx context.Context, client *txnkv.Client, ts uint64, request request, command tikvrpc.CmdType,
 ) (*tikvrpc.Response, error) {
@@ -259,7 +259,7 @@ func report(requests []request, failures []error) error {
 		begin = end
 	}
 	if failed > 0 {
-		return fmt.Errorf("%d of %d answers are wrong", failed, len(requests))
+		return fmt.Errorf("%d of %d responses are wrong", failed, len(requests))
 	}
 	if len(requests) == 0 {
 		return fmt.Errorf("there are none")

@@ -23,7 +23,7 @@ func asAssertion(err error) (*tikverr.ErrAssertionFailed, bool) {
 	return failed, ok
 }
 
-// The second to commit loses, and is told who won.
+// The second transaction to commit fails, and its error identifies the winner.
 func optimisticConflict(ctx context.Context, c *cluster) error {
 	for _, m := range []mode{{}, {async: true}, {onePC: true}} {
 		key := c.key("k%v%v", m.async, m.onePC)
@@ -92,7 +92,7 @@ func lostUpdate(ctx context.Context, c *cluster) error {
 	return expectNow(ctx, c, key, number(workers*each))
 }
 
-// Snapshot isolation allows it; a store that does not is something else.
+// Snapshot isolation allows write skew, so a store must not prevent it.
 func writeSkew(ctx context.Context, c *cluster) error {
 	x, y := c.key("x"), c.key("y")
 	if err := c.write(ctx, x, []byte("1"), y, []byte("1")); err != nil {
@@ -176,7 +176,7 @@ func bank(m mode) func(ctx context.Context, c *cluster) error {
 	}
 }
 
-// transfer is false when it lost against another and is to be tried again.
+// transfer returns false if it lost a conflict and must be retried.
 func (c *cluster) transfer(ctx context.Context, m mode, from, to int, amount uint64) (bool, error) {
 	txn, err := c.begin(m)
 	if err != nil {
@@ -264,7 +264,7 @@ func (c *cluster) sum(ctx context.Context) error {
 	return nil
 }
 
-// A transaction over thousands of keys in many regions is seen whole or not at all.
+// A transaction with thousands of keys in many regions is atomic.
 func large(m mode) func(ctx context.Context, c *cluster) error {
 	return func(ctx context.Context, c *cluster) error {
 		const keys, regions = 2400, 8
@@ -275,7 +275,7 @@ func large(m mode) func(ctx context.Context, c *cluster) error {
 	}
 }
 
-// hundredMegabytes is what client-go lets a transaction be, in values that fill many proposals.
+// hundredMegabytes commits a transaction of client-go's maximum size, whose values fill many proposals.
 func hundredMegabytes(ctx context.Context, c *cluster) error {
 	const keys, size = 390, 256 << 10
 	txn, err := c.begin(mode{})

@@ -19,14 +19,14 @@ import (
 	"google.golang.org/grpc/metadata"
 )
 
-// span is a part of a range that is followed with one request; without a request it waits for one.
+// span is a part of a range that one request subscribes to. A span without a request is waiting for one.
 type span struct {
 	start, end []byte
 	resolved   uint64
 	store      uint64
 	live       bool
 	prewrites  map[string]*cdcpb.Event_Row
-	// Commits that came before the scan told of their prewrites.
+	// Commits that arrived before the initial scan delivered their prewrites.
 	early []*cdcpb.Event_Row
 }
 
@@ -36,7 +36,7 @@ type change struct {
 	deleted         bool
 }
 
-// follower keeps a range followed, whatever becomes of its regions and their leaders, as TiCDC does.
+// follower keeps a range subscribed across region and leader changes, as TiCDC does.
 type follower struct {
 	*cluster
 	mu      sync.Mutex
@@ -62,7 +62,7 @@ func (f *follower) run(ctx context.Context) {
 	}
 }
 
-// place asks for the span region by region, and returns what has no leader yet.
+// place subscribes to the span region by region, and returns the part that has no leader yet.
 func (f *follower) place(ctx context.Context, one *span) *span {
 	for bytes.Compare(one.start, one.end) < 0 {
 		region, err := f.client.GetPDClient().GetRegion(ctx, one.start)
@@ -120,7 +120,7 @@ func (f *follower) stream(ctx context.Context, store uint64) (cdcpb.ChangeData_E
 	return stream, nil
 }
 
-// receive: false at the end of the stream.
+// receive returns false at the end of the stream.
 func (f *follower) receive(store uint64, stream cdcpb.ChangeData_EventFeedV2Client) bool {
 	event, err := stream.Recv()
 	f.mu.Lock()
@@ -194,7 +194,7 @@ func (f *follower) commit(one *span, row, prewrite *cdcpb.Event_Row) {
 	})
 }
 
-// settled: all up to this timestamp was told, of the whole range.
+// settled returns the resolved timestamp of the whole range.
 func (f *follower) settled() uint64 {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -208,7 +208,8 @@ func (f *follower) settled() uint64 {
 	return least
 }
 
-// A copy that is made of change feeds alone is the range itself, though regions split, merge and move meanwhile, and each change names the value that it replaced.
+// A copy built only from change feeds equals the source range, although regions split, merge and move. Each change
+// carries the old value.
 func changeFeedCopy(ctx context.Context, c *cluster) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -228,7 +229,7 @@ func changeFeedCopy(ctx context.Context, c *cluster) error {
 					return fmt.Errorf("split: %w", err)
 				}
 				if _, err := c.moveLeader(ctx, key()); err != nil {
-					// Refused while the region has another order.
+					// PD rejects the operator while the region has another one.
 					continue
 				}
 			}
@@ -246,7 +247,7 @@ func changeFeedCopy(ctx context.Context, c *cluster) error {
 					_ = txn.Set(one, bytes.Repeat([]byte{byte('a' + worker)}, 1+rand.Intn(2000)))
 				}
 			}
-			// Conflicts are a part of it.
+			// Conflicts are expected.
 			_ = txn.Commit(ctx)
 		}
 		return nil
@@ -260,7 +261,7 @@ func changeFeedCopy(ctx context.Context, c *cluster) error {
 	}
 	for f.settled() < now {
 		if ctx.Err() != nil {
-			return errors.New("the feeds do not get to the end")
+			return errors.New("the feeds did not catch up")
 		}
 		time.Sleep(50 * time.Millisecond)
 	}
@@ -272,7 +273,7 @@ func changeFeedCopy(ctx context.Context, c *cluster) error {
 	return c.expectCopy(f.changes, now)
 }
 
-// expectCopy: changes may come twice, from two leaders of a region.
+// expectCopy tolerates duplicate changes from two leaders of a region.
 func (c *cluster) expectCopy(changes []change, now uint64) error {
 	slices.SortFunc(changes, func(a, b change) int { return cmp.Or(cmp.Compare(a.commitTS, b.commitTS), cmp.Compare(a.key, b.key)) })
 	copied := map[string]string{}

@@ -12,10 +12,10 @@ import (
 	"github.com/tikv/client-go/v2/txnkv/transaction"
 )
 
-// Long enough that a slow machine does not lose it, short enough to wait for.
+// Long enough not to expire early on a slow machine, and short enough to wait for.
 const deadLockTTLMs = 1500
 
-// dying begins a transaction on two keys in two regions whose client will do no more than the test says.
+// dying begins a transaction on two keys in two regions, whose client performs only the steps that the test requests.
 func (c *cluster) dying(ctx context.Context, m mode) (transaction.CommitterProbe, [][]byte, error) {
 	keys := [][]byte{c.key("a"), c.key("b")}
 	none := transaction.CommitterProbe{}
@@ -44,7 +44,7 @@ func (c *cluster) dying(ctx context.Context, m mode) (transaction.CommitterProbe
 	return committer, keys, nil
 }
 
-// survives: readers and writers get past what the dead left, and see it whole.
+// survives checks that readers and writers resolve the crashed client's locks and see its transaction atomically.
 func (c *cluster) survives(ctx context.Context, keys [][]byte, want string) error {
 	for _, key := range keys {
 		if err := expectNow(ctx, c, key, []byte(want)); err != nil {
@@ -72,16 +72,16 @@ func diesAfterLock(ctx context.Context, c *cluster) error {
 		return err
 	}
 	if err := other.LockKeysWithWaitTime(ctx, kv.LockAlwaysWait, c.key("b"), c.key("a")); err != nil {
-		return fmt.Errorf("lock after the death: %w", err)
+		return fmt.Errorf("lock after the crash: %w", err)
 	}
 	if waited := time.Since(begin); waited < time.Duration(transaction.ManagedLockTTL)*time.Millisecond/2 {
-		return fmt.Errorf("a living lock was broken after %v", waited)
+		return fmt.Errorf("a live lock was broken after %v", waited)
 	}
 	_ = other.Set(c.key("a"), []byte("new"))
 	if err := other.Commit(ctx); err != nil {
 		return err
 	}
-	// The dead one comes back to life: too late.
+	// The client resumes, but too late.
 	_ = txn.Set(c.key("a"), []byte("zombie"))
 	if err := txn.Commit(ctx); err == nil {
 		return fmt.Errorf("a transaction whose locks were broken commits")
@@ -113,7 +113,7 @@ func diesAfterPrewrite(ctx context.Context, c *cluster) error {
 	if err := c.survives(ctx, keys, "old"); err != nil {
 		return err
 	}
-	// Its late commit must fail: others have read that it did not happen.
+	// The late commit must fail, because other transactions have already observed the rollback.
 	ts, err := c.client.CurrentTimestamp(oracle.GlobalTxnScope)
 	if err != nil {
 		return err
@@ -145,7 +145,7 @@ func diesAfterPrimaryCommit(ctx context.Context, c *cluster) error {
 	return c.survives(ctx, keys, "new")
 }
 
-// All is prewritten: it is committed, though nobody was told.
+// All keys are prewritten, so the transaction is committed although it was never acknowledged.
 func diesAfterAsyncPrewrite(ctx context.Context, c *cluster) error {
 	committer, keys, err := c.dying(ctx, mode{async: true})
 	if err != nil {
@@ -161,7 +161,7 @@ func diesAfterAsyncPrewrite(ctx context.Context, c *cluster) error {
 	return c.survives(ctx, keys, "new")
 }
 
-// A secondary is missing: it is rolled back, and the missing one can never come.
+// One secondary is missing, so the transaction is rolled back and the missing prewrite must fail.
 func diesWithinAsyncPrewrite(ctx context.Context, c *cluster) error {
 	committer, keys, err := c.dying(ctx, mode{async: true})
 	if err != nil {
@@ -180,7 +180,7 @@ func diesWithinAsyncPrewrite(ctx context.Context, c *cluster) error {
 	return c.survives(ctx, keys, "old")
 }
 
-// A pipelined transaction dies when a part of it is flushed.
+// The client of a pipelined transaction crashes after a partial flush.
 func diesAfterFlush(ctx context.Context, c *cluster) error {
 	keys := [][]byte{c.key("a"), c.key("b")}
 	if _, err := c.client.SplitRegions(ctx, keys[1:], false, nil); err != nil {

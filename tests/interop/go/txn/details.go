@@ -15,7 +15,8 @@ import (
 
 var scanDetail = regexp.MustCompile(`total_process_keys: (\d+), total_process_keys_size: (\d+), total_keys: (\d+)`)
 
-// What client-go reads from `exec_details_v2`, through its own runtime statistics: it charges request units by these numbers.
+// execDetails checks `exec_details_v2` through client-go's runtime statistics. client-go charges request units by these
+// numbers.
 func execDetails(ctx context.Context, c *cluster) error {
 	const valueBytes = 1000
 	value := make([]byte, valueBytes)
@@ -47,7 +48,7 @@ func execDetails(ctx context.Context, c *cluster) error {
 		processed, _ := strconv.Atoi(found[1])
 		size, _ := strconv.Atoi(found[2])
 		total, _ := strconv.Atoi(found[3])
-		// With each value the key in its memcomparable form: up to 9 bytes for 8.
+		// The size includes each key in memcomparable form, which takes up to 9 bytes for every 8.
 		if processed != reads || total < reads || size < reads*(valueBytes+len(keys[0])) || size > reads*(valueBytes+2*len(keys[0])+16) {
 			return fmt.Errorf("%d reads of %d bytes: %s", reads, valueBytes, found[0])
 		}
@@ -72,7 +73,7 @@ func writeDetails(ctx context.Context, c *cluster, key []byte) error {
 	}
 	begin := time.Now()
 	lock := kv.NewLockCtx(txn.StartTS(), kv.LockAlwaysWait, begin)
-	// With fair locking the answer that comes after the wait brings the lock, and client-go keeps the details of those only.
+	// With fair locking, the response after the wait grants the lock. client-go keeps the details of only such responses.
 	txn.StartAggressiveLocking()
 	if err := txn.LockKeys(ctx, lock, key); err != nil {
 		return err
@@ -105,7 +106,7 @@ func writeDetails(ctx context.Context, c *cluster, key []byte) error {
 			return fmt.Errorf("%s: %w", name, err)
 		}
 		if way := told.WriteDetail.CommitLogDuration; way <= 0 || way > told.TimeDetail.TotalRPCWallTime {
-			return fmt.Errorf("%s: %s on the way through raft, of %s", name, way, told.TimeDetail)
+			return fmt.Errorf("%s: %s spent in raft, of %s", name, way, told.TimeDetail)
 		}
 	}
 	return nil
@@ -114,7 +115,7 @@ func writeDetails(ctx context.Context, c *cluster, key []byte) error {
 func checkTime(told *util.TimeDetail, least, most time.Duration) error {
 	total := told.TotalRPCWallTime
 	if total <= least || total > most || told.ProcessTime+told.WaitTime > total+time.Microsecond {
-		return fmt.Errorf("between %s and %s passed, and the store tells of %s in all: %s", least, most, total, told)
+		return fmt.Errorf("between %s and %s passed, but the store reports %s in total: %s", least, most, total, told)
 	}
 	return nil
 }

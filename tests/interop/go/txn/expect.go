@@ -15,7 +15,7 @@ type getter interface {
 	Get(ctx context.Context, key []byte, options ...kv.GetOption) (kv.ValueEntry, error)
 }
 
-// expectIn: nil wants no value.
+// expectIn checks a key's value. A nil want means that the key must be absent.
 func expectIn(ctx context.Context, from getter, key, want []byte) error {
 	got, err := from.Get(ctx, key)
 	if tikverr.IsErrNotFound(err) {
@@ -33,7 +33,7 @@ func expectIn(ctx context.Context, from getter, key, want []byte) error {
 	return nil
 }
 
-// expectNow reads what is committed.
+// expectNow checks a key's latest committed value.
 func expectNow(ctx context.Context, c *cluster, key, want []byte) error {
 	return expectIn(ctx, c.client.GetSnapshot(math.MaxUint64), key, want)
 }

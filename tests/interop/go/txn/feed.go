@@ -15,8 +15,8 @@ import (
 	"google.golang.org/grpc/metadata"
 )
 
-// feedOf is one region's feed as TiCDC reads it: a commit takes its value from the prewrite before it, and none may come at or below a
-// timestamp that was resolved.
+// feedOf reads one region's change feed as TiCDC does. A commit takes its value from the preceding prewrite, and no
+// commit may arrive at or below the resolved timestamp.
 type feedOf struct {
 	stream      cdcpb.ChangeData_EventFeedV2Client
 	initialized bool
@@ -52,7 +52,7 @@ func (f *feedOf) row(row *cdcpb.Event_Row) error {
 	return nil
 }
 
-// until reads events until done; the error of the region ends it.
+// until reads events until done returns true or a region error arrives.
 func (f *feedOf) until(done func() bool) (*cdcpb.Error, error) {
 	for !done() {
 		event, err := f.stream.Recv()
@@ -79,7 +79,7 @@ func (f *feedOf) until(done func() bool) (*cdcpb.Error, error) {
 	return nil, nil
 }
 
-// The stores' change feed, driven as TiCDC drives it.
+// changeFeed uses the stores' change feed with TiCDC's sequence of calls.
 func changeFeed(ctx context.Context, c *cluster) error {
 	key := c.key("k")
 	if err := c.write(ctx, key, []byte("0")); err != nil {
@@ -105,7 +105,7 @@ func changeFeed(ctx context.Context, c *cluster) error {
 	}
 	defer connection.Close()
 	outgoing := metadata.AppendToOutgoingContext(ctx, "features", "stream-multiplexing")
-	// How TiCDC learns whether a store knows the feature.
+	// TiCDC probes for feature support in this way.
 	probe, err := cdcpb.NewChangeDataClient(connection).EventFeedV2(outgoing)
 	if err != nil {
 		return err

@@ -14,7 +14,7 @@ import (
 	"github.com/tikv/client-go/v2/txnkv/transaction"
 )
 
-// After GC the newest versions are there, and locks from before are resolved.
+// After GC, the newest versions remain and older locks are resolved.
 func gc(ctx context.Context, c *cluster) error {
 	kept, deleted, abandoned := c.key("kept"), c.key("deleted"), c.key("abandoned")
 	for i := range 5 {
@@ -69,7 +69,7 @@ func gc(ctx context.Context, c *cluster) error {
 	return nil
 }
 
-// A service that asks for it keeps an old snapshot readable through GC; when it goes, old snapshots are refused.
+// A service safe point keeps an old snapshot readable during GC. Once it is removed, old snapshots are rejected.
 func gcOldSnapshots(ctx context.Context, c *cluster) error {
 	if err := c.write(ctx, c.key("k"), []byte("old")); err != nil {
 		return err
@@ -81,7 +81,7 @@ func gcOldSnapshots(ctx context.Context, c *cluster) error {
 	service := "interop-" + c.prefix
 	pd := c.client.GetPDClient()
 	if kept, err := pd.UpdateServiceGCSafePoint(ctx, service, 120, old); err != nil || kept > old {
-		return fmt.Errorf("a service asks for %d: %d, %w", old, kept, err)
+		return fmt.Errorf("a service requests %d: %d, %w", old, kept, err)
 	}
 	txn, err := c.begin(mode{})
 	if err != nil {
@@ -101,7 +101,7 @@ func gcOldSnapshots(ctx context.Context, c *cluster) error {
 		if err != nil {
 			return err
 		}
-		// The worker that collects asks how far it may go, as TiDB's does.
+		// Query the minimum service safe point, as TiDB's GC worker does.
 		least, err := pd.UpdateServiceGCSafePoint(ctx, "gc_worker", math.MaxInt64, now)
 		if err != nil || (least <= old) != serviceLives {
 			return fmt.Errorf("the worker wants %d, service lives %v: %d, %w", now, serviceLives, least, err)
@@ -124,7 +124,7 @@ func gcOldSnapshots(ctx context.Context, c *cluster) error {
 	return expectNow(ctx, c, c.key("k"), nil)
 }
 
-// waitForRefusal: clients hear of the safe point within ten seconds.
+// waitForRefusal waits until an old snapshot is rejected. Clients refresh the safe point within ten seconds.
 func (c *cluster) waitForRefusal(ctx context.Context, old uint64) error {
 	for until := time.Now().Add(25 * time.Second); time.Now().Before(until); time.Sleep(500 * time.Millisecond) {
 		_, err := c.client.GetSnapshot(old).Get(ctx, c.key("k"))
@@ -136,5 +136,5 @@ func (c *cluster) waitForRefusal(ctx context.Context, old uint64) error {
 			return fmt.Errorf("a snapshot below the safe point: %w", err)
 		}
 	}
-	return errors.New("a snapshot below the safe point is not refused")
+	return errors.New("a snapshot below the safe point is not rejected")
 }

@@ -12,7 +12,8 @@ import (
 	"github.com/tikv/client-go/v2/kv"
 )
 
-// Many writers raise one counter, each in one pessimistic transaction after another: they take turns, and nobody waits much longer than the others.
+// Many writers increment one counter in consecutive pessimistic transactions. They are served in order, so none waits
+// much longer than the rest.
 func hotKey(ctx context.Context, c *cluster) error {
 	const writers, duration = 100, 8 * time.Second
 	key := c.key("counter")
@@ -55,7 +56,7 @@ func hotKey(ctx context.Context, c *cluster) error {
 	}
 	p50, p99 := all[len(all)/2], all[len(all)*99/100]
 	if p99 > 5*p50 || most > 2*fewest+2 {
-		return fmt.Errorf("%d to %d commits a writer, half of them within %s, 99 of 100 within %s", fewest, most, p50, p99)
+		return fmt.Errorf("%d to %d commits per writer, p50 %s, p99 %s", fewest, most, p50, p99)
 	}
 	return nil
 }
@@ -72,7 +73,7 @@ func (c *cluster) raise(ctx context.Context, key []byte) error {
 		}
 		lock := kv.NewLockCtx(forUpdateTS, kv.LockAlwaysWait, time.Now())
 		lock.InitReturnValues(1)
-		// As TiDB does, which begins the statement again at a newer timestamp.
+		// Retry at a newer timestamp, as TiDB does with a statement.
 		if err := txn.LockKeys(ctx, lock, key); tikverr.IsErrWriteConflict(err) {
 			continue
 		} else if err != nil {

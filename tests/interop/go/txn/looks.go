@@ -12,7 +12,8 @@ import (
 	"github.com/tikv/client-go/v2/tikvrpc"
 )
 
-// What operators and TiDB look at: the versions of a key, by key and by transaction, who waits for whom, and up to when stores are settled.
+// looks tests the diagnostic calls that operators and TiDB use: MVCC versions by key and by transaction, lock waits,
+// and the stores' safe timestamps.
 func looks(ctx context.Context, c *cluster) error {
 	if err := c.looksAtVersions(ctx); err != nil {
 		return err
@@ -56,7 +57,7 @@ func (c *cluster) looksAtVersions(ctx context.Context) error {
 		return fmt.Errorf("versions of a key: %v, want a deletion and a put of %d", writes, start)
 	}
 	if string(writes[1].ShortValue) != "v" || info.GetLock().GetStartTs() != holder.StartTS() {
-		return fmt.Errorf("of a key: %v, want its value and the lock of %d", info, holder.StartTS())
+		return fmt.Errorf("MVCC info of a key: %v, want its value and the lock of %d", info, holder.StartTS())
 	}
 	reply, err = c.ask(ctx, key, tikvrpc.CmdMvccGetByStartTs, &kvrpcpb.MvccGetByStartTsRequest{StartTs: start})
 	if err != nil {
@@ -93,14 +94,14 @@ func (c *cluster) looksAtWaits(ctx context.Context) error {
 	if err := holder.Rollback(); err != nil {
 		return err
 	}
-	// Whoever is woken may have to lock anew.
+	// A woken waiter may have to request the lock again.
 	err = <-waited
 	_ = err
 	if err := waiter.Rollback(); err != nil {
 		return err
 	}
 	if !found {
-		return fmt.Errorf("no store says that %d waits for %d", waiter.StartTS(), holder.StartTS())
+		return fmt.Errorf("no store reports that %d waits for %d", waiter.StartTS(), holder.StartTS())
 	}
 	return nil
 }
@@ -129,15 +130,15 @@ func (c *cluster) looksAtSafeTS(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		// 0: one of its regions has not heard of its leader yet.
+		// The safe timestamp is 0 while one of the store's regions has had no message from its leader.
 		if safe := reply.Resp.(*kvrpcpb.StoreSafeTSResponse).SafeTs; safe > now {
-			return fmt.Errorf("a store is settled up to %d, want no more than %d", safe, now)
+			return fmt.Errorf("a store's safe timestamp is %d, want at most %d", safe, now)
 		}
 	}
 	return nil
 }
 
-// askStore sends a request to one store, which may be away for a while.
+// askStore sends a request to one store, which may be temporarily unavailable.
 func (c *cluster) askStore(ctx context.Context, address string, request *tikvrpc.Request) (*tikvrpc.Response, error) {
 	for until := time.Now().Add(20 * time.Second); ; time.Sleep(200 * time.Millisecond) {
 		reply, err := c.client.GetTiKVClient().SendRequest(ctx, address, request, 5*time.Second)

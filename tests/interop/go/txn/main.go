@@ -1,8 +1,8 @@
-// Transactions through client-go, strictly verified.
+// Verifies transactions through client-go.
 //
 //	interop-txn PD_ADDRESS v1|v2 [CASE...]
 //
-// Prints one line a case, `ok NAME` or `FAIL NAME: reason`; the exit code says whether all passed.
+// The program prints `ok NAME` or `FAIL NAME: reason` for each case, and the exit code indicates whether all passed.
 package main
 
 import (
@@ -84,9 +84,13 @@ var cases = []testCase{
 	{"change-feed-copy", changeFeedCopy},
 }
 
-// What this client-go's codec of API V2 does not serve: it sends keys of KvFlush without their prefix, which TiKV refuses as well, and the key of
-// MvccGetByKey in the form of region borders, which stores encode once more and do not find. It refuses each answer that shows a shared lock: TiKV names no
-// primary for the lock as a whole, and the codec looks for the keyspace's prefix there. It knows nothing of feeds, whose keys have the prefix.
+// beyondV2 lists the cases that this client-go's API V2 codec does not support:
+//
+//   - It sends the keys of KvFlush without their prefix, which TiKV rejects too.
+//   - It encodes the key of MvccGetByKey like a region boundary, so stores encode it again and do not find it.
+//   - It rejects every response with a shared lock, because TiKV sets no primary for the lock as a whole and the codec
+//     expects the keyspace prefix there.
+//   - It does not handle change feeds, whose keys have the prefix.
 var beyondV2 = []string{
 	"change-feed-copy",
 	"pipelined", "dies-after-flush", "looks",
@@ -97,7 +101,7 @@ var beyondV2 = []string{
 type cluster struct {
 	client *txnkv.Client
 	pd     string
-	// Keys of one case begin with this, so that cases do not meet.
+	// The prefix of the case's keys, which isolates cases from each other.
 	prefix string
 }
 
@@ -110,9 +114,10 @@ func main() {
 		fmt.Fprintln(os.Stderr, "usage: interop-txn PD_ADDRESS v1|v2 [CASE...]")
 		os.Exit(2)
 	}
-	// A client that gives up asks for the level.
+	// client-go reads the log level when it stops retrying.
 	log.ReplaceGlobals(zap.NewNop(), &log.ZapProperties{Level: zap.NewAtomicLevelAt(zap.ErrorLevel)})
-	// Locks of the dead are waited for: seconds, not the usual 20. Heartbeats come at half of it.
+	// The test waits for the locks of crashed clients to expire, so shorten their TTL from the default of 20 s. Heartbeats
+	// are sent every half TTL.
 	transaction.ManagedLockTTL = 3000
 	client, err := newClient(os.Args[1], os.Args[2])
 	if err != nil {
@@ -143,7 +148,7 @@ func main() {
 	}
 }
 
-// newClient: in API V2 of a keyspace that is not the default one.
+// newClient connects to the cluster. In API V2 it uses a non-default keyspace.
 func newClient(pd, mode string) (*txnkv.Client, error) {
 	if mode != "v2" {
 		return txnkv.NewClient([]string{pd})
@@ -158,8 +163,8 @@ func newClient(pd, mode string) (*txnkv.Client, error) {
 	return txnkv.NewClient([]string{pd}, txnkv.WithAPIVersion(kvrpcpb.APIVersion_V2), txnkv.WithKeyspace(keyspace))
 }
 
-// Under kills locks in a store's memory are lost with it, as in TiKV, and a case may be interrupted by it: then it begins
-// again. What is read wrong is wrong at once.
+// As in TiKV, a killed store loses its in-memory locks. A case that this interrupts is restarted, but a wrong read
+// fails it immediately.
 const attemptsWhenHurt = 4
 
 func tryCase(client *txnkv.Client, pd string, test testCase) error {
@@ -203,7 +208,7 @@ func (c *cluster) begin(m mode) (*transaction.KVTxn, error) {
 	return txn, nil
 }
 
-// write commits keys and values, given in turn.
+// write commits alternating keys and values.
 func (c *cluster) write(ctx context.Context, pairs ...[]byte) error {
 	txn, err := c.begin(mode{})
 	if err != nil {
@@ -217,7 +222,7 @@ func (c *cluster) write(ctx context.Context, pairs ...[]byte) error {
 	return txn.Commit(ctx)
 }
 
-// parallel runs work of so many workers and gives the first failure.
+// parallel runs work in the given number of workers and returns the first error.
 func parallel(workers int, work func(worker int) error) error {
 	errors := make([]error, workers)
 	var group sync.WaitGroup

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// A region splits between lock and commit: both halves know the locks.
+// A region splits between lock and commit, and both halves keep their locks.
 func locksAcrossSplit(ctx context.Context, c *cluster) error {
 	keys := [][]byte{c.key("a"), c.key("m"), c.key("z")}
 	for i, m := range []mode{{pessimistic: true}, {}} {
@@ -48,7 +48,7 @@ func locksAcrossSplit(ctx context.Context, c *cluster) error {
 	return nil
 }
 
-// The leader moves between lock and commit: in-memory locks go with it.
+// The leader moves between lock and commit, and the in-memory locks move with it.
 func locksAcrossLeaders(ctx context.Context, c *cluster) error {
 	key := c.key("k")
 	if _, err := c.client.SplitRegions(ctx, [][]byte{c.key("")}, false, nil); err != nil {
@@ -92,7 +92,8 @@ func (c *cluster) replicas(ctx context.Context, key []byte) int {
 	return len(region.Meta.Peers)
 }
 
-// moveLeader asks PD to move the leader of key's region and waits for it; false where there is only one replica.
+// moveLeader transfers the leader of key's region through PD and waits for it. It returns false if there is only one
+// replica.
 func (c *cluster) moveLeader(ctx context.Context, key []byte) (bool, error) {
 	pd := c.client.GetPDClient()
 	region, err := pd.GetRegion(ctx, key)
@@ -105,14 +106,14 @@ func (c *cluster) moveLeader(ctx context.Context, key []byte) (bool, error) {
 		}
 		body := fmt.Sprintf(`{"name":"transfer-leader","region_id":%d,"to_store_id":%d}`, region.Meta.Id, peer.StoreId)
 		url := "http://" + strings.TrimPrefix(c.pd, "http://") + "/pd/api/v1/operators"
-		// PD balances leaders meanwhile and may take it back before anybody has looked: then it is ordered again.
+		// PD's leader balancing may undo the transfer before it is observed. In that case, request it again.
 		for attempt := range 10 {
 			reply, err := http.Post(url, "application/json", bytes.NewReader([]byte(body)))
 			if err != nil {
 				return false, err
 			}
 			_ = reply.Body.Close()
-			// Refused while an order of the balancer is under way.
+			// PD rejects the operator while a balancing operator is in progress.
 			if attempt == 0 && reply.StatusCode != http.StatusOK {
 				return false, fmt.Errorf("transfer-leader: %s", reply.Status)
 			}

@@ -14,7 +14,7 @@ import (
 
 var pessimistic = mode{pessimistic: true}
 
-// locked begins a transaction that holds keys.
+// locked begins a transaction that has locked the keys.
 func (c *cluster) locked(ctx context.Context, keys ...[]byte) (*transaction.KVTxn, error) {
 	txn, err := c.begin(pessimistic)
 	if err != nil {
@@ -32,7 +32,7 @@ func pessimisticWait(ctx context.Context, c *cluster) error {
 	if err != nil {
 		return err
 	}
-	// An optimistic reader is not held up by a pessimistic lock.
+	// A pessimistic lock does not block an optimistic reader.
 	if err := expectNow(ctx, c, key, []byte("0")); err != nil {
 		return err
 	}
@@ -55,7 +55,7 @@ func pessimisticWait(ctx context.Context, c *cluster) error {
 		return err
 	}
 	err = <-got
-	// Its for-update-ts is from before the commit: it must learn of it, and can lock with a new one.
+	// The for-update timestamp precedes the commit, so the lock must report a conflict and succeed with a new timestamp.
 	if tikverr.IsErrWriteConflict(err) {
 		err = waiter.LockKeysWithWaitTime(ctx, kv.LockAlwaysWait, key)
 	}
@@ -141,7 +141,7 @@ func pessimisticReturnValues(ctx context.Context, c *cluster) error {
 	if err := txn.LockKeysWithWaitTime(ctx, kv.LockNoWait, c.key("anchor")); err != nil {
 		return err
 	}
-	// Only what exists is locked.
+	// Only existing keys are locked.
 	lock = kv.NewLockCtx(txn.StartTS(), kv.LockNoWait, time.Now())
 	lock.InitReturnValues(1)
 	lock.LockOnlyIfExists = true
@@ -155,7 +155,7 @@ func pessimisticReturnValues(ctx context.Context, c *cluster) error {
 	return other.Rollback()
 }
 
-// Many wait for one key: each gets it once, and no update is lost.
+// Many transactions wait for one key. Each acquires it once, and no update is lost.
 func pessimisticQueue(ctx context.Context, c *cluster) error {
 	key := c.key("counter")
 	if err := c.write(ctx, key, number(0)); err != nil {
@@ -204,9 +204,10 @@ func (c *cluster) increment(ctx context.Context, key []byte) error {
 	}
 }
 
-// Two transactions want each other's key: exactly one is told, with the chain, and the other goes on.
+// Two transactions wait for each other's key. Exactly one gets a deadlock error with the wait chain, and the other
+// proceeds.
 func deadlock(ctx context.Context, c *cluster) error {
-	// In two regions, so that no latch sees both.
+	// Use two regions, so that no latch covers both keys.
 	if _, err := c.client.SplitRegions(ctx, [][]byte{c.key("b")}, false, nil); err != nil {
 		return fmt.Errorf("split: %w", err)
 	}
@@ -223,7 +224,7 @@ func deadlock(ctx context.Context, c *cluster) error {
 	var group sync.WaitGroup
 	want := func(i int, txn *transaction.KVTxn, key []byte) {
 		group.Go(func() {
-			// Whoever is woken by the other's rollback may have to lock anew.
+			// A waiter that the other's rollback wakes may have to request the lock again.
 			for {
 				results[i] = txn.LockKeysWithWaitTime(ctx, kv.LockAlwaysWait, key)
 				if !tikverr.IsErrWriteConflict(results[i]) {
@@ -252,7 +253,7 @@ func deadlock(ctx context.Context, c *cluster) error {
 		told++
 	}
 	if told != 1 {
-		return fmt.Errorf("%d transactions were told of the deadlock", told)
+		return fmt.Errorf("%d transactions got a deadlock error", told)
 	}
 	if len(cycle.WaitChain) < 2 || cycle.DeadlockKeyHash == 0 {
 		return fmt.Errorf("the deadlock says %v", cycle.Deadlock)
@@ -272,7 +273,7 @@ func deadlock(ctx context.Context, c *cluster) error {
 	return expectNow(ctx, c, a, []byte("winner"))
 }
 
-// Three in a circle, each in its own region.
+// Three transactions form a cycle, each in its own region.
 func deadlockOfThree(ctx context.Context, c *cluster) error {
 	keys := [][]byte{c.key("a"), c.key("b"), c.key("c")}
 	if _, err := c.client.SplitRegions(ctx, keys[1:], false, nil); err != nil {
@@ -298,7 +299,7 @@ func deadlockOfThree(ctx context.Context, c *cluster) error {
 					break
 				}
 			}
-			// Whoever has both keys is done and lets the next one go.
+			// A transaction that holds both keys is done, and unblocks the next one.
 			_ = txn.Rollback()
 		})
 	}
@@ -316,12 +317,13 @@ func deadlockOfThree(ctx context.Context, c *cluster) error {
 		}
 	}
 	if told != 1 {
-		return fmt.Errorf("%d transactions were told of the deadlock", told)
+		return fmt.Errorf("%d transactions got a deadlock error", told)
 	}
 	return nil
 }
 
-// Many wait for one key with fair locking: whoever is woken has it, with the newest value, and does not ask again.
+// Many transactions wait for one key with fair locking. A woken waiter holds the lock and has the newest value without
+// retrying.
 func fairLockingQueue(ctx context.Context, c *cluster) error {
 	key := c.key("counter")
 	if err := c.write(ctx, key, number(0)); err != nil {
@@ -358,7 +360,7 @@ func fairLockingQueue(ctx context.Context, c *cluster) error {
 	return expectNow(ctx, c, key, number(workers*each))
 }
 
-// A lock taken with conflict keeps the key, and says what is newer.
+// A lock that is acquired despite a conflict holds the key and reports the newer version.
 func fairLocking(ctx context.Context, c *cluster) error {
 	key := c.key("k")
 	if err := c.write(ctx, key, []byte("old")); err != nil {
@@ -400,7 +402,7 @@ func fairLocking(ctx context.Context, c *cluster) error {
 	return expectNow(ctx, c, key, []byte("newest"))
 }
 
-// A transaction that lives longer than its locks would: its heartbeats keep them.
+// Heartbeats keep the locks of a transaction that runs longer than their TTL.
 func heartbeats(ctx context.Context, c *cluster) error {
 	key := c.key("k")
 	txn, err := c.locked(ctx, key)
@@ -411,7 +413,7 @@ func heartbeats(ctx context.Context, c *cluster) error {
 	until := time.Now().Add(hold)
 	for time.Now().Before(until) {
 		if _, err := c.locked(ctx, key); !errors.Is(err, tikverr.ErrLockAcquireFailAndNoWaitSet) {
-			return fmt.Errorf("the lock is gone %v before its time: %w", time.Until(until), err)
+			return fmt.Errorf("the lock expired %v too early: %w", time.Until(until), err)
 		}
 		time.Sleep(500 * time.Millisecond)
 	}

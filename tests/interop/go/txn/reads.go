@@ -15,7 +15,8 @@ import (
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 )
 
-// From a byte to the largest that an entry of the log holds with its key, the last ones after a silence of the client.
+// sizesAfterSilence tests values from one byte to the largest that fits in a Raft entry with its key, the last ones
+// after an idle period.
 func sizesAfterSilence(ctx context.Context, c *cluster) error {
 	const silence = 2 * time.Second
 	values := [][]byte{}
@@ -88,7 +89,7 @@ func readOwnWrites(ctx context.Context, c *cluster) error {
 	return expectNow(ctx, c, c.key("d"), nil)
 }
 
-// Old snapshots go on reading what was, through overwrites and deletes.
+// Old snapshots still read their versions after overwrites and deletes.
 func snapshotReads(ctx context.Context, c *cluster) error {
 	const versions = 12
 	var stamps []uint64
@@ -124,7 +125,7 @@ func snapshotReads(ctx context.Context, c *cluster) error {
 	return expectNow(ctx, c, c.key("k"), nil)
 }
 
-// Rows over several regions, forwards, backwards and bounded, in batches smaller than a region.
+// Scans cross several regions forward, backward and with bounds, in batches smaller than a region.
 func scansOverRegions(ctx context.Context, c *cluster) error {
 	const rows = 300
 	var borders [][]byte
@@ -203,7 +204,7 @@ func scanOptions(ctx context.Context, c *cluster) error {
 	if err != nil || len(keys) != 4 {
 		return fmt.Errorf("sample of every fifth: %q, %w", keys, err)
 	}
-	// Read committed does not mind a lock.
+	// Read committed ignores locks.
 	txn, err := c.begin(mode{pessimistic: true})
 	if err != nil {
 		return err
@@ -278,7 +279,7 @@ func assertions(ctx context.Context, c *cluster) error {
 	return nil
 }
 
-// DeleteRange of the client removes what is there, and nothing beside it.
+// The client's DeleteRange removes the keys in the range and no others.
 func deleteRange(ctx context.Context, c *cluster) error {
 	var pairs [][]byte
 	for i := range 30 {

@@ -28,7 +28,7 @@ func (c *cluster) share(ctx context.Context, txn *transaction.KVTxn, waitMs int6
 	return txn.LockKeys(ctx, lock, key)
 }
 
-// sharing begins transactions that write a key of their own and share one.
+// sharing begins transactions that each write their own key and hold a shared lock on a common key.
 func (c *cluster) sharing(ctx context.Context, count int, key []byte) ([]*transaction.KVTxn, error) {
 	var txns []*transaction.KVTxn
 	for i := range count {
@@ -46,7 +46,8 @@ func (c *cluster) sharing(ctx context.Context, count int, key []byte) ([]*transa
 	return txns, nil
 }
 
-// locksAt are the locks on a key of transactions that began up to a timestamp. Shared locks are answered before they are written, so it waits for the wanted number.
+// locksAt returns a key's locks from transactions that began at or before a timestamp. Shared locks are acknowledged
+// before they are written, so it waits for the expected number.
 func (c *cluster) locksAt(ctx context.Context, key []byte, maxTS uint64, want int) ([]*txnlock.Lock, error) {
 	store := tikv.StoreProbe{KVStore: c.client.KVStore}
 	for until := time.Now().Add(10 * time.Second); ; time.Sleep(50 * time.Millisecond) {
@@ -60,7 +61,7 @@ func (c *cluster) locksAt(ctx context.Context, key []byte, maxTS uint64, want in
 	}
 }
 
-// lockAlone waits for a key in the background.
+// lockAlone waits for an exclusive lock in the background.
 func (c *cluster) lockAlone(ctx context.Context, txn *transaction.KVTxn, key []byte) chan error {
 	got := make(chan error, 1)
 	go func() {
@@ -84,7 +85,7 @@ func stillWaits(got chan error) error {
 	}
 }
 
-// Whoever wants to write a key waits for all who share it, and for nobody else.
+// A writer waits for all holders of a shared lock, and only for them.
 func sharedKeepsWritersOut(ctx context.Context, c *cluster) error {
 	key := c.key("k")
 	if err := c.write(ctx, key, []byte("old")); err != nil {
@@ -127,7 +128,7 @@ func sharedKeepsWritersOut(ctx context.Context, c *cluster) error {
 	return nil
 }
 
-// Those who want to share a key wait for its writer, then all have it.
+// Shared lock requests wait for the key's writer, and are then all granted.
 func sharedWaitsForWriter(ctx context.Context, c *cluster) error {
 	key := c.key("k")
 	writer, err := c.locked(ctx, key)
@@ -170,7 +171,7 @@ func sharedWaitsForWriter(ctx context.Context, c *cluster) error {
 	return nil
 }
 
-// Holders are seen one by one, each from its start on, and go one by one.
+// A lock scan reports each holder separately, from its start timestamp on, and holders are released separately.
 func sharedLocksScanned(ctx context.Context, c *cluster) error {
 	key := c.key("k")
 	for _, commits := range []bool{true, false} {
@@ -208,7 +209,7 @@ func sharedLocksScanned(ctx context.Context, c *cluster) error {
 			}
 			for _, lock := range locks {
 				if lock.TxnID == holder.StartTS() {
-					return fmt.Errorf("%d has ended and holds its lock", lock.TxnID)
+					return fmt.Errorf("%d has finished but still holds its lock", lock.TxnID)
 				}
 			}
 		}
@@ -216,7 +217,8 @@ func sharedLocksScanned(ctx context.Context, c *cluster) error {
 	return nil
 }
 
-// Of those who share a key some die, each at another point: others find out what became of them, and the living keep their locks.
+// Some holders of a shared lock crash, each at a different step. Other transactions resolve their locks, and live
+// holders keep theirs.
 func sharedLocksOfTheDead(ctx context.Context, c *cluster) error {
 	key := c.key("k")
 	if _, err := c.client.SplitRegions(ctx, [][]byte{key}, false, nil); err != nil {
@@ -258,7 +260,7 @@ func sharedLocksOfTheDead(ctx context.Context, c *cluster) error {
 		return err
 	}
 	resolver := tikv.StoreProbe{KVStore: c.client.KVStore}.NewLockResolver()
-	// The resolver takes time from a timestamp that may be two seconds old: locks that have just expired live for it.
+	// The resolver's timestamp may be two seconds old, so it considers recently expired locks alive.
 	left := locks
 	for tries := 0; len(left) != 1 && tries < 100; tries++ {
 		if _, err := resolver.ResolveLocks(tikv.NewGcResolveLockMaxBackoffer(ctx), 0, left); err != nil {
@@ -287,7 +289,7 @@ func sharedLocksOfTheDead(ctx context.Context, c *cluster) error {
 	return c.write(ctx, key, []byte("next"))
 }
 
-// An optimistic writer meets the lock of a dead holder only when it prewrites.
+// An optimistic writer encounters a crashed holder's lock only when it prewrites.
 func sharedLockMetByPrewrite(ctx context.Context, c *cluster) error {
 	key := c.key("k")
 	holders, err := c.sharing(ctx, 1, key)
@@ -336,7 +338,7 @@ func sharedLockAndFairWaiter(ctx context.Context, c *cluster) error {
 	return writer.Rollback()
 }
 
-// Each of two shares what the other wants to write.
+// Each of two transactions holds a shared lock on the key that the other wants to write.
 func sharedDeadlock(ctx context.Context, c *cluster) error {
 	keys := [][]byte{c.key("a"), c.key("b")}
 	var txns []*transaction.KVTxn

@@ -1,6 +1,6 @@
-// Judges a server with grpc-go: `interop-grpc HOST:PORT HOST:TLS_PORT CA_FILE` prints `ok NAME` or `FAIL NAME: reason`
+// Tests a server with grpc-go. `interop-grpc HOST:PORT HOST:TLS_PORT CA_FILE` prints `ok NAME` or `FAIL NAME: reason`
 // for each case.
-// `interop-grpc serve` is a grpc-go server for our client.
+// `interop-grpc serve` runs a grpc-go server for Tessera's client.
 package main
 
 import (
@@ -60,7 +60,7 @@ func cancelled(ctx context.Context, conn *grpc.ClientConn) (int, error) {
 	return strconv.Atoi(string(reply))
 }
 
-// The server hears of a cancellation soon, not at once.
+// waitCancelled polls, because a cancellation reaches the server asynchronously.
 func waitCancelled(ctx context.Context, conn *grpc.ClientConn, want int) error {
 	for {
 		count, err := cancelled(ctx, conn)
@@ -221,7 +221,7 @@ var cases = []testCase{
 		return receive(ctx, conn, "300 100000", 30_000_000, func() error { return nil })
 	}},
 	{"slow-reader", func(ctx context.Context, conn *grpc.ClientConn) error {
-		// While nobody reads the stream, other calls on the connection go on.
+		// Other calls on the connection proceed while the stream is not being read.
 		return receive(ctx, conn, "100 1000000", 100_000_000, func() error {
 			for i := 0; i < 100; i++ {
 				if err := echo(ctx, conn, []byte("meanwhile")); err != nil {
@@ -233,7 +233,7 @@ var cases = []testCase{
 	}},
 }
 
-// receive downloads what is wanted, `want` bytes in all.
+// receive runs the requested download and expects `want` bytes in total.
 func receive(ctx context.Context, conn *grpc.ClientConn, wanted string, want int, before func() error) error {
 	stream, err := conn.NewStream(ctx, download, service+"Download")
 	if err != nil {
@@ -309,7 +309,7 @@ func main() {
 	}
 }
 
-// judge runs the cases; true when one failed.
+// judge runs the cases and returns true if any failed.
 func judge(prefix string, conn *grpc.ClientConn, cases []testCase) bool {
 	failed := false
 	for _, one := range cases {

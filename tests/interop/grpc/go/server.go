@@ -17,7 +17,7 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 )
 
-// The methods of ../service.ts on a grpc-go server, for our client: `interop-grpc serve` prints its port.
+// The methods of ../service.ts on a grpc-go server, for Tessera's client. `interop-grpc serve` prints its port.
 
 var cancelledCalls atomic.Int64
 

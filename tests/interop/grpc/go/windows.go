@@ -14,7 +14,7 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 )
 
-// On windows of 64 KiB that do not grow: whatever is larger leaves in parts, each after a word from the other side.
+// smallWindow is a fixed 64 KiB flow-control window. Larger messages are sent in parts, each after a WINDOW_UPDATE.
 const smallWindow = 65_535
 
 var windowCases = []testCase{
@@ -39,7 +39,7 @@ var windowCases = []testCase{
 	}},
 }
 
-// The server makes the answer after delayMs, in a turn of its own.
+// The server responds after delayMs, in a later event-loop iteration.
 func later(ctx context.Context, conn *grpc.ClientConn, size, delayMs int) error {
 	reply, err := invoke(ctx, conn, "Later", []byte(fmt.Sprintf("%d %d", size, delayMs)))
 	if err != nil {

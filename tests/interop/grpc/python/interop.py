@@ -1,10 +1,13 @@
-"""Judges a server with Python's grpcio: `interop.py HOST:PORT HOST:TLS_PORT CA_FILE` prints `ok NAME` or `FAIL NAME: reason`."""
+"""Tests a server with Python's grpcio.
+
+`interop.py HOST:PORT HOST:TLS_PORT CA_FILE` prints `ok NAME` or `FAIL NAME: reason` for each case.
+"""
 
 import sys
 
 import grpc
 
-# Windows of 64 KiB that do not grow: whatever is larger leaves in parts, each after a word from the client.
+# Fixed 64 KiB flow-control windows. Larger messages are sent in parts, each after a WINDOW_UPDATE from the client.
 OPTIONS = [
     ("grpc.http2.bdp_probe", 0),
     ("grpc.http2.lookahead_bytes", 65_535),
@@ -17,7 +20,7 @@ SIZES = [1, 65_000, 66_000, 300_000, 4 * MIB, 64 * MIB]
 
 
 def encode(value):
-    """google.protobuf.BytesValue by hand."""
+    """Encodes a google.protobuf.BytesValue without generated code."""
     if not value:
         return b""
     length, head = len(value), bytearray([10])
@@ -43,7 +46,7 @@ def unary(channel, name, body):
 
 
 def later(channel, size, delay_ms):
-    """The server makes the answer after a while, in a turn of its own."""
+    """The server responds after a delay, in a later event-loop iteration."""
     answer = unary(channel, "Later", f"{size} {delay_ms}".encode())
     assert len(answer) == size, f"want {size} bytes, got {len(answer)}"
 

@@ -17,11 +17,11 @@ import org.tikv.kvproto.Kvrpcpb.KvPair;
 import org.tikv.raw.RawKVClient;
 import org.tikv.shade.com.google.protobuf.ByteString;
 
-/** The cases; each throws when anything is not as it must be. */
+/** The raw KV test cases. Each throws if a check fails. */
 final class Cases {
   private Cases() {}
 
-  /** Stores {@code count} pairs under sorted keys. */
+  /** Stores {@code count} key-value pairs with sorted keys. */
   private static List<ByteString> fill(Interop.Context c, int count) {
     List<ByteString> keys = new ArrayList<>();
     Map<ByteString, ByteString> pairs = new HashMap<>();
@@ -65,7 +65,7 @@ final class Cases {
       c.client().put(key, Interop.bytes(value));
       Interop.equal("get", c.client().get(key), Optional.of(Interop.bytes(value)));
     }
-    // Deleting what is not there is success too.
+    // Deleting a missing key succeeds too.
     for (int i = 0; i < 2; i++) {
       c.client().delete(key);
       Interop.equal("after delete", c.client().get(key), Optional.empty());
@@ -132,7 +132,7 @@ final class Cases {
       client.compareAndSet(key, Optional.of(a), b);
       try {
         client.compareAndSet(key, Optional.of(a), a);
-        throw new Interop.Failure("a set with another value than expected must be refused");
+        throw new Interop.Failure("a set with an unexpected previous value must be rejected");
       } catch (RawCASConflictException conflict) {
         Interop.equal("previous value in the conflict", conflict.getPrevValue(), Optional.of(b));
       }
@@ -169,7 +169,7 @@ final class Cases {
     try {
       c.client().put(c.key("k"), Interop.bytes("v"), 10);
     } catch (Exception error) {
-      // The client tries again until its patience ends, and keeps what the store said as the cause.
+      // The client retries until its backoff is exhausted, and keeps the store's error as the cause.
       for (Throwable cause = error; cause != null; cause = cause.getCause()) {
         if (String.valueOf(cause).contains("ttl is not enabled")) return;
       }

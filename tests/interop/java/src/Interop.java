@@ -7,18 +7,18 @@ import org.tikv.raw.RawKVClient;
 import org.tikv.shade.com.google.protobuf.ByteString;
 
 /**
- * Raw key-value through tikv-client-java, strictly verified.
+ * Verifies the raw KV API through tikv-client-java.
  *
  * <pre>java Interop PD_ADDRESS v1|v1ttl|v2</pre>
  *
- * Prints one line a case, {@code ok NAME} or {@code FAIL NAME: reason}; the exit code says whether all passed.
+ * Prints {@code ok NAME} or {@code FAIL NAME: reason} for each case. The exit code indicates whether all passed.
  */
 public final class Interop {
   interface Case {
     void run(Context context) throws Exception;
   }
 
-  /** What a case works with; its keys begin with {@code prefix}, so that cases do not meet. */
+  /** The context of a case. Its keys begin with {@code prefix}, which isolates cases from each other. */
   record Context(String pd, RawKVClient client, String prefix) {
     ByteString key(String name) {
       return ByteString.copyFromUtf8(prefix + name);
@@ -34,7 +34,7 @@ public final class Interop {
   private static final int ATTEMPTS_WHEN_HURT = 4;
   private static final int PATIENCE_WHEN_HURT_MS = 20_000;
 
-  /** Of this process; in V2 the client knows the default keyspace only. */
+  /** The API version of this process. In V2, the client supports only the default keyspace. */
   static TiConfiguration.ApiVersion apiVersion = TiConfiguration.ApiVersion.V1;
 
   private final String pd;
@@ -68,7 +68,7 @@ public final class Interop {
     config.setApiVersion(apiVersion);
     config.setEnableAtomicForCAS(atomic);
     if (System.getenv("INTEROP_HURT") != null) {
-      // Stores are killed meanwhile: the usual 2 and 3 s are shorter than a failover on a busy machine.
+      // Stores are being killed, and the default timeouts of 2 and 3 s are shorter than a failover on a busy machine.
       config.setRawKVReadTimeoutInMS(PATIENCE_WHEN_HURT_MS);
       config.setRawKVWriteTimeoutInMS(PATIENCE_WHEN_HURT_MS);
       config.setGrpcHealthCheckTimeout(PATIENCE_WHEN_HURT_MS / 10);
@@ -94,7 +94,7 @@ public final class Interop {
     for (int i = 1; !tryOnce(name, test, i == attempts); i++) {}
   }
 
-  /** False when it is to be tried again: the client's patience ended, but nothing was read wrong. */
+  /** Returns false if the case must be retried, because the client timed out without reading wrong data. */
   private boolean tryOnce(String name, Case test, boolean last) {
     try {
       test.run(new Context(pd, client, "java/" + name + "/" + System.nanoTime() + "/"));

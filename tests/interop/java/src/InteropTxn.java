@@ -6,11 +6,11 @@ import org.tikv.common.TiConfiguration;
 import org.tikv.common.TiSession;
 
 /**
- * Transactions through tikv-client-java, strictly verified: what its two-phase committer and its snapshot reads can do.
+ * Verifies transactions through tikv-client-java, as far as its two-phase committer and snapshot reads support them.
  *
  * <pre>java InteropTxn PD_ADDRESS v1|v2 [CASE...]</pre>
  *
- * Prints one line a case, {@code ok NAME} or {@code FAIL NAME: reason}; the exit code says whether all passed.
+ * Prints {@code ok NAME} or {@code FAIL NAME: reason} for each case. The exit code indicates whether all passed.
  */
 public final class InteropTxn {
   interface Case {
@@ -30,7 +30,7 @@ public final class InteropTxn {
   }
 
   public static void main(String[] args) throws InterruptedException {
-    // The client's own pools are not closed by it, which its gRPC complains about at length.
+    // The client does not close its own pools, which makes its gRPC library log long warnings.
     Logger.getLogger("").setLevel(Level.OFF);
     if (args.length < 2 || !List.of("v1", "v2").contains(args[1])) {
       System.err.println("usage: java InteropTxn PD_ADDRESS v1|v2 [CASE...]");
@@ -67,11 +67,12 @@ public final class InteropTxn {
   }
 
   /**
-   * Every case connects anew: connecting is part of what is tested. Under kills this client is soon out of patience: then a
-   * case begins again. What is read wrong is wrong at once.
+   * Every case opens a new connection, because connecting is part of the test. While stores are being killed, this
+   * client soon exhausts its backoff, and the case is restarted. A wrong read fails the case immediately.
    *
-   * <p>It also begins again, once, where this client is stuck by itself: who met a lock sends what resolves it to the store that told of the
-   * lock, even when the leader has moved meanwhile, and every answer is that this is another store, until its patience ends.
+   * <p>A case is also restarted once if the client gets stuck on its own bug: it sends a lock resolution request to the
+   * store that reported the lock even if the leader has moved, and receives StoreNotMatch until its backoff is
+   * exhausted.
    */
   private void run(String name, Case test) throws InterruptedException {
     if (!wanted.isEmpty() && !wanted.contains(name)) return;
@@ -88,7 +89,7 @@ public final class InteropTxn {
     failed |= reason != null;
   }
 
-  /** Null when it passes. */
+  /** Returns null if the case passes. */
   private String tryOnce(String name, Case test) {
     String prefix = "java-txn/" + name + "/" + System.nanoTime() + "/";
     try (TiSession session = TiSession.create(TxnBench.config(pd))) {

@@ -21,15 +21,15 @@ import org.tikv.shade.com.google.protobuf.ByteString;
 import org.tikv.txn.KVClient;
 import org.tikv.txn.TwoPhaseCommitter;
 
-/** What a case of transactions works with; its keys begin with {@code prefix}, so that cases do not meet. */
+/** The context of a transaction case. Its keys begin with {@code prefix}, which isolates cases from each other. */
 record TxnBench(String pd, TiSession session, String prefix) {
-  /** Longer than a failover. A conflict costs all of it: this client tries it again and again. */
+  /** Longer than a failover. A conflict uses all of this time, because the client keeps retrying it. */
   private static final int PATIENCE_MS = 8000;
   private static final long LOCK_TTL_MS = 3000;
   private static final int HEALTH_CHECK_MS = 3000;
   private static final ByteString DEFAULT_KEYSPACE = ByteString.copyFrom(new byte[] {'x', 0, 0, 0});
 
-  /** A store that does not answer a health check in time is passed by; on a busy machine the usual 100 ms are none. */
+  /** The client skips a store that misses a health check, and the default of 100 ms is too short on a busy machine. */
   static TiConfiguration config(String pd) {
     TiConfiguration config = TiConfiguration.createDefault(pd);
     config.setApiVersion(Interop.apiVersion);
@@ -49,7 +49,7 @@ record TxnBench(String pd, TiSession session, String prefix) {
     return session.getTimestamp().getVersion();
   }
 
-  /** A transaction by hand: the first key is the primary. */
+  /** A manually driven transaction. The first key is the primary. */
   final class Txn implements AutoCloseable {
     final long startTs;
     final TwoPhaseCommitter committer;
@@ -86,7 +86,10 @@ record TxnBench(String pd, TiSession session, String prefix) {
       if (!pairs.isEmpty()) committer.prewriteSecondaryKeys(primary(), pairs.iterator(), PATIENCE_MS);
     }
 
-    /** Readers may have pushed the commit above its timestamp: then the next one is above theirs. Else it must stay the same. */
+    /**
+     * If readers have pushed the minimum commit timestamp, retries above it. Otherwise the timestamp must stay the
+     * same.
+     */
     long commitPrimary() {
       long commitTs = now();
       for (int attempt = 0; ; attempt++) {
@@ -125,7 +128,7 @@ record TxnBench(String pd, TiSession session, String prefix) {
     return new Txn(LOCK_TTL_MS);
   }
 
-  /** Commits keys and values, given in turn. */
+  /** Commits alternating keys and values. */
   long write(Object... pairs) throws Exception {
     try (Txn txn = begin()) {
       for (int i = 0; i < pairs.length; i += 2) txn.put((ByteString) pairs[i], (String) pairs[i + 1]);
@@ -133,7 +136,7 @@ record TxnBench(String pd, TiSession session, String prefix) {
     }
   }
 
-  /** Empty when there is nothing: the client does not tell these apart. */
+  /** Returns an empty string for a missing key, because the client does not distinguish it from an empty value. */
   String read(ByteString key, long ts) {
     try (KVClient client = session.createKVClient()) {
       return client.get(key, ts).toStringUtf8();
@@ -155,7 +158,7 @@ record TxnBench(String pd, TiSession session, String prefix) {
   void split(ByteString... keys) throws Exception {
     StringBuilder list = new StringBuilder();
     for (ByteString key : keys) list.append(list.length() == 0 ? "" : ",").append('"').append(encoded(key)).append('"');
-    // PD asks the leaders and waits; a leader that moves meanwhile is asked the next time.
+    // PD sends the request to the leaders and waits. If a leader moves, the next attempt reaches the new one.
     String answer = "";
     for (int i = 0; i < 4; i++) {
       answer = ask("POST", "regions/split", "{\"split_keys\":[" + list + "]}");
@@ -164,7 +167,7 @@ record TxnBench(String pd, TiSession session, String prefix) {
     throw new Interop.Failure("split: " + answer);
   }
 
-  /** Moves the leader of the key's region and waits for it; false where there is only one replica. */
+  /** Transfers the leader of the key's region and waits for it. Returns false if there is only one replica. */
   boolean moveLeader(ByteString key) throws Exception {
     String path = "region/key/" + encoded(key) + "?format=hex";
     String region = ask("GET", path, "");
@@ -179,13 +182,13 @@ record TxnBench(String pd, TiSession session, String prefix) {
     for (int i = 1; i <= 500; i++) {
       if (target.equals(leaderOf(ask("GET", path, "")))) return true;
       Thread.sleep(20);
-      // PD balances leaders meanwhile and may take it back before anybody has looked.
+      // PD's leader balancing may undo the transfer before it is observed.
       if (i % 50 == 0) askAgain(order);
     }
     throw new Interop.Failure("the leader did not move to store " + target);
   }
 
-  /** Refused while an order of the balancer is under way. */
+  /** PD rejects the operator while a balancing operator is in progress. */
   private void askAgain(String order) throws Exception {
     try {
       ask("POST", "operators", order);
@@ -215,7 +218,7 @@ record TxnBench(String pd, TiSession session, String prefix) {
     return answer.body();
   }
 
-  /** In the order of transactions' regions: groups of eight bytes, each with the count of what is not padding. */
+  /** Returns the memcomparable encoding: groups of eight bytes, each followed by a marker for its unpadded length. */
   private static String encoded(ByteString userKey) {
     boolean v2 = Interop.apiVersion == TiConfiguration.ApiVersion.V2;
     ByteString key = v2 ? DEFAULT_KEYSPACE.concat(userKey) : userKey;

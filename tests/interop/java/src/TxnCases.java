@@ -13,7 +13,7 @@ import org.tikv.kvproto.Kvrpcpb.KvPair;
 import org.tikv.shade.com.google.protobuf.ByteString;
 import org.tikv.txn.KVClient;
 
-/** Reads, conflicts and sums; each case throws when anything is not as it must be. */
+/** Test cases for reads, conflicts and totals. Each throws if a check fails. */
 final class TxnCases {
   private static final int ACCOUNTS = 10;
   private static final int INITIAL = 100;
@@ -24,7 +24,7 @@ final class TxnCases {
     void run(int worker) throws Exception;
   }
 
-  /** Runs the work of so many workers and throws the first failure. */
+  /** Runs the work in the given number of workers and throws the first failure. */
   private static void parallel(int workers, Work work) throws Exception {
     ExecutorService pool = Executors.newFixedThreadPool(workers);
     try {
@@ -44,7 +44,7 @@ final class TxnCases {
     }
   }
 
-  /** Another was faster: the committer tells it only in words, at the end of a chain of causes. */
+  /** Detects a write conflict, which the committer reports only in the message of the innermost cause. */
   private static boolean lost(Throwable error) {
     String text = TxnBench.causes(error);
     return text.contains("WriteConflict") || text.contains("conflict {") || text.contains("TxnLockNotFound");
@@ -67,7 +67,7 @@ final class TxnCases {
     }
   }
 
-  /** Old snapshots go on reading what was. */
+  /** Old snapshots still read their versions. */
   static void snapshotReads(TxnBench b) throws Exception {
     List<Long> stamps = new ArrayList<>();
     for (int i = 0; i < 10; i++) {
@@ -80,7 +80,7 @@ final class TxnCases {
     }
   }
 
-  /** This client's scans name no end, as which nothing of V2 may be asked: a store of TiKV refuses them too. */
+  /** This client's scans have no end key, which API V2 does not allow. TiKV rejects them too. */
   static void scanRefused(TxnBench b) throws Exception {
     b.write(b.key("k"), "v");
     try {
@@ -117,7 +117,7 @@ final class TxnCases {
     return keys;
   }
 
-  /** Followers answer at a timestamp only when they know everything up to it. */
+  /** A follower serves a read only when it has all data up to the read's timestamp. */
   static void followerReads(TxnBench b) throws Exception {
     TiConfiguration config = TxnBench.config(b.pd());
     config.setReplicaRead(TiConfiguration.ReplicaRead.FOLLOWER);
@@ -130,7 +130,7 @@ final class TxnCases {
     }
   }
 
-  /** The second to commit loses. */
+  /** The second transaction to commit fails. */
   static void optimisticConflict(TxnBench b) throws Exception {
     try (TxnBench.Txn first = b.begin();
         TxnBench.Txn second = b.begin()) {
@@ -167,7 +167,7 @@ final class TxnCases {
     b.expectNow(b.key("counter"), String.valueOf(workers * each));
   }
 
-  /** Snapshot isolation allows it; a store that does not is something else. */
+  /** Snapshot isolation allows write skew, so a store must not prevent it. */
   static void writeSkew(TxnBench b) throws Exception {
     b.write(b.key("x"), "1", b.key("y"), "1");
     try (TxnBench.Txn first = b.begin();
@@ -234,7 +234,7 @@ final class TxnCases {
     Interop.equal("sum", sum, ACCOUNTS * INITIAL);
   }
 
-  /** Thousands of keys in many regions are seen whole or not at all. */
+  /** A transaction with thousands of keys in many regions is atomic. */
   static void large(TxnBench b) throws Exception {
     int count = 2000;
     ByteString[] borders = new ByteString[7];

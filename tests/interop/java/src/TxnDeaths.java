@@ -1,6 +1,6 @@
 import org.tikv.shade.com.google.protobuf.ByteString;
 
-/** Clients that die between the steps of their commit, locks that outlive regions and leaders. */
+/** Test cases for clients that crash during a commit, and for locks across splits and leader changes. */
 final class TxnDeaths {
   private static final long SHORT_TTL_MS = 1500;
 
@@ -12,7 +12,7 @@ final class TxnDeaths {
     PRIMARY_COMMIT
   }
 
-  /** Others get past what the dead left, and see it whole or not at all. */
+  /** Other transactions resolve the crashed client's locks and see its transaction atomically. */
   static void dies(TxnBench b, Step last) throws Exception {
     ByteString first = b.key("a");
     ByteString second = b.key("b");
@@ -31,7 +31,7 @@ final class TxnDeaths {
     b.expectNow(first, "next");
   }
 
-  /** Others have read that it did not happen: its commit comes too late. */
+  /** A late commit fails, because other transactions have already observed the rollback. */
   static void lateCommit(TxnBench b) throws Exception {
     b.write(b.key("k"), "old");
     try (TxnBench.Txn slow = b.new Txn(SHORT_TTL_MS)) {
@@ -48,7 +48,7 @@ final class TxnDeaths {
     throw new Interop.Failure("a rolled back transaction commits");
   }
 
-  /** A transaction whose time is long keeps its lock, and commits. */
+  /** A transaction with a long TTL keeps its lock and commits. */
   static void heartbeats(TxnBench b) throws Exception {
     b.write(b.key("k"), "old");
     try (TxnBench.Txn slow = b.new Txn(60_000)) {
@@ -61,7 +61,7 @@ final class TxnDeaths {
     b.expectNow(b.key("k"), "late");
   }
 
-  /** A region splits between prewrite and commit: both halves know the locks. */
+  /** A region splits between prewrite and commit, and both halves keep their locks. */
   static void acrossSplit(TxnBench b) throws Exception {
     try (TxnBench.Txn txn = b.begin()) {
       txn.put(b.key("a"), "1").put(b.key("m"), "2").put(b.key("z"), "3");

@@ -1,4 +1,5 @@
-//! One node of raft-rs, the raft of TiKV, behind stdin and stdout: a command a line; then a line for all that it did, and a dot.
+//! One node of raft-rs, TiKV's Raft library, driven over stdin and stdout. It reads one command per line, and then
+//! prints one line per effect, followed by a dot.
 use prost::Message as _;
 use raft::eraftpb::{ConfState, Entry, Message, Snapshot};
 use raft::storage::MemStorage;
@@ -75,7 +76,7 @@ fn main() {
         let line = line.unwrap();
         let (command, argument) = line.split_once(' ').unwrap_or((&line, ""));
         let mut out = io::stdout().lock();
-        // What it refuses is lost, as on a network.
+        // Rejected messages are dropped, as on a network.
         match command {
             "tick" => drop(node.tick()),
             "step" => drop(node.step(Message::decode(&unhex(argument)[..]).unwrap())),

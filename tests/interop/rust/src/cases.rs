@@ -7,7 +7,7 @@ fn bytes_of(keys: Vec<Key>) -> Vec<Vec<u8>> {
     keys.into_iter().map(Into::into).collect()
 }
 
-/// Stores `n` pairs under sorted keys and gives the keys.
+/// Stores `n` key-value pairs with sorted keys and returns the keys.
 async fn fill(c: &Cluster, n: usize) -> Result<Vec<Vec<u8>>, Failure> {
     let keys: Vec<Vec<u8>> = (0..n).map(|i| c.key(format!("{i:04}"))).collect();
     let pairs = keys.iter().map(|key| KvPair::new(key.clone(), [b"v of ", &key[..]].concat()));
@@ -38,7 +38,7 @@ pub async fn overwrite_delete(c: Cluster) -> Outcome {
         c.client.put(key.clone(), value.clone()).await?;
         equal("get", c.client.get(key.clone()).await?, Some(value))?;
     }
-    // Deleting what is not there is success too.
+    // Deleting a missing key succeeds too.
     for _ in 0..2 {
         c.client.delete(key.clone()).await?;
         equal("after delete", c.client.get(key.clone()).await?, None)?;
@@ -61,9 +61,9 @@ pub async fn batch(c: Cluster) -> Outcome {
     equal("left after batch delete", c.client.batch_get(keys.clone()).await?.len(), 1000)
 }
 
-// Limits below ask for no more than is there: the crate's scan starts again from the beginning of the key space when
-// the last region gives fewer rows than asked (its loop ends only at a region border above the end of the range). In a keyspace
-// there is such a border: see `scan_past_the_rows`.
+// The limits below never exceed the number of rows. The crate's scan restarts from the beginning of the key space if
+// the last region returns fewer rows than requested, because its loop ends only at a region boundary above the end of
+// the range. A keyspace has such a boundary; see `scan_past_the_rows`.
 pub async fn scan(c: Cluster) -> Outcome {
     let keys = fill(&c, 300).await?;
     let whole = c.client.scan(c.key("")..c.key("~"), 300).await?;
@@ -82,8 +82,8 @@ pub async fn scan(c: Cluster) -> Outcome {
     refused("scan over the limit", c.client.scan_keys(keys[0].clone().., 10_241).await, "Limit")
 }
 
-/// More than is there, which is what most callers ask for. The crate stops at the border of the keyspace; a region that reached beyond it
-/// would send it on to foreign keys, which it cannot take apart: it panics.
+/// Requests more rows than exist, as most callers do. The crate stops at the keyspace boundary.
+/// A region that extended beyond it would lead the crate to foreign keys, which it panics on while decoding.
 pub async fn scan_past_the_rows(c: Cluster) -> Outcome {
     let keys = fill(&c, 30).await?;
     let some = c.client.scan_keys(c.key("")..c.key("~"), 1000).await?;
@@ -130,9 +130,9 @@ pub async fn column_families(c: Cluster) -> Outcome {
     }
     for cf in &families {
         let got = c.client.with_cf(cf.clone()).get(key.clone()).await?;
-        equal("value of its family", got, Some(format!("{cf:?}").into_bytes()))?;
+        equal("value in its column family", got, Some(format!("{cf:?}").into_bytes()))?;
     }
-    equal("no family means default", c.client.get(key.clone()).await?, Some(b"Default".to_vec()))?;
+    equal("no column family means default", c.client.get(key.clone()).await?, Some(b"Default".to_vec()))?;
     c.client.with_cf(ColumnFamily::Lock).delete(key.clone()).await?;
     equal("deleted", c.client.with_cf(ColumnFamily::Lock).get(key.clone()).await?, None)?;
     equal("the others stay", c.client.get(key).await?, Some(b"Default".to_vec()))
@@ -143,7 +143,7 @@ pub async fn column_families_refused(c: Cluster) -> Outcome {
     refused("a family", client.put(c.key("k"), "v").await, "cf is deprecated in API V2")
 }
 
-/// Equal keys of two keyspaces are two keys, and what has no end ends where its keyspace does.
+/// Equal keys in two keyspaces are distinct, and an unbounded range stops at the end of its keyspace.
 pub async fn keyspaces(c: Cluster) -> Outcome {
     let other = connect(&c.pd, Some("DEFAULT")).await?;
     for (client, value) in [(&c.client, "here"), (&other, "there")] {

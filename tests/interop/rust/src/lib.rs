@@ -1,4 +1,4 @@
-//! What the programs share: how a case fails, and how it is reported.
+//! Failure handling and reporting, shared by the test programs.
 pub mod pd_http;
 
 use std::fmt::{Debug, Display};
@@ -7,7 +7,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 const CASE_LIMIT: Duration = Duration::from_secs(90);
 
-/// A reason to fail, in words.
+/// A description of a failure.
 #[derive(Debug)]
 pub struct Failure(pub String);
 
@@ -31,7 +31,7 @@ pub fn equal<T: PartialEq + Debug>(what: impl Display, got: T, want: T) -> Outco
     wrong(format!("{what}: got {}, want {}", clip(got), clip(want)))
 }
 
-/// Wants an error that says `part`.
+/// Expects an error that contains `part`.
 pub fn refused<T>(what: &str, result: tikv_client::Result<T>, part: &str) -> Outcome {
     match result {
         Ok(_) => wrong(format!("{what}: no error, want one with {part:?}")),
@@ -40,24 +40,24 @@ pub fn refused<T>(what: &str, result: tikv_client::Result<T>, part: &str) -> Out
     }
 }
 
-/// Errors of the client are nested; all of it is in their debug form.
+/// The client's errors are nested, and their debug form includes every level.
 pub fn says(error: &tikv_client::Error, part: &str) -> bool {
     format!("{error} {error:?}").contains(part)
 }
 
-/// Begins every key of a case, so that cases do not meet.
+/// The prefix of every key of a case, which isolates cases from each other.
 pub fn prefix(suite: &str, case: &str) -> String {
     let nanos = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_nanos());
     format!("{suite}/{case}/{nanos}/")
 }
 
-/// Under kills locks in a store's memory are lost with it, as in TiKV, and this client is soon out of patience: then a case
-/// begins again. What is read wrong is wrong at once.
+/// As in TiKV, a killed store loses its in-memory locks, and this client soon exhausts its retries.
+/// The case is then restarted, but a wrong read fails it immediately.
 const ATTEMPTS_WHEN_HURT: usize = 6;
-/// Some calls need every store: they must meet the time between two kills.
+/// Some calls need every store, so they must fall between two kills.
 const PAUSE_WHEN_HURT: Duration = Duration::from_millis(1500);
 
-/// Prints the line of a case; whether it passed.
+/// Prints the result of a case and returns whether it passed.
 pub async fn report<F: Future<Output = Outcome>>(name: &str, case: impl Fn() -> F) -> bool {
     let attempts = if std::env::var("INTEROP_HURT").is_ok() { ATTEMPTS_WHEN_HURT } else { 1 };
     let late = || Failure(format!("timed out after {} s", CASE_LIMIT.as_secs()));

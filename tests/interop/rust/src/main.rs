@@ -1,8 +1,8 @@
-//! Raw key-value through the tikv-client crate, strictly verified.
+//! Verifies the raw KV API through the tikv-client crate.
 //!
 //!     interop-rust PD_ADDRESS v1|v1ttl|v2
 //!
-//! Prints one line a case, `ok NAME` or `FAIL NAME: reason`; the exit code says whether all passed.
+//! Prints `ok NAME` or `FAIL NAME: reason` for each case. The exit code indicates whether all passed.
 mod cases;
 
 use interop_rust::{pd_http, prefix, report, Failure, Outcome};
@@ -14,7 +14,7 @@ pub struct Cluster {
     pub client: RawClient,
     pub pd: String,
     pub prefix: String,
-    /// Of API V2.
+    /// The keyspace that is used in API V2.
     pub keyspace: Option<&'static str>,
 }
 
@@ -65,7 +65,7 @@ struct Suite {
 }
 
 impl Suite {
-    /// Every case connects anew: connecting is part of what is tested.
+    /// Every case opens a new connection, because connecting is part of the test.
     async fn run<F: Future<Output = Outcome>>(&mut self, name: &str, case: impl Fn(Cluster) -> F) {
         let (pd, keyspace, case) = (&self.pd, self.keyspace, &case);
         let passed = report(name, || async move {
@@ -76,7 +76,7 @@ impl Suite {
     }
 }
 
-/// Without a keyspace it is API V1.
+/// Without a keyspace, the client uses API V1.
 pub async fn connect(pd: &str, keyspace: Option<&str>) -> Result<RawClient, Failure> {
     let mut config = Config::default().with_timeout(Duration::from_secs(10));
     if let Some(name) = keyspace {

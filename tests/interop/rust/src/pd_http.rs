@@ -1,12 +1,12 @@
-//! The few calls of PD's HTTP API that the cases need: keyspaces, splitting regions and moving leaders. Keys are as stores see them, with the
-//! prefix of their keyspace.
+//! The calls of PD's HTTP API that the cases need: keyspaces, region splits and leader transfers. Keys include their
+//! keyspace prefix, as in the stores.
 use crate::{wrong, Failure, Outcome};
 use serde_json::{json, Value};
 use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::time::{Duration, Instant};
 
-/// The form in which regions of transactions order keys: groups of eight bytes, each with the count of what is not padding.
+/// The memcomparable encoding: groups of eight bytes, each followed by a marker for its unpadded length.
 pub fn encoded(key: &[u8]) -> String {
     let mut out = Vec::new();
     for at in (0..=key.len()).step_by(8) {
@@ -32,18 +32,18 @@ fn ask(pd: &str, method: &str, path: &str, body: &str) -> Result<Value, Failure>
     if !head.starts_with("HTTP/1.1 200") {
         return wrong(format!("{method} {path}: {head} {content}"));
     }
-    // Chunked or not: the document is from the first bracket to the last.
+    // The body may be chunked. Either way, the document extends from the first bracket to the last.
     let from = content.find(['{', '"']).unwrap_or(0);
     let to = content.rfind(['}', '"']).map_or(content.len(), |at| at + 1);
     Ok(serde_json::from_str(&content[from..to])?)
 }
 
-/// The id of the keyspace, which is made if it is not there.
+/// Returns the ID of the keyspace, and creates the keyspace if it does not exist.
 pub fn keyspace(pd: &str, name: &str) -> Result<u32, Failure> {
     let path = format!("v2/keyspaces/{name}");
     let found = ask(pd, "GET", &path, "")
         .or_else(|_| ask(pd, "POST", "v2/keyspaces", &json!({ "name": name }).to_string()))
-        // Somebody else was faster.
+        // Another client may have created it first.
         .or_else(|_| ask(pd, "GET", &path, ""))?;
     match found["id"].as_u64() {
         Some(id) => Ok(id as u32),
@@ -53,7 +53,7 @@ pub fn keyspace(pd: &str, name: &str) -> Result<u32, Failure> {
 
 pub fn split(pd: &str, keys: &[Vec<u8>]) -> Outcome {
     let keys: Vec<String> = keys.iter().map(|key| encoded(key)).collect();
-    // PD asks the leaders and waits; a leader that moves meanwhile is asked the next time.
+    // PD sends the request to the leaders and waits. If a leader moves, the next attempt reaches the new one.
     let mut answer = Value::Null;
     for _ in 0..4 {
         answer = ask(pd, "POST", "v1/regions/split", &json!({ "split_keys": keys }).to_string())?;
@@ -64,8 +64,8 @@ pub fn split(pd: &str, keys: &[Vec<u8>]) -> Outcome {
     wrong(format!("split: {answer}"))
 }
 
-/// Moves the leader of the key's region and waits for it; false where there is only one replica. PD balances leaders meanwhile and may take it
-/// back before anybody has looked: then it is ordered again.
+/// Transfers the leader of the key's region and waits for it. Returns false if there is only one replica.
+/// PD's leader balancing may undo the transfer before it is observed, in which case it is requested again.
 pub async fn move_leader(pd: &str, key: &[u8]) -> Result<bool, Failure> {
     let path = format!("v1/region/key/{}?format=hex", encoded(key));
     let region = ask(pd, "GET", &path, "")?;
@@ -84,7 +84,7 @@ pub async fn move_leader(pd: &str, key: &[u8]) -> Result<bool, Failure> {
             }
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
-        // Refused while an order of the balancer is under way.
+        // PD rejects the operator while a balancing operator is in progress.
         ordered = ask(pd, "POST", "v1/operators", &operator.to_string()).map(|_| ());
     }
     ordered.and_then(|()| wrong(format!("the leader did not move to store {target}")))

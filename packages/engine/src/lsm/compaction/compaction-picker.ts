@@ -33,8 +33,8 @@ export function pickCompaction(version: Version, options: ResolvedOptions): Comp
 }
 
 /**
- * The maximum size of the upper levels of an idle column family, as a fraction of its deepest level. They may hold newer
- * versions of the same keys, so this bounds the space amplification.
+ * The maximum size of the upper levels of an idle column family, as a fraction of its deepest level. They may hold
+ * newer versions of the same keys, so this bounds the space amplification.
  */
 const IDLE_UPPER_SHARE = 0.2;
 

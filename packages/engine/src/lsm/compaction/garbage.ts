@@ -1,8 +1,8 @@
 /**
  * Chooses compactions that reclaim space even though no level is oversized. The candidates are SST files with many
  * tombstones, or with many entries that the compaction filter would remove (MVCC garbage). The manifest counts
- * tombstones, and the owner's policy estimates the rest from each file's properties. Deletions of values in blob files are
- * weighed by bytes, because a few of them can hold most of the space.
+ * tombstones, and the owner's policy estimates the rest from each file's properties. Deletions of values in blob files
+ * are weighed by bytes, because a few of them can hold most of the space.
  */
 import type { ColumnFamily } from '../../kv-engine.ts';
 import { CF, COLUMN_FAMILIES } from '../../kv-engine.ts';

@@ -1,4 +1,7 @@
-/** The checkers, each of which can be paused. They run in the order of PD's `pkg/schedule/checker/checker_controller.go`. */
+/**
+ * The checkers, each of which can be paused. They run in the order of PD's
+ * `pkg/schedule/checker/checker_controller.go`.
+ */
 import type { RegionInfo } from '../../cluster/region-info.ts';
 import type { View } from '../view.ts';
 import { checkAffinity } from './affinity-checker.ts';

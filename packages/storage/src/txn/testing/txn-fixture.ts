@@ -1,6 +1,6 @@
 /**
- * A store reduced to what transactional actions need: an engine in memory, a concurrency manager and no waiting. Runs one
- * command after another, each applied before the next begins.
+ * A store reduced to what transactional actions need: an engine in memory, a concurrency manager and no waiting. Runs
+ * one command after another, each applied before the next begins.
  */
 import assert from 'node:assert/strict';
 import { copyBytes, fromUtf8, latin1, type Prng, utf8 } from '@tessera/base';

@@ -32,15 +32,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * Judges a server with grpc-java: `Interop HOST:PORT HOST:TLS_PORT CA_FILE` prints `ok NAME` or `FAIL NAME: reason` for each
- * case.
+ * Tests a server with grpc-java. `Interop HOST:PORT HOST:TLS_PORT CA_FILE` prints `ok NAME` or `FAIL NAME: reason` for
+ * each case.
  */
 public final class Interop {
   interface Case {
     void run() throws Exception;
   }
 
-  /** google.protobuf.BytesValue by hand. */
+  /** A marshaller for google.protobuf.BytesValue that needs no generated code. */
   static final MethodDescriptor.Marshaller<byte[]> BLOB = new MethodDescriptor.Marshaller<>() {
     @Override
     public InputStream stream(byte[] value) {
@@ -136,13 +136,13 @@ public final class Interop {
     return Integer.parseInt(text(call(CANCELLED, options(), new byte[0])));
   }
 
-  /** The server hears of a cancellation soon, not at once. */
+  /** Polls, because a cancellation reaches the server asynchronously. */
   static void waitCancelled(int want) throws InterruptedException {
     for (int i = 0; i < 1000; i++) {
       if (cancelled() >= want) return;
       Thread.sleep(5);
     }
-    throw new IllegalStateException("the server has not heard of " + want + " cancelled calls");
+    throw new IllegalStateException("the server has not seen " + want + " cancelled calls");
   }
 
   static void concurrent(int count, byte[] body) throws Exception {
@@ -187,7 +187,7 @@ public final class Interop {
     waitCancelled(before + 1);
   }
 
-  /** Hands over what comes, and `null`-free ends: an empty optional is the end of the stream. */
+  /** Queues received messages. An empty optional marks the end of the stream, because the queue cannot hold `null`. */
   static final class Inbox implements StreamObserver<byte[]> {
     final BlockingQueue<byte[]> messages = new ArrayBlockingQueue<>(10_000);
     final CompletableFuture<Throwable> end = new CompletableFuture<>();
@@ -244,7 +244,7 @@ public final class Interop {
     check(text(inbox.next()).equals("20000000"), "the server counted other bytes");
   }
 
-  /** Downloads what is wanted, `want` bytes in all. */
+  /** Runs the requested download and expects `want` bytes in total. */
   static void download(String wanted, long want, Case before) throws Exception {
     Iterator<byte[]> stream = ClientCalls.blockingServerStreamingCall(channel, DOWNLOAD, options(), bytes(wanted));
     before.run();
@@ -253,13 +253,13 @@ public final class Interop {
     check(total == want, "got " + total + " bytes");
   }
 
-  /** The server makes the answer after `delayMs`, in a turn of its own. */
+  /** The server responds after `delayMs`, in a later event-loop iteration. */
   static void later(int size, int delayMs) {
     int length = call(LATER, options(), bytes(size + " " + delayMs)).length;
     check(length == size, "want " + size + " bytes, got " + length);
   }
 
-  /** On windows of 64 KiB that do not grow: whatever is larger leaves in parts, each after a word from the other side. */
+  /** Tests fixed 64 KiB flow-control windows. Larger messages are sent in parts, each after a WINDOW_UPDATE. */
   static void windows(String prefix, NettyChannelBuilder builder) {
     channel = builder.flowControlWindow(65_535).maxInboundMessageSize(1 << 30).build();
     run(prefix + "windows-answers", () -> {
@@ -312,7 +312,7 @@ public final class Interop {
     run("chat", Interop::chat);
     run("upload", Interop::upload);
     run("download", () -> download("300 100000", 30_000_000, () -> {}));
-    // While nobody reads the stream, other calls on the connection go on.
+    // Other calls on the connection proceed while the stream is not being read.
     run("slow-reader", () -> download("100 1000000", 100_000_000, () -> {
       for (int i = 0; i < 100; i++) echo(options(), bytes("meanwhile"));
     }));

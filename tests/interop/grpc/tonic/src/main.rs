@@ -1,5 +1,5 @@
-//! Judges a server with tonic: `interop-tonic HOST:PORT HOST:TLS_PORT CA_FILE` prints `ok NAME` or `FAIL NAME: reason` for
-//! each case.
+//! Tests a server with tonic. `interop-tonic HOST:PORT HOST:TLS_PORT CA_FILE` prints `ok NAME` or `FAIL NAME: reason`
+//! for each case.
 
 use std::future::Future;
 use std::time::Duration;
@@ -89,7 +89,7 @@ async fn cancelled(channel: &Channel) -> Result<u64, String> {
         .map_err(text)
 }
 
-/// The server hears of a cancellation soon, not at once.
+/// Polls, because a cancellation reaches the server asynchronously.
 async fn wait_cancelled(channel: &Channel, want: u64) -> Outcome {
     for _ in 0..1000 {
         if cancelled(channel).await? >= want {
@@ -98,7 +98,7 @@ async fn wait_cancelled(channel: &Channel, want: u64) -> Outcome {
         tokio::time::sleep(Duration::from_millis(5)).await;
     }
     Err(format!(
-        "the server has not heard of {want} cancelled calls"
+        "the server has not seen {want} cancelled calls"
     ))
 }
 
@@ -203,7 +203,7 @@ async fn case_deadline(channel: Channel) -> Outcome {
     let mut request = Request::new(blob(""));
     request.set_timeout(Duration::from_millis(50));
     match unary(client(&channel), "Hang", request).await {
-        // tonic 0.12 reports its own timer as CANCELLED and the server's answer as DEADLINE_EXCEEDED.
+        // tonic 0.12 reports its own timer as CANCELLED and the server's response as DEADLINE_EXCEEDED.
         Err(status) if matches!(status.code(), Code::DeadlineExceeded | Code::Cancelled) => {}
         other => return Err(format!("want DeadlineExceeded, got {other:?}")),
     }
@@ -218,7 +218,7 @@ async fn case_cancel(channel: Channel) -> Outcome {
         .await
         .is_ok()
     {
-        return Err("Hang answered".into());
+        return Err("Hang returned a response".into());
     }
     wait_cancelled(&channel, before + 1).await
 }
@@ -258,7 +258,7 @@ async fn case_upload(channel: Channel) -> Outcome {
     }
 }
 
-/// Downloads what is wanted, `want` bytes in all.
+/// Runs the requested download and expects `want` bytes in total.
 async fn download(
     channel: &Channel,
     wanted: &str,
@@ -290,7 +290,7 @@ async fn case_download(channel: Channel) -> Outcome {
     download(&channel, "300 100000", 30_000_000, async { Ok(()) }).await
 }
 
-/// While nobody reads the stream, other calls on the connection go on.
+/// Other calls on the connection proceed while the stream is not being read.
 async fn case_slow_reader(channel: Channel) -> Outcome {
     let meanwhile = async {
         for _ in 0..100 {
@@ -301,7 +301,7 @@ async fn case_slow_reader(channel: Channel) -> Outcome {
     download(&channel, "100 1000000", 100_000_000, meanwhile).await
 }
 
-/// The server makes the answer after a while, in a turn of its own.
+/// The server responds after a delay, in a later event-loop iteration.
 async fn later(channel: &Channel, size: usize, delay_ms: u32) -> Outcome {
     let request = Request::new(blob(format!("{size} {delay_ms}")));
     let reply = unary(client(channel), "Later", request)
@@ -325,7 +325,7 @@ async fn case_window_requests(channel: Channel) -> Outcome {
     echo(client(&channel), vec![2; 64 << 20]).await
 }
 
-/// On windows of 64 KiB that do not grow: whatever is larger leaves in parts, each after a word from the other side.
+/// Tests fixed 64 KiB flow-control windows. Larger messages are sent in parts, each after a WINDOW_UPDATE.
 async fn windows(failed: &mut bool, prefix: &str, endpoint: Endpoint) {
     let channel = endpoint
         .initial_stream_window_size(65_535)
@@ -361,7 +361,7 @@ async fn main() {
         panic!("want HOST:PORT HOST:TLS_PORT CA_FILE");
     };
     let plain = Endpoint::from_shared(format!("http://{plain}")).expect("an address");
-    // Without windows of our own size, one unread stream would close the connection's window to all calls.
+    // With the default window sizes, one unread stream would exhaust the connection's window and block all calls.
     let endpoint = plain.clone().initial_connection_window_size(16 << 20);
     let channel = endpoint.connect().await.expect("a connection");
     let mut failed = false;
@@ -394,7 +394,7 @@ async fn main() {
     )
     .await;
     windows(&mut failed, "", plain).await;
-    let pem = std::fs::read(ca_file).expect("the certificate of the authority");
+    let pem = std::fs::read(ca_file).expect("the CA certificate");
     let trusting = ClientTlsConfig::new()
         .ca_certificate(Certificate::from_pem(pem))
         .domain_name("localhost");

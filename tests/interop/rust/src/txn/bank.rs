@@ -48,7 +48,7 @@ pub async fn bank(c: Cluster, mode: Mode) -> Outcome {
     equal("sum in the end", sum(&c).await?, (ACCOUNTS, ACCOUNTS as u64 * INITIAL))
 }
 
-/// False when another was faster.
+/// Returns false after a conflict.
 async fn transfer(c: &Cluster, mode: Mode, from: &[u8], to: &[u8], amount: u64) -> Result<bool, Failure> {
     let mut txn = c.begin(mode).await?;
     let outcome: tikv_client::Result<()> = async {

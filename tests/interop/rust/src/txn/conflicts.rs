@@ -13,20 +13,20 @@ pub async fn insert_present(c: Cluster) -> Outcome {
         txn.insert(c.key(format!("new{i}")), "w").await?;
         txn.commit().await?;
     }
-    // A pessimistic one is told at once.
+    // A pessimistic transaction gets the error immediately.
     let mut txn = c.begin(PESSIMISTIC).await?;
     refused("pessimistic insert of a present key", txn.insert(c.key("k"), "w").await, "AlreadyExist")?;
     txn.rollback().await?;
     c.expect_now(&c.key("k"), Some("v")).await
 }
 
-/// The second to commit loses, and is told who won.
+/// The second transaction to commit fails, and its error identifies the winner.
 pub async fn optimistic_conflict(c: Cluster) -> Outcome {
     for (i, mode) in [OPTIMISTIC, ASYNC, ONE_PC].into_iter().enumerate() {
         let key = c.key(i);
         let mut first = c.begin(mode).await?;
         let mut second = c.begin(mode).await?;
-        // Async commit and one phase commit above what was read, not above what was begun.
+        // Async and one-phase commits choose a timestamp above earlier reads, but not above earlier start timestamps.
         equal("before", second.get(key.clone()).await?, None)?;
         first.put(key.clone(), "first").await?;
         second.put(key.clone(), "second").await?;
@@ -69,12 +69,12 @@ pub async fn lost_update(c: Cluster) -> Outcome {
     c.expect_now(&key, Some(&(WORKERS * EACH).to_string())).await
 }
 
-/// Snapshot isolation allows it; a store that does not is something else.
+/// Snapshot isolation allows write skew, so a store must not prevent it.
 pub async fn write_skew(c: Cluster) -> Outcome {
     equal("second commit", skew(&c, false).await?, true)
 }
 
-/// Unless both lock what they only read.
+/// Write skew is prevented if both transactions lock the keys that they only read.
 pub async fn no_write_skew(c: Cluster) -> Outcome {
     equal("second commit", skew(&c, true).await?, false)
 }
@@ -102,7 +102,7 @@ async fn skew(c: &Cluster, locking: bool) -> Result<bool, Failure> {
     }
 }
 
-/// Thousands of keys in many regions are seen whole or not at all.
+/// A transaction with thousands of keys in many regions is atomic.
 pub async fn large(c: Cluster, mode: Mode) -> Outcome {
     const KEYS: usize = 2000;
     const REGIONS: usize = 8;

@@ -6,15 +6,15 @@ use std::time::{Duration, Instant};
 use tikv_client::transaction::{HeartbeatOption, ResolveLocksOptions};
 use tikv_client::Transaction;
 
-/// So many transactions die, each a little later within its commit.
+/// The number of transactions that crash, each a little later in its commit.
 const DEATHS: u32 = 16;
 const RETRIES_MAX: u32 = 20;
 
-/// A client dies at every moment of its commit: others get past what it left, and see it whole or not at all.
+/// A client crashes at every point of its commit. Other transactions resolve its locks and see it atomically.
 ///
-/// This version of the client makes up the commit timestamp of an async commit from its secondaries alone. Where the primary's least one is
-/// above that, because somebody read there in between, every store refuses (CommitTsExpired), which `cleanup_locks` reports
-/// as no error at all; and nothing of it gets past that lock any more. Then the range is destroyed, and the case begins again.
+/// This client version derives an async commit's timestamp from the secondaries alone. If a concurrent read raised
+/// the primary's minimum above that, every store rejects the commit (CommitTsExpired), `cleanup_locks` reports an
+/// empty error, and the client can never get past the lock. The range is then destroyed and the case restarted.
 pub async fn within_commit(mut c: Cluster, mode: Mode) -> Outcome {
     for attempt in 1.. {
         let prefix = c.prefix.clone();
@@ -39,7 +39,7 @@ async fn all_die(c: Arc<Cluster>, mode: Mode) -> Outcome {
     c.split(&[c.key("b")])?;
     let begin = Instant::now();
     die(&c, mode, DEATHS, Duration::from_secs(30)).await?;
-    // How long a commit takes here, to die within it.
+    // Measure the duration of a commit, in order to crash during later ones.
     let whole = begin.elapsed();
     let mut dying = vec![];
     for i in 0..DEATHS {
@@ -51,7 +51,7 @@ async fn all_die(c: Arc<Cluster>, mode: Mode) -> Outcome {
         told.push(one.await??);
     }
     if mode.async_commit {
-        // This version of the client asks for the secondaries of an async commit only when it cleans up.
+        // This client version checks the secondaries of an async commit only during cleanup.
         tokio::time::sleep(Duration::from_secs(4)).await;
         let ts = c.client.current_timestamp().await?;
         let cleaning = ResolveLocksOptions { async_commit_only: false, batch_size: 100 };
@@ -72,7 +72,7 @@ fn pair(c: &Cluster, i: u32) -> [Vec<u8>; 2] {
     [c.key(format!("a{i}")), c.key(format!("b{i}"))]
 }
 
-/// Whether it heard of its commit.
+/// Whether the commit was acknowledged.
 async fn die(c: &Cluster, mode: Mode, i: u32, after: Duration) -> Result<bool, Failure> {
     let keys = pair(c, i);
     c.write(&[(keys[0].clone(), "old"), (keys[1].clone(), "old")]).await?;
@@ -83,8 +83,8 @@ async fn die(c: &Cluster, mode: Mode, i: u32, after: Duration) -> Result<bool, F
     }
 }
 
-/// Not committed yet. A lock that waited for what the write before left behind is told that there is a newer version, which this client hands on:
-/// then it begins again, as any application has to.
+/// Returns an uncommitted transaction. A lock that waited for the previous write's lock gets a write conflict,
+/// which this client passes on, so the transaction is retried as in any application.
 async fn put_all(c: &Cluster, mode: Mode, keys: &[Vec<u8>]) -> Result<Transaction, Failure> {
     for attempt in 1.. {
         let silent = options(mode).heartbeat_option(HeartbeatOption::NoHeartbeat);
@@ -110,13 +110,14 @@ async fn survives(c: &Cluster, i: u32, committed: bool) -> Outcome {
     let (a, b) = (c.now(&keys[0]).await?, c.now(&keys[1]).await?);
     equal(format!("both keys of {i}"), &b, &a)?;
     if committed {
-        equal(format!("what {i} was told is committed"), a.as_deref(), Some("new"))?;
+        equal(format!("acknowledged transaction {i} is committed"), a.as_deref(), Some("new"))?;
     }
     c.write(&[(keys[1].clone(), "next"), (keys[0].clone(), "next")]).await?;
     c.expect_now(&keys[0], Some("next")).await
 }
 
-/// Two hold locks for longer than these live: who sends heartbeats keeps them, who is dead loses them.
+/// Two transactions hold locks beyond their TTL. The one that sends heartbeats keeps them, and the crashed one does
+/// not.
 pub async fn heartbeats(c: Cluster) -> Outcome {
     let (kept, lost) = (c.key("kept"), c.key("lost"));
     let mut alive = c.begin(PESSIMISTIC).await?;
@@ -126,17 +127,17 @@ pub async fn heartbeats(c: Cluster) -> Outcome {
     dead.put(lost.clone(), "never").await?;
     drop(dead);
     let begin = Instant::now();
-    // The client's locks live for 20 s.
+    // The client's lock TTL is 20 s.
     loop {
         let taken = impatient_lock(&c, &lost).await?;
         if taken && begin.elapsed() < Duration::from_secs(15) {
-            return wrong(format!("a living lock was broken after {:?}", begin.elapsed()));
+            return wrong(format!("a live lock was broken after {:?}", begin.elapsed()));
         }
         if taken {
             break;
         }
         if begin.elapsed() > Duration::from_secs(40) {
-            return wrong("the lock of the dead is still there");
+            return wrong("the lock of the crashed client still exists");
         }
         tokio::time::sleep(Duration::from_millis(500)).await;
     }
@@ -157,12 +158,12 @@ async fn impatient_lock(c: &Cluster, key: &[u8]) -> Result<bool, Failure> {
     Ok(taken)
 }
 
-/// ScanLock finds what is locked, and a transaction that is cleaned up is gone.
+/// ScanLock finds the locks, and cleanup removes their transaction.
 pub async fn scan_locks(c: Cluster) -> Outcome {
     let keys: Vec<Vec<u8>> = (0..5).map(|i| c.key(format!("{i:02}"))).collect();
     c.split(&keys[2..3])?;
     let silent = options(OPTIMISTIC).heartbeat_option(HeartbeatOption::NoHeartbeat);
-    // Its prewrite meets a lock and waits, so that all it could lock stays locked when it dies.
+    // The prewrite blocks on a lock, so all its other keys are still locked when the client crashes.
     let mut blocker = impatient(&c).await?;
     blocker.lock_keys([c.key("zz")]).await?;
     let mut txn = c.client.begin_with_options(silent).await?;

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tikv_client::Transaction;
 
-/// Waits for a lock, but does not ask again when the store's patience is over.
+/// Waits for a lock, but does not retry when the store's wait times out.
 pub async fn impatient(c: &Cluster) -> Result<Transaction, Failure> {
     Ok(c.client.begin_with_options(options(PESSIMISTIC).no_resolve_locks()).await?)
 }
@@ -14,7 +14,7 @@ pub async fn waits(c: Cluster) -> Outcome {
     c.write(&[(key.clone(), "0")]).await?;
     let mut holder = c.begin(PESSIMISTIC).await?;
     holder.put(key.clone(), "1").await?;
-    // A reader is not held up by a pessimistic lock.
+    // A pessimistic lock does not block a reader.
     c.expect_now(&key, Some("0")).await?;
     let mut waiter = c.begin(PESSIMISTIC).await?;
     let begin = Instant::now();
@@ -62,7 +62,7 @@ pub async fn return_values(c: Cluster) -> Outcome {
     c.write(&[(c.key("present"), "new")]).await?;
     let pairs = txn.batch_get_for_update([c.key("absent"), c.key("present")]).await?;
     equal("pairs", pairs.iter().map(|pair| text(pair.1.clone())).collect::<Vec<_>>(), vec!["new".to_string()])?;
-    // Plain reads stay at the start of the transaction.
+    // Plain reads still use the transaction's start timestamp.
     equal("plain read", txn.get(c.key("present")).await?.map(text).as_deref(), Some("old"))?;
     if impatient(&c).await?.lock_keys([c.key("absent")]).await.is_ok() {
         return wrong("an absent key is not locked");
@@ -71,7 +71,7 @@ pub async fn return_values(c: Cluster) -> Outcome {
     Ok(())
 }
 
-/// Many wait for one key: each gets it, and no update is lost.
+/// Many transactions wait for one key. Each acquires it, and no update is lost.
 pub async fn queue(c: Cluster) -> Outcome {
     const WORKERS: usize = 8;
     const EACH: usize = 4;
@@ -107,7 +107,7 @@ async fn increment(c: &Cluster, key: &[u8]) -> Outcome {
     Ok(())
 }
 
-/// All locks of a rolled back transaction are free, in every region.
+/// A rollback releases all locks of the transaction, in every region.
 pub async fn rollback(c: Cluster) -> Outcome {
     let keys: Vec<Vec<u8>> = (0..20).map(|i| c.key(format!("{i:02}"))).collect();
     c.split(&[keys[7].clone(), keys[14].clone()])?;
@@ -121,7 +121,7 @@ pub async fn rollback(c: Cluster) -> Outcome {
     c.expect_now(&keys[3], None).await
 }
 
-/// Two transactions want each other's key: one is told, and the other goes on.
+/// Two transactions wait for each other's key. One gets a deadlock error, and the other proceeds.
 pub async fn deadlock(c: Cluster) -> Outcome {
     let (a, b) = (c.key("a"), c.key("b"));
     c.split(std::slice::from_ref(&b))?;
@@ -134,7 +134,7 @@ pub async fn deadlock(c: Cluster) -> Outcome {
     let waiting = tokio::spawn(async move {
         loop {
             match first.lock_keys([wanted.clone()]).await {
-                // Woken by the other's rollback it has to lock anew.
+                // After the other's rollback wakes it, the transaction must request the lock again.
                 Err(error) if says(&error, "WriteConflict {") => continue,
                 outcome => return (first, outcome),
             }
@@ -154,7 +154,7 @@ pub async fn deadlock(c: Cluster) -> Outcome {
         told += 1;
     }
     if told != 1 || begin.elapsed() > Duration::from_secs(5) {
-        return wrong(format!("{told} transactions were told, after {:?}", begin.elapsed()));
+        return wrong(format!("{told} transactions got a deadlock error, after {:?}", begin.elapsed()));
     }
     let winner = if of_first.is_ok() { &mut first } else { &mut second };
     winner.put(a.clone(), "winner").await?;

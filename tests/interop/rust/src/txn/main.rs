@@ -1,9 +1,9 @@
-//! Transactions through the tikv-client crate, strictly verified.
+//! Verifies transactions through the tikv-client crate.
 //!
 //!     interop-rust-txn PD_ADDRESS v1|v2 [CASE...]
 //!
-//! In V2 all of it happens in a keyspace that is not the default one.
-//! Prints one line a case, `ok NAME` or `FAIL NAME: reason`; the exit code says whether all passed.
+//! In V2, all cases use a non-default keyspace.
+//! Prints `ok NAME` or `FAIL NAME: reason` for each case. The exit code indicates whether all passed.
 mod bank;
 mod conflicts;
 mod deaths;
@@ -17,14 +17,15 @@ use std::time::Duration;
 use tikv_client::transaction::HeartbeatOption;
 use tikv_client::{Backoff, CheckLevel, Config, RetryOptions, Transaction, TransactionClient, TransactionOptions};
 
-/// A region error or a lock costs a pause of at most half a second, so often: longer than a failover, and than a lock of a dead client lives.
+/// Retries after a region error or a lock pause for at most 0.5 s each. In total they outlast a failover and a lock
+/// TTL.
 const PATIENCE: Backoff = Backoff::no_jitter_backoff(2, 500, 60);
 
 pub struct Cluster {
     pub client: TransactionClient,
     pub pd: String,
     pub prefix: String,
-    /// What the client puts before keys.
+    /// The prefix that the client adds to keys.
     keyspace: Vec<u8>,
 }
 
@@ -81,7 +82,7 @@ impl Cluster {
         Ok(self.client.begin_with_options(options(mode)).await?)
     }
 
-    /// Commits pairs.
+    /// Commits key-value pairs.
     pub async fn write(&self, pairs: &[(Vec<u8>, &str)]) -> Outcome {
         let mut txn = self.begin(OPTIMISTIC).await?;
         for (key, value) in pairs {
@@ -91,7 +92,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// What is committed.
+    /// Checks the latest committed value.
     pub async fn now(&self, key: &[u8]) -> Result<Option<String>, Failure> {
         let ts = self.client.current_timestamp().await?;
         let found = self.client.snapshot(ts, options(OPTIMISTIC)).get(key.to_vec()).await?;
@@ -107,7 +108,7 @@ pub fn text(value: Vec<u8>) -> String {
     String::from_utf8_lossy(&value).into_owned()
 }
 
-/// Another was faster. This version of the client also gives up when it meets a lock whose primary is not there yet.
+/// Detects a conflict. This client version also fails on a lock whose primary has not been written yet.
 pub fn lost(error: &tikv_client::Error) -> bool {
     ["WriteConflict {", "Deadlock {", "TxnNotFound {"].iter().any(|kind| says(error, kind))
 }
@@ -161,7 +162,7 @@ struct Suite {
 }
 
 impl Suite {
-    /// Every case connects anew: connecting is part of what is tested.
+    /// Every case opens a new connection, because connecting is part of the test.
     async fn run<F: Future<Output = Outcome>>(&mut self, name: &str, case: impl Fn(Cluster) -> F) {
         if !self.wanted.is_empty() && !self.wanted.iter().any(|wanted| wanted == name) {
             return;

@@ -3,7 +3,7 @@ use crate::{options, text, Cluster, OPTIMISTIC, PESSIMISTIC};
 use interop_rust::{equal, wrong, Outcome};
 use std::time::Duration;
 
-/// A region splits between lock and commit: both halves know the locks.
+/// A region splits between lock and commit, and both halves keep their locks.
 pub async fn across_split(c: Cluster) -> Outcome {
     let keys = [c.key("a"), c.key("m"), c.key("z")];
     for (i, mode) in [PESSIMISTIC, OPTIMISTIC].into_iter().enumerate() {
@@ -28,7 +28,7 @@ pub async fn across_split(c: Cluster) -> Outcome {
     Ok(())
 }
 
-/// The leader moves between lock and commit: locks in its memory go with it.
+/// The leader moves between lock and commit, and the in-memory locks move with it.
 pub async fn across_leaders(c: Cluster) -> Outcome {
     let key = c.key("k");
     c.split(&[c.key("")])?;
@@ -46,7 +46,7 @@ pub async fn across_leaders(c: Cluster) -> Outcome {
     Ok(())
 }
 
-/// After GC the newest versions are there, and locks from before are resolved.
+/// After GC, the newest versions remain and older locks are resolved.
 pub async fn gc(c: Cluster) -> Outcome {
     let (kept, deleted) = (c.key("kept"), c.key("deleted"));
     for i in 0..5 {
@@ -69,7 +69,7 @@ pub async fn destroy_range(c: Cluster) -> Outcome {
     let keys: Vec<Vec<u8>> = (0..30).map(|i| c.key(format!("{i:02}"))).collect();
     c.split(&keys[15..16])?;
     c.write(&keys.iter().map(|key| (key.clone(), "v")).collect::<Vec<_>>()).await?;
-    // Secondaries are committed in the background; one that comes after the range is destroyed would stay.
+    // Secondaries are committed in the background. One that is committed after the range is destroyed would remain.
     for key in &keys {
         c.expect_now(key, Some("v")).await?;
     }
@@ -82,7 +82,8 @@ pub async fn destroy_range(c: Cluster) -> Outcome {
         if left == want || attempt == 3 {
             return equal("left", left, want);
         }
-        // It is of what a store has applied: a follower that applies a commit later and is made leader shows it again.
+        // Only applied data is destroyed. A follower that applies a commit later and becomes leader would expose it
+        // again.
         tokio::time::sleep(Duration::from_secs(3)).await;
     }
     Ok(())

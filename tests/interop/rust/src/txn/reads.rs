@@ -43,7 +43,7 @@ pub async fn read_own_writes(c: Cluster) -> Outcome {
     Ok(())
 }
 
-/// Old snapshots go on reading what was, through overwrites and deletes.
+/// Old snapshots still read their versions after overwrites and deletes.
 pub async fn snapshot_reads(c: Cluster) -> Outcome {
     let mut stamps: Vec<Timestamp> = vec![];
     for i in 0..10 {
@@ -63,7 +63,7 @@ pub async fn snapshot_reads(c: Cluster) -> Outcome {
     c.expect_now(&c.key("k"), None).await
 }
 
-/// Rows over several regions, forwards and backwards, with limits before, at and behind a border.
+/// Scans cross several regions forward and backward, with limits before, at and after a region boundary.
 pub async fn scans_over_regions(c: Cluster) -> Outcome {
     const ROWS: usize = 300;
     let keys: Vec<Vec<u8>> = (0..ROWS).map(|i| c.key(format!("{i:03}"))).collect();
