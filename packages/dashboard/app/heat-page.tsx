@@ -245,7 +245,7 @@ function HotKeys(): JSX.Element | null {
       {data.ranges.length === 0 ? null : (
         <>
           <h2>Hot keys in the last minute</h2>
-          <Table label="Hot keys in the last minute" heads={['Keys', 'Requests', 'Share', 'Type', '']}>
+          <Table label="Hot keys in the last minute" heads={['Keys', 'Requests', 'Share', 'Type', 'Region']}>
             {data.ranges.map((range) => (
               <HotKeyRow key={range.first} range={range} names={names} />
             ))}
@@ -266,7 +266,7 @@ function HotKeyRow({ range, names }: { readonly range: BusyRange; readonly names
         <code>{range.first === range.last ? first : `${first} … ${last}`}</code>
       </th>
       <td>{rate(range.rate, false)}</td>
-      <td>{Math.round(range.share * 100)} %</td>
+      <td class="short">{Math.round(range.share * 100)} %</td>
       <td>{kindOf(range.reads)}</td>
       <td>
         {regionId === undefined || others.length > 0 ? (
@@ -291,7 +291,7 @@ function Busiest({ heat, names, isBytes }: Omit<PictureProps, 'onZoom'>): JSX.El
       <h2>Hot regions in the last ten minutes</h2>
       {rows.length === 0 ? <p class="note">No traffic.</p> : null}
       {rows.length === 0 ? null : (
-        <Table label="Hot regions" heads={['Keys', 'Traffic', 'Share', '']}>
+        <Table label="Hot regions" heads={['Keys', 'Traffic', 'Share', 'Regions']}>
           {rows.map(({ row, rowEnd, rate: amount, share }) => {
             const [start, end] = [heat.keys[row] ?? '', heat.keys[rowEnd] ?? ''];
             return (
@@ -300,7 +300,7 @@ function Busiest({ heat, names, isBytes }: Omit<PictureProps, 'onZoom'>): JSX.El
                   <code>{showRange(start, end, names)}</code>
                 </th>
                 <td>{rate(amount, isBytes)}</td>
-                <td>{Math.round(share * 100)} %</td>
+                <td class="short">{Math.round(share * 100)} %</td>
                 <td>
                   <a href={linkTo('regions', { from: start, to: end })}>Regions</a>
                 </td>
