@@ -25,7 +25,7 @@ const ACCOUNTS = 20;
 const BALANCE = 100;
 const WORKERS = 2;
 /** Leaves CPU time for the migration on a small machine. */
-const THINK_MS = 100;
+const THINK_MS = 1000;
 const MODES: readonly BeginOptions[] = [
   {},
   { onePc: false },

@@ -3,15 +3,17 @@
  * each direction, a store of each implementation takes over the leaders and is killed.
  *
  * `TIKV_BIN` is the path of `tikv-server`. `PD_BIN` optionally is the path of TiKV's `pd-server`, which then replaces
- * Tessera's PD. `PORT_BASE` is the first of 30 free ports.
+ * Tessera's PD. `PORT_BASE` is the first of 30 free ports. They should be below the range of ephemeral ports, or an
+ * outgoing connection may take the port of a killed store.
  */
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { PairLoader } from '@tessera/backup';
 import type { Implementation } from '@tessera/backup/migrate';
-import { describeError, fromUtf8, must } from '@tessera/base';
+import { describeError, fromUtf8, must, utf8 } from '@tessera/base';
 import { type Client, connect } from '@tessera/client';
 import { killAll, Program } from '../../integration/program.ts';
 import type { CaseResult, ScenarioSuite } from '../suite.ts';
@@ -20,16 +22,16 @@ import { MixedCluster } from './mixed-cluster.ts';
 
 interface Variant {
   readonly name: string;
-  readonly storage: string;
+  readonly settings: string;
   readonly apiVersion: 1 | 2;
   readonly kinds: readonly DataKind[];
 }
 
 const VARIANTS: readonly Variant[] = [
-  { name: 'txn', storage: '', apiVersion: 1, kinds: ['txn'] },
-  { name: 'raw', storage: '', apiVersion: 1, kinds: ['raw'] },
-  { name: 'ttl', storage: 'enable-ttl = true\n', apiVersion: 1, kinds: ['raw'] },
-  { name: 'v2', storage: 'api-version = 2\nenable-ttl = true\n', apiVersion: 2, kinds: ['txn', 'raw'] },
+  { name: 'txn', settings: '', apiVersion: 1, kinds: ['txn'] },
+  { name: 'raw', settings: '', apiVersion: 1, kinds: ['raw'] },
+  { name: 'ttl', settings: 'storage.enable-ttl = true\n', apiVersion: 1, kinds: ['raw'] },
+  { name: 'v2', settings: 'storage.api-version = 2\nstorage.enable-ttl = true\n', apiVersion: 2, kinds: ['txn', 'raw'] },
 ];
 
 /** About 6 MB, which is several regions. */
@@ -37,7 +39,7 @@ const FIRST_ROWS = 4000;
 const LATER_ROWS = 200;
 const STORES = 3;
 /** The number of writes that the load must complete in each state of the cluster. */
-const WRITES_PER_STEP = 20;
+const WRITES_PER_STEP = 6;
 
 /** 1,536 characters that do not compress. */
 function rowValue(key: string): string {
@@ -58,7 +60,7 @@ class MigrationTest {
     const { TIKV_BIN: tikv = '', PD_BIN: pd, PORT_BASE: port = '23000' } = process.env;
     this.#variant = variant;
     this.#directory = directory;
-    this.#cluster = new MixedCluster({ directory, tikv, pd, firstPort: Number(port), storage: variant.storage });
+    this.#cluster = new MixedCluster({ directory, tikv, pd, firstPort: Number(port), settings: variant.settings });
   }
 
   async run(): Promise<void> {
@@ -67,11 +69,15 @@ class MigrationTest {
       await this.#step('tikv-splits-imported-data', async () => {
         await cluster.addStores('tikv', STORES);
         await cluster.replicated();
+        const { apiVersion, kinds } = this.#variant;
+        this.#client = await connect({ pdEndpoints: [cluster.pd.address], apiVersion, timeoutMs: 60_000 });
         const regions = (await cluster.regions()).length;
         await this.#import(FIRST_ROWS);
         await cluster.until('TiKV has split the data', async () => (await cluster.regions()).length >= regions + 3);
-        const { apiVersion, kinds } = this.#variant;
-        this.#client = await connect({ pdEndpoints: [cluster.pd.address], apiVersion, timeoutMs: 60_000 });
+        for (const { server } of cluster.stores) {
+          const hasFailed = readFileSync(server.logFile, 'utf8').includes('decode to RangeProperties failed');
+          assert.ok(!hasFailed, `${server.name} cannot estimate the size of the imported files`);
+        }
         this.#load = new CheckedLoad(this.#client, kinds);
         await this.#load.start();
       });
@@ -193,11 +199,14 @@ class MigrationTest {
     return ['--api-version', String(this.#variant.apiVersion), ...(kind === 'raw' ? ['--raw'] : [])];
   }
 
+  /** Ingests SST files, as `tessera import` does for large inputs. */
   async #import(count: number): Promise<void> {
     const keys = Array.from({ length: count }, (_, i) => `row/${String(this.#rows.length + i).padStart(5, '0')}`);
-    const file = join(this.#directory, 'rows.jsonl');
-    writeFileSync(file, keys.map((key) => `${JSON.stringify({ key, value: rowValue(key) })}\n`).join(''));
-    for (const kind of this.#variant.kinds) await this.#tessera('import', file, ...this.#dataFlags(kind));
+    for (const kind of this.#variant.kinds) {
+      const loader = new PairLoader(must(this.#client, 'the client is connected'), { raw: kind === 'raw' });
+      const pairs = keys.map((key) => ({ key: utf8(key), value: utf8(rowValue(key)) }));
+      await this.#watching(loader.load(pairs)).finally(() => loader.close());
+    }
     this.#rows.push(...keys);
   }
 

@@ -12,24 +12,33 @@ const WAIT_MS = 5 * 60_000;
 const PD_CONFIG = '[schedule]\nmerge-schedule-limit = 7\nmax-merge-region-keys = 1\nmax-merge-region-size = 1\n';
 /** Small regions and logs, so that a few megabytes cause splits and snapshots. */
 const STORE_CONFIG = `
-[coprocessor]
-region-split-size = "1MiB"
-region-max-size = "2MiB"
-[raftstore]
-capacity = "20GiB"
-pd-heartbeat-tick-interval = "5s"
-pd-store-heartbeat-tick-interval = "2s"
-split-region-check-tick-interval = "2s"
-region-split-check-diff = "64KiB"
-raft-log-gc-count-limit = 200
-[storage.block-cache]
-capacity = "64MiB"
-[storage]
-reserve-space = "0KiB"
-reserve-raft-space = "0KiB"
+coprocessor.region-split-size = "1MiB"
+coprocessor.region-max-size = "2MiB"
+raftstore.capacity = "20GiB"
+raftstore.pd-heartbeat-tick-interval = "10s"
+raftstore.pd-store-heartbeat-tick-interval = "5s"
+raftstore.split-region-check-tick-interval = "5s"
+raftstore.region-split-check-diff = "64KiB"
+raftstore.raft-log-gc-count-limit = 200
+storage.block-cache.capacity = "64MiB"
+storage.reserve-space = "0KiB"
+storage.reserve-raft-space = "0KiB"
 `;
-/** TiKV refuses to start unless the file descriptor limit exceeds these numbers. */
-const TIKV_CONFIG = '[rocksdb]\nmax-open-files = 4096\n[raftdb]\nmax-open-files = 1024\n';
+/**
+ * TiKV refuses to start unless the file descriptor limit exceeds `max-open-files`. The other settings slow down its
+ * self-monitoring, which otherwise takes most of the CPU time of an unoptimized build.
+ */
+const TIKV_CONFIG = `
+rocksdb.max-open-files = 4096
+raftdb.max-open-files = 1024
+server.stats-concurrency = 0
+server.inspect-network-interval = "5s"
+raftstore.inspect-interval = "5s"
+resource-control.enabled = false
+resource-metering.precision = "10s"
+log-backup.enable = false
+cdc.min-ts-interval = "10s"
+`;
 
 export interface MixedClusterOptions {
   readonly directory: string;
@@ -39,8 +48,8 @@ export interface MixedClusterOptions {
   readonly pd: string | undefined;
   /** The first of the 30 ports that the cluster may use. */
   readonly firstPort: number;
-  /** Lines for the `[storage]` section of every store. */
-  readonly storage: string;
+  /** Further settings of every store, as lines with dotted keys. */
+  readonly settings: string;
 }
 
 class Server {
@@ -111,7 +120,7 @@ export class MixedCluster {
   }
 
   async addStores(implementation: Implementation, count: number): Promise<void> {
-    const { directory, tikv, firstPort, storage } = this.#options;
+    const { directory, tikv, firstPort, settings } = this.#options;
     const isTikv = implementation === 'tikv';
     await this.until('PD is serving', async () => (await this.request('GET', 'members')) !== undefined);
     const servers = Array.from({ length: count }, () => {
@@ -120,7 +129,7 @@ export class MixedCluster {
       const server = new Server(directory, name, port, [
         ...(isTikv ? [tikv] : [process.execPath, MAIN, 'store']),
         ...['--pd-endpoints', this.pd.address, '--addr', `127.0.0.1:${port}`, '--status-addr', `127.0.0.1:${port + 1}`],
-        ...this.#config(name, `${STORE_CONFIG}${storage}${isTikv ? TIKV_CONFIG : ''}`),
+        ...this.#config(name, `${STORE_CONFIG}${settings}${isTikv ? TIKV_CONFIG : ''}`),
       ]);
       this.#servers.push(server);
       server.start();
@@ -192,7 +201,7 @@ export class MixedCluster {
   /** Polls until `probe` returns something other than false. Fails at once if a server crashes. */
   async until<T>(what: string, probe: () => Promise<T | false>): Promise<T> {
     let failure = '';
-    for (const endMs = performance.now() + WAIT_MS; performance.now() < endMs; await pause(500)) {
+    for (const endMs = performance.now() + WAIT_MS; performance.now() < endMs; await pause(1000)) {
       this.checkAlive();
       try {
         const result = await probe();
