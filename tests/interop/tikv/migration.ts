@@ -31,7 +31,12 @@ const VARIANTS: readonly Variant[] = [
   { name: 'txn', settings: '', apiVersion: 1, kinds: ['txn'] },
   { name: 'raw', settings: '', apiVersion: 1, kinds: ['raw'] },
   { name: 'ttl', settings: 'storage.enable-ttl = true\n', apiVersion: 1, kinds: ['raw'] },
-  { name: 'v2', settings: 'storage.api-version = 2\nstorage.enable-ttl = true\n', apiVersion: 2, kinds: ['txn', 'raw'] },
+  {
+    name: 'v2',
+    settings: 'storage.api-version = 2\nstorage.enable-ttl = true\n',
+    apiVersion: 2,
+    kinds: ['txn', 'raw'],
+  },
 ];
 
 /** About 6 MB, which is several regions. */
