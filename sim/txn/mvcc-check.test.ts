@@ -55,7 +55,7 @@ test('structure: what may not', () => {
     [/the value of 5 is short/, dump([record(5n, 6n, { shortValue: undefined })], [[5n, utf8('v')]])],
     [/5 has two records/, dump([record(5n, 8n), record(5n, 6n)])],
     [/5 is committed at 5/, dump([record(5n, 5n)])],
-    [/a rollback of 5 lies at 6/, dump([{ commitTs: 6n, write: rollbackRecord(5n, false) }])],
+    [/a rollback of 5 is stored at 6/, dump([{ commitTs: 6n, write: rollbackRecord(5n, false) }])],
     [/the delete of 5 has a value/, dump([record(5n, 6n, { kind: 'delete' })])],
     [/is locked by 50, which has a record here/, locked(dump([record(50n, 60n)]))],
     [/is locked by 50, below a commit at 60/, locked(dump([record(55n, 60n)]))],
