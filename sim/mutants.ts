@@ -13,6 +13,7 @@ import { LOG_MUTANTS } from './log-mutants.ts';
 import type { Mutant } from './mutant.ts';
 import { alterSome, completeAnyhow, holdGathered, leaseOf, onPeers, writeApart } from './mutant-tools.ts';
 import { TABLE_MUTANTS } from './tables/table-mutants.ts';
+import { TIKV_MUTANTS } from './tikv-mutants.ts';
 import { TXN_MUTANTS } from './txn/txn-mutants.ts';
 
 export const MUTANTS: readonly Mutant[] = [
@@ -266,4 +267,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...FEED_MUTANTS,
   ...LOG_MUTANTS,
   ...TABLE_MUTANTS,
+  ...TIKV_MUTANTS,
 ];
