@@ -56,8 +56,13 @@ export function decimalOfReal(value: number): Decimal {
   const text = plainTextOfReal(value);
   if (!Number.isFinite(value)) throw invalidData(`${text} can't be convert to decimal'`);
   const { value: decimal, loss } = parseDecimal(text) as DecimalResult;
-  if (loss !== 'none') throw new QueryError(`parsing ${text} will ${loss === 'overflow' ? 'overflow' : 'truncated'}`);
+  if (loss !== 'none') throw lossyParse(text, loss);
   return decimal;
+}
+
+/** Returns TiKV's error for a string that cannot be parsed exactly. */
+export function lossyParse(text: string, loss: Loss): QueryError {
+  return new QueryError(`parsing ${text} will ${loss === 'overflow' ? 'overflow' : 'truncated'}`);
 }
 
 /** Formats a decimal for a message, rounded to its displayed scale. */

@@ -7,6 +7,8 @@ const TWO_REGIONS = 'the executor reads rows of other regions, which TiKV suppor
 export const DIFFERENCES: ReadonlyMap<string, string> = new Map([
   ['agg/VarPop/dec2/simple', OURS_IS_RIGHT],
   ['agg/VarSamp/dec2/simple', OURS_IS_RIGHT],
+  ['analyze-index/1/38', 'TiKV loses values in a histogram of one bucket; Tessera counts all of them'],
+  ['summaries/1/102', 'TiKV produces no rows from a scan without columns; Tessera produces one for each stored row'],
   ['index/lookup', TWO_REGIONS],
   ['scalar/RegexpUTF8Sig/x3/error2', MESSAGE],
   ['scalar/JsonUnquoteSig/x1/error1', MESSAGE],

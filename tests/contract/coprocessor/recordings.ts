@@ -43,6 +43,19 @@ export interface Recording {
   readonly answers?: readonly RecordedAnswer[];
 }
 
+/** Returns a response in the format of the recordings, without the readable form of its rows. */
+export function recordedAnswer(tp: number, data: Uint8Array): RecordedAnswer {
+  const { error, warnings = [], executionSummaries = [] } = tp === DAG ? tipb.SelectResponse.decode(data) : {};
+  const shownError = ({ code = 0, msg = '' }: tipb.ErrorInit) => ({ code, text: msg });
+  const summaries = executionSummaries.map((one) => ({ rows: one.numProducedRows, iterations: one.numIterations }));
+  return {
+    data: Buffer.from(data).toString('base64'),
+    ...(error !== undefined && { error: shownError(error) }),
+    ...(warnings.length > 0 && { warnings: warnings.map(shownError) }),
+    ...(summaries.length > 0 && { summaries }),
+  };
+}
+
 function linesOf(name: string): string[] {
   return brotliDecompressSync(readFileSync(join(FOLDER, name)))
     .toString()
@@ -205,6 +218,7 @@ function textOf(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(textOf).join(' ')}]`;
   if (typeof value !== 'object' || value === null) return String(value);
   return `{${Object.entries(value)
+    .filter(([name]) => name !== 'timeProcessedNs')
     .map(([name, part]) => `${name}: ${SETS.has(name) ? (part as unknown[]).map(textOf).sort() : textOf(part)}`)
     .join(', ')}}`;
 }

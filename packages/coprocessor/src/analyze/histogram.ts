@@ -46,7 +46,8 @@ export class Histogram {
       return;
     }
     this.#distinct++;
-    if (this.#buckets.length >= this.#bucketsMax && this.#isLastFull) this.#merge();
+    // A single bucket may still be full after its capacity has doubled.
+    while (last !== undefined && this.#buckets.length >= this.#bucketsMax && this.#isLastFull) this.#merge();
     const open = this.#buckets.at(-1);
     const one = this.#countsDistinct ? 1 : 0;
     if (open !== undefined && !this.#isLastFull) {

@@ -4,13 +4,14 @@ import { isAscii } from 'node:buffer';
 import { utf8 } from '@tessera/base';
 import type { Budget, Work } from '@tessera/datum/budget';
 import { ErrorNumber, EvaluationError, QueryError } from '@tessera/datum/eval-error';
+import type { FieldType } from '@tessera/datum/field-type';
 import { decodeGb18030, encodeGb18030, gb18030LengthAt } from '@tessera/datum/gb18030';
-import { checkedUtf8, decodeUtf8, validUtf8End } from '@tessera/datum/utf8';
+import { decodeUtf8, validUtf8End } from '@tessera/datum/utf8';
 import { mapChunks } from '@tessera/datum/value-writer';
 import { Weights } from '@tessera/datum/weights';
 import { GBK } from '@tessera/datum/weights-data';
 
-const UTF8 = new Set(['utf8', 'utf8mb4', 'latin1']);
+const CHARSETS = new Set(['utf8', 'utf8mb4', 'latin1', 'ascii', 'binary', 'gbk', 'gb18030']);
 const CHARACTERS = 0x1_0000;
 const QUESTION_MARK = 0x3f;
 const SHOWN_BYTES = 6;
@@ -32,9 +33,9 @@ const encodeGbk = (text: string): Uint8Array => Uint8Array.from(Array.from(text)
 export function* encodeCharset(bytes: Uint8Array, charset: string, budget: Budget): Work<Uint8Array> {
   if (charset === 'gbk' || charset === 'gb18030') {
     const encode = charset === 'gbk' ? encodeGbk : encodeGb18030;
-    return yield* mapChunks(checkedUtf8(bytes), budget, (chunk) => encode(decodeUtf8(chunk)));
+    if (validUtf8End(bytes) < bytes.length) throw new QueryError('encoding failed');
+    return yield* mapChunks(bytes, budget, (chunk) => encode(decodeUtf8(chunk)));
   }
-  checkCharset(charset);
   return bytes;
 }
 
@@ -53,7 +54,6 @@ export function* decodeCharset(bytes: Uint8Array, charset: string, budget: Budge
       return end;
     });
   }
-  checkCharset(charset);
   const isText = charset === 'ascii' ? isAscii(bytes) : validUtf8End(bytes) === bytes.length;
   if (charset !== 'binary' && !isText) throw cannotConvert(bytes, charset);
   return bytes;
@@ -74,10 +74,11 @@ function hasLone80(bytes: Uint8Array): boolean {
   return false;
 }
 
-function checkCharset(charset: string): void {
-  if (!UTF8.has(charset) && charset !== 'binary' && charset !== 'ascii') {
-    throw new QueryError(`Unsupported charset: ${charset}`);
-  }
+/** Throws {@link QueryError} if the character set is unknown. Call it when the plan is built, as TiKV does. */
+export function charsetOf(type: FieldType | undefined): string {
+  const charset = type?.charset ?? '';
+  if (CHARSETS.has(charset)) return charset;
+  throw new QueryError(`invalid schema: UnsupportedCharset { name: ${JSON.stringify(charset)} }`);
 }
 
 function cannotConvert(bytes: Uint8Array, charset: string): EvaluationError {

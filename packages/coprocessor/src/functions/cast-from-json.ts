@@ -2,8 +2,8 @@
 
 import type { EvalContext } from '@tessera/datum/context';
 import { Decimal } from '@tessera/datum/decimal';
-import { decimalOfReal, parseDecimal } from '@tessera/datum/decimal-conversion';
-import { QueryError, truncatedWrongValue } from '@tessera/datum/eval-error';
+import { decimalOfReal, lossyParse, parseDecimal } from '@tessera/datum/decimal-conversion';
+import { overflow, QueryError, truncatedWrongValue } from '@tessera/datum/eval-error';
 import { type Json, JsonType, LITERAL_TRUE } from '@tessera/datum/json';
 import { excerptOfJson, jsonToText } from '@tessera/datum/json-text';
 import { fitDecimal } from '../data/fit-type.ts';
@@ -47,11 +47,17 @@ function decimalOfJson(json: Json, context: EvalContext): Decimal {
   if (json.type === JsonType.string) {
     const parsed = parseDecimal(json.text);
     if (parsed?.loss === 'none') return parsed.value;
-    const flaw = json.text.trim() === '' ? 'empty' : 'invalid number';
-    context.truncated(new QueryError(`"${escaped(json.textBytes.subarray(0, SHOWN_BYTES_MAX))}" is ${flaw}`));
+    context.truncated(parsed === undefined ? notDecimal(json) : lossyParse(json.text, parsed.loss));
     return Decimal.zero;
   }
   return decimalOfReal(realOfJson(json, context));
+}
+
+function notDecimal({ text, textBytes }: Json): QueryError {
+  // A string that begins with a number fails only if its exponent does not fit into 64 bits.
+  if (/^[ \t\n\f\r]*[-+]?\.?\d/.test(text)) return overflow('BIGINT', '');
+  const flaw = /[^ \t\n\f\r]/.test(text) ? 'invalid number' : 'empty';
+  return new QueryError(`"${escaped(textBytes.subarray(0, SHOWN_BYTES_MAX))}" is ${flaw}`);
 }
 
 /** An error message shows at most this much of a string. */

@@ -8,7 +8,7 @@ import { boundedInteger } from '@tessera/datum/digits';
 import { lowerGb18030, upperGb18030 } from '@tessera/datum/gb18030-case';
 import { characterAt, checkedUtf8, countCharacters, decodeUtf8, widthOf } from '@tessera/datum/utf8';
 import { mapChunks, quoteBytes, ValueWriter } from '@tessera/datum/value-writer';
-import { decodeCharset, encodeCharset } from '../data/charset.ts';
+import { charsetOf, decodeCharset, encodeCharset } from '../data/charset.ts';
 
 import { bound, boundWithNulls, define, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
 import { lowerCase, upperCase } from './letter-case.ts';
@@ -29,9 +29,10 @@ function letterCase(
   inGb18030: (character: number) => number,
 ): FunctionDefinition {
   return bound(['Bytes'], 'Bytes', ({ args: [type] }) => {
+    const charset = charsetOf(type);
     const convert = (text: string): string => {
-      if (type?.charset === 'gb18030') return Array.from(text, (one) => changed(one, inGb18030)).join('');
-      return type?.charset === 'gbk'
+      if (charset === 'gb18030') return Array.from(text, (one) => changed(one, inGb18030)).join('');
+      return charset === 'gbk'
         ? Array.from(text, (one) => (alone.test(one) ? one : change(one))).join('')
         : change(text);
     };
@@ -127,10 +128,11 @@ export const textCodingFunctions: FunctionTable = {
   LowerUTF8: letterCase(lowerCase, GBK_UPPER_ONLY, lowerGb18030),
   UpperUTF8: letterCase(upperCase, GBK_LOWER_ONLY, upperGb18030),
   ToBinary: bound(['Bytes'], 'Bytes', ({ args: [type] }) => {
-    const charset = type?.charset ?? '';
+    const charset = charsetOf(type);
     return ({ budget }, bytes) => encodeCharset(bytes, charset, budget);
   }),
-  FromBinary: bound(['Bytes'], 'Bytes', ({ returns: { charset } }) => {
+  FromBinary: bound(['Bytes'], 'Bytes', ({ returns }) => {
+    const charset = charsetOf(returns);
     return ({ budget }, bytes) => decodeCharset(bytes, charset, budget);
   }),
 };
