@@ -21,6 +21,7 @@ import { PD } from '@tessera/proto/pdpb';
 import { Peer } from '@tessera/proto/pdpeer';
 import { RecoverData } from '@tessera/proto/recover_data';
 import { ResourceManager } from '@tessera/proto/resource_manager';
+import { ResourceMeteringPubSub } from '@tessera/proto/resource_usage_agent';
 import { type RawAtomicRequest, Repair, Tessera, UserList } from '@tessera/proto/tesserapb';
 import { Tikv } from '@tessera/proto/tikvpb';
 import { TraceRecordPubSub } from '@tessera/proto/tracepb';
@@ -140,8 +141,10 @@ export function storeRules(hasPlainRawKeys: boolean): GrpcRules {
     // These services read and write the files and buckets that the request names.
     ...rows('admin', ...Object.values(Backup), ...Object.values(ImportSST), ...Object.values(LogBackup)),
     ...rows('admin', ...Object.values(RecoverData)),
+    // Resource group tags identify the statements of all users.
+    ...rows('admin', ResourceMeteringPubSub.Subscribe),
     ...rows('cluster', Tikv.Raft, Tikv.BatchRaft, Tikv.Snapshot, Tikv.ReadIndex, Tikv.CheckLeader, Deadlock.Detect),
-    ...rows('cluster', Repair.FetchRange),
+    ...rows('cluster', Repair.FetchRange, Repair.GetChecksums),
   ]);
 }
 

@@ -11,6 +11,8 @@ export interface Machine {
   hardware(): Promise<readonly MachineItem[]>;
   /** Returns the current load. Rates are measured over one second. */
   load(): Promise<readonly MachineItem[]>;
+  /** Returns the number of cores that the process may use. A cgroup limit can make it a fraction. */
+  cpuQuota(): number;
   /** Returns kernel settings. */
   system(): Promise<readonly MachineItem[]>;
   /** Returns a number that is equal for all paths on one file system of one machine, or undefined if it is unknown. */

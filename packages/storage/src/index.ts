@@ -6,6 +6,7 @@ export { FlowControlledKv } from './flow-control/flow-controlled-kv.ts';
 export type { FlowControlConfig } from './flow-control/flow-controller.ts';
 export type { GcConfig } from './gc/gc-worker.ts';
 export { type MvccPolicySettings, policy as mvccPolicy } from './gc/mvcc-policy.ts';
+export { checksumRetained, type GarbageHorizon, type RetainedChecksum } from './gc/retained-data.ts';
 export type { DeadlockDetector, DetectorLink } from './lock-wait/deadlock-detector.ts';
 export type { LongTask, TaskLimits } from './long-tasks.ts';
 export * as mvcc from './mvcc/index.ts';

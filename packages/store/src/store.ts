@@ -400,6 +400,7 @@ function startReporting(
     pushDown: service.context.coprocessor,
     requests: service.context.metrics,
     txn: new TxnMetrics(service.context.txn),
+    machine: env.machine,
     raft,
     cpuSeconds: options.cpuSeconds,
     feed: service.feed,

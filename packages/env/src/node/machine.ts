@@ -7,6 +7,7 @@ import { readFile, stat, statfs } from 'node:fs/promises';
 import { arch, cpus, freemem, hostname, loadavg, networkInterfaces, totalmem } from 'node:os';
 import { setTimeout as wait } from 'node:timers/promises';
 import type { Machine, MachineItem } from '../machine.ts';
+import { cpuQuota } from './cpu-quota.ts';
 
 const LOAD_MS = 1000;
 /** Maps Node's architecture names to Go's. */
@@ -122,4 +123,4 @@ async function fileSystemId(path: string): Promise<number | undefined> {
   return found && createHash('sha256').update(`${machine}/${found.dev}`).digest().readUIntBE(0, 6);
 }
 
-export const nodeMachine: Machine = { hardware, load, system, fileSystemId };
+export const nodeMachine: Machine = { hardware, cpuQuota, load, system, fileSystemId };

@@ -6,6 +6,147 @@ import * as errorpb from './errorpb.ts';
 import * as kvrpcpb from './kvrpcpb.ts';
 import * as pdpb from './pdpb.ts';
 
+export interface GetChecksumsRequestInit {
+  readonly regionId?: number | undefined;
+  readonly index?: number | undefined;
+}
+
+export class GetChecksumsRequest {
+  static readonly typeName = 'tesserapb.GetChecksumsRequest';
+  declare regionId: number;
+  declare index: number;
+
+  constructor() {
+    this.regionId = 0;
+    this.index = 0;
+  }
+
+  static merge(m: GetChecksumsRequest, r: Reader): GetChecksumsRequest {
+    while (r.position < r.limit) {
+      const tag = r.tag();
+      switch (tag >>> 3) {
+        case 1: { if (tag !== 8) break; m.regionId = r.uint64(); continue; }
+        case 2: { if (tag !== 16) break; m.index = r.uint64(); continue; }
+      }
+      r.skip(tag);
+    }
+    return m;
+  }
+
+  static write(m: GetChecksumsRequestInit, w: Writer): void {
+    { const v = m.regionId; if (v !== undefined && v !== 0) { w.tag(8); w.unsigned(v); } }
+    { const v = m.index; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
+  }
+
+  static shapeOf(): FieldShape { return undefined; }
+
+  static read(r: Reader): GetChecksumsRequest {
+    return GetChecksumsRequest.merge(new GetChecksumsRequest(), r);
+  }
+
+  static decode(bytes: Uint8Array): GetChecksumsRequest {
+    return GetChecksumsRequest.merge(new GetChecksumsRequest(), new Reader(bytes));
+  }
+
+  static encode(m: GetChecksumsRequestInit): Uint8Array {
+    return encodeWith(GetChecksumsRequest.write, m);
+  }
+}
+
+export interface GetChecksumsResponseInit {
+  readonly families?: readonly FamilyChecksumInit[] | undefined;
+}
+
+export class GetChecksumsResponse {
+  static readonly typeName = 'tesserapb.GetChecksumsResponse';
+  declare families: readonly FamilyChecksum[];
+
+  constructor() {
+    this.families = EMPTY_LIST;
+  }
+
+  static merge(m: GetChecksumsResponse, r: Reader): GetChecksumsResponse {
+    while (r.position < r.limit) {
+      const tag = r.tag();
+      switch (tag >>> 3) {
+        case 1: { if (tag !== 10) break; const outer = r.enter(); if (m.families === EMPTY_LIST) m.families = []; (m.families as FamilyChecksum[]).push(FamilyChecksum.merge(new FamilyChecksum(), r)); r.leave(outer); continue; }
+      }
+      r.skip(tag);
+    }
+    return m;
+  }
+
+  static write(m: GetChecksumsResponseInit, w: Writer): void {
+    { const v = m.families; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); FamilyChecksum.write(v[i] as FamilyChecksumInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return FamilyChecksum;
+      default: return undefined;
+    }
+  }
+
+  static read(r: Reader): GetChecksumsResponse {
+    return GetChecksumsResponse.merge(new GetChecksumsResponse(), r);
+  }
+
+  static decode(bytes: Uint8Array): GetChecksumsResponse {
+    return GetChecksumsResponse.merge(new GetChecksumsResponse(), new Reader(bytes));
+  }
+
+  static encode(m: GetChecksumsResponseInit): Uint8Array {
+    return encodeWith(GetChecksumsResponse.write, m);
+  }
+}
+
+export interface FamilyChecksumInit {
+  readonly crc?: number | undefined;
+  readonly entries?: number | undefined;
+}
+
+export class FamilyChecksum {
+  static readonly typeName = 'tesserapb.FamilyChecksum';
+  declare crc: number;
+  declare entries: number;
+
+  constructor() {
+    this.crc = 0;
+    this.entries = 0;
+  }
+
+  static merge(m: FamilyChecksum, r: Reader): FamilyChecksum {
+    while (r.position < r.limit) {
+      const tag = r.tag();
+      switch (tag >>> 3) {
+        case 1: { if (tag !== 8) break; m.crc = r.uint32(); continue; }
+        case 2: { if (tag !== 16) break; m.entries = r.uint64Saturating(); continue; }
+      }
+      r.skip(tag);
+    }
+    return m;
+  }
+
+  static write(m: FamilyChecksumInit, w: Writer): void {
+    { const v = m.crc; if (v !== undefined && v !== 0) { w.tag(8); w.unsigned(v); } }
+    { const v = m.entries; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
+  }
+
+  static shapeOf(): FieldShape { return undefined; }
+
+  static read(r: Reader): FamilyChecksum {
+    return FamilyChecksum.merge(new FamilyChecksum(), r);
+  }
+
+  static decode(bytes: Uint8Array): FamilyChecksum {
+    return FamilyChecksum.merge(new FamilyChecksum(), new Reader(bytes));
+  }
+
+  static encode(m: FamilyChecksumInit): Uint8Array {
+    return encodeWith(FamilyChecksum.write, m);
+  }
+}
+
 export interface FetchRangeRequestInit {
   readonly regionId?: number | undefined;
   readonly regionVersion?: number | undefined;
@@ -921,6 +1062,13 @@ export const Repair = {
     serverStreaming: false,
     request: FetchRangeRequest,
     response: FetchRangeResponse,
+  },
+  GetChecksums: {
+    path: '/tesserapb.Repair/GetChecksums',
+    clientStreaming: false,
+    serverStreaming: false,
+    request: GetChecksumsRequest,
+    response: GetChecksumsResponse,
   },
 } as const satisfies Service;
 

@@ -62,7 +62,7 @@ export interface ApplyTarget {
   /** `created` holds the new regions of a split, and `peer.region` is the remainder. */
   onSplit(peer: Peer, created: readonly Region[]): void;
   /** Requests a hash of the data as of the previous entry. */
-  onComputeHash(peer: Peer): void;
+  onComputeHash(peer: Peer, context: Uint8Array): void;
   onVerifyHash(peer: Peer, request: VerifyHashRequest): void;
   /** Ingests SST files into the region. Returns 'wait' until the engine has them. */
   onTables(peer: Peer, index: number, metas: readonly SSTMeta[]): Outcome;
@@ -199,9 +199,9 @@ function applyAdmin(
       }
       return undefined;
     }
-    // A context selects a TiKV hash method, which covers data that only TiKV stores. Neither command changes any data.
+    // A context selects an on-demand check or a TiKV hash method, which is skipped. Neither command changes any data.
     case AdminCmdType.ComputeHash:
-      if ((request.computeHash?.context.length ?? 0) === 0) target.onComputeHash(peer);
+      target.onComputeHash(peer, request.computeHash?.context ?? new Uint8Array());
       return undefined;
     case AdminCmdType.VerifyHash: {
       const check = required(request.verifyHash, 'verify_hash');

@@ -5,6 +5,9 @@
  *
  * The check compares raw key-value pairs, so anything that changes data outside the log (compaction filters) must be
  * disabled. `raftstore.consistency-check-interval` is therefore 0 by default.
+ *
+ * An on-demand check uses a ComputeHash entry with a context. It only marks a log index here: the store hashes and
+ * compares the replicas, and does not stop on a mismatch.
  */
 import { crc32c, equalBytes, TesseraError, toHex } from '@tessera/base';
 import { dataEndKey, dataKey } from '@tessera/codec';
@@ -35,6 +38,8 @@ export class ConsistencyCheck {
   readonly #expected = new Map<number, { readonly index: number; readonly hash: Uint8Array }>();
   /** The number of checks that passed on this store. */
   passed = 0;
+  /** Called for a ComputeHash entry with a (borrowed) context, while the engine holds exactly the entries before it. */
+  onRequested: ((peer: Peer, index: number, context: Uint8Array) => void) | undefined;
 
   constructor(store: StoreCore) {
     this.#store = store;
@@ -52,6 +57,14 @@ export class ConsistencyCheck {
       this.#propose(peer, { cmdType: AdminCmdType.ComputeHash, computeHash: {} });
       return;
     }
+  }
+
+  /** Proposes an on-demand check. Returns the index of its entry, or undefined if the proposal was rejected. */
+  request(peer: Peer, context: Uint8Array): number | undefined {
+    peer.flush(this.#store.nowMs());
+    const before = peer.raft.lastIndex;
+    this.#propose(peer, { cmdType: AdminCmdType.ComputeHash, computeHash: { context } });
+    return peer.raft.lastIndex > before ? peer.raft.lastIndex : undefined;
   }
 
   #propose(peer: Peer, request: Parameters<typeof encodeAdmin>[1]): void {

@@ -170,10 +170,12 @@ export class PeerLifecycle implements ApplyTarget {
   }
 
   /** Writes the entries applied so far, so that the engine holds exactly the data to be hashed. */
-  onComputeHash(peer: Peer): void {
+  onComputeHash(peer: Peer, context: Uint8Array): void {
     putApplyState(this.context.batch, peer.region.id, peer.apply);
     this.context.write();
-    this.#store.consistency.compute(peer, peer.applied + 1);
+    const { consistency } = this.#store;
+    if (context.length === 0) consistency.compute(peer, peer.applied + 1);
+    else consistency.onRequested?.(peer, peer.applied + 1, context);
   }
 
   onVerifyHash(peer: Peer, request: VerifyHashRequest): void {

@@ -24,6 +24,7 @@ import {
   text,
 } from './item-kinds.ts';
 import { LOG_ITEMS } from './log-items.ts';
+import { METERING_ITEMS } from './metering-items.ts';
 import { RAFTSTORE_ITEMS } from './raftstore-items.ts';
 import { REPAIR_ITEMS } from './repair-items.ts';
 import { SECURITY_ITEMS } from './security-items.ts';
@@ -51,6 +52,7 @@ export const ITEMS = {
   ...LOG_ITEMS,
 
   ...SERVER_ITEMS,
+  ...METERING_ITEMS,
 
   'storage.data-dir': text('./tessera-store', 'Data directory of this store. The default in TiKV is "./".'),
   'storage.engine': text(

@@ -12,10 +12,12 @@ import * as debugpb from '@tessera/proto/debugpb';
 import { Entry } from '@tessera/proto/eraftpb';
 import { APIVersion } from '@tessera/proto/kvrpcpb';
 import { RaftApplyState, RegionLocalState } from '@tessera/proto/raft_serverpb';
+import { GetChecksumsRequest, GetChecksumsResponse, Repair } from '@tessera/proto/tesserapb';
 import type { RaftStore } from '@tessera/raftstore';
 import type { TxnStorage } from '@tessera/storage';
 import type { OnlineConfig } from '../config/online-config.ts';
 import { flashbackRegion } from './flashback-region.ts';
+import type { RegionConsistency } from './region-consistency.ts';
 import { scanMvcc } from './scan-mvcc.ts';
 
 export interface DebugParts {
@@ -23,6 +25,7 @@ export interface DebugParts {
   readonly clusterId: bigint;
   readonly online: OnlineConfig;
   readonly txn: TxnStorage;
+  readonly consistency: RegionConsistency;
   /** Returns the response body of GET /metrics. */
   readonly metrics: () => Promise<string>;
 }
@@ -92,6 +95,24 @@ export class DebugService {
     );
     this.#registerStore(server);
     this.#registerScan(server);
+    this.#registerConsistency(server);
+  }
+
+  #registerConsistency(server: GrpcServerFace): void {
+    const { consistency } = this.#parts;
+    registerUnary(
+      server,
+      debugpb.Debug.CheckRegionConsistency,
+      debugpb.RegionConsistencyCheckRequest,
+      debugpb.RegionConsistencyCheckResponse,
+      async ({ regionId }) => {
+        await consistency.check(regionId);
+        return {};
+      },
+    );
+    registerUnary(server, Repair.GetChecksums, GetChecksumsRequest, GetChecksumsResponse, async (request) => ({
+      families: await consistency.checksums(request),
+    }));
   }
 
   #registerStore(server: GrpcServerFace): void {

@@ -2,7 +2,7 @@
 
 import type { Encryption } from '@tessera/encryption';
 import { CF_NAMES } from '@tessera/engine';
-import type { Clock } from '@tessera/env';
+import type { Clock, Env } from '@tessera/env';
 import type { GrpcServerFace } from '@tessera/grpc';
 import type { PdClient } from '@tessera/pd-client';
 import { exponentialBuckets, HistogramFamily } from '@tessera/profiling/metrics';
@@ -53,6 +53,7 @@ export interface StoreMetricsParts {
   readonly background: BackgroundMetrics;
   readonly raft: RaftMetrics;
   readonly cpuSeconds: (() => number) | undefined;
+  readonly machine: Env['machine'];
   readonly feed: ChangeFeed;
   /** Returns the latest timestamp at which this store can serve stale reads of a region. */
   readonly safeTs: (regionId: number) => bigint;
@@ -205,7 +206,15 @@ export class StoreMetrics {
     });
   }
 
-  #registerCpu({ clock, cpuSeconds }: StoreMetricsParts): void {
+  #registerCpu({ clock, cpuSeconds, machine }: StoreMetricsParts): void {
+    this.#gauge(
+      'tikv_server_cpu_cores_quota',
+      'CPU cores that the process may use, given its cgroup limit',
+      [],
+      (set) => {
+        if (machine !== undefined) set({}, machine.cpuQuota());
+      },
+    );
     if (cpuSeconds === undefined) return;
     let last = { seconds: cpuSeconds(), atMs: clock.monotonicMs() };
     const help = 'CPU usage since the previous scrape, in percent of one core';

@@ -6,6 +6,7 @@ import { describeError } from '@tessera/base';
 import { Writer } from '@tessera/proto';
 import { Response as CoprocessorResponse } from '@tessera/proto/coprocessor';
 import { type Lane, type Reply, type RequestWork, unitsOf, WorkTimes } from '@tessera/storage';
+import type { RequestMeter } from '../metering/usage-recorder.ts';
 import { COPROCESSOR, type RequestMetrics } from '../metrics/request-metrics.ts';
 import type { SlowSource } from '../slow-log/slow-log.ts';
 import type { Command, ContextRequest } from './command.ts';
@@ -30,6 +31,8 @@ export abstract class CommandReply implements Reply<object>, RequestWork, SlowSo
   times: WorkTimes | undefined = undefined;
   /** The lane of the request's resource group, if resource control applies. */
   lane: Lane | undefined = undefined;
+  /** Set only while resource metering has a subscriber. */
+  meter: RequestMeter | undefined = undefined;
   /** The request source, set only for sampled requests. */
   protected readonly source: string | undefined = undefined;
   /** Whether the execution details have been written to the response. */
@@ -94,6 +97,7 @@ export abstract class CommandReply implements Reply<object>, RequestWork, SlowSo
       return;
     }
     if (this.#isAnswered) return;
+    if (this.meter !== undefined) for (const piece of before) this.meter.addResponse(piece, piece.length);
     const end = new Writer(fields.length + DETAILS_BYTES);
     this.write(fields, end);
     this.doneLarge([...before, end.view()]);
@@ -127,6 +131,7 @@ export abstract class CommandReply implements Reply<object>, RequestWork, SlowSo
     if (this.command.type === COPROCESSOR) coprocessor.answered(this, elapsedMs);
     if (command.reads && buckets?.counts(this.regionId) === true)
       buckets.answered(this.regionId, command, this.request);
+    this.meter?.finish(this);
     if (elapsedMs >= slowLog.thresholdMs) slowLog.add(this, elapsedMs);
     const trace = this.request?.context?.traceContext;
     if (trace !== undefined) traces.report(this, trace, elapsedMs);
@@ -137,6 +142,7 @@ export abstract class CommandReply implements Reply<object>, RequestWork, SlowSo
     const from = writer.position;
     if (response instanceof Uint8Array) writer.raw(response);
     else this.command.response.write(response, writer);
+    this.meter?.addResponse(response, writer.position - from);
     if (details === undefined) return;
     const isRefused = (response as { regionError?: unknown }).regionError !== undefined;
     writeExecDetails(writer, details, this, this.receivedMs, this.metrics, isRefused);

@@ -34,7 +34,9 @@ export class CoprocessorStream implements StreamReceiver {
     this.#context.queried(COMMAND, request);
     const reply = new StreamReply(this.#call, request, this.#context);
     this.#reply = reply;
+    reply.meter = this.#context.metering?.meter(COMMAND, request);
     continueRequest(reply, () => plans.stream(txn, request, reply, reply));
+    reply.meter?.suspend();
   }
 
   halfClosed(): void {}
@@ -81,6 +83,7 @@ class StreamReply extends CommandReply implements StreamSink {
   send(response: coprocessor.ResponseInit): void {
     if (this.closed) return;
     this.#call.send(this, response);
+    this.meter?.addReads(this);
     this.totalVersions = 0;
     this.processedVersions = 0;
     this.processedBytes = 0;

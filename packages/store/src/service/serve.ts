@@ -12,10 +12,19 @@ import type { ServiceContext } from './service-context.ts';
 export function serve(context: ServiceContext, command: Command, request: ContextRequest, reply: CommandReply): void {
   try {
     if (command.query >= 0) context.queried(command, request);
-    admit(context, command, request, reply);
+    if (context.metering === undefined) admit(context, command, request, reply);
+    else admitMetered(context, command, request, reply);
   } catch (thrown) {
     reply.fail(thrown);
   }
+}
+
+function admitMetered(context: ServiceContext, command: Command, request: ContextRequest, reply: CommandReply): void {
+  const meter = context.metering?.meter(command, request);
+  reply.meter = meter;
+  if (meter !== undefined && command.isRawWrite) reply.writtenBytes = rawBytesOf(request);
+  admit(context, command, request, reply);
+  meter?.suspend();
 }
 
 function admit(context: ServiceContext, command: Command, request: ContextRequest, reply: CommandReply): void {

@@ -2,6 +2,7 @@
 import type { GrpcGate } from '@tessera/access';
 import type { Clock, Tasks } from '@tessera/env';
 import type { BusyKeys } from '../busy-keys/busy-keys.ts';
+import type { UsageRecorder } from '../metering/usage-recorder.ts';
 import type { RequestMetrics } from '../metrics/request-metrics.ts';
 import type { Command, CommandTargets, ContextRequest } from './command.ts';
 import type { Forwarder } from './forwarder.ts';
@@ -11,6 +12,8 @@ export interface ServiceContext extends CommandTargets {
   readonly clusterId: bigint;
   readonly storeId: number;
   readonly metrics: RequestMetrics;
+  /** Set only while resource metering has a subscriber. */
+  metering?: UsageRecorder | undefined;
   readonly health: Health;
   readonly forwarder: Forwarder;
   /** Undefined if authorization is disabled. */
