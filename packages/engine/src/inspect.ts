@@ -2,6 +2,7 @@
  * Reads and verifies the engine's files for `tessera ctl`. The engine does not have to be running, and no file is
  * modified. Corruption is reported as an {@link EngineError} with the file and offset.
  */
+import { basename } from 'node:path';
 import { latin1 } from '@tessera/base';
 import type { Disk } from '@tessera/env';
 import { CF_NAMES, type ColumnFamily, EngineError } from './kv-engine.ts';
@@ -94,7 +95,7 @@ export async function inspectBlobs(
   path: string,
   visit: (blob: InspectedBlob) => void,
 ): Promise<{ readonly entries: number; readonly sizeBytes: number; readonly valueBytes: number }> {
-  const found = numberOfName(path.slice(path.lastIndexOf('/') + 1));
+  const found = numberOfName(basename(path));
   if (found?.kind !== 'blob')
     throw new EngineError('KV:Engine:Invalid', `${path}: not a blob file name; expected NNNNNN.blob`);
   const bytes = await disk.readFile(path);

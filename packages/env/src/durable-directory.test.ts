@@ -37,3 +37,14 @@ test('durable directory: an unreadable parent does not prevent a store from usin
   await makeDurableDirectory(disk, '/locked/mine/db');
   await assert.rejects(makeDurableDirectory(disk, '/locked/other'), DiskError);
 });
+
+test('durable directory: if Windows denies the sync of the parent, the new directory itself is synced', async () => {
+  const synced: string[] = [];
+  const before = (operation: string, path: string): void => {
+    if (operation !== 'sync directory') return;
+    if (path === '/') throw new DiskError(operation, path, 'EPERM');
+    synced.push(path);
+  };
+  await makeDurableDirectory(new MemoryDisk({ before }), '/data');
+  assert.deepEqual(synced, ['/data']);
+});

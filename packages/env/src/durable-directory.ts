@@ -1,4 +1,5 @@
 /** Creates directories that survive a power loss. This requires syncing the parent of each new directory. */
+import { dirname } from 'node:path';
 import { DiskError } from './faults.ts';
 import type { Disk } from './ports.ts';
 
@@ -7,28 +8,25 @@ export async function makeDurableDirectory(disk: Disk, path: string): Promise<vo
   const missing: string[] = [];
   let at = path;
   // Stop at the root even if `stat` reports it as missing.
-  for (; parentOf(at) !== at && (await disk.stat(at)) === undefined; at = parentOf(at)) missing.push(at);
+  for (; dirname(at) !== at && (await disk.stat(at)) === undefined; at = dirname(at)) missing.push(at);
   await syncName(disk, at);
   for (const created of missing.reverse()) {
     await disk.makeDirectory(created);
-    await disk.syncDirectory(parentOf(created));
+    await disk.syncDirectory(dirname(created)).catch((error: unknown) => {
+      if (!(error instanceof DiskError) || error.errno !== 'EPERM') throw error;
+      // On Windows, an ordinary user may create a directory in `C:\` but may not open `C:\` for writing, which a sync
+      // requires. Syncing the new directory flushes the NTFS journal, which includes its creation.
+      return disk.syncDirectory(created);
+    });
   }
 }
 
 /** Syncs the entry of an existing directory, because an earlier process may have crashed before syncing it. */
 async function syncName(disk: Disk, directory: string): Promise<void> {
   try {
-    await disk.syncDirectory(parentOf(directory));
+    await disk.syncDirectory(dirname(directory));
   } catch (error) {
     // If the parent is not readable, this process cannot have created the directory.
     if (!(error instanceof DiskError) || (error.errno !== 'EACCES' && error.errno !== 'EPERM')) throw error;
   }
-}
-
-function parentOf(path: string): string {
-  const trimmed = path.replace(/\/+$/, '');
-  const cut = trimmed.lastIndexOf('/');
-  if (trimmed === '') return '/';
-  if (cut === -1) return '.';
-  return cut === 0 ? '/' : trimmed.slice(0, cut);
 }

@@ -105,9 +105,15 @@ export interface Disk {
   list(path: string): Promise<string[]>;
   /** Creates the directory and any missing parents. Does nothing if it exists. */
   makeDirectory(path: string): Promise<void>;
-  /** Removes a file or an empty directory. An open file remains usable until it is closed. */
+  /**
+   * Removes a file or an empty directory. On POSIX systems, an open file remains usable until it is closed. On Windows,
+   * removing it may fail, so close it first.
+   */
   remove(path: string): Promise<void>;
-  /** Replaces `to`. Atomic within one file system; durable after `syncDirectory` of both parents. */
+  /**
+   * Replaces `to`, which must not be open on Windows. Atomic within one file system; durable after `syncDirectory` of
+   * both parents.
+   */
   rename(from: string, to: string): Promise<void>;
   /** Creates a hard link. */
   link(existing: string, path: string): Promise<void>;

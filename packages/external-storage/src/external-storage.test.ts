@@ -30,7 +30,8 @@ test('local storage: writes are atomic and survive a power loss; files are read 
   await after.remove('backupmeta');
   await after.remove('backupmeta');
   await assert.rejects(after.read('backupmeta'), code('NotFound'));
-  for (const name of ['../x', '/x', 'a//b', '']) await assert.rejects(after.write(name, utf8('x')), code('Invalid'));
+  for (const name of ['../x', '..\\x', '/x', 'a//b', ''])
+    await assert.rejects(after.write(name, utf8('x')), code('Invalid'));
 });
 
 test('local storage: a file that a thread writes in chunks appears only when it is complete', async () => {
@@ -52,4 +53,11 @@ test('local storage: a file that a thread writes in chunks appears only when it 
     rmSync(directory, { recursive: true });
   }
   assert.equal(openStorage(createMemoryEnv(), storageOf('/here')).remote, undefined);
+});
+
+test('storage URL: a Windows path keeps its drive letter', () => {
+  for (const text of ['C:/backups', 'local://C:/backups', 'file:///C:/backups']) {
+    const { backend } = storageOf(text);
+    assert.equal(backend?.kind === 'local' && backend.value.path, 'C:/backups');
+  }
 });

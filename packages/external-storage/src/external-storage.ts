@@ -70,8 +70,9 @@ export interface ExternalStorage {
 }
 
 export function checkName(name: string): void {
-  const isOutside = name === '' || name.startsWith('/') || name.split('/').some((part) => part === '..' || part === '');
-  if (isOutside || name.includes('\0'))
+  const isOutside = name === '' || name.startsWith('/') || name.split('/').includes('');
+  // On Windows, a backslash also separates directories.
+  if (isOutside || name.split(/[/\\]/).includes('..') || name.includes('\0'))
     throw new StorageError(
       'Invalid',
       `invalid backup file name "${name}": it must be a relative path inside the storage`,

@@ -52,7 +52,8 @@ export function parseStorageUrl(
     throw new StorageError('Invalid', 'the storage URL must begin with its scheme and two slashes, as in s3://BUCKET');
   }
   if (scheme === undefined || scheme === 'local' || scheme === 'file') {
-    const path = scheme === undefined ? text : text.slice(scheme.length + 3);
+    // In `file:///C:/backups`, the slash before the drive letter is not part of the path.
+    const path = scheme === undefined ? text : text.slice(scheme.length + 3).replace(/^\/(?=[a-z]:[/\\])/i, '');
     if (path === '') throw new StorageError('Invalid', `the storage URL "${text}" has no directory path`);
     return { place: createBackend({ kind: 'local', value: { path } }) };
   }

@@ -131,3 +131,22 @@ test('quota: files grow until the disk is full, and again when something was rem
   assert.equal((await disk.space('/')).freeBytes, 0);
   await file.write(new Uint8Array(10), 0);
 });
+
+test("memory disk: with Windows' rules, an open file cannot be removed or replaced", async () => {
+  const disk = new MemoryDisk({ windows: true });
+  await disk.makeDirectory('C:\\data\\db');
+  await (await disk.open('C:\\data\\db\\other', 'create')).close();
+  await (await disk.open('C:\\data\\db/first', 'create')).close();
+  const file = await disk.open('C:/data/db/first', 'read');
+  await disk.rename('/data/db/first', '/data/db/open');
+  await assert.rejects(disk.remove('/data/db/open'), { errno: 'EPERM' });
+  await assert.rejects(disk.rename('/data/db/other', '/data/db/open'), { errno: 'EPERM' });
+  await assert.rejects(disk.rename('/data/db', '/data/moved'), { errno: 'EPERM' });
+  await assert.rejects(file.sync(), { errno: 'EPERM' });
+  await assert.rejects(disk.open('/data/12:00', 'create'), { errno: 'EINVAL' });
+  assert.equal(disk.windowsViolations.length, 5);
+  await file.close();
+  await disk.rename('/data/db/other', '/data/db/open');
+  await disk.remove('/data/db/open');
+  assert.deepEqual(await disk.list('C:\\data\\db'), []);
+});

@@ -2,9 +2,10 @@
  * An in-memory file system that tracks what would survive a power loss: file contents as of the last `sync`, and
  * directory entries as of the last `syncDirectory`. `afterCrash()` returns that state. Unsynced data never survives.
  */
-import { posix } from 'node:path';
+import { posix, sep } from 'node:path';
 import { DiskError } from '../faults.ts';
 import type { Clock, Disk, DiskFile, FileStat, OpenMode } from '../ports.ts';
+import { WindowsRules } from './windows-rules.ts';
 
 class Inode {
   bytes = new Uint8Array(0);
@@ -77,6 +78,8 @@ export interface MemoryDiskOptions {
   readonly before?: (operation: string, path: string) => void;
   /** Limits the total size of all files. An operation that would exceed it fails with ENOSPC. */
   readonly quota?: DiskQuota;
+  /** Accepts Windows paths, and enforces {@link WindowsRules}. */
+  readonly windows?: boolean;
 }
 
 /** Shared by a disk and its `afterCrash` copies. It may change at any time, even to less than the space in use. */
@@ -102,10 +105,17 @@ function usedBytes(directory: Directory, seen = new Set<Inode>()): number {
 export class MemoryDisk implements Disk {
   readonly #options: MemoryDiskOptions;
   readonly #root: Directory;
+  readonly #windows: WindowsRules | undefined;
 
   constructor(options: MemoryDiskOptions = {}, root = new Directory()) {
     this.#options = options;
     this.#root = root;
+    this.#windows = options.windows === true ? new WindowsRules() : undefined;
+  }
+
+  /** The operations that the option `windows` has refused. */
+  get windowsViolations(): readonly string[] {
+    return this.#windows?.violations ?? [];
   }
 
   /** Returns a new disk, with the same options, in the state that a power loss would leave. Locks are released. */
@@ -135,9 +145,33 @@ export class MemoryDisk implements Disk {
     this.#options.before?.(operation, path);
   }
 
+  /** On Windows, `join` produces backslashes even for an in-memory database. All drives share one root. */
+  #namesOf(path: string): string[] {
+    const isWindows = this.#windows !== undefined || sep === '\\';
+    return posix
+      .join('/', isWindows ? path.replace(/^[a-z]:/i, '').replaceAll('\\', '/') : path)
+      .split('/')
+      .filter((name) => name !== '');
+  }
+
+  #key(path: string): string {
+    return this.#namesOf(path).join('/');
+  }
+
+  #baseName(path: string): string {
+    return this.#namesOf(path).at(-1) ?? '';
+  }
+
+  /** Returns the name of an entry that is about to be created. */
+  #newName(operation: string, path: string): string {
+    const name = this.#baseName(path);
+    this.#windows?.checkName(operation, path, name);
+    return name;
+  }
+
   #find(path: string): Inode | Directory | undefined {
     let current: Inode | Directory | undefined = this.#root;
-    for (const name of namesOf(path)) {
+    for (const name of this.#namesOf(path)) {
       if (!(current instanceof Directory)) return undefined;
       current = current.entries.get(name);
     }
@@ -163,7 +197,7 @@ export class MemoryDisk implements Disk {
   }
 
   #parent(operation: string, path: string): Directory {
-    const parent = this.#find(posix.dirname(posix.join('/', path)));
+    const parent = this.#find(this.#namesOf(path).slice(0, -1).join('/'));
     if (parent === undefined) throw new DiskError(operation, path, 'ENOENT');
     if (!(parent instanceof Directory)) throw new DiskError(operation, path, 'ENOTDIR');
     return parent;
@@ -173,15 +207,24 @@ export class MemoryDisk implements Disk {
     this.#begin('open', path);
     const existing = this.#find(path);
     const needSpace = (operation: string, bytes: number): void => this.#needSpace(operation, path, bytes);
+    const opened = (inode: Inode): DiskFile => {
+      const onClose = this.#windows?.opened(this.#key(path));
+      return new MemoryFile(path, inode, mode !== 'read', {
+        ...this.#options,
+        needSpace,
+        onClose,
+        rules: this.#windows,
+      });
+    };
     if (existing !== undefined && mode === 'create') throw new DiskError('open', path, 'EEXIST');
     if (existing === undefined && (mode === 'create' || mode === 'open-or-create')) {
       needSpace('open', 1);
       const inode = new Inode();
       inode.modifiedMs = this.#options.clock?.wallMs() ?? 0;
-      this.#parent('open', path).entries.set(posix.basename(path), inode);
-      return new MemoryFile(path, inode, true, { ...this.#options, needSpace });
+      this.#parent('open', path).entries.set(this.#newName('open', path), inode);
+      return opened(inode);
     }
-    return new MemoryFile(path, this.#file('open', path), mode !== 'read', { ...this.#options, needSpace });
+    return opened(this.#file('open', path));
   }
 
   #needSpace(operation: string, path: string, bytes: number): void {
@@ -214,8 +257,9 @@ export class MemoryDisk implements Disk {
   async makeDirectory(path: string): Promise<void> {
     this.#begin('make directory', path);
     let current = this.#root;
-    const names = namesOf(path);
+    const names = this.#namesOf(path);
     for (const [depth, name] of names.entries()) {
+      this.#windows?.checkName('make directory', path, name);
       const next = current.entries.get(name) ?? new Directory();
       if (!(next instanceof Directory)) {
         throw new DiskError('make directory', path, depth === names.length - 1 ? 'EEXIST' : 'ENOTDIR');
@@ -229,7 +273,8 @@ export class MemoryDisk implements Disk {
     this.#begin('remove', path);
     const found = this.#existing('remove', path);
     if (found instanceof Directory && found.entries.size > 0) throw new DiskError('remove', path, 'ENOTEMPTY');
-    this.#parent('remove', path).entries.delete(posix.basename(path));
+    this.#windows?.checkClosed('remove', path, this.#key(path));
+    this.#parent('remove', path).entries.delete(this.#baseName(path));
   }
 
   async rename(from: string, to: string): Promise<void> {
@@ -242,15 +287,17 @@ export class MemoryDisk implements Disk {
       if (target.entries.size > 0) throw new DiskError('rename', from, 'ENOTEMPTY');
     } else if (target !== undefined && found instanceof Directory) throw new DiskError('rename', from, 'ENOTDIR');
     const parent = this.#parent('rename', to);
-    this.#parent('rename', from).entries.delete(posix.basename(from));
-    parent.entries.set(posix.basename(to), found);
+    const name = this.#newName('rename', to);
+    this.#windows?.rename(from, this.#key(from), this.#key(to));
+    this.#parent('rename', from).entries.delete(this.#baseName(from));
+    parent.entries.set(name, found);
   }
 
   async link(existing: string, path: string): Promise<void> {
     this.#begin('link', existing);
     const inode = this.#file('link', existing);
     if (this.#find(path) !== undefined) throw new DiskError('link', existing, 'EEXIST');
-    this.#parent('link', path).entries.set(posix.basename(path), inode);
+    this.#parent('link', path).entries.set(this.#newName('link', path), inode);
   }
 
   async syncDirectory(path: string): Promise<void> {
@@ -282,16 +329,11 @@ export class MemoryDisk implements Disk {
   }
 }
 
-function namesOf(path: string): string[] {
-  return posix
-    .join('/', path)
-    .split('/')
-    .filter((name) => name !== '');
-}
-
 interface FileOptions extends MemoryDiskOptions {
   /** Throws ENOSPC if the disk cannot hold `bytes` more. */
   needSpace(operation: string, bytes: number): void;
+  readonly onClose: (() => void) | undefined;
+  readonly rules: WindowsRules | undefined;
 }
 
 class MemoryFile implements DiskFile {
@@ -335,6 +377,7 @@ class MemoryFile implements DiskFile {
 
   async sync(): Promise<void> {
     this.#begin('fdatasync');
+    if (!this.#writable) this.#options.rules?.refuse('fdatasync', this.path, 'EPERM');
     this.#inode.sync();
   }
 
@@ -352,5 +395,6 @@ class MemoryFile implements DiskFile {
   async close(): Promise<void> {
     this.#begin('close');
     this.#open = false;
+    this.#options.onClose?.();
   }
 }

@@ -4,7 +4,6 @@
  */
 import {
   closeSync,
-  constants,
   fdatasyncSync,
   fstatSync,
   fsyncSync,
@@ -25,8 +24,9 @@ import { DiskError, errnoOf } from '../faults.ts';
 import type { Disk, DiskFile, FileStat } from '../ports.ts';
 import { lockDirectory } from './lock.ts';
 import { makeDirectorySync } from './make-directory.ts';
-import { OPEN_FLAGS, sortedNames } from './names.ts';
+import { DIRECTORY_SYNC_FLAGS, OPEN_FLAGS, sortedNames } from './names.ts';
 import { plainBytes } from './plain-bytes.ts';
+import { retryWhileInUse } from './sharing-violations.ts';
 
 function named<T>(operation: string, path: string, work: () => T): T {
   try {
@@ -34,6 +34,12 @@ function named<T>(operation: string, path: string, work: () => T): T {
   } catch (error) {
     throw error instanceof DiskError ? error : new DiskError(operation, path, errnoOf(error, 'EIO'), error);
   }
+}
+
+function namedWithRetries(operation: string, path: string, work: () => void): Promise<void> {
+  return retryWhileInUse(work).catch((error: unknown) => {
+    throw new DiskError(operation, path, errnoOf(error, 'EIO'), error);
+  });
 }
 
 class BlockingFile implements DiskFile {
@@ -113,12 +119,13 @@ function removeEntry(path: string): void {
   } catch (error) {
     const errno = errnoOf(error, '');
     if (errno !== 'EISDIR' && errno !== 'EPERM') throw error;
+    if (!statSync(path).isDirectory()) throw error;
     rmdirSync(path);
   }
 }
 
 function syncDirectoryEntry(path: string): void {
-  const descriptor = openSync(path, constants.O_RDONLY | constants.O_DIRECTORY);
+  const descriptor = openSync(path, DIRECTORY_SYNC_FLAGS);
   try {
     fsyncSync(descriptor);
   } finally {
@@ -138,8 +145,8 @@ const blockingDisk: Disk = {
   makeDirectory: async (path) => {
     named('make directory', path, () => makeDirectorySync(path));
   },
-  remove: async (path) => named('remove', path, () => removeEntry(path)),
-  rename: async (from, to) => named('rename', from, () => renameSync(from, to)),
+  remove: (path) => namedWithRetries('remove', path, () => removeEntry(path)),
+  rename: (from, to) => namedWithRetries('rename', from, () => renameSync(from, to)),
   link: async (existing, path) => named('link', existing, () => linkSync(existing, path)),
   syncDirectory: async (path) => named('sync directory', path, () => syncDirectoryEntry(path)),
   lock: async (path) => lockDirectory(path),

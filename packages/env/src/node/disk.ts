@@ -1,16 +1,16 @@
 /**
  * The disk port over Node's file handles. Every rejection is a {@link DiskError} that names operation and path.
  */
-import { constants } from 'node:fs';
 import { type FileHandle, link, open, readdir, readFile, rename, rmdir, stat, statfs, unlink } from 'node:fs/promises';
 import { DiskError, errnoOf } from '../faults.ts';
 import type { Disk, DiskFile, FileStat } from '../ports.ts';
 import { DurableWrites, deviceMemory } from './durable-writes.ts';
 import { lockDirectory } from './lock.ts';
 import { makeDirectory } from './make-directory.ts';
-import { OPEN_FLAGS, sortedNames } from './names.ts';
+import { DIRECTORY_SYNC_FLAGS, OPEN_FLAGS, sortedNames } from './names.ts';
 import { plainBytes } from './plain-bytes.ts';
 import { PromptReads } from './prompt-reads.ts';
+import { retryWhileInUse } from './sharing-violations.ts';
 
 const promptReads = new PromptReads();
 
@@ -101,14 +101,15 @@ async function removeEntry(path: string): Promise<void> {
     await unlink(path);
   } catch (error) {
     const errno = errnoOf(error, '');
-    // For a directory, Linux returns EISDIR, and POSIX (including macOS) specifies EPERM.
+    // For a directory, Linux returns EISDIR, and macOS and Windows return EPERM.
     if (errno !== 'EISDIR' && errno !== 'EPERM') throw error;
+    if (!(await stat(path)).isDirectory()) throw error;
     await rmdir(path);
   }
 }
 
 async function syncDirectoryEntry(path: string): Promise<void> {
-  const handle = await open(path, constants.O_RDONLY | constants.O_DIRECTORY);
+  const handle = await open(path, DIRECTORY_SYNC_FLAGS);
   try {
     await handle.sync();
   } finally {
@@ -126,8 +127,18 @@ export const nodeDisk: Disk = {
   makeDirectory: async (path) => {
     await named('make directory', path, makeDirectory(path));
   },
-  remove: (path) => named('remove', path, removeEntry(path)),
-  rename: (from, to) => named('rename', from, rename(from, to)),
+  remove: (path) =>
+    named(
+      'remove',
+      path,
+      retryWhileInUse(() => removeEntry(path)),
+    ),
+  rename: (from, to) =>
+    named(
+      'rename',
+      from,
+      retryWhileInUse(() => rename(from, to)),
+    ),
   link: (existing, path) => named('link', existing, link(existing, path)),
   syncDirectory: (path) => named('sync directory', path, syncDirectoryEntry(path)),
   lock: async (path) => lockDirectory(path),

@@ -4,6 +4,9 @@
  *
  * O_DIRECT avoids the copy into the page cache and the search for dirty pages. For 4 to 8 KiB it saves a quarter to a
  * third of the CPU time. For 1 MiB it saves three quarters of the CPU time and half of the latency.
+ *
+ * This applies only to Linux. On macOS, O_DSYNC does not flush the drive's cache, whereas libuv implements fdatasync
+ * with F_FULLFSYNC, which does. Other systems therefore use an ordinary write followed by fdatasync.
  */
 import { constants, write } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
@@ -14,6 +17,7 @@ import { errnoOf } from '../faults.ts';
  */
 const SECTOR_BYTES = 512;
 const WASM_PAGE_BYTES = 65_536;
+const IS_LINUX = process.platform === 'linux';
 
 /** The part of the global that this file uses. Node's types omit it. */
 declare const WebAssembly: {
@@ -41,8 +45,8 @@ type Descriptor = FileHandle | 'unavailable' | undefined;
 
 export class DurableWrites {
   readonly #handle: FileHandle;
-  #direct: Descriptor = constants.O_DIRECT === undefined ? 'unavailable' : undefined;
-  #synced: Descriptor;
+  #direct: Descriptor = !IS_LINUX || constants.O_DIRECT === undefined ? 'unavailable' : undefined;
+  #synced: Descriptor = IS_LINUX ? undefined : 'unavailable';
 
   constructor(handle: FileHandle) {
     this.#handle = handle;
@@ -59,14 +63,13 @@ export class DurableWrites {
       }
     }
     const synced = (this.#synced ??= await this.#open(constants.O_DSYNC));
-    if (synced !== 'unavailable') await writeAll(synced.fd, bytes, position);
-    else {
-      await writeAll(this.#handle.fd, bytes, position);
-      await this.#handle.datasync();
-    }
+    const { fd } = synced === 'unavailable' ? this.#handle : synced;
+    // Alignment does not matter here, so EINVAL is a failure. Windows reports several kinds of errors that way.
+    if (!(await writeAll(fd, bytes, position))) throw Object.assign(new Error('invalid write'), { code: 'EINVAL' });
+    if (synced === 'unavailable') await this.#handle.datasync();
   }
 
-  /** Reopens the file through its descriptor, because it may have been renamed. Not every system supports this. */
+  /** Reopens the file through its descriptor, because it may have been renamed. It fails if /proc is not mounted. */
   #open(flags: number): Promise<FileHandle | 'unavailable'> {
     return open(`/proc/self/fd/${this.#handle.fd}`, constants.O_WRONLY | flags).catch(() => 'unavailable' as const);
   }

@@ -7,16 +7,28 @@
  *
  * SQLite, which is part of Node, takes real POSIX locks on the inode, and also tracks holders within one process
  * (worker threads). `LOCK` is therefore an empty SQLite file with an exclusive transaction that never writes. No other
- * code may open the file, because closing any descriptor of it drops the POSIX lock.
+ * code may open the file, because closing any descriptor of it drops the POSIX lock. On Windows, SQLite uses
+ * LockFileEx instead. Bun has its own binding of SQLite, which takes the same locks.
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import type { DatabaseSync } from 'node:sqlite';
 import { DiskError } from '../faults.ts';
 
 const SQLITE_BUSY = 5;
 const SQLITE_READONLY = 8;
 const SQLITE_FULL = 13;
+
+/** What the bindings of Node and Bun have in common. Neither waits for a lock by default. */
+interface Database {
+  exec(sql: string): void;
+  close(): void;
+}
+
+function openDatabase(path: string): Database {
+  if (!('bun' in process.versions)) return new (sqlite().DatabaseSync)(path);
+  const bun = process.getBuiltinModule('bun:sqlite') as { readonly Database: new (path: string) => Database };
+  return new bun.Database(path);
+}
 
 /**
  * Loads node:sqlite on first use, because a client never locks a directory. Node 22 has the required features, but it
@@ -33,19 +45,18 @@ function sqlite(): typeof import('node:sqlite') {
 }
 
 /** Keeps holders reachable: a collected database would close itself and drop its lock. */
-const held = new Set<DatabaseSync>();
+const held = new Set<Database>();
 
 /** Throws a DiskError with errno `ELOCKED` if the directory is already locked. The directory must exist. */
 export function lockDirectory(directory: string): { release(): Promise<void> } {
   const path = join(directory, 'LOCK');
-  let database: DatabaseSync | undefined;
+  let database: Database | undefined;
   try {
-    const { DatabaseSync } = sqlite();
-    database = new DatabaseSync(path, { timeout: 0 });
+    database = openDatabase(path);
     // Without this the transaction would leave a LOCK-journal file behind a killed process.
     database.exec('PRAGMA journal_mode = MEMORY; BEGIN EXCLUSIVE');
   } catch (error) {
-    if (database?.isOpen) database.close();
+    database?.close();
     throw new DiskError('lock', directory, errnoOfSqlite(error, directory), error);
   }
   const holder = database;
@@ -58,7 +69,9 @@ export function lockDirectory(directory: string): { release(): Promise<void> } {
 }
 
 function errnoOfSqlite(error: unknown, directory: string): string {
-  switch (((error as { errcode?: number }).errcode ?? 0) & 0xff) {
+  // Node calls the result code `errcode`, and Bun calls it `errno`.
+  const { errcode, errno } = error as { readonly errcode?: number; readonly errno?: number };
+  switch ((errcode ?? errno ?? 0) & 0xff) {
     case SQLITE_BUSY:
       return 'ELOCKED';
     case SQLITE_READONLY:

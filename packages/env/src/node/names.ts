@@ -10,6 +10,10 @@ export const OPEN_FLAGS: Readonly<Record<OpenMode, number>> = {
   reuse: constants.O_RDWR,
 };
 
+/** The flags with which a directory is opened for a sync. On Windows, FlushFileBuffers requires write access. */
+export const DIRECTORY_SYNC_FLAGS: number =
+  process.platform === 'win32' ? constants.O_RDWR : constants.O_RDONLY | constants.O_DIRECTORY;
+
 /** Sorts names by their UTF-8 bytes. JavaScript's default order compares UTF-16 code units. */
 export function sortedNames(names: readonly string[]): string[] {
   return names

@@ -29,7 +29,8 @@ const shown = (cache: RegionCache): unknown =>
   [...cache.tree.scan('')].map(({ meta, startKey, endKey }) => [meta.id, startKey, endKey, meta.regionEpoch?.version]);
 
 test('region storage: the latest state survives a restart, also after a rewrite', async () => {
-  const disk = new MemoryDisk();
+  // Windows cannot replace a file that is still open.
+  const disk = new MemoryDisk({ windows: true });
   const clock = new ManualClock();
   let cache = await open(disk, clock);
   for (let i = 0; i < 2000; i++) put(cache, i + 1, i, i === 1999 ? 0 : i + 1, 1);

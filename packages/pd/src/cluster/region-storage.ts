@@ -260,9 +260,12 @@ export class RegionStorage {
         records += count;
       }
       await file.sync();
+      // Windows cannot replace an open file. If a later step fails, the next write starts another rewrite.
+      const old = this.#file;
+      this.#file = undefined;
+      await old?.close();
       await disk.rename(path, this.#path);
       await disk.syncDirectory(directory);
-      await this.#file?.close();
       this.#file = file;
       this.#fileSizeBytes = sizeBytes;
       this.#records = records;

@@ -2,6 +2,7 @@
  * Edits a configuration file in place. Only the lines of the changed keys are touched, so comments and order are preserved.
  * The result is parsed again and verified. If that fails, the file is left unchanged.
  */
+import { dirname } from 'node:path';
 import { decodeTextFile, utf8 } from '@tessera/base';
 import { readToml } from '@tessera/base/config';
 import type { Disk } from '@tessera/env';
@@ -71,6 +72,5 @@ export async function replaceFile(disk: Disk, path: string, bytes: Uint8Array): 
     await file.close();
   }
   await disk.rename(temporary, path);
-  const slash = path.lastIndexOf('/');
-  await disk.syncDirectory(slash === -1 ? '.' : slash === 0 ? '/' : path.slice(0, slash));
+  await disk.syncDirectory(dirname(path));
 }

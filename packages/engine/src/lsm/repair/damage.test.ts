@@ -215,7 +215,8 @@ it('corruption: loses nothing in a range that a newer file has deleted', async (
 });
 
 it('corruption: a mirrored file and its copy restore each other, and losing both stops the engine', async () => {
-  const disk = new MemoryDisk();
+  // Windows cannot replace the file while the engine has it open.
+  const disk = new MemoryDisk({ windows: true });
   const options = { mirroredFamily: CF.default };
   const path = await oneFile(disk, options);
   const good = await disk.readFile(path).then((bytes) => bytes.slice());

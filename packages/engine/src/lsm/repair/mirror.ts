@@ -62,7 +62,11 @@ export class Mirror {
         const what = `${error.message}. The file holds the store's metadata and has no intact copy: replace the store`;
         throw new EngineError('KV:Engine:MetadataLost', what, { details: error.details });
       }
-      await this.#copy(copy, path);
+      await this.#copy(copy, path).catch(async () => {
+        // Windows may refuse to replace the file while it is open. Elsewhere it stays open for concurrent reads.
+        await file.table.close();
+        await this.#copy(copy, path);
+      });
       // The next read opens the restored file.
       await file.table.close();
       return error;
