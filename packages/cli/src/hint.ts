@@ -61,5 +61,7 @@ function manifestFor(directory: string): string | undefined {
 }
 
 function quoted(word: string): string {
+  // cmd.exe has no single quotes, and a backslash is an ordinary character on Windows.
+  if (sep === '\\') return /^[\w+=:./\\-]+$/.test(word) ? word : `"${word.replaceAll('"', '""')}"`;
   return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 }

@@ -38,6 +38,8 @@ export function memoryLaunch(limitBytes: number): MemoryLaunch | undefined {
 
 /** Re-executes the process with `launch`. Returns if that is not needed or the user has chosen other settings. */
 export function relaunch(launch: MemoryLaunch | undefined): void {
+  // On Windows, `process.execve` exists but throws.
+  if (process.platform === 'win32') return;
   // `MALLOC_ARENA_MAX` indicates that the settings were already chosen. An IPC channel would not survive `execve`.
   if (launch === undefined || process.env['MALLOC_ARENA_MAX'] !== undefined || process.channel != null) return;
   const env = { ...launch.env, ...definedEnv() };

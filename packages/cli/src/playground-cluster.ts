@@ -134,7 +134,8 @@ async function untilReplicated(client: Client, { env, signal }: Playground, repl
 function introduce(members: readonly PlaygroundMember[], stores: readonly StoreProcess[]): void {
   const [first] = stores;
   const pd = members[0]?.address ?? '';
-  if (stores.length > 1) print('Kill a store (kill -9 PID) and the other stores keep serving.');
+  const kill = process.platform === 'win32' ? 'taskkill /F /PID' : 'kill -9';
+  if (stores.length > 1) print(`Kill a store (${kill} PID) and the other stores keep serving.`);
   for (const { address, server } of members) {
     const pid = server === undefined ? '' : `pid ${server.pid}   `;
     print(`  placement driver   ${address}   ${pid}(HTTP API: curl http://${address}/pd/api/v1/stores)`);

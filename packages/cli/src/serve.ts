@@ -3,7 +3,7 @@ import { VERSION } from '@tessera/base/version';
 import type { Env } from '@tessera/env';
 import { createNodeEnv, createNodeLogger, type LogLevel, type NodeLogger } from '@tessera/env/node';
 import type { StoreConfig } from '@tessera/store';
-import { stopSignal } from './signals.ts';
+import { STOP_MESSAGE, stopSignal } from './signals.ts';
 
 export interface LogSettings {
   readonly level: string;
@@ -47,7 +47,7 @@ export async function serve(
   start: (env: Env, signal: AbortSignal) => Promise<Server>,
   stopLimitMs = STOP_LIMIT_MS,
 ): Promise<void> {
-  const stop = stopSignal();
+  const stop = Promise.race([stopSignal(), stopMessage()]);
   const log = createLogger(settings);
   endWithParent();
   log.info?.(`welcome to Tessera`, { component: name, version: VERSION, pid: process.pid });
@@ -72,6 +72,15 @@ export async function serve(
   await server.close();
   if (cause instanceof Error) throw cause;
   log.info?.('stopped', { component: name });
+}
+
+/** Resolves when the parent process requests a shutdown through the IPC channel. */
+function stopMessage(): Promise<string> {
+  return new Promise((resolve) => {
+    process.on('message', (message) => {
+      if (message === STOP_MESSAGE) resolve('request of the parent process');
+    });
+  });
 }
 
 /** Exits when the parent exits, so that a child never outlives the playground, even if the playground is killed. */

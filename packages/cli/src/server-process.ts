@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { isSea } from 'node:sea';
 import { TesseraError } from '@tessera/base';
+import { STOP_MESSAGE } from './signals.ts';
 
 /** The script argument for Node. The single executable needs none. */
 const SCRIPT = isSea() ? [] : [join(import.meta.dirname, '../bin/tessera.js')];
@@ -38,12 +39,13 @@ export class ServerProcess {
     // The child detects the exit of its parent through the IPC channel (see `serve.ts`).
     const child = spawn(process.execPath, [...SCRIPT, ...args], {
       stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
-      // Ctrl-C goes to the terminal's whole process group. A detached server gets only one signal, from its parent.
+      // Ctrl-C goes to the terminal's whole process group. A detached server is stopped only by its parent.
       detached: true,
+      windowsHide: true,
       // glibc keeps one arena per thread, and memory that is free in one arena is not reused by another.
       env: { MALLOC_ARENA_MAX: '2', ...process.env },
     });
-    const stop = (): boolean => child.kill('SIGTERM');
+    const stop = (): void => requestStop(child);
     signal.addEventListener('abort', stop, { once: true });
     try {
       return new ServerProcess(child, args, await readyLine(child, ready, what));
@@ -61,13 +63,19 @@ export class ServerProcess {
     this.#child.once('exit', (code, signal) => callback(signal ?? `exit code ${code}`));
   }
 
-  /** Sends SIGTERM and waits for the process to exit. */
+  /** Requests a graceful shutdown and waits for the process to exit. */
   async stop(): Promise<void> {
     if (this.#child.exitCode !== null || this.#child.signalCode !== null) return;
     const ended = once(this.#child, 'exit');
-    this.#child.kill('SIGTERM');
+    requestStop(this.#child);
     await ended;
   }
+}
+
+/** Windows has no signal that a process could handle. If the message cannot be sent, the child is already exiting. */
+function requestStop(child: ChildProcess): void {
+  if (process.platform === 'win32') child.send(STOP_MESSAGE, () => {});
+  else child.kill('SIGTERM');
 }
 
 /** Waits for the ready line. Meanwhile stderr is buffered, to be printed on success or used as the error message. */
