@@ -30,3 +30,16 @@ jobs:
       - run: npm ci
       # Each night starts at seeds that no earlier run has used. A failure prints the command that replays it.
       - run: npm run ${{ matrix.script }} -- "$((GITHUB_RUN_NUMBER * 100000))" ${{ matrix.options }}
+
+  platforms:
+    runs-on: ubuntu-latest
+    timeout-minutes: 40
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 24
+          cache: npm
+      - run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends wine wine64
+      - run: npm ci
+      - run: npm run test:platforms

@@ -32,3 +32,21 @@ jobs:
       - run: .ci/run
         env:
           TESSERA_INTEROP: go
+
+  # The test suite needs Linux. This job builds the package, and runs the embedded database and the playground.
+  platforms:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [macos-latest, windows-latest]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 24
+          cache: npm
+      - run: npm ci
+      - run: npm run test:platforms -- native
+        shell: bash

@@ -7,15 +7,17 @@
  * identity through every entry point.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join, posix, relative } from 'node:path';
+import { join, posix, relative, sep } from 'node:path';
 import { type BuiltConsole, buildConsole } from '@tessera/dashboard/build';
-import { build, type Plugin } from 'esbuild';
+import { build, type Plugin, transformSync } from 'esbuild';
 import { filesMatching, isTest, ROOT, readText } from '../house.ts';
 import { replaceSourceMaps } from './source-index.ts';
 
 const PROGRAM = 'packages/cli/src/main.ts';
-/** Bundled CommonJS code uses this to load Node's built-in modules. */
-const REQUIRE = "import { createRequire as requireOf } from 'node:module'; const require = requireOf(import.meta.url);";
+/** The first line of every file, so that `runtime.ts` runs before all other code. */
+const BANNER = "import { tesseraBuildUrl, tesseraRequire } from './runtime.js'; const require = tesseraRequire;";
+/** The built-in modules from which we import names that unsupported versions of Node.js lack. */
+const RECENT_BUILT_INS = /^(node:)?(module|zlib)$|^node:sea$/;
 
 export interface Bundle {
   readonly outDir: string;
@@ -56,13 +58,13 @@ function builtAddresses(entries: ReadonlyMap<string, string>): Plugin {
   const urlOf = (path: string): string => {
     const name = entries.get(path);
     if (name === undefined) throw new Error(`${path} is loaded by its address, but is no entry`);
-    return `new URL('./${name}.js', import.meta.url)`;
+    return `new URL('./${name}.js', tesseraBuildUrl)`;
   };
   return {
     name: 'built-addresses',
     setup(builder) {
-      builder.onLoad({ filter: /packages\/[^/]+\/src\/.*\.ts$/ }, ({ path: file }) => {
-        const path = relative(ROOT, file);
+      builder.onLoad({ filter: /packages[\\/][^\\/]+[\\/]src[\\/].*\.ts$/ }, ({ path: file }) => {
+        const path = relative(ROOT, file).replaceAll(sep, '/');
         const text = readFileSync(file, 'utf8');
         if (!text.includes('import.meta')) return undefined;
         const contents = text
@@ -78,12 +80,28 @@ function builtAddresses(entries: ReadonlyMap<string, string>): Plugin {
   };
 }
 
+/**
+ * Loads recent built-in modules with `require`. Node resolves all imported names before it runs any code, so a missing
+ * name would cause a SyntaxError instead of the message of `runtime.ts`.
+ */
+const LATE_BUILT_INS: Plugin = {
+  name: 'late-built-ins',
+  setup(builder) {
+    builder.onResolve({ filter: RECENT_BUILT_INS }, ({ path, kind }) =>
+      kind === 'import-statement' ? { path, namespace: 'built-in' } : undefined,
+    );
+    builder.onLoad({ filter: /./, namespace: 'built-in' }, ({ path }) => ({
+      contents: `module.exports = require('${path}');`,
+    }));
+  },
+};
+
 /** Replaces the module that builds the console with the prebuilt console. */
 function builtConsole(built: BuiltConsole): Plugin {
   return {
     name: 'built-console',
     setup(builder) {
-      builder.onLoad({ filter: /packages\/dashboard\/src\/build\.ts$/ }, () => ({
+      builder.onLoad({ filter: /packages[\\/]dashboard[\\/]src[\\/]build\.ts$/ }, () => ({
         contents: `export const buildConsole = async () => (${JSON.stringify({ files: built.files })});`,
         loader: 'js',
       }));
@@ -110,8 +128,8 @@ export async function bundle({ outDir, faces, external, target }: Bundle): Promi
     mainFields: ['module', 'main'],
     target,
     external: [...external],
-    banner: { js: REQUIRE },
-    plugins: [builtConsole(console), builtAddresses(entries)],
+    banner: { js: BANNER },
+    plugins: [builtConsole(console), builtAddresses(entries), LATE_BUILT_INS],
     inject: [join(ROOT, 'tools/package/disposable-stack.ts')],
     // This saves a third of the size. Names are kept and lines are short, so stack traces remain useful.
     minifyWhitespace: true,
@@ -124,6 +142,8 @@ export async function bundle({ outDir, faces, external, target }: Bundle): Promi
     logLevel: 'warning',
   });
   replaceSourceMaps(outDir);
+  const runtime = transformSync(readText('tools/package/runtime.ts'), { loader: 'ts' });
+  writeFileSync(join(outDir, 'runtime.js'), runtime.code);
   writeLicences(outDir, [...Object.keys(metafile.inputs), ...console.inputs]);
 }
 

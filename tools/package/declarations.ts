@@ -21,6 +21,9 @@ export const ENTRY_POINTS: Readonly<Record<string, string>> = {
   server: 'tools/package/server.ts',
 };
 
+/** Node runs the script itself, because on Windows `tsc` is a batch file, which only a shell can start. */
+const TSC = join(ROOT, 'node_modules/typescript/bin/tsc');
+
 interface Manifest {
   readonly dependencies: Readonly<Record<string, string>>;
   readonly exports: Readonly<Record<string, string>>;
@@ -50,9 +53,9 @@ function declarationName(path: string): string {
 export function buildDeclarations(outDir: string): void {
   const all = mkdtempSync(join(tmpdir(), 'tessera-declarations-'));
   try {
-    const args = ['-p', 'tools/package/tsconfig.json', '--outDir', all];
-    const { status, stdout } = spawnSync('tsc', args, { cwd: ROOT, encoding: 'utf8' });
-    if (status !== 0) throw new Error(`tsc: ${stdout}`);
+    const args = [TSC, '-p', 'tools/package/tsconfig.json', '--outDir', all];
+    const { status, stdout, stderr } = spawnSync(process.execPath, args, { cwd: ROOT, encoding: 'utf8' });
+    if (status !== 0) throw new Error(`tsc: ${stdout}${stderr}`);
     const waiting = Object.values(ENTRY_POINTS);
     const seen = new Set(waiting);
     for (const path of waiting) {
