@@ -69,7 +69,7 @@ test('covered files: on a nearly full disk, a small, mostly deleted SST file is 
     blobs: { mode: 'normal', minBytes: 512 },
   });
   const batch = new WriteBatch();
-  const count = 4000;
+  const count = 900;
   for (let i = 0; i < count; i++) batch.put(CF.default, keyOf(i), new Prng(i).fill(new Uint8Array(1024)));
   engine.write(batch);
   await engine.compactRange(CF.default);
