@@ -25,6 +25,8 @@ type ApiVersion = 1 | 2;
 
 /** Long enough for another transaction to resolve the locks of a crashed client, or for a store to restart. */
 const STALL_MS = 120_000;
+/** Leaves time to enable garbage collection in a new cluster. */
+const FIRST_WARNING_MS = 600_000;
 const WARNING_INTERVAL_MS = 86_400_000;
 
 export interface GarbageCollectorParts {
@@ -47,7 +49,7 @@ export class GarbageCollector {
    * The time of the last scan for all locks. A collection does not count: it sees only those older than its safe point.
    */
   #scannedMs: number;
-  #warningDueMs = 0;
+  #warningDueMs: number;
   #isRunning = false;
   #hasStopped = false;
   #client: Collecting | undefined;
@@ -58,6 +60,7 @@ export class GarbageCollector {
     this.#parts = parts;
     this.#collectedMs = parts.clock.monotonicMs();
     this.#scannedMs = this.#collectedMs;
+    this.#warningDueMs = this.#collectedMs + FIRST_WARNING_MS;
   }
 
   /** Aborts a run that is in progress. */
