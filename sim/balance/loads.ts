@@ -1,13 +1,14 @@
 /**
  * Region loads as functions of time and a seed, so that all compared schedulers see the same load. The synthetic loads
- * have common shapes: daily peaks at different hours, growth, bursts and aperiodic noise.
+ * have common shapes: daily peaks at different hours, growth, hourly jobs, bursts, a changed pattern and aperiodic noise.
+ * Every load is constant within a minute.
  */
 import { Prng } from '@tessera/base';
-import { RECORDED } from './recorded.ts';
+import { PEDESTRIANS, TAXI, TWEETS } from './recorded.ts';
 
 export const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
-const MINUTE_MS = 60_000;
+export const MINUTE_MS = 60_000;
 
 /** Returns a region's requests per second at a given time. */
 export type RegionLoad = (region: number, atMs: number) => number;
@@ -51,54 +52,52 @@ function wander(seed: number, region: number, atMs: number): number {
   return (from ?? 1) + ((to ?? 1) - (from ?? 1)) * (at - slot);
 }
 
-/** The recorded hourly load, scaled to a maximum of 2. */
-function recorded(region: number, atMs: number): number {
-  const series = RECORDED[region % RECORDED.length] ?? [];
+/** Every third region belongs to one of four jobs, each of which quadruples its load for ten minutes of every hour. */
+function job(seed: number, region: number, atMs: number): number {
+  const startMinute = 15 * Math.floor(4 * drawn(seed + 4, region, 0));
+  const minute = (atMs % HOUR_MS) / MINUTE_MS;
+  return region % 3 === 0 && minute >= startMinute && minute < startMinute + 10 ? 4 : 1;
+}
+
+/** Interpolates an hourly series, and scales it to a maximum of 2. */
+function recorded(series: readonly number[] | undefined, atMs: number): number {
   const at = atMs / HOUR_MS;
   const hour = Math.floor(at);
-  const [from, to] = [hour, hour + 1].map((one) => series[one % series.length] ?? 0);
-  return ((from ?? 0) + ((to ?? 0) - (from ?? 0)) * (at - hour)) / 500;
+  const [from = 0, to = 0] = [hour, hour + 1].map((one) => series?.[Math.min(one, series.length - 1)]);
+  return (from + (to - from) * (at - hour)) / 500;
+}
+
+/** Gives each region a base load and per-minute noise, and multiplies them by `shape`. */
+function shaped(about: string, shape: (seed: number, region: number, atMs: number) => number, width = 0.1): MadeLoad {
+  return {
+    about,
+    make: (seed) => (region, ms) => weight(seed, region) * shape(seed, region, ms) * noise(seed, region, ms, width),
+  };
 }
 
 export const LOADS = {
-  days: {
-    about: 'a peak each day, at six different hours',
-    make:
-      (seed: number): RegionLoad =>
-      (region, ms) =>
-        weight(seed, region) * day(region, ms) * noise(seed, region, ms, 0.1),
-  },
-  trends: {
-    about: 'the same, and regions grow or shrink by up to half a day',
-    make:
-      (seed: number): RegionLoad =>
-      (region, ms) =>
-        weight(seed, region) *
-        day(region, ms) *
-        (1 + drawn(seed + 3, region, 0) - 0.5) ** (ms / DAY_MS) *
-        noise(seed, region, ms, 0.1),
-  },
-  bursts: {
-    about: 'the same as days, with bursts of 20 minutes',
-    make:
-      (seed: number): RegionLoad =>
-      (region, ms) =>
-        weight(seed, region) * day(region, ms) * burst(seed, region, ms) * noise(seed, region, ms, 0.1),
-  },
-  noise: {
-    about: 'levels that wander, and nothing that repeats',
-    make:
-      (seed: number): RegionLoad =>
-      (region, ms) =>
-        weight(seed, region) * wander(seed, region, ms) * noise(seed, region, ms, 0.3),
-  },
-  recorded: {
-    about: 'hourly pedestrian counts at four locations in Melbourne',
-    make:
-      (seed: number): RegionLoad =>
-      (region, ms) =>
-        weight(seed, region) * recorded(region, ms) * noise(seed, region, ms, 0.1),
-  },
+  days: shaped('daily peaks at six different hours', (_, region, ms) => day(region, ms)),
+  trends: shaped(
+    'daily peaks, and regions grow or shrink by up to 50 % per day',
+    (seed, region, ms) => day(region, ms) * (0.5 + drawn(seed + 3, region, 0)) ** (ms / DAY_MS),
+  ),
+  jobs: shaped('four hourly jobs of ten minutes', job),
+  bursts: shaped(
+    'daily peaks, with random bursts of 20 minutes',
+    (seed, region, ms) => day(region, ms) * burst(seed, region, ms),
+  ),
+  change: shaped('daily peaks that move to random hours on the third day', (seed, region, ms) =>
+    day(ms < 2 * DAY_MS ? region : Math.floor(6 * drawn(seed + 5, region, 0)), ms),
+  ),
+  noise: shaped('random drift without a period', wander, 0.3),
+  recorded: shaped('pedestrians at three locations in Melbourne', (_, region, ms) =>
+    recorded(PEDESTRIANS[region % PEDESTRIANS.length], ms),
+  ),
+  // The next two loads are held out: do not tune a scheduler on them.
+  tweets: shaped('tweets about eight companies', (_, region, ms) => recorded(TWEETS[region % TWEETS.length], ms)),
+  taxi: shaped('taxi passengers in New York, replayed in four time zones', (_, region, ms) =>
+    recorded(TAXI, (ms + (region % 4) * 3 * HOUR_MS) % (3 * DAY_MS)),
+  ),
 } as const satisfies Readonly<Record<string, MadeLoad>>;
 
 export type LoadName = keyof typeof LOADS;

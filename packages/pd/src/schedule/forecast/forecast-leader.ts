@@ -1,12 +1,15 @@
 /**
- * Transfers leaders ahead of a load peak, based on past cycles. If the load is periodic, it co-locates regions that
- * peak at different times, so that no store is overloaded in any phase of the cycle. The other schedulers react only to
- * existing overload. This scheduler does nothing until a period has proved to be predictive, and it is not enabled by
- * default.
+ * Uses past cycles of a periodic load to place leaders so that the stores stay balanced through the coming peaks. It
+ * assists the reactive schedulers in two ways: it transfers or swaps leaders before an imbalance occurs, and it lets
+ * them skip transfers that the forecast says would have to be undone.
+ *
+ * The reactive schedulers stay in charge. No move that relieves an overloaded store is skipped, the required gain grows with
+ * the forecast's error, and the scheduler has no effect at all while the error is large. It is not enabled by default.
  */
 import type { RegionInfo } from '../../cluster/region-info.ts';
 import { isHealthy, type StoreView } from '../model.ts';
 import { Priority } from '../operator.ts';
+import { BALANCE_LEADER } from '../schedulers/balance-leader.ts';
 import {
   heirs,
   type Run,
@@ -16,37 +19,85 @@ import {
   transferLeader,
 } from '../schedulers/scheduler.ts';
 import type { View } from '../view.ts';
-import { LoadHistory, PERIODS_MS, PHASES, type SavedHistory } from './load-history.ts';
+import { LoadHistory, PERIODS_MS, PHASES, SAMPLE_MS, type SavedHistory } from './load-history.ts';
+import { addTo, NO_LOAD, Outlook, type Profile } from './outlook.ts';
 
 export const FORECAST_LEADER = 'forecast-leader-scheduler';
 
-/** Stores report every 10 s. */
-const SAMPLE_MS = 10_000;
 /** Maximum number of tracked regions. */
 const MAX_REGIONS = 1000;
 /** Maximum number of histories that are persisted across a restart. */
 const MAX_SAVED = 256;
+/** Maximum number of regions that one plan considers. Comparing all their pairs takes about a millisecond. */
+const MAX_CANDIDATES = 128;
 const FORGET_MS = 2 * 86_400_000;
-/** A period is trusted if its forecast error is below this fraction of the error of assuming constant load. */
-const PROVED = 0.6;
+/** The time after a leader transfer until store reports reflect it. */
+const SETTLE_MS = 3 * SAMPLE_MS;
+/** A leader that any scheduler has moved stays for this many phases, which bounds a conflict between schedulers. */
+const REST_PHASES = 3;
+/** A period is used while its squared error is below this fraction of the baseline's. */
+const MAX_ERROR = 0.4;
+/**
+ * A store with this multiple of the mean load is left to the reactive schedulers, whatever the forecast says. The
+ * second value applies while the store has less load than it must handle at the cycle's peak anyway.
+ */
+const OVERLOADED = 1.1;
+const OVERLOADED_OFF_PEAK = 1.125;
+/** The scheduler's own transfers keep stores below this multiple, which leaves a margin for noise. */
+const TOLERATED = 1.08;
+/**
+ * Each recent transfer per tracked region raises the required gain by this multiple of the minimum. A placement that
+ * keeps changing does not last long enough to repay small improvements.
+ */
+const CHURN_COST = 16;
+/** The weight of the newest sample in the load of a store's untracked regions. */
+const NEWEST_BACKGROUND = 0.02;
 
-/** Requests per second in each phase, for one store or region. */
-type Profile = readonly number[];
+interface Tracked {
+  readonly history: LoadHistory;
+  leaderStore: number;
+  /** The monotonic time at which `leaderStore` last changed. */
+  movedMs: number;
+}
 
-interface Outlook {
+/** The period that predicts the load best. `confidence` falls from 1 to 0 as its error approaches the maximum. */
+interface Trust {
   readonly period: number;
-  readonly stores: Map<number, Profile>;
+  readonly confidence: number;
+}
+
+interface Forecast {
+  readonly outlook: Outlook;
   readonly regions: ReadonlyMap<number, Profile>;
 }
+
+interface Candidate {
+  readonly region: RegionInfo;
+  readonly profile: Profile;
+  readonly from: number;
+  readonly targets: readonly StoreView[];
+}
+
+type Transfer = readonly [region: RegionInfo, to: StoreView];
 
 export class ForecastLeader implements Scheduler {
   readonly name = FORECAST_LEADER;
   readonly kind = 'leader';
   readonly minIntervalMs = 1000;
   #minGain = 0.05;
-  readonly #histories = new Map<number, LoadHistory>();
-  #sampledMs = Number.NEGATIVE_INFINITY;
-  #outlook: Outlook | undefined;
+  readonly #tracked = new Map<number, Tracked>();
+  /** The requests per second of each store that belong to no tracked region. */
+  #background: ReadonlyMap<number, number> = new Map();
+  /** The view at the last sample. */
+  #view: View | undefined;
+  #sampledWallMs = 0;
+  #trust: Trust | undefined;
+  /** Computed on demand, at most once per sample. */
+  #forecast: Forecast | undefined;
+  /** The leader transfers of tracked regions by any scheduler. The count decays over one period. */
+  #recentMoves = 0;
+  #planMs = 0;
+  #summary = '';
 
   get config(): SchedulerConfig {
     return { 'min-gain': this.#minGain };
@@ -60,138 +111,196 @@ export class ForecastLeader implements Scheduler {
 
   run(run: Run): string {
     const { view } = run;
-    if (view.nowMs - this.#sampledMs < SAMPLE_MS) return this.#describe();
-    this.#sampledMs = view.nowMs;
+    // Runs are up to 5 s apart. Aligning the samples keeps their mean interval exact.
+    const slot = (ms: number): number => Math.floor(ms / SAMPLE_MS);
+    if (this.#view !== undefined && slot(view.nowMs) === slot(this.#view.nowMs)) return this.#summary;
+    this.#view = view;
+    this.#sampledWallMs = view.wallMs;
+    this.#forecast = undefined;
     this.#observe(view);
-    this.#outlook = this.#look(view);
-    if (this.#outlook === undefined) return this.#describe();
-    return this.#moveOne(run, this.#outlook) ?? '';
-  }
-
-  #describe(): string {
-    if (this.#outlook === undefined) return `tracking ${this.#histories.size} regions; no periodic load detected yet`;
-    const peaks = [...this.#outlook.stores].map(
-      ([id, profile]) => `store ${id}: ${Math.round(Math.max(...profile))}/s`,
-    );
-    return `load repeats every ${minutesOf(this.#outlook.period)} min; forecast peaks: ${peaks.join(', ')}`;
+    this.#trust = this.#selectPeriod();
+    // Moves from before a period was trusted say nothing about how long a planned placement lasts.
+    this.#recentMoves *= this.#trust === undefined ? 0.9 : 1 - SAMPLE_MS / (PERIODS_MS[this.#trust.period] ?? 0);
+    if (this.#trust === undefined) {
+      this.#summary = `tracking ${this.#tracked.size} regions; past periods do not predict the current load`;
+    } else if (view.nowMs >= this.#planMs) this.#summary = this.#plan(run, this.#trust);
+    return this.#summary;
   }
 
   /** Samples the load. Histories use wall-clock time, so that the phases of a day stay aligned after a restart. */
   #observe(view: View): void {
+    const { heat, tree, nowMs, wallMs } = view;
     const led = new Map<number, number>();
+    const background = new Map<number, number>();
     for (const { id } of view.stores) {
+      let untracked = 0;
       for (const kind of ['read', 'write'] as const) {
-        for (const { regionId, flow } of view.heat.peersOf(kind, id)) {
-          if (view.tree.byId(regionId)?.leader?.storeId === id)
-            led.set(regionId, (led.get(regionId) ?? 0) + flow.queries);
+        untracked += heat.storeFlow(kind, id).queries;
+        for (const { regionId, flow } of heat.peersOf(kind, id)) {
+          const leads = tree.byId(regionId)?.leader?.storeId === id;
+          if (leads && !this.#tracked.has(regionId) && this.#tracked.size < MAX_REGIONS)
+            this.#tracked.set(regionId, track(new LoadHistory()));
+          if (leads) led.set(regionId, (led.get(regionId) ?? 0) + flow.queries);
+          if (this.#tracked.has(regionId) && (leads || kind === 'read')) untracked -= flow.queries;
         }
       }
+      const before = this.#background.get(id) ?? 0;
+      background.set(id, before + (Math.max(0, untracked) - before) * NEWEST_BACKGROUND);
     }
-    for (const regionId of led.keys())
-      if (!this.#histories.has(regionId) && this.#histories.size < MAX_REGIONS)
-        this.#histories.set(regionId, new LoadHistory());
-    for (const [regionId, history] of this.#histories) {
-      const load = led.get(regionId) ?? 0;
-      if (load > 0 || view.tree.byId(regionId) !== undefined) history.observe(view.wallMs, load);
-      if (view.wallMs - history.seenMs > FORGET_MS) this.#histories.delete(regionId);
+    this.#background = background;
+    for (const [regionId, tracked] of this.#tracked) {
+      const { history } = tracked;
+      const region = tree.byId(regionId);
+      if (region === undefined || history.idleMs(wallMs) > FORGET_MS) {
+        this.#tracked.delete(regionId);
+        continue;
+      }
+      const leaderStore = region.leader?.storeId ?? 0;
+      if (tracked.leaderStore !== 0 && tracked.leaderStore !== leaderStore) {
+        tracked.movedMs = nowMs;
+        this.#recentMoves++;
+      }
+      tracked.leaderStore = leaderStore;
+      history.observe(wallMs, nowMs - tracked.movedMs < SETTLE_MS ? history.level : (led.get(regionId) ?? 0));
     }
   }
 
-  /**
-   * Selects the period with the lowest forecast error and returns its forecast, or undefined if no period is trusted.
-   */
-  #look(view: View): Outlook | undefined {
-    const histories = [...this.#histories].filter(([id]) => view.tree.byId(id) !== undefined);
-    let best: number | undefined;
-    let bestShare = PROVED;
+  /** Among the periods that clearly beat the baseline, selects the one with the lowest error. */
+  #selectPeriod(): Trust | undefined {
+    let best: Trust | undefined;
+    let bestError = Number.POSITIVE_INFINITY;
     for (let period = 0; period < PERIODS_MS.length; period++) {
-      const errors = histories.map(([, history]) => history.errorsOf(period)).filter((one) => one !== undefined);
-      if (errors.length === 0 || errors.length < histories.length / 2) continue;
-      const share = errors.reduce((sum, one) => sum + one.error, 0) / errors.reduce((sum, one) => sum + one.still, 0);
-      if (!(share < bestShare)) continue;
-      best = period;
-      bestShare = share;
-    }
-    if (best === undefined) return undefined;
-    const period = best;
-    const regions = new Map(histories.map(([id, history]) => [id, history.next(period, view.wallMs)]));
-    const stores = new Map<number, Profile>();
-    for (const { id, state } of view.stores) if (state === 'Up') stores.set(id, new Array<number>(PHASES).fill(0));
-    for (const [id, profile] of regions) {
-      const storeId = view.tree.byId(id)?.leader?.storeId ?? 0;
-      const sum = stores.get(storeId);
-      if (sum !== undefined) stores.set(storeId, add(sum, profile, 1));
-    }
-    return { period, stores, regions };
-  }
-
-  /** Returns whether another scheduler's transfer of this leader would raise a forecast peak. */
-  worsens(region: RegionInfo, fromStore: number, toStore: number): boolean {
-    const profile = this.#outlook?.regions.get(region.meta.id);
-    const [from, to] = [this.#outlook?.stores.get(fromStore), this.#outlook?.stores.get(toStore)];
-    if (profile === undefined || from === undefined || to === undefined) return false;
-    return peakAfter(from, to, profile) > Math.max(...from, ...to);
-  }
-
-  /** Starts the transfer that most reduces the higher peak of two stores, or returns why there is none. */
-  #moveOne(run: Run, { period, stores, regions }: Outlook): string | undefined {
-    const { view } = run;
-    const sources = [...stores].sort(([, a], [, b]) => Math.max(...b) - Math.max(...a));
-    for (const [fromId, from] of sources) {
-      const peak = Math.max(...from);
-      let best: { readonly region: RegionInfo; readonly to: StoreView; readonly after: number } | undefined;
-      for (const [regionId, profile] of regions) {
-        const region = view.tree.byId(regionId);
-        if (region?.leader?.storeId !== fromId || !isHealthy(region) || !run.free(region)) continue;
-        for (const to of heirs(view, region)) {
-          const target = stores.get(to.id);
-          const after = target === undefined ? peak : peakAfter(from, target, profile);
-          if (after < (best?.after ?? peak * (1 - this.#minGain))) best = { region, to, after };
-        }
+      const sums = { regions: 0, forecast: 0, recent: 0, baseline: 0 };
+      for (const { history } of this.#tracked.values()) {
+        const errors = history.errorsOf(period);
+        if (errors === undefined) continue;
+        sums.regions++;
+        sums.forecast += errors.forecast;
+        sums.recent += errors.recent;
+        sums.baseline += errors.baseline;
       }
-      if (best === undefined) continue;
-      const phase = from.indexOf(peak);
-      const there = Math.round(stores.get(best.to.id)?.[phase] ?? 0);
-      const reason = `load repeats every ${minutesOf(period)} min: store ${fromId} would reach ${Math.round(peak)} requests/s while store ${best.to.id} has ${there}`;
-      const refused = run.add(
-        transferLeader('forecast-leader', best.region, best.to, { priority: Priority.medium, reason }),
-        best.region,
-      );
-      if (refused !== undefined) return refused;
-      const profile = regions.get(best.region.meta.id) ?? [];
-      stores.set(fromId, add(from, profile, -1));
-      stores.set(best.to.id, add(stores.get(best.to.id) ?? [], profile, 1));
-      return undefined;
+      // The error of one minute fluctuates more than that of half a period, so it may be twice as large.
+      const confidence = 1 - Math.max(sums.forecast, sums.recent / 2) / (MAX_ERROR * sums.baseline);
+      if (2 * sums.regions < this.#tracked.size || !(confidence > 0) || sums.forecast >= bestError) continue;
+      best = { period, confidence };
+      bestError = sums.forecast;
     }
-    return this.#describe();
+    return best;
   }
 
-  /** The histories of the regions with the most requests. */
+  #forecastOf(view: View, { period }: Trust): Forecast {
+    if (this.#forecast !== undefined) return this.#forecast;
+    const stores = new Map<number, Profile>();
+    for (const { id, state } of view.stores)
+      if (state === 'Up') stores.set(id, new Float64Array(PHASES).fill(this.#background.get(id) ?? 0));
+    const regions = new Map<number, Profile>();
+    for (const [id, { history, leaderStore }] of this.#tracked) {
+      const profile = history.next(period, view.wallMs);
+      regions.set(id, profile);
+      const sum = stores.get(leaderStore);
+      if (sum !== undefined) addTo(sum, profile);
+    }
+    this.#forecast = { outlook: new Outlook(stores), regions };
+    return this.#forecast;
+  }
+
+  /** Returns whether another scheduler's transfer of this leader gains too little over the cycle to last. */
+  worsens(region: RegionInfo, fromStore: number, toStore: number, asker: string): boolean {
+    const view = this.#view;
+    if (view === undefined || this.#trust === undefined || !this.#tracked.has(region.meta.id)) return false;
+    // This scheduler does not run while `leader-schedule-limit` is reached, and an old forecast must not block others.
+    if (view.wallMs - this.#sampledWallMs > SETTLE_MS) return false;
+    const { outlook, regions } = this.#forecastOf(view, this.#trust);
+    // Balancing the leader counts moves the coldest regions, which does not relieve an overloaded store.
+    if (asker !== BALANCE_LEADER && isOverloaded(view, fromStore, outlook.peak)) return false;
+    return outlook.gain(fromStore, toStore, regions.get(region.meta.id) ?? NO_LOAD, NO_LOAD) < this.#leastGain;
+  }
+
+  /** Removing a relative difference d between two stores lowers the cost of a placement by d² / 2. */
+  get #leastGain(): number {
+    return this.#minGain ** 2 / 2;
+  }
+
+  /** Starts the transfer or swap with the highest gain, if that is high enough. Returns a summary. */
+  #plan(run: Run, trust: Trust): string {
+    const { view } = run;
+    const periodMs = PERIODS_MS[trust.period] ?? 0;
+    const phaseMs = periodMs / PHASES;
+    const { outlook, regions } = this.#forecastOf(view, trust);
+    const candidates = [...regions]
+      .map(([id, profile]) => ({ id, profile, peak: Math.max(...profile) }))
+      .sort((a, b) => b.peak - a.peak || a.id - b.id)
+      .slice(0, MAX_CANDIDATES)
+      .flatMap(({ id, profile }): Candidate[] => {
+        const region = view.tree.byId(id);
+        const rests = view.nowMs - (this.#tracked.get(id)?.movedMs ?? 0) < REST_PHASES * phaseMs;
+        if (region?.leader === undefined || rests || !isHealthy(region) || !run.free(region)) return [];
+        return [{ region, profile, from: region.leader.storeId, targets: heirs(view, region) }];
+      });
+    const churn = 1 + (CHURN_COST * this.#recentMoves) / this.#tracked.size;
+    const transfers = bestTransfers(outlook, candidates, (this.#leastGain * churn) / trust.confidence);
+    this.#planMs = view.nowMs + (transfers.length > 0 ? SETTLE_MS : phaseMs / 2);
+    const cycle = `load repeats every ${periodMs / 60_000} min`;
+    for (const [region, to] of transfers) {
+      const reason = `${cycle}, and store ${region.leader?.storeId} is forecast to be out of balance with store ${to.id}`;
+      const spec = transferLeader('forecast-leader', region, to, { priority: Priority.medium, reason });
+      const refused = run.add(spec, region);
+      if (refused !== undefined) return refused;
+    }
+    const peaks = outlook.peaks().map(([id, peak]) => `store ${id}: ${Math.round(peak)}/s`);
+    return `${cycle}; forecast peaks: ${peaks.join(', ')}; confidence ${Math.round(100 * trust.confidence)} %`;
+  }
+
+  /** The histories of the regions with the highest peaks. */
   get memory(): unknown {
-    const most = [...this.#histories].sort(([, a], [, b]) => b.level - a.level).slice(0, MAX_SAVED);
-    return Object.fromEntries(most.map(([id, history]) => [id, history.saved()]));
+    const all = [...this.#tracked].map(([id, { history }]) => ({ id, history, peak: history.peak }));
+    const most = all.sort((a, b) => b.peak - a.peak).slice(0, MAX_SAVED);
+    return Object.fromEntries(most.map(({ id, history }) => [id, history.saved()]));
   }
 
   set memory(saved: unknown) {
     for (const [id, history] of Object.entries(saved as Record<string, SavedHistory>))
-      this.#histories.set(Number(id), new LoadHistory(history));
+      this.#tracked.set(Number(id), track(new LoadHistory(history)));
   }
 }
 
-function minutesOf(period: number): number {
-  return (PERIODS_MS[period] ?? 0) / 60_000;
+function track(history: LoadHistory): Tracked {
+  return { history, leaderStore: 0, movedMs: Number.NEGATIVE_INFINITY };
 }
 
-function add(a: Profile, b: Profile, sign: 1 | -1): Profile {
-  return a.map((value, phase) => Math.max(0, value + sign * (b[phase] ?? 0)));
+/** Compares the reported loads, not the forecast. Reads and writes are balanced separately, so either one counts. */
+function isOverloaded({ heat, stores }: View, storeId: number, peak: number): boolean {
+  const up = stores.filter(({ state }) => state === 'Up');
+  const load = heat.storeFlow('read', storeId).queries + heat.storeFlow('write', storeId).queries;
+  const ratio = load > peak ? OVERLOADED : OVERLOADED_OFF_PEAK;
+  return (['read', 'write'] as const).some((kind) => {
+    const total = up.reduce((sum, { id }) => sum + heat.storeFlow(kind, id).queries, 0);
+    return heat.storeFlow(kind, storeId).queries * up.length > ratio * total;
+  });
 }
 
-/** Returns the higher peak of two stores after a region's load has moved from one to the other. */
-function peakAfter(from: Profile, to: Profile, moved: Profile): number {
-  let peak = 0;
-  for (let phase = 0; phase < PHASES; phase++) {
-    const load = moved[phase] ?? 0;
-    peak = Math.max(peak, (from[phase] ?? 0) - load, (to[phase] ?? 0) + load);
+/**
+ * Returns the transfer, or the swap of two leaders, whose gain exceeds `costPerTransfer` by the most. A swap can exchange
+ * regions that peak at different times when moving either of them alone would unbalance the stores.
+ */
+function bestTransfers(outlook: Outlook, candidates: readonly Candidate[], costPerTransfer: number): Transfer[] {
+  let best: Transfer[] = [];
+  let bestProfit = 0;
+  for (const { region, profile, from, targets } of candidates) {
+    for (const to of targets) {
+      const consider = (returned: Profile, others: readonly Transfer[]): void => {
+        const profit = outlook.gain(from, to.id, profile, returned) - costPerTransfer * (1 + others.length);
+        if (profit <= bestProfit || outlook.overloads(from, to.id, profile, returned, TOLERATED)) return;
+        best = [[region, to], ...others];
+        bestProfit = profit;
+      };
+      consider(NO_LOAD, []);
+      if (from > to.id) continue;
+      for (const other of candidates) {
+        const back = other.from === to.id ? other.targets.find(({ id }) => id === from) : undefined;
+        if (back !== undefined) consider(other.profile, [[other.region, back]]);
+      }
+    }
   }
-  return peak;
+  return best;
 }

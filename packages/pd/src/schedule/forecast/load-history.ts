@@ -8,19 +8,33 @@
 export const PHASES = 60;
 const MINUTE_MS = 60_000;
 export const PERIODS_MS: readonly number[] = [10 * MINUTE_MS, 60 * MINUTE_MS, 24 * 60 * MINUTE_MS];
-const SAMPLE_MS = 10_000;
-/**
- * The baseline that a forecast must beat is the load this many phases ago. For the ten-minute period, this is the time
- * that a move needs to take effect.
- */
-const LAG = 6;
+/** Stores report every 10 s. */
+export const SAMPLE_MS = 10_000;
 /** The weight of the newest cycle. */
-const NEWEST_ROUND = 0.5;
-/** The weight of the newest sample in slowly changing averages. */
-const NEWEST = 0.05;
+const NEWEST_CYCLE = 0.5;
+/** The weight of the newest phase in the growth and in the baseline. */
+const NEWEST_PHASE = 0.3;
+/** Rates below about this many requests per second are not reported, so they say nothing about growth. */
+const GROWTH_FLOOR = 50;
+const MAX_GROWTH = 3;
+/** Errors are averaged over half a period. They count after a quarter of one, which a coincidence rarely lasts. */
+const ERROR_PHASES = PHASES / 2;
+const PROOF_PHASES = PHASES / 4;
+/** The recent error covers a minute, so that a surprise is noticed as quickly as the reactive schedulers notice it. */
+const NEWEST_ERROR = SAMPLE_MS / MINUTE_MS;
 
 function phaseOf(atMs: number, periodMs: number): number {
   return Math.floor(((atMs % periodMs) / periodMs) * PHASES);
+}
+
+/** Mean squared errors, in squared requests per second. */
+export interface ForecastErrors {
+  /** The error of the forecast over the last half period. */
+  readonly forecast: number;
+  /** The error of the forecast over the last minute. */
+  readonly recent: number;
+  /** The error of the same model without cycles, which assumes that the load of the last few phases continues. */
+  readonly baseline: number;
 }
 
 /** The model for one period length. */
@@ -28,49 +42,55 @@ class Season {
   readonly periodMs: number;
   /** The mean load by phase. Undefined for a phase that has never been completed. */
   readonly values: (number | undefined)[];
-  /** The mean absolute error of the forecast from past cycles. */
-  error = 0;
-  /** The number of samples in `error`. */
-  judged = 0;
-  /** The mean absolute error of the baseline, which is the load {@link LAG} phases ago. */
-  stillError = 0;
+  /** The ratio of the load in the last few phases to the same phases of past cycles. */
+  growth = 1;
+  readonly #errors = { forecast: 0, recent: 0, baseline: 0 };
+  /** The number of samples in `#errors`. */
   #compared = 0;
-  /** The means of the most recent phases, oldest first. */
-  readonly #recent: number[] = [];
-  /** The weight of the newest sample, chosen so that the errors are averaged over much of a cycle. */
-  readonly #newest: number;
+  readonly #samplesPerPhase: number;
+  /** Moving averages of the observed and the expected phase means. */
+  #observed = 0;
+  #expected = 0;
+  #completedPhases = 0;
   #phase = -1;
   #sum = 0;
   #count = 0;
 
   constructor(periodMs: number, values: readonly (number | null)[] = []) {
     this.periodMs = periodMs;
-    this.#newest = (NEWEST * SAMPLE_MS * PHASES) / periodMs;
+    this.#samplesPerPhase = periodMs / PHASES / SAMPLE_MS;
     this.values = Array.from({ length: PHASES }, (_, i) => values[i] ?? undefined);
+  }
+
+  get errors(): ForecastErrors | undefined {
+    return this.#compared < PROOF_PHASES * this.#samplesPerPhase ? undefined : this.#errors;
   }
 
   observe(atMs: number, value: number): void {
     const phase = phaseOf(atMs, this.periodMs);
-    const expected = this.values[phase];
-    if (expected !== undefined) {
-      this.error += (Math.abs(value - expected) - this.error) * Math.max(this.#newest, 1 / ++this.judged);
-    }
-    const [before] = this.#recent;
-    if (this.#recent.length === LAG && before !== undefined) {
-      this.stillError += (Math.abs(value - before) - this.stillError) * Math.max(this.#newest, 1 / ++this.#compared);
-    }
     if (phase !== this.#phase) this.#startPhase(phase);
     this.#sum += value;
     this.#count++;
+    const usual = this.values[phase];
+    if (usual === undefined || this.#completedPhases === 0) return;
+    const errors = this.#errors;
+    const weight = 1 / Math.min(++this.#compared, ERROR_PHASES * this.#samplesPerPhase);
+    const squared = (value - usual * this.growth) ** 2;
+    errors.forecast += (squared - errors.forecast) * weight;
+    errors.recent += (squared - errors.recent) * NEWEST_ERROR;
+    errors.baseline += ((value - this.#observed) ** 2 - errors.baseline) * weight;
   }
 
   #startPhase(phase: number): void {
     if (this.#count > 0) {
       const mean = this.#sum / this.#count;
-      const old = this.values[this.#phase] ?? mean;
-      this.values[this.#phase] = old + (mean - old) * NEWEST_ROUND;
-      this.#recent.push(mean);
-      if (this.#recent.length > LAG) this.#recent.shift();
+      const usual = this.values[this.#phase] ?? mean;
+      const weight = Math.max(NEWEST_PHASE, 1 / ++this.#completedPhases);
+      this.#observed += (mean - this.#observed) * weight;
+      this.#expected += (usual - this.#expected) * weight;
+      const ratio = (this.#observed + GROWTH_FLOOR) / (this.#expected + GROWTH_FLOOR);
+      this.growth = Math.min(MAX_GROWTH, Math.max(1 / MAX_GROWTH, ratio));
+      this.values[this.#phase] = usual + (mean - usual) * NEWEST_CYCLE;
     }
     this.#phase = phase;
     this.#sum = 0;
@@ -83,37 +103,50 @@ export type SavedHistory = readonly (readonly (number | null)[])[];
 
 export class LoadHistory {
   readonly #seasons: readonly Season[];
-  #growth = 1;
-  level = 0;
-  seenMs = 0;
+  #level = 0;
+  #activeMs: number | undefined;
 
   constructor(saved: SavedHistory = []) {
     this.#seasons = PERIODS_MS.map((periodMs, i) => new Season(periodMs, saved[i]));
   }
 
+  /** The most recent sample. */
+  get level(): number {
+    return this.#level;
+  }
+
+  /** The highest load of any phase. */
+  get peak(): number {
+    return Math.max(this.#level, ...this.#seasons.flatMap(({ values }) => values.map((value) => value ?? 0)));
+  }
+
+  /** Returns for how long the region has had no load, counted from the first sample at the earliest. */
+  idleMs(nowMs: number): number {
+    return nowMs - (this.#activeMs ?? nowMs);
+  }
+
   observe(atMs: number, value: number): void {
-    this.seenMs = atMs;
-    this.level = value;
+    if (value > 0 || this.#activeMs === undefined) this.#activeMs = atMs;
+    this.#level = value;
     for (const season of this.#seasons) season.observe(atMs, value);
   }
 
-  /** Returns the forecast error and the baseline error of a period, or undefined if there are too few samples. */
-  errorsOf(period: number): { readonly error: number; readonly still: number } | undefined {
-    const season = this.#seasons[period];
-    if (season === undefined || season.judged < PHASES) return undefined;
-    return { error: season.error, still: season.stillError };
+  /** Returns the errors of a period, or undefined if there are too few samples. */
+  errorsOf(period: number): ForecastErrors | undefined {
+    return this.#seasons[period]?.errors;
   }
 
-  /** Forecasts each phase of the next cycle from past cycles, scaled by the recent growth. */
-  next(period: number, atMs: number): readonly number[] {
+  /** Forecasts one cycle, starting with the current phase, from past cycles and the recent growth. */
+  next(period: number, atMs: number): Float64Array {
+    const profile = new Float64Array(PHASES);
     const season = this.#seasons[period];
-    if (season === undefined) return [];
-    const expected = season.values[phaseOf(atMs, season.periodMs)];
-    if (expected !== undefined && expected > 0) {
-      const ratio = Math.min(2, Math.max(0.5, this.level / expected));
-      this.#growth += (ratio - this.#growth) * NEWEST;
+    if (season === undefined) return profile;
+    const phase = phaseOf(atMs, season.periodMs);
+    for (let ahead = 0; ahead < PHASES; ahead++) {
+      const usual = season.values[(phase + ahead) % PHASES];
+      profile[ahead] = usual === undefined ? this.#level : usual * season.growth;
     }
-    return season.values.map((value) => (value ?? this.level) * this.#growth);
+    return profile;
   }
 
   saved(): SavedHistory {
