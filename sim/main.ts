@@ -8,6 +8,7 @@ import { spawnSync } from 'node:child_process';
 import process from 'node:process';
 import { describeError } from '@tessera/base';
 import { judgeSchedulers } from './balance/judge.ts';
+import { checkSettling } from './balance/settling.ts';
 import { runMutants } from './mutation.ts';
 import { type Command, HELP, parseCommand, UsageError } from './options.ts';
 import { formatIds } from './plan.ts';
@@ -89,6 +90,8 @@ async function run(command: Command): Promise<boolean> {
     case 'schedulers':
       judgeSchedulers(command, print);
       return true;
+    case 'settling':
+      return await checkSettling(command, print);
     case 'run':
       return await runSeeds(command);
   }

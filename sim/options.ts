@@ -8,6 +8,7 @@ import { SCENARIOS, type ScenarioName } from './scenarios.ts';
 export const HELP = `usage: npm run sim -- [SEED] [options]         runs seeds from SEED (1) on
        npm run sim -- --mutants [NAME]        breaks the product on purpose; every mutant must be caught
        npm run sim -- --schedulers [LOAD]     schedulers beside each other on model stores, under loads of days
+       npm run sim -- --settling [SEED]       checks that the schedulers stop moving under a steady load
        npm run sim -- --list                  scenarios by name
 
   --scenario NAME[,NAME...]|all   where seeds run (mix)
@@ -26,6 +27,7 @@ A failure prints the line that replays it. Exit code: 0 all passed, 1 something 
 export type Command =
   | { readonly kind: 'help' | 'list' }
   | { readonly kind: 'schedulers'; readonly load: LoadName | undefined; readonly seeds: number }
+  | { readonly kind: 'settling'; readonly from: number; readonly seeds: number }
   | { readonly kind: 'mutants'; readonly name: string | undefined; readonly seeds: number; readonly seconds: number }
   | {
       readonly kind: 'run';
@@ -66,6 +68,7 @@ export function parseCommand(args: readonly string[]): Command {
     if (load !== first) throw new UsageError(`no load "${first}"; there are ${LOAD_NAMES.join(', ')}`);
     return { kind: 'schedulers', load, seeds: seeds ?? 1 };
   }
+  if (values.settling) return { kind: 'settling', from: numberOf('the seed', first) ?? 1, seeds: seeds ?? 1 };
   const minutes = numberOf('--minutes', values.minutes);
   const keep = values.keep === undefined ? undefined : parseIds(values.keep);
   if (values.keep !== undefined && keep === undefined) {
@@ -102,6 +105,7 @@ function parse(args: readonly string[]) {
         list: { type: 'boolean', default: false },
         mutants: { type: 'boolean', default: false },
         schedulers: { type: 'boolean', default: false },
+        settling: { type: 'boolean', default: false },
         help: { type: 'boolean', short: 'h', default: false },
       },
     });

@@ -1,4 +1,5 @@
 /** Helpers for tests and simulators outside this package. */
 
+export { View } from '../schedule/view.ts';
 export { type HeartbeatSink, openHeartbeats } from './heartbeats.ts';
 export { ModelCluster } from './model-cluster.ts';
