@@ -132,6 +132,7 @@ export const PD_ROUTES: HttpRules = table({
     GET /pd/api/v1/scheduler-config/{name}
     GET /pd/api/v1/scheduler-config/{name}/config
     GET /pd/api/v1/scheduler-config/{name}/list
+    GET /pd/api/v1/scheduler-config/{name}/roles
     GET /pd/api/v1/schedulers
     GET /pd/api/v1/schedulers/diagnostic/{name}
     GET /pd/api/v1/stats/region
@@ -140,6 +141,7 @@ export const PD_ROUTES: HttpRules = table({
     GET /pd/api/v1/stores
     GET /pd/api/v1/stores/check
     GET /pd/api/v1/stores/limit
+    GET /pd/api/v1/stores/limit/scene
     GET /pd/api/v1/stores/progress
     GET /pd/api/v1/version
     GET /pd/api/v2/affinity-groups
@@ -218,7 +220,8 @@ export const PD_ROUTES: HttpRules = table({
     POST /pd/api/v1/regions/split
     POST /pd/api/v1/scheduler-config/{name}/config
     DELETE /pd/api/v1/scheduler-config/{name}/delete/{id}
-    DELETE /pd/api/v1/scheduler-config/{name}/job
+    DELETE|PUT /pd/api/v1/scheduler-config/{name}/job
+    POST /pd/api/v1/scheduler-config/{name}/roles
     POST /pd/api/v1/schedulers
     DELETE|POST /pd/api/v1/schedulers/{name}
     DELETE /pd/api/v1/store/{id}
@@ -227,6 +230,7 @@ export const PD_ROUTES: HttpRules = table({
     POST /pd/api/v1/store/{id}/state
     POST /pd/api/v1/store/{id}/weight
     POST /pd/api/v1/stores/limit
+    POST /pd/api/v1/stores/limit/scene
     DELETE /pd/api/v1/stores/remove-tombstone
     POST|DELETE /pd/api/v1/balance-grants/{name}
     GET|POST /pd/api/v1/users

@@ -39,6 +39,7 @@ import { RegionLabelStore } from './placement/region-labels.ts';
 import { RuleStore } from './placement/rule-store.ts';
 import { openRecovery } from './recovery/open.ts';
 import { openReplication } from './replication/open.ts';
+import { publishControllerConfig } from './resource/controller-config.ts';
 import { ResourceGroups } from './resource/resource-groups.ts';
 import { openScheduling } from './schedule/open.ts';
 import type { Scope } from './scope.ts';
@@ -104,9 +105,10 @@ export async function startLeading(parts: MemberParts, term: number, scope: Scop
   const methods = new MethodTable();
   const rpc = new Rpc({ server: methods, clock: env.clock, log, clusterId, observer: metrics, limits: pd.limits });
   registerLeaderServices(rpc, pd);
-  const http = createHttpApi(pd, rpc.names, new StoreReach(env, pd.cluster.stores, parts));
+  const http = createHttpApi(pd, rpc.names, new StoreReach(env, pd.cluster.stores, parts), log);
   // There is no need to wait for this write, because the log orders later writes after it.
   storage.writeThen([{ key: pd.keys.leader, value: pdpb.Member.encode(group.self) }], () => undefined);
+  publishControllerConfig(storage);
   if (!group.log.isOnlyVoter) pd.tso.prepare();
   scope.atEnd(() => {
     pd.tso.stop();

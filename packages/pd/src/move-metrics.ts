@@ -118,8 +118,8 @@ export class MoveMetrics {
       if (isFuller) fullest = store;
     }
     this.#tolerance.set({ scheduler: BALANCE_REGION }, fullest === undefined ? 0 : tolerance(view, fullest));
-    const slow = scheduling.schedulers.shown(EVICT_SLOW_STORE)?.['evict-stores'] as readonly number[] | undefined;
-    for (const store of slow ?? []) this.#slow.set({ store, slow_type: 'disk' }, 1);
+    const slow = scheduling.schedulers.shown(EVICT_SLOW_STORE) as { 'evict-stores'?: readonly number[] } | undefined;
+    for (const store of slow?.['evict-stores'] ?? []) this.#slow.set({ store, slow_type: 'disk' }, 1);
   }
 }
 

@@ -29,6 +29,7 @@ const FIELDS: Readonly<Record<string, readonly string[]>> = {
   'shuffle-region-scheduler': [],
   'shuffle-hot-region-scheduler': ['limit?'],
   'random-merge-scheduler': [],
+  'split-bucket-scheduler': [],
 };
 const KINDS = Object.entries(FIELDS)
   .map(([name, fields]) => [name, ...fields.map((field) => field.toUpperCase())].join(' '))
@@ -149,7 +150,7 @@ function configCommand(): Command {
           const at = text.indexOf('=');
           if (at <= 0) throw new UsageError(`"${text}" is not of the form key=value`);
           const [key, value] = [text.slice(0, at), text.slice(at + 1)];
-          if (key.endsWith('-priorities')) return [key, value.split(',')] as const;
+          if (key.endsWith('-priorities') || key === 'roles') return [key, value.split(',')] as const;
           return [key, Number.isFinite(Number(value)) ? Number(value) : value] as const;
         });
         api.report(await api.post(`${path}/config`, Object.fromEntries(changes)));

@@ -320,7 +320,10 @@ export const ITEMS = {
     about: 'Number of days for which the hot-region history is retained. 0 disables the history.',
     ...ONLINE,
   }),
-  'schedule.max-movable-hot-peer-size': integer(512, PLANNED),
+  'schedule.max-movable-hot-peer-size': integer(512, {
+    about: 'Region size in MiB above which split-bucket-scheduler splits a hot bucket off its region.',
+    ...ONLINE,
+  }),
   'schedule.enable-diagnostic': flag(true, PLANNED),
   'schedule.enable-witness': flag(false, PLANNED),
   'schedule.slow-store-evicting-affected-store-ratio-threshold': float(0.3, {

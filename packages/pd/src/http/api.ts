@@ -1,4 +1,5 @@
 /** PD's HTTP API, on the same port as gRPC. */
+import type { Logger } from '@tessera/base';
 import type { HttpResponse } from '@tessera/env';
 import { createConsole, isForConsole } from '../console/console.ts';
 import type { StoreReach } from '../console/store-reach.ts';
@@ -51,6 +52,7 @@ export function createHttpApi(
   pd: PdContext,
   grpcNames: ReadonlySet<string>,
   reach: StoreReach,
+  log: Logger,
 ): (request: UserRequest) => Promise<HttpResponse> {
   const router = new Router(pd.gate, pd.limits);
   registerMetrics(router, () => pd.metrics.render(pd.group.log, pd), pd);
@@ -83,6 +85,20 @@ export function createHttpApi(
   return async (request) => {
     const rejection = rejectForeignPage(request, pd.group, pd.settings.current['dashboard.allowed-hosts']);
     if (rejection !== undefined) return rejection;
-    return isForConsole(request) ? console(request) : router.handle(request);
+    if (isForConsole(request)) return console(request);
+    // The request that disables the audit log is still logged.
+    const isAudited = pd.limits.enabled.audit;
+    const response = await router.handle(request);
+    if (isAudited) audit(log, request, response);
+    return response;
   };
+}
+
+const MAX_AUDITED_TARGET = 256;
+
+/** Logs a request that may have changed something. The body is omitted, because it may contain a password. */
+function audit(log: Logger, { method, target, user }: UserRequest, { status }: HttpResponse): void {
+  if (method === 'GET' || method === 'HEAD' || status === 401) return;
+  const caller = user !== undefined && 'name' in user ? { user: user.name } : {};
+  log.info?.('audit log', { method, target: target.slice(0, MAX_AUDITED_TARGET), ...caller, status });
 }

@@ -5,6 +5,7 @@
 import { fromLatin1, toHex } from '@tessera/base';
 import type { HotRecord } from '../cluster/hot-history.ts';
 import { type HotPeer, hotPeers } from '../cluster/hot-peers.ts';
+import { readQueries, writeQueries } from '../cluster/region-info.ts';
 import type { PdContext } from '../context.ts';
 import { isoTime } from '../iso-time.ts';
 import { Body } from './body.ts';
@@ -133,13 +134,15 @@ function byStore(peers: readonly HotPeer[], degree: (peer: HotPeer) => number): 
   return stores;
 }
 
-/** Returns the bytes and keys per second of each store. */
+/** Returns the bytes, keys and queries per second of each store. */
 function storeFlows(pd: PdContext): Record<string, Record<number, number>> {
   const flows: Record<string, Record<number, number>> = {
     'bytes-write-rate': {},
     'bytes-read-rate': {},
     'keys-write-rate': {},
     'keys-read-rate': {},
+    'query-write-rate': {},
+    'query-read-rate': {},
   };
   for (const { meta, stats } of pd.cluster.stores.all()) {
     const seconds = (stats?.interval?.endTimestamp ?? 0) - (stats?.interval?.startTimestamp ?? 0);
@@ -152,6 +155,8 @@ function storeFlows(pd: PdContext): Record<string, Record<number, number>> {
     set('bytes-read-rate', stats.bytesRead);
     set('keys-write-rate', stats.keysWritten);
     set('keys-read-rate', stats.keysRead);
+    set('query-write-rate', writeQueries(stats.queryStats));
+    set('query-read-rate', readQueries(stats.queryStats));
   }
   return flows;
 }

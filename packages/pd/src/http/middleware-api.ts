@@ -1,6 +1,9 @@
-/** HTTP routes for rate limits, with the paths and messages of TiKV PD (`config set service-middleware` in pd-ctl). */
+/**
+ * HTTP routes for rate limits and the audit log, with the paths and messages of TiKV PD (`config set
+ * service-middleware` in pd-ctl).
+ */
 import type { PdContext } from '../context.ts';
-import type { CallKind, CallLimit } from '../limits/call-limits.ts';
+import type { CallKind, CallLimit, Switch } from '../limits/call-limits.ts';
 import { ROUTE_LABELS } from '../limits/route-labels.ts';
 import { V1 } from './cluster-api.ts';
 import { HttpError, type RouteRequest, type Router, rawResponse } from './router.ts';
@@ -18,27 +21,34 @@ const SECTIONS = {
     title: 'gRPC limiter',
   },
 } as const;
-const KINDS = ['http', 'grpc'] as const;
+const SWITCHES: ReadonlyMap<string, Switch> = new Map([
+  [SECTIONS.http.enable, 'http'],
+  [SECTIONS.grpc.enable, 'grpc'],
+  ['enable-audit', 'audit'],
+]);
 
 /** `grpcLabels` holds the names of all RPCs that can be limited. */
 export function registerMiddlewareApi(router: Router, { limits }: PdContext, grpcLabels: ReadonlySet<string>): void {
+  /** HTTP limits are stored by route. A route for which TiKV PD has no label is listed under its own name. */
+  const labelOf = (route: string): string =>
+    [...ROUTE_LABELS].find(([, path]) => router.routeOf(`GET ${V1}${path}`) === route)?.[0] ?? route;
   const section = (kind: CallKind): Body => {
     const { limits: list, enable } = SECTIONS[kind];
     const shown = [...limits.of(kind)].map(([label, { qps, concurrency }]) => [
-      label,
+      kind === 'http' ? labelOf(label) : label,
       { QPS: qps, QPSBurst: qps === 0 ? 0 : Math.max(1, Math.floor(qps)), ConcurrencyLimit: concurrency },
     ]);
     return { [enable]: String(limits.enabled[kind]), [list]: Object.fromEntries(shown) };
   };
   router.on('GET', CONFIG, () => ({
-    audit: { 'enable-audit': 'false' },
+    audit: { 'enable-audit': String(limits.enabled.audit) },
     'rate-limit': section('http'),
     'grpc-rate-limit': section('grpc'),
   }));
   router.on('POST', CONFIG, async (request) => {
     for (const [name, value] of Object.entries(bodyOf(request))) {
       const leaf = name.slice(name.lastIndexOf('.') + 1);
-      const kind = KINDS.find((one) => SECTIONS[one].enable === leaf);
+      const kind = SWITCHES.get(leaf);
       if (kind === undefined) throw new HttpError(400, `config item ${name} not found`);
       if (!/^(true|false)$/.test(String(value))) throw new HttpError(400, `${name} must be true or false`);
       await limits.enable(kind, String(value) === 'true');

@@ -384,7 +384,7 @@ test('schedulers: hot-region and range schedulers accept the requests of pd-ctl'
   const key = Buffer.from(`/pd/${f.pd.clusterId}/scheduler_memory/forecast-leader-scheduler`);
   assert.equal((await f.raw(etcd.KV.Range, { key })).count, 1, 'what it has learned is kept');
   assert.ok(((await get(f, '/schedulers')) as string[]).includes('forecast-leader-scheduler'));
-  assert.ok(((await get(f, '/schedulers')) as string[]).includes('scatter-range-ab'));
+  assert.ok(((await get(f, '/schedulers')) as string[]).includes('scatter-range-scheduler-ab'));
   const { jobs } = (await get(f, '/scheduler-config/balance-range-scheduler')) as { jobs: Json[] };
   assert.deepEqual(
     jobs.map(({ alias }) => alias),

@@ -1,11 +1,21 @@
 /** HTTP routes to list, add, remove, pause, configure and diagnose schedulers, and to pause checkers. */
 import { parseDurationMs } from '@tessera/base';
 import type { PdContext } from '../context.ts';
+import { isoTime } from '../iso-time.ts';
 import { Checkers } from '../schedule/checkers/checkers.ts';
 import { GRANT_HOT_REGION, SHUFFLE_HOT_REGION } from '../schedule/schedulers/grant-hot.ts';
 import { HOT_REGION } from '../schedule/schedulers/hot-region.ts';
-import { BALANCE_RANGE, SCATTER_RANGE, SCATTER_RANGE_PREFIX } from '../schedule/schedulers/range-balance.ts';
+import {
+  BALANCE_RANGE,
+  type JobRequest,
+  listedName,
+  SCATTER_RANGE,
+  SCATTER_RANGE_PREFIX,
+  withCancelledJob,
+  withJob,
+} from '../schedule/schedulers/range-balance.ts';
 import { type SchedulerConfig, SchedulerError } from '../schedule/schedulers/scheduler.ts';
+import { SHUFFLE_REGION } from '../schedule/schedulers/shuffle.ts';
 import { EVICT_LEADER, GRANT_LEADER } from '../schedule/schedulers/store-leaders.ts';
 import { Body } from './body.ts';
 import { needCluster, V1 } from './cluster-api.ts';
@@ -14,6 +24,8 @@ import { unescapeBytes } from './url.ts';
 
 /** A pause longer than a year is almost certainly in the wrong unit. */
 const MAX_PAUSE_SECONDS = 366 * 86_400;
+/** The maximum number of partitions of a TiDB table. */
+const MAX_RANGES = 8192;
 const WITH_STORES: readonly string[] = [EVICT_LEADER, GRANT_LEADER];
 
 export function registerSchedulerApi(router: Router, pd: PdContext): void {
@@ -39,22 +51,52 @@ function storeOf(name: string): { readonly type: string; readonly storeId: numbe
   return WITH_STORES.includes(type) ? { type, storeId: Number(match?.[2]) } : undefined;
 }
 
-function storesOf(pd: PdContext, name: string): number[] {
-  return [...((pd.scheduling.schedulers.record(name)?.config['stores'] as number[] | undefined) ?? [])];
+/** Returns the scheduler that a request names. A range has both TiKV PD's name and `scatter-range-NAME`. */
+function nameOf(pd: PdContext, { params }: RouteRequest): string {
+  needCluster(pd);
+  const name = params['name'] ?? '';
+  return pd.scheduling.schedulers.names().find((each) => listedName(each) === name) ?? name;
 }
 
-async function addStore(pd: PdContext, name: string, storeId: number): Promise<void> {
+/** Changes the config of a scheduler that must exist. */
+async function reconfigure(
+  pd: PdContext,
+  name: string,
+  change: (config: SchedulerConfig) => SchedulerConfig | undefined,
+): Promise<void> {
+  await granted(
+    pd.schedulers.update(name, (config) => {
+      if (config === undefined) throw new HttpError(404, `scheduler ${name} not found`);
+      return change(config);
+    }),
+  );
+}
+
+function storesOf(config: SchedulerConfig | undefined): readonly number[] {
+  return (config?.['stores'] as number[] | undefined) ?? [];
+}
+
+function withStore(pd: PdContext, config: SchedulerConfig | undefined, storeId: number): SchedulerConfig {
   if (pd.cluster.stores.get(storeId) === undefined) throw new HttpError(404, `store ${storeId} not found`);
-  const stores = storesOf(pd, name);
-  if (!stores.includes(storeId)) await granted(pd.schedulers.put(name, { stores: [...stores, storeId] }));
+  return { ...config, stores: [...storesOf(config), storeId] };
 }
 
 /** Removing the last store also removes the scheduler. */
 async function removeStore(pd: PdContext, name: string, storeId: number): Promise<void> {
-  const stores = storesOf(pd, name);
-  if (!stores.includes(storeId)) throw new HttpError(404, `scheduler ${name} of store ${storeId} not found`);
-  const left = stores.filter((id) => id !== storeId);
-  await granted(left.length === 0 ? pd.schedulers.remove(name) : pd.schedulers.put(name, { stores: left }));
+  await granted(
+    pd.schedulers.update(name, (config) => {
+      const stores = storesOf(config);
+      if (!stores.includes(storeId)) throw new HttpError(404, `scheduler ${name} of store ${storeId} not found`);
+      return stores.length === 1 ? undefined : { ...config, stores: stores.filter((id) => id !== storeId) };
+    }),
+  );
+}
+
+/** TiKV PD reports the times of a pause in whole seconds. */
+function pauseJson(pd: PdContext, name: string): unknown {
+  const { pausedAtWallMs = 0, pausedUntilWallMs = 0 } = pd.scheduling.schedulers.record(name) ?? {};
+  const time = (ms: number): string => isoTime(ms).replace(/\.\d+Z$/, 'Z');
+  return { name: listedName(name), paused_at: time(pausedAtWallMs), resume_at: time(pausedUntilWallMs) };
 }
 
 function registerList(router: Router, pd: PdContext): void {
@@ -64,27 +106,32 @@ function registerList(router: Router, pd: PdContext): void {
     needCluster(pd);
     const status = query.get('status');
     if (status === 'disabled') return pd.schedulers.disabled();
-    if (status === 'paused') return schedulers.names().filter((name) => schedulers.isPaused(name));
+    if (status === 'paused') {
+      const paused = schedulers.names().filter((name) => schedulers.isPaused(name));
+      return paused.map((name) => (query.get('timestamp') === null ? listedName(name) : pauseJson(pd, name)));
+    }
     if (status !== null && status !== '') throw new HttpError(400, `unknown status ${status}, need paused or disabled`);
-    return schedulers.names();
+    return schedulers.names().map(listedName);
   });
   router.on('POST', path, async (request) => {
     needCluster(pd);
     const body = new Body(request.json());
     const type = body.text('name');
-    if (WITH_STORES.includes(type)) await addStore(pd, type, body.id('store_id'));
-    else {
-      const { name, config } = requestedScheduler(pd, type, body);
-      const existed = schedulers.record(name) !== undefined && type !== BALANCE_RANGE;
-      if (existed) throw new HttpError(500, '[PD:scheduler:ErrSchedulerExisted]scheduler existed');
-      await granted(pd.schedulers.put(name, config));
-    }
+    const isRange = type === SCATTER_RANGE || type === 'scatter-range';
+    const name = isRange ? SCATTER_RANGE_PREFIX + body.text('range_name') : type;
+    await granted(
+      pd.schedulers.update(name, (config) => {
+        if (WITH_STORES.includes(type)) return withStore(pd, config, body.id('store_id'));
+        if (type === BALANCE_RANGE) return withJob(config, jobOf(body), pd.clock.wallMs());
+        if (config !== undefined) throw new HttpError(500, '[PD:scheduler:ErrSchedulerExisted]scheduler existed');
+        return initialConfig(pd, isRange ? SCATTER_RANGE : type, body);
+      }),
+    );
     return 'The scheduler is created.';
   });
-  router.on('GET', `${path}/diagnostic/{name}`, ({ params }) => {
-    needCluster(pd);
-    const name = params['name'] ?? '';
-    const found = schedulers.diagnosis(name);
+  router.on('GET', `${path}/diagnostic/{name}`, (request) => {
+    const found = schedulers.diagnosis(nameOf(pd, request));
+    const name = request.params['name'] ?? '';
     if (found === undefined) {
       if (pd.schedulers.disabled().includes(name)) return { name, status: 'disabled', summary: '', timestamp: 0 };
       throw new HttpError(404, `scheduler ${name} not found`);
@@ -95,60 +142,65 @@ function registerList(router: Router, pd: PdContext): void {
     if (standstill !== undefined) return { name, status: 'halted', summary: standstill, timestamp };
     return { name, status: found.status, summary: found.summary, timestamp };
   });
-  router.on('DELETE', `${path}/{name}`, async ({ params }) => {
-    needCluster(pd);
-    const name = params['name'] ?? '';
+  router.on('DELETE', `${path}/{name}`, async (request) => {
+    const name = nameOf(pd, request);
     const single = storeOf(name);
     if (single !== undefined) await removeStore(pd, single.type, single.storeId);
-    else await granted(pd.schedulers.remove(name));
+    else await reconfigure(pd, name, () => undefined);
     return 'The scheduler is removed.';
   });
   router.on('POST', `${path}/{name}`, async (request) => {
-    needCluster(pd);
-    const name = request.params['name'] ?? '';
-    const untilWallMs = pauseEnd(request, pd.clock.wallMs());
+    const name = nameOf(pd, request);
+    const wallMs = pd.clock.wallMs();
+    const untilWallMs = pauseEnd(request, wallMs);
     const names = name === 'all' ? schedulers.names() : [name];
-    for (const each of names) await granted(pd.schedulers.pause(each, untilWallMs));
+    for (const each of names) await granted(pd.schedulers.pause(each, wallMs, untilWallMs));
     return 'Pause or resume the scheduler successfully.';
   });
 }
 
-/** Returns the name and config of the requested scheduler. The body has the fields that `pd-ctl` sends. */
-function requestedScheduler(
-  pd: PdContext,
-  type: string,
-  body: Body,
-): { readonly name: string; readonly config: SchedulerConfig } {
-  const { schedulers } = pd.scheduling;
+/** Returns the config of a new scheduler. The body has the fields that `pd-ctl` sends. */
+function initialConfig(pd: PdContext, type: string, body: Body): SchedulerConfig {
   switch (type) {
     case SCATTER_RANGE:
-    case 'scatter-range': {
-      const range = { 'start-key': escaped(body, 'start_key'), 'end-key': escaped(body, 'end_key') };
-      return { name: `${SCATTER_RANGE_PREFIX}${body.text('range_name')}`, config: range };
-    }
-    case BALANCE_RANGE: {
-      const timeout = body.has('timeout') ? body.text('timeout') : '30m';
-      const timeoutMs = parseDurationMs(timeout);
-      if (timeoutMs === undefined) throw new HttpError(400, `timeout must be a duration, got ${timeout}`);
-      const [engine, rule, alias] = [body.text('engine'), body.text('rule'), body.text('alias')];
-      const range = { startKey: escaped(body, 'start-key'), endKey: escaped(body, 'end-key') };
-      const known = schedulers.record(type)?.config;
-      return { name: type, config: { ...known, job: { engine, rule, alias, timeoutMs, ...range } } };
-    }
+      return {
+        'start-key': keyOf('start_key', textOf(body, 'start_key')),
+        'end-key': keyOf('end_key', textOf(body, 'end_key')),
+      };
     case GRANT_HOT_REGION:
       rejectIfRunning(pd, HOT_REGION);
-      return {
-        name: type,
-        config: { 'store-leader-id': body.text('store-leader-id'), 'store-id': body.text('store-id') },
-      };
+      return { 'store-leader-id': body.text('store-leader-id'), 'store-id': body.text('store-id') };
     case HOT_REGION:
       rejectIfRunning(pd, GRANT_HOT_REGION);
-      return { name: type, config: {} };
+      return {};
     case SHUFFLE_HOT_REGION:
-      return { name: type, config: body.has('limit') ? { limit: body.id('limit') } : {} };
+      return body.has('limit') ? { limit: body.id('limit') } : {};
     default:
-      return { name: type, config: {} };
+      return {};
   }
+}
+
+/** Parses a balance-range job. Several ranges, such as the partitions of a table, are separated by commas. */
+function jobOf(body: Body): JobRequest {
+  const timeout = textOf(body, 'timeout') || '30m';
+  const timeoutMs = parseDurationMs(timeout);
+  if (timeoutMs === undefined || timeoutMs > MAX_PAUSE_SECONDS * 1000) {
+    throw new HttpError(400, `timeout must be a duration of at most one year, got ${timeout}`);
+  }
+  const starts = textOf(body, 'start-key').split(',', MAX_RANGES + 1);
+  const ends = textOf(body, 'end-key').split(',', MAX_RANGES + 1);
+  if (starts.length > MAX_RANGES) throw new HttpError(400, `a job can have at most ${MAX_RANGES} ranges`);
+  if (starts.length !== ends.length) {
+    throw new HttpError(
+      400,
+      `start-key has ${starts.length} keys and end-key ${ends.length}: escape a comma in a key as %2C`,
+    );
+  }
+  const ranges = starts.map((start, i) => ({
+    startKey: keyOf('start-key', start),
+    endKey: keyOf('end-key', ends[i] ?? ''),
+  }));
+  return { engine: body.text('engine'), rule: body.text('rule'), alias: body.text('alias'), timeoutMs, ranges };
 }
 
 /** Rejects a scheduler if `other` is running, because they would undo each other's moves. */
@@ -157,9 +209,13 @@ function rejectIfRunning(pd: PdContext, other: string): void {
   throw new HttpError(400, `${other} is running, please remove it first`);
 }
 
-/** Decodes a query-escaped key to a latin1 string. */
-function escaped(body: Body, name: string): string {
-  const key = unescapeBytes(body.has(name) ? body.text(name) : '', true);
+function textOf(body: Body, name: string): string {
+  return body.has(name) ? body.text(name) : '';
+}
+
+/** Decodes a query-escaped key of the field `name` to a latin1 string. */
+function keyOf(name: string, escaped: string): string {
+  const key = unescapeBytes(escaped, true);
   if (key === undefined) throw new HttpError(400, `${name} has a malformed escape`);
   return key;
 }
@@ -174,61 +230,84 @@ function pauseEnd(request: RouteRequest, nowMs: number): number {
   return seconds === 0 ? 0 : nowMs + seconds * 1000;
 }
 
-/** TiKV PD lists the key ranges that the scheduler covers on each store. Here it always covers the whole key space. */
-function shown(pd: PdContext, name: string, config: SchedulerConfig): SchedulerConfig {
-  if (!WITH_STORES.includes(name)) return pd.scheduling.schedulers.shown(name) ?? config;
-  const everything = [{ 'start-key': '', 'end-key': '' }];
-  return { 'store-id-ranges': Object.fromEntries((config['stores'] as number[]).map((id) => [id, everything])) };
+/** Returns the config with the settings of a request. */
+function withSettings(name: string, config: SchedulerConfig, settings: SchedulerConfig): SchedulerConfig {
+  const changed: Record<string, unknown> = { ...config };
+  for (const [key, value] of Object.entries(settings)) {
+    if (key === 'ranges') continue;
+    if (!Object.hasOwn(config, key) || key === 'stores') throw new HttpError(400, `${name} has no setting ${key}`);
+    // pd-ctl sends the arguments 1 and 0 as booleans.
+    changed[key] = typeof value === 'boolean' && typeof config[key] === 'number' ? Number(value) : value;
+  }
+  return changed;
 }
 
 function registerConfigs(router: Router, pd: PdContext): void {
   const { schedulers } = pd.scheduling;
   const path = `${V1}/scheduler-config`;
-  const configOf = (name: string): SchedulerConfig => {
-    needCluster(pd);
-    const record = schedulers.record(name);
-    if (record === undefined) throw new HttpError(404, `scheduler ${name} not found`);
-    return record.config;
+  const existing = (request: RouteRequest): string => {
+    const name = nameOf(pd, request);
+    if (!schedulers.has(name)) throw new HttpError(404, `scheduler ${name} not found`);
+    return name;
   };
+  /** Returns the scheduler of a route that only the given schedulers have. */
+  const oneOf = (request: RouteRequest, names: readonly string[], what: string): string => {
+    const name = existing(request);
+    if (!names.includes(name)) throw new HttpError(400, `${name} has no ${what}`);
+    return name;
+  };
+  const configOf = (name: string): SchedulerConfig => schedulers.record(name)?.config ?? {};
   router.on('GET', path, () => {
     needCluster(pd);
-    return Object.fromEntries(schedulers.names().map((name) => [name, shown(pd, name, configOf(name))]));
+    return Object.fromEntries(schedulers.names().map((name) => [listedName(name), schedulers.shown(name)]));
   });
-  for (const suffix of ['', '/list', '/config']) {
-    router.on('GET', `${path}/{name}${suffix}`, ({ params }) =>
-      shown(pd, params['name'] ?? '', configOf(params['name'] ?? '')),
-    );
+  router.on('GET', `${path}/{name}/list`, (request) => {
+    const name = existing(request);
+    return name === SHUFFLE_REGION ? configOf(name)['roles'] : schedulers.shown(name);
+  });
+  // TiKV PD does not have these two routes. They always return an object.
+  for (const suffix of ['', '/config']) {
+    router.on('GET', `${path}/{name}${suffix}`, (request) => {
+      const name = existing(request);
+      return name === BALANCE_RANGE ? configOf(name) : schedulers.shown(name);
+    });
   }
   router.on('POST', `${path}/{name}/config`, async (request) => {
-    const name = request.params['name'] ?? '';
-    const config = configOf(name);
-    const body = request.json();
-    if (WITH_STORES.includes(name)) {
-      const storeId = new Body(body).id('store_id');
-      if ((config['stores'] as number[]).includes(storeId)) return 'The scheduler has been applied to the store.';
-      await addStore(pd, name, storeId);
-      return 'The config is updated.';
+    const name = existing(request);
+    if (name === BALANCE_RANGE) throw new HttpError(400, 'update config is not supported');
+    const json = request.json();
+    const body = new Body(json);
+    const before = JSON.stringify(configOf(name));
+    const isSame = (): boolean => JSON.stringify(configOf(name)) === before;
+    if (!WITH_STORES.includes(name)) {
+      await reconfigure(pd, name, (config) => withSettings(name, config, json as SchedulerConfig));
+      return isSame() ? 'Config is the same with origin, so do nothing.' : 'Config is updated.';
     }
-    const { ranges: _, ...changes } = { ...config, ...(body as SchedulerConfig) };
-    const unknown = Object.keys(changes).find((key) => !(key in config));
-    if (unknown !== undefined) throw new HttpError(400, `${name} has no setting ${unknown}`);
-    const same = Object.entries(changes).every(([key, value]) => JSON.stringify(config[key]) === JSON.stringify(value));
-    if (same) return 'Config is the same with origin, so do nothing.';
-    await granted(pd.schedulers.put(name, changes));
+    const { store_id: _, name: __, ...settings } = json as SchedulerConfig;
+    const hasStore = body.has('store_id') || Object.keys(settings).length === 0;
+    await reconfigure(pd, name, (config) =>
+      withSettings(name, hasStore ? withStore(pd, config, body.id('store_id')) : config, settings),
+    );
+    return isSame() ? 'The scheduler has been applied to the store.' : 'The config is updated.';
+  });
+  router.on('GET', `${path}/{name}/roles`, (request) => configOf(oneOf(request, [SHUFFLE_REGION], 'roles'))['roles']);
+  router.on('POST', `${path}/{name}/roles`, async (request) => {
+    // Go encodes an empty list as null.
+    await reconfigure(pd, oneOf(request, [SHUFFLE_REGION], 'roles'), () => ({ roles: request.json() ?? [] }));
     return 'Config is updated.';
   });
-  router.on('DELETE', `${path}/{name}/job`, async ({ params, query }) => {
-    const name = params['name'] ?? '';
-    const config = configOf(name);
-    if (name !== BALANCE_RANGE) throw new HttpError(400, `${name} has no jobs`);
-    await granted(pd.schedulers.put(name, { ...config, cancel: Number(query.get('job-id')) }));
+  router.on('PUT', `${path}/{name}/job`, async (request) => {
+    const name = oneOf(request, [BALANCE_RANGE], 'jobs');
+    await reconfigure(pd, name, (config) => withJob(config, jobOf(new Body(request.json())), pd.clock.wallMs()));
+  });
+  router.on('DELETE', `${path}/{name}/job`, async (request) => {
+    const name = oneOf(request, [BALANCE_RANGE], 'jobs');
+    const id = new Body({ 'job-id': request.query.get('job-id') ?? undefined }).id('job-id');
+    await reconfigure(pd, name, (config) => withCancelledJob(config, id, pd.clock.wallMs()));
     return 'The job is cancelled.';
   });
-  router.on('DELETE', `${path}/{name}/delete/{id}`, async ({ params }) => {
-    const name = params['name'] ?? '';
-    configOf(name);
-    if (!WITH_STORES.includes(name)) throw new HttpError(400, `${name} has no stores`);
-    await removeStore(pd, name, Number(params['id']));
+  router.on('DELETE', `${path}/{name}/delete/{id}`, async (request) => {
+    await removeStore(pd, oneOf(request, WITH_STORES, 'stores'), Number(request.params['id']));
     return 'The config is updated.';
   });
 }

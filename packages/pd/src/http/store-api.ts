@@ -17,6 +17,7 @@ const STATES: readonly StoreStateName[] = ['Up', 'Offline', 'Tombstone', 'Discon
 export function registerStoreApi(router: Router, pd: PdContext): void {
   registerStores(router, pd);
   registerSettings(router, pd);
+  registerLimitScenes(router, pd);
   registerProgress(router, pd);
 }
 
@@ -193,6 +194,36 @@ function limitOf(json: unknown): {
 }
 
 const LIMIT_TYPES: readonly LimitType[] = ['add-peer', 'remove-peer'];
+
+/**
+ * Serves `pd-ctl store limit-scene`. As in TiKV PD 8.5, which no longer adjusts store limits automatically, the rates
+ * are kept in the leader's memory and do not affect scheduling.
+ */
+function registerLimitScenes(router: Router, pd: PdContext): void {
+  const scenes = new Map<string, Record<string, number>>(
+    LIMIT_TYPES.map((type) => [type, { Idle: 100, Low: 50, Normal: 32, High: 12 }]),
+  );
+  const sceneOf = ({ query }: RouteRequest): Record<string, number> => {
+    needCluster(pd);
+    const type = query.get('type') || 'add-peer';
+    const scene = scenes.get(type);
+    if (scene === undefined) throw new HttpError(400, `unknown type ${type}, need add-peer or remove-peer`);
+    return scene;
+  };
+  router.on('GET', `${V1}/stores/limit/scene`, sceneOf);
+  router.on('POST', `${V1}/stores/limit/scene`, (request) => {
+    const scene = sceneOf(request);
+    const json = request.json();
+    const body = new Body(json);
+    const changes = Object.keys(json as object).map((name) => {
+      const known = Object.keys(scene).find((key) => key.toLowerCase() === name.toLowerCase());
+      if (known === undefined) throw new HttpError(400, `unknown scene ${name}, need idle, low, normal or high`);
+      return [known, body.id(name)];
+    });
+    Object.assign(scene, Object.fromEntries(changes));
+    return 'Set store limit scene successfully.';
+  });
+}
 
 function registerProgress(router: Router, pd: PdContext): void {
   const { drains } = pd.cluster;

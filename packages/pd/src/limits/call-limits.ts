@@ -9,6 +9,9 @@ import type { PdStorage } from '../state/pd-storage.ts';
 
 export type CallKind = 'http' | 'grpc';
 
+/** The switches of the service middleware: one for the limits of each protocol, and one for the audit log. */
+export type Switch = CallKind | 'audit';
+
 export interface CallLimit {
   /** Maximum requests per second. 0 means no limit. */
   readonly qps: number;
@@ -26,8 +29,8 @@ interface Counted {
 type Saved = Readonly<Record<string, CallLimit>>;
 
 export class CallLimits {
-  /** If false, the limits are stored but not enforced. */
-  readonly enabled: Record<CallKind, boolean> = { http: true, grpc: true };
+  /** If a protocol's switch is false, its limits are stored but not enforced. */
+  readonly enabled: Record<Switch, boolean> = { http: true, grpc: true, audit: true };
   readonly #storage: PdStorage;
   readonly #key: string;
   readonly #clock: Clock;
@@ -67,7 +70,7 @@ export class CallLimits {
     });
   }
 
-  async enable(kind: CallKind, isEnabled: boolean): Promise<void> {
+  async enable(kind: Switch, isEnabled: boolean): Promise<void> {
     await this.#storage.change(async () => {
       const saved = Object.fromEntries([...this.#counted].map(([name, { limit }]) => [name, limit]));
       await this.#save(saved, { ...this.enabled, [kind]: isEnabled });
@@ -75,7 +78,7 @@ export class CallLimits {
     });
   }
 
-  async #save(limits: Saved, enabled: Record<CallKind, boolean>): Promise<void> {
+  async #save(limits: Saved, enabled: Record<Switch, boolean>): Promise<void> {
     await this.#storage.write([{ key: this.#key, value: JSON.stringify({ limits, enabled }) }]);
   }
 

@@ -36,6 +36,15 @@ export function controllerConfig(storage: PdStorage): Json {
   return { ...DEFAULTS, ...rest, 'request-unit': { ...DEFAULTS['request-unit'], ...units } };
 }
 
+/**
+ * Saves the defaults if no config exists, because a TiKV store logs an error every second until it can read one. If
+ * the write fails, leadership was lost, and the next leader tries again.
+ */
+export function publishControllerConfig(storage: PdStorage): void {
+  if (storage.get(KEY) === undefined)
+    storage.writeThen([{ key: KEY, value: JSON.stringify(DEFAULTS) }], () => undefined);
+}
+
 /** Changes settings by name, with or without the section prefix. Rejects with {@link ResourceGroupError}. */
 export async function changeControllerConfig(storage: PdStorage, changes: Json): Promise<void> {
   await storage.change(async () => {

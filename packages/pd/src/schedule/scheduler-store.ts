@@ -1,6 +1,6 @@
 /**
  * Persists the set of schedulers under TiKV PD's key prefix: the settings and pause of each, and the removal of a
- * default scheduler. A change is acknowledged only after it is durable.
+ * default scheduler. A change takes effect, and is acknowledged, only after it is durable.
  */
 import { fromUtf8, type Logger } from '@tessera/base';
 import type { Keys } from '../cluster/keys.ts';
@@ -33,6 +33,14 @@ export class SchedulerStore {
       }
     }
     for (const name of schedulers.names()) this.#remind(name);
+    schedulers.onProgress = (name) => {
+      // If this write fails, the next leader repeats work that was already done.
+      storage
+        .change(() => this.#write(name, schedulers.record(name)))
+        .catch((error: unknown) =>
+          log.warn?.('failed to save the progress of a scheduler', { name, error: String(error) }),
+        );
+    };
   }
 
   #remind(name: string): void {
@@ -56,7 +64,8 @@ export class SchedulerStore {
       this.#schedulers.remove(name);
       this.#removed.add(name);
     } else {
-      this.#schedulers.put(name, { config: saved.config ?? {}, pausedUntilWallMs: saved.pausedUntilWallMs ?? 0 });
+      const { config = {}, pausedUntilWallMs = 0, pausedAtWallMs } = saved;
+      this.#schedulers.put(name, { config, pausedUntilWallMs, pausedAtWallMs });
     }
   }
 
@@ -65,51 +74,53 @@ export class SchedulerStore {
     return [...this.#removed].sort();
   }
 
-  /** Adds a scheduler, or changes the settings of an existing one. Rejects with {@link SchedulerError}. */
-  async put(name: string, config: SchedulerConfig): Promise<void> {
+  /**
+   * Adds, reconfigures or removes a scheduler. `change` receives the current config, or undefined if the scheduler does
+   * not exist, and returns the new one, or undefined to remove it. It runs after all earlier changes have been applied,
+   * so concurrent requests cannot overwrite each other. Rejects with {@link SchedulerError}.
+   */
+  async update(
+    name: string,
+    change: (config: SchedulerConfig | undefined) => SchedulerConfig | undefined,
+  ): Promise<void> {
     await this.#storage.change(async () => {
       const record = this.#schedulers.record(name);
-      await this.#save(name, { config, pausedUntilWallMs: record?.pausedUntilWallMs ?? 0 });
+      const config = change(record?.config);
+      if (config === undefined) await this.#remove(name);
+      else await this.#save(name, { pausedUntilWallMs: 0, ...record, config: this.#schedulers.validate(name, config) });
     });
   }
 
-  /** Pauses a scheduler until the given Unix time. A time of 0 resumes it. */
-  async pause(name: string, untilWallMs: number): Promise<void> {
+  /** Pauses a scheduler between two Unix times. An end of 0 resumes it. */
+  async pause(name: string, pausedAtWallMs: number, pausedUntilWallMs: number): Promise<void> {
     await this.#storage.change(async () => {
       const record = this.#schedulers.record(name);
       if (record === undefined) throw new SchedulerError(`scheduler ${name} not found`);
-      await this.#save(name, { ...record, pausedUntilWallMs: untilWallMs });
+      await this.#save(name, { ...record, pausedAtWallMs, pausedUntilWallMs });
     });
   }
 
-  async remove(name: string): Promise<void> {
-    await this.#storage.change(async () => {
-      if (!this.#schedulers.has(name)) throw new SchedulerError(`scheduler ${name} not found`);
-      const isDefault = DEFAULT_SCHEDULERS.includes(name);
-      const value = isDefault ? JSON.stringify({ removed: true }) : undefined;
-      await this.#storage.write([{ key: this.#keys.scheduler(name), value }]);
-      this.#schedulers.remove(name);
-      if (isDefault) this.#removed.add(name);
-      this.#wake();
-    });
+  async #remove(name: string): Promise<void> {
+    if (!this.#schedulers.has(name)) throw new SchedulerError(`scheduler ${name} not found`);
+    const isDefault = DEFAULT_SCHEDULERS.includes(name);
+    const value = isDefault ? JSON.stringify({ removed: true }) : undefined;
+    await this.#storage.write([{ key: this.#keys.scheduler(name), value }]);
+    this.#schedulers.remove(name);
+    if (isDefault) this.#removed.add(name);
+    this.#wake();
   }
 
   async #save(name: string, record: SchedulerRecord): Promise<void> {
-    // Apply the settings first to validate them, and restore the previous ones if the write fails.
-    const before = this.#schedulers.record(name);
-    const memory = this.#schedulers.memories().get(name);
+    await this.#write(name, record);
+    const isNew = !this.#schedulers.has(name);
     this.#schedulers.put(name, record);
-    if (memory === undefined) this.#remind(name);
-    else this.#schedulers.remind(name, memory);
-    try {
-      const value = JSON.stringify(this.#schedulers.record(name));
-      await this.#storage.write([{ key: this.#keys.scheduler(name), value }]);
-    } catch (error) {
-      if (before === undefined) this.#schedulers.remove(name);
-      else this.#schedulers.put(name, before);
-      throw error;
-    }
+    if (isNew) this.#remind(name);
     this.#removed.delete(name);
     this.#wake();
+  }
+
+  async #write(name: string, record: SchedulerRecord | undefined): Promise<void> {
+    if (record === undefined) return;
+    await this.#storage.write([{ key: this.#keys.scheduler(name), value: JSON.stringify(record) }]);
   }
 }

@@ -239,6 +239,11 @@ export class View {
     return this.#parts.ports.hotBuckets?.hot(degree, new Set([meta.id])).get(meta.id) ?? [];
   }
 
+  /** Returns the buckets with at least this hot degree, by region ID. */
+  hotBuckets(degree: number): ReadonlyMap<number, readonly HotBucket[]> {
+    return this.#parts.ports.hotBuckets?.hot(degree, new Set()) ?? new Map();
+  }
+
   get heat(): Heat {
     return this.#parts.ports.heat;
   }

@@ -3,7 +3,9 @@
  * a uniformly hot table. As in TiKV PD, there are two schedulers: scatter-range runs permanently, and balance-range
  * runs finite jobs.
  */
+import { fromLatin1, toHex } from '@tessera/base';
 import type { RegionInfo } from '../../cluster/region-info.ts';
+import { isoTime } from '../../iso-time.ts';
 import { isHealthy, isLearner, isVoter, peerOn, type StoreView } from '../model.ts';
 import { planMove } from '../move.ts';
 import { type OperatorSpec, Priority } from '../operator.ts';
@@ -12,8 +14,13 @@ import { heirs, type Run, type Scheduler, type SchedulerConfig, SchedulerError, 
 
 export const SCATTER_RANGE = 'scatter-range-scheduler';
 export const BALANCE_RANGE = 'balance-range-scheduler';
-/** Each range has its own scheduler, whose name is this prefix plus the range's name. */
+/** Each range has its own scheduler, which is stored under this prefix plus the range's name. */
 export const SCATTER_RANGE_PREFIX = 'scatter-range-';
+
+/** Returns the name under which TiKV PD lists a scheduler. For a range, that is `scatter-range-scheduler-NAME`. */
+export function listedName(name: string): string {
+  return name.startsWith(SCATTER_RANGE_PREFIX) ? `${SCATTER_RANGE}-${name.slice(SCATTER_RANGE_PREFIX.length)}` : name;
+}
 
 /** Maximum number of regions counted per run. Counting 10,000 takes a few milliseconds. */
 const MAX_REGIONS = 10_000;
@@ -39,12 +46,15 @@ interface Outcome {
 
 function spread(run: Run, ranges: readonly KeyRange[], what: What, desc: string): Outcome {
   const { view } = run;
-  const regions: RegionInfo[] = [];
+  // A region that overlaps several ranges counts once.
+  const found = new Set<RegionInfo>();
   for (const { startKey, endKey } of ranges) {
     for (const region of view.tree.scan(startKey, endKey === '' ? undefined : endKey)) {
-      if (regions.length < MAX_REGIONS) regions.push(region);
+      if (found.size === MAX_REGIONS) break;
+      found.add(region);
     }
   }
+  const regions = [...found];
   const counts = new Map(view.stores.filter(({ state }) => state === 'Up').map(({ id }) => [id, 0]));
   const count = (id: number, by: number): unknown => counts.has(id) && counts.set(id, (counts.get(id) ?? 0) + by);
   for (const region of regions) for (const id of placesOf(region, what)) count(id, 1);
@@ -159,7 +169,8 @@ interface Job {
   readonly timeoutMs: number;
   readonly ranges: readonly KeyRange[];
   readonly status: 'pending' | 'running' | 'finished' | 'cancelled';
-  /** In milliseconds; 0 until it happens. */
+  /** Unix milliseconds; 0 until it happens. Release 0.2.0 saved no creation time, and monotonic times for the rest. */
+  readonly createdMs?: number;
   readonly startedMs: number;
   readonly finishedMs: number;
 }
@@ -183,49 +194,93 @@ export class BalanceRange implements Scheduler {
     return { jobs: this.#jobs };
   }
 
-  /** `job` adds a job, and `cancel` is the ID of a job to cancel. */
-  configure({ jobs = this.#jobs, job, cancel }: SchedulerConfig): void {
-    let next = jobs as readonly Job[];
-    if (job !== undefined) {
-      const { engine, rule, alias, timeoutMs, startKey, endKey } = job as Record<string, unknown>;
-      if (RULES[String(rule)] === undefined)
-        throw new SchedulerError(`unknown rule ${rule}; expected one of: ${Object.keys(RULES).join(', ')}`);
-      if (engine !== 'tikv' && engine !== 'tiflash') throw new SchedulerError(`unknown engine ${engine}`);
-      if (next.some((each) => each.alias === alias && (each.status === 'pending' || each.status === 'running')))
-        throw new SchedulerError(`job ${alias} is already pending or running`);
-      const made: Job = {
-        'job-id': (next.at(-1)?.['job-id'] ?? 0) + 1,
-        engine,
-        rule: String(rule),
-        alias: String(alias),
-        timeoutMs: Number(timeoutMs),
-        ranges: [rangeOf(startKey, endKey)],
-        status: 'pending',
-        startedMs: 0,
-        finishedMs: 0,
-      };
-      next = [...next, made].slice(-MAX_JOBS);
-    }
-    if (cancel !== undefined) {
-      if (!next.some((each) => each['job-id'] === cancel)) throw new SchedulerError(`job ${cancel} not found`);
-      next = next.map((each) => (each['job-id'] === cancel ? { ...each, status: 'cancelled' } : each));
-    }
-    this.#jobs = next;
+  /** The list of jobs in the form of TiKV PD's `balance_range.go`, which TiDB reads for `SHOW DISTRIBUTION JOBS`. */
+  get shown(): unknown {
+    const hex = (key: string): string => toHex(fromLatin1(key)).toLowerCase();
+    const time = (ms: number): string | undefined => (ms === 0 ? undefined : isoTime(ms));
+    return this.#jobs.map((job) => ({
+      'job-id': job['job-id'],
+      rule: job.rule,
+      engine: job.engine,
+      timeout: Math.round(job.timeoutMs * 1e6),
+      ranges: job.ranges.map(({ startKey, endKey }) => ({ 'start-key': hex(startKey), 'end-key': hex(endKey) })),
+      alias: job.alias,
+      start: time(job.startedMs),
+      finish: time(job.finishedMs),
+      create: isoTime(job.createdMs ?? 0),
+      status: job.status,
+    }));
+  }
+
+  /** Only the functions below produce `jobs`. Requests cannot set it. */
+  configure({ jobs = this.#jobs }: SchedulerConfig): void {
+    this.#jobs = (jobs as readonly Job[]).map((job) =>
+      job.createdMs === undefined ? { ...job, createdMs: 0, startedMs: 0, finishedMs: 0 } : job,
+    );
   }
 
   run(run: Run): string {
-    const job = this.#jobs.find(({ status }) => status === 'running' || status === 'pending');
+    const job = this.#jobs.find(isOpen);
     if (job === undefined) return 'all jobs are done';
-    const nowMs = run.view.nowMs;
-    const started =
-      job.status === 'running' && job.startedMs <= nowMs
-        ? job
-        : { ...job, status: 'running' as const, startedMs: nowMs };
-    const { done, summary } = spread(run, job.ranges, RULES[job.rule] ?? 'peer', 'balance-range');
-    const isLate = nowMs - started.startedMs > job.timeoutMs;
-    const next: Job =
-      done || isLate ? { ...started, status: done ? 'finished' : 'cancelled', finishedMs: nowMs } : started;
-    this.#jobs = this.#jobs.map((each) => (each === job ? next : each));
+    const { wallMs } = run.view;
+    // A member of release 0.2.0 replaces the start with a monotonic time, which is before the creation.
+    const hasStarted = job.status === 'running' && job.startedMs > 0 && job.startedMs >= (job.createdMs ?? 0);
+    const started: Job = hasStarted
+      ? job
+      : { ...job, status: 'running', startedMs: Math.max(wallMs, job.createdMs ?? 0) };
+    const isLate = wallMs - started.startedMs > job.timeoutMs;
+    const { done, summary } = isLate
+      ? { done: true, summary: 'timed out' }
+      : spread(run, job.ranges, RULES[job.rule] ?? 'peer', 'balance-range');
+    const next: Job = done ? { ...started, status: isLate ? 'cancelled' : 'finished', finishedMs: wallMs } : started;
+    if (next !== job) {
+      this.#jobs = this.#jobs.map((each) => (each === job ? next : each));
+      run.saveConfig();
+    }
     return `job ${job.alias}: ${summary}`;
   }
+}
+
+function isOpen({ status }: Job): boolean {
+  return status === 'pending' || status === 'running';
+}
+
+function jobsOf(config: SchedulerConfig | undefined): readonly Job[] {
+  return (config?.['jobs'] as readonly Job[] | undefined) ?? [];
+}
+
+export type JobRequest = Pick<Job, 'engine' | 'rule' | 'alias' | 'timeoutMs' | 'ranges'>;
+
+/** Returns the config with a further job. The oldest completed job is dropped when the list is full. */
+export function withJob(config: SchedulerConfig | undefined, request: JobRequest, wallMs: number): SchedulerConfig {
+  const { engine, rule, alias } = request;
+  const jobs = jobsOf(config);
+  if (!Object.hasOwn(RULES, rule))
+    throw new SchedulerError(`unknown rule ${rule}; expected one of: ${Object.keys(RULES).join(', ')}`);
+  if (engine !== 'tikv' && engine !== 'tiflash') throw new SchedulerError(`unknown engine ${engine}`);
+  if (jobs.some((job) => job.alias === alias && isOpen(job)))
+    throw new SchedulerError(`job ${alias} is already pending or running`);
+  if (jobs.filter(isOpen).length >= MAX_JOBS)
+    throw new SchedulerError(`${MAX_JOBS} jobs are pending or running: wait for one to finish, or cancel one`);
+  const dropped = jobs.length >= MAX_JOBS ? jobs.find((job) => !isOpen(job)) : undefined;
+  const added: Job = {
+    ...request,
+    'job-id': (jobs.at(-1)?.['job-id'] ?? 0) + 1,
+    ranges: request.ranges.map(({ startKey, endKey }) => rangeOf(startKey, endKey)),
+    status: 'pending',
+    createdMs: wallMs,
+    startedMs: 0,
+    finishedMs: 0,
+  };
+  return { jobs: [...jobs.filter((job) => job !== dropped), added] };
+}
+
+/** Returns the config in which a job is cancelled. */
+export function withCancelledJob(config: SchedulerConfig | undefined, id: number, wallMs: number): SchedulerConfig {
+  const jobs = jobsOf(config);
+  const job = jobs.find((each) => each['job-id'] === id);
+  if (job === undefined) throw new SchedulerError(`job ${id} not found`);
+  if (job.status === 'finished') throw new SchedulerError(`job ${id} has finished and cannot be cancelled`);
+  const cancelled: Job = { ...job, status: 'cancelled', startedMs: job.startedMs || wallMs, finishedMs: wallMs };
+  return { jobs: jobs.map((each) => (each === job && isOpen(job) ? cancelled : each)) };
 }

@@ -14,6 +14,8 @@ export interface Run {
   add(spec: OperatorSpec, region: RegionInfo): string | undefined;
   /** Returns whether the scheduler may create an operator for the region. */
   free(region: RegionInfo): boolean;
+  /** Requests that the scheduler's config be persisted, after the run has recorded progress in it. */
+  saveConfig(): void;
 }
 
 /** The settings of a scheduler, as they are stored and displayed. */
@@ -29,13 +31,13 @@ export interface Scheduler {
   readonly evicts?: ReadonlySet<number>;
   /** The minimum interval between runs. */
   readonly minIntervalMs?: number;
-  /** Returns whether this scheduler would undo the given leader transfer. */
-  worsens?(region: RegionInfo, fromStore: number, toStore: number): boolean;
+  /** Returns whether this scheduler would undo the leader transfer that the scheduler `asker` is considering. */
+  worsens?(region: RegionInfo, fromStore: number, toStore: number, asker: string): boolean;
   /** Learned state as a JSON value. It is persisted periodically and restored after a restart. */
   memory?: unknown;
   readonly config: SchedulerConfig;
-  /** {@link config} plus status fields, for display. */
-  readonly shown?: SchedulerConfig;
+  /** The config in the form that TiKV PD displays, if that differs from {@link config}. */
+  readonly shown?: unknown;
   /** Applies `changes` to the settings. Throws {@link SchedulerError} if they are invalid. */
   configure?(changes: SchedulerConfig): void;
 }

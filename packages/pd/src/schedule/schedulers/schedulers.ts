@@ -18,6 +18,7 @@ import { type Scheduler, type SchedulerConfig, SchedulerError } from './schedule
 import { RANDOM_MERGE, RandomMerge, SHUFFLE_LEADER, SHUFFLE_REGION, ShuffleLeader, ShuffleRegion } from './shuffle.ts';
 import { EVICT_SLOW_STORE, EvictSlowStore } from './slow-store.ts';
 import { EVICT_SLOW_TREND, EvictSlowTrend } from './slow-trend.ts';
+import { SPLIT_BUCKET, SplitBucket } from './split-bucket.ts';
 import { EVICT_STOPPING_STORE, EvictStoppingStore } from './stopping-store.ts';
 import { EVICT_LEADER, EvictLeader, GRANT_LEADER, GrantLeader } from './store-leaders.ts';
 
@@ -48,6 +49,7 @@ const TYPES: Readonly<Record<string, (name: string) => Scheduler>> = {
   [GRANT_LEADER]: () => new GrantLeader(),
   [SHUFFLE_LEADER]: () => new ShuffleLeader(),
   [SHUFFLE_REGION]: () => new ShuffleRegion(),
+  [SPLIT_BUCKET]: () => new SplitBucket(),
   [RANDOM_MERGE]: () => new RandomMerge(),
 };
 const SCHEDULER_NAMES: readonly string[] = Object.keys(TYPES);
@@ -67,11 +69,14 @@ export interface SchedulerRecord {
   readonly config: SchedulerConfig;
   /** Unix milliseconds, or 0 if the scheduler is not paused. */
   readonly pausedUntilWallMs: number;
+  /** When the pause began, in Unix milliseconds. Release 0.2.0 did not record it. */
+  readonly pausedAtWallMs?: number | undefined;
 }
 
 interface Entry {
   readonly scheduler: Scheduler;
   pausedUntilWallMs: number;
+  pausedAtWallMs: number | undefined;
   dueMs: number;
   intervalMs: number;
   /** A summary of the last run. */
@@ -84,6 +89,8 @@ interface Entry {
 export type SchedulerStatus = 'paused' | 'scheduling' | 'pending' | 'normal';
 
 export class Schedulers {
+  /** Called when a scheduler has changed its own config. */
+  onProgress: (name: string) => void = () => undefined;
   readonly #entries = new Map<string, Entry>();
   readonly #wallMs: () => number;
   readonly #events: ScheduleEvents;
@@ -101,20 +108,30 @@ export class Schedulers {
     return this.#entries.has(name);
   }
 
-  /** Adds or replaces a scheduler. Throws {@link SchedulerError} for an unknown name or an invalid config. */
-  put(name: string, record: SchedulerRecord): void {
-    const scheduler = make(name, record.config);
-    const { pausedUntilWallMs } = record;
-    const entry = {
+  /**
+   * Adds a scheduler, or applies the record to the existing one, which keeps its runtime state. Throws
+   * {@link SchedulerError} for an unknown name or an invalid config.
+   */
+  put(name: string, { config, pausedUntilWallMs, pausedAtWallMs }: SchedulerRecord): void {
+    const scheduler = this.#entries.get(name)?.scheduler ?? make(name);
+    scheduler.configure?.(config);
+    this.#entries.set(name, {
       scheduler,
       pausedUntilWallMs,
+      pausedAtWallMs,
       dueMs: 0,
       intervalMs: MIN_INTERVAL_MS,
       summary: '',
       summaryWallMs: 0,
       started: 0,
-    };
-    this.#entries.set(name, entry);
+    });
+  }
+
+  /** Returns the complete config that {@link put} would produce, without applying it. Throws like {@link put}. */
+  validate(name: string, config: SchedulerConfig): SchedulerConfig {
+    const scheduler = make(name);
+    scheduler.configure?.(config);
+    return scheduler.config;
   }
 
   remove(name: string): boolean {
@@ -123,13 +140,13 @@ export class Schedulers {
 
   record(name: string): SchedulerRecord | undefined {
     const entry = this.#entries.get(name);
-    return entry === undefined
-      ? undefined
-      : { config: entry.scheduler.config, pausedUntilWallMs: entry.pausedUntilWallMs };
+    if (entry === undefined) return undefined;
+    const { scheduler, pausedUntilWallMs, pausedAtWallMs } = entry;
+    return { config: scheduler.config, pausedUntilWallMs, pausedAtWallMs };
   }
 
-  /** Returns a scheduler's settings together with its status fields. */
-  shown(name: string): SchedulerConfig | undefined {
+  /** Returns a scheduler's settings in the form that TiKV PD displays. */
+  shown(name: string): unknown {
     const scheduler = this.#entries.get(name)?.scheduler;
     return scheduler?.shown ?? scheduler?.config;
   }
@@ -165,7 +182,7 @@ export class Schedulers {
   /** Returns whether a scheduler other than `asker` would undo a leader transfer. */
   worsens(asker: string, region: RegionInfo, fromStore: number, toStore: number): boolean {
     for (const [name, { scheduler }] of this.#entries) {
-      if (name !== asker && scheduler.worsens?.(region, fromStore, toStore) === true && !this.isPaused(name))
+      if (name !== asker && scheduler.worsens?.(region, fromStore, toStore, asker) === true && !this.isPaused(name))
         return true;
     }
     return false;
@@ -213,6 +230,7 @@ export class Schedulers {
         random,
         free: (region) =>
           !operators.busy(region) && !view.isLeftAlone(region) && !(balances && view.isGathered(region)),
+        saveConfig: () => this.onProgress(scheduler.name),
         add: (spec, region) => {
           const refused = operators.add(spec, region);
           if (refused === undefined) started++;
@@ -242,11 +260,10 @@ function typeOf(name: string): string {
   return name.startsWith(SCATTER_RANGE_PREFIX) ? SCATTER_RANGE : name;
 }
 
-function make(name: string, config: SchedulerConfig): Scheduler {
+function make(name: string): Scheduler {
   const scheduler = TYPES[typeOf(name)]?.(name);
   if (scheduler === undefined) {
     throw new SchedulerError(`unknown scheduler ${name}; expected one of: ${SCHEDULER_NAMES.join(', ')}`);
   }
-  scheduler.configure?.(config);
   return scheduler;
 }

@@ -5,11 +5,23 @@ import { planMerge } from '../merge.ts';
 import { isHealthy } from '../model.ts';
 import { planMove } from '../move.ts';
 import { Priority } from '../operator.ts';
-import { below, heirs, pickRegion, type Run, type Scheduler, transferLeader } from './scheduler.ts';
+import {
+  below,
+  heirs,
+  pickRegion,
+  type Run,
+  type Scheduler,
+  type SchedulerConfig,
+  SchedulerError,
+  transferLeader,
+} from './scheduler.ts';
 
 export const SHUFFLE_LEADER = 'shuffle-leader-scheduler';
 export const SHUFFLE_REGION = 'shuffle-region-scheduler';
 export const RANDOM_MERGE = 'random-merge-scheduler';
+
+const ROLES = ['leader', 'follower', 'learner'] as const;
+type Role = (typeof ROLES)[number];
 
 const LEADS_NONE = 'the selected store leads no schedulable region';
 
@@ -41,13 +53,27 @@ export class ShuffleLeader implements Scheduler {
 export class ShuffleRegion implements Scheduler {
   readonly name = SHUFFLE_REGION;
   readonly kind = 'region';
-  readonly config = {};
+  /** The roles of the peers that may be moved. */
+  #roles: readonly Role[] = ROLES;
+
+  get config(): SchedulerConfig {
+    return { ranges: [{ 'start-key': '', 'end-key': '' }], roles: this.#roles };
+  }
+
+  configure({ roles = this.#roles }: SchedulerConfig): void {
+    if (!Array.isArray(roles)) throw new SchedulerError(`roles must be a list of ${ROLES.join(', ')}`);
+    const unknown = roles.findIndex((role) => !ROLES.includes(role));
+    if (unknown >= 0) throw new SchedulerError(`invalid role:${JSON.stringify(roles[unknown]).replaceAll('"', '')}`);
+    this.#roles = ROLES.filter((role) => roles.includes(role));
+  }
 
   run(run: Run): string {
     const { view, random } = run;
     const source = view.stores[below(random, Math.max(1, view.stores.length))];
     if (source === undefined) return 'there are no stores';
-    const region = pickRegion(run, source.id, below(random, 2) === 0 ? 'follower' : 'leader');
+    const roles = this.#roles.filter((role) => view.tree.byStore.regionsOf(source.id, role).length > 0);
+    const role = roles[below(random, Math.max(1, roles.length))];
+    const region = role === undefined ? undefined : pickRegion(run, source.id, role);
     if (region === undefined || !run.free(region)) return 'the selected store has no schedulable region';
     if (!isHealthy(region) || !view.isComplete(region)) return `region ${region.meta.id} is not healthy`;
     const seat = view.seatOf(region, source.id);

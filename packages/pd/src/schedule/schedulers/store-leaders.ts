@@ -14,7 +14,8 @@ import {
 export const EVICT_LEADER = 'evict-leader-scheduler';
 export const GRANT_LEADER = 'grant-leader-scheduler';
 /** Transfers per run and store. The batch is small so that the clients' region caches can keep up. */
-const BATCH = 3;
+const DEFAULT_BATCH = 3;
+const MAX_BATCH = 10;
 
 class StoreLeaders {
   readonly kind = 'leader';
@@ -23,6 +24,13 @@ class StoreLeaders {
 
   constructor(name: string) {
     this.name = name;
+  }
+
+  /** TiKV PD lists the key ranges that the scheduler covers on each store. Here it always covers all keys. */
+  get shown(): SchedulerConfig {
+    const { stores: _, ...settings } = this.config;
+    const everything = [{ 'start-key': '', 'end-key': '' }];
+    return { 'store-id-ranges': Object.fromEntries([...this.stores].map((id) => [id, everything])), ...settings };
   }
 
   get config(): SchedulerConfig {
@@ -39,8 +47,23 @@ class StoreLeaders {
 }
 
 export class EvictLeader extends StoreLeaders implements Scheduler {
+  #batch = DEFAULT_BATCH;
+
   constructor() {
     super(EVICT_LEADER);
+  }
+
+  override get config(): SchedulerConfig {
+    return { ...super.config, batch: this.#batch };
+  }
+
+  override configure(changes: SchedulerConfig): void {
+    const { batch = this.#batch } = changes;
+    if (typeof batch !== 'number' || !Number.isInteger(batch) || batch < 1 || batch > MAX_BATCH) {
+      throw new SchedulerError(`batch is invalid, it should be in [1, ${MAX_BATCH}]`);
+    }
+    super.configure(changes);
+    this.#batch = batch;
   }
 
   get evicts(): ReadonlySet<number> {
@@ -51,7 +74,7 @@ export class EvictLeader extends StoreLeaders implements Scheduler {
     const whys: string[] = [];
     for (const storeId of this.stores) {
       const left = run.view.tree.byStore.loadOf(storeId).leaders;
-      const why = left === 0 ? '' : evictLeaders(run, storeId, 'evict-leader', BATCH);
+      const why = left === 0 ? '' : evictLeaders(run, storeId, 'evict-leader', this.#batch);
       whys.push(left === 0 ? `store ${storeId} has no leaders` : `store ${storeId}: ${left} leaders left${why}`);
     }
     return whys.join('; ');
