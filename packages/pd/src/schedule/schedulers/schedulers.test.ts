@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ModelCluster } from '../../testing/model-cluster.ts';
+import { withJob } from './range-balance.ts';
 import { SchedulerError } from './scheduler.ts';
 
 const MINUTE = 60_000;
@@ -188,8 +189,15 @@ test('scatter-range and balance-range: a range is balanced independently of othe
   model.run(10 * MINUTE);
   assert.ok(spread(inRange()) <= 1, `${inRange()}`);
   model.coordinator.schedulers.remove('scatter-range-t');
-  const job = { engine: 'tikv', rule: 'leader-scatter', alias: 'all', timeoutMs: 1e6, startKey: '', endKey: '' };
-  model.coordinator.schedulers.put('balance-range-scheduler', { config: { job }, pausedUntilWallMs: 0 });
+  const job = {
+    engine: 'tikv',
+    rule: 'leader-scatter',
+    alias: 'all',
+    timeoutMs: 1e6,
+    ranges: [{ startKey: '', endKey: '' }],
+  };
+  const config = withJob(undefined, job, model.nowMs);
+  model.coordinator.schedulers.put('balance-range-scheduler', { config, pausedUntilWallMs: 0 });
   model.run(10 * MINUTE);
   assert.ok(spread(model.counts('leaders')) <= 2, `${model.counts('leaders')}`);
   const jobs = model.coordinator.schedulers.record('balance-range-scheduler')?.config['jobs'] as { status: string }[];
