@@ -70,8 +70,11 @@ export class ClusterMap {
   /**
    * Resolves to undefined if PD knows no region there, or only one older than the cached ones. Rejects with PdError.
    */
-  loadRegion(place: Place, limits: LoadLimits): Promise<CachedRegion | undefined> {
-    return this.#loader.load(place, limits);
+  async loadRegion(place: Place, limits: LoadLimits): Promise<CachedRegion | undefined> {
+    const region = await this.#loader.load(place, limits);
+    // A follower may become the leader while PD is down.
+    for (const peer of region?.peers ?? []) if (peer !== region?.leader) this.stores.prefetch(peer.storeId);
+    return region;
   }
 
   /** Corrects the cache entry that an attempt relied on, unless another call has already corrected it. */
@@ -87,6 +90,10 @@ export class ClusterMap {
         return;
       case 'next-peer':
         if (!region.switchFrom(peer)) this.#regions.invalidate(region);
+        return;
+      case 'find-leader':
+        region.switchFrom(peer);
+        this.#loader.reload(region);
         return;
       case 'replace':
         this.#replace(region, action.regions, peer);

@@ -49,7 +49,9 @@ export type RegionAction =
   /** Replaces the region with these regions, or evicts it if the list is empty. */
   | { readonly kind: 'replace'; readonly regions: readonly metapb.Region[] }
   /** Tries another replica of the region, or queries PD if there is none. */
-  | { readonly kind: 'next-peer' };
+  | { readonly kind: 'next-peer' }
+  /** Tries another replica and reloads the region in the background, so that an election does not depend on PD. */
+  | { readonly kind: 'find-leader' };
 
 export interface Reaction {
   /** The name of the error, as in errorpb. */
@@ -113,7 +115,7 @@ function rareError(error: errorpb.Error): Reaction {
 
 function notLeader(leader: metapb.Peer | undefined): Reaction {
   if (leader === undefined || leader.id === 0) {
-    return { reason: 'NotLeader', region: INVALIDATE, backoff: 'regionScheduling' };
+    return { reason: 'NotLeader', region: { kind: 'find-leader' }, backoff: 'regionScheduling' };
   }
   return { reason: 'NotLeader', region: { kind: 'switch-leader', leader }, backoff: 'updateLeader' };
 }

@@ -8,6 +8,8 @@ import type { CachedRegion, RegionCache } from './region-cache.ts';
 
 /** The maximum number of concurrent PD requests. It hides latency, yet lets queued waiters benefit from responses. */
 const MAX_LOADS = 4;
+/** The maximum number of concurrent background reloads. A region that is skipped is reloaded after its next error. */
+const MAX_RELOADS = 64;
 /** The number of regions prefetched for callers that iterate over a range. The response is a few KiB. */
 const AHEAD = 64;
 /** Sorts after every key that a store accepts (`storage.max-key-size` is 8 KiB), so it locates the last region. */
@@ -40,6 +42,8 @@ export class RegionLoader {
   readonly #nowMs: () => number;
   #waiters: Waiter[] = [];
   #loading = 0;
+  /** The ids of the regions that are being reloaded. */
+  readonly #reloading = new Set<number>();
 
   constructor(pd: PdClient, cache: RegionCache, nowMs: () => number) {
     this.#pd = pd;
@@ -59,6 +63,17 @@ export class RegionLoader {
       this.#waiters.push({ place, limits, resolve, reject });
       this.#pump();
     });
+  }
+
+  /** Loads a cached region again in the background. It remains in use meanwhile, and if PD does not respond. */
+  reload({ id, start }: CachedRegion): void {
+    if (this.#reloading.has(id) || this.#reloading.size >= MAX_RELOADS) return;
+    this.#reloading.add(id);
+    this.#pd
+      .getRegion(fromLatin1(start))
+      .then((found) => found && this.#cache.insert(found.region, found.leader))
+      .catch(() => {})
+      .finally(() => this.#reloading.delete(id));
   }
 
   #pump(): void {

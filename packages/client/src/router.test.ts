@@ -71,6 +71,17 @@ test('router: NotLeader without a leader backs off and queries PD', async () => 
   await cluster.stop();
 });
 
+test('router: a leader that is elected while PD is down is found among the cached replicas', async () => {
+  const cluster = await TestCluster.start({ stores: 3 });
+  const { raw } = await cluster.client();
+  await raw.put('k', 'v');
+  for (const member of cluster.pd.members) await member.stop();
+  once(cluster, { notLeader: {} });
+  cluster.regionOf('k').leaderStore = 3;
+  assert.ok(await cluster.until(raw.get('k')));
+  await cluster.stop();
+});
+
 test('router: EpochNotMatch updates the cache without a PD request', async () => {
   const cluster = await TestCluster.start();
   const { raw } = await cluster.client();

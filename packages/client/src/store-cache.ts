@@ -46,6 +46,11 @@ export class StoreCache {
     if (this.#entries.has(storeId)) this.resolve(storeId).catch(() => {});
   }
 
+  /** Looks up the store's address in the background, unless it is known. */
+  prefetch(storeId: number): void {
+    if (!this.#entries.has(storeId)) this.resolve(storeId).catch(() => {});
+  }
+
   close(): void {
     this.#closed = true;
     for (const { connection } of this.#entries.values()) connection.close();
