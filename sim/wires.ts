@@ -16,7 +16,9 @@ export interface Wires {
 const WIRES: readonly Wires[] = [
   { unary: false },
   { unary: false },
-  { windowBytes: 50, unary: true },
+  // A link carries one window per round trip. The heartbeats between idle stores need about 1 kB/s, so a smaller window
+  // leaves nothing for raft, and its queue grows without bound.
+  { windowBytes: 160, unary: true },
   { windowBytes: 1000, unary: false },
 ];
 
@@ -34,7 +36,7 @@ export function windowConfig({ windowBytes }: Wires): Partial<StoreConfig> {
   return windowBytes === undefined ? {} : { 'server.grpc-stream-initial-window-size': windowBytes };
 }
 
-/** Through windows of 50 bytes a backlog of raft messages takes minutes. */
+/** Through the smallest windows, a backlog of raft messages takes minutes. */
 export function slownessOf({ windowBytes = 1000 }: Wires): number {
   return windowBytes < 1000 ? 5 : 1;
 }

@@ -2,7 +2,8 @@
  * Replays the transactions of a run in SQLite and compares every result.
  *
  * The first pass applies the writes of committed transactions in commit timestamp order. A write must have the same
- * result there as the client reported, because conflict detection or locks protect what it read. The second pass
+ * result there as the client reported, because conflict detection or locks protect what it read. They do not
+ * protect the rows that a condition did not select, because snapshot isolation allows phantoms. The second pass
  * executes each transaction at its start timestamp, where reads must see the snapshot plus the transaction's own
  * writes. Calls that overlap must behave as if they had run one after the other, in the order in which they were made.
  */
@@ -57,7 +58,9 @@ function replayCommits(
       if (!isWrite(call) || outcome === undefined || outcome.kind === 'failed') continue;
       // An optimistic transaction found the duplicate in its snapshot, which the second pass checks.
       if (outcome.kind === 'duplicate' && !txn.isPessimistic) continue;
-      images.set(step, checkWrite(table, schema.columns(txn.version), txn, call, outcome));
+      // The second pass checks that a condition selected the right rows of the snapshot.
+      const selected = outcome.kind === 'returned' && Array.isArray(outcome.value) ? outcome.value : undefined;
+      images.set(step, checkWrite(table, schema.columns(txn.version), txn, call, outcome, selected));
     }
     if ((txn.commitTs as bigint) >= uniqueSinceTs && table.hasDuplicates('v')) {
       fail(txn, 'it committed a duplicate in the unique index byV');
@@ -91,8 +94,9 @@ function checkWrite(
   txn: TableTxn,
   write: Write,
   outcome: Exclude<Outcome, { kind: 'failed' }>,
+  selected?: readonly PlainRow[],
 ): readonly RowImage[] {
-  const { value, images, violations } = table.evaluate(write, columns);
+  const { value, images, violations } = table.evaluate(write, columns, selected);
   if (outcome.kind === 'duplicate') {
     if (violations.has(outcome.columns[0] as string)) return [];
     fail(txn, `${show(write)} was rejected as a duplicate in ${outcome.columns}, but SQLite has none`);

@@ -55,8 +55,11 @@ export class SqliteTable {
     }
   }
 
-  /** Computes the effect of a write by a client whose definition has `columns`, without applying it. */
-  evaluate(write: Write, columns: readonly string[]): WriteResult {
+  /**
+   * Computes the effect of a write by a client whose definition has `columns`, without applying it. A write by condition
+   * changes the rows in `selected`, if they are given, instead of those that satisfy the condition now.
+   */
+  evaluate(write: Write, columns: readonly string[], selected?: readonly PlainRow[]): WriteResult {
     const images: RowImage[] = [];
     const violations = new Set<string>();
     const put = (key: readonly SqlValue[], row: SqlRow | undefined): void => {
@@ -71,7 +74,7 @@ export class SqliteTable {
     return this.tentatively(() => {
       if ('rows' in write) {
         for (const row of write.rows) {
-          const key = this.#key(this.#schema.primaryKey.map((name) => row[name]));
+          const key = this.#keyOf(row);
           const stored = this.#row(key);
           const before = stored?.['expiry'] === 0n ? undefined : stored;
           if (write.kind === 'insert' && before !== undefined) violations.add('id');
@@ -81,7 +84,9 @@ export class SqliteTable {
       }
       if (write.kind === 'change') {
         const { changes } = write;
-        const rows = (this.read(write.select, ['*']) as SqlRow[]).map((before) => {
+        const targets =
+          selected?.flatMap((row) => this.#row(this.#keyOf(row)) ?? []) ?? (this.read(write.select, ['*']) as SqlRow[]);
+        const rows = targets.map((before) => {
           const after = changes && this.#changed(before, changes);
           put(
             this.#schema.primaryKey.map((name) => before[name] as SqlValue),
@@ -136,6 +141,10 @@ export class SqliteTable {
 
   #key(key: Key): SqlValue[] {
     return this.#schema.primaryKey.map((name, i) => this.#schema.toSql(name, key[i]));
+  }
+
+  #keyOf(row: PlainRow): SqlValue[] {
+    return this.#key(this.#schema.primaryKey.map((name) => row[name]));
   }
 
   #row(key: readonly SqlValue[]): SqlRow | undefined {
