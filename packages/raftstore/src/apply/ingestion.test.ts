@@ -141,7 +141,7 @@ test('ingest: a follower that lacks an SST file halts and recovers from a snapsh
   assert.equal(await cluster.ingest(meta), undefined);
   const follower = must(stores.node(lacking).store.peers.get(1), 'a follower');
   await stores.until(() => follower.halted !== undefined);
-  assert.match(follower.halted?.reason ?? '', /the table is here/);
+  assert.match(follower.halted?.reason ?? '', /the SST file is present/);
   assert.equal(await cluster.read(lacking, 'a'), undefined);
   await stores.until(() => follower.halted === undefined && !follower.installing);
   assert.equal(await cluster.read(lacking, 'a'), '1');
