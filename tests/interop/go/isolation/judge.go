@@ -27,15 +27,13 @@ type violation struct {
 // judge compares the results that clients received with the stored versions, exactly:
 //
 //   - A committed transaction is stored with the reported timestamp, and an aborted one is not stored. A transaction
-//     with
-//     an unknown outcome is stored completely, with one timestamp, or not at all. Nothing else is stored.
+//     with an unknown outcome is stored completely, with one timestamp, or not at all. Nothing else is stored.
 //   - A read at a timestamp finds the newest version at or below it. So snapshots are consistent, and no commit appears
 //     below a timestamp that was already read.
 //   - No transaction commits a key that another committed between its start and its commit or, with a pessimistic lock,
 //     between the value that the lock returned and its commit. So no update is lost.
 //   - A transaction that begins after another was acknowledged has a start timestamp that sees it, and so does a read
-//     of
-//     the latest version. So commit order agrees with real time.
+//     of the latest version. So commit order agrees with real time.
 type judge struct {
 	records    []*record
 	byStart    map[uint64]*record
