@@ -170,7 +170,7 @@ export class Cluster extends Simulation<SimStore> {
     this.#operators.tidy(this.prng);
   }
 
-  protected override mend(): void {
+  protected override repair(): void {
     this.#isMended = true;
     this.#net.faults = { loss: 0, duplication: 0, lateBreaks: 0 };
   }

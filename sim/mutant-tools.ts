@@ -26,7 +26,7 @@ export function leaseOf(leaseMs: number): (peer: Peer) => void {
       const lying = Object.create(others, {
         leaseMs: { value: () => leaseMs },
         electionMs: { value: others.electionMs.bind(others) },
-        patienceMs: { value: others.patienceMs.bind(others) },
+        graceMs: { value: others.graceMs.bind(others) },
         kindOf: { value: others.kindOf.bind(others) },
       });
       keepTime(lying);

@@ -286,7 +286,7 @@ export class ProductCluster extends Simulation<ProductStore> {
 
   protected override tidy(): void {}
 
-  protected override mend(): void {}
+  protected override repair(): void {}
 
   /** Requires that every region has three replicas and that PD knows it. */
   protected override moreUnrest(): string | undefined {

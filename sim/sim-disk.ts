@@ -62,9 +62,9 @@ export class SimDisk implements Disk {
   /** The open files, with one entry per handle. */
   readonly openFiles: string[] = [];
   /** True if bit rot has been repaired. Corrupt data that was read earlier may still be in flight. */
-  mended = false;
+  repaired = false;
   /** One undo function for each flipped bit. */
-  #rot: (() => void)[] = [];
+  #corruptions: (() => void)[] = [];
 
   constructor(
     names: Map<string, Inode> = new Map(),
@@ -82,7 +82,7 @@ export class SimDisk implements Disk {
     const disk = new SimDisk(this.#names, this.#directories, this.#durableNames);
     disk.#unsyncedNames = this.#unsyncedNames;
     disk.#unsyncedDirectories = this.#unsyncedDirectories;
-    disk.#rot = this.#rot;
+    disk.#corruptions = this.#corruptions;
     return disk;
   }
 
@@ -104,13 +104,13 @@ export class SimDisk implements Disk {
     }
     for (const inode of new Set(names.values())) inode.cutPower(prng);
     const disk = new SimDisk(names, directories);
-    disk.#rot = this.#rot;
+    disk.#corruptions = this.#corruptions;
     return disk;
   }
 
   /** Simulates bit rot by flipping one bit of a file, in both the cache and the durable data. */
   flipBit(path: string, offset: number, bit = 0): void {
-    this.#rot.push(this.#inode('rot', path).flip(offset, bit));
+    this.#corruptions.push(this.#inode('rot', path).flip(offset, bit));
   }
 
   /** Returns the contents of a file that would survive a power loss and has no other name, or else undefined. */
@@ -134,13 +134,13 @@ export class SimDisk implements Disk {
   }
 
   /** Undoes all bit rot in reverse order, except where the file has changed since. */
-  mend(): void {
-    this.mended ||= this.rotten;
-    for (const restore of this.#rot.splice(0).reverse()) restore();
+  repair(): void {
+    this.repaired ||= this.isCorrupt;
+    for (const restore of this.#corruptions.splice(0).reverse()) restore();
   }
 
-  get rotten(): boolean {
-    return this.#rot.length > 0;
+  get isCorrupt(): boolean {
+    return this.#corruptions.length > 0;
   }
 
   /** Returns the durable size of a file, for choosing an offset to corrupt. Returns 0 if the file has unsynced data. */

@@ -84,9 +84,9 @@ export class Inode {
     };
     const around = (): string => this.cached.subarray(Math.max(0, offset - 8), offset + 8).join();
     flipBoth();
-    const rotten = around();
+    const damaged = around();
     return () => {
-      if (around() === rotten) flipBoth();
+      if (around() === damaged) flipBoth();
     };
   }
 }

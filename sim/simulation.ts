@@ -93,7 +93,7 @@ export abstract class Simulation<Store extends SimMachine & StoreView> {
   /** Called once per second in the liveness phase. */
   protected abstract tidy(): void;
   /** Called when the faults end. */
-  protected abstract mend(): void;
+  protected abstract repair(): void;
   /** Returns any reason, beyond the common checks, why the cluster has not converged. */
   protected moreUnrest(): string | undefined {
     return undefined;
@@ -219,7 +219,7 @@ export abstract class Simulation<Store extends SimMachine & StoreView> {
     this.trace.note(`${machine.label} stops: ${describeError(error)}`);
     const { disk } = machine;
     const broken = /\((ENOSPC|EIO)\)/.test(describeError(error));
-    if (!machine.powerIsGone && !broken && !disk.rotten && !disk.mended) {
+    if (!machine.powerIsGone && !broken && !disk.isCorrupt && !disk.repaired) {
       this.fail(error);
       return;
     }
@@ -228,7 +228,7 @@ export abstract class Simulation<Store extends SimMachine & StoreView> {
       this.#counts.diskStops++;
       // The state after a failed sync is unknown, so the machine reboots too. Bit rot is repaired as if from another
       // copy.
-      if (disk.rotten) disk.mend();
+      if (disk.isCorrupt) disk.repair();
       this.#stop(machine, 'crash', this.prng.int(50, 3000));
     });
   }
@@ -270,14 +270,14 @@ export abstract class Simulation<Store extends SimMachine & StoreView> {
     this.#fileFaults.rest();
     this.links.heal();
     this.links.usualMs = 5;
-    this.mend();
+    this.repair();
     for (const machine of this.#machines()) {
       machine.process?.resume(this.prng);
       if (machine.process !== undefined) machine.process.eventMs = 0;
       machine.disk.faults.full = false;
       delete machine.disk.faults.limitBytes;
       machine.disk.faults.syncFails = false;
-      machine.disk.mend();
+      machine.disk.repair();
       machine.crashAtOperation(Number.POSITIVE_INFINITY);
     }
     const sinceMs = this.scheduler.nowMs;

@@ -56,10 +56,10 @@ async function window(client: PdClient, pid: number, end: Promise<void>): Promis
   });
   const [startedUs, startedMs] = [cpuUsOf(pid), performance.now()];
   for (let i = 0; !isOver; i++) {
-    const askedMs = performance.now();
+    const requestedMs = performance.now();
     if (i % 2 === 0) await client.getTimestamp();
     else await client.getRegion(Buffer.from(`t${i}`));
-    latenciesMs.push(performance.now() - askedMs);
+    latenciesMs.push(performance.now() - requestedMs);
   }
   await ending;
   const seconds = (performance.now() - startedMs) / 1000;

@@ -97,9 +97,9 @@ async function compare(stores: number): Promise<Row[]> {
 
 /** Compares adjacent windows, which other load on the machine affects equally. */
 function tell(name: string, stores: number, one: readonly Figures[], all: readonly Figures[]): void {
-  const dearer = all.map(({ cpuUsPerOp }, i) => cpuUsPerOp / must(one[i], 'a window of each round').cpuUsPerOp);
+  const costRatios = all.map(({ cpuUsPerOp }, i) => cpuUsPerOp / must(one[i], 'a window of each round').cpuUsPerOp);
   const speedup = (cores: number, quarter: number): string => {
-    const shared = Math.max(0, (quantile(dearer, quarter) - 1) / (stores - 1));
+    const shared = Math.max(0, (quantile(costRatios, quarter) - 1) / (stores - 1));
     return (cores / (1 + shared * (cores - 1))).toFixed(1);
   };
   const [alone, together] = [summary(one), summary(all)];
@@ -107,7 +107,7 @@ function tell(name: string, stores: number, one: readonly Figures[], all: readon
     (cores) => `${cores}: ${speedup(cores, 0.5)} (${speedup(cores, 0.75)})`,
   );
   console.log(
-    `${name}: ${(stores / median(dearer)).toFixed(2)} times one store by CPU, ${(together.opsPerSec / alone.opsPerSec).toFixed(2)} by rate; more cores ${more.join(', ')}; p50 ${alone.p50Ms.toFixed(1)} -> ${together.p50Ms.toFixed(1)} ms`,
+    `${name}: ${(stores / median(costRatios)).toFixed(2)} times one store by CPU, ${(together.opsPerSec / alone.opsPerSec).toFixed(2)} by rate; more cores ${more.join(', ')}; p50 ${alone.p50Ms.toFixed(1)} -> ${together.p50Ms.toFixed(1)} ms`,
   );
 }
 

@@ -78,7 +78,7 @@ function feedOn(engine: KvEngine, oldValues: boolean, output: FeedStream, due: (
     startKey: new Uint8Array(0),
     endKey: new Uint8Array(0),
     oldValues,
-    hearsOfGaps: false,
+    supportsGapEvents: false,
   });
   const data = engine.snapshot();
   const snapshot = (): RegionSnapshot =>

@@ -13,12 +13,12 @@ const KEY = 'sim/lock';
 const TTL = 5;
 /** Allows for member clocks that run up to 2% fast and are adjusted during a lease. */
 const DRIFT = 0.05;
-const ANSWER_MS = 1500;
+const RESPONSE_TIMEOUT_MS = 1500;
 
 /** The interval from `takenMs` to `untilMs` during which a client is certain that it holds the lock. */
 interface Hold {
   readonly client: number;
-  readonly askedMs: number;
+  readonly requestedMs: number;
   readonly takenMs: number;
   untilMs: number;
 }
@@ -75,15 +75,15 @@ export class EtcdLocks {
     client: number,
     { id, untilMs }: { readonly id: bigint; readonly untilMs: number },
   ): Promise<Hold | undefined> {
-    const askedMs = this.#nowMs();
+    const requestedMs = this.#nowMs();
     const put = { key: utf8(KEY), value: utf8(`${client}`), lease: id };
     const answer = await this.#clients.ask(member, etcd.KV.Txn, {
       compare: [compareValue(KEY, undefined)],
       success: [{ request: { kind: 'requestPut', value: put } }],
     });
     if (answer?.succeeded !== true) return undefined;
-    const hold = { client, askedMs, takenMs: this.#nowMs(), untilMs };
-    const other = this.#holds.find((one) => one.takenMs <= askedMs && hold.takenMs < one.untilMs);
+    const hold = { client, requestedMs, takenMs: this.#nowMs(), untilMs };
+    const other = this.#holds.find((one) => one.takenMs <= requestedMs && hold.takenMs < one.untilMs);
     if (other !== undefined) {
       this.flaw ??= `client ${client} got the lock at ${hold.takenMs} ms, which client ${other.client} had until ${other.untilMs}`;
     }
@@ -119,7 +119,7 @@ class Renewals {
       });
     }
     this.#stream.send({ id: this.#id });
-    void this.#clients.sleep(ANSWER_MS).then(() => resolve(undefined));
+    void this.#clients.sleep(RESPONSE_TIMEOUT_MS).then(() => resolve(undefined));
     const ttl = await promise;
     // A late response would be mistaken for the next one.
     if (ttl === undefined) this.close();

@@ -85,7 +85,8 @@ export class SqliteTable {
       if (write.kind === 'change') {
         const { changes } = write;
         const targets =
-          selected?.flatMap((row) => this.#row(this.#keyOf(row)) ?? []) ?? (this.read(write.select, ['*']) as SqlRow[]);
+          selected?.flatMap<SqlRow>((row) => this.#row(this.#keyOf(row)) ?? []) ??
+          (this.read(write.select, ['*']) as SqlRow[]);
         const rows = targets.map((before) => {
           const after = changes && this.#changed(before, changes);
           put(

@@ -12,7 +12,7 @@ const KEYS = ['da', 'db', 'dc', 'dd', 'de'];
 /** No wait in a healed cluster takes this long, even for the locks of two clients that crashed in succession. */
 const WAIT_MS_MAX = 45_000;
 /** The timeout in the final storms. It exceeds any legitimate wait, so that no timeout can resolve a deadlock. */
-const PATIENCE_MS = 60_000;
+const WAIT_LIMIT_MS = 60_000;
 
 export class Deadlocks extends TxnLoad {
   override readonly keys = KEYS;
@@ -25,14 +25,14 @@ export class Deadlocks extends TxnLoad {
     await this.#storm(prng, client, keys, undefined);
   }
 
-  async #storm(prng: Prng, client: number, keys: readonly string[], patienceMs: number | undefined): Promise<void> {
+  async #storm(prng: Prng, client: number, keys: readonly string[], waitLimitMs: number | undefined): Promise<void> {
     let startTs = 0n;
     const thinkMs = prng.int(0, 60);
     try {
       await this.transact(
         prng,
         client,
-        { ...drawStyle(prng, 1), ...(patienceMs === undefined ? {} : { driver: 'client' }) },
+        { ...drawStyle(prng, 1), ...(waitLimitMs === undefined ? {} : { driver: 'client' }) },
         async (txn, { env }) => {
           startTs = txn.startTs;
           for (const key of keys) {
@@ -40,7 +40,7 @@ export class Deadlocks extends TxnLoad {
             if (thinkMs > 0) await sleep(env.clock, thinkMs);
           }
         },
-        patienceMs,
+        waitLimitMs,
       );
     } catch (error) {
       if (error instanceof TxnDeadlock) this.#checkChain(error, startTs);
@@ -77,7 +77,7 @@ export class Deadlocks extends TxnLoad {
     const storms = this.lastWork(async (client) => {
       const begunMs = this.fleet.nowMs;
       try {
-        await this.#storm(prng, client, shuffled(prng, KEYS), PATIENCE_MS);
+        await this.#storm(prng, client, shuffled(prng, KEYS), WAIT_LIMIT_MS);
       } catch (error) {
         if (!(error instanceof TxnDeadlock)) throw error;
       } finally {

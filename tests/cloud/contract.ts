@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { inspect } from 'node:util';
 import { CreateKeyCommand, KMSClient } from '@aws-sdk/client-kms';
-import { backup, openPlace, restore } from '@tessera/backup';
+import { backup, openBackupStorage, restore } from '@tessera/backup';
 import { fromUtf8, must, silentLogger, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { openEmbedded } from '@tessera/embedded';
@@ -39,7 +39,7 @@ const server = await must(EMULATORS[name], 'main.ts checks the name')
 after(() => parts.disposeAsync());
 process.env['AWS_ENDPOINT_URL_STS'] = server.endpoint;
 
-const open = async (url: string): Promise<ExternalStorage> => (await openPlace(url, undefined, 'none')).storage;
+const open = async (url: string): Promise<ExternalStorage> => (await openBackupStorage(url, undefined, 'none')).storage;
 const namesIn = async (storage: ExternalStorage, prefix: string): Promise<string[]> =>
   (await storage.list(prefix)).map((file) => file.name);
 
@@ -100,7 +100,7 @@ test(`${name}: a file of several parts arrives intact`, async () => {
 });
 
 test(`${name}: an encrypted backup is restored with equal checksums`, async () => {
-  const options = await openPlace(server.url('nightly'), env.random.fill(new Uint8Array(32)), 'all');
+  const options = await openBackupStorage(server.url('nightly'), env.random.fill(new Uint8Array(32)), 'all');
   await using source = await openEmbedded(join(directory, 'source'));
   await using target = await openEmbedded(join(directory, 'target'));
   await source.transaction(async (txn) => {
@@ -119,8 +119,8 @@ if (name === 'seaweedfs') {
     Object.assign(process.env, { AWS_SHARED_CREDENTIALS_FILE: file, AWS_ENDPOINT_URL: server.endpoint });
     const url = 's3://backups/profile?profile=nightly';
     await checkFiles(url);
-    assert.deepEqual(secretsOf((await openPlace(url, undefined, 'all')).place.backend), [SECRET_KEY]);
-    assert.deepEqual(secretsOf((await openPlace(url, undefined, 'long-term')).place.backend), []);
+    assert.deepEqual(secretsOf((await openBackupStorage(url, undefined, 'all')).place.backend), [SECRET_KEY]);
+    assert.deepEqual(secretsOf((await openBackupStorage(url, undefined, 'long-term')).place.backend), []);
   });
 }
 

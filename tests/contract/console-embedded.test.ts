@@ -12,8 +12,8 @@ import type {
   Load,
   Locks,
   Overview,
+  SstSummary,
   TableRows,
-  TableSummary,
 } from '@tessera/dashboard/api';
 import { applicationValue, parseApplicationKey } from '@tessera/dashboard/key-formats';
 import { showKey, showValue } from '@tessera/dashboard/key-text';
@@ -141,7 +141,7 @@ consoleTest('lists tables and pages through their rows', async (browser) => {
   const keyspace = keyspaces.find(({ name }) => name === 'shop')?.id;
   assert.deepEqual(start, { mode: 'txn', from: '', keyspace });
   assert.deepEqual(await browser.get('tables?keyspace=0'), []);
-  const [summary] = await browser.get<TableSummary[]>(`tables?keyspace=${keyspace}`);
+  const [summary] = await browser.get<SstSummary[]>(`tables?keyspace=${keyspace}`);
   assert.deepEqual(summary?.primaryKey, ['id']);
   assert.deepEqual(summary.indexes, [{ name: 'byName', columns: ['name'], unique: true, state: 'ready' }]);
   const rows = `tables/rows?keyspace=${keyspace}&table=${encodeURIComponent('a/b c')}&limit=1`;

@@ -16,7 +16,7 @@ import {
   LsmEngine,
   type LsmOptions,
   runRead,
-  TableBuilder,
+  SstBuilder,
   WriteBatch,
 } from '@tessera/engine';
 import { DiskError } from '@tessera/env';
@@ -221,7 +221,7 @@ export class History {
       for (const op of randomOps(random, 20)) if (op[0] === 'put') puts.set(op[2], op[3]);
       if (puts.size === 0) continue;
       const path = `/external-${this.#external++}`;
-      const builder = new TableBuilder(cf, {
+      const builder = new SstBuilder(cf, {
         blockBytes: 128,
         restartInterval: 4,
         bloomBitsPerKey: 10,

@@ -79,7 +79,7 @@ function rowsByHorizons(iterator: EngineIterator, expected: readonly Row[], isBa
   const random = new Prng(expected.length);
   const found: Row[] = [];
   const horizons = expected.filter(() => random.chance(0.3)).map(([key]) => bytes(key));
-  iterator.lookTo(horizons.shift());
+  iterator.setHorizon(horizons.shift());
   if (isBackward) iterator.seekToLast();
   else iterator.seekToFirst();
   for (;;) {
@@ -89,9 +89,9 @@ function rowsByHorizons(iterator: EngineIterator, expected: readonly Row[], isBa
       else iterator.next();
     }
     if (horizons.length === 0) break;
-    iterator.lookTo(horizons.shift());
+    iterator.setHorizon(horizons.shift());
   }
-  iterator.lookTo(undefined);
+  iterator.setHorizon(undefined);
   while (iterator.valid) {
     found.push(row(iterator));
     if (isBackward) iterator.prev();

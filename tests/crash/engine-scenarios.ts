@@ -9,7 +9,7 @@ import {
   LsmEngine,
   type LsmOptions,
   runRead,
-  TableBuilder,
+  SstBuilder,
 } from '@tessera/engine';
 import type { Disk } from '@tessera/env';
 import { microtasks } from '@tessera/env/memory';
@@ -77,7 +77,7 @@ export class Subject {
   async external(path: string, cf: ColumnFamily): Promise<Op[]> {
     const puts = new Map<string, string>();
     for (const op of randomOps(this.random, 20)) if (op[0] === 'put') puts.set(op[2], op[3]);
-    const builder = new TableBuilder(cf, {
+    const builder = new SstBuilder(cf, {
       blockBytes: 128,
       restartInterval: 4,
       bloomBitsPerKey: 10,

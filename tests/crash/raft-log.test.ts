@@ -306,7 +306,7 @@ test('raft log: an evicted entry that is corrupt on disk is reported and never r
           named++;
         }
       }
-      disk.mend();
+      disk.repair();
     }
   }
   assert.ok(named > 50, `${named} reads hit the corruption`);

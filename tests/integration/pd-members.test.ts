@@ -20,7 +20,7 @@ after(killAll);
 const GAP_MS_MAX = 20_000;
 
 /** Requests timestamps continuously. */
-class Asker {
+class Requester {
   longestGapMs = 0;
   #running = true;
   #last = 0n;
@@ -59,7 +59,7 @@ test('placement driver: transactions continue when the leader of three members i
   try {
     const cluster = await Cluster.start({ directory, stores: 1, pds: 3 });
     const client = await connect({ pdEndpoints: cluster.pdEndpoints, timeoutMs: 20_000 });
-    const asker = new Asker(() => client.pd.getTimestamp());
+    const asker = new Requester(() => client.pd.getTimestamp());
     let count = 0;
     const add = async (): Promise<void> => {
       await client.transaction(async (txn) => {

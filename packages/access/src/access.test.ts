@@ -83,7 +83,7 @@ test('access: an unknown token refreshes the user list before it is rejected, bu
     log,
     clusterToken: CLUSTER_TOKEN,
     clusterNames: [],
-    lookAgain: async () => {
+    refreshUsers: async () => {
       looks++;
       access.update(encodeUsers([user]));
     },

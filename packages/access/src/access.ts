@@ -33,7 +33,7 @@ export interface AccessOptions {
   /** The common names of the certificates of stores and PD members. */
   readonly clusterNames: readonly string[];
   /** Fetches the latest user list. Called for an unknown token, which may have just been created. Never rejects. */
-  readonly lookAgain?: () => Promise<void>;
+  readonly refreshUsers?: () => Promise<void>;
 }
 
 /** The credentials of a request. */
@@ -163,7 +163,7 @@ export class Access {
       if (waitMs > 0) return tooMany(waitMs);
       const hashOf = (): string | undefined =>
         parts && this.#users.get(parts.user)?.tokens.find(({ id }) => id === parts.id)?.hash;
-      if (parts !== undefined && hashOf() === undefined) await this.#options.lookAgain?.();
+      if (parts !== undefined && hashOf() === undefined) await this.#options.refreshUsers?.();
       const hash = hashOf();
       const isRight = parts !== undefined && hash !== undefined && (await isSecretOf(hash, parts.secret));
       // The token may have been revoked while it was being hashed.

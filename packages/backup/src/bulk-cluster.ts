@@ -16,7 +16,7 @@ const PAGE = 256;
 const PAUSE_MIN_MS = 100;
 const PAUSE_MAX_MS = 3000;
 /** Leader changes, store restarts and splits finish within this time. Anything longer needs an operator. */
-const PATIENCE_MS = 180_000;
+const WAIT_LIMIT_MS = 180_000;
 
 export interface UserRange {
   readonly startKey: Uint8Array;
@@ -32,13 +32,13 @@ export interface LedRegion {
 export class BulkCluster {
   readonly client: Client;
   readonly clock: Clock;
-  readonly #patienceMs: number;
+  readonly #waitLimitMs: number;
   readonly #stores = new Map<number, Promise<GrpcClient>>();
 
-  constructor(client: Client, patienceMs = PATIENCE_MS) {
+  constructor(client: Client, waitLimitMs = WAIT_LIMIT_MS) {
     this.client = client;
     this.clock = client.world.env.clock;
-    this.#patienceMs = patienceMs;
+    this.#waitLimitMs = waitLimitMs;
   }
 
   /** Converts a key to the form of a region boundary. Boundaries are encoded keys, except for raw keys in API V1. */
@@ -103,7 +103,7 @@ export class BulkCluster {
     const parts: UserRange[] = [];
     let { startKey } = range;
     for (const region of await this.regions(this.border(startKey, isRaw), this.border(range.endKey, isRaw))) {
-      const endKey = this.client.world.keyOfBorder(region.endKey, isRaw);
+      const endKey = this.client.world.keyOfBoundary(region.endKey, isRaw);
       if (range.endKey.length > 0 && compareBytes(endKey, range.endKey) >= 0) break;
       // This is the last region, or a region of raw keys that has no room for a transactional key.
       if (compareBytes(endKey, startKey) <= 0) continue;
@@ -128,7 +128,7 @@ export class BulkCluster {
           const text = `${what}: a store runs a release that does not support this request, so upgrade it first (${error.message})`;
           throw new BackupError('Backup:Refused', text, error);
         }
-        if (this.clock.monotonicMs() - sinceMs > this.#patienceMs) {
+        if (this.clock.monotonicMs() - sinceMs > this.#waitLimitMs) {
           throw new BackupError('Backup:Failed', `${what}: ${error.message}`, error);
         }
       }

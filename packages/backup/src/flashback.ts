@@ -152,7 +152,7 @@ class Flashback {
         async () => {
           const found = await this.#cluster.regionOf(from, false);
           if (found === undefined) throw new Retry('PD reports no leader for the region');
-          const keyOf = (border: Uint8Array): Uint8Array => client.world.keyOfBorder(border, false);
+          const keyOf = (border: Uint8Array): Uint8Array => client.world.keyOfBoundary(border, false);
           const end = least(keyOf(found.region.endKey), this.#range.endKey);
           const start = later(keyOf(found.region.startKey), this.#range.startKey);
           const { regionError, error } = await step(found, { startKey: start, endKey: end });

@@ -1,6 +1,7 @@
 /** Backup, restore, log backup, flashback and bulk load, as a client of a cluster. */
 export { backup, type Progress } from './backup.ts';
 export { BackupError } from './backup-error.ts';
+export { openBackupStorage, type Place } from './backup-storage.ts';
 export type { UserRange } from './bulk-cluster.ts';
 export { type ChainOptions, readChain, verifyChain } from './chain.ts';
 export { compactStore } from './compact-store.ts';
@@ -25,6 +26,5 @@ export {
 export { type RestoreLogOptions, restoreLog } from './log/restore-log.ts';
 export { truncateLog } from './log/truncate-log.ts';
 export { cipherOfKey, isLogManifest, LOCK_FILE, META_FILE, readMeta } from './manifest.ts';
-export { openPlace, type Place } from './place.ts';
 export { type RecoveredVolumes, recoverVolumes } from './recover-volumes.ts';
 export { type RestoreResult, restore, restoreChain } from './restore-chain.ts';

@@ -12,9 +12,9 @@ import type { Region } from '@tessera/proto/metapb';
 import { BackupError } from './backup-error.ts';
 import { repeatIfBackupStarts } from './backup-marker.ts';
 import { BulkCluster, Retry } from './bulk-cluster.ts';
-import { type FinishedTable, type Pair, type PairForm, PIECE_BYTES_MAX, tablesOf } from './pair-tables.ts';
+import { type FinishedTable, type Pair, type PairForm, PIECE_BYTES_MAX, tablesOf } from './pair-ssts.ts';
 import { readRawApi } from './raw-api.ts';
-import { metaOf, TableLoader } from './table-loader.ts';
+import { metaOf, SstLoader } from './sst-loader.ts';
 
 export type { Pair };
 
@@ -30,7 +30,7 @@ export interface LoadOptions {
   /**
    * How long to wait for an unavailable replica, because every replica needs the files. The default is three minutes.
    */
-  readonly patienceMs?: number | undefined;
+  readonly waitLimitMs?: number | undefined;
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -38,15 +38,15 @@ export interface LoadOptions {
 export class PairLoader {
   readonly #cluster: BulkCluster;
   readonly #options: LoadOptions;
-  readonly #loader: TableLoader;
+  readonly #loader: SstLoader;
   readonly #memory = new PieceMemory(PIECE_BYTES_MAX);
   #pieces: Uint8Array[] = [];
   #api: RawApi | undefined;
 
   constructor(client: Client, options: LoadOptions = {}) {
-    this.#cluster = new BulkCluster(client, options.patienceMs);
+    this.#cluster = new BulkCluster(client, options.waitLimitMs);
     this.#options = options;
-    this.#loader = new TableLoader(this.#cluster, options.raw === true);
+    this.#loader = new SstLoader(this.#cluster, options.raw === true);
   }
 
   /** Loads pairs in any order. The last pair of a key wins. Calls must not overlap. */
@@ -100,8 +100,9 @@ export class PairLoader {
   async #build(region: Region, uuid: Uint8Array, sorted: readonly Pair[], form: PairForm): Promise<BuiltTable[]> {
     const isRaw = form.kind === 'raw';
     const { world } = this.#cluster.client;
-    const from = lowerBound(sorted, world.keyOfBorder(region.startKey, isRaw));
-    const to = region.endKey.length === 0 ? sorted.length : lowerBound(sorted, world.keyOfBorder(region.endKey, isRaw));
+    const from = lowerBound(sorted, world.keyOfBoundary(region.startKey, isRaw));
+    const to =
+      region.endKey.length === 0 ? sorted.length : lowerBound(sorted, world.keyOfBoundary(region.endKey, isRaw));
     if (from >= to) return [];
     const bound = (at: number): Uint8Array => this.#cluster.border((sorted[at] as Pair).key, isRaw);
     const range = { start: bound(from), end: bound(to - 1) };

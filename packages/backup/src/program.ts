@@ -8,8 +8,8 @@ import { type Client, ClosedError, InvalidArgumentError } from '@tessera/client'
 import { composeTimestamp, physicalMsOf } from '@tessera/codec';
 import { PdError } from '@tessera/pd-client';
 import { type Progress, backup as runBackup } from './backup.ts';
+import { openBackupStorage, type Place } from './backup-storage.ts';
 import { flashback as runFlashback } from './flashback.ts';
-import { openPlace, type Place } from './place.ts';
 import { restoreChain } from './restore-chain.ts';
 
 export type { Progress } from './backup.ts';
@@ -155,7 +155,7 @@ function rethrow(error: unknown): never {
 }
 
 async function placeOf(storageUrl: string, { key, sendCredentials = true }: StorageOptions): Promise<Place> {
-  if (typeof storageUrl === 'string') return await openPlace(storageUrl, key, sendCredentials ? 'all' : 'none');
+  if (typeof storageUrl === 'string') return await openBackupStorage(storageUrl, key, sendCredentials ? 'all' : 'none');
   throw new InvalidArgumentError(`a storage URL must be a string (a directory or s3://...), got ${typeof storageUrl}`);
 }
 

@@ -107,7 +107,7 @@ export class RangeBackup {
         async () => {
           const found = await this.#cluster.regionOf(from, raw);
           if (found === undefined) throw new Retry('PD reports no leader for the region');
-          const regionEnd = this.#cluster.client.world.keyOfBorder(found.region.endKey, raw);
+          const regionEnd = this.#cluster.client.world.keyOfBoundary(found.region.endKey, raw);
           const range = { startKey: from, endKey: least(regionEnd, task.endKey) };
           return await this.#accept(await this.#send(found.leader.storeId, range, concurrency), range, task);
         },

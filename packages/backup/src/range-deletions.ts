@@ -111,7 +111,7 @@ async function deleteInFirstRegion(cluster: BulkCluster, range: UserRange, isRaw
   const found = await cluster.regionOf(range.startKey, isRaw);
   if (found === undefined) throw new Retry('PD reports no leader for the region');
   const { region, leader } = found;
-  const endKey = least(world.keyOfBorder(region.endKey, isRaw), range.endKey);
+  const endKey = least(world.keyOfBoundary(region.endKey, isRaw), range.endKey);
   const context = { regionId: region.id, regionEpoch: region.regionEpoch, peer: leader, apiVersion: world.apiVersion };
   const request = { context, startKey: range.startKey, endKey };
   const options = { timeoutMs: DELETE_TIMEOUT_MS };

@@ -25,7 +25,7 @@ import { deleteRanges } from './range-deletions.ts';
 import { overlapOf } from './ranges.ts';
 import { checkRestored } from './restore-checksum.ts';
 import { runConcurrently } from './run-concurrently.ts';
-import { metaOf, TableLoader } from './table-loader.ts';
+import { metaOf, SstLoader } from './sst-loader.ts';
 
 const GROUPS_AT_ONCE = 4;
 /** The amount of data for one region. It is below the size at which stores split regions. */
@@ -54,7 +54,7 @@ export class BackupRestore {
   readonly #backup: ChainBackup;
   readonly #options: RestoreOptions;
   readonly #move: KeyspaceMove | undefined;
-  readonly #loader: TableLoader;
+  readonly #loader: SstLoader;
   readonly #groups: readonly Group[];
   /** The name of the first file of each group that has been ingested. */
   readonly #done = new Set<string>();
@@ -66,7 +66,7 @@ export class BackupRestore {
     this.#backup = backup;
     this.#options = options;
     this.#move = KeyspaceMove.of(meta, client.world.prefix(meta.isRawKv));
-    this.#loader = new TableLoader(this.#cluster, meta.isRawKv);
+    this.#loader = new SstLoader(this.#cluster, meta.isRawKv);
     this.#groups = this.#groupFiles();
   }
 

@@ -245,7 +245,7 @@ export class Xxh3Vectors {
   readonly #sums: Uint8Array;
   /** Data in these buffers is hashed without a copy. */
   readonly room: Uint8Array;
-  readonly longRoom: Uint8Array;
+  readonly longScratch: Uint8Array;
 
   /** Throws if the memory cannot be allocated, as may happen when the address space is limited. */
   constructor(secret: Uint8Array, sums: BigUint64Array) {
@@ -255,7 +255,7 @@ export class Xxh3Vectors {
     this.#memory.set(secret);
     this.#sums = new Uint8Array(sums.buffer);
     this.room = this.#memory.subarray(PAGE_BYTES, 2 * PAGE_BYTES);
-    this.longRoom = this.#memory.subarray(2 * PAGE_BYTES);
+    this.longScratch = this.#memory.subarray(2 * PAGE_BYTES);
   }
 
   /** Returns the hash of `bytes[start, end)`. */

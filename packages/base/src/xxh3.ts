@@ -70,24 +70,24 @@ let vectors: Xxh3Vectors | 'unavailable' | undefined;
  * Returns a 64 KiB buffer that the whole thread shares. Data in it is hashed faster, because it need not be copied into
  * WebAssembly memory.
  */
-export function xxh3Room(): Uint8Array {
+export function xxh3Scratch(): Uint8Array {
   vectors ??= findVectors();
   return vectors === 'unavailable' ? new Uint8Array(64 * 1024) : vectors.room;
 }
 
-let isLongRoomLent = false;
+let isLongScratchBorrowed = false;
 
 /** Borrows a 1 MiB buffer of the same kind exclusively. Returns undefined if it is in use or unavailable. */
-export function borrowLongXxh3Room(): Uint8Array | undefined {
+export function borrowLongXxh3Scratch(): Uint8Array | undefined {
   vectors ??= findVectors();
-  if (isLongRoomLent || vectors === 'unavailable') return undefined;
-  isLongRoomLent = true;
-  return vectors.longRoom;
+  if (isLongScratchBorrowed || vectors === 'unavailable') return undefined;
+  isLongScratchBorrowed = true;
+  return vectors.longScratch;
 }
 
-/** Releases the buffer from {@link borrowLongXxh3Room}. */
-export function returnLongXxh3Room(): void {
-  isLongRoomLent = false;
+/** Releases the buffer from {@link borrowLongXxh3Scratch}. */
+export function returnLongXxh3Scratch(): void {
+  isLongScratchBorrowed = false;
 }
 
 function findVectors(): Xxh3Vectors | 'unavailable' {

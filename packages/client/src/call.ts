@@ -77,7 +77,7 @@ export interface CallOwner {
   aborted(call: AnyCall): void;
 }
 
-export interface CallPlace {
+export interface CallTarget {
   readonly key: string;
   /** The size of the keys and values, if it is significant. It is used to limit the size of frames. */
   readonly sizeBytes?: number;
@@ -141,7 +141,7 @@ export class RegionCall<Request extends RegionRequest, Output> implements WheelE
     owner: CallOwner,
     command: Command<Request, never, Output>,
     request: Request,
-    place: CallPlace,
+    place: CallTarget,
     limits: CallLimits,
   ) {
     this.owner = owner;

@@ -10,7 +10,7 @@ import type { Env, TlsOptions } from '@tessera/env';
 import { createNodeEnv, warnProgram } from '@tessera/env/node';
 import type { DirectStore, Metadata } from '@tessera/grpc';
 import type { PdClient } from '@tessera/pd-client';
-import { ClientWorld } from './client-world.ts';
+import { ClientContext } from './client-context.ts';
 import { connectError, connectPd } from './connect-pd.ts';
 import { copyArgument } from './copy-argument.ts';
 import { DirectConnection } from './direct-connection.ts';
@@ -39,10 +39,10 @@ import {
 import { type RunOptions, runTransaction } from './txn/run-transaction.ts';
 import { Snapshot } from './txn/snapshot.ts';
 import { Transaction } from './txn/transaction.ts';
+import { TxnContext } from './txn/txn-context.ts';
 import { type BeginOptions, extraOf, rangeOf, readingOf, type SnapshotOptions } from './txn/txn-options.ts';
-import { TxnWorld } from './txn/txn-world.ts';
 import type { Change } from './watch/change.ts';
-import { type WatchWorld, watchTxn } from './watch/open-watch.ts';
+import { type WatchContext, watchTxn } from './watch/open-watch.ts';
 import type { Watch, WatchOptions } from './watch/watch.ts';
 
 /** Options of {@link connect}. Only `pdEndpoints` is required. */
@@ -185,10 +185,10 @@ export class Client {
   /** The PD client, for operations that this class has no method for. It is closed together with this client. */
   readonly pd: PdClient;
   /** @internal The environment and key layout, for other Tessera packages. */
-  readonly world: ClientWorld;
+  readonly world: ClientContext;
   readonly #router: Router;
-  readonly #txn: TxnWorld;
-  readonly #watching: WatchWorld;
+  readonly #txn: TxnContext;
+  readonly #watching: WatchContext;
   readonly #onClose: () => Promise<void>;
   #closing: Promise<void> | undefined;
 
@@ -210,7 +210,7 @@ export class Client {
     const { raw, txn, keyspaceId } = keySpaces;
     const credentials = { tls: options.tls, token: options.token, metadata: options.storeMetadata };
     this.pd = pd;
-    this.world = new ClientWorld(env, credentials, keyspaceId);
+    this.world = new ClientContext(env, credentials, keyspaceId);
     this.#onClose = options.onClose ?? (async () => {});
     const { onTrace, resourceGroup, directStore } = options;
     const grouped = resourceGroup && { resourceControlContext: { resourceGroupName: resourceGroup } };
@@ -228,7 +228,7 @@ export class Client {
         return directStore === undefined ? openGrpc() : new DirectConnection(env.tasks, directStore, sink, openGrpc);
       },
     });
-    this.#txn = new TxnWorld(env, pd, this.#router, txn, keyspaceId, options.aloneSince);
+    this.#txn = new TxnContext(env, pd, this.#router, txn, keyspaceId, options.aloneSince);
     this.#watching = { env, router: this.#router, txn: this.#txn };
     this.raw = new RawClient(this.#router, raw, this.#watching);
     // Readers and writers would resolve leftover locks on demand, but watches only wait for them.

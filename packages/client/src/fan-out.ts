@@ -9,7 +9,7 @@
 import { Budget } from './budget.ts';
 import {
   type CallLimits,
-  type CallPlace,
+  type CallTarget,
   type Command,
   type ContextExtra,
   MOVED,
@@ -202,7 +202,7 @@ export function keyedFanOut<Item, Output>(
   { router, keys, extra, reading }: Route,
   what: string,
   measure: Measure<Item>,
-  send: (items: readonly Item[], place: CallPlace, limits: OperationLimits) => Promise<Output | Moved>,
+  send: (items: readonly Item[], place: CallTarget, limits: OperationLimits) => Promise<Output | Moved>,
 ): FanOut<Item, Output> {
   return {
     cut: (rest, within) => cutKeys(router, keys, what, rest, measure, within),

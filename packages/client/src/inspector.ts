@@ -15,7 +15,7 @@ import { walk } from './scan.ts';
 import { keyFailure } from './txn/key-errors.ts';
 import type { Operation } from './txn/operation.ts';
 import type { ScanRequest } from './txn/txn-commands.ts';
-import type { TxnWorld } from './txn/txn-world.ts';
+import type { TxnContext } from './txn/txn-context.ts';
 
 export interface InspectedLock {
   readonly key: Uint8Array;
@@ -52,9 +52,9 @@ interface LockPage {
 type Open<Init> = Omit<Init, 'context'> & RegionRequest;
 
 export class Inspector {
-  readonly #world: TxnWorld;
+  readonly #world: TxnContext;
 
-  constructor(world: TxnWorld) {
+  constructor(world: TxnContext) {
     this.#world = world;
   }
 

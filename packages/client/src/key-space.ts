@@ -4,7 +4,7 @@
  * keyspace, and orders regions by the memcomparable encoding of the result.
  */
 import { EMPTY_BYTES, fromLatin1, latin1, prefixEnd } from '@tessera/base';
-import { encodeBytes, keyAtBorder, keyspacePrefix } from '@tessera/codec';
+import { encodeBytes, keyAtBoundary, keyspacePrefix } from '@tessera/codec';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 
 export interface KeySpace {
@@ -38,19 +38,19 @@ export const V1_KEYS: KeySpace = {
 export const TXN_V1_KEYS: KeySpace = {
   ...V1_KEYS,
   regionKey: (key) => latin1(encodeBytes(key)),
-  startOf: (border) => (border === '' ? EMPTY_BYTES : keyAtBorder(fromLatin1(border))),
-  endOf: (border) => (border === '' ? EMPTY_BYTES : keyAtBorder(fromLatin1(border))),
+  startOf: (border) => (border === '' ? EMPTY_BYTES : keyAtBoundary(fromLatin1(border))),
+  endOf: (border) => (border === '' ? EMPTY_BYTES : keyAtBoundary(fromLatin1(border))),
 };
 
 /** Returns the raw or transactional key space of one API V2 keyspace. */
 export function v2Keys(mode: 'raw' | 'txn', keyspaceId: number): KeySpace {
-  return keysBehind(keyspacePrefix(mode, keyspaceId));
+  return keysAfterPrefix(keyspacePrefix(mode, keyspaceId));
 }
 
 /** The transactional keys of all API V2 keyspaces. Here a user key starts with the ID of its keyspace. */
-export const TXN_V2_KEYS = keysBehind(keyspacePrefix('txn', 0).subarray(0, 1));
+export const TXN_V2_KEYS = keysAfterPrefix(keyspacePrefix('txn', 0).subarray(0, 1));
 
-function keysBehind(prefix: Uint8Array): KeySpace {
+function keysAfterPrefix(prefix: Uint8Array): KeySpace {
   const end = prefixEnd(prefix);
   const first = latin1(encodeBytes(prefix));
   const last = latin1(encodeBytes(end));
@@ -66,7 +66,7 @@ function keysBehind(prefix: Uint8Array): KeySpace {
     },
     userKey: (key) => key.subarray(prefix.length),
     regionKey: (key) => latin1(encodeBytes(key)),
-    startOf: (border) => (border <= first ? prefix : keyAtBorder(fromLatin1(border))),
-    endOf: (border) => (border === '' || border >= last ? end : keyAtBorder(fromLatin1(border))),
+    startOf: (border) => (border <= first ? prefix : keyAtBoundary(fromLatin1(border))),
+    endOf: (border) => (border === '' || border >= last ? end : keyAtBoundary(fromLatin1(border))),
   };
 }

@@ -178,7 +178,7 @@ test('raw client: agrees with a map under random commands over random regions', 
         } else if (step.kind === 'split') {
           if (cluster.regionOf(step.key).start === step.key) continue;
           cluster.split(step.key);
-          cluster.tellPd();
+          cluster.reportToPd();
         } else if (step.kind === 'batch') {
           const values = await cluster.until(raw.batchGet(step.keys));
           assert.deepEqual(

@@ -53,7 +53,7 @@ import type { CallOptions, Router } from './router.ts';
 import { scanPages } from './scan.ts';
 import { ValueSlab } from './value-slab.ts';
 import type { RawChange } from './watch/change.ts';
-import { type WatchWorld, watchRaw } from './watch/open-watch.ts';
+import { type WatchContext, watchRaw } from './watch/open-watch.ts';
 import type { Watch, WatchOptions } from './watch/watch.ts';
 
 /** The number of requests that fit in one BatchCommands frame. */
@@ -65,9 +65,9 @@ export class RawClient {
   readonly #keys: KeySpace;
   readonly #route: Route;
   readonly #commands: RawCommands;
-  readonly #watching: WatchWorld;
+  readonly #watching: WatchContext;
 
-  constructor(router: Router, keys: KeySpace, watching: WatchWorld) {
+  constructor(router: Router, keys: KeySpace, watching: WatchContext) {
     this.#watching = watching;
     this.#router = router;
     this.#keys = keys;

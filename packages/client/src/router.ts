@@ -21,7 +21,7 @@ import {
   type AnyCall,
   type CallLimits,
   type CallOwner,
-  type CallPlace,
+  type CallTarget,
   type Command,
   MOVED,
   type Moved,
@@ -119,7 +119,7 @@ export class Router implements CallOwner, CallSink {
   run<Request extends RegionRequest, Response extends RegionResponse, Output>(
     command: Command<Request, Response, Output>,
     request: Request,
-    place: CallPlace,
+    place: CallTarget,
     limits: CallLimits,
   ): Promise<Output | Moved> {
     return new Promise((resolve, reject) => {

@@ -64,7 +64,7 @@ test('scan: regions that split between pages lose and repeat nothing', async () 
         const splitAt = `k${String((found.length * 37) % 100).padStart(2, '0')}x${reverse}`;
         if (found.length % 9 !== 0) continue;
         cluster.split(splitAt);
-        cluster.tellPd();
+        cluster.reportToPd();
       }
     };
     await cluster.until(walk());

@@ -91,7 +91,7 @@ export async function* scanPages(
     return router.run(
       commands.scan,
       request,
-      walkPlace(keys, reverse, range),
+      scanPosition(keys, reverse, range),
       withStop(plan.limits(), stop),
     ) as Promise<Page>;
   };
@@ -99,7 +99,7 @@ export async function* scanPages(
 }
 
 /** Returns the location of the first region that a scan of `range` reads. */
-export function walkPlace(
+export function scanPosition(
   keys: KeySpace,
   reverse: boolean,
   { start, end, border }: StoreRange,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { compareBytes, Prng, toHex } from '@tessera/base';
-import { compareEncoded, encodeBytes, keyAtBorder } from './memcomparable.ts';
+import { compareEncoded, encodeBytes, keyAtBoundary } from './memcomparable.ts';
 
 /** Uses few distinct bytes, so that keys and boundaries often coincide. */
 function bytesOf(random: Prng, all: readonly number[]): Uint8Array {
@@ -18,11 +18,11 @@ test('memcomparable: any boundary splits encoded keys as its decoded key splits 
     const other = encodeBytes(bytesOf(random, bytes));
     const cut = (random.chance(0.5) ? encoded : other).subarray(0, random.int(0, 28));
     const border = random.pick([other, cut, bytesOf(random, bytes), Uint8Array.from([...cut, random.pick(bytes)])]);
-    const at = keyAtBorder(border);
+    const at = keyAtBoundary(border);
     const text = `key ${toHex(key)}, border ${toHex(border)}, its key ${toHex(at)}`;
     assert.equal(compareBytes(key, at) < 0, compareBytes(encoded, border) < 0, text);
     assert.equal(Math.sign(compareEncoded(key, border)), Math.sign(compareBytes(encoded, border)), text);
     assert.equal(compareEncoded(key, encoded), 0, text);
-    assert.deepEqual(keyAtBorder(encoded), key);
+    assert.deepEqual(keyAtBoundary(encoded), key);
   }
 });

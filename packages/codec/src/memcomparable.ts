@@ -103,7 +103,7 @@ export function decodeBytes(bytes: Uint8Array, offset = 0): Uint8Array {
  * the boundary is an encoded key, the result is that key. Where raw API V1 data coexists with transactional data, a
  * boundary may be a raw key, which is not a valid encoding.
  */
-export function keyAtBorder(border: Uint8Array): Uint8Array {
+export function keyAtBoundary(border: Uint8Array): Uint8Array {
   let at = 0;
   while (border[at + GROUP] === 0xff) at += GROUP + 1;
   const marker = border[at + GROUP];

@@ -42,7 +42,7 @@ export interface DagOptions {
   };
 }
 
-export interface DagAnswer {
+export interface DagResult {
   readonly response: tipb.SelectResponseInit;
   /** The key range that this page covers, or undefined if the response is complete. */
   readonly range: KeyRange | undefined;
@@ -106,7 +106,7 @@ export class DagRun {
   #asked = 0;
   #sink = new ByteSink();
   #rows = 0;
-  readonly #slice: () => DagAnswer | undefined;
+  readonly #slice: () => DagResult | undefined;
 
   /** Throws {@link QueryError} if the request is invalid. */
   constructor(data: Uint8Array, options: DagOptions) {
@@ -134,7 +134,7 @@ export class DagRun {
    * Runs one time slice and returns undefined if more work remains. If the reader throws a cache miss, the caller loads
    * the data and calls this again.
    */
-  step(): DagAnswer | undefined {
+  step(): DagResult | undefined {
     try {
       return this.#slice();
     } catch (error) {
@@ -143,7 +143,7 @@ export class DagRun {
     }
   }
 
-  *#batch(): Work<DagAnswer | undefined> {
+  *#batch(): Work<DagResult | undefined> {
     const rows = this.#inParts ? Math.min(PART_ROWS, this.#batchRows - this.#asked) : this.#batchRows;
     const batch = yield* this.#plan.root.nextBatch(rows);
     this.#asked += rows;

@@ -18,7 +18,7 @@ import { stepRows } from './row-task.ts';
 /** `Request.tp`. */
 export const RequestType = { dag: 103, analyze: 104, checksum: 105 } as const;
 
-export interface CoprocessorAnswer {
+export interface CoprocessorResult {
   readonly data: Uint8Array;
   /** The key range that this page covers, or undefined if the response is complete. */
   readonly range?: KeyRange | undefined;
@@ -31,7 +31,7 @@ export interface CoprocessorRun {
    * Runs one time slice and returns undefined if more work remains. If the reader throws a cache miss, the caller loads
    * the data and calls this again. Throws {@link QueryError} for corrupt rows and for exceeded limits.
    */
-  step(): CoprocessorAnswer | undefined;
+  step(): CoprocessorResult | undefined;
 }
 
 function stepped(step: Step): CoprocessorRun {

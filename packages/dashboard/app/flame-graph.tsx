@@ -9,7 +9,7 @@ import { bytes, plural } from './format.ts';
 
 /** Minimum width of a frame, as a fraction of the visible width. */
 const LEAST_SHARE = 0.002;
-const MOST_DEPTH = 100;
+const DEPTH_MAX = 100;
 
 interface Box {
   readonly frame: Frame;
@@ -34,7 +34,7 @@ function layOut(path: readonly Frame[]): Box[][] {
   const top = path.at(-1);
   if (top === undefined) return [];
   const lines: Box[][] = [path.map((frame, i) => ({ frame, path: path.slice(0, i + 1), left: 0, width: 1 })).slice(-1)];
-  while (lines.length < MOST_DEPTH) {
+  while (lines.length < DEPTH_MAX) {
     const line: Box[] = [];
     for (const box of lines.at(-1) ?? []) {
       let { left } = box;

@@ -5,7 +5,7 @@ import type { Busy, BusyRange, Heat } from '../src/api.ts';
 import { hour, perSecond, rate, time } from './format.ts';
 import { type Area, busiest, columnAt, legendOf, paint, placeOf } from './heat-picture.ts';
 import { type TableNames, tableKey } from './key-formats.ts';
-import { shorten, showBorder, showKey, showRange } from './key-text.ts';
+import { shorten, showBoundary, showKey, showRange } from './key-text.ts';
 import { useLive } from './live.ts';
 import { Choice, State, Table } from './parts.tsx';
 import { go, linkTo, type Route } from './route.ts';
@@ -159,7 +159,7 @@ function KeyAxis({ heat, names }: Pick<PictureProps, 'heat' | 'names'>): JSX.Ele
     <ol class="key-axis" aria-label="Key axis">
       {labelled.map((row) => {
         const key = heat.keys[row] ?? '';
-        const text = key === '' ? `${row === 0 ? 'first' : 'last'} key` : showBorder(key, names);
+        const text = key === '' ? `${row === 0 ? 'first' : 'last'} key` : showBoundary(key, names);
         return (
           <li key={row} style={{ top: `${(100 * row) / rows}%` }} title={text}>
             {key === '' ? <span class="key">{text}</span> : <code class="key">{text}</code>}

@@ -88,7 +88,7 @@ const FULL = 0xff;
  * Encodes a transactional key in the memcomparable format of region boundaries: groups of eight bytes, each followed by
  * a marker that gives the amount of padding.
  */
-export function toBorder(hex: string): string {
+export function toBoundary(hex: string): string {
   const bytes = bytesOf(hex);
   const encoded: number[] = [];
   for (let at = 0; at <= bytes.length; at += GROUP) {
@@ -100,7 +100,7 @@ export function toBorder(hex: string): string {
 }
 
 /** Decodes a memcomparable region boundary. Returns undefined if it is not in that format. */
-function fromBorder(hex: string): string | undefined {
+function fromBoundary(hex: string): string | undefined {
   const bytes = bytesOf(hex);
   if (bytes.length === 0 || bytes.length % (GROUP + 1) !== 0) return undefined;
   const key: number[] = [];
@@ -114,8 +114,8 @@ function fromBorder(hex: string): string | undefined {
 }
 
 /** Formats a region boundary as a user key. */
-export function showBorder(hex: string, names?: TableNames): string {
-  const key = fromBorder(hex) ?? hex;
+export function showBoundary(hex: string, names?: TableNames): string {
+  const key = fromBoundary(hex) ?? hex;
   // Under API V2, a transactional key begins with `x` and three bytes of keyspace ID, of which the first is rarely
   // used.
   const [, keyspace, inner = ''] = /^7800(\w{4})((?:F56B76|7480)\w*)$/i.exec(key) ?? [];
@@ -126,8 +126,8 @@ export function showBorder(hex: string, names?: TableNames): string {
 /** Formats the key range between two region boundaries. An empty boundary means unbounded. */
 export function showRange(start: string, end: string, names?: TableNames): string {
   if (start === '' && end === '') return 'all keys';
-  if (start === '') return `before ${showBorder(end, names)}`;
-  return `${showBorder(start, names)} ${end === '' ? 'and after' : `… ${showBorder(end, names)}`}`;
+  if (start === '') return `before ${showBoundary(end, names)}`;
+  return `${showBoundary(start, names)} ${end === '' ? 'and after' : `… ${showBoundary(end, names)}`}`;
 }
 
 export function shorten(text: string, most = 40): string {

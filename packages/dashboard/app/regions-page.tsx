@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks';
 import type { KeyMode, Overview, RegionDetail, RegionList } from '../src/api.ts';
 import { count, plural, rate } from './format.ts';
 import { KeyField } from './key-field.tsx';
-import { showRange, toBorder } from './key-text.ts';
+import { showRange, toBoundary } from './key-text.ts';
 import { useLive } from './live.ts';
 import { Select, State, Table } from './parts.tsx';
 import { OperatorTable, Peers } from './region-parts.tsx';
@@ -102,7 +102,7 @@ function Rows({ route, list }: { readonly route: Route; readonly list: RegionLis
 }
 
 function find(route: Route, key: string, mode: KeyMode): void {
-  const border = key === '' || mode === 'raw' ? key : toBorder(key);
+  const border = key === '' || mode === 'raw' ? key : toBoundary(key);
   go(route, { from: border, to: border === '' ? '' : `${border}00` });
 }
 

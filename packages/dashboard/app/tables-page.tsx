@@ -1,6 +1,6 @@
 /** The table browser: the columns and indexes of each table, and its rows page by page. It is read-only. */
 import type { JSX } from 'preact';
-import type { KeySpaces, TableRows, TableSummary } from '../src/api.ts';
+import type { KeySpaces, SstSummary, TableRows } from '../src/api.ts';
 import type { TableNames } from './key-formats.ts';
 import { useLive } from './live.ts';
 import { Select, State, Table } from './parts.tsx';
@@ -10,7 +10,7 @@ const EVERY_MS = 30_000;
 
 /** Returns the names with which table keys are shown. It is empty if the user may not read the catalog. */
 export function useTableNames(keyspace: string | undefined, isNeeded: boolean): TableNames {
-  const tables = useLive<TableSummary[]>(isNeeded ? `api/tables?${queryOf(keyspace)}` : undefined, EVERY_MS).data;
+  const tables = useLive<SstSummary[]>(isNeeded ? `api/tables?${queryOf(keyspace)}` : undefined, EVERY_MS).data;
   return new Map(tables?.map(({ id, name }) => [id, name]));
 }
 
@@ -32,7 +32,7 @@ function Tables(props: {
   readonly keyspaces: KeySpaces['keyspaces'];
 }): JSX.Element {
   const { route, keyspace, keyspaces } = props;
-  const live = useLive<TableSummary[]>(`api/tables?${queryOf(keyspace)}`, EVERY_MS);
+  const live = useLive<SstSummary[]>(`api/tables?${queryOf(keyspace)}`, EVERY_MS);
   const tables = live.data ?? [];
   const name = route.params.get('table') ?? tables[0]?.name;
   const table = tables.find((one) => one.name === name);
@@ -66,7 +66,7 @@ function Tables(props: {
 function Rows(props: {
   readonly route: Route;
   readonly keyspace: string | undefined;
-  readonly table: TableSummary;
+  readonly table: SstSummary;
 }): JSX.Element {
   const { route, keyspace, table } = props;
   const cursor = route.params.get('cursor') ?? '';
@@ -105,7 +105,7 @@ function Rows(props: {
   );
 }
 
-function Definition({ table }: { readonly table: TableSummary }): JSX.Element {
+function Definition({ table }: { readonly table: SstSummary }): JSX.Element {
   return (
     <ul class="definition" aria-label="Definition">
       <li>

@@ -243,7 +243,7 @@ export interface KeyChange {
   readonly value?: string;
 }
 
-export interface TableSummary {
+export interface SstSummary {
   readonly name: string;
   /** The ID in the table's keys. */
   readonly id: number;

@@ -14,9 +14,9 @@ export { compareRanges, copyRange, KIND_PUT } from './lsm/table/coding.ts';
 export { ExternalTableWriter, externalTableBounds, readExternalTable } from './lsm/table/external-table.ts';
 export { RangeIndex } from './lsm/table/range-index.ts';
 export type { Compression } from './lsm/table/sealed-block.ts';
-export { TableBuilder, type TableCollector, type TableOptions } from './lsm/table/table-builder.ts';
+export { SstBuilder, type TableCollector, type TableOptions } from './lsm/table/table-builder.ts';
 export type { EntryVisitor } from './lsm/table/table-check.ts';
-export type { TableSummary } from './lsm/table/table-summary.ts';
+export type { SstSummary } from './lsm/table/table-summary.ts';
 export { MemoryEngine } from './memory-engine.ts';
 export { type ReadCounts, readCounts } from './read-counts.ts';
 export {

@@ -13,7 +13,7 @@ import type { Job } from '@tessera/env';
 import type { ColumnFamily } from './column-family.ts';
 import { EngineError } from './engine-error.ts';
 import type { KeySpan } from './key-spans.ts';
-import type { TableSummary } from './lsm/table/table-summary.ts';
+import type { SstSummary } from './lsm/table/table-summary.ts';
 import type { WriteBatch } from './write-batch.ts';
 
 export * from './column-family.ts';
@@ -91,7 +91,7 @@ export interface EngineIterator extends Disposable {
    * The key is retained, not copied. An engine that finds the next key cheaply may ignore the horizon. May throw
    * {@link BlockMiss}.
    */
-  lookTo(horizon: Uint8Array | undefined): void;
+  setHorizon(horizon: Uint8Array | undefined): void;
   /** Requires `valid`. */
   next(): void;
   /** Requires `valid`. */
@@ -119,9 +119,9 @@ export interface EngineIterator extends Disposable {
    * Reports that no row in `[first, end)` is visible to an MVCC read at timestamp `at` or later. Absent in engines that
    * would not benefit.
    */
-  tellGap?(first: Uint8Array, end: Uint8Array, at: bigint): void;
+  reportGap?(first: Uint8Array, end: Uint8Array, at: bigint): void;
   /**
-   * If the current row is in a range reported by {@link tellGap}, skips to the end of the range or to a row that was
+   * If the current row is in a range reported by {@link reportGap}, skips to the end of the range or to a row that was
    * written there since. `at` is the read timestamp. Call it before `rows()`. Requires `valid`. May throw
    * {@link BlockMiss}.
    */
@@ -185,7 +185,7 @@ export interface EngineSignals {
 }
 
 /** A half-open key range in one column family. */
-export interface FamilyRange {
+export interface CfRange {
   readonly cf: ColumnFamily;
   readonly lower: Uint8Array;
   readonly upper: Uint8Array;
@@ -199,14 +199,14 @@ export interface SnapshotInput<I> {
 }
 
 /** An SST file that was created outside the engine. */
-export interface ExternalTable {
+export interface ExternalSst {
   readonly cf: ColumnFamily;
   readonly path: string;
   /**
    * The file's summary, if this process wrote the file or verified it with `checkTable`. The engine then does not read
    * the file again.
    */
-  readonly checked?: TableSummary | undefined;
+  readonly checked?: SstSummary | undefined;
 }
 
 export interface FlushOptions {
@@ -279,10 +279,10 @@ export interface KvEngine {
    * has at most one range per column family. The caller must keep the snapshot until the job has finished. Rejects with
    * the job's error. Absent in engines that can only be read on the event loop.
    */
-  readBeside?<I, O>(
+  readInBackground?<I, O>(
     job: Job<SnapshotInput<I>, O>,
     snapshot: EngineSnapshot,
-    ranges: readonly FamilyRange[],
+    ranges: readonly CfRange[],
     input: I,
   ): Promise<O>;
   /** Loads the blocks listed in `miss`. If it rejects with an {@link EngineError}, the read must fail too. */
@@ -302,7 +302,7 @@ export interface KvEngine {
    * Ingests SST files atomically. Their keys are newer than every write before the call, and are durable when the
    * promise resolves. Absent in engines without SST files.
    */
-  ingest?(tables: readonly ExternalTable[]): Promise<void>;
+  ingest?(tables: readonly ExternalSst[]): Promise<void>;
   /**
    * Deletes the SST files that are entirely within `[start, end)`. Older versions may reappear, so use it only on
    * ranges that are no longer read or written. Absent in engines without SST files.

@@ -231,7 +231,7 @@ class MemoryIterator implements EngineIterator {
     this.#seekBefore(this.#upper !== undefined && this.#upper < after ? this.#upper : after);
   }
 
-  lookTo(): void {}
+  setHorizon(): void {}
 
   next(): void {
     assert(this.#valid, 'next needs a valid iterator');

@@ -18,7 +18,7 @@ const USUAL: ReserveOptions = {
   isConfigured: false,
   leastBytes: 256 * MIB,
   capacityBytes: 1000 * GIB,
-  roomBytes: 1000 * GIB,
+  spaceBytes: 1000 * GIB,
 };
 
 test('usage: almost full within the reserve, already full in its second half', () => {
@@ -31,12 +31,12 @@ test('usage: almost full within the reserve, already full in its second half', (
 
 test('reserve: 5 GiB by default, less on a small or crowded disk, and a configured value is kept', () => {
   assert.equal(reserveOf(USUAL), 5 * GIB);
-  assert.equal(reserveOf({ ...USUAL, capacityBytes: 20 * GIB, roomBytes: 20 * GIB }), GIB);
-  assert.equal(reserveOf({ ...USUAL, capacityBytes: 2 * GIB, roomBytes: 2 * GIB }), 256 * MIB);
-  assert.equal(reserveOf({ ...USUAL, roomBytes: 4 * GIB }), GIB, 'others have filled the disk');
+  assert.equal(reserveOf({ ...USUAL, capacityBytes: 20 * GIB, spaceBytes: 20 * GIB }), GIB);
+  assert.equal(reserveOf({ ...USUAL, capacityBytes: 2 * GIB, spaceBytes: 2 * GIB }), 256 * MIB);
+  assert.equal(reserveOf({ ...USUAL, spaceBytes: 4 * GIB }), GIB, 'others have filled the disk');
   const configured = { ...USUAL, isConfigured: true };
   assert.equal(reserveOf(configured), 50 * GIB);
-  assert.equal(reserveOf({ ...configured, capacityBytes: 20 * GIB, roomBytes: GIB }), 5 * GIB);
+  assert.equal(reserveOf({ ...configured, capacityBytes: 20 * GIB, spaceBytes: GIB }), 5 * GIB);
   assert.equal(reserveOf({ ...configured, wantedBytes: 0 }), 0);
 });
 

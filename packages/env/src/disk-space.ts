@@ -31,8 +31,8 @@ export function usageOfSpace(availableBytes: number, reserveBytes: number): Spac
 
 /** The fraction of the capacity that TiKV reserves. */
 const RESERVE_SHARE = 0.05;
-/** The maximum default reserve as a fraction of `roomBytes`, so that a small or crowded disk remains usable. */
-const ROOM_SHARE = 0.25;
+/** The maximum default reserve as a fraction of `spaceBytes`, so that a small or crowded disk remains usable. */
+const SPACE_SHARE = 0.25;
 
 export interface ReserveOptions {
   /** The reserve for a large disk. 0 disables the reserve. */
@@ -45,15 +45,15 @@ export interface ReserveOptions {
   readonly leastBytes: number;
   readonly capacityBytes: number;
   /** The free space plus the space that the owner uses. */
-  readonly roomBytes: number;
+  readonly spaceBytes: number;
 }
 
 export function reserveOf(options: ReserveOptions): number {
-  const { wantedBytes, isConfigured, leastBytes, capacityBytes, roomBytes } = options;
+  const { wantedBytes, isConfigured, leastBytes, capacityBytes, spaceBytes } = options;
   if (wantedBytes === 0) return 0;
   const share = capacityBytes * RESERVE_SHARE;
   if (isConfigured) return Math.max(wantedBytes, share);
-  return Math.min(wantedBytes, Math.max(share, leastBytes), roomBytes * ROOM_SHARE);
+  return Math.min(wantedBytes, Math.max(share, leastBytes), spaceBytes * SPACE_SHARE);
 }
 
 /** The same file name as in TiKV. */

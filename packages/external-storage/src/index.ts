@@ -9,7 +9,7 @@ export {
   type StoredFile,
 } from './external-storage.ts';
 export { openRemoteStorage } from './local-storage.ts';
-export { type LogPart, type PackedPart, packLogPart, readLogPart } from './log-file.ts';
+export { type CompressedPart, compressLogPart, type LogPart, readLogPart } from './log-file.ts';
 export { NO_STORAGE, openStorage } from './open-storage.ts';
 export { resolveStorage, type SentCredentials } from './resolve-storage.ts';
 export { storageOf, storageText } from './storage-url.ts';

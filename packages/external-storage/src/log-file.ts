@@ -32,19 +32,19 @@ export interface LogPart {
   readonly fileEncryptionInfo: FileEncryptionInfo | undefined;
 }
 
-export interface PackedPart {
+export interface CompressedPart {
   readonly bytes: Uint8Array;
   readonly sha256: Uint8Array;
   readonly fileEncryptionInfo: FileEncryptionInfoInit | undefined;
 }
 
 /** Compresses and encrypts a part. `iv` must return new random bytes for each part. */
-export function packLogPart(
+export function compressLogPart(
   events: Uint8Array,
   compressionType: CompressionType,
   cipher: CipherInfoInit | undefined,
   iv: () => Uint8Array,
-): PackedPart {
+): CompressedPart {
   const sha256 = createHash('sha256').update(events).digest();
   const packed = compressionType === CompressionType.ZSTD ? zstdCompressSync(events) : events;
   const method = CIPHERS[cipher?.cipherType ?? 0];

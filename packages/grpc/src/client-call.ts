@@ -177,7 +177,7 @@ export abstract class ClientCallStream extends Stream {
       return;
     }
     this.#headersSeen = true;
-    const refusal = responseRefusal(list);
+    const refusal = responseRejection(list);
     if (refusal !== undefined) {
       this.#abandon(refusal);
       return;
@@ -286,7 +286,7 @@ export abstract class ClientCallStream extends Stream {
 }
 
 /** Returns an error if the headers are not a valid gRPC response. */
-function responseRefusal(list: HeaderList): GrpcError | undefined {
+function responseRejection(list: HeaderList): GrpcError | undefined {
   if (list.status !== '200') return new GrpcError(httpStatus(list.status), `HTTP status ${list.status}`);
   if (!list.isGrpc) {
     return new GrpcError(Status.UNKNOWN, `unexpected content-type ${list.contentType}`);

@@ -47,11 +47,11 @@ export class ClientConnection extends Connection {
     return !this.dead && !this.#leaving;
   }
 
-  get hasRoom(): boolean {
+  get hasSpace(): boolean {
     return this.usable && this.streams.size < this.peerMaxStreams;
   }
 
-  /** Starts a call. Requires `hasRoom`. */
+  /** Starts a call. Requires `hasSpace`. */
   take(call: ClientCallStream): void {
     this.addStream(call, this.#nextId);
     this.#nextId += 2;

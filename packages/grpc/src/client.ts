@@ -19,7 +19,7 @@ import type {
   ClientReceiver,
   ClientState,
   ClientStream,
-  GrpcClientFace,
+  GrpcClientApi,
   UnaryDone,
 } from './types.ts';
 import { UnaryCall } from './unary-call.ts';
@@ -34,7 +34,7 @@ function fieldsOf({ token, metadata = EMPTY_METADATA }: ClientOptions): Constant
   return pairs.flatMap((name, i) => (i % 2 === 0 ? [new ConstantField(name, pairs[i + 1] ?? '')] : []));
 }
 
-export class GrpcClient extends Host implements GrpcClientFace, CallOwner, ClientHost {
+export class GrpcClient extends Host implements GrpcClientApi, CallOwner, ClientHost {
   readonly host = this;
   readonly authority: ConstantField;
   readonly fields: readonly ConstantField[];
@@ -106,7 +106,7 @@ export class GrpcClient extends Host implements GrpcClientFace, CallOwner, Clien
 
   submit(call: ClientCallStream): void {
     const connection = this.#connection;
-    if (connection?.hasRoom && this.#waiting.size === 0) {
+    if (connection?.hasSpace && this.#waiting.size === 0) {
       this.#start(connection, call);
       return;
     }
@@ -199,10 +199,10 @@ export class GrpcClient extends Host implements GrpcClientFace, CallOwner, Clien
     this.#backoffMs = Math.min(Math.max(backoffMinMs, this.#backoffMs * 2), backoffMaxMs);
     this.#retryAtMs = this.clock.monotonicMs() + this.#backoffMs;
     this.#lastFailure = `cannot connect to ${this.#address}: ${reason}`;
-    this.#refuseAll(this.#unavailable(this.#lastFailure, cause));
+    this.#rejectAll(this.#unavailable(this.#lastFailure, cause));
   }
 
-  #refuseAll(error: GrpcError): void {
+  #rejectAll(error: GrpcError): void {
     const waiters = this.#waiters;
     this.#waiters = [];
     for (const waiter of waiters) waiter.reject(error);
@@ -216,7 +216,7 @@ export class GrpcClient extends Host implements GrpcClientFace, CallOwner, Clien
   room(connection: ClientConnection): void {
     if (connection !== this.#connection) return;
     for (const call of this.#waiting) {
-      if (!connection.hasRoom) return;
+      if (!connection.hasSpace) return;
       this.#waiting.delete(call);
       this.#start(connection, call);
     }
@@ -238,7 +238,7 @@ export class GrpcClient extends Host implements GrpcClientFace, CallOwner, Clien
     if (this.#closed) return;
     this.#closed = true;
     const error = new GrpcError(Status.CANCELLED, 'the client is closed', { unprocessed: true });
-    this.#refuseAll(error);
+    this.#rejectAll(error);
     const open = [...this.#old];
     if (this.#connection !== undefined) open.push(this.#connection);
     for (const connection of open) connection.cancelAll(new GrpcError(Status.CANCELLED, 'the client is closed'));

@@ -9,7 +9,7 @@ import { ConnectionError, ErrorCode, Flag, MAX_STREAM_ID, PREFACE, Setting } fro
 import { RateLimit } from './limits.ts';
 import { type CallHost, ServerStream, writeTrailers } from './server-call.ts';
 import { GrpcError, Status } from './status.ts';
-import { TextAnswer } from './text-answer.ts';
+import { TextResponse } from './text-response.ts';
 import type { Admission, MethodEntry } from './types.ts';
 
 export interface ServerHost extends ConnectionHost, CallHost {
@@ -110,9 +110,9 @@ export class ServerConnection extends Connection {
     } else if (fault !== undefined) {
       this.resetStream(streamId, ErrorCode.PROTOCOL_ERROR, fault);
     } else if (head.method !== 'POST') {
-      this.#answerText(streamId, ended, head, '405', 'gRPC calls are POST requests\n');
+      this.#respondWithText(streamId, ended, head, '405', 'gRPC calls are POST requests\n');
     } else if (!head.isGrpc) {
-      this.#answerText(streamId, ended, head, '415', 'this port serves gRPC: application/grpc\n');
+      this.#respondWithText(streamId, ended, head, '415', 'this port serves gRPC: application/grpc\n');
     } else {
       const entry = this.#find(head);
       if (entry instanceof GrpcError) this.#refuse(streamId, ended, entry);
@@ -150,8 +150,8 @@ export class ServerConnection extends Connection {
     this.wrote();
   }
 
-  #answerText(streamId: number, ended: boolean, head: HeaderList, status: string, text: string): void {
-    const answer = new TextAnswer(status, text);
+  #respondWithText(streamId: number, ended: boolean, head: HeaderList, status: string, text: string): void {
+    const answer = new TextResponse(status, text);
     this.addStream(answer, streamId);
     if (head.contentLength >= 0) answer.bodyLeft = head.contentLength;
     if (ended) this.endRemote(answer);

@@ -12,7 +12,7 @@ import { GrpcError, Status } from './status.ts';
 import type {
   Admission,
   AnyMethod,
-  GrpcServerFace,
+  GrpcServerApi,
   MethodEntry,
   RequestBudget,
   ServerOptions,
@@ -25,7 +25,7 @@ import type {
 const DRAIN_WARNING_MS = 1000;
 const SWEEPS_PER_STALL = 4;
 
-export class GrpcServer extends Host implements GrpcServerFace, ServerHost {
+export class GrpcServer extends Host implements GrpcServerApi, ServerHost {
   readonly gzipFromBytes: number;
   readonly requestLog: Logger;
   readonly decompression: DecompressionQuota;

@@ -208,7 +208,7 @@ export interface ServerStats {
 }
 
 /** The server of one port; the owner listens and hands over sockets. Methods may be added while serving. */
-export interface GrpcServerFace extends Methods {
+export interface GrpcServerApi extends Methods {
   /** For `ListenOptions.onSocket`. */
   onSocket(socket: Socket): void;
   /**
@@ -305,7 +305,7 @@ export type ClientState = 'idle' | 'connecting' | 'ready' | 'backoff' | 'closed'
  * A channel to one address. It connects on the first call and reconnects after a connection loss, with backoff after
  * failures. Calls made while it is connecting wait until their deadline.
  */
-export interface GrpcClientFace {
+export interface GrpcClientApi {
   readonly state: ClientState;
   /** Rejects with {@link GrpcError}. For tools, tests and cold paths. */
   unary<Q, QI, R, RI>(method: Method<Q, QI, R, RI>, request: QI, options?: CallOptions): Promise<R>;

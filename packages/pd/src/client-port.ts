@@ -6,7 +6,7 @@ import { PD } from '@tessera/proto/pdpb';
 import { checkUrl, splitUrls } from './config/config.ts';
 import type { PdConfig } from './config/items.ts';
 import type { UserRequest } from './http/router.ts';
-import { refuseCommonName, type TlsFiles } from './tls.ts';
+import { rejectCommonName, type TlsFiles } from './tls.ts';
 import type { Users } from './users/users.ts';
 
 /**
@@ -56,7 +56,7 @@ export async function openClientPort({
       receiveMessageBytes: config['max-request-bytes'],
       streamWindowBytes: Math.min(STREAM_WINDOW_BYTES, DEFAULT_LIMITS.streamWindowBytes),
     },
-    authorize: ({ peerCommonName }) => refuseCommonName(config, peerCommonName),
+    authorize: ({ peerCommonName }) => rejectCommonName(config, peerCommonName),
     budgetOf: (path) => (path === PD.StoreHeartbeat.path ? STORE_REPORT_BUDGET : undefined),
     admit: users?.grpc.admit,
     route,
@@ -67,7 +67,7 @@ export async function openClientPort({
     ...(tls === undefined ? {} : { tls: tls.options }),
     onSocket: (socket) => server.onSocket(socket),
     onHttpRequest: async (request) => {
-      const refusal = refuseCommonName(config, request.peerCommonName);
+      const refusal = rejectCommonName(config, request.peerCommonName);
       if (refusal !== undefined) return { status: 403, body: refusal };
       const response = await http(
         users === undefined ? request : { ...request, user: await users.http.userOf(request) },

@@ -70,7 +70,7 @@ async function readAll(disk: Disk, paths: { ca: string; cert: string; key: strin
 }
 
 /** Returns the reason for denying a gRPC or HTTP client with this common name, or undefined if it is allowed. */
-export function refuseCommonName(config: PdConfig, name = ''): string | undefined {
+export function rejectCommonName(config: PdConfig, name = ''): string | undefined {
   const allowed = config['security.cert-allowed-cn'];
   if (allowed.length === 0 || allowed.some((part) => name.includes(part))) return undefined;
   return `common name ${name} is not allowed`;

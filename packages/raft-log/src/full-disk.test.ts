@@ -17,14 +17,14 @@ test('raft log: on a full disk it uses small segments, then waits for free space
   let appended = 0;
   let failure: Error | undefined;
   const fill = async (): Promise<void> => {
-    while (!log.waitsForRoom) {
+    while (!log.waitsForSpace) {
       const index = ++appended;
       log.append(1, [{ index, term: 1, data: new Uint8Array(BYTES).fill(index) }]);
       log.flush((error) => {
         if (error === undefined) last = index;
         failure = error;
       });
-      while (last < index && !log.waitsForRoom) await undefined;
+      while (last < index && !log.waitsForSpace) await undefined;
     }
   };
   await fill();
@@ -33,7 +33,7 @@ test('raft log: on a full disk it uses small segments, then waits for free space
   quota.totalBytes += SEGMENT;
   clock.advance(100);
   await log.flushed();
-  assert.deepEqual([last, log.waitsForRoom], [before + 1, false]);
+  assert.deepEqual([last, log.waitsForSpace], [before + 1, false]);
 
   await fill();
   await log.close();

@@ -22,7 +22,7 @@ import {
 import { ITEM, type LogEntry, PayloadWriter } from './items.ts';
 import type { RaftLogOptions } from './options.ts';
 import { type Recovered, recover } from './recovery.ts';
-import { type BatchPlace, liveIn, RegionIndex, runsOf, type Slot } from './region-index.ts';
+import { type BatchLocation, liveIn, RegionIndex, runsOf, type Slot } from './region-index.ts';
 import { RECYCLED_SUFFIX, SegmentFiles, writeDurably } from './segments.ts';
 
 const SEGMENT_BYTES = 64 << 20;
@@ -45,7 +45,7 @@ export class RaftLog {
   /** The active segment at the last call of `dropUnusedFiles`. */
   #checkedSegment = 0;
   #pending: PayloadWriter;
-  #pendingPlace: BatchPlace = { segment: 0, offset: 0, bytes: 0, sequence: 0 };
+  #pendingLocation: BatchLocation = { segment: 0, offset: 0, bytes: 0, sequence: 0 };
   #pendingDone: FlushDone[] = [];
   #spare: PayloadWriter;
   #flushing = false;
@@ -109,8 +109,8 @@ export class RaftLog {
     }
     ids.sort((a, b) => a - b);
     const damage: RaftLogError[] = [];
-    const onDamage = options.salvage === true ? (error: RaftLogError) => void damage.push(error) : undefined;
-    const recovered = await recover(env.disk, directory, ids, env.log, onDamage);
+    const onCorruption = options.salvage === true ? (error: RaftLogError) => void damage.push(error) : undefined;
+    const recovered = await recover(env.disk, directory, ids, env.log, onCorruption);
     const { segments, unused, torn } = recovered;
     const last = segments.at(-1);
     // A batch that is written over a torn one could be torn too, and the mixture would look like corruption.
@@ -145,7 +145,7 @@ export class RaftLog {
    */
   async salvage(region: number, low: number): Promise<LogEntry[][]> {
     const runs: LogEntry[][] = [];
-    let batch: { readonly place: BatchPlace; readonly bytes: Uint8Array } | undefined;
+    let batch: { readonly place: BatchLocation; readonly bytes: Uint8Array } | undefined;
     for (const slots of [...(this.#earlierRuns.get(region) ?? []), this.#regions.get(region)?.slots() ?? []]) {
       const run: LogEntry[] = [];
       for (const { index, term, place, position, length } of slots) {
@@ -223,8 +223,8 @@ export class RaftLog {
   }
 
   /** True if the disk is full. Further writes do not become durable until space is freed. */
-  get waitsForRoom(): boolean {
-    return this.#files.waitsForRoom;
+  get waitsForSpace(): boolean {
+    return this.#files.waitsForSpace;
   }
 
   /** Evicts all entries that are on disk, to relieve memory pressure. Returns the evicted bytes. */
@@ -256,7 +256,7 @@ export class RaftLog {
     this.#checkOpen();
     if (entries.length === 0) return;
     const index = this.#region(region);
-    const place = this.#pendingPlace;
+    const place = this.#pendingLocation;
     this.#pending.entries(ITEM.entries, region, entries, (i, position, length) => {
       const { index: at, term, data, head } = entries[i] as LogEntry;
       const slot: Slot = { region, index: at, term, place, position, length, data, head };
@@ -274,7 +274,7 @@ export class RaftLog {
     const index = this.#region(region);
     this.#pending.state(region, state);
     index.state = state;
-    index.statePlace = this.#pendingPlace;
+    index.stateLocation = this.#pendingLocation;
   }
 
   /** Discards the entries below `index`. The owner must have applied them and flushed the result. */
@@ -306,10 +306,10 @@ export class RaftLog {
     while (this.#pendingDone.length > 0 && this.#failure === undefined) {
       const done = this.#pendingDone;
       const payload = this.#pending;
-      const place = this.#pendingPlace;
+      const place = this.#pendingLocation;
       this.#pendingDone = [];
       this.#pending = this.#spare;
-      this.#pendingPlace = { segment: 0, offset: 0, bytes: 0, sequence: 0 };
+      this.#pendingLocation = { segment: 0, offset: 0, bytes: 0, sequence: 0 };
       this.#spare = payload;
       try {
         if (payload.items > 0) await this.#writeBatch(payload, place);
@@ -324,7 +324,7 @@ export class RaftLog {
     for (const resolve of this.#idle.splice(0)) resolve();
   }
 
-  async #writeBatch(payload: PayloadWriter, place: BatchPlace): Promise<void> {
+  async #writeBatch(payload: PayloadWriter, place: BatchLocation): Promise<void> {
     const length = alignUp(payload.position);
     if (this.#files.active.writeOffset + length > this.#files.active.sizeBytes) await this.#files.rotate(length);
     const segment = this.#files.active;
@@ -367,7 +367,7 @@ export class RaftLog {
   async load(region: number, low: number, high: number, maxBytes = Number.POSITIVE_INFINITY): Promise<LogEntry[]> {
     const entries: LogEntry[] = [];
     let bytes = 0;
-    let batch: { readonly place: BatchPlace; readonly bytes: Uint8Array } | undefined;
+    let batch: { readonly place: BatchLocation; readonly bytes: Uint8Array } | undefined;
     for (let index = low; index < high; index++) {
       const slot = this.#regions.get(region)?.at(index);
       if (slot === undefined)
@@ -437,7 +437,7 @@ export class RaftLog {
   /** Rewrites the entries of `slots` that are still live to the end of the log. */
   async #rewrite(segment: number, index: RegionIndex, slots: readonly Slot[]): Promise<void> {
     const data = new Map<Slot, Uint8Array>();
-    let batch: { readonly place: BatchPlace; readonly bytes: Uint8Array } | undefined;
+    let batch: { readonly place: BatchLocation; readonly bytes: Uint8Array } | undefined;
     for (const slot of slots) {
       if (batch?.place !== slot.place) batch = { place: slot.place, bytes: await this.#files.readBatch(slot.place) };
       data.set(slot, copyBytes(batch.bytes.subarray(slot.position, slot.position + slot.length)));
@@ -445,11 +445,11 @@ export class RaftLog {
     // The rest is synchronous. It skips entries that were compacted or overwritten during the reads.
     this.#checkOpen();
     if (this.#regions.get(index.region) !== index) return;
-    const place = this.#pendingPlace;
+    const place = this.#pendingLocation;
     const state = index.state;
-    if (index.statePlace?.segment === segment && state !== undefined) {
+    if (index.stateLocation?.segment === segment && state !== undefined) {
       this.#pending.state(index.region, state);
-      index.statePlace = place;
+      index.stateLocation = place;
     }
     for (const run of runsOf(slots.filter((slot) => index.at(slot.index) === slot))) {
       const entries = run.map((slot) => ({ index: slot.index, term: slot.term, data: data.get(slot) as Uint8Array }));

@@ -26,7 +26,7 @@ import {
   ZERO_FILLED_OFFSET,
 } from './format.ts';
 import { ITEM, readPayload } from './items.ts';
-import { type BatchPlace, RegionIndex, type Slot } from './region-index.ts';
+import { type BatchLocation, RegionIndex, type Slot } from './region-index.ts';
 
 export interface RecoveredSegment extends SegmentHeader {
   /** The offset of the next batch. */
@@ -55,7 +55,7 @@ export interface Place {
 }
 
 /** Called for each corruption. If the callback returns instead of throwing, recovery continues. */
-export type OnDamage = (damage: RaftLogError) => void;
+export type OnCorruption = (damage: RaftLogError) => void;
 
 function refuse(damage: RaftLogError): never {
   throw damage;
@@ -67,7 +67,7 @@ interface Draft {
   first: number;
   last: number;
   state: Uint8Array | undefined;
-  statePlace: BatchPlace | undefined;
+  stateLocation: BatchLocation | undefined;
 }
 
 /** The position at which reading a segment stopped. */
@@ -83,9 +83,9 @@ export async function recover(
   directory: string,
   ids: readonly number[],
   log: Logger,
-  onDamage: OnDamage = refuse,
+  onCorruption: OnCorruption = refuse,
 ): Promise<Recovered> {
-  const replay = new Replay(onDamage);
+  const replay = new Replay(onCorruption);
   const segments: RecoveredSegment[] = [];
   const unused: number[] = [];
   const extent = await readExtent(disk, directory);
@@ -129,7 +129,7 @@ export async function recover(
 
 class Replay {
   readonly #drafts = new Map<number, Draft>();
-  readonly #onDamage: OnDamage;
+  readonly #onCorruption: OnCorruption;
   /** The expected sequence number of the next batch. Undefined accepts any. */
   #expected: number | undefined;
   nextSequence = 1;
@@ -138,12 +138,12 @@ class Replay {
   /** The end of the last segment that contains a batch. */
   end: SegmentEnd | undefined;
 
-  constructor(onDamage: OnDamage) {
-    this.#onDamage = onDamage;
+  constructor(onCorruption: OnCorruption) {
+    this.#onCorruption = onCorruption;
   }
 
   damaged(damage: RaftLogError): void {
-    this.#onDamage(damage);
+    this.#onCorruption(damage);
     this.#losses.push(this.nextSequence);
     this.#expected = undefined;
   }
@@ -221,13 +221,13 @@ class Replay {
   #draft(region: number): Draft {
     let draft = this.#drafts.get(region);
     if (draft === undefined) {
-      draft = { slots: new Map(), first: 0, last: -1, state: undefined, statePlace: undefined };
+      draft = { slots: new Map(), first: 0, last: -1, state: undefined, stateLocation: undefined };
       this.#drafts.set(region, draft);
     }
     return draft;
   }
 
-  #batch(bytes: Uint8Array, end: number, items: number, place: BatchPlace): boolean {
+  #batch(bytes: Uint8Array, end: number, items: number, place: BatchLocation): boolean {
     return readPayload(bytes, place.offset + BATCH_HEADER_BYTES, end, items, {
       entry: (kind, region, index, term, position, length) => {
         const draft = this.#draft(region);
@@ -252,7 +252,7 @@ class Replay {
       state: (region, position, length) => {
         const draft = this.#draft(region);
         draft.state = copyBytes(bytes.subarray(position, position + length));
-        draft.statePlace = place;
+        draft.stateLocation = place;
       },
       compact: (region, index) => {
         const draft = this.#draft(region);
@@ -292,10 +292,10 @@ class Replay {
         last = slot;
       }
       region.state = draft.state;
-      region.statePlace = draft.statePlace;
+      region.stateLocation = draft.stateLocation;
       regions.set(id, region);
     }
-    for (const gap of gaps) this.#onDamage(gap);
+    for (const gap of gaps) this.#onCorruption(gap);
     return { regions, earlierRuns };
   }
 }

@@ -7,7 +7,7 @@ import { assert, must } from '@tessera/base';
 import type { LogEntry } from './items.ts';
 
 /** The location of a batch, filled in when the batch is written. */
-export interface BatchPlace {
+export interface BatchLocation {
   segment: number;
   /** Offset of the batch's header in the file. */
   offset: number;
@@ -20,7 +20,7 @@ export interface Slot {
   readonly region: number;
   readonly index: number;
   readonly term: number;
-  place: BatchPlace;
+  place: BatchLocation;
   /** Offset of the entry's bytes from the start of the batch. */
   position: number;
   readonly length: number;
@@ -39,7 +39,7 @@ export class RegionIndex {
   released = 0;
   state: Uint8Array | undefined;
   /** Where `state` was last written. */
-  statePlace: BatchPlace | undefined;
+  stateLocation: BatchLocation | undefined;
 
   constructor(region: number) {
     this.region = region;
@@ -141,7 +141,7 @@ export function liveIn(
       bytes += slot.length;
       if (bytes > bytesMax) return undefined;
     }
-    if (slots.length > 0 || index.statePlace?.segment === segment) live.push({ index, slots });
+    if (slots.length > 0 || index.stateLocation?.segment === segment) live.push({ index, slots });
   }
   return live;
 }

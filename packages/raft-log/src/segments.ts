@@ -17,7 +17,7 @@ import {
   segmentFileName,
 } from './format.ts';
 import type { RecoveredSegment } from './recovery.ts';
-import type { BatchPlace } from './region-index.ts';
+import type { BatchLocation } from './region-index.ts';
 
 /** The suffix of files that are kept for reuse. Such files are also reused after a restart. */
 export const RECYCLED_SUFFIX = '.recycled';
@@ -32,7 +32,7 @@ const FREE_SPACE_SHARE = 1 / 8;
 /** A smaller segment would fill up after a few batches. */
 const SHORTEST_SEGMENT_BYTES = 64 << 10;
 /** The interval between attempts to create a segment on a full disk. */
-const ROOM_RETRY_MS = 100;
+const SPACE_RETRY_MS = 100;
 
 export interface Segment {
   readonly id: number;
@@ -120,7 +120,7 @@ export class SegmentFiles {
   /**
    * Reads and verifies a batch. Rejects with Corruption if it is unreadable, or with Invalid if its segment was purged.
    */
-  async readBatch(place: BatchPlace): Promise<Uint8Array> {
+  async readBatch(place: BatchLocation): Promise<Uint8Array> {
     const segment = this.segments.find(({ id }) => id === place.segment);
     if (segment === undefined) throw new RaftLogError('KV:RaftLog:Invalid', `segment ${place.segment} was purged`);
     const bytes = new Uint8Array(place.bytes);
@@ -162,7 +162,7 @@ export class SegmentFiles {
         await this.#pause(error);
       }
     }
-    if (this.waitsForRoom)
+    if (this.waitsForSpace)
       this.#options.log.info?.('raft log: disk space is available again, resuming writes', { file: next.file.path });
     this.#waiting = undefined;
     this.segments.push(next);
@@ -181,7 +181,7 @@ export class SegmentFiles {
   }
 
   /** True while a batch waits for free disk space. */
-  get waitsForRoom(): boolean {
+  get waitsForSpace(): boolean {
     return this.#waiting !== undefined;
   }
 
@@ -199,7 +199,7 @@ export class SegmentFiles {
     let timer: Timer | undefined;
     await new Promise<void>((resolve) => {
       this.#waiting = resolve;
-      timer = clock.setTimer(ROOM_RETRY_MS, resolve);
+      timer = clock.setTimer(SPACE_RETRY_MS, resolve);
     });
     timer?.cancel();
   }

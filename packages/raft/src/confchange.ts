@@ -21,7 +21,7 @@ export interface Configuration {
   readonly autoLeave: boolean;
 }
 
-export type ChangeRefusal =
+export type ChangeRejection =
   | 'already-joint'
   | 'not-joint'
   | 'joint'
@@ -32,7 +32,7 @@ export type ChangeRefusal =
 
 export type ChangeResult =
   | { readonly kind: 'changed'; readonly configuration: Configuration }
-  | { readonly kind: 'refused'; readonly reason: ChangeRefusal };
+  | { readonly kind: 'refused'; readonly reason: ChangeRejection };
 
 export const EMPTY_CONFIGURATION: Configuration = {
   voters: [],
@@ -116,7 +116,7 @@ class Draft {
     this.#learnersNext = new Set(from.learnersNext);
   }
 
-  apply(changes: readonly ConfChangeSingle[]): ChangeRefusal | undefined {
+  apply(changes: readonly ConfChangeSingle[]): ChangeRejection | undefined {
     for (const { changeType, nodeId } of changes) {
       // An application cancels a change by setting its node id to 0.
       if (nodeId === 0) continue;
@@ -208,6 +208,6 @@ function changed(configuration: Configuration): ChangeResult {
   return { kind: 'changed', configuration };
 }
 
-function refused(reason: ChangeRefusal): ChangeResult {
+function refused(reason: ChangeRejection): ChangeResult {
   return { kind: 'refused', reason };
 }

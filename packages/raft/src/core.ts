@@ -87,8 +87,8 @@ export class RaftCore {
   electionTicks: number;
   minElectionTicks: number;
   maxElectionTicks: number;
-  /** Extra ticks for which an unresponsive leader or quorum is tolerated (`Raft.setPatience`). */
-  patienceTicks = 0;
+  /** Extra ticks for which an unresponsive leader or quorum is tolerated (`Raft.setGraceTicks`). */
+  graceTicks = 0;
   /**
    * Elections started since a leader was last known. Candidates back off in case votes take longer than the timeout.
    */
@@ -247,7 +247,7 @@ export class RaftCore {
   get promisedLeader(): boolean {
     if (!this.config.checkQuorum) return false;
     if (this.promisedBeforeRestart) return true;
-    return this.leader !== NONE && this.electionElapsed < this.electionTicks + this.patienceTicks;
+    return this.leader !== NONE && this.electionElapsed < this.electionTicks + this.graceTicks;
   }
 
   /** Whether a promise that this node made before its restart may still be in force. */

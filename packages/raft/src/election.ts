@@ -33,17 +33,17 @@ export function campaign(core: RaftCore, kind: Campaign): void {
     core.config.logger.info?.('raft: cannot campaign until a pending configuration change is applied', { id: core.id });
     return;
   }
-  askForVotes(core, kind);
+  requestVotes(core, kind);
 }
 
 /** Makes a leader campaign for the next term, as if leadership were being transferred to it. */
-export function leadAnew(core: RaftCore): void {
+export function campaignForNextTerm(core: RaftCore): void {
   if (core.role !== 'leader') return;
   core.becomeFollower(core.term, NONE);
   campaign(core, 'transfer');
 }
 
-function askForVotes(core: RaftCore, kind: Campaign): void {
+function requestVotes(core: RaftCore, kind: Campaign): void {
   const preVote = kind === 'pre-vote';
   if (preVote) core.becomePreCandidate();
   else core.becomeCandidate();
@@ -126,7 +126,7 @@ export function handleVoteRequest(core: RaftCore, request: Message): void {
     }
   } else {
     response.reject = true;
-    tellCommit(core, response);
+    attachCommitInfo(core, response);
   }
   core.sendAfterAppend(response);
 }
@@ -136,7 +136,7 @@ export function handleVoteRequest(core: RaftCore, request: Message): void {
  * demoted itself steps down when it applies the change. Its log is longer than those of the other members, which do not
  * know yet that the change is committed and still need its vote under the old configuration.
  */
-export function tellCommit(core: RaftCore, refusal: Message): void {
+export function attachCommitInfo(core: RaftCore, refusal: Message): void {
   refusal.commit = core.log.committed;
   refusal.commitTerm = core.log.term(core.log.committed) ?? 0;
   // Release 0.1.0 reads the commit term from this field.
@@ -161,7 +161,7 @@ export function handleVoteResponse(core: RaftCore, response: Message): void {
   switch (core.tracker.electionResult()) {
     case 'won':
       if (preVote) {
-        askForVotes(core, 'vote');
+        requestVotes(core, 'vote');
       } else {
         core.becomeLeader();
         broadcastAppend(core);

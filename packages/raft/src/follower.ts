@@ -17,7 +17,7 @@ import {
 } from './types.ts';
 
 /** Records a message from the leader of this term. */
-export function heardLeader(core: RaftCore, from: number): void {
+export function recordLeaderContact(core: RaftCore, from: number): void {
   if (core.role !== 'follower') core.becomeFollower(core.term, from);
   else if (core.leader === NONE) core.endCandidacies();
   core.electionElapsed = 0;
@@ -39,7 +39,7 @@ export function isWellFormed(append: Message): boolean {
  * Sends a rejection that requests a snapshot at or after the last index of this log, as raft-rs does. Entries up to
  * that index may have been acknowledged, so an older snapshot would lose them. Returns false if no request is sent.
  */
-function askForSnapshot(core: RaftCore, leader: number): boolean {
+function requestLeaderSnapshot(core: RaftCore, leader: number): boolean {
   const { lastIndex, lastTerm } = core.log;
   // Until the log has an entry of the leader's term, its tail may differ from the leader's log.
   if (!core.wantsSnapshot || lastTerm !== core.term) return false;
@@ -55,7 +55,7 @@ function askForSnapshot(core: RaftCore, leader: number): boolean {
 
 export function handleAppend(core: RaftCore, append: Message): void {
   const { log } = core;
-  if (askForSnapshot(core, append.from)) return;
+  if (requestLeaderSnapshot(core, append.from)) return;
   if (append.index < log.committed) {
     // This position is already committed here, so let the leader continue from the commit index.
     core.acknowledge(append.from, log.committed);
@@ -79,7 +79,7 @@ export function handleHeartbeat(core: RaftCore, heartbeat: Message): void {
   const { amnesia } = core;
   // The commit index relies on what this node has acknowledged, and its log may now hold other entries.
   if (amnesia === undefined) core.log.commitTo(heartbeat.commit);
-  askForSnapshot(core, heartbeat.from);
+  requestLeaderSnapshot(core, heartbeat.from);
   const response = core.message(MessageType.MsgHeartbeatResponse, heartbeat.from);
   if (amnesia?.isPolling !== true) response.context = heartbeat.context;
   core.send(response);

@@ -2,7 +2,7 @@
 export { type AnyConfChange, asConfChangeV2, decodeConfChange } from './conf-change-codec.ts';
 export {
   applyChange,
-  type ChangeRefusal,
+  type ChangeRejection,
   type ChangeResult,
   type Configuration,
   checkConfiguration,

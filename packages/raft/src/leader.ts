@@ -28,7 +28,7 @@ import {
 
 /** Appends entries to the log and takes ownership of them. Returns undefined on success. */
 export function propose(core: RaftCore, entries: readonly Entry[]): Refusal | undefined {
-  const refusal = refusesProposals(core);
+  const refusal = rejectsProposals(core);
   if (refusal !== undefined) return refusal;
   for (const entry of entries) {
     if (entry.data.length + entry.context.length > core.config.maxEntrySizeBytes) return 'entry-too-large';
@@ -38,7 +38,7 @@ export function propose(core: RaftCore, entries: readonly Entry[]): Refusal | un
   return undefined;
 }
 
-function refusesProposals(core: RaftCore): Refusal | undefined {
+function rejectsProposals(core: RaftCore): Refusal | undefined {
   if (!isMember(core.tracker.configuration, core.id)) return 'not-member';
   return core.transferee === NONE ? undefined : 'transferring';
 }
@@ -46,12 +46,12 @@ function refusesProposals(core: RaftCore): Refusal | undefined {
 /** Appends a configuration change to the log if the current configuration allows it. */
 export function proposeConfChange(core: RaftCore, entry: Entry, change: ConfChangeV2): Refusal | undefined {
   const index = core.log.lastIndex + 1;
-  const refusal = refusesProposals(core) ?? refusesConfChange(core, change) ?? propose(core, [entry]);
+  const refusal = rejectsProposals(core) ?? rejectsConfChange(core, change) ?? propose(core, [entry]);
   if (refusal === undefined) core.pendingConfIndex = index;
   return refusal;
 }
 
-function refusesConfChange(core: RaftCore, change: ConfChangeV2): Refusal | undefined {
+function rejectsConfChange(core: RaftCore, change: ConfChangeV2): Refusal | undefined {
   if (core.config.disableConfChangeValidation) return undefined;
   if (core.confChangePending) return 'conf-change-pending';
   // No other change is pending, so the change will be applied to the current configuration.
@@ -73,7 +73,7 @@ export function handlePropose(core: RaftCore, message: Message): Refusal | 'malf
     if (change === 'malformed') return 'malformed';
     if (change === undefined) {
       entries.push(newEntry(EntryType.EntryNormal, given.data, given.context));
-    } else if (pendingConfIndex !== core.pendingConfIndex || refusesConfChange(core, change) !== undefined) {
+    } else if (pendingConfIndex !== core.pendingConfIndex || rejectsConfChange(core, change) !== undefined) {
       entries.push(newEntry(EntryType.EntryNormal, EMPTY_BYTES, EMPTY_BYTES));
     } else {
       entries.push(newEntry(given.entryType, given.data, given.context));

@@ -9,7 +9,7 @@ import { test } from 'node:test';
 import { publicRaftCases } from '../../../tests/support/reference-files.ts';
 import { checkScenario, type Step } from '../../../tools/datadriven/index.ts';
 import {
-  type ChangeRefusal,
+  type ChangeRejection,
   type ChangeResult,
   type Configuration,
   EMPTY_CONFIGURATION,
@@ -74,7 +74,7 @@ checkAll('testdata', () => {
   return (step) => scenario.run(step);
 });
 
-const REASONS: Readonly<Record<ChangeRefusal, string>> = {
+const REASONS: Readonly<Record<ChangeRejection, string>> = {
   'already-joint': 'config is already joint',
   'not-joint': "can't leave a non-joint config",
   joint: "can't apply simple config change in joint config",

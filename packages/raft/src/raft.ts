@@ -16,7 +16,7 @@ import { type AnyConfChange, asConfChangeV2, encodeConfChange } from './conf-cha
 import { applyChange, checkConfiguration, fromConfState } from './confchange.ts';
 import { resolveConfig } from './config.ts';
 import { RaftCore } from './core.ts';
-import { campaign, leadAnew } from './election.ts';
+import { campaign, campaignForNextTerm } from './election.ts';
 import { forgetLeader, takeCommitted } from './follower.ts';
 import { checkQuorum, leaseValid, onConfigurationChanged, propose, proposeConfChange, transferTo } from './leader.ts';
 import { Outbox } from './outbox.ts';
@@ -79,7 +79,7 @@ export class Raft {
 
   /** The extra timeout applies only while a leader is known. */
   get #patience(): number {
-    return this.#core.leader === NONE ? 0 : this.#core.patienceTicks;
+    return this.#core.leader === NONE ? 0 : this.#core.graceTicks;
   }
 
   #tickLeader(): void {
@@ -110,8 +110,8 @@ export class Raft {
    * Makes a leader campaign for a new term. This invalidates any MsgTimeoutNow of the current term that had no effect
    * yet but may still arrive. The other voters grant their votes without waiting for the lease to expire.
    */
-  leadAnew(): void {
-    leadAnew(this.#core);
+  campaignForNextTerm(): void {
+    campaignForNextTerm(this.#core);
   }
 
   /**
@@ -534,8 +534,8 @@ export class Raft {
    * Extends the election timeout by `ticks` while members are starved of CPU time. Followers wait that much longer for
    * their leader, and a leader for its quorum. This only lengthens promises, and no lease may depend on the extension.
    */
-  setPatience(ticks: number): void {
-    this.#core.patienceTicks = ticks;
+  setGraceTicks(ticks: number): void {
+    this.#core.graceTicks = ticks;
   }
 
   get electionTicks(): number {

@@ -32,11 +32,11 @@ export function announceCommitTo(core: RaftCore, progress: Progress): void {
 /** Sends the appends that were deferred since the last `ready`. */
 export function flushBroadcast(core: RaftCore): void {
   core.broadcastDue = false;
-  const tellCommit = !core.config.skipBroadcastCommit || core.confChangePending;
+  const attachCommitInfo = !core.config.skipBroadcastCommit || core.confChangePending;
   for (const progress of core.tracker.peers) {
     if (progress.id === core.id) continue;
     const sent = sendAppends(core, progress);
-    if (!sent && tellCommit) announceCommitTo(core, progress);
+    if (!sent && attachCommitInfo) announceCommitTo(core, progress);
   }
 }
 

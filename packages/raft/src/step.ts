@@ -2,21 +2,21 @@
 import { Amnesia, answerPoll, isPoll, isReport } from './amnesia.ts';
 import type { RaftCore } from './core.ts';
 import {
+  attachCommitInfo,
   breaksPromise,
   campaign,
   endsFortification,
   handleVoteRequest,
   handleVoteResponse,
   isVoteRequest,
-  tellCommit,
 } from './election.ts';
 import {
   handleAppend,
   handleHeartbeat,
   handleReadIndexResponse,
   handleSnapshot,
-  heardLeader,
   isWellFormed,
+  recordLeaderContact,
 } from './follower.ts';
 import { handleAppendResponse, handleHeartbeatResponse, handlePropose, handleReadIndex, transferTo } from './leader.ts';
 import { type LogLoss, type Message, MessageType, NONE, newMessage, type StepResult } from './types.ts';
@@ -40,7 +40,7 @@ export function step(core: RaftCore, message: Message): StepResult {
   } else if (isReport(message)) return 'ok';
   if (message.term === 0 || (msgType === MessageType.MsgAppend && !isWellFormed(message))) return 'malformed';
   if (message.term < core.term) {
-    answerOldTerm(core, message);
+    respondToOldTerm(core, message);
     return 'ok';
   }
   if (msgType === MessageType.MsgHeartbeat && message.commit > core.log.lastIndex)
@@ -127,7 +127,7 @@ function enterTerm(core: RaftCore, message: Message): boolean {
  * Messages from older terms are ignored, but two kinds of sender would be stuck without learning our term: a leader
  * whose messages we ignore and which ignores our vote requests, and a pre-candidate whose log is too short to win.
  */
-function answerOldTerm(core: RaftCore, message: Message): void {
+function respondToOldTerm(core: RaftCore, message: Message): void {
   const { msgType } = message;
   if (msgType === MessageType.MsgHeartbeat || msgType === MessageType.MsgAppend) {
     if (!core.config.checkQuorum && !core.config.preVote) return;
@@ -135,7 +135,7 @@ function answerOldTerm(core: RaftCore, message: Message): void {
   } else if (msgType === MessageType.MsgRequestPreVote) {
     const response = core.message(MessageType.MsgRequestPreVoteResponse, message.from);
     response.reject = true;
-    tellCommit(core, response);
+    attachCommitInfo(core, response);
     core.sendAfterAppend(response);
   }
 }
@@ -149,7 +149,7 @@ function stepFromLeader(core: RaftCore, message: Message): StepResult {
     });
     return 'malformed';
   }
-  heardLeader(core, message.from);
+  recordLeaderContact(core, message.from);
   if (message.msgType === MessageType.MsgAppend) handleAppend(core, message);
   else if (message.msgType === MessageType.MsgHeartbeat) handleHeartbeat(core, message);
   else handleSnapshot(core, message);

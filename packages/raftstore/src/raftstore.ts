@@ -332,7 +332,7 @@ export class RaftStore {
     const flushed = (): void => {
       if (!this.#stopped) done();
     };
-    this.space.whenRoom(() => this.engine.flush(options)).then(flushed, (error) => this.fail(error));
+    this.space.whenSpaceAvailable(() => this.engine.flush(options)).then(flushed, (error) => this.fail(error));
   }
 
   // ---- shutdown

@@ -1,5 +1,5 @@
 /** Cumulative read counters for metrics, by how the read was served. HOT: plain numbers. */
-import type { RegionError, RegionRefusal, RegionSnapshot } from '@tessera/storage';
+import type { RegionError, RegionRejection, RegionSnapshot } from '@tessera/storage';
 
 export class ReadCounts {
   all = 0;
@@ -22,12 +22,12 @@ export class ReadCounts {
     else this.leaseExpired++;
   }
 
-  local(region: RegionSnapshot | RegionRefusal): RegionSnapshot | RegionRefusal {
+  local(region: RegionSnapshot | RegionRejection): RegionSnapshot | RegionRejection {
     if (region.kind !== 'refused') this.stale++;
     return region;
   }
 
-  refuse(error: RegionError): RegionRefusal {
+  refuse(error: RegionError): RegionRejection {
     const { refused } = this;
     if (error.regionNotFound !== undefined) refused.no_region++;
     else if (error.notLeader !== undefined) refused.no_lease++;

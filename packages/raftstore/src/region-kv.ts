@@ -23,13 +23,13 @@ import {
   checkBatchKeys,
   checkContext,
   epochNotMatch,
-  flashbackRefusal,
+  flashbackRejection,
   notLeader,
   proposalInMergingMode,
   type RaftKv,
   type ReadGrant,
   type RegionError,
-  type RegionRefusal,
+  type RegionRejection,
   type RegionSnapshot,
   raftEntryTooLarge,
   readIndexNotReady,
@@ -104,17 +104,17 @@ export class RegionKv implements RaftKv {
     return read;
   }
 
-  readLocal(context: Context, readTs?: bigint): RegionSnapshot | RegionRefusal {
+  readLocal(context: Context, readTs?: bigint): RegionSnapshot | RegionRejection {
     return this.reads.local(this.#again(context, readTs));
   }
 
   /** Returns a snapshot of the data that the peer has applied, whether or not it is the leader. */
-  localSnapshot(peer: Peer): RegionSnapshot | RegionRefusal {
+  localSnapshot(peer: Peer): RegionSnapshot | RegionRejection {
     return this.#view(peer);
   }
 
   /** Validates the request again after the ReadIndex round, because the region may have changed. */
-  #again(context: Context, readTs: bigint | undefined): RegionSnapshot | RegionRefusal {
+  #again(context: Context, readTs: bigint | undefined): RegionSnapshot | RegionRejection {
     const peer = this.#store.peers.get(context.regionId);
     const error = this.#checkRead(context, peer, readTs);
     if (error !== undefined) return { kind: 'refused', error };
@@ -228,12 +228,12 @@ export class RegionKv implements RaftKv {
 
   #checkRead(context: Context, peer: Peer | undefined, readTs: bigint | undefined): RegionError | undefined {
     const error = this.#check(context, peer, true);
-    return error ?? (peer === undefined ? undefined : flashbackRefusal(peer.region, context, true, readTs));
+    return error ?? (peer === undefined ? undefined : flashbackRejection(peer.region, context, true, readTs));
   }
 
   #checkWrite(context: Context, peer: Peer | undefined): RegionError | undefined {
     const error = this.#check(context, peer, false);
-    return error ?? (peer === undefined ? undefined : flashbackRefusal(peer.region, context, false));
+    return error ?? (peer === undefined ? undefined : flashbackRejection(peer.region, context, false));
   }
 
   #check(context: Context, peer: Peer | undefined, isRead: boolean): RegionError | undefined {
@@ -265,7 +265,7 @@ export class RegionKv implements RaftKv {
       const message = `peer ${peer.peerId} of region ${regionId} is quarantined because of a corrupt file`;
       return { ...notLeader(regionId, peer.isLeader ? undefined : peer.leader), message };
     }
-    const full = isRead && context.replicaRead && !peer.isLeader ? this.#store.space.replicaRefusal() : undefined;
+    const full = isRead && context.replicaRead && !peer.isLeader ? this.#store.space.replicaRejection() : undefined;
     if (full !== undefined) return full;
     // A merge that is only proposed does not block reads. They wait for all committed entries, and this leader is the
     // first to know when PrepareMerge commits.
@@ -289,7 +289,7 @@ export class RegionKv implements RaftKv {
     const { region } = peer;
     const sent = context.regionEpoch;
     const isFlashback = FLASHBACK_ADMIN.has(request.cmdType);
-    const inFlashback = isFlashback ? undefined : flashbackRefusal(region, context, false);
+    const inFlashback = isFlashback ? undefined : flashbackRejection(region, context, false);
     if (inFlashback !== undefined) return inFlashback;
     const paused = this.#store.pause.refusal(request.cmdType);
     if (paused !== undefined) return paused;
@@ -326,7 +326,7 @@ export class RegionKv implements RaftKv {
     }
   }
 
-  #view(peer: Peer): RegionSnapshot | RegionRefusal {
+  #view(peer: Peer): RegionSnapshot | RegionRejection {
     if (this.#shared === undefined) {
       try {
         this.#shared = new SharedData(this.#store.engine.snapshot());

@@ -8,7 +8,7 @@ interface Owner {
   readonly storeId: number;
   readonly stopped: boolean;
   readonly slowness: { ticked(nowMs: number, tickMs: number): void };
-  readonly others: { runsLate(storeId: number, patienceMs: number): void };
+  readonly others: { runsLate(storeId: number, graceMs: number): void };
   guard(work: () => void): void;
 }
 
@@ -46,7 +46,7 @@ export class Ticker {
     const { env, config, slowness, others, storeId } = this.#owner;
     const nowMs = env.clock.monotonicMs();
     slowness.ticked(nowMs, config.tickMs);
-    if (this.#lag.ticked(nowMs, config.tickMs)) others.runsLate(storeId, this.#lag.patienceMs);
+    if (this.#lag.ticked(nowMs, config.tickMs)) others.runsLate(storeId, this.#lag.graceMs);
     for (const part of this.#parts) part.tick();
   }
 

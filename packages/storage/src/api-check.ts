@@ -33,14 +33,14 @@ function allowedMode(api: StorageApi, requested: number, isRaw: boolean): KeyMod
 }
 
 /** Whether an error is formatted for a plain string field or for `KeyError.abort`. */
-export type RefusalForm = 'text' | 'abort';
+export type RejectionForm = 'text' | 'abort';
 
-function formed(form: RefusalForm, variant: string, fields: string, sentence: string): string {
+function formed(form: RejectionForm, variant: string, fields: string, sentence: string): string {
   return form === 'text' ? sentence : `Error(${variant} { ${fields} }): ${sentence}`;
 }
 
 /** Returns TiKV's message for a key that exceeds the size limit. */
-export function keyTooLarge(form: RefusalForm, size: number, limit: number): string {
+export function keyTooLarge(form: RejectionForm, size: number, limit: number): string {
   const fields = `size: ${size}, limit: ${limit}`;
   return formed(form, 'KeyTooLarge', fields, `max key size exceeded, ${fields}`);
 }
@@ -50,9 +50,9 @@ export class ApiCheck {
   readonly #isRaw: boolean;
   /** Converts a key to the form that TiKV prints in errors. */
   readonly #shown: (key: Uint8Array) => Uint8Array;
-  readonly #form: RefusalForm;
+  readonly #form: RejectionForm;
 
-  constructor(isRaw: boolean, shown: (key: Uint8Array) => Uint8Array, form: RefusalForm) {
+  constructor(isRaw: boolean, shown: (key: Uint8Array) => Uint8Array, form: RejectionForm) {
     this.#isRaw = isRaw;
     this.#shown = shown;
     this.#form = form;

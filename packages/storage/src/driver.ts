@@ -26,7 +26,7 @@ export function isLate(context: kvrpcpb.Context | undefined, receivedMs: number,
 }
 
 /** Responds with the region error, or calls `run` once leadership has been confirmed. */
-export function refuseOrWait(
+export function rejectOrWait(
   grant: Exclude<ReadGrant, RegionSnapshot>,
   reply: Reply<RegionErrorResponse>,
   clock: Clock,

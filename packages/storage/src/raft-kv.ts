@@ -39,7 +39,7 @@ export interface RegionSnapshot {
 }
 
 /** The region cannot serve the request (wrong leader, stale epoch or a key out of range). Respond with the error. */
-export interface RegionRefusal {
+export interface RegionRejection {
   readonly kind: 'refused';
   readonly error: RegionError;
   /** A replica read encountered a lock in the leader's memory. Respond with this lock instead of the error. */
@@ -50,12 +50,12 @@ export interface RegionRefusal {
 export interface ReadWait {
   readonly kind: 'wait';
   /** The monotonic time at which the ReadIndex request was sent, or 0 if none is needed or it has not been sent yet. */
-  readonly askedMs?: number;
+  readonly requestedMs?: number;
   /** Calls back exactly once, asynchronously. */
-  onReady(callback: (grant: RegionSnapshot | RegionRefusal) => void): void;
+  onReady(callback: (grant: RegionSnapshot | RegionRejection) => void): void;
 }
 
-export type ReadGrant = RegionSnapshot | RegionRefusal | ReadWait;
+export type ReadGrant = RegionSnapshot | RegionRejection | ReadWait;
 
 /** Receives the outcome of a write. */
 export interface WriteListener {
@@ -97,7 +97,7 @@ export interface RaftKv {
    * Returns this peer's local data, however stale and whether or not it is the leader, for reads below its safe
    * timestamp.
    */
-  readLocal(context: kvrpcpb.Context, readTs?: bigint): RegionSnapshot | RegionRefusal;
+  readLocal(context: kvrpcpb.Context, readTs?: bigint): RegionSnapshot | RegionRejection;
   /**
    * Checks the context, the keys and the size, and then writes `batch` atomically. The batch is borrowed for the call.
    * If `term` is given (that of the snapshot which the batch depends on), the write fails with StaleCommand if the term

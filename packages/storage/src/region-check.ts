@@ -72,7 +72,7 @@ export function isFlashback(context: kvrpcpb.Context): boolean {
 }
 
 /** Returns the error if the region's flashback state forbids the request. A `readTs` of 0 means the latest data. */
-export function flashbackRefusal(
+export function flashbackRejection(
   { id, isInFlashback, flashbackStartTs }: metapb.Region,
   context: kvrpcpb.Context,
   isRead: boolean,

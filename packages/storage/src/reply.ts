@@ -50,7 +50,7 @@ export interface RequestWork extends BlockLoads {
   keysSkipped: number;
   deletesSkipped: number;
   /** The number of keys in a batch read. */
-  keysAsked: number;
+  keysRequested: number;
   /** The size of the keys and values written. */
   writtenBytes: number;
   /** Timings of a request that had to wait. Unset for a read whose data is in memory. */
@@ -101,10 +101,10 @@ export function noteSnapshot(work: RequestWork | undefined, wait: ReadWait, bega
   const times = (work.times ??= new WorkTimes());
   times.startedMs = nowMs;
   times.snapshotMs += nowMs - beganMs;
-  const { askedMs = 0 } = wait;
-  if (askedMs === 0) return;
-  times.readIndexProposeMs += Math.max(0, askedMs - beganMs);
-  times.readIndexConfirmMs += nowMs - Math.max(askedMs, beganMs);
+  const { requestedMs = 0 } = wait;
+  if (requestedMs === 0) return;
+  times.readIndexProposeMs += Math.max(0, requestedMs - beganMs);
+  times.readIndexConfirmMs += nowMs - Math.max(requestedMs, beganMs);
 }
 
 /** Faster raw writes do not allocate a `WorkTimes`. Their responses have no timings, and they never count as slow. */

@@ -23,7 +23,7 @@ const SINKS_AT_MS = [5, 100] as const;
  */
 const SLICE_MS = 0.125;
 /** Bounds an iteration when the clock does not advance during it, as in simulations. */
-const STEPS_OF_TURN = 8;
+const STEPS_PER_ITERATION = 8;
 /** Every Nth pick at a level goes to the lower levels instead, so that no read starves. */
 const PASSES_EVERY = 5;
 
@@ -149,7 +149,7 @@ export class StepQueue {
     if (!this.#hasTime && !this.#passed) this.#passed = true;
     else {
       this.#passed = false;
-      for (let i = 0; i < STEPS_OF_TURN && this.#waiting(0) > 0; i++) {
+      for (let i = 0; i < STEPS_PER_ITERATION && this.#waiting(0) > 0; i++) {
         if (i > 0 && !this.#hasTime) break;
         const next = this.#pick();
         this.#run(next, next.lane);

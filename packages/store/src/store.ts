@@ -8,10 +8,11 @@ import type { DirectStore, GrpcServer } from '@tessera/grpc';
 import { openProfiling, type Profiling } from '@tessera/profiling';
 import { Recovery, takeStoreReads } from '@tessera/raftstore';
 import { openRangeBalance } from './balance/range-balance.ts';
-import { settleApi } from './boot/api-version.ts';
+import { resolveApiVersion } from './boot/api-version.ts';
 import { type BootOptions, establishIdent, identForStartWithoutPd, registeredStores } from './boot/boot.ts';
 import { ClusterState } from './boot/cluster-state.ts';
 import { takeDirectory } from './boot/data-directory.ts';
+import { refuseTwinAt, rejectDuplicateStore } from './boot/duplicate-store.ts';
 import { beginFirstRegion, untilLeadersKnown } from './boot/first-region.ts';
 import { listenGrpc, listenStatus, statusAddressOf, withPort } from './boot/listeners.ts';
 import { checkForOlderCopy, register, registerLate } from './boot/registration.ts';
@@ -19,12 +20,11 @@ import { beginReplacement, decideReplacement, finishReplacement, isBeyondRepair 
 import { StoreHeartbeat } from './boot/store-heartbeat.ts';
 import { writeIdent } from './boot/store-ident.ts';
 import { openTrust } from './boot/trust.ts';
-import { refuseTwin, refuseTwinAt } from './boot/twin.ts';
 import { openBuckets } from './buckets/open.ts';
 import { BusyKeys } from './busy-keys/busy-keys.ts';
 import { checkStoreConfig } from './config/config.ts';
 import type { StoreConfig } from './config/items.ts';
-import { obeyLogLevel } from './config/log-level.ts';
+import { followLogLevel } from './config/log-level.ts';
 import { OnlineConfig } from './config/online-config.ts';
 import { apiOf } from './config/storage-api.ts';
 import { connectDeadlockDetection } from './deadlock/deadlock-detection.ts';
@@ -35,7 +35,7 @@ import { openChangeFeed } from './feed/open-change-feed.ts';
 import { openBulk } from './import/open-bulk.ts';
 import { openLoadSplit } from './load-split/open.ts';
 import { openLogBackup } from './log-backup/open-log-backup.ts';
-import { guardMemory, settleMemory } from './memory/memory.ts';
+import { guardMemory, resolveMemoryBudget } from './memory/memory.ts';
 import { BackgroundMetrics } from './metrics/background-metrics.ts';
 import { LoadReporter } from './metrics/load-reporter.ts';
 import { logLossMetrics } from './metrics/log-loss-metrics.ts';
@@ -109,7 +109,7 @@ export async function createStore(env: Env, given: StoreConfig, options: StoreOp
 /** Resolves with undefined if the data must be replaced, which the next start does. */
 async function openStore(env: Env, given: StoreConfig, options: StoreOptions): Promise<Store | undefined> {
   const log = env.log.child({ name: 'store' });
-  const { config, budget } = settleMemory(env, given, log);
+  const { config, budget } = resolveMemoryBudget(env, given, log);
   await using parts = new AsyncDisposableStack();
   const bootOptions: BootOptions = { env, config, log, signal: options.signal ?? new AbortController().signal };
   if (config.ignoredKeys.length > 0) {
@@ -133,7 +133,7 @@ async function openStore(env: Env, given: StoreConfig, options: StoreOptions): P
     ? { ident: must(saved, 'a store that starts without PD has an identity'), isRecovering: false }
     : await establishIdent(bootOptions, pd, env.disk);
   if (isPdDown) await refuseTwinAt(bootOptions, trust, known, facts.address);
-  else await refuseTwin(bootOptions, trust, known);
+  else await rejectDuplicateStore(bootOptions, trust, known);
   const storeContext: StoreContext = {
     ...bootOptions,
     ...trust,
@@ -171,7 +171,7 @@ async function openStore(env: Env, given: StoreConfig, options: StoreOptions): P
     const groups = new Map(facts.replication.groups);
     replication.store.replicating.switchTo({ ...facts.replication, groups, availableStores: new Set() });
   }
-  const ident = { ...(await settleApi(replication, known, config, options)), engineUsed: true };
+  const ident = { ...(await resolveApiVersion(replication, known, config, options)), engineUsed: true };
   if (!known.engineUsed || isReplacing || known.api !== ident.api)
     await writeIdent(env.disk, config['storage.data-dir'], ident);
   const service = buildService(storeContext, replication);
@@ -303,7 +303,7 @@ function buildService(storeContext: StoreContext, replication: Replicated): Serv
   if (storeContext.isRecovering) registerRecovery(storeContext, replication, server, peerStreams);
   const logBackup = openLogBackup(storeContext, replication, { server, resolvedTs, peerStreams, storages });
   openBulk(storeContext, replication, { server, peerStreams, storages, logBackup });
-  online.obey((changed) => {
+  online.subscribe((changed) => {
     context.feedbackIntervalMs = changed['server.health-feedback-interval'];
   });
   return { server, context, peerStreams, feed, repair: new SelfRepair(storeContext, replication.store, server) };
@@ -343,7 +343,7 @@ function startReporting(
   observers.add(reporter);
   observers.add(new StalePeers({ store, pd, background, log: log.child({ name: 'stale-peers' }) }));
   parts.defer(async () => reporter.close());
-  openRangeBalance({ clock, pd, store, log, instruct, isHeard: () => reporter.connected }, parts);
+  openRangeBalance({ clock, pd, store, log, instruct, hasContact: () => reporter.connected }, parts);
   watchPdIsolation({ clock, pd, store, log, instruct }, parts);
   service.context.health.slowScore = () => store.slowness.value;
   const isEmbedded = options.embedded !== undefined;
@@ -422,8 +422,8 @@ function startReporting(
   });
   parts.defer(async () => metrics.close());
   registerInspection(storeContext, replication, service, () => metrics.text());
-  obeyLogLevel(online, env.log, options.setLogLevel);
-  online.obey((changed) => {
+  followLogLevel(online, env.log, options.setLogLevel);
+  online.subscribe((changed) => {
     heartbeat.intervalMs = changed['raftstore.pd-store-heartbeat-tick-interval'];
     reporter.intervalMs = changed['raftstore.pd-heartbeat-tick-interval'];
   });

@@ -17,16 +17,16 @@ import { FORWARD_HEADER } from './service/forwarder.ts';
 import { createStore } from './store.ts';
 import { MemoryLog, settle } from './testing/test-cluster.ts';
 import { TestPd } from './testing/test-pd.ts';
-import { Certificates, refuseCommonName } from './tls.ts';
+import { Certificates, rejectCommonName } from './tls.ts';
 
 test('common names: a substring match with any list entry is accepted, and an empty list allows all names', () => {
-  assert.equal(refuseCommonName([], undefined), undefined);
-  assert.equal(refuseCommonName(['server'], 'tikv-server-1'), undefined);
+  assert.equal(rejectCommonName([], undefined), undefined);
+  assert.equal(rejectCommonName(['server'], 'tikv-server-1'), undefined);
   assert.equal(
-    refuseCommonName(['server', 'root'], 'client'),
+    rejectCommonName(['server', 'root'], 'client'),
     'Common name check fail, reason: common name "client" is not allowed, cert_allowed_cn: server, root',
   );
-  assert.match(refuseCommonName(['server'], undefined) ?? '', /no certificate/);
+  assert.match(rejectCommonName(['server'], undefined) ?? '', /no certificate/);
 });
 
 test('certificates: replaced files are reloaded, and invalid files leave the old certificates in use', async () => {

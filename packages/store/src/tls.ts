@@ -85,7 +85,7 @@ async function readMaterial(disk: Disk, config: StoreConfig): Promise<TlsMateria
 }
 
 /** Returns the reason why a client with this common name is denied, or undefined if it is allowed. */
-export function refuseCommonName(allowed: readonly string[], name: string | undefined): string | undefined {
+export function rejectCommonName(allowed: readonly string[], name: string | undefined): string | undefined {
   if (allowed.length === 0 || (name !== undefined && allowed.some((part) => name.includes(part)))) return undefined;
   const reason = name === undefined ? 'no certificate' : `common name "${name}" is not allowed`;
   return `Common name check fail, reason: ${reason}, cert_allowed_cn: ${allowed.join(', ')}`;

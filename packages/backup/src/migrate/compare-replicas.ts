@@ -10,7 +10,7 @@
  * Locks, versions that are no longer visible, and the expiry times of raw keys are not compared.
  */
 import { compareBytes, concatBytes, equalBytes, toHex, utf8 } from '@tessera/base';
-import { decodeBytes, findEncodedEnd, keyAtBorder, type RawApi } from '@tessera/codec';
+import { decodeBytes, findEncodedEnd, keyAtBoundary, type RawApi } from '@tessera/codec';
 import { sleep } from '@tessera/env';
 import type { GrpcClient } from '@tessera/grpc';
 import type * as errorpb from '@tessera/proto/errorpb';
@@ -92,7 +92,7 @@ class RegionComparer {
     if (this.#api === 'V1ttl') return undefined;
     const region = this.#region;
     const isEncoded = findEncodedEnd(region.endKey) === region.endKey.length;
-    const startKey = keyAtBorder(region.startKey);
+    const startKey = keyAtBoundary(region.startKey);
     let endKey: Uint8Array = isEncoded ? decodeBytes(region.endKey) : AFTER_ALL_KEYS;
     if (this.#api === 'V1') {
       const endsAtRawKey = !isEncoded && region.endKey.length > 0;
@@ -101,15 +101,15 @@ class RegionComparer {
       if (record === undefined || !isVersioned(record)) return undefined;
       // No transactional key corresponds to a raw boundary, and TiKV rejects a range that exceeds the region.
       if (endsAtRawKey) endKey = successor(decodeBytes(record));
-    } else if (!isEncoded && region.endKey.length > 0) endKey = keyAtBorder(region.endKey);
+    } else if (!isEncoded && region.endKey.length > 0) endKey = keyAtBoundary(region.endKey);
     return compareBytes(startKey, endKey) < 0 ? { startKey, endKey } : undefined;
   }
 
   #rawRange(): UserRange | undefined {
     const region = this.#region;
     if (this.#api !== 'V2') return region;
-    const first = keyAtBorder(region.startKey);
-    const last = region.endKey.length === 0 ? AFTER_ALL_KEYS : keyAtBorder(region.endKey);
+    const first = keyAtBoundary(region.startKey);
+    const last = region.endKey.length === 0 ? AFTER_ALL_KEYS : keyAtBoundary(region.endKey);
     const startKey = compareBytes(first, V2_RAW_KEYS.startKey) > 0 ? first : V2_RAW_KEYS.startKey;
     const endKey = compareBytes(last, V2_RAW_KEYS.endKey) < 0 ? last : V2_RAW_KEYS.endKey;
     return compareBytes(startKey, endKey) < 0 ? { startKey, endKey } : undefined;

@@ -3,7 +3,7 @@ import type { ChainOptions, FileFlaw, Place, Progress } from '@tessera/backup';
 import { formatSize, parseSize } from '@tessera/base';
 import { Command, Option } from 'commander';
 import { UsageError } from '../failure.ts';
-import { MOMENT, momentOf, timeText } from '../moment.ts';
+import { POINT_IN_TIME, parsePointInTime, timeText } from '../point-in-time.ts';
 import { json, print, terminal } from '../terminal.ts';
 import {
   openStorageUrl,
@@ -11,7 +11,7 @@ import {
   type StorageFlags,
   withSharedStorageOptions,
   withStorageOptions,
-} from './backup-place.ts';
+} from './backup-storage.ts';
 import { type DatabaseOptions, withDatabase, withDatabaseOptions } from './database.ts';
 import { logCommand } from './log-backup.ts';
 import { progressBar } from './progress.ts';
@@ -49,7 +49,7 @@ function bytesOf(name: string, text: string | undefined): number | undefined {
 }
 
 function timestampOf(name: string, text: string | undefined): bigint | undefined {
-  return text === undefined ? undefined : momentOf(name, text, Date.now());
+  return text === undefined ? undefined : parsePointInTime(name, text, Date.now());
 }
 
 async function withProgress<T>(name: string, work: (progress: (done: Progress) => void) => Promise<T>): Promise<T> {
@@ -101,7 +101,7 @@ function withChainOptions(command: Command): Command {
   return command
     .argument('<storage-url...>', CHAIN)
     .option('--log <storage-url>', 'log backup that continues the last backup, for point-in-time recovery')
-    .option('--to <time>', `target time for --log (default: the end of the log): ${MOMENT}`);
+    .option('--to <time>', `target time for --log (default: the end of the log): ${POINT_IN_TIME}`);
 }
 
 async function openChain(urls: readonly string[], flags: ChainFlags, send: 'all' | 'none'): Promise<ChainOptions> {

@@ -4,7 +4,7 @@ import type { Client } from '@tessera/client';
 import { secretsOf, storageText } from '@tessera/external-storage';
 import { Command } from 'commander';
 import { UsageError } from '../failure.ts';
-import { MOMENT, momentOf, timeText } from '../moment.ts';
+import { POINT_IN_TIME, parsePointInTime, timeText } from '../point-in-time.ts';
 import { json, print, terminal } from '../terminal.ts';
 import {
   openStorageUrl,
@@ -12,7 +12,7 @@ import {
   type StorageFlags,
   withSharedStorageOptions,
   withStorageOptions,
-} from './backup-place.ts';
+} from './backup-storage.ts';
 import { type DatabaseOptions, withDatabase, withDatabaseOptions } from './database.ts';
 
 interface TaskFlags extends DatabaseOptions, StorageFlags {
@@ -167,14 +167,14 @@ function truncateCommand(): Command {
   const command = new Command('truncate')
     .description('remove the beginning of a log; backups from before --until can no longer be combined with it')
     .argument('<storage-url>', STORAGE_URL)
-    .option('--until <time>', `keep the changes after this time: ${MOMENT}`);
+    .option('--until <time>', `keep the changes after this time: ${POINT_IN_TIME}`);
   return withStorageOptions(command).action(async (text: string, _: StorageFlags, self: Command) => {
     const options = flagsOf<StorageFlags & { readonly until?: string }>(self);
     if (options.until === undefined)
       throw new UsageError('--until is required: pass the timestamp of the oldest backup that you keep');
     const { storage } = await openStorageUrl(text, options, 'none');
     const { truncateLog } = await import('@tessera/backup');
-    const { files, bytes } = await truncateLog(storage, momentOf('--until', options.until, Date.now()));
+    const { files, bytes } = await truncateLog(storage, parsePointInTime('--until', options.until, Date.now()));
     print(options.json === true ? json({ files, bytes }) : `${files} files removed, ${formatSize(bytes)}`);
   });
 }

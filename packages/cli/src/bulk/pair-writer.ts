@@ -14,7 +14,7 @@ const TXNS_AT_ONCE = 8;
 /**
  * Ingestion needs every replica. A restarting store is back within this time, and ordinary writes need only a quorum.
  */
-const PATIENCE_MS = 30_000;
+const WAIT_LIMIT_MS = 30_000;
 /** After a failure, SST ingestion is tried again when this time has passed. */
 const WITHOUT_TABLES_MS = 120_000;
 
@@ -43,7 +43,7 @@ export class PairWriter {
 
   static async open(client: Client, options: PairWriterOptions): Promise<PairWriter> {
     const { PairLoader } = await import('@tessera/backup');
-    return new PairWriter(client, options, new PairLoader(client, { ...options, patienceMs: PATIENCE_MS }));
+    return new PairWriter(client, options, new PairLoader(client, { ...options, waitLimitMs: WAIT_LIMIT_MS }));
   }
 
   /** Returns true when the batch is full and {@link load} must be called. */

@@ -7,7 +7,7 @@ import { EMPTY_BYTES, prefixEnd } from '@tessera/base';
 import { Command } from 'commander';
 import { progressBar } from '../bulk/progress.ts';
 import { UsageError } from '../failure.ts';
-import { MOMENT, momentOf, timeText } from '../moment.ts';
+import { POINT_IN_TIME, parsePointInTime, timeText } from '../point-in-time.ts';
 import { stopSignal } from '../signals.ts';
 import { json, print } from '../terminal.ts';
 import { type KeyForm, readKey, shownKey, withKeyForm } from './key-text.ts';
@@ -27,12 +27,12 @@ export function flashbackCommand(): Command {
     ),
     'the prefix',
   )
-    .option('--to <time>', `point in time to revert to: ${MOMENT}`)
+    .option('--to <time>', `point in time to revert to: ${POINT_IN_TIME}`)
     .option('--prefix <key>', 'revert only the keys with this prefix')
     .option('--yes', 'skip the confirmation prompt')
     .action(async (flags: FlashbackFlags, command: Command) => {
       if (flags.to === undefined) throw new UsageError('--to is missing: specify the point in time to revert to');
-      const version = momentOf('--to', flags.to, Date.now());
+      const version = parsePointInTime('--to', flags.to, Date.now());
       const prefix = flags.prefix === undefined ? EMPTY_BYTES : await readKey(flags.prefix, flags);
       const what = prefix.length === 0 ? 'all transactional keys' : `keys that begin with ${shownKey(prefix, flags)}`;
       if (flags.yes !== true) await ask(`Revert ${what} to ${timeText(version)}? All later changes will be undone.`);
@@ -100,11 +100,11 @@ export function holdRegionsCommand(): Command {
 export function recoverVolumesCommand(): Command {
   return new Command('recover-volumes')
     .description('recover a cluster to one consistent point in time after restoring all its volumes from snapshots')
-    .option('--to <time>', `point in time to recover to, before the first snapshot was taken: ${MOMENT}`)
+    .option('--to <time>', `point in time to recover to, before the first snapshot was taken: ${POINT_IN_TIME}`)
     .action(async (flags: { readonly to?: string }, command: Command) => {
       if (flags.to === undefined)
         throw new UsageError('--to is missing: specify a point in time before the first snapshot was taken');
-      const to = momentOf('--to', flags.to, Date.now());
+      const to = parsePointInTime('--to', flags.to, Date.now());
       const { recoverVolumes } = await import('@tessera/backup');
       await withClient(command, async (client, options) => {
         const { regions, removed } = await recoverVolumes(client, to);

@@ -2,8 +2,8 @@
 import { EMPTY_BYTES } from '@tessera/base';
 import type { RawChange, Watch, WatchOptions } from '@tessera/client';
 import { Command, Option } from 'commander';
-import { MOMENT, momentOf } from '../moment.ts';
 import { parsePositive } from '../options.ts';
+import { POINT_IN_TIME, parsePointInTime } from '../point-in-time.ts';
 import { print } from '../terminal.ts';
 import { jsonKey, type KeyForm, readKey, shownKey, withKeyForm } from './key-text.ts';
 import { checkKeysExist, isJson, withClient } from './session.ts';
@@ -25,7 +25,7 @@ export function watchCommand(): Command {
     'keys and values',
   )
     .option('--prefix <key>', 'watch only the keys with this prefix')
-    .option('--from <moment>', `start position: a resume token from the --json output, or ${MOMENT}`)
+    .option('--from <moment>', `start position: a resume token from the --json output, or ${POINT_IN_TIME}`)
     .option('--raw', 'watch raw keys instead of transactional keys')
     .addOption(
       new Option(
@@ -45,7 +45,7 @@ export function watchCommand(): Command {
         ...(prefix.length > 0 && { prefix }),
         ...(flags.from === undefined
           ? {}
-          : { from: flags.from.includes('/') ? flags.from : momentOf('--from', flags.from, Date.now()) }),
+          : { from: flags.from.includes('/') ? flags.from : parsePointInTime('--from', flags.from, Date.now()) }),
       };
       await withClient(command, async (client, output) => {
         await checkKeysExist(client, prefix, flags.raw === true);

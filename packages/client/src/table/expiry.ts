@@ -6,13 +6,13 @@ import { describeError } from '@tessera/base';
 import { physicalMsOf } from '@tessera/codec';
 import { sleep } from '@tessera/env';
 import type { CallOptions } from '../router.ts';
-import type { TxnWorld } from '../txn/txn-world.ts';
+import type { TxnContext } from '../txn/txn-context.ts';
 import type { Term } from './condition.ts';
 import { RowSource } from './row-source.ts';
 import { deleteIfExpired } from './row-writer.ts';
 import { TableChangedError } from './table-errors.ts';
 import { openReader } from './table-read.ts';
-import type { TableWorld } from './table-world.ts';
+import type { TableContext } from './table-world.ts';
 
 const BATCH_ROWS = 256;
 /** How far timestamps may trail the clock of PD, which advances them in steps. */
@@ -26,10 +26,10 @@ const SWEEP_INTERVAL_MS = 30_000;
 const PAUSE_FACTOR = 20;
 
 /** For each client, the most recently opened handle of each table that it sweeps. */
-const SWEPT = new WeakMap<TxnWorld, Map<string, TableWorld>>();
+const SWEPT = new WeakMap<TxnContext, Map<string, TableContext>>();
 
 /** Returns the number of rows that it deleted. */
-export async function deleteExpired({ client, live, txn }: TableWorld, options: CallOptions): Promise<number> {
+export async function deleteExpired({ client, live, txn }: TableContext, options: CallOptions): Promise<number> {
   const layout = await live.refresh(options);
   if (layout.ttl === undefined) return 0;
   const snapshot = await client.snapshot(undefined, options);
@@ -65,15 +65,15 @@ export async function deleteExpired({ client, live, txn }: TableWorld, options: 
 }
 
 /** Sweeps a table periodically until the client closes, the table is dropped, or it no longer has a TTL. */
-export function startSweeper(world: TableWorld): void {
-  const tables = SWEPT.get(world.txn) ?? new Map<string, TableWorld>();
+export function startSweeper(world: TableContext): void {
+  const tables = SWEPT.get(world.txn) ?? new Map<string, TableContext>();
   const { name } = world.live;
   const isRunning = tables.has(name);
   SWEPT.set(world.txn, tables.set(name, world));
-  if (!isRunning) void sweep(world.txn, () => tables.get(name) as TableWorld).then(() => tables.delete(name));
+  if (!isRunning) void sweep(world.txn, () => tables.get(name) as TableContext).then(() => tables.delete(name));
 }
 
-async function sweep({ env, background }: TxnWorld, latest: () => TableWorld): Promise<void> {
+async function sweep({ env, background }: TxnContext, latest: () => TableContext): Promise<void> {
   for (let pauseMs = FIRST_SWEEP_MS; !background.closed; ) {
     await sleep(env.clock, pauseMs, background.signal).catch(() => {});
     const startMs = env.clock.monotonicMs();

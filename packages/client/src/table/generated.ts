@@ -7,7 +7,7 @@ import { fromUtf8, toHex } from '@tessera/base';
 import { orAborted } from '@tessera/env';
 import { AbortedError } from '../errors.ts';
 import type { CallOptions } from '../router.ts';
-import type { TxnEnv } from '../txn/txn-world.ts';
+import type { TxnEnv } from '../txn/txn-context.ts';
 import type { Layout } from './layout.ts';
 import type { TableClient } from './table-client.ts';
 import { metadataKey, rangeOfPrefix, readOrderedInt } from './table-keys.ts';

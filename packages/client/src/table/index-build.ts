@@ -20,7 +20,7 @@ import { findNamed, type StoredIndex, type StoredTable } from './stored-table.ts
 import type { TableClient } from './table-client.ts';
 import { DuplicateRowError } from './table-errors.ts';
 import { metadataKey, rangeOfPrefix } from './table-keys.ts';
-import type { TableWorld } from './table-world.ts';
+import type { TableContext } from './table-world.ts';
 
 /** A checkpoint costs one small transaction, and an interrupted build repeats at most this many rows. */
 const CHECKPOINT_ROWS = 1000;
@@ -40,7 +40,11 @@ export interface IndexBuild {
 }
 
 /** Starts to build those of the indexes `names` that are not public yet. Returns undefined if there are none. */
-export function buildIndexes(world: TableWorld, table: StoredTable, names: readonly string[]): IndexBuild | undefined {
+export function buildIndexes(
+  world: TableContext,
+  table: StoredTable,
+  names: readonly string[],
+): IndexBuild | undefined {
   const pending = table.indexes.filter(
     (index) => index.state !== 'public' && names.some((name) => findNamed(table.indexes, name) === index),
   );
@@ -111,7 +115,7 @@ function needsBuild({ state, isDropped }: StoredIndex): boolean {
 }
 
 async function run(
-  world: TableWorld,
+  world: TableContext,
   opened: StoredTable,
   ids: ReadonlySet<number>,
   onRows: (rows: number) => void,
@@ -138,7 +142,7 @@ async function run(
 
 /** Adds the entries of all existing rows. A unique index with duplicates returns to `deleting` and is skipped. */
 async function backfill(
-  world: TableWorld,
+  world: TableContext,
   table: StoredTable,
   pending: readonly StoredIndex[],
   failures: Map<number, DuplicateRowError>,
@@ -179,7 +183,7 @@ async function backfill(
 
 /** Adds the entries of one batch, and returns its duplicates. A duplicate that has expired is deleted instead. */
 async function fillBatch(
-  world: TableWorld,
+  world: TableContext,
   layout: Layout,
   indexes: readonly Index[],
   keys: readonly Uint8Array[],

@@ -7,8 +7,8 @@ import { LOGICAL_BITS } from '@tessera/codec';
 import { sleep } from '@tessera/env';
 import type { CallOptions } from '../router.ts';
 import type { Snapshot } from '../txn/snapshot.ts';
+import type { TxnContext } from '../txn/txn-context.ts';
 import { TransactionAbortedError } from '../txn/txn-errors.ts';
-import type { TxnWorld } from '../txn/txn-world.ts';
 import { readStored } from './catalog.ts';
 import type { Index } from './index-entry.ts';
 import { Layout, type PlainRow } from './layout.ts';
@@ -41,12 +41,12 @@ interface Declared {
 export class LiveTable {
   readonly name: string;
   readonly #client: TableClient;
-  readonly #txn: TxnWorld;
+  readonly #txn: TxnContext;
   readonly #declared: Declared | undefined;
   #known: Known;
 
   /** `declared` may be older than `stored`. Without it, the application sees the stored columns, as they change. */
-  constructor(client: TableClient, txn: TxnWorld, stored: StoredTable, declared?: Declared) {
+  constructor(client: TableClient, txn: TxnContext, stored: StoredTable, declared?: Declared) {
     this.#client = client;
     this.#txn = txn;
     this.name = stored.name;

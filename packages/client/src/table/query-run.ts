@@ -12,10 +12,10 @@ import type { Values } from './layout.ts';
 import type { RowSource } from './row-source.ts';
 import { columnsNamed } from './table-options.ts';
 import { openReader, type RowQuery, readAll } from './table-read.ts';
-import { openSource, type TableWorld } from './table-world.ts';
+import { openSource, type TableContext } from './table-world.ts';
 
 export interface QueryParts {
-  readonly world: TableWorld;
+  readonly world: TableContext;
   readonly txn: Transaction | undefined;
   readonly conditions: readonly unknown[];
   readonly order: readonly (readonly [column: string, isDescending: boolean])[];

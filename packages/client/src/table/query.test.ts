@@ -176,7 +176,7 @@ test('query: random queries over random rows match a reference implementation', 
       const border = latin1(encodeBytes(concatBytes(rowPrefix(2 ** 40 + tables), orderedInt(BigInt(id)))));
       if (cluster.regionOf(border).start !== border) cluster.split(border);
     }
-    cluster.tellPd();
+    cluster.reportToPd();
     for (const { wanted, order, limit, groups } of queries) {
       let asked = things.where({});
       for (const { condition } of wanted) asked = asked.where(condition);

@@ -5,14 +5,14 @@ import { AlreadyExistsError } from '../txn/txn-errors.ts';
 import type { Column } from './column.ts';
 import type { Assignments, PlainRow } from './layout.ts';
 import { duplicate, type RowChange, type WriteResult, writeRows } from './row-writer.ts';
-import { runWrite, type TableWorld, timeOf } from './table-world.ts';
+import { runWrite, type TableContext, timeOf } from './table-world.ts';
 
 /** Thrown inside a write if a row with a generated id exists, because another client chose that id explicitly. */
 const ID_TAKEN = new Error('a generated id is taken');
 
 /** The rows of one call. They are converted when it is made, and keep their ids if its transaction is retried. */
 export class NewRows {
-  readonly #world: TableWorld;
+  readonly #world: TableContext;
   readonly #rows: readonly Assignments[];
   readonly #mustBeNew: boolean;
   /** The rows whose primary key comes from the sequence. */
@@ -20,7 +20,7 @@ export class NewRows {
   #hasIds = false;
 
   /** Throws InvalidArgumentError. */
-  constructor(world: TableWorld, rows: readonly PlainRow[], mustBeNew: boolean) {
+  constructor(world: TableContext, rows: readonly PlainRow[], mustBeNew: boolean) {
     const layout = world.live.cachedLayout;
     this.#world = world;
     this.#mustBeNew = mustBeNew;

@@ -11,7 +11,7 @@ import type { KvPair } from '../kv-pair.ts';
 import { gatherPlan, walkPlan } from '../txn/plan-walk.ts';
 import type { Snapshot } from '../txn/snapshot.ts';
 import type { PendingWrite, ReadView } from '../txn/transaction.ts';
-import type { TxnWorld } from '../txn/txn-world.ts';
+import type { TxnContext } from '../txn/txn-context.ts';
 import { type Term, unexpiredTerm } from './condition.ts';
 import type { Index } from './index-entry.ts';
 import type { Layout } from './layout.ts';
@@ -35,12 +35,12 @@ export class RowSource {
   /** The indexes that are complete in the snapshot. */
   readonly indexes: readonly Index[];
   readonly layout: Layout;
-  readonly #world: TxnWorld;
+  readonly #world: TxnContext;
   readonly #view: ReadView;
   readonly #nowMs: number | undefined;
 
   /** Rows expire as of `nowMs`. Without it, expired rows are read too. */
-  constructor(world: TxnWorld, layout: Layout, indexes: readonly Index[], view: ReadView, nowMs: number | undefined) {
+  constructor(world: TxnContext, layout: Layout, indexes: readonly Index[], view: ReadView, nowMs: number | undefined) {
     this.indexes = indexes;
     this.layout = layout;
     this.#world = world;

@@ -1,7 +1,7 @@
 /** The state that all handles and queries of one open table share. */
 import type { CallOptions } from '../router.ts';
 import type { ReadView, Transaction } from '../txn/transaction.ts';
-import type { TxnWorld } from '../txn/txn-world.ts';
+import type { TxnContext } from '../txn/txn-context.ts';
 import type { IdGenerator } from './generated.ts';
 import type { Layout } from './layout.ts';
 import type { LiveTable } from './live-table.ts';
@@ -9,9 +9,9 @@ import { RowSource } from './row-source.ts';
 import type { TableClient } from './table-client.ts';
 import { rangeOfPrefix } from './table-keys.ts';
 
-export interface TableWorld {
+export interface TableContext {
   readonly client: TableClient;
-  readonly txn: TxnWorld;
+  readonly txn: TxnContext;
   readonly live: LiveTable;
   readonly ids: IdGenerator;
 }
@@ -20,7 +20,7 @@ const NO_WRITES: ReadView['writes'] = [];
 const TRANSACTION_TIMES = new WeakMap<Transaction, number>();
 
 /** The time at which rows expire for a call. It is fixed within a transaction, so that its reads are repeatable. */
-export function timeOf(world: TableWorld, txn: Transaction | undefined): number {
+export function timeOf(world: TableContext, txn: Transaction | undefined): number {
   const known = txn && TRANSACTION_TIMES.get(txn);
   if (known !== undefined) return known;
   const nowMs = world.txn.env.clock.wallMs();
@@ -33,7 +33,7 @@ export function timeOf(world: TableWorld, txn: Transaction | undefined): number 
  * source reads the snapshot of `sibling`, or a new one.
  */
 export async function openSource(
-  world: TableWorld,
+  world: TableContext,
   txn: Transaction | undefined,
   options: CallOptions,
   sibling?: RowSource,
@@ -59,7 +59,7 @@ export async function openSource(
 
 /** Runs a write in `txn` after its earlier calls, or else in a transaction of its own, which is retried. */
 export function runWrite<T>(
-  world: TableWorld,
+  world: TableContext,
   txn: Transaction | undefined,
   options: CallOptions,
   write: (txn: Transaction) => Promise<T>,

@@ -120,7 +120,7 @@ test('table: a query returns every row once despite splits, locks and a leader c
       const border = concatBytes(rowPrefix(2 ** 40 + 1), orderedInt(next));
       cluster.split(latin1(encodeBytes(border)));
       for (const region of cluster.regions) region.leaderStore = 3 - region.leaderStore;
-      cluster.tellPd();
+      cluster.reportToPd();
     }
   })();
   await cluster.until(reading);

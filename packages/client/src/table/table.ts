@@ -3,7 +3,7 @@ import { tablePrefix } from '@tessera/codec';
 import { InvalidArgumentError } from '../errors.ts';
 import type { CallOptions } from '../router.ts';
 import type { Transaction } from '../txn/transaction.ts';
-import type { TxnWorld } from '../txn/txn-world.ts';
+import type { TxnContext } from '../txn/txn-context.ts';
 import { dropColumn, dropTtl, makeNullable, renameColumn, renameIndex } from './alter-table.ts';
 import { changeTable, forgetStored, openStored, readStored, storedTables } from './catalog.ts';
 import type { AnyDefinition, Changes, ColumnName, Columns, Key, NewRow, PrimaryKey, Row } from './definition.ts';
@@ -35,7 +35,7 @@ import {
   WRITE_NAMES,
 } from './table-options.ts';
 import { TableWatch, type TableWatchOptions } from './table-watch.ts';
-import { runWrite, type TableWorld, timeOf } from './table-world.ts';
+import { runWrite, type TableContext, timeOf } from './table-world.ts';
 
 const USE_WITHIN = 'use within(txn) for a transaction';
 const USE_ARRAY = `pass several rows as one array, and ${USE_WITHIN}`;
@@ -52,13 +52,13 @@ export type AnyTable = Table<Columns, PrimaryKey<Columns>, string>;
  * Use {@link Table.within} to combine calls in one transaction. Arguments are copied before a method returns.
  */
 export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnName<C> = never> extends Query<C> {
-  readonly #world: TableWorld;
+  readonly #world: TableContext;
   readonly #txn: Transaction | undefined;
   /** The online index build that started when this table was opened, or undefined if all its indexes were complete. */
   readonly indexBuild: IndexBuild | undefined;
 
   /** Use `client.table`. */
-  constructor(world: TableWorld, indexBuild?: IndexBuild, txn?: Transaction) {
+  constructor(world: TableContext, indexBuild?: IndexBuild, txn?: Transaction) {
     super({
       world,
       txn,
@@ -336,7 +336,7 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
 /** See `client.table`. */
 export async function openTable(
   client: TableClient,
-  txn: TxnWorld,
+  txn: TxnContext,
   definition: AnyDefinition | string,
   options: CallOptions | undefined,
 ): Promise<AnyTable> {
@@ -370,7 +370,7 @@ export async function openTable(
 /** See `client.tables`. */
 export async function listTables(
   client: TableClient,
-  txn: TxnWorld,
+  txn: TxnContext,
   options: CallOptions | undefined,
 ): Promise<TableInfo[]> {
   const checked = checkOptions('tables', options, CALL_NAMES, USE_LIMITS);

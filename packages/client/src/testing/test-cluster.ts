@@ -84,7 +84,7 @@ export class TestCluster {
     cluster.regions = [region];
     for (const key of splits) cluster.split(key);
     for (const key of txnSplits) cluster.split(latin1(encodeBytes(utf8(key))));
-    cluster.tellPd();
+    cluster.reportToPd();
     cluster.txn.lead();
     return cluster;
   }
@@ -107,7 +107,7 @@ export class TestCluster {
     return region;
   }
 
-  /** Splits a region. The right part keeps the ID, as is TiKV's default. Call {@link tellPd} to update PD. */
+  /** Splits a region. The right part keeps the ID, as is TiKV's default. Call {@link reportToPd} to update PD. */
   split(key: string): void {
     const right = this.regionOf(key);
     const id = this.#nextId++;
@@ -118,7 +118,7 @@ export class TestCluster {
     this.txn.lead();
   }
 
-  tellPd(): void {
+  reportToPd(): void {
     this.pd.regions = this.regions.map((region) => ({
       region: this.meta(region),
       leader: region.peers.find(({ storeId }) => storeId === region.leaderStore),

@@ -1,7 +1,7 @@
 /** Runs coprocessor plans on the rows of a test store, synchronously. */
 import { compareBytes } from '@tessera/base';
 import { encodeBytes, txnDataKey } from '@tessera/codec';
-import { type CoprocessorAnswer, openRequest, QueryError } from '@tessera/coprocessor';
+import { type CoprocessorResult, openRequest, QueryError } from '@tessera/coprocessor';
 import type * as coprocessor from '@tessera/proto/coprocessor';
 import type { KeyErrorInit } from '@tessera/proto/kvrpcpb';
 import { keyNotInRegion, mvcc, type RegionSnapshot, type TxnLongRead, txn } from '@tessera/storage';
@@ -16,7 +16,7 @@ function runPlan(request: coprocessor.Request, { data }: RegionSnapshot): Respon
   const { ranges, pagingSize } = request;
   const world = { nowMs: () => 0, randomU32: () => 0, monotonicMs: () => 0 };
   const run = openRequest(request.tp, request.data, { ranges, reader, pagingSize, world });
-  let answer: CoprocessorAnswer | undefined;
+  let answer: CoprocessorResult | undefined;
   try {
     while (answer === undefined) answer = run.step();
   } catch (thrown) {

@@ -14,7 +14,7 @@ import {
   defaultPessimisticTxnConfig,
   type RaftKv,
   type ReadGrant,
-  type RegionRefusal,
+  type RegionRejection,
   type RegionSnapshot,
   type Reply,
   type StorageApi,
@@ -111,7 +111,7 @@ export class TestTxn implements RaftKv {
     });
   }
 
-  readLocal(context: kvrpcpb.Context): RegionSnapshot | RegionRefusal {
+  readLocal(context: kvrpcpb.Context): RegionSnapshot | RegionRejection {
     const grant = this.read(context);
     if (grant.kind === 'wait') throw new Error('regions here never wait');
     return grant;

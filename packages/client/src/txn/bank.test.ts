@@ -59,7 +59,7 @@ function trouble(cluster: TestCluster, prng: Prng): void {
         region.leaderStore = 1 + prng.int(0, 3);
         return undefined;
       case 2:
-        cluster.tellPd();
+        cluster.reportToPd();
         return 'break';
       case 3:
         return 'lost';

@@ -11,7 +11,7 @@
  */
 import { equalBytes } from '@tessera/base';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
-import { type CallPlace, type ContextExtra, MOVED, type Moved } from '../call.ts';
+import { type CallTarget, type ContextExtra, MOVED, type Moved } from '../call.ts';
 import { type ClientError, UndeterminedError } from '../errors.ts';
 import {
   BATCH_BYTES,
@@ -31,8 +31,8 @@ import { type CommitTsTooSmall, type Lock, Locked } from './key-errors.ts';
 import { leavesLock, lockTtlMs, MUTATION, type Mutation, RENEWED_FROM_BYTES } from './mutations.ts';
 import type { Operation } from './operation.ts';
 import type { Prewritten } from './txn-commands.ts';
+import type { TxnContext } from './txn-context.ts';
 import { KeyLockedError, TransactionAbortedError } from './txn-errors.ts';
-import type { TxnWorld } from './txn-world.ts';
 
 /** client-go's limits. Above them, resolving an async commit costs more than the second round trip that it saves. */
 const ASYNC_COMMIT_KEYS = 256;
@@ -57,7 +57,7 @@ export interface CommitPlan {
 }
 
 export class Committer {
-  readonly #world: TxnWorld;
+  readonly #world: TxnContext;
   readonly #route: Route;
   readonly #plan: CommitPlan;
   readonly #operation: Operation;
@@ -69,7 +69,7 @@ export class Committer {
   /** Whether a request may have been sent that commits the transaction without further requests. */
   #mayBeCommitted: boolean;
 
-  constructor(world: TxnWorld, plan: CommitPlan, operation: Operation) {
+  constructor(world: TxnContext, plan: CommitPlan, operation: Operation) {
     this.#world = world;
     this.#plan = plan;
     this.#operation = operation;
@@ -175,7 +175,7 @@ export class Committer {
   }
 
   /** Returns the location of a single request for all mutations, if one cached region has them and they fit. */
-  #placeOfWhole(): CallPlace | undefined {
+  #placeOfWhole(): CallTarget | undefined {
     const { router, keys } = this.#world;
     const { mutations, primary, extra } = this.#plan;
     const sizeBytes = this.#sizeBytes;
@@ -193,7 +193,7 @@ export class Committer {
 
   async #prewritePiece(
     items: readonly Mutation[],
-    place: CallPlace,
+    place: CallTarget,
     limits: OperationLimits,
   ): Promise<Prewritten | Moved> {
     const { router, commands, resolver, keys } = this.#world;
@@ -320,7 +320,7 @@ function largest(timestamps: readonly bigint[]): bigint {
 }
 
 /** Rolls back both prewrite locks and pessimistic locks, in the background. */
-async function rollBack(world: TxnWorld, startTs: bigint, keys: readonly Uint8Array[]): Promise<void> {
+async function rollBack(world: TxnContext, startTs: bigint, keys: readonly Uint8Array[]): Promise<void> {
   const { route, commands } = world;
   const { limits } = world.operation('rollback', {});
   const request = (part: readonly Uint8Array[]) => ({ keys: part, startVersion: startTs });

@@ -16,7 +16,7 @@ import { fatalPdError } from '../locate.ts';
 import type { CallOptions } from '../router.ts';
 import { type Lock, Locked } from './key-errors.ts';
 import type { Operation } from './operation.ts';
-import { TxnWorld } from './txn-world.ts';
+import { TxnContext } from './txn-context.ts';
 
 export interface GcOptions extends CallOptions {
   /** Versions that were overwritten before this timestamp may be removed. Default: `keepMs` ago. */
@@ -47,7 +47,7 @@ const FOR_EVER_SECONDS = 2n ** 63n - 1n;
 /** PD's value for "no keyspace", which its Go client calls `NullKeyspaceID`. */
 const NULL_KEYSPACE_ID = 0xffff_ffff;
 
-export async function collectGarbage(world: TxnWorld, options: GcOptions): Promise<GcResult> {
+export async function collectGarbage(world: TxnContext, options: GcOptions): Promise<GcResult> {
   const { keepMs = DEFAULT_KEEP_MS, keyspaceId } = options;
   if (!(keepMs >= 0)) throw new InvalidArgumentError(`keepMs must not be negative, not ${keepMs}`);
   const operation = world.operation('gc', { timeoutMs: DEFAULT_TIMEOUT_MS, ...options });
@@ -79,10 +79,10 @@ export async function collectGarbage(world: TxnWorld, options: GcOptions): Promi
  * Returns the transaction context for one keyspace, or for all. The cluster's safe point applies to every keyspace.
  * Once a primary's commit record is collected, any remaining secondary locks would appear to be uncommitted.
  */
-export function worldOf(world: TxnWorld, keyspaceId: number | undefined): TxnWorld {
+export function worldOf(world: TxnContext, keyspaceId: number | undefined): TxnContext {
   if (world.keys.apiVersion !== APIVersion.V2) return world;
   const keys = keyspaceId === undefined ? TXN_V2_KEYS : v2Keys('txn', keyspaceId);
-  return new TxnWorld(world.env, world.pd, world.router, keys, keyspaceId, world.aloneSince);
+  return new TxnContext(world.env, world.pd, world.router, keys, keyspaceId, world.aloneSince);
 }
 
 function refused(error: PdError): RefusedError {
@@ -97,7 +97,7 @@ interface Resolved {
 
 /** Resolves the locks in the range that started at or before `upTo`, except those of live transactions. */
 export async function resolveLocks(
-  world: TxnWorld,
+  world: TxnContext,
   range: StoreRange,
   upTo: bigint,
   operation: Operation,
@@ -117,7 +117,12 @@ export async function resolveLocks(
 }
 
 /** Resolves the locks in the range of one region, which may have split since the range was computed. */
-async function resolveRange(world: TxnWorld, range: StoreRange, upTo: bigint, operation: Operation): Promise<Resolved> {
+async function resolveRange(
+  world: TxnContext,
+  range: StoreRange,
+  upTo: bigint,
+  operation: Operation,
+): Promise<Resolved> {
   let oldestAlive = TS_MAX;
   let resolvedLocks = 0;
   for (let rest: StoreRange | undefined = range; rest !== undefined; ) {
@@ -136,7 +141,7 @@ interface LockPage {
 }
 
 async function scanLocks(
-  world: TxnWorld,
+  world: TxnContext,
   range: StoreRange,
   maxVersion: bigint,
   operation: Operation,
@@ -170,12 +175,12 @@ async function scanLocks(
 
 /** Wraps PD's two safe point APIs: the newer one with GC barriers, and the older one with service safe points. */
 class GcPd {
-  readonly #world: TxnWorld;
+  readonly #world: TxnContext;
   readonly #keyspaceId: number | undefined;
   readonly #operation: Operation;
   #isOld = false;
 
-  constructor(world: TxnWorld, keyspaceId: number | undefined, operation: Operation) {
+  constructor(world: TxnContext, keyspaceId: number | undefined, operation: Operation) {
     this.#world = world;
     this.#keyspaceId = keyspaceId;
     this.#operation = operation;
@@ -218,7 +223,7 @@ class GcPd {
 }
 
 /** Destroys all versions in `[start, end)` without a transaction. They cannot be read or recovered afterwards. */
-export async function deleteRange(world: TxnWorld, range: StoreRange, options: CallOptions): Promise<void> {
+export async function deleteRange(world: TxnContext, range: StoreRange, options: CallOptions): Promise<void> {
   const { limits } = world.operation('deleteRange', options);
   const request = (part: StoreRange) => ({ startKey: part.start, endKey: part.end });
   await fanOutRange(world.route, world.commands.deleteRange, request, range, limits);

@@ -1,7 +1,7 @@
 /** Keeps the locks of a live transaction from expiring, by periodically extending the TTL of its primary lock. */
 import type { Timer } from '@tessera/env';
 import { elapsedMs, MANAGED_TTL_MS } from './mutations.ts';
-import type { TxnWorld } from './txn-world.ts';
+import type { TxnContext } from './txn-context.ts';
 
 /** Half of the TTL, so that one heartbeat may be lost. */
 const INTERVAL_MS = MANAGED_TTL_MS / 2;
@@ -9,12 +9,12 @@ const INTERVAL_MS = MANAGED_TTL_MS / 2;
 const MAX_AGE_MS = 60 * 60_000;
 
 export class Heartbeat {
-  readonly #world: TxnWorld;
+  readonly #world: TxnContext;
   readonly #startTs: bigint;
   #primary: Uint8Array | undefined;
   #timer: Timer | undefined;
 
-  constructor(world: TxnWorld, startTs: bigint) {
+  constructor(world: TxnContext, startTs: bigint) {
     this.#world = world;
     this.#startTs = startTs;
   }

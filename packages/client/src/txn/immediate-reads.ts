@@ -6,7 +6,7 @@
  */
 
 import type { DirectScan, ScannedRows } from '@tessera/grpc';
-import type { CallPlace } from '../call.ts';
+import type { CallTarget } from '../call.ts';
 import type { StoreRange } from '../fan-out.ts';
 import type { KeySpace } from '../key-space.ts';
 import type { KvPair, Page } from '../kv-pair.ts';
@@ -31,7 +31,7 @@ export class ImmediateReads {
     this.#slab = slab;
   }
 
-  get(key: Uint8Array, place: CallPlace, ts: bigint, options: CallOptions): Uint8Array | undefined | 'declined' {
+  get(key: Uint8Array, place: CallTarget, ts: bigint, options: CallOptions): Uint8Array | undefined | 'declined' {
     const region = this.#router.admitImmediate(place, options);
     const store = region && this.#router.map.stores.connection(region.leader.storeId)?.immediate?.(1);
     if (region === undefined || store === undefined) return 'declined';

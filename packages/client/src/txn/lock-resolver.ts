@@ -41,7 +41,7 @@ const BIG_TXN_KEYS = 16;
 const MAX_REMEMBERED = 2048;
 
 /** The parts of the client that lock resolution needs. */
-interface LockWorld {
+interface LockContext {
   readonly router: Router;
   readonly keys: KeySpace;
   readonly route: Route;
@@ -53,10 +53,10 @@ interface LockWorld {
 }
 
 export class LockResolver {
-  readonly #world: LockWorld;
+  readonly #world: LockContext;
   readonly #ended = new Map<string, TxnStatus & { kind: 'ended' }>();
 
-  constructor(world: LockWorld) {
+  constructor(world: LockContext) {
     this.#world = world;
   }
 

@@ -181,7 +181,7 @@ for (const [name, options] of [
       cluster.inject = () => {
         if (++steps === step) {
           cluster.split(latin1(encodeBytes(utf8('b'))));
-          cluster.tellPd();
+          cluster.reportToPd();
         }
         return undefined;
       };

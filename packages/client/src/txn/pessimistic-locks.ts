@@ -10,7 +10,7 @@
 import { equalBytes, latin1 } from '@tessera/base';
 import { TS_MAX } from '@tessera/codec';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
-import type { CallPlace, ContextExtra, Moved } from '../call.ts';
+import type { CallTarget, ContextExtra, Moved } from '../call.ts';
 import { InvalidArgumentError, UndeterminedError } from '../errors.ts';
 import { fanOutKeys, KEY, keyedFanOut, type Measure, type OperationLimits, runFirst, runPieces } from '../fan-out.ts';
 import { quoteKey } from '../quote-key.ts';
@@ -18,8 +18,8 @@ import type { Heartbeat } from './heartbeat.ts';
 import { type Lock, Locked } from './key-errors.ts';
 import { elapsedMs, type HeldLock, MANAGED_TTL_MS } from './mutations.ts';
 import type { Operation } from './operation.ts';
+import type { TxnContext } from './txn-context.ts';
 import { LockWaitTimeoutError, WriteConflictError } from './txn-errors.ts';
-import type { TxnWorld } from './txn-world.ts';
 
 export interface LockRequest {
   /** The store key. */
@@ -41,12 +41,12 @@ type Values = Map<string, Uint8Array>;
 
 const REQUEST: Measure<LockRequest> = { key: ({ key }) => key, sizeBytes: ({ key }) => key.length };
 /** The time reserved for the response to arrive before the deadline. */
-const ANSWER_MS = 20;
+const RESPONSE_TIMEOUT_MS = 20;
 /** A store normally waits up to a second for a lock. If it responds faster than this, the client backs off. */
 const QUICK_MS = 10;
 
 export class PessimisticLocks {
-  readonly #world: TxnWorld;
+  readonly #world: TxnContext;
   readonly #startTs: bigint;
   readonly #extra: ContextExtra | undefined;
   readonly #heartbeat: Heartbeat;
@@ -55,7 +55,7 @@ export class PessimisticLocks {
   /** The highest timestamp at which any key was locked. */
   forUpdateTs = 0n;
   /** The last for-update timestamp obtained from the timestamp oracle (TSO). */
-  #askedTs = 0n;
+  #requestedTs = 0n;
   /** For keys that were locked despite a newer commit by another transaction, the timestamp of that commit. */
   readonly #conflicts = new Map<string, bigint>();
   /** The pending call that locks the primary key. */
@@ -63,7 +63,7 @@ export class PessimisticLocks {
   /** The pending call for each key. */
   readonly #locking = new Map<string, Promise<unknown>>();
 
-  constructor(world: TxnWorld, startTs: bigint, extra: ContextExtra | undefined, heartbeat: Heartbeat) {
+  constructor(world: TxnContext, startTs: bigint, extra: ContextExtra | undefined, heartbeat: Heartbeat) {
     this.#world = world;
     this.#startTs = startTs;
     this.#extra = extra;
@@ -160,7 +160,7 @@ export class PessimisticLocks {
   async #lockNewest(requests: readonly LockRequest[], wish: LockWish, operation: Operation): Promise<Values> {
     for (;;) {
       const forUpdateTs = await this.#world.timestamp(operation);
-      this.#askedTs = largest(this.#askedTs, forUpdateTs);
+      this.#requestedTs = largest(this.#requestedTs, forUpdateTs);
       try {
         const values = await this.#attempt(requests, forUpdateTs, wish, operation);
         if (forUpdateTs > this.forUpdateTs) this.forUpdateTs = forUpdateTs;
@@ -183,7 +183,7 @@ export class PessimisticLocks {
    * this transaction committed above it without querying the TSO, the next transaction could miss the commit.
    */
   get isAheadOfOracle(): boolean {
-    return this.forUpdateTs > this.#askedTs;
+    return this.forUpdateTs > this.#requestedTs;
   }
 
   #hold(requests: readonly LockRequest[], forUpdateTs: bigint, isShared: boolean): void {
@@ -220,7 +220,7 @@ export class PessimisticLocks {
 
   async #lockPiece(
     items: readonly LockRequest[],
-    place: CallPlace,
+    place: CallTarget,
     limits: OperationLimits,
     forUpdateTs: bigint,
     wish: LockWish,
@@ -229,10 +229,10 @@ export class PessimisticLocks {
   ): Promise<undefined | Moved> {
     const { router, commands, resolver, env } = this.#world;
     const startedMs = env.clock.monotonicMs();
-    const limitMs = Math.min(wish.lockWaitMs ?? Number.POSITIVE_INFINITY, operation.leftMs - ANSWER_MS);
+    const limitMs = Math.min(wish.lockWaitMs ?? Number.POSITIVE_INFINITY, operation.leftMs - RESPONSE_TIMEOUT_MS);
     for (;;) {
-      const askedMs = env.clock.monotonicMs();
-      const leftMs = limitMs - (askedMs - startedMs);
+      const requestedMs = env.clock.monotonicMs();
+      const leftMs = limitMs - (requestedMs - startedMs);
       const request = this.#request(items, forUpdateTs, wish, leftMs);
       const output = await router.run(commands.pessimisticLock, request, place, limits);
       if (typeof output === 'symbol') return output;
@@ -251,7 +251,7 @@ export class PessimisticLocks {
       }
       const nowMs = env.clock.monotonicMs();
       if (nowMs - startedMs >= limitMs) throw this.#timedOut(output.locks, wish, nowMs - startedMs);
-      if (nowMs - askedMs < QUICK_MS) {
+      if (nowMs - requestedMs < QUICK_MS) {
         const late = (): LockWaitTimeoutError => this.#timedOut(output.locks, wish, nowMs - startedMs);
         await operation.pause('txnLockFast', 'a key is locked', late, Math.min(aliveMs, limitMs - (nowMs - startedMs)));
       }
@@ -260,8 +260,8 @@ export class PessimisticLocks {
 
   #timedOut(locks: readonly Lock[], { lockWaitMs }: LockWish, waitedMs: number): LockWaitTimeoutError {
     const { key, startTs } = locks[0] as Lock;
-    const toldMs = lockWaitMs === 0 ? 0 : Math.max(1, Math.round(waitedMs));
-    return new LockWaitTimeoutError(this.#world.keys.userKey(key), startTs, toldMs);
+    const reportedMs = lockWaitMs === 0 ? 0 : Math.max(1, Math.round(waitedMs));
+    return new LockWaitTimeoutError(this.#world.keys.userKey(key), startTs, reportedMs);
   }
 
   #request(items: readonly LockRequest[], forUpdateTs: bigint, wish: LockWish, leftMs: number) {

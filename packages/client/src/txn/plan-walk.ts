@@ -9,8 +9,8 @@ import type { KeySpace } from '../key-space.ts';
 import { cutRanges } from './plan-ranges.ts';
 import type { Snapshot } from './snapshot.ts';
 import type { PlanPage } from './txn-commands.ts';
+import type { TxnContext } from './txn-context.ts';
 import type { ReadOptions } from './txn-options.ts';
-import type { TxnWorld } from './txn-world.ts';
 
 export interface WalkedPlan {
   /** An encoded `tipb.DAGRequest`. */
@@ -64,7 +64,7 @@ export async function* walkPlan(
 
 /** Like {@link walkPlan}, but queries many regions concurrently and without paging. The results are unordered. */
 export async function gatherPlan(
-  world: TxnWorld,
+  world: TxnContext,
   snapshot: Snapshot,
   plan: WalkedPlan,
   options: ReadOptions,

@@ -4,9 +4,9 @@ import { backoffMs } from '@tessera/pd-client';
 import { AbortedError, InvalidArgumentError } from '../errors.ts';
 import type { Claim, Contender } from './conflict-queues.ts';
 import type { Transaction } from './transaction.ts';
+import type { TxnContext, TxnEnv } from './txn-context.ts';
 import { TransactionError, WriteConflictError } from './txn-errors.ts';
 import type { BeginOptions } from './txn-options.ts';
-import type { TxnEnv, TxnWorld } from './txn-world.ts';
 
 /** Options of `client.transaction`. */
 export interface RunOptions extends BeginOptions {
@@ -19,7 +19,7 @@ const DEFAULT_ATTEMPTS = 10;
 const PAUSE = { baseMs: 2, capMs: 500, jitter: 'equal' } as const;
 
 export async function runTransaction<T>(
-  world: TxnWorld,
+  world: TxnContext,
   begin: () => Promise<Transaction>,
   work: (txn: Transaction) => Promise<T>,
   { maxAttempts = DEFAULT_ATTEMPTS, signal }: RunOptions,

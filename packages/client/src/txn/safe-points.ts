@@ -19,7 +19,7 @@ export class SafePoints {
   readonly #clock: Clock;
   readonly #keyspaceId: number | undefined;
   #known = 0n;
-  #askedAtMs = Number.NEGATIVE_INFINITY;
+  #requestedAtMs = Number.NEGATIVE_INFINITY;
   #asking: Promise<void> | undefined;
 
   constructor(pd: PdClient, clock: Clock, keyspaceId: number | undefined) {
@@ -39,7 +39,7 @@ export class SafePoints {
   }
 
   #isDue(): boolean {
-    return this.#clock.monotonicMs() - this.#askedAtMs > FRESH_MS;
+    return this.#clock.monotonicMs() - this.#requestedAtMs > FRESH_MS;
   }
 
   /** Rejects with SnapshotTooOldError if `ts` is below the safe point. If PD is unavailable, the read proceeds. */
@@ -59,7 +59,7 @@ export class SafePoints {
     } catch (error) {
       if (!(error instanceof PdError)) throw error;
     }
-    this.#askedAtMs = this.#clock.monotonicMs();
+    this.#requestedAtMs = this.#clock.monotonicMs();
   }
 
   async #safePoint(): Promise<bigint> {

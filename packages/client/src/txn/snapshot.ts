@@ -3,23 +3,23 @@
  * locks are resolved. A reader waits only for transactions that may still commit before its timestamp.
  */
 import { must } from '@tessera/base';
-import type { CallPlace, Command, ContextExtra, RegionRequest, RegionResponse, ReplicaChoice } from '../call.ts';
+import type { CallTarget, Command, ContextExtra, RegionRequest, RegionResponse, ReplicaChoice } from '../call.ts';
 import type { ClientError } from '../errors.ts';
 import { fanOutKeys, KEY, type Route, type StoreRange } from '../fan-out.ts';
 import { CALL_OPTIONS, TXN_SCAN_OPTIONS } from '../known-options.ts';
 import type { KvPair, Page } from '../kv-pair.ts';
 import { PageEntries } from '../page-entries.ts';
 import { type Bytes, ownRange, toBytes } from '../raw-options.ts';
-import { type Step, walk, walkPlace, withStop } from '../scan.ts';
+import { type Step, scanPosition, walk, withStop } from '../scan.ts';
 import type { ImmediateReads } from './immediate-reads.ts';
 import { type Lock, Locked } from './key-errors.ts';
 import type { ReadMarks } from './lock-resolver.ts';
 import type { Operation } from './operation.ts';
 import { DAG_REQUEST, type PlanPart } from './plan-ranges.ts';
 import type { PlanPage } from './txn-commands.ts';
+import type { TxnContext } from './txn-context.ts';
 import { KeyLockedError } from './txn-errors.ts';
 import { pageSizeOf, type ReadOptions, rangeOf, type TxnScanOptions } from './txn-options.ts';
-import type { TxnWorld } from './txn-world.ts';
 
 /** The limit of lock marks per request. Marks are only an optimization, so the oldest ones are dropped. */
 const MAX_MARKS = 256;
@@ -31,13 +31,13 @@ const MAX_MARKS = 256;
 export class Snapshot implements ReadMarks {
   /** The snapshot sees all commits up to and including this timestamp. */
   readonly ts: bigint;
-  readonly #world: TxnWorld;
+  readonly #world: TxnContext;
   readonly #base: ContextExtra | undefined;
   readonly #reading: ReplicaChoice | undefined;
   #marks: Record<'resolved' | 'committed', Set<bigint>> | undefined;
   #extra: ContextExtra | undefined;
 
-  constructor(world: TxnWorld, ts: bigint, extra: ContextExtra | undefined, reading: ReplicaChoice | undefined) {
+  constructor(world: TxnContext, ts: bigint, extra: ContextExtra | undefined, reading: ReplicaChoice | undefined) {
     this.#world = world;
     this.ts = ts;
     this.#base = extra;
@@ -89,7 +89,7 @@ export class Snapshot implements ReadMarks {
     const { keys, commands } = this.#world;
     const operation = this.#world.operation('query', options);
     const request = { tp: DAG_REQUEST, startTs: this.ts, data, pagingSize, wanted: ranges, ranges: [] };
-    const place = walkPlace(keys, reverse, {
+    const place = scanPosition(keys, reverse, {
       start: must(ranges[0], 'a range').start,
       end: must(ranges.at(-1), 'a range').end,
     });
@@ -100,7 +100,7 @@ export class Snapshot implements ReadMarks {
   async #ask<Request extends RegionRequest, Response extends RegionResponse, Output>(
     command: Command<Request, Response, Output | Locked>,
     request: Request,
-    place: CallPlace,
+    place: CallTarget,
     operation: Operation,
   ): Promise<Output> {
     const { router, resolver, safePoints } = this.#world;
@@ -161,7 +161,7 @@ export class Snapshot implements ReadMarks {
     for (;;) {
       const version = this.ts;
       const request = { startKey: start, endKey: end, lower: start, upper: end, limit, version, keyOnly, reverse };
-      const place = this.#replica(walkPlace(keys, reverse, range));
+      const place = this.#replica(scanPosition(keys, reverse, range));
       const page = await router.run(commands.scan, request, place, operation.limits);
       if (typeof page === 'symbol') continue;
       const { entries, refusedFor, region, full } = page;
@@ -213,7 +213,7 @@ export class Snapshot implements ReadMarks {
   }
 
   /** Adds this snapshot's context and choice of replica to the location of a request. */
-  #replica(place: CallPlace): CallPlace {
+  #replica(place: CallTarget): CallTarget {
     if (this.#extra === undefined && this.#reading === undefined) return place;
     return { ...place, extra: this.#extra, reading: this.#reading };
   }

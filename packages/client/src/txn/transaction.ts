@@ -28,6 +28,7 @@ import { type HeldLock, leavesLock, mutationsOf } from './mutations.ts';
 import type { Operation } from './operation.ts';
 import { type LockWish, PessimisticLocks } from './pessimistic-locks.ts';
 import { Snapshot } from './snapshot.ts';
+import type { TxnContext } from './txn-context.ts';
 import { TransactionEndedError } from './txn-errors.ts';
 import {
   type BeginOptions,
@@ -39,7 +40,6 @@ import {
   readingOf,
   type TxnScanOptions,
 } from './txn-options.ts';
-import type { TxnWorld } from './txn-world.ts';
 import { detached, WriteBuffer } from './write-buffer.ts';
 
 const DEFAULT_MAX_BYTES = 100 * 1024 * 1024;
@@ -79,7 +79,7 @@ export class Transaction {
   readonly startTs: bigint;
   /** If true, writes lock their keys immediately and wait for other locks. Otherwise `commit` detects conflicts. */
   readonly isPessimistic: boolean;
-  readonly #world: TxnWorld;
+  readonly #world: TxnContext;
   readonly #options: BeginOptions;
   readonly #limits: CallOptions | undefined;
   readonly #extra: ContextExtra | undefined;
@@ -95,7 +95,7 @@ export class Transaction {
   #state: TransactionState = 'active';
 
   /** Use `client.begin`. */
-  constructor(world: TxnWorld, startTs: bigint, options: BeginOptions) {
+  constructor(world: TxnContext, startTs: bigint, options: BeginOptions) {
     BEGIN_OPTIONS.check('transaction', options);
     this.#world = world;
     this.startTs = startTs;

@@ -8,7 +8,7 @@ import { WATCH_OPTIONS } from '../known-options.ts';
 import { toBytes } from '../raw-options.ts';
 import type { Router } from '../router.ts';
 import { resolveLocks } from '../txn/gc.ts';
-import type { TxnWorld } from '../txn/txn-world.ts';
+import type { TxnContext } from '../txn/txn-context.ts';
 import type { Change, RawChange } from './change.ts';
 import { type Place, placeOf } from './token.ts';
 import { Watch, type WatchOptions, type WatchRange } from './watch.ts';
@@ -24,14 +24,14 @@ const DEFAULT_BUFFER_BYTES = 256 * 1024 * 1024;
 const RAW_AHEAD = 3000n << 18n;
 
 /** The parts of a client that watches use. */
-export interface WatchWorld {
+export interface WatchContext {
   readonly env: Pick<Env, 'clock' | 'random' | 'tasks' | 'log'>;
   readonly router: Router;
-  readonly txn: TxnWorld;
+  readonly txn: TxnContext;
 }
 
 /** Watches transactional keys. */
-export function watchTxn(world: WatchWorld, options: WatchOptions): Watch<Change> {
+export function watchTxn(world: WatchContext, options: WatchOptions): Watch<Change> {
   const { txn } = world;
   const resolve: WatcherOptions['resolveLocks'] = async ({ start, end }, ts) => {
     const range = { start: txn.keys.startOf(start), end: txn.keys.endOf(end) };
@@ -43,7 +43,7 @@ export function watchTxn(world: WatchWorld, options: WatchOptions): Watch<Change
 }
 
 /** Watches raw keys. */
-export function watchRaw(world: WatchWorld, keys: KeySpace, options: WatchOptions): Watch<RawChange> {
+export function watchRaw(world: WatchContext, keys: KeySpace, options: WatchOptions): Watch<RawChange> {
   const kind = keys.apiVersion === 0 ? 'live-raw' : 'raw';
   if (kind === 'live-raw' && options.from !== undefined) {
     throw new InvalidArgumentError('raw keys of API V1 have no history: omit "from" to watch from now on');
@@ -52,7 +52,7 @@ export function watchRaw(world: WatchWorld, keys: KeySpace, options: WatchOption
 }
 
 function open<C extends RawChange>(
-  { env, router, txn }: WatchWorld,
+  { env, router, txn }: WatchContext,
   keys: KeySpace,
   kind: WatcherOptions['kind'],
   resolve: WatcherOptions['resolveLocks'],
@@ -93,7 +93,7 @@ function open<C extends RawChange>(
   return new Watch<C>(begin());
 }
 
-async function now(txn: TxnWorld, kind: WatcherOptions['kind']): Promise<Place> {
+async function now(txn: TxnContext, kind: WatcherOptions['kind']): Promise<Place> {
   if (kind === 'live-raw') return { ts: 0n };
   const ts = await txn.timestamp(txn.operation('watch', {}));
   return { ts: kind === 'txn' ? ts : ts - RAW_AHEAD };
@@ -102,7 +102,7 @@ async function now(txn: TxnWorld, kind: WatcherOptions['kind']): Promise<Place> 
 /**
  * Rejects a start timestamp in the future, such as a token of another cluster. The watch would silently wait for it.
  */
-async function checkPast(txn: TxnWorld, ts: bigint): Promise<void> {
+async function checkPast(txn: TxnContext, ts: bigint): Promise<void> {
   const aheadMs = physicalMsOf(ts) - physicalMsOf(await txn.timestamp(txn.operation('watch', {})));
   if (aheadMs <= CLOCK_SKEW_MS) return;
   throw new InvalidArgumentError(

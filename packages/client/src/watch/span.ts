@@ -140,13 +140,13 @@ export class Span {
     if (!this.initialized || ts <= this.resolvedTs) return false;
     const before = this.resolvedTs;
     this.resolvedTs = ts;
-    if (this.#gaps.length > 0) this.#tellGaps(before);
+    if (this.#gaps.length > 0) this.#reportGaps(before);
     for (const [key, left] of this.#left) if (left <= ts) this.#left.delete(key);
     if (this.#ahead.length > 0) this.#ahead = this.#ahead.filter((part) => part.ts > ts);
     return true;
   }
 
-  #tellGaps(resolvedBefore: bigint): void {
+  #reportGaps(resolvedBefore: bigint): void {
     const { keys, atOnce } = this.#host;
     const gaps: Found[] = [];
     for (const gap of this.#gaps.splice(0)) {

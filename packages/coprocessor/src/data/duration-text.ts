@@ -19,7 +19,7 @@ export interface WantedDuration {
   /** Whether a full datetime is accepted, in which case its time of day is used. */
   readonly takesDatetime: boolean;
   /** Whether an overflow is invalid. Otherwise the value saturates, if the statement allows that. */
-  readonly refusesOverflow?: boolean;
+  readonly rejectsOverflow?: boolean;
 }
 
 export function durationOfTime(time: Time): Duration {
@@ -81,7 +81,7 @@ function parseDuration(trimmed: string, wanted: WantedDuration, context: EvalCon
   if (isCut && wanted.takesDatetime && DATETIME.test(text)) return datetime();
   if (clock.minutes > 59 || clock.seconds > 59) return undefined;
   if (clock.hours > HOURS_MAX) {
-    if (wanted.refusesOverflow === true) return undefined;
+    if (wanted.rejectsOverflow === true) return undefined;
     return attempt(() => longest(isNegative, fsp, context));
   }
   const digits = (fraction ?? '').slice(0, fsp + 1).padEnd(9, '0');

@@ -7,10 +7,10 @@ import { type Json, JsonType } from '@tessera/datum/json';
 import { JSON_NULL, JsonArrayBuilder, JsonObjectBuilder, jsonOfArray } from '@tessera/datum/json-build';
 import { compareJson } from '@tessera/datum/json-order';
 import { nested, type Recursion, recurse } from '@tessera/datum/json-recursion';
-import type { ArrayPlace, JsonPath, PathLeg } from './json-path.ts';
+import type { ArrayPosition, JsonPath, PathLeg } from './json-path.ts';
 
 /** The result is negative if the position is before the first element. */
-function indexOf({ index, fromEnd }: ArrayPlace, count: number): number {
+function indexOf({ index, fromEnd }: ArrayPosition, count: number): number {
   return fromEnd ? count - 1 - index : index;
 }
 

@@ -10,7 +10,7 @@ import { QueryError } from '@tessera/datum/eval-error';
 import { unescapeJson } from './json-unquote.ts';
 
 /** An array index, counted from the start or from the end. */
-export interface ArrayPlace {
+export interface ArrayPosition {
   readonly index: number;
   readonly fromEnd: boolean;
 }
@@ -18,9 +18,9 @@ export interface ArrayPlace {
 export type PathLeg =
   | { readonly kind: 'key'; readonly key: string }
   | { readonly kind: 'keys' }
-  | { readonly kind: 'item'; readonly place: ArrayPlace }
+  | { readonly kind: 'item'; readonly place: ArrayPosition }
   | { readonly kind: 'items' }
-  | { readonly kind: 'range'; readonly from: ArrayPlace; readonly to: ArrayPlace }
+  | { readonly kind: 'range'; readonly from: ArrayPosition; readonly to: ArrayPosition }
   | { readonly kind: 'below' };
 
 export interface JsonPath {
@@ -112,7 +112,7 @@ class PathParser {
     throw this.#fail();
   }
 
-  #place(): ArrayPlace | undefined {
+  #place(): ArrayPosition | undefined {
     const found = PLACE.exec(this.#rest);
     const index = Number(found?.[1] ?? found?.[2] ?? 0);
     if (found === null || index > INDEX_MAX) return undefined;

@@ -94,8 +94,8 @@ function durationOfJson(json: Json, fsp: number, context: EvalContext): Duration
   return null;
 }
 
-function textAsDuration(text: string, fsp: number, context: EvalContext, refusesOverflow = false): Duration | null {
-  return lossy(context, () => durationOfText(text, { fsp, takesDatetime: true, refusesOverflow }, context));
+function textAsDuration(text: string, fsp: number, context: EvalContext, rejectsOverflow = false): Duration | null {
+  return lossy(context, () => durationOfText(text, { fsp, takesDatetime: true, rejectsOverflow }, context));
 }
 
 export const castToTimeFunctions: FunctionTable = {

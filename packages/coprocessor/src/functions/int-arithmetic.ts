@@ -22,7 +22,7 @@ interface Operator {
   /** Whether an error message shows unsigned operands as unsigned. */
   readonly showsUnsigned?: boolean;
   /** Whether a negative number times an unsigned 0 also counts as an overflow. */
-  readonly refusesNegative?: boolean;
+  readonly rejectsNegative?: boolean;
 }
 
 const isBigint = (signs: Signs): string => (signs[0] || signs[1] ? 'BIGINT UNSIGNED' : 'BIGINT');
@@ -38,7 +38,7 @@ const MULTIPLY: Operator = {
   run: (a, b) => a * b,
   typeName: isBigint,
   swaps: true,
-  refusesNegative: true,
+  rejectsNegative: true,
 };
 const DIVIDE: Operator = {
   symbol: '/',
@@ -60,7 +60,7 @@ function calculate(operator: Operator, signs: Signs): (context: unknown, a: bigi
     const [x, y] = [widened(a, aUnsigned), widened(b, bUnsigned)];
     const result = operator.run(x, y);
     if (result === null) return null;
-    const isRefused = operator.refusesNegative === true && isMixed && (x < 0n || y < 0n);
+    const isRefused = operator.rejectsNegative === true && isMixed && (x < 0n || y < 0n);
     if (result >= min && result <= max && !isRefused) return BigInt.asIntN(64, result);
     const shown = operator.showsUnsigned === true ? [x, y] : [a, b];
     if (operator.swaps === true && aUnsigned && !bUnsigned) shown.reverse();

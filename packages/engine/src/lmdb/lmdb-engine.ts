@@ -303,7 +303,7 @@ class LmdbIterator implements EngineIterator {
     else this.#from(target, true, true);
   }
 
-  lookTo(): void {}
+  setHorizon(): void {}
 
   next(): void {
     assert(this.#valid, 'next needs a valid iterator');

@@ -159,7 +159,7 @@ it('helper threads: read a range of a snapshot while the engine keeps working', 
   const snapshot = engine.snapshot();
   const expected = [...model].map(([key, value]) => `${key}=${value}`).sort();
   const ranges = [{ cf: CF.default, lower: bytes('k'), upper: bytes('l') }];
-  const reading = engine.readBeside(job, snapshot, ranges, { lower: 'k', upper: 'l', pageRows: 500 });
+  const reading = engine.readInBackground(job, snapshot, ranges, { lower: 'k', upper: 'l', pageRows: 500 });
   await churn(engine, random, model, 1000);
   assert.deepEqual(await reading, expected);
   snapshot[Symbol.dispose]();

@@ -6,16 +6,16 @@
  */
 import { assert } from '@tessera/base';
 import type { Disk, Tasks } from '@tessera/env';
-import { type ColumnFamily, EngineError, type ExternalTable } from '../kv-engine.ts';
+import { type ColumnFamily, EngineError, type ExternalSst } from '../kv-engine.ts';
 import { syncDirectory, syncFile, tableName } from './files.ts';
 import type { Health } from './health.ts';
 import type { ResolvedOptions } from './options.ts';
 import { Table } from './table/table.ts';
 import { type EntryVisitor, TableCheck } from './table/table-check.ts';
-import type { TableSummary } from './table/table-summary.ts';
+import type { SstSummary } from './table/table-summary.ts';
 import { filesOverlap, LEVELS, type TableFile, type Version, type VersionEdit } from './version/version.ts';
 
-export type { ExternalTable };
+export type { ExternalSst };
 
 export interface IngestionContext {
   readonly options: ResolvedOptions;
@@ -33,15 +33,15 @@ interface Prepared {
   readonly cf: ColumnFamily;
   readonly number: number;
   readonly path: string;
-  readonly summary: TableSummary;
+  readonly summary: SstSummary;
 }
 
 export class Ingestion {
   readonly #context: IngestionContext;
-  readonly #tables: readonly ExternalTable[];
+  readonly #tables: readonly ExternalSst[];
   readonly #prepared: Prepared[] = [];
 
-  constructor(context: IngestionContext, tables: readonly ExternalTable[]) {
+  constructor(context: IngestionContext, tables: readonly ExternalSst[]) {
     this.#context = context;
     this.#tables = tables;
   }
@@ -91,7 +91,7 @@ export class Ingestion {
     throw error;
   }
 
-  async #examine(path: string, checked: TableSummary | undefined): Promise<TableSummary> {
+  async #examine(path: string, checked: SstSummary | undefined): Promise<SstSummary> {
     const { options } = this.#context;
     const stat = await options.disk.stat(path);
     if (stat === undefined)
@@ -105,7 +105,7 @@ export class Ingestion {
 }
 
 /** Verifies every block of `table` and closes it. `pause` is awaited after each chunk. */
-async function scanFile(table: Table, pause: () => Promise<void>, visit?: EntryVisitor): Promise<TableSummary> {
+async function scanFile(table: Table, pause: () => Promise<void>, visit?: EntryVisitor): Promise<SstSummary> {
   try {
     const { index } = await table.loadMeta();
     const check = new TableCheck(table, index.separators, visit);
@@ -130,7 +130,7 @@ export async function checkTableFile(
   path: string,
   tasks: Tasks,
   visit?: EntryVisitor,
-): Promise<TableSummary> {
+): Promise<SstSummary> {
   const stat = await disk.stat(path);
   if (stat === undefined) throw new EngineError('KV:Engine:Invalid', `${path}: the SST file to ingest does not exist`);
   const pause = (): Promise<void> => new Promise((resolve) => tasks.defer(resolve));
@@ -146,7 +146,7 @@ export async function checkTable(
   path: string,
   tasks: Tasks,
   visit?: EntryVisitor,
-): Promise<TableSummary> {
+): Promise<SstSummary> {
   const read = async (target: Uint8Array, position: number): Promise<number> => {
     const found = bytes.subarray(position, position + target.length);
     target.set(found);
@@ -165,7 +165,7 @@ export async function checkTable(
   return summaryOf(table, check);
 }
 
-function summaryOf({ path, sizeBytes, tombstones }: Table, check: TableCheck): TableSummary {
+function summaryOf({ path, sizeBytes, tombstones }: Table, check: TableCheck): SstSummary {
   const { entries, deletions, samples } = check;
   let { smallest, largest } = check;
   let largestExclusive = false;

@@ -9,7 +9,7 @@ import { WriteBatch } from '../write-batch.ts';
 import { LsmEngine } from './lsm-engine.ts';
 import type { LsmOptions } from './options.ts';
 import { KIND_PUT } from './table/coding.ts';
-import { TableBuilder } from './table/table-builder.ts';
+import { SstBuilder } from './table/table-builder.ts';
 
 const bytes = fromLatin1;
 
@@ -187,7 +187,7 @@ it('deleteFilesInRange: drops only whole SST files, and snapshots still see them
 });
 
 async function externalTable(disk: MemoryDisk, path: string, rows: Record<string, string>): Promise<void> {
-  const builder = new TableBuilder(CF.default, {
+  const builder = new SstBuilder(CF.default, {
     blockBytes: 128,
     restartInterval: 4,
     bloomBitsPerKey: 10,
@@ -539,7 +539,7 @@ it('stats: report flushes, compactions, rejected writes and level sizes', async 
   await engine.compactRange(CF.default);
   await all(engine);
   const stats = engine.stats();
-  assert.deepEqual([stats.flushes, stats.compactions, stats.failures, stats.writesRefused], [1, 2, 0, 0]);
+  assert.deepEqual([stats.flushes, stats.compactions, stats.failures, stats.writesRejected], [1, 2, 0, 0]);
   assert.ok(stats.flushedBytes > 500 && stats.compactionReadBytes > stats.flushedBytes);
   assert.ok(stats.compactionWrittenBytes > 0 && stats.blockLoads > 0 && stats.cacheUsedBytes > 0);
   assert.deepEqual([stats.entriesFiltered, stats.filterCounts.get('removed')], [1, 1]);
@@ -553,7 +553,7 @@ it('stats: report flushes, compactions, rejected writes and level sizes', async 
     },
     { code: 'KV:Engine:Busy' },
   );
-  assert.equal(engine.stats().writesRefused, 1);
+  assert.equal(engine.stats().writesRejected, 1);
   await engine.close();
 });
 

@@ -25,17 +25,17 @@ import type { WriteBatch } from '../write-batch.ts';
 import { Compactor } from './compaction/compactor.ts';
 import { Flusher } from './compaction/flusher.ts';
 import { MergeRunner } from './compaction/merge-runner.ts';
-import { ObsoleteTables } from './compaction/obsolete-tables.ts';
+import { ObsoleteTables } from './compaction/obsolete-ssts.ts';
 import { rememberPolicy } from './compaction/policy.ts';
 import { Health } from './health.ts';
-import { type ExternalTable, Ingestion, type IngestionContext } from './ingest.ts';
+import { type ExternalSst, Ingestion, type IngestionContext } from './ingest.ts';
 import type { Memtable } from './memtable/memtable.ts';
 import type { BlobSettings } from './options.ts';
 import { type LsmOptions, type ResolvedOptions, resolveOptions } from './options.ts';
 import { BackgroundReads } from './read/background-reads.ts';
+import { BorrowedSnapshot } from './read/borrowed-snapshot.ts';
 import { propertiesOf, rangeStatsOf, signalsOf, splitKeysOf } from './read/estimates.ts';
 import { InlineBlockReader } from './read/inline-block-reader.ts';
-import { LentSnapshot } from './read/lent-snapshot.ts';
 import { LiveView } from './read/live-view.ts';
 import { Loads } from './read/loads.ts';
 import type { LsmSnapshot } from './read/lsm-snapshot.ts';
@@ -75,7 +75,7 @@ export class LsmEngine implements KvEngine {
   readonly #flusher: Flusher;
   readonly #obsolete: ObsoleteTables;
   readonly #loads: Loads;
-  readonly readBeside: BackgroundReads['run'];
+  readonly readInBackground: BackgroundReads['run'];
   readonly health: Health;
   readonly damage: Damage;
 
@@ -104,7 +104,7 @@ export class LsmEngine implements KvEngine {
       this.#loads,
       this.health,
     );
-    this.readBeside = new BackgroundReads(this, this.#view, this.#loads).run;
+    this.readInBackground = new BackgroundReads(this, this.#view, this.#loads).run;
     const newFileNumber = (): number => this.#versions.newFileNumber();
     this.#context = { options: this.options, newFileNumber, health: this.health };
     this.#runner = new MergeRunner({
@@ -204,7 +204,7 @@ export class LsmEngine implements KvEngine {
   snapshot(): EngineSnapshot {
     this.health.check();
     const snapshot = this.#snapshots.take(this, this.#view.current, this.sequence);
-    return this.options.lends ? new LentSnapshot(snapshot) : snapshot;
+    return this.options.lends ? new BorrowedSnapshot(snapshot) : snapshot;
   }
 
   /** @internal Called when a snapshot is disposed. */
@@ -228,7 +228,7 @@ export class LsmEngine implements KvEngine {
     const { arenas, disk } = this.options;
     return {
       ...statistics,
-      writesRefused: this.#view.refused,
+      writesRejected: this.#view.refused,
       rateWaits: rate.waits,
       snapshots: this.#snapshots.count,
       cacheUsedBytes: this.cache.usedBytes,
@@ -329,7 +329,7 @@ export class LsmEngine implements KvEngine {
    * before the call and older than every write after it. Each file is verified (unless it is `checked`) and then
    * hard-linked, or copied if it is on another file system. Memtables are flushed first.
    */
-  async ingest(tables: readonly ExternalTable[]): Promise<void> {
+  async ingest(tables: readonly ExternalSst[]): Promise<void> {
     this.health.check();
     const ingestion = new Ingestion(this.#context, tables);
     await ingestion.prepare();

@@ -149,7 +149,7 @@ export type ResolvedOptions = Required<
     readonly disk: FileCache;
     readonly helpers: Helpers;
     readonly arenas: Arenas;
-    /** Whether snapshots return copies (see `LentSnapshot`). True in tests and simulation, which have no threads. */
+    /** Whether snapshots return copies (see `BorrowedSnapshot`). True in tests and simulation, which have no threads. */
     readonly lends: boolean;
   };
 

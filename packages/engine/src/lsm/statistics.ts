@@ -50,7 +50,7 @@ export interface EngineStats {
   /** Totals of the counters reported by compaction filters. */
   readonly filterCounts: ReadonlyMap<string, number>;
   /** Writes rejected because too many memtables were waiting to be flushed. */
-  readonly writesRefused: number;
+  readonly writesRejected: number;
   /** Background write chunks that were delayed by the rate limiter. */
   readonly rateWaits: number;
   /** Loads of blocks and indexes caused by read misses. */

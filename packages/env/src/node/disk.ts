@@ -5,14 +5,14 @@ import { type FileHandle, link, open, readdir, readFile, rename, rmdir, stat, st
 import { DiskError, errnoOf } from '../faults.ts';
 import type { Disk, DiskFile, FileStat } from '../ports.ts';
 import { DurableWrites, deviceMemory } from './durable-writes.ts';
+import { InlineReads } from './inline-reads.ts';
 import { lockDirectory } from './lock.ts';
 import { makeDirectory } from './make-directory.ts';
 import { DIRECTORY_SYNC_FLAGS, OPEN_FLAGS, sortedNames } from './names.ts';
 import { plainBytes } from './plain-bytes.ts';
-import { PromptReads } from './prompt-reads.ts';
 import { retryWhileInUse } from './sharing-violations.ts';
 
-const promptReads = new PromptReads();
+const inlineReads = new InlineReads();
 
 async function named<T>(operation: string, path: string, work: Promise<T>): Promise<T> {
   try {
@@ -49,7 +49,7 @@ class NodeFile implements DiskFile {
   }
 
   readNow(target: Uint8Array, position: number): boolean {
-    return promptReads.tryRead(this.#handle.fd, target, position);
+    return inlineReads.tryRead(this.#handle.fd, target, position);
   }
 
   write(bytes: Uint8Array, position: number): Promise<void> {

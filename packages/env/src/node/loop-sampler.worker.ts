@@ -36,7 +36,7 @@ const QUESTION = { method: 'Runtime.evaluate', params: { expression: STACK, sile
 const INTERVALS_MAX = 4;
 
 /** Innermost first. */
-type Told = readonly (readonly [
+type ReportedFrames = readonly (readonly [
   name: string | null,
   file: string | null,
   line: number | null,
@@ -79,7 +79,7 @@ class Place {
 const newRoot = (): Place => new Place('(root)', '', 0);
 let root = newRoot();
 
-function add(frames: Told, samples: number): void {
+function add(frames: ReportedFrames, samples: number): void {
   const place = frames.reduceRight((caller, [name, url, line, column]) => {
     const source = sourceOf(url ?? '', line ?? 0, column ?? 0);
     return caller.child(name || '(anonymous)', source.file, source.line);
@@ -136,7 +136,7 @@ for (let intervals = 1; ; ) {
   // The jitter avoids sampling in step with the loop's own timers.
   await sleep(intervals * intervalMs * (0.5 + Math.random()));
   const told = await ask();
-  const frames = typeof told === 'string' ? (JSON.parse(told) as Told) : [];
+  const frames = typeof told === 'string' ? (JSON.parse(told) as ReportedFrames) : [];
   if (frames.length > 0) add(frames, intervals);
   intervals = frames.length > 0 ? 1 : Math.min(2 * intervals, INTERVALS_MAX);
 }

@@ -6,7 +6,7 @@ import { type Clock, sleep } from '@tessera/env';
 import * as keyspacepb from '@tessera/proto/keyspacepb';
 import type { PdConfig } from '../config/items.ts';
 import type { Coordinator } from '../schedule/coordinator.ts';
-import { keyspaceBorders } from '../schedule/key-borders.ts';
+import { keyspaceBoundaries } from '../schedule/key-boundaries.ts';
 import type { Cluster } from './cluster.ts';
 import { Failure } from './failure.ts';
 import { type Keyspaces, keyspaceIdOf } from './keyspaces.ts';
@@ -34,14 +34,14 @@ export async function createKeyspace(
   const meta = await keyspaces.create(name, config, keyspacepb.KeyspaceState.DISABLED, id);
   if (meta instanceof Failure) return meta;
   const own = keyspaceIdOf(meta);
-  if (await bordersAppear(context, keyspaceBorders(own))) {
+  if (await boundariesAppear(context, keyspaceBoundaries(own))) {
     return keyspaces.setState(own, keyspacepb.KeyspaceState.ENABLED);
   }
   await keyspaces.remove(meta);
   return 'timeout';
 }
 
-async function bordersAppear(
+async function boundariesAppear(
   { cluster, scheduling, settings, clock, closing }: Context,
   keys: string[],
 ): Promise<boolean> {

@@ -6,7 +6,7 @@ import { API } from './request.ts';
 import { listOf } from './slow-page.ts';
 import type { StoreReach } from './store-reach.ts';
 
-interface StoreAnswer {
+interface StoreResponse {
   readonly requestsPerSecond?: number;
   readonly samples?: unknown;
 }
@@ -15,7 +15,7 @@ export function registerBusyRanges(router: Router, reach: StoreReach): void {
   router.on('GET', `${API}/busy`, async (): Promise<Busy> => {
     const answers = await reach.everyStatus('/busy-keys');
     const samples = answers.flatMap(({ json }) => {
-      const { requestsPerSecond = 0, samples: told } = (json ?? {}) as StoreAnswer;
+      const { requestsPerSecond = 0, samples: told } = (json ?? {}) as StoreResponse;
       return listOf<Omit<KeySample, 'rate'>>(told).map((sample) => ({ ...sample, rate: requestsPerSecond }));
     });
     return { ranges: busyRanges(samples), sources: answers.map(({ source }) => source) };

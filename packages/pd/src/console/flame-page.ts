@@ -8,10 +8,10 @@ import type { PdContext } from '../context.ts';
 import type { RouteRequest, Router } from '../http/router.ts';
 import { API, numberParam } from './request.ts';
 import { listOf } from './slow-page.ts';
-import type { StatusAnswer, StoreReach } from './store-reach.ts';
+import type { StatusResponse, StoreReach } from './store-reach.ts';
 
 /** Maximum number of profiles to sum. The server spends a few milliseconds reading and parsing each one. */
-const MOST_PROFILES = 30;
+const PROFILES_MAX = 30;
 /** Frames with a smaller fraction of all samples are omitted. */
 const LEAST_SHARE = 0.0005;
 const DAY_MINUTES = 1440;
@@ -25,7 +25,7 @@ interface ProfileRow {
   readonly thread: string;
 }
 
-type Ask = (path: string) => Promise<StatusAnswer>;
+type Ask = (path: string) => Promise<StatusResponse>;
 
 export function registerFlamePage(router: Router, pd: PdContext, reach: StoreReach): void {
   const askOwn: Ask = async (path) => {
@@ -44,7 +44,7 @@ export function registerFlamePage(router: Router, pd: PdContext, reach: StoreRea
   });
 }
 
-function nothing(answer: StatusAnswer): Flame {
+function nothing(answer: StatusResponse): Flame {
   const why = answer.state === 'ok' ? {} : { why: answer.why };
   return { state: answer.state, ...why, root: { name: 'all', value: 0 }, found: 0, used: 0 };
 }
@@ -73,10 +73,10 @@ async function flameOf(ask: Ask, pd: PdContext, request: RouteRequest): Promise<
   return { state: 'ok', root: root.frame(root.value * LEAST_SHARE), found: found.length, used };
 }
 
-/** Selects at most `MOST_PROFILES` profiles, spread evenly over the period. */
+/** Selects at most `PROFILES_MAX` profiles, spread evenly over the period. */
 function spread(rows: readonly ProfileRow[]): readonly ProfileRow[] {
-  const step = Math.max(1, rows.length / MOST_PROFILES);
-  return Array.from({ length: Math.min(rows.length, MOST_PROFILES) }, (_, i) => rows[Math.floor(i * step)]).filter(
+  const step = Math.max(1, rows.length / PROFILES_MAX);
+  return Array.from({ length: Math.min(rows.length, PROFILES_MAX) }, (_, i) => rows[Math.floor(i * step)]).filter(
     (row) => row !== undefined,
   );
 }
@@ -85,7 +85,7 @@ function spread(rows: readonly ProfileRow[]): readonly ProfileRow[] {
 function newestOfThreads(rows: readonly ProfileRow[]): readonly ProfileRow[] {
   const newest = new Map<string, ProfileRow>();
   for (const row of rows) if (row.time > (newest.get(row.thread)?.time ?? 0)) newest.set(row.thread, row);
-  return [...newest.values()].slice(0, MOST_PROFILES);
+  return [...newest.values()].slice(0, PROFILES_MAX);
 }
 
 class Sum {

@@ -11,9 +11,9 @@ import { KEYS_END, METRICS, type Metric } from '../traffic/key-columns.ts';
 import { operatorRow, regionRow } from './region-rows.ts';
 import { API, hexParam, numberParam } from './request.ts';
 
-const MOST_REGIONS = 1000;
-const MOST_OPERATORS = 500;
-const MOST_ROWS = 400;
+const REGIONS_MAX = 1000;
+const OPERATORS_MAX = 500;
+const ROWS_MAX = 400;
 const PICTURE_MS = 10_000;
 
 type Sort = (a: RegionInfo, b: RegionInfo) => number;
@@ -46,11 +46,11 @@ export function registerRegionPages(router: Router, pd: PdContext): void {
       ...(standstill === undefined ? {} : { standstill }),
       running: operators
         .running()
-        .slice(0, MOST_OPERATORS)
+        .slice(0, OPERATORS_MAX)
         .map((operator) => operatorRow(pd, operator)),
       finished: operators
         .records(0)
-        .slice(0, MOST_OPERATORS)
+        .slice(0, OPERATORS_MAX)
         .map((operator) => operatorRow(pd, operator)),
       schedulers: schedulers.names().map((name) => {
         const { status = '', summary = '' } = schedulers.diagnosis(name) ?? {};
@@ -86,7 +86,7 @@ function listRegions(pd: PdContext, request: RouteRequest): RegionList {
   }
   const sort = SORTS[query.get('sort') ?? ''];
   if (sort !== undefined) matching.sort(sort);
-  const regions = matching.slice(0, numberParam(request, 'limit', 100, MOST_REGIONS)).map(regionRow);
+  const regions = matching.slice(0, numberParam(request, 'limit', 100, REGIONS_MAX)).map(regionRow);
   return { total: tree.size, matching: matching.length, regions };
 }
 
@@ -98,7 +98,7 @@ function heat(pd: PdContext, request: RouteRequest): Heat {
     metric: metric as Metric,
     startKey: latin1(hexParam(request, 'from') ?? new Uint8Array(0)),
     endKey: to === undefined ? undefined : latin1(to),
-    rows: Math.max(1, numberParam(request, 'rows', 200, MOST_ROWS)),
+    rows: Math.max(1, numberParam(request, 'rows', 200, ROWS_MAX)),
   });
   return {
     startsMs,

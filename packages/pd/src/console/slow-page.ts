@@ -7,7 +7,7 @@ import { slowGroups } from './slow-groups.ts';
 import type { StoreReach } from './store-reach.ts';
 
 const DAY_MS = 86_400_000;
-const MOST_REQUESTS = 1000;
+const REQUESTS_MAX = 1000;
 /** Fetch a store's entire slow log: it is returned newest first, and the slowest entry can be anywhere. */
 const ASKED_REQUESTS = 2500;
 
@@ -19,7 +19,7 @@ export function listOf<T>(json: unknown): readonly T[] {
 export function registerSlowPage(router: Router, pd: PdContext, reach: StoreReach): void {
   router.on('GET', `${API}/slow`, async (request): Promise<SlowRequests> => {
     const sinceMs = numberParam(request, 'since', pd.clock.wallMs() - DAY_MS, Number.MAX_SAFE_INTEGER);
-    const limit = numberParam(request, 'limit', 200, MOST_REQUESTS);
+    const limit = numberParam(request, 'limit', 200, REQUESTS_MAX);
     const storeId = numberParam(request, 'store', 0, Number.MAX_SAFE_INTEGER);
     const answers = await reach.everyStatus(`/slow-log?since=${Math.floor(sinceMs)}&limit=${ASKED_REQUESTS}`);
     const wanted = answers.filter(({ source }) => storeId === 0 || source.storeId === storeId);

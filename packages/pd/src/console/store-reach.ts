@@ -15,9 +15,9 @@ import type { Trust } from '../trust.ts';
 const TIMEOUT_MS = 5000;
 const LOCK_WAITS_TIMEOUT_MS = 3000;
 /** Maximum response size. A store's flame graph takes a few hundred kilobytes. */
-const MOST_BYTES = 16 * 2 ** 20;
+const BYTES_MAX = 16 * 2 ** 20;
 
-export type StatusAnswer =
+export type StatusResponse =
   | { readonly state: 'ok'; readonly json: unknown }
   | { readonly state: 'older' | 'unreachable'; readonly why: string };
 
@@ -43,7 +43,7 @@ export class StoreReach {
     { meta }: StoreInfo,
     path: string,
     init: Pick<HttpClientRequest, 'method' | 'body'> = {},
-  ): Promise<StatusAnswer> {
+  ): Promise<StatusResponse> {
     if (meta.statusAddress === '') return { state: 'unreachable', why: 'the store has no status port' };
     const { tls, token } = this.credentials;
     const headers = token === undefined ? {} : { headers: { authorization: `Bearer ${token}` } };
@@ -57,7 +57,7 @@ export class StoreReach {
       });
       if (status === 404) return { state: 'older', why: `the store does not support ${path.replace(/\?.*/s, '')}` };
       if (status !== 200) return { state: 'unreachable', why: `HTTP ${status}: ${fromUtf8(body).slice(0, 200)}` };
-      if (body.length > MOST_BYTES)
+      if (body.length > BYTES_MAX)
         return { state: 'unreachable', why: `the response is too large (${body.length} bytes)` };
       return { state: 'ok', json: body.length === 0 ? undefined : JSON.parse(fromUtf8(body)) };
     } catch (error) {

@@ -2,7 +2,7 @@
 import { types } from 'node:util';
 import { toHex } from '@tessera/base';
 import type { TableInfo } from '@tessera/client';
-import type { TableRows, TableSummary } from '@tessera/dashboard/api';
+import type { SstSummary, TableRows } from '@tessera/dashboard/api';
 import { HttpError, type Router } from '../http/router.ts';
 import type { ConsoleClients } from './clients.ts';
 import { API, keyspaceParam, numberParam } from './request.ts';
@@ -14,7 +14,7 @@ const ROWS_TIMEOUT_MS = 15_000;
 const CELL_LENGTH_MAX = 1000;
 
 export function registerTablePages(router: Router, clients: ConsoleClients): void {
-  router.on('GET', `${API}/tables`, async (request): Promise<TableSummary[]> => {
+  router.on('GET', `${API}/tables`, async (request): Promise<SstSummary[]> => {
     const tables = await clients.use(request.user, keyspaceParam(request), (client) => client.tables());
     return tables.map(summaryOf);
   });
@@ -32,7 +32,7 @@ export function registerTablePages(router: Router, clients: ConsoleClients): voi
   });
 }
 
-function summaryOf({ name, id, definition, indexes }: TableInfo): TableSummary {
+function summaryOf({ name, id, definition, indexes }: TableInfo): SstSummary {
   return {
     name,
     id,

@@ -5,7 +5,7 @@
 import { fromHex, latin1 } from '@tessera/base';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import type { PdContext } from '../context.ts';
-import { keyspaceBorders } from '../schedule/key-borders.ts';
+import { keyspaceBoundaries } from '../schedule/key-boundaries.ts';
 import { idParam, needCluster, V1 } from './cluster-api.ts';
 import { HttpError, type RouteRequest, type Router } from './router.ts';
 import { NO_REGION, regionJson, regionsJson } from './shapes.ts';
@@ -38,7 +38,7 @@ export function registerRegionApi(router: Router, pd: PdContext): void {
   });
   router.on('GET', `${V1}/regions/keyspace/id/{id}`, (request) => {
     needCluster(pd);
-    const [from, to, txnFrom, txnTo] = keyspaceBorders(idParam(request));
+    const [from, to, txnFrom, txnTo] = keyspaceBoundaries(idParam(request));
     const regions = [...tree.scan(from ?? '', to), ...tree.scan(txnFrom ?? '', txnTo)];
     return regionsJson(take(new Set(regions), limitOf(request)));
   });

@@ -4,7 +4,7 @@ import { keyspaceIdOf } from '../cluster/keyspaces.ts';
 import type { PdContext } from '../context.ts';
 import { Fields } from '../placement/fields.ts';
 import { type LabelRule, labelRuleJson, readLabelRule } from '../placement/region-labels.ts';
-import { keyspaceBorders } from '../schedule/key-borders.ts';
+import { keyspaceBoundaries } from '../schedule/key-boundaries.ts';
 import { idParam, needCluster, V1 } from './cluster-api.ts';
 import { HttpError, type RouteRequest, type Router, rawResponse } from './router.ts';
 import { granted } from './rule-api.ts';
@@ -14,7 +14,7 @@ const KEYSPACE_RULE = 'keyspaces/';
 
 /** TiKV PD stores the ranges of a keyspace as a label rule. Here the rule is derived from the keyspace ID. */
 function keyspaceRule(id: number): LabelRule {
-  const [rawStart = '', rawEnd, txnStart = '', txnEnd] = keyspaceBorders(id);
+  const [rawStart = '', rawEnd, txnStart = '', txnEnd] = keyspaceBoundaries(id);
   const label = { key: 'id', value: String(id), ttl: '', startAt: '', untilWallMs: Number.POSITIVE_INFINITY };
   const ranges = [
     { startKey: rawStart, endKey: rawEnd },

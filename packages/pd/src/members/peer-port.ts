@@ -8,7 +8,7 @@ import { GrpcServer } from '@tessera/grpc';
 import { addressOf } from '../client-port.ts';
 import { checkUrl, splitUrls } from '../config/config.ts';
 import type { PdConfig } from '../config/items.ts';
-import { refuseCommonName, type TlsFiles } from '../tls.ts';
+import { rejectCommonName, type TlsFiles } from '../tls.ts';
 import type { Users } from '../users/users.ts';
 
 /** Large enough for large transactions. Snapshots are sent in chunks. */
@@ -39,7 +39,7 @@ export async function openPeerPort(
     log,
     limits: { receiveMessageBytes: MESSAGE_BYTES },
     admit: options.users?.grpc.admit,
-    authorize: ({ peerCommonName }) => refuseCommonName(config, peerCommonName),
+    authorize: ({ peerCommonName }) => rejectCommonName(config, peerCommonName),
   });
   const url = checkUrl('peer-urls', splitUrls(config['peer-urls'])[0] ?? '');
   let listener: Listener;

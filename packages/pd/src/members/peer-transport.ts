@@ -43,7 +43,7 @@ const CHUNK_BYTES = 1 << 20;
  * An incoming stream that has been idle for this long may be dead without having been closed. Messages then use an
  * outgoing stream, which has keepalives.
  */
-const ANSWER_MS = 1000;
+const RESPONSE_TIMEOUT_MS = 1000;
 /** An outgoing stream is closed after this idle time. Streams between the leader and followers are never idle. */
 const IDLE_MS = 10_000;
 /** The status with which a member rejects messages from a removed member. */
@@ -59,11 +59,11 @@ export class PeerTransport implements Transport {
   readonly #options: PeerTransportOptions;
   readonly #streams = new Map<number, OwnStream>();
   /** The streams that other members have opened, by Raft ID. */
-  readonly #callers = new Map<number, { readonly call: ServerCall; heardMs: number }>();
+  readonly #callers = new Map<number, { readonly call: ServerCall; lastContactMs: number }>();
   /**
    * The URLs that members report themselves. They are newer than the member list, which a new member does not have yet.
    */
-  readonly #heardOf = new Map<number, string>();
+  readonly #seenAddresses = new Map<number, string>();
   #closed = false;
 
   constructor(options: PeerTransportOptions) {
@@ -82,28 +82,28 @@ export class PeerTransport implements Transport {
   }
 
   #urlOf(to: number): string | undefined {
-    return this.#heardOf.get(to) ?? this.#options.urlOf(to);
+    return this.#seenAddresses.get(to) ?? this.#options.urlOf(to);
   }
 
   /** The peer URLs of the given members and of all members that have sent messages, except that of `self`. */
   urlsOf(raftIds: readonly number[], self: number): string[] {
-    const others = [...raftIds, ...this.#heardOf.keys()].filter((raftId) => raftId !== self);
+    const others = [...raftIds, ...this.#seenAddresses.keys()].filter((raftId) => raftId !== self);
     return [...new Set(others.map((raftId) => this.#urlOf(raftId)))].filter((url) => url !== undefined);
   }
 
   /** Records the peer URL of a member. */
   heard(from: number, url: string): void {
-    if (this.#heardOf.get(from) !== url && URL.canParse(url)) this.#heardOf.set(from, url);
+    if (this.#seenAddresses.get(from) !== url && URL.canParse(url)) this.#seenAddresses.set(from, url);
   }
 
   /** Handles messages from a stream that another member has opened. */
   take(call: ServerCall, received: RaftMessages): void {
     const { messages, senderUrl } = received;
     const from = messages[0]?.from ?? 0;
-    const heardMs = this.#options.clock.monotonicMs();
+    const lastContactMs = this.#options.clock.monotonicMs();
     const caller = this.#callers.get(from);
-    if (caller?.call === call) caller.heardMs = heardMs;
-    else this.#callers.set(from, { call, heardMs });
+    if (caller?.call === call) caller.lastContactMs = lastContactMs;
+    else this.#callers.set(from, { call, lastContactMs });
     this.heard(from, senderUrl);
     this.#receive(received);
   }
@@ -121,7 +121,7 @@ export class PeerTransport implements Transport {
     const { clusterId, ownUrl } = this.#options;
     const marks = this.#options.marks();
     const caller = this.#callers.get(to);
-    if (caller?.call.closed === false && caller.call.writable && nowMs - caller.heardMs < ANSWER_MS) {
+    if (caller?.call.closed === false && caller.call.writable && nowMs - caller.lastContactMs < RESPONSE_TIMEOUT_MS) {
       caller.call.send(RaftMessages, { clusterId: clusterId(), messages, marks });
       return;
     }

@@ -217,7 +217,7 @@ export class AffinityGroups implements Affinity {
       const known = [...wanted.keys()].find((id) => this.#groups.has(id));
       if (known !== undefined && !skipsExisting) throw exists(known);
       const added = [...wanted].filter(([id]) => !this.#groups.has(id));
-      this.#refuseOverlap(new Map(added));
+      this.#rejectOverlap(new Map(added));
       const createdSeconds = Math.floor(this.#clock.wallMs() / 1000);
       return {
         sets: added.map(([id, ranges]) => ruleOf(id, ranges)),
@@ -258,7 +258,7 @@ export class AffinityGroups implements Affinity {
     await this.#labels.change(() => {
       const missing = [...add.keys(), ...remove.keys()].find((id) => !this.#groups.has(id));
       if (missing !== undefined) throw notFound(missing);
-      this.#refuseOverlap(add);
+      this.#rejectOverlap(add);
       const left = [...remove].map(([id, ranges]) => [id, without(id, this.rangesOf(id), ranges)] as const);
       const all = [...add].map(([id, ranges]) => [id, [...this.rangesOf(id), ...ranges]] as const);
       return {
@@ -268,7 +268,7 @@ export class AffinityGroups implements Affinity {
     });
   }
 
-  #refuseOverlap(added: ReadonlyMap<string, readonly KeyRange[]>): void {
+  #rejectOverlap(added: ReadonlyMap<string, readonly KeyRange[]>): void {
     const all = [...[...this.#groups.keys()].map((id) => [id, this.rangesOf(id)] as const), ...added]
       .flatMap(([id, ranges]) => ranges.map((range) => ({ id, ...range })))
       .sort((a, b) => (a.startKey < b.startKey ? -1 : Number(a.startKey > b.startKey)));

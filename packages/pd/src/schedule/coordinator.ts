@@ -4,7 +4,7 @@
  * the delay that the previous tick returned.
  */
 import { covers, type RegionInfo } from '../cluster/region-info.ts';
-import { refusesAffinitySplit, SETTLE_MS, troubleOf } from './checkers/affinity-checker.ts';
+import { rejectsAffinitySplit, SETTLE_MS, troubleOf } from './checkers/affinity-checker.ts';
 import { Checkers } from './checkers/checkers.ts';
 import { silentStore, whyNotMerged } from './checkers/merge-checker.ts';
 import { lost } from './checkers/replica-checker.ts';
@@ -89,10 +89,10 @@ export class Coordinator {
    * Returns why the region may not be split now, or undefined if it may. `isWanted` marks a split that a user
    * requested.
    */
-  refusesSplit(regionId: number, isWanted = false): string | undefined {
+  rejectsSplit(regionId: number, isWanted = false): string | undefined {
     if (this.operators.isMerging(regionId)) return `region ${regionId} is being merged`;
     const region = isWanted || this.#ports.affinity === undefined ? undefined : this.#ports.tree.byId(regionId);
-    return region === undefined ? undefined : refusesAffinitySplit(this.view(true), region);
+    return region === undefined ? undefined : rejectsAffinitySplit(this.view(true), region);
   }
 
   /** Called when IDs are allocated for a split. The resulting regions are not merged for `split-merge-interval`. */

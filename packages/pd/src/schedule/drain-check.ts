@@ -16,14 +16,14 @@ export function whyNotDrainable(view: View, storeId: number): string | undefined
     const key = JSON.stringify(rules.map(({ groupId, id, count }) => [groupId, id, count]));
     if (checked.has(key)) continue;
     checked.add(key);
-    const canHold = (rule: Rule): boolean => view.refusesPlace(store, [], rule) === undefined;
+    const canHold = (rule: Rule): boolean => view.rejectsPlacement(store, [], rule) === undefined;
     const losesSeat = seatsFilled(view, rules, others) < seatsFilled(view, rules, [...others, store]);
     const isolated = rules.filter(canHold).find((rule) => {
       return domainCount(view, rule, others) < Math.min(rule.count, domainCount(view, rule, [...others, store]));
     });
     const rule = isolated ?? (losesSeat ? rules.find(canHold) : undefined);
     if (rule === undefined) continue;
-    const fitting = others.filter((other) => view.refusesPlace(other, [], rule) === undefined).length;
+    const fitting = others.filter((other) => view.rejectsPlacement(other, [], rule) === undefined).length;
     if (rule.follows && rules.length === 1 && fitting === others.length && fitting < rule.count) {
       return (
         `${fitting} other stores are up, max-replicas is ${rule.count}; ` +
@@ -46,7 +46,7 @@ function seatsFilled(view: View, rules: readonly Rule[], stores: readonly StoreV
   const seated = new Map<StoreView, Rule>();
   const seat = (rule: Rule, tried: Set<StoreView>): boolean =>
     stores.some((store) => {
-      if (tried.has(store) || view.refusesPlace(store, [], rule) !== undefined) return false;
+      if (tried.has(store) || view.rejectsPlacement(store, [], rule) !== undefined) return false;
       tried.add(store);
       const former = seated.get(store);
       if (former !== undefined && !seat(former, tried)) return false;
@@ -62,7 +62,7 @@ function domainCount(view: View, rule: Rule, stores: readonly StoreView[]): numb
   const labels = rule.locationLabels.slice(0, rule.locationLabels.indexOf(rule.isolationLevel) + 1);
   const chosen: StoreView[] = [];
   for (const store of stores) {
-    if (view.refusesPlace(store, [], rule) !== undefined) continue;
+    if (view.rejectsPlacement(store, [], rule) !== undefined) continue;
     if (labels.length === 0 || chosen.every((other) => differsAt(store, other, labels) >= 0)) chosen.push(store);
   }
   return chosen.length;

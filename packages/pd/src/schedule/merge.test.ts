@@ -245,7 +245,7 @@ test('merge: a disconnected store cancels the pair, unblocks splits and repairs,
   model.run(MINUTE);
   const why = 'a merge needs all peers, and store 3 has missed heartbeats';
   assert.deepEqual(ends(1, 2)[0], ['cancelled', why]);
-  assert.equal(model.coordinator.refusesSplit(1), undefined);
+  assert.equal(model.coordinator.rejectsSplit(1), undefined);
   model.config = { ...model.config, 'schedule.max-merge-region-size': 54 };
   model.run(MINUTE);
   assert.deepEqual(operators.running(), []);

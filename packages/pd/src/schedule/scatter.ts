@@ -111,7 +111,7 @@ function choosePeers(view: View, region: RegionInfo, group: Group): Chosen[] {
     let bestCount = group.peers.get(best.id) ?? 0;
     for (const store of view.stores) {
       if (taken.some((each) => each.store.id === store.id)) continue;
-      if (view.refusesRegion(store, region, others, rule) !== undefined) continue;
+      if (view.rejectsRegion(store, region, others, rule) !== undefined) continue;
       const count = group.peers.get(store.id) ?? 0;
       if (count >= bestCount || view.isolation(store, others, place) < isolation) continue;
       best = store;

@@ -46,7 +46,7 @@ export interface ViewParts {
   readonly evicted: ReadonlySet<number>;
 }
 
-/** The reason that {@link View.refusesPeer} gives for a store that will accept replicas again shortly. */
+/** The reason that {@link View.rejectsPeer} gives for a store that will accept replicas again shortly. */
 export const AT_STORE_LIMIT = 'is at its add-peer store limit';
 
 /** As in TiKV PD, a store with at least this slow score counts as slow. */
@@ -318,7 +318,7 @@ export class View {
   }
 
   /** Returns why the store should not receive leaders, or undefined if it may. */
-  refusesLeader(store: StoreView | undefined): string | undefined {
+  rejectsLeader(store: StoreView | undefined): string | undefined {
     if (store === undefined) return 'is unknown';
     if (store.state !== 'Up') return `is ${store.state}`;
     if (this.#parts.evicted.has(store.id)) return 'is having its leaders evicted (evict-leader-scheduler)';
@@ -331,10 +331,10 @@ export class View {
     return this.#parts.ports.rejectsLeaders?.(store) ?? false;
   }
 
-  readonly mayLead = (storeId: number): boolean => this.refusesLeader(this.#byId.get(storeId)) === undefined;
+  readonly mayLead = (storeId: number): boolean => this.rejectsLeader(this.#byId.get(storeId)) === undefined;
 
   /** Returns why the store should not receive a peer of the given size now, or undefined if it may. */
-  refusesPeer(store: StoreView, sizeMib: number): string | undefined {
+  rejectsPeer(store: StoreView, sizeMib: number): string | undefined {
     if (store.state !== 'Up') return `is ${store.state}`;
     if (store.busy) return 'is busy';
     const snapshots = this.config['schedule.max-snapshot-count'];
@@ -393,7 +393,7 @@ export class View {
     let bestIsolation = 0;
     let bestScore = 0;
     for (const store of this.stores) {
-      if (taken.includes(store.id) || this.refusesRegion(store, region, others, place) !== undefined) continue;
+      if (taken.includes(store.id) || this.rejectsRegion(store, region, others, place) !== undefined) continue;
       const isolation = this.isolation(store, others, place);
       const score = this.regionScore(store, region.stats.approximateSizeMib);
       if (best !== undefined && (isolation < bestIsolation || (isolation === bestIsolation && score >= bestScore)))
@@ -406,20 +406,20 @@ export class View {
   }
 
   /** Returns why the store should not receive a peer of the region now, or undefined if it may. */
-  refusesRegion(
+  rejectsRegion(
     store: StoreView,
     region: RegionInfo,
     others: readonly StoreView[],
     place: Place = this.defaultRule,
   ): string | undefined {
     if (peerOn(region, store.id) !== undefined) return 'already has a peer';
-    return this.refusesPlace(store, others, place) ?? this.refusesPeer(store, region.stats.approximateSizeMib);
+    return this.rejectsPlacement(store, others, place) ?? this.rejectsPeer(store, region.stats.approximateSizeMib);
   }
 
   /**
    * Returns why the store violates a rule's constraints, regardless of its current state, or undefined if it matches.
    */
-  refusesPlace(store: StoreView, others: readonly StoreView[], place: Place): string | undefined {
+  rejectsPlacement(store: StoreView, others: readonly StoreView[], place: Place): string | undefined {
     const wrong = this.rules === undefined ? undefined : mismatch(store, place.labelConstraints);
     if (wrong !== undefined) return wrong;
     return isTooClose(store, others, place) ? `is not isolated by ${place.isolationLevel}` : undefined;
@@ -428,7 +428,7 @@ export class View {
   /** Explains why {@link bestStore} found no store. */
   whyNoStore(region: RegionInfo, others: readonly StoreView[], place: Place = this.defaultRule): string {
     const reasons = this.stores.map(
-      (store) => `store ${store.id} ${this.refusesRegion(store, region, others, place) ?? 'is eligible'}`,
+      (store) => `store ${store.id} ${this.rejectsRegion(store, region, others, place) ?? 'is eligible'}`,
     );
     return `no store can take another peer: ${reasons.join('; ')}`;
   }

@@ -18,7 +18,7 @@ export function etcdHeader(pd: MemberContext, revision?: number): etcd.ResponseH
   };
 }
 
-export function refusedError(refusal: Refusal): GrpcError {
+export function rejectedError(refusal: Refusal): GrpcError {
   return new GrpcError(refusal.status, refusal.message);
 }
 
@@ -42,5 +42,5 @@ export function proposeFor(pd: PdContext, call: ServerCall, command: Command, do
 /** Checks the memory quota before a put is proposed. Deletes and compactions are exempt. */
 export function checkQuota(pd: PdContext, addedBytes: number): void {
   const { kv } = pd.storage.log.state;
-  if (kv.sizeBytes + addedBytes > pd.settings.current['quota-backend-bytes']) throw refusedError(REFUSALS.noSpace);
+  if (kv.sizeBytes + addedBytes > pd.settings.current['quota-backend-bytes']) throw rejectedError(REFUSALS.noSpace);
 }

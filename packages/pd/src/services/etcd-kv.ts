@@ -4,7 +4,7 @@ import * as etcd from '@tessera/proto/etcdserverpb';
 import type { PdContext } from '../context.ts';
 import { REFUSALS } from '../state/refusal.ts';
 import { checkDeleteRange, checkPut, checkRange, checkTxn, executeRange } from '../state/txn.ts';
-import { checkQuota, etcdHeader, proposeFor, refusedError } from './etcd-header.ts';
+import { checkQuota, etcdHeader, proposeFor, rejectedError } from './etcd-header.ts';
 import type { Rpc } from './rpc.ts';
 import { checkRangeAccess, checkTxnAccess, checkWrittenKey } from './secret-access.ts';
 
@@ -13,17 +13,17 @@ export function registerEtcdKv(rpc: Rpc, pd: PdContext): void {
 
   rpc.unary(etcd.KV.Range, (request) => {
     const refused = checkRange(request);
-    if (refused !== undefined) throw refusedError(refused);
+    if (refused !== undefined) throw rejectedError(refused);
     checkRangeAccess(request);
     const error = kv.checkRevision(request.revision);
-    if (error !== undefined) throw refusedError(error === 'compacted' ? REFUSALS.compacted : REFUSALS.futureRevision);
+    if (error !== undefined) throw rejectedError(error === 'compacted' ? REFUSALS.compacted : REFUSALS.futureRevision);
     return { ...executeRange(kv, request), header: etcdHeader(pd) };
   });
 
   rpc.server.unary(etcd.KV.Put, (call, bytes) => {
     const request = etcd.PutRequest.decode(bytes);
     const refused = checkPut(request);
-    if (refused !== undefined) throw refusedError(refused);
+    if (refused !== undefined) throw rejectedError(refused);
     checkWrittenKey(call, latin1(request.key));
     checkQuota(pd, bytes.length);
     const op: etcd.RequestOpInit = { request: { kind: 'requestPut', value: request } };
@@ -37,7 +37,7 @@ export function registerEtcdKv(rpc: Rpc, pd: PdContext): void {
   rpc.server.unary(etcd.KV.DeleteRange, (call, bytes) => {
     const request = etcd.DeleteRangeRequest.decode(bytes);
     const refused = checkDeleteRange(request);
-    if (refused !== undefined) throw refusedError(refused);
+    if (refused !== undefined) throw rejectedError(refused);
     const op: etcd.RequestOpInit = { request: { kind: 'requestDeleteRange', value: request } };
     proposeFor(pd, call, { kind: 'txn', request: { success: [op] } }, (result) => {
       const response = result.kind === 'txn' ? result.response.responses?.[0]?.response : undefined;
@@ -49,7 +49,7 @@ export function registerEtcdKv(rpc: Rpc, pd: PdContext): void {
   rpc.server.unary(etcd.KV.Txn, (call, bytes) => {
     const request = etcd.TxnRequest.decode(bytes);
     const refused = checkTxn(request);
-    if (refused !== undefined) throw refusedError(refused);
+    if (refused !== undefined) throw rejectedError(refused);
     checkTxnAccess(call, request);
     if (mayPut(request)) checkQuota(pd, bytes.length);
     proposeFor(pd, call, { kind: 'txn', request }, (result) => {

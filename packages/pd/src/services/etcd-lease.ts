@@ -4,7 +4,7 @@ import * as etcd from '@tessera/proto/etcdserverpb';
 import type { PdContext } from '../context.ts';
 import { MAX_LEASE_TTL_SECONDS } from '../state/pd-state.ts';
 import { REFUSALS } from '../state/refusal.ts';
-import { etcdHeader, proposeFor, refusedError } from './etcd-header.ts';
+import { etcdHeader, proposeFor, rejectedError } from './etcd-header.ts';
 import type { Rpc } from './rpc.ts';
 
 /** A lease costs a few hundred bytes, and a typical client holds only a few. */
@@ -20,8 +20,8 @@ export function registerEtcdLease(rpc: Rpc, pd: PdContext): void {
 
   rpc.server.unary(etcd.Lease.LeaseGrant, (call, bytes) => {
     const request = etcd.LeaseGrantRequest.decode(bytes);
-    if (request.ttl > MAX_LEASE_TTL_SECONDS) throw refusedError(REFUSALS.leaseTtlTooLarge);
-    if (leases.size >= MAX_LEASES) throw refusedError(REFUSALS.tooManyRequests);
+    if (request.ttl > MAX_LEASE_TTL_SECONDS) throw rejectedError(REFUSALS.leaseTtlTooLarge);
+    if (leases.size >= MAX_LEASES) throw rejectedError(REFUSALS.tooManyRequests);
     const id = request.id === 0n ? randomLeaseId(pd) : request.id;
     const ttl = Math.max(minTtlSeconds, request.ttl);
     proposeFor(pd, call, { kind: 'lease-grant', id, ttlSeconds: ttl }, (result) => {

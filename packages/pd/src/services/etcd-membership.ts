@@ -9,7 +9,7 @@ import { checkUrl } from '../config/config.ts';
 import type { PdContext } from '../context.ts';
 import type { Refusal } from '../state/refusal.ts';
 import { etcdMembers } from './etcd-cluster.ts';
-import { etcdHeader, refusedError } from './etcd-header.ts';
+import { etcdHeader, rejectedError } from './etcd-header.ts';
 import type { Rpc } from './rpc.ts';
 
 /** Every member parses a peer URL when it applies the change, so an invalid one must never reach the log. */
@@ -27,12 +27,12 @@ export function registerEtcdMembership(rpc: Rpc, pd: PdContext): void {
   const { group, membership } = pd;
   const respond = async (change: Promise<Refusal | undefined>) => {
     const refused = await change;
-    if (refused !== undefined) throw refusedError(refused);
+    if (refused !== undefined) throw rejectedError(refused);
     return { header: etcdHeader(pd), members: etcdMembers(group) };
   };
   rpc.unary(etcd.Cluster.MemberAdd, async ({ peerURLs, isLearner }) => {
     const added = await membership.add(checked(peerURLs), isLearner);
-    if ('kind' in added) throw refusedError(added);
+    if ('kind' in added) throw rejectedError(added);
     const members = etcdMembers(group);
     return { header: etcdHeader(pd), members, member: members.find(({ id }) => id === added.memberId) };
   });
@@ -43,7 +43,7 @@ export function registerEtcdMembership(rpc: Rpc, pd: PdContext): void {
   rpc.unary(etcd.Cluster.MemberPromote, ({ id }) => respond(membership.promote(id)));
   rpc.unary(etcd.Maintenance.MoveLeader, async ({ targetID }) => {
     const refused = await membership.handOver(targetID);
-    if (refused !== undefined) throw refusedError(refused);
+    if (refused !== undefined) throw rejectedError(refused);
     return { header: etcdHeader(pd) };
   });
 }

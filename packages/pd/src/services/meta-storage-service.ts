@@ -12,7 +12,7 @@ import type { KeyVersion } from '../state/mvcc-kv.ts';
 import { REFUSALS } from '../state/refusal.ts';
 import { USERS_KEY } from '../state/secrets.ts';
 import { keyRange, toKeyValue } from '../state/txn.ts';
-import { checkQuota, proposeFor, refusedError } from './etcd-header.ts';
+import { checkQuota, proposeFor, rejectedError } from './etcd-header.ts';
 import { toEvent } from './etcd-watch.ts';
 import { CLUSTER_MISMATCH_STATUS, type Rpc } from './rpc.ts';
 import { checkWrittenKey, isFromServer } from './secret-access.ts';
@@ -40,7 +40,7 @@ export function registerMetaStorageService(rpc: Rpc, pd: PdContext): void {
     // PD's Go client sends no header in these calls, and TiKV PD does not check it.
     const mismatch = (request.header?.clusterId ?? 0n) === 0n ? undefined : rpc.mismatch(request.header);
     if (mismatch !== undefined) throw new GrpcError(CLUSTER_MISMATCH_STATUS, mismatch);
-    if (request.key.length === 0) throw refusedError(REFUSALS.emptyKey);
+    if (request.key.length === 0) throw rejectedError(REFUSALS.emptyKey);
   };
 
   rpc.unary(MetaStorage.Get, (request, call) => {
@@ -48,7 +48,7 @@ export function registerMetaStorageService(rpc: Rpc, pd: PdContext): void {
     const { limit } = request;
     const revision = Math.max(0, request.revision);
     const result = kv.range({ ...keyRange(request.key, request.rangeEnd), revision, limit });
-    if (result === 'future') throw refusedError(REFUSALS.futureRevision);
+    if (result === 'future') throw rejectedError(REFUSALS.futureRevision);
     if (result === 'compacted') return { header: header(undefined, compacted(revision)) };
     return {
       header: header(),

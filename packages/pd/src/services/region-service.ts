@@ -55,7 +55,7 @@ function registerSplits(rpc: Rpc, pd: PdContext): void {
     if (!pd.settings.current['schedule.enable-tikv-split-region']) {
       return unknown('[PD:schedule:ErrSchedule]schedule failed to process tikv split');
     }
-    const refusal = pd.scheduling.refusesSplit(region?.id ?? 0, isWanted);
+    const refusal = pd.scheduling.rejectsSplit(region?.id ?? 0, isWanted);
     if (refusal !== undefined) return unknown(refusal);
     if (pd.replication.pausesSplits) return unknown('region split is paused by replication mode');
     if (pd.recovery.isRunning) return unknown('unsafe recovery is running, so regions cannot be split');

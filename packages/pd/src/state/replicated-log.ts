@@ -328,7 +328,7 @@ export class ReplicatedLog implements LogWriterOwner {
   #tick(ticks: number): void {
     for (let i = 0; i < ticks; i++) this.raft.tick();
     // The leadership transfer failed. Start a new term, because a leader without a lease cannot serve requests.
-    if (this.raft.leaseBroken && this.raft.transferee === 0) this.raft.leadAnew();
+    if (this.raft.leaseBroken && this.raft.transferee === 0) this.raft.campaignForNextTerm();
     // Renewing the lease is free when heartbeats are being sent anyway.
     if (this.raft.isLeader && (this.raft.hasReady() || this.lease.isAging)) this.#renewLease();
     this.#processReady();

@@ -266,7 +266,7 @@ export class ModelCluster {
 
   /** Splits the region in two, as a size-based split does. The new region takes the left half. */
   split(region: ModelRegion, middle = `${region.start.padEnd(8, '0')}5`): void {
-    if (region.merging !== undefined || this.coordinator.refusesSplit(region.id) !== undefined) return;
+    if (region.merging !== undefined || this.coordinator.rejectsSplit(region.id) !== undefined) return;
     if (middle <= region.start || (region.end !== '' && middle >= region.end)) return;
     const id = this.#nextId++;
     this.coordinator.splitAsked([region.id, id]);

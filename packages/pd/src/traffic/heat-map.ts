@@ -4,7 +4,7 @@
  *
  * A heartbeat reports the traffic since the previous one, so its amounts are distributed over the minutes that it
  * covers. The most recent minutes stay open for this purpose. A closed minute becomes a {@link Column} of at most
- * {@link MOST_RANGES} ranges, in which adjacent cold ranges are merged and hot ranges stay separate. After an hour,
+ * {@link RANGES_MAX} ranges, in which adjacent cold ranges are merged and hot ranges stay separate. After an hour,
  * five minutes are merged into one column. The map therefore takes a few megabytes, regardless of the number of
  * regions.
  */
@@ -19,12 +19,12 @@ const FINE_MINUTES = 60;
 const COARSE_MINUTES = 5;
 const COARSE_COLUMNS = 60;
 /** Maximum number of ranges per column, somewhat more than a rendered map has rows. */
-const MOST_RANGES = 512;
+const RANGES_MAX = 512;
 /**
  * An open minute is reduced to this many ranges before it becomes a column. The conversion blocks timestamp allocation
  * for a few milliseconds, so the limit must stay small.
  */
-const MOST_OPEN_RANGES = 1024;
+const OPEN_RANGES_MAX = 1024;
 /** Keys are truncated to this length. Longer keys would defeat the memory bound. */
 const KEY_BYTES = 128;
 
@@ -126,13 +126,13 @@ export class HeatMap {
 
   #close(minute: Minute | undefined): void {
     if (minute === undefined) return;
-    minute.open.group(MOST_OPEN_RANGES);
+    minute.open.group(OPEN_RANGES_MAX);
     this.#fine.push(columnOf(minute));
     if (this.#fine.length < FINE_MINUTES + COARSE_MINUTES) return;
     const old = this.#fine.splice(0, COARSE_MINUTES);
     const [first, last] = [old[0], old.at(-1)];
     if (first !== undefined && last !== undefined) {
-      this.#coarse.push(combine(first.startMs, last.endMs, old, MOST_RANGES));
+      this.#coarse.push(combine(first.startMs, last.endMs, old, RANGES_MAX));
     }
     if (this.#coarse.length > COARSE_COLUMNS) this.#coarse.shift();
   }
@@ -191,5 +191,5 @@ function rowsOf(column: Column, metric: number, positions: Int32Array, rows: rea
 }
 
 function columnOf({ startMs, open }: Minute): Column {
-  return combine(startMs, startMs + MINUTE_MS, [open.ranges], MOST_RANGES);
+  return combine(startMs, startMs + MINUTE_MS, [open.ranges], RANGES_MAX);
 }

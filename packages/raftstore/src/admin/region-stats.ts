@@ -12,7 +12,7 @@ import type { StoreCore } from '../store/store-core.ts';
 import type { SplitCheck } from './split-check.ts';
 
 export interface ReportingStore extends StoreCore {
-  readonly hibernation: Pick<Hibernation, 'heardMs'>;
+  readonly hibernation: Pick<Hibernation, 'lastContactMs'>;
   readonly splits: SplitCheck;
 }
 
@@ -65,7 +65,7 @@ export function takeRegionFacts(store: ReportingStore, peer: Peer): RegionFacts 
     term: peer.term,
     bytesWritten,
     keysWritten,
-    reads: stats.toldOfRegion.take(stats),
+    reads: stats.reportedForRegion.take(stats),
     downPeers: downPeers(store, peer),
     pendingPeers: pendingPeers(peer),
     approximateSizeBytes: stats.sizeBytes ?? 0,
@@ -84,7 +84,7 @@ export function takeStoreReads(store: ReportingStore): StoreReads {
   let keysRead = 0;
   const queries = [...NO_QUERIES];
   for (const { region, stats } of store.peers.values()) {
-    const traffic = stats.toldOfStore.take(stats);
+    const traffic = stats.reportedForStore.take(stats);
     bytesRead += traffic.bytesRead;
     keysRead += traffic.keysRead;
     for (let kind = 0; kind < queries.length; kind++) {
@@ -115,8 +115,8 @@ function downPeers(store: ReportingStore, leader: Peer): DownPeer[] {
 export function silentMs(store: ReportingStore, { peerId, stats, asleep }: Peer, { id, storeId }: MetaPeer): number {
   if (id === peerId) return 0;
   // The members of a hibernated region send nothing, so use their stores' heartbeats.
-  const storeMs = asleep ? store.hibernation.heardMs(storeId) : 0;
-  return store.nowMs() - Math.max(stats.heardMs.get(id) ?? 0, stats.leaderSinceMs, storeMs);
+  const storeMs = asleep ? store.hibernation.lastContactMs(storeId) : 0;
+  return store.nowMs() - Math.max(stats.lastContactMs.get(id) ?? 0, stats.leaderSinceMs, storeMs);
 }
 
 function pendingPeers({ region, peerId, raft, apply, stats }: Peer): MetaPeer[] {
@@ -129,7 +129,7 @@ function pendingPeers({ region, peerId, raft, apply, stats }: Peer): MetaPeer[] 
 // HOT: every message to a leader passes here.
 /** Records a message from member `from`. Returns true if it was reported to PD as pending and has now caught up. */
 export function heard({ stats, raft, apply }: Peer, from: number, nowMs: number): boolean {
-  stats.heardMs.set(from, nowMs);
+  stats.lastContactMs.set(from, nowMs);
   if (stats.pending.size === 0 || !stats.pending.has(from) || raft.matchOf(from) < apply.truncatedIndex) return false;
   return stats.pending.delete(from);
 }

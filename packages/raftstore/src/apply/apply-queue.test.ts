@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '@tessera/base';
 import { dataKey } from '@tessera/codec';
-import { CF, type ExternalTable, ExternalTableWriter } from '@tessera/engine';
+import { CF, type ExternalSst, ExternalTableWriter } from '@tessera/engine';
 import { SSTMeta } from '@tessera/proto/import_sstpb';
 import { TestStores } from '../testing/test-stores.ts';
 
@@ -12,7 +12,7 @@ test('apply: entries committed during an ingestion are applied after it', async 
   const gate = new Promise<void>((resolve) => {
     open = resolve;
   });
-  const table: ExternalTable = { cf: CF.default, path: '/t' };
+  const table: ExternalSst = { cf: CF.default, path: '/t' };
   const imports = { locate: () => gate.then(() => table), release: () => {} };
   const applied: number[] = [];
   const stores = await TestStores.open({

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fromUtf8, must, utf8 } from '@tessera/base';
 import { dataKey } from '@tessera/codec';
-import { CF, type ExternalTable, ExternalTableWriter, LsmEngine } from '@tessera/engine';
+import { CF, type ExternalSst, ExternalTableWriter, LsmEngine } from '@tessera/engine';
 import type { Disk, Env } from '@tessera/env';
 import { MemoryDisk } from '@tessera/env/memory';
 import { SSTMeta } from '@tessera/proto/import_sstpb';
@@ -14,10 +14,10 @@ import { TestStores, type TestStoresOptions } from '../testing/test-stores.ts';
 
 /** The uploaded SST files of one store, by UUID. */
 class Tables implements ImportedTables {
-  readonly files = new Map<string, ExternalTable>();
+  readonly files = new Map<string, ExternalSst>();
   readonly released: string[] = [];
 
-  async locate({ uuid }: SSTMeta): Promise<ExternalTable> {
+  async locate({ uuid }: SSTMeta): Promise<ExternalSst> {
     return must(this.files.get(fromUtf8(uuid)), 'the SST file is present');
   }
 

@@ -11,7 +11,7 @@ import { assert, describeError, toHex } from '@tessera/base';
 import { DATA_PREFIX } from '@tessera/codec';
 import {
   EngineError,
-  type ExternalTable,
+  type ExternalSst,
   externalTableBounds,
   type KvEngine,
   readExternalTable,
@@ -173,7 +173,7 @@ export class Ingestion {
   }
 
   async #ingest(jobs: readonly Job[]): Promise<void> {
-    const found: { readonly job: Job; readonly tables: readonly ExternalTable[] }[] = [];
+    const found: { readonly job: Job; readonly tables: readonly ExternalSst[] }[] = [];
     for (const job of jobs) {
       try {
         found.push({ job, tables: await this.#locate(job.peer.region, job.metas) });
@@ -190,11 +190,11 @@ export class Ingestion {
     }
   }
 
-  async #locate(region: Region, metas: readonly SSTMeta[]): Promise<ExternalTable[]> {
+  async #locate(region: Region, metas: readonly SSTMeta[]): Promise<ExternalSst[]> {
     const { env } = this.#store;
     const imports = this.#imports;
     if (imports === undefined) throw new UnknownEntryError('SST ingestion is not enabled on this store');
-    const tables: ExternalTable[] = [];
+    const tables: ExternalSst[] = [];
     for (const meta of metas) {
       const table = await imports.locate(meta);
       // Do not trust the client's metadata. A file must never change another region's data.
@@ -210,10 +210,10 @@ export class Ingestion {
   }
 
   /** Returns the reason if the files are invalid or corrupt. Rejects if the engine or the disk fails. */
-  async #bringIn(tables: readonly ExternalTable[]): Promise<string | undefined> {
+  async #bringIn(tables: readonly ExternalSst[]): Promise<string | undefined> {
     const store = this.#store;
     try {
-      await store.space.whenRoom(async () => {
+      await store.space.whenSpaceAvailable(async () => {
         if (store.stopped) return;
         if (store.engine.ingest === undefined) await writeRows(store, store.engine, tables);
         else await store.engine.ingest(tables);
@@ -245,7 +245,7 @@ export class Ingestion {
 async function writeRows(
   { env, beforeWrite }: IngestingStore,
   engine: KvEngine,
-  tables: readonly ExternalTable[],
+  tables: readonly ExternalSst[],
 ): Promise<void> {
   const all = new WriteBatch(64 * 1024);
   for (const table of tables) {

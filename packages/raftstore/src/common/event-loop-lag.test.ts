@@ -11,7 +11,7 @@ test('event-loop lag: a late tick starts a grace period that expires automatical
   let nowMs = 0;
   const pass = (ms: number): void => {
     nowMs += ms;
-    if (lag.ticked(nowMs, 100)) patience.push(lag.patienceMs);
+    if (lag.ticked(nowMs, 100)) patience.push(lag.graceMs);
   };
   for (let i = 0; i < 10; i++) pass(i % 2 === 0 ? 100 : 350);
   assert.deepEqual(patience, [], 'a busy event-loop iteration is not lag');
@@ -30,14 +30,14 @@ test('event-loop lag: stores honor an announced grace period without extending a
   const times = (): readonly number[] => [
     others.leaseMs(region, 5000),
     others.electionMs(region, 1000),
-    others.patienceMs(region),
+    others.graceMs(region),
   ];
   others.greeted(2, encodeGreeting({ electionMs: 1000, tickMs: 100 }));
   assert.deepEqual(times(), [810, 1000, 0]);
-  others.greeted(2, encodeGreeting({ electionMs: 1000, tickMs: 100, patienceMs: 4096 }));
+  others.greeted(2, encodeGreeting({ electionMs: 1000, tickMs: 100, graceMs: 4096 }));
   assert.deepEqual(times(), [810, 1000, 4096]);
   // The greeting of a store that does not support grace periods.
-  others.greeted(2, encodeGreeting({ electionMs: 1000, tickMs: 100, patienceMs: 4096 }).subarray(0, 9));
+  others.greeted(2, encodeGreeting({ electionMs: 1000, tickMs: 100, graceMs: 4096 }).subarray(0, 9));
   assert.deepEqual(times(), [810, 1000, 0]);
 });
 
@@ -49,7 +49,7 @@ test('event-loop lag: a leader on a lagging store gets its grace period and is r
       const leader = stores.leader(1) ?? assert.fail('no leader');
       const { storeId } = stores.nodeOf(leader).store;
       const others = [...stores.nodes.values()].map(({ store }) => store).filter((store) => store.storeId !== storeId);
-      const greeting = encodeGreeting({ electionMs: 1000, tickMs: 100, patienceMs: 4096 });
+      const greeting = encodeGreeting({ electionMs: 1000, tickMs: 100, graceMs: 4096 });
       stores.cut.add(storeId);
       for (const store of others) store.others.greeted(storeId, greeting);
       const { term } = leader;

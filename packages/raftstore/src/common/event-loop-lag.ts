@@ -1,6 +1,6 @@
 /**
  * Measures event-loop lag, which is caused by CPU contention, a process pause or overload. A lagging store also
- * receives and sends messages late. It therefore announces a grace period (`patienceMs`) that all stores add to their
+ * receives and sends messages late. It therefore announces a grace period (`graceMs`) that all stores add to their
  * timeouts, instead of electing new leaders that would lag just as much.
  *
  * When a tick is more than LATE_TICKS late, the grace period becomes that delay, rounded up to a power of two. It is
@@ -9,12 +9,12 @@
 
 /** A delay of up to this many ticks can be caused by one busy iteration. */
 const LATE_TICKS = 3;
-export const PATIENCE_MS_MAX = 16_384;
+export const GRACE_MS_MAX = 16_384;
 const HOLD_MS = 10_000;
 
 export class EventLoopLag {
   /** The grace period: how much longer than usual other stores wait for this one, and this one for them. */
-  patienceMs = 0;
+  graceMs = 0;
   #tickedMs: number | undefined;
   #heldUntilMs = 0;
 
@@ -29,20 +29,20 @@ export class EventLoopLag {
 
   /** Records a tick. Returns true if the grace period has changed. */
   ticked(nowMs: number, tickMs: number): boolean {
-    const before = this.patienceMs;
+    const before = this.graceMs;
     if (this.isLate(nowMs, tickMs)) {
-      const neededMs = Math.min(PATIENCE_MS_MAX, 2 ** Math.ceil(Math.log2(this.#delayMs(nowMs, tickMs))));
+      const neededMs = Math.min(GRACE_MS_MAX, 2 ** Math.ceil(Math.log2(this.#delayMs(nowMs, tickMs))));
       if (neededMs >= before) {
-        this.patienceMs = neededMs;
+        this.graceMs = neededMs;
         this.#heldUntilMs = nowMs + HOLD_MS;
       }
     }
-    if (this.patienceMs > 0 && nowMs >= this.#heldUntilMs) {
-      const halfMs = this.patienceMs / 2;
-      this.patienceMs = halfMs > LATE_TICKS * tickMs ? halfMs : 0;
+    if (this.graceMs > 0 && nowMs >= this.#heldUntilMs) {
+      const halfMs = this.graceMs / 2;
+      this.graceMs = halfMs > LATE_TICKS * tickMs ? halfMs : 0;
       this.#heldUntilMs = nowMs + HOLD_MS;
     }
     this.#tickedMs = nowMs;
-    return this.patienceMs !== before;
+    return this.graceMs !== before;
   }
 }

@@ -15,7 +15,7 @@
  */
 import type { Region } from '@tessera/proto/metapb';
 import { PeerRole } from '@tessera/proto/metapb';
-import { PATIENCE_MS_MAX } from './event-loop-lag.ts';
+import { GRACE_MS_MAX } from './event-loop-lag.ts';
 
 /** `release1` is Tessera 0.1.0. */
 export type StoreKind = 'current' | 'release1' | 'tikv';
@@ -35,7 +35,7 @@ export interface StoreTimes {
    * The grace period that the store requests because of event-loop lag (`event-loop-lag.ts`). Safety does not depend on
    * it.
    */
-  readonly patienceMs?: number;
+  readonly graceMs?: number;
 }
 
 interface OtherStore {
@@ -56,11 +56,11 @@ const GREETING_BYTES_PATIENT = 13;
 const GREETING_VERSION = 1;
 
 /**
- * version (1) | electionMs (u32) | tickMs (u32) | patienceMs (u32) | PD link (1), little-endian.
+ * version (1) | electionMs (u32) | tickMs (u32) | graceMs (u32) | PD link (1), little-endian.
  * The last two fields may be missing, and more may follow.
  */
 export function encodeGreeting(
-  { electionMs, tickMs, patienceMs = 0 }: StoreTimes,
+  { electionMs, tickMs, graceMs = 0 }: StoreTimes,
   pdLink: PdLink = 'unknown',
 ): Uint8Array {
   const bytes = new Uint8Array(GREETING_BYTES_PATIENT + 1);
@@ -68,7 +68,7 @@ export function encodeGreeting(
   bytes[0] = GREETING_VERSION;
   view.setUint32(1, electionMs, true);
   view.setUint32(5, tickMs, true);
-  view.setUint32(9, patienceMs, true);
+  view.setUint32(9, graceMs, true);
   bytes[GREETING_BYTES_PATIENT] = PD_LINKS.indexOf(pdLink);
   return bytes;
 }
@@ -81,15 +81,15 @@ export function greetingExtension(bytes: Uint8Array): Uint8Array {
 function decodeGreeting(bytes: Uint8Array): StoreTimes | undefined {
   if (bytes.length < GREETING_BYTES || bytes[0] === 0) return undefined;
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-  const patienceMs = bytes.length < GREETING_BYTES_PATIENT ? 0 : Math.min(PATIENCE_MS_MAX, view.getUint32(9, true));
-  return { electionMs: view.getUint32(1, true), tickMs: view.getUint32(5, true), patienceMs };
+  const graceMs = bytes.length < GREETING_BYTES_PATIENT ? 0 : Math.min(GRACE_MS_MAX, view.getUint32(9, true));
+  return { electionMs: view.getUint32(1, true), tickMs: view.getUint32(5, true), graceMs };
 }
 
 export class OtherStores {
   readonly #known = new Map<number, OtherStore>();
   readonly #changed: (storeId: number) => void;
   /** This store's own grace period (`event-loop-lag.ts`). */
-  ownPatienceMs = 0;
+  ownGraceMs = 0;
   /** What this store announces in its greetings. */
   ownPdLink: PdLink = 'unknown';
   readonly #pdLinks = new Map<number, PdLink>();
@@ -130,7 +130,7 @@ export class OtherStores {
     }
     const said = known?.times;
     const isNews = said?.electionMs !== times.electionMs || said.tickMs !== times.tickMs;
-    if (isNews || said.patienceMs !== times.patienceMs || known?.kind !== 'current')
+    if (isNews || said.graceMs !== times.graceMs || known?.kind !== 'current')
       this.#learn(storeId, { kind: 'current', times });
   }
 
@@ -157,14 +157,14 @@ export class OtherStores {
   }
 
   /** Sets this store's grace period. Local peers use it immediately, and the next greeting announces it. */
-  runsLate(ownStoreId: number, patienceMs: number): void {
-    this.ownPatienceMs = patienceMs;
+  runsLate(ownStoreId: number, graceMs: number): void {
+    this.ownGraceMs = graceMs;
     this.#changed(ownStoreId);
   }
 
   /** Returns the grace period to add to `electionMsOf`: the longer of that store's and this store's. */
-  patienceMsOf(storeId: number): number {
-    return Math.max(this.ownPatienceMs, this.#known.get(storeId)?.times?.patienceMs ?? 0);
+  graceMsOf(storeId: number): number {
+    return Math.max(this.ownGraceMs, this.#known.get(storeId)?.times?.graceMs ?? 0);
   }
 
   /** Returns a local peer's minimum election timeout, during which it also rejects other candidates. */
@@ -177,8 +177,8 @@ export class OtherStores {
   }
 
   /** Returns a local peer's grace period: the longest among the stores of its region. */
-  patienceMs(region: Region): number {
-    return region.peers.reduce((most, { storeId }) => Math.max(most, this.patienceMsOf(storeId)), 0);
+  graceMs(region: Region): number {
+    return region.peers.reduce((most, { storeId }) => Math.max(most, this.graceMsOf(storeId)), 0);
   }
 
   /**

@@ -1,5 +1,5 @@
 /** The raftstore's dependencies other than `env`: a transport to other stores and an observer for events. */
-import type { ExternalTable, KvEngine, WriteBatch } from '@tessera/engine';
+import type { ExternalSst, KvEngine, WriteBatch } from '@tessera/engine';
 import type { SSTMeta } from '@tessera/proto/import_sstpb';
 import type { LockInfo } from '@tessera/proto/kvrpcpb';
 import type { Region } from '@tessera/proto/metapb';
@@ -33,7 +33,7 @@ export interface RaftStoreOptions {
 /** The SST files that clients have uploaded to this store for ingestion. */
 export interface ImportedTables {
   /** Returns the file's location. Rejects if the file is missing or incomplete. */
-  locate(meta: SSTMeta): Promise<ExternalTable>;
+  locate(meta: SSTMeta): Promise<ExternalSst>;
   /** Called when the files' data and the applied index are durable. The files can then be deleted. */
   release(metas: readonly SSTMeta[]): void;
 }

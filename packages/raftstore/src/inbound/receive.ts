@@ -85,10 +85,10 @@ function receive(store: ReceivingStore, message: RaftMessage): void {
       if (!isBusy(store, verdict.peer)) store.lifecycle.destroy(verdict.peer, verdict.confVer);
       break;
     case 'sender-removed':
-      store.outbox.tellRemoved(verdict.region, verdict.sender, message.toPeer?.id ?? 0);
+      store.outbox.notifyRemoved(verdict.region, verdict.sender, message.toPeer?.id ?? 0);
       break;
     case 'sender-merged':
-      store.outbox.tellMerged(verdict.region, verdict.target, verdict.sender, message.toPeer?.id ?? 0);
+      store.outbox.notifyMerged(verdict.region, verdict.target, verdict.sender, message.toPeer?.id ?? 0);
       break;
     case 'drop':
       break;
@@ -103,8 +103,8 @@ function step(store: ReceivingStore, peer: Peer, envelope: RaftMessage): void {
     // Since version 8.2, a TiKV leader generates a snapshot only after this precheck. It precedes the membership check,
     // because an uninitialized peer knows no members.
     if (extraMsg?.type === ExtraMessageType.MsgSnapGenPrecheckRequest) {
-      const hasRoom = store.snapshots.receivingCount < store.config.snapshotsMax;
-      store.outbox.answerPrecheck(peer, fromPeer, hasRoom);
+      const hasSpace = store.snapshots.receivingCount < store.config.snapshotsMax;
+      store.outbox.respondToPrecheck(peer, fromPeer, hasSpace);
       store.schedule();
       return;
     }

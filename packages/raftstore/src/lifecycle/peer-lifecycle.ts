@@ -86,7 +86,7 @@ export class PeerLifecycle implements ApplyTarget {
     this.#store.observer.heartbeatDue?.(peer.region.id);
     for (const removed of before.peers) {
       if (peerById(peer.region, removed.id) === undefined && removed.id !== peer.peerId) {
-        this.#store.outbox.tellRemoved(peer.region, removed, peer.peerId);
+        this.#store.outbox.notifyRemoved(peer.region, removed, peer.peerId);
         this.#store.hibernation.fortification.removed(peer, removed);
       }
     }
@@ -100,7 +100,7 @@ export class PeerLifecycle implements ApplyTarget {
       index: halted?.index,
       reason: halted?.reason,
     });
-    this.context.afterWrite(() => peer.tellHalted());
+    this.context.afterWrite(() => peer.notifyHalted());
   }
 
   onTransferOrder(peer: Peer, term: number): void {

@@ -99,7 +99,7 @@ export function resumeInstall(store: InstallingStore, peer: Peer, found: FoundSn
 function run(store: InstallingStore, peer: Peer, found: FoundSnapshot, done: () => void): void {
   store.snapshots.applyingCount++;
   const work = store.space
-    .whenRoom(() => bringIn(store, peer, found.files))
+    .whenSpaceAvailable(() => bringIn(store, peer, found.files))
     .finally(() => store.snapshots.applyingCount--)
     .then(
       async () => {

@@ -198,7 +198,7 @@ export class Amnesia {
   // HOT
   /** Whether raft messages from the store may be processed. Its greeting must first show that it knows of no loss. */
   admits(storeId: number): boolean {
-    return this.#positions.isHeard(storeId);
+    return this.#positions.hasContact(storeId);
   }
 
   // ---- persistence and progress

@@ -161,7 +161,7 @@ export class Fortification {
     for (const removal of this.#removals) {
       const ticks = ++removal.ticks;
       if (ticks < 4 || !Number.isInteger(Math.log2(ticks))) continue;
-      this.#store.outbox.tellRemoved(removal.region, removal.member, removal.leaderId);
+      this.#store.outbox.notifyRemoved(removal.region, removal.member, removal.leaderId);
       this.#store.schedule();
       if (ticks >= REMOVAL_TICKS_MAX) this.#removals.delete(removal);
     }

@@ -35,7 +35,7 @@ const ELECTIONS_PER_TICK = 256;
  * A hibernated follower checks its membership this many times less often than an awake follower without a leader. That
  * is every five minutes by default.
  */
-const SLEEPER_CHECKS = 30;
+const HIBERNATED_PEER_CHECKS = 30;
 
 /** A pending hibernate request, which followers accept if their log ends at `index`. */
 interface Question {
@@ -62,7 +62,7 @@ export class Hibernation {
   readonly #leaderless = new Map<Peer, number>();
   /** A random id of this run of the store process. */
   readonly incarnation: number;
-  /** The position of the round-robin in `#askForSleepers`. */
+  /** The position of the round-robin in `#queryHibernatedPeers`. */
   #sleepers: Iterator<Peer>;
   #asksDue = 0;
   #ticks = 0;
@@ -77,7 +77,7 @@ export class Hibernation {
     const { electionTicks, tickMs } = store.config;
     const silentAfterTicks = (storeId: number): number =>
       Math.max(electionTicks, Math.ceil(store.others.electionMsOf(storeId) / tickMs)) +
-      Math.ceil(store.others.patienceMsOf(storeId) / tickMs);
+      Math.ceil(store.others.graceMsOf(storeId) / tickMs);
     this.#liveness = new StoreLiveness(silentAfterTicks, {
       silent: (storeId) => this.#onSilent(storeId),
       back: (storeId) => this.#onBack(storeId),
@@ -100,8 +100,8 @@ export class Hibernation {
   }
 
   /** The monotonic time of the last message from the store, or 0 if there was none. */
-  heardMs(storeId: number): number {
-    return this.#liveness.heardMs(storeId);
+  lastContactMs(storeId: number): number {
+    return this.#liveness.lastContactMs(storeId);
   }
 
   /** Whether the store sent a message within an election timeout. Also true if no message was expected. */
@@ -132,7 +132,7 @@ export class Hibernation {
       this.#liveness.tick(regions.stores.keys());
       this.fortification.tick();
       this.#wakeSome();
-      this.#askForSleepers();
+      this.#queryHibernatedPeers();
     }
     for (const peer of this.awake) {
       if (peer.destroyed) this.end(peer);
@@ -221,9 +221,9 @@ export class Hibernation {
    * Lets hibernated followers check, round-robin, whether they are still members. A follower may have been removed by
    * another leader while it was hibernated, and the notification is sent only once.
    */
-  #askForSleepers(): void {
+  #queryHibernatedPeers(): void {
     const { config, outbox, peers } = this.#store;
-    this.#asksDue += peers.size / (SLEEPER_CHECKS * config.staleCheckTicks);
+    this.#asksDue += peers.size / (HIBERNATED_PEER_CHECKS * config.staleCheckTicks);
     for (; this.#asksDue >= 1; this.#asksDue--) {
       const { value: peer } = this.#sleepers.next();
       if (peer === undefined) this.#sleepers = peers.values();
@@ -332,7 +332,8 @@ export class Hibernation {
     if (overdue) this.fortification.query(peer);
     if (!peer.isLeader) return;
     // The members sent nothing during hibernation, so use the last message from their stores.
-    for (const { id, storeId } of peer.region.peers) peer.stats.heardMs.set(id, this.#liveness.heardMs(storeId));
+    for (const { id, storeId } of peer.region.peers)
+      peer.stats.lastContactMs.set(id, this.#liveness.lastContactMs(storeId));
   }
 
   // ---- incoming messages

@@ -19,7 +19,7 @@ interface Known {
   silentTicks: number;
   /** Whether the store has been reported as unreachable. */
   silent: boolean;
-  heardMs: number;
+  lastContactMs: number;
   /** The id of the store's current run, or 0 if it is not known yet. */
   incarnation: number;
 }
@@ -40,14 +40,14 @@ export class StoreLiveness {
   }
 
   /** The monotonic time of the last message from the store, or 0 if there was none. */
-  heardMs(storeId: number): number {
-    return this.#known.get(storeId)?.heardMs ?? 0;
+  lastContactMs(storeId: number): number {
+    return this.#known.get(storeId)?.lastContactMs ?? 0;
   }
 
   // HOT: every message passes here.
   heard(storeId: number, nowMs: number): void {
     const known = this.#of(storeId);
-    known.heardMs = nowMs;
+    known.lastContactMs = nowMs;
     if (known.silentTicks === 0) return;
     known.silentTicks = 0;
     if (!known.silent) return;
@@ -77,7 +77,7 @@ export class StoreLiveness {
   #of(storeId: number): Known {
     let known = this.#known.get(storeId);
     if (known === undefined) {
-      known = { silentTicks: 0, silent: false, heardMs: 0, incarnation: 0 };
+      known = { silentTicks: 0, silent: false, lastContactMs: 0, incarnation: 0 };
       this.#known.set(storeId, known);
     }
     return known;

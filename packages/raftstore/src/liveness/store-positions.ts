@@ -42,7 +42,7 @@ export class StorePositions {
 
   // HOT: every message passes here.
   /** Whether the store's evidence has been checked, so that its raft messages may be processed. */
-  isHeard(storeId: number): boolean {
+  hasContact(storeId: number): boolean {
     return this.#unheard.size === 0 || !this.#unheard.has(storeId);
   }
 

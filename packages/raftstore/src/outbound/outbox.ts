@@ -105,14 +105,14 @@ export class Outbox {
   }
 
   /** Notifies `removed` that it is no longer a member of `region`. */
-  tellRemoved(region: Region, removed: MetaPeer, fromPeerId: number): void {
+  notifyRemoved(region: Region, removed: MetaPeer, fromPeerId: number): void {
     const out = this.#envelope(region, fromPeerId, removed);
     out.isTombstone = true;
     this.#push(removed.storeId, out);
   }
 
   /** Notifies `stale` that its region was merged. `target` is the target as it was before the merge. */
-  tellMerged(region: Region, target: Region, stale: MetaPeer, fromPeerId: number): void {
+  notifyMerged(region: Region, target: Region, stale: MetaPeer, fromPeerId: number): void {
     const out = this.#envelope(region, fromPeerId, stale);
     out.mergeTarget = target;
     this.#push(stale.storeId, out);
@@ -142,7 +142,7 @@ export class Outbox {
   }
 
   /** Reports whether this store can receive a snapshot now. */
-  answerPrecheck(peer: Peer, leader: MetaPeer, passed: boolean): void {
+  respondToPrecheck(peer: Peer, leader: MetaPeer, passed: boolean): void {
     const out = this.#envelope(peer.region, peer.peerId, leader);
     out.extraMsg = new ExtraMessage();
     out.extraMsg.type = ExtraMessageType.MsgSnapGenPrecheckResponse;
@@ -151,7 +151,7 @@ export class Outbox {
   }
 
   /** Sends the region's buckets to the followers, which serve reads too. */
-  tellBuckets(peer: Peer): void {
+  broadcastBuckets(peer: Peer): void {
     const refresh = Object.assign(new RefreshBuckets(), peer.buckets);
     for (const other of peer.region.peers) {
       if (other.id === peer.peerId || other.isWitness) continue;
@@ -188,7 +188,7 @@ export class Outbox {
     out.extraMsg.index = hibernation.incarnation;
     // A store that validates messages as TiKV does would drop a message without an epoch and log an error.
     out.regionEpoch = newEpoch(0, 0);
-    const times = { electionMs: electionMsOf(config), tickMs: config.tickMs, patienceMs: others.ownPatienceMs };
+    const times = { electionMs: electionMsOf(config), tickMs: config.tickMs, graceMs: others.ownGraceMs };
     out.extraCtx = hibernation.fortification.extendGreeting(storeId, encodeGreeting(times, others.ownPdLink));
     out.diskUsage = this.#store.space.usage;
     out.startKey = this.#store.amnesia.greetingFor(storeId);

@@ -6,7 +6,7 @@ import { DecodeError } from '@tessera/proto';
 import type { LockInfo } from '@tessera/proto/kvrpcpb';
 import type { Raft, ReadState } from '@tessera/raft';
 import type { RegionError } from '@tessera/storage';
-import { type Asker, encodeContext, encodeRelease1, isAnswerTo, isOfRelease1, locksIn } from './read-context.ts';
+import { encodeContext, encodeRelease1, isAnswerTo, isOfRelease1, locksIn, type Requester } from './read-context.ts';
 
 /** Called when the batch is in the engine, or with an error if the store stopped first. */
 export type Answer = (failure?: RegionError) => void;
@@ -21,7 +21,7 @@ export interface PendingRead {
   /** An encoded ReadIndexRequest that the leader must check against its in-memory locks. */
   readonly check: Uint8Array | undefined;
   /** The start time of its round. */
-  askedMs: number;
+  requestedMs: number;
   grant(error: RegionError | undefined): void;
   /** Called if the leader has a lock in the range being read. */
   locked(lock: LockInfo): void;
@@ -48,7 +48,7 @@ const READ_RETRY_TICKS = 4;
 export class PeerReads {
   /** Whether the leader runs release 0.1.0, which uses a different context layout. */
   asksRelease1 = false;
-  readonly #asker: Asker;
+  readonly #asker: Requester;
   readonly #raft: Raft;
   readonly #waitingMax: number;
   #waiting: PendingRead[] = [];
@@ -59,7 +59,7 @@ export class PeerReads {
   /** Pending responses to reads that encountered a lock. */
   readonly #locked: (() => void)[] = [];
 
-  constructor(asker: Asker, raft: Raft, waitingMax: number) {
+  constructor(asker: Requester, raft: Raft, waitingMax: number) {
     this.#asker = asker;
     this.#raft = raft;
     this.#waitingMax = waitingMax;
@@ -110,7 +110,7 @@ export class PeerReads {
 
   #ask(context: Uint8Array, reads: readonly PendingRead[], checked: readonly PendingRead[], nowMs: number): void {
     const ledTerm = this.#raft.isLeader ? this.#raft.term : 0;
-    for (const read of reads) read.askedMs = nowMs;
+    for (const read of reads) read.requestedMs = nowMs;
     this.#rounds.push({ context, atMs: nowMs, ledTerm, reads, checked, index: undefined, ticks: 0 });
     this.#raft.readIndex(context);
   }

@@ -70,8 +70,8 @@ export class PeerStats implements ReadFlow {
   bytesRead = 0;
   keysRead = 0;
   readonly queries: number[] = [...NO_QUERIES];
-  readonly toldOfRegion = new TrafficMark();
-  readonly toldOfStore = new TrafficMark();
+  readonly reportedForRegion = new TrafficMark();
+  readonly reportedForStore = new TrafficMark();
   /** Size estimates. Undefined if they must be recomputed. */
   sizeBytes: number | undefined;
   keys: number | undefined;
@@ -84,7 +84,7 @@ export class PeerStats implements ReadFlow {
   /** When this peer became the leader. A member that has not responded since then counts as down from that time. */
   leaderSinceMs = 0;
   /** When the leader last received a message from each member, by peer id. */
-  readonly heardMs = new Map<number, number>();
+  readonly lastContactMs = new Map<number, number>();
   /** The members that the last heartbeat to PD reported as pending. */
   readonly pending = new Set<number>();
 
@@ -97,9 +97,9 @@ export class PeerStats implements ReadFlow {
   /** Resets the counters when this peer becomes the leader. The previous leader reports the earlier traffic. */
   lead(nowMs: number, wallMs: number): void {
     this.leaderSinceMs = nowMs;
-    this.heardMs.clear();
+    this.lastContactMs.clear();
     this.pending.clear();
-    this.toldOfRegion.take(this);
+    this.reportedForRegion.take(this);
     this.clear(wallMs);
   }
 

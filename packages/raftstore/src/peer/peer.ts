@@ -264,7 +264,7 @@ export class Peer implements PeerState {
       others.electionMs(this.#region, electionMsOf(this.#config)),
     );
     this.raft.setElectionTicks(ticks, min, max);
-    this.raft.setPatience(Math.ceil(others.patienceMs(this.#region) / this.#config.tickMs));
+    this.raft.setGraceTicks(Math.ceil(others.graceMs(this.#region) / this.#config.tickMs));
     this.#leaseMs = others.leaseMs(this.#region, this.#config.leaseMs);
     this.reads.asksRelease1 = this.leader !== undefined && others.kindOf(this.leader.storeId) === 'release1';
   }
@@ -753,13 +753,13 @@ export class Peer implements PeerState {
 
   // ---- ticks and state changes
 
-  /** Stops applying at `index`. After the engine batch is written, call `tellHalted` to fail the pending requests. */
+  /** Stops applying at `index`. After the engine batch is written, call `notifyHalted` to fail the pending requests. */
   halt(index: number, reason: string): void {
     this.#halted = { index, reason };
     this.raft.retire();
   }
 
-  tellHalted(): void {
+  notifyHalted(): void {
     const error = peerHalted(this);
     this.abandon(Number.POSITIVE_INFINITY, error.message ?? '');
     this.reads.fail(error);

@@ -30,13 +30,13 @@ const REQUEST = 0x72;
 const LOCK = 0x6c;
 
 /** Identifies the requesting peer uniquely among all peers that ever send ReadIndex requests for the region. */
-export interface Asker {
+export interface Requester {
   readonly peerId: number;
   readonly incarnation: number;
 }
 
 /** `check` is an encoded ReadIndexRequest. */
-export function encodeContext({ peerId, incarnation }: Asker, number: number, check?: Uint8Array): Uint8Array {
+export function encodeContext({ peerId, incarnation }: Requester, number: number, check?: Uint8Array): Uint8Array {
   const writer = new Writer(check === undefined ? ID_BYTES : ID_BYTES + 6 + check.length);
   const id = new Uint8Array(ID_BYTES);
   const view = new DataView(id.buffer);

@@ -5,7 +5,7 @@ import { dataKey, encodeBytes } from '@tessera/codec';
 import { CF } from '@tessera/engine';
 import { LockInfo } from '@tessera/proto/kvrpcpb';
 import { ReadIndexRequest, type ReadIndexRequestInit } from '@tessera/proto/raft_cmdpb';
-import type { RegionRefusal, RegionSnapshot } from '@tessera/storage';
+import type { RegionRejection, RegionSnapshot } from '@tessera/storage';
 import type { Observer } from '../common/ports.ts';
 import { TestStores } from '../testing/test-stores.ts';
 import type { Peer } from './peer.ts';
@@ -17,12 +17,12 @@ async function read(
   stores: TestStores,
   peer: Peer,
   check?: ReadIndexRequestInit,
-): Promise<RegionSnapshot | RegionRefusal> {
+): Promise<RegionSnapshot | RegionRejection> {
   const context = stores.contextOf(peer);
   context.replicaRead = true;
   const grant = stores.nodeOf(peer).kv.read(context, check);
   if (grant.kind !== 'wait') return grant;
-  let granted: RegionSnapshot | RegionRefusal | undefined;
+  let granted: RegionSnapshot | RegionRejection | undefined;
   grant.onReady((outcome) => {
     granted = outcome;
     if (outcome.kind === 'snapshot') outcome.retain();

@@ -1,23 +1,23 @@
 /** A read that waits for its ReadIndex round, or for previously committed entries to be applied. */
 import type { LockInfo } from '@tessera/proto/kvrpcpb';
-import type { ReadWait, RegionError, RegionRefusal, RegionSnapshot } from '@tessera/storage';
+import type { ReadWait, RegionError, RegionRejection, RegionSnapshot } from '@tessera/storage';
 import { raftstoreIsBusy } from '../common/errors.ts';
 import type { PendingRead } from './peer-reads.ts';
 
 export class WaitingRead implements ReadWait, PendingRead {
   readonly kind = 'wait';
-  askedMs = 0;
+  requestedMs = 0;
   readonly check: Uint8Array | undefined;
-  readonly #again: () => RegionSnapshot | RegionRefusal;
-  #callback: ((grant: RegionSnapshot | RegionRefusal) => void) | undefined;
+  readonly #again: () => RegionSnapshot | RegionRejection;
+  #callback: ((grant: RegionSnapshot | RegionRejection) => void) | undefined;
   #early: RegionError | undefined;
 
-  constructor(again: () => RegionSnapshot | RegionRefusal, check: Uint8Array | undefined) {
+  constructor(again: () => RegionSnapshot | RegionRejection, check: Uint8Array | undefined) {
     this.#again = again;
     this.check = check;
   }
 
-  onReady(callback: (grant: RegionSnapshot | RegionRefusal) => void): void {
+  onReady(callback: (grant: RegionSnapshot | RegionRejection) => void): void {
     this.#callback = callback;
     if (this.#early !== undefined) this.grant(this.#early);
   }
@@ -34,6 +34,6 @@ export class WaitingRead implements ReadWait, PendingRead {
   }
 }
 
-export function refusedByLock(locked: LockInfo): RegionRefusal {
+export function refusedByLock(locked: LockInfo): RegionRejection {
   return { kind: 'refused', error: { message: 'key is locked by an in-memory lock on the leader' }, locked };
 }

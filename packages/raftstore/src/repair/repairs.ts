@@ -216,12 +216,12 @@ export class Repairs {
   #steer(quarantine: Quarantine): void {
     const store = this.#store;
     const { peer, damagedStores } = quarantine;
-    const patienceTicks = 2 * peer.raft.electionTicks;
+    const graceTicks = 2 * peer.raft.electionTicks;
     if (peer.installing || peer.destroyed) return;
     if (!peer.isLeader) {
       quarantine.ledTicks = 0;
       const { leader } = peer.raft;
-      const isComing = leader !== 0 && leader === quarantine.snapshotFrom && peer.silentTicks < patienceTicks;
+      const isComing = leader !== 0 && leader === quarantine.snapshotFrom && peer.silentTicks < graceTicks;
       peer.setIntegrity(isComing ? 'awaiting-snapshot' : 'quarantined');
       return;
     }
@@ -231,13 +231,13 @@ export class Repairs {
         !damagedStores.has(member.storeId) &&
         store.hibernation.isAlive(member.storeId),
     );
-    const isStuck = successors.length === 0 || ++quarantine.ledTicks > patienceTicks;
+    const isStuck = successors.length === 0 || ++quarantine.ledTicks > graceTicks;
     peer.setIntegrity(isStuck ? 'last-resort' : 'quarantined');
     if (this.#ticks < quarantine.nextTransferTick || peer.merging || peer.forced || store.pause.active) return;
     const successor = successors.find((member) => transferFlaw(store, peer, member) === undefined);
     if (successor === undefined || peer.raft.transferee !== 0) return;
     // A transfer blocks writes, and a successor that turns out to be quarantined hands leadership back.
-    quarantine.nextTransferTick = this.#ticks + 2 * patienceTicks;
+    quarantine.nextTransferTick = this.#ticks + 2 * graceTicks;
     beginTransfer(store, peer, successor);
     store.activate(peer);
   }

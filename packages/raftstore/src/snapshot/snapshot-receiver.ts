@@ -66,7 +66,7 @@ export class SnapshotReceiver {
     this.term = options.key.term;
     this.files = options.files;
     this.#sizeBytes = options.files.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
-    this.#tail = this.#needRoom();
+    this.#tail = this.#needsSpace();
     this.#tail.catch(() => {});
     options.underWay(this.#tail);
   }
@@ -108,7 +108,7 @@ export class SnapshotReceiver {
     if (this.#state !== 'receiving') throw this.#error('the transfer was aborted');
   }
 
-  async #needRoom(): Promise<void> {
+  async #needsSpace(): Promise<void> {
     const { disk, directory } = this.#options;
     const { freeBytes } = await disk.space(directory).catch((error) => this.#failed(error));
     if (freeBytes < this.#sizeBytes) await this.#failed(this.#error(`${this.#sizeBytes} bytes do not fit on the disk`));

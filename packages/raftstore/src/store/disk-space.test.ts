@@ -54,7 +54,7 @@ test('disk space: a single store accepts the writes that its disk usage allows, 
     }
     assert.equal((await write(stores, leader, 9))?.diskFull !== undefined, usage !== Normal, 'an unknown option');
   }
-  assert.equal(stores.node(1).store.space.writesRefused, 5);
+  assert.equal(stores.node(1).store.space.writesRejected, 5);
   await stores.close();
 });
 

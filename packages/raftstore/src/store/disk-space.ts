@@ -39,7 +39,7 @@ export class DiskSpace {
   #availableBytes = Number.POSITIVE_INFINITY;
   #reserveBytes = 0;
   /** The number of writes rejected with DiskFull. */
-  writesRefused = 0;
+  writesRejected = 0;
   /** The number of MsgTimeoutNow messages dropped because the disk was full. */
   timeoutsDropped = 0;
   readonly #store: StoreAmongOthers;
@@ -99,7 +99,7 @@ export class DiskSpace {
     const needed = this.#neededUsage(peer);
     this.#hold(peer, needed);
     if (Math.max(this.usage, needed) <= allowed) return undefined;
-    this.writesRefused++;
+    this.writesRejected++;
     const full = peer.region.peers.map(({ storeId }) => storeId).filter((storeId) => this.usageOf(storeId) > allowed);
     return diskFull(
       full,
@@ -108,7 +108,7 @@ export class DiskSpace {
   }
 
   /** Rejects follower reads on a full disk. Replication may be paused, so the read would block or return stale data. */
-  replicaRefusal(): RegionError | undefined {
+  replicaRejection(): RegionError | undefined {
     if (this.usage === DiskUsage.Normal) return undefined;
     return diskFull([this.#store.storeId], 'reject follower read request when self disk is full');
   }
@@ -125,7 +125,7 @@ export class DiskSpace {
    * Runs `work` and retries it while the disk is full, so it must be safe to repeat. Rejects on any other error, and
    * when the store stops.
    */
-  async whenRoom(work: () => Promise<void>): Promise<void> {
+  async whenSpaceAvailable(work: () => Promise<void>): Promise<void> {
     for (;;) {
       try {
         await work();

@@ -60,12 +60,12 @@ test('memory pressure: a leader rejects writes with ServerIsBusy, applies pendin
   const stores = await TestStores.open({ count: 3 });
   assert.equal(await put(stores, 'a'), undefined);
   const { pressure } = stores.nodeOf(leaderOf(stores)).store;
-  pressure.refuseWrites = true;
+  pressure.rejectWrites = true;
   const refused = await put(stores, 'b');
   assert.equal(refused?.serverIsBusy?.reason, 'raftstore is busy');
   assert.match(refused?.message ?? '', /memory usage is above its high water mark/);
-  assert.equal(pressure.writesRefused, 1);
-  pressure.refuseWrites = false;
+  assert.equal(pressure.writesRejected, 1);
+  pressure.rejectWrites = false;
   assert.equal(await put(stores, 'b'), undefined);
   await stores.advance(500);
   for (const id of [1, 2, 3]) assert.equal(await valueAt(stores, id, 'b'), 'b');
@@ -83,14 +83,14 @@ test('memory pressure: no acknowledged write is lost under intermittent pressure
       const held = [...stores.nodes.values()].filter(({ store }) => store.pressure.rejectAppends).length;
       // If two stores rejected entries, every write would block forever.
       pressure.rejectAppends = !pressure.rejectAppends && held === 0;
-      pressure.refuseWrites = random.int(0, 4) === 0;
+      pressure.rejectWrites = random.int(0, 4) === 0;
       if (i % 60 === 59) await stores.restart(id);
       await stores.until(() => stores.leader(1) !== undefined);
       const key = `k${random.int(0, 40)}`;
       if ((await put(stores, key, `${i}`)) === undefined) acknowledged.set(key, `${i}`);
     }
     for (const { store } of stores.nodes.values()) {
-      Object.assign(store.pressure, { rejectAppends: false, refuseWrites: false });
+      Object.assign(store.pressure, { rejectAppends: false, rejectWrites: false });
     }
     await stores.until(() => stores.leader(1) !== undefined);
     // This follows all entries of earlier leaders.

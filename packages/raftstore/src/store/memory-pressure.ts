@@ -10,15 +10,15 @@ import type { StoreCore } from './store-core.ts';
 
 export class MemoryPressure {
   rejectAppends = false;
-  refuseWrites = false;
+  rejectWrites = false;
   /** Cumulative counters. */
   appendsRejected = 0;
-  writesRefused = 0;
+  writesRejected = 0;
 
   /** Returns the error for a new write, or undefined if it is allowed. */
   refusal(): RegionError | undefined {
-    if (!this.refuseWrites) return undefined;
-    this.writesRefused++;
+    if (!this.rejectWrites) return undefined;
+    this.writesRejected++;
     return memoryIsShort();
   }
 }

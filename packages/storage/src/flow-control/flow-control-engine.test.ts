@@ -81,7 +81,7 @@ test('flow control: writers are throttled, then get ServerIsBusy; the engine rej
   // Writes that are already queued when rejections begin are still written.
   const bound = 2 * THRESHOLD + Math.ceil(mostWaiting / MEMTABLE_BYTES);
   assert.ok(worst > THRESHOLD && worst <= bound, `${worst} memtables waited at worst, ${bound} may`);
-  assert.equal(engine.stats().writesRefused, 0);
+  assert.equal(engine.stats().writesRejected, 0);
   {
     using snapshot = engine.snapshot();
     const found = await runRead(engine, snapshot, () => snapshot.get(CF.default, fromLatin1('key7')));

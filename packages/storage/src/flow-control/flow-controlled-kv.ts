@@ -7,7 +7,7 @@ import { type EngineSignals, WriteBatch } from '@tessera/engine';
 import type { Clock, Timer } from '@tessera/env';
 import type { ReadIndexRequestInit } from '@tessera/proto/raft_cmdpb';
 import type { kvrpcpb } from '../messages.ts';
-import type { RaftKv, ReadGrant, RegionError, RegionRefusal, RegionSnapshot, WriteListener } from '../raft-kv.ts';
+import type { RaftKv, ReadGrant, RegionError, RegionRejection, RegionSnapshot, WriteListener } from '../raft-kv.ts';
 import { deadlineExceeded, storeIsClosing } from '../region-errors.ts';
 import { type FlowControlConfig, FlowController, REFUSED, shortened } from './flow-controller.ts';
 
@@ -72,7 +72,7 @@ export class FlowControlledKv implements RaftKv {
     return this.direct.read(context, lockCheck, readTs);
   }
 
-  readLocal(context: kvrpcpb.Context, readTs?: bigint): RegionSnapshot | RegionRefusal {
+  readLocal(context: kvrpcpb.Context, readTs?: bigint): RegionSnapshot | RegionRejection {
     return this.direct.readLocal(context, readTs);
   }
 

@@ -9,8 +9,8 @@ import { describeError, type Logger } from '@tessera/base';
 import { txnDataKey } from '@tessera/codec';
 import { type Clock, sleep, type Tasks } from '@tessera/env';
 import { kvrpcpb, type metapb } from '../messages.ts';
+import { RegionScanner } from '../scheduler/region-scanner.ts';
 import type { RegionTxn, RegionTxns } from '../scheduler/region-txn.ts';
-import { RegionWalk } from '../scheduler/region-walk.ts';
 import type { TxnScheduler } from '../scheduler/txn-scheduler.ts';
 import { gcCandidates, gcKey } from '../txn/gc.ts';
 
@@ -140,7 +140,7 @@ export class GcWorker {
     const context = contextOf(led);
     if (context === undefined) return 'this store is no longer the leader';
     const { clock, config } = this.#options;
-    const walk = new RegionWalk(this.#scheduler, 'gc', context, clock.monotonicMs());
+    const walk = new RegionScanner(this.#scheduler, 'gc', context, clock.monotonicMs());
     for (let from: Uint8Array | undefined; !this.#stop.signal.aborted; ) {
       const read = await walk.read((reader, { lower, upper }) =>
         gcCandidates(reader, from ?? lower, upper, safePoint, Math.max(1, config.batchKeys)),
@@ -162,7 +162,7 @@ export class GcWorker {
 
   /** Collects keys until the write batch is full. `done` is the number of keys that were fully collected. */
   async #collectKeys(
-    walk: RegionWalk,
+    walk: RegionScanner,
     keys: readonly Uint8Array[],
     safePoint: bigint,
   ): Promise<{ readonly done: number; readonly failure: unknown }> {

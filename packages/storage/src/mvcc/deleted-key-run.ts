@@ -7,12 +7,12 @@
  */
 import { EMPTY_BYTES } from '@tessera/base';
 import type { EngineSnapshot } from '@tessera/engine';
-import type { RowWalk } from './row-walk.ts';
+import type { RowScanner } from './row-scanner.ts';
 
 /** After this many rows, the scan starts checking for gaps that earlier scans reported. */
-const ASKS_FROM = 64;
+const GAP_LOOKUP_ROWS_MIN = 64;
 /** Shorter runs are not reported, because skipping them takes less than half a millisecond. */
-const TELLS_FROM = 256;
+const REPORTED_RUN_MIN = 256;
 /** The number of rows between two pauses: about a millisecond of work. */
 const PAUSE_EVERY = 1024;
 
@@ -21,7 +21,7 @@ export class DeletedKeyRun {
   /** The last data key that was skipped after the last visible row, if any. */
   passed: Uint8Array | undefined;
   #snapshot: EngineSnapshot | undefined;
-  #walk: RowWalk | undefined;
+  #walk: RowScanner | undefined;
   #ts = 0n;
   #isForward = true;
   #first = EMPTY_BYTES;
@@ -34,7 +34,7 @@ export class DeletedKeyRun {
   #isOpen = false;
 
   /** Called when a scan starts, or resumes after a block miss or a pause. */
-  begin(snapshot: EngineSnapshot, walk: RowWalk, ts: bigint, isForward: boolean): void {
+  begin(snapshot: EngineSnapshot, walk: RowScanner, ts: bigint, isForward: boolean): void {
     this.#snapshot = snapshot;
     this.#walk = walk;
     this.#ts = ts;
@@ -47,13 +47,13 @@ export class DeletedKeyRun {
    * seen.
    */
   #ask(): void {
-    if (this.#isForward && this.rows >= ASKS_FROM && this.#walk !== undefined) this.#walk.gapsAt = this.#ts;
+    if (this.#isForward && this.rows >= GAP_LOOKUP_ROWS_MIN && this.#walk !== undefined) this.#walk.gapsAt = this.#ts;
   }
 
   /** A reverse scan can skip a gap only when it seeks between keys, so it seeks periodically. */
   seekBack(key: Uint8Array, isInKey: boolean): void {
-    const walk = this.#walk as RowWalk;
-    const asks = this.rows >= ASKS_FROM && this.rows % ASKS_FROM === 0;
+    const walk = this.#walk as RowScanner;
+    const asks = this.rows >= GAP_LOOKUP_ROWS_MIN && this.rows % GAP_LOOKUP_ROWS_MIN === 0;
     if (!asks && !isInKey) return;
     if (asks) walk.gapsAt = this.#ts;
     walk.seekForPrev(key);
@@ -79,8 +79,8 @@ export class DeletedKeyRun {
 
   /** Ends the run at `key`, which is a visible row or the end of the scan. */
   end(key: Uint8Array | undefined): void {
-    if (this.rows >= TELLS_FROM && !this.#isOpen && this.#isForward && key !== undefined) {
-      this.#walk?.tellGap(this.#first, key, this.#ts);
+    if (this.rows >= REPORTED_RUN_MIN && !this.#isOpen && this.#isForward && key !== undefined) {
+      this.#walk?.reportGap(this.#first, key, this.#ts);
     }
     this.rows = 0;
     this.#isOpen = false;

@@ -8,5 +8,5 @@ export * from './mvcc-rows.ts';
 export * from './mvcc-scan.ts';
 export * from './point-get.ts';
 export type { RowBlock } from './row-block.ts';
-export { RowWalk } from './row-walk.ts';
+export { RowScanner } from './row-scanner.ts';
 export { txnIterator } from './txn-iterator.ts';

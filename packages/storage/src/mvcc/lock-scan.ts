@@ -14,21 +14,21 @@ export interface LockedKey<Lock extends AnyLock = AnyLock> {
 }
 
 /** The maximum number of locks that a command examines per event-loop iteration: a millisecond or two of work. */
-export const LOOKS_OF_TURN = 2048;
+export const LOCKS_PER_ITERATION = 2048;
 
 export interface LockScan {
   /** A shared lock includes only the holders that match the filter. */
   readonly locks: readonly LockedKey[];
   /** A limit was reached, so there may be more locks. */
   readonly hasMore: boolean;
-  /** The last key examined, if the scan stopped at `lookMost`. */
+  /** The last key examined, if the scan stopped at `examinedMax`. */
   readonly passed?: Uint8Array;
 }
 
 /**
  * A `limit` of 0 means no limit. Each holder of a shared lock counts as a lock, but a key's holders are never split, so
  * the last key may exceed the limit. If a key has both a stored and an in-memory lock, the stored one is used. At most
- * `lookMost` keys are examined, whether or not they match the filter.
+ * `examinedMax` keys are examined, whether or not they match the filter.
  */
 export function scanLocks(
   reader: MvccReader,
@@ -36,7 +36,7 @@ export function scanLocks(
   end: Uint8Array | undefined,
   limit: number,
   filter: (lock: LockRecord) => boolean,
-  lookMost = Number.POSITIVE_INFINITY,
+  examinedMax = Number.POSITIVE_INFINITY,
 ): LockScan {
   using stored = txnIterator(reader.snapshot, CF.lock, { lower: start, upper: end });
   stored.seekToFirst();
@@ -46,7 +46,7 @@ export function scanLocks(
   let count = 0;
   let passed: Uint8Array | undefined;
   for (let looks = 0; stored.valid || inMemory !== undefined; looks++) {
-    if (passed !== undefined && looks >= lookMost) return { locks, hasMore: true, passed };
+    if (passed !== undefined && looks >= examinedMax) return { locks, hasMore: true, passed };
     const order = inMemory === undefined ? -1 : stored.valid ? compareBytes(stored.key(), inMemory.key) : 1;
     const candidate = order > 0 && inMemory !== undefined ? inMemory : storedLock(stored);
     if (order <= 0) {

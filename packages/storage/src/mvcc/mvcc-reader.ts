@@ -141,7 +141,7 @@ export class MvccReader implements Disposable {
   }
 
   /** Updates `metNewer` for reads that seek directly to their timestamp and so never see newer versions. */
-  lookForNewer(key: Uint8Array, ts: bigint): void {
+  findNewer(key: Uint8Array, ts: bigint): void {
     if (this.metNewer === false) this.metNewer = (this.seekWrite(key, TS_MAX)?.commitTs ?? 0n) > ts;
   }
 

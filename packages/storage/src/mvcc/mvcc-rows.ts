@@ -97,7 +97,7 @@ export class MvccRows {
   get(key: Uint8Array): boolean {
     const dataKey = txnDataKey(key);
     const found = this.#read((reader) => {
-      reader.lookForNewer(dataKey, this.#view.ts);
+      reader.findNewer(dataKey, this.#view.ts);
       return pointGet(reader, dataKey, this.#view, this.#withCommitTs);
     });
     if (found === undefined) return false;

@@ -27,7 +27,7 @@ import type { MvccFailure } from './mvcc-error.ts';
 import type { MvccReader, Version } from './mvcc-reader.ts';
 import { newerThanRead } from './point-get.ts';
 import { firstRowFrom, type RowBlock, sameKeys } from './row-block.ts';
-import { RowWalk } from './row-walk.ts';
+import { RowScanner } from './row-scanner.ts';
 import { txnIterator } from './txn-iterator.ts';
 
 export interface ScanOptions {
@@ -65,7 +65,7 @@ export class MvccScan implements Disposable {
   readonly #reverse: boolean;
   /** The read timestamp as a key suffix. Comparing bytes is ten times cheaper than comparing bigints. */
   readonly #tsSuffix = new Uint8Array(TIMESTAMP_BYTES);
-  readonly #writes: RowWalk;
+  readonly #writes: RowScanner;
   /** Absent if the isolation level ignores locks. See {@link MvccScan.#lockAhead}. */
   readonly #locks: EngineIterator | undefined;
   /** The batch of write rows up to which the lock iterator has searched. */
@@ -81,7 +81,7 @@ export class MvccScan implements Disposable {
     this.#keyOnly = keyOnly;
     this.#reverse = reverse;
     writeU64Desc(this.#tsSuffix, 0, view.ts);
-    this.#writes = new RowWalk(txnIterator(reader.snapshot, CF.write, { lower, upper }), options.expectedRows);
+    this.#writes = new RowScanner(txnIterator(reader.snapshot, CF.write, { lower, upper }), options.expectedRows);
     this.#dead = dead;
     dead.begin(reader.snapshot, this.#writes, view.ts, !reverse);
     if (view.isolation !== kvrpcpb.IsolationLevel.RC) {
@@ -89,7 +89,7 @@ export class MvccScan implements Disposable {
     }
     if (reverse) this.#writes.seekToLast();
     else this.#writes.seekToFirst();
-    this.#lookForLocks();
+    this.#findLocks();
     if (reverse) this.#locks?.seekToLast();
     else this.#locks?.seekToFirst();
   }
@@ -102,16 +102,16 @@ export class MvccScan implements Disposable {
   #lockAhead(): EngineIterator | undefined {
     const locks = this.#locks;
     if (locks === undefined || locks.valid) return locks;
-    if (this.#locksOfLoad !== this.#writes.loads) this.#lookForLocks();
+    if (this.#locksOfLoad !== this.#writes.loads) this.#findLocks();
     return locks.valid ? locks : undefined;
   }
 
-  #lookForLocks(): void {
+  #findLocks(): void {
     const writes = this.#writes;
     let to = writes.valid ? writes.lastKey() : undefined;
     // The lock of a key comes before its versions.
     if (this.#reverse) to = to?.subarray(0, to.length - TIMESTAMP_BYTES);
-    this.#locks?.lookTo(to);
+    this.#locks?.setHorizon(to);
     this.#locksOfLoad = writes.loads;
   }
 
@@ -303,7 +303,7 @@ export class MvccScan implements Disposable {
     const oldest = copyBytes(this.#writes.value());
     this.#writes.step();
     if (this.#inKey()) {
-      this.#reader.lookForNewer(this.key, this.#view.ts);
+      this.#reader.findNewer(this.key, this.#view.ts);
       return this.#show(this.#reader.getWrite(this.key, this.#view.ts, this.#view.ts));
     }
     this.#leaveKey = false;

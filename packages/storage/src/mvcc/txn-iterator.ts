@@ -69,8 +69,8 @@ class TxnIterator implements EngineIterator {
     this.#skipRawKeys(true);
   }
 
-  lookTo(horizon: Uint8Array | undefined): void {
-    this.#inner.lookTo(horizon);
+  setHorizon(horizon: Uint8Array | undefined): void {
+    this.#inner.setHorizon(horizon);
     this.#skipRawKeys(this.#isReverse);
   }
 
@@ -79,8 +79,8 @@ class TxnIterator implements EngineIterator {
     this.#skipRawKeys(this.#isReverse);
   }
 
-  tellGap(first: Uint8Array, end: Uint8Array, at: bigint): void {
-    this.#inner.tellGap?.(first, end, at);
+  reportGap(first: Uint8Array, end: Uint8Array, at: bigint): void {
+    this.#inner.reportGap?.(first, end, at);
   }
 
   passGap(at: bigint): void {

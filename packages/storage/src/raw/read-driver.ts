@@ -5,7 +5,7 @@
  */
 import { describeError, type Logger } from '@tessera/base';
 import { BlockMiss, runRead } from '@tessera/engine';
-import { type DriverOptions, isLate, type RegionErrorResponse, refuseOrWait } from '../driver.ts';
+import { type DriverOptions, isLate, type RegionErrorResponse, rejectOrWait } from '../driver.ts';
 import { EMPTY_CONTEXT } from '../empty-context.ts';
 import { LongTasks } from '../long-tasks.ts';
 import type { RegionSnapshot } from '../raft-kv.ts';
@@ -48,7 +48,7 @@ export class ReadDriver {
     } else {
       const grant = this.#options.kv.read(request.context ?? EMPTY_CONTEXT);
       if (grant.kind === 'snapshot') this.#runPoint(command, request, grant, reply);
-      else refuseOrWait(grant, reply, this.#options.clock, (region) => this.#runPoint(command, request, region, reply));
+      else rejectOrWait(grant, reply, this.#options.clock, (region) => this.#runPoint(command, request, region, reply));
     }
   }
 
@@ -117,7 +117,7 @@ export class ReadDriver {
     } else {
       const grant = this.#options.kv.read(request.context ?? EMPTY_CONTEXT);
       if (grant.kind === 'snapshot') this.#openLong(command, request, grant, reply);
-      else refuseOrWait(grant, reply, this.#options.clock, (region) => this.#openLong(command, request, region, reply));
+      else rejectOrWait(grant, reply, this.#options.clock, (region) => this.#openLong(command, request, region, reply));
     }
   }
 

@@ -10,7 +10,7 @@ import { type DriverOptions, isLate } from '../driver.ts';
 import { EMPTY_CONTEXT } from '../empty-context.ts';
 import { type Latched, Latches, type LatchJob } from '../latches.ts';
 import type { kvrpcpb } from '../messages.ts';
-import type { RegionError, RegionRefusal, RegionSnapshot, WriteListener, WriteStages } from '../raft-kv.ts';
+import type { RegionError, RegionRejection, RegionSnapshot, WriteListener, WriteStages } from '../raft-kv.ts';
 import {
   corruptReplica,
   deadlineExceeded,
@@ -274,7 +274,7 @@ class LatchedDecision<Q extends RawRequest, R extends Outcome> implements LatchJ
     else this.#runOn(grant);
   }
 
-  #runOn(grant: RegionSnapshot | RegionRefusal): void {
+  #runOn(grant: RegionSnapshot | RegionRejection): void {
     if (grant.kind === 'refused') {
       this.#end({ regionError: grant.error });
       return;

@@ -15,7 +15,7 @@ import { type Admissible, type GroupSettings, Groups, type Lane, type ResourceCo
 /** The time budget for requests per event-loop iteration, which is also the interval between scheduling decisions. */
 const TURN_MS = 1;
 /** Bounds an iteration when the clock does not advance during it, as in simulations. */
-const REQUESTS_A_TURN = 256;
+const REQUESTS_PER_ITERATION = 256;
 /** Every Nth pick ignores priorities, so that no priority starves. */
 const FAIR_EVERY = 16;
 /** Maximum number of queued requests across all groups. Further requests are rejected. */
@@ -67,7 +67,7 @@ export class ResourceControl {
   /** Runs `request` now or queues it. */
   admit(lane: Lane, request: Admissible): void {
     this.groups.joins(lane.group);
-    const isFree = this.#waitingCount === 0 && this.#spentMs < TURN_MS && this.#ran < REQUESTS_A_TURN;
+    const isFree = this.#waitingCount === 0 && this.#spentMs < TURN_MS && this.#ran < REQUESTS_PER_ITERATION;
     if (isFree && (!lane.isBackground || this.background.waitMs() === 0)) {
       this.#run(lane, request, false);
     } else if (this.#waitingCount >= WAITING_MAX) {
@@ -125,7 +125,7 @@ export class ResourceControl {
     this.#deferred = false;
     this.#spentMs = 0;
     this.#ran = 0;
-    while (this.#waitingCount > 0 && this.#spentMs < TURN_MS && this.#ran < REQUESTS_A_TURN) {
+    while (this.#waitingCount > 0 && this.#spentMs < TURN_MS && this.#ran < REQUESTS_PER_ITERATION) {
       const lane = this.#pick();
       if (lane === undefined) {
         this.#timer ??= this.#clock.setTimer(this.background.waitMs(), () => {

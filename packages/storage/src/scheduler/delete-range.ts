@@ -8,7 +8,7 @@ import { EMPTY_CONTEXT } from '../empty-context.ts';
 import type { kvrpcpb } from '../messages.ts';
 import { deadlineExceeded } from '../region-errors.ts';
 import type { Reply } from '../reply.ts';
-import { deleteRangeRefusal } from './txn-command.ts';
+import { deleteRangeRejection } from './txn-command.ts';
 import type { TxnSchedulerOptions } from './txn-scheduler.ts';
 
 export function deleteRange(
@@ -18,7 +18,7 @@ export function deleteRange(
   reply: Reply<kvrpcpb.DeleteRangeResponseInit | RegionErrorResponse>,
 ): void {
   const { context, startKey, endKey, notifyOnly } = request;
-  const error = deleteRangeRefusal(request, api, maxKeySizeBytes);
+  const error = deleteRangeRejection(request, api, maxKeySizeBytes);
   if (error !== undefined) {
     reply.done({ error });
   } else if (isLate(context, reply.receivedMs, clock)) {

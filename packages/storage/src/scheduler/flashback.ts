@@ -28,8 +28,8 @@ import {
   writeOldVersions,
 } from '../txn/flashback.ts';
 import { resolveKeys } from '../txn/resolve-lock.ts';
-import { RegionWalk } from './region-walk.ts';
-import { apiRefusal } from './txn-command.ts';
+import { RegionScanner } from './region-scanner.ts';
+import { apiRejection } from './txn-command.ts';
 import type { TxnRange } from './txn-range.ts';
 import type { StepOutcome, TxnScheduler } from './txn-scheduler.ts';
 
@@ -58,11 +58,16 @@ export function prepareFlashback(
   reply: Reply<Outcome>,
 ): void {
   const { startTs, version } = request;
-  answer(reply, apiRefusal('prepare_flashback_to_version', request.context, api), async () => {
+  answer(reply, apiRejection('prepare_flashback_to_version', request.context, api), async () => {
     if (startTs <= version) throw new Ended({ error: `start_ts ${startTs} must be above version ${version}` });
     const context = request.context ?? EMPTY_CONTEXT;
     await setFlashback(scheduler, context, startTs);
-    const walk = new RegionWalk(scheduler, 'prepare_flashback_to_version', flashbackContext(context), reply.receivedMs);
+    const walk = new RegionScanner(
+      scheduler,
+      'prepare_flashback_to_version',
+      flashbackContext(context),
+      reply.receivedMs,
+    );
     const isOther = (lock: { readonly startTs: bigint }): boolean => lock.startTs !== startTs;
     for (;;) {
       const locks = await read(walk, request, (reader, { lower, upper }) => {
@@ -86,14 +91,14 @@ export function flashback(
   reply: Reply<Outcome>,
 ): void {
   const { startTs, commitTs, version } = request;
-  answer(reply, apiRefusal('flashback_to_version', request.context, api), async () => {
+  answer(reply, apiRejection('flashback_to_version', request.context, api), async () => {
     if (commitTs <= startTs || startTs <= version) {
       throw new Ended({
         error: `commit_ts ${commitTs} must be above start_ts ${startTs}, which must be above version ${version}`,
       });
     }
     const context = request.context ?? EMPTY_CONTEXT;
-    const walk = new RegionWalk(scheduler, 'flashback_to_version', flashbackContext(context), reply.receivedMs);
+    const walk = new RegionScanner(scheduler, 'flashback_to_version', flashbackContext(context), reply.receivedMs);
     const first = await firstChanged(walk, request);
     if (first !== undefined) {
       const state = await read(walk, request, (reader) => flashbackState(reader, first, request));
@@ -109,7 +114,7 @@ export function flashback(
 
 /** Rewrites all changed keys except `first`. */
 async function writeAll(
-  walk: RegionWalk,
+  walk: RegionScanner,
   request: kvrpcpb.FlashbackToVersionRequest,
   first: Uint8Array,
 ): Promise<void> {
@@ -133,7 +138,7 @@ async function writeAll(
   }
 }
 
-async function rollBack(walk: RegionWalk, locks: readonly LockedKey<LockOfOne>[]): Promise<void> {
+async function rollBack(walk: RegionScanner, locks: readonly LockedKey<LockOfOne>[]): Promise<void> {
   let failure: MvccFailure | undefined;
   const keys = locks.map(({ key }) => key);
   await write(
@@ -153,7 +158,7 @@ interface Range {
 }
 
 async function firstChanged(
-  walk: RegionWalk,
+  walk: RegionScanner,
   request: Range & { readonly version: bigint },
 ): Promise<Uint8Array | undefined> {
   for (let from: Uint8Array | undefined; ; ) {
@@ -169,7 +174,7 @@ async function firstChanged(
 
 /** Reads the intersection of the region and the request's range. */
 async function read<T>(
-  walk: RegionWalk,
+  walk: RegionScanner,
   { startKey, endKey }: Range,
   operation: (reader: MvccReader, range: TxnRange) => T,
 ): Promise<T> {

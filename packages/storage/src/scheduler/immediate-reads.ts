@@ -17,7 +17,7 @@ import { pointGet } from '../mvcc/point-get.ts';
 import { RowBlock } from '../mvcc/row-block.ts';
 import type { RegionSnapshot } from '../raft-kv.ts';
 import { prepareGet } from '../txn/reads.ts';
-import { TurnReader } from './turn-reader.ts';
+import { IterationReader } from './iteration-reader.ts';
 import { checkGetApi, checkRangeApi } from './txn-command.ts';
 import { checkKeyInRegion, rangeInRegion } from './txn-range.ts';
 import type { TxnReadOptions } from './txn-reads.ts';
@@ -37,12 +37,12 @@ export interface ImmediateScan {
 
 export class ImmediateReads {
   readonly #options: TxnReadOptions;
-  readonly #turnReader: TurnReader;
+  readonly #iterationReader: IterationReader;
   readonly #block = new RowBlock();
 
   constructor(options: TxnReadOptions) {
     this.#options = options;
-    this.#turnReader = new TurnReader(options.tasks);
+    this.#iterationReader = new IterationReader(options.tasks);
   }
 
   /** `context` must describe a plain read at the leader. The value is borrowed until the next call of the store. */
@@ -52,13 +52,13 @@ export class ImmediateReads {
     if (prepareGet(key, ts, context, world.env) !== undefined) return 'declined';
     const region = this.#snapshot(context, ts);
     if (region === undefined || checkKeyInRegion(key, region.region) !== undefined) return 'declined';
-    const reader = this.#turnReader.of(region.data);
+    const reader = this.#iterationReader.of(region.data);
     try {
       const found = pointGet(reader, txnDataKey(key), readViewOf(context, ts));
       world.count(reader, region);
       return found instanceof MvccFailure ? 'declined' : found?.value;
     } catch {
-      this.#turnReader.drop();
+      this.#iterationReader.drop();
       return 'declined';
     }
   }

@@ -16,9 +16,9 @@ import { KvBufferBatchGet } from '../txn/flush.ts';
 import { KvScan } from '../txn/kv-scan.ts';
 import { KvBatchGet, prepareBatchGet, prepareScan } from '../txn/reads.ts';
 import { KvScanLock, prepareScanLock } from '../txn/resolve-lock.ts';
-import { abort, apiRefusal, checkRangeApi, checkReadApi, checkTxnApi } from './txn-command.ts';
+import { abort, apiRejection, checkRangeApi, checkReadApi, checkTxnApi } from './txn-command.ts';
 import { checkKeysInRegion, endBeyondRegion, rangeInRegion, rangeOfRegion } from './txn-range.ts';
-import { type ReadWorld, rangeOfKey, type TxnLongRead } from './txn-reads.ts';
+import { type ReadDependencies, rangeOfKey, type TxnLongRead } from './txn-reads.ts';
 
 /**
  * Runs `operation`, with a new reader for each step, until it returns true.
@@ -29,7 +29,7 @@ import { type ReadWorld, rangeOfKey, type TxnLongRead } from './txn-reads.ts';
  */
 class Steps<Response> implements LongTask<Response> {
   readonly #region: RegionSnapshot;
-  readonly #world: ReadWorld;
+  readonly #world: ReadDependencies;
   readonly #operation: (reader: MvccReader) => boolean;
   readonly #response: () => Response;
   readonly #work: RequestWork | undefined;
@@ -37,7 +37,7 @@ class Steps<Response> implements LongTask<Response> {
 
   constructor(
     region: RegionSnapshot,
-    world: ReadWorld,
+    world: ReadDependencies,
     operation: (reader: MvccReader) => boolean,
     response: () => Response,
     work: RequestWork | undefined,
@@ -81,7 +81,7 @@ class PairsTask implements LongTask<PairsResponse> {
   constructor(
     open: (out: PairWriter) => PairsRead,
     region: RegionSnapshot,
-    world: ReadWorld,
+    world: ReadDependencies,
     work: RequestWork | undefined,
   ) {
     this.#read = open(this.#out);
@@ -126,7 +126,7 @@ export const kvBatchGet: TxnLongRead<kvrpcpb.BatchGetRequest, kvrpcpb.BatchGetRe
   open(request, region, world, work) {
     const regionError = checkKeysInRegion(request.keys, region.region);
     if (regionError !== undefined) return { regionError };
-    if (work !== undefined) work.keysAsked = request.keys.length;
+    if (work !== undefined) work.keysRequested = request.keys.length;
     return new PairsTask((out) => new KvBatchGet(request, region.data, out), region, world, work);
   },
 };
@@ -191,7 +191,7 @@ export const kvBufferBatchGet: TxnLongRead<kvrpcpb.BufferBatchGetRequest, kvrpcp
   open(request, region, world, work) {
     const regionError = checkKeysInRegion(request.keys, region.region);
     if (regionError !== undefined) return { regionError };
-    if (work !== undefined) work.keysAsked = request.keys.length;
+    if (work !== undefined) work.keysRequested = request.keys.length;
     const read = new KvBufferBatchGet(request);
     return new Steps(
       region,
@@ -214,7 +214,7 @@ function failedText(error: kvrpcpb.KeyErrorInit): { readonly error: string } {
 
 export const mvccGetByKey: TxnLongRead<kvrpcpb.MvccGetByKeyRequest, kvrpcpb.MvccGetByKeyResponseInit> = {
   kind: 'key_mvcc',
-  checkApi: ({ context }, api) => asText(apiRefusal('key_mvcc', context, api)),
+  checkApi: ({ context }, api) => asText(apiRejection('key_mvcc', context, api)),
   readTs: () => undefined,
   ranges: () => [],
   prepare: () => undefined,
@@ -233,7 +233,7 @@ export const mvccGetByKey: TxnLongRead<kvrpcpb.MvccGetByKeyRequest, kvrpcpb.Mvcc
 
 export const mvccGetByStartTs: TxnLongRead<kvrpcpb.MvccGetByStartTsRequest, kvrpcpb.MvccGetByStartTsResponseInit> = {
   kind: 'start_ts_mvcc',
-  checkApi: ({ context }, api) => asText(apiRefusal('start_ts_mvcc', context, api)),
+  checkApi: ({ context }, api) => asText(apiRejection('start_ts_mvcc', context, api)),
   readTs: () => undefined,
   ranges: () => [],
   prepare: () => undefined,

@@ -7,7 +7,7 @@ import type { kvrpcpb } from '../messages.ts';
 import { keyErrorOf, MvccFailure } from '../mvcc/mvcc-error.ts';
 import { pessimisticLocksOf, pessimisticRollbackKey } from '../txn/cleanup.ts';
 import { type LocksToResolve, locksToResolve, resolveKeys, statusesOf } from '../txn/resolve-lock.ts';
-import { RegionWalk } from './region-walk.ts';
+import { RegionScanner } from './region-scanner.ts';
 import type { StepOutcome, TxnScheduler } from './txn-scheduler.ts';
 
 const ALL: readonly Uint8Array[] = [EMPTY_BYTES];
@@ -32,7 +32,7 @@ async function resolvePart(
 ): Promise<kvrpcpb.ResolveLockResponseInit> {
   const statuses = statusesOf(request);
   if (statuses instanceof MvccFailure) return { error: keyErrorOf(statuses) };
-  const walk = new RegionWalk(scheduler, 'resolve_lock', request.context, receivedMs, prefix);
+  const walk = new RegionScanner(scheduler, 'resolve_lock', request.context, receivedMs, prefix);
   for (let from: Uint8Array | undefined; ; ) {
     const read = await walk.read((reader, { lower, upper }) => {
       // Ignore in-memory pessimistic locks. They belong to live transactions and disappear with the leader.
@@ -81,7 +81,7 @@ async function rollBackPart(
   prefix: Uint8Array,
 ): Promise<kvrpcpb.PessimisticRollbackResponseInit> {
   const { startVersion, forUpdateTs } = request;
-  const walk = new RegionWalk(scheduler, 'pessimistic_rollback', request.context, receivedMs, prefix);
+  const walk = new RegionScanner(scheduler, 'pessimistic_rollback', request.context, receivedMs, prefix);
   for (let from: Uint8Array | undefined; ; ) {
     const read = await walk.read((reader, { lower, upper }) =>
       pessimisticLocksOf(reader, startVersion, forUpdateTs, from ?? lower, upper),

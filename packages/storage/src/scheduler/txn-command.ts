@@ -1,7 +1,7 @@
 /** What all transactional commands share: their names and the checks that run before the region is involved. */
 import { encodeBytes, encodedBytesLength } from '@tessera/codec';
 import type { KeyErrorInit } from '@tessera/proto/kvrpcpb';
-import { ApiCheck, keyTooLarge, type RefusalForm, type StorageApi } from '../api-check.ts';
+import { ApiCheck, keyTooLarge, type RejectionForm, type StorageApi } from '../api-check.ts';
 import type { kvrpcpb } from '../messages.ts';
 
 /** Names as in TiKV's metrics and error texts. */
@@ -91,7 +91,7 @@ export function checkGetApi(
 }
 
 /** Like {@link checkTxnApi}, for a command that reports errors as a string. */
-export function apiRefusal(
+export function apiRejection(
   kind: TxnCommandKind,
   context: kvrpcpb.Context | undefined,
   api: StorageApi,
@@ -100,7 +100,7 @@ export function apiRefusal(
 }
 
 /** Returns the error message if the range cannot be deleted. */
-export function deleteRangeRefusal(
+export function deleteRangeRejection(
   { context, startKey, endKey }: kvrpcpb.DeleteRangeRequest,
   api: StorageApi,
   limit: number,
@@ -124,7 +124,7 @@ export function checkRangeApi(
 }
 
 /** As in TiKV, the limit applies to the encoded key. A limit of 8,192 allows user keys of about 7,280 bytes. */
-function tooLarge(form: RefusalForm, key: Uint8Array, limit: number): string | undefined {
+function tooLarge(form: RejectionForm, key: Uint8Array, limit: number): string | undefined {
   const size = encodedBytesLength(key.length);
   return size > limit ? keyTooLarge(form, size, limit) : undefined;
 }

@@ -16,7 +16,7 @@ import { EMPTY_CONTEXT } from '../empty-context.ts';
 import type { Latched, LatchJob } from '../latches.ts';
 import type { kvrpcpb } from '../messages.ts';
 import type { MvccReader } from '../mvcc/mvcc-reader.ts';
-import type { ReadWait, RegionError, RegionRefusal, RegionSnapshot, WriteListener, WriteStages } from '../raft-kv.ts';
+import type { ReadWait, RegionError, RegionRejection, RegionSnapshot, WriteListener, WriteStages } from '../raft-kv.ts';
 import { markReads } from '../read-mark.ts';
 import { corruptReplica, deadlineExceeded, staleCommand } from '../region-errors.ts';
 import { noteSnapshot, noteWrite, type RequestWork, WorkTimes } from '../reply.ts';
@@ -45,7 +45,7 @@ export abstract class TxnJob implements LatchJob, WriteListener {
   readonly keys: readonly Uint8Array[];
   latched: Latched | undefined;
   /** Whether flow control applies. */
-  mayBeRefused = true;
+  mayBeRejected = true;
   readonly #startTs: bigint;
   readonly #borrows: boolean;
   #txn: MvccTxn | undefined;
@@ -137,7 +137,7 @@ export abstract class TxnJob implements LatchJob, WriteListener {
     });
   }
 
-  #runOn(region: RegionSnapshot | RegionRefusal): void {
+  #runOn(region: RegionSnapshot | RegionRejection): void {
     if (region.kind === 'refused') {
       this.#end(region.error);
       return;
@@ -259,7 +259,7 @@ export abstract class TxnJob implements LatchJob, WriteListener {
     this.#writtenBytes = txn.batch.sizeBytes;
     if (work !== undefined) work.writtenBytes += this.#writtenBytes;
     scheduler.writingBytes += this.#writtenBytes;
-    const kv = this.mayBeRefused ? options.kv : (options.direct ?? options.kv);
+    const kv = this.mayBeRejected ? options.kv : (options.direct ?? options.kv);
     kv.write(this.context, txn.batch, this, region.term);
     // Pipelined locking: if the lock is lost, the prewrite either amends it or fails.
     if (pipelined && !this.#ended && this.#held === undefined) {

@@ -2,7 +2,7 @@
  * Checks the user keys and ranges of transactional requests against their region, whose boundaries are encoded keys.
  */
 import { compareBytes, toHex } from '@tessera/base';
-import { compareEncoded, dataEndKey, dataKey, encodeBytes, keyAtBorder, txnDataKey } from '@tessera/codec';
+import { compareEncoded, dataEndKey, dataKey, encodeBytes, keyAtBoundary, txnDataKey } from '@tessera/codec';
 import type { KeyErrorInit } from '@tessera/proto/kvrpcpb';
 import type { kvrpcpb, metapb } from '../messages.ts';
 import type { RegionError } from '../raft-kv.ts';
@@ -46,7 +46,7 @@ export function endBeyondRegion(
   if (endKey.length === 0) return undefined;
   const border = reverse ? region.startKey : region.endKey;
   // Compare user keys, because a boundary created for raw keys need not be a valid encoded key.
-  const order = border.length === 0 ? 0 : compareBytes(endKey, keyAtBorder(border));
+  const order = border.length === 0 ? 0 : compareBytes(endKey, keyAtBoundary(border));
   if (reverse ? order >= 0 : order <= 0) return undefined;
   const [start, end] = [encodeBytes(startKey), encodeBytes(endKey)];
   const range = (reverse ? [end, start] : [start, end]).map(shownKey).join(', ');
@@ -71,7 +71,7 @@ export function rangeInRegion(
   const from = start === undefined ? undefined : encodeBytes(start);
   if (start !== undefined && from !== undefined) {
     // The region's end key is also allowed, because a reverse scan starts there.
-    const isBeyond = region.endKey.length > 0 && compareBytes(start, keyAtBorder(region.endKey)) > 0;
+    const isBeyond = region.endKey.length > 0 && compareBytes(start, keyAtBoundary(region.endKey)) > 0;
     if (isBeyond || compareBytes(from, region.startKey) < 0) return { regionError: keyNotInRegion(from, region) };
   }
   const first = from === undefined ? undefined : txnDataKey(start as Uint8Array);

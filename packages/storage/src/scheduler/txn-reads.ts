@@ -14,17 +14,17 @@ import { type LongTask, LongTasks } from '../long-tasks.ts';
 import { kvrpcpb } from '../messages.ts';
 import { failureOfFault, keyErrorOf } from '../mvcc/mvcc-error.ts';
 import { MvccReader, newMvccStats } from '../mvcc/mvcc-reader.ts';
-import type { ReadGrant, ReadWait, RegionRefusal, RegionSnapshot } from '../raft-kv.ts';
+import type { ReadGrant, ReadWait, RegionRejection, RegionSnapshot } from '../raft-kv.ts';
 import { markReads } from '../read-mark.ts';
 import { corruptReplica, dataIsNotReady, deadlineExceeded } from '../region-errors.ts';
 import { continueRequest, noteSnapshot, type Reply, type RequestWork, WorkTimes } from '../reply.ts';
 import type { TxnEnv } from '../txn/mvcc-txn.ts';
 import { get, prepareGet } from '../txn/reads.ts';
-import type { DoubtedRequests } from './doubted-requests.ts';
-import { TurnReader } from './turn-reader.ts';
+import { IterationReader } from './iteration-reader.ts';
 import { abort, checkGetApi, type TxnCommandKind, type TxnRequest } from './txn-command.ts';
 import { checkKeyInRegion } from './txn-range.ts';
 import type { TxnStats } from './txn-stats.ts';
+import type { UndeterminedRequests } from './undetermined-requests.ts';
 
 const { RC } = kvrpcpb.IsolationLevel;
 
@@ -44,7 +44,7 @@ export interface TxnLongRead<Request extends TxnRequest, Response extends object
   open(
     request: Request,
     region: RegionSnapshot,
-    world: ReadWorld,
+    world: ReadDependencies,
     work: RequestWork | undefined,
   ): LongTask<Response> | Response | RegionErrorResponse;
   failed(error: kvrpcpb.KeyErrorInit): Response;
@@ -53,7 +53,7 @@ export interface TxnLongRead<Request extends TxnRequest, Response extends object
 }
 
 /** The store-level context of a read task. */
-export interface ReadWorld {
+export interface ReadDependencies {
   readonly env: TxnEnv;
   /** Returns a reader that also sees the leader's in-memory locks. */
   readerOf(region: RegionSnapshot): MvccReader;
@@ -63,24 +63,24 @@ export interface ReadWorld {
 
 export interface TxnReadOptions extends DriverOptions {
   readonly api: StorageApi;
-  readonly world: ReadWorld;
+  readonly world: ReadDependencies;
   readonly stats: TxnStats;
   /** Returns the region's safe timestamp on this store, or 0 if it is unknown. */
   safeTs(regionId: number): bigint;
   /** Whether this store leads the region. */
   leads(regionId: number): boolean;
-  readonly doubted: DoubtedRequests;
+  readonly doubted: UndeterminedRequests;
 }
 
 export class TxnReads {
   readonly #options: TxnReadOptions;
   readonly #longTasks: LongTasks;
-  readonly #turnReader: TurnReader;
+  readonly #iterationReader: IterationReader;
 
   constructor(options: TxnReadOptions) {
     this.#options = options;
     this.#longTasks = new LongTasks(options);
-    this.#turnReader = new TurnReader(options.tasks);
+    this.#iterationReader = new IterationReader(options.tasks);
   }
 
   /** The number of long reads in progress. */
@@ -174,13 +174,13 @@ export class TxnReads {
       return;
     }
     const key = txnDataKey(request.key);
-    const reader = this.#turnReader.of(region.data);
+    const reader = this.#iterationReader.of(region.data);
     let response: kvrpcpb.GetResponseInit;
     try {
       response = get(request, reader, key);
       this.#options.world.count(reader, region, reply.work);
     } catch (thrown) {
-      this.#turnReader.drop();
+      this.#iterationReader.drop();
       if (thrown instanceof BlockMiss) {
         void this.#getAgain(request, key, region, reply);
         return;
@@ -314,7 +314,7 @@ export function rangeOfKey(key: Uint8Array): kvrpcpb.KeyRangeInit {
   return { startKey: key, endKey: concatBytes(key, NEXT) };
 }
 
-function notReady(context: kvrpcpb.Context, safeTs: bigint): RegionRefusal {
+function notReady(context: kvrpcpb.Context, safeTs: bigint): RegionRejection {
   return { kind: 'refused', error: dataIsNotReady(context.regionId, context.peer?.id ?? 0, safeTs) };
 }
 
@@ -322,7 +322,7 @@ const failedGet = (error: kvrpcpb.KeyErrorInit): kvrpcpb.GetResponseInit => ({ e
 
 /** Responds with the region error, or with the lock that the leader reported for a replica read. */
 function refuse<R extends object>(
-  { error, locked }: RegionRefusal,
+  { error, locked }: RegionRejection,
   reply: Reply<R | RegionErrorResponse>,
   failed: (error: kvrpcpb.KeyErrorInit) => R,
 ): void {

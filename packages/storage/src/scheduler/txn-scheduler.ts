@@ -12,10 +12,10 @@ import { countReads } from '../read-mark.ts';
 import type { RequestWork } from '../reply.ts';
 import { StepQueue } from '../step-queue.ts';
 import type { KnownStatus } from '../txn/mvcc-txn.ts';
+import { IterationReader } from './iteration-reader.ts';
 import { KnownCommitted } from './known-committed.ts';
 import type { PessimisticTxnConfig } from './pessimistic-config.ts';
 import type { RegionTxns } from './region-txn.ts';
-import { TurnReader } from './turn-reader.ts';
 import { abort, type TxnCommandKind } from './txn-command.ts';
 import { TxnStats } from './txn-stats.ts';
 
@@ -42,7 +42,7 @@ interface ScheduledJob extends LatchJob {
   readonly context: kvrpcpb.Context;
   readonly keys: readonly Uint8Array[];
   /** Whether the job may be rejected when writes back up on a slow disk. */
-  mayBeRefused: boolean;
+  mayBeRejected: boolean;
 }
 
 export class TxnScheduler {
@@ -57,22 +57,22 @@ export class TxnScheduler {
   /** The size of the writes that are proposed but not applied yet. */
   writingBytes = 0;
   readonly #committed = new KnownCommitted(KNOWN_COMMITTED_MAX);
-  readonly #turnReader: TurnReader;
+  readonly #iterationReader: IterationReader;
 
   constructor(options: TxnSchedulerOptions, regions: RegionTxns, waits: LockWaits) {
     this.options = options;
     this.regions = regions;
     this.waits = waits;
     this.longActions = new StepQueue(options);
-    this.#turnReader = new TurnReader(options.tasks);
+    this.#iterationReader = new IterationReader(options.tasks);
   }
 
   /** Starts the job as soon as it has its latches. Returns false if the store is busy. */
-  submit(job: ScheduledJob, mayBeRefused: boolean): boolean {
+  submit(job: ScheduledJob, mayBeRejected: boolean): boolean {
     this.stats.arrived(job.kind, job.context.priority);
     // As in TiKV's need_flow_control, a high-priority request is never throttled or rejected by flow control.
-    job.mayBeRefused = mayBeRefused && job.context.priority !== kvrpcpb.CommandPri.High;
-    const isBusy = job.mayBeRefused && this.writingBytes >= WRITING_BYTES_MAX;
+    job.mayBeRejected = mayBeRejected && job.context.priority !== kvrpcpb.CommandPri.High;
+    const isBusy = job.mayBeRejected && this.writingBytes >= WRITING_BYTES_MAX;
     const starts = !isBusy && this.latches.acquire(job.keys, job);
     if (!starts) this.stats.busy(job.kind);
     return starts;
@@ -86,13 +86,13 @@ export class TxnScheduler {
    * Returns the reader shared by all jobs of this event-loop iteration. After an exception, call {@link dropReader}.
    */
   sharedReaderOf(region: RegionSnapshot): MvccReader {
-    const reader = this.#turnReader.of(region.data);
+    const reader = this.#iterationReader.of(region.data);
     reader.memoryLocks = this.#memoryLocksOf(region);
     return reader;
   }
 
   dropReader(): void {
-    this.#turnReader.drop();
+    this.#iterationReader.drop();
   }
 
   #memoryLocksOf(region: RegionSnapshot): MemoryPessimisticLocks | undefined {

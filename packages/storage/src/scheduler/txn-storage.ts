@@ -22,7 +22,6 @@ import { ConcurrencyManager } from '../txn/concurrency-manager.ts';
 import { lockRaises } from '../txn/pessimistic-lock.ts';
 import { CommandJob } from './command-job.ts';
 import { deleteRange } from './delete-range.ts';
-import { DoubtedRequests } from './doubted-requests.ts';
 import { flashback, prepareFlashback } from './flashback.ts';
 import { ImmediateReads } from './immediate-reads.ts';
 import { kvBatchGet, kvBufferBatchGet, kvScan, kvScanLock, mvccGetByKey, mvccGetByStartTs } from './long-commands.ts';
@@ -36,6 +35,7 @@ import { rangeOfRegion } from './txn-range.ts';
 import { type TxnLongRead, type TxnReadOptions, TxnReads } from './txn-reads.ts';
 import { TxnScheduler, type TxnSchedulerOptions } from './txn-scheduler.ts';
 import type { TxnStats } from './txn-stats.ts';
+import { UndeterminedRequests } from './undetermined-requests.ts';
 import * as writes from './write-commands.ts';
 
 export interface TxnStorageOptions extends DriverOptions {
@@ -65,7 +65,7 @@ export class TxnStorage {
    */
   safeTs: (regionId: number) => bigint = () => 0n;
   readonly waits: LockWaits;
-  readonly #doubted = new DoubtedRequests(this.concurrency);
+  readonly #doubted = new UndeterminedRequests(this.concurrency);
   readonly #api: StorageApi;
   readonly #options: TxnSchedulerOptions;
   readonly #regions: RegionTxns;
@@ -375,15 +375,15 @@ export class TxnStorage {
     if (error !== undefined) reply.done(command.failed(error));
     else {
       const job = new CommandJob(this.#scheduler, command, request, keys, reply);
-      this.#submit(job, command.raises?.(request) ?? 0n, reply, command.mayBeRefused);
+      this.#submit(job, command.raises?.(request) ?? 0n, reply, command.mayBeRejected);
     }
   }
 
   /** `raised` is the value to which the job may raise maxTs. */
-  #submit(job: TxnJob, raised: bigint, reply: Reply<RegionErrorResponse>, mayBeRefused = true): void {
+  #submit(job: TxnJob, raised: bigint, reply: Reply<RegionErrorResponse>, mayBeRejected = true): void {
     if (this.concurrency.doubts(raised)) {
-      this.#doubted.hold(raised, reply, () => this.#submit(job, 0n, reply, mayBeRefused));
-    } else if (!this.#scheduler.submit(job, mayBeRefused)) {
+      this.#doubted.hold(raised, reply, () => this.#submit(job, 0n, reply, mayBeRejected));
+    } else if (!this.#scheduler.submit(job, mayBeRejected)) {
       reply.done({ regionError: schedulerIsBusy() });
     }
   }

@@ -30,7 +30,7 @@ export interface WriteCommand<Request extends TxnRequest, Response extends objec
    * Whether the command is rejected under write pressure. Commands that finish transactions are not, since they relieve
    * it.
    */
-  readonly mayBeRefused: boolean;
+  readonly mayBeRejected: boolean;
   /** Whether the response may borrow from the snapshot, which must then be retained until the write completes. */
   readonly borrows: boolean;
   run(request: Request, reader: MvccReader, txn: MvccTxn): Response;
@@ -52,7 +52,7 @@ export const kvPrewrite: WriteCommand<kvrpcpb.PrewriteRequest, kvrpcpb.PrewriteR
   startTs: (request) => request.startVersion,
   raises: ({ mutations, startVersion }) => raisedByInserts(mutations, startVersion),
   keys: (request) => request.mutations.map(keyOf),
-  mayBeRefused: true,
+  mayBeRejected: true,
   borrows: false,
   run: prewrite,
   open: openPrewrite,
@@ -64,7 +64,7 @@ export const kvCommit: WriteCommand<kvrpcpb.CommitRequest, kvrpcpb.CommitRespons
   kind: 'commit',
   startTs: (request) => request.startVersion,
   keys: (request) => request.keys,
-  mayBeRefused: false,
+  mayBeRejected: false,
   borrows: false,
   run: commit,
   open: openCommit,
@@ -76,7 +76,7 @@ export const kvCleanup: WriteCommand<kvrpcpb.CleanupRequest, kvrpcpb.CleanupResp
   startTs: (request) => request.startVersion,
   raises: (request) => request.startVersion,
   keys: (request) => [request.key],
-  mayBeRefused: false,
+  mayBeRejected: false,
   borrows: false,
   run: cleanup,
   failed,
@@ -86,7 +86,7 @@ export const kvBatchRollback: WriteCommand<kvrpcpb.BatchRollbackRequest, kvrpcpb
   kind: 'rollback',
   startTs: (request) => request.startVersion,
   keys: (request) => request.keys,
-  mayBeRefused: false,
+  mayBeRejected: false,
   borrows: false,
   run: batchRollback,
   open: openBatchRollback,
@@ -100,7 +100,7 @@ export const kvPessimisticRollback: WriteCommand<
   kind: 'pessimistic_rollback',
   startTs: (request) => request.startVersion,
   keys: (request) => request.keys,
-  mayBeRefused: false,
+  mayBeRejected: false,
   borrows: false,
   run: pessimisticRollback,
   open: openPessimisticRollback,
@@ -117,7 +117,7 @@ export const kvCheckTxnStatus: WriteCommand<kvrpcpb.CheckTxnStatusRequest, kvrpc
     return greatest;
   },
   keys: (request) => [request.primaryKey],
-  mayBeRefused: false,
+  mayBeRejected: false,
   borrows: true,
   run: checkTxnStatus,
   failed,
@@ -131,7 +131,7 @@ export const kvCheckSecondaryLocks: WriteCommand<
   startTs: (request) => request.startVersion,
   raises: (request) => request.startVersion,
   keys: (request) => request.keys,
-  mayBeRefused: false,
+  mayBeRejected: false,
   borrows: true,
   run: checkSecondaryLocks,
   open: openCheckSecondaryLocks,
@@ -142,7 +142,7 @@ export const kvTxnHeartBeat: WriteCommand<kvrpcpb.TxnHeartBeatRequest, kvrpcpb.T
   kind: 'txn_heart_beat',
   startTs: (request) => request.startVersion,
   keys: (request) => [request.primaryLock],
-  mayBeRefused: false,
+  mayBeRejected: false,
   borrows: false,
   run: txnHeartBeat,
   failed,
@@ -152,7 +152,7 @@ export const kvResolveLockLite: WriteCommand<kvrpcpb.ResolveLockRequest, kvrpcpb
   kind: 'resolve_lock_lite',
   startTs: (request) => request.startVersion,
   keys: (request) => request.keys,
-  mayBeRefused: false,
+  mayBeRejected: false,
   borrows: false,
   run: resolveLockLite,
   open: openResolveLockLite,
@@ -164,7 +164,7 @@ export const kvFlush: WriteCommand<kvrpcpb.FlushRequest, kvrpcpb.FlushResponseIn
   startTs: (request) => request.startTs,
   raises: ({ mutations, startTs }) => raisedByInserts(mutations, startTs),
   keys: (request) => request.mutations.map(keyOf),
-  mayBeRefused: true,
+  mayBeRejected: true,
   borrows: false,
   run: flush,
   open: openFlush,

@@ -15,7 +15,7 @@ import {
 } from '@tessera/engine';
 import type { ReadIndexRequestInit } from '@tessera/proto/raft_cmdpb';
 import { type kvrpcpb, metapb } from '../messages.ts';
-import type { RaftKv, ReadGrant, RegionError, RegionRefusal, RegionSnapshot, WriteListener } from '../raft-kv.ts';
+import type { RaftKv, ReadGrant, RegionError, RegionRejection, RegionSnapshot, WriteListener } from '../raft-kv.ts';
 import { checkBatchKeys } from '../region-check.ts';
 import { staleCommand } from '../region-errors.ts';
 
@@ -60,7 +60,7 @@ export class TestRegion implements RaftKv {
     return { kind: 'wait', onReady: (callback) => held.push(() => callback(this.#grant())) };
   }
 
-  readLocal(_context: kvrpcpb.Context): RegionSnapshot | RegionRefusal {
+  readLocal(_context: kvrpcpb.Context): RegionSnapshot | RegionRejection {
     return this.#grant();
   }
 
@@ -87,7 +87,7 @@ export class TestRegion implements RaftKv {
     for (const bytes of this.#lent.splice(0)) bytes.fill(0xee);
   }
 
-  #grant(): RegionSnapshot | RegionRefusal {
+  #grant(): RegionSnapshot | RegionRejection {
     if (this.refusal !== undefined) return { kind: 'refused', error: this.refusal };
     return {
       kind: 'snapshot',

@@ -34,7 +34,7 @@ export interface Flashback {
 }
 
 /** The number of keys examined per event-loop iteration: a few milliseconds of work. */
-const LOOKS_OF_TURN = 2048;
+const LOCKS_PER_ITERATION = 2048;
 
 export interface ChangedKeys {
   readonly keys: readonly Uint8Array[];
@@ -60,7 +60,7 @@ export function keysChangedSince(
   for (let looks = 0; records.valid; looks++) {
     const at = records.key();
     // The first key is always finished, however many rollback records it has. Otherwise there would be no progress.
-    if (keys.length >= limit || (looks >= LOOKS_OF_TURN && !isVersionOf(at, from))) {
+    if (keys.length >= limit || (looks >= LOCKS_PER_ITERATION && !isVersionOf(at, from))) {
       return { keys, next: copyBytes(at.subarray(0, at.length - TIMESTAMP_BYTES)) };
     }
     reader.stats.totalVersions++;

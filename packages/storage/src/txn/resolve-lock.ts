@@ -9,7 +9,7 @@ import { concatBytes } from '@tessera/base';
 import { type LockRecord, txnDataKey, userKeyOfDataKey } from '@tessera/codec';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { lockInfo } from '../mvcc/lock-info.ts';
-import { LOOKS_OF_TURN, type LockedKey, locksOfTransactions, scanLocks } from '../mvcc/lock-scan.ts';
+import { LOCKS_PER_ITERATION, type LockedKey, locksOfTransactions, scanLocks } from '../mvcc/lock-scan.ts';
 import { fail, keyErrorOf, type MvccFailure } from '../mvcc/mvcc-error.ts';
 import type { MvccReader } from '../mvcc/mvcc-reader.ts';
 import { cleanupKey, SCAN_STEP_LOCKS } from './cleanup.ts';
@@ -104,7 +104,7 @@ export function locksToResolve(
   end: Uint8Array | undefined,
 ): LocksToResolve {
   const isWanted = (lock: LockRecord): boolean => statuses.has(lock.startTs);
-  const { locks, hasMore, passed } = scanLocks(reader, from, end, SCAN_STEP_LOCKS, isWanted, LOOKS_OF_TURN);
+  const { locks, hasMore, passed } = scanLocks(reader, from, end, SCAN_STEP_LOCKS, isWanted, LOCKS_PER_ITERATION);
   return { locks: locksOfTransactions(locks), next: hasMore ? (passed ?? locks.at(-1)?.key) : undefined };
 }
 

@@ -4,19 +4,19 @@
  * and the client requests it again from the current leader.
  */
 import { compareBytes, describeError, EMPTY_BYTES, type Logger, PieceMemory } from '@tessera/base';
-import { keyAtBorder } from '@tessera/codec';
+import { keyAtBoundary } from '@tessera/codec';
 import { columnFamilyByName } from '@tessera/engine';
 import type { Clock, Disk, Random } from '@tessera/env';
 import { openStorage } from '@tessera/external-storage';
-import { type GrpcServerFace, PushedStream, type ServerCall } from '@tessera/grpc';
+import { type GrpcServerApi, PushedStream, type ServerCall } from '@tessera/grpc';
 import { Backup, BackupRequest, BackupResponse, CompressionType } from '@tessera/proto/backup';
 import type { Peer, Region } from '@tessera/proto/metapb';
 import { RateLimiter } from '@tessera/raftstore';
 import type { ResourceControl, StorageApi } from '@tessera/storage';
 import { BackupError, backupErrorOf } from './backup-error.ts';
-import { cipherOf, PIECE_BYTES_MAX } from './backup-table.ts';
-import { canConvert, rawKeyOfBorder } from './raw-rows.ts';
-import { type BackupPlan, backUpRegion, type RegionBackupWorld } from './region-backup.ts';
+import { cipherOf, PIECE_BYTES_MAX } from './backup-sst.ts';
+import { canConvert, rawKeyOfBoundary } from './raw-rows.ts';
+import { type BackupPlan, backUpRegion, type RegionBackupContext } from './region-backup.ts';
 
 /** One request works on this many regions, so that one is read while the files of another are written. */
 const REGIONS_AT_ONCE = 2;
@@ -29,7 +29,7 @@ export interface LocalPeer {
   readonly isLeader: boolean;
 }
 
-export interface BackupServiceOptions extends RegionBackupWorld {
+export interface BackupServiceOptions extends RegionBackupContext {
   readonly log: Logger;
   readonly disk: Disk;
   readonly clock: Clock;
@@ -57,7 +57,7 @@ export class BackupService {
     this.#options = options;
   }
 
-  register(server: GrpcServerFace): void {
+  register(server: GrpcServerApi): void {
     const { streams, log } = this.#options;
     server.stream(Backup.backup, (call) => {
       streams.add(call);
@@ -135,7 +135,7 @@ export class BackupService {
   #partsOf(range: UserRange, { versions, raw, replicaRead }: BackupPlan): (LocalPeer & { range: UserRange })[] {
     const userKey = (border: Uint8Array): Uint8Array => {
       if (border.length === 0) return EMPTY_BYTES;
-      return versions === undefined ? rawKeyOfBorder(border, raw.from) : keyAtBorder(border);
+      return versions === undefined ? rawKeyOfBoundary(border, raw.from) : keyAtBoundary(border);
     };
     const parts: (LocalPeer & { range: UserRange })[] = [];
     for (const one of this.#options.peers()) {

@@ -88,7 +88,7 @@ export interface CommittedSink {
 }
 
 /** HOT: Iterates over the write records of a snapshot, one page at a time. */
-export class CommittedWalk {
+export class CommittedScanner {
   /** The data key at which the next page starts, or undefined at the end of the range. */
   next: Uint8Array | undefined;
   readonly #snapshot: EngineSnapshot;

@@ -45,12 +45,12 @@ export function rawBounds(startKey: Uint8Array, endKey: Uint8Array, api: Storage
 }
 
 /** Returns the user key of a region boundary. */
-export function rawKeyOfBorder(border: Uint8Array, api: StorageApi): Uint8Array {
+export function rawKeyOfBoundary(border: Uint8Array, api: StorageApi): Uint8Array {
   return api === 'V2' && border.length > 0 ? decodeBytes(border) : border;
 }
 
 /** Converts a range boundary to the API version of the backup. */
-export function borderFor(key: Uint8Array, isEnd: boolean, { from, to }: Pick<RawForms, 'from' | 'to'>): Uint8Array {
+export function boundaryFor(key: Uint8Array, isEnd: boolean, { from, to }: Pick<RawForms, 'from' | 'to'>): Uint8Array {
   if (from === to) return key;
   return isEnd && key.length === 0 ? keyspacePrefix('raw', 1) : concatBytes(keyspacePrefix('raw', 0), key);
 }
@@ -64,7 +64,7 @@ export interface RawSink {
 }
 
 /** HOT: Iterates over a snapshot, one page at a time. */
-export class RawWalk {
+export class RawScanner {
   /** The data key at which the next page starts, or undefined at the end of the range. */
   next: Uint8Array | undefined;
   /** The number of keys that were omitted because they had expired. */

@@ -1,6 +1,6 @@
 /**
  * Backs up the part of a range that belongs to one region. A snapshot of the region is written to SST files
- * (`range-tables.ts`), and each file goes to the storage as soon as it is large enough.
+ * (`range-ssts.ts`), and each file goes to the storage as soon as it is large enough.
  */
 import { createHash } from 'node:crypto';
 import { type PieceMemory, toHex } from '@tessera/base';
@@ -15,12 +15,12 @@ import { mvcc, type RaftKv, type RegionSnapshot, type TxnStorage } from '@tesser
 import { holdRegion } from '../import/region-read.ts';
 import type { BackgroundMetrics } from '../metrics/background-metrics.ts';
 import { BackupError } from './backup-error.ts';
-import { type FinishedTable, IV_BYTES } from './backup-table.ts';
+import { type FinishedTable, IV_BYTES } from './backup-sst.ts';
 import { findLock, type Versions } from './committed-rows.ts';
-import { fileName, job, type RangeInput, type RangeTables, rangeTables } from './range-tables.ts';
-import { borderFor, type RawForms, rawBounds, rawKeyOfBorder } from './raw-rows.ts';
+import { fileName, job, type RangeInput, type RangeTables, rangeTables } from './range-ssts.ts';
+import { boundaryFor, type RawForms, rawBounds, rawKeyOfBoundary } from './raw-rows.ts';
 
-export interface RegionBackupWorld {
+export interface RegionBackupContext {
   readonly storeId: number;
   readonly kv: RaftKv;
   readonly engine: KvEngine;
@@ -59,7 +59,7 @@ export interface BackedUp {
 
 /** `range` has user keys within the region. A {@link BackupError} tells the client how to proceed. */
 export async function backUpRegion(
-  world: RegionBackupWorld,
+  world: RegionBackupContext,
   plan: BackupPlan,
   region: Region,
   peer: Peer,
@@ -98,7 +98,7 @@ export async function backUpRegion(
 }
 
 async function checkLocks(
-  { engine }: RegionBackupWorld,
+  { engine }: RegionBackupContext,
   { data }: RegionSnapshot,
   lower: Uint8Array,
   upper: Uint8Array,
@@ -115,7 +115,7 @@ async function checkLocks(
 }
 
 class RegionBackup {
-  readonly #world: RegionBackupWorld;
+  readonly #world: RegionBackupContext;
   readonly #plan: BackupPlan;
   readonly #region: Region;
   readonly #snapshot: RegionSnapshot;
@@ -123,7 +123,7 @@ class RegionBackup {
   readonly #done: (part: BackedUp) => void;
 
   constructor(
-    world: RegionBackupWorld,
+    world: RegionBackupContext,
     plan: BackupPlan,
     region: Region,
     snapshot: RegionSnapshot,
@@ -177,10 +177,10 @@ class RegionBackup {
       name,
       storage: storage.remote,
     };
-    if (engine.readBeside !== undefined) {
+    if (engine.readInBackground !== undefined) {
       const families = versions === undefined ? [raw.cf] : [CF.default, CF.write];
       const ranges = families.map((cf) => ({ cf, lower, upper }));
-      return await engine.readBeside(job, data, ranges, input);
+      return await engine.readInBackground(job, data, ranges, input);
     }
     const pause = (): Promise<void> => new Promise((resolve) => tasks.defer(resolve));
     return await rangeTables(engine, data, input, { pause, cancelled: false });
@@ -188,14 +188,14 @@ class RegionBackup {
 
   #userKeyOf(key: Uint8Array): Uint8Array {
     return this.#plan.versions === undefined
-      ? rawKeyOfBorder(key.subarray(1), this.#plan.raw.from).slice()
+      ? rawKeyOfBoundary(key.subarray(1), this.#plan.raw.from).slice()
       : decodeBytes(key, 1);
   }
 
   async #save(startKey: Uint8Array, endKey: Uint8Array, name: string, tables: readonly FinishedTable[]): Promise<void> {
     const { versions, raw, storage, throttle, memory } = this.#plan;
     const [start, end] =
-      versions === undefined ? [borderFor(startKey, false, raw), borderFor(endKey, true, raw)] : [startKey, endKey];
+      versions === undefined ? [boundaryFor(startKey, false, raw), boundaryFor(endKey, true, raw)] : [startKey, endKey];
     const stamps = {
       startVersion: versions?.after ?? 0n,
       endVersion: versions?.ts ?? 0n,

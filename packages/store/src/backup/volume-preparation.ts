@@ -9,7 +9,7 @@
  * A lease outlives its stream, so that a client can reconnect. Older versions of BR use CheckPendingAdminOp instead.
  */
 import type { Clock, Timer } from '@tessera/env';
-import { type GrpcServerFace, type ServerCall, Status, type StreamReceiver } from '@tessera/grpc';
+import { type GrpcServerApi, type ServerCall, Status, type StreamReceiver } from '@tessera/grpc';
 import { family } from '@tessera/profiling/metrics';
 import * as pb from '@tessera/proto/backup';
 import type { ErrorInit } from '@tessera/proto/errorpb';
@@ -27,7 +27,7 @@ const ABORTED = 'wait apply has been aborted, perhaps epoch not match or leaders
 
 type Peer = NonNullable<ReturnType<RaftStore['peers']['get']>>;
 
-export interface PreparationWorld {
+export interface PreparationContext {
   readonly clock: Clock;
   readonly store: RaftStore;
   readonly streams: Pick<PeerStreams, 'add' | 'delete'>;
@@ -54,7 +54,7 @@ export function pauseMetrics({ refused, remainingMs }: RaftStore['pause'], wallM
   );
 }
 
-export function registerVolumePreparation(server: GrpcServerFace, world: PreparationWorld): void {
+export function registerVolumePreparation(server: GrpcServerApi, world: PreparationContext): void {
   let last: VolumePreparation | undefined;
   server.stream(pb.Backup.PrepareSnapshotBackup, (call) => {
     // A new client replaces the previous one.
@@ -83,11 +83,11 @@ interface Waiting {
 
 class VolumePreparation implements StreamReceiver {
   readonly #call: ServerCall;
-  readonly #world: PreparationWorld;
+  readonly #world: PreparationContext;
   #waiting: Waiting[] = [];
   #timer: Timer | undefined;
 
-  constructor(call: ServerCall, world: PreparationWorld) {
+  constructor(call: ServerCall, world: PreparationContext) {
     this.#call = call;
     this.#world = world;
     world.streams.add(call);

@@ -27,7 +27,7 @@ export interface RangeBalanceOptions {
   readonly store: RaftStore;
   readonly log: Logger;
   /** Whether a stream to PD is open. */
-  readonly isHeard: () => boolean;
+  readonly hasContact: () => boolean;
   readonly instruct: (step: pdpb.RegionHeartbeatResponse) => void;
 }
 
@@ -35,7 +35,7 @@ type Peer = RaftStore['peers'] extends ReadonlyMap<number, infer P> ? P : never;
 
 /** Runs until `parts` is disposed. */
 export function openRangeBalance(options: RangeBalanceOptions, parts: AsyncDisposableStack): void {
-  const { clock, pd, log, isHeard } = options;
+  const { clock, pd, log, hasContact } = options;
   const closing = new AbortController();
   parts.defer(async () => closing.abort());
   let grants: readonly BalanceGrant[] = [];
@@ -50,17 +50,17 @@ export function openRangeBalance(options: RangeBalanceOptions, parts: AsyncDispo
     });
   };
   void pd.follow(BALANCE_GRANTS, take, closing.signal);
-  let heardMs = clock.monotonicMs();
+  let lastContactMs = clock.monotonicMs();
   const movedMs = new Map<BalanceGrant, number>();
   const tick = (): void => {
     const nowMs = clock.monotonicMs();
-    if (isHeard()) {
-      heardMs = nowMs;
+    if (hasContact()) {
+      lastContactMs = nowMs;
       movedMs.clear();
     }
-    for (const grant of nowMs - heardMs < PD_DOWN_MS ? [] : grants) {
+    for (const grant of nowMs - lastContactMs < PD_DOWN_MS ? [] : grants) {
       const isDue = nowMs - (movedMs.get(grant) ?? 0) >= 60_000 / grant.movesPerMinute;
-      if (isDue && nowMs - heardMs < grant.leaseMs && moveOne(options, grant)) movedMs.set(grant, nowMs);
+      if (isDue && nowMs - lastContactMs < grant.leaseMs && moveOne(options, grant)) movedMs.set(grant, nowMs);
     }
   };
   const arm = (): void => {

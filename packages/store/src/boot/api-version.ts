@@ -52,7 +52,7 @@ function outside(ranges: Ranges): Ranges {
  * {@link StoreError} if the store contains data of another version. A directory without a recorded version predates
  * API V2: it is V1, with or without TTL.
  */
-export async function settleApi(
+export async function resolveApiVersion(
   replication: Replication,
   ident: StoreIdent,
   config: StoreConfig,

@@ -16,9 +16,9 @@ import {
   registeredStores,
   retryWhilePdIsDown,
 } from './boot.ts';
+import { rejectDuplicateStore } from './duplicate-store.ts';
 import { LOG_POSITION_KEY } from './store-heartbeat.ts';
 import { StoreError, type StoreIdent } from './store-ident.ts';
-import { refuseTwin } from './twin.ts';
 
 export interface Registrant {
   readonly store: RaftStore;
@@ -100,7 +100,7 @@ export async function registerLate(given: StoreContext, registrant: Registrant, 
       const text = 'PD is marked for snapshot recovery, but this store has started without PD: restart it';
       throw new StoreError('KV:Store:SnapshotRecovery', text);
     }
-    await refuseTwin(context, context, registrant.ident);
+    await rejectDuplicateStore(context, context, registrant.ident);
     const stores = await registeredStores(context, pd);
     await checkForOlderCopy(context, registrant.store, stores);
     await register(context, registrant, stores);

@@ -171,7 +171,7 @@ export class BucketKeeper implements Observer {
     const { keys } = buckets;
     led.version = Math.max(peer.term * VERSIONS_OF_TERM, led.version + 1);
     peer.setBuckets({ version: led.version, keys });
-    store.outbox.tellBuckets(peer);
+    store.outbox.broadcastBuckets(peer);
     store.schedule();
     log.debug?.('region buckets changed', { region: peer.region.id, keys: keys.map(toHex).join(', ') });
   }

@@ -22,7 +22,7 @@ interface Sample {
   readonly timeMs: number;
 }
 
-export interface BusyKeysAnswer {
+export interface BusyKeysResponse {
   /** The request rate that one sample represents. */
   readonly requestsPerSecond: number;
   readonly samples: readonly Omit<Sample, 'timeMs'>[];
@@ -55,7 +55,7 @@ export class BusyKeys {
     this.#next = (this.#next + 1) % SAMPLES_MAX;
   }
 
-  recent(): BusyKeysAnswer {
+  recent(): BusyKeysResponse {
     const nowMs = this.#clock.monotonicMs();
     const recent = this.#samples.filter(({ timeMs }) => timeMs > nowMs - AGE_MAX_MS);
     const isFull = recent.length === SAMPLES_MAX;

@@ -3,9 +3,9 @@ import type { Logger } from '@tessera/base';
 import type { OnlineConfig } from './online-config.ts';
 
 /** Until the first change, the logger keeps the level that it was created with. */
-export function obeyLogLevel(online: OnlineConfig, log: Logger, setLevel = levelSetterOf(log)): void {
+export function followLogLevel(online: OnlineConfig, log: Logger, setLevel = levelSetterOf(log)): void {
   let level = online.current['log.level'];
-  online.obey((changed) => {
+  online.subscribe((changed) => {
     if (changed['log.level'] === level) return;
     level = changed['log.level'];
     setLevel?.(level);

@@ -32,7 +32,7 @@ export class OnlineConfig {
   }
 
   /** Calls `apply` now and after every change. */
-  obey(apply: (config: StoreConfig) => void): void {
+  subscribe(apply: (config: StoreConfig) => void): void {
     this.#appliers.push(apply);
     apply(this.#config);
   }

@@ -8,7 +8,7 @@ import * as coprocessor from '@tessera/proto/coprocessor';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import type { Reply, RequestWork } from '@tessera/storage';
 import { continueRequest } from '@tessera/storage';
-import type { CoprocessorWorld } from './coprocessor-read.ts';
+import type { CoprocessorContext } from './coprocessor-read.ts';
 import { quotaExceeded } from './memory-quota.ts';
 import { TaskWork } from './task-details.ts';
 
@@ -32,7 +32,7 @@ function requestOf(
 
 export function runWithTasks(
   run: Run,
-  { clock, tasks: eventLoop, limits }: CoprocessorWorld,
+  { clock, tasks: eventLoop, limits }: CoprocessorContext,
   request: coprocessor.Request,
   reply: Reply<coprocessor.ResponseInit>,
 ): void {

@@ -6,7 +6,7 @@
 import { compareBytes } from '@tessera/base';
 import { encodeBytes, txnDataKey } from '@tessera/codec';
 import {
-  type CoprocessorAnswer,
+  type CoprocessorResult,
   type CoprocessorRun,
   type KeyRange,
   LimitError,
@@ -34,7 +34,7 @@ import { type MemoryQuota, type MemoryShare, quotaExceeded } from './memory-quot
 
 type Response = coprocessor.ResponseInit;
 
-export interface CoprocessorWorld {
+export interface CoprocessorContext {
   readonly clock: Clock;
   readonly random: Random;
   readonly tasks: Tasks;
@@ -109,7 +109,7 @@ class StreamRun implements CoprocessorRun {
     this.#stream = stream;
   }
 
-  step(): CoprocessorAnswer | undefined {
+  step(): CoprocessorResult | undefined {
     if (this.#sink.closed) return END;
     const { message, isLast } = this.#stream.step();
     this.#message = message;
@@ -135,14 +135,14 @@ class RowsTask implements LongTask<Response> {
   readonly limits: TaskLimits;
   readonly #memory: MemoryShare;
 
-  #answer: CoprocessorAnswer | undefined;
+  #answer: CoprocessorResult | undefined;
   #failure: Response | undefined;
 
   /** `count` is called after each step to record read statistics. With a `sink`, the response is streamed to it. */
   constructor(
     request: coprocessor.Request,
     region: RegionSnapshot,
-    { clock, random, limits, bucketsOf, runs }: CoprocessorWorld,
+    { clock, random, limits, bucketsOf, runs }: CoprocessorContext,
     memory: MemoryShare,
     count: (rows: mvcc.MvccRows) => void,
     sink: StreamSink | undefined,
@@ -225,7 +225,7 @@ class RowsTask implements LongTask<Response> {
   }
 }
 
-const END: CoprocessorAnswer = { data: new Uint8Array(0) };
+const END: CoprocessorResult = { data: new Uint8Array(0) };
 
 /** Returns the in-memory lock that blocks the read, if there is one. */
 function prepareRanges(
@@ -239,7 +239,7 @@ function prepareRanges(
 
 /** With a `sink`, the returned command serves one streaming request. */
 export function coprocessorRead(
-  world: CoprocessorWorld,
+  world: CoprocessorContext,
   sink?: StreamSink,
 ): TxnLongRead<coprocessor.Request, Response> {
   return {

@@ -4,7 +4,7 @@
 import type * as coprocessor from '@tessera/proto/coprocessor';
 import { continueRequest, type Reply, type TxnStorage } from '@tessera/storage';
 import { runWithTasks } from './batch-tasks.ts';
-import type { CoprocessorWorld, StreamSink } from './coprocessor-read.ts';
+import type { CoprocessorContext, StreamSink } from './coprocessor-read.ts';
 
 type Loaded = typeof import('./coprocessor-read.ts');
 type Answer = Reply<coprocessor.ResponseInit>;
@@ -15,12 +15,12 @@ export const loadPushDown = (): Promise<Loaded> => import('./coprocessor-read.ts
 export class PushDown {
   /** The number of executors that have run, by name. */
   readonly steps = new Map<string, number>();
-  readonly #world: CoprocessorWorld;
+  readonly #world: CoprocessorContext;
   #read: ReturnType<Loaded['coprocessorRead']> | undefined;
   #loaded: Loaded | undefined;
   #loading: Promise<Loaded> | undefined;
 
-  constructor(world: CoprocessorWorld) {
+  constructor(world: CoprocessorContext) {
     this.#world = { ...world, runs: (step) => this.steps.set(step, (this.steps.get(step) ?? 0) + 1) };
   }
 

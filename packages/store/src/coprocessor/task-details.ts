@@ -11,7 +11,7 @@ export class TaskWork implements RequestWork {
   blockReadBytes = 0;
   keysSkipped = 0;
   deletesSkipped = 0;
-  keysAsked = 0;
+  keysRequested = 0;
   writtenBytes = 0;
   times: WorkTimes | undefined = undefined;
 

@@ -1,11 +1,11 @@
 /** Serves deadlock.Deadlock, through which other stores update the cluster's wait-for graph on the detector leader. */
-import { type GrpcServerFace, type ServerCall, Status, type StreamReceiver } from '@tessera/grpc';
+import { type GrpcServerApi, type ServerCall, Status, type StreamReceiver } from '@tessera/grpc';
 import { Deadlock, DeadlockRequest, DeadlockResponse, WaitForEntriesResponse } from '@tessera/proto/deadlock';
 import type { DeadlockDetector } from '@tessera/storage';
 import type { PeerStreams } from '../service/peer-streams.ts';
 
 export function registerDeadlockService(
-  server: GrpcServerFace,
+  server: GrpcServerApi,
   detector: DeadlockDetector,
   peerStreams: PeerStreams,
 ): void {

@@ -7,7 +7,7 @@
 import { concatBytes, copyBytes, describeError, EMPTY_BYTES, toHex } from '@tessera/base';
 import { applyStateKey, dataEndKey, dataKey, regionStateKey } from '@tessera/codec';
 import { CF, CF_NAMES, COLUMN_FAMILIES, type ColumnFamily, LsmEngine, runRead } from '@tessera/engine';
-import { GrpcError, type GrpcServerFace, PushedStream, type ServerCall, Status } from '@tessera/grpc';
+import { GrpcError, type GrpcServerApi, PushedStream, type ServerCall, Status } from '@tessera/grpc';
 import * as debugpb from '@tessera/proto/debugpb';
 import { Entry } from '@tessera/proto/eraftpb';
 import { APIVersion } from '@tessera/proto/kvrpcpb';
@@ -49,7 +49,7 @@ export class DebugService {
     this.#parts = parts;
   }
 
-  register(server: GrpcServerFace): void {
+  register(server: GrpcServerApi): void {
     const { Debug } = debugpb;
     registerUnary(server, Debug.Get, debugpb.GetRequest, debugpb.GetResponse, (request) => this.#get(request));
     registerUnary(server, Debug.RaftLog, debugpb.RaftLogRequest, debugpb.RaftLogResponse, (request) =>
@@ -98,7 +98,7 @@ export class DebugService {
     this.#registerConsistency(server);
   }
 
-  #registerConsistency(server: GrpcServerFace): void {
+  #registerConsistency(server: GrpcServerApi): void {
     const { consistency } = this.#parts;
     registerUnary(
       server,
@@ -115,7 +115,7 @@ export class DebugService {
     }));
   }
 
-  #registerStore(server: GrpcServerFace): void {
+  #registerStore(server: GrpcServerApi): void {
     const { Debug } = debugpb;
     const { store, clusterId, online, txn } = this.#parts;
     registerUnary(server, Debug.GetStoreInfo, debugpb.GetStoreInfoRequest, debugpb.GetStoreInfoResponse, () => {
@@ -164,7 +164,7 @@ export class DebugService {
   }
 
   /** Keys are in the engine's format, in which data keys begin with `z`. */
-  #registerScan(server: GrpcServerFace): void {
+  #registerScan(server: GrpcServerApi): void {
     const { engine } = this.#parts.store;
     server.stream(debugpb.Debug.ScanMvcc, (call) => {
       return new PushedStream(call, async (bytes, stream) => {
@@ -293,8 +293,8 @@ function end(call: ServerCall, error: unknown): void {
 
 /** Registers a unary method with an asynchronous handler. */
 function registerUnary<Q, R>(
-  server: GrpcServerFace,
-  method: Parameters<GrpcServerFace['unary']>[0],
+  server: GrpcServerApi,
+  method: Parameters<GrpcServerApi['unary']>[0],
   request: { decode(bytes: Uint8Array): Q },
   response: Parameters<ServerCall['reply']>[0] & { encode(init: R): Uint8Array },
   work: (request: Q) => R | Promise<R>,

@@ -1,6 +1,6 @@
 /** Registers the debug, diagnostics and resource metering services, with which operators inspect a running store. */
 
-import type { GrpcServerFace } from '@tessera/grpc';
+import type { GrpcServerApi } from '@tessera/grpc';
 import { registerDiagnostics } from '@tessera/profiling/diagnostics';
 import { apiOf } from '../config/storage-api.ts';
 import { ResourceMetering } from '../metering/resource-metering.ts';
@@ -13,7 +13,7 @@ import { RegionConsistency } from './region-consistency.ts';
 export function registerInspection(
   { env, config, ident, online, pd, log }: StoreContext,
   { store, clientOf }: Replicated,
-  { server, context }: { readonly server: GrpcServerFace; readonly context: ServiceContext },
+  { server, context }: { readonly server: GrpcServerApi; readonly context: ServiceContext },
   metrics: () => Promise<string>,
 ): void {
   const consistency = new RegionConsistency({ store, api: apiOf(config), log, pd, clientOf });

@@ -138,9 +138,9 @@ export class DiskGuard {
       if (engine instanceof LsmEngine) {
         engine.options.freeBytesMin = this.#isNear ? this.reserveBytes * COMPACTION_LEAVES : 0;
       }
-      if (usage === 0) await this.#settlePlaceholder();
+      if (usage === 0) await this.#adjustPlaceholder();
       else this.#reclaim();
-      if (store.raftLog.waitsForRoom || this.#flushWaits) await this.#givePlaceholder();
+      if (store.raftLog.waitsForSpace || this.#flushWaits) await this.#givePlaceholder();
     } catch (error) {
       log.warn?.('disk space check failed', { error: describeError(error) });
     }
@@ -162,14 +162,14 @@ export class DiskGuard {
     return Math.max(ofData, usageOfSpace(raft.freeBytes, raftReserve)) as SpaceUsage;
   }
 
-  #reserve(key: ConfigKey & `storage.reserve-${string}`, capacityBytes: number, roomBytes: number): number {
+  #reserve(key: ConfigKey & `storage.reserve-${string}`, capacityBytes: number, spaceBytes: number): number {
     const { config } = this.#options;
     return reserveOf({
       wantedBytes: config[key],
       isConfigured: config.configuredKeys.includes(key),
       leastBytes: RESERVED_SEGMENTS * config['raft-engine.target-file-size'],
       capacityBytes,
-      roomBytes,
+      spaceBytes,
     });
   }
 
@@ -190,7 +190,7 @@ export class DiskGuard {
     else log.info?.(text, fields);
   }
 
-  async #settlePlaceholder(): Promise<void> {
+  async #adjustPlaceholder(): Promise<void> {
     const { placeholder } = this.#options;
     const wanted = placeholderBytesFor(this.usedBytes(), this.reserveBytes);
     if (this.availableBytes - (wanted - placeholder.sizeBytes) <= 2 * this.reserveBytes) return;

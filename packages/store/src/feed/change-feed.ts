@@ -3,7 +3,7 @@
  * advances their resolved timestamps.
  *
  *   request -> validation -> scan queue -> a snapshot at the leader, then the region's entries (region-feed.ts)
- *   each round (settle-rounds.ts): take a timestamp -> a quorum confirms the leadership -> send resolved timestamps
+ *   each round (resolve-rounds.ts): take a timestamp -> a quorum confirms the leadership -> send resolved timestamps
  *
  * The feed of a region ends when the region splits, merges or changes its leader. Subscribers receive the reason,
  * locate the region again, and continue from their last resolved timestamp. The errors and the order of the checks are
@@ -12,7 +12,7 @@
 import { compareBytes, type Logger, must } from '@tessera/base';
 import { dataEndKey, dataKey, type RawApi } from '@tessera/codec';
 import type { Clock } from '@tessera/env';
-import { type GrpcServerFace, type ServerCall, Status, type StreamReceiver } from '@tessera/grpc';
+import { type GrpcServerApi, type ServerCall, Status, type StreamReceiver } from '@tessera/grpc';
 import * as cdcpb from '@tessera/proto/cdcpb';
 import type { SSTMeta } from '@tessera/proto/import_sstpb';
 import { ExtraOp } from '@tessera/proto/kvrpcpb';
@@ -29,8 +29,8 @@ import type { LoadedFile } from './loaded-file.ts';
 import { LoadedRanges, rangeOfTable } from './loaded-ranges.ts';
 import { feedError, scanError } from './region-error.ts';
 import { RegionFeed } from './region-feed.ts';
+import { ResolveRounds } from './resolve-rounds.ts';
 import { type ScanConfig, ScanQueue } from './scan-queue.ts';
-import { SettleRounds } from './settle-rounds.ts';
 import { type FeedKind, Subscription } from './subscription.ts';
 
 export interface ChangeFeedConfig extends ScanConfig {
@@ -75,7 +75,7 @@ export class ChangeFeed implements Observer, Isolated {
   readonly #streams = new Set<FeedStream>();
   readonly #scans: ScanQueue;
   readonly #loaded = new LoadedRanges();
-  readonly #rounds: SettleRounds;
+  readonly #rounds: ResolveRounds;
   readonly #failures: FailureLog;
   #closed = false;
   /** The timestamp of the last round, for metrics. */
@@ -89,7 +89,7 @@ export class ChangeFeed implements Observer, Isolated {
         for (const feed of this.#feeds.values()) if (overlapsRegion(range, feed.region)) feed.rangeDeleted(range);
       });
     void options.loadedFile.read().then((ranges) => this.#loaded.restore(ranges));
-    this.#rounds = new SettleRounds({
+    this.#rounds = new ResolveRounds({
       clock: options.clock,
       intervalMs: () => options.config.minTsIntervalMs,
       regions: () => this.#feeds.size,
@@ -120,7 +120,7 @@ export class ChangeFeed implements Observer, Isolated {
     };
   }
 
-  register(server: GrpcServerFace): void {
+  register(server: GrpcServerApi): void {
     const open = (call: ServerCall, features: ReadonlySet<string>): StreamReceiver => {
       const stream = new FeedStream(call, this.#requests, features);
       this.#streams.add(stream);
@@ -188,7 +188,7 @@ export class ChangeFeed implements Observer, Isolated {
       filterLoop,
       oldValues: extraOp === ExtraOp.ReadOldValue,
       regionVersion: regionEpoch?.version ?? 0,
-      hearsOfGaps: request.header?.ticdcVersion.endsWith(OWN_CLIENT) === true,
+      supportsGapEvents: request.header?.ticdcVersion.endsWith(OWN_CLIENT) === true,
     });
     const refuse = (error: cdcpb.ErrorInit): void => stream.error(subscription, error);
     const named = request.header?.clusterId ?? 0n;
@@ -222,11 +222,11 @@ export class ChangeFeed implements Observer, Isolated {
     }
     feed.subscriptions.add(subscription);
     subscription.begin(region, appliedIndex);
-    this.#tellOfLoads(subscription);
+    this.#reportIngestions(subscription);
   }
 
   /** Reports the SST ingestions since the subscriber's checkpoint, which it may have missed between two leaders. */
-  #tellOfLoads(subscription: Subscription): void {
+  #reportIngestions(subscription: Subscription): void {
     const { kind, checkpointTs, output } = subscription.options;
     if (kind === 'live-raw') return;
     const loaded = this.#loaded.since(Number(checkpointTs >> LOGICAL_BITS));

@@ -132,7 +132,7 @@ export class IncrementalScan {
 
   #versions(reader: mvcc.MvccReader): Page {
     const { upper, oldValues } = this.#options;
-    using walk = new mvcc.RowWalk(this.#region.data.iterator(CF.write, { lower: this.#from, upper }));
+    using walk = new mvcc.RowScanner(this.#region.data.iterator(CF.write, { lower: this.#from, upper }));
     const rows: ChangeRow[] = [];
     let userKey: Uint8Array | undefined;
     /** The last row and its key, while its previous value has not been found. */

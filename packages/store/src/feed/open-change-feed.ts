@@ -1,7 +1,7 @@
 /** Assembles the change feed of a store. */
 import type { Logger } from '@tessera/base';
 import type { Disk, Env } from '@tessera/env';
-import type { GrpcServerFace } from '@tessera/grpc';
+import type { GrpcServerApi } from '@tessera/grpc';
 import type { OnlineConfig } from '../config/online-config.ts';
 import { apiOf } from '../config/storage-api.ts';
 import type { Observers } from '../raft/observers.ts';
@@ -22,7 +22,7 @@ export interface ChangeFeedParts {
 }
 
 export interface ChangeFeedSurroundings {
-  readonly server: GrpcServerFace;
+  readonly server: GrpcServerApi;
   readonly resolvedTs: ResolvedTs;
   readonly storages: OpenedStorages & { readonly ranges: RangeDeleter };
   readonly streams: Set<{ stop(): void }>;
@@ -42,7 +42,7 @@ export function openChangeFeed(
     scanBytesPerSecond: 0,
     bufferBytesMax: 0,
   };
-  online.obey((changed) => {
+  online.subscribe((changed) => {
     config.minTsIntervalMs = changed['cdc.min-ts-interval'];
     config.scansMax = changed['cdc.incremental-scan-concurrency'];
     config.pendingScansMax = changed['cdc.incremental-scan-concurrency-limit'];

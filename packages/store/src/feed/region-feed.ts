@@ -22,7 +22,7 @@ import { runRead } from '@tessera/engine';
 import type { ErrorInit } from '@tessera/proto/cdcpb';
 import type { Region } from '@tessera/proto/metapb';
 import type { ChangeListener } from '@tessera/raftstore';
-import { mvcc, type RegionRefusal, type RegionSnapshot } from '@tessera/storage';
+import { mvcc, type RegionRejection, type RegionSnapshot } from '@tessera/storage';
 import { isolate } from '../raft/isolation.ts';
 import type { DataRange, DeletedRange } from '../range-deletion/range-deleter.ts';
 import { type ChangeRow, gapRow } from './change-row.ts';
@@ -37,7 +37,7 @@ export interface RegionFeedOptions {
   /** Runs the task later, outside the event-loop iteration that applies entries. */
   defer(task: () => void): void;
   /** Returns a snapshot of the region's current data. */
-  snapshot(): RegionSnapshot | RegionRefusal;
+  snapshot(): RegionSnapshot | RegionRejection;
   /** Called when subscribers have received changes and are waiting for a resolved timestamp. */
   told(): void;
   /** Called when the feed has no subscribers or cannot continue. It must receive no further entries. */

@@ -139,7 +139,7 @@ export class ScanQueue {
     if (options.kind !== 'live-raw') {
       const { checkpointTs: since, oldValues } = options;
       const raw = options.kind === 'raw';
-      if (options.hearsOfGaps) await this.#options.loadDeletions(subscription);
+      if (options.supportsGapEvents) await this.#options.loadDeletions(subscription);
       if (subscription.ended) return;
       const scan = new IncrementalScan(region, { ...rangeOf(subscription, region), since, oldValues, raw });
       while (!scan.done) {

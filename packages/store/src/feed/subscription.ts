@@ -31,7 +31,7 @@ export interface SubscriptionOptions {
   readonly filterLoop: boolean;
   readonly oldValues: boolean;
   /** Whether the subscriber understands {@link gapRow}. */
-  readonly hearsOfGaps: boolean;
+  readonly supportsGapEvents: boolean;
 }
 
 export class Subscription {
@@ -76,7 +76,7 @@ export class Subscription {
 
   wants(row: ChangeRow): boolean {
     if (!isWantedSource(row.txnSource, this.options.filterLoop)) return false;
-    if (row.type === GAP && !this.options.hearsOfGaps) return false;
+    if (row.type === GAP && !this.options.supportsGapEvents) return false;
     const isRange = row.type === GAP || (row.opType === 0 && this.options.kind === 'live-raw');
     if (isRange) return this.#meets(row.key, row.value ?? EMPTY_BYTES);
     if (this.#isWhole) return true;

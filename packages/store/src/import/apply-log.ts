@@ -20,7 +20,7 @@ const IMPORTED = 1 << 16;
 /** A longer prefix identifies a TiDB table, and every key of the file must then have it. */
 const KEYSPACE_PREFIX_BYTES = 4;
 
-export interface ApplyWorld {
+export interface ApplyLogContext {
   /** The disk of `local://` storage, which does not use the store's encryption. */
   readonly outside: Disk;
   readonly clock: Clock;
@@ -41,7 +41,7 @@ export class RegionRefused extends Error {
 }
 
 /** Returns the first and last key that were written, or undefined if there are none. */
-export async function applyLog(world: ApplyWorld, request: ApplyRequest): Promise<RangeInit | undefined> {
+export async function applyLog(world: ApplyLogContext, request: ApplyRequest): Promise<RangeInit | undefined> {
   const { metas, rewriteRules, meta, rewriteRule, storageBackend, cipherInfo, context } = request;
   const { background, clock } = world;
   const asked = background.storageAsked.bind(background);
@@ -62,13 +62,13 @@ export async function applyLog(world: ApplyWorld, request: ApplyRequest): Promis
 }
 
 class LogWriter {
-  readonly #world: ApplyWorld;
+  readonly #world: ApplyLogContext;
   readonly #context: Context;
   readonly #batch = new WriteBatch();
   #first: Uint8Array | undefined;
   #last: Uint8Array = EMPTY_BYTES;
 
-  constructor(world: ApplyWorld, context: Context) {
+  constructor(world: ApplyLogContext, context: Context) {
     this.#world = world;
     this.#context = context;
   }

@@ -4,9 +4,9 @@
  * not loaded. These correspond to `download_files_ext_*` in TiKV's importer.
  */
 import { compareBytes, EMPTY_BYTES } from '@tessera/base';
-import type { ExternalTable } from '@tessera/engine';
+import type { ExternalSst } from '@tessera/engine';
 import { type DownloadRequest, DownloadRequestType, type RangeInit, SSTMeta } from '@tessera/proto/import_sstpb';
-import { type DownloadWorld, downloadError, fetchTable, rewriteTables } from './download.ts';
+import { type DownloadContext, downloadError, fetchTable, rewriteTables } from './download.ts';
 import { ImportError } from './import-error.ts';
 import { columnFamilyOf, type NewTable } from './import-files.ts';
 
@@ -18,7 +18,7 @@ export interface BatchDownloaded {
 
 /** Returns undefined if no key of the files belongs to the region. */
 export async function batchDownload(
-  world: DownloadWorld,
+  world: DownloadContext,
   request: DownloadRequest,
   latest: boolean,
 ): Promise<BatchDownloaded | undefined> {
@@ -26,7 +26,7 @@ export async function batchDownload(
   const family = (cfName: string): SSTMeta => copy(meta, { cfName });
   const outputs = latest ? [family('write'), family('default')] : [meta];
   const tables: NewTable[] = [];
-  const fetched: (ExternalTable & { readonly name: string })[] = [];
+  const fetched: (ExternalSst & { readonly name: string })[] = [];
   try {
     for (const output of outputs) tables.push(await world.files.create(output, { replace: true }));
     for (const [name, source] of request.ssts) {

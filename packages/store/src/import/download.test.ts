@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { MemoryDisk } from '@tessera/env/memory';
 import { EncryptionMethod } from '@tessera/proto/encryptionpb';
 import { DownloadRequest, SSTMeta } from '@tessera/proto/import_sstpb';
-import { type DownloadWorld, fetchTable } from './download.ts';
+import { type DownloadContext, fetchTable } from './download.ts';
 
 const MIB = 1024 * 1024;
 const [KEY, IV] = [Buffer.alloc(32, 7), Buffer.alloc(16, 9)];
@@ -23,7 +23,7 @@ async function fetched(bytes: Uint8Array, length: number): Promise<Uint8Array> {
     throttle: async () => {},
     checkSpace: () => {},
     background: { storageAsked() {}, imports: { downloaded() {} } },
-  } as unknown as DownloadWorld;
+  } as unknown as DownloadContext;
   const request = Object.assign(new DownloadRequest(), {
     storageBackend: { backend: { kind: 'local', value: { path: '/place' } } },
     cipherInfo: { cipherType: EncryptionMethod.AES256_CTR, cipherKey: KEY },

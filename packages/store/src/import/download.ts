@@ -4,22 +4,22 @@
  * `do_download_ext` in TiKV's `components/sst_importer/src/sst_importer.rs`.
  */
 import { createDecipheriv } from 'node:crypto';
-import { EngineError, type ExternalTable, externalTableBounds } from '@tessera/engine';
+import { EngineError, type ExternalSst, externalTableBounds } from '@tessera/engine';
 import type { Cancellation, Clock, Disk, Helpers, Memory } from '@tessera/env';
 import { openStorage } from '@tessera/external-storage';
 import { DownloadRequest, type RangeInit, type SSTMeta } from '@tessera/proto/import_sstpb';
-import { cipherOf } from '../backup/backup-table.ts';
+import { cipherOf } from '../backup/backup-sst.ts';
 import type { BackgroundMetrics } from '../metrics/background-metrics.ts';
 import { ImportError, isDiskFull } from './import-error.ts';
 import { columnFamilyOf, type ImportFiles } from './import-files.ts';
 import { Rewrite } from './rewrite.ts';
-import { job, type Rewriting, type Rewritten } from './rewrite-tables.ts';
+import { job, type Rewriting, type Rewritten } from './rewrite-ssts.ts';
 import type { SstValidator } from './sst-validation.ts';
 
 /** Files are fetched in chunks, because a restore runs many downloads of about 100 MiB at the same time. */
 const PIECE_BYTES = 4 * 1024 * 1024;
 
-export interface DownloadWorld {
+export interface DownloadContext {
   readonly disk: Disk;
   readonly helpers: Helpers;
   /** Cancelled when the store stops. */
@@ -37,11 +37,11 @@ export interface DownloadWorld {
 }
 
 /** Returns the first and last key that were stored, without the data prefix, or undefined if there are none. */
-export async function download(world: DownloadWorld, request: DownloadRequest): Promise<RangeInit | undefined> {
+export async function download(world: DownloadContext, request: DownloadRequest): Promise<RangeInit | undefined> {
   const { sst: meta, name } = request;
   if (meta === undefined) throw new ImportError('invalid Download request: the `sst` field is missing');
   const table = await world.files.create(meta, { replace: true });
-  const fetched: ExternalTable = { cf: columnFamilyOf(meta), path: `${table.path}.fetched` };
+  const fetched: ExternalSst = { cf: columnFamilyOf(meta), path: `${table.path}.fetched` };
   try {
     await fetchTable(world, request, name, meta, fetched.path);
     const fetchedMs = world.clock.monotonicMs();
@@ -69,9 +69,9 @@ export function downloadError(name: string, error: unknown): unknown {
 
 /** Moves the fetched file to `path`, and rewrites it if necessary. */
 async function fit(
-  world: DownloadWorld,
+  world: DownloadContext,
   request: DownloadRequest,
-  fetched: ExternalTable,
+  fetched: ExternalSst,
   path: string,
 ): Promise<RangeInit | undefined> {
   const { smallest, largest } = await externalTableBounds(world.disk, fetched);
@@ -86,7 +86,7 @@ async function fit(
 
 /** Returns undefined if no key belongs to the region. */
 export function rewriteTables(
-  { disk, helpers, cancellation }: DownloadWorld,
+  { disk, helpers, cancellation }: DownloadContext,
   { sst, rewriteRule, requestType }: DownloadRequest,
   rewriting: Rewriting,
 ): Promise<Rewritten | undefined> {
@@ -96,7 +96,7 @@ export function rewriteTables(
 
 /** Copies a file of a backup to `path` and decrypts it. */
 export async function fetchTable(
-  { disk, outside, clock, memory, throttle, background, checkSpace }: DownloadWorld,
+  { disk, outside, clock, memory, throttle, background, checkSpace }: DownloadContext,
   { storageBackend, cipherInfo }: DownloadRequest,
   name: string,
   meta: SSTMeta,

@@ -1,19 +1,19 @@
 /** The ImportSST methods that read from external storage: Download, BatchDownload and Apply. */
-import type { Encoder, GrpcServerFace, ServerCall } from '@tessera/grpc';
+import type { Encoder, GrpcServerApi, ServerCall } from '@tessera/grpc';
 import * as sst from '@tessera/proto/import_sstpb';
-import { type ApplyWorld, applyLog, RegionRefused } from './apply-log.ts';
+import { type ApplyLogContext, applyLog, RegionRefused } from './apply-log.ts';
 import { batchDownload } from './batch-download.ts';
-import { type DownloadWorld, download } from './download.ts';
+import { type DownloadContext, download } from './download.ts';
 import { DownloadAttempts } from './download-attempts.ts';
 import { errorMessage } from './import-error.ts';
 
 const { ImportSST } = sst;
 
-type FetchWorld = ApplyWorld & DownloadWorld;
+type FetchContext = ApplyLogContext & DownloadContext;
 
-export interface FetchOptions extends Omit<FetchWorld, 'throttle'> {
+export interface FetchOptions extends Omit<FetchContext, 'throttle'> {
   /** Returns a throttle for the speed limit that is in effect when a request arrives. */
-  readonly throttle: () => FetchWorld['throttle'];
+  readonly throttle: () => FetchContext['throttle'];
   /** Removes the files of a download that the client has repeated. */
   readonly removeReplaced: (files: readonly sst.SSTMeta[]) => Promise<void>;
   /** Called after a part of a log has been written. The response waits for it. */
@@ -22,13 +22,13 @@ export interface FetchOptions extends Omit<FetchWorld, 'throttle'> {
   readonly ended: (call: ServerCall, isOk: boolean) => void;
 }
 
-export function registerFetches(server: GrpcServerFace, options: FetchOptions): void {
+export function registerFetches(server: GrpcServerApi, options: FetchOptions): void {
   const done = <I>(call: ServerCall, type: Encoder<I>, response: I, isOk = true): void => {
     call.reply(type, response);
     options.ended(call, isOk);
   };
   const attempts = new DownloadAttempts(options.removeReplaced);
-  const begin = async <T>(call: ServerCall, work: (world: FetchWorld) => Promise<T>): Promise<T> => {
+  const begin = async <T>(call: ServerCall, work: (world: FetchContext) => Promise<T>): Promise<T> => {
     options.background.imports.began(call.path);
     options.checkSpace();
     return await work({ ...options, throttle: options.throttle() });

@@ -9,7 +9,7 @@
  * A file is read again before it is used, because it may have been corrupted on disk since it was validated.
  */
 import { type Logger, toHex } from '@tessera/base';
-import { type ColumnFamily, columnFamilyByName, type ExternalTable, type TableSummary } from '@tessera/engine';
+import { type ColumnFamily, columnFamilyByName, type ExternalSst, type SstSummary } from '@tessera/engine';
 import { type Disk, makeDurableDirectory } from '@tessera/env';
 import { SSTMeta } from '@tessera/proto/import_sstpb';
 import type { ImportedTables } from '@tessera/raftstore';
@@ -157,7 +157,7 @@ export class ImportFiles implements ImportedTables {
    * Verifies a pinned file before its ingestion is proposed. Returns undefined if it is missing or was ingested before.
    * A corrupt file is removed, so that the client can send it again, and the call rejects.
    */
-  async verify(meta: SSTMeta, validator: SstValidator): Promise<TableSummary | undefined> {
+  async verify(meta: SSTMeta, validator: SstValidator): Promise<SstSummary | undefined> {
     const name = tableFileName(meta);
     if (this.#ingested.has(name) || this.#removing.has(name) || this.#writing.has(name)) return undefined;
     const path = await this.#find(meta);
@@ -178,7 +178,7 @@ export class ImportFiles implements ImportedTables {
    * Called when a committed entry is applied. A rejection makes the replica request a snapshot from its leader. A file
    * from before a restart has no summary, and the engine then verifies all of it.
    */
-  async locate(meta: SSTMeta): Promise<ExternalTable> {
+  async locate(meta: SSTMeta): Promise<ExternalSst> {
     const name = tableFileName(meta);
     this.#ingested.add(name);
     const path = this.#removing.has(name) ? undefined : await this.#find(meta);
@@ -190,7 +190,7 @@ export class ImportFiles implements ImportedTables {
   }
 
   /** Returns the summary of a file that this process has validated, and rejects if the file has changed since. */
-  async #unchanged(name: string, path: string): Promise<TableSummary | undefined> {
+  async #unchanged(name: string, path: string): Promise<SstSummary | undefined> {
     const validated = this.#validated.get(name);
     if (validated === undefined) return undefined;
     const found = await fileCrc32(this.#disk, path);

@@ -5,7 +5,7 @@
 import { describeError, type Logger } from '@tessera/base';
 import { LsmEngine, runRead } from '@tessera/engine';
 import type { Clock, Tasks } from '@tessera/env';
-import { type GrpcServerFace, PushedStream, type ServerCall, Status } from '@tessera/grpc';
+import { type GrpcServerApi, PushedStream, type ServerCall, Status } from '@tessera/grpc';
 import * as sst from '@tessera/proto/import_sstpb';
 import type { Context } from '@tessera/proto/kvrpcpb';
 import { RateLimiter } from '@tessera/raftstore';
@@ -16,7 +16,7 @@ import { type FetchOptions, registerFetches } from './fetches.ts';
 import { errorMessage, ImportError } from './import-error.ts';
 import { ImportMode, SpeedLimits, Suspension } from './import-mode.ts';
 import { type IngestOptions, Ingests } from './ingest.ts';
-import { type PairTables, RawTables, TxnTables } from './pair-tables.ts';
+import { type PairTables, RawTables, TxnTables } from './pair-ssts.ts';
 import { holdRegion } from './region-read.ts';
 import type { SstBufferPool } from './sst-buffer-pool.ts';
 import { Upload } from './upload.ts';
@@ -67,7 +67,7 @@ export class ImportService {
     this.#ingests = new Ingests({ ...options, level0FilesMax });
   }
 
-  register(server: GrpcServerFace): void {
+  register(server: GrpcServerApi): void {
     this.#registerSwitches(server);
     this.#registerTables(server);
     server.unary(ImportSST.Ingest, (call, bytes) => {
@@ -114,7 +114,7 @@ export class ImportService {
     return this.#limited.limiter;
   }
 
-  #registerSwitches(server: GrpcServerFace): void {
+  #registerSwitches(server: GrpcServerApi): void {
     server.unary(ImportSST.SwitchMode, (call, bytes) => {
       const { mode } = sst.SwitchModeRequest.decode(bytes);
       if (mode === sst.SwitchMode.Import) this.mode.begin();
@@ -150,7 +150,7 @@ export class ImportService {
     server.unary(ImportSST.RemoveForcePartitionRange, (call) => call.reply(sst.RemovePartitionRangeResponse, {}));
   }
 
-  #registerTables(server: GrpcServerFace): void {
+  #registerTables(server: GrpcServerApi): void {
     const { disk, files, clock, api, validator, buffers } = this.#options;
     const pairs = { disk, files, validator, api, wallMs: () => clock.wallMs() };
     const upload = { disk, files, validator, buffers };

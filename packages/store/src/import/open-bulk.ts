@@ -1,6 +1,6 @@
 /** Sets up the import and backup services of a starting store. */
 import { Cancellation } from '@tessera/env';
-import type { GrpcServerFace } from '@tessera/grpc';
+import type { GrpcServerApi } from '@tessera/grpc';
 import { family } from '@tessera/profiling/metrics';
 import { DiskUsage } from '@tessera/proto/disk_usage';
 import { BackupService, type LocalPeer } from '../backup/backup-service.ts';
@@ -19,7 +19,7 @@ import { SstBufferPool } from './sst-buffer-pool.ts';
 import { SstValidator } from './sst-validation.ts';
 
 export interface BulkParts {
-  readonly server: GrpcServerFace;
+  readonly server: GrpcServerApi;
   /** Calls that a stopping store does not wait for. */
   readonly peerStreams: PeerStreams;
   readonly storages: OpenedStorages;
@@ -75,7 +75,7 @@ function openImports(
       if (isDiskFull()) throw new DiskSpaceNotEnough();
     },
     removeReplaced: (files) => cleanUp.removeReplaced(files),
-    refusalOf: (regionId) => logBackup?.refusalOfTables(regionId),
+    refusalOf: (regionId) => logBackup?.rejectionOfSsts(regionId),
     ingested: async (regionId, metas) => {
       await flushCausalTs();
       return await logBackup?.takeTables(regionId, metas);

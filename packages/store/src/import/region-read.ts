@@ -1,7 +1,7 @@
 /** Obtains a region snapshot that stays valid across event-loop iterations. */
 import type { Context } from '@tessera/proto/kvrpcpb';
 import type { ReadIndexRequestInit } from '@tessera/proto/raft_cmdpb';
-import type { RaftKv, RegionRefusal, RegionSnapshot } from '@tessera/storage';
+import type { RaftKv, RegionRejection, RegionSnapshot } from '@tessera/storage';
 
 /** The caller must release the snapshot. `joined` is called synchronously when the snapshot is granted. */
 export async function holdRegion(
@@ -9,8 +9,8 @@ export async function holdRegion(
   context: Context,
   lockCheck?: ReadIndexRequestInit,
   joined?: () => void,
-): Promise<RegionSnapshot | RegionRefusal> {
-  const held = (grant: RegionSnapshot | RegionRefusal): RegionSnapshot | RegionRefusal => {
+): Promise<RegionSnapshot | RegionRejection> {
+  const held = (grant: RegionSnapshot | RegionRejection): RegionSnapshot | RegionRejection => {
     if (grant.kind === 'snapshot') {
       grant.retain();
       joined?.();

@@ -23,7 +23,7 @@ import {
   checkTableFile,
   EngineError,
   type EntryVisitor,
-  type TableSummary,
+  type SstSummary,
 } from '@tessera/engine';
 import type { Disk, Tasks } from '@tessera/env';
 import type { StorageApi } from '@tessera/storage';
@@ -41,7 +41,7 @@ export interface RecordRules {
 
 /** The result of a successful validation. */
 export interface ValidatedSst {
-  readonly summary: TableSummary;
+  readonly summary: SstSummary;
   /** The checksum of the whole file. Comparing it is a cheap way to confirm that the file has not changed since. */
   readonly crc32: number;
 }
@@ -66,12 +66,12 @@ export class SstValidator {
   }
 
   /** Validates a file that is still in memory. `path` is used in error messages only. */
-  validateBytes(bytes: Uint8Array, path: string, cf: ColumnFamily): Promise<TableSummary> {
+  validateBytes(bytes: Uint8Array, path: string, cf: ColumnFamily): Promise<SstSummary> {
     return summaryOf(path, checkTable(bytes, path, this.#tasks, recordValidator(this.#rules, cf)));
   }
 }
 
-async function summaryOf(path: string, check: Promise<TableSummary>): Promise<TableSummary> {
+async function summaryOf(path: string, check: Promise<SstSummary>): Promise<SstSummary> {
   const summary = await check.catch((error: unknown) => {
     const isInvalid = error instanceof EngineError || error instanceof ImportError;
     throw isInvalid ? corruptFile(path, describeError(error)) : error;

@@ -4,7 +4,7 @@
  * back.
  */
 import { crc32 } from '@tessera/base';
-import type { ColumnFamily, TableSummary } from '@tessera/engine';
+import type { ColumnFamily, SstSummary } from '@tessera/engine';
 import type { Disk, DiskFile } from '@tessera/env';
 import type { ServerCall } from '@tessera/grpc';
 import { type SSTMeta, UploadRequest, UploadResponse } from '@tessera/proto/import_sstpb';
@@ -31,7 +31,7 @@ interface Target {
   /** `data` is borrowed until the promise resolves. Returns undefined if there is nothing to wait for. */
   add(data: Uint8Array): Promise<void> | undefined;
   /** Syncs the file. Resolves to its summary if it was validated in memory. */
-  finish(): Promise<TableSummary | undefined>;
+  finish(): Promise<SstSummary | undefined>;
   /** Must be called exactly once, at the end. */
   release(): void;
 }
@@ -137,7 +137,7 @@ class BufferedFile implements Target {
     this.#bytes += data.length;
   }
 
-  async finish(): Promise<TableSummary> {
+  async finish(): Promise<SstSummary> {
     const bytes = this.#buffer.subarray(0, this.#bytes);
     const writing = this.#write(bytes);
     // A failed write is reported below. The buffer must not be released while the disk still reads from it.

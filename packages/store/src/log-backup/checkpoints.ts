@@ -46,7 +46,7 @@ export interface CheckpointsOptions {
   clientOf(storeId: number): Promise<GrpcClient>;
 }
 
-type Told = KeyRange & { readonly checkpoint: bigint };
+type ReportedFrames = KeyRange & { readonly checkpoint: bigint };
 
 export class Checkpoints {
   readonly #options: CheckpointsOptions;
@@ -161,7 +161,7 @@ export class Checkpoints {
     const known = this.#covered;
     const before = known !== undefined && equalBytes(known.info, info) ? known.steps : [];
     if (before.length === 0) this.#copied = new Set();
-    const told: Told[] = [];
+    const told: ReportedFrames[] = [];
     for (const range of ranges) told.push(...(await this.#askAll(range)));
     told.sort((a, b) => compareBytes(a.startKey, b.startKey));
     const steps = risen(risen(before, evenSteps(checkpoint)), stepsOf(told));
@@ -170,8 +170,8 @@ export class Checkpoints {
   }
 
   /** Queries the leaders of all regions in a range for their checkpoints. */
-  async #askAll({ startKey, endKey }: KeyRange): Promise<readonly Told[]> {
-    const told: Told[] = [];
+  async #askAll({ startKey, endKey }: KeyRange): Promise<readonly ReportedFrames[]> {
+    const told: ReportedFrames[] = [];
     for (let from: Uint8Array | undefined = startKey; from !== undefined; ) {
       const page = await this.#options.pd.scanRegions(from, endKey, PAGE);
       const byStore = new Map<number, Region[]>();
@@ -190,7 +190,7 @@ export class Checkpoints {
    * Omits regions without a checkpoint, which have changed or have a new leader, and all regions of an unreachable
    * store.
    */
-  async #ask(storeId: number, regions: readonly Region[]): Promise<readonly Told[]> {
+  async #ask(storeId: number, regions: readonly Region[]): Promise<readonly ReportedFrames[]> {
     const { store, backup, clientOf, log } = this.#options;
     const versionOf = ({ regionEpoch }: Region): number => regionEpoch?.version ?? 0;
     let checkpoints: readonly (bigint | undefined)[] = [];

@@ -2,7 +2,7 @@
  * The `logbackup.LogBackup` service, which reports the checkpoints of the regions that this store leads. Its callers
  * are other stores, BR, and TiDB's checkpoint advancer.
  */
-import type { GrpcServerFace, ServerCall } from '@tessera/grpc';
+import type { GrpcServerApi, ServerCall } from '@tessera/grpc';
 import {
   FlushNowResponse,
   GetLastFlushTSOfRegionRequest,
@@ -24,7 +24,7 @@ export class LogBackupService {
     this.#streams = streams;
   }
 
-  register(server: GrpcServerFace): void {
+  register(server: GrpcServerApi): void {
     server.unary(Rpc.GetLastFlushTSOfRegion, (call, bytes) => {
       const { regions } = GetLastFlushTSOfRegionRequest.decode(bytes);
       const checkpoints = regions.map(({ id, epochVersion }) => {

@@ -23,8 +23,8 @@ import { FailureLog, type Isolated, isolate } from '../raft/isolation.ts';
 import { type DataRange, overlapsRegion } from '../range-deletion/range-deleter.ts';
 import type { ResolvedTs } from '../resolved-ts/resolved-ts.ts';
 import { greatestTs, type LogFiles, leastTs, openLogFiles } from './log-files.ts';
-import { logTables } from './log-tables.ts';
-import { isWanted, type LogTask, tellLogError } from './log-task.ts';
+import { logTables } from './log-ssts.ts';
+import { isWanted, type LogTask, reportLogError } from './log-task.ts';
 import { type RawClock, settledWithRaw } from './raw-clock.ts';
 import { type LoggedChanges, RegionLog } from './region-log.ts';
 import { scanRegion } from './region-scan.ts';
@@ -112,7 +112,7 @@ export class LogBackup implements Observer, Isolated {
   }
 
   /** Returns the reason why SST files cannot be ingested into the region now, because they could not be logged. */
-  refusalOfTables(regionId: number): string | undefined {
+  rejectionOfSsts(regionId: number): string | undefined {
     const { task } = this;
     const region = this.#options.store.peers.get(regionId)?.region;
     if (task === undefined || region === undefined || this.#files !== undefined || !isWanted(task, region)) return;
@@ -186,7 +186,7 @@ export class LogBackup implements Observer, Isolated {
   }
 
   /** Applies the current state of the task in PD. */
-  obey(task: LogTask | undefined): void {
+  subscribe(task: LogTask | undefined): void {
     const before = this.task;
     const isSame = before?.name === task?.name && before?.info.startTs === task?.info.startTs;
     this.task = task;
@@ -403,7 +403,7 @@ export class LogBackup implements Observer, Isolated {
     const message = `${regionId === 0 ? '' : `region ${regionId}: `}${describeError(error)}`;
     metrics.failed();
     this.#failures.report(regionId, 'the log backup failed and will be retried from its checkpoint', error);
-    await tellLogError(pd, this.task?.name ?? '', store.storeId, message, clock.wallMs());
+    await reportLogError(pd, this.task?.name ?? '', store.storeId, message, clock.wallMs());
   }
 
   // ---- region events

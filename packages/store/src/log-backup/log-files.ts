@@ -25,7 +25,7 @@ import {
   timestampOfKey,
 } from '@tessera/codec';
 import type { Clock, Disk, Random, Tasks } from '@tessera/env';
-import { type ExternalStorage, openStorage, packLogPart } from '@tessera/external-storage';
+import { compressLogPart, type ExternalStorage, openStorage } from '@tessera/external-storage';
 import type { RangeDeletion } from '@tessera/pd-client';
 import {
   type CipherInfoInit,
@@ -55,7 +55,7 @@ export interface LogPlace {
   readonly cipher: CipherInfoInit | undefined;
 }
 
-export interface LogFilesWorld {
+export interface LogFilesContext {
   readonly storeId: number;
   readonly random: Random;
   readonly tasks: Tasks;
@@ -86,7 +86,7 @@ interface Part {
   endKey: Uint8Array;
 }
 
-interface LogFilesParts extends Omit<LogFilesWorld, 'storeId'> {
+interface LogFilesParts extends Omit<LogFilesContext, 'storeId'> {
   readonly disk: Disk;
   readonly clock: Clock;
   readonly store: { readonly storeId: number };
@@ -105,14 +105,14 @@ export function openLogFiles(
 }
 
 export class LogFiles {
-  readonly #world: LogFilesWorld;
+  readonly #world: LogFilesContext;
   readonly #place: LogPlace;
   /** The name of this store's last metadata file, or undefined if it has not been looked up yet. */
   #last: string | undefined;
   #lastFlushTs = 0n;
   #writing: Promise<unknown> = Promise.resolve();
 
-  constructor(world: LogFilesWorld, place: LogPlace) {
+  constructor(world: LogFilesContext, place: LogPlace) {
     this.#world = world;
     this.#place = place;
   }
@@ -172,7 +172,7 @@ export class LogFiles {
     let length = 0;
     for (const part of parts) {
       const events = part.events.view();
-      const { bytes, sha256, fileEncryptionInfo } = packLogPart(events, compressionType, cipher, () =>
+      const { bytes, sha256, fileEncryptionInfo } = compressLogPart(events, compressionType, cipher, () =>
         random.fill(new Uint8Array(IV_BYTES)),
       );
       infos.push({

@@ -80,7 +80,7 @@ export function isWanted({ ranges }: LogTask, region: Region): boolean {
 }
 
 /** Stores an error in PD, where BR and `backup log status` read it. Never rejects. */
-export async function tellLogError(
+export async function reportLogError(
   pd: PdClient,
   task: string,
   storeId: number,

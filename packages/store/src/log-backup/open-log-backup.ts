@@ -1,5 +1,5 @@
 /** Assembles the log backup of a store. */
-import type { GrpcServerFace } from '@tessera/grpc';
+import type { GrpcServerApi } from '@tessera/grpc';
 import { LogBackupMetrics } from '../metrics/log-backup-metrics.ts';
 import { isolate } from '../raft/isolation.ts';
 import type { Replicated } from '../raft/replicate.ts';
@@ -14,7 +14,7 @@ import { LogBackupService } from './log-backup-service.ts';
 import { LOG_TASKS_PREFIX, tasksOf } from './log-task.ts';
 
 export interface LogBackupParts {
-  readonly server: GrpcServerFace;
+  readonly server: GrpcServerApi;
   readonly resolvedTs: ResolvedTs;
   readonly peerStreams: PeerStreams;
   readonly storages: OpenedStorages & { readonly ranges: RangeDeleter };
@@ -34,7 +34,7 @@ export function openLogBackup(
     bufferBytes: 0,
     scanBytesPerSecond: 1,
   };
-  online.obey((changed) => {
+  online.subscribe((changed) => {
     config.flushIntervalMs = changed['log-backup.max-flush-interval'];
     config.checkpointIntervalMs = changed['log-backup.min-ts-interval'];
     config.bufferBytes = changed['log-backup.file-size-limit'];
@@ -76,7 +76,7 @@ export function openLogBackup(
     (pairs) => {
       // As with BR, only one task runs at a time.
       const before = backup.task;
-      isolate(backup, () => backup.obey(tasksOf(pairs)[0]));
+      isolate(backup, () => backup.subscribe(tasksOf(pairs)[0]));
       if (before === undefined) checkpoints.soon();
     },
     stop.signal,

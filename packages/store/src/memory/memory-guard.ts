@@ -34,7 +34,7 @@ export interface MemoryUsers {
   setBlockCacheBytes(bytes: number): void;
   dropFreeMemtables(): void;
   /** Sets the backpressure that applies until the next call. */
-  hold(rejectAppends: boolean, refuseWrites: boolean): void;
+  hold(rejectAppends: boolean, rejectWrites: boolean): void;
 }
 
 export interface MemoryGuardOptions {

@@ -11,7 +11,7 @@ import type { Replication } from '../raft/replication.ts';
 import { described, divideMemory, type MemoryBudget, type MemoryParts } from './memory-budget.ts';
 import { MemoryGuard } from './memory-guard.ts';
 
-export interface SettledMemory {
+export interface ResolvedMemory {
   /** The configuration with the sizes derived from the limit. */
   readonly config: StoreConfig;
   /** Undefined if there is no limit. */
@@ -19,7 +19,7 @@ export interface SettledMemory {
 }
 
 /** Throws ConfigError if the configured sizes exceed the configured limit. */
-export function settleMemory({ memory, helpers }: Env, config: StoreConfig, log: Logger): SettledMemory {
+export function resolveMemoryBudget({ memory, helpers }: Env, config: StoreConfig, log: Logger): ResolvedMemory {
   if (memory === undefined && config['memory-usage-limit'] === 0) return { config, budget: undefined };
   const machine = { totalBytes: memory?.totalBytes ?? Number.POSITIVE_INFINITY, helperThreads: helpers.threads ?? 0 };
   const divided = divideMemory(config, machine);
@@ -57,12 +57,12 @@ export function guardMemory(
         dropFreeMemtables: () => {
           if (engine instanceof LsmEngine) engine.options.arenas.drop();
         },
-        hold: (rejectAppends, refuseWrites) => Object.assign(store.pressure, { rejectAppends, refuseWrites }),
+        hold: (rejectAppends, rejectWrites) => Object.assign(store.pressure, { rejectAppends, rejectWrites }),
       },
     });
     guard.start();
   }
-  online.obey((changed) => {
+  online.subscribe((changed) => {
     const bytes = changed['storage.block-cache.capacity'];
     if (guard === undefined) setBlockCacheBytes(bytes);
     else guard.setCacheBytes(bytes);
@@ -78,7 +78,7 @@ export function memoryMetrics(guard: MemoryGuard | undefined, { store, raftLog }
       ['', pressure.appendsRejected],
     ]),
     family('tessera_memory_writes_refused_total', 'counter', 'Number of writes rejected because of memory pressure', [
-      ['', pressure.writesRefused],
+      ['', pressure.writesRejected],
     ]),
   ];
   if (guard === undefined) return always.join('');

@@ -3,7 +3,7 @@
  * timer runs while there is no subscriber.
  */
 import type { Timer } from '@tessera/env';
-import { type GrpcServerFace, type ServerCall, Status, type StreamReceiver } from '@tessera/grpc';
+import { type GrpcServerApi, type ServerCall, Status, type StreamReceiver } from '@tessera/grpc';
 import { ResourceMeteringPubSub, ResourceUsageRecord } from '@tessera/proto/resource_usage_agent';
 import type { OnlineConfig } from '../config/online-config.ts';
 import type { ServiceContext } from '../service/service-context.ts';
@@ -24,7 +24,7 @@ export class ResourceMetering {
     this.#online = online;
   }
 
-  register(server: GrpcServerFace): void {
+  register(server: GrpcServerApi): void {
     server.stream(ResourceMeteringPubSub.Subscribe, (call) => this.#subscribe(call));
   }
 

@@ -105,7 +105,7 @@ export class BackgroundMetrics {
     this.#pd.observe(`type="${snakeCase(path)}"`, durationMs / 1000);
   }
 
-  regionTold(region: { approximateSizeBytes: number; bytesWritten: number; keysWritten: number }): void {
+  regionReported(region: { approximateSizeBytes: number; bytesWritten: number; keysWritten: number }): void {
     this.#regionSize.observe('', region.approximateSizeBytes);
     this.#regionBytes.observe('', region.bytesWritten);
     this.#regionKeys.observe('', region.keysWritten);

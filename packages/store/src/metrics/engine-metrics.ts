@@ -73,7 +73,7 @@ export function engineMetrics(engine: KvEngine): string {
       'tessera_engine_writes_refused_total',
       'counter',
       'Number of writes rejected because too many memtables were waiting to be flushed',
-      [['', stats.writesRefused]],
+      [['', stats.writesRejected]],
     ),
     family(
       'tessera_engine_rate_limit_waits_total',

@@ -103,7 +103,7 @@ export class RequestMetrics {
   /** The time at which the last response with time details was built. */
   markMs = 0;
   /** The nanoseconds of the current read event that its responses have already accounted for. */
-  toldNs = 0;
+  accountedNs = 0;
   /** The estimated duration of a point get, and the number of gets that have used it since the last clock reading. */
   #usualNs = 0;
   #estimatedGets = 0;
@@ -133,7 +133,7 @@ export class RequestMetrics {
     if (this.#eventMs >= 0) return;
     this.#eventMs = eventMs;
     this.markMs = eventMs;
-    this.toldNs = 0;
+    this.accountedNs = 0;
     this.#estimatedGets = 0;
   }
 
@@ -145,25 +145,25 @@ export class RequestMetrics {
   workedMs(receivedMs: number, startedMs: number | undefined): number {
     const nowMs = this.#clock.monotonicMs();
     const isOfEvent = this.#eventMs >= 0 && receivedMs >= this.#eventMs;
-    const fromMs = startedMs ?? (isOfEvent ? this.#eventMs + this.toldNs / 1e6 : nowMs);
+    const fromMs = startedMs ?? (isOfEvent ? this.#eventMs + this.accountedNs / 1e6 : nowMs);
     this.markMs = nowMs;
     this.#estimatedGets = 0;
-    if (this.#eventMs >= 0) this.toldNs = Math.round((nowMs - this.#eventMs) * 1e6);
+    if (this.#eventMs >= 0) this.accountedNs = Math.round((nowMs - this.#eventMs) * 1e6);
     return fromMs < 0 ? 0 : Math.max(0, nowMs - fromMs);
   }
 
   /**
    * Like {@link workedMs}, for point gets served from memory, which are short and uniform. Adds the duration of this
-   * get to `toldNs`. The first get of a read event is measured. Later ones report the mean of such gets in the previous
+   * get to `accountedNs`. The first get of a read event is measured. Later ones report the mean of such gets in the previous
    * event, but no more than the first one. Returns false if the request did not arrive in the current event.
    */
   quickGet(receivedMs: number): boolean {
     if (this.#eventMs < 0 || receivedMs < this.#eventMs) return false;
-    if (this.toldNs === 0) {
+    if (this.accountedNs === 0) {
       this.workedMs(receivedMs, undefined);
-      if (this.#usualNs === 0 || this.toldNs < this.#usualNs) this.#usualNs = this.toldNs;
+      if (this.#usualNs === 0 || this.accountedNs < this.#usualNs) this.#usualNs = this.accountedNs;
     } else {
-      this.toldNs += this.#usualNs;
+      this.accountedNs += this.#usualNs;
       this.#estimatedGets++;
     }
     return true;
@@ -171,15 +171,15 @@ export class RequestMetrics {
 
   /**
    * Records the completion of a request that arrived at `receivedMs`, and returns its latency. Within its read event,
-   * that is the time that responses have accounted for so far. `isTold` means that the response has just read the clock
+   * that is the time that responses have accounted for so far. `isReported` means that the response has just read the clock
    * for its time details, so a second reading is not needed.
    */
-  done(type: number, receivedMs: number, isTold = false): number {
+  done(type: number, receivedMs: number, isReported = false): number {
     if (this.#eventMs >= 0 && receivedMs >= this.#eventMs) {
       this.#pending[type] = (this.#pending[type] as number) + 1;
-      return this.toldNs / 1e6;
+      return this.accountedNs / 1e6;
     }
-    const elapsedMs = (isTold ? this.markMs : this.#clock.monotonicMs()) - receivedMs;
+    const elapsedMs = (isReported ? this.markMs : this.#clock.monotonicMs()) - receivedMs;
     this.#durations.observe(type, elapsedMs / 1000);
     return elapsedMs;
   }

@@ -3,7 +3,7 @@
 import type { Encryption } from '@tessera/encryption';
 import { CF_NAMES } from '@tessera/engine';
 import type { Clock, Env } from '@tessera/env';
-import type { GrpcServerFace } from '@tessera/grpc';
+import type { GrpcServerApi } from '@tessera/grpc';
 import type { PdClient } from '@tessera/pd-client';
 import { exponentialBuckets, HistogramFamily } from '@tessera/profiling/metrics';
 import type { FlowControlledKv, ResourceControl } from '@tessera/storage';
@@ -61,7 +61,7 @@ export interface StoreMetricsParts {
   readonly flow: FlowControlledKv;
   readonly resources: ResourceControl;
   readonly memory: MemoryGuard | undefined;
-  readonly server: GrpcServerFace;
+  readonly server: GrpcServerApi;
   readonly encryption: Encryption;
   readonly repair: SelfRepair;
   readonly replication: Replicated;
@@ -116,7 +116,7 @@ export class StoreMetrics {
       },
     );
     this.#counter('tessera_disk_full_writes_refused_total', 'Number of writes rejected with DiskFull', [], (set) => {
-      set({}, store.space.writesRefused);
+      set({}, store.space.writesRejected);
     });
     this.#counter(
       'tikv_raftstore_raft_dropped_message_total',

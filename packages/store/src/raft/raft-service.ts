@@ -3,7 +3,7 @@
  * views of received chunks, and raft retains entries until the raft log has copied them.
  */
 import type { Logger } from '@tessera/base';
-import { type GrpcServerFace, type ServerCall, Status } from '@tessera/grpc';
+import { type GrpcServerApi, type ServerCall, Status } from '@tessera/grpc';
 import { Done, RaftMessage } from '@tessera/proto/raft_serverpb';
 import { BatchRaftMessage, Tikv } from '@tessera/proto/tikvpb';
 import { type RaftStore, receiveMessages } from '@tessera/raftstore';
@@ -21,7 +21,7 @@ export interface RaftServiceOptions {
   readonly background: BackgroundMetrics;
 }
 
-export function registerRaftService(server: GrpcServerFace, options: RaftServiceOptions): void {
+export function registerRaftService(server: GrpcServerApi, options: RaftServiceOptions): void {
   const { peerStreams: streams, background } = options;
   const rejected = background.rejectedRaftMessages;
   const messages = (decode: (bytes: Uint8Array) => readonly RaftMessage[]) => (call: ServerCall) => {

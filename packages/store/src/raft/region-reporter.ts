@@ -121,6 +121,6 @@ export class RegionReporter implements Observer {
     const traffic = { bytesRead, keysRead, queryStats: queryStats(reads) };
     if (!this.#stream.send({ ...same, ...traffic, approximateSize })) return;
     this.sent++;
-    this.#options.background.regionTold(facts);
+    this.#options.background.regionReported(facts);
   }
 }

@@ -1,6 +1,6 @@
 /** Serves tikvpb.Tikv/SplitRegion, with which clients pre-split regions before a bulk load. */
 import { encodeBytes } from '@tessera/codec';
-import type { GrpcServerFace } from '@tessera/grpc';
+import type { GrpcServerApi } from '@tessera/grpc';
 import { SplitRegionRequest, SplitRegionResponse } from '@tessera/proto/kvrpcpb';
 import { Tikv } from '@tessera/proto/tikvpb';
 import type { StorageApi } from '@tessera/storage';
@@ -8,7 +8,7 @@ import type { Forwarder } from '../service/forwarder.ts';
 import { contextOf, type RegionAdmin } from './region-admin.ts';
 
 export function registerRegionService(
-  server: GrpcServerFace,
+  server: GrpcServerApi,
   admin: RegionAdmin,
   forwarder: Forwarder,
   api: StorageApi,

@@ -83,7 +83,7 @@ export async function openReplication(options: ReplicationOptions, parts: AsyncD
   // other stores.
   void engineStop.promise.then((error) => store.fail(error));
   const flush = new EngineFlush(env, log.child({ name: 'flush' }), engine);
-  online.obey((changed) => {
+  online.subscribe((changed) => {
     flush.every(changed['storage.flush-interval']);
     store.config.entryBytesMax = changed['raftstore.raft-entry-max-size'];
   });
@@ -131,7 +131,7 @@ async function openEngine(
     versionedFamilies: [CF.write],
     mirroredFamily: CF.raft,
   });
-  online.obey((changed) => engine.setBlobs(blobSettings(changed)));
+  online.subscribe((changed) => engine.setBlobs(blobSettings(changed)));
   return engine;
 }
 

@@ -10,7 +10,7 @@
  */
 import type { Logger } from '@tessera/base';
 import { type Clock, sleep } from '@tessera/env';
-import { GrpcError, type GrpcServerFace, type ServerCall, Status } from '@tessera/grpc';
+import { GrpcError, type GrpcServerApi, type ServerCall, Status } from '@tessera/grpc';
 import * as rd from '@tessera/proto/recover_data';
 import type { RaftStore } from '@tessera/raftstore';
 import { ClientStream } from '../import/client-stream.ts';
@@ -33,7 +33,7 @@ const CAMPAIGN_MS = 500;
 export function registerRecovery(
   { env, log: parent }: StoreContext,
   { store, engine }: Replicated,
-  server: GrpcServerFace,
+  server: GrpcServerApi,
   streams: PeerStreams,
 ): void {
   const log = parent.child({ name: 'recovery' });

@@ -22,7 +22,7 @@ const ROWS = 4096;
 const DATA_START = Uint8Array.of(0x7a);
 const DATA_END = Uint8Array.of(0x7b);
 
-export interface RemoveWorld {
+export interface RemoveContext {
   readonly engine: KvEngine;
   readonly tasks: Tasks;
   /** Releases the engine snapshot that the store's reads share. */
@@ -34,7 +34,7 @@ export interface RemoveWorld {
  * keys and their highest commit timestamp.
  */
 export async function removeNewer(
-  world: RemoveWorld,
+  world: RemoveContext,
   ts: bigint,
   removed: (keys: number, commitTs: bigint) => void,
 ): Promise<void> {

@@ -4,7 +4,7 @@
  */
 import { describeError } from '@tessera/base';
 import type { EngineDamage } from '@tessera/engine';
-import { type GrpcServerFace, Status } from '@tessera/grpc';
+import { type GrpcServerApi, Status } from '@tessera/grpc';
 import { family } from '@tessera/profiling/metrics';
 import type { StoreStatsInit } from '@tessera/proto/pdpb';
 import { FetchRangeRequest, FetchRangeResponse, Repair } from '@tessera/proto/tesserapb';
@@ -18,13 +18,13 @@ export class SelfRepair {
   readonly #repairs: RaftStore['repairs'];
   readonly #damage: EngineDamage | undefined;
 
-  constructor({ env, log, online, parts }: StoreContext, store: RaftStore, server: GrpcServerFace) {
+  constructor({ env, log, online, parts }: StoreContext, store: RaftStore, server: GrpcServerApi) {
     const { damage } = store.engine;
     const scrubber = damage && new Scrubber(env.clock, log.child({ name: 'scrub' }), damage);
     this.scrubber = scrubber;
     this.#repairs = store.repairs;
     this.#damage = damage;
-    online.obey((config) =>
+    online.subscribe((config) =>
       scrubber?.configure(config['storage.scrub-interval'], config['storage.scrub-bytes-per-sec']),
     );
     parts.defer(async () => scrubber?.close());

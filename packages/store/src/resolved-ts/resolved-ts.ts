@@ -12,7 +12,7 @@
  */
 import { compareBytes, describeError, type Logger } from '@tessera/base';
 import type { Clock, Timer } from '@tessera/env';
-import type { GrpcClient, GrpcServerFace } from '@tessera/grpc';
+import type { GrpcClient, GrpcServerApi } from '@tessera/grpc';
 import type { PdClient } from '@tessera/pd-client';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { PeerRole, type Region } from '@tessera/proto/metapb';
@@ -79,7 +79,7 @@ export class ResolvedTs implements Observer, Isolated {
     this.#timer?.cancel();
   }
 
-  register(server: GrpcServerFace): void {
+  register(server: GrpcServerApi): void {
     server.unary(Tikv.CheckLeader, (call, bytes) => {
       call.reply(kvrpcpb.CheckLeaderResponse, this.checkLeader(kvrpcpb.CheckLeaderRequest.decode(bytes)));
     });
@@ -314,7 +314,7 @@ export interface ResolvedTsParts {
 export function openResolvedTs(
   { env, online, pd, log, observers, background }: ResolvedTsParts,
   { store, kv }: { readonly store: RaftStore; readonly kv: RegionKv },
-  { server, txn, clientOf }: { server: GrpcServerFace; txn: TxnStorage; clientOf(id: number): Promise<GrpcClient> },
+  { server, txn, clientOf }: { server: GrpcServerApi; txn: TxnStorage; clientOf(id: number): Promise<GrpcClient> },
   parts: AsyncDisposableStack,
 ): ResolvedTs {
   const config: ResolvedTsConfig = { enable: true, intervalMs: 0 };
@@ -333,7 +333,7 @@ export function openResolvedTs(
   made.register(server);
   observers.addIsolated(made);
   txn.safeTs = (regionId) => made.safeTs(regionId);
-  online.obey((changed) => {
+  online.subscribe((changed) => {
     config.enable = changed['resolved-ts.enable'];
     if (config.intervalMs === changed['resolved-ts.advance-ts-interval']) return;
     config.intervalMs = changed['resolved-ts.advance-ts-interval'];

@@ -5,7 +5,12 @@ import { fromUtf8, utf8 } from '@tessera/base';
 import type { GrpcClient } from '@tessera/grpc';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { Tikv } from '@tessera/proto/tikvpb';
-import { type AnyAnswer, askBothWays, type TxnKind as Kind, type AnyRequest as Request } from '../testing/both-ways.ts';
+import {
+  type AnyResponse,
+  askBothWays,
+  type TxnKind as Kind,
+  type AnyRequest as Request,
+} from '../testing/both-ways.ts';
 import { TestCluster } from '../testing/test-cluster.ts';
 
 const cluster = new TestCluster();
@@ -25,7 +30,7 @@ const MAX = 2n ** 64n - 1n;
 const key = utf8;
 const LONG = key('k'.repeat(7300));
 
-const ask = (kind: Kind, request: Request): Promise<AnyAnswer> => askBothWays(client, kind, { context, ...request });
+const ask = (kind: Kind, request: Request): Promise<AnyResponse> => askBothWays(client, kind, { context, ...request });
 
 const put = (name: string | Uint8Array, value: string | Uint8Array = 'v'): kvrpcpb.MutationInit => ({
   op: kvrpcpb.Op.Put,

@@ -93,7 +93,7 @@ class BatchReply extends CommandReply {
     }
     writer.endLong(inner);
     writer.endLong(outer);
-    this.answered(this.#stream.answered(this.#id, this.command.type, this.receivedMs, this.isTold));
+    this.answered(this.#stream.answered(this.#id, this.command.type, this.receivedMs, this.isReported));
   }
 
   protected override doneLarge(pieces: readonly Uint8Array[]): void {
@@ -274,10 +274,10 @@ export class BatchStream implements StreamReceiver {
   }
 
   /** Called when the response to `id` has been written. Returns its latency; see `RequestMetrics.done`. */
-  answered(id: number, type: number | undefined, receivedMs: number, isTold = false): number {
+  answered(id: number, type: number | undefined, receivedMs: number, isReported = false): number {
     this.#inFlight--;
     this.#ids.push(id);
-    const elapsedMs = type === undefined ? 0 : this.#context.metrics.done(type, receivedMs, isTold);
+    const elapsedMs = type === undefined ? 0 : this.#context.metrics.done(type, receivedMs, isReported);
     if (this.#ids.length >= FRAME_RESPONSES_MAX || this.writer.position >= FRAME_BYTES_MAX || this.#large.length > 0) {
       this.#flush(this.#receiving ? receivedMs : this.#context.clock.monotonicMs());
     } else if (!this.#receiving && !this.#flushDeferred) {

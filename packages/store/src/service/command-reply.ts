@@ -26,7 +26,7 @@ export abstract class CommandReply implements Reply<object>, RequestWork, SlowSo
   blockReadBytes = 0;
   keysSkipped = 0;
   deletesSkipped = 0;
-  keysAsked = 0;
+  keysRequested = 0;
   writtenBytes = 0;
   times: WorkTimes | undefined = undefined;
   /** The lane of the request's resource group, if resource control applies. */
@@ -36,7 +36,7 @@ export abstract class CommandReply implements Reply<object>, RequestWork, SlowSo
   /** The request source, set only for sampled requests. */
   protected readonly source: string | undefined = undefined;
   /** Whether the execution details have been written to the response. */
-  protected isTold = false;
+  protected isReported = false;
   readonly regionId: number;
   /**
    * Retained for the slow log. A raw write is not retained, because its value would pin the receive buffer until the
@@ -146,7 +146,7 @@ export abstract class CommandReply implements Reply<object>, RequestWork, SlowSo
     if (details === undefined) return;
     const isRefused = (response as { regionError?: unknown }).regionError !== undefined;
     writeExecDetails(writer, details, this, this.receivedMs, this.metrics, isRefused);
-    this.isTold = true;
+    this.isReported = true;
     if (type === COPROCESSOR) this.metrics.coprocessor.told(response, writer.position - from);
   }
 }

@@ -3,7 +3,7 @@
  * stores.
  */
 import { type Clock, type Listener, sleep } from '@tessera/env';
-import type { GrpcServerFace } from '@tessera/grpc';
+import type { GrpcServerApi } from '@tessera/grpc';
 import type { PeerStreams } from './peer-streams.ts';
 import type { ServiceContext } from './service-context.ts';
 
@@ -11,7 +11,7 @@ const POLL_MS = 10;
 
 export interface Serving {
   readonly clock: Clock;
-  readonly server: GrpcServerFace;
+  readonly server: GrpcServerApi;
   readonly context: ServiceContext;
   readonly peerStreams: PeerStreams;
 }

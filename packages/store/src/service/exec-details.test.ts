@@ -11,7 +11,7 @@ import { WorkTimes } from '@tessera/storage';
 import { RequestMetrics } from '../metrics/request-metrics.ts';
 import { SlowLog } from '../slow-log/slow-log.ts';
 import type { Store } from '../store.ts';
-import { type AnyRequest, askEachWay, type TxnKind } from '../testing/both-ways.ts';
+import { type AnyRequest, callUnaryAndBatched, type TxnKind } from '../testing/both-ways.ts';
 import { lsmOnly, TestCluster } from '../testing/test-cluster.ts';
 import { writeExecDetails } from './exec-details.ts';
 
@@ -37,7 +37,7 @@ before(async () => {
 after(() => cluster.close());
 
 async function details(kind: TxnKind, request: AnyRequest): Promise<ExecDetailsV2 | undefined> {
-  const answers = await askEachWay(client, kind, { context: cluster.context(), ...request });
+  const answers = await callUnaryAndBatched(client, kind, { context: cluster.context(), ...request });
   const [one, other] = answers.map((answer) => answer['execDetailsV2'] as ExecDetailsV2 | undefined);
   assert.deepEqual(one, other);
   return one;
@@ -99,13 +99,17 @@ test('exec details: the time of a read event is divided among its responses', ()
 test('exec details: the first get of a read event is measured, and later gets use an estimate', () => {
   const clock = new ManualClock(0);
   const metrics = new RequestMetrics(clock, new SlowLog(clock, silentLogger));
-  const toldNs = (): number => {
+  const accountedNs = (): number => {
     assert.ok(metrics.quickGet(clock.monotonicMs()));
-    return metrics.toldNs;
+    return metrics.accountedNs;
   };
   metrics.begin(0);
   clock.advance(0.01);
-  assert.deepEqual([toldNs(), toldNs(), toldNs()], [10_000, 20_000, 30_000], 'nothing else is known yet');
+  assert.deepEqual(
+    [accountedNs(), accountedNs(), accountedNs()],
+    [10_000, 20_000, 30_000],
+    'nothing else is known yet',
+  );
   clock.advance(0.008);
   metrics.endEvent();
   assert.equal(metrics.quickGet(clock.monotonicMs()), false, 'responded asynchronously');
@@ -113,7 +117,7 @@ test('exec details: the first get of a read event is measured, and later gets us
   const beganMs = clock.monotonicMs();
   metrics.begin(beganMs);
   clock.advance(0.01);
-  assert.deepEqual([toldNs(), toldNs(), toldNs()], [10_000, 14_000, 18_000]);
+  assert.deepEqual([accountedNs(), accountedNs(), accountedNs()], [10_000, 14_000, 18_000]);
   clock.advance(0.02);
   assert.equal(
     Math.round(metrics.workedMs(beganMs, undefined) * 1e6),
@@ -140,7 +144,7 @@ test('exec details: a read reports the same fields regardless of its duration', 
     const writer = new Writer(prng.int(1, 100));
     const [blocksUsed, keysSkipped, deletesSkipped] = [size(), size(), size()];
     const work = { totalVersions, processedVersions, processedBytes, blocksUsed, keysSkipped, deletesSkipped, times };
-    const all = { ...work, keysAsked: 0, writtenBytes: 0, blockReads: 0, blockReadBytes: 0 };
+    const all = { ...work, keysRequested: 0, writtenBytes: 0, blockReads: 0, blockReadBytes: 0 };
     writeExecDetails(writer, { tag: (6 << 3) | 2, reads: true, isPointGet: true }, all, startMs, metrics, false);
     metrics.endEvent();
     const told = GetResponse.decode(writer.finish()).execDetailsV2;
@@ -189,7 +193,7 @@ test('exec details: a write reports the same fields regardless of its duration a
       blocksUsed: count(),
       keysSkipped: rare(count()),
       deletesSkipped: rare(count()),
-      keysAsked: 0,
+      keysRequested: 0,
       writtenBytes: count() ** 4,
       blockReads: 0,
       blockReadBytes: 0,
@@ -258,7 +262,7 @@ test('exec details: every response has them if it does in TiKV', async () => {
     ['batchRollback', { startVersion: 120n, keys: [key] }],
   ];
   for (const [kind, request] of steps) {
-    for (const answer of await askEachWay(client, kind, { context: cluster.context(), ...request })) {
+    for (const answer of await callUnaryAndBatched(client, kind, { context: cluster.context(), ...request })) {
       assert.deepEqual([answer.regionError, answer.error, answer.errors ?? []], [undefined, undefined, []], kind);
       const told = answer['execDetailsV2'] as ExecDetailsV2 | undefined;
       assert.ok(told?.timeDetail && told.timeDetailV2 && told.scanDetailV2, kind);

@@ -128,9 +128,9 @@ export function writeExecDetails(
   metrics: RequestMetrics,
   isRefused: boolean,
 ): void {
-  const waitNs = metrics.toldNs;
+  const waitNs = metrics.accountedNs;
   if (details.isPointGet && !isRefused && isQuick(work) && metrics.quickGet(receivedMs)) {
-    const totalNs = metrics.toldNs;
+    const totalNs = metrics.accountedNs;
     if (totalNs < QUICK_NANOS_MAX) writeQuickGet(writer, work, waitNs | 0, totalNs | 0);
     else writeTimed(writer, details, work, (totalNs - waitNs) / NANOS, totalNs / NANOS, false);
     return;
@@ -206,7 +206,7 @@ function writeWork(from: number, { reads, isPointGet }: ExecDetails, work: Reque
     at = message(at, DETAILS.write, WRITE.propose, WRITE.lockWait);
   }
   values[RU.writtenBytes] = work.writtenBytes;
-  values[RU.keysOfBatch] = work.keysAsked;
+  values[RU.keysOfBatch] = work.keysRequested;
   if (isPointGet) values[RU.keyOfGet] = 1;
   return message(at, DETAILS.ru, RU.writtenBytes, RU.keyOfGet);
 }
@@ -271,7 +271,7 @@ const USUAL_WRITE_MS_MAX = 128;
 function isUsualWrite(work: RequestWork, times: WorkTimes): boolean {
   return (
     (work.processedVersions | work.totalVersions | work.blocksUsed) < 128 &&
-    (work.blockReads | work.keysSkipped | work.deletesSkipped | work.keysAsked) === 0 &&
+    (work.blockReads | work.keysSkipped | work.deletesSkipped | work.keysRequested) === 0 &&
     work.processedBytes + work.writtenBytes < WORD_MAX &&
     times.snapshotMs + times.scheduleWaitMs + times.blockReadMs + times.throttleMs + times.lockWaitMs === 0
   );

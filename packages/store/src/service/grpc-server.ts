@@ -4,7 +4,7 @@ import type { Logger } from '@tessera/base';
 import type { Env } from '@tessera/env';
 import { DEFAULT_LIMITS, GrpcServer } from '@tessera/grpc';
 import type { StoreConfig } from '../config/items.ts';
-import { refuseCommonName } from '../tls.ts';
+import { rejectCommonName } from '../tls.ts';
 import { requestBudgets } from './request-budgets.ts';
 
 export function newGrpcServer(
@@ -26,7 +26,7 @@ export function newGrpcServer(
     },
     budgetOf: requestBudgets(config['raftstore.raft-entry-max-size']),
     admit: gate?.admit,
-    authorize: (socket) => refuseCommonName(allowed, socket.peerCommonName),
+    authorize: (socket) => rejectCommonName(allowed, socket.peerCommonName),
     ...(config['server.grpc-compression-type'] === 'gzip'
       ? { gzipFromBytes: config['server.grpc-min-message-size-to-compress'] }
       : {}),

@@ -3,7 +3,7 @@
  * is), which is attached to BatchCommands responses.
  */
 import type { Clock } from '@tessera/env';
-import { GrpcError, type GrpcServerFace, type ServerCall, Status } from '@tessera/grpc';
+import { GrpcError, type GrpcServerApi, type ServerCall, Status } from '@tessera/grpc';
 import * as health from '@tessera/proto/grpc.health.v1';
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
 
@@ -52,7 +52,7 @@ export class Health {
     return { storeId: this.#storeId, feedbackSeqNo: ++this.#feedbackSeqNo, slowScore: Math.round(this.slowScore()) };
   }
 
-  register(server: GrpcServerFace): void {
+  register(server: GrpcServerApi): void {
     server.unary(health.Health.Check, (call, bytes) => {
       const { service } = health.HealthCheckRequest.decode(bytes);
       if (!SERVICES.includes(service)) throw new GrpcError(Status.NOT_FOUND, `unknown service ${service}`);

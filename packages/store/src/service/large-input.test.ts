@@ -6,7 +6,13 @@ import type { GrpcClient } from '@tessera/grpc';
 import type { Method, Writer } from '@tessera/proto';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { Tikv } from '@tessera/proto/tikvpb';
-import { type AnyAnswer, type AnyRequest, askBothWays, askEachWay, type TxnKind } from '../testing/both-ways.ts';
+import {
+  type AnyRequest,
+  type AnyResponse,
+  askBothWays,
+  callUnaryAndBatched,
+  type TxnKind,
+} from '../testing/both-ways.ts';
 import { settle, TestBatch, TestCluster } from '../testing/test-cluster.ts';
 
 const cluster = new TestCluster();
@@ -26,7 +32,7 @@ const MIB = 1024 * 1024;
 /** A TTL of 2^64-1 is clamped to this value, which is 285,000 years. */
 const FOR_EVER_MS = Number.MAX_SAFE_INTEGER;
 const key = utf8;
-const ask = (kind: TxnKind, request: AnyRequest): Promise<AnyAnswer> =>
+const ask = (kind: TxnKind, request: AnyRequest): Promise<AnyResponse> =>
   askBothWays(client, kind, { context, ...request });
 
 function put(name: string, value: Uint8Array = utf8('v')): kvrpcpb.MutationInit {
@@ -59,7 +65,7 @@ test('large responses: arrive intact with their execution details, unary and in 
       assert.equal(Buffer.compare(pair.value, value(i)), 0);
     }
   }
-  const [one, other] = await askEachWay(client, 'batchGet', { context, keys, version: 7n });
+  const [one, other] = await callUnaryAndBatched(client, 'batchGet', { context, keys, version: 7n });
   for (const { execDetailsV2 } of [one, other] as { execDetailsV2?: kvrpcpb.ExecDetailsV2 }[]) {
     assert.equal(execDetailsV2?.scanDetailV2?.processedVersions, keys.length);
   }

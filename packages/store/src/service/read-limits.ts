@@ -19,7 +19,7 @@ export function openReadPool(
   isEmbedded: boolean,
 ): ReadPool {
   const config = defaultReadPoolConfig();
-  online.obey((changed) => {
+  online.subscribe((changed) => {
     config.tasksMax = changed['readpool.unified.max-tasks-per-worker'];
     config.heavyMax = changed['server.end-point-max-concurrency'];
   });

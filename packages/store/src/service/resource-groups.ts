@@ -18,7 +18,7 @@ export function openResourceControl(
 ): ResourceControl {
   const control = new ResourceControl(env);
   parts.defer(async () => control.close());
-  online.obey((changed) => {
+  online.subscribe((changed) => {
     control.enabled = changed['resource-control.enabled'];
   });
   const closing = new AbortController();

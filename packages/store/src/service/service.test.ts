@@ -100,9 +100,9 @@ test('unary: a split without a key, or at an empty one, makes no empty region', 
 });
 
 test('unary: a split that PD rejects, as during a merge, makes the client back off', async () => {
-  cluster.pd.splitRefusal = 'region 7 is being merged';
+  cluster.pd.splitRejection = 'region 7 is being merged';
   const { regionError } = await client.unary(Tikv.SplitRegion, { context, splitKeys: [key('m')] });
-  cluster.pd.splitRefusal = undefined;
+  cluster.pd.splitRejection = undefined;
   assert.match(regionError?.serverIsBusy?.reason ?? '', /region 7 is being merged/);
 });
 

@@ -109,7 +109,7 @@ export function openStorages(
   for (const { region, peerId, isLeader, term } of store.peers.values()) {
     if (isLeader) txn.observer.leaderChanged(region, peerId, peerId, term);
   }
-  online.obey((changed) => {
+  online.subscribe((changed) => {
     storage.maxKeySizeBytes = maxKeyBytes(changed);
     txn.maxKeySizeBytes = maxKeyBytes(changed);
     kv.controller.configure(flowControlOf(changed));

@@ -6,7 +6,7 @@
  * here.
  */
 import { EMPTY_BYTES } from '@tessera/base';
-import { type GrpcServerFace, type ServerCall, Status } from '@tessera/grpc';
+import { type GrpcServerApi, type ServerCall, Status } from '@tessera/grpc';
 import {
   BroadcastTxnStatusResponse,
   GetHealthFeedbackResponse,
@@ -48,7 +48,7 @@ class UnaryReply extends CommandReply {
 
   protected override respond(response: object): void {
     this.#call.reply(this, response);
-    this.answered(this.metrics.done(this.command.type, this.#call.receivedMs, this.isTold));
+    this.answered(this.metrics.done(this.command.type, this.#call.receivedMs, this.isReported));
   }
 
   protected override doneLarge(pieces: readonly Uint8Array[]): void {
@@ -58,7 +58,7 @@ class UnaryReply extends CommandReply {
   }
 }
 
-export function registerTikvService(server: GrpcServerFace, context: ServiceContext): void {
+export function registerTikvService(server: GrpcServerApi, context: ServiceContext): void {
   const { metrics, clusterId, storeId, forwarder } = context;
   for (const command of [...RAW_COMMANDS, ...TXN_COMMANDS]) {
     server.unary(command.method, (call, bytes) => {

@@ -8,6 +8,6 @@ export function openSlowLog({ env, log, online, options }: StoreContext): SlowLo
     slowLog.thresholdMs = thresholdMs === 0 ? Number.POSITIVE_INFINITY : thresholdMs;
   };
   setThreshold(online.current['slow-log-threshold']);
-  online.obey((changed) => setThreshold(changed['slow-log-threshold']));
+  online.subscribe((changed) => setThreshold(changed['slow-log-threshold']));
   return slowLog;
 }

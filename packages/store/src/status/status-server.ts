@@ -21,7 +21,7 @@ import type { OnlineConfig } from '../config/online-config.ts';
 import { STATUS_PATHS, type StoreMetrics } from '../metrics/store-metrics.ts';
 import type { SelfRepair } from '../repair/self-repair.ts';
 import type { SlowLog } from '../slow-log/slow-log.ts';
-import { refuseCommonName } from '../tls.ts';
+import { rejectCommonName } from '../tls.ts';
 import { regionStatus } from './region-status.ts';
 import { resourceGroups } from './resource-groups.ts';
 
@@ -103,7 +103,7 @@ export class StatusServer {
     const { method } = request;
     const { gate, allowedCommonNames } = this.#parts;
     const open = method === 'GET' && OPEN_PATHS.has(path);
-    if (!open && refuseCommonName(allowedCommonNames, request.peerCommonName) !== undefined) {
+    if (!open && rejectCommonName(allowedCommonNames, request.peerCommonName) !== undefined) {
       return text(403, 'certificate role error');
     }
     if (isForeignChange(request))

@@ -31,7 +31,7 @@ const METHODS = {
 export type TxnKind = keyof typeof METHODS;
 
 /** Any response. A test reads only the fields that its command's response has. */
-export type AnyAnswer = Readonly<Record<string, unknown>> & {
+export type AnyResponse = Readonly<Record<string, unknown>> & {
   readonly regionError: errorpb.Error | undefined;
   readonly error: kvrpcpb.KeyError | undefined;
   readonly errors: readonly kvrpcpb.KeyError[];
@@ -41,9 +41,9 @@ export type AnyAnswer = Readonly<Record<string, unknown>> & {
 export type AnyRequest = Readonly<Record<string, unknown>>;
 
 /** Asserts that both responses are equal apart from their execution details, and returns the unary one. */
-export async function askBothWays(client: GrpcClient, kind: TxnKind, request: AnyRequest): Promise<AnyAnswer> {
-  const method = METHODS[kind] as unknown as Method<unknown, AnyRequest, AnyAnswer, AnyAnswer>;
-  const answers = await askEachWay(client, kind, request);
+export async function askBothWays(client: GrpcClient, kind: TxnKind, request: AnyRequest): Promise<AnyResponse> {
+  const method = METHODS[kind] as unknown as Method<unknown, AnyRequest, AnyResponse, AnyResponse>;
+  const answers = await callUnaryAndBatched(client, kind, request);
   // Compare the encoded bytes, because comparing ten thousand error objects takes seconds. The max_ts limit advances
   // between the two calls.
   const [one, other] = answers.map((answer) =>
@@ -54,17 +54,17 @@ export async function askBothWays(client: GrpcClient, kind: TxnKind, request: An
 }
 
 /** Returns the response of the unary call and that of the batch. */
-export async function askEachWay(
+export async function callUnaryAndBatched(
   client: GrpcClient,
   kind: TxnKind,
   request: AnyRequest,
-): Promise<[AnyAnswer, AnyAnswer]> {
-  const method = METHODS[kind] as unknown as Method<unknown, AnyRequest, AnyAnswer, AnyAnswer>;
+): Promise<[AnyResponse, AnyResponse]> {
+  const method = METHODS[kind] as unknown as Method<unknown, AnyRequest, AnyResponse, AnyResponse>;
   const unary = await client.unary(method, request);
   const batch = new TestBatch(client);
   await batch.send([{ kind, value: request } as never]);
   const inBatch = batch.answers.get(1);
   batch.stream.cancel();
   assert.equal(inBatch?.kind, kind);
-  return [unary, inBatch?.value as unknown as AnyAnswer];
+  return [unary, inBatch?.value as unknown as AnyResponse];
 }

@@ -24,7 +24,7 @@ export class TestPd {
   gcSafePoint = 0n;
   storeHeartbeats = 0;
   /** If set, splits are rejected with this message. */
-  splitRefusal: string | undefined;
+  splitRejection: string | undefined;
   /** The contents of the meta storage, which clients can watch. */
   readonly metadata: meta.KeyValueInit[] = [];
   readonly #watchers = new Set<ServerCall>();
@@ -141,8 +141,8 @@ export class TestPd {
       return { store, stats };
     });
     this.#unary(server, pdpb.PD.AskBatchSplit, ({ region, splitCount }) => {
-      if (this.splitRefusal !== undefined) {
-        const error = { type: pdpb.ErrorType.UNKNOWN, message: this.splitRefusal };
+      if (this.splitRejection !== undefined) {
+        const error = { type: pdpb.ErrorType.UNKNOWN, message: this.splitRejection };
         return { header: { clusterId: this.clusterId, error } };
       }
       return {

@@ -4,7 +4,7 @@
  * built if there is no subscriber.
  */
 import type { Clock } from '@tessera/env';
-import { type GrpcServerFace, type ServerCall, Status } from '@tessera/grpc';
+import { type GrpcServerApi, type ServerCall, Status } from '@tessera/grpc';
 import { type TraceContext, TraceRecord, TraceRecordPubSub } from '@tessera/proto/tracepb';
 import type { SlowSource } from '../slow-log/slow-log.ts';
 import { partsOf } from './spans.ts';
@@ -23,7 +23,7 @@ export class Traces {
   }
 
   /** Subscriptions never end on their own, so they are added to `streams`, which a stopping store closes. */
-  register(server: GrpcServerFace, streams: Set<{ stop(): void }>): void {
+  register(server: GrpcServerApi, streams: Set<{ stop(): void }>): void {
     server.stream(TraceRecordPubSub.Subscribe, (call) => {
       const stream = {
         stop: (): void => {

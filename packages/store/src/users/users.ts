@@ -44,11 +44,11 @@ export class Users {
     const { Access, GrpcGate, HttpGate, STORE_ROUTES, storeRules } = await import('@tessera/access');
     const { StoreCalls, TxnScreen } = await import('./txn-screen.ts');
     const clusterNames = config['security.cluster-cn'];
-    const lookAgain = async (): Promise<void> => {
+    const refreshUsers = async (): Promise<void> => {
       // If PD does not respond, the current list decides.
       await users.#fetch({ timeoutMs: LOOK_MS }).catch(() => undefined);
     };
-    const access = new Access({ ...env, log, clusterToken: credentials.token, clusterNames, lookAgain });
+    const access = new Access({ ...env, log, clusterToken: credentials.token, clusterNames, refreshUsers });
     const stores = new StoreCalls({ env, log, pd, credentials });
     const screen = new TxnScreen(stores, pd, env.clock);
     const grpc = new GrpcGate(access, storeRules(config['storage.api-version'] === 1), screen);

@@ -16,7 +16,7 @@ import { crc32 } from '@tessera/base';
 import type { ColumnFamily } from '../../kv-engine.ts';
 import { ByteReader, type ByteWriter, corruption, readU32, writeU32 } from '../table/coding.ts';
 import type { Compression } from '../table/sealed-block.ts';
-import { packZstd, unpackZstd } from '../table/zstd.ts';
+import { compressZstd, unpackZstd } from '../table/zstd.ts';
 
 export const BLOB_HEADER_BYTES = 28;
 export const BLOB_FOOTER_BYTES = 36;
@@ -83,7 +83,7 @@ export function appendBlobRecord(
   let packed: Uint8Array | undefined;
   if (compression === 'zstd') {
     // Copy the value, because zlib does not accept the shared memory of a memtable.
-    packed = packZstd(valueBytes.slice(valueStart, valueEnd));
+    packed = compressZstd(valueBytes.slice(valueStart, valueEnd));
     if (packed.length > valueLength * COMPRESSED_SHARE_MAX) packed = undefined;
   }
   const storedLength = packed?.length ?? valueLength;

@@ -5,7 +5,7 @@
  */
 import type { DiskFile } from '@tessera/env';
 import type { ColumnFamily } from '../../kv-engine.ts';
-import type { TableWriter } from '../compaction/merge-output.ts';
+import type { SstWriter } from '../compaction/merge-output.ts';
 import { blobName, syncFile } from '../files.ts';
 import { ByteWriter, KIND_BLOB, KIND_PUT } from '../table/coding.ts';
 import type { Compression } from '../table/sealed-block.ts';
@@ -49,7 +49,7 @@ interface BlobSource {
 export class BlobOutput {
   readonly #rule: BlobRule;
   readonly #cf: ColumnFamily;
-  readonly #writer: TableWriter;
+  readonly #writer: SstWriter;
   readonly #source: BlobSource;
   readonly #relocate: ReadonlySet<number>;
   /** Finished files. */
@@ -71,7 +71,7 @@ export class BlobOutput {
   valueStart = 0;
   valueEnd = 0;
 
-  constructor(rule: BlobRule, cf: ColumnFamily, writer: TableWriter, source: BlobSource) {
+  constructor(rule: BlobRule, cf: ColumnFamily, writer: SstWriter, source: BlobSource) {
     this.#rule = rule;
     this.#cf = cf;
     this.#writer = writer;

@@ -9,7 +9,7 @@ import type { ResolvedOptions } from '../options.ts';
 import type { CompactionReason } from '../statistics.ts';
 import { LEVELS, overlaps, type TableFile, type Version, type VersionEdit } from '../version/version.ts';
 import { areDisjoint, type Compaction, compactionOf, pickCompaction, pickIdleCompaction } from './compaction-picker.ts';
-import { coveredTables, hasRangeDeletions } from './covered-tables.ts';
+import { coveredTables, hasRangeDeletions } from './covered-ssts.ts';
 import { OutOfSpaceCompactions } from './disk-space.ts';
 import { Garbage } from './garbage.ts';
 import { compactionTask, type Merged, type MergeRunner } from './merge-runner.ts';
@@ -81,13 +81,13 @@ export class Compactor {
     const flushed = this.#owner.flushedSequence();
     if (flushed === this.#checkedSequence) this.#idleSequence = flushed;
     this.#checkedSequence = flushed;
-    await this.#lookForGarbage();
+    await this.#findGarbage();
     // The filter may drop more by now, so a compaction that ran out of space may fit.
     this.#outOfSpace.clear();
     this.schedule();
   }
 
-  async #lookForGarbage(only?: readonly TableFile[]): Promise<void> {
+  async #findGarbage(only?: readonly TableFile[]): Promise<void> {
     const version = this.#owner.current().retain();
     await this.garbage.look(version, only).finally(() => version.release());
   }
@@ -177,7 +177,7 @@ export class Compactor {
     if (reason !== 'garbage') return;
     this.garbage.compacted(compaction, outputs, version, oldestSnapshot);
     // The outputs may shadow more versions in deeper levels.
-    await this.#lookForGarbage(outputs);
+    await this.#findGarbage(outputs);
   }
 
   /**

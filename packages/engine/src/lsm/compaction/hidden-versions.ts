@@ -5,7 +5,7 @@
  */
 import { EMPTY_BYTES } from '@tessera/base';
 import { VERSION_BYTES } from '../key-schema.ts';
-import { SoughtKey } from '../read/sought-key.ts';
+import { LookupKey } from '../read/lookup-key.ts';
 import { BlockCursor } from '../table/block-cursor.ts';
 import { SEQUENCE_MAX, sameBytes } from '../table/coding.ts';
 import type { DataBlock } from '../table/table.ts';
@@ -41,7 +41,7 @@ export async function shareWithOlderVersions(file: TableFile, older: readonly Ta
 /** Returns those of the sorted `keys` that have no older version in `file`. */
 async function withoutVersionIn(file: TableFile, keys: readonly Uint8Array[]): Promise<Uint8Array[]> {
   const meta = await file.table.loadMeta();
-  const sought = new SoughtKey();
+  const sought = new LookupKey();
   const cursor = new BlockCursor();
   let block: DataBlock | undefined;
   const isInBlock = async (key: Uint8Array, length: number): Promise<boolean> => {

@@ -13,7 +13,7 @@ import type { BlobOutput } from '../blob/blob-output.ts';
 import { type ByteWriter, KIND_DELETE, KIND_PUT } from '../table/coding.ts';
 import type { KeyBounds } from '../table/key-bounds.ts';
 import type { RangeTombstones } from '../table/range-tombstones.ts';
-import { TableBuilder, type TableOptions } from '../table/table-builder.ts';
+import { SstBuilder, type TableOptions } from '../table/table-builder.ts';
 import type { LoserTree, MergeInput } from './loser-tree.ts';
 import type { CompactionFilter } from './policy.ts';
 
@@ -55,7 +55,7 @@ export class MergeJob {
   readonly #options: MergeJobOptions;
   readonly #deeperAt: number[];
   readonly #blobView = new LastView();
-  builder: TableBuilder;
+  builder: SstBuilder;
   #started = false;
   /** Whether the merge's current entry has already been processed. */
   #advance = false;
@@ -76,7 +76,7 @@ export class MergeJob {
   constructor(options: MergeJobOptions) {
     this.#options = options;
     this.#deeperAt = options.deeper.map(() => 0);
-    this.builder = new TableBuilder(options.cf, options.table(), options.out);
+    this.builder = new SstBuilder(options.cf, options.table(), options.out);
   }
 
   /**
@@ -118,7 +118,7 @@ export class MergeJob {
   }
 
   nextOutput(): void {
-    this.builder = new TableBuilder(this.#options.cf, this.#options.table(), this.#options.out);
+    this.builder = new SstBuilder(this.#options.cf, this.#options.table(), this.#options.out);
   }
 
   /**

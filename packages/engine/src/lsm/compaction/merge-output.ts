@@ -1,8 +1,8 @@
 /** The output interface of a merge, and the description of its output files. */
 import type { Disk } from '@tessera/env';
-import type { TableSummary } from '../table/table-summary.ts';
+import type { SstSummary } from '../table/table-summary.ts';
 
-export interface TableWriter {
+export interface SstWriter {
   readonly disk: Disk;
   readonly directory: string;
   newFileNumber(): Promise<number>;
@@ -15,5 +15,5 @@ export interface TableWriter {
 export interface OutputTable {
   readonly number: number;
   readonly path: string;
-  readonly summary: TableSummary;
+  readonly summary: SstSummary;
 }

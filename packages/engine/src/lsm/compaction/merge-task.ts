@@ -4,7 +4,7 @@
  * until a manifest edit adds them. The job calls the main thread to get file numbers and write quota, and to apply a
  * filter's deletions.
  */
-import { borrowLongXxh3Room, latin1, returnLongXxh3Room } from '@tessera/base';
+import { borrowLongXxh3Scratch, latin1, returnLongXxh3Scratch } from '@tessera/base';
 import type { Job, JobContext } from '@tessera/env';
 import { type ColumnFamily, EngineError } from '../../kv-engine.ts';
 import { WriteBatch } from '../../write-batch.ts';
@@ -153,13 +153,13 @@ class MergeRun implements FilterJob {
 
   async run(): Promise<MergeOutcome> {
     // Build blocks directly in the XXH3 buffer, so that checksumming needs no copy.
-    const buffer = borrowLongXxh3Room();
+    const buffer = borrowLongXxh3Scratch();
     const out = new ByteWriter(buffer === undefined ? OUT_BYTES : 0);
     if (buffer !== undefined) out.bytes = buffer;
     try {
       return await this.#run(out);
     } finally {
-      if (buffer !== undefined) returnLongXxh3Room();
+      if (buffer !== undefined) returnLongXxh3Scratch();
       for (const table of this.#tables) await table.close().catch(() => {});
       for (const blob of this.#blobs.values()) await blob.close().catch(() => {});
     }

@@ -27,7 +27,7 @@ interface CurrentEntry {
 }
 
 /** A row whose value is stored in the block. */
-export interface RowPlace {
+export interface RowPosition {
   readonly key: Uint8Array;
   readonly valueStart: number;
   readonly valueEnd: number;
@@ -80,7 +80,7 @@ export class PassedEntries {
    * popped entry. The first key of the interval is omitted, because the previous interval may hold newer versions of
    * it. Returns false, without filling, if the interval starts before `lower`.
    */
-  fill(rows: Rows, first: RowPlace, snapshot: number, lower: Uint8Array | undefined): boolean {
+  fill(rows: Rows, first: RowPosition, snapshot: number, lower: Uint8Array | undefined): boolean {
     const places = this.#places;
     const firstEnd = places[2] as number;
     if (lower !== undefined && compareRanges(this.#keys, 0, firstEnd, lower, 0, lower.length) < 0) return false;

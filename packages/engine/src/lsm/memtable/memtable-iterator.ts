@@ -150,7 +150,7 @@ export class MemtableIterator implements MergeInput {
     this.#enterSlot(true);
   }
 
-  leapBack(key: Uint8Array, sequence: number): void {
+  skipBack(key: Uint8Array, sequence: number): void {
     this.#settle(this.keyStart);
     let leaf = this.#leaf;
     if (this.#newestIn(leaf) > sequence) return;

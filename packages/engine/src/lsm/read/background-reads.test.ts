@@ -64,7 +64,7 @@ it('background read: returns the snapshot data despite later writes, flushes and
       const [lower, upper] = range;
       const input = { lower, upper, pageRows: random.int(1, 700) };
       const ranges = [{ cf: CF.default, lower: bytes(lower), upper: bytes(upper) }];
-      assert.deepEqual(await engine.readBeside(job, snapshot, ranges, input), expected, `seed ${seed}`);
+      assert.deepEqual(await engine.readInBackground(job, snapshot, ranges, input), expected, `seed ${seed}`);
       writeSome(engine, random, 50);
     }
     for (const { snapshot } of held) snapshot[Symbol.dispose]();
@@ -84,10 +84,10 @@ it('background read: reports a corrupt SST file and the engine continues', async
   await table.close();
   using snapshot = engine.snapshot();
   const ranges = [{ cf: CF.default, lower: bytes('a'), upper: bytes('z') }];
-  const reading = engine.readBeside(job, snapshot, ranges, { lower: 'a', upper: 'z', pageRows: 100 });
+  const reading = engine.readInBackground(job, snapshot, ranges, { lower: 'a', upper: 'z', pageRows: 100 });
   await assert.rejects(reading, { code: 'KV:Engine:Corruption' });
   while (engine.damage.counts.replacedFiles === 0) await engine.settle();
   using later = engine.snapshot();
-  const again = engine.readBeside(job, later, ranges, { lower: 'a', upper: 'z', pageRows: 100 });
+  const again = engine.readInBackground(job, later, ranges, { lower: 'a', upper: 'z', pageRows: 100 });
   await assert.rejects(again, { code: 'KV:Engine:Corruption', message: /are unreadable/ });
 });

@@ -3,11 +3,11 @@
  */
 import { TesseraError } from '@tessera/base';
 import type { Job } from '@tessera/env';
-import { EngineError, type EngineSnapshot, type FamilyRange, type SnapshotInput } from '../../kv-engine.ts';
+import { type CfRange, EngineError, type EngineSnapshot, type SnapshotInput } from '../../kv-engine.ts';
 import type { Health } from '../health.ts';
 import type { Memtable } from '../memtable/memtable.ts';
 import type { ResolvedOptions } from '../options.ts';
-import { LentSnapshot } from './lent-snapshot.ts';
+import { BorrowedSnapshot } from './borrowed-snapshot.ts';
 import type { LiveView } from './live-view.ts';
 import type { Loads } from './loads.ts';
 import type { LsmSnapshot } from './lsm-snapshot.ts';
@@ -31,16 +31,16 @@ export class BackgroundReads {
     this.#loads = loads;
   }
 
-  /** Implements `KvEngine.readBeside`. */
+  /** Implements `KvEngine.readInBackground`. */
   readonly run = async <I, O>(
     job: Job<SnapshotInput<I>, O>,
     given: EngineSnapshot,
-    ranges: readonly FamilyRange[],
+    ranges: readonly CfRange[],
     input: I,
   ): Promise<O> => {
     const { options, health } = this.#engine;
     health.check();
-    const snapshot = (given instanceof LentSnapshot ? given.inner : given) as LsmSnapshot;
+    const snapshot = (given instanceof BorrowedSnapshot ? given.inner : given) as LsmSnapshot;
     const newest = snapshot.view.memtables[0] as Memtable;
     const takesWrites = (): boolean => newest === this.#view.memtables[0];
     // The flush rotates the memtable synchronously. If it fails afterwards, the next flush retries.

@@ -7,7 +7,7 @@ import { readCounts } from '../../read-counts.ts';
 import { WriteBatch } from '../../write-batch.ts';
 import { LsmEngine } from '../lsm-engine.ts';
 import type { LsmOptions } from '../options.ts';
-import { TableBuilder } from '../table/table-builder.ts';
+import { SstBuilder } from '../table/table-builder.ts';
 import { Gaps } from './gaps.ts';
 
 const keyOf = (i: number): string => `k${String(i).padStart(6, '0')}`;
@@ -131,7 +131,7 @@ test('gaps: ingested rows are visible even if a read during the ingestion found 
   await using engine = await open({ disk, gapKeysMin: 1 });
   write(engine, 0, 100);
   write(engine, 1, 99, true);
-  const builder = new TableBuilder(CF.default, {
+  const builder = new SstBuilder(CF.default, {
     blockBytes: 512,
     restartInterval: 4,
     bloomBitsPerKey: 10,

@@ -64,10 +64,10 @@ export class GuardedIterator implements EngineIterator {
     this.#checkEnd();
   }
 
-  lookTo(horizon: Uint8Array | undefined): void {
+  setHorizon(horizon: Uint8Array | undefined): void {
     this.#horizon = horizon;
     if (this.#inner === undefined) return;
-    this.#inner.lookTo(this.#clippedHorizon());
+    this.#inner.setHorizon(this.#clippedHorizon());
     this.#checkEnd();
   }
 
@@ -119,7 +119,7 @@ export class GuardedIterator implements EngineIterator {
       lower: fromLatin1(before?.end ?? this.#lower),
       upper: upper === undefined ? undefined : fromLatin1(upper),
     });
-    this.#inner.lookTo(this.#clippedHorizon());
+    this.#inner.setHorizon(this.#clippedHorizon());
     return this.#inner;
   }
 

@@ -6,7 +6,7 @@
  * is read twice in a row, and so is every eighth other block. Hot blocks are soon admitted, while most cold blocks
  * evict nothing.
  */
-import { viewOf, xxh3Room } from '@tessera/base';
+import { viewOf, xxh3Scratch } from '@tessera/base';
 import { readCounts } from '../../read-counts.ts';
 import type { BlobFile, BlobValue } from '../blob/blob-file.ts';
 import { type BlockBufferPool, bytesOf } from '../table/block-buffer-pool.ts';
@@ -99,7 +99,7 @@ export class InlineBlockReader {
     if (last?.ordinal === ordinal && last.table === table) {
       return this.#keep(last.copy());
     }
-    scratch ??= viewOf(xxh3Room());
+    scratch ??= viewOf(xxh3Scratch());
     if (this.#keepsNext() || table.storedBytes(ordinal) > scratch.byteLength) return this.read(table, ordinal);
     const block = table.blockNow(ordinal, scratch, this.#allocateUncached);
     if (block === undefined) return undefined;

@@ -1,6 +1,6 @@
 /** The interface of the iterators that are merged. */
 
-import type { RowPlace } from '../compaction/passed-entries.ts';
+import type { RowPosition } from '../compaction/passed-entries.ts';
 import type { Rows } from './rows.ts';
 
 /**
@@ -48,7 +48,7 @@ export interface InternalIterator {
    */
   leap(key: Uint8Array, sequence: number): void;
   /** Like {@link leap}, but skips backward to the last entry before `key`. */
-  leapBack(key: Uint8Array, sequence: number): void;
+  skipBack(key: Uint8Array, sequence: number): void;
   /**
    * Fills `rows` with the current entry, which must be a put, and the following rows that are visible at `snapshot` and
    * before the limit of `rows`. It uses only loaded data, so it never misses. The last move must have been forward.
@@ -62,5 +62,5 @@ export interface InternalIterator {
    * `valueBytes`. Fills `rows` with that row and the preceding rows down to `lower`, and leaves the iterator before the
    * last of them. Returns false, without any effect, if no rows are readily available.
    */
-  fillRowsBack(rows: Rows, first: RowPlace, snapshot: number, lower: Uint8Array | undefined): boolean;
+  fillRowsBack(rows: Rows, first: RowPosition, snapshot: number, lower: Uint8Array | undefined): boolean;
 }

@@ -37,7 +37,7 @@ export class LsmIterator implements EngineIterator {
   readonly #sequence: number;
   readonly #lower: Uint8Array | undefined;
   readonly #upper: Uint8Array | undefined;
-  /** A temporary bound within the real bounds; see {@link lookTo}. */
+  /** A temporary bound within the real bounds; see {@link setHorizon}. */
   #horizon: Uint8Array | undefined;
   #atHorizon = false;
   readonly #snapshot: IteratedSnapshot;
@@ -205,7 +205,7 @@ export class LsmIterator implements EngineIterator {
     else this.next();
   }
 
-  tellGap(first: Uint8Array, end: Uint8Array, at: bigint): void {
+  reportGap(first: Uint8Array, end: Uint8Array, at: bigint): void {
     const { versionGaps, sequence } = this.#snapshot;
     versionGaps.add(this.#cf, { first: latin1(first), end: latin1(end), sequence, at });
   }
@@ -224,12 +224,12 @@ export class LsmIterator implements EngineIterator {
     this.#skip = false;
     // If the skip misses, the next move completes it.
     this.#walk = this.#direction;
-    this.#leapOver(gap);
+    this.#skipOver(gap);
     if (isForward) this.#findForward();
     else this.#findBackward();
   }
 
-  lookTo(horizon: Uint8Array | undefined): void {
+  setHorizon(horizon: Uint8Array | undefined): void {
     this.#horizon = horizon;
     if (!this.#atHorizon && this.#walk === undefined) return;
     if (this.#direction === 'forward') this.#findForward();
@@ -259,7 +259,7 @@ export class LsmIterator implements EngineIterator {
     const merge = this.#merge;
     const deletions = this.#deletions as Deletions;
     const end = this.#horizon ?? this.#upper;
-    merge.endLeap();
+    merge.endSkip();
     this.#atHorizon = false;
     for (let top = merge.top; top !== undefined; top = merge.top) {
       if (this.#gapTo !== undefined && !topBefore(top, this.#gapTo)) this.#leaveGap();
@@ -278,7 +278,7 @@ export class LsmIterator implements EngineIterator {
         readCounts.keysSkipped++;
         const dead = this.#dead.pass(top.keyBytes, top.keyStart, top.keyEnd, true);
         if (dead === undefined) merge.next();
-        else this.#leapOver(dead);
+        else this.#skipOver(dead);
         continue;
       }
       const cover = deletions.none ? 0 : deletions.cover(latin1(top.keyBytes, top.keyStart, top.keyEnd));
@@ -296,7 +296,7 @@ export class LsmIterator implements EngineIterator {
       this.#saved.save(top);
       readCounts.deletesSkipped++;
       const dead = this.#dead.pass(top.keyBytes, top.keyStart, top.keyEnd);
-      if (dead !== undefined) this.#leapOver(dead);
+      if (dead !== undefined) this.#skipOver(dead);
       else if (cover > top.newestSequence) merge.leap(deletions.endAfter(top, cover), cover - 1, true);
       else merge.next();
     }
@@ -324,7 +324,7 @@ export class LsmIterator implements EngineIterator {
     const merge = this.#merge;
     const deletions = this.#deletions as Deletions;
     const start = this.#horizon ?? this.#lower;
-    merge.endLeap();
+    merge.endSkip();
     this.#atHorizon = false;
     for (;;) {
       const top = merge.top;
@@ -337,7 +337,7 @@ export class LsmIterator implements EngineIterator {
         readCounts.deletesSkipped++;
         const dead = this.#dead.pass(this.#saved.bytes, 0, this.#saved.length);
         if (dead !== undefined) {
-          this.#leapOver(dead);
+          this.#skipOver(dead);
           continue;
         }
       }
@@ -360,7 +360,7 @@ export class LsmIterator implements EngineIterator {
       } else if (!this.#found) {
         const dead = this.#dead.pass(top.keyBytes, top.keyStart, top.keyEnd, isKnown);
         if (dead !== undefined) {
-          this.#leapOver(dead);
+          this.#skipOver(dead);
           continue;
         }
       }
@@ -368,7 +368,7 @@ export class LsmIterator implements EngineIterator {
     }
   }
 
-  #leapOver({ first, end, sequence }: DeadRange): void {
+  #skipOver({ first, end, sequence }: DeadRange): void {
     const to = fromLatin1(this.#direction === 'forward' ? end : first);
     if (sequence < SEQUENCE_MAX) {
       this.#gapTo = to;

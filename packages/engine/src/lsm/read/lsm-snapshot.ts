@@ -30,11 +30,11 @@ import type { Gaps } from './gaps.ts';
 import { GuardedIterator } from './guarded-iterator.ts';
 import type { InlineBlockReader } from './inline-block-reader.ts';
 import type { InternalIterator } from './internal-iterator.ts';
+import { LookupKey } from './lookup-key.ts';
 import { LsmIterator } from './lsm-iterator.ts';
 import { MergingIterator } from './merging-iterator.ts';
 import { nearest } from './near-row.ts';
 import { RunIterator } from './run-iterator.ts';
-import { SoughtKey } from './sought-key.ts';
 import { mayHoldKey } from './transient-filter.ts';
 import type { View } from './view.ts';
 
@@ -357,7 +357,7 @@ export class LsmSnapshot implements EngineSnapshot, BlockSource {
 
 /** Point reads are synchronous and keep no state, so they all share one cursor and one key. */
 const pointCursor = new BlockCursor();
-const sought = new SoughtKey();
+const sought = new LookupKey();
 
 /** The part of a sorted level that may hold keys in the bounds. */
 export function within(files: readonly TableFile[], lower: string, upper: string | undefined): readonly TableFile[] {

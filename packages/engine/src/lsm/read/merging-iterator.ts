@@ -134,24 +134,24 @@ export class MergingIterator {
   /**
    * Skips to `key`, or to just before it when moving backward. It moves all runs, or only the top run if `alone` is
    * set. Parts with entries newer than `sequence` are not skipped (see `InternalIterator.leap`). After a miss, the
-   * caller must call {@link endLeap}.
+   * caller must call {@link endSkip}.
    */
   leap(key: Uint8Array, sequence: number, alone: boolean): void {
     this.#leap = { key, sequence, alone };
-    this.endLeap();
+    this.endSkip();
   }
 
   /** Completes a skip that was interrupted by a miss, if there is one. */
-  endLeap(): void {
+  endSkip(): void {
     const leap = this.#leap;
     if (leap === undefined) return;
     const { key, sequence, alone } = leap;
     try {
       if (alone) {
         const top = this.#heap[0] as InternalIterator;
-        this.#leapWith(top, key, sequence);
+        this.#skipWith(top, key, sequence);
         this.#settle(top);
-      } else if (sequence < SEQUENCE_MAX) this.#leapAll(key, sequence);
+      } else if (sequence < SEQUENCE_MAX) this.#skipAll(key, sequence);
       else if (this.#backward) this.seekBefore(key);
       else this.seek(key);
     } catch (thrown) {
@@ -161,19 +161,19 @@ export class MergingIterator {
     this.#leap = undefined;
   }
 
-  #leapWith(child: InternalIterator, key: Uint8Array, sequence: number): void {
-    if (this.#backward) child.leapBack(key, sequence);
+  #skipWith(child: InternalIterator, key: Uint8Array, sequence: number): void {
+    if (this.#backward) child.skipBack(key, sequence);
     else child.leap(key, sequence);
   }
 
   /** Skips in every run that has entries left and has not reached `key`. */
-  #leapAll(key: Uint8Array, sequence: number): void {
+  #skipAll(key: Uint8Array, sequence: number): void {
     let miss: BlockMiss | undefined;
     for (const child of this.#heap) {
       // An invalid run in the heap missed during an earlier attempt.
       if (child.valid && this.#isAt(child, key)) continue;
       try {
-        this.#leapWith(child, key, sequence);
+        this.#skipWith(child, key, sequence);
       } catch (thrown) {
         miss = joined(miss, thrown);
       }

@@ -14,7 +14,7 @@ import { BlockCursor } from '../table/block-cursor.ts';
 import { compareRanges, KIND_PUT, SEQUENCE_MAX } from '../table/coding.ts';
 import type { DataBlock, Table, TableMeta } from '../table/table.ts';
 import type { TableFile } from '../version/version.ts';
-import { SoughtKey } from './sought-key.ts';
+import { LookupKey } from './lookup-key.ts';
 import type { View } from './view.ts';
 
 /** The parts of a snapshot that the lookup needs. */
@@ -46,7 +46,7 @@ class Nearest implements NearRow {
   /** Cached views of the key, by length. Creating a view costs as much as a bloom filter check. */
   #keyViews = noViews();
   readonly #cursor = new BlockCursor();
-  readonly #sought = new SoughtKey();
+  readonly #sought = new LookupKey();
 
   key(): Uint8Array {
     const length = this.#length;
@@ -72,12 +72,12 @@ class Nearest implements NearRow {
     else this.#take(end, 0, end.length, KIND_PUT, 0);
     this.found = false;
     for (const memtable of source.view.memtables) {
-      if ((memtable.entries[cf] as number) > 0) this.#lookIntoMemtable(memtable, source, cf, key, prefixLength);
+      if ((memtable.entries[cf] as number) > 0) this.#searchMemtable(memtable, source, cf, key, prefixLength);
     }
-    return this.#lookIntoTables(source, cf, key, prefixLength);
+    return this.#searchSsts(source, cf, key, prefixLength);
   }
 
-  #lookIntoMemtable(
+  #searchMemtable(
     memtable: Memtable,
     { sequence }: NearSource,
     cf: ColumnFamily,
@@ -108,7 +108,7 @@ class Nearest implements NearRow {
     }
   }
 
-  #lookIntoTables(source: NearSource, cf: ColumnFamily, key: Uint8Array, prefixLength: number): boolean {
+  #searchSsts(source: NearSource, cf: ColumnFamily, key: Uint8Array, prefixLength: number): boolean {
     const levels = source.view.version.levels[cf] as readonly (readonly TableFile[])[];
     const sought = this.#sought;
     sought.set(key, 0, key.length);
@@ -123,7 +123,7 @@ class Nearest implements NearRow {
         if (level === 0 && this.#isOutdone(file.table.meta, prefixLength)) continue;
         if (sought.isAfter(file) || sought.prefixIsBefore(file, prefixLength)) continue;
         try {
-          const isWhole = this.#lookIntoTable(file.table, source, key, prefixLength);
+          const isWhole = this.#searchSst(file.table, source, key, prefixLength);
           const next = level === 0 || isWhole ? undefined : files[i + 1];
           if (next !== undefined && !sought.prefixIsBefore(next, prefixLength)) return false;
         } catch (thrown) {
@@ -138,7 +138,7 @@ class Nearest implements NearRow {
   }
 
   /** Searches one SST file. Returns false if the first matching row could still be in the next file. */
-  #lookIntoTable(table: Table, source: NearSource, key: Uint8Array, prefixLength: number): boolean {
+  #searchSst(table: Table, source: NearSource, key: Uint8Array, prefixLength: number): boolean {
     const meta = source.meta(table);
     if (this.#isOutdone(meta, prefixLength) || !meta.mayHoldBeginning(this.#sought, prefixLength)) return false;
     const cursor = this.#cursor;

@@ -115,7 +115,7 @@ export class RunIterator extends BlockCursor implements MergeInput {
     this.#forwardFrom(i, 0);
   }
 
-  leapBack(key: Uint8Array, sequence: number): void {
+  skipBack(key: Uint8Array, sequence: number): void {
     let i = this.#fileIndex;
     if (this.valid && !this.#isOlder(i, sequence)) return;
     const text = latin1(key);

@@ -4,7 +4,7 @@
  * is large, the memtable is rotated first instead. The original snapshot keeps the files alive.
  */
 import { fromLatin1, latin1, must } from '@tessera/base';
-import { COLUMN_FAMILIES, type FamilyRange, type LostRange } from '../../kv-engine.ts';
+import { type CfRange, COLUMN_FAMILIES, type LostRange } from '../../kv-engine.ts';
 import { WriteBatch } from '../../write-batch.ts';
 import type { BlobSummary } from '../blob/blob-file.ts';
 import type { Tombstone } from '../compaction/merge-task.ts';
@@ -52,7 +52,7 @@ export interface ShippedSnapshot {
 const COPY_BYTES_MAX = 128 * 1024;
 
 /** Whether the active memtable must be rotated before the ranges can be shipped. */
-export function isMuch(memtable: Memtable, ranges: readonly FamilyRange[]): boolean {
+export function isMuch(memtable: Memtable, ranges: readonly CfRange[]): boolean {
   let bytes = 0;
   for (const { cf, lower, upper } of ranges) bytes += memtable.stats(cf, lower, upper).sizeBytes;
   return bytes > COPY_BYTES_MAX;
@@ -61,7 +61,7 @@ export function isMuch(memtable: Memtable, ranges: readonly FamilyRange[]): bool
 /** `takesWrites` indicates whether the snapshot's newest memtable is still the active one. */
 export function shipSnapshot(
   { sequence, view, lost }: LsmSnapshot,
-  ranges: readonly FamilyRange[],
+  ranges: readonly CfRange[],
   takesWrites: boolean,
 ): ShippedSnapshot {
   const { memtables, version } = view;
@@ -94,7 +94,7 @@ export function shipSnapshot(
   return { sequence: copied.lastSequence, levels, blobs, lost, memtables: [copied, ...shipped] };
 }
 
-function tablesIn(files: readonly TableFile[], level: number, range: FamilyRange): readonly TableFile[] {
+function tablesIn(files: readonly TableFile[], level: number, range: CfRange): readonly TableFile[] {
   const [lower, upper] = [latin1(range.lower), latin1(range.upper)];
   return level === 0 ? files.filter((file) => overlaps(file, lower, upper)) : within(files, lower, upper);
 }
@@ -131,7 +131,7 @@ function sharedOf(
  * Copies the newest version of each key in the ranges that is visible at `seen`. A key covered by a range deletion
  * becomes a tombstone.
  */
-function copyOf(memtable: Memtable, ranges: readonly FamilyRange[], seen: number): ShippedMemtable {
+function copyOf(memtable: Memtable, ranges: readonly CfRange[], seen: number): ShippedMemtable {
   const batch = new WriteBatch();
   for (const { cf, lower, upper } of ranges) {
     if ((memtable.entries[cf] as number) === 0) continue;

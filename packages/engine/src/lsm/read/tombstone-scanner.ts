@@ -202,5 +202,5 @@ export class TombstoneScanner {
 
 /** Resumes an interrupted move by resetting the iterator's horizon. */
 function resume(iterator: EngineIterator): void {
-  iterator.lookTo(undefined);
+  iterator.setHorizon(undefined);
 }

@@ -16,7 +16,7 @@ export class View {
   readonly version: Version;
   /** Ranges of deleted keys that earlier reads have found. */
   readonly gaps: Gaps;
-  /** Ranges that MVCC reads have reported through `tellGap`. */
+  /** Ranges that MVCC reads have reported through `reportGap`. */
   readonly versionGaps: Gaps;
   references = 0;
   /** The result of {@link lostAt}, and the sequence number of the newest range deletion that it accounts for. */

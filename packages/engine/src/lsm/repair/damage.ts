@@ -27,7 +27,7 @@ import type { View } from '../read/view.ts';
 import { wrongSizes } from '../startup.ts';
 import { SEQUENCE_MAX } from '../table/coding.ts';
 import { Table } from '../table/table.ts';
-import { TableBuilder } from '../table/table-builder.ts';
+import { SstBuilder } from '../table/table-builder.ts';
 import { lossDetails, undeleted, withoutSpans, withRanges } from '../version/lost-ranges.ts';
 import type { TableFile, Version, VersionEdit } from '../version/version.ts';
 import { type ScanContext, scanBlobFile, TableScan } from './file-scan.ts';
@@ -241,7 +241,7 @@ export class Damage implements EngineDamage {
     const { level, file } = placed;
     const number = this.#owner.newFileNumber();
     const path = `${directory}/${tableName(number)}`;
-    const builder = new TableBuilder(file.cf, tableOptionsAt(options, file.cf, level));
+    const builder = new SstBuilder(file.cf, tableOptionsAt(options, file.cf, level));
     const output = await disk.open(path, 'create');
     let found: Salvaged | undefined;
     try {

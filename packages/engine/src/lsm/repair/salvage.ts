@@ -13,8 +13,8 @@ import { syncFile } from '../files.ts';
 import { BlockCursor } from '../table/block-cursor.ts';
 import { KIND_BLOB, KIND_PUT } from '../table/coding.ts';
 import type { DataBlock } from '../table/table.ts';
-import type { TableBuilder } from '../table/table-builder.ts';
-import type { TableSummary } from '../table/table-summary.ts';
+import type { SstBuilder } from '../table/table-builder.ts';
+import type { SstSummary } from '../table/table-summary.ts';
 import type { TableFile } from '../version/version.ts';
 import { type ScanContext, TableScan } from './file-scan.ts';
 
@@ -26,14 +26,14 @@ export interface Salvaged {
   readonly error: EngineError | undefined;
   readonly lost: readonly KeySpan[];
   /** The summary of the output, which is synced. Undefined if there is no output or it is empty. */
-  readonly summary: TableSummary | undefined;
+  readonly summary: SstSummary | undefined;
 }
 
 export async function salvage(
   context: ScanContext,
   file: TableFile,
   blob: BlobFile | undefined,
-  output?: { readonly builder: TableBuilder; readonly file: DiskFile },
+  output?: { readonly builder: SstBuilder; readonly file: DiskFile },
 ): Promise<Salvaged> {
   const cursor = new BlockCursor();
   const lostValues: KeySpan[] = [];

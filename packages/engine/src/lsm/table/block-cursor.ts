@@ -4,7 +4,7 @@
  * block's checksum is correct.
  */
 
-import { PassedEntries, type RowPlace } from '../compaction/passed-entries.ts';
+import { PassedEntries, type RowPosition } from '../compaction/passed-entries.ts';
 import type { Rows } from '../read/rows.ts';
 import {
   copyWords,
@@ -248,7 +248,7 @@ export class BlockCursor {
   }
 
   /** See `InternalIterator.fillRowsBack`. */
-  fillRowsBack(rows: Rows, first: RowPlace, snapshot: number, lower: Uint8Array | undefined): boolean {
+  fillRowsBack(rows: Rows, first: RowPosition, snapshot: number, lower: Uint8Array | undefined): boolean {
     const passed = this.#passed;
     if (passed === undefined || this.keyBytes === this.#scratch) return false;
     if (!passed.fill(rows, first, snapshot, lower)) return false;

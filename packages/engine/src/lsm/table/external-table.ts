@@ -5,15 +5,15 @@
  */
 import { crc32, crc32c, fromLatin1, latin1 } from '@tessera/base';
 import type { Disk, DiskFile } from '@tessera/env';
-import { type ColumnFamily, EngineError, type ExternalTable } from '../../kv-engine.ts';
+import { type ColumnFamily, EngineError, type ExternalSst } from '../../kv-engine.ts';
 import { WriteBatch } from '../../write-batch.ts';
 import { wholeTable } from '../ingest.ts';
 import { RunIterator } from '../read/run-iterator.ts';
 import { corruption, KIND_DELETE, KIND_PUT } from './coding.ts';
 import type { Compression } from './sealed-block.ts';
 import { Table } from './table.ts';
-import { TableBuilder, type TableCollector } from './table-builder.ts';
-import type { TableSummary } from './table-summary.ts';
+import { SstBuilder, type TableCollector } from './table-builder.ts';
+import type { SstSummary } from './table-summary.ts';
 import { JobSource } from './table-writer.ts';
 
 const BLOCK_BYTES = 16 * 1024;
@@ -41,7 +41,7 @@ export interface ExternalTableOptions {
 export class ExternalTableWriter {
   readonly path: string;
   readonly #file: DiskFile;
-  readonly #builder: TableBuilder;
+  readonly #builder: SstBuilder;
   readonly #forRocksDb: boolean;
   #position = 0;
   #checksum = 0;
@@ -51,7 +51,7 @@ export class ExternalTableWriter {
     this.path = file.path;
     this.#file = file;
     this.#forRocksDb = options.forRocksDb ?? false;
-    this.#builder = new TableBuilder(cf, { ...OPTIONS, ...options });
+    this.#builder = new SstBuilder(cf, { ...OPTIONS, ...options });
   }
 
   /** `path` must not exist. */
@@ -96,9 +96,9 @@ export class ExternalTableWriter {
 
   /**
    * Completes and closes the file, which must not be empty, and syncs it if requested. Returns the summary for
-   * {@link ExternalTable.checked}.
+   * {@link ExternalSst.checked}.
    */
-  async finish({ sync = false } = {}): Promise<TableSummary> {
+  async finish({ sync = false } = {}): Promise<SstSummary> {
     const summary = this.#builder.finish();
     await this.write();
     if (sync) await this.#file.sync();
@@ -119,11 +119,7 @@ interface OpenTable {
   readonly iterator: RunIterator;
 }
 
-async function withTable<T>(
-  disk: Disk,
-  { path, cf }: ExternalTable,
-  use: (table: OpenTable) => Promise<T>,
-): Promise<T> {
+async function withTable<T>(disk: Disk, { path, cf }: ExternalSst, use: (table: OpenTable) => Promise<T>): Promise<T> {
   const stat = await disk.stat(path);
   if (stat === undefined) throw new EngineError('KV:Engine:Invalid', `${path}: the SST file does not exist`);
   const table = new Table(disk, path, stat.sizeBytes);
@@ -138,7 +134,7 @@ async function withTable<T>(
 /** Returns the first and last key. The rest of the file is verified only when it is read or ingested. */
 export async function externalTableBounds(
   disk: Disk,
-  table: ExternalTable,
+  table: ExternalSst,
 ): Promise<{ readonly smallest: Uint8Array; readonly largest: Uint8Array }> {
   const { checked } = table;
   if (checked !== undefined && checked.rangeDeletions === 0) {
@@ -161,7 +157,7 @@ export async function externalTableBounds(
  */
 export async function readExternalTable(
   disk: Disk,
-  table: ExternalTable,
+  table: ExternalSst,
   batchBytes: number,
   take: (batch: WriteBatch) => Promise<void>,
 ): Promise<void> {

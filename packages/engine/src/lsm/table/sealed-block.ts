@@ -10,7 +10,7 @@ import { crc32c, xxh3Low } from '@tessera/base';
 import { type AllocateBuffer, bytesOf } from './block-buffer-pool.ts';
 import { ByteReader, type ByteWriter, corruption, maskCrc, readU32 } from './coding.ts';
 import { type Unpack, unpackDeflate, unpackLz4, unpackSnappy } from './decompress.ts';
-import { KEPT_STREAM_BYTES_MAX, packZstd, unpackZstd } from './zstd.ts';
+import { compressZstd, KEPT_STREAM_BYTES_MAX, unpackZstd } from './zstd.ts';
 
 export const BLOCK_TRAILER_BYTES = 5;
 /** A larger block size is treated as corruption. */
@@ -50,7 +50,7 @@ export function sealBlock(
   let kind: number = Packing.none;
   const length = target.length - start;
   if (compression === 'zstd' && length > 64) {
-    const packed = packZstd(target.bytes.subarray(start, target.length), level);
+    const packed = compressZstd(target.bytes.subarray(start, target.length), level);
     if (packed.length < length - length / 8) {
       kind = Packing.zstd;
       target.length = start;

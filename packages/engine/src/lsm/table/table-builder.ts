@@ -27,7 +27,7 @@ import { Checksum, type Compression, PackingTrials, sealBlock } from './sealed-b
 import { writeFooter } from './table-footer.ts';
 import { type BlockBuilder, type BlockHandle, PROPERTIES_BLOCK, RANGE_DELETION_BLOCK } from './table-format.ts';
 import { tableProperties } from './table-properties.ts';
-import type { SizeSample, TableSummary } from './table-summary.ts';
+import type { SizeSample, SstSummary } from './table-summary.ts';
 
 /**
  * Collects properties, such as MVCC statistics or expiry times, while one SST file is written. It sees every entry in
@@ -67,7 +67,7 @@ export interface TableOptions {
 
 const NO_COLLECTORS: readonly TableCollector[] = [];
 
-export class TableBuilder {
+export class SstBuilder {
   readonly #out: ByteWriter;
   readonly #blocks: PendingBlocks;
   readonly #options: TableOptions;
@@ -238,7 +238,7 @@ export class TableBuilder {
   }
 
   /** Appends the meta blocks and the footer. The file must not be empty. */
-  finish(): TableSummary {
+  finish(): SstSummary {
     assert(!this.empty, 'an SST file is not empty');
     this.#blocks.settle();
     if (this.#data.count > 0) this.#closeBlock();
@@ -258,7 +258,7 @@ export class TableBuilder {
     return this.#summary();
   }
 
-  #summary(): TableSummary {
+  #summary(): SstSummary {
     let smallest = this.#smallest;
     let largest = this.#entries === 0 ? '' : latin1(this.#last, 0, this.#lastKeyLength);
     let largestExclusive = false;

@@ -16,7 +16,7 @@ export interface SizeSample {
 }
 
 /** The summary of a finished SST file, as stored in the manifest. */
-export interface TableSummary {
+export interface SstSummary {
   readonly sizeBytes: number;
   readonly entries: number;
   readonly deletions: number;

@@ -8,7 +8,7 @@ import type { BlobFile } from '../blob/blob-file.ts';
 import { type BlobReference, readBlobRecord } from '../blob/blob-format.ts';
 import type { BlobOutput } from '../blob/blob-output.ts';
 import type { MergeJob } from '../compaction/merge-job.ts';
-import type { OutputTable, TableWriter } from '../compaction/merge-output.ts';
+import type { OutputTable, SstWriter } from '../compaction/merge-output.ts';
 import { syncFile, tableName } from '../files.ts';
 import { corruption } from './coding.ts';
 import type { BlockSource, DataBlock, MissingBlocks, Table, TableMeta } from './table.ts';
@@ -132,7 +132,7 @@ export class JobSource implements BlockSource {
 
 /** Runs the job to completion. The output SST and blob files are synced, but their directory entries are not. */
 export async function writeTables(
-  writer: TableWriter,
+  writer: SstWriter,
   job: MergeJob,
   source: JobSource,
   blobs?: BlobOutput,
@@ -173,18 +173,18 @@ export async function removeOutputs(disk: Disk, tables: readonly { readonly path
 }
 
 class OutputFile {
-  readonly #writer: TableWriter;
+  readonly #writer: SstWriter;
   readonly #number: number;
   readonly #file: DiskFile;
   #position = 0;
 
-  private constructor(writer: TableWriter, number: number, file: DiskFile) {
+  private constructor(writer: SstWriter, number: number, file: DiskFile) {
     this.#writer = writer;
     this.#number = number;
     this.#file = file;
   }
 
-  static async create(writer: TableWriter): Promise<OutputFile> {
+  static async create(writer: SstWriter): Promise<OutputFile> {
     const number = await writer.newFileNumber();
     const file = await writer.disk.open(`${writer.directory}/${tableName(number)}`, 'create');
     return new OutputFile(writer, number, file);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { zstdCompressSync, zstdDecompressSync } from 'node:zlib';
 import { Prng } from '@tessera/base';
-import { KEPT_STREAM_BYTES_MAX, packZstd, unpackZstd } from './zstd.ts';
+import { compressZstd, KEPT_STREAM_BYTES_MAX, unpackZstd } from './zstd.ts';
 
 const textOf = (length: number, seed: number): Uint8Array =>
   new Prng(seed).fill(new Uint8Array(length)).map((byte) => 97 + (byte & 3));
@@ -10,7 +10,7 @@ const textOf = (length: number, seed: number): Uint8Array =>
 test('zstd: frames are compatible with node:zlib for any size and compressibility', () => {
   for (const length of [0, 1, 65, 16_400, 300_000, KEPT_STREAM_BYTES_MAX, KEPT_STREAM_BYTES_MAX + 1, 70]) {
     for (const contents of [textOf(length, length), new Prng(length).fill(new Uint8Array(length))]) {
-      assert.ok(zstdDecompressSync(packZstd(contents, 1)).equals(contents), `packs ${length}`);
+      assert.ok(zstdDecompressSync(compressZstd(contents, 1)).equals(contents), `packs ${length}`);
       assert.deepEqual(unpackZstd(zstdCompressSync(contents), length), contents, `unpacks ${length}`);
     }
   }
@@ -18,13 +18,13 @@ test('zstd: frames are compatible with node:zlib for any size and compressibilit
 
 test('zstd: a frame is decompressed into the given buffer', () => {
   const target = new Uint8Array(5000);
-  assert.equal(unpackZstd(packZstd(textOf(5000, 1)), 5000, target), target);
+  assert.equal(unpackZstd(compressZstd(textOf(5000, 1)), 5000, target), target);
   assert.deepEqual(target, textOf(5000, 1));
 });
 
 test('zstd: a corrupt frame is rejected and does not affect the next one', () => {
   const contents = textOf(200_000, 1);
-  const frame = packZstd(contents).slice();
+  const frame = compressZstd(contents).slice();
   const damaged = [
     [frame.subarray(0, frame.length - 1), contents.length],
     [frame.subarray(0, frame.length >> 1), contents.length],

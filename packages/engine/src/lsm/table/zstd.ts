@@ -84,7 +84,7 @@ export function unpackZstd(frame: Uint8Array, length: number, target?: Uint8Arra
 }
 
 /** Compresses `contents` into one frame, which is borrowed until the next call. Level 0 is the library's default. */
-export function packZstd(contents: Uint8Array, level = 0): Uint8Array {
+export function compressZstd(contents: Uint8Array, level = 0): Uint8Array {
   const { length } = contents;
   const bytesMax = length + (length >>> 7) + PACKED_EXTRA_BYTES;
   if (length <= KEPT_STREAM_BYTES_MAX) {

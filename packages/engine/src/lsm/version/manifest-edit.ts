@@ -23,7 +23,7 @@ export interface EditState extends ManifestState {
 }
 
 /** The location of a version's files. */
-export interface FilePlace {
+export interface FileLocation {
   readonly disk: Disk;
   readonly directory: string;
 }
@@ -117,7 +117,7 @@ export function decodeEdit(
   path: string,
   offset: number,
   version: Version,
-  place: FilePlace,
+  place: FileLocation,
 ): EditState & { readonly edit: VersionEdit } {
   const reader = new ByteReader(record, path, offset);
   const [nextFileNumber, lastSequence, flushedSequence, logNumber] = [
@@ -148,7 +148,7 @@ export function decodeEdit(
   return { nextFileNumber, lastSequence, flushedSequence, logNumber, edit: { added, removed, addedBlobs, lost } };
 }
 
-function decodeLost(reader: ByteReader, { directory }: FilePlace): LostRange[] {
+function decodeLost(reader: ByteReader, { directory }: FileLocation): LostRange[] {
   const lost: LostRange[] = [];
   for (let count = reader.varint(); count > 0; count--) {
     const cf = readFamily(reader);
@@ -158,7 +158,7 @@ function decodeLost(reader: ByteReader, { directory }: FilePlace): LostRange[] {
   return lost;
 }
 
-function decodeBlob(reader: ByteReader, { disk, directory }: FilePlace): BlobFile {
+function decodeBlob(reader: ByteReader, { disk, directory }: FileLocation): BlobFile {
   const cf = readFamily(reader);
   const number = reader.varint();
   const [sizeBytes, entries, recordBytes, valueBytes] = [
@@ -185,7 +185,7 @@ function checkBlobs(
   }
 }
 
-function decodeFile(reader: ByteReader, { disk, directory }: FilePlace): TableFile {
+function decodeFile(reader: ByteReader, { disk, directory }: FileLocation): TableFile {
   const cf = readFamily(reader);
   const number = reader.varint();
   const sizeBytes = reader.varint();

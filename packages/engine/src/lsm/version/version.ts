@@ -13,13 +13,13 @@ import { NO_FAMILY } from '../key-schema.ts';
 import type { KeyBounds } from '../table/key-bounds.ts';
 import { RangeTombstones } from '../table/range-tombstones.ts';
 import type { Table } from '../table/table.ts';
-import type { TableSummary } from '../table/table-summary.ts';
+import type { SstSummary } from '../table/table-summary.ts';
 
 /** Seven levels, as in RocksDB. With a size factor of ten, the last level is 100,000 times as large as level 1. */
 export const LEVELS = 7;
 
 /** One SST file of a version. */
-export interface TableFile extends TableSummary {
+export interface TableFile extends SstSummary {
   readonly number: number;
   readonly cf: ColumnFamily;
   /** If positive, the sequence number of all entries. It is set for ingested files. */

@@ -6,7 +6,7 @@ import { CF, type EngineSnapshot, runRead } from '../../kv-engine.ts';
 import { WriteBatch } from '../../write-batch.ts';
 import { LsmEngine } from '../lsm-engine.ts';
 import type { LsmOptions } from '../options.ts';
-import { TableBuilder } from '../table/table-builder.ts';
+import { SstBuilder } from '../table/table-builder.ts';
 
 const keyOf = (i: number): string => `k${String(i).padStart(6, '0')}`;
 
@@ -118,7 +118,7 @@ test('transient keys: a lock in an older memtable or SST file stays deleted, eve
 test('transient keys: a delete during an ingestion hides the ingested lock', async () => {
   const disk = new MemoryDisk();
   await using engine = await open({ disk });
-  const builder = new TableBuilder(CF.lock, {
+  const builder = new SstBuilder(CF.lock, {
     blockBytes: 512,
     restartInterval: 4,
     bloomBitsPerKey: 10,

@@ -9,14 +9,14 @@ import type { ColumnFamily } from '../../kv-engine.ts';
 import type { Flusher } from '../compaction/flusher.ts';
 import type { Memtable, OlderKeys } from '../memtable/memtable.ts';
 import type { LiveView } from '../read/live-view.ts';
-import { SoughtKey } from '../read/sought-key.ts';
+import { LookupKey } from '../read/lookup-key.ts';
 import { mayHoldKey } from '../read/transient-filter.ts';
 
 // HOT: called for each delete in the transient column family.
 export class OlderKeyLookup implements OlderKeys {
   readonly #view: LiveView;
   readonly #flusher: Flusher;
-  readonly #key = new SoughtKey();
+  readonly #key = new LookupKey();
 
   constructor(view: LiveView, flusher: Flusher) {
     this.#view = view;

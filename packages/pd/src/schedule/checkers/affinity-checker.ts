@@ -11,7 +11,7 @@ import { type AffinityGroup, isHealthy, isLearner, isVoter, type StoreTrouble } 
 import { Priority } from '../operator.ts';
 import { planMembers, type Wanted } from '../plan.ts';
 import type { View } from '../view.ts';
-import { refusesBorder } from './merge-checker.ts';
+import { rejectsBoundary } from './merge-checker.ts';
 import { blocked, type Verdict } from './verdict.ts';
 
 /** How long to wait after a merge, because a store reports the new size of the region with a delay. */
@@ -25,7 +25,7 @@ export function troubleOf(view: View, storeId: number): StoreTrouble | undefined
   if (store.state === 'Down') return 'down';
   if (store.state === 'Disconnected') return 'disconnected';
   if (store.busy) return 'busy';
-  if (view.refusesLeader(store) !== undefined) return 'leader-evicted';
+  if (view.rejectsLeader(store) !== undefined) return 'leader-evicted';
   return view.lowOnSpace(store, view.tree.byStore.loadOf(storeId).regions) ? 'low-space' : undefined;
 }
 
@@ -115,11 +115,11 @@ function isTarget(view: View, region: RegionInfo, other: RegionInfo, group: Affi
   if (region.stats.approximateKeys + other.stats.approximateKeys > mib * KEYS_PER_MIB) return false;
   if (view.isBusy(other.meta.id) || view.sinceMergeMs(other.meta.id) < SETTLE_MS) return false;
   if (view.affinity?.of(other)?.id !== group.id || !liesRight(other, group)) return false;
-  return isHealthy(other) && view.isReplicated(other) && refusesBorder(view, region, other, false) === undefined;
+  return isHealthy(other) && view.isReplicated(other) && rejectsBoundary(view, region, other, false) === undefined;
 }
 
 /** Returns why a region of a group must not be split (the parts would be merged again), or undefined if it may be. */
-export function refusesAffinitySplit(view: View, region: RegionInfo): string | undefined {
+export function rejectsAffinitySplit(view: View, region: RegionInfo): string | undefined {
   const { affinity, config } = view;
   const mib = config['schedule.max-affinity-merge-region-size'];
   if (affinity === undefined || config['schedule.affinity-schedule-limit'] === 0 || mib === 0) return undefined;

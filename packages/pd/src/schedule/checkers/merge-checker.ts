@@ -4,7 +4,7 @@
  */
 import type { RegionInfo } from '../../cluster/region-info.ts';
 import { maxMergeKeys } from '../../config/config.ts';
-import { keyspaceFrom, tableOf } from '../key-borders.ts';
+import { keyspaceFrom, tableOf } from '../key-boundaries.ts';
 import { planMerge } from '../merge.ts';
 import { DISCONNECTED_AFTER_MS, isHealthy, peerOn, type StoreView } from '../model.ts';
 import { Priority } from '../operator.ts';
@@ -32,7 +32,7 @@ export function checkMerge(view: View, region: RegionInfo): Verdict {
   if (!isMergeable(view, region)) return undefined;
   const full = view.full('merge');
   if (full !== undefined) return blocked(`small enough to be merged, but is waiting: ${full}`);
-  const found = refusesSource(view, region) ?? findTarget(view, region);
+  const found = rejectsSource(view, region) ?? findTarget(view, region);
   if ('event' in found) {
     view.count('merge', found.event);
     return undefined;
@@ -50,7 +50,7 @@ export function checkMerge(view: View, region: RegionInfo): Verdict {
 /** Explains why a small region is not merged. Returns undefined if the region is not small or can be merged. */
 export function whyNotMerged(view: View, region: RegionInfo): string | undefined {
   if (!isMergeable(view, region)) return undefined;
-  const found = refusesSource(view, region) ?? findTarget(view, region);
+  const found = rejectsSource(view, region) ?? findTarget(view, region);
   return 'event' in found ? `small, but not merged: ${found.why}` : undefined;
 }
 
@@ -62,13 +62,13 @@ function isMergeable({ config }: View, { stats }: RegionInfo): boolean {
   return mib > 0 && mib <= config['schedule.max-merge-region-size'] && keys <= maxMergeKeys(config);
 }
 
-function refusesSource(view: View, region: RegionInfo): Refusal | undefined {
+function rejectsSource(view: View, region: RegionInfo): Refusal | undefined {
   const intervalMs = view.config['schedule.split-merge-interval'];
   if (view.sinceStartMs < intervalMs) {
     return no('recently-start', 'PD started less than split-merge-interval ago and has no record of earlier splits');
   }
   if (view.sinceSplitMs(region.meta.id) < intervalMs) return no('recently-split', 'it was split recently');
-  return refusesState(view, region);
+  return rejectsState(view, region);
 }
 
 /**
@@ -79,7 +79,7 @@ export function silentStore(region: RegionInfo, storeOf: (id: number) => StoreVi
   return region.meta.peers.find(({ storeId }) => (storeOf(storeId)?.silentMs ?? 0) > DISCONNECTED_AFTER_MS)?.storeId;
 }
 
-function refusesState(view: View, region: RegionInfo): Refusal | undefined {
+function rejectsState(view: View, region: RegionInfo): Refusal | undefined {
   if (!isHealthy(region)) return no('special-peer', 'it has no leader or an unhealthy peer');
   const silent = silentStore(region, (id) => view.store(id));
   if (silent !== undefined) return no('special-peer', `store ${silent} has missed heartbeats`);
@@ -88,30 +88,30 @@ function refusesState(view: View, region: RegionInfo): Refusal | undefined {
 }
 
 /** Explains why two regions cannot be merged regardless of their size and age. Returns undefined if they can. */
-export function refusesAnyMerge(view: View, region: RegionInfo, target: RegionInfo): string | undefined {
-  return (refusesState(view, region) ?? refusesPlace(view, region, target))?.why;
+export function rejectsAnyMerge(view: View, region: RegionInfo, target: RegionInfo): string | undefined {
+  return (rejectsState(view, region) ?? rejectsPlacement(view, region, target))?.why;
 }
 
 function findTarget(view: View, region: RegionInfo): RegionInfo | Refusal {
   const next = view.tree.after(region);
-  const refusesNext = refusesTarget(view, region, next);
+  const rejectsNext = rejectsTarget(view, region, next);
   const oneWay = view.config['schedule.enable-one-way-merge'];
   const previous = oneWay ? undefined : view.tree.previousOf(region.startKey);
-  const refusesPrevious = refusesTarget(view, region, previous);
-  let target = refusesNext === undefined ? next : undefined;
-  if (previous !== undefined && refusesPrevious === undefined) {
+  const rejectsPrevious = rejectsTarget(view, region, previous);
+  let target = rejectsNext === undefined ? next : undefined;
+  if (previous !== undefined && rejectsPrevious === undefined) {
     const smaller = target === undefined || previous.stats.approximateSizeMib < target.stats.approximateSizeMib;
     if (smaller) target = previous;
   }
-  if (target !== undefined) return refusesSum(view, region, target) ?? target;
-  const words = [refusesNext, oneWay ? undefined : refusesPrevious].map((refusal) => refusal?.why);
+  if (target !== undefined) return rejectsSum(view, region, target) ?? target;
+  const words = [rejectsNext, oneWay ? undefined : rejectsPrevious].map((refusal) => refusal?.why);
   return no(
-    (refusesNext ?? refusesPrevious)?.event ?? 'no-target',
+    (rejectsNext ?? rejectsPrevious)?.event ?? 'no-target',
     words.filter((word) => word !== undefined).join('; '),
   );
 }
 
-function refusesTarget(view: View, region: RegionInfo, target: RegionInfo | undefined): Refusal | undefined {
+function rejectsTarget(view: View, region: RegionInfo, target: RegionInfo | undefined): Refusal | undefined {
   if (target === undefined) return no('adj-not-exist', 'no adjacent region');
   const it = `region ${target.meta.id}`;
   if (view.isBusy(target.meta.id)) return no('adj-busy', `${it} has an operator`);
@@ -119,12 +119,12 @@ function refusesTarget(view: View, region: RegionInfo, target: RegionInfo | unde
     return no('adj-recently-split', `${it} was split recently`);
   }
   if (target.stats.approximateSizeMib === 0) return no('adj-unknown-size', `${it} has not reported its size`);
-  return refusesPlace(view, region, target);
+  return rejectsPlacement(view, region, target);
 }
 
-function refusesPlace(view: View, region: RegionInfo, target: RegionInfo): Refusal | undefined {
+function rejectsPlacement(view: View, region: RegionInfo, target: RegionInfo): Refusal | undefined {
   const it = `region ${target.meta.id}`;
-  const border = refusesBorder(view, region, target);
+  const border = rejectsBoundary(view, region, target);
   if (border !== undefined) return no('adj-disallow-merge', `${it} ${border}`);
   if (!isHealthy(target)) return no('adj-special-peer', `${it} has no leader or an unhealthy peer`);
   const silent = silentStore(target, (id) => view.store(id));
@@ -134,20 +134,20 @@ function refusesPlace(view: View, region: RegionInfo, target: RegionInfo): Refus
   if (view.isSingleProcess && target.meta.peers.length !== region.meta.peers.length) {
     return no('adj-abnormal-replica', `${it} has a different number of replicas`);
   }
-  const store = refusesStores(view, region, target);
+  const store = rejectsStores(view, region, target);
   if (store !== undefined) return no('adj-abnormal-peerstore', `${it} is on a store that cannot take a peer: ${store}`);
   return view.isHot(target) ? no('adj-region-hot', `${it} is hot`) : undefined;
 }
 
 /**
- * Returns why the boundary between two regions must remain, or undefined if it may disappear. If `obeysLabels` is set,
+ * Returns why the boundary between two regions must remain, or undefined if it may disappear. If `respectsLabels` is set,
  * a `merge_option=deny` label and table boundaries also prevent the merge.
  */
-export function refusesBorder(
+export function rejectsBoundary(
   view: View,
   region: RegionInfo,
   target: RegionInfo,
-  obeysLabels = true,
+  respectsLabels = true,
 ): string | undefined {
   const seam = region.endKey === target.startKey ? target.startKey : region.startKey;
   const keyspace = keyspaceFrom(seam);
@@ -159,7 +159,7 @@ export function refusesBorder(
     region.endKey === target.startKey ? [region.startKey, target.endKey] : [target.startKey, region.endKey];
   if ((view.rules?.borders({ startKey, endKey }) ?? []).length > 0) return 'is across a placement rule boundary';
   if (view.regionLabels.borders({ startKey, endKey }).length > 0) return 'is across a region label boundary';
-  if (!obeysLabels) return undefined;
+  if (!respectsLabels) return undefined;
   if ([region, target].some((each) => view.regionLabels.valueOf(each, 'merge_option') === 'deny'))
     return 'is excluded by a region label (merge_option=deny)';
   if (view.config['pd-server.key-type'] !== 'table' || view.config['schedule.enable-cross-table-merge'])
@@ -168,18 +168,18 @@ export function refusesBorder(
 }
 
 /** Checks that the region can get a peer on every store where only the target has one. */
-function refusesStores(view: View, region: RegionInfo, target: RegionInfo): string | undefined {
+function rejectsStores(view: View, region: RegionInfo, target: RegionInfo): string | undefined {
   for (const { storeId } of target.meta.peers) {
     if (peerOn(region, storeId) !== undefined) continue;
     const store = view.store(storeId);
-    const refusal = store === undefined ? 'is unknown' : view.refusesPeer(store, region.stats.approximateSizeMib);
+    const refusal = store === undefined ? 'is unknown' : view.rejectsPeer(store, region.stats.approximateSizeMib);
     if (refusal !== undefined) return `store ${storeId} ${refusal}`;
   }
   return undefined;
 }
 
 /** Rejects a merge whose result would be split again and leave another part small enough to merge. */
-function refusesSum({ config }: View, { stats }: RegionInfo, target: RegionInfo): Refusal | undefined {
+function rejectsSum({ config }: View, { stats }: RegionInfo, target: RegionInfo): Refusal | undefined {
   const it = `region ${target.meta.id}`;
   if (target.stats.approximateSizeMib > TARGET_MAX_MIB) return no('target-too-large', `${it} is about to be split`);
   const mib = stats.approximateSizeMib + target.stats.approximateSizeMib;

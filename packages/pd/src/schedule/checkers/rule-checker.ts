@@ -85,7 +85,7 @@ class Seating {
       const { storeId } = other;
       const sitting = storeId === undefined || passed.has(storeId) ? undefined : this.#view.store(storeId);
       if (storeId === undefined || sitting === undefined || other.rule === seat.rule) continue;
-      if (this.#view.refusesPlace(sitting, others, seat.rule) !== undefined) continue;
+      if (this.#view.rejectsPlacement(sitting, others, seat.rule) !== undefined) continue;
       passed.add(storeId);
       other.storeId = undefined;
       if (this.fill(other, passed)) {
@@ -112,7 +112,7 @@ class Seating {
         (store) =>
           !taken.includes(store.id) &&
           !view.formsHostQuorum(store, others, place) &&
-          view.refusesRegion(store, this.#region, others, place) === AT_STORE_LIMIT,
+          view.rejectsRegion(store, this.#region, others, place) === AT_STORE_LIMIT,
       )
     );
   }
@@ -124,7 +124,7 @@ class Seating {
       if (store === undefined || taken.includes(peer.storeId) || !isSound(this.#view, this.#region, peer)) return false;
       return (
         lost(this.#view, this.#region, peer) === undefined &&
-        this.#view.refusesPlace(store, others, seat.rule) === undefined
+        this.#view.rejectsPlacement(store, others, seat.rule) === undefined
       );
     })?.storeId;
   }
@@ -137,7 +137,7 @@ class Seating {
         store.state === 'Up' &&
         !taken.includes(store.id) &&
         !held.includes(store.id) &&
-        this.#view.refusesPlace(store, others, seat.rule) === undefined,
+        this.#view.rejectsPlacement(store, others, seat.rule) === undefined,
     );
   }
 }
@@ -295,7 +295,7 @@ function whyEmpty(view: View, region: RegionInfo, seats: readonly Seat[], seat: 
   const others = othersOf(view, seats, seat);
   const reasons = view.stores.map(
     (store) =>
-      `store ${store.id} ${view.refusesPlace(store, others, seat.rule) ?? view.refusesRegion(store, region, others, seat.rule) ?? 'is eligible'}`,
+      `store ${store.id} ${view.rejectsPlacement(store, others, seat.rule) ?? view.rejectsRegion(store, region, others, seat.rule) ?? 'is eligible'}`,
   );
   return `no store fits ${nameOf(seat.rule)}, because ${reasons.join('; ')}`;
 }
@@ -345,8 +345,8 @@ function swapWithLearner(view: View, region: RegionInfo, fits: RegionFit['fits']
       ({ store, others, place }) =>
         place.role === 'learner' &&
         !view.formsHostQuorum(store, voter.others, voter.place) &&
-        view.refusesPlace(store, voter.others, voter.place) === undefined &&
-        view.refusesPlace(voter.store, others, place) === undefined,
+        view.rejectsPlacement(store, voter.others, voter.place) === undefined &&
+        view.rejectsPlacement(voter.store, others, place) === undefined,
     );
     if (learner === undefined) continue;
     const members = region.meta.peers.map((peer): Wanted => {

@@ -57,7 +57,7 @@ export class BalanceLeader implements Scheduler {
     if (stores.length < 2) return `${stores.length} store is up: nothing to balance`;
     const score = (store: StoreView): number => view.leaderScore(store);
     const sources = [...stores].sort((a, b) => score(b) - score(a) || a.id - b.id);
-    const lowest = Math.min(...stores.filter((store) => view.refusesLeader(store) === undefined).map(score));
+    const lowest = Math.min(...stores.filter((store) => view.rejectsLeader(store) === undefined).map(score));
     let why: string | undefined;
     for (const source of sources) {
       if (!this.#worthwhile(view, source, lowest)) break;

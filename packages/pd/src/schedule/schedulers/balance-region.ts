@@ -87,7 +87,7 @@ function bestTarget(view: View, region: RegionInfo, source: StoreView): StoreVie
   let best: StoreView | undefined;
   let bestScore = Number.POSITIVE_INFINITY;
   for (const store of view.stores) {
-    if (view.refusesRegion(store, region, others, place) !== undefined) continue;
+    if (view.rejectsRegion(store, region, others, place) !== undefined) continue;
     if (view.isolation(store, others, place) < isolation) continue;
     const score = view.regionScore(store, deltaMib);
     if (score >= bestScore || !view.isWorthMoving(source, store, deltaMib)) continue;

@@ -295,7 +295,7 @@ function targetsOf(view: View, aim: Aim, region: RegionInfo, from: StoreView): r
   const isolation = view.isolation(from, others, place);
   const free = view.stores.filter(
     (store) =>
-      view.refusesRegion(store, region, others, place) === undefined &&
+      view.rejectsRegion(store, region, others, place) === undefined &&
       view.isolation(store, others, place) >= isolation,
   );
   return [...followers, ...free];

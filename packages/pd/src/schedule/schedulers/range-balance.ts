@@ -109,7 +109,7 @@ function targetsOf(view: View, region: RegionInfo, what: What, source: StoreView
   const isolation = view.isolation(source, others, place);
   return view.stores.filter(
     (store) =>
-      view.refusesRegion(store, region, others, place) === undefined &&
+      view.rejectsRegion(store, region, others, place) === undefined &&
       view.isolation(store, others, place) >= isolation,
   );
 }

@@ -80,7 +80,7 @@ export function heirs(view: View, region: RegionInfo): StoreView[] {
     if (peer.id === region.leader?.id || !isVoter(peer)) continue;
     if (isPending(region, peer.id) || downSeconds(region, peer.id) > 0) continue;
     const store = view.store(peer.storeId);
-    if (store === undefined || view.refusesLeader(store) !== undefined) continue;
+    if (store === undefined || view.rejectsLeader(store) !== undefined) continue;
     if (view.allowsLeader(region, store.id)) found.push(store);
   }
   return found;

@@ -1,6 +1,6 @@
 /** Schedulers that move leaders, move peers and merge regions at random, for stress tests. */
 import type { RegionInfo } from '../../cluster/region-info.ts';
-import { refusesAnyMerge } from '../checkers/merge-checker.ts';
+import { rejectsAnyMerge } from '../checkers/merge-checker.ts';
 import { planMerge } from '../merge.ts';
 import { isHealthy } from '../model.ts';
 import { planMove } from '../move.ts';
@@ -82,7 +82,7 @@ export class ShuffleRegion implements Scheduler {
     const isolation = view.isolation(source, others, place);
     const targets = view.stores.filter(
       (store) =>
-        view.refusesRegion(store, region, others, place) === undefined &&
+        view.rejectsRegion(store, region, others, place) === undefined &&
         view.isolation(store, others, place) >= isolation,
     );
     const target = targets[below(random, Math.max(1, targets.length))];
@@ -116,7 +116,7 @@ export class RandomMerge implements Scheduler {
     const before = view.config['schedule.enable-one-way-merge'] ? undefined : view.tree.previousOf(region.startKey);
     const target = below(random, 2) === 0 ? (before ?? after) : (after ?? before);
     if (target === undefined) return `region ${region.meta.id} has no neighbour`;
-    const refusal = refusesAnyMerge(view, region, target);
+    const refusal = rejectsAnyMerge(view, region, target);
     if (refusal !== undefined) return `region ${region.meta.id} is not merged: ${refusal}`;
     const about = { desc: 'random-merge', kind: 'merge', priority: Priority.low, reason: 'shuffled' } as const;
     const spec = planMerge(view, region, target, about);

@@ -10,7 +10,7 @@ import type { Prng } from '@tessera/base';
 import { utf8 } from '@tessera/base';
 import { type KvEngine, MemoryEngine, WriteBatch } from '@tessera/engine';
 import { kvrpcpb, metapb } from '../../messages.ts';
-import type { RaftKv, ReadGrant, RegionError, RegionRefusal, RegionSnapshot, WriteListener } from '../../raft-kv.ts';
+import type { RaftKv, ReadGrant, RegionError, RegionRejection, RegionSnapshot, WriteListener } from '../../raft-kv.ts';
 import { notLeader, staleCommand } from '../../region-errors.ts';
 import { client, KEYS } from '../../txn/testing/history.ts';
 import { type Mode, type Pending, type StoreApi, World } from '../../txn/testing/history-client.ts';
@@ -53,11 +53,11 @@ class FaultyRegion implements RaftKv {
     return { kind: 'wait', onReady: (callback) => this.reads.push(() => callback(this.#grant())) };
   }
 
-  readLocal(): RegionSnapshot | RegionRefusal {
+  readLocal(): RegionSnapshot | RegionRejection {
     return this.#grant();
   }
 
-  #grant(): RegionSnapshot | RegionRefusal {
+  #grant(): RegionSnapshot | RegionRejection {
     const error = this.check();
     if (error !== undefined) return { kind: 'refused', error };
     const inner = this.engine.snapshot();

@@ -117,9 +117,9 @@ class MissingIterator implements EngineIterator {
     this.#inner.seekForPrev(key);
   }
 
-  lookTo(horizon: Uint8Array | undefined): void {
+  setHorizon(horizon: Uint8Array | undefined): void {
     this.#snapshot.mayMiss();
-    this.#inner.lookTo(horizon);
+    this.#inner.setHorizon(horizon);
   }
 
   next(): void {

@@ -12,7 +12,7 @@ const ROWS_AT_FIRST = 4;
 const ROWS_MAX = 256;
 
 // HOT
-export class RowWalk implements Disposable {
+export class RowScanner implements Disposable {
   valid = false;
   keyBytes: Uint8Array = EMPTY_BYTES;
   keyStart = 0;
@@ -71,8 +71,8 @@ export class RowWalk implements Disposable {
   }
 
   /** Reports that `[first, end)` has no visible rows at timestamp `at` or later. */
-  tellGap(first: Uint8Array, end: Uint8Array, at: bigint): void {
-    this.#iterator.tellGap?.(first, end, at);
+  reportGap(first: Uint8Array, end: Uint8Array, at: bigint): void {
+    this.#iterator.reportGap?.(first, end, at);
   }
 
   /** Valid until the cursor moves. */

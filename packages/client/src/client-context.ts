@@ -1,17 +1,17 @@
 /** The client's environment and key layout, for packages that work on whole ranges: backup, restore and bulk load. */
 import { concatBytes, EMPTY_BYTES, prefixEnd } from '@tessera/base';
-import { keyAtBorder, keyspacePrefix } from '@tessera/codec';
+import { keyAtBoundary, keyspacePrefix } from '@tessera/codec';
 import type { Env } from '@tessera/env';
 import type { Credentials } from '@tessera/grpc';
 
-export class ClientWorld {
+export class ClientContext {
   readonly env: Pick<Env, 'clock' | 'random' | 'network' | 'tasks' | 'log'>;
   /** The credentials for connections to stores. */
   readonly credentials: Credentials;
   /** The keyspace ID in API V2, otherwise undefined. */
   readonly keyspaceId: number | undefined;
 
-  constructor(env: ClientWorld['env'], credentials: Credentials, keyspaceId: number | undefined) {
+  constructor(env: ClientContext['env'], credentials: Credentials, keyspaceId: number | undefined) {
     this.env = env;
     this.credentials = credentials;
     this.keyspaceId = keyspaceId;
@@ -42,7 +42,7 @@ export class ClientWorld {
   }
 
   /** Decodes the key in a region boundary. In API V1, the boundaries of raw data are not encoded. */
-  keyOfBorder(border: Uint8Array, isRaw: boolean): Uint8Array {
-    return border.length === 0 || (isRaw && this.keyspaceId === undefined) ? border : keyAtBorder(border);
+  keyOfBoundary(border: Uint8Array, isRaw: boolean): Uint8Array {
+    return border.length === 0 || (isRaw && this.keyspaceId === undefined) ? border : keyAtBoundary(border);
   }
 }

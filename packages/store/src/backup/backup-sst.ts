@@ -6,7 +6,7 @@
 import { type Cipheriv, createCipheriv, createHash } from 'node:crypto';
 import type { PieceMemory } from '@tessera/base';
 import { Crc64Xor } from '@tessera/codec';
-import { type ColumnFamily, KIND_PUT, RangeIndex, TableBuilder } from '@tessera/engine';
+import { type ColumnFamily, KIND_PUT, RangeIndex, SstBuilder } from '@tessera/engine';
 import type { CipherInfo } from '@tessera/proto/backup';
 import { EncryptionMethod } from '@tessera/proto/encryptionpb';
 import type { RawSink } from './raw-rows.ts';
@@ -91,7 +91,7 @@ export class BackupTable implements RawSink {
   /** The checksum of the user keys and values. */
   readonly pairs = new Crc64Xor();
   readonly #cf: ColumnFamily;
-  readonly #builder: TableBuilder;
+  readonly #builder: SstBuilder;
   readonly #output: TableOutput;
   readonly #sha256 = createHash('sha256');
   readonly #cipher: Cipheriv | undefined;
@@ -101,7 +101,7 @@ export class BackupTable implements RawSink {
   constructor(cf: ColumnFamily, { compression, cipher, cipherIv, output }: BackupTableOptions) {
     this.#cf = cf;
     this.#output = output;
-    this.#builder = new TableBuilder(cf, {
+    this.#builder = new SstBuilder(cf, {
       blockBytes: BLOCK_BYTES,
       restartInterval: 16,
       bloomBitsPerKey: 10,

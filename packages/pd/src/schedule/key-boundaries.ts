@@ -50,37 +50,37 @@ export function keyspaceFrom(key: string): number | undefined {
 const MODES = ['r', 'x'] as const;
 const LAST_KEYSPACE = 0xff_ffff;
 /** Maximum number of boundaries per operator. The remaining ones are handled when the new regions are checked. */
-const MOST_BORDERS = 100;
+const BOUNDARIES_MAX = 100;
 
 /** Returns the start key of a keyspace in one mode, which is also the end key of the previous keyspace. */
-function borderOf(mode: string, id: number): string {
+function boundaryOf(mode: string, id: number): string {
   return `${mode}${String.fromCharCode(id >>> 16, (id >>> 8) & 0xff, id & 0xff)}\0\0\0\0\xfb`;
 }
 
 /** Returns all boundaries of a keyspace, as in TiKV PD's label rules. */
-export function keyspaceBorders(id: number): string[] {
-  return MODES.flatMap((mode) => [borderOf(mode, id), ...(id < LAST_KEYSPACE ? [borderOf(mode, id + 1)] : [])]);
+export function keyspaceBoundaries(id: number): string[] {
+  return MODES.flatMap((mode) => [boundaryOf(mode, id), ...(id < LAST_KEYSPACE ? [boundaryOf(mode, id + 1)] : [])]);
 }
 
 /**
  * HOT: almost always returns an empty list without a keyspace lookup. Returns the keyspace boundaries inside a region,
  * in order. `next` returns the first existing keyspace at or after an ID.
  */
-export function keyspaceBordersIn(
+export function keyspaceBoundariesIn(
   region: { readonly startKey: string; readonly endKey: string | undefined },
   next: (fromId: number) => number | undefined,
 ): string[] {
   const { startKey, endKey } = region;
   const borders: string[] = [];
   for (const mode of MODES) {
-    let id = firstBorderAfter(startKey, mode);
-    while (id <= LAST_KEYSPACE && borders.length < MOST_BORDERS) {
-      if (endKey !== undefined && borderOf(mode, id) >= endKey) break;
+    let id = firstBoundaryAfter(startKey, mode);
+    while (id <= LAST_KEYSPACE && borders.length < BOUNDARIES_MAX) {
+      if (endKey !== undefined && boundaryOf(mode, id) >= endKey) break;
       const keyspace = next(Math.max(0, id - 1));
       if (keyspace === undefined) break;
       // Either the previous keyspace ends here, or this or a later keyspace starts.
       id = Math.max(id, keyspace);
-      const border = borderOf(mode, id);
+      const border = boundaryOf(mode, id);
       if (endKey !== undefined && border >= endKey) break;
       borders.push(border);
       id++;
@@ -90,10 +90,10 @@ export function keyspaceBordersIn(
 }
 
 /** Returns the lowest ID whose boundary is after the key, or a value above all IDs if there is none. */
-function firstBorderAfter(key: string, mode: string): number {
+function firstBoundaryAfter(key: string, mode: string): number {
   if (key < mode) return 0;
   if (!key.startsWith(mode)) return LAST_KEYSPACE + 1;
   const byte = (at: number): number => (at < key.length ? key.charCodeAt(at) : 0);
   const id = (byte(1) << 16) | (byte(2) << 8) | byte(3);
-  return borderOf(mode, id) > key ? id : id + 1;
+  return boundaryOf(mode, id) > key ? id : id + 1;
 }

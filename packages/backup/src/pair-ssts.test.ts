@@ -4,7 +4,7 @@ import { crc32 } from 'node:zlib';
 import { concatBytes, PieceMemory, utf8 } from '@tessera/base';
 import { checkTable } from '@tessera/engine';
 import { microtasks } from '@tessera/env/memory';
-import { type PairForm, PIECE_BYTES_MAX, tablesOf } from './pair-tables.ts';
+import { type PairForm, PIECE_BYTES_MAX, tablesOf } from './pair-ssts.ts';
 
 const MIB = 2 ** 20;
 

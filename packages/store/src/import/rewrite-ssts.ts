@@ -8,14 +8,14 @@ import {
   BATCH_DELETE,
   BatchCursor,
   columnFamilyByName,
-  type ExternalTable,
+  type ExternalSst,
   ExternalTableWriter,
   readExternalTable,
 } from '@tessera/engine';
 import type { Job, JobContext } from '@tessera/env';
 import { DownloadRequest, type RangeInit } from '@tessera/proto/import_sstpb';
 import { ImportError } from './import-error.ts';
-import { MergedTables } from './merged-tables.ts';
+import { MergedTables } from './merged-ssts.ts';
 import { Rewrite } from './rewrite.ts';
 
 const READ_BYTES = 1024 * 1024;
@@ -26,8 +26,8 @@ export interface Rewriting {
    * output.
    */
   readonly way: 'one' | 'all' | 'latest';
-  readonly tables: readonly ExternalTable[];
-  readonly outputs: readonly ExternalTable[];
+  readonly tables: readonly ExternalSst[];
+  readonly outputs: readonly ExternalSst[];
 }
 
 export interface Rewritten {
@@ -57,7 +57,7 @@ export const job: Job<Rewriting & { readonly request: Uint8Array }, Rewritten | 
 class Merge {
   readonly #context: JobContext;
   readonly #rewrite: Rewrite;
-  readonly #tables: readonly ExternalTable[];
+  readonly #tables: readonly ExternalSst[];
   readonly #writers: readonly ExternalTableWriter[];
   #first: Uint8Array | undefined;
   #last: Uint8Array = EMPTY_BYTES;
@@ -66,7 +66,7 @@ class Merge {
   constructor(
     context: JobContext,
     rewrite: Rewrite,
-    tables: readonly ExternalTable[],
+    tables: readonly ExternalSst[],
     writers: readonly ExternalTableWriter[],
   ) {
     this.#context = context;
@@ -77,7 +77,7 @@ class Merge {
 
   async one(): Promise<void> {
     const [writer] = this.#writers as [ExternalTableWriter];
-    const [table] = this.#tables as [ExternalTable];
+    const [table] = this.#tables as [ExternalSst];
     await readExternalTable(this.#context.disk, table, READ_BYTES, async (rows) => {
       this.#checkWanted();
       const cursor = new BatchCursor(rows.encoded());

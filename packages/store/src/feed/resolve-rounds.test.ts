@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock } from '@tessera/env/memory';
-import { SettleRounds } from './settle-rounds.ts';
+import { ResolveRounds } from './resolve-rounds.ts';
 
 test('feed: rounds run every interval, and sooner after changes unless there are very many regions', async () => {
   const clock = new ManualClock();
   let rounds = 0;
   let regions = 1;
-  const settling = new SettleRounds({
+  const settling = new ResolveRounds({
     clock,
     intervalMs: () => 1000,
     regions: () => regions,

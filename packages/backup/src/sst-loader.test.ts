@@ -6,7 +6,7 @@ import type { Error as RegionError } from '@tessera/proto/errorpb';
 import type { Region } from '@tessera/proto/metapb';
 import type { BulkCluster, LedRegion } from './bulk-cluster.ts';
 import { Retry } from './bulk-cluster.ts';
-import { TableLoader } from './table-loader.ts';
+import { SstLoader } from './sst-loader.ts';
 
 const MEMBERS = [1, 2, 3].map((storeId) => ({ id: 10 + storeId, storeId }));
 
@@ -63,7 +63,7 @@ async function callsOf(leads: readonly number[], versions: readonly number[]): P
     return [{}];
   };
   const all = { startKey: new Uint8Array(0), endKey: new Uint8Array(0) };
-  await new TableLoader(cluster, true).load(all, { prepare: async () => undefined, bring });
+  await new SstLoader(cluster, true).load(all, { prepare: async () => undefined, bring });
   return calls;
 }
 
@@ -87,7 +87,7 @@ async function callsWithFailures(failures: string[]): Promise<string> {
     return [{}];
   };
   const all = { startKey: new Uint8Array(0), endKey: new Uint8Array(0) };
-  await new TableLoader(cluster, true).load(all, { prepare: async () => calls.push('prepare'), bring });
+  await new SstLoader(cluster, true).load(all, { prepare: async () => calls.push('prepare'), bring });
   return calls.join(' ');
 }
 

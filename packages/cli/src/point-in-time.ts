@@ -5,14 +5,14 @@ const LOGICAL_BITS = 18n;
 const DAY_MS = 24 * 3600 * 1000;
 const UNIT_MS: Readonly<Record<string, number>> = { s: 1000, m: 60_000, h: 3600_000, d: DAY_MS };
 
-export const MOMENT = 'a time such as 2026-01-31T14:05, "yesterday 14:05", 14:05, 30m (ago), or a timestamp';
+export const POINT_IN_TIME = 'a time such as 2026-01-31T14:05, "yesterday 14:05", 14:05, 30m (ago), or a timestamp';
 
 /** Converts `text` to a TSO timestamp. A time without a zone is local time. `name` is the option, for errors. */
-export function momentOf(name: string, text: string, nowMs: number): bigint {
+export function parsePointInTime(name: string, text: string, nowMs: number): bigint {
   const word = text.trim().toLowerCase();
   if (/^\d{5,20}$/.test(word)) return BigInt(word);
   const ms = ago(word, nowMs) ?? clockTime(word, nowMs) ?? Date.parse(text);
-  if (Number.isNaN(ms)) throw new UsageError(`${name} must be ${MOMENT}, got "${text}"`);
+  if (Number.isNaN(ms)) throw new UsageError(`${name} must be ${POINT_IN_TIME}, got "${text}"`);
   return BigInt(ms) << LOGICAL_BITS;
 }
 

@@ -1,24 +1,24 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '@tessera/base';
-import { keyspaceBorders, keyspaceBordersIn } from './key-borders.ts';
+import { keyspaceBoundaries, keyspaceBoundariesIn } from './key-boundaries.ts';
 
 const hex = (key: string): string => Buffer.from(key, 'latin1').toString('hex');
 
 test('keyspaces: boundaries match the label rules of TiKV PD', () => {
-  assert.deepEqual(keyspaceBorders(0).map(hex), [
+  assert.deepEqual(keyspaceBoundaries(0).map(hex), [
     '7200000000000000fb',
     '7200000100000000fb',
     '7800000000000000fb',
     '7800000100000000fb',
   ]);
-  assert.deepEqual(keyspaceBorders(0xff_ffff).map(hex), ['72ffffff00000000fb', '78ffffff00000000fb']);
+  assert.deepEqual(keyspaceBoundaries(0xff_ffff).map(hex), ['72ffffff00000000fb', '78ffffff00000000fb']);
 });
 
 test('keyspaces: the boundaries inside a region match an exhaustive search', () => {
   const random = new Prng(7);
   const ids = [0, 1, 2, 5, 255, 256, 65_535, 65_536, 70_000, 0xff_ffff];
-  const all = [...new Set(ids.flatMap(keyspaceBorders))].sort();
+  const all = [...new Set(ids.flatMap(keyspaceBoundaries))].sort();
   const next = (from: number): number | undefined => ids.find((id) => id >= from);
   const ends = [
     '',
@@ -38,7 +38,7 @@ test('keyspaces: the boundaries inside a region match an exhaustive search', () 
     const [a = '', b = ''] = [ends[random.int(0, ends.length)], ends[random.int(0, ends.length)]].sort();
     const endKey = a === b || random.chance(0.25) ? undefined : b;
     const wanted = all.filter((key) => key > a && (endKey === undefined || key < endKey));
-    assert.deepEqual(keyspaceBordersIn({ startKey: a, endKey }, next).map(hex), wanted.map(hex));
+    assert.deepEqual(keyspaceBoundariesIn({ startKey: a, endKey }, next).map(hex), wanted.map(hex));
     found += wanted.length;
   }
   assert.ok(found > 1000);

@@ -2,7 +2,7 @@
 import { Flag, FrameType } from './http2.ts';
 import { Stream } from './stream.ts';
 
-export class TextAnswer extends Stream {
+export class TextResponse extends Stream {
   readonly #status: string;
   readonly #text: string;
 

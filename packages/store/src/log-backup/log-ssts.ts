@@ -18,7 +18,7 @@ import { scanRegion } from './region-scan.ts';
 /** The maximum size of buffered changes. Their compressed copy needs additional memory. */
 const FLUSH_BYTES = 16 * 1024 * 1024;
 
-export interface TableWorld {
+export interface TableContext {
   readonly tasks: Tasks;
   readonly pd: PdClient;
   readonly kv: RegionKv;
@@ -27,7 +27,7 @@ export interface TableWorld {
 
 /** Rejects if the log storage cannot be written. The log already holds every change up to `resolvedTs`. */
 export async function logTables(
-  { tasks, pd, kv, rawClock }: TableWorld,
+  { tasks, pd, kv, rawClock }: TableContext,
   files: LogFiles,
   peer: NonNullable<ReturnType<RaftStore['peers']['get']>>,
   tables: readonly SSTMeta[],

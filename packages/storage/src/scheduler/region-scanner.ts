@@ -8,7 +8,7 @@ import { isLate } from '../driver.ts';
 import { EMPTY_CONTEXT } from '../empty-context.ts';
 import type { kvrpcpb } from '../messages.ts';
 import type { MvccReader } from '../mvcc/mvcc-reader.ts';
-import type { RegionRefusal, RegionSnapshot } from '../raft-kv.ts';
+import type { RegionRejection, RegionSnapshot } from '../raft-kv.ts';
 import { corruptReplica, deadlineExceeded, schedulerIsBusy } from '../region-errors.ts';
 import type { MvccTxn } from '../txn/mvcc-txn.ts';
 import { StepJob } from './command-job.ts';
@@ -16,7 +16,7 @@ import type { TxnCommandKind } from './txn-command.ts';
 import { rangeOfRegion, type TxnRange } from './txn-range.ts';
 import type { StepOutcome, TxnScheduler } from './txn-scheduler.ts';
 
-export class RegionWalk {
+export class RegionScanner {
   readonly #scheduler: TxnScheduler;
   readonly #context: kvrpcpb.Context;
   readonly #receivedMs: number;
@@ -54,7 +54,7 @@ export class RegionWalk {
     const granted = kv.read(this.#context);
     const region =
       granted.kind === 'wait'
-        ? await new Promise<RegionSnapshot | RegionRefusal>((resolve) => {
+        ? await new Promise<RegionSnapshot | RegionRejection>((resolve) => {
             granted.onReady((ready) => {
               // Retain the snapshot now, because it may expire before the promise's continuation runs.
               if (ready.kind === 'snapshot') ready.retain();

@@ -30,9 +30,9 @@ export function withSharedStorageOptions(command: Command): Command {
 
 /** `send` selects the credentials that the stores receive unless the flags forbid it. */
 export async function openStorageUrl(text: string, flags: StorageFlags, send: SentCredentials): Promise<Place> {
-  const { openPlace } = await import('@tessera/backup');
+  const { openBackupStorage } = await import('@tessera/backup');
   const key = flags.crypterKeyFile === undefined ? undefined : keyIn(flags.crypterKeyFile);
-  return await openPlace(text, key, flags.sendCredentialsToTikv === 'false' ? 'none' : send);
+  return await openBackupStorage(text, key, flags.sendCredentialsToTikv === 'false' ? 'none' : send);
 }
 
 function keyIn(path: string): Uint8Array {

@@ -9,7 +9,7 @@ import type { ConcurrencyManager } from '../txn/concurrency-manager.ts';
 /** Waiting requests share one TSO query, which completes within seconds. Each retains its request's bytes. */
 const WAITING_MAX = 4096;
 
-export class DoubtedRequests {
+export class UndeterminedRequests {
   readonly #concurrency: ConcurrencyManager;
   #waiting = 0;
 

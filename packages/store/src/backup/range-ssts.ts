@@ -17,9 +17,9 @@ import {
 import type { Job, JobContext } from '@tessera/env';
 import { type GrowingFile, openRemoteStorage, type RemoteStorage } from '@tessera/external-storage';
 import type { CipherInfo } from '@tessera/proto/backup';
-import { BackupTable, type FinishedTable, KeptPieces, PIECE_BYTES_MAX, type TableOutput } from './backup-table.ts';
-import { type CommittedSink, CommittedWalk, type Versions } from './committed-rows.ts';
-import { type RawForms, RawWalk } from './raw-rows.ts';
+import { BackupTable, type FinishedTable, KeptPieces, PIECE_BYTES_MAX, type TableOutput } from './backup-sst.ts';
+import { CommittedScanner, type CommittedSink, type Versions } from './committed-rows.ts';
+import { type RawForms, RawScanner } from './raw-rows.ts';
 
 export interface RangeInput {
   /** The bounds of the range, as data keys. */
@@ -159,7 +159,7 @@ function rawPages(
   table: BackupTable,
   left: { expired: number },
 ): () => Promise<Uint8Array | undefined> {
-  const walk = new RawWalk(snapshot, raw.cf, [lower, upper], raw, table);
+  const walk = new RawScanner(snapshot, raw.cf, [lower, upper], raw, table);
   return async () => {
     await runRead(engine, snapshot, () => walk.read(nowSeconds));
     left.expired = walk.expired;
@@ -174,7 +174,7 @@ function committedPages(
   versions: Versions,
   tables: CommittedTables,
 ): () => Promise<Uint8Array | undefined> {
-  const walk = new CommittedWalk(snapshot, [lower, upper], versions, tables);
+  const walk = new CommittedScanner(snapshot, [lower, upper], versions, tables);
   return async () => {
     await runRead(engine, snapshot, () => walk.read());
     return walk.next;

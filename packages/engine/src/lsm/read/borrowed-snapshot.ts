@@ -30,7 +30,7 @@ class Loans {
   }
 }
 
-export class LentSnapshot implements EngineSnapshot {
+export class BorrowedSnapshot implements EngineSnapshot {
   readonly #inner: Required<EngineSnapshot>;
   readonly #loans = new Loans();
 
@@ -68,7 +68,7 @@ export class LentSnapshot implements EngineSnapshot {
   }
 
   iterator(cf: ColumnFamily, options?: IteratorOptions): EngineIterator {
-    return new LentIterator(this.#inner.iterator(cf, options), this.#loans);
+    return new BorrowedIterator(this.#inner.iterator(cf, options), this.#loans);
   }
 
   pause(): never {
@@ -86,7 +86,7 @@ export class LentSnapshot implements EngineSnapshot {
 }
 
 /** Its copies are poisoned when the snapshot is disposed, because memtables keep their data until then. */
-class LentIterator implements EngineIterator {
+class BorrowedIterator implements EngineIterator {
   readonly #inner: EngineIterator;
   readonly #loans: Loans;
 
@@ -115,8 +115,8 @@ class LentIterator implements EngineIterator {
     this.#inner.seekForPrev(key);
   }
 
-  lookTo(horizon: Uint8Array | undefined): void {
-    this.#inner.lookTo(horizon);
+  setHorizon(horizon: Uint8Array | undefined): void {
+    this.#inner.setHorizon(horizon);
   }
 
   next(): void {
@@ -131,8 +131,8 @@ class LentIterator implements EngineIterator {
     this.#inner.nextRows();
   }
 
-  tellGap(first: Uint8Array, end: Uint8Array, at: bigint): void {
-    this.#inner.tellGap?.(first, end, at);
+  reportGap(first: Uint8Array, end: Uint8Array, at: bigint): void {
+    this.#inner.reportGap?.(first, end, at);
   }
 
   passGap(at: bigint): void {

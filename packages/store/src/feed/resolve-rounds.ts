@@ -15,7 +15,7 @@ const BUSY_INTERVAL_MS = 200;
  */
 const REGION_INTERVAL_MS = 0.05;
 
-export interface SettleRoundsOptions {
+export interface ResolveRoundsOptions {
   readonly clock: Clock;
   intervalMs(): number;
   /** Returns the number of subscribed regions. */
@@ -24,8 +24,8 @@ export interface SettleRoundsOptions {
   settle(): Promise<void>;
 }
 
-export class SettleRounds {
-  readonly #options: SettleRoundsOptions;
+export class ResolveRounds {
+  readonly #options: ResolveRoundsOptions;
   #timer: Timer | undefined;
   #closed = false;
   #isSettling = false;
@@ -34,7 +34,7 @@ export class SettleRounds {
   /** Whether a subscriber has received changes since the last round started. */
   #hasNews = false;
 
-  constructor(options: SettleRoundsOptions) {
+  constructor(options: ResolveRoundsOptions) {
     this.#options = options;
   }
 

@@ -1,6 +1,6 @@
 /** Iterates over several SST files in key order and returns each key once. One batch of each file is in memory. */
 import { compareBytes } from '@tessera/base';
-import { BATCH_DELETE, BatchCursor, type ExternalTable, readExternalTable, type WriteBatch } from '@tessera/engine';
+import { BATCH_DELETE, BatchCursor, type ExternalSst, readExternalTable, type WriteBatch } from '@tessera/engine';
 import type { Disk } from '@tessera/env';
 
 const READ_BYTES = 256 * 1024;
@@ -17,7 +17,7 @@ class TableRows {
   value: Uint8Array = new Uint8Array(0);
   isDelete = false;
 
-  constructor(disk: Disk, table: ExternalTable) {
+  constructor(disk: Disk, table: ExternalSst) {
     this.#reading = readExternalTable(disk, table, READ_BYTES, (rows) => this.#take(rows)).then(
       () => this.#over('done'),
       (error) => this.#over({ error }),
@@ -71,7 +71,7 @@ export class MergedTables {
   #current: TableRows | undefined;
   #started = false;
 
-  constructor(disk: Disk, tables: readonly ExternalTable[]) {
+  constructor(disk: Disk, tables: readonly ExternalSst[]) {
     this.#all = tables.map((table) => new TableRows(disk, table));
   }
 

@@ -17,8 +17,8 @@ const SPARED_MS = 0.015;
 /** Caps the credit, because consecutive stalls delay other requests regardless of earlier savings. */
 const CREDIT_MS_MAX = 2;
 
-/** The system calls that {@link PromptReads} needs. */
-export interface PromptReadsSystem {
+/** The system calls that {@link InlineReads} needs. */
+export interface InlineReadsSystem {
   nowMs(): number;
   /** Behaves like `fs.readSync`. */
   read(descriptor: number, target: Uint8Array, offset: number, length: number, position: number): number;
@@ -28,7 +28,7 @@ export interface PromptReadsSystem {
   deviceBytes(): number | undefined;
 }
 
-const SYSTEM: PromptReadsSystem = {
+const SYSTEM: InlineReadsSystem = {
   nowMs: () => performance.now(),
   read: readSync,
   deviceBytes: () => {
@@ -41,13 +41,13 @@ const SYSTEM: PromptReadsSystem = {
   },
 };
 
-export class PromptReads {
-  readonly #system: PromptReadsSystem;
+export class InlineReads {
+  readonly #system: InlineReadsSystem;
   #closedUntilMs = 0;
   #creditMs = 0;
   #deviceBytes: number | undefined = 0;
 
-  constructor(system: PromptReadsSystem = SYSTEM) {
+  constructor(system: InlineReadsSystem = SYSTEM) {
     this.#system = system;
   }
 

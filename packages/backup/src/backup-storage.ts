@@ -18,7 +18,11 @@ export interface Place {
 }
 
 /** `text` is a directory or a cloud storage URL. The storage itself is not accessed yet. */
-export async function openPlace(text: string, key: Uint8Array | undefined, send: SentCredentials): Promise<Place> {
+export async function openBackupStorage(
+  text: string,
+  key: Uint8Array | undefined,
+  send: SentCredentials,
+): Promise<Place> {
   const env = createNodeEnv({ log: silentLogger });
   const { own, sent } = await resolveStorage(env, text, nodeVariables, send);
   for (const { backend } of [own, sent]) {

@@ -17,7 +17,7 @@ import type { Trust } from './trust.ts';
 /** A stale address may belong to a machine that no longer exists. */
 const TIMEOUT_MS = 1000;
 
-export async function refuseTwin(
+export async function rejectDuplicateStore(
   options: BootOptions,
   trust: Pick<Trust, 'pd' | 'credentials'>,
   ident: StoreIdent,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { PromptReads } from './prompt-reads.ts';
+import { InlineReads } from './inline-reads.ts';
 
 const target = new Uint8Array(8);
 
@@ -18,7 +18,7 @@ function start() {
     },
     deviceBytes: () => system.bytes,
   };
-  return { system, reads: new PromptReads(system) };
+  return { system, reads: new InlineReads(system) };
 }
 
 test('prompt reads: a device wait disables synchronous reads for 100 times its duration', () => {

@@ -9,7 +9,7 @@ import { MvccReader } from '../mvcc/mvcc-reader.ts';
 import { markReads } from '../read-mark.ts';
 
 // HOT
-export class TurnReader {
+export class IterationReader {
   readonly #tasks: Tasks;
   #reader: MvccReader | undefined;
   #dropDue = false;

@@ -12,7 +12,7 @@ import {
   writeEncodedBytes,
   writeU64Desc,
 } from '@tessera/codec';
-import { CF, type ColumnFamily, RangeIndex, TableBuilder } from '@tessera/engine';
+import { CF, type ColumnFamily, RangeIndex, SstBuilder } from '@tessera/engine';
 import type { Tasks } from '@tessera/env';
 
 /**
@@ -56,7 +56,7 @@ export interface FinishedTable {
 }
 
 /** The consecutive SST files of one column family. */
-class FamilyTables {
+class CfSsts {
   readonly #cf: ColumnFamily;
   readonly #cfName: string;
   readonly #memory: PieceMemory;
@@ -94,7 +94,7 @@ class GrowingTable {
   isFull = false;
   readonly #cfName: string;
   readonly #memory: PieceMemory;
-  readonly #builder: TableBuilder;
+  readonly #builder: SstBuilder;
   readonly #pieces: Uint8Array[] = [];
   #crc32 = 0;
   #pairs = 0;
@@ -104,7 +104,7 @@ class GrowingTable {
     this.#cfName = cfName;
     this.#memory = memory;
     // A TiKV store that ingests the file needs the range index to estimate the region's size and to split it.
-    this.#builder = new TableBuilder(cf, { ...TABLE, collectors: [new RangeIndex()] });
+    this.#builder = new SstBuilder(cf, { ...TABLE, collectors: [new RangeIndex()] });
     this.#builder.take(memory.room());
   }
 
@@ -199,13 +199,13 @@ class RowKey {
 }
 
 class TxnRows {
-  readonly tables: readonly [values: FamilyTables, records: FamilyTables];
+  readonly tables: readonly [values: CfSsts, records: CfSsts];
   readonly #key = new RowKey();
   readonly #commitTs: bigint;
   readonly #short: ShortPut;
 
   constructor(commitTs: bigint, memory: PieceMemory) {
-    this.tables = [new FamilyTables(CF.default, 'default', memory), new FamilyTables(CF.write, 'write', memory)];
+    this.tables = [new CfSsts(CF.default, 'default', memory), new CfSsts(CF.write, 'write', memory)];
     this.#commitTs = commitTs;
     this.#short = new ShortPut(commitTs);
   }
@@ -221,12 +221,12 @@ class TxnRows {
 }
 
 class RawRows {
-  readonly tables: readonly [FamilyTables];
+  readonly tables: readonly [CfSsts];
   readonly #key = new RowKey();
   readonly #form: RawForm;
 
   constructor(form: RawForm, memory: PieceMemory) {
-    this.tables = [new FamilyTables(CF.default, 'default', memory)];
+    this.tables = [new CfSsts(CF.default, 'default', memory)];
     this.#form = form;
   }
 

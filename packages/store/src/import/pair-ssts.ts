@@ -29,7 +29,7 @@ const SHORT_VALUE_BYTES = 255;
 const WRITE_BYTES = 1024 * 1024;
 
 /** The SST file of one column family. */
-class FamilyTable {
+class CfSst {
   readonly meta: SSTMeta;
   readonly #options: PairTablesOptions;
   #table: NewTable | undefined;
@@ -118,15 +118,15 @@ export interface PairTablesOptions {
 
 export class TxnTables implements PairTables<WriteBatch> {
   readonly #api: StorageApi;
-  readonly #long: FamilyTable;
-  readonly #records: FamilyTable;
+  readonly #long: CfSst;
+  readonly #records: CfSst;
   readonly #txnSource: number;
 
   private constructor(options: PairTablesOptions, meta: SSTMeta, txnSource: number) {
     this.#api = options.api;
     this.#txnSource = txnSource;
-    this.#long = new FamilyTable(options, meta, 'default');
-    this.#records = new FamilyTable(options, meta, 'write');
+    this.#long = new CfSst(options, meta, 'default');
+    this.#records = new CfSst(options, meta, 'write');
   }
 
   static async open(options: PairTablesOptions, meta: SSTMeta, txnSource: number): Promise<TxnTables> {
@@ -175,11 +175,11 @@ export class TxnTables implements PairTables<WriteBatch> {
 
 export class RawTables implements PairTables<RawWriteBatch> {
   readonly #options: PairTablesOptions;
-  readonly #table: FamilyTable;
+  readonly #table: CfSst;
 
   private constructor(options: PairTablesOptions, meta: SSTMeta) {
     this.#options = options;
-    this.#table = new FamilyTable(options, meta, 'default');
+    this.#table = new CfSst(options, meta, 'default');
   }
 
   static async open(options: PairTablesOptions, meta: SSTMeta): Promise<RawTables> {

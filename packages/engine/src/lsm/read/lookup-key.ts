@@ -9,7 +9,7 @@ import type { HashedKey, Table } from '../table/table.ts';
 import type { TableFile } from '../version/version.ts';
 
 // HOT
-export class SoughtKey implements HashedKey {
+export class LookupKey implements HashedKey {
   length = 0;
   #bytes: Uint8Array = EMPTY_BYTES;
   #start = 0;

@@ -17,7 +17,7 @@ import { type TxnCommands, txnCommands } from './txn-commands.ts';
 
 export type TxnEnv = Pick<Env, 'clock' | 'random' | 'log'>;
 
-export class TxnWorld {
+export class TxnContext {
   readonly env: TxnEnv;
   readonly pd: PdClient;
   readonly router: Router;

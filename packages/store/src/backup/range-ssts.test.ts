@@ -8,7 +8,7 @@ import { concatBytes, must, silentLogger, toHex, utf8 } from '@tessera/base';
 import { CF, LsmEngine, WriteBatch } from '@tessera/engine';
 import { createNodeEnv } from '@tessera/env/node';
 import { openStorage, storageOf } from '@tessera/external-storage';
-import { job, type RangeInput } from './range-tables.ts';
+import { job, type RangeInput } from './range-ssts.ts';
 
 const PAIRS = 5000;
 const RANGE = { lower: utf8('z'), upper: utf8('{') };
@@ -36,7 +36,7 @@ test('backup: a helper thread writes the same files to storage as it would retur
         cipherIvs: [new Uint8Array(16), new Uint8Array(16)],
         storage: place === undefined ? undefined : openStorage(env, storageOf(join(directory, place))).remote,
       };
-      const { tables, next } = await engine.readBeside(job, snapshot, [{ cf: CF.default, ...RANGE }], input);
+      const { tables, next } = await engine.readInBackground(job, snapshot, [{ cf: CF.default, ...RANGE }], input);
       assert.equal(next, undefined);
       assert.equal(tables.length, 1);
       return must(tables[0], 'a table');

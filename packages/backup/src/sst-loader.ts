@@ -36,7 +36,7 @@ export interface TableSource<T> {
   bring(store: GrpcClient, prepared: T): Promise<readonly SSTMetaInit[]>;
 }
 
-export class TableLoader {
+export class SstLoader {
   readonly #cluster: BulkCluster;
   readonly #isRaw: boolean;
 
