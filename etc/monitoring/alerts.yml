@@ -96,7 +96,8 @@ groups:
         expr: time() - max(pd_gc_gc_safepoint{type="gc_safepoint"}) / 1000 > 86400
         for: 1h
         labels: { severity: warning }
-        annotations: { summary: "Garbage collection is off or blocked, so old MVCC versions accumulate. To enable it, run: tessera ctl config set gc.enable true" }
+        annotations:
+          summary: "Garbage collection is off or blocked, so old MVCC versions accumulate. To enable it, run: tessera ctl config set gc.enable true"
       - alert: CriticalError
         expr: increase(tikv_critical_error_total[5m]) > 0
         labels: { severity: critical }

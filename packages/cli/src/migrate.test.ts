@@ -140,8 +140,8 @@ test('migrate: resumes after an interruption, compares under load, drains every 
   TestCluster.run(3, {}, async (cluster) => {
     const { client } = cluster;
     await client.transaction(async (txn) => {
-      txn.put('long', 'x'.repeat(1000));
-      txn.put('short', '1');
+      await txn.put('long', 'x'.repeat(1000));
+      await txn.put('short', '1');
     });
     await client.raw.put('raw', '1');
     const limits = await cluster.limits();
