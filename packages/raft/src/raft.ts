@@ -71,21 +71,21 @@ export class Raft {
     core.amnesia?.tick();
     if (core.role === 'leader') {
       this.#tickLeader();
-    } else if (core.promotable && core.electionElapsed >= core.randomizedElectionTicks + this.#patience) {
+    } else if (core.promotable && core.electionElapsed >= core.randomizedElectionTicks + this.#graceTicks) {
       core.electionElapsed = 0;
       this.campaign();
     }
   }
 
   /** The extra timeout applies only while a leader is known. */
-  get #patience(): number {
+  get #graceTicks(): number {
     return this.#core.leader === NONE ? 0 : this.#core.graceTicks;
   }
 
   #tickLeader(): void {
     const core = this.#core;
     core.heartbeatElapsed++;
-    if (core.electionElapsed >= core.electionTicks + this.#patience) {
+    if (core.electionElapsed >= core.electionTicks + this.#graceTicks) {
       core.electionElapsed = 0;
       if (core.config.checkQuorum) checkQuorum(core);
       core.transferee = NONE;
@@ -502,7 +502,9 @@ export class Raft {
   rouse(overdue: boolean): void {
     const core = this.#core;
     core.heartbeatElapsed = 0;
-    core.electionElapsed = overdue && core.role !== 'leader' ? core.electionTicks + this.#patience : 0;
+    // The owner may report the same loss on every tick, which must not postpone the campaign.
+    const expired = Math.max(core.electionElapsed, core.electionTicks + this.#graceTicks);
+    core.electionElapsed = overdue && core.role !== 'leader' ? expired : 0;
   }
 
   /** Returns the index up to which a member's log matches this leader's, or 0 if that is unknown. */

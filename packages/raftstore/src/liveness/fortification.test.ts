@@ -144,6 +144,17 @@ test('store leases: a leader that steps down releases its followers, even if the
   assert.ok((await cluster.successorMs(leader)) <= 1600);
 });
 
+test('store leases: the repeated releases of a leader that hears nothing do not postpone the election', async () => {
+  await using cluster = await Cluster.open({ regions: 30 });
+  const { stores } = cluster;
+  const { store } = stores.nodeOf(cluster.leader);
+  const leaders = [...store.peers.values()].filter(({ isLeader }) => isLeader);
+  for (const regionId of [0, ...store.peers.keys()]) stores.deaf.add(`${regionId}/${store.storeId}`);
+  await stores.advance(5000, 50);
+  const leaderless = leaders.filter(({ region }) => [undefined, ...leaders].includes(stores.leader(region.id)));
+  assert.equal(leaderless.length, 0);
+});
+
 test('store leases: a leader transfer is immediate, and the successor is fortified', async () => {
   await using cluster = await Cluster.open();
   const { stores, leader } = cluster;
