@@ -5,22 +5,24 @@ import { TestStores } from '../testing/test-stores.ts';
 import { EventLoopLag } from './event-loop-lag.ts';
 import { encodeGreeting, OtherStores } from './other-stores.ts';
 
-test('event-loop lag: a late tick starts a grace period that expires automatically', () => {
+test('event-loop lag: repeated late ticks start a grace period that expires automatically', () => {
   const lag = new EventLoopLag();
-  const patience: number[] = [];
+  const periods: number[] = [];
   let nowMs = 0;
   const pass = (ms: number): void => {
     nowMs += ms;
-    if (lag.ticked(nowMs, 100)) patience.push(lag.graceMs);
+    if (lag.ticked(nowMs, 100)) periods.push(lag.graceMs);
   };
   for (let i = 0; i < 10; i++) pass(i % 2 === 0 ? 100 : 350);
-  assert.deepEqual(patience, [], 'a busy event-loop iteration is not lag');
+  assert.deepEqual(periods, [], 'a busy event-loop iteration is not lag');
+  pass(9000);
+  assert.deepEqual(periods, [], 'a single pause is not lag');
   pass(3000);
   // Shorter delays change nothing.
   pass(700);
-  assert.deepEqual(patience, [4096]);
+  assert.deepEqual(periods, [4096]);
   for (let i = 0; i < 600; i++) pass(100);
-  assert.deepEqual(patience, [4096, 2048, 1024, 512, 0]);
+  assert.deepEqual(periods, [4096, 2048, 1024, 512, 0]);
 });
 
 test('event-loop lag: stores honor an announced grace period without extending any lease', () => {

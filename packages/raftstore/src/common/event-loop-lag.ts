@@ -3,8 +3,10 @@
  * receives and sends messages late. It therefore announces a grace period (`graceMs`) that all stores add to their
  * timeouts, instead of electing new leaders that would lag just as much.
  *
- * When a tick is more than LATE_TICKS late, the grace period becomes that delay, rounded up to a power of two. It is
- * halved after every HOLD_MS without such a delay. It only ever lengthens the time for which a follower rejects votes.
+ * When two ticks within HOLD_MS are more than LATE_TICKS late, the grace period becomes the shorter delay, rounded up to
+ * a power of two. A single pause is over by the time that it is measured, and a grace period would only delay the next
+ * failover. The period is halved after every HOLD_MS without such delays. It only ever lengthens the time for which a
+ * follower rejects votes.
  */
 
 /** A delay of up to this many ticks can be caused by one busy iteration. */
@@ -17,6 +19,8 @@ export class EventLoopLag {
   graceMs = 0;
   #tickedMs: number | undefined;
   #heldUntilMs = 0;
+  /** The longest recent delay, and when it ended. */
+  #longest = { delayMs: 0, atMs: 0 };
 
   /** Whether the tick that is now due is late. */
   isLate(nowMs: number, tickMs: number): boolean {
@@ -31,8 +35,11 @@ export class EventLoopLag {
   ticked(nowMs: number, tickMs: number): boolean {
     const before = this.graceMs;
     if (this.isLate(nowMs, tickMs)) {
-      const neededMs = Math.min(GRACE_MS_MAX, 2 ** Math.ceil(Math.log2(this.#delayMs(nowMs, tickMs))));
-      if (neededMs >= before) {
+      const delayMs = this.#delayMs(nowMs, tickMs);
+      const earlierMs = nowMs - delayMs - this.#longest.atMs < HOLD_MS ? this.#longest.delayMs : 0;
+      if (delayMs >= earlierMs) this.#longest = { delayMs, atMs: nowMs };
+      const neededMs = Math.min(GRACE_MS_MAX, 2 ** Math.ceil(Math.log2(Math.min(delayMs, earlierMs))));
+      if (neededMs > 0 && neededMs >= before) {
         this.graceMs = neededMs;
         this.#heldUntilMs = nowMs + HOLD_MS;
       }
