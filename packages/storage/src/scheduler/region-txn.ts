@@ -112,6 +112,8 @@ export class RegionTxns implements RegionObserver {
   readonly #regions = new Map<number, RegionTxn>();
   /** The locks of newly split regions that have no leader yet. */
   readonly #orphans = new Map<number, MemoryLockTable>();
+  /** The ids of the led regions that start at the first key. There can be two while a merge is applied. */
+  readonly #first = new Set<number>();
   readonly #unled: RegionTxn;
   readonly use: MemoryLockUse = { sizeBytes: 0 };
   /** Counts the lock requests that were kept in memory and those that did not fit. */
@@ -175,7 +177,7 @@ export class RegionTxns implements RegionObserver {
     if (leader === peerId && leader !== 0) this.#lead(region, peerId, term);
     else if (leader === 0) this.#unlead(region.id);
     else this.#follow(region.id);
-    this.#checkFirst();
+    this.#checkFirst(region.id);
   }
 
   regionChanged(region: metapb.Region): void {
@@ -183,8 +185,8 @@ export class RegionTxns implements RegionObserver {
     if (known !== undefined) known.region = region;
     // A flashback aborts all transactions in progress, so their holders must not find these locks.
     if (region.isInFlashback) known?.locks.clear();
-    this.#tell(region.id);
-    this.#checkFirst();
+    this.#notify(region.id);
+    this.#checkFirst(region.id);
   }
 
   /** The new regions elect their own leaders, which is reported separately. */
@@ -199,8 +201,8 @@ export class RegionTxns implements RegionObserver {
         parent.offspring.push(id);
       }
     }
-    this.#tell(derived.id);
-    this.#checkFirst();
+    this.#notify(derived.id);
+    this.#checkFirst(derived.id);
   }
 
   /** The reads that the source's leader served are unknown here, so maxTs is synced again, as for a new leader. */
@@ -208,6 +210,7 @@ export class RegionTxns implements RegionObserver {
     const region = this.#regions.get(target.id);
     if (region === undefined) return;
     region.region = target;
+    this.#checkFirst(target.id);
     region.maxTsSynced = false;
     region.syncs++;
     void this.#syncMaxTs(target.id, region);
@@ -215,7 +218,7 @@ export class RegionTxns implements RegionObserver {
 
   destroyed(regionId: number): void {
     this.#follow(regionId);
-    this.#checkFirst();
+    this.#checkFirst(regionId);
   }
 
   beforeTransfer(regionId: number): WriteBatch | undefined {
@@ -270,7 +273,7 @@ export class RegionTxns implements RegionObserver {
   /** There is no leader. A newly split region is in this state while it campaigns, so its inherited locks are kept. */
   #unlead(regionId: number): void {
     this.#drop(regionId);
-    this.#tell(regionId);
+    this.#notify(regionId);
   }
 
   #drop(regionId: number): void {
@@ -282,15 +285,16 @@ export class RegionTxns implements RegionObserver {
     this.#regions.delete(regionId);
   }
 
-  #tell(regionId: number): void {
+  #notify(regionId: number): void {
     const { defer, listener } = this.#options;
     defer(() => listener.changed(regionId));
   }
 
-  #checkFirst(): void {
-    let leads = false;
-    for (const { region } of this.#regions.values()) leads ||= region?.startKey.length === 0;
-    this.#options.listener.leadsFirst(leads);
+  /** Looks only at the region that has changed, because a failover changes thousands of leaders at once. */
+  #checkFirst(regionId: number): void {
+    if (this.#regions.get(regionId)?.region?.startKey.length === 0) this.#first.add(regionId);
+    else this.#first.delete(regionId);
+    this.#options.listener.leadsFirst(this.#first.size > 0);
   }
 
   async #syncMaxTs(regionId: number, region: RegionTxn): Promise<void> {
