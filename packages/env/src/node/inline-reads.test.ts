@@ -21,15 +21,15 @@ function start() {
   return { system, reads: new InlineReads(system) };
 }
 
-test('prompt reads: a device wait disables synchronous reads for 100 times its duration', () => {
+test('inline reads: a long device wait disables synchronous reads for ten times the overdraft', () => {
   for (const unknown of [false, true]) {
     const { system, reads } = start();
     assert.equal(reads.tryRead(3, target, 0), true);
-    system.tookMs = 5;
+    system.tookMs = 60;
     system.bytes = unknown ? undefined : 4096;
     assert.equal(reads.tryRead(3, target, 0), true);
     assert.equal(reads.tryRead(3, target, 0), false);
-    system.now += 499;
+    system.now += 498;
     assert.equal(reads.tryRead(3, target, 0), false);
     assert.equal(system.reads, 2);
     system.now += 2;
@@ -37,26 +37,26 @@ test('prompt reads: a device wait disables synchronous reads for 100 times its d
   }
 });
 
-test('prompt reads: occasional short waits are tolerated, and consecutive ones for at most 2 ms', () => {
+test('inline reads: occasional short waits are tolerated, and consecutive ones for about 10 ms', () => {
   const { system, reads } = start();
   const read = (tookMs: number): boolean => {
     system.tookMs = tookMs;
     if (tookMs > 0.1) system.bytes = (system.bytes ?? 0) + 4096;
     return reads.tryRead(3, target, 0);
   };
-  for (let i = 1; i <= 10_000; i++) assert.equal(read(i % 50 === 0 ? 0.3 : 0.004), true);
+  for (let i = 1; i <= 10_000; i++) assert.equal(read(i % 5 === 0 ? 0.3 : 0.004), true);
   let waits = 0;
-  while (read(0.3)) waits++;
-  assert.equal(waits, 6);
+  while (read(1)) waits++;
+  assert.equal(waits, 11);
 });
 
-test('prompt reads: a read that only waited for the CPU does not disable them', () => {
+test('inline reads: a read that only waited for the CPU does not disable them', () => {
   const { system, reads } = start();
-  system.tookMs = 5;
+  system.tookMs = 50;
   for (let i = 0; i < 3; i++) assert.equal(reads.tryRead(3, target, 0), true);
 });
 
-test('prompt reads: short reads, errors and closed files fall back to the asynchronous path', () => {
+test('inline reads: short reads, errors and closed files fall back to the asynchronous path', () => {
   const { system, reads } = start();
   assert.equal(reads.tryRead(-1, target, 0), false);
   system.read = () => 3;

@@ -2,20 +2,22 @@
  * Synchronous reads on the calling thread, for data that is probably in the page cache. Such a read takes a few
  * microseconds, and going through libuv's thread pool takes ten times as long.
  *
- * Node cannot predict whether a read will block on the device, so each read is timed. Fast reads earn credit, which
- * pays for short stalls. A stall that exceeds the credit disables synchronous reads for 100 times its duration. Wrong
- * guesses therefore cost at most 1% of the thread's time beyond what correct guesses saved.
+ * Node cannot predict whether a read will block on the device, so each read is timed, and waits are paid for from a
+ * budget. Every synchronous read adds what the thread pool would have cost, and so does a tenth of the elapsed time.
+ * While the budget is overdrawn, reads are asynchronous. Waiting therefore costs at most a tenth of the thread's time
+ * beyond what it saves. With a fast device, most reads stay synchronous even if some of them miss the page cache.
  */
 import { readFileSync, readSync } from 'node:fs';
 
 /** Longer than any page cache hit, and shorter than a read from most devices. The time for the copy is added to it. */
 const SLOW_MS = 0.1;
 const COPIED_BYTES_PER_MS = 4 * 1024 * 1024;
-const CLOSED_FACTOR = 100;
-/** The minimum CPU time that a read through the thread pool costs the calling thread. */
-const SPARED_MS = 0.015;
-/** Caps the credit, because consecutive stalls delay other requests regardless of earlier savings. */
-const CREDIT_MS_MAX = 2;
+/** The share of elapsed time that is added to the budget. */
+const WAIT_SHARE = 0.1;
+/** The CPU time that a read through the thread pool costs a busy store, including the second attempt of its request. */
+const SAVED_MS = 0.08;
+/** Caps the budget, because consecutive waits delay other requests regardless of earlier savings. */
+const BUDGET_MS_MAX = 10;
 
 /** The system calls that {@link InlineReads} needs. */
 export interface InlineReadsSystem {
@@ -43,8 +45,8 @@ const SYSTEM: InlineReadsSystem = {
 
 export class InlineReads {
   readonly #system: InlineReadsSystem;
-  #closedUntilMs = 0;
-  #creditMs = 0;
+  #budgetMs = BUDGET_MS_MAX;
+  #updatedMs = 0;
   #deviceBytes: number | undefined = 0;
 
   constructor(system: InlineReadsSystem = SYSTEM) {
@@ -57,7 +59,8 @@ export class InlineReads {
    */
   tryRead(descriptor: number, target: Uint8Array, position: number): boolean {
     const beganMs = this.#system.nowMs();
-    if (beganMs < this.#closedUntilMs || descriptor < 0) return false;
+    const budgetMs = Math.min(BUDGET_MS_MAX, this.#budgetMs + (beganMs - this.#updatedMs) * WAIT_SHARE);
+    if (budgetMs < 0 || descriptor < 0) return false;
     let count = 0;
     try {
       count = this.#system.read(descriptor, target, 0, target.length, position);
@@ -66,10 +69,10 @@ export class InlineReads {
     }
     const endedMs = this.#system.nowMs();
     const tookMs = endedMs - beganMs;
-    const isSlow = tookMs > SLOW_MS + count / COPIED_BYTES_PER_MS;
-    if (!isSlow || !this.#waitedForDevice()) this.#creditMs = Math.min(CREDIT_MS_MAX, this.#creditMs + SPARED_MS);
-    else if (tookMs <= this.#creditMs) this.#creditMs -= tookMs;
-    else this.#closedUntilMs = endedMs + tookMs * CLOSED_FACTOR;
+    const waitedMs = tookMs > SLOW_MS + count / COPIED_BYTES_PER_MS ? tookMs : 0;
+    const isExcused = waitedMs > budgetMs && !this.#waitedForDevice();
+    this.#budgetMs = budgetMs + SAVED_MS - (isExcused ? 0 : waitedMs);
+    this.#updatedMs = endedMs;
     return count === target.length;
   }
 
