@@ -16,23 +16,27 @@ export function keyOf(region: number): string {
   return `region/${String(region).padStart(6, '0')}`;
 }
 
-/** Resolves when the cluster has {@link REGIONS} regions with stable leaders. The stores must have status ports. */
-export async function split(cluster: Cluster): Promise<void> {
+/** Resolves when the cluster has this many regions with stable leaders. The stores must have status ports. */
+export async function split(
+  cluster: Cluster,
+  regions = REGIONS,
+  startOf: (region: number) => string | Uint8Array = keyOf,
+): Promise<void> {
   await cluster.replicated(cluster.stores.length, REPLICATED_MS);
-  for (let from = 1; from < REGIONS; from += SPLIT_AT_ONCE) {
-    const count = Math.min(SPLIT_AT_ONCE, REGIONS - from);
-    const split_keys = Array.from({ length: count }, (_, i) => Buffer.from(keyOf(from + i)).toString('hex'));
+  for (let from = 1; from < regions; from += SPLIT_AT_ONCE) {
+    const count = Math.min(SPLIT_AT_ONCE, regions - from);
+    const split_keys = Array.from({ length: count }, (_, i) => Buffer.from(startOf(from + i)).toString('hex'));
     const body = JSON.stringify({ split_keys, retry_limit: 10 });
     const response = await fetch(`http://${cluster.pd.address}/pd/api/v1/regions/split`, { method: 'POST', body });
     if (!response.ok) throw new Error(`regions cannot be split: ${await response.text()}`);
   }
-  await led(cluster);
+  await led(cluster, regions);
   await balanced(cluster);
 }
 
 /** Waits until every region has elected a leader. */
-async function led(cluster: Cluster): Promise<void> {
-  for (const endMs = performance.now() + LED_MS; (await leadersBegun(cluster)) < REGIONS; ) {
+async function led(cluster: Cluster, regions: number): Promise<void> {
+  for (const endMs = performance.now() + LED_MS; (await leadersBegun(cluster)) < regions; ) {
     if (performance.now() > endMs) throw new Error(`some regions have no leader after ${LED_MS} ms`);
     await setTimeout(500);
   }
