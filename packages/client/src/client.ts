@@ -277,7 +277,7 @@ export class Client {
     return new Snapshot(world, readTs, extraOf(options), readingOf(options));
   }
 
-  /** Opens an existing table with its stored definition, for migrations and tools. It writes nothing by itself. */
+  /** Opens an existing table with its stored definition, for migrations and tools. Opening it writes nothing. */
   table(name: string, options?: CallOptions): Promise<AnyTable>;
   /**
    * Opens a table, and creates it if it does not exist. A table has typed columns, is read and written in transactions,

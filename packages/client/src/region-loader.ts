@@ -65,7 +65,7 @@ export class RegionLoader {
     });
   }
 
-  /** Loads a cached region again in the background. It remains in use meanwhile, and if PD does not respond. */
+  /** Loads a cached region again in the background. The cached entry is used until PD responds. */
   reload({ id, start }: CachedRegion): void {
     if (this.#reloading.has(id) || this.#reloading.size >= MAX_RELOADS) return;
     this.#reloading.add(id);

@@ -13,7 +13,7 @@ const FIRST_PAUSE_MS = 400;
 const PAUSE_MS_MAX = 10_000;
 /** The total of the pauses for one request. S3 can answer SlowDown for a minute or more while it scales a prefix. */
 const RETRY_MS = 180_000;
-/** The same for an endpoint that cannot be reached at all, which is usually a mistake in the URL. */
+/** The retry period for an endpoint that cannot be reached at all, which is usually a mistake in the URL. */
 const UNREACHABLE_RETRY_MS = 6000;
 /** Ends an attempt that hangs. It is long enough to download a large SST file over a slow link. */
 const ATTEMPT_MS_MAX = 600_000;

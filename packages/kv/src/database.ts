@@ -85,7 +85,7 @@ export class Collection<Value = unknown, Input = Value> extends Entries<Value, I
     this.#options = options;
   }
 
-  /** The same collection, with reads and writes that are part of `tx`. */
+  /** Returns a view of this collection whose reads and writes are part of `tx`. */
   within(tx: KvTransaction): Collection<Value, Input> {
     return new Collection(attemptOf(tx, this.#scope.context), this.#prefix, this.#options);
   }

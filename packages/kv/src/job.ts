@@ -37,7 +37,7 @@ export class Job<T> {
     this.signal = delivery.lease.signal;
   }
 
-  /** The same job, with calls that are part of `tx`. Writes that commit together with `ack` happen exactly once. */
+  /** Returns a view of this job whose calls are part of `tx`. Writes that commit together with `ack` happen exactly once. */
   within(tx: TransactionHandle): Job<T> {
     return new Job(attemptOf(tx, this.#scope.context), this.#delivery);
   }

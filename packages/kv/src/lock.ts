@@ -63,7 +63,7 @@ export class Lock implements AsyncDisposable {
     this.signal = held.lease.signal;
   }
 
-  /** The same lock, with calls that are part of `tx`. */
+  /** Returns a view of this lock whose calls are part of `tx`. */
   within(tx: TransactionHandle): Lock {
     return new Lock(attemptOf(tx, this.#scope.context), this.#held);
   }

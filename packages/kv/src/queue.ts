@@ -46,7 +46,7 @@ export class Queue<Value = unknown, Input = Value> {
     this.#store = new JobStore(scope.context.layout.queues, name, policy);
   }
 
-  /** The same queue, with calls that are part of `tx`. */
+  /** Returns a view of this queue whose calls are part of `tx`. */
   within(tx: TransactionHandle): Queue<Value, Input> {
     return new Queue(attemptOf(tx, this.#scope.context), this.#store.name, this.#options);
   }

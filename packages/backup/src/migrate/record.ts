@@ -25,7 +25,7 @@ export interface MigrationRecord {
   readonly limits: Readonly<Record<string, number>>;
   /** The previous weights of the stores whose weights the migration has changed, by store ID. */
   readonly weights: Readonly<Record<number, StoreWeights>>;
-  /** The store whose replicas have been compared, and which PD has been or is about to be told to drain. */
+  /** The store whose replicas have been compared, and which PD is draining or is about to drain. */
   readonly draining?: number | undefined;
 }
 

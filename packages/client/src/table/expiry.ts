@@ -1,5 +1,5 @@
 /**
- * Deletes expired rows with their index entries. Reads and writes ignore expired rows by themselves, so this only
+ * Deletes expired rows with their index entries. Reads and writes already ignore expired rows, so this only
  * reclaims space, which the garbage collection of old versions then frees.
  */
 import { describeError } from '@tessera/base';

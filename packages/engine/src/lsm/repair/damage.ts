@@ -220,7 +220,7 @@ export class Damage implements EngineDamage {
     }
   }
 
-  /** No compaction runs meanwhile, so the files stay in the current version. */
+  /** No compaction runs concurrently, so the files stay in the current version. */
   async #rewriteAll(path: string): Promise<void> {
     const { disk, log } = this.#owner.options;
     const { tables, blob } = affected(this.#owner.view().version, path);
