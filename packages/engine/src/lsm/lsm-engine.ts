@@ -302,6 +302,12 @@ export class LsmEngine implements KvEngine {
    */
   async collectGarbage(): Promise<void> {
     this.health.check();
+    // A range deletion frees space only after its flush, and may be the last write for a long time.
+    const hasRangeDeletion = this.#view.current.memtables.some(({ tombstones }) =>
+      tombstones.some(({ empty }) => !empty),
+    );
+    // The flusher reports a failure. On a full disk, the SST files are still worth checking.
+    if (hasRangeDeletion) await this.flush({ inBackground: true }).catch(() => {});
     await this.#loads.during(this.#compactor.collectGarbage()).catch((error) => this.health.rethrow(error));
     this.#removeObsolete();
   }

@@ -108,6 +108,19 @@ it('garbage: a few deleted blob values among many small rows are reclaimed, afte
   await engine.close();
 });
 
+it('garbage: a range deletion that is still in a memtable is reclaimed', async () => {
+  const blobs = { mode: 'normal', minBytes: 100, compression: 'none' } as const;
+  const { engine, write, bytesOf } = await openWithSizes({ blobs, tableBytes: 1 << 16 });
+  write(1000, (batch, i) => batch.put(CF.default, fromLatin1(`name/${i}`), fromLatin1('small')));
+  write(100, (batch, i) => batch.put(CF.default, fromLatin1(`photo/${i}`), new Uint8Array(10_000)));
+  assert.ok((await bytesOf('.blob')) > 1e6);
+  write(1, (batch) => batch.deleteRange(CF.default, fromLatin1('photo/'), fromLatin1('photo0')));
+  await engine.collectGarbage();
+  await engine.settle();
+  assert.equal(engine.version.blobs.size, 0);
+  await engine.close();
+});
+
 it('garbage: an idle engine merges overwritten values, and a busy one does not', async () => {
   const { engine, write, bytesOf } = await openWithSizes({ tableBytes: 1 << 12 });
   const sizes: number[] = [];
