@@ -38,6 +38,17 @@ export class ApplyQueue {
 
   tick(): void {
     this.ingestion.tick();
+    // One flush is enough to continue. Waiting for all memtables would reject writes for much longer.
+    if (this.blocked && !this.#lacksMemory()) this.#unblock();
+  }
+
+  #lacksMemory(): boolean {
+    return this.#store.engine.signals().immutableMemtables >= this.#store.config.memtablesMax;
+  }
+
+  #unblock(): void {
+    this.blocked = false;
+    this.#store.schedule();
   }
 
   add(peer: Peer, apply: StorageApply, nowMs: number): void {
@@ -58,15 +69,11 @@ export class ApplyQueue {
     if (this.blocked) return;
     this.#release();
     if (this.#queued.length === 0) return;
-    if (store.engine.signals().immutableMemtables >= store.config.memtablesMax) {
+    if (this.#lacksMemory()) {
       this.blocked = true;
-      const unblock = (): void => {
-        this.blocked = false;
-        store.schedule();
-      };
       // The flush stays rate-limited although all writers are waiting. Otherwise they would only refill the memtables
       // faster.
-      store.flushEngine(unblock, { inBackground: true });
+      store.flushEngine(() => this.#unblock(), { inBackground: true });
       return;
     }
     const touched = new Set<Queued>();

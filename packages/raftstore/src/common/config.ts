@@ -103,7 +103,7 @@ export interface RaftstoreConfig {
   /** `max-peer-down-duration`: a member that has not responded for this long is reported to PD as down. */
   readonly maxPeerDownMs: number;
   /** Apply stalls at this many immutable memtables. The engine itself rejects writes at 16. */
-  readonly memtablesMax: number;
+  memtablesMax: number;
   /**
    * Set when the data was restored from volume snapshots taken at different times. No peer campaigns automatically,
    * because only one of them may have all entries that another has applied. Client requests are rejected.

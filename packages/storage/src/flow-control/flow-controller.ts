@@ -37,6 +37,8 @@ const RATE_SHARE_MIN = 0.1;
 const BASE_RATE_MIN = 1024 * 1024;
 /** The remaining time that is assumed for a flush that has just started. */
 const FLUSH_MS_MIN = 2000;
+/** The part of the last memtable that is spread over the remaining time, so that it outlasts a very long flush. */
+const LAST_MEMTABLE_SHARE = 1 / 8;
 /** Throughput is sampled in intervals of this length. The estimate is the 90th percentile of the last 5 s. */
 const SAMPLE_MS = 100;
 const SAMPLES = 50;
@@ -157,7 +159,9 @@ export class FlowController {
   #rateWithinMemory({ immutableMemtables, memtableBytes }: EngineSignals): number {
     const { memtablesThreshold } = this.#config;
     if (immutableMemtables <= memtablesThreshold || memtableBytes === 0) return Number.POSITIVE_INFINITY;
-    const leftBytes = ((2 * memtablesThreshold - immutableMemtables) * memtableBytes) / (immutableMemtables + 1);
+    // The active memtable may be almost full, so it does not count as free.
+    const free = Math.max(LAST_MEMTABLE_SHARE, 2 * memtablesThreshold - immutableMemtables - 1);
+    const leftBytes = (free * memtableBytes) / (immutableMemtables + 1);
     return (leftBytes * 1000) / Math.max(FLUSH_MS_MIN, this.#speed.runningMs);
   }
 

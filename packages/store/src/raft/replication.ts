@@ -86,6 +86,7 @@ export async function openReplication(options: ReplicationOptions, parts: AsyncD
   online.subscribe((changed) => {
     flush.every(changed['storage.flush-interval']);
     store.config.entryBytesMax = changed['raftstore.raft-entry-max-size'];
+    store.config.memtablesMax = stallingMemtables(changed);
   });
   parts.defer(async () => {
     flush.close();
@@ -153,6 +154,14 @@ function raftLogOptions(config: StoreConfig) {
 const LOG_TRIM_SHARE = 8;
 
 /** Maps TiKV's configuration keys to the settings of raftstore. */
+/**
+ * Apply must not stall before flow control rejects writes, at twice its threshold, or throttling would end in a stall.
+ * The engine holds at most 16 memtables.
+ */
+function stallingMemtables(config: StoreConfig): number {
+  return Math.min(15, Math.max(8, 2 * config['storage.flow-control.memtables-threshold']));
+}
+
 function raftstoreConfig(config: StoreConfig): Partial<RaftstoreConfig> {
   const tickMs = config['raftstore.raft-base-tick-interval'];
   return {
