@@ -259,7 +259,10 @@ function damage(files: Files, synced: number, prng: Prng): boolean {
   return true;
 }
 
-/** Returns the entries that are readable in at least one of the logs. */
+/**
+ * Returns the entries that are readable in at least one of the logs, and likewise the boundaries between terms. Only a
+ * log with the entries on both sides of a boundary shows that they belong together.
+ */
 async function readableEntries(disks: readonly Files[]): Promise<Set<string>> {
   const entries = new Set<string>();
   for (const files of disks) {
@@ -271,7 +274,12 @@ async function readableEntries(disks: readonly Files[]): Promise<Set<string>> {
     );
     const log = await RaftLog.open({ ...createMemoryEnv(), disk }, { directory: '/log', salvage: true });
     for (const region of log.regions()) {
-      for (const { index, term } of (await log.salvage(region, 0)).flat()) entries.add(`${region}/${index}/${term}`);
+      for (const run of await log.salvage(region, 0)) {
+        for (const [i, { index, term }] of run.entries()) {
+          entries.add(`${region}/${index}/${term}`);
+          if (i > 0 && run[i - 1]?.term !== term) entries.add(`${region}/${index}/${term} and its predecessor`);
+        }
+      }
     }
   }
   return entries;
