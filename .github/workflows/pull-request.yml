@@ -30,8 +30,6 @@ jobs:
           go-version: stable
           cache-dependency-path: tests/interop/go/go.sum
       - run: .ci/run
-        env:
-          TESSERA_INTEROP: go
 
   # The test suite needs Linux. This job builds the package, and runs the embedded database and the playground.
   platforms:
