@@ -63,7 +63,7 @@ test('resource groups: a keyspace has its own groups in addition to those of the
   const { clock, tasks } = createMemoryEnv({});
   const takers = new Map<string, (pairs: readonly unknown[]) => void>();
   const pd = { follow: async (prefix: string, take: never) => void takers.set(prefix, take) };
-  const online = { obey: (apply: (config: object) => void) => apply({ 'resource-control.enabled': true }) };
+  const online = { subscribe: (apply: (config: object) => void) => apply({ 'resource-control.enabled': true }) };
   const parts = { online, pd, log: silentLogger } as unknown as Parameters<typeof openResourceControl>[1];
   const control = openResourceControl({ clock, tasks } as unknown as Env, parts, new AsyncDisposableStack());
   const { key, value } = group('report', 100);
