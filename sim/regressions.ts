@@ -1,4 +1,4 @@
-/** Runs that once failed, each with the bug that it found. They remain in the test suite permanently. */
+/** Runs that once failed, each with the bug that it found. Each commit runs a third of them, and the nightly workflow all. */
 import type { ScenarioName } from './scenarios.ts';
 
 export interface Regression {

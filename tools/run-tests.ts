@@ -9,6 +9,7 @@
  * Other options go to the runner. Suites that need other toolchains (`tests/interop`) have their own command.
  */
 import { spawn } from 'node:child_process';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -22,6 +23,8 @@ const COVERAGE = [
   '--test-coverage-include=packages/*/src/**',
   '--test-coverage-exclude=**/{*.test.ts,testing/**,gen/**}',
 ];
+
+const FILES_PER_PROCESS = 40;
 
 /** The limit for the whole run, several times what a slow machine needs. */
 const LIMIT_MS = 45 * 60_000;
@@ -42,13 +45,36 @@ if (files.length === 0) {
   process.exit(1);
 }
 
+const entryDirectory = mkdtempSync(join(tmpdir(), 'tessera-tests-'));
+process.once('exit', () => rmSync(entryDirectory, { recursive: true, force: true }));
+
+/**
+ * Combines the test files of each package into a few modules that import them, so that they share processes. Loading and
+ * compiling a package again for each file took as long as its tests.
+ */
+function combine(paths: readonly string[]): string[] {
+  const groups = Map.groupBy(paths, (path) => /^packages\/([^/]+)\//.exec(path)?.[1]);
+  const entries = groups.get(undefined) ?? [];
+  // Start with the largest packages, so that the run does not end with one long process.
+  for (const [name, group] of [...groups].sort(([, a], [, b]) => b.length - a.length)) {
+    if (name === undefined) continue;
+    for (let from = 0; from < group.length; from += FILES_PER_PROCESS) {
+      const urls = group.slice(from, from + FILES_PER_PROCESS).map((path) => pathToFileURL(join(ROOT, path)).href);
+      const entry = join(entryDirectory, `${String(entries.length).padStart(3, '0')}-${name}.test.mjs`);
+      writeFileSync(entry, urls.map((url) => `import ${JSON.stringify(url)};\n`).join(''));
+      entries.push(entry);
+    }
+  }
+  return entries;
+}
+
 // Tests of real processes spend part of their time waiting, so one more file than there are cores keeps all cores busy.
 const concurrency = Math.min(8, availableParallelism() + 1);
 const runner = ['--test', `--test-concurrency=${concurrency}`, '--test-reporter=spec', '--test-timeout=600000'];
 const setup = ['--import', pathToFileURL(join(ROOT, 'tools/test-setup.ts')).href];
-// Each file runs in a process that loads hundreds of modules. The compile cache saves two thirds of that time.
+// Each process loads hundreds of modules. The compile cache saves two thirds of that time.
 const env = { NODE_COMPILE_CACHE: join(tmpdir(), 'node-compile-cache'), ...process.env };
-const child = spawn(process.execPath, [...setup, ...runner, ...options, ...files], {
+const child = spawn(process.execPath, [...setup, ...runner, ...options, ...combine(files)], {
   cwd: ROOT,
   stdio: 'inherit',
   env,

@@ -31,6 +31,18 @@ jobs:
       # Each night starts at seeds that no earlier run has used. A failure prints the command that replays it.
       - run: npm run ${{ matrix.script }} -- "$((GITHUB_RUN_NUMBER * 100000))" ${{ matrix.options }}
 
+  regressions:
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 24
+          cache: npm
+      - run: npm ci
+      - run: TESSERA_TEST_ALL=1 npm test -- sim/
+
   platforms:
     runs-on: ubuntu-latest
     timeout-minutes: 40

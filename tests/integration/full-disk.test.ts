@@ -16,6 +16,7 @@ import { killAll } from './program.ts';
 const REPLICATED_MS = 60_000;
 const FULL_MS = 60_000;
 const BATCH = 20;
+const READ_BATCH = 256;
 const VALUE_BYTES = 8 * 1024;
 /** PD places no replica on a store with less space. The size does not reserve any memory. */
 const ROOMY = '4g';
@@ -116,8 +117,10 @@ async function putUntil(client: Client, from: number, enough: (count: number) =>
 }
 
 async function expectAll(client: Client, count: number): Promise<void> {
-  for (let i = 0; i < count; i++) {
-    assert.equal(Buffer.from((await client.raw.get(nameOf(i))) ?? []).toString(), textOf(i), nameOf(i));
+  for (let from = 0; from < count; from += READ_BATCH) {
+    const ids = Array.from({ length: Math.min(READ_BATCH, count - from) }, (_, i) => from + i);
+    const values = await client.raw.batchGet(ids.map(nameOf));
+    for (const [i, id] of ids.entries()) assert.equal(Buffer.from(values[i] ?? []).toString(), textOf(id), nameOf(id));
   }
 }
 

@@ -9,3 +9,10 @@ export function seedOfTree(): number {
   const { stdout } = spawnSync('git', ['rev-parse', 'HEAD^{tree}'], { cwd: import.meta.dirname, encoding: 'utf8' });
   return /^[0-9a-f]{40}/.test(stdout ?? '') ? Number.parseInt(stdout.slice(0, 8), 16) : Date.now();
 }
+
+/** Returns every `shares`-th item, starting at one that depends on the tree. `TESSERA_TEST_ALL=1` selects all items. */
+export function shareOfTree<T>(items: readonly T[], shares: number): readonly T[] {
+  if (process.env['TESSERA_TEST_ALL'] === '1') return items;
+  const first = seedOfTree() % shares;
+  return items.filter((_, i) => i % shares === first);
+}

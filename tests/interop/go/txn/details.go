@@ -56,8 +56,17 @@ func execDetails(ctx context.Context, c *cluster) error {
 	return writeDetails(ctx, c, keys[0])
 }
 
-func writeDetails(ctx context.Context, c *cluster, key []byte) error {
-	const held = 300 * time.Millisecond
+// On a busy machine, the lock request may reach the store too late to wait. It is then repeated with a longer hold.
+func writeDetails(ctx context.Context, c *cluster, key []byte) (err error) {
+	for held := 300 * time.Millisecond; held < 5*time.Second; held *= 2 {
+		if err = writeDetailsAfter(ctx, c, key, held); err == nil {
+			break
+		}
+	}
+	return err
+}
+
+func writeDetailsAfter(ctx context.Context, c *cluster, key []byte, held time.Duration) error {
 	holder, err := c.locked(ctx, key)
 	if err != nil {
 		return err
@@ -71,6 +80,8 @@ func writeDetails(ctx context.Context, c *cluster, key []byte) error {
 	if err != nil {
 		return err
 	}
+	// This releases the lock for the next attempt, and has no effect after the commit.
+	defer txn.Rollback()
 	begin := time.Now()
 	lock := kv.NewLockCtx(txn.StartTS(), kv.LockAlwaysWait, begin)
 	// With fair locking, the response after the wait grants the lock. client-go keeps the details of only such responses.
