@@ -49,11 +49,11 @@ const entryDirectory = mkdtempSync(join(tmpdir(), 'tessera-tests-'));
 process.once('exit', () => rmSync(entryDirectory, { recursive: true, force: true }));
 
 /**
- * Combines the test files of each package into a few modules that import them, so that they share processes. Loading and
- * compiling a package again for each file took as long as its tests.
+ * Combines the fast tier's files into a few modules per package, so that they share processes. Loading and compiling a
+ * package again for each file costs as much as its tests. Files of the slow tier change global state, and run alone.
  */
 function combine(paths: readonly string[]): string[] {
-  const groups = Map.groupBy(paths, (path) => /^packages\/([^/]+)\//.exec(path)?.[1]);
+  const groups = Map.groupBy(paths, (path) => (slow.includes(path) ? undefined : path.split('/')[1]));
   const entries = groups.get(undefined) ?? [];
   // Start with the largest packages, so that the run does not end with one long process.
   for (const [name, group] of [...groups].sort(([, a], [, b]) => b.length - a.length)) {
