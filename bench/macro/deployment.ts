@@ -11,9 +11,11 @@
  *   update     a write of one key
  *   transfer   reads and writes of two keys
  *
- * CPU time covers the stores and PD. The peer is a cluster of the last release, or of `BENCH_BESIDE=COMMIT`.
+ * CPU time covers the stores and PD. The peer is a cluster of the last release, or of `BENCH_BESIDE=COMMIT`. On two
+ * cores, the load takes seven minutes and the other rows four. `BENCH_KEEP=DIR` keeps the data for later runs, which then
+ * have no `load` row.
  */
-import { mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
@@ -50,7 +52,8 @@ const PD_CONFIG = '[schedule]\nmerge-schedule-limit = 0\n';
 interface Subject {
   readonly cluster: Cluster;
   readonly client: Client;
-  readonly loaded: Figures;
+  /** Undefined if an earlier run has loaded the data. */
+  readonly loaded: Figures | undefined;
 }
 
 export async function run(wanted: readonly string[]): Promise<Row[]> {
@@ -60,9 +63,10 @@ export async function run(wanted: readonly string[]): Promise<Row[]> {
   const ours = await start(parts);
   const peer = await start(parts, commit);
   await setTimeout(SETTLE_MS);
-  const rows = [row('load', ours.loaded, commit, peer.loaded)];
+  const rows = ours.loaded && peer.loaded ? [row('load', ours.loaded, commit, peer.loaded)] : [];
   for (const [name, workload] of Object.entries(WORKLOADS)) {
     if (wanted.length > 0 && !wanted.includes(name)) continue;
+    console.log(`measuring ${name}`);
     const [mine, others]: [Figures[], Figures[]] = [[], []];
     await window(ours, workload, WARM_UP_MS);
     await window(peer, workload, WARM_UP_MS);
@@ -76,16 +80,21 @@ export async function run(wanted: readonly string[]): Promise<Row[]> {
 }
 
 async function start(parts: AsyncDisposableStack, commit?: string): Promise<Subject> {
-  const directory = mkdtempSync(join(tmpdir(), 'tessera-bench-deployment-'));
-  parts.defer(() => rmSync(directory, { recursive: true, force: true }));
-  const main = commit === undefined ? undefined : unpackRelease(commit, join(directory, 'release'));
+  const temporary = mkdtempSync(join(tmpdir(), 'tessera-bench-deployment-'));
+  parts.defer(() => rmSync(temporary, { recursive: true, force: true }));
+  const main = commit === undefined ? undefined : unpackRelease(commit, join(temporary, 'release'));
+  const directory = join(process.env['BENCH_KEEP'] ?? temporary, commit ?? 'checkout');
   const configs = { storeConfig: STORE_CONFIG, pdConfig: PD_CONFIG };
   const cluster = await Cluster.start({ directory, stores: 3, status: true, mainOf: () => main, ...configs });
   parts.defer(() => cluster.stop('SIGKILL'));
-  await split(cluster, REGIONS, (region) => regionKeyOf(Math.floor((region * RECORDS) / REGIONS)));
   const client = parts.use(await connect({ pdEndpoints: cluster.pdEndpoints, timeoutMs: 60_000 }));
+  const marker = join(directory, `loaded-${RECORDS}-${REGIONS}`);
+  if (existsSync(marker)) return { cluster, client, loaded: undefined };
   console.log(`loading ${RECORDS} keys into ${commit ?? 'this checkout'}`);
-  return { cluster, client, loaded: await measure(cluster, () => load(client), RECORDS) };
+  await split(cluster, REGIONS, (region) => regionKeyOf(Math.floor((region * RECORDS) / REGIONS)));
+  const loaded = await measure(cluster, () => load(client), RECORDS);
+  writeFileSync(marker, '');
+  return { cluster, client, loaded };
 }
 
 /** Region boundaries are in the memcomparable encoding of transactional keys. */
