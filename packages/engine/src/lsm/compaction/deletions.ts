@@ -5,26 +5,36 @@ import type { RangeTombstones } from '../table/range-tombstones.ts';
 
 // HOT
 export class Deletions {
-  readonly sets: readonly RangeTombstones[];
+  readonly #sets: readonly RangeTombstones[];
   readonly #snapshot: number;
 
   constructor(sets: readonly RangeTombstones[], snapshot: number) {
-    this.sets = sets;
+    this.#sets = sets;
     this.#snapshot = snapshot;
   }
 
   get none(): boolean {
-    return this.sets.length === 0;
+    return this.#sets.length === 0;
   }
 
   /** Returns the sequence number of the newest range deletion that covers the key, or 0. */
   cover(key: string): number {
     let newest = 0;
-    for (let i = 0; i < this.sets.length; i++) {
-      const sequence = (this.sets[i] as RangeTombstones).cover(key, this.#snapshot);
+    for (let i = 0; i < this.#sets.length; i++) {
+      const sequence = (this.#sets[i] as RangeTombstones).cover(key, this.#snapshot);
       if (sequence > newest) newest = sequence;
     }
     return newest;
+  }
+
+  /** Returns the first key after `key` at which {@link cover} may change, or undefined if it never does. */
+  boundAfter(key: string): string | undefined {
+    let first: string | undefined;
+    for (let i = 0; i < this.#sets.length; i++) {
+      const bound = (this.#sets[i] as RangeTombstones).boundAfter(key);
+      if (bound !== undefined && (first === undefined || bound < first)) first = bound;
+    }
+    return first;
   }
 
   /**
@@ -42,7 +52,7 @@ export class Deletions {
   #reach({ keyBytes, keyStart, keyEnd }: InternalIterator, cover: number, step: 1 | -1): string {
     const key = latin1(keyBytes, keyStart, keyEnd);
     let reached = key;
-    for (const set of this.sets) {
+    for (const set of this.#sets) {
       const bound = set.reach(key, cover - 1, this.#snapshot, step);
       if (bound !== undefined && (step === 1 ? bound > reached : bound < reached)) reached = bound;
     }

@@ -200,6 +200,7 @@ export class MemtableIterator implements MergeInput {
         if (rows.isBeyond(bytes, this.keyStart, this.keyEnd)) break;
       }
       if (decided || this.sequence > snapshot) continue;
+      if (this.sequence < rows.deletedBelow) break;
       decided = true;
       if (this.kind === KIND_PUT) rows.push(this.keyStart, this.keyEnd, this.valueStart, this.valueEnd);
     }

@@ -51,7 +51,8 @@ export interface InternalIterator {
   skipBack(key: Uint8Array, sequence: number): void;
   /**
    * Fills `rows` with the current entry, which must be a put, and the following rows that are visible at `snapshot` and
-   * before the limit of `rows`. It uses only loaded data, so it never misses. The last move must have been forward.
+   * before the limit of `rows`. It stops at an entry that is older than `rows.deletedBelow`. It uses only loaded data, so
+   * it never misses. The last move must have been forward.
    *
    * Afterwards, the iterator is on the last entry that it examined. Returns true if that entry's key is finished (it
    * was the last row or is deleted), and false if the key may still yield a row.

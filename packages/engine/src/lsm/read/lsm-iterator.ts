@@ -397,7 +397,8 @@ export class LsmIterator implements EngineIterator {
     const end = this.#horizon ?? this.#upper;
     if (end !== undefined) rows.limit(end, 0, end.length);
     merge.limitRows(rows);
-    rows.limitAtDeletions((this.#deletions as Deletions).sets, top);
+    const deletions = this.#deletions as Deletions;
+    if (!deletions.none) rows.applyDeletions(deletions, top);
     if (rows.isBeyond(top.keyBytes, top.keyStart, top.keyEnd)) return false;
     this.#decided = merge.fillRows(rows, this.#sequence);
     this.#inRows = true;

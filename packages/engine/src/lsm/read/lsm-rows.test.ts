@@ -155,3 +155,37 @@ it('rows: matches next, key and value for all data layouts, with misses in betwe
     }
   }
 });
+
+for (const place of ['the memtable', 'an SST file']) {
+  it(`returns batches from ${place} inside an older range deletion, without the keys that it deleted`, async () => {
+    const engine = await LsmEngine.open({ directory: '/db', disk: new MemoryDisk(), tasks: microtasks });
+    const keyOf = (i: number) => `key${String(i).padStart(3, '0')}`;
+    const batch = new WriteBatch();
+    batch.put(CF.default, fromLatin1(keyOf(50)), fromLatin1('deleted'));
+    engine.write(batch);
+    // This snapshot makes the flush keep the deleted entry.
+    const before = engine.snapshot();
+    const later = new WriteBatch();
+    later.deleteRange(CF.default, fromLatin1('a'), fromLatin1('z'));
+    const keys = Array.from({ length: 100 }, (_, i) => keyOf(i)).filter((key) => key !== keyOf(50));
+    for (const key of keys) later.put(CF.default, fromLatin1(key), fromLatin1('new'));
+    engine.write(later);
+    if (place === 'an SST file') await engine.flush();
+
+    const batches: string[][] = [];
+    {
+      using snapshot = engine.snapshot();
+      using iterator = snapshot.iterator(CF.default, {});
+      await insist(engine, () => iterator.seekToFirst());
+      while (iterator.valid) {
+        const { keyBytes, places, begin, end } = iterator.rows();
+        const keyAt = (i: number) => latin1(keyBytes.subarray(places[4 * i], places[4 * i + 1]));
+        batches.push(Array.from({ length: end - begin }, (_, i) => keyAt(begin + i)));
+        await insist(engine, () => iterator.nextRows());
+      }
+    }
+    assert.deepEqual(batches, [keys.slice(0, 50), keys.slice(50)]);
+    before[Symbol.dispose]();
+    await engine.close();
+  });
+}

@@ -4,8 +4,8 @@
  */
 import { fromLatin1, latin1 } from '@tessera/base';
 import type { RowBatch } from '../../kv-engine.ts';
+import type { Deletions } from '../compaction/deletions.ts';
 import { compareRanges } from '../table/coding.ts';
-import type { RangeTombstones } from '../table/range-tombstones.ts';
 
 /** About the number of rows in a 16 KiB block. Their keys fit in the L1 cache. */
 const ROWS_MAX = 128;
@@ -39,6 +39,8 @@ export class Rows implements RowBatch {
   limitBytes: Uint8Array = NO_BYTES;
   limitStart = 0;
   limitEnd = -1;
+  /** Up to the limit, a range deletion hides the entries with a lower sequence number. The batch ends at such an entry. */
+  deletedBelow = 0;
   /** The buffer in which prefix-compressed keys are rebuilt. */
   scratch = new Uint8Array(SCRATCH_BYTES);
   scratchView = new DataView(this.scratch.buffer);
@@ -61,6 +63,7 @@ export class Rows implements RowBatch {
     this.end = 0;
     this.max = Math.min(max, ROWS_MAX);
     this.limitEnd = -1;
+    this.deletedBelow = 0;
   }
 
   push(keyStart: number, keyEnd: number, valueStart: number, valueEnd: number): void {
@@ -83,15 +86,12 @@ export class Rows implements RowBatch {
     this.limitEnd = end;
   }
 
-  /**
-   * Lowers the limit to the first range deletion at or after the given key, because keys there must be checked
-   * individually.
-   */
-  limitAtDeletions(tombstones: readonly RangeTombstones[], { keyBytes, keyStart, keyEnd }: KeyPlace): void {
-    for (let i = 0; i < tombstones.length; i++) {
-      const deleted = (tombstones[i] as RangeTombstones).nextFrom(latin1(keyBytes, keyStart, keyEnd));
-      if (deleted !== undefined) this.limit(fromLatin1(deleted), 0, deleted.length);
-    }
+  /** Sets `deletedBelow` for the given key, and lowers the limit to the next key at which it may differ. */
+  applyDeletions(deletions: Deletions, { keyBytes, keyStart, keyEnd }: KeyPlace): void {
+    const key = latin1(keyBytes, keyStart, keyEnd);
+    this.deletedBelow = deletions.cover(key);
+    const bound = deletions.boundAfter(key);
+    if (bound !== undefined) this.limit(fromLatin1(bound), 0, bound.length);
   }
 
   /** Whether a key is at or after the limit. */

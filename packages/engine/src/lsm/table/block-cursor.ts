@@ -154,7 +154,7 @@ export class BlockCursor {
   fillRows(rows: Rows, snapshot: number): boolean {
     const { end, valueView: view, valueBytes: bytes, globalSequence } = this;
     this.#beginRows(rows);
-    const { places, max, scratch: keys, scratchView: target } = rows;
+    const { places, max, deletedBelow, scratch: keys, scratchView: target } = rows;
     // The length of the prefix that the last key shares with the limit, or -1 if there is no limit. A key that shares
     // more than this with its predecessor is also before the limit.
     let common = rows.limitEnd < 0 ? -1 : rows.commonWithLimit(0, this.keyEnd, 0);
@@ -203,7 +203,10 @@ export class BlockCursor {
         if (common < 0) break;
       }
       kept = false;
-      if (decided || (globalSequence > 0 ? globalSequence : sequenceOf(low, high)) > snapshot) continue;
+      if (decided) continue;
+      const sequence = globalSequence > 0 ? globalSequence : sequenceOf(low, high);
+      if (sequence > snapshot) continue;
+      if (sequence < deletedBelow) break;
       const kind = low & 0xff;
       if (kind === KIND_PUT) {
         const place = count++ * 4;

@@ -74,12 +74,9 @@ export class RangeTombstones {
     return false;
   }
 
-  /** Returns the start of the first deleted fragment that contains or follows `key`, or undefined if there is none. */
-  nextFrom(key: string): string | undefined {
-    for (let i = Math.max(0, this.#find(key)); i < this.#bounds.length; i++) {
-      if ((this.#sequences[i] as number[]).length > 0) return this.#bounds[i];
-    }
-    return undefined;
+  /** Returns the first fragment boundary after `key`, or undefined if there is none. */
+  boundAfter(key: string): string | undefined {
+    return this.#bounds[this.#find(key) + 1];
   }
 
   /** Calls `callback` for each deleted fragment in order, clipped to `[lower, upper)`. */
