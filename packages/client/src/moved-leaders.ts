@@ -1,47 +1,81 @@
 /**
  * Finds the calls that wait for a silent store although their regions have elected leaders elsewhere
- * (`stall-watch.ts`).
- * A store that is only slow keeps its leaders, so its calls are not repeated.
+ * (`stall-watch.ts`). A store that is only slow keeps its leaders, so its calls are not repeated.
+ *
+ * Both PD and a follower are queried. PD knows replicas that the cache does not. A follower knows the result of an
+ * election first, responds while PD is down, and starts the election of a hibernated region when it receives a request.
  */
 import type { PdClient } from '@tessera/pd-client';
 import type * as metapb from '@tessera/proto/metapb';
+import { Tikv } from '@tessera/proto/tikvpb';
 import type { AnyCall } from './call.ts';
+import type { CachedRegion } from './region-cache.ts';
+import type { StoreCache } from './store-cache.ts';
 
-/** The maximum number of concurrent lookups in PD. Further regions are checked when these have moved. */
+/** The maximum number of concurrent lookups per source. Further regions are checked when these have moved. */
 const LOOKUPS_MAX = 128;
+const PROBE_TIMEOUT_MS = 1000;
+
+/** A way to find a region's leader, and the ids of the regions that are being looked up in that way. */
+interface Source {
+  readonly leaderOf: (region: CachedRegion, silent: metapb.Peer) => Promise<metapb.Peer | undefined>;
+  readonly pending: Set<number>;
+}
 
 export class MovedLeaders {
-  readonly #pd: PdClient;
+  readonly #stores: StoreCache;
   readonly #moved: (call: AnyCall, leader: metapb.Peer) => void;
-  /** The ids of the regions that are being looked up. */
-  readonly #lookups = new Set<number>();
+  readonly #sources: readonly Source[];
+  #checks = 0;
 
   /** `moved` is called for an attempt that is still pending at a store that no longer leads its region. */
-  constructor(pd: PdClient, moved: (call: AnyCall, leader: metapb.Peer) => void) {
-    this.#pd = pd;
+  constructor(pd: PdClient, stores: StoreCache, moved: (call: AnyCall, leader: metapb.Peer) => void) {
+    this.#stores = stores;
     this.#moved = moved;
+    this.#sources = [
+      { leaderOf: async ({ id }) => (await pd.getRegionById(id))?.leader, pending: new Set() },
+      { leaderOf: (region, silent) => this.#probeFollower(region, silent), pending: new Set() },
+    ];
   }
 
   check(calls: readonly AnyCall[]): void {
+    this.#checks++;
     // A replica read is not addressed to the leader.
     const toLeaders = calls.filter(({ settled, reading }) => !settled && reading === undefined);
-    for (const [regionId, group] of Map.groupBy(toLeaders, ({ region }) => region?.id)) {
-      if (this.#lookups.size >= LOOKUPS_MAX) return;
-      if (regionId !== undefined && !this.#lookups.has(regionId)) void this.#lookUp(regionId, group);
+    for (const [region, group] of Map.groupBy(toLeaders, (call) => call.region)) {
+      if (region === undefined) continue;
+      for (const source of this.#sources) {
+        const { pending } = source;
+        if (pending.size < LOOKUPS_MAX && !pending.has(region.id)) void this.#lookUp(source, region, group);
+      }
     }
   }
 
-  async #lookUp(regionId: number, calls: readonly AnyCall[]): Promise<void> {
+  async #lookUp({ leaderOf, pending }: Source, region: CachedRegion, calls: readonly AnyCall[]): Promise<void> {
     const attempts = calls.map((call) => ({ call, connection: call.connection, requestId: call.requestId }));
-    this.#lookups.add(regionId);
-    // Without PD, the calls wait for the store or for their deadlines.
-    const found = await this.#pd.getRegionById(regionId).catch(() => undefined);
-    this.#lookups.delete(regionId);
-    const leader = found?.leader;
+    pending.add(region.id);
+    // After a failure, the next check tries again.
+    const leader = await leaderOf(region, calls[0]?.peer ?? region.leader).catch(() => undefined);
+    pending.delete(region.id);
     if (leader === undefined || leader.id === 0) return;
     for (const { call, connection, requestId } of attempts) {
       const isPending = !call.settled && call.connection === connection && call.requestId === requestId;
       if (isPending && call.peer?.storeId !== leader.storeId) this.#moved(call, leader);
     }
+  }
+
+  /** Sends a read of no keys to one of the other replicas, which serves it as the leader or names the leader. */
+  async #probeFollower(region: CachedRegion, silent: metapb.Peer): Promise<metapb.Peer | undefined> {
+    const others = region.peers.filter(({ storeId }) => storeId !== silent.storeId);
+    const peer = others[this.#checks % others.length];
+    if (peer === undefined) return undefined;
+    const connection = this.#stores.connection(peer.storeId) ?? (await this.#stores.resolve(peer.storeId));
+    const response = await connection?.call?.(
+      Tikv.KvBatchGet,
+      { context: { ...region.context, peer } },
+      PROBE_TIMEOUT_MS,
+    );
+    if (response === undefined || response.error !== undefined) return undefined;
+    return response.regionError === undefined ? peer : response.regionError.notLeader?.leader;
   }
 }

@@ -261,6 +261,33 @@ test('router: without a response, reads fail with DeadlineExceededError and writ
   await cluster.stop();
 });
 
+for (const leaderStore of [2, 3]) {
+  test(`router: a call at a silent store follows the leader to store ${leaderStore} before PD knows of it`, async () => {
+    const cluster = await TestCluster.start({ stores: 3 });
+    cluster.load(['k']);
+    const { raw } = await cluster.client();
+    await cluster.until(raw.get('k'));
+    cluster.inject = ({ storeId }) => (storeId === 1 ? 'silent' : undefined);
+    cluster.regionOf('k').leaderStore = leaderStore;
+    cluster.txn.lead();
+    assert.equal(fromUtf8((await cluster.until(raw.get('k'), 1500)) as Uint8Array), 'value of k');
+    await cluster.stop();
+  });
+}
+
+test('router: a call at a silent store is not repeated while that store is the leader', async () => {
+  const cluster = await TestCluster.start({ stores: 3 });
+  const { raw } = await cluster.client();
+  let gets = 0;
+  cluster.inject = ({ storeId, kind }) => {
+    if (kind === 'rawGet') gets++;
+    return storeId === 1 ? 'silent' : undefined;
+  };
+  await assert.rejects(cluster.until(raw.get('k', { timeoutMs: 5000 })), DeadlineExceededError);
+  assert.equal(gets, 1);
+  await cluster.stop();
+});
+
 test('router: compare and swap is never sent twice when its first outcome is unknown', async () => {
   const injections: Injection[] = ['break', { staleCommand: {} }, { undeterminedResult: {} }];
   for (const injection of injections) {

@@ -101,7 +101,9 @@ export class Router implements CallOwner, CallSink {
     const openStore = (endpoint: Endpoint): StoreTransport => options.openStore(endpoint, this);
     this.map = new ClusterMap(options.pd, options.context, () => env.clock.monotonicMs(), openStore);
     this.#wheel = new DeadlineWheel(env.clock);
-    this.#movedLeaders = new MovedLeaders(options.pd, (call, leader) => this.#followLeader(call, leader));
+    this.#movedLeaders = new MovedLeaders(options.pd, this.map.stores, (call, leader) =>
+      this.#followLeader(call, leader),
+    );
   }
 
   get inFlight(): number {

@@ -104,6 +104,10 @@ export class StoreConnection implements StoreTransport {
     this.#closeIfDone();
   }
 
+  call<Q, QI, R, RI>(method: Method<Q, QI, R, RI>, request: QI, timeoutMs: number): Promise<R> {
+    return this.#channel.unary(method, request, { timeoutMs });
+  }
+
   /** Opens a separate streaming call, which is cancelled when the connection closes. */
   stream<Q, QI, R, RI>(
     method: Method<Q, QI, R, RI>,

@@ -32,6 +32,11 @@ const WAKES_PER_TICK = 128;
 /** The same for regions that must elect a leader. A third of 10,000 regions then starts within 1.4 s. */
 const ELECTIONS_PER_TICK = 256;
 /**
+ * The same for regions without a reachable quorum, such as all regions of a partitioned store. They cannot win an
+ * election, and wake only to find out whether they are still members.
+ */
+const FUTILE_ELECTIONS_PER_TICK = 8;
+/**
  * A hibernated follower checks its membership this many times less often than an awake follower without a leader. That
  * is every five minutes by default.
  */
@@ -200,13 +205,15 @@ export class Hibernation {
 
   #wakeSome(): void {
     let left = ELECTIONS_PER_TICK;
+    let futileLeft = FUTILE_ELECTIONS_PER_TICK;
     for (const peer of this.#leaderless.keys()) {
       if (left === 0) break;
       // If the leader's store has returned meanwhile, the follower stays hibernated.
-      if (this.#isOverdue(peer)) {
+      if (!this.#isOverdue(peer)) this.#leaderless.delete(peer);
+      else if (!this.#lacksLiveQuorum(peer) || futileLeft-- > 0) {
         this.#rouse(peer, true);
         left--;
-      } else this.#leaderless.delete(peer);
+      }
     }
     left = Math.min(left, WAKES_PER_TICK);
     for (const peer of this.#queue) {
