@@ -179,22 +179,6 @@ export async function withContenders<T>(
   );
 }
 
-const MEMORY_STORE = join(import.meta.dirname, 'memory-store.ts');
-
-/** Starts two three-store clusters: one on the LSM engine and one on the in-memory engine. */
-export async function besideMemory<T>(
-  use: (loader: Loader, ours: Contender, memory: Contender) => Promise<T>,
-): Promise<T> {
-  const here = { host: '127.0.0.1', within: [] };
-  const inMemory = { host: '127.0.0.1', within: [process.execPath, MEMORY_STORE] };
-  return await withBoth(
-    (directory) => startOurs({ directory, stores: 3 }),
-    (directory) =>
-      startOurs({ directory, stores: 3, places: [here, inMemory, inMemory, inMemory] }, 'engine in memory'),
-    use,
-  );
-}
-
 async function withBoth<T>(
   startOne: (directory: string) => Promise<Contender>,
   startPeer: (directory: string) => Promise<Contender>,

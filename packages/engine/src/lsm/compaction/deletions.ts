@@ -1,6 +1,7 @@
 /** The range deletions that an iterator sees, from all memtables and SST files. */
 import { fromLatin1, latin1 } from '@tessera/base';
 import type { InternalIterator } from '../read/internal-iterator.ts';
+import type { Rows } from '../read/rows.ts';
 import type { RangeTombstones } from '../table/range-tombstones.ts';
 
 // HOT
@@ -27,14 +28,15 @@ export class Deletions {
     return newest;
   }
 
-  /** Returns the first key after `key` at which {@link cover} may change, or undefined if it never does. */
-  boundAfter(key: string): string | undefined {
-    let first: string | undefined;
-    for (let i = 0; i < this.#sets.length; i++) {
-      const bound = (this.#sets[i] as RangeTombstones).boundAfter(key);
-      if (bound !== undefined && (first === undefined || bound < first)) first = bound;
+  /** Sets `rows.deletedBelow` for `top`'s key, and limits the batch to the keys for which it is the same. */
+  applyTo(rows: Rows, { keyBytes, keyStart, keyEnd }: InternalIterator): void {
+    if (this.none) return;
+    const key = latin1(keyBytes, keyStart, keyEnd);
+    rows.deletedBelow = this.cover(key);
+    for (const set of this.#sets) {
+      const bound = set.boundAfter(key);
+      if (bound !== undefined) rows.limit(fromLatin1(bound), 0, bound.length);
     }
-    return first;
   }
 
   /**

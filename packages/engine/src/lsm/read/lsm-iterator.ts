@@ -397,8 +397,7 @@ export class LsmIterator implements EngineIterator {
     const end = this.#horizon ?? this.#upper;
     if (end !== undefined) rows.limit(end, 0, end.length);
     merge.limitRows(rows);
-    const deletions = this.#deletions as Deletions;
-    if (!deletions.none) rows.applyDeletions(deletions, top);
+    (this.#deletions as Deletions).applyTo(rows, top);
     if (rows.isBeyond(top.keyBytes, top.keyStart, top.keyEnd)) return false;
     this.#decided = merge.fillRows(rows, this.#sequence);
     this.#inRows = true;

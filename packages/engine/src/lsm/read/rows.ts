@@ -2,21 +2,12 @@
  * The batch that `EngineIterator.rows` returns. A run fills it with offsets into two buffers. The key buffer is a
  * scratch buffer or a memtable's arena, and the value buffer is a block or the arena.
  */
-import { fromLatin1, latin1 } from '@tessera/base';
 import type { RowBatch } from '../../kv-engine.ts';
-import type { Deletions } from '../compaction/deletions.ts';
 import { compareRanges } from '../table/coding.ts';
 
 /** About the number of rows in a 16 KiB block. Their keys fit in the L1 cache. */
 const ROWS_MAX = 128;
 const NO_BYTES = new Uint8Array(0);
-
-/** A key within a larger buffer. */
-interface KeyPlace {
-  readonly keyBytes: Uint8Array;
-  readonly keyStart: number;
-  readonly keyEnd: number;
-}
 
 /** Batches of disposed iterators. Allocating their two buffers costs as much as reading twenty rows. */
 const spare: Rows[] = [];
@@ -84,14 +75,6 @@ export class Rows implements RowBatch {
     this.limitBytes = bytes;
     this.limitStart = start;
     this.limitEnd = end;
-  }
-
-  /** Sets `deletedBelow` for the given key, and lowers the limit to the next key at which it may differ. */
-  applyDeletions(deletions: Deletions, { keyBytes, keyStart, keyEnd }: KeyPlace): void {
-    const key = latin1(keyBytes, keyStart, keyEnd);
-    this.deletedBelow = deletions.cover(key);
-    const bound = deletions.boundAfter(key);
-    if (bound !== undefined) this.limit(fromLatin1(bound), 0, bound.length);
   }
 
   /** Whether a key is at or after the limit. */
