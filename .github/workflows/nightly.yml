@@ -33,15 +33,17 @@ jobs:
 
   regressions:
     runs-on: ubuntu-latest
-    timeout-minutes: 30
+    timeout-minutes: 45
     steps:
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
       - uses: actions/setup-node@v4
         with:
           node-version: 24
           cache: npm
       - run: npm ci
-      - run: TESSERA_TEST_ALL=1 npm test -- sim/
+      - run: TESSERA_TEST_ALL=1 npm run test:all
 
   platforms:
     runs-on: ubuntu-latest

@@ -11,6 +11,7 @@ import { after, test } from 'node:test';
 import { Prng } from '@tessera/base';
 import { type Client, connect } from '@tessera/client';
 import { Cluster, type Member } from '../support/cluster.ts';
+import { shareOfTree } from '../support/tree-seed.ts';
 import { killAll } from './program.ts';
 
 const REPLICATED_MS = 60_000;
@@ -151,12 +152,16 @@ const skipImage =
     repair(image, at);
   }) ?? false;
 
-test(
-  'full disk: writes continue on other stores, and the store keeps running and catches up when space is freed',
-  { skip },
-  () => runFull(''),
-);
-test('full disk: the same holds when only the disk of the SST files is full', { skip }, () => runFull('db'));
+/** The small disk holds the whole data directory, or only its `db` directory. */
+const FULL_DISKS = [
+  { part: '', name: 'the data directory' },
+  { part: 'db', name: 'the SST files' },
+];
+
+for (const { part, name } of shareOfTree(FULL_DISKS, 2)) {
+  const title = `full disk of ${name}: writes continue on other stores, and the store catches up when space is freed`;
+  test(title, { skip }, () => runFull(part));
+}
 
 test('read-only disk: the store reports it and exits, does not start on it, and catches up after the repair', {
   skip: skipImage,

@@ -12,10 +12,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ROOT } from '../house.ts';
 
+/** Skips the newest Node.js, the installation from a git URL and the executable. The release workflow runs them. */
+const IS_QUICK = process.argv.includes('--quick');
+
 /** The limit excludes optional packages. The bundled part of the AWS SDK takes about 0.9 MB of it. */
 const INSTALLED_BYTES_MAX = 12_000_000;
 const STEP_TIMEOUT_MS = 300_000;
-const NODES = ['22.15.0', '26'];
+const NODES = IS_QUICK ? ['22.15.0'] : ['22.15.0', '26'];
 
 const MAIN_JOB = `
   const db = await openEmbedded(directory);
@@ -200,8 +203,7 @@ try {
     run(packed, 'node_modules/.bin/tsc', '-p', '.');
     run(packed, process.execPath, 'job.mjs', 'data-typescript');
   });
-  // `--quick` skips the two slowest steps. The release workflow runs them.
-  if (!process.argv.includes('--quick')) {
+  if (!IS_QUICK) {
     step('npm install from a git URL gives the same files', () => {
       const clone = join(top, 'clone');
       run(top, 'git', 'clone', '--quiet', ROOT, clone);

@@ -44,6 +44,8 @@ export interface OtherEngine {
 }
 
 let other: OtherEngine | undefined;
+/** Opening another engine takes real time, during which virtual time must not advance. */
+let opening: Promise<KvEngine> | undefined;
 
 /** Makes all later test stores in this process use `engine`. */
 export function runOn(engine: OtherEngine): void {
@@ -57,6 +59,8 @@ export function lsmOnly(): { readonly skip?: string } {
 
 /** Waits until all pending in-memory work has completed. All of it runs as microtasks. */
 export async function settle(): Promise<void> {
+  // The store that waits for the engine reports a failure.
+  await opening?.catch(() => {});
   await other?.yield?.();
   for (let i = 0; i < 500; i++) await undefined;
 }
@@ -94,8 +98,11 @@ export class TestCluster {
   /** Returns undefined if the store should open the configured engine itself. */
   async #engineOf(dataDir: string, changes: Partial<StoreConfig>): Promise<KvEngine | undefined> {
     if (other === undefined || changes['storage.kv-engine'] !== undefined) return undefined;
-    const engine = this.#engines.get(dataDir) ?? (await other.open());
-    if (!this.#engines.has(dataDir)) this.#closers.unshift(() => engine.close());
+    const known = this.#engines.get(dataDir);
+    if (known !== undefined) return known;
+    opening = other.open();
+    const engine = await opening;
+    this.#closers.unshift(() => engine.close());
     this.#engines.set(dataDir, engine);
     return engine;
   }
