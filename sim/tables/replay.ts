@@ -41,7 +41,8 @@ export function replay(schema: Schema, txns: readonly TableTxn[], uniqueSinceTs:
       for (const step of committed[next]?.steps ?? []) table.apply(images.get(step) ?? []);
     }
     if (txn.startTs >= uniqueSinceTs && table.hasDuplicates('v')) fail(txn, 'the unique index byV has duplicates');
-    table.tentatively(() => replayAtStart(table, schema.columns(txn.version), txn, images));
+    const evictable = txn.isPessimistic ? expiredDuring(txn, committed, images) : new Set<string>();
+    table.tentatively(() => replayAtStart(table, schema.columns(txn.version), txn, images, evictable));
   }
 }
 
@@ -74,6 +75,7 @@ function replayAtStart(
   columns: readonly string[],
   txn: TableTxn,
   images: ReadonlyMap<Step, readonly RowImage[]>,
+  evictable: ReadonlySet<string>,
 ): void {
   for (const step of txn.steps) {
     const { call, outcome } = step;
@@ -83,8 +85,29 @@ function replayAtStart(
     else if (!txn.isPessimistic) checkWrite(table, columns, txn, call, outcome);
     // A pessimistic write changes the newest version of a row, which is known only if the transaction committed.
     else if (txn.commitTs === undefined) return;
+    // It deletes an expired row whose unique value it takes, unless the background job has already done so.
+    else if (images.get(step)?.some((image) => uniqueValuesOf(image).some((value) => evictable.has(value)))) return;
     else table.apply(images.get(step) ?? []);
   }
+}
+
+/** Returns the unique values of the rows that other transactions wrote as expired while `txn` was running. */
+function expiredDuring(
+  txn: TableTxn,
+  committed: readonly TableTxn[],
+  images: ReadonlyMap<Step, readonly RowImage[]>,
+): Set<string> {
+  const others = committed.filter(({ commitTs = 0n }) => commitTs > txn.startTs && commitTs < (txn.commitTs ?? 0n));
+  const written = others.flatMap(({ steps }) => steps.flatMap((step) => images.get(step) ?? []));
+  return new Set(written.filter(({ row }) => row?.['expiry'] === 0n).flatMap(uniqueValuesOf));
+}
+
+/** Folds case and trailing spaces, because a collation may ignore them. */
+function uniqueValuesOf({ row }: RowImage): string[] {
+  return ['u', 'v'].flatMap((name) => {
+    const value = row?.[name] ?? null;
+    return value === null ? [] : `${name}=${show(typeof value === 'string' ? value.trimEnd() : value).toLowerCase()}`;
+  });
 }
 
 /** Applies the write if it succeeded, and returns the rows that it changed. */
