@@ -210,8 +210,10 @@ function batchesOf(files: Files, synced: number): Batch[] {
     if (!path.endsWith('.raftlog') || bytes.length < SECTOR_BYTES) continue;
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
     let offset = SECTOR_BYTES;
-    while (offset < bytes.length && view.getBigUint64(offset + 8) === view.getBigUint64(24)) {
+    // An earlier fault may have truncated the file within a batch.
+    while (offset + 32 <= bytes.length && view.getBigUint64(offset + 8) === view.getBigUint64(24)) {
       const length = 32 + view.getUint32(offset + 24, true);
+      if (offset + length > bytes.length) break;
       if (view.getBigUint64(offset + 16, true) <= synced) batches.push({ path, offset, bytes: length });
       offset += Math.ceil(length / SECTOR_BYTES) * SECTOR_BYTES;
     }
