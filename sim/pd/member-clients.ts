@@ -11,6 +11,7 @@ export class MemberClients {
   readonly #clients: readonly GrpcClient[];
   readonly #env: ClientEnv;
   readonly #sleeping = new Set<Timer>();
+  #isClosed = false;
 
   constructor(env: ClientEnv, hosts: readonly string[]) {
     this.#env = env;
@@ -53,6 +54,7 @@ export class MemberClients {
   /** Never resolves if the clients are closed first. */
   sleep(delayMs: number): Promise<void> {
     return new Promise((resolve) => {
+      if (this.#isClosed) return;
       const timer = this.#env.clock.setTimer(delayMs, () => {
         this.#sleeping.delete(timer);
         resolve();
@@ -62,6 +64,7 @@ export class MemberClients {
   }
 
   close(): void {
+    this.#isClosed = true;
     for (const timer of this.#sleeping) timer.cancel();
     for (const client of this.#clients) client.close();
   }
