@@ -31,9 +31,14 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'lease-own-pace',
-    what: 'a leader uses its own lease duration, regardless of what its voters promise',
+    what: 'peers use their own lease duration and election timeout, regardless of those of the other members',
     scenario: 'paces',
-    apply: () => onPeers((peer, { config }) => leaseOf(config.leaseMs)(peer)),
+    // Leaders shorten their leases and voters lengthen their timeouts. Each safeguard hides the loss of the other.
+    apply: () =>
+      onPeers((_, { others }) => {
+        others.leaseMs = (_region, own) => own;
+        others.electionMs = (_region, own) => own;
+      }),
   },
   {
     name: 'tikv-is-ours',
