@@ -20,7 +20,7 @@ import { type KeySpace, TXN_V1_KEYS, V1_KEYS, v2Keys } from './key-space.ts';
 import { GC_OPTIONS, SNAPSHOT_OPTIONS } from './known-options.ts';
 import { OptionCheck } from './option-check.ts';
 import { RawClient } from './raw-client.ts';
-import type { Bytes } from './raw-options.ts';
+import { type Bytes, rangeToDelete } from './raw-options.ts';
 import type { RequestTrace } from './request-trace.ts';
 import { type CallOptions, Router } from './router.ts';
 import { StoreConnection } from './store-connection.ts';
@@ -40,7 +40,7 @@ import { type RunOptions, runTransaction } from './txn/run-transaction.ts';
 import { Snapshot } from './txn/snapshot.ts';
 import { Transaction } from './txn/transaction.ts';
 import { TxnContext } from './txn/txn-context.ts';
-import { type BeginOptions, extraOf, rangeOf, readingOf, type SnapshotOptions } from './txn/txn-options.ts';
+import { type BeginOptions, extraOf, readingOf, type SnapshotOptions } from './txn/txn-options.ts';
 import type { Change } from './watch/change.ts';
 import { type WatchContext, watchTxn } from './watch/open-watch.ts';
 import type { Watch, WatchOptions } from './watch/watch.ts';
@@ -313,8 +313,7 @@ export class Client {
 
   /** Destroys all versions of the keys in `[start, end)`, outside any transaction. `end` must not be empty. */
   async deleteRange(start: Bytes, end: Bytes, options: CallOptions = {}): Promise<void> {
-    if (end.length === 0) throw new InvalidArgumentError('deleteRange: the end key must not be empty');
-    await deleteRange(this.#txn, rangeOf(this.#txn.keys, { start, end }), options);
+    await deleteRange(this.#txn, rangeToDelete(this.#txn.keys, start, end), options);
   }
 
   /** Resolves old locks and advances the GC safe point, so that the stores can garbage-collect old versions. */

@@ -108,6 +108,27 @@ test('raw client: deleteRange and checksum cover all regions of the range', asyn
   await cluster.stop();
 });
 
+test('raw client: a missing or mistyped bound is rejected, and deletes nothing', async () => {
+  const cluster = await TestCluster.start();
+  const client = await cluster.client();
+  cluster.load('abc');
+  const cases: [unknown, unknown, RegExp][] = [
+    [undefined, 'c', /start: .* not undefined/],
+    [null, 'c', /start: .* not null/],
+    ['a', undefined, /end: .* not undefined/],
+    ['a', ['c'], /end: .* not Array/],
+    [{ start: 'a', end: 'c' }, undefined, /start: .* not Object/],
+  ];
+  for (const [start, end, message] of cases) {
+    for (const api of [client.raw, client]) {
+      await assert.rejects(api.deleteRange(start as never, end as never), { name: 'InvalidArgumentError', message });
+    }
+  }
+  await assert.rejects(client.raw.checksum({ end: null as never }), { name: 'InvalidArgumentError' });
+  assert.deepEqual([...cluster.data.keys()], ['a', 'b', 'c']);
+  await cluster.stop();
+});
+
 test('raw client: the column family and the atomic flag reach the store', async () => {
   const cluster = await TestCluster.start();
   const { raw } = await cluster.client();

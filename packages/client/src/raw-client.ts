@@ -44,6 +44,7 @@ import {
   type RangeOptions,
   type RawOptions,
   rangeOf,
+  rangeToDelete,
   type ScanOptions,
   toBytes,
   ttlOf,
@@ -200,11 +201,11 @@ export class RawClient {
   /** Deletes `[start, end)`. It is not atomic across regions. `end` must not be empty, which prevents accidents. */
   async deleteRange(start: Bytes, end: Bytes, options: RawOptions = {}): Promise<void> {
     RAW_OPTIONS.check('raw.deleteRange', options);
-    if (end.length === 0) throw new InvalidArgumentError('deleteRange: the end key must not be empty');
+    const range = rangeToDelete(this.#keys, start, end);
     const { cf = '' } = options;
     const request = (part: StoreRange) => ({ startKey: part.start, endKey: part.end, cf });
     const limits = this.#router.limits(options);
-    await fanOutRange(this.#route, this.#commands.deleteRange, request, rangeOf(this.#keys, { start, end }), limits);
+    await fanOutRange(this.#route, this.#commands.deleteRange, request, range, limits);
   }
 
   /** Computes a checksum of the range as it is stored. Each region is read at a different time. */

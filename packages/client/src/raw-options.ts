@@ -74,9 +74,10 @@ export type KeyRange = Pick<RangeOptions, 'prefix' | 'start' | 'end'>;
 
 /** Converts a range of the application's keys to store keys. Throws InvalidArgumentError if it is reversed. */
 export function rangeOf(keys: KeySpace, { prefix, start, end }: KeyRange): StoreRange {
+  const last = end === undefined ? undefined : toBytes(end);
   const range = {
     start: start === undefined ? keys.start : keys.storeKey(toBytes(start)),
-    end: end === undefined || end.length === 0 ? keys.end : keys.storeKey(toBytes(end)),
+    end: last === undefined || last.length === 0 ? keys.end : keys.storeKey(last),
   };
   if (range.end.length > 0 && compareBytes(range.start, range.end) > 0) {
     throw new InvalidArgumentError('the start of a range must not be after its end');
@@ -88,6 +89,16 @@ export function rangeOf(keys: KeySpace, { prefix, start, end }: KeyRange): Store
   const isCut = after.length > 0 && (range.end.length === 0 || Buffer.compare(after, range.end) < 0);
   const upper = isCut ? after : range.end;
   return { start: lower, end: upper.length > 0 && Buffer.compare(lower, upper) > 0 ? lower : upper };
+}
+
+/** Converts the arguments of `deleteRange`. A missing bound is an error, because it would widen the deletion. */
+export function rangeToDelete(keys: KeySpace, start: Bytes, end: Bytes): StoreRange {
+  for (const [name, bound] of Object.entries({ start, end })) {
+    if (typeof bound === 'string' || isByteArray(bound)) continue;
+    throw new InvalidArgumentError(`deleteRange(start, end): ${name}: ${notBytes(bound).message}`);
+  }
+  if (end.length === 0) throw new InvalidArgumentError('deleteRange: the end key must not be empty');
+  return rangeOf(keys, { start, end });
 }
 
 /** Copies the options of a scan, which are not read until its first page is requested. */
