@@ -1,5 +1,5 @@
 /** The range deletions that an iterator sees, from all memtables and SST files. */
-import { fromLatin1, latin1 } from '@tessera/base';
+import { compareBytes, fromLatin1, latin1 } from '@tessera/base';
 import type { InternalIterator } from '../read/internal-iterator.ts';
 import type { Rows } from '../read/rows.ts';
 import type { RangeTombstones } from '../table/range-tombstones.ts';
@@ -37,6 +37,20 @@ export class Deletions {
       const bound = set.boundAfter(key);
       if (bound !== undefined) rows.limit(fromLatin1(bound), 0, bound.length);
     }
+  }
+
+  /** The reverse of {@link applyTo}. Returns the lower bound of the batch, which is `lower` or a higher key. */
+  applyBackTo(rows: Rows, from: Uint8Array, lower: Uint8Array | undefined): Uint8Array | undefined {
+    if (this.none) return lower;
+    const key = latin1(from);
+    rows.deletedBelow = this.cover(key);
+    let highest = '';
+    for (const set of this.#sets) {
+      const bound = set.boundAtOrBefore(key);
+      if (bound !== undefined && bound > highest) highest = bound;
+    }
+    const bound = fromLatin1(highest);
+    return lower !== undefined && compareBytes(lower, bound) > 0 ? lower : bound;
   }
 
   /**

@@ -78,7 +78,8 @@ export class PassedEntries {
   /**
    * Fills `rows` in reverse order with `first` and then the newest visible version of each key, starting at the last
    * popped entry. The first key of the interval is omitted, because the previous interval may hold newer versions of
-   * it. Returns false, without filling, if the interval starts before `lower`.
+   * it. The batch ends before a row that is older than `rows.deletedBelow`. Returns false, without filling, if the
+   * interval starts before `lower`.
    */
   fill(rows: Rows, first: RowPosition, snapshot: number, lower: Uint8Array | undefined): boolean {
     const places = this.#places;
@@ -96,6 +97,7 @@ export class PassedEntries {
       if (places[base + SAME_KEY] === 1) continue;
       const kind = newest < 0 ? KIND_DELETE : places[newest + KIND];
       if (kind === KIND_BLOB) break;
+      if (kind === KIND_PUT && (this.#sequences[newest / FIELDS] as number) < rows.deletedBelow) break;
       if (kind === KIND_PUT) {
         const [from, to] = [places[newest + 1] as number, places[newest + 2] as number];
         rows.push(from, to, places[newest + 3] as number, places[newest + 4] as number);

@@ -61,7 +61,8 @@ export interface InternalIterator {
   /**
    * The reverse of {@link fillRows}. The iterator must be before all versions of the row `first`, whose value is in
    * `valueBytes`. Fills `rows` with that row and the preceding rows down to `lower`, and leaves the iterator before the
-   * last of them. Returns false, without any effect, if no rows are readily available.
+   * last of them. It stops at a row that is older than `rows.deletedBelow`. Returns false, without any effect, if no
+   * rows are readily available.
    */
   fillRowsBack(rows: Rows, first: RowPosition, snapshot: number, lower: Uint8Array | undefined): boolean;
 }

@@ -409,13 +409,10 @@ export class LsmIterator implements EngineIterator {
     const { top, single } = this.#merge;
     const { kind, valueBytes, valueStart, valueEnd } = this.#version;
     if (top === undefined || !single || top.valueBytes !== valueBytes || kind !== KIND_PUT) return false;
-    if (!(this.#deletions as Deletions).none || this.#gapTo !== undefined) return false;
-    this.#inRows = top.fillRowsBack(
-      rows,
-      { key: this.key(), valueStart, valueEnd },
-      this.#sequence,
-      this.#horizon ?? this.#lower,
-    );
+    if (this.#gapTo !== undefined) return false;
+    const key = this.key();
+    const lower = (this.#deletions as Deletions).applyBackTo(rows, key, this.#horizon ?? this.#lower);
+    this.#inRows = top.fillRowsBack(rows, { key, valueStart, valueEnd }, this.#sequence, lower);
     return this.#inRows;
   }
 

@@ -189,3 +189,42 @@ for (const place of ['the memtable', 'an SST file']) {
     await engine.close();
   });
 }
+
+it('returns reverse batches between range deletions, without the keys that they deleted', async () => {
+  const engine = await LsmEngine.open({ directory: '/db', disk: new MemoryDisk(), tasks: microtasks });
+  const keyOf = (i: number) => `key${String(i).padStart(3, '0')}`;
+  const all = Array.from({ length: 200 }, (_, i) => keyOf(i));
+  const batch = new WriteBatch();
+  batch.put(CF.default, fromLatin1(keyOf(150)), fromLatin1('deleted'));
+  engine.write(batch);
+  // These snapshots make the flush keep the deleted entries.
+  const first = engine.snapshot();
+  const later = new WriteBatch();
+  later.deleteRange(CF.default, fromLatin1('a'), fromLatin1('z'));
+  for (const key of all) if (key !== keyOf(150)) later.put(CF.default, fromLatin1(key), fromLatin1('new'));
+  engine.write(later);
+  const second = engine.snapshot();
+  const last = new WriteBatch();
+  last.deleteRange(CF.default, fromLatin1(keyOf(70)), fromLatin1(keyOf(73)));
+  engine.write(last);
+  await engine.flush();
+
+  const batches: string[][] = [];
+  {
+    using snapshot = engine.snapshot();
+    using iterator = snapshot.iterator(CF.default, {});
+    await insist(engine, () => iterator.seekToLast());
+    while (iterator.valid) {
+      const { keyBytes, places, begin, end } = iterator.rows();
+      const keyAt = (i: number) => latin1(keyBytes.subarray(places[4 * i], places[4 * i + 1]));
+      batches.push(Array.from({ length: end - begin }, (_, i) => keyAt(begin + i)));
+      await insist(engine, () => iterator.nextRows());
+    }
+  }
+  const deleted = [70, 71, 72, 150].map(keyOf);
+  assert.deepEqual(batches.flat(), all.filter((key) => !deleted.includes(key)).reverse());
+  assert.ok(batches.length < all.length / 3, `${batches.length} batches`);
+  first[Symbol.dispose]();
+  second[Symbol.dispose]();
+  await engine.close();
+});

@@ -79,6 +79,12 @@ export class RangeTombstones {
     return this.#bounds[this.#find(key) + 1];
   }
 
+  /** Returns the last fragment boundary at or before `key`, or undefined if there is none. */
+  boundAtOrBefore(key: string): string | undefined {
+    const at = this.#find(key);
+    return at < 0 ? undefined : this.#bounds[at];
+  }
+
   /** Calls `callback` for each deleted fragment in order, clipped to `[lower, upper)`. */
   each(
     lower: string,
