@@ -22,7 +22,7 @@ import {
 import { ITEM, type LogEntry, PayloadWriter } from './items.ts';
 import type { RaftLogOptions } from './options.ts';
 import { type Recovered, recover } from './recovery.ts';
-import { type BatchLocation, liveIn, RegionIndex, runsOf, type Slot } from './region-index.ts';
+import { type BatchLocation, type Live, liveIn, RegionIndex, runsOf, type Slot } from './region-index.ts';
 import { RECYCLED_SUFFIX, SegmentFiles, writeDurably } from './segments.ts';
 
 const SEGMENT_BYTES = 64 << 20;
@@ -168,9 +168,7 @@ export class RaftLog {
     if (this.#files.active.id <= this.#lastRecovered) await this.#files.rotate(0);
     while (must(this.#files.segments[0], 'raft log: a segment').id <= this.#lastRecovered) {
       const oldest = must(this.#files.segments[0], 'raft log: a segment').id;
-      for (const { index, slots } of liveIn(this.#regions.values(), oldest) ?? []) {
-        await this.#rewrite(oldest, index, slots);
-      }
+      await this.#rewrite(oldest, liveIn(this.#regions.values(), oldest) ?? []);
       await this.flushed();
       await this.#dropOldest();
     }
@@ -406,7 +404,7 @@ export class RaftLog {
       if (oldest >= end) return live.filter(({ slots }) => slots.length > 0).map(({ index }) => index.region);
       const large = live.filter(({ slots }) => slots.reduce((sum, slot) => sum + slot.length, 0) > this.#rewriteBytes);
       if (large.length > 0) return large.map(({ index }) => index.region);
-      for (const { index, slots } of live) await this.#rewrite(oldest, index, slots);
+      await this.#rewrite(oldest, live);
       await this.flushed();
       const left = liveIn(this.#regions.values(), oldest);
       assert(left?.length === 0, 'raft log: a segment to be dropped holds live entries');
@@ -434,35 +432,52 @@ export class RaftLog {
     await this.#files.dropRecycled();
   }
 
-  /** Rewrites the entries of `slots` that are still live to the end of the log. */
-  async #rewrite(segment: number, index: RegionIndex, slots: readonly Slot[]): Promise<void> {
-    const data = new Map<Slot, Uint8Array>();
-    let batch: { readonly place: BatchLocation; readonly bytes: Uint8Array } | undefined;
-    for (const slot of slots) {
-      if (batch?.place !== slot.place) batch = { place: slot.place, bytes: await this.#files.readBatch(slot.place) };
-      data.set(slot, copyBytes(batch.bytes.subarray(slot.position, slot.position + slot.length)));
-    }
+  /** Rewrites the entries and states of `live` that are still in the log to its end. */
+  async #rewrite(segment: number, live: readonly Live[]): Promise<void> {
+    const contents = await this.#contentsOf(live.flatMap(({ slots }) => slots));
     // The rest is synchronous. It skips entries that were compacted or overwritten during the reads.
     this.#checkOpen();
-    if (this.#regions.get(index.region) !== index) return;
     const place = this.#pendingLocation;
-    const state = index.state;
-    if (index.stateLocation?.segment === segment && state !== undefined) {
-      this.#pending.state(index.region, state);
-      index.stateLocation = place;
+    for (const { index, slots } of live) {
+      if (this.#regions.get(index.region) !== index) continue;
+      if (index.stateLocation?.segment === segment && index.state !== undefined) {
+        this.#pending.state(index.region, index.state);
+        index.stateLocation = place;
+      }
+      for (const run of runsOf(slots.filter((slot) => index.at(slot.index) === slot))) {
+        const entries = run.map((slot) => contents.get(slot) as LogEntry);
+        this.#pending.entries(ITEM.rewrite, index.region, entries, (i, position) => {
+          const slot = run[i] as Slot;
+          slot.place = place;
+          slot.position = position;
+          if (slot.data !== undefined) return;
+          // Until its new batch is written, the entry can only be read from memory.
+          ({ data: slot.data, head: slot.head } = entries[i] as LogEntry);
+          this.cache.add(slot);
+        });
+      }
     }
-    for (const run of runsOf(slots.filter((slot) => index.at(slot.index) === slot))) {
-      const entries = run.map((slot) => ({ index: slot.index, term: slot.term, data: data.get(slot) as Uint8Array }));
-      this.#pending.entries(ITEM.rewrite, index.region, entries, (i, position) => {
-        const slot = run[i] as Slot;
-        slot.place = place;
-        slot.position = position;
-        if (slot.data !== undefined) return;
-        // Until its new batch is written, the entry can only be read from memory.
-        slot.data = (entries[i] as LogEntry).data;
-        this.cache.add(slot);
-      });
+  }
+
+  /** Returns the entries of `slots`. A batch is read only for entries that are not cached, and once for all regions. */
+  async #contentsOf(slots: readonly Slot[]): Promise<Map<Slot, LogEntry>> {
+    const contents = new Map<Slot, LogEntry>();
+    const evicted = new Map<BatchLocation, Slot[]>();
+    for (const slot of slots) {
+      const { index, term, data, head, place } = slot;
+      if (data !== undefined) contents.set(slot, { index, term, data, head });
+      else if (evicted.has(place)) evicted.get(place)?.push(slot);
+      else evicted.set(place, [slot]);
     }
+    for (const [place, inBatch] of evicted) {
+      const bytes = await this.#files.readBatch(place);
+      for (const slot of inBatch) {
+        const { index, term, position, length } = slot;
+        const data = copyBytes(bytes.subarray(position, position + length));
+        contents.set(slot, { index, term, data, head: undefined });
+      }
+    }
+    return contents;
   }
 
   /** The promise form of `flush`. Rejects if the log has failed. */

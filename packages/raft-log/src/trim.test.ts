@@ -39,3 +39,51 @@ test('raft log: a trim rewrites and frees mostly dead segments, and stops at one
   await write(400, 500);
   await log.close();
 });
+
+for (const cached of [true, false]) {
+  test(`raft log: a trim reads ${cached ? 'no cached entry' : 'a batch once for all its regions'}`, async () => {
+    const env = createMemoryEnv({ seed: 1 });
+    let readBytes = 0;
+    const open = env.disk.open.bind(env.disk);
+    env.disk.open = async (...args) => {
+      const file = await open(...args);
+      const read = file.read.bind(file);
+      file.read = (into, offset) => {
+        readBytes += into.length;
+        return read(into, offset);
+      };
+      return file;
+    };
+    const options = { directory: '/log', segmentBytes: SEGMENT };
+    let log = await RaftLog.open(env, options);
+    const idle = Array.from({ length: 50 }, (_, i) => 10 + i);
+    for (const region of idle) {
+      log.append(region, [{ index: 1, term: 1, head: Uint8Array.of(0), data: Uint8Array.of(region) }]);
+    }
+    for (let index = 1; index <= 10; index++) {
+      log.append(2, [{ index, term: 1, data: new Uint8Array(SEGMENT / 2) }]);
+      await log.flushed();
+    }
+    log.compact(2, 11);
+    await log.flushed();
+    if (!cached) log.evictCache();
+    readBytes = 0;
+    const purged = log.purge(2 * SEGMENT);
+    // The entries are evicted after the purge has found them in the cache.
+    log.evictCache();
+    await purged;
+    assert.ok(log.totalBytes <= 2 * SEGMENT, `${log.totalBytes}`);
+    assert.ok(cached ? readBytes === 0 : readBytes > 0 && readBytes < SEGMENT, `${readBytes} bytes were read`);
+    const check = async (): Promise<void> => {
+      for (const region of idle) {
+        const [entry] = await log.load(region, 1, 2);
+        assert.deepEqual([...(entry?.head ?? []), ...(entry?.data ?? [])], [0, region]);
+      }
+    };
+    await check();
+    await log.close();
+    log = await RaftLog.open(env, options);
+    await check();
+    await log.close();
+  });
+}
