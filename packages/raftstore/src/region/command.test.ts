@@ -45,7 +45,7 @@ test('command: an entry is a standard raft_cmdpb message', () => {
 test('command: a finished entry of any size is unaffected by building the next', () => {
   const builder = new CommandBuilder();
   const taken: { readonly data: Uint8Array; readonly wanted: WriteBatch }[] = [];
-  for (const [i, size] of [10, 15_000, 17_000, 17_500, 90_000, 100, 60_000, 1].entries()) {
+  for (const [i, size] of [10, 15_000, 1_500_000, 17_500, 1_000_000, 100, 60_000, 1].entries()) {
     const wanted = new WriteBatch();
     wanted.put(CF.default, dataKey(utf8(`k${i}`)), new Uint8Array(size).fill(i + 1));
     builder.add(region, wanted);
@@ -56,6 +56,24 @@ test('command: a finished entry of any size is unaffected by building the next',
     const applied = new WriteBatch();
     assert.equal(applyWrites(data, region, applied), true);
     assert.deepEqual(applied.encoded(), wanted.encoded());
+  }
+});
+
+test('command: regions that build entries at the same time do not share a buffer', () => {
+  const builders = [new CommandBuilder(), new CommandBuilder(), new CommandBuilder()];
+  const wanted = builders.map(() => new WriteBatch());
+  for (let step = 0; step < 60; step++) {
+    const at = step % builders.length;
+    const batch = new WriteBatch();
+    for (const target of [batch, wanted[at]]) {
+      target.put(CF.default, dataKey(utf8(`k${step}`)), new Uint8Array(step * 100).fill(step));
+    }
+    builders[at].add(region, batch);
+    if (step % 7 !== 0) continue;
+    const applied = new WriteBatch();
+    assert.equal(applyWrites(builders[at].take(), region, applied), true);
+    assert.deepEqual(applied.encoded(), wanted[at].encoded());
+    wanted[at] = new WriteBatch();
   }
 });
 

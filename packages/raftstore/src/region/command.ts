@@ -36,9 +36,11 @@ import { UnknownEntryError } from '../common/errors.ts';
 /** RaftCmdRequest.header and .requests. */
 const HEADER_TAG = 10;
 const REQUEST_TAG = 18;
-/** Smaller entries are copied out of the builder's buffer. A larger entry takes over the buffer. */
-const COPIED_BYTES = 16 * 1024;
-const FIRST_BYTES = 256;
+/** Smaller entries are copied out of the builder's buffer, which is then reused. A larger entry takes over the buffer. */
+const COPIED_BYTES = 1024 * 1024;
+const FIRST_BYTES = 1024;
+/** The total size of the buffers that are kept for reuse. */
+const SPARE_BYTES_MAX = 4 * 1024 * 1024;
 /**
  * TiKV's `WriteBatchFlags::FLASHBACK` in `RaftRequestHeader.flags`. A region accepts entries with this flag only during
  * a flashback, and no other entries then.
@@ -132,29 +134,47 @@ function writeDeleteRange(writer: Writer, cursor: BatchCursor): void {
   writer.end(at);
 }
 
+/**
+ * The buffers that no region is using. If each region grew its own, an entry would allocate several times its size
+ * outside the heap, and V8 would respond by marking the whole heap.
+ */
+const spares: Writer[] = [];
+let spareBytes = 0;
+
+function takeWriter(): Writer {
+  const writer = spares.pop();
+  if (writer === undefined) return new Writer(FIRST_BYTES);
+  spareBytes -= writer.buffer.length;
+  writer.position = 0;
+  return writer;
+}
+
+function keepWriter(writer: Writer): void {
+  if (spareBytes + writer.buffer.length > SPARE_BYTES_MAX) return;
+  spareBytes += writer.buffer.length;
+  spares.push(writer);
+}
+
 // HOT: every written key passes here.
 /** Collects the writes of one region for its next entry. */
 export class CommandBuilder {
-  #writer = new Writer(FIRST_BYTES);
+  /** Undefined between entries. */
+  #writer: Writer | undefined;
   #requests = 0;
-  /** The size of the previous entry. The next is probably similar, and preallocating avoids repeated copying. */
-  #lastBytes = 0;
 
   get empty(): boolean {
     return this.#requests === 0;
   }
 
   get sizeBytes(): number {
-    return this.#writer.position;
+    return this.#writer?.position ?? 0;
   }
 
   /** Copies all operations of `batch` into the entry, for the current epoch of `region`. */
   add(region: Region, batch: WriteBatch): void {
+    this.#writer ??= takeWriter();
     const writer = this.#writer;
-    if (this.#requests === 0) {
-      if (this.#lastBytes > COPIED_BYTES) writer.ensure(this.#lastBytes + (this.#lastBytes >> 3));
-      writeHeader(writer, region);
-    }
+    if (this.#requests === 0) writeHeader(writer, region);
     const cursor = batch.cursor();
     while (cursor.next()) {
       if (cursor.kind === BATCH_PUT) writeRequest(writer, batch, cursor, CmdType.Put, TAG.put);
@@ -166,15 +186,12 @@ export class CommandBuilder {
 
   /** Returns the entry's data, which the caller then owns, and resets the builder. */
   take(): Uint8Array {
-    const writer = this.#writer;
-    const bytes = writer.position;
-    const isGiven = bytes > COPIED_BYTES && bytes * 2 > writer.buffer.length;
-    const data = isGiven ? writer.view() : writer.finish();
-    // Do not keep a large buffer for a region that may become idle.
-    if (isGiven || writer.buffer.length > COPIED_BYTES) this.#writer = new Writer(FIRST_BYTES);
-    else writer.position = 0;
-    this.#lastBytes = bytes;
+    const writer = this.#writer ?? takeWriter();
+    this.#writer = undefined;
     this.#requests = 0;
+    if (writer.position > COPIED_BYTES) return writer.view();
+    const data = writer.finish();
+    keepWriter(writer);
     return data;
   }
 }
