@@ -8,7 +8,8 @@ export const SERVER_FLAGS: readonly string[] = [
   // 70 ms pause and discards the compiled code of every class that has no live instance at that time.
   '--heap-growing-percent=100',
   // These thresholds are a quarter and a fifth of V8's defaults. Code that runs once per Raft entry runs a few hundred
-  // times per second and would otherwise stay unoptimized for minutes.
+  // times per second and would otherwise stay unoptimized for minutes. With the default for TurboFan, the first minute
+  // of a bulk load costs less, but updates of a single region cost more.
   '--invocation-count-for-maglev=100',
   '--invocation-count-for-turbofan=600',
   // Objects with more than 12 private fields must never become dictionaries (see `keepCompiled`).

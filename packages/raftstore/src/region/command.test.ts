@@ -60,20 +60,22 @@ test('command: a finished entry of any size is unaffected by building the next',
 });
 
 test('command: regions that build entries at the same time do not share a buffer', () => {
-  const builders = [new CommandBuilder(), new CommandBuilder(), new CommandBuilder()];
-  const wanted = builders.map(() => new WriteBatch());
-  for (let step = 0; step < 60; step++) {
-    const at = step % builders.length;
-    const batch = new WriteBatch();
-    for (const target of [batch, wanted[at]]) {
-      target.put(CF.default, dataKey(utf8(`k${step}`)), new Uint8Array(step * 100).fill(step));
+  const regions = [0, 1, 2].map(() => ({ builder: new CommandBuilder(), wanted: new WriteBatch() }));
+  let step = 0;
+  while (step < 60) {
+    for (const one of regions) {
+      const batch = new WriteBatch();
+      step++;
+      for (const target of [batch, one.wanted]) {
+        target.put(CF.default, dataKey(utf8(`k${step}`)), new Uint8Array(step * 100).fill(step));
+      }
+      one.builder.add(region, batch);
+      if (step % 7 !== 0) continue;
+      const applied = new WriteBatch();
+      assert.equal(applyWrites(one.builder.take(), region, applied), true);
+      assert.deepEqual(applied.encoded(), one.wanted.encoded());
+      one.wanted = new WriteBatch();
     }
-    builders[at].add(region, batch);
-    if (step % 7 !== 0) continue;
-    const applied = new WriteBatch();
-    assert.equal(applyWrites(builders[at].take(), region, applied), true);
-    assert.deepEqual(applied.encoded(), wanted[at].encoded());
-    wanted[at] = new WriteBatch();
   }
 });
 
