@@ -135,6 +135,20 @@ test('optimistic transaction: write skew happens, unless what was read is locked
   await cluster.stop();
 });
 
+test('transaction: batchGet does not see writes that are made while it waits for the store', async () => {
+  const cluster = await TestCluster.start();
+  const client = await cluster.client();
+  await write(client, { a: 'stored', b: 'stored', c: 'stored' });
+  const txn = await client.begin();
+  await txn.put('b', 'earlier');
+  await txn.delete('c');
+  const keys = ['a', 'b', 'c', 'd'];
+  const [values] = await Promise.all([txn.batchGet(keys), ...keys.map((key) => txn.put(key, 'later'))]);
+  assert.deepEqual(values.map(text), ['stored', 'earlier', undefined, undefined]);
+  await txn.rollback();
+  await cluster.stop();
+});
+
 test('transaction: a finished transaction cannot be used', async () => {
   const cluster = await TestCluster.start();
   const client = await cluster.client();

@@ -143,9 +143,12 @@ export class Transaction {
   async batchGet(keys: Iterable<Bytes>, options: ReadOptions = {}): Promise<(Uint8Array | undefined)[]> {
     CALL_OPTIONS.check('txn.batchGet', options);
     const storeKeys = Array.from(keys, (key) => this.#start(key));
-    const unknown = storeKeys.filter((key) => this.#buffer.get(key) === undefined);
+    // Like `get`, take the transaction's own writes now, so that the result excludes those made during the request.
+    const isUnknown = storeKeys.map((key) => this.#buffer.get(key) === undefined);
+    const written = storeKeys.map((key) => this.#newest(key, undefined));
+    const unknown = storeKeys.filter((_, i) => isUnknown[i]);
     const found = await this.#snapshot.getStoreKeys(unknown, this.#operation('batchGet', options));
-    return storeKeys.map((key) => this.#newest(key, found.get(this.#world.keys.regionKey(key))));
+    return storeKeys.map((key, i) => (isUnknown[i] ? found.get(this.#world.keys.regionKey(key)) : written[i]));
   }
 
   /** Iterates over a range in key order, including this transaction's own writes. Leaving the loop stops the scan. */
