@@ -77,9 +77,9 @@ test('profiler: samples the event loop of a worker thread', async () => {
     parentPort.postMessage('seen');
     parentPort.close();`;
   const thread = new Worker(new URL(`data:text/javascript,${encodeURIComponent(text)}`));
-  const [said] = (await once(thread, 'message')) as [string];
+  // The last message and the exit can be emitted in the same tick, so both listeners are attached first.
+  const [[said]] = await Promise.all([once(thread, 'message'), once(thread, 'exit')]);
   assert.equal(said, 'seen');
-  await once(thread, 'exit');
 });
 
 test('profiler: attributes memory to allocation sites and profiles busy helper threads', async () => {
@@ -89,10 +89,11 @@ test('profiler: attributes memory to allocation sites and profiles busy helper t
   const call = { disk: nodeDisk, answer: (question: unknown) => question };
   await helpers.run(job, {}, { ...call, cancellation: new Cancellation() });
   const recording = profiler.begin(100);
-  const kept = Array.from({ length: 300_000 }, (_, i) => ({ i, text: `kept ${i}` }));
+  // Sampling is random. These 160 MB yield about 40 samples, of which the assertion needs two.
+  const kept = Array.from({ length: 2000 }, (_, i) => new Array(10_000).fill(i));
   const heap = await profiler.heap();
   const loop = heap.find(({ thread }) => thread === 'event-loop');
-  assert.ok(total(loop?.root) > 5e6, `${total(loop?.root)} bytes for ${kept.length} objects`);
+  assert.ok(total(loop?.root) > 5e6, `${total(loop?.root)} bytes for ${kept.length} arrays`);
   assert.ok(heap.some(({ thread }) => thread === 'helper-1'));
   await recording.end();
 });
