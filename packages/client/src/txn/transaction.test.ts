@@ -149,6 +149,27 @@ test('transaction: batchGet does not see writes that are made while it waits for
   await cluster.stop();
 });
 
+for (const pessimistic of [false, true]) {
+  const mode = pessimistic ? 'pessimistic' : 'optimistic';
+  test(`${mode} transaction: a locking read sees the writes before its call and not those after it`, async () => {
+    const cluster = await TestCluster.start();
+    const client = await cluster.client();
+    await write(client, { a: 'stored', b: 'stored', c: 'stored', e: 'stored' });
+    const txn = await client.begin({ pessimistic });
+    assert.equal(txn.isPessimistic, pessimistic);
+    await txn.lockKeys(['a']);
+    await txn.put('b', 'earlier');
+    await txn.delete('c');
+    const keys = ['a', 'b', 'c', 'd'];
+    const [values] = await Promise.all([txn.batchGetForUpdate(keys), ...keys.map((key) => txn.put(key, 'later'))]);
+    assert.deepEqual(values.map(text), ['stored', 'earlier', undefined, undefined]);
+    const [, value] = await Promise.all([txn.put('e', 'not awaited'), txn.getForUpdate('e')]);
+    assert.equal(text(value), 'not awaited');
+    await txn.rollback();
+    await cluster.stop();
+  });
+}
+
 test('transaction: a finished transaction cannot be used', async () => {
   const cluster = await TestCluster.start();
   const client = await cluster.client();

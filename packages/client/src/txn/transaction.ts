@@ -143,15 +143,16 @@ export class Transaction {
   async batchGet(keys: Iterable<Bytes>, options: ReadOptions = {}): Promise<(Uint8Array | undefined)[]> {
     CALL_OPTIONS.check('txn.batchGet', options);
     const storeKeys = Array.from(keys, (key) => this.#start(key));
-    // Like `get`, take the transaction's own writes now, so that the result excludes those made during the request.
-    const isUnknown = storeKeys.map((key) => this.#buffer.get(key) === undefined);
-    const written = storeKeys.map((key) => this.#newest(key, undefined));
-    const unknown = storeKeys.filter((_, i) => isUnknown[i]);
+    const written = this.#ownWrites(storeKeys);
+    const unknown = storeKeys.filter((_, i) => written[i] === undefined);
     const found = await this.#snapshot.getStoreKeys(unknown, this.#operation('batchGet', options));
-    return storeKeys.map((key, i) => (isUnknown[i] ? found.get(this.#world.keys.regionKey(key)) : written[i]));
+    return storeKeys.map((key, i) => newest(written[i], found.get(this.#world.keys.regionKey(key))));
   }
 
-  /** Iterates over a range in key order, including this transaction's own writes. Leaving the loop stops the scan. */
+  /**
+   * Iterates over a range in key order, including this transaction's own writes. A write that is made during the
+   * iteration may or may not be included. Leaving the loop stops the scan.
+   */
   scan(options: TxnScanOptions = {}): AsyncGenerator<KvPair, void, undefined> {
     TXN_SCAN_OPTIONS.check('txn.scan', options);
     return this.#scan(ownRange(options));
@@ -304,13 +305,17 @@ export class Transaction {
   ): Promise<(Uint8Array | undefined)[]> {
     LOCK_OPTIONS.check('a locking read', options);
     const storeKeys = Array.from(keys, (key) => this.#start(key));
+    // A pending pessimistic write reaches the buffer only when it has its lock, which this call waits for.
+    const mustWait = this.isPessimistic && this.#underWay.size > 0;
+    const writtenAtCall = mustWait ? undefined : this.#ownWrites(storeKeys);
     const values = await this.#lock(storeKeys, { returnValues: true, isShared }, options);
+    const written = writtenAtCall ?? this.#ownWrites(storeKeys);
     if (!this.isPessimistic) {
       const name = isShared ? 'batchGetForShare' : 'batchGetForUpdate';
       const found = await this.#snapshot.getStoreKeys(storeKeys, this.#operation(name, options));
-      return storeKeys.map((key) => this.#newest(key, found.get(this.#world.keys.regionKey(key))));
+      return storeKeys.map((key, i) => newest(written[i], found.get(this.#world.keys.regionKey(key))));
     }
-    return storeKeys.map((key) => this.#newest(key, values.get(latin1(key))));
+    return storeKeys.map((key, i) => newest(written[i], values.get(latin1(key))));
   }
 
   // Commit and rollback
@@ -412,9 +417,9 @@ export class Transaction {
     return this.#world.keys.storeKey(own(key));
   }
 
-  #newest(storeKey: Uint8Array, committed: Uint8Array | undefined): Uint8Array | undefined {
-    const written = this.#buffer.get(storeKey);
-    return written === undefined ? committed : detached(written.value);
+  /** A read takes these before it waits for the store, so that its result excludes later writes. */
+  #ownWrites(storeKeys: readonly Uint8Array[]): (PendingWrite | undefined)[] {
+    return storeKeys.map((key) => this.#buffer.get(key));
   }
 
   /** Runs `write`. A pessimistic transaction locks the keys first. */
@@ -471,6 +476,10 @@ export class Transaction {
     await this.#locks.release(locks);
     throw new TransactionEndedError(this.startTs, this.#state);
   }
+}
+
+function newest(written: PendingWrite | undefined, committed: Uint8Array | undefined): Uint8Array | undefined {
+  return written === undefined ? committed : detached(written.value);
 }
 
 /** A private copy. Bytes stay a plain Uint8Array, because reads of the transaction's own writes return that type. */

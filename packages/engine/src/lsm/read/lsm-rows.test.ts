@@ -18,6 +18,21 @@ function randomKey(random: Prng): string {
   return stem + tail + (random.chance(0.3) ? String.fromCharCode(random.int(0, 4)).repeat(random.int(1, 12)) : '');
 }
 
+/** Returns the keys of each batch of a full scan. */
+async function keyBatches(engine: LsmEngine, seek: 'seekToFirst' | 'seekToLast'): Promise<string[][]> {
+  const batches: string[][] = [];
+  using snapshot = engine.snapshot();
+  using iterator = snapshot.iterator(CF.default, {});
+  await insist(engine, () => iterator[seek]());
+  while (iterator.valid) {
+    const { keyBytes, places, begin, end } = iterator.rows();
+    const keyAt = (i: number) => latin1(keyBytes.subarray(places[4 * i], places[4 * i + 1]));
+    batches.push(Array.from({ length: end - begin }, (_, i) => keyAt(begin + i)));
+    await insist(engine, () => iterator.nextRows());
+  }
+  return batches;
+}
+
 function randomBatch(random: Prng, model: Map<string, string>, ranges: boolean): WriteBatch {
   const batch = new WriteBatch();
   for (let i = random.int(1, 80); i > 0; i--) {
@@ -172,18 +187,7 @@ for (const place of ['the memtable', 'an SST file']) {
     engine.write(later);
     if (place === 'an SST file') await engine.flush();
 
-    const batches: string[][] = [];
-    {
-      using snapshot = engine.snapshot();
-      using iterator = snapshot.iterator(CF.default, {});
-      await insist(engine, () => iterator.seekToFirst());
-      while (iterator.valid) {
-        const { keyBytes, places, begin, end } = iterator.rows();
-        const keyAt = (i: number) => latin1(keyBytes.subarray(places[4 * i], places[4 * i + 1]));
-        batches.push(Array.from({ length: end - begin }, (_, i) => keyAt(begin + i)));
-        await insist(engine, () => iterator.nextRows());
-      }
-    }
+    const batches = await keyBatches(engine, 'seekToFirst');
     assert.deepEqual(batches, [keys.slice(0, 50), keys.slice(50)]);
     before[Symbol.dispose]();
     await engine.close();
@@ -209,18 +213,7 @@ it('returns reverse batches between range deletions, without the keys that they 
   engine.write(last);
   await engine.flush();
 
-  const batches: string[][] = [];
-  {
-    using snapshot = engine.snapshot();
-    using iterator = snapshot.iterator(CF.default, {});
-    await insist(engine, () => iterator.seekToLast());
-    while (iterator.valid) {
-      const { keyBytes, places, begin, end } = iterator.rows();
-      const keyAt = (i: number) => latin1(keyBytes.subarray(places[4 * i], places[4 * i + 1]));
-      batches.push(Array.from({ length: end - begin }, (_, i) => keyAt(begin + i)));
-      await insist(engine, () => iterator.nextRows());
-    }
-  }
+  const batches = await keyBatches(engine, 'seekToLast');
   const deleted = [70, 71, 72, 150].map(keyOf);
   assert.deepEqual(batches.flat(), all.filter((key) => !deleted.includes(key)).reverse());
   assert.ok(batches.length < all.length / 3, `${batches.length} batches`);
