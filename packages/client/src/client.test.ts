@@ -21,6 +21,15 @@ test('client: invalid endpoints are rejected', async () => {
   }
 });
 
+test('connect: a missing or mistyped list of endpoints is rejected with an error that names it', async () => {
+  const address = '127.0.0.1:1';
+  const env = createMemoryEnv();
+  const lists = [undefined, null, address, [2379], [undefined]].map((pdEndpoints) => ({ pdEndpoints, env }));
+  for (const options of [undefined, null, address, [address], { pd: [address], env }, ...lists]) {
+    await assert.rejects(connect(options as never), { name: 'InvalidArgumentError', message: /PD endpoint/ });
+  }
+});
+
 test('client: a keyspace with API V1 causes a warning', async () => {
   const told = once(process, 'warning');
   const cluster = await TestCluster.start();

@@ -131,6 +131,9 @@ const CONNECT_OPTIONS = new OptionCheck<ConnectOptions>({
 
 /** Connects to a cluster. Waits up to `timeoutMs` for a PD leader, and rejects with {@link ClientError}. */
 export async function connect(options: ConnectOptions): Promise<Client> {
+  if (typeof options?.pdEndpoints !== 'object' || options.pdEndpoints === null) {
+    throw new InvalidArgumentError("connect needs a list of PD endpoints, as in { pdEndpoints: ['127.0.0.1:2379'] }");
+  }
   CONNECT_OPTIONS.check('connect', options);
   const { name = 'tessera', timeoutMs = DEFAULT_TIMEOUT_MS } = options;
   const env = options.env ?? createNodeEnv({ log: silentLogger });

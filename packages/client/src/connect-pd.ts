@@ -32,7 +32,7 @@ export async function connectPd(
 ): Promise<PdClient> {
   if (pdEndpoints.length === 0) throw new InvalidArgumentError('pdEndpoints must not be empty');
   for (const endpoint of pdEndpoints) {
-    if (parseEndpoint(endpoint) === undefined) {
+    if (typeof endpoint !== 'string' || parseEndpoint(endpoint) === undefined) {
       throw new InvalidArgumentError(`invalid PD endpoint "${endpoint}" (expected host:port or http(s)://host:port)`);
     }
     if (tls === undefined && endpoint.startsWith('https:')) {
