@@ -185,4 +185,17 @@ export const REGRESSIONS: readonly Regression[] = [
     seconds: 20,
     story: 'with a TiKV peer, raft batches and replica reads were lost, rejected writes applied, and transfers stalled',
   },
+  {
+    scenario: 'logs-damage',
+    seed: 91280002,
+    seconds: 20,
+    story:
+      'the last entries survived only after a gap, and the intact replica had compacted the entries of that gap, so no replica could be elected',
+  },
+  {
+    scenario: 'log-cluster',
+    seed: 91280003,
+    seconds: 20,
+    story: 'the client retried a delete whose response was lost, and the model did not allow it to take effect twice',
+  },
 ];

@@ -139,6 +139,44 @@ test('amnesia: three logs with different gaps are joined into one', () => {
   for (const id of IDS) assert.deepEqual(group.log(id).slice(0, log.length), log);
 });
 
+for (const [where, fragmentFrom] of [
+  ['overlaps with', 7],
+  ['directly follows', 8],
+] as const) {
+  test(`amnesia: an intact node with a compacted log is elected with a fragment that ${where} its last entry`, () => {
+    const group = new Group(3);
+    const log = group.log(1);
+    // Node 3 ends at entry 8 and has compacted the entries that the others have lost, so they need its snapshot.
+    group.lose(1, 3, fragmentFrom);
+    group.lose(2, 3);
+    group.nodes.get(3)?.storage.compact(6);
+    group.run(100);
+    assert.deepEqual(group.raft(3).entries(8, log.length + 1), log.slice(7));
+    assert.ok(group.raft(3).term > (log.at(-1) as Entry).term);
+  });
+}
+
+test('amnesia: offered entries are ignored unless they continue the log of a node without a leader', () => {
+  const group = new Group(3);
+  const log = group.log(1);
+  group.lose(1, 3, 7);
+  const raft = group.raft(1);
+  raft.tick();
+  const poll = raft.ready().messages.find((message) => message.to === 3 && isPoll(message)) as Message;
+  const offer = (entries: readonly Entry[]): number => {
+    group.raft(3).step(Object.assign(poll, { entries }));
+    return group.raft(3).lastIndex;
+  };
+  assert.equal(offer(log.slice(7)), 8, 'it has a leader');
+  group.start(3, log.slice(0, 8));
+  const ofTerm = (term: number, entries: readonly Entry[]) => entries.map((entry) => ({ ...entry, term }) as Entry);
+  const { term } = group.raft(3);
+  assert.equal(offer(log.slice(9)), 8, 'a gap');
+  assert.equal(offer(ofTerm(term - 1, log.slice(7))), 8, 'another branch');
+  assert.equal(offer([log[7] as Entry, ...ofTerm(term + 1, log.slice(8))]), 8, 'a future term');
+  assert.equal(offer(log.slice(7)), log.length);
+});
+
 test('amnesia: no leader is elected while an entry is unreadable on all nodes', () => {
   const group = new Group();
   for (const id of IDS) group.lose(id, 5, 5);

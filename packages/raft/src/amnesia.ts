@@ -70,6 +70,44 @@ export function isReport({ msgType, context }: Message): boolean {
 }
 
 /**
+ * Returns the entries of `fragment` that continue a log with this end. The fragment must contain that entry, or start
+ * right after it in the same term: two adjacent entries of one term come from one leader's log.
+ */
+function continuationIn(fragment: readonly Entry[], { index, term }: LogEnd): readonly Entry[] {
+  const next = index + 1 - (fragment[0]?.index ?? 0);
+  return next >= 0 && fragment[Math.max(0, next - 1)]?.term === term ? fragment.slice(next) : [];
+}
+
+function mayExtend(core: RaftCore): boolean {
+  return !core.wantsSnapshot && core.log.unstable.snapshot === undefined;
+}
+
+/**
+ * Appends the leading entries that continue the log. Nothing is overwritten, so the result is a prefix of some
+ * leader's log, as if a delayed append had arrived.
+ */
+function extend({ log, term }: RaftCore, entries: readonly Entry[]): boolean {
+  const { lastIndex, lastTerm } = log;
+  const end = entries.findIndex(
+    (entry, i) =>
+      entry.index !== lastIndex + 1 + i || entry.term < (entries[i - 1]?.term ?? lastTerm) || entry.term > term,
+  );
+  const run = end === -1 ? entries : entries.slice(0, end);
+  if (run.length > 0) log.append(run);
+  return run.length > 0;
+}
+
+/**
+ * Takes the entries that a poll offers. The polling node may be unable to reach its own fragment, because the entries
+ * before it are compacted everywhere. Only this node can then get a log that is complete enough to be elected.
+ */
+export function acceptOffer(core: RaftCore, { entries }: Message): void {
+  if (core.leader !== NONE || core.role === 'candidate' || !mayExtend(core)) return;
+  const { lastIndex: index, lastTerm: term } = core.log;
+  if (index > 0) extend(core, continuationIn(entries, { index, term }));
+}
+
+/**
  * Responds to a poll with a report. These fields of the message are used:
  *
  *   index, logTerm       the end of this node's log, including entries after a gap
@@ -120,6 +158,8 @@ export class Amnesia {
   readonly #context = new Uint8Array(POLL_BYTES);
   /** The first report of each member. Any report is sufficient, because it was made after the loss. */
   readonly #reports = new Map<number, Report>();
+  /** The end of each member's log in its latest report. */
+  readonly #latestEnds = new Map<number, LogEnd>();
   /** Nodes that have sent a message. They may be members of a configuration that this node has forgotten. */
   readonly #contacts = new Set<number>();
   /** The newest configuration that was reported, with the applied index of its reporter. */
@@ -159,16 +199,24 @@ export class Amnesia {
     return end;
   }
 
-  /**
-   * Returns the entries of a fragment that continue a log with this end. The fragment must contain that entry, or start
-   * right after it in the same term: two adjacent entries of one term come from one leader's log.
-   */
+  /** Returns the entries of a fragment that continue a log with this end. */
   continuationOf(index: number, term: number): readonly Entry[] {
     for (const fragment of this.#fragments) {
-      const next = index + 1 - (fragment[0]?.index ?? 0);
-      if (next >= 0 && next < fragment.length && fragment[Math.max(0, next - 1)]?.term === term) {
-        return fragment.slice(next);
-      }
+      const entries = continuationIn(fragment, { index, term });
+      if (entries.length > 0) return entries;
+    }
+    return [];
+  }
+
+  /** Returns the entries that continue a member's log, preceded by its last entry if the fragment has it. */
+  #offerTo(member: number): Entry[] {
+    const { leader, config } = this.#core;
+    const end = this.#latestEnds.get(member);
+    if (end === undefined || leader !== NONE || this.isPolling) return [];
+    for (const fragment of this.#fragments) {
+      const next = fragment.length - continuationIn(fragment, end).length;
+      if (next === fragment.length) continue;
+      return fragment.slice(Math.max(0, next - 1), limit(fragment, next, fragment.length, config.maxSizePerMsgBytes));
     }
     return [];
   }
@@ -205,11 +253,7 @@ export class Amnesia {
 
   /** Without acknowledgements or without a leader, the node gets its entries from the reports. */
   get #wantsEntries(): boolean {
-    return (this.isPolling || this.#core.leader === NONE) && this.#mayExtend;
-  }
-
-  get #mayExtend(): boolean {
-    return !this.#core.wantsSnapshot && this.#core.log.unstable.snapshot === undefined;
+    return (this.isPolling || this.#core.leader === NONE) && mayExtend(this.#core);
   }
 
   #poll(to: number): void {
@@ -220,6 +264,7 @@ export class Amnesia {
     poll.index = core.log.lastIndex;
     poll.logTerm = core.log.lastTerm;
     poll.rejectHint = this.#wantsEntries ? 1 : 0;
+    poll.entries = this.#offerTo(to);
     core.send(poll);
   }
 
@@ -233,11 +278,12 @@ export class Amnesia {
     if (term > core.term && core.fortified) return;
     if (term > core.term) core.becomeFollower(term, NONE);
     const known = this.#reports.get(from);
+    const end = isFull ? { term: response.logTerm, index: response.index } : undefined;
     if (known === undefined ? this.#reports.size < CONTACTS_MAX : isFull && known.end === undefined) {
-      const end = isFull ? { term: response.logTerm, index: response.index } : undefined;
       this.#reports.set(from, { term, end, isLeader: isFull && context[POLL_BYTES] === 1 });
       if (isFull && this.isPolling) this.#committed = Math.max(this.#committed, response.rejectHint);
     }
+    if (end !== undefined && this.#reports.has(from)) this.#latestEnds.set(from, end);
     const metadata = isFull ? response.snapshot?.metadata : undefined;
     if (metadata?.confState !== undefined) {
       const { voters, votersOutgoing } = metadata.confState;
@@ -245,7 +291,7 @@ export class Amnesia {
         this.#reported = { voters: [...voters, ...votersOutgoing], applied: metadata.index };
       }
       const continues = this.#wantsEntries && metadata.term === core.log.lastTerm;
-      if (continues && this.#extend(response.entries)) {
+      if (continues && extend(core, response.entries)) {
         core.log.commitTo(Math.min(response.commit, core.log.lastIndex));
         this.#poll(from);
       }
@@ -254,26 +300,10 @@ export class Amnesia {
     this.#advance();
   }
 
-  /**
-   * Appends the leading entries that continue the log. Nothing is overwritten, so the result is a prefix of some
-   * leader's log, as if a delayed append had arrived.
-   */
-  #extend(entries: readonly Entry[]): boolean {
-    const { log, term } = this.#core;
-    const { lastIndex, lastTerm } = log;
-    const end = entries.findIndex(
-      (entry, i) =>
-        entry.index !== lastIndex + 1 + i || entry.term < (entries[i - 1]?.term ?? lastTerm) || entry.term > term,
-    );
-    const run = end === -1 ? entries : entries.slice(0, end);
-    if (run.length > 0) log.append(run);
-    return run.length > 0;
-  }
-
   #advance(): void {
     const core = this.#core;
     const { log } = core;
-    while (this.#mayExtend && this.#extend(this.continuationOf(log.lastIndex, log.lastTerm)));
+    while (mayExtend(core) && extend(core, this.continuationOf(log.lastIndex, log.lastTerm)));
     if (this.isPolling && this.#voters !== undefined && this.awaited.length === 0) this.#endPolling();
     // Entries after the floor need not be durable, or a steady stream of appends would delay the recovery forever.
     const index = log.unstable.snapshot === undefined ? Math.min(log.stableIndex, log.lastIndex) : -1;

@@ -1,5 +1,5 @@
 /** The entry point for messages. Applies the term rules, which are common to all roles, and then dispatches by role. */
-import { Amnesia, answerPoll, isPoll, isReport } from './amnesia.ts';
+import { Amnesia, acceptOffer, answerPoll, isPoll, isReport } from './amnesia.ts';
 import type { RaftCore } from './core.ts';
 import {
   attachCommitInfo,
@@ -28,6 +28,7 @@ export function step(core: RaftCore, message: Message): StepResult {
   if (msgType === MessageType.MsgReadIndex) return stepReadIndex(core, message);
   if (isPoll(message)) {
     core.amnesia?.heard(message.from);
+    acceptOffer(core, message);
     answerPoll(core, message);
     return 'ok';
   }

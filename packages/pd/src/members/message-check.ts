@@ -20,9 +20,9 @@ export function defectOf(message: Message, ownTerm: number): string | undefined 
     return 'followers serve no reads, so members exchange no read index messages';
   }
   try {
-    // A member with amnesia takes entries from responses to its polls.
-    if (msgType === MessageType.MsgAppend || msgType === MessageType.MsgRequestPreVoteResponse)
-      entries.forEach(checkEntry);
+    // The polls of a member with amnesia, and the responses to them, also carry entries.
+    const isPreVote = msgType === MessageType.MsgRequestPreVote || msgType === MessageType.MsgRequestPreVoteResponse;
+    if (msgType === MessageType.MsgAppend || isPreVote) entries.forEach(checkEntry);
     else if (msgType === MessageType.MsgPropose) entries.forEach(checkProposal);
     else if (msgType === MessageType.MsgSnapshot && snapshot !== undefined) checkSnapshot(snapshot.data);
     return undefined;
