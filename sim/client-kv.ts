@@ -4,6 +4,7 @@ import { type Client, ClientError, UndeterminedError } from '@tessera/client';
 import { type Answer, REFUSED, type SimKv, UNKNOWN } from './kv.ts';
 
 export class ClientKv implements SimKv {
+  readonly retriesWrites = true;
   readonly #client: Client;
 
   constructor(client: Client) {

@@ -1,7 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '@tessera/base';
-import { type AppendCall, checkList, checkRegister, type ListRead, type RegisterCall } from './history.ts';
+import {
+  type AppendCall,
+  checkList,
+  checkRegister,
+  checkRetriedRegister,
+  type ListRead,
+  type RegisterCall,
+} from './history.ts';
 
 const OPEN = Number.POSITIVE_INFINITY;
 type Value = string | undefined;
@@ -26,6 +33,16 @@ test('register: accepts a history that a single copy could have produced', () =>
   assert.equal(flawOf([write('a', 1, OPEN), read(undefined, 2, 3), read('a', 5, 6)]), 'good');
   assert.equal(flawOf([write('a', 1, OPEN), write('b', 2, 3), read('b', 4, 5)]), 'good');
   assert.equal(flawOf([write('a', 1, 2), write(undefined, 3, OPEN), read(undefined, 4, 5)]), 'good');
+});
+
+test('register: a retried write may take effect twice, but only before its response', () => {
+  const twice = (end: number) => [write('a', 1, end), read('a', 2, 3), write('b', 4, 5), read('a', 8, 9)];
+  assert.equal(checkRegister(twice(6)).kind, 'bad');
+  assert.equal(checkRetriedRegister(twice(6)).kind, 'good');
+  assert.equal(
+    checkRetriedRegister([write('a', 1, 4), read('a', 2, 3), write('b', 5, 6), read('a', 7, 8)]).kind,
+    'bad',
+  );
 });
 
 test('register: detects stale, lost, undone and invented values', () => {

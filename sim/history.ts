@@ -56,6 +56,18 @@ export function checkRegister(calls: readonly RegisterCall[], initial?: Value, s
   return new Search(relevant, stepsMax).run(initial);
 }
 
+/**
+ * Like `checkRegister`, for a client that retries a write whose response was lost. One acknowledged write may have
+ * taken effect twice before its response. Even one is rarely visible, and allowing more would hide stale reads.
+ */
+export function checkRetriedRegister(calls: readonly RegisterCall[]): Verdict {
+  const verdict = checkRegister(calls);
+  if (verdict.kind !== 'bad') return verdict;
+  const repeats = calls.filter((call) => call.kind === 'write' && !isOpen(call) && call.end > call.start + 1);
+  const isExplained = repeats.some((write) => checkRegister([...calls, { ...write }]).kind === 'good');
+  return isExplained ? GOOD : verdict;
+}
+
 /** Returns the value after `call`, or false if the call cannot come next. An open swap that never fits is omitted. */
 function effect(call: RegisterCall, value: Value): { readonly value: Value } | false {
   switch (call.kind) {

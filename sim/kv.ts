@@ -16,6 +16,8 @@ export interface ReadMode {
 
 /** Keys and values are strings. A promise never rejects, and it stays pending if its server dies. */
 export interface SimKv {
+  /** Whether a write is sent again if its response is lost. */
+  readonly retriesWrites?: boolean;
   get(key: string, mode: ReadMode): Promise<Answer<string | undefined>>;
   /** Returns all entries in `[start, end)`. Each region is read from its own snapshot. */
   scan(start: string, end: string, mode: ReadMode): Promise<Answer<ReadonlyMap<string, string>>>;

@@ -4,7 +4,14 @@
  */
 import { type Prng, toHex, utf8 } from '@tessera/base';
 import { CheckFailure } from './check-failure.ts';
-import { type AppendCall, checkList, checkRegister, type ListRead, type RegisterCall } from './history.ts';
+import {
+  type AppendCall,
+  checkList,
+  checkRegister,
+  checkRetriedRegister,
+  type ListRead,
+  type RegisterCall,
+} from './history.ts';
 import type { Answer, SimKv } from './kv.ts';
 import type { Load } from './load.ts';
 
@@ -209,7 +216,7 @@ export class Workload implements Load {
   judge(): void {
     if (this.#flaw !== undefined) throw new CheckFailure('pair', this.#flaw);
     for (const [key, calls] of this.#registers) {
-      const verdict = checkRegister(calls);
+      const verdict = this.#kv.retriesWrites ? checkRetriedRegister(calls) : checkRegister(calls);
       if (verdict.kind === 'bad') throw new CheckFailure('linearizability', `${key}: ${verdict.flaw}`);
       if (verdict.kind === 'unknown') this.counts.unjudged++;
     }
