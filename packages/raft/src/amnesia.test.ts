@@ -153,6 +153,7 @@ for (const [where, fragmentFrom] of [
     group.run(100);
     assert.deepEqual(group.raft(3).entries(8, log.length + 1), log.slice(7));
     assert.ok(group.raft(3).term > (log.at(-1) as Entry).term);
+    assert.ok(group.raft(3).lastIndex > log.length, 'a new leader appends an empty entry');
   });
 }
 

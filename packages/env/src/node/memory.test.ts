@@ -25,10 +25,9 @@ test('memory: received buffers are collected after enough bytes have arrived', a
     for (let i = 0; i < 40; i++) received(new Uint8Array(2 ** 20).length);
   };
   receive();
-  // The memory is freed by a background thread, and may be counted as free only after a further collection.
+  // The memory is freed by a background thread.
   for (let tries = 0; process.memoryUsage().arrayBuffers > before + 2 ** 24; tries++) {
     assert.ok(tries < 1000, 'the buffers were not collected');
-    received(2 ** 23);
     await pause(5);
   }
 });
