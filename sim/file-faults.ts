@@ -224,8 +224,11 @@ function affectedBy(
   const last = offsets.length - 1;
   if (last < 0 || to > file.table.offsetOf(last) + file.table.storedBytes(last)) return whole;
   const blockAt = (offset: number): number => offsets.findLastIndex((start) => start <= offset);
-  const end = separators[blockAt(to - 1) + 1];
-  return { start: separators[blockAt(from) - 2] ?? whole.start, end: end === undefined ? whole.end : `${end}\0` };
+  const [before, after] = [blockAt(from) - 2, blockAt(to - 1) + 1];
+  return {
+    start: before < 0 ? whole.start : separators.at(before),
+    end: after > last ? whole.end : `${separators.at(after)}\0`,
+  };
 }
 
 function boundsOf({ smallest, largest }: TableFile): KeySpan {

@@ -331,16 +331,17 @@ export function runRead<T>(
     return operation();
   } catch (thrown) {
     if (!(thrown instanceof BlockMiss)) throw thrown;
-    return rerun(engine, snapshot, operation, thrown, loads);
+    return retryRead(engine, snapshot, operation, thrown, loads);
   }
 }
 
-async function rerun<T>(
+/** Continues like {@link runRead} for a caller that has made the first attempt itself, and has caught `first`. */
+export async function retryRead<T>(
   engine: Pick<KvEngine, 'load'>,
   snapshot: EngineSnapshot,
   operation: () => T,
   first: BlockMiss,
-  loads: BlockLoads | undefined,
+  loads?: BlockLoads,
 ): Promise<T> {
   let miss = first;
   try {

@@ -110,7 +110,7 @@ async function scanFile(table: Table, pause: () => Promise<void>, visit?: EntryV
     const { index } = await table.loadMeta();
     const check = new TableCheck(table, index.separators, visit);
     let buffer: Uint8Array = new Uint8Array(0);
-    for (let first = 0; first < index.separators.length; ) {
+    for (let first = 0; first < index.separators.count; ) {
       const last = table.lastWithin(first, first + BLOCKS_PER_READ - 1, READ_CHUNK_BYTES);
       const read = await table.loadRun(first, last, buffer);
       first += read.blocks.length;
@@ -156,7 +156,7 @@ export async function checkTable(
   const { index } = await table.loadMeta();
   const check = new TableCheck(table, index.separators, visit);
   let slice = READ_CHUNK_BYTES;
-  for (let i = 0; i < index.separators.length; i++) {
+  for (let i = 0; i < index.separators.count; i++) {
     for (const block of table.blocksOf(bytes, i, i)) check.add(block);
     if (table.offsetOf(i) < slice) continue;
     slice += READ_CHUNK_BYTES;

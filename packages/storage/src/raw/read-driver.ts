@@ -4,7 +4,7 @@
  * step.
  */
 import { describeError, type Logger } from '@tessera/base';
-import { BlockMiss, runRead } from '@tessera/engine';
+import { BlockMiss, retryRead } from '@tessera/engine';
 import { type DriverOptions, isLate, type RegionErrorResponse, rejectOrWait } from '../driver.ts';
 import { EMPTY_CONTEXT } from '../empty-context.ts';
 import { LongTasks } from '../long-tasks.ts';
@@ -63,7 +63,7 @@ export class ReadDriver {
       response = command.run(request, region, this.#env);
     } catch (thrown) {
       if (thrown instanceof BlockMiss) {
-        void this.#runPointAgain(command, request, region, reply);
+        void this.#runPointAgain(command, request, region, reply, thrown);
         return;
       }
       response = command.fail(faultText(this.#options.log, thrown));
@@ -77,6 +77,7 @@ export class ReadDriver {
     request: Q,
     region: RegionSnapshot,
     reply: Reply<R | RegionErrorResponse>,
+    miss: BlockMiss,
   ): Promise<void> {
     region.retain();
     const { clock } = this.#options;
@@ -92,7 +93,7 @@ export class ReadDriver {
       return found;
     };
     try {
-      reply.done(await runRead(region.engine, region.data, operation, reply.work));
+      reply.done(await retryRead(region.engine, region.data, operation, miss, reply.work));
     } catch (error) {
       const regionError = corruptReplica(error, region.region.id);
       reply.done(regionError === undefined ? command.fail(faultText(this.#options.log, error)) : { regionError });

@@ -3,7 +3,7 @@
  * compare-and-swap sees every earlier atomic write and none can come between its read and its write.
  */
 import { EMPTY_BYTES, must } from '@tessera/base';
-import { BlockMiss, runRead, WriteBatch } from '@tessera/engine';
+import { BlockMiss, retryRead, WriteBatch } from '@tessera/engine';
 import type * as tesserapb from '@tessera/proto/tesserapb';
 import type { CausalTs } from '../causal-ts/causal-ts.ts';
 import { type DriverOptions, isLate } from '../driver.ts';
@@ -286,19 +286,20 @@ class LatchedDecision<Q extends RawRequest, R extends Outcome> implements LatchJ
     try {
       this.#write(this.#decide(grant), grant.term);
     } catch (thrown) {
-      if (thrown instanceof BlockMiss) void this.#runAgain(grant);
+      if (thrown instanceof BlockMiss) void this.#runAgain(grant, thrown);
       else this.#end({ error: faultText(this.#driver.options.log, thrown) });
     }
   }
 
-  async #runAgain(region: RegionSnapshot): Promise<void> {
+  async #runAgain(region: RegionSnapshot, miss: BlockMiss): Promise<void> {
     region.retain();
+    const operation = (): R => {
+      const seen = this.#decide(region);
+      this.#driver.env.layout.detach();
+      return seen;
+    };
     try {
-      const response = await runRead(region.engine, region.data, () => {
-        const seen = this.#decide(region);
-        this.#driver.env.layout.detach();
-        return seen;
-      });
+      const response = await retryRead(region.engine, region.data, operation, miss);
       this.#write(response, region.term);
     } catch (error) {
       const regionError = corruptReplica(error, region.region.id);

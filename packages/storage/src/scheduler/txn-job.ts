@@ -10,7 +10,7 @@
  * HOT: allocates no promise and no closure while the data is in memory and leadership is confirmed.
  */
 import { assert } from '@tessera/base';
-import { BlockMiss, runRead, WriteBatch } from '@tessera/engine';
+import { BlockMiss, retryRead, WriteBatch } from '@tessera/engine';
 import { isLate } from '../driver.ts';
 import { EMPTY_CONTEXT } from '../empty-context.ts';
 import type { Latched, LatchJob } from '../latches.ts';
@@ -158,7 +158,7 @@ export abstract class TxnJob implements LatchJob, WriteListener {
       this.#attempt(region, this.scheduler.sharedReaderOf(region));
     } catch (thrown) {
       this.scheduler.dropReader();
-      if (thrown instanceof BlockMiss) void this.#attemptAgain(region);
+      if (thrown instanceof BlockMiss) void this.#attemptAgain(region, thrown);
       else this.fault(thrown);
     }
   }
@@ -187,7 +187,7 @@ export abstract class TxnJob implements LatchJob, WriteListener {
   }
 
   /** The slow path, which loads missing blocks and retries. */
-  async #attemptAgain(region: RegionSnapshot): Promise<void> {
+  async #attemptAgain(region: RegionSnapshot, miss: BlockMiss): Promise<void> {
     region.retain();
     const { clock } = this.scheduler.options;
     const missedMs = clock.monotonicMs();
@@ -201,7 +201,7 @@ export abstract class TxnJob implements LatchJob, WriteListener {
       this.#attempt(region, reader);
     };
     try {
-      await runRead(region.engine, region.data, operation, this.work);
+      await retryRead(region.engine, region.data, operation, miss, this.work);
     } catch (error) {
       this.fault(error);
     } finally {

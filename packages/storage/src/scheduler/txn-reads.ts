@@ -6,7 +6,7 @@
  */
 import { assert, concatBytes, describeError, EMPTY_BYTES } from '@tessera/base';
 import { encodeBytes, txnDataKey } from '@tessera/codec';
-import { BlockMiss, runRead } from '@tessera/engine';
+import { BlockMiss, retryRead } from '@tessera/engine';
 import type { StorageApi } from '../api-check.ts';
 import { type DriverOptions, isLate, type RegionErrorResponse } from '../driver.ts';
 import { EMPTY_CONTEXT } from '../empty-context.ts';
@@ -182,7 +182,7 @@ export class TxnReads {
     } catch (thrown) {
       this.#iterationReader.drop();
       if (thrown instanceof BlockMiss) {
-        void this.#getAgain(request, key, region, reply);
+        void this.#getAgain(request, key, region, reply, thrown);
         return;
       }
       response = { error: this.fault(thrown) };
@@ -196,6 +196,7 @@ export class TxnReads {
     key: Uint8Array,
     region: RegionSnapshot,
     reply: Reply<kvrpcpb.GetResponseInit>,
+    miss: BlockMiss,
   ): Promise<void> {
     region.retain();
     const { clock } = this.#options;
@@ -213,7 +214,7 @@ export class TxnReads {
       return found;
     };
     try {
-      reply.done(await runRead(region.engine, region.data, operation, reply.work));
+      reply.done(await retryRead(region.engine, region.data, operation, miss, reply.work));
     } catch (error) {
       const regionError = corruptReplica(error, region.region.id);
       reply.done(regionError === undefined ? { error: this.fault(error) } : { regionError });

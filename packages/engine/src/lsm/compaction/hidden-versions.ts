@@ -45,7 +45,7 @@ async function withoutVersionIn(file: TableFile, keys: readonly Uint8Array[]): P
   const cursor = new BlockCursor();
   let block: DataBlock | undefined;
   const isInBlock = async (key: Uint8Array, length: number): Promise<boolean> => {
-    const ordinal = meta.find(sought.text);
+    const ordinal = meta.find(key);
     if (ordinal >= file.table.blockCount) return false;
     if (block?.ordinal !== ordinal) [block] = (await file.table.loadRun(ordinal, ordinal, EMPTY_BYTES)).blocks;
     cursor.enter(block as DataBlock);

@@ -1,10 +1,11 @@
 /**
  * The key of a point read in SST files. Most files are ruled out by their bounds or bloom filter. The key is therefore
- * compared with bounds as bytes, hashed once for all filters, and converted to a string only when an index is searched.
+ * compared with bounds as bytes, and hashed once for all filters.
  */
-import { EMPTY_BYTES, fromLatin1, latin1 } from '@tessera/base';
+import { EMPTY_BYTES, fromLatin1 } from '@tessera/base';
 import { hashKey } from '../table/bloom.ts';
 import { compareRanges } from '../table/coding.ts';
+import { SortedKeys } from '../table/sorted-keys.ts';
 import type { HashedKey, Table } from '../table/table.ts';
 import type { TableFile } from '../version/version.ts';
 
@@ -13,7 +14,6 @@ export class LookupKey implements HashedKey {
   length = 0;
   #bytes: Uint8Array = EMPTY_BYTES;
   #start = 0;
-  #text: string | undefined;
   /** The prefix length that {@link #hash} was computed for, or -1. */
   #hashedBytes = -1;
   #hash = 0;
@@ -23,13 +23,7 @@ export class LookupKey implements HashedKey {
     this.#bytes = bytes;
     this.#start = start;
     this.length = end - start;
-    this.#text = undefined;
     this.#hashedBytes = -1;
-  }
-
-  get text(): string {
-    this.#text ??= latin1(this.#bytes, this.#start, this.#start + this.length);
-    return this.#text;
   }
 
   hash(length: number): number {
@@ -62,19 +56,27 @@ export class LookupKey implements HashedKey {
    * Returns the index of the first of the sorted, disjoint `files` that does not end before the key, or `files.length`.
    */
   firstOf(files: readonly TableFile[]): number {
-    let low = 0;
-    let high = files.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (this.isAfter(files[middle] as TableFile)) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    let at = largestKeysOf(files).lowerBound(this.#bytes, this.#start, this.#start + this.length);
+    // The key may equal an exclusive upper bound.
+    while (files[at]?.largestExclusive === true && this.isAfter(files[at] as TableFile)) at++;
+    return at;
   }
 
   #compare(bound: Uint8Array): number {
     return compareRanges(this.#bytes, this.#start, this.#start + this.length, bound, 0, bound.length);
   }
+}
+
+/** Versions share the array of a level that has not changed, and therefore share its keys. */
+const largestKeys = new WeakMap<readonly TableFile[], SortedKeys>();
+
+function largestKeysOf(files: readonly TableFile[]): SortedKeys {
+  let keys = largestKeys.get(files);
+  if (keys === undefined) {
+    keys = new SortedKeys(files.map(({ largest }) => largest));
+    largestKeys.set(files, keys);
+  }
+  return keys;
 }
 
 function boundsOf({ table, smallest, largest }: TableFile): NonNullable<Table['bounds']> {

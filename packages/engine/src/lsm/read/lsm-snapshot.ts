@@ -34,14 +34,12 @@ import { LookupKey } from './lookup-key.ts';
 import { LsmIterator } from './lsm-iterator.ts';
 import { MergingIterator } from './merging-iterator.ts';
 import { nearest } from './near-row.ts';
-import { RunIterator } from './run-iterator.ts';
+import { RunIterator, SHORT_SCAN_BLOCKS } from './run-iterator.ts';
 import { mayHoldKey } from './transient-filter.ts';
 import type { View } from './view.ts';
 
 /** Maximum blocks that a long forward scan loads with one disk read. */
 const READ_AHEAD_BLOCKS_MAX = 32;
-/** A scan that has read more consecutive blocks than this switches from synchronous reads to read-ahead. */
-const BLOCKS_NOW_MAX = 3;
 /** Maximum read-ahead in a blob file. */
 const BLOB_AHEAD_BYTES_MAX = 1024 * 1024;
 
@@ -182,11 +180,11 @@ export class LsmSnapshot implements EngineSnapshot, BlockSource {
       const files = levels[level] as readonly TableFile[];
       if (files.length === 0) continue;
       if (level === 0) {
-        for (const file of files) if (overlaps(file, lower, upper)) children.push(new RunIterator([file], this));
+        for (const file of files) if (overlaps(file, lower, upper)) children.push(new RunIterator([file], this, upper));
         continue;
       }
       const run = within(files, lower, upper);
-      if (run.length > 0) children.push(new RunIterator(run, this));
+      if (run.length > 0) children.push(new RunIterator(run, this, upper));
     }
     return new LsmIterator(this, cf, new MergingIterator(children), options);
   }
@@ -250,7 +248,7 @@ export class LsmSnapshot implements EngineSnapshot, BlockSource {
   }
 
   block(table: Table, ordinal: number, ahead: number): DataBlock {
-    const now = ahead <= BLOCKS_NOW_MAX;
+    const now = ahead < SHORT_SCAN_BLOCKS;
     const block = table.blocks[ordinal] ?? (now ? this.#owner.inlineReader.read(table, ordinal) : undefined);
     if (block === undefined) return this.#miss(table, ordinal, ordinal + Math.min(ahead, READ_AHEAD_BLOCKS_MAX - 1));
     block.touched = true;
@@ -258,18 +256,21 @@ export class LsmSnapshot implements EngineSnapshot, BlockSource {
     return block;
   }
 
-  /** Returns a block for a single lookup; see `InlineBlockReader.pass`. */
-  passingBlock(table: Table, ordinal: number): DataBlock {
+  /** Returns a block for a single lookup, or undefined if it must be loaded first. See `InlineBlockReader.pass`. */
+  passingBlock(table: Table, ordinal: number): DataBlock | undefined {
     const block = table.blocks[ordinal] ?? this.#owner.inlineReader.pass(table, ordinal);
-    if (block === undefined) return this.#miss(table, ordinal, ordinal);
+    if (block === undefined) return undefined;
     block.touched = true;
     readCounts.blocksUsed++;
     return block;
   }
 
   #miss(table: Table, first: number, last: number): never {
-    const missing: MissingBlocks = { table, first, last };
-    throw new BlockMiss(this, [missing]);
+    return this.miss([{ table, first, last }]);
+  }
+
+  miss(missing: readonly MissingBlocks[]): never {
+    throw new BlockMiss(this, missing);
   }
 
   #getFromTables(cf: ColumnFamily, key: Uint8Array): Uint8Array | undefined {
@@ -279,6 +280,7 @@ export class LsmSnapshot implements EngineSnapshot, BlockSource {
     for (const file of levels[0] as readonly TableFile[]) if (this.#findIn(file, key)) return this.#found(cf, key);
     for (let level = 1; level < levels.length; level++) {
       const files = levels[level] as readonly TableFile[];
+      if (files.length === 0) continue;
       const at = sought.firstOf(files);
       if (at < files.length && this.#findIn(files[at] as TableFile, key)) return this.#found(cf, key);
     }
@@ -291,9 +293,9 @@ export class LsmSnapshot implements EngineSnapshot, BlockSource {
     const { table } = file;
     const meta = this.meta(table);
     if (!meta.mayContain(sought)) return false;
-    const { separators } = meta.index;
-    for (let ordinal = meta.find(sought.text); ordinal < separators.length; ordinal++) {
-      const found = pointCursor.find(this.passingBlock(table, ordinal), key, this.sequence);
+    for (let ordinal = meta.find(key); ordinal < table.blockCount; ordinal++) {
+      const block = this.passingBlock(table, ordinal) ?? this.#miss(table, ordinal, ordinal);
+      const found = pointCursor.find(block, key, this.sequence);
       if (found !== Found.beyond) return found === Found.yes;
     }
     return false;
@@ -343,10 +345,7 @@ export class LsmSnapshot implements EngineSnapshot, BlockSource {
   #tableTombstones(cf: ColumnFamily): RangeTombstones | undefined {
     const tombstones = this.view.version.tombstones(cf);
     if (tombstones instanceof RangeTombstones) return tombstones.empty ? undefined : tombstones;
-    throw new BlockMiss(
-      this,
-      tombstones.map((file): MissingBlocks => ({ table: file.table, first: -1, last: -1 })),
-    );
+    return this.miss(tombstones.map((file) => ({ table: file.table, first: -1, last: -1 })));
   }
 
   #assertLive(): void {

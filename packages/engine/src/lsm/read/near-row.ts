@@ -6,13 +6,13 @@
  * It checks every memtable and SST file that may hold the prefix, newest first, and takes the smallest key. If that key
  * is deleted, or the prefix may continue in the next file, the caller falls back to an iterator.
  */
-import { BlockMiss, type ColumnFamily, type NearRow } from '../../kv-engine.ts';
+import type { ColumnFamily, NearRow } from '../../kv-engine.ts';
 import { VERSION_BYTES } from '../key-schema.ts';
 import type { Memtable } from '../memtable/memtable.ts';
 import { keyEndOf } from '../memtable/memtable-entries.ts';
 import { BlockCursor } from '../table/block-cursor.ts';
 import { compareRanges, KIND_PUT, SEQUENCE_MAX } from '../table/coding.ts';
-import type { DataBlock, Table, TableMeta } from '../table/table.ts';
+import type { DataBlock, MissingBlocks, Table, TableMeta } from '../table/table.ts';
 import type { TableFile } from '../version/version.ts';
 import { LookupKey } from './lookup-key.ts';
 import type { View } from './view.ts';
@@ -21,9 +21,10 @@ import type { View } from './view.ts';
 export interface NearSource {
   readonly sequence: number;
   readonly view: View;
-  /** This and `passingBlock` may throw a miss. */
-  meta(table: Table): TableMeta;
-  passingBlock(table: Table, ordinal: number): DataBlock;
+  /** Returns undefined if the block must be loaded first. */
+  passingBlock(table: Table, ordinal: number): DataBlock | undefined;
+  /** Throws a `BlockMiss`. */
+  miss(missing: readonly MissingBlocks[]): never;
   /** Returns a stable view of a value in the most recently returned block. */
   kept(bytes: Uint8Array, start: number, end: number): Uint8Array;
 }
@@ -112,7 +113,8 @@ class Nearest implements NearRow {
     const levels = source.view.version.levels[cf] as readonly (readonly TableFile[])[];
     const sought = this.#sought;
     sought.set(key, 0, key.length);
-    let miss: BlockMiss | undefined;
+    // The misses of all files are thrown as one, because a throw costs more than searching a file.
+    let missing: MissingBlocks[] | undefined;
     for (let level = 0; level < levels.length; level++) {
       const files = levels[level] as readonly TableFile[];
       if (files.length === 0) continue;
@@ -122,29 +124,30 @@ class Nearest implements NearRow {
         const file = files[i] as TableFile;
         if (level === 0 && this.#isOutdone(file.table.meta, prefixLength)) continue;
         if (sought.isAfter(file) || sought.prefixIsBefore(file, prefixLength)) continue;
-        try {
-          const isWhole = this.#searchSst(file.table, source, key, prefixLength);
-          const next = level === 0 || isWhole ? undefined : files[i + 1];
-          if (next !== undefined && !sought.prefixIsBefore(next, prefixLength)) return false;
-        } catch (thrown) {
-          // Combine the misses of all files into one.
-          if (!(thrown instanceof BlockMiss)) throw thrown;
-          miss = miss === undefined ? thrown : new BlockMiss(miss.snapshot, [...miss.blocks, ...thrown.blocks]);
-        }
+        const outcome = this.#searchSst(file.table, source, key, prefixLength);
+        if (typeof outcome === 'object') (missing ??= []).push(outcome);
+        const next = level > 0 && outcome === false ? files[i + 1] : undefined;
+        if (next !== undefined && !sought.prefixIsBefore(next, prefixLength)) return false;
       }
     }
-    if (miss !== undefined) throw miss;
+    if (missing !== undefined) source.miss(missing);
     return true;
   }
 
-  /** Searches one SST file. Returns false if the first matching row could still be in the next file. */
-  #searchSst(table: Table, source: NearSource, key: Uint8Array, prefixLength: number): boolean {
-    const meta = source.meta(table);
+  /**
+   * Searches one SST file. Returns false if the first matching row could still be in the next file, and returns what
+   * must be loaded if the search cannot finish.
+   */
+  #searchSst(table: Table, source: NearSource, key: Uint8Array, prefixLength: number): boolean | MissingBlocks {
+    const { meta } = table;
+    if (meta === undefined) return { table, first: -1, last: -1 };
+    meta.touched = true;
     if (this.#isOutdone(meta, prefixLength) || !meta.mayHoldBeginning(this.#sought, prefixLength)) return false;
     const cursor = this.#cursor;
-    const blocks = meta.index.separators.length;
-    for (let ordinal = meta.find(this.#sought.text); ordinal < blocks; ordinal++) {
-      cursor.enter(source.passingBlock(table, ordinal));
+    for (let ordinal = meta.find(key); ordinal < table.blockCount; ordinal++) {
+      const block = source.passingBlock(table, ordinal);
+      if (block === undefined) return { table, first: ordinal, last: ordinal };
+      cursor.enter(block);
       for (let at = cursor.seekInBlock(key, SEQUENCE_MAX); at; at = cursor.nextInBlock()) {
         const { keyBytes, keyEnd } = cursor;
         if (!beginsAs(keyBytes, 0, keyEnd, key, prefixLength)) return true;

@@ -2,13 +2,19 @@
  * Iterates over a sorted run of disjoint SST files, which is one level 0 file or a whole deeper level. Blocks come from
  * a {@link BlockSource}. A miss is thrown before any state changes, so the move can be repeated.
  */
-import { latin1 } from '@tessera/base';
+import { fromLatin1, latin1 } from '@tessera/base';
 import type { MergeInput } from '../compaction/loser-tree.ts';
 import { BlockCursor } from '../table/block-cursor.ts';
 import { SEQUENCE_MAX } from '../table/coding.ts';
 import type { KeyBounds } from '../table/key-bounds.ts';
-import type { BlockSource, DataBlock, Table } from '../table/table.ts';
+import type { BlockSource, DataBlock, Table, TableMeta } from '../table/table.ts';
 import { endsBefore, fileAtOrAfter } from '../version/version.ts';
+
+/**
+ * A scan reads this many consecutive blocks synchronously before it switches to read-ahead. If its whole range has no
+ * more blocks, one miss loads all of them.
+ */
+export const SHORT_SCAN_BLOCKS = 4;
 
 /** An SST file of a run. */
 export interface RunTable extends KeyBounds {
@@ -22,6 +28,7 @@ export class RunIterator extends BlockCursor implements MergeInput {
   valid = false;
   readonly #files: readonly RunTable[];
   readonly #source: BlockSource;
+  readonly #upper: string | undefined;
   /** The file of the current block. */
   #fileIndex = 0;
   /** The number of consecutive blocks entered, which determines the read-ahead. */
@@ -36,11 +43,12 @@ export class RunIterator extends BlockCursor implements MergeInput {
     return this.#files[this.#fileIndex]?.largestSequence ?? SEQUENCE_MAX;
   }
 
-  /** `files` must be disjoint and in key order. */
-  constructor(files: readonly RunTable[], source: BlockSource) {
+  /** `files` must be disjoint and in key order. `upper` only guides the read-ahead, and does not end the iteration. */
+  constructor(files: readonly RunTable[], source: BlockSource, upper?: string) {
     super();
     this.#files = files;
     this.#source = source;
+    this.#upper = upper;
   }
 
   seekToFirst(): void {
@@ -58,14 +66,13 @@ export class RunIterator extends BlockCursor implements MergeInput {
   seek(key: Uint8Array, sequence: number): void {
     this.valid = false;
     this.#inRow = 0;
-    const text = latin1(key);
-    const fileIndex = fileAtOrAfter(this.#files, text);
+    const fileIndex = fileAtOrAfter(this.#files, latin1(key));
     const file = this.#files[fileIndex];
     if (file === undefined) return;
-    const ordinal = this.#source.meta(file.table).find(text);
-    for (let i = ordinal; i < file.table.blockCount; i++) {
+    const meta = this.#source.meta(file.table);
+    for (let i = meta.find(key); i < file.table.blockCount; i++) {
       // This loops only in external files, where the versions of one key may span several blocks.
-      this.#enterBlock(fileIndex, i);
+      this.#enterBlock(fileIndex, i, this.#aheadOfSeek(meta, i));
       this.valid = this.seekInBlock(key, sequence);
       if (this.valid) return;
     }
@@ -81,9 +88,9 @@ export class RunIterator extends BlockCursor implements MergeInput {
     if (file !== undefined) {
       const meta = this.#source.meta(file.table);
       const { separators } = meta.index;
-      let ordinal = meta.find(text);
-      while (ordinal < separators.length && sequence !== SEQUENCE_MAX && separators[ordinal] === text) ordinal++;
-      for (ordinal = Math.min(ordinal, separators.length - 1); ordinal >= 0; ordinal--) {
+      let ordinal = meta.find(key);
+      while (ordinal < separators.count && sequence !== SEQUENCE_MAX && separators.at(ordinal) === text) ordinal++;
+      for (ordinal = Math.min(ordinal, separators.count - 1); ordinal >= 0; ordinal--) {
         this.#enterBlock(fileIndex, ordinal);
         this.valid = this.seekBeforeInBlock(key, sequence);
         if (this.valid) return;
@@ -167,9 +174,16 @@ export class RunIterator extends BlockCursor implements MergeInput {
     this.valid = false;
   }
 
+  /** Returns the number of further blocks to load with an uncached block, if a short range ends in the last of them. */
+  #aheadOfSeek(meta: TableMeta, ordinal: number): number {
+    if (this.#upper === undefined || meta.table.blocks[ordinal] !== undefined) return 0;
+    const ahead = meta.find(fromLatin1(this.#upper)) - ordinal;
+    return ahead > 0 && ahead < SHORT_SCAN_BLOCKS ? ahead : 0;
+  }
+
   /** Throws a miss before anything changes. */
-  #enterBlock(fileIndex: number, ordinal: number): void {
-    this.enter(this.#source.block((this.#files[fileIndex] as RunTable).table, ordinal, this.#inRow));
+  #enterBlock(fileIndex: number, ordinal: number, ahead = this.#inRow): void {
+    this.enter(this.#source.block((this.#files[fileIndex] as RunTable).table, ordinal, ahead));
     this.#fileIndex = fileIndex;
   }
 }

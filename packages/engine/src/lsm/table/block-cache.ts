@@ -1,7 +1,8 @@
 /**
  * The block cache keeps data blocks, indexes and filters within a byte budget. Each SST file finds its blocks in its
  * own array, so a hit only sets a flag, without hashing or allocating. The cache only chooses what to evict, using the
- * CLOCK algorithm. Pinned entries are kept even if the cache is over budget.
+ * CLOCK algorithm. Indexes and filters have priority over data blocks, and pinned entries are kept even if the cache is
+ * over budget.
  */
 import { assert } from '@tessera/base';
 
@@ -9,13 +10,18 @@ export abstract class CacheEntry {
   readonly sizeBytes: number;
   /** Set by a hit and cleared by the clock hand. */
   touched = true;
+  /** The number of times that the clock hand passes an untouched entry before it evicts it. */
+  readonly graceRounds: number;
+  /** The number of times that the clock hand has found the entry untouched since its last hit. */
+  idleRounds = 0;
   /** The number of operations that must find this entry when they retry after a miss. */
   pins = 0;
   /** The position in the ring, or -1 if the entry is not cached. */
   slot = -1;
 
-  constructor(sizeBytes: number) {
+  constructor(sizeBytes: number, graceRounds = 0) {
     this.sizeBytes = sizeBytes;
+    this.graceRounds = graceRounds;
   }
 
   /** Removes the entry from the structure in which readers look it up. */
@@ -63,16 +69,20 @@ export class BlockCache {
 
   /** Evicts down to the budget as far as pins allow. */
   shrink(): void {
-    // Two rounds clear every flag, so any entry that remains after them is pinned.
-    for (let steps = this.#ring.length * 2; this.#usedBytes > this.#capacityBytes && steps > 0; steps--) {
+    let pinnedInRow = 0;
+    while (this.#usedBytes > this.#capacityBytes && pinnedInRow < this.#ring.length) {
       if (this.#hand >= this.#ring.length) this.#hand = 0;
-      const entry = this.#ring[this.#hand];
-      if (entry === undefined) return;
-      if (entry.pins > 0) this.#hand++;
-      else if (entry.touched) {
-        entry.touched = false;
+      const entry = this.#ring[this.#hand] as CacheEntry;
+      if (entry.pins > 0) {
+        pinnedInRow++;
         this.#hand++;
-      } else this.remove(entry);
+        continue;
+      }
+      pinnedInRow = 0;
+      entry.idleRounds = entry.touched ? 0 : entry.idleRounds + 1;
+      entry.touched = false;
+      if (entry.idleRounds > entry.graceRounds) this.remove(entry);
+      else this.#hand++;
     }
   }
 

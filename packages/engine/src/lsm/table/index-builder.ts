@@ -46,7 +46,11 @@ export function shortenToSeparator(
   const limit = Math.min(lastLength, nextEnd - nextStart);
   let shared = 0;
   while (shared < limit && last[shared] === next.getUint8(nextStart + shared)) shared++;
-  if (shared === limit || (last[shared] as number) + 1 >= next.getUint8(nextStart + shared)) return lastLength;
+  if (shared === limit) return lastLength;
+  // If the incremented byte equals that of `next`, the separator is a prefix of `next`, and must be a shorter one.
+  const isNext =
+    (last[shared] as number) + 1 === next.getUint8(nextStart + shared) && nextStart + shared + 1 === nextEnd;
+  if (isNext) return lastLength;
   last[shared] = (last[shared] as number) + 1;
   return shared + 1;
 }

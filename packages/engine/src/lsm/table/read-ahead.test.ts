@@ -76,6 +76,29 @@ it('read-ahead: the first read of an SST file loads its tail, index, filter and 
   await engine.close();
 });
 
+it('read-ahead: a short range is loaded with one read, and the start of a long range with one block', async () => {
+  const disk = new WatchedDisk(new MemoryDisk());
+  const engine = await withRows(disk, 9000);
+  const scan = async (from: number, to: number, limit: number): Promise<number> => {
+    using snapshot = engine.snapshot();
+    const bounds = { lower: fromLatin1(`k${100_000 + from}`), upper: fromLatin1(`k${100_000 + to}`) };
+    [disk.reads, disk.readBytesMax] = [0, 0];
+    return await runRead(engine, snapshot, () => {
+      using iterator = snapshot.iterator(CF.default, bounds);
+      let rows = 0;
+      for (iterator.seekToFirst(); iterator.valid && ++rows < limit; ) iterator.next();
+      return rows;
+    });
+  };
+  await scan(0, 1, 1);
+  // A block holds about 140 rows.
+  assert.equal(await scan(2000, 2300, 1000), 300);
+  assert.equal(disk.reads, 1);
+  assert.equal(await scan(4000, 8000, 1), 1);
+  assert.ok(disk.readBytesMax > 0 && disk.readBytesMax < 17 * 1024, `read ${disk.readBytesMax} bytes for one row`);
+  await engine.close();
+});
+
 it('read-ahead: the tombstone scanner requests full-size loads once it reads sequentially', async () => {
   const disk = new WatchedDisk(new MemoryDisk());
   const engine = await withRows(disk, 9000);

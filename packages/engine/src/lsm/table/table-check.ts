@@ -13,6 +13,7 @@ import {
   KIND_SINGLE_DELETE,
   TRAILER_BYTES,
 } from './coding.ts';
+import type { SortedKeys } from './sorted-keys.ts';
 import type { DataBlock, Table } from './table.ts';
 import type { SizeSample } from './table-summary.ts';
 
@@ -35,7 +36,7 @@ export class TableCheck {
   smallest = '';
   readonly samples: SizeSample[] = [];
   readonly #table: Table;
-  readonly #separators: readonly string[];
+  readonly #separators: SortedKeys;
   readonly #visit: EntryVisitor | undefined;
   readonly #blocksPerSample: number;
   /** The last key, with its trailer. */
@@ -45,7 +46,7 @@ export class TableCheck {
   /** The read position of `#varint`. */
   #reading = 0;
 
-  constructor(table: Table, separators: readonly string[], visit?: EntryVisitor) {
+  constructor(table: Table, separators: SortedKeys, visit?: EntryVisitor) {
     this.#table = table;
     this.#separators = separators;
     this.#visit = visit;
@@ -92,7 +93,7 @@ export class TableCheck {
       if (this.entries++ === 0) this.smallest = this.largest;
       const kind = this.#key[userLength] as number;
       if (kind !== KIND_PUT) this.#other(block, kind);
-      if (entryAt === 0 && ordinal > 0 && this.largest <= (this.#separators[ordinal - 1] as string)) {
+      if (entryAt === 0 && ordinal > 0 && this.largest <= this.#separators.at(ordinal - 1)) {
         this.#fail(block, 'the index does not match the first key of the block');
       }
       this.#visit?.(this.#key, userLength, kind === KIND_PUT, bytes, at - valueLength, at);
@@ -100,7 +101,7 @@ export class TableCheck {
     if (end === 0) return;
     // Seeks trust the restart points and the index, so valid checksums are not enough.
     if (restart < block.restarts) this.#fail(block, 'a restart point is not at the start of an entry');
-    if (this.largest > (this.#separators[ordinal] as string)) {
+    if (this.largest > this.#separators.at(ordinal)) {
       this.#fail(block, 'the index does not match the last key of the block');
     }
   }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { compareBytes, fromLatin1, Prng, viewOf } from '@tessera/base';
+import { compareBytes, fromLatin1, latin1, Prng, viewOf } from '@tessera/base';
 import { EngineError } from '../../kv-engine.ts';
 import { readLog } from '../write/record-log.ts';
 import { buildFilter, hashKey, mayContain } from './bloom.ts';
@@ -21,6 +21,11 @@ it('separator: between the last key and the next, never longer than the last', (
     assert.ok(compareBytes(a, separator) <= 0 && compareBytes(separator, b) < 0);
     assert.ok(separator.length <= a.length);
   }
+});
+
+it('separator: consecutive numbers are separated without their suffixes', () => {
+  const [last, next] = [fromLatin1('user0418 version 7'), fromLatin1('user0419 version 3')];
+  assert.equal(latin1(last, 0, shortenToSeparator(last, last.length, viewOf(next), 0, next.length)), 'user0419');
 });
 
 it('bloom filter: has no false negatives and about 1% false positives', () => {

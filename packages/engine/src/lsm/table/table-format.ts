@@ -7,6 +7,7 @@
 import { latin1, viewOf } from '@tessera/base';
 import { ByteReader, ByteWriter, copyRange, corruption, readU32, TRAILER_BYTES, writeU32 } from './coding.ts';
 import { BLOCK_BYTES_MAX, BLOCK_TRAILER_BYTES } from './sealed-block.ts';
+import { SortedKeys } from './sorted-keys.ts';
 
 export const INDEX_BLOCK = 'rocksdb.index';
 export const PROPERTIES_BLOCK = 'rocksdb.properties';
@@ -79,10 +80,9 @@ function nextKey(reader: ByteReader, key: ByteWriter, shared: number, unshared: 
  * if the versions of one key span two blocks.
  */
 export interface TableIndex {
-  readonly separators: readonly string[];
+  readonly separators: SortedKeys;
   readonly offsets: Float64Array;
   readonly sizes: Uint32Array;
-  readonly sizeBytes: number;
 }
 
 export interface IndexShape {
@@ -100,7 +100,6 @@ export function readIndex(block: Uint8Array, shape: IndexShape, file: string, of
   const sizes: number[] = [];
   const key = new ByteWriter();
   let handle: BlockHandle = { offset: 0, size: 0 };
-  let sizeBytes = 0;
   while (!reader.done) {
     const shared = reader.varint();
     const unshared = reader.varint();
@@ -124,9 +123,12 @@ export function readIndex(block: Uint8Array, shape: IndexShape, file: string, of
     separators.push(separator);
     offsets.push(handle.offset);
     sizes.push(handle.size);
-    sizeBytes += separator.length + 40;
   }
-  return { separators, offsets: Float64Array.from(offsets), sizes: Uint32Array.from(sizes), sizeBytes };
+  return {
+    separators: new SortedKeys(separators),
+    offsets: Float64Array.from(offsets),
+    sizes: Uint32Array.from(sizes),
+  };
 }
 
 /**
@@ -140,21 +142,23 @@ export async function joinIndex(
 ): Promise<TableIndex> {
   const parts: TableIndex[] = [];
   let end = 0;
-  let last = '';
+  const separators: string[] = [];
   for (const [i, offset] of top.offsets.entries()) {
     const size = top.sizes[i] as number;
     if (offset < end) throw corruption(file, offset, 'index partitions overlap');
     end = offset + size + BLOCK_TRAILER_BYTES;
     const part = await open({ offset, size });
-    if ((part.separators[0] ?? last) < last) throw corruption(file, offset, 'index keys are out of order');
-    last = part.separators.at(-1) ?? last;
+    for (let ordinal = 0; ordinal < part.separators.count; ordinal++) {
+      const separator = part.separators.at(ordinal);
+      if (separator < (separators.at(-1) ?? '')) throw corruption(file, offset, 'index keys are out of order');
+      separators.push(separator);
+    }
     parts.push(part);
   }
   return {
-    separators: parts.flatMap(({ separators }) => separators),
+    separators: new SortedKeys(separators),
     offsets: Float64Array.from(parts.flatMap(({ offsets }) => [...offsets])),
     sizes: Uint32Array.from(parts.flatMap(({ sizes }) => [...sizes])),
-    sizeBytes: parts.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
   };
 }
 

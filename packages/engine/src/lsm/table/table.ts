@@ -3,7 +3,7 @@
  * {@link BlockSource} reports anything else as a miss, which `loadMeta` or `loadBlocks` resolves. Every block's
  * checksum is verified when it is loaded.
  */
-import { lowerBound, TransientMap, viewOf } from '@tessera/base';
+import { TransientMap, viewOf } from '@tessera/base';
 import { EngineError } from '../../kv-engine.ts';
 import { type AllocateBuffer, type BlockBufferPool, bytesOf } from './block-buffer-pool.ts';
 import { CacheEntry } from './block-cache.ts';
@@ -33,6 +33,12 @@ import { checkSupported, hasTwoLevels, indexShapeOf, type Layout } from './table
  */
 const TAIL_BYTES = 16 * 1024;
 
+/**
+ * Reloading an index and filter costs about as much as reading ten data blocks, and is never done synchronously. They
+ * therefore stay cached for this many more rounds of the clock than a data block.
+ */
+const META_GRACE_ROUNDS = 8;
+
 /** The data that a read is missing: the index and filter if `first` is -1, otherwise blocks `[first, last]`. */
 export interface MissingBlocks {
   readonly table: Table;
@@ -43,7 +49,7 @@ export interface MissingBlocks {
 /** Supplies blocks to readers synchronously, or throws a miss. */
 export interface BlockSource {
   meta(table: Table): TableMeta;
-  /** `ahead` is the number of consecutive blocks read before this one, and determines the read-ahead. */
+  /** `ahead` is the number of further blocks that the reader expects to need, which determines the read-ahead. */
   block(table: Table, ordinal: number, ahead: number): DataBlock;
 }
 
@@ -108,7 +114,8 @@ export class TableMeta extends CacheEntry {
   readonly isVersioned: boolean;
 
   constructor(table: Table, index: TableIndex, filter: Uint8Array | undefined, { isVersioned, properties }: Layout) {
-    super(index.sizeBytes + (filter?.length ?? 0) + 200);
+    const indexBytes = index.separators.sizeBytes + index.offsets.byteLength + index.sizes.byteLength;
+    super(indexBytes + (filter?.length ?? 0) + 200, META_GRACE_ROUNDS);
     this.table = table;
     this.index = index;
     this.filter = filter;
@@ -128,8 +135,8 @@ export class TableMeta extends CacheEntry {
   }
 
   /** Returns the first block that may hold `key`, or the block count if all keys are smaller. */
-  find(key: string): number {
-    return lowerBound(this.index.separators, key);
+  find(key: Uint8Array): number {
+    return this.index.separators.lowerBound(key);
   }
 
   drop(): void {
@@ -225,8 +232,8 @@ export class Table {
       return known.blocks;
     }
     const [offset, length] = this.#extent(first, last);
-    const buffer = first === last && !this.packs ? pool.take(length) : undefined;
-    const blocks = this.#read(offset, length, buffer && bytesOf(buffer, length))
+    const buffer = pool.take(length);
+    const blocks = this.#read(offset, length, bytesOf(buffer, length))
       .finally(() => this.#loadingBlocks.delete(key))
       .then((raw) => {
         const allocate = (bytes: number): DataView => pool.take(bytes);
@@ -234,6 +241,8 @@ export class Table {
           first === last
             ? [this.#open(raw, first, buffer, allocate)]
             : this.#blocksIn(raw, offset, first, last, allocate);
+        // Blocks that were decompressed or copied do not reference the buffer of the read.
+        if (found[0]?.view !== buffer) pool.leave(buffer);
         if (!load.isShared) for (const block of found) block.pool = pool;
         return found;
       });
