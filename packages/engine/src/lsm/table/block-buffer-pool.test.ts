@@ -42,13 +42,13 @@ it('buffer pool: a request gets the oldest buffer of a similar size', () => {
   assert.equal(pool.take(BLOCK_BYTES - 100), small);
 });
 
-it('buffer pool: holds at most 64 buffers and 16 MiB', () => {
+it('buffer pool: holds at most 512 buffers and 16 MiB', () => {
   for (const [bytes, most] of [
-    [BLOCK_BYTES, 64],
+    [BLOCK_BYTES, 512],
     [500 * 1024, 30],
   ] as const) {
     const pool = new BlockBufferPool({ last: 0, oldest: Number.POSITIVE_INFINITY });
-    const left = Array.from({ length: 100 }, () => pool.take(bytes));
+    const left = Array.from({ length: 3 * most }, () => pool.take(bytes));
     for (const buffer of left) pool.leave(buffer);
     assert.equal(left.filter(() => left.includes(pool.take(bytes))).length, most);
   }

@@ -13,8 +13,13 @@ import { viewOf } from '@tessera/base';
  * sizes differ by less.
  */
 const SPREAD = 1 / 16;
-/** Enough for the reads of one event-loop iteration. Any excess held up by long-lived snapshots is left to V8. */
-const WAITING_MAX = 64;
+/**
+ * Enough for the blocks that are evicted while one read waits for the disk, because its snapshot delays their reuse.
+ * Any excess held up by long-lived snapshots is left to V8.
+ */
+const WAITING_MAX = 512;
+/** A request inspects only this many of the oldest buffers, which bounds the cost of sizes that nothing requests. */
+const SEARCHED_MAX = 64;
 /** Half of the external memory growth that triggers a V8 garbage collection. */
 const WAITING_BYTES_MAX = 16 * 1024 * 1024;
 
@@ -51,7 +56,8 @@ export class BlockBufferPool {
   take(bytes: number): DataView {
     const oldest = this.#snapshots?.oldest ?? 0;
     const bytesMax = bytes * (1 + 2 * SPREAD);
-    for (let i = 0; i < this.#waiting.length && (this.#seenBy[i] as number) < oldest; i++) {
+    const searched = Math.min(this.#waiting.length, SEARCHED_MAX);
+    for (let i = 0; i < searched && (this.#seenBy[i] as number) < oldest; i++) {
       const { byteLength } = this.#waiting[i] as DataView;
       if (byteLength >= bytes && byteLength <= bytesMax) return this.#remove(i);
     }
