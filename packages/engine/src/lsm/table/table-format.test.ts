@@ -5,10 +5,10 @@ import { EngineError } from '../../kv-engine.ts';
 import { readLog } from '../write/record-log.ts';
 import { buildFilter, hashKey, mayContain } from './bloom.ts';
 import { ByteReader, ByteWriter } from './coding.ts';
-import { shortenToSeparator } from './index-builder.ts';
+import { IndexBuilder, shortenToSeparator } from './index-builder.ts';
 import { Checksum, openBlock } from './sealed-block.ts';
 import { FOOTER_BYTES, readFooter } from './table-footer.ts';
-import { eachEntry, readIndex } from './table-format.ts';
+import { eachEntry, joinIndex, readIndex } from './table-format.ts';
 
 it('separator: between the last key and the next, never longer than the last', () => {
   const random = new Prng(4);
@@ -26,6 +26,32 @@ it('separator: between the last key and the next, never longer than the last', (
 it('separator: consecutive numbers are separated without their suffixes', () => {
   const [last, next] = [fromLatin1('user0418 version 7'), fromLatin1('user0419 version 3')];
   assert.equal(latin1(last, 0, shortenToSeparator(last, last.length, viewOf(next), 0, next.length)), 'user0419');
+});
+
+/** Builds and reads an index of 100-byte blocks, from an object of separators and block offsets. */
+function indexOf(offsets) {
+  const builder = new IndexBuilder();
+  for (const [separator, offset] of Object.entries(offsets)) {
+    builder.closed({ offset, size: 100 });
+    builder.add(fromLatin1(separator), separator.length);
+  }
+  return readIndex(builder.finish(), { userKeys: true, deltaValues: false }, 'file', 0, 1000);
+}
+
+it('index: blocks may have gaps between them, but must be in order and must not overlap', () => {
+  assert.deepEqual([...indexOf({ a: 0, b: 105, c: 512 }).offsets], [0, 105, 512]);
+  for (const offset of [0, 105, 209]) {
+    assert.throws(() => indexOf({ a: 0, b: 105, c: offset }), /blocks overlap or are out of order/);
+  }
+});
+
+it('index: the blocks of one partition must follow those of the previous one', async () => {
+  const join = (offset) => {
+    const partitions = [indexOf({ a: 0, b: 105 }), indexOf({ c: offset })];
+    return joinIndex(indexOf({ b: 600, c: 705 }), async () => partitions.shift(), 'file');
+  };
+  assert.deepEqual([...(await join(210)).offsets], [0, 105, 210]);
+  for (const offset of [0, 105, 209]) await assert.rejects(join(offset), /blocks overlap or are out of order/);
 });
 
 it('bloom filter: has no false negatives and about 1% false positives', () => {

@@ -92,6 +92,9 @@ export interface IndexShape {
   readonly deltaValues: boolean;
 }
 
+const BLOCKS_OUT_OF_ORDER = 'indexed blocks overlap or are out of order';
+
+/** Rejects blocks that are not in file order, because consecutive blocks are loaded with one read. */
 export function readIndex(block: Uint8Array, shape: IndexShape, file: string, offset: number, end: number): TableIndex {
   const restarts = restartsOf(block, block.length, file, offset);
   const reader = new ByteReader(block.subarray(0, restarts.at), file, offset);
@@ -100,6 +103,7 @@ export function readIndex(block: Uint8Array, shape: IndexShape, file: string, of
   const sizes: number[] = [];
   const key = new ByteWriter();
   let handle: BlockHandle = { offset: 0, size: 0 };
+  let previousEnd = 0;
   while (!reader.done) {
     const shared = reader.varint();
     const unshared = reader.varint();
@@ -108,7 +112,7 @@ export function readIndex(block: Uint8Array, shape: IndexShape, file: string, of
     if (shape.deltaValues && shared > 0) {
       const zigzag = reader.varint();
       const delta = zigzag % 2 === 0 ? zigzag / 2 : -(zigzag + 1) / 2;
-      handle = { offset: handle.offset + handle.size + BLOCK_TRAILER_BYTES, size: handle.size + delta };
+      handle = { offset: previousEnd, size: handle.size + delta };
     } else {
       handle = readHandle(reader);
     }
@@ -117,9 +121,9 @@ export function readIndex(block: Uint8Array, shape: IndexShape, file: string, of
     const separator = latin1(key.bytes, 0, length);
     if (separators.length > 0 && separator < (separators[separators.length - 1] as string))
       reader.fail('index keys are out of order');
-    if (handle.size < 0 || handle.offset + handle.size + BLOCK_TRAILER_BYTES > end) {
-      reader.fail('index points past the end of the file');
-    }
+    if (handle.offset < previousEnd) reader.fail(BLOCKS_OUT_OF_ORDER);
+    previousEnd = handle.offset + handle.size + BLOCK_TRAILER_BYTES;
+    if (handle.size < 0 || previousEnd > end) reader.fail('index points past the end of the file');
     separators.push(separator);
     offsets.push(handle.offset);
     sizes.push(handle.size);
@@ -132,33 +136,35 @@ export function readIndex(block: Uint8Array, shape: IndexShape, file: string, of
 }
 
 /**
- * Flattens a two-level index. `top` lists the index partitions, and `open` reads one. Partitions must be in order and
- * must not overlap, which bounds their total size by the file size.
+ * Flattens a two-level index. `top` lists the index partitions, and `open` reads one. The partitions do not overlap
+ * (see {@link readIndex}), which bounds their total size by the file size.
  */
 export async function joinIndex(
   top: TableIndex,
   open: (handle: BlockHandle) => Promise<TableIndex>,
   file: string,
 ): Promise<TableIndex> {
-  const parts: TableIndex[] = [];
-  let end = 0;
   const separators: string[] = [];
+  const offsets: number[] = [];
+  const sizes: number[] = [];
+  let previousEnd = 0;
   for (const [i, offset] of top.offsets.entries()) {
-    const size = top.sizes[i] as number;
-    if (offset < end) throw corruption(file, offset, 'index partitions overlap');
-    end = offset + size + BLOCK_TRAILER_BYTES;
-    const part = await open({ offset, size });
+    const part = await open({ offset, size: top.sizes[i] as number });
     for (let ordinal = 0; ordinal < part.separators.count; ordinal++) {
       const separator = part.separators.at(ordinal);
       if (separator < (separators.at(-1) ?? '')) throw corruption(file, offset, 'index keys are out of order');
+      const [start, size] = [part.offsets[ordinal] as number, part.sizes[ordinal] as number];
+      if (start < previousEnd) throw corruption(file, offset, BLOCKS_OUT_OF_ORDER);
+      previousEnd = start + size + BLOCK_TRAILER_BYTES;
       separators.push(separator);
+      offsets.push(start);
+      sizes.push(size);
     }
-    parts.push(part);
   }
   return {
     separators: new SortedKeys(separators),
-    offsets: Float64Array.from(parts.flatMap(({ offsets }) => [...offsets])),
-    sizes: Uint32Array.from(parts.flatMap(({ sizes }) => [...sizes])),
+    offsets: Float64Array.from(offsets),
+    sizes: Uint32Array.from(sizes),
   };
 }
 
