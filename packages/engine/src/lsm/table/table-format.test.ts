@@ -8,7 +8,7 @@ import { ByteReader, ByteWriter } from './coding.ts';
 import { IndexBuilder, shortenToSeparator } from './index-builder.ts';
 import { Checksum, openBlock } from './sealed-block.ts';
 import { FOOTER_BYTES, readFooter } from './table-footer.ts';
-import { eachEntry, joinIndex, readIndex } from './table-format.ts';
+import { eachEntry, joinIndex, readIndex, type TableIndex } from './table-format.ts';
 
 it('separator: between the last key and the next, never longer than the last', () => {
   const random = new Prng(4);
@@ -29,7 +29,7 @@ it('separator: consecutive numbers are separated without their suffixes', () => 
 });
 
 /** Builds and reads an index of 100-byte blocks, from an object of separators and block offsets. */
-function indexOf(offsets) {
+function indexOf(offsets: Record<string, number>): TableIndex {
   const builder = new IndexBuilder();
   for (const [separator, offset] of Object.entries(offsets)) {
     builder.closed({ offset, size: 100 });
@@ -46,9 +46,9 @@ it('index: blocks may have gaps between them, but must be in order and must not 
 });
 
 it('index: the blocks of one partition must follow those of the previous one', async () => {
-  const join = (offset) => {
+  const join = (offset: number): Promise<TableIndex> => {
     const partitions = [indexOf({ a: 0, b: 105 }), indexOf({ c: offset })];
-    return joinIndex(indexOf({ b: 600, c: 705 }), async () => partitions.shift(), 'file');
+    return joinIndex(indexOf({ b: 600, c: 705 }), async () => partitions.shift() as TableIndex, 'file');
   };
   assert.deepEqual([...(await join(210)).offsets], [0, 105, 210]);
   for (const offset of [0, 105, 209]) await assert.rejects(join(offset), /blocks overlap or are out of order/);
