@@ -1,12 +1,11 @@
 /** Opens the database for the bulk commands: either a running cluster or an embedded database. */
-import { existsSync } from 'node:fs';
-import { join } from 'node:path';
-import { describeError, silentLogger } from '@tessera/base';
+import { silentLogger } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { createNodeEnv } from '@tessera/env/node';
 import { type Command, Option } from 'commander';
 import { TOKEN_FILE_HELP, tlsOptions, tokenOf } from '../ctl/session.ts';
 import { UsageError } from '../failure.ts';
+import { openDirectory } from '../open-directory.ts';
 import { KEYSPACE_HELP, keysOf, parseEndpoints } from '../options.ts';
 import { endAtOnce, stopSignal } from '../signals.ts';
 
@@ -75,11 +74,13 @@ export async function withDatabase(
 async function open(options: DatabaseOptions): Promise<Client> {
   const keys = keysOf(options);
   if (options.embedded !== undefined) {
-    const { openEmbedded } = await import('@tessera/embedded');
-    if (options.createIfMissing !== true) await checkExists(options.embedded, keys.keyspace);
     // Unless a flag specifies the API version, the database uses the one that its directory records.
     const isSpecified = options.apiVersion !== undefined || options.keyspace !== undefined;
-    return await openEmbedded(options.embedded, isSpecified ? keys : {});
+    return await openDirectory(options.embedded, {
+      ...(isSpecified && keys),
+      createIfMissing: options.createIfMissing,
+      advice: 'check the path given to --embedded',
+    });
   }
   const tls = tlsOptions(options);
   const token = tokenOf(options);
@@ -92,18 +93,5 @@ async function open(options: DatabaseOptions): Promise<Client> {
     env: createNodeEnv({ log: silentLogger }),
     ...(tls && { tls }),
     ...(token !== undefined && { token }),
-  });
-}
-
-/** `openEmbedded` creates a missing directory or keyspace, so a misspelled name would look like an empty database. */
-async function checkExists(directory: string, keyspace: string | undefined): Promise<void> {
-  if (!existsSync(join(directory, 'pd')) || !existsSync(join(directory, 'store'))) {
-    throw new UsageError(`there is no embedded database in ${directory}: check the path given to --embedded`);
-  }
-  if (keyspace === undefined) return;
-  const { openEmbedded } = await import('@tessera/embedded');
-  await using database = await openEmbedded(directory, { apiVersion: 2 });
-  await database.pd.loadKeyspace(keyspace).catch((error: unknown) => {
-    throw new UsageError(`cannot open keyspace "${keyspace}" in ${directory}: ${describeError(error)}`);
   });
 }

@@ -1,0 +1,33 @@
+/** How commands open the directory of an embedded database. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { describeError } from '@tessera/base';
+import type { Client } from '@tessera/client';
+import type { EmbeddedOptions } from '@tessera/embedded';
+import { UsageError } from './failure.ts';
+
+export interface DirectoryOptions extends EmbeddedOptions {
+  /** Creates a missing database or keyspace. By default it is an error, so that a misspelled name is noticed. */
+  readonly createIfMissing?: boolean | undefined;
+  /** What the error for a missing database advises. */
+  readonly advice?: string;
+}
+
+export async function openDirectory(directory: string, options: DirectoryOptions = {}): Promise<Client> {
+  const { createIfMissing = false, advice = 'check the path', ...embedded } = options;
+  const { openEmbedded } = await import('@tessera/embedded');
+  if (!createIfMissing) checkDatabaseExists(directory, advice);
+  const { keyspace } = embedded;
+  if (!createIfMissing && keyspace !== undefined) {
+    await using database = await openEmbedded(directory, { apiVersion: 2 });
+    await database.pd.loadKeyspace(keyspace).catch((error: unknown) => {
+      throw new UsageError(`cannot open keyspace "${keyspace}" in ${directory}: ${describeError(error)}`);
+    });
+  }
+  return await openEmbedded(directory, embedded);
+}
+
+function checkDatabaseExists(directory: string, advice: string): void {
+  if (existsSync(join(directory, 'pd')) && existsSync(join(directory, 'store'))) return;
+  throw new UsageError(`there is no embedded database in ${directory}: ${advice}`);
+}
