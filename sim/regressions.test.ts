@@ -1,12 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { shareOfTree } from '../tests/support/tree-seed.ts';
 import { MUTANTS } from './mutants.ts';
 import { seedsUntilCaught } from './mutation.ts';
 import { REGRESSIONS } from './regressions.ts';
 import { replayLine, runOnce } from './run.ts';
 
-for (const { story, ...options } of shareOfTree(REGRESSIONS, 3)) {
+for (const { story, ...options } of REGRESSIONS) {
   test(`simulator: ${options.scenario} ${options.seed} passes (${story})`, async () => {
     const { failure } = await runOnce(options);
     assert.ifError(failure);

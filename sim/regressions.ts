@@ -1,4 +1,4 @@
-/** Runs that once failed, each with the bug that it found. Each commit runs a third of them, and the nightly workflow all. */
+/** Runs that once failed, each with the bug that it found. */
 import type { ScenarioName } from './scenarios.ts';
 
 export interface Regression {

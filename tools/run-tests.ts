@@ -3,7 +3,6 @@
  *
  *   npm test                   the fast tier
  *   npm run test:all           both tiers; `-- --slow` runs only the slow tier
- *   npm run test:all -- --ci   omits half of the slowest files, to keep CI within 20 minutes
  *   npm test -- PART...        the files of either tier that have one of these parts in their path
  *   npm run coverage           the fast tier with a coverage report; accepts `--all` and parts of paths
  *
@@ -14,25 +13,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { shareOfTree } from '../tests/support/tree-seed.ts';
 import { filesMatching, ROOT } from './house.ts';
 
 /** Tests that start whole stores or real processes, run the simulator, or inject crashes. */
 const SLOW_TIER = ['{tests,sim,examples,tools}/**/*.test.ts', 'packages/{cli,embedded,kv,store}/**/*.test.ts'];
-
-/** With `--ci`, a commit runs every second file of this list. Adjacent files take about equally long. */
-const ALTERNATING = [
-  'backup',
-  'playground',
-  'volumes',
-  'signals',
-  'bank',
-  'console',
-  'broken-disk',
-  'damaged-table',
-  'threads',
-  'lost-quorum',
-].map((name) => `tests/integration/${name}.test.ts`);
 
 const COVERAGE = [
   '--experimental-test-coverage',
@@ -47,7 +31,7 @@ const LIMIT_MS = 45 * 60_000;
 
 const given = process.argv.slice(2);
 const options = given
-  .filter((argument) => argument.startsWith('-') && !['--all', '--slow', '--ci'].includes(argument))
+  .filter((argument) => argument.startsWith('-') && !['--all', '--slow'].includes(argument))
   .flatMap((option) => (option === '--coverage' ? COVERAGE : [option]));
 const filters = given.filter((argument) => !argument.startsWith('-'));
 
@@ -55,10 +39,7 @@ const slow = filesMatching(...SLOW_TIER).filter((path) => !path.startsWith('test
 const fast = filesMatching('packages/**/*.test.ts').filter((path) => !slow.includes(path));
 const wantsBoth = given.includes('--all') || filters.length > 0;
 const tier = given.includes('--slow') ? slow : wantsBoth ? [...slow, ...fast] : fast;
-const selected = given.includes('--ci') ? shareOfTree(ALTERNATING, 2) : ALTERNATING;
-const files = tier
-  .filter((path) => selected.includes(path) || !ALTERNATING.includes(path))
-  .filter((path) => filters.length === 0 || filters.some((part) => path.includes(part)));
+const files = tier.filter((path) => filters.length === 0 || filters.some((part) => path.includes(part)));
 if (files.length === 0) {
   console.error(`no test file has ${filters.join(' or ')} in its path`);
   process.exit(1);

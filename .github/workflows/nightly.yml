@@ -31,9 +31,14 @@ jobs:
       # Each night starts at seeds that no earlier run has used. A failure prints the command that replays it.
       - run: npm run ${{ matrix.script }} -- "$((GITHUB_RUN_NUMBER * 100000))" ${{ matrix.options }}
 
-  regressions:
+  optional-tiers:
+    name: ${{ matrix.command }}
     runs-on: ubuntu-latest
-    timeout-minutes: 45
+    timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        command: ["sim -- --mutants", "test:package", "test:interop", "test:judges", "test:cloud"]
     steps:
       - uses: actions/checkout@v4
         with:
@@ -43,7 +48,7 @@ jobs:
           node-version: 24
           cache: npm
       - run: npm ci
-      - run: TESSERA_TEST_ALL=1 npm run test:all
+      - run: npm run ${{ matrix.command }}
 
   platforms:
     runs-on: ubuntu-latest

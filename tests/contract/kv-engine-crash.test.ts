@@ -4,13 +4,12 @@
  */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { shareOfTree } from '../support/tree-seed.ts';
 import { History, STEPS } from './kv-engine-history.ts';
 import { runBesideLmdb, shortened } from './kv-engine-metamorphic.ts';
 
 const SEEDS = Array.from({ length: 12 }, (_, i) => i + 1);
 
-for (const seed of shareOfTree(SEEDS, 2)) {
+for (const seed of SEEDS) {
   it(`LsmEngine: random history with crashes and full disks, seed ${seed}`, () => new History(seed).run());
 }
 

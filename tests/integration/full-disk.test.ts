@@ -11,7 +11,6 @@ import { after, test } from 'node:test';
 import { Prng } from '@tessera/base';
 import { type Client, connect } from '@tessera/client';
 import { Cluster, type Member } from '../support/cluster.ts';
-import { shareOfTree } from '../support/tree-seed.ts';
 import { killAll } from './program.ts';
 
 const REPLICATED_MS = 60_000;
@@ -158,7 +157,7 @@ const FULL_DISKS = [
   { part: 'db', name: 'the SST files' },
 ];
 
-for (const { part, name } of shareOfTree(FULL_DISKS, 2)) {
+for (const { part, name } of FULL_DISKS) {
   const title = `full disk of ${name}: writes continue on other stores, and the store catches up when space is freed`;
   test(title, { skip }, () => runFull(part));
 }

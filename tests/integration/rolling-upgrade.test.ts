@@ -7,7 +7,6 @@ import { after, test } from 'node:test';
 import { type Client, connect } from '@tessera/client';
 import { Cluster, type Member, pause } from '../support/cluster.ts';
 import { hasRelease, RELEASES, unpackRelease } from '../support/release.ts';
-import { shareOfTree } from '../support/tree-seed.ts';
 import { killAll } from './program.ts';
 
 after(killAll);
@@ -51,7 +50,7 @@ class Load {
   }
 }
 
-for (const [version, commit] of shareOfTree(Object.entries(RELEASES), 2)) {
+for (const [version, commit] of Object.entries(RELEASES)) {
   const skip = hasRelease(commit) ? false : `commit ${commit} is not in this checkout: its history is shallow`;
   const title = `rolling upgrade from ${version}: stores of both releases share regions, snapshots and reads under load`;
   test(title, { skip }, () => upgradeFrom(commit));

@@ -1,4 +1,0 @@
-import { seedOfTree } from '../tests/support/tree-seed.ts';
-import { testFreshSeeds } from './fresh-runs.ts';
-
-testFreshSeeds(false, seedOfTree());

@@ -1,0 +1,3 @@
+import { testEachScenario } from './scenario-runs.ts';
+
+testEachScenario(true);
