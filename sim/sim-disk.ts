@@ -37,6 +37,8 @@ export interface SimDiskFaults {
   full?: boolean;
   /** Limits the total size of all files, as if another process had used the remaining space. */
   limitBytes?: number;
+  /** Every call that needs a new file descriptor fails with EMFILE. */
+  outOfDescriptors?: boolean;
   /** The next sync fails. */
   syncFails?: boolean;
   /** For mutants: a sync of a file whose path contains this string succeeds without doing anything. */
@@ -113,6 +115,11 @@ export class SimDisk implements Disk {
     this.#corruptions.push(this.#inode('rot', path).flip(offset, bit));
   }
 
+  /** Makes reads of the sector at `offset` fail with EIO until it is overwritten. */
+  addBadSector(path: string, offset: number): void {
+    this.#inode('corrupt', path).badSectors.add(offset);
+  }
+
   /** Returns the contents of a file that would survive a power loss and has no other name, or else undefined. */
   durableContents(path: string): Uint8Array | undefined {
     const inode = this.#names.get(path);
@@ -175,6 +182,11 @@ export class SimDisk implements Disk {
     if (this.off) throw new DiskError(operation, path, 'POWER');
   }
 
+  #needDescriptor(operation: string, path: string): void {
+    this.#alive(operation, path);
+    if (this.faults.outOfDescriptors === true) throw new DiskError(operation, path, 'EMFILE');
+  }
+
   #needSpace(operation: string, path: string, bytes: number): void {
     const { full, limitBytes = Number.POSITIVE_INFINITY } = this.faults;
     if (full === true || (limitBytes < Number.POSITIVE_INFINITY && this.usedBytes + bytes > limitBytes)) {
@@ -195,7 +207,7 @@ export class SimDisk implements Disk {
   }
 
   async open(path: string, mode: OpenMode): Promise<DiskFile> {
-    this.#alive('open', path);
+    this.#needDescriptor('open', path);
     let inode = this.#names.get(path);
     if (mode === 'create' && inode !== undefined) throw new DiskError('open', path, 'EEXIST');
     if (inode === undefined) {
@@ -219,6 +231,7 @@ export class SimDisk implements Disk {
       path,
       read: async (target, position) => {
         check('read');
+        inode.badSectors.check(path, position, position + target.length);
         const bytes = inode.cached.subarray(position, position + target.length);
         target.set(bytes);
         return bytes.length;
@@ -226,6 +239,7 @@ export class SimDisk implements Disk {
       // Only every second page counts as being in the page cache.
       readNow: (target, position) => {
         if (this.off || closed || ((position >>> 12) & 1) === 1) return false;
+        if (inode.badSectors.overlaps(position, position + target.length)) return false;
         const bytes = inode.cached.subarray(position, position + target.length);
         target.set(bytes);
         return bytes.length === target.length;
@@ -263,7 +277,8 @@ export class SimDisk implements Disk {
   }
 
   async readFile(path: string): Promise<Uint8Array> {
-    this.#alive('read', path);
+    this.#needDescriptor('read', path);
+    this.#inode('read', path).badSectors.check(path, 0, Number.POSITIVE_INFINITY);
     return copyBytes(this.#inode('read', path).cached);
   }
 
@@ -275,7 +290,7 @@ export class SimDisk implements Disk {
   }
 
   async list(path: string): Promise<string[]> {
-    this.#alive('list', path);
+    this.#needDescriptor('list', path);
     const prefix = path.endsWith('/') ? path : `${path}/`;
     const names = new Set<string>();
     for (const name of [...this.#names.keys(), ...this.#directories]) {
@@ -319,6 +334,7 @@ export class SimDisk implements Disk {
   }
 
   async syncDirectory(path: string): Promise<void> {
+    this.#needDescriptor('fsync', path);
     this.#change('fsync', path);
     const { syncLies, namesLie } = this.faults;
     if (syncLies !== undefined && `${path}/`.includes(syncLies)) return;

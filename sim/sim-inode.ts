@@ -1,5 +1,6 @@
 /** A simulated inode: the cached contents, the durable contents, and the unsynced writes between them. */
 import { copyBytes, type Prng } from '@tessera/base';
+import { BadSectors } from '@tessera/env/memory';
 
 const SECTOR_BYTES = 512;
 
@@ -42,6 +43,7 @@ class Content {
 }
 
 export class Inode {
+  readonly badSectors = new BadSectors();
   /** The contents that reads return. */
   #cached = new Content(new Uint8Array(0));
   /** The contents that survive a power loss. */
@@ -58,6 +60,8 @@ export class Inode {
 
   write(write: Write): void {
     this.#cached.apply(write);
+    if (write.truncateTo === undefined) this.badSectors.repair(write.position, write.position + write.bytes.length);
+    else this.badSectors.repair(write.truncateTo);
     this.#unsynced.push(write);
   }
 

@@ -76,3 +76,19 @@ export function errnoOf(error: unknown, fallback: string): string {
   const code = (error as { code?: unknown } | undefined)?.code;
   return typeof code === 'string' ? code : fallback;
 }
+
+/** File systems with checksums report a mismatch as EBADMSG or EUCLEAN (117), and libuv has no name for these. */
+const UNREADABLE = /^(EIO|ENODATA|EILSEQ|EBADMSG|EUCLEAN|Unknown system error -(74|117))$/;
+
+/** Whether a read failed because the disk cannot return the data, as with a bad sector. This counts as corruption. */
+export function isUnreadable(error: unknown): error is DiskError {
+  return error instanceof DiskError && UNREADABLE.test(error.errno);
+}
+
+/** Whether `error` or one of its causes indicates that the process or the system has no free file descriptor. */
+export function isOutOfDescriptors(error: unknown): boolean {
+  for (let at = error; at instanceof Error; at = at.cause) {
+    if (at instanceof DiskError && (at.errno === 'EMFILE' || at.errno === 'ENFILE')) return true;
+  }
+  return false;
+}

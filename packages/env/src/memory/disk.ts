@@ -5,9 +5,11 @@
 import { posix, sep } from 'node:path';
 import { DiskError } from '../faults.ts';
 import type { Clock, Disk, DiskFile, FileStat, OpenMode } from '../ports.ts';
+import { BadSectors } from './bad-sectors.ts';
 import { WindowsRules } from './windows-rules.ts';
 
 class Inode {
+  readonly badSectors = new BadSectors();
   bytes = new Uint8Array(0);
   sizeBytes = 0;
   modifiedMs = 0;
@@ -29,6 +31,7 @@ class Inode {
   }
 
   resize(sizeBytes: number): void {
+    this.badSectors.repair(sizeBytes);
     this.bytes = withCapacity(this.bytes, this.sizeBytes, sizeBytes);
     // A truncated range must read as zeros if the file grows again.
     if (sizeBytes < this.sizeBytes) this.bytes.fill(0, sizeBytes, this.sizeBytes);
@@ -53,6 +56,7 @@ class Inode {
     copy.sizeBytes = this.#durableBytes;
     copy.touch(0, copy.sizeBytes);
     copy.sync();
+    copy.badSectors.copyFrom(this.badSectors);
     return copy;
   }
 }
@@ -139,6 +143,11 @@ export class MemoryDisk implements Disk {
       return copy;
     };
     return new MemoryDisk(this.#options, copyDirectory(this.#root));
+  }
+
+  /** Returns the bad sectors of a file, to which a test can add. They follow the file through renames and crashes. */
+  badSectorsOf(path: string): BadSectors {
+    return this.#file('stat', path).badSectors;
   }
 
   #begin(operation: string, path: string): void {
@@ -237,6 +246,7 @@ export class MemoryDisk implements Disk {
   async readFile(path: string): Promise<Uint8Array> {
     this.#begin('read', path);
     const inode = this.#file('read', path);
+    inode.badSectors.check(path, 0, inode.sizeBytes);
     return inode.bytes.slice(0, inode.sizeBytes);
   }
 
@@ -360,6 +370,7 @@ class MemoryFile implements DiskFile {
     this.#begin('read');
     const end = Math.min(this.#inode.sizeBytes, position + target.length);
     if (position >= end) return 0;
+    this.#inode.badSectors.check(this.path, position, end);
     target.set(this.#inode.bytes.subarray(position, end));
     return end - position;
   }
@@ -373,6 +384,7 @@ class MemoryFile implements DiskFile {
     }
     this.#inode.bytes.set(bytes, position);
     this.#inode.touch(position, end);
+    this.#inode.badSectors.repair(position, end);
   }
 
   async sync(): Promise<void> {

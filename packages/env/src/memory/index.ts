@@ -7,6 +7,7 @@ import { MemoryDisk } from './disk.ts';
 import { ManualClock } from './manual-clock.ts';
 import { MemoryNetwork } from './network.ts';
 
+export { BadSectors } from './bad-sectors.ts';
 export { type DiskQuota, MemoryDisk, type MemoryDiskOptions } from './disk.ts';
 export { ManualClock } from './manual-clock.ts';
 export { MemoryNetwork } from './network.ts';

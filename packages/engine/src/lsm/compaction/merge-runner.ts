@@ -4,7 +4,7 @@
  * from.
  */
 import { assert, TesseraError } from '@tessera/base';
-import { Cancellation, DiskError } from '@tessera/env';
+import { Cancellation, DiskError, isOutOfDescriptors } from '@tessera/env';
 import { EngineError } from '../../kv-engine.ts';
 import { WriteBatch } from '../../write-batch.ts';
 import { BlobFile } from '../blob/blob-file.ts';
@@ -12,7 +12,6 @@ import { blobRuleFor } from '../blob/blob-settings.ts';
 import type { Memtable } from '../memtable/memtable.ts';
 import { type ResolvedOptions, tableOptionsAt } from '../options.ts';
 import { Statistics } from '../statistics.ts';
-import { isOutOfDescriptors } from '../table/file-cache.ts';
 import type { KeyBounds } from '../table/key-bounds.ts';
 import { RangeTombstones } from '../table/range-tombstones.ts';
 import { Table } from '../table/table.ts';

@@ -8,7 +8,7 @@
  * removed or replaced before it is closed.
  */
 import type { Logger } from '@tessera/base';
-import { type Disk, DiskError, type DiskFile, DiskLayer, type OpenMode } from '@tessera/env';
+import { type Disk, DiskError, type DiskFile, DiskLayer, isOutOfDescriptors, type OpenMode } from '@tessera/env';
 
 /** With fewer open files, a compaction would keep reopening its inputs. */
 const OPEN_FILES_MIN = 8;
@@ -112,14 +112,6 @@ export class FileCache extends DiskLayer {
   override list(path: string): Promise<string[]> {
     return this.#tryTwice(() => this.below.list(path));
   }
-}
-
-/** Also checks the chain of causes, because helper threads and the manifest wrap disk errors. */
-export function isOutOfDescriptors(error: unknown): boolean {
-  for (let at = error; at instanceof Error; at = at.cause) {
-    if (at instanceof DiskError && (at.errno === 'EMFILE' || at.errno === 'ENFILE')) return true;
-  }
-  return false;
 }
 
 class CachedFile implements DiskFile {
