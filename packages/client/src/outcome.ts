@@ -5,9 +5,9 @@ import { type ClientError, DeadlineExceededError, UndeterminedError } from './er
 /**
  * `waiting` is true if the call was waiting for a store's response, and false if it was waiting for a backoff or PD.
  */
-export function outOfTime(call: AnyCall, waiting: boolean): ClientError {
+export function outOfTime(call: AnyCall, waiting: boolean, outage?: string): ClientError {
   const { name } = call.command;
-  const silence = `${name}: no response within ${call.timeoutMs} ms`;
+  const silence = `${name}: no response within ${call.timeoutMs} ms${outage === undefined ? '' : ` (${outage})`}`;
   const error = (waiting ? undefined : call.budget?.failure(name)) ?? new DeadlineExceededError(silence);
   return undetermined(call, error);
 }

@@ -74,7 +74,7 @@ export interface CallOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-export type RouterEnv = Pick<Env, 'clock' | 'random'>;
+export type RouterEnv = Pick<Env, 'clock' | 'random'> & Partial<Pick<Env, 'network'>>;
 
 export class Router implements CallOwner, CallSink {
   readonly #env: RouterEnv;
@@ -261,7 +261,8 @@ export class Router implements CallOwner, CallSink {
   }
 
   expired(call: AnyCall): void {
-    if (!call.settled) this.#fail(call, outOfTime(call, call.connection !== undefined));
+    if (!call.settled)
+      this.#fail(call, outOfTime(call, call.connection !== undefined, this.#env.network?.describeOutage?.()));
   }
 
   aborted(call: AnyCall): void {

@@ -1,10 +1,18 @@
 /**
  * Serves the web console of an embedded database. PD listens only on the in-memory network, so a real port forwards the
- * requests under `/dashboard` to it, and nothing else. Headers are unchanged, so PD checks `Host` and `Origin` as it
- * does in a cluster.
+ * requests under `/dashboard` to it, and nothing else. PD checks `Host` and `Origin` as it does in a cluster.
  */
 import { InvalidArgumentError } from '@tessera/client';
-import { type HttpRequest, type HttpResponse, type Listener, type Network, NetworkError } from '@tessera/env';
+import {
+  type Env,
+  type HttpRequest,
+  type HttpResponse,
+  type Listener,
+  type Network,
+  NetworkError,
+  sleep,
+  unknownHost,
+} from '@tessera/env';
 
 /** Where the web console of an embedded database listens. The console has no authentication. */
 export interface ConsoleOptions {
@@ -20,6 +28,7 @@ export interface ConsoleOptions {
 
 const DEFAULT_PORT = 2389;
 const DEFAULT_HOST = '127.0.0.1';
+const STANDBY_MS = 1000;
 const PATH = '/dashboard';
 
 const isName = (value: unknown): boolean => typeof value === 'string' && value !== '';
@@ -55,12 +64,51 @@ export function consoleOptionsOf(option: boolean | ConsoleOptions | undefined): 
   return option;
 }
 
-/** Listens on the network `outer`, and forwards to the PD at `pdUrl` on the network `inner`. */
-export async function serveConsole(
-  outer: Network,
+/** Returns undefined if the console is disabled or has no fixed port. */
+export function consoleAddressOf(option: boolean | ConsoleOptions | undefined): string | undefined {
+  const { host = DEFAULT_HOST, port = DEFAULT_PORT } = consoleOptionsOf(option) ?? { port: 0 };
+  return port === 0 ? undefined : addressOf(host, port);
+}
+
+function addressOf(host: string, port: number): string {
+  return `${host.includes(':') ? `[${host}]` : host}:${port}`;
+}
+
+/** For a handle whose console the owner already serves, as after a reload: takes the port once it becomes free. */
+export function standByForConsole(
+  env: Env,
   inner: Network,
   pdUrl: string,
-  { host = DEFAULT_HOST, port = DEFAULT_PORT, onListening }: ConsoleOptions,
+  options: ConsoleOptions,
+): Pick<Listener, 'close'> {
+  options.onListening?.(`http://${consoleAddressOf(options)}${PATH}/`);
+  const closing = new AbortController();
+  const takePort = async (): Promise<Listener | undefined> => {
+    while (!closing.signal.aborted) {
+      try {
+        await sleep(env.clock, STANDBY_MS, closing.signal);
+        return await serveConsole(env, inner, pdUrl, { ...options, onListening: undefined });
+      } catch {
+        // The port is still in use, or the handle is closing.
+      }
+    }
+    return undefined;
+  };
+  const listener = takePort();
+  return {
+    async close() {
+      closing.abort();
+      await (await listener)?.close();
+    },
+  };
+}
+
+/** Listens on the environment's network, and forwards to the PD at `pdUrl` on the network `inner`. */
+export async function serveConsole(
+  { network: outer }: Env,
+  inner: Network,
+  pdUrl: string,
+  { host = DEFAULT_HOST, port = DEFAULT_PORT, allowedHosts = [], onListening }: ConsoleOptions,
 ): Promise<Listener> {
   const onHttpRequest = async ({ method, target, headers, body }: HttpRequest): Promise<HttpResponse> => {
     // Parsing resolves `..`, so the check sees the path that PD would see.
@@ -69,14 +117,18 @@ export async function serveConsole(
     if (url === null || !`${url.pathname}/`.startsWith(`${PATH}/`)) {
       return { status: 404, body: `not found: this port serves only ${PATH}\n` };
     }
-    return await inner.request(url.href, { method, headers, body });
+    // PD may run in another process, which does not know this console's host names.
+    const { host: name = '' } = headers;
+    const isAllowed = unknownHost([name], []) !== undefined && unknownHost([name], allowedHosts) === undefined;
+    const forwarded = isAllowed ? { 'x-forwarded-host': name, ...headers, host: 'localhost' } : headers;
+    return await inner.request(url.href, { method, headers: forwarded, body });
   };
   const listener = await outer.listen({ host, port, onHttpRequest }).catch((error: unknown) => {
     if (!(error instanceof NetworkError) || error.errno !== 'EADDRINUSE') throw error;
     throw new Error(`the console's port ${port} is in use on ${host}; choose another port`, { cause: error });
   });
   try {
-    onListening?.(`http://${host.includes(':') ? `[${host}]` : host}:${listener.port}${PATH}/`);
+    onListening?.(`http://${addressOf(host, listener.port)}${PATH}/`);
   } catch (error) {
     await listener.close();
     throw error;

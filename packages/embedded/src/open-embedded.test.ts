@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { after, test } from 'node:test';
 import { ClosedError } from '@tessera/client';
-import { EmbeddedError, openEmbedded } from './open-embedded.ts';
+import { EmbeddedError, openEmbedded } from './index.ts';
 
 const ROOT = await mkdtemp(join(tmpdir(), 'tessera-embedded-'));
 after(() => rm(ROOT, { recursive: true, force: true }));

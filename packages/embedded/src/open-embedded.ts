@@ -5,68 +5,20 @@
  *   await using db = await openEmbedded('./data');
  *   await db.transaction(async (txn) => { ... });
  *
- * An acknowledged write is in the synced Raft log, so it survives `kill -9` and power loss. Only one process at a time
- * can open a directory.
+ * An acknowledged write is in the synced Raft log, so it survives `kill -9` and power loss. With `exclusive: false`, the
+ * servers may run in another handle or process instead (membership.ts).
  */
-import { join } from 'node:path';
-import { type Logger, silentLogger, TesseraError } from '@tessera/base';
-import { type Client, type ConnectOptions, connect } from '@tessera/client';
+import { resolve } from 'node:path';
+import { describeError, fromUtf8, silentLogger, TesseraError } from '@tessera/base';
+import { type Client, type ConnectOptions, connect, InvalidArgumentError } from '@tessera/client';
 import { OptionCheck } from '@tessera/client/option-check';
-import { DiskError, type Env, makeDurableDirectory } from '@tessera/env';
-import { MemoryNetwork } from '@tessera/env/memory';
-import { createNodeEnv, nodeVariables, threadCpuSeconds, warnProgram } from '@tessera/env/node';
-import { createPd, parsePdConfig } from '@tessera/pd';
-import { createStore, parseStoreConfig, type Store } from '@tessera/store';
-import { readIdent } from '@tessera/store/ident';
-import { type ConsoleOptions, consoleOptionsOf, serveConsole } from './console-server.ts';
-import { StartupHelpers } from './startup-helpers.ts';
-
-/** Options of {@link openEmbedded}. With API V2, `keyspace` is created when it is first opened. */
-export interface EmbeddedOptions extends Pick<ConnectOptions, 'timeoutMs' | 'maxInFlight' | 'keyspace' | 'signal'> {
-  /**
-   * The API version. Default: the version recorded in the directory, or 1 for a new directory. It cannot be changed
-   * once the database contains data.
-   */
-  readonly apiVersion?: 1 | 2;
-  /**
-   * Allows raw values to expire (`storage.enable-ttl`). With API V1 this disables transactions, as in TiKV; API V2
-   * always has TTL. Like `apiVersion`, it is recorded in the directory.
-   */
-  readonly enableTtl?: boolean;
-  /**
-   * How long old MVCC versions remain readable, at least 10 minutes. Older versions are garbage-collected
-   * automatically. Default: all versions are kept until `gc` is called.
-   */
-  readonly keepVersionsMs?: number;
-  /** Keys of the store's configuration file, such as `storage.block-cache.capacity`. */
-  readonly storeConfig?: Readonly<Record<string, unknown>>;
-  /**
-   * Serves the web console until the database is closed. `true` means http://127.0.0.1:2389/dashboard. Default: false.
-   */
-  readonly console?: boolean | ConsoleOptions;
-  /** Called when the store stops because of a fatal error, such as a failed fsync. The database is then closed. */
-  readonly onFailure?: (error: Error) => void;
-  /** Receives the log of the placement driver and the store. Default: nothing is logged. */
-  readonly log?: Logger;
-  /** Replaces Node's clock, disk and threads, for tests. */
-  readonly env?: Env;
-  /**
-   * With 'grpc', the client sends every request over the in-memory network, as it would to a cluster. Tests use this to
-   * compare the two transports. Default: the environment variable `TESSERA_TEST_TRANSPORT`, or 'direct'.
-   *
-   * @internal
-   */
-  readonly transport?: 'direct' | 'grpc';
-}
-
-/** The directory cannot be opened. `cause` is the underlying error. */
-export class EmbeddedError extends TesseraError {
-  override name = 'EmbeddedError';
-  /** The code `Embedded:Locked` means that the directory is already open, in this or another process. */
-  constructor(code: 'Embedded:Locked' | 'Embedded:Open', message: string, cause: unknown) {
-    super(code, message, { cause });
-  }
-}
+import { makeDurableDirectory, type Network } from '@tessera/env';
+import { createNodeEnv, nodeVariables, warnProgram } from '@tessera/env/node';
+import { Collector } from './collector.ts';
+import { consoleAddressOf, consoleOptionsOf, serveConsole, standByForConsole } from './console-server.ts';
+import { Membership } from './membership.ts';
+import { EmbeddedError, type EmbeddedOptions, given } from './options.ts';
+import { PD_ADDRESS } from './servers.ts';
 
 const OPTIONS = new OptionCheck<EmbeddedOptions>({
   timeoutMs: true,
@@ -79,24 +31,16 @@ const OPTIONS = new OptionCheck<EmbeddedOptions>({
   storeConfig: true,
   console: true,
   onFailure: true,
+  onError: true,
+  exclusive: true,
   log: true,
   env: true,
   transport: true,
 });
 
-// These addresses exist only on the database's own in-memory network.
-const PD_ADDRESS = '127.0.0.1:2379';
-const STORE_ADDRESS = '127.0.0.1:20160';
-const STATUS_ADDRESS = '127.0.0.1:20180';
-
-/** Where an embedded store differs from a store in a cluster, unless `storeConfig` overrides it. */
-const STORE_DEFAULTS = {
-  // Load-based splitting spreads a busy range over stores. With one store it would only prevent one-phase commits.
-  'split.qps-threshold': Number.MAX_SAFE_INTEGER,
-  'split.byte-threshold': Number.MAX_SAFE_INTEGER,
-  // There is no follower that could need old entries.
-  'raft-engine.memory-limit': '8MiB',
-} as const;
+const PD_URL = `http://${PD_ADDRESS}`;
+/** After a takeover, garbage collection waits until the other handles have attached and stated what they need. */
+const REATTACH_MS = 5000;
 
 /**
  * Opens the database in `directory`, and creates it if it does not exist. Closing the client closes the database.
@@ -105,133 +49,94 @@ const STORE_DEFAULTS = {
 export async function openEmbedded(directory: string, options: EmbeddedOptions = {}): Promise<Client> {
   OPTIONS.check('openEmbedded', options);
   const consoleOptions = consoleOptionsOf(options.console);
-  const outer = options.env ?? createNodeEnv({ log: options.log ?? silentLogger });
-  const helpers = new StartupHelpers(outer);
-  const env: Env = { ...outer, helpers, network: new MemoryNetwork(outer.tasks, outer.memory) };
-  await using parts = new AsyncDisposableStack();
+  if (typeof (options.exclusive ?? true) !== 'boolean') {
+    throw new InvalidArgumentError(`openEmbedded: exclusive must be true or false, not "${String(options.exclusive)}"`);
+  }
+  const env = options.env ?? createNodeEnv({ log: options.log ?? silentLogger });
+  const { timeoutMs, maxInFlight, keyspace, signal, transport = nodeVariables['TESSERA_TEST_TRANSPORT'] } = options;
+  const { onError = (error) => env.log.warn?.('background work failed', { error: describeError(error) }) } = options;
+  const parts = new AsyncDisposableStack();
+  const failed = Promise.withResolvers<Error>();
+  const tookOver = Promise.withResolvers<void>();
   try {
-    const { signal } = options;
     signal?.throwIfAborted();
-    await takeDirectory(env, directory, parts);
-    const { keepVersionsMs, keyspace } = options;
-    const recorded = (await readIdent(env.disk, join(directory, 'store')))?.api;
-    let apiVersion = options.apiVersion ?? (recorded === 'V2' ? 2 : 1);
-    const pdConfig = parsePdConfig('', {
-      'data-dir': join(directory, 'pd'),
-      'client-urls': `http://${PD_ADDRESS}`,
-      'gc.enable': keepVersionsMs !== undefined,
-      ...(keepVersionsMs === undefined ? {} : { 'gc.life-time': keepVersionsMs }),
-      ...given({ 'dashboard.allowed-hosts': consoleOptions?.allowedHosts }),
-      // There is no operator who could create the keyspace.
-      ...(apiVersion === 2 && keyspace !== undefined ? { 'keyspace.pre-alloc': [keyspace] } : {}),
-    });
-    const pd = await createPd(env, pdConfig, { isEmbedded: true });
-    parts.defer(() => pd.close());
-    signal?.throwIfAborted();
-    const start = (version: 1 | 2): Promise<StartedStore> =>
-      startStore(env, directory, options, version, options.enableTtl ?? (version === 2 || recorded === 'V1ttl'));
-    let { store, hasHiddenV1Data } = await start(apiVersion);
-    // Version 0.2.0 switched this directory to API V2. An application that does not request V2 expects its V1 data.
-    if (hasHiddenV1Data && options.apiVersion === undefined && keyspace === undefined) {
-      await store.close();
-      apiVersion = 1;
-      ({ store } = await start(apiVersion));
-    }
-    parts.defer(() => store.close());
-    if (hasHiddenV1Data) {
-      warnProgram(
-        `${directory} contains data of both API versions and is now open with version ${apiVersion}; ` +
-          `to read the other data, open it with apiVersion ${apiVersion === 1 ? 2 : 1}`,
-      );
-    }
+    await makeDurableDirectory(env.disk, directory);
+    // The application may change its working directory later. An in-memory disk has none.
+    const path = env.disk.remote === undefined ? directory : resolve(directory);
+    const membership = new Membership(env, path, options, { onFailure: failed.resolve, onTakeover: tookOver.resolve });
+    parts.defer(() => membership.close());
+    const { apiVersion, entryBytesMax, consoleAddress } = await membership.join();
+    const { servers } = membership;
+    const network = servers?.network ?? membership.network;
+    if (servers === undefined && apiVersion === 2 && keyspace !== undefined) await ensureKeyspace(network, keyspace);
     if (consoleOptions !== undefined) {
-      const listener = await serveConsole(outer.network, env.network, pd.clientUrl, consoleOptions);
+      const isServed =
+        servers === undefined && consoleAddress !== undefined && consoleAddress === consoleAddressOf(consoleOptions);
+      const listener = await (isServed ? standByForConsole : serveConsole)(env, network, PD_URL, consoleOptions);
       parts.defer(() => listener.close());
     }
-    const { timeoutMs, maxInFlight, transport = nodeVariables['TESSERA_TEST_TRANSPORT'] } = options;
-    helpers.isServing = true;
-    parts.defer(() => {
-      helpers.isServing = false;
-    });
-    const running = parts.move();
+    const collector = new Collector(env.clock, membership, onError);
+    parts.defer(() => collector.close());
     const client = await connect({
       pdEndpoints: [PD_ADDRESS],
-      env,
-      isAlone: true,
-      ...(transport !== 'grpc' && { direct: { store: store.direct, tso: pd.tryTimestamps } }),
-      onClose: () => running.disposeAsync(),
+      env: { ...env, network },
+      isAlone: servers !== undefined,
+      ...(transport !== 'grpc' && { direct: directPath(membership, entryBytesMax) }),
+      onClose: () => parts.disposeAsync(),
       ...given({ timeoutMs, maxInFlight, apiVersion, keyspace, signal }),
-    }).catch(async (error: unknown) => {
-      await running.disposeAsync();
-      throw error;
     });
-    void store.stopped.then((error) => {
-      options.onFailure?.(error);
-      void client.close();
-    });
+    if (servers !== undefined) void collector.run(client, 0);
+    void tookOver.promise.then(() => collector.run(client, REATTACH_MS));
+    void failed.promise.then((error) => closeAfterFailure(client, error, options));
     return client;
   } catch (error) {
+    await parts.disposeAsync().catch(onError);
     if (error instanceof EmbeddedError || isConfigError(error)) throw error;
     throw new EmbeddedError('Embedded:Open', `cannot open ${directory}: ${(error as Error).message}`, error);
   }
 }
 
-interface StartedStore {
-  readonly store: Store;
-  readonly hasHiddenV1Data: boolean;
+/** The direct path of an attached handle declines every request until the handle becomes the owner. */
+function directPath(membership: Membership, entryBytesMax: number): NonNullable<ConnectOptions['direct']> {
+  const { servers } = membership;
+  if (servers !== undefined) return { store: servers.store.direct, tso: servers.pd.tryTimestamps };
+  return {
+    tso: (count) => membership.servers?.pd.tryTimestamps(count),
+    store: {
+      entryBytesMax,
+      call: (method, request, receiver) => membership.servers?.store.direct.call(method, request, receiver) ?? false,
+      get: (context, key, ts) =>
+        membership.servers === undefined ? 'declined' : membership.servers.store.direct.get(context, key, ts),
+      scan: (context, scan, ts) => membership.servers?.store.direct.scan(context, scan, ts) ?? 'declined',
+    },
+  };
 }
 
-async function startStore(
-  env: Env,
-  directory: string,
-  { storeConfig, signal, console }: EmbeddedOptions,
-  apiVersion: 1 | 2,
-  enableTtl: boolean,
-): Promise<StartedStore> {
-  const hasConsole = Boolean(console);
-  const settings = {
-    ...STORE_DEFAULTS,
-    ...storeConfig,
-    'server.addr': STORE_ADDRESS,
-    'server.status-addr': hasConsole ? STATUS_ADDRESS : '',
-    'storage.data-dir': join(directory, 'store'),
-    'storage.enable-ttl': enableTtl,
-    'storage.api-version': apiVersion,
-    'pd.endpoints': [PD_ADDRESS],
-  };
-  const config = parseStoreConfig('', settings, { memoryBytes: env.memory?.totalBytes });
-  let hasHiddenV1Data = false;
-  const onHiddenV1Data = (): void => {
-    hasHiddenV1Data = true;
-  };
-  const store = await createStore(env, config, {
-    processMetrics: false,
-    embedded: { onHiddenV1Data, hasConsole },
-    ...(hasConsole && { cpuSeconds: threadCpuSeconds }),
-    ...given({ signal }),
-  });
-  return { store, hasHiddenV1Data };
-}
+/** A request can fail because the owner has changed, or because another handle has just created the keyspace. */
+const KEYSPACE_ATTEMPTS = 5;
 
-async function takeDirectory({ disk }: Env, directory: string, parts: AsyncDisposableStack): Promise<void> {
-  await makeDurableDirectory(disk, directory);
-  try {
-    const lock = await disk.lock(directory);
-    parts.defer(() => lock.release());
-  } catch (error) {
-    if (!(error instanceof DiskError) || error.errno !== 'ELOCKED') throw error;
-    throw new EmbeddedError(
-      'Embedded:Locked',
-      `${directory} is already open in this or another process; close it there first`,
-      error,
-    );
+async function ensureKeyspace(network: Network, name: string): Promise<void> {
+  const url = `${PD_URL}/pd/api/v2/keyspaces`;
+  for (let attempt = 1; ; attempt++) {
+    try {
+      if ((await network.request(`${url}/${encodeURIComponent(name)}`)).status === 200) return;
+      const { status, body } = await network.request(url, { method: 'POST', body: JSON.stringify({ name }) });
+      if (status === 200) return;
+      throw new Error(`cannot create keyspace "${name}": ${fromUtf8(body)}`);
+    } catch (error) {
+      if (attempt === KEYSPACE_ATTEMPTS) throw error;
+    }
   }
+}
+
+/** Never rejects, because an unhandled rejection would end the application. */
+async function closeAfterFailure(client: Client, error: Error, { onFailure }: EmbeddedOptions): Promise<void> {
+  const notify = async (): Promise<void> => onFailure?.(error);
+  // The application receives a failure to close from its own call of `close`.
+  const [notified] = await Promise.allSettled([notify(), client.close()]);
+  if (notified.status === 'rejected') warnProgram(`the callback onFailure failed: ${describeError(notified.reason)}`);
 }
 
 function isConfigError(error: unknown): boolean {
   return error instanceof TesseraError && error.name === 'ConfigError';
-}
-
-function given<T extends object>(options: T): { [K in keyof T]?: Exclude<T[K], undefined> } {
-  return Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined)) as never;
 }

@@ -10,6 +10,7 @@ export * from './helpers.ts';
 export * from './lost-and-found.ts';
 export * from './machine.ts';
 export * from './network.ts';
+export * from './ownership.ts';
 export * from './ports.ts';
 export * from './profiler.ts';
 export * from './salvage-file.ts';

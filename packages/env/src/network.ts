@@ -118,6 +118,8 @@ export interface Network {
   connect(options: ConnectOptions): Promise<Socket>;
   /** Plain HTTP/1.1 request to `http://` or `https://`; for tools and tests. */
   request(url: string, init?: HttpClientRequest): Promise<HttpResponse & { readonly body: Uint8Array }>;
+  /** Returns why the servers are unreachable at the moment, if the network knows. Errors of timeouts include it. */
+  describeOutage?(): string | undefined;
 }
 
 export interface HttpClientRequest {

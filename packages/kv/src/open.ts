@@ -24,9 +24,11 @@ export interface OpenOptions {
   /**
    * How long old versions are kept before garbage collection, at least 10 minutes. That is the default of an embedded
    * database. A cluster is collected by this process only if the option is set, because it affects all its users.
-   * `Infinity` keeps all versions.
+   * `Infinity` keeps all versions. In a shared directory, the longest time of all open handles applies.
    */
   readonly keepVersionsMs?: number | undefined;
+  /** Rejects every other attempt to open the directory, instead of sharing the database with it. Default: false. */
+  readonly exclusive?: boolean | undefined;
   /** Enables TLS for the connections to a cluster. */
   readonly tls?: ConnectOptions['tls'] | undefined;
   /** The authentication token for a cluster. */
@@ -52,6 +54,7 @@ const OPEN: Rules<OpenOptions> = {
   timeoutMs: DURATION,
   keepVersionsMs: (value) =>
     typeof value === 'number' && value >= KEEP_MS ? undefined : `at least ${KEEP_MS} (10 minutes)`,
+  exclusive: (value) => (typeof value === 'boolean' ? undefined : 'true or false'),
   tls: ANY,
   token: NAME,
   storeConfig: ANY,
@@ -65,6 +68,8 @@ const KEEP_MS = 10 * 60_000;
 /**
  * Opens a database. `location` is a directory, which is created if necessary, `:memory:` for a database that is lost
  * when it closes, or the URL of a cluster's placement drivers, such as `tessera://pd1:2379,pd2:2379`.
+ *
+ * Any number of handles and processes on one machine can open the same directory.
  *
  * An idle database does not keep the process alive, and no acknowledged write is lost if the process exits without
  * calling `close`.
@@ -83,9 +88,8 @@ export async function open(location: string | URL, options: OpenOptions = {}): P
   const { clock, random } = env;
   const scope = new AutoScope({ client, layout, clock, random, closing: closing.signal, report, consumers: new Set() });
   void repeat(scope, () => sweep(scope));
-  // PD's own collector first runs after ten minutes, which a short-lived process would never reach.
-  const { keepVersionsMs: keepMs = target.kind === 'cluster' ? Infinity : KEEP_MS } = options;
-  if (keepMs < Infinity) void repeat(scope, () => client.gc({ keepMs }), KEEP_MS);
+  const { keepVersionsMs: keepMs = Infinity } = options;
+  if (target.kind === 'cluster' && keepMs < Infinity) void repeat(scope, () => client.gc({ keepMs }), KEEP_MS);
   if (options.console && target.kind !== 'cluster') {
     void holdProcess(new Promise((resolve) => closing.signal.addEventListener('abort', resolve)));
   }
@@ -104,16 +108,22 @@ async function openClient(
   target: Location,
   env: Env,
   options: OpenOptions,
-  onFailure: (error: Error) => void,
+  report: (error: unknown) => void,
 ): Promise<Client> {
-  const { timeoutMs, signal, tls, token, storeConfig } = options;
+  const { timeoutMs, signal, tls, token, storeConfig, keepVersionsMs = KEEP_MS, exclusive = false } = options;
   const keyspace = setting('keyspace', target, options);
   const common = given({ timeoutMs, signal, keyspace, apiVersion: keyspace === undefined ? undefined : (2 as const) });
   if (target.kind === 'cluster')
     return await connect({ pdEndpoints: target.endpoints, env, ...common, ...given({ tls, token }) });
   const { openEmbedded } = await import('@tessera/embedded');
-  const embedded = { ...common, ...given({ storeConfig, console: options.console }), onFailure };
-  if (target.kind === 'directory') return await openEmbedded(target.path, { ...embedded, env });
+  const embedded = {
+    ...common,
+    ...given({ storeConfig, console: options.console }),
+    keepVersionsMs,
+    onFailure: report,
+    onError: report,
+  };
+  if (target.kind === 'directory') return await openEmbedded(target.path, { ...embedded, env, exclusive });
   const { MemoryDisk } = await import('@tessera/env/memory');
   // Worker threads cannot reach an in-memory disk.
   const inMemory = { ...env, disk: new MemoryDisk({ clock: env.clock }), helpers: new InlineHelpers(env.tasks) };
@@ -126,7 +136,8 @@ function reporter(onError: OpenOptions['onError']): (error: unknown) => void {
     warnProgram(`background work failed: ${describeError(error)}; pass onError to open() to handle such errors`);
   return (error) => {
     try {
-      (onError ?? warn)(error);
+      // The callback may be an async function.
+      Promise.resolve((onError ?? warn)(error)).catch(warn);
     } catch (thrown) {
       warn(thrown);
     }

@@ -15,7 +15,7 @@ import { Operation } from './operation.ts';
 import { SafePoints } from './safe-points.ts';
 import { type TxnCommands, txnCommands } from './txn-commands.ts';
 
-export type TxnEnv = Pick<Env, 'clock' | 'random' | 'log'>;
+export type TxnEnv = Pick<Env, 'clock' | 'random' | 'log'> & Partial<Pick<Env, 'network'>>;
 
 export class TxnContext {
   readonly env: TxnEnv;
@@ -79,7 +79,8 @@ export class TxnContext {
       } catch (error) {
         const fatal = fatalPdError(error, operation.name);
         if (fatal !== undefined) throw fatal;
-        await operation.pause('pdRpc', `cannot get a timestamp from PD (${(error as Error).message})`);
+        const reason = this.env.network?.describeOutage?.() ?? (error as Error).message;
+        await operation.pause('pdRpc', `cannot get a timestamp from PD (${reason})`);
       }
     }
   }

@@ -11,6 +11,7 @@ export { BadSectors } from './bad-sectors.ts';
 export { type DiskQuota, MemoryDisk, type MemoryDiskOptions } from './disk.ts';
 export { ManualClock } from './manual-clock.ts';
 export { MemoryNetwork } from './network.ts';
+export { memoryOwnership } from './ownership.ts';
 export { withTime } from './with-time.ts';
 
 /** Runs deferred work as microtasks, in order of submission and before any real I/O. */

@@ -66,6 +66,13 @@ export class MemoryNetwork implements Network {
     });
   }
 
+  /** Passes a connection from elsewhere to the listener on `port`. Returns false if there is none. */
+  accept(port: number, socket: Socket): boolean {
+    const onSocket = this.#listeners.get(port)?.onSocket;
+    onSocket?.(socket);
+    return onSocket !== undefined;
+  }
+
   async request(url: string, init: HttpClientRequest = {}): Promise<HttpResponse & { readonly body: Uint8Array }> {
     const target = new URL(url);
     const listener = this.#listeners.get(Number(target.port));

@@ -6,15 +6,14 @@
  * pending. Timers are the real ones, captured when this module loads, so Raft ticks and timeouts continue under fake
  * timers.
  */
-import { performance } from 'node:perf_hooks';
 import { silentLogger } from '@tessera/base';
 import type { Env } from '../env.ts';
 import type { Clock, Timer } from '../ports.ts';
 import { createNodeEnv } from './index.ts';
+import { realMonotonicMs as monotonicMs, realTimers } from './real-timers.ts';
 
 const RealDate = Date;
-const real = { now: Date.now, setTimeout, clearTimeout, setInterval, setImmediate };
-const monotonicMs = performance.now.bind(performance);
+const real = { now: Date.now, ...realTimers };
 /** setTimeout turns anything larger into 1 ms. */
 const MAX_TIMEOUT_MS = 2 ** 31 - 1;
 

@@ -11,6 +11,7 @@ import { makeDirectory } from './make-directory.ts';
 import { DIRECTORY_SYNC_FLAGS, OPEN_FLAGS, sortedNames } from './names.ts';
 import { plainBytes } from './plain-bytes.ts';
 import { retryWhileInUse } from './sharing-violations.ts';
+import { syncFile } from './sync-file.ts';
 
 const inlineReads = new InlineReads();
 
@@ -26,6 +27,8 @@ class NodeFile implements DiskFile {
   readonly path: string;
   readonly #handle: FileHandle;
   readonly #durable: DurableWrites;
+  /** The descriptor must stay open while these are in flight. */
+  readonly #syncs = new Set<Promise<void>>();
 
   constructor(path: string, handle: FileHandle) {
     this.path = path;
@@ -69,7 +72,9 @@ class NodeFile implements DiskFile {
   }
 
   sync(): Promise<void> {
-    return named('fdatasync', this.path, this.#handle.datasync());
+    const synced = named('fdatasync', this.path, syncFile(this.#handle, 'data'));
+    this.#syncs.add(synced);
+    return synced.finally(() => this.#syncs.delete(synced));
   }
 
   truncate(sizeBytes: number): Promise<void> {
@@ -81,6 +86,7 @@ class NodeFile implements DiskFile {
   }
 
   async close(): Promise<void> {
+    await Promise.allSettled(this.#syncs);
     await this.#durable.close();
     await named('close', this.path, this.#handle.close());
   }
@@ -111,7 +117,7 @@ async function removeEntry(path: string): Promise<void> {
 async function syncDirectoryEntry(path: string): Promise<void> {
   const handle = await open(path, DIRECTORY_SYNC_FLAGS);
   try {
-    await handle.sync();
+    await syncFile(handle, 'all');
   } finally {
     await handle.close();
   }

@@ -11,6 +11,7 @@
 import { constants, write } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import { errnoOf } from '../faults.ts';
+import { syncFile } from './sync-file.ts';
 
 /**
  * The assumed alignment. A device that needs more returns EINVAL, and the file is then written through the page cache.
@@ -66,7 +67,7 @@ export class DurableWrites {
     const { fd } = synced === 'unavailable' ? this.#handle : synced;
     // Alignment does not matter here, so EINVAL is a failure. Windows reports several kinds of errors that way.
     if (!(await writeAll(fd, bytes, position))) throw Object.assign(new Error('invalid write'), { code: 'EINVAL' });
-    if (synced === 'unavailable') await this.#handle.datasync();
+    if (synced === 'unavailable') await syncFile(this.#handle, 'data');
   }
 
   /** Reopens the file through its descriptor, because it may have been renamed. It fails if /proc is not mounted. */

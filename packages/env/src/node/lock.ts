@@ -6,9 +6,9 @@
  * that share a volume, which is the case that destroys data.
  *
  * SQLite, which is part of Node, takes real POSIX locks on the inode, and also tracks holders within one process
- * (worker threads). `LOCK` is therefore an empty SQLite file with an exclusive transaction that never writes. No other
- * code may open the file, because closing any descriptor of it drops the POSIX lock. On Windows, SQLite uses
- * LockFileEx instead. Bun has its own binding of SQLite, which takes the same locks.
+ * (worker threads). `LOCK` is therefore an empty SQLite file with an exclusive transaction that never writes. Closing any
+ * descriptor of the file drops the POSIX lock, so an embedded database does not rely on it alone (ownership.ts). On
+ * Windows, SQLite uses LockFileEx instead. Bun has its own binding of SQLite, which takes the same locks.
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -47,8 +47,14 @@ function sqlite(): typeof import('node:sqlite') {
 /** Keeps holders reachable: a collected database would close itself and drop its lock. */
 const held = new Set<Database>();
 
+export interface DirectoryLock {
+  /** Takes the lock again in case the kernel has dropped it. Returns false if another process holds it now. */
+  renew(): boolean;
+  release(): Promise<void>;
+}
+
 /** Throws a DiskError with errno `ELOCKED` if the directory is already locked. The directory must exist. */
-export function lockDirectory(directory: string): { release(): Promise<void> } {
+export function lockDirectory(directory: string): DirectoryLock {
   const path = join(directory, 'LOCK');
   let database: Database | undefined;
   try {
@@ -61,7 +67,20 @@ export function lockDirectory(directory: string): { release(): Promise<void> } {
   }
   const holder = database;
   held.add(holder);
+  let isInTransaction = true;
   return {
+    renew: () => {
+      // Windows never drops a lock.
+      if (process.platform === 'win32' || !held.has(holder)) return true;
+      try {
+        holder.exec(isInTransaction ? 'ROLLBACK; BEGIN EXCLUSIVE' : 'BEGIN EXCLUSIVE');
+        isInTransaction = true;
+        return true;
+      } catch (error) {
+        isInTransaction = false;
+        return errnoOfSqlite(error, directory) !== 'ELOCKED';
+      }
+    },
     release: async () => {
       if (held.delete(holder)) holder.close();
     },

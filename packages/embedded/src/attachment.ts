@@ -1,0 +1,96 @@
+/** An attached handle's session with one owner, and its way to that owner's in-memory network. */
+import { type Clock, endsWithin, type Network, NetworkError, type Owner, type Socket, type Timer } from '@tessera/env';
+import { HEARTBEAT_MS, type HttpReply, MessageSocket, type Status, send } from './protocol.ts';
+
+const HTTP_TIMEOUT_MS = 30_000;
+
+export class Attachment {
+  readonly #clock: Clock;
+  readonly #owner: Owner;
+  readonly #session: Socket;
+  #changed = Promise.withResolvers<void>();
+  #status: Status | undefined;
+  #silentTicks = 0;
+  #timer: Timer | undefined;
+
+  constructor(clock: Clock, owner: Owner, socket: Socket, keepVersionsMs: number | undefined) {
+    this.#clock = clock;
+    this.#owner = owner;
+    const onStatus = (status: Status): void => {
+      this.#status = status;
+      this.#silentTicks = 0;
+      this.#notify();
+    };
+    this.#session = new MessageSocket(socket, onStatus, () => this.close());
+    send(this.#session, { kind: 'session', keepVersionsMs: keepVersionsMs?.toString() });
+    this.#tick();
+  }
+
+  get ownerName(): string {
+    return this.#owner.name;
+  }
+
+  /** The owner's latest message. */
+  get status(): Status | undefined {
+    return this.#status;
+  }
+
+  /** The time since the owner's latest message. It counts ticks, so that a pause of this process does not add to it. */
+  get silenceMs(): number {
+    return this.#silentTicks * HEARTBEAT_MS;
+  }
+
+  get isClosed(): boolean {
+    return this.#timer === undefined;
+  }
+
+  /** Resolves when one of the properties above may have changed. */
+  changed(): Promise<void> {
+    return this.#changed.promise;
+  }
+
+  #tick(): void {
+    this.#timer = this.#clock.setTimer(HEARTBEAT_MS, () => {
+      this.#silentTicks++;
+      this.#tick();
+      this.#notify();
+    });
+  }
+
+  #notify(): void {
+    this.#changed.resolve();
+    this.#changed = Promise.withResolvers();
+  }
+
+  /** Resolves with undefined if the owner is gone. */
+  async connect(port: number): Promise<Socket | undefined> {
+    const socket = await this.#owner.connect();
+    if (socket !== undefined) send(socket, { kind: 'stream', port });
+    return socket;
+  }
+
+  readonly request: Network['request'] = async (url, init = {}) => {
+    const { method = 'GET', headers = {}, body = '', timeoutMs = HTTP_TIMEOUT_MS } = init;
+    const failure = (errno: string): Error =>
+      new NetworkError(`${method} ${new URL(url).pathname} at`, this.#owner.name, errno);
+    const connected = await this.#owner.connect();
+    if (connected === undefined) throw failure('ECONNREFUSED');
+    const reply = Promise.withResolvers<HttpReply>();
+    const socket = new MessageSocket<HttpReply>(connected, reply.resolve, () => reply.reject(failure('ECONNRESET')));
+    try {
+      send(socket, { kind: 'http', url, method, headers, body: Buffer.from(body).toString('base64') });
+      if (!(await endsWithin(this.#clock, timeoutMs, reply.promise))) throw failure('ETIMEDOUT');
+      const response = await reply.promise;
+      return { ...response, body: new Uint8Array(Buffer.from(response.body, 'base64')) };
+    } finally {
+      socket.destroy();
+    }
+  };
+
+  close(): void {
+    this.#timer?.cancel();
+    this.#timer = undefined;
+    this.#session.destroy();
+    this.#notify();
+  }
+}

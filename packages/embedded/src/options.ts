@@ -1,0 +1,69 @@
+/** The options and the error class of `openEmbedded`. */
+import { type Logger, TesseraError } from '@tessera/base';
+import type { ConnectOptions } from '@tessera/client';
+import type { Env } from '@tessera/env';
+import type { ConsoleOptions } from './console-server.ts';
+
+/** Options of {@link openEmbedded}. With API V2, `keyspace` is created when it is first opened. */
+export interface EmbeddedOptions extends Pick<ConnectOptions, 'timeoutMs' | 'maxInFlight' | 'keyspace' | 'signal'> {
+  /**
+   * With false, any number of handles and processes on this machine can open the directory at once. The first one runs
+   * the database, and another one takes over when it closes or dies. Default: true.
+   */
+  readonly exclusive?: boolean;
+  /**
+   * The API version. Default: the version recorded in the directory, or 1 for a new directory. It cannot be changed
+   * once the database contains data.
+   */
+  readonly apiVersion?: 1 | 2;
+  /**
+   * Allows raw values to expire (`storage.enable-ttl`). With API V1 this disables transactions, as in TiKV; API V2
+   * always has TTL. Like `apiVersion`, it is recorded in the directory.
+   */
+  readonly enableTtl?: boolean;
+  /**
+   * How long old MVCC versions remain readable, at least 10 minutes. Older versions are garbage-collected
+   * automatically. In a shared directory, the longest time that an open handle requests applies. If none requests
+   * one, all versions are kept until `gc` is called.
+   */
+  readonly keepVersionsMs?: number;
+  /** Keys of the store's configuration file, such as `storage.block-cache.capacity`. */
+  readonly storeConfig?: Readonly<Record<string, unknown>>;
+  /**
+   * Serves the web console until the database is closed. `true` means http://127.0.0.1:2389/dashboard. Default: false.
+   */
+  readonly console?: boolean | ConsoleOptions;
+  /** Called when the store stops because of a fatal error, such as a failed fsync. The database is then closed. */
+  readonly onFailure?: (error: Error) => void;
+  /** @internal Receives the errors of background work that is tried again later. Default: they are logged. */
+  readonly onError?: (error: unknown) => void;
+  /** Receives the log of the placement driver and the store. Default: nothing is logged. */
+  readonly log?: Logger;
+  /** Replaces Node's clock, disk and threads, for tests. */
+  readonly env?: Env;
+  /**
+   * With 'grpc', the client sends every request over the in-memory network, as it would to a cluster. Tests use this to
+   * compare the two transports. Default: the environment variable `TESSERA_TEST_TRANSPORT`, or 'direct'.
+   *
+   * @internal
+   */
+  readonly transport?: 'direct' | 'grpc';
+}
+
+/** The directory cannot be opened, or can no longer be used. `cause` is the underlying error. */
+export class EmbeddedError extends TesseraError {
+  override name = 'EmbeddedError';
+  /** The code `Embedded:Locked` means that the directory is already open and cannot be shared. */
+  constructor(
+    code: 'Embedded:Locked' | 'Embedded:Open' | 'Embedded:Incompatible' | 'Embedded:Unresponsive' | 'Embedded:Lost',
+    message: string,
+    cause: unknown,
+  ) {
+    super(code, message, { cause });
+  }
+}
+
+/** Omits the properties that are undefined. */
+export function given<T extends object>(options: T): { [K in keyof T]?: Exclude<T[K], undefined> } {
+  return Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined)) as never;
+}

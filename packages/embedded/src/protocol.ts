@@ -1,0 +1,147 @@
+/**
+ * The messages between an attached handle and the owner of a directory. Each is one line of JSON. The first message on a
+ * connection states its purpose:
+ *
+ *   session   lasts as long as the handle is attached; the owner sends its {@link Status} at once and then periodically
+ *   stream    the remaining bytes belong to a connection to a port of the owner's in-memory network
+ *   http      one HTTP request on that network, followed by its {@link HttpReply}
+ */
+import { fromUtf8, utf8 } from '@tessera/base';
+import type { Socket, SocketEvents } from '@tessera/env';
+
+/** Releases with the same protocol version can share a directory. */
+export const PROTOCOL_VERSION = 1;
+export const HEARTBEAT_MS = 250;
+/** An HTTP body of 64 MiB in base64. A longer message closes the connection. */
+const MESSAGE_BYTES_MAX = 96 * 1024 * 1024;
+const NEWLINE = 10;
+
+type Headers = Readonly<Record<string, string>>;
+
+export type Request =
+  /** `keepVersionsMs` is a string because JSON has no Infinity. */
+  | { readonly kind: 'session'; readonly keepVersionsMs: string | undefined }
+  | { readonly kind: 'stream'; readonly port: number }
+  | {
+      readonly kind: 'http';
+      readonly url: string;
+      readonly method: string;
+      readonly headers: Headers;
+      readonly body: string;
+    };
+
+export interface HttpReply {
+  readonly status: number;
+  readonly headers: Headers;
+  /** Bodies are encoded in base64. */
+  readonly body: string;
+}
+
+/** What all handles of a directory have in common. A handle that takes over starts the servers with them. */
+export interface Settings {
+  readonly clusterId: string;
+  readonly apiVersion: 1 | 2;
+  readonly enableTtl: boolean;
+  readonly storeConfig: Readonly<Record<string, unknown>>;
+  readonly entryBytesMax: number;
+  /** Where the owner serves the web console, if it does so on a fixed port. */
+  readonly consoleAddress: string | undefined;
+}
+
+export interface Status {
+  /** `protocol` and `version` must keep their meaning in all versions of the protocol. */
+  readonly protocol: number;
+  readonly version: string;
+  readonly isExclusive: boolean;
+  /** Absent while the owner is starting or closing. */
+  readonly settings: Settings | undefined;
+}
+
+export function send(socket: Socket, message: Request | Status | HttpReply): void {
+  const json = JSON.stringify(message, (_, value: unknown) => (typeof value === 'bigint' ? String(value) : value));
+  socket.write(utf8(`${json}\n`));
+}
+
+/** Reads messages from a socket. Once `attach` is called, it is an ordinary socket for the bytes that follow. */
+export class MessageSocket<Message> implements Socket {
+  readonly peerAddress = '127.0.0.1:0';
+  readonly alpnProtocol = undefined;
+  readonly peerCommonName = undefined;
+  readonly #socket: Socket;
+  readonly #onMessage: (message: Message) => void;
+  #events: SocketEvents | undefined;
+  #parts: Uint8Array[] = [];
+  #sizeBytes = 0;
+
+  constructor(socket: Socket, onMessage: (message: Message) => void, onClosed: () => void) {
+    this.#socket = socket;
+    this.#onMessage = onMessage;
+    socket.attach({
+      data: (chunk) => this.#read(chunk),
+      drained: () => this.#events?.drained?.(),
+      ended: () => (this.#events?.ended === undefined ? socket.end() : this.#events.ended()),
+      closed: (error) => {
+        onClosed();
+        this.#events?.closed(error);
+      },
+    });
+  }
+
+  #read(chunk: Uint8Array): void {
+    let rest = chunk;
+    while (this.#events === undefined && rest.length > 0) {
+      const end = rest.indexOf(NEWLINE) + 1;
+      const part = end === 0 ? rest : rest.subarray(0, end);
+      rest = rest.subarray(part.length);
+      this.#parts.push(part);
+      this.#sizeBytes += part.length;
+      if (end === 0 && this.#sizeBytes <= MESSAGE_BYTES_MAX) return;
+      const message = end === 0 ? undefined : parse(Buffer.concat(this.#parts));
+      this.#parts = [];
+      this.#sizeBytes = 0;
+      if (typeof message !== 'object' || message === null) {
+        this.destroy();
+        return;
+      }
+      this.#onMessage(message as Message);
+    }
+    if (rest.length > 0) this.#events?.data(rest);
+  }
+
+  get bufferedBytes(): number {
+    return this.#socket.bufferedBytes;
+  }
+
+  attach(events: SocketEvents): void {
+    this.#events = events;
+  }
+
+  write(bytes: Uint8Array, done?: () => void): void {
+    this.#socket.write(bytes, done);
+  }
+
+  pause(): void {
+    this.#socket.pause();
+  }
+
+  resume(): void {
+    this.#socket.resume();
+  }
+
+  end(): void {
+    this.#socket.end();
+  }
+
+  destroy(): void {
+    this.#socket.destroy();
+  }
+}
+
+function parse(line: Uint8Array): unknown {
+  try {
+    return JSON.parse(fromUtf8(line));
+  } catch {
+    // The peer does not speak this protocol.
+    return undefined;
+  }
+}

@@ -1,0 +1,175 @@
+/** The placement driver and the store that the owner of a directory runs, on an in-memory network of their own. */
+import { join, resolve } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import type { Env } from '@tessera/env';
+import { MemoryNetwork } from '@tessera/env/memory';
+import { threadCpuSeconds, warnProgram } from '@tessera/env/node';
+import { createPd, type Pd, type PdConfig, parsePdConfig } from '@tessera/pd';
+import { createStore, parseStoreConfig, type Store, type StoreConfig } from '@tessera/store';
+import { readIdent } from '@tessera/store/ident';
+import { consoleAddressOf } from './console-server.ts';
+import { type EmbeddedOptions, given } from './options.ts';
+import type { Settings } from './protocol.ts';
+import { StartupHelpers } from './startup-helpers.ts';
+
+// These addresses exist only on the database's own in-memory network.
+export const PD_ADDRESS = '127.0.0.1:2379';
+const STORE_ADDRESS = '127.0.0.1:20160';
+const STATUS_ADDRESS = '127.0.0.1:20180';
+
+/** Where an embedded store differs from a store in a cluster, unless `storeConfig` overrides it. */
+const STORE_DEFAULTS = {
+  // Load-based splitting spreads a busy range over stores. With one store it would only prevent one-phase commits.
+  'split.qps-threshold': Number.MAX_SAFE_INTEGER,
+  'split.byte-threshold': Number.MAX_SAFE_INTEGER,
+  // There is no follower that could need old entries.
+  'raft-engine.memory-limit': '8MiB',
+} as const;
+
+export interface Servers {
+  readonly network: MemoryNetwork;
+  readonly pd: Pd;
+  readonly store: Store;
+  readonly settings: Settings;
+  /** Resolves if the store or PD stops because of a fatal error. */
+  readonly failed: Promise<Error>;
+  close(): Promise<void>;
+}
+
+/** The caller must own `directory`. A failed start leaves nothing running. */
+export async function startServers(outer: Env, directory: string, options: EmbeddedOptions): Promise<Servers> {
+  const helpers = new StartupHelpers(outer);
+  const network = new MemoryNetwork(outer.tasks, outer.memory);
+  const env: Env = { ...outer, helpers, network };
+  await using parts = new AsyncDisposableStack();
+  const recorded = (await readIdent(env.disk, join(directory, 'store')))?.api;
+  let apiVersion = options.apiVersion ?? (recorded === 'V2' ? 2 : 1);
+  const pd = await createPd(env, pdConfigOf(directory, { ...options, apiVersion }), { isEmbedded: true });
+  parts.defer(() => pd.close());
+  options.signal?.throwIfAborted();
+  const start = (): Promise<StartedStore> => {
+    const enableTtl = options.enableTtl ?? (apiVersion === 2 || recorded === 'V1ttl');
+    return startStore(env, directory, { ...options, apiVersion, enableTtl });
+  };
+  let { store, config, hasHiddenV1Data } = await start();
+  // Version 0.2.0 switched this directory to API V2. An application that does not request V2 expects its V1 data.
+  if (hasHiddenV1Data && options.apiVersion === undefined && options.keyspace === undefined) {
+    await store.close();
+    apiVersion = 1;
+    ({ store, config } = await start());
+  }
+  parts.defer(() => store.close());
+  if (hasHiddenV1Data) {
+    warnProgram(
+      `${directory} contains data of both API versions and is now open with version ${apiVersion}; ` +
+        `to read the other data, open it with apiVersion ${apiVersion === 1 ? 2 : 1}`,
+    );
+  }
+  const settings: Settings = {
+    clusterId: pd.clusterId.toString(),
+    apiVersion,
+    enableTtl: config['storage.enable-ttl'],
+    storeConfig: withAbsolutePaths(options.storeConfig),
+    entryBytesMax: store.direct.entryBytesMax,
+    consoleAddress: consoleAddressOf(options.console),
+  };
+  const failed = new Promise<Error>((fail) => {
+    void store.stopped.then(fail);
+    void pd.stopped.then((error) => error && fail(error));
+  });
+  helpers.isServing = true;
+  const running = parts.move();
+  const close = (): Promise<void> => {
+    helpers.isServing = false;
+    return running.disposeAsync();
+  };
+  return { network, pd, store, settings, failed, close };
+}
+
+function pdConfigOf(directory: string, { apiVersion, keyspace, keepVersionsMs }: EmbeddedOptions): PdConfig {
+  return parsePdConfig('', {
+    'data-dir': join(directory, 'pd'),
+    'client-urls': `http://${PD_ADDRESS}`,
+    // PD validates and displays the time, but its own collector stays off (see collector.ts).
+    ...(keepVersionsMs !== Infinity && given({ 'gc.life-time': keepVersionsMs })),
+    // There is no operator who could create the keyspace.
+    ...(apiVersion === 2 && keyspace !== undefined ? { 'keyspace.pre-alloc': [keyspace] } : {}),
+  });
+}
+
+/** Whether a console or `ctl` may inspect the store. In a shared directory, they can attach at any time. */
+function isInspected({ console, exclusive }: EmbeddedOptions): boolean {
+  return Boolean(console) || exclusive === false;
+}
+
+function storeConfigOf(env: Env, directory: string, options: EmbeddedOptions): StoreConfig {
+  const settings = {
+    ...STORE_DEFAULTS,
+    ...withAbsolutePaths(options.storeConfig),
+    'server.addr': STORE_ADDRESS,
+    'server.status-addr': isInspected(options) ? STATUS_ADDRESS : '',
+    'storage.data-dir': join(directory, 'store'),
+    'storage.enable-ttl': options.enableTtl,
+    'storage.api-version': options.apiVersion,
+    'pd.endpoints': [PD_ADDRESS],
+  };
+  return parseStoreConfig('', settings, { memoryBytes: env.memory?.totalBytes });
+}
+
+/** The process that takes over may have another working directory. */
+function withAbsolutePaths(storeConfig: EmbeddedOptions['storeConfig']): Record<string, unknown> {
+  const entries = Object.entries(storeConfig ?? {}).map(([key, value]) => {
+    const isPath = /[.-](path|dir|file|filename)$/.test(key) && typeof value === 'string' && value !== '';
+    return [key, isPath ? resolve(value) : value];
+  });
+  return Object.fromEntries(entries);
+}
+
+interface StartedStore {
+  readonly store: Store;
+  readonly config: StoreConfig;
+  readonly hasHiddenV1Data: boolean;
+}
+
+async function startStore(env: Env, directory: string, options: EmbeddedOptions): Promise<StartedStore> {
+  const { signal } = options;
+  const hasConsole = isInspected(options);
+  const config = storeConfigOf(env, directory, options);
+  let hasHiddenV1Data = false;
+  const onHiddenV1Data = (): void => {
+    hasHiddenV1Data = true;
+  };
+  const store = await createStore(env, config, {
+    processMetrics: false,
+    embedded: { onHiddenV1Data, hasConsole },
+    ...(hasConsole && { cpuSeconds: threadCpuSeconds }),
+    ...given({ signal }),
+  });
+  return { store, config, hasHiddenV1Data };
+}
+
+/**
+ * Describes the first of `options` that the running servers do not honor, or returns undefined. Throws ConfigError for
+ * options with which no servers could be started.
+ */
+export function conflictWith(
+  running: Settings,
+  env: Env,
+  directory: string,
+  options: EmbeddedOptions,
+): string | undefined {
+  for (const name of ['apiVersion', 'enableTtl'] as const) {
+    if ((options[name] ?? running[name]) !== running[name]) return `${name} ${running[name]}, not ${options[name]}`;
+  }
+  pdConfigOf(directory, options);
+  const keys = Object.keys(options.storeConfig ?? {}) as (keyof StoreConfig)[];
+  if (keys.length === 0) return undefined;
+  const actual = storeConfigOf(env, directory, running);
+  const wanted = storeConfigOf(env, directory, {
+    ...running,
+    storeConfig: { ...running.storeConfig, ...options.storeConfig },
+  });
+  // The message omits the values, which may be secrets.
+  const key = keys.find((key) => !isDeepStrictEqual(actual[key], wanted[key]));
+  return key && `another value of storeConfig['${key}']`;
+}
