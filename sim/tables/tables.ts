@@ -41,6 +41,8 @@ export class Tables extends TxnLoad {
   readonly #open = new WeakMap<Client, OpenTable>();
   /** The time from the start of the workload at which each version of the definition is released. */
   readonly #releaseMs: readonly number[];
+  /** Most runs use pages and batches of one to three rows, so that small tables cross their boundaries. */
+  readonly #batchSize: number | undefined;
   #startMs: number | undefined;
   #running = 0;
   #uniqueSinceTs = NEVER;
@@ -49,6 +51,7 @@ export class Tables extends TxnLoad {
 
   constructor(options: LoadOptions, seed: number) {
     super(options);
+    this.#batchSize = seed % 4 || undefined;
     const prng = new Prng(seed);
     this.#schema = new Schema(prng);
     let atMs = 0;
@@ -87,6 +90,7 @@ export class Tables extends TxnLoad {
   }
 
   async #openVersion(client: Client, version: number): Promise<OpenTable> {
+    client.core.limitBatchSize(this.#batchSize);
     const table = (await client.table(this.#schema.definition(version))) as AnyTable;
     this.#open.set(client, { table, version });
     if (version === LAST_VERSION) this.#awaitBuild(client, table).catch(() => {});

@@ -5,12 +5,14 @@
  *   await client.raw.put('key', 'value');
  *   await client.close();
  */
+
 import { silentLogger } from '@tessera/base';
 import type { Env, TlsOptions } from '@tessera/env';
 import { createNodeEnv, warnProgram } from '@tessera/env/node';
 import type { DirectStore, Metadata } from '@tessera/grpc';
 import type { PdClient } from '@tessera/pd-client';
 import { ClientContext } from './client-context.ts';
+import type { ClientCore } from './client-core.ts';
 import { connectError, connectPd } from './connect-pd.ts';
 import { copyArgument } from './copy-argument.ts';
 import { DirectConnection } from './direct-connection.ts';
@@ -27,6 +29,7 @@ import { StoreConnection } from './store-connection.ts';
 import type { AnyDefinition, ColumnName, Columns, PrimaryKey, TableDefinition } from './table/definition.ts';
 import type { AnyTable, Table } from './table/table.ts';
 import type { TableInfo } from './table/table-info.ts';
+import { type TlsCertificates, tlsOptionsOf } from './tls-options.ts';
 import {
   collectGarbage,
   deleteRange,
@@ -49,8 +52,8 @@ import type { Watch, WatchOptions } from './watch/watch.ts';
 export interface ConnectOptions {
   /** The addresses of one or more placement driver (PD) members, as `host:port` or `http(s)://host:port`. */
   readonly pdEndpoints: readonly string[];
-  /** Enables TLS for every connection. */
-  readonly tls?: TlsOptions;
+  /** Enables TLS for every connection, with fixed certificates or with a `material` function that returns them. */
+  readonly tls?: TlsOptions | TlsCertificates;
   /**
    * Authentication token for a cluster with `security.users` enabled. An invalid token fails immediately with
    * {@link RequestRejectedError} and is not retried.
@@ -143,7 +146,8 @@ export async function connect(options: ConnectOptions): Promise<Client> {
     const reason = 'in API version 1 all clients share the same keys';
     warnProgram(`keyspace "${keyspace}" needs apiVersion: 2 and is ignored; ${reason}`);
   }
-  const pd = await connectPd(env, { ...options, name, timeoutMs, directTso: options.direct?.tso });
+  const tls = tlsOptionsOf(options.tls);
+  const pd = await connectPd(env, { ...options, tls, name, timeoutMs, directTso: options.direct?.tso });
   try {
     const keySpaces = apiVersion === 2 ? await loadKeySpaces(pd, keyspace) : V1_KEY_SPACES;
     const aloneSince = options.isAlone === true && (await isInProcess(env)) ? await pd.getTimestamp() : 0n;
@@ -189,6 +193,8 @@ export class Client {
   readonly pd: PdClient;
   /** @internal The environment and key layout, for other Tessera packages. */
   readonly world: ClientContext;
+  /** @internal The services that the key-value API shares with tables. */
+  readonly core: ClientCore;
   readonly #router: Router;
   readonly #txn: TxnContext;
   readonly #watching: WatchContext;
@@ -211,7 +217,7 @@ export class Client {
   ) {
     const { clusterId } = pd;
     const { raw, txn, keyspaceId } = keySpaces;
-    const credentials = { tls: options.tls, token: options.token, metadata: options.storeMetadata };
+    const credentials = { tls: tlsOptionsOf(options.tls), token: options.token, metadata: options.storeMetadata };
     this.pd = pd;
     this.world = new ClientContext(env, credentials, keyspaceId);
     this.#onClose = options.onClose ?? (async () => {});
@@ -232,6 +238,7 @@ export class Client {
       },
     });
     this.#txn = new TxnContext(env, pd, this.#router, txn, keyspaceId, options.aloneSince);
+    this.core = this.#txn.core;
     this.#watching = { env, router: this.#router, txn: this.#txn };
     this.raw = new RawClient(this.#router, raw, this.#watching);
     // Readers and writers would resolve leftover locks on demand, but watches only wait for them.

@@ -37,6 +37,7 @@ export * from './table/table-errors.ts';
 export type { IndexInfo, TableInfo } from './table/table-info.ts';
 export type { TableWriteOptions } from './table/table-options.ts';
 export type { TableChange, TableWatch, TableWatchOptions } from './table/table-watch.ts';
+export type { TlsCertificates } from './tls-options.ts';
 export type { GcOptions, GcResult, ResolveLocksOptions } from './txn/gc.ts';
 export type { RunOptions } from './txn/run-transaction.ts';
 export type { Snapshot } from './txn/snapshot.ts';

@@ -30,7 +30,7 @@ test('options: every scan honors a prefix', async () => {
     assert.equal(await keysOf(source.scan({ prefix: 'a/', start: 'b' })), '');
     assert.equal(await keysOf(source.scan({ prefix: '', end: 'a/2' })), 'a a/1');
     await rejects(() => source.scan({ gte: 'b' } as never), /no option "gte"; use prefix, or start and end/);
-    await rejects(() => source.scan('a/' as never), /expected an object with options, not a\//);
+    await rejects(() => source.scan('a/' as never), /expected an object with options, not 'a\/'/);
   }
   assert.equal(await keysOf((await client.raw.batchScan([{ prefix: 'b' }], 9)).flat()), 'b/1');
   await cluster.stop();

@@ -1,55 +1,185 @@
 /**
- * Checks the option objects of public methods, which JavaScript callers can fill with anything. An unknown option is
- * an error if ignoring it would give a wrong result, such as a key that never expires or a scan of every key. Any
- * other unknown option gets one warning, so that applications that pass one keep running.
+ * Checks the arguments and options of public methods, which JavaScript callers can fill with anything.
+ *
+ * Tables and the key-value API reject every unknown option ({@link checkOptions}). The older methods of the client
+ * ({@link OptionCheck}) reject one only if ignoring it would give a wrong result, such as a key that never expires or
+ * a scan of every key. Otherwise they warn once, so that applications that pass one keep running.
  */
+import { inspect, types } from 'node:util';
 import { nearestKey } from '@tessera/base';
 import { warnProgram } from '@tessera/env/node';
 import { InvalidArgumentError } from './errors.ts';
 
-/** Bounds the memory and the output if an application passes data as options. */
-const WARNINGS_MAX = 100;
-const warned = new Set<string>();
+/** Returns what the value must be, or undefined if it is valid. */
+export type Rule = (value: unknown) => string | undefined;
+
+export function rule(isValid: (value: unknown) => boolean, expected: string): Rule {
+  return (value) => (isValid(value) ? undefined : expected);
+}
+
+/** About 3,000 years, so that a duration added to the current time is an exact integer and a valid Date. */
+const DURATION_MS_MAX = 1e14;
+const isDuration = (value: unknown): value is number =>
+  typeof value === 'number' && value >= 0 && value <= DURATION_MS_MAX;
+
+export const ANY: Rule = () => undefined;
+export const FLAG = rule((value) => typeof value === 'boolean', 'true or false');
+export const NAME = rule((value) => typeof value === 'string' && value !== '', 'a string that is not empty');
+export const FUNCTION = rule((value) => typeof value === 'function', 'a function');
+export const DELAY = rule(isDuration, 'a number of milliseconds from 0 to 1e14');
+export const DURATION = rule((value) => isDuration(value) && value > 0, 'a number of milliseconds above 0, up to 1e14');
+export const COUNT = rule(
+  (value) => value === Infinity || (Number.isSafeInteger(value) && (value as number) > 0),
+  'a positive integer',
+);
+export const SIGNAL = rule((value) => typeof (value as AbortSignal | null)?.aborted === 'boolean', 'an AbortSignal');
+/** A string is iterable too, but it would be taken for a list of its characters. */
+export const LIST = rule(
+  (value) => typeof value === 'object' && value !== null && (Symbol.iterator in value || 'length' in value),
+  'an array or another iterable object',
+);
+
+export function oneOf(...choices: readonly string[]): Rule {
+  return rule((value) => choices.includes(value as string), `one of ${choices.join(', ')}`);
+}
+
+/** The rule of every option of `O`. `true` accepts any value, for an option that is checked where it is used. */
+export type Rules<O> = Readonly<Record<keyof O & string, Rule | true>>;
 
 /** Maps each option that must not be ignored to advice on what to write instead. */
 type Advice = Readonly<Record<string, string>>;
 
+/** The names that other libraries use, which are too different for a spelling suggestion. */
+const SYNONYMS = new Map([
+  ['ttl', 'ttlMs'],
+  ['ttlSeconds', 'ttlMs'],
+  ['expireIn', 'ttlMs'],
+  ['delay', 'delayMs'],
+  ['jobId', 'dedupeKey'],
+  ['serializable', 'isolation'],
+  ['isolationLevel', 'isolation'],
+]);
+
+/** Bounds the memory and the output if an application passes data as options. */
+const WARNINGS_MAX = 100;
+const warned = new Set<string>();
+/** The methods that have received a 0 after their first argument. See {@link checkArity}. */
+const indexed = new Set<string>();
+
+/** Formats a key or value for an error message. */
+export function show(value: unknown): string {
+  return inspect(value, { depth: 1, maxStringLength: 80, maxArrayLength: 10, breakLength: Infinity, compact: true });
+}
+
+export function warnOnce(text: string): void {
+  if (warned.has(text) || warned.size >= WARNINGS_MAX) return;
+  warned.add(text);
+  warnProgram(text);
+}
+
+export function checkArgument(method: string, name: string, value: unknown, check: Rule): void {
+  const expected = check(value);
+  if (expected !== undefined)
+    throw new InvalidArgumentError(`${method}: ${name} must be ${expected}, not ${show(value)}`);
+}
+
+/** Rejects unknown options and invalid values. `advice` replaces the list of options in the message. */
+export function checkOptions<O>(method: string, options: O, rules: Rules<NoInfer<O>>, advice?: string): void {
+  if (Object.prototype.toString.call(options) !== '[object Object]') throw notOptions(method, options, advice);
+  for (const name in options) {
+    if (checkOption(method, name, options[name], rules)) continue;
+    throw new InvalidArgumentError(`${method}: there is no option "${name}"; ${hintFor(name, rules, advice)}`);
+  }
+}
+
+export function notOptions(method: string, value: unknown, advice?: string): InvalidArgumentError {
+  const shown = ArrayBuffer.isView(value) ? 'bytes' : show(value);
+  return new InvalidArgumentError(
+    `${method}: expected an object with options, not ${shown}${advice ? `; ${advice}` : ''}`,
+  );
+}
+
+/** Returns false if the option is unknown. */
+function checkOption(method: string, name: string, value: unknown, rules: Rules<Record<string, unknown>>): boolean {
+  const check = rules[name];
+  if (check === true) return true;
+  if (check === undefined || !Object.hasOwn(rules, name)) return false;
+  if (value !== undefined) checkArgument(method, name, value, check);
+  return true;
+}
+
+function hintFor(name: string, rules: object, advice?: string): string {
+  const known = Object.keys(rules);
+  const nearest = known.find((each) => each === SYNONYMS.get(name)) ?? nearestKey(name, new Set(known));
+  return nearest === undefined ? (advice ?? `the options are ${known.join(', ')}`) : `did you mean "${nearest}"?`;
+}
+
+/** Checks the options of a method that has always tolerated unknown ones. */
 export class OptionCheck<O> {
-  readonly #known: ReadonlySet<string>;
+  readonly #rules: Rules<O>;
   readonly #rejected: ReadonlyMap<string, string>;
 
-  /** `known` must list every option of `O`, which the compiler verifies. */
-  constructor(known: Readonly<Record<keyof O & string, true>>, rejected: Advice = {}) {
-    this.#known = new Set(Object.keys(known));
+  constructor(rules: Rules<O>, rejected: Advice = {}) {
+    this.#rules = rules;
     this.#rejected = new Map(Object.entries(rejected).map(([name, advice]) => [normalized(name), advice]));
   }
 
   /** HOT: it allocates nothing for valid options. `method` names the call in messages. */
   check(method: string, options: O): void {
     if (typeof options !== 'object') {
+      if (this.#rejected.size > 0) throw notOptions(method, options);
       // A method that is passed to `Array.map` receives the index in this position, which is harmless for reads.
-      if (this.#rejected.size === 0) return;
-      throw new InvalidArgumentError(`${method}: expected an object with options, not ${String(options)}`);
+      if (typeof options !== 'number' && options !== undefined) {
+        warnOnce(`${method}: expected an object with options; the ${typeof options} in that position is ignored`);
+      }
+      return;
     }
-    if (ArrayBuffer.isView(options))
-      throw new InvalidArgumentError(`${method}: expected an object with options, not bytes`);
+    if (ArrayBuffer.isView(options)) throw notOptions(method, options);
     for (const name in options) {
-      if (!this.#known.has(name) && options[name] !== undefined) this.#unknown(method, name, options[name]);
+      const value = options[name];
+      if (value === undefined || value === null || checkOption(method, name, value, this.#rules)) continue;
+      // Ignoring `offset: 0` or `desc: false` does not change the result.
+      const advice = value ? this.#rejected.get(normalized(name)) : undefined;
+      if (advice !== undefined) throw new InvalidArgumentError(`${method}: there is no option "${name}"; ${advice}`);
+      warnOnce(`${method}: the unknown option "${name}" is ignored; ${hintFor(name, this.#rules)}`);
     }
   }
+}
 
-  #unknown(method: string, name: string, value: unknown): void {
-    // Ignoring `offset: 0` or `desc: false` does not change the result.
-    const advice = value ? this.#rejected.get(normalized(name)) : undefined;
-    if (advice !== undefined) throw new InvalidArgumentError(`${method}: there is no option "${name}"; ${advice}`);
-    const id = `${method} ${name}`;
-    if (warned.has(id) || warned.size >= WARNINGS_MAX) return;
-    warned.add(id);
-    const nearest = nearestKey(name, this.#known);
-    const hint =
-      nearest === undefined ? `the options are ${[...this.#known].join(', ')}` : `did you mean "${nearest}"?`;
-    warnProgram(`${method}: the unknown option "${name}" is ignored; ${hint}`);
+/**
+ * Rejects the arguments after the first `count`, unless the method is the callback of an iteration.
+ *
+ * `map` and `forEach` pass an item, its position and the collection, which is unambiguous. `Array.from` passes only an
+ * item and its index, which looks like the mistake `delete('users', 7)`. An iteration starts at 0, so that form is
+ * tolerated, with a warning, once the method has received the index 0.
+ */
+export function checkArity(method: string, args: ArrayLike<unknown>, count: number, advice?: string): void {
+  const surplus = args.length > count ? surplusOf(args, count) : undefined;
+  if (surplus === undefined) return;
+  const hint = advice ?? `it takes ${count === 0 ? 'none' : `at most ${count}`}`;
+  const index = args.length === 2 && Number.isSafeInteger(args[1]) ? args[1] : undefined;
+  if (index === 0) indexed.add(method);
+  if (index === undefined || !indexed.has(method)) {
+    throw new InvalidArgumentError(`${method}: unexpected argument ${show(surplus)}; ${hint}`);
   }
+  if (count > 0) warnOnce(`${method}: the number after the first argument is ignored; ${hint}`);
+}
+
+/** Warns about arguments to a method that takes none, but that may be the callback of a promise or an event. */
+export function warnOfArguments(method: string, args: ArrayLike<unknown>): void {
+  if (args[0] !== undefined && surplusOf(args, 0) !== undefined)
+    warnOnce(`${method} takes no arguments, and ignores them`);
+}
+
+function surplusOf(args: ArrayLike<unknown>, count: number): unknown {
+  const [item, position, collection] = Array.from(args);
+  const isCallback =
+    Array.isArray(collection) || types.isTypedArray(collection)
+      ? typeof position === 'number' && Object.is(collection[position], item)
+      : (types.isSet(collection) || types.isMap(collection)) && collection.has(position);
+  return isCallback
+    ? undefined
+    : Array.from(args).find((value, i) => i >= count && value !== undefined && value !== null);
 }
 
 /** The same advice for several names, which are separated by spaces. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { tracingChannel } from 'node:diagnostics_channel';
-import { after, test } from 'node:test';
+import { test } from 'node:test';
 import { sleep } from '@tessera/env';
 import * as v from 'valibot';
 import {
@@ -12,22 +12,10 @@ import {
   open,
   type Span,
 } from './index.ts';
+import { startScenarios } from './testing/scenarios.ts';
 import { VirtualCluster } from './testing/virtual-cluster.ts';
 
-const cluster = await VirtualCluster.start();
-after(() => cluster[Symbol.asyncDispose]());
-const pause = (ms: number): Promise<void> => sleep(cluster.env.clock, ms);
-
-/** Runs a test in a namespace of its own. */
-function scenario(title: string, body: (db: Database, another: () => Promise<Database>) => Promise<void>): void {
-  const another = (): Promise<Database> => cluster.open({ namespace: title });
-  const run = async (): Promise<void> => {
-    await using db = await another();
-    await body(db, another);
-    assert.deepEqual(cluster.errors.splice(0), []);
-  };
-  test(title, () => cluster.run(run()));
-}
+const { cluster, pause, scenario } = await startScenarios();
 
 scenario('options: unknown and invalid ones are rejected with advice', async (db) => {
   await assert.rejects(db.set('a', 1, { ttl: 5 } as never), /no option "ttl"; did you mean "ttlMs"/);
@@ -96,6 +84,72 @@ scenario('transaction: overlapping calls are ordered, and a failure writes nothi
   assert.equal(await db.get('n'), 103);
 });
 
+scenario(
+  'transaction: a write outside it gets a warning only if its callback made the call',
+  async (db, another, warnings) => {
+    const [other, table] = [
+      await another(),
+      await db.table({ name: 'stray', columns: { id: 'int' }, primaryKey: 'id' }),
+    ];
+    let later: Promise<void> | undefined;
+    const innocent = db.transaction(async (tx) => {
+      await Promise.all([tx.set('a', 1), db.get('a'), other.set('b', 1), table.within(tx).insert({ id: 1 })]);
+      later = pause(300).then(() => db.set('c', 1));
+      await pause(100);
+    });
+    await Promise.all([innocent, pause(50).then(() => db.set('d', 1)), db.transaction(() => pause(500))]);
+    await later;
+    assert.equal(warnings.join(), '');
+    await db.transaction(async () => {
+      await pause(10);
+      await Promise.all([db.set('a', 2), db.collection('c').set('a', 2), db.queue('q').enqueue(1), table.delete(1)]);
+    });
+    assert.deepEqual(
+      warnings.map((text) => text.split(' inside')[0]),
+      ['set()', 'queue.enqueue()', 'a write to the table stray'],
+    );
+  },
+);
+
+scenario('order: overlapping calls on a row or a lock take effect in call order', async (db) => {
+  const table = await db.table({ name: 'ordered', columns: { id: 'int', n: 'int' }, primaryKey: 'id' });
+  const abort = new AbortController();
+  const results = Promise.all([
+    table.upsert([
+      { id: 1, n: 1 },
+      { id: 2, n: 1 },
+    ]),
+    table.delete(1, { signal: abort.signal }).catch((error: Error) => error.name),
+    table.update(1, { n: { increment: 1 } }),
+    table.get(1),
+    table.delete(2),
+    table.insert({ id: 2, n: 7 }),
+    table.getMany([2]),
+  ]);
+  abort.abort();
+  assert.deepEqual(await results, [
+    undefined,
+    'AbortedError',
+    true,
+    { id: 1, n: 2 },
+    true,
+    undefined,
+    [{ id: 2, n: 7 }],
+  ]);
+  void (await db.lock('l')).release();
+  assert.ok(await db.tryLock('l'));
+});
+
+scenario('order: a schema may read the key whose value it validates', async (db) => {
+  const grows = v.checkAsync(async (n: number) => {
+    await pause(10);
+    return n > ((await db.get<number>(['growing', 1])) ?? 0);
+  });
+  const growing = db.collection('growing', { schema: v.pipeAsync(v.number(), grows) });
+  await growing.set(1, 5);
+  assert.equal(await growing.increment(1), 6);
+});
+
 scenario('transaction: forUpdate prevents write skew', async (db) => {
   const claim = (mine: string, other: string): Promise<void> =>
     db.transaction(async (tx) => {
@@ -129,6 +183,61 @@ scenario('ttl: the timestamp decides, not the clock of the process', async (db) 
     assert.deepEqual([await tx.get('a'), await db.get('a')], [1, undefined]);
   });
 });
+
+const SESSIONS = {
+  name: 'sessions',
+  columns: { id: 'int', token: 'text', at: 'datetime' },
+  primaryKey: 'id',
+  uniqueIndexes: { byToken: ['token'] },
+  ttl: { column: 'at', seconds: 2 },
+} as const;
+const DAY_MS = 86_400_000;
+
+scenario('ttl: rows expire at the same time for clients whose clocks are wrong', async () => {
+  const { clock } = cluster.env;
+  for (const skewMs of [DAY_MS, -DAY_MS]) {
+    const wrong = {
+      wallMs: () => clock.wallMs() + skewMs,
+      monotonicMs: () => clock.monotonicMs(),
+      setTimer: clock.setTimer.bind(clock),
+    };
+    await using db = await cluster.open({ env: { ...cluster.env, clock: wrong } });
+    const table = await db.table(SESSIONS);
+    const row = { id: 1, token: 't', at: new Date(clock.wallMs()) };
+    const seen = () => Promise.all([table.get(1), table.where({ token: 't' }).first(), table.count()]);
+    await table.insert(row);
+    await assert.rejects(table.insert({ ...row, id: 2 }), { name: 'DuplicateRowError' });
+    assert.deepEqual([await table.deleteExpired(), await seen()], [0, [row, row, 1]]);
+    await pause(2000);
+    assert.deepEqual(await seen(), [undefined, undefined, 0]);
+  }
+});
+
+for (const location of ['/ahead', 'tessera://127.0.0.1']) {
+  test(`ttl: after the clock of ${location} was a day ahead, nothing expires early or stops expiring`, async (t) => {
+    const warn = t.mock.method(process, 'emitWarning', () => {});
+    await using own = await VirtualCluster.start();
+    const { env } = own;
+    const visit = <T>(work: (db: Database) => Promise<T>): Promise<T> =>
+      own.run(open(location, { env }).then((db) => work(db).finally(() => db.close())));
+    env.clock.setWallMs(env.clock.wallMs() + DAY_MS);
+    await visit((db) => db.set('a', 1));
+    env.clock.setWallMs(env.clock.wallMs() - DAY_MS);
+    await visit(async (db) => {
+      const table = await db.table(SESSIONS);
+      await table.insert({ id: 1, token: 't', at: new Date(env.clock.wallMs()) });
+      await Promise.all([db.set('short', 1, { ttlMs: 2000 }), db.set('long', 1, { ttlMs: 10_000 })]);
+      await sleep(env.clock, 1500);
+      assert.deepEqual([await table.deleteExpired(), await table.count(), await db.get('short')], [0, 1, 1]);
+      await sleep(env.clock, 600);
+      assert.deepEqual([await table.count(), await db.get('short')], [0, undefined]);
+    });
+    assert.equal(warn.mock.callCount(), 1);
+    assert.match(String(warn.mock.calls[0]?.arguments[0]), /864\d\d s ahead of its clock/);
+    await own.run(sleep(env.clock, 9000), 100);
+    assert.equal(await visit((db) => db.get('long')), undefined);
+  });
+}
 
 scenario('watch: reports sets, deletions and expiry, and resumes', async (db) => {
   const watch = db.watch({ prefix: ['w'] });

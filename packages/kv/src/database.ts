@@ -1,4 +1,5 @@
 /** The handle that `open` returns, and the transactions and collections that are made from it. */
+
 import { must } from '@tessera/base';
 import {
   type AnyTable,
@@ -13,9 +14,10 @@ import {
   type Transaction,
 } from '@tessera/client';
 import { holdProcess } from '@tessera/env/application';
+import { warnProgram } from '@tessera/env/node';
+import { isInCallbackOf, runCallback } from './callback-context.ts';
 import { type CollectionOptions, Entries } from './entries.ts';
 import { holding } from './holding.ts';
-import { idGenerator } from './id-generator.ts';
 import { type Key, type KeyPart, partsOf } from './key-codec.ts';
 import { type Lock, type TryLockOptions, tryLock, type WaitLockOptions, waitForLock } from './lock.ts';
 import {
@@ -103,11 +105,22 @@ export function scopeOf(db: Database): AutoScope {
   return must(scopes.get(db), 'a database from open()');
 }
 
+/** Runs a batch of an adapter as one transaction, in call order with the other calls on its keys. */
+export async function writeBatch<T>(
+  db: Database,
+  keys: readonly (readonly KeyPart[])[],
+  work: (tx: KvTransaction) => Promise<T>,
+): Promise<T> {
+  const scope = scopeOf(db);
+  const storedKeys = keys.map((key) => scope.context.layout.data.key(key));
+  return await scope.write({ operation: 'transaction' }, (attempt) => work(new KvTransaction(attempt)), storedKeys);
+}
+
 /** An open database, returned by {@link open}. It is safe for concurrent use, so one per process is enough. */
 export class Database extends Entries implements AsyncDisposable {
   readonly #scope: AutoScope;
   readonly #closing: AbortController;
-  readonly #newId: () => string;
+  readonly #warned = new Set<string>();
   #closed: Promise<void> | undefined;
   #releaseProcess: (() => void) | undefined;
 
@@ -117,7 +130,16 @@ export class Database extends Entries implements AsyncDisposable {
     this.#scope = scope;
     this.#closing = closing;
     scopes.set(this, scope);
-    this.#newId = idGenerator(scope.context.clock, scope.context.random);
+    scope.context.client.core.onStandaloneWrite((operation) => this.#warnInTransaction(operation));
+  }
+
+  #warnInTransaction(operation: string): void {
+    if (!isInCallbackOf(this) || this.#warned.has(operation)) return;
+    this.#warned.add(operation);
+    warnProgram(
+      `${operation} inside a db.transaction callback is not part of that transaction: it commits separately, is not ` +
+        'rolled back, and is repeated on a retry; use tx or within(tx)',
+    );
   }
 
   /**
@@ -133,7 +155,7 @@ export class Database extends Entries implements AsyncDisposable {
 
   /** Returns a new UUID of version 7. IDs sort by their time of creation, so they make good key parts. */
   newId(): string {
-    return this.#newId();
+    return this.#scope.context.client.core.newUuid();
   }
 
   /**
@@ -144,8 +166,8 @@ export class Database extends Entries implements AsyncDisposable {
   async transaction<T>(work: (tx: KvTransaction) => T | Promise<T>, options: TransactionOptions = {}): Promise<T> {
     checkArgument('transaction', 'the first argument', work, FUNCTION);
     checkOptions('transaction', options, TRANSACTION);
-    const run = async (attempt: Attempt): Promise<T> => await work(new KvTransaction(attempt));
-    return await this.#scope.write({ operation: 'transaction' }, run, given(options));
+    const run = async (attempt: Attempt): Promise<T> => await runCallback(this, () => work(new KvTransaction(attempt)));
+    return await this.#scope.write({ operation: 'transaction' }, run, undefined, given(options));
   }
 
   /** Returns the entries under `prefix` as a typed collection. It stores nothing itself. */

@@ -65,11 +65,15 @@ export class Entries<Value = unknown, Input = Value> {
   #read(operation: string, key: Key, options: GetOptions): Promise<{ storedKey: Uint8Array; record?: Uint8Array }> {
     checkOptions(operation, options, GET);
     const { parts, storedKey } = this.#locate(key);
-    return this.#scope.read({ operation, key: parts }, async (reader) => {
-      if (options.forUpdate === true) await lock(reader, [storedKey]);
-      const record = await reader.source.get(storedKey);
-      return isLive(record, reader.nowMs) ? { storedKey, record } : { storedKey };
-    });
+    return this.#scope.read(
+      { operation, key: parts },
+      async (reader) => {
+        if (options.forUpdate === true) await lock(reader, [storedKey]);
+        const record = await reader.source.get(storedKey);
+        return isLive(record, reader.nowMs) ? { storedKey, record } : { storedKey };
+      },
+      [storedKey],
+    );
   }
 
   /** Returns the values of `keys` from one snapshot, in the same order. */
@@ -77,13 +81,17 @@ export class Entries<Value = unknown, Input = Value> {
     checkOptions('getMany', options, GET);
     if (!Array.isArray(keys)) throw new InvalidArgumentError(`getMany: expected an array of keys, not ${show(keys)}`);
     const storedKeys = Array.from(keys, (key: Key) => this.#locate(key).storedKey);
-    return await this.#scope.read({ operation: 'getMany' }, async (reader) => {
-      if (options.forUpdate === true) await lock(reader, storedKeys);
-      const records = await reader.source.batchGet(storedKeys);
-      return records.map((record, i) =>
-        isLive(record, reader.nowMs) ? decodeValue<T>(storedKeys[i] as Uint8Array, record) : undefined,
-      );
-    });
+    return await this.#scope.read(
+      { operation: 'getMany' },
+      async (reader) => {
+        if (options.forUpdate === true) await lock(reader, storedKeys);
+        const records = await reader.source.batchGet(storedKeys);
+        return records.map((record, i) =>
+          isLive(record, reader.nowMs) ? decodeValue<T>(storedKeys[i] as Uint8Array, record) : undefined,
+        );
+      },
+      storedKeys,
+    );
   }
 
   /** Lists entries in key order. Iterate over the result with `for await`, or call its `page` or `toArray`. */
@@ -106,22 +114,30 @@ export class Entries<Value = unknown, Input = Value> {
     const { parts, storedKey } = this.#locate(key);
     const record = encodeValid(this.#options.schema, value, () => show(parts));
     const ttlMs = options.ttlMs ?? this.#options.ttlMs;
-    await this.#scope.write({ operation, key: parts }, async (attempt) => {
-      // A plain write reads nothing. If it replaces an expiring entry, the sweeper removes the old index key later.
-      const old = operation === 'set' && ttlMs === undefined ? undefined : await attempt.source.get(storedKey);
-      if (operation === 'insert' && isLive(old, attempt.nowMs)) throw new KeyExistsError(parts);
-      await attempt.put(storedKey, await record, expiry(attempt, ttlMs), old);
-    });
+    await this.#scope.write(
+      { operation, key: parts },
+      async (attempt) => {
+        // A plain write reads nothing. If it replaces an expiring entry, the sweeper removes the old index key later.
+        const old = operation === 'set' && ttlMs === undefined ? undefined : await attempt.source.get(storedKey);
+        if (operation === 'insert' && isLive(old, attempt.nowMs)) throw new KeyExistsError(parts);
+        await attempt.put(storedKey, await record, expiry(attempt, ttlMs), old);
+      },
+      [storedKey],
+    );
   }
 
   /** Deletes an entry. Returns false if there was none. */
   async delete(key: Key): Promise<boolean> {
     const { parts, storedKey } = this.#locate(key);
-    return await this.#scope.write({ operation: 'delete', key: parts }, async (attempt) => {
-      const old = await attempt.source.get(storedKey);
-      await attempt.delete(storedKey, old);
-      return isLive(old, attempt.nowMs);
-    });
+    return await this.#scope.write(
+      { operation: 'delete', key: parts },
+      async (attempt) => {
+        const old = await attempt.source.get(storedKey);
+        await attempt.delete(storedKey, old);
+        return isLive(old, attempt.nowMs);
+      },
+      [storedKey],
+    );
   }
 
   /**
@@ -138,14 +154,18 @@ export class Entries<Value = unknown, Input = Value> {
     }
     const { parts, storedKey } = this.#locate(key);
     const ttlMs = options.ttlMs ?? this.#options.ttlMs;
-    return await this.#scope.write({ operation: 'increment', key: parts }, async (attempt) => {
-      const old = await attempt.source.get(storedKey);
-      const exists = isLive(old, attempt.nowMs);
-      const sum = add(parts, exists ? decodeValue(storedKey, old) : typeof by === 'bigint' ? 0n : 0, by);
-      const record = await encodeValid(this.#options.schema, sum, () => show(parts));
-      await attempt.put(storedKey, record, exists ? expiryOf(old) : expiry(attempt, ttlMs), old);
-      return sum;
-    });
+    return await this.#scope.write(
+      { operation: 'increment', key: parts },
+      async (attempt) => {
+        const old = await attempt.source.get(storedKey);
+        const exists = isLive(old, attempt.nowMs);
+        const sum = add(parts, exists ? decodeValue(storedKey, old) : typeof by === 'bigint' ? 0n : 0, by);
+        const record = await encodeValid(this.#options.schema, sum, () => show(parts));
+        await attempt.put(storedKey, record, exists ? expiryOf(old) : expiry(attempt, ttlMs), old);
+        return sum;
+      },
+      [storedKey],
+    );
   }
 
   #locate(key: Key): { parts: readonly KeyPart[]; storedKey: Uint8Array } {

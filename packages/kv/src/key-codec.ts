@@ -4,9 +4,11 @@
  * is a type tag and a self-delimiting body. No tag is 0x00 or 0xff, so the keys that extend a tuple `t` are exactly
  * those in `[t 0x00, t 0xff)`.
  */
-import { inspect, types } from 'node:util';
+
+import { types } from 'node:util';
 import { fromHex, toHex, viewOf } from '@tessera/base';
 import { InvalidArgumentError } from '@tessera/client';
+import { show } from '@tessera/client/option-check';
 
 /** One part of a key. Parts of different types sort in this order: bytes, string, number, bigint, boolean, Date. */
 export type KeyPart = Uint8Array | string | number | bigint | boolean | Date;
@@ -26,10 +28,7 @@ const BIGINT_BYTES_MAX = 255;
 const float = new Uint8Array(8);
 const floatView = viewOf(float);
 
-/** Formats a key or value for an error message. */
-export function show(value: unknown): string {
-  return inspect(value, { depth: 1, maxStringLength: 80, maxArrayLength: 10, breakLength: Infinity, compact: true });
-}
+export { show };
 
 export function partsOf(key: Key): readonly KeyPart[] {
   return Array.isArray(key) ? key : [key as KeyPart];

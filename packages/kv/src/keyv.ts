@@ -3,7 +3,7 @@
  * namespace only to an adapter that has all of these methods and declares them `async`.
  */
 import { EventEmitter } from 'node:events';
-import type { Collection, Database } from './database.ts';
+import { type Collection, type Database, writeBatch } from './database.ts';
 
 const CLEAR_BATCH = 256;
 
@@ -37,6 +37,10 @@ export class KeyvTessera extends EventEmitter {
     return this.#db.collection<T>(['keyv', namespace ?? '']);
   }
 
+  #keyOf(key: string): string[] {
+    return ['keyv', this.namespace ?? '', key];
+  }
+
   async get<T>(key: string): Promise<T | undefined> {
     return await this.#entries<T>().get(key);
   }
@@ -61,7 +65,8 @@ export class KeyvTessera extends EventEmitter {
   /** Stores the entries atomically. Keyv 5 declares no result, but passes it on as one boolean per entry. */
   async setMany(items: KeyvItem[]): Promise<never> {
     const entries = this.#entries();
-    await this.#db.transaction((tx) => Promise.all(items.map((item) => store(entries.within(tx), item))));
+    const keys = items.map(({ key }) => this.#keyOf(key));
+    await writeBatch(this.#db, keys, (tx) => Promise.all(items.map((item) => store(entries.within(tx), item))));
     return items.map(() => true) as never;
   }
 
@@ -72,7 +77,8 @@ export class KeyvTessera extends EventEmitter {
   /** Deletes the keys atomically. Returns whether all of them existed. */
   deleteMany(keys: string[]): Promise<boolean> {
     const entries = this.#entries();
-    return this.#db.transaction(async (tx) =>
+    const fullKeys = keys.map((key) => this.#keyOf(key));
+    return writeBatch(this.#db, fullKeys, async (tx) =>
       (await Promise.all(keys.map((key) => entries.within(tx).delete(key)))).every(Boolean),
     );
   }

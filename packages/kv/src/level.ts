@@ -5,7 +5,7 @@
 import { compareBytes } from '@tessera/base';
 import { holdProcess } from '@tessera/env/application';
 import { type AbstractDatabaseOptions, AbstractIterator, AbstractLevel } from 'abstract-level';
-import { type Collection, type Database, scopeOf } from './database.ts';
+import { type Collection, type Database, scopeOf, writeBatch } from './database.ts';
 import { after, type Range, type Section } from './layout.ts';
 import type { AutoScope, Reader } from './scope.ts';
 import { decodeValue } from './value-codec.ts';
@@ -151,7 +151,8 @@ export class TesseraLevel<K = string, V = string> extends AbstractLevel<Uint8Arr
   }
 
   protected async _batch(operations: readonly Operation[]): Promise<void> {
-    await this.#db.transaction(async (tx) => {
+    const keys = operations.map(({ key }) => [...this.#prefix, key]);
+    await writeBatch(this.#db, keys, async (tx) => {
       const entries = this.#entries.within(tx);
       for (const each of operations)
         await (each.type === 'put' ? entries.set(each.key, each.value) : entries.delete(each.key));

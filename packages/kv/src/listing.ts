@@ -5,7 +5,7 @@ import { InvalidArgumentError } from '@tessera/client';
 import { decodeKey, encodeKey, type Key, type KeyPart, partsOf, show } from './key-codec.ts';
 import { after, type Range } from './layout.ts';
 import { ANY, COUNT, checkOptions, FLAG, PREFIX, type Rules } from './options.ts';
-import type { Reader, Scope } from './scope.ts';
+import { Attempt, type Reader, type Scope } from './scope.ts';
 import { decodeValue, expiryOf, isLive } from './value-codec.ts';
 
 /** A key and its value. */
@@ -112,29 +112,40 @@ export class Listing<T> implements AsyncIterable<Entry<T>> {
     return entries;
   }
 
-  /** Each batch is a step of its own, so that a transaction can write while it iterates. */
+  /** Each batch is a step of its own, so that a transaction can write while it iterates. No batch sees those writes. */
   async *#batches(limit: number): AsyncGenerator<Entry<T>[], void, undefined> {
     const { data } = this.#scope.context.layout;
     const reverse = this.#reverse;
     let { start, end } = this.#range;
     let first: Reader | undefined;
-    for (let left = limit, size = Math.min(limit, BATCH); left > 0 && compareBytes(start, end) < 0; size = BATCH) {
-      const entries: Entry<T>[] = [];
-      let scanned = 0;
-      const read = async (reader: Reader): Promise<void> => {
-        first ??= reader;
-        for await (const { key, value } of first.source.scan({ start, end, reverse, limit: size })) {
-          scanned++;
-          if (reverse) end = key;
-          else start = after(key);
-          if (!isLive(value, first.nowMs)) continue;
-          entries.push(entryOf(data.parts(key).slice(this.#base.length), key, value));
-          if (--left === 0) break;
-        }
-      };
-      await this.#scope.read({ operation: 'list', key: this.#prefix }, read);
-      yield entries;
-      if (scanned < size) return;
+    let frozen: ReturnType<Attempt['source']['frozen']> | undefined;
+    const sizeMax = this.#scope.context.client.core.batchSize(BATCH);
+    try {
+      for (
+        let left = limit, size = Math.min(limit, sizeMax);
+        left > 0 && compareBytes(start, end) < 0;
+        size = sizeMax
+      ) {
+        const entries: Entry<T>[] = [];
+        let scanned = 0;
+        const read = async (reader: Reader): Promise<void> => {
+          first ??= reader;
+          if (reader instanceof Attempt) frozen ??= reader.source.frozen();
+          for await (const { key, value } of (frozen ?? first.source).scan({ start, end, reverse, limit: size })) {
+            scanned++;
+            if (reverse) end = key;
+            else start = after(key);
+            if (!isLive(value, first.nowMs)) continue;
+            entries.push(entryOf(data.parts(key).slice(this.#base.length), key, value));
+            if (--left === 0) break;
+          }
+        };
+        await this.#scope.read({ operation: 'list', key: this.#prefix }, read);
+        yield entries;
+        if (scanned < size) return;
+      }
+    } finally {
+      frozen?.release();
     }
   }
 }

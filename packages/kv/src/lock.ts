@@ -73,22 +73,30 @@ export class Lock implements AsyncDisposable {
    * transaction commits before any other owner acquires the lock, or not at all.
    */
   async check(): Promise<void> {
-    await this.#scope.write({ operation: 'lock.check', key: this.#held.name }, async (attempt) => {
-      if ((await this.#record(attempt)) === undefined) throw this.#held.lease.lost();
-      await attempt.source.lockKeys([this.#held.fence]);
-    });
+    await this.#scope.write(
+      { operation: 'lock.check', key: this.#held.name },
+      async (attempt) => {
+        if ((await this.#record(attempt)) === undefined) throw this.#held.lease.lost();
+        await attempt.source.lockKeys([this.#held.fence]);
+      },
+      [this.#held.key],
+    );
   }
 
   /** Extends the lease to `leaseMs` from now. Rejects with {@link LeaseLostError} if it has already expired. */
   async renew(): Promise<void> {
     const { name, key, token, leaseMs, lease } = this.#held;
     const sinceMs = this.#scope.context.clock.monotonicMs();
-    await this.#scope.write({ operation: 'lock.renew', key: name }, async (attempt) => {
-      const old = await this.#record(attempt);
-      if (old === undefined) throw lease.lost();
-      await attempt.put(key, encodeValue(token), attempt.nowMs + leaseMs, old);
-      attempt.afterCommit.push(() => lease.renewed(sinceMs));
-    });
+    await this.#scope.write(
+      { operation: 'lock.renew', key: name },
+      async (attempt) => {
+        const old = await this.#record(attempt);
+        if (old === undefined) throw lease.lost();
+        await attempt.put(key, encodeValue(token), attempt.nowMs + leaseMs, old);
+        attempt.afterCommit.push(() => lease.renewed(sinceMs));
+      },
+      [key],
+    );
   }
 
   /** Releases the lock. Returns false if it was no longer held. */
@@ -96,14 +104,18 @@ export class Lock implements AsyncDisposable {
     const { name, key, fence, lease } = this.#held;
     // If the release fails, the lease must expire rather than be renewed indefinitely.
     if (this.#scope instanceof AutoScope) lease.end();
-    return await this.#scope.write({ operation: 'lock.release', key: name }, async (attempt) => {
-      attempt.afterCommit.push(() => lease.end());
-      const old = await this.#record(attempt);
-      if (old === undefined) return false;
-      await attempt.delete(key, old);
-      await attempt.source.delete(fence);
-      return true;
-    });
+    return await this.#scope.write(
+      { operation: 'lock.release', key: name },
+      async (attempt) => {
+        attempt.afterCommit.push(() => lease.end());
+        const old = await this.#record(attempt);
+        if (old === undefined) return false;
+        await attempt.delete(key, old);
+        await attempt.source.delete(fence);
+        return true;
+      },
+      [key],
+    );
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -126,17 +138,21 @@ export async function tryLock(scope: Scope, lockName: Key, options: TryLockOptio
   const key = context.layout.locks.key(name);
   const fence = context.layout.fences.key(name);
   const leaseMs = Math.ceil(options.leaseMs ?? DEFAULT_LEASE_MS);
-  return await scope.write({ operation: 'lock.acquire', key: name }, async (attempt) => {
-    const lease = new Lease(context, `the lock ${show(name)}`, leaseMs);
-    const old = await attempt.source.get(key);
-    if (isLive(old, attempt.nowMs)) return undefined;
-    const token = attempt.source.startTs;
-    await attempt.put(key, encodeValue(token), attempt.nowMs + leaseMs, old);
-    await attempt.source.delete(fence);
-    const lock = new Lock(new AutoScope(context), { name, key, fence, token, leaseMs, lease });
-    attempt.afterCommit.push(() => lease.start(options.autoRenew === false ? undefined : () => lock.renew()));
-    return lock;
-  });
+  return await scope.write(
+    { operation: 'lock.acquire', key: name },
+    async (attempt) => {
+      const lease = new Lease(context, `the lock ${show(name)}`, leaseMs);
+      const old = await attempt.source.get(key);
+      if (isLive(old, attempt.nowMs)) return undefined;
+      const token = attempt.source.startTs;
+      await attempt.put(key, encodeValue(token), attempt.nowMs + leaseMs, old);
+      await attempt.source.delete(fence);
+      const lock = new Lock(new AutoScope(context), { name, key, fence, token, leaseMs, lease });
+      attempt.afterCommit.push(() => lease.start(options.autoRenew === false ? undefined : () => lock.renew()));
+      return lock;
+    },
+    [key],
+  );
 }
 
 export async function waitForLock(scope: AutoScope, name: Key, options: WaitLockOptions): Promise<Lock> {

@@ -7,7 +7,7 @@ import { ClientError, type Database, type Entries, KeyExistsError } from './inde
 import { VirtualCluster } from './testing/virtual-cluster.ts';
 
 const FIRST = Number(process.env['KV_SEED'] ?? 1);
-const SEEDS = Array.from({ length: Number(process.env['KV_SEEDS'] ?? 1) }, (_, i) => FIRST + i);
+const SEEDS = Array.from({ length: Number(process.env['KV_SEEDS'] ?? 3) }, (_, i) => FIRST + i);
 /** Model time advances in ticks, and entries expire between two ticks, so short waits in the client do not matter. */
 const TICK_MS = 1000;
 
@@ -22,8 +22,35 @@ async function step(entries: Entries, model: Model, tick: number, below: (n: num
   const options = ticks === Infinity ? {} : { ttlMs: (ticks + 0.5) * TICK_MS };
   const fresh = { value, lastTick: tick + ticks };
   const old = live(n);
-  const kind = below(7);
-  if (kind === 0) {
+  const kind = below(9);
+  if (kind === 7) {
+    // The calls overlap, and the model applies them in call order.
+    const expected: unknown[] = [];
+    const calls = Array.from({ length: 4 }, (): Promise<unknown> => {
+      const [call, before] = [below(4), live(n)];
+      if (call === 0) model.set(n, fresh);
+      if (call === 1) model.delete(n);
+      if (call === 2) model.set(n, before === undefined ? fresh : { ...before, value: before.value + value });
+      expected.push(call === 1 ? before !== undefined : call === 0 ? undefined : live(n)?.value);
+      if (call < 2) return call === 0 ? entries.set(keyOf(n), value, options) : entries.delete(keyOf(n));
+      return call === 2 ? entries.increment(keyOf(n), value, options) : entries.get(keyOf(n));
+    });
+    assert.deepEqual(await Promise.all(calls), expected);
+  } else if (kind === 8) {
+    // An iteration does not see the writes of its own loop.
+    const reverse = below(2) === 0;
+    const keys = [...model.keys()].filter(live).sort((a, b) => (reverse ? b - a : a - b));
+    const expected = keys.map((k) => [keyOf(k), live(k)?.value]);
+    const found: unknown[] = [];
+    for await (const entry of entries.list({ reverse })) {
+      if (found.push([entry.key, entry.value]) > 3) continue;
+      const [deleted, written] = [below(18), below(18)];
+      await Promise.all([entries.delete(keyOf(deleted)), entries.set(keyOf(written), value, options)]);
+      model.delete(deleted);
+      model.set(written, fresh);
+    }
+    assert.deepEqual(found, expected);
+  } else if (kind === 0) {
     await entries.set(keyOf(n), value, options);
     model.set(n, fresh);
   } else if (kind === 1 && old !== undefined) {
@@ -187,16 +214,20 @@ async function crashHistory(cluster: VirtualCluster, below: (n: number) => numbe
   );
   assert.ok(log.every(([, token], i) => token > (log[i - 1]?.[1] ?? 0n)));
   assert.ok(log.length >= seen.guarded);
-  assert.ok(SEEDS.length > 1 || Object.values(seen).every((count) => count > 0), JSON.stringify(seen));
+  assert.ok(
+    process.env['KV_SEEDS'] !== undefined || Object.values(seen).every((count) => count > 0),
+    JSON.stringify(seen),
+  );
 }
 
 for (const seed of SEEDS) {
+  const batchSize = 1 + (seed % 3);
   for (const [title, history] of [
     ['entries with TTL match a map', entriesHistory],
     ['jobs take effect once and lock owners exclude each other despite crashes', crashHistory],
   ] as const) {
-    test(`model: ${title} (seed ${seed})`, async () => {
-      await using cluster = await VirtualCluster.start(seed);
+    test(`model: ${title} (seed ${seed}, batches of ${batchSize})`, async () => {
+      await using cluster = await VirtualCluster.start(seed, batchSize);
       const random = new Prng(seed);
       await cluster.run(history(cluster, (n) => random.u32() % n));
       assert.deepEqual(cluster.errors, []);

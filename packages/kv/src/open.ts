@@ -11,7 +11,7 @@ import { Layout } from './layout.ts';
 import { type Location, parseLocation } from './location.ts';
 import { ANY, checkOptions, DURATION, FUNCTION, given, NAME, type Rules, SIGNAL } from './options.ts';
 import { AutoScope } from './scope.ts';
-import { repeat, sweep } from './sweeper.ts';
+import { sweep } from './sweeper.ts';
 
 /** Options of {@link open}. Those that apply only to a cluster or only to an embedded database are otherwise unused. */
 export interface OpenOptions {
@@ -87,9 +87,13 @@ export async function open(location: string | URL, options: OpenOptions = {}): P
   setMaxListeners(0, closing.signal);
   const { clock, random } = env;
   const scope = new AutoScope({ client, layout, clock, random, closing: closing.signal, report, consumers: new Set() });
-  void repeat(scope, () => sweep(scope));
+  const { sweeper } = client.core;
+  sweeper.reportTo(report);
+  sweeper.schedule('entries', { run: () => sweep(scope) });
   const { keepVersionsMs: keepMs = Infinity } = options;
-  if (target.kind === 'cluster' && keepMs < Infinity) void repeat(scope, () => client.gc({ keepMs }), KEEP_MS);
+  if (target.kind === 'cluster' && keepMs < Infinity) {
+    sweeper.schedule('gc', { run: () => client.gc({ keepMs }), intervalMs: KEEP_MS });
+  }
   if (options.console && target.kind !== 'cluster') {
     void holdProcess(new Promise((resolve) => closing.signal.addEventListener('abort', resolve)));
   }

@@ -73,11 +73,20 @@ async function expireWithFakeTime(location: string, tick: (ms: number) => void):
   await using db = await open(location);
   await db.set('session', 1, { ttlMs: 3_600_000 });
   await db.queue('q').enqueue(1, { delayMs: 3_600_000 });
+  const table = await db.table({
+    name: 't',
+    columns: { id: 'int', at: 'datetime' },
+    primaryKey: 'id',
+    ttl: { column: 'at', seconds: 3600 },
+  });
+  await table.insert({ id: 1, at: new Date() });
   // Conflicts make the client wait on its timers.
-  await Promise.all([db.increment('n'), db.increment('n'), db.increment('n')]);
+  await Promise.all([1, 2, 3].map(() => db.transaction((tx) => tx.increment('n'))));
   tick(3_599_999);
   assert.deepEqual([await db.getMany(['session', 'n']), await db.queue('q').take()], [[1, 3], undefined]);
+  assert.deepEqual([await table.count(), (await table.get(1))?.id], [1, 1]);
   tick(1);
+  assert.deepEqual([await table.count(), await table.get(1)], [0, undefined]);
   assert.deepEqual([await db.get('session'), (await db.queue('q').take())?.value], [undefined, 1]);
   await using watch = db.watch();
   await watch.ready;

@@ -1,4 +1,5 @@
 /** Validation with any library that implements Standard Schema (https://standardschema.dev). */
+import { isInCallbackOf, runCallback } from './callback-context.ts';
 import { type SchemaIssue, ValidationError } from './errors.ts';
 import { encodeValue } from './value-codec.ts';
 
@@ -16,6 +17,13 @@ export interface Schema<Input = unknown, Output = Input> {
   };
 }
 
+const VALIDATION = {};
+
+/** Whether the current call comes from a schema that is validating a value. */
+export function isValidating(): boolean {
+  return isInCallbackOf(VALIDATION);
+}
+
 /**
  * Validates `value` and encodes the schema's output. Unless the schema is asynchronous, this is done on return, so
  * later changes to `value` have no effect.
@@ -30,7 +38,7 @@ export function encodeValid(
     if (result.issues !== undefined) throw new ValidationError(subject(), result.issues);
     return encodeValue(result.value);
   };
-  const result = schema['~standard'].validate(value);
+  const result = runCallback(VALIDATION, () => schema['~standard'].validate(value));
   if (!('then' in result)) return encode(result);
   const record = result.then(encode);
   // The caller awaits it later, inside its transaction.

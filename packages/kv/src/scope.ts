@@ -4,6 +4,7 @@
  *
  * The only clock for expiry is the physical part of the snapshot's or transaction's timestamp.
  */
+
 import { tracingChannel } from 'node:diagnostics_channel';
 import {
   type Client,
@@ -18,6 +19,7 @@ import type { Clock, Random } from '@tessera/env';
 import { holdProcess } from '@tessera/env/application';
 import type { KeyPart } from './key-codec.ts';
 import type { Layout } from './layout.ts';
+import { isValidating } from './schema.ts';
 import { expiryOf, withExpiry } from './value-codec.ts';
 
 /** The context of the events on the `tessera-kv` tracing channel of `node:diagnostics_channel`. */
@@ -55,10 +57,14 @@ export interface Reader {
 
 export interface Scope {
   readonly context: Context;
-  read<T>(span: Span, work: (reader: Reader) => Promise<T>): Promise<T>;
-  /** `work` may run several times. */
-  write<T>(span: Span, work: (attempt: Attempt) => Promise<T>): Promise<T>;
+  /** The call takes effect after the earlier calls that named one of the same stored `keys`. */
+  read<T>(span: Span, work: (reader: Reader) => Promise<T>, keys?: readonly Uint8Array[]): Promise<T>;
+  /** Like `read`, but `work` may run several times. */
+  write<T>(span: Span, work: (attempt: Attempt) => Promise<T>, keys?: readonly Uint8Array[]): Promise<T>;
 }
+
+/** The writes that are normally meant to be part of a surrounding transaction. Locks and renewals are not. */
+const DATA_WRITES = /^(set|insert|delete|increment|transaction|job\.ack|queue\.(?!take).*)$/;
 
 /** Higher than the client's default, because a counter that many processes share is an ordinary use of this API. */
 const ATTEMPTS = 50;
@@ -70,8 +76,19 @@ export class AutoScope implements Scope {
     this.context = context;
   }
 
-  read<T>(span: Span, work: (reader: Reader) => Promise<T>): Promise<T> {
-    return holdProcess(traced(span, async () => await work(await this.reader())));
+  read<T>(span: Span, work: (reader: Reader) => Promise<T>, keys?: readonly Uint8Array[]): Promise<T> {
+    return this.#run('read', span, keys, async () => await work(await this.reader()));
+  }
+
+  #run<T>(
+    kind: 'read' | 'write',
+    span: Span,
+    keys: readonly Uint8Array[] | undefined,
+    call: () => Promise<T>,
+  ): Promise<T> {
+    // A schema that reads the database must not wait for the write that is waiting for the schema.
+    if (keys === undefined || isValidating()) return holdProcess(traced(span, call));
+    return holdProcess(traced(span, () => this.context.client.core.order.run(kind, () => keys, call)));
   }
 
   async reader(): Promise<Reader> {
@@ -79,8 +96,14 @@ export class AutoScope implements Scope {
     return { source, nowMs: physicalMsOf(source.ts) };
   }
 
-  write<T>(span: Span, work: (attempt: Attempt) => Promise<T>, options?: RunOptions): Promise<T> {
-    return holdProcess(traced(span, () => this.#commit(work, options)));
+  write<T>(
+    span: Span,
+    work: (attempt: Attempt) => Promise<T>,
+    keys?: readonly Uint8Array[],
+    options?: RunOptions,
+  ): Promise<T> {
+    if (DATA_WRITES.test(span.operation)) this.context.client.core.noteStandaloneWrite(`${span.operation}()`);
+    return this.#run('write', span, keys, () => this.#commit(work, options));
   }
 
   async #commit<T>(work: (attempt: Attempt) => Promise<T>, options: RunOptions | undefined): Promise<T> {

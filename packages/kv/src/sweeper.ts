@@ -5,24 +5,23 @@
  * that have expired in its snapshot, so it conflicts with a concurrent write instead of deleting the new value.
  */
 import { compareBytes } from '@tessera/base';
-import { sleep } from '@tessera/env';
 import { after } from './layout.ts';
-import { type Attempt, type AutoScope, isClosed } from './scope.ts';
+import type { Attempt, AutoScope } from './scope.ts';
 import { isLive } from './value-codec.ts';
 
 /** Small enough that a conflict with the application repeats little work. */
 const BATCH = 256;
-const INTERVAL_MS = 5000;
 
 /** Returns the number of records that it deleted. */
 export async function sweep(scope: AutoScope): Promise<number> {
-  const { layout } = scope.context;
+  const { layout, client } = scope.context;
+  const limit = client.core.batchSize(BATCH);
   const { source, nowMs } = await scope.reader();
   let { start, end } = layout.expiredRange(nowMs);
   let removed = 0;
   while (compareBytes(start, end) < 0) {
     const indexKeys: Uint8Array[] = [];
-    for await (const { key } of source.scan({ start, end, limit: BATCH, keyOnly: true })) indexKeys.push(key);
+    for await (const { key } of source.scan({ start, end, limit, keyOnly: true })) indexKeys.push(key);
     const last = indexKeys.at(-1);
     if (last === undefined) break;
     removed += await scope.write({ operation: 'removeExpired' }, (attempt) => removeBatch(attempt, indexKeys));
@@ -43,19 +42,4 @@ async function removeBatch({ source, nowMs, context }: Attempt, indexKeys: reado
     removed.add(Buffer.from(key).toString('latin1'));
   }
   return removed.size;
-}
-
-/** Runs `task` now and then at intervals, until the database closes. The pauses do not keep the process alive. */
-export async function repeat(
-  { context }: AutoScope,
-  task: () => Promise<unknown>,
-  intervalMs = INTERVAL_MS,
-): Promise<void> {
-  const { clock, closing, report } = context;
-  while (!closing.aborted) {
-    await task().catch((error: unknown) => {
-      if (!closing.aborted && !isClosed(error)) report(error);
-    });
-    await sleep(clock, intervalMs, closing).catch(() => {});
-  }
 }

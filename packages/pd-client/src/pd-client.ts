@@ -20,7 +20,7 @@ import { Members } from './members.ts';
 import { DEFAULT_ATTEMPT_TIMEOUT_MS, type PdCallOptions, type PdClientOptions, type PdEnv } from './options.ts';
 import type { PdRegion, PdStore, ServiceSafePoint } from './pd-types.ts';
 import { type RegionHeartbeatEvents, RegionHeartbeats } from './region-heartbeats.ts';
-import { TsoClient, type TsoStats } from './tso.ts';
+import { TsoClient, type TsoLead, type TsoStats } from './tso.ts';
 
 export class PdClient {
   readonly #env: PdEnv;
@@ -266,6 +266,11 @@ export class PdClient {
   /** Returns a timestamp if a PD in the same process can allocate one without waiting. */
   tryTimestamp(): bigint | undefined {
     return this.#tso.tryNext(1);
+  }
+
+  /** @internal Describes the latest timestamp. It is undefined if a PD in this process granted that directly. */
+  get tsoLead(): TsoLead | undefined {
+    return this.#tso.lead;
   }
 
   /** Allocates `count` consecutive timestamps, at most 10,000, and returns the first. */

@@ -43,6 +43,14 @@ export interface TsoStats {
   readonly waiting: number;
 }
 
+/** How a timestamp relates to the clock of PD. TiKV's PD reports neither value, so they are 0 and false. */
+export interface TsoLead {
+  /** The physical part of the timestamp minus PD's calendar time. */
+  readonly leadMs: number;
+  /** Whether the timestamps run ahead because PD's clock was set back. */
+  readonly isClockBehind: boolean;
+}
+
 export class TsoClient {
   readonly #env: PdEnv;
   readonly #members: Members;
@@ -62,6 +70,7 @@ export class TsoClient {
   #recovering = false;
   #watchdog: Timer | undefined;
   #last = 0n;
+  #lead: TsoLead | undefined;
   #requests = 0;
   #timestamps = 0;
   readonly #direct: DirectTso | undefined;
@@ -79,6 +88,10 @@ export class TsoClient {
     this.#attemptTimeoutMs = attemptTimeoutMs;
   }
 
+  get lead(): TsoLead | undefined {
+    return this.#lead;
+  }
+
   get stats(): TsoStats {
     return { requests: this.#requests, timestamps: this.#timestamps, waiting: this.#waiters.length };
   }
@@ -93,7 +106,9 @@ export class TsoClient {
 
   #takeDirect(count: number): bigint | undefined {
     const first = this.#direct?.(count);
-    if (first !== undefined) this.#timestamps += count;
+    if (first === undefined) return undefined;
+    this.#timestamps += count;
+    this.#lead = undefined;
     return first;
   }
 
@@ -195,7 +210,7 @@ export class TsoClient {
   }
 
   /** Distributes a response to its callers. The response contains the largest timestamp of the batch. */
-  #grant({ timestamp, count }: pdpb.TsoResponse): void {
+  #grant({ timestamp, count, leadMs, isClockBehind }: pdpb.TsoResponse): void {
     if (timestamp === undefined || count !== this.#sentCount || count === 0) {
       throw new PdError('failed', `requested ${this.#sentCount} timestamps from PD, but got ${count}`);
     }
@@ -203,6 +218,7 @@ export class TsoClient {
     let next = largest - BigInt(count - 1);
     if (next <= this.#last) throw new PdError('failed', `PD's timestamps went backward: ${next} after ${this.#last}`);
     this.#last = largest;
+    this.#lead = { leadMs, isClockBehind };
     this.#timestamps += count;
     const granted = this.#waiters.slice(0, this.#sent);
     this.#waiters = this.#waiters.slice(this.#sent);

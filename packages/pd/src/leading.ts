@@ -259,13 +259,19 @@ function storeRules(settings: Settings): ReturnType<ClusterOptions['rules']> {
 /** The upper bound of the timestamp window is stored in nanoseconds, as in TiKV PD. */
 function createTso({ env, config, group, metrics, log }: MemberParts, storage: PdStorage, keys: Keys): Tso {
   const loggedMs = new Map<string, number>();
-  return new Tso(
+  const savedCatchUpMs = (): number => Number(readU64(storage.get(keys.timestampCatchUp)) ?? 0n);
+  const tso: Tso = new Tso(
     {
       clock: env.clock,
       lease: group.log.lease,
       saveIntervalMs: config['tso-save-interval'],
       save: (limitMs, done) => {
-        storage.writeThen([{ key: keys.timestamp, value: u64Bytes(BigInt(limitMs) * 1_000_000n) }], done);
+        const writes = [{ key: keys.timestamp, value: u64Bytes(BigInt(limitMs) * 1_000_000n) }];
+        // Another member has another wall clock, so it must derive its own offset.
+        const catchUpMs = group.log.isOnlyVoter ? tso.catchUpMs : 0;
+        if (catchUpMs !== savedCatchUpMs())
+          writes.push({ key: keys.timestampCatchUp, value: u64Bytes(BigInt(catchUpMs)) });
+        storage.writeThen(writes, done);
       },
       onEvent: (event) => {
         metrics.tsoEvent(event);
@@ -278,5 +284,7 @@ function createTso({ env, config, group, metrics, log }: MemberParts, storage: P
       },
     },
     Number((readU64(storage.get(keys.timestamp)) ?? 0n) / 1_000_000n),
+    savedCatchUpMs(),
   );
+  return tso;
 }

@@ -2,11 +2,10 @@
  * Deletes expired rows with their index entries. Reads and writes already ignore expired rows, so this only
  * reclaims space, which the garbage collection of old versions then frees.
  */
-import { describeError } from '@tessera/base';
+
 import { physicalMsOf } from '@tessera/codec';
-import { sleep } from '@tessera/env';
+import { RequestRejectedError } from '../errors.ts';
 import type { CallOptions } from '../router.ts';
-import type { TxnContext } from '../txn/txn-context.ts';
 import type { Term } from './condition.ts';
 import { RowSource } from './row-source.ts';
 import { deleteIfExpired } from './row-writer.ts';
@@ -15,8 +14,6 @@ import { openReader } from './table-read.ts';
 import type { TableContext } from './table-world.ts';
 
 const BATCH_ROWS = 256;
-/** How far timestamps may trail the clock of PD, which advances them in steps. */
-const CLOCK_LAG_MS = 1000;
 /** The first sweep comes early, so that short-lived processes reclaim space too. */
 const FIRST_SWEEP_MS = 2000;
 const SWEEP_INTERVAL_MS = 30_000;
@@ -25,16 +22,17 @@ const SWEEP_INTERVAL_MS = 30_000;
  */
 const PAUSE_FACTOR = 20;
 
-/** For each client, the most recently opened handle of each table that it sweeps. */
-const SWEPT = new WeakMap<TxnContext, Map<string, TableContext>>();
-
 /** Returns the number of rows that it deleted. */
-export async function deleteExpired({ client, live, txn }: TableContext, options: CallOptions): Promise<number> {
+export async function deleteExpired(
+  { client, live, txn }: TableContext,
+  options: CallOptions,
+  isRequested = true,
+): Promise<number> {
   const layout = await live.refresh(options);
   if (layout.ttl === undefined) return 0;
   const snapshot = await client.snapshot(undefined, options);
-  // A client whose clock is ahead must not delete rows early.
-  const nowMs = Math.min(txn.env.clock.wallMs(), physicalMsOf(snapshot.ts) + CLOCK_LAG_MS);
+  // A test that sets a fake date in the future must not lose the rows of its directory to the background sweep.
+  const nowMs = Math.min(txn.core.clock.calendarMs(snapshot.ts), isRequested ? Infinity : physicalMsOf(snapshot.ts));
   const indexes = await live.completeIndexes(layout, snapshot, options);
   const source = new RowSource(txn, layout, indexes, { snapshot, writes: [], options }, undefined);
   const isExpired: Term = {
@@ -54,7 +52,7 @@ export async function deleteExpired({ client, live, txn }: TableContext, options
     while (!reader.isDone) {
       const handles = (await reader.next()).map((row) => layout.handleOf(row));
       while (handles.length > 0) {
-        const batch = handles.splice(0, BATCH_ROWS);
+        const batch = handles.splice(0, txn.core.batchSize(BATCH_ROWS));
         deleted += await client.transaction((own) => deleteIfExpired(own, live, batch, nowMs), options);
       }
     }
@@ -66,25 +64,21 @@ export async function deleteExpired({ client, live, txn }: TableContext, options
 
 /** Sweeps a table periodically until the client closes, the table is dropped, or it no longer has a TTL. */
 export function startSweeper(world: TableContext): void {
-  const tables = SWEPT.get(world.txn) ?? new Map<string, TableContext>();
-  const { name } = world.live;
-  const isRunning = tables.has(name);
-  SWEPT.set(world.txn, tables.set(name, world));
-  if (!isRunning) void sweep(world.txn, () => tables.get(name) as TableContext).then(() => tables.delete(name));
-}
-
-async function sweep({ env, background }: TxnContext, latest: () => TableContext): Promise<void> {
-  for (let pauseMs = FIRST_SWEEP_MS; !background.closed; ) {
-    await sleep(env.clock, pauseMs, background.signal).catch(() => {});
-    const startMs = env.clock.monotonicMs();
-    const world = latest();
+  const run = async (): Promise<boolean> => {
     try {
-      await deleteExpired(world, {});
-      if (world.live.cachedLayout.ttl === undefined) return;
+      await deleteExpired(world, {}, false);
     } catch (error) {
-      if (error instanceof TableChangedError || background.closed) return;
-      env.log.debug?.('failed to delete expired rows', { table: world.live.name, error: describeError(error) });
+      if (error instanceof TableChangedError) return false;
+      // A user who may only read the table leaves the sweep to the clients that write it.
+      if (!(error instanceof RequestRejectedError)) throw error;
     }
-    pauseMs = Math.max(SWEEP_INTERVAL_MS, PAUSE_FACTOR * (env.clock.monotonicMs() - startMs));
-  }
+    return world.live.cachedLayout.ttl !== undefined;
+  };
+  const name = `table ${world.live.cachedLayout.id}`;
+  world.txn.core.sweeper.schedule(name, {
+    run,
+    delayMs: FIRST_SWEEP_MS,
+    intervalMs: SWEEP_INTERVAL_MS,
+    pauseFactor: PAUSE_FACTOR,
+  });
 }

@@ -3,7 +3,7 @@
  * their own, so that concurrent inserts do not conflict. Blocks are as small as possible and grow only while they are
  * used up quickly, which keeps the gaps after a restart small.
  */
-import { fromUtf8, toHex } from '@tessera/base';
+import { fromUtf8 } from '@tessera/base';
 import { orAborted } from '@tessera/env';
 import { AbortedError } from '../errors.ts';
 import type { CallOptions } from '../router.ts';
@@ -15,7 +15,6 @@ import { metadataKey, rangeOfPrefix, readOrderedInt } from './table-keys.ts';
 const BLOCK_MAX = 4096;
 /** A block that is used up within this time is followed by one of twice the size. */
 const BUSY_MS = 1000;
-const UUID_COUNTER_MAX = 0xfff;
 
 export class IdGenerator {
   readonly #client: TableClient;
@@ -26,8 +25,6 @@ export class IdGenerator {
   #blockSize = 1;
   #reservedMs = Number.NEGATIVE_INFINITY;
   #reserving: Promise<void> | undefined;
-  #uuidMs = 0;
-  #uuidCounter = 0;
 
   constructor(client: TableClient, env: TxnEnv) {
     this.#client = client;
@@ -88,21 +85,6 @@ export class IdGenerator {
     this.observe(first - 1n);
     this.#end = first + size;
     this.#reservedMs = this.#env.clock.monotonicMs();
-  }
-
-  /** A UUID of version 7 with a 12-bit counter, so that the ids of one client ascend (RFC 9562, section 6.2). */
-  uuid(): string {
-    const nowMs = Math.floor(this.#env.clock.wallMs());
-    if (nowMs > this.#uuidMs || ++this.#uuidCounter > UUID_COUNTER_MAX) {
-      this.#uuidMs = Math.max(nowMs, this.#uuidMs + 1);
-      this.#uuidCounter = 0;
-    }
-    const bytes = this.#env.random.fill(new Uint8Array(8));
-    bytes[0] = ((bytes[0] as number) & 0x3f) | 0x80;
-    const random = toHex(bytes).toLowerCase();
-    const time = this.#uuidMs.toString(16).padStart(12, '0');
-    const counter = this.#uuidCounter.toString(16).padStart(3, '0');
-    return `${time.slice(0, 8)}-${time.slice(8)}-7${counter}-${random.slice(0, 4)}-${random.slice(4)}`;
   }
 }
 

@@ -192,7 +192,8 @@ async function fillBatch(
   for (;;) {
     const findings = await correct(client, layout, (read) => auditRows(read, layout, indexes, keys));
     const duplicates = findings.filter(({ kind }) => kind === 'duplicate');
-    const nowMs = txn.env.clock.wallMs();
+    if (duplicates.length === 0) return duplicates;
+    const nowMs = txn.core.clock.calendarMs((await client.snapshot()).ts);
     const expired = duplicates.flatMap(({ rows }) => rows).filter((row) => layout.isExpired(row, nowMs));
     if (expired.length === 0) return duplicates;
     const handles = expired.map((row) => layout.handleOf(row));

@@ -71,6 +71,11 @@ export class LiveTable {
     return this.#known.layout;
   }
 
+  /** The result of {@link layout} if that needs no request. */
+  get leasedLayout(): Layout | undefined {
+    return this.#txn.env.clock.monotonicMs() - this.#known.atMs < LEASE_MS / 2 ? this.#known.layout : undefined;
+  }
+
   /** A layout for reads, and for writes whose transaction is limited by {@link commitLimit}. */
   layout(options: CallOptions = {}): Layout | Promise<Layout> {
     const known = this.#leased(options);
@@ -128,7 +133,7 @@ export class LiveTable {
   }
 
   #leased(options: CallOptions): Known | Promise<Known> {
-    return this.#txn.env.clock.monotonicMs() - this.#known.atMs < LEASE_MS / 2 ? this.#known : this.#read(options);
+    return this.leasedLayout === undefined ? this.#read(options) : this.#known;
   }
 
   async #read(options: CallOptions): Promise<Known> {

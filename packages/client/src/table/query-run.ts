@@ -120,8 +120,9 @@ export class QueryRun {
   async #readByValues(column: Column, values: readonly Value[], isMany: boolean): Promise<Map<string, OutputRow[]>> {
     const { terms, limit, columns } = this.query;
     const groups = new Map<string, Values[]>();
-    for (let start = 0; start < values.length; start += RANGES_MAX) {
-      const isListed: Term = { kind: 'test', column, operator: 'in', values: values.slice(start, start + RANGES_MAX) };
+    const size = this.source.batchSize(RANGES_MAX);
+    for (let start = 0; start < values.length; start += size) {
+      const isListed: Term = { kind: 'test', column, operator: 'in', values: values.slice(start, start + size) };
       const query = {
         ...this.query,
         terms: [isListed, ...terms],

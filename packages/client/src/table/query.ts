@@ -348,6 +348,7 @@ export class Selection<C extends Columns, R = Row<C>> extends Query<C, R> {
     }
     const options = checkOptions<TableWriteOptions<unknown>>(method, given, WRITE_NAMES, USE_WHERE);
     const names = returnedNames(world.live.cachedLayout, options.returning);
+    if (txn === undefined) world.txn.core.noteStandaloneWrite(`a write to the table ${world.live.name}`);
     const result = await limited(world.txn.env.clock, method, options, (limits) =>
       runWrite(world, txn, limits, (own) => writeSelected(own, this.#parts, assignments, limits)),
     );

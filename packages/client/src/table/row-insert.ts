@@ -29,11 +29,17 @@ export class NewRows {
       for (const row of this.#rows) {
         const value = row.values[column.place];
         if (generator === 'uuid')
-          row.values[column.place] = value === undefined ? column.toStored(world.ids.uuid()) : value;
+          row.values[column.place] = value === undefined ? column.toStored(world.txn.core.newUuid()) : value;
         else if (value === undefined) this.#numbered.add(row);
         else world.ids.observe(value as bigint);
       }
     }
+  }
+
+  /** The handles of the rows whose primary key does not come from the sequence. */
+  knownHandles(): Uint8Array[] {
+    const known = this.#rows.filter((row) => !this.#numbered.has(row));
+    return known.map((row) => row.layout.handleOf(row.layout.assign(undefined, row)));
   }
 
   /** Writes the rows in `txn`, or else in a transaction of their own. */

@@ -52,6 +52,10 @@ export class RowSource {
     return this.#view.snapshot;
   }
 
+  batchSize(preferred: number): number {
+    return this.#world.core.batchSize(preferred);
+  }
+
   /** Whether the transaction has written to the table. */
   get hasWrites(): boolean {
     return this.#view.writes.length > 0;
@@ -121,7 +125,7 @@ export class RowSource {
     let rows: KvPair[] = [];
     for (const range of reverse ? ranges.toReversed() : ranges) {
       for await (const row of this.#scan(range, reverse)) {
-        if (rows.push(row) < PAGE_ROWS) continue;
+        if (rows.push(row) < this.batchSize(PAGE_ROWS)) continue;
         yield runPlan(data, rows);
         rows = [];
       }

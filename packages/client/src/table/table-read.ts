@@ -111,7 +111,7 @@ class LookupReader implements RowReader {
     this.#filter = filter;
     this.#index = path.index;
     this.#left = limit;
-    this.#batchRows = Math.min(limit, UNPLANNED_ROWS_MAX);
+    this.#batchRows = Math.min(limit, source.batchSize(UNPLANNED_ROWS_MAX));
     if (path.index !== undefined) this.#entries = new IndexScan(source, path, ranges);
     else for (const { start } of path.reverse ? ranges.toReversed() : ranges) this.#keys.push(start);
   }
@@ -125,7 +125,7 @@ class LookupReader implements RowReader {
     const { layout } = source;
     const entries = this.#entries && (await this.#entries.next(this.#batchRows));
     const keys = entries?.map(({ rowKey }) => rowKey) ?? this.#keys.splice(0, this.#batchRows);
-    this.#batchRows = Math.min(4 * this.#batchRows, LOOKUP_ROWS);
+    this.#batchRows = Math.min(4 * this.#batchRows, source.batchSize(LOOKUP_ROWS));
     const rows: Values[] = [];
     if (keys.length === 0) return rows;
     const isPlanned = keys.length > UNPLANNED_ROWS_MAX || !this.#filter.every(isSimple);
@@ -237,7 +237,7 @@ export async function* readPartials(
   const seen = new Set<string>();
   const isNew = (key: Uint8Array): boolean => seen.size < seen.add(latin1(key)).size;
   for (const scan = new IndexScan(source, path, ranges); !scan.isDone; ) {
-    const keys = (await scan.next(LOOKUP_ROWS)).map(({ rowKey }) => rowKey);
+    const keys = (await scan.next(source.batchSize(LOOKUP_ROWS))).map(({ rowKey }) => rowKey);
     yield* runPlan(source, pointPlan(data, source.hasWrites ? keys.filter(isNew) : keys), types);
   }
 }

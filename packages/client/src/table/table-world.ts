@@ -19,12 +19,10 @@ export interface TableContext {
 const NO_WRITES: ReadView['writes'] = [];
 const TRANSACTION_TIMES = new WeakMap<Transaction, number>();
 
-/** The time at which rows expire for a call. It is fixed within a transaction, so that its reads are repeatable. */
-export function timeOf(world: TableContext, txn: Transaction | undefined): number {
-  const known = txn && TRANSACTION_TIMES.get(txn);
-  if (known !== undefined) return known;
-  const nowMs = world.txn.env.clock.wallMs();
-  if (txn !== undefined) TRANSACTION_TIMES.set(txn, nowMs);
+/** The time as of which rows expire in a transaction. It is fixed, so that the transaction's reads are repeatable. */
+export function timeOf(world: TableContext, txn: Transaction): number {
+  const nowMs = TRANSACTION_TIMES.get(txn) ?? world.txn.core.clock.calendarMs(txn.startTs);
+  TRANSACTION_TIMES.set(txn, nowMs);
   return nowMs;
 }
 
@@ -54,7 +52,9 @@ export async function openSource(
   }
   const complete = world.live.completeIndexes(layout, view.snapshot, view.options);
   const indexes = complete instanceof Promise ? await complete : complete;
-  return new RowSource(world.txn, layout, indexes, view, timeOf(world, txn));
+  const nowMs =
+    layout.ttl && (txn === undefined ? world.txn.core.clock.calendarMs(view.snapshot.ts) : timeOf(world, txn));
+  return new RowSource(world.txn, layout, indexes, view, nowMs);
 }
 
 /** Runs a write in `txn` after its earlier calls, or else in a transaction of its own, which is retried. */

@@ -1,7 +1,9 @@
 /** A table: the methods that write rows and change the schema, on top of those that query them. */
+
 import { tablePrefix } from '@tessera/codec';
 import { InvalidArgumentError } from '../errors.ts';
 import type { CallOptions } from '../router.ts';
+import { Snapshot } from '../txn/snapshot.ts';
 import type { Transaction } from '../txn/transaction.ts';
 import type { TxnContext } from '../txn/txn-context.ts';
 import { dropColumn, dropTtl, makeNullable, renameColumn, renameIndex } from './alter-table.ts';
@@ -37,12 +39,13 @@ import {
 import { TableWatch, type TableWatchOptions } from './table-watch.ts';
 import { runWrite, type TableContext, timeOf } from './table-world.ts';
 
+const NO_OPTIONS: CallOptions = {};
 const USE_WITHIN = 'use within(txn) for a transaction';
 const USE_ARRAY = `pass several rows as one array, and ${USE_WITHIN}`;
 const USE_LIMITS = 'its options are signal and timeoutMs';
 const WATCH_NAMES = ['from', 'order', 'maxBufferBytes', 'signal'];
 
-type Reader = Pick<Transaction, 'get' | 'batchGet'>;
+type Reader = Transaction | Snapshot;
 
 /** A table whose columns are not known at compile time, as `client.table(name)` returns it. */
 export type AnyTable = Table<Columns, PrimaryKey<Columns>, string>;
@@ -87,16 +90,18 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
   async get(key: Key<C, P>, options?: CallOptions): Promise<Row<C> | undefined> {
     const handle = this.#handleOf(key);
     // HOT: the common call avoids the closures and promises of the general path.
-    const { client, live } = this.#world;
-    if (options === undefined && this.#txn === undefined) {
-      const leased = live.layout();
-      const layout = leased instanceof Promise ? await leased : leased;
+    // It takes its timestamp at once, so no later write can overtake it.
+    const { live, txn: context } = this.#world;
+    const layout = options === undefined && this.#txn === undefined ? live.leasedLayout : undefined;
+    const ts = layout === undefined || context.core.order.hasWrites ? undefined : context.tryTimestamp(NO_OPTIONS);
+    if (layout !== undefined && ts !== undefined) {
+      const snapshot = new Snapshot(context, ts, undefined, undefined);
       const rowKey = layout.rowKey(handle);
-      return this.#rowOf(layout, rowKey, await (await client.snapshot()).get(rowKey));
+      return this.#rowOf(snapshot, layout, rowKey, await snapshot.get(rowKey));
     }
-    return await this.#read('get', options, async (from, layout, limits) => {
+    return await this.#read('get', [handle], options, async (from, layout, limits) => {
       const rowKey = layout.rowKey(handle);
-      return this.#rowOf(layout, rowKey, await from.get(rowKey, limits));
+      return this.#rowOf(from, layout, rowKey, await from.get(rowKey, limits));
     });
   }
 
@@ -104,15 +109,16 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
   async getMany(keys: Iterable<Key<C, P>>, options?: CallOptions): Promise<(Row<C> | undefined)[]> {
     if (typeof keys !== 'object') throw new InvalidArgumentError(`getMany: expected an array of keys, not ${keys}`);
     const handles = Array.from(keys, (key) => this.#handleOf(key));
-    return await this.#read('getMany', options, async (from, layout, limits) => {
+    return await this.#read('getMany', handles, options, async (from, layout, limits) => {
       const rowKeys = handles.map((handle) => layout.rowKey(handle));
       const values = await from.batchGet(rowKeys, limits);
-      return rowKeys.map((rowKey, i) => this.#rowOf(layout, rowKey, values[i]));
+      return rowKeys.map((rowKey, i) => this.#rowOf(from, layout, rowKey, values[i]));
     });
   }
 
   #read<T>(
     method: string,
+    handles: readonly Uint8Array[],
     options: CallOptions | undefined,
     read: (from: Reader, layout: Layout, options: CallOptions) => Promise<T>,
   ): Promise<T> {
@@ -120,9 +126,15 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
     const txn = this.#txn;
     return this.#call(method, checkOptions(method, options, CALL_NAMES, USE_WITHIN), async (limits) => {
       if (txn === undefined) {
-        const leased = live.layout(limits);
-        const layout = leased instanceof Promise ? await leased : leased;
-        return await read(await client.snapshot(undefined, limits), layout, limits);
+        return await this.#inOrder(
+          'read',
+          () => handles,
+          limits,
+          async () => {
+            const layout = live.leasedLayout ?? (await live.layout(limits));
+            return await read(await client.snapshot(undefined, limits), layout, limits);
+          },
+        );
       }
       // The queue is released as soon as the read has started, so that overlapping reads run concurrently.
       const { result } = await txn.enqueue(async () => ({ result: read(txn, await live.layout(limits), limits) }));
@@ -130,10 +142,27 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
     });
   }
 
-  #rowOf(layout: Layout, key: Uint8Array, value: Uint8Array | undefined): Row<C> | undefined {
+  /** Runs a call after the earlier calls on the same rows. A transaction orders its calls itself. */
+  #inOrder<T>(
+    kind: 'read' | 'write',
+    handles: () => readonly Uint8Array[],
+    { signal }: CallOptions,
+    call: () => Promise<T>,
+  ): Promise<T> {
+    if (this.#txn !== undefined) return call();
+    const { live, txn } = this.#world;
+    if (kind === 'write') txn.core.noteStandaloneWrite(`a write to the table ${live.name}`);
+    return txn.core.order.run(kind, () => handles().map((handle) => live.cachedLayout.rowKey(handle)), call, signal);
+  }
+
+  #rowOf(from: Reader, layout: Layout, key: Uint8Array, value: Uint8Array | undefined): Row<C> | undefined {
     if (value === undefined) return undefined;
     const values = layout.readRow(key, value);
-    if (layout.ttl !== undefined && layout.isExpired(values, timeOf(this.#world, this.#txn))) return undefined;
+    if (layout.ttl !== undefined) {
+      const world = this.#world;
+      const nowMs = from instanceof Snapshot ? world.txn.core.clock.calendarMs(from.ts) : timeOf(world, from);
+      if (layout.isExpired(values, nowMs)) return undefined;
+    }
     return layout.rowOf(values) as Row<C>;
   }
 
@@ -183,7 +212,14 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
     const names = returnedNames(world.live.cachedLayout, options.returning);
     const isList = Array.isArray(given);
     const rows = new NewRows(world, isList ? given : [given as PlainRow], method === 'insert');
-    const result = await this.#call(method, options, (limits) => rows.write(this.#txn, limits));
+    const result = await this.#call(method, options, (limits) =>
+      this.#inOrder(
+        'write',
+        () => rows.knownHandles(),
+        limits,
+        () => rows.write(this.#txn, limits),
+      ),
+    );
     if (names === false) return undefined;
     return isList ? changedRows(result, names) : changedRows(result, names)[0];
   }
@@ -218,9 +254,16 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
     const world = this.#world;
     const options = checkOptions(method, unchecked, WRITE_NAMES, USE_WITHIN);
     const names = returnedNames(world.live.cachedLayout, options.returning);
-    const changes = [changeOf(this.#handleOf(key), assignments)];
+    const handle = this.#handleOf(key);
+    const changes = [changeOf(handle, assignments)];
     const result = await this.#call(method, options, (limits) =>
-      runWrite(world, this.#txn, limits, (txn) => writeRows(txn, world.live, changes, timeOf(world, txn), limits)),
+      this.#inOrder(
+        'write',
+        () => [handle],
+        limits,
+        () =>
+          runWrite(world, this.#txn, limits, (txn) => writeRows(txn, world.live, changes, timeOf(world, txn), limits)),
+      ),
     );
     return names === false ? result.outcomes[0]?.before !== undefined : changedRows(result, names)[0];
   }

@@ -30,7 +30,9 @@ export async function lookUpUnique(parts: QueryParts, options: CallOptions): Pro
   const value = await snapshot.get(rowKey, options);
   const row = value && layout.readRow(rowKey, value);
   if (row === undefined || column.order(row[column.place] ?? null, wanted) !== 0) return [];
-  return layout.ttl !== undefined && layout.isExpired(row, txn.env.clock.wallMs()) ? [] : [layout.rowOf(row)];
+  return layout.ttl !== undefined && layout.isExpired(row, txn.core.clock.calendarMs(snapshot.ts))
+    ? []
+    : [layout.rowOf(row)];
 }
 
 /** Whether {@link lookUpUnique} is likely to apply. */

@@ -217,7 +217,7 @@ export class Committer {
       mutations: items,
       primaryLock: primary,
       startVersion: startTs,
-      lockTtl: lockTtlMs(startTs, this.#world.env.clock.wallMs(), this.#sizeBytes),
+      lockTtl: lockTtlMs(this.#world.core.clock.ageMs(startTs), this.#sizeBytes),
       txnSize: mutations.length,
       forUpdateTs,
       minCommitTs: this.#minCommitTs,

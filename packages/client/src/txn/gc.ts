@@ -82,7 +82,7 @@ export async function collectGarbage(world: TxnContext, options: GcOptions): Pro
 export function worldOf(world: TxnContext, keyspaceId: number | undefined): TxnContext {
   if (world.keys.apiVersion !== APIVersion.V2) return world;
   const keys = keyspaceId === undefined ? TXN_V2_KEYS : v2Keys('txn', keyspaceId);
-  return new TxnContext(world.env, world.pd, world.router, keys, keyspaceId, world.aloneSince);
+  return new TxnContext(world.env, world.pd, world.router, keys, keyspaceId, world.aloneSince, world.core);
 }
 
 function refused(error: PdError): RefusedError {

@@ -1,6 +1,6 @@
 /** Keeps the locks of a live transaction from expiring, by periodically extending the TTL of its primary lock. */
 import type { Timer } from '@tessera/env';
-import { elapsedMs, MANAGED_TTL_MS } from './mutations.ts';
+import { MANAGED_TTL_MS } from './mutations.ts';
 import type { TxnContext } from './txn-context.ts';
 
 /** Half of the TTL, so that one heartbeat may be lost. */
@@ -40,9 +40,9 @@ export class Heartbeat {
   }
 
   async #beat(): Promise<void> {
-    const { router, keys, commands, env } = this.#world;
+    const { router, keys, commands, core } = this.#world;
     const primary = this.#primary;
-    const ageMs = elapsedMs(this.#startTs, env.clock.wallMs());
+    const ageMs = core.clock.ageMs(this.#startTs);
     if (primary === undefined || ageMs > MAX_AGE_MS) return;
     const operation = this.#world.operation('heartbeat', { timeoutMs: INTERVAL_MS });
     const request = {

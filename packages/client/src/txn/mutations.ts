@@ -1,5 +1,3 @@
-/** The mutations that a transaction prewrites, and the TTLs of their locks. */
-import { physicalMsOf } from '@tessera/codec';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import type { Measure } from '../fan-out.ts';
 import type { BufferedWrite, WriteBuffer } from './write-buffer.ts';
@@ -70,13 +68,8 @@ const MIB = 1024 * 1024;
 export const RENEWED_FROM_BYTES = MIB;
 
 /** Returns the TTL of optimistic locks. It counts from the start timestamp, and covers the rest of the commit. */
-export function lockTtlMs(startTs: bigint, nowMs: number, sizeBytes: number): number {
+export function lockTtlMs(ageMs: number, sizeBytes: number): number {
   const bySize = sizeBytes >= RENEWED_FROM_BYTES ? MANAGED_TTL_MS : TTL_MS_PER_ROOT_MIB * Math.sqrt(sizeBytes / MIB);
   const ttlMs = Math.min(MANAGED_TTL_MS, Math.max(SHORTEST_TTL_MS, Math.ceil(bySize)));
-  return elapsedMs(startTs, nowMs) + ttlMs;
-}
-
-/** Returns the age of a timestamp. It is never negative, although the clocks of PD and this process may differ. */
-export function elapsedMs(startTs: bigint, nowMs: number): number {
-  return Math.max(0, Math.ceil(nowMs) - physicalMsOf(startTs));
+  return ageMs + ttlMs;
 }

@@ -16,7 +16,7 @@ import { fanOutKeys, KEY, keyedFanOut, type Measure, type OperationLimits, runFi
 import { quoteKey } from '../quote-key.ts';
 import type { Heartbeat } from './heartbeat.ts';
 import { type Lock, Locked } from './key-errors.ts';
-import { elapsedMs, type HeldLock, MANAGED_TTL_MS } from './mutations.ts';
+import { type HeldLock, MANAGED_TTL_MS } from './mutations.ts';
 import type { Operation } from './operation.ts';
 import type { TxnContext } from './txn-context.ts';
 import { LockWaitTimeoutError, WriteConflictError } from './txn-errors.ts';
@@ -281,7 +281,7 @@ export class PessimisticLocks {
       })),
       primaryLock: this.primary as Uint8Array,
       startVersion: this.#startTs,
-      lockTtl: elapsedMs(this.#startTs, this.#world.env.clock.wallMs()) + MANAGED_TTL_MS,
+      lockTtl: this.#world.core.clock.ageMs(this.#startTs) + MANAGED_TTL_MS,
       forUpdateTs,
       isFirstLock: this.held.size === 0,
       waitTimeout: wish.lockWaitMs === 0 ? -1 : Math.max(1, Math.floor(Math.min(leftMs, 0x7fff_ffff))),

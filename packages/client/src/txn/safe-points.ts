@@ -4,9 +4,10 @@
  * current time (`gc({ keepMs: 0 })`), so only reads younger than that interval skip the check. Stores take about as
  * long to notice a new safe point.
  */
-import { physicalMsOf } from '@tessera/codec';
+
 import type { Clock } from '@tessera/env';
 import { type PdClient, PdError } from '@tessera/pd-client';
+import type { DatabaseClock } from '../database-clock.ts';
 import { SnapshotTooOldError } from './txn-errors.ts';
 
 /** The refresh interval of the official clients. */
@@ -17,14 +18,16 @@ const PD_TIMEOUT_MS = 3000;
 export class SafePoints {
   readonly #pd: PdClient;
   readonly #clock: Clock;
+  readonly #databaseClock: DatabaseClock;
   readonly #keyspaceId: number | undefined;
   #known = 0n;
   #requestedAtMs = Number.NEGATIVE_INFINITY;
   #asking: Promise<void> | undefined;
 
-  constructor(pd: PdClient, clock: Clock, keyspaceId: number | undefined) {
+  constructor(pd: PdClient, clock: Clock, databaseClock: DatabaseClock, keyspaceId: number | undefined) {
     this.#pd = pd;
     this.#clock = clock;
+    this.#databaseClock = databaseClock;
     this.#keyspaceId = keyspaceId;
   }
 
@@ -35,7 +38,7 @@ export class SafePoints {
 
   /** Whether {@link check} must be awaited, which is rare. */
   needsCheck(ts: bigint): boolean {
-    return ts < this.#known || (this.#clock.wallMs() - physicalMsOf(ts) > FRESH_MS && this.#isDue());
+    return ts < this.#known || (this.#databaseClock.ageMs(ts) > FRESH_MS && this.#isDue());
   }
 
   #isDue(): boolean {

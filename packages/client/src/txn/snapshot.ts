@@ -88,7 +88,14 @@ export class Snapshot implements ReadMarks {
   ): Promise<PlanPage> {
     const { keys, commands } = this.#world;
     const operation = this.#world.operation('query', options);
-    const request = { tp: DAG_REQUEST, startTs: this.ts, data, pagingSize, wanted: ranges, ranges: [] };
+    const request = {
+      tp: DAG_REQUEST,
+      startTs: this.ts,
+      data,
+      pagingSize: this.#world.core.batchSize(pagingSize),
+      wanted: ranges,
+      ranges: [],
+    };
     const place = scanPosition(keys, reverse, {
       start: must(ranges[0], 'a range').start,
       end: must(ranges.at(-1), 'a range').end,
@@ -139,7 +146,7 @@ export class Snapshot implements ReadMarks {
   /** For internal use. Yields pages with user keys, each with the part of the range that it covers. */
   steps(range: StoreRange, options: TxnScanOptions, limit: number): AsyncGenerator<Step, void, undefined> {
     const { reverse = false, keyOnly = false } = options;
-    const pageSize = Math.min(pageSizeOf(options), limit);
+    const pageSize = Math.min(this.#world.core.batchSize(pageSizeOf(options)), limit);
     return walk(this.#world.keys, { range, reverse, limit, pageSize }, async (part, most, stop) => {
       const page = reverse ? undefined : this.#immediate()?.page(part, most, keyOnly, this.ts, options);
       if (page !== undefined) return page;

@@ -40,7 +40,7 @@ import {
   readingOf,
   type TxnScanOptions,
 } from './txn-options.ts';
-import { detached, WriteBuffer } from './write-buffer.ts';
+import { type Checkpoint, detached, WriteBuffer } from './write-buffer.ts';
 
 const DEFAULT_MAX_BYTES = 100 * 1024 * 1024;
 
@@ -150,15 +150,21 @@ export class Transaction {
   }
 
   /**
-   * Iterates over a range in key order, including this transaction's own writes. A write that is made during the
-   * iteration may or may not be included. Leaving the loop stops the scan.
+   * Iterates over a range in key order, including the writes that this transaction made before the iteration began.
+   * Writes during the iteration do not affect it. Leaving the loop stops the scan.
    */
   scan(options: TxnScanOptions = {}): AsyncGenerator<KvPair, void, undefined> {
     TXN_SCAN_OPTIONS.check('txn.scan', options);
     return this.#scan(ownRange(options));
   }
 
-  async *#scan(options: TxnScanOptions): AsyncGenerator<KvPair, void, undefined> {
+  /** @internal Returns a view whose scans all ignore the writes that are made from now on. */
+  frozen(): Pick<Transaction, 'scan'> & { release(): void } {
+    const checkpoint = this.#buffer.checkpoint();
+    return { scan: (options = {}) => this.#scan(options, checkpoint), release: () => this.#buffer.release(checkpoint) };
+  }
+
+  async *#scan(options: TxnScanOptions, shared?: Checkpoint): AsyncGenerator<KvPair, void, undefined> {
     this.#check();
     const { keys } = this.#world;
     const { limit = Number.POSITIVE_INFINITY, reverse = false, keyOnly = false } = options;
@@ -166,11 +172,16 @@ export class Transaction {
     // Keys deleted in this transaction still count toward the store's limit, so the limit cannot be pushed down.
     const storeLimit = limit > 0 && this.#buffer.touches(range) ? Number.POSITIVE_INFINITY : limit;
     let left = limit;
-    for await (const { pairs, covered } of this.#snapshot.steps(range, this.#limited(options), storeLimit)) {
-      for (const pair of this.#buffer.merge(pairs, covered, reverse, keys.storeKey, keys.userKey)) {
-        yield keyOnly ? { key: pair.key, value: pair.value.subarray(0, 0) } : pair;
-        if (--left <= 0) return;
+    const checkpoint = shared ?? this.#buffer.checkpoint();
+    try {
+      for await (const { pairs, covered } of this.#snapshot.steps(range, this.#limited(options), storeLimit)) {
+        for (const pair of this.#buffer.merge(checkpoint, pairs, covered, reverse, keys.storeKey, keys.userKey)) {
+          yield keyOnly ? { key: pair.key, value: pair.value.subarray(0, 0) } : pair;
+          if (--left <= 0) return;
+        }
       }
+    } finally {
+      if (shared === undefined) this.#buffer.release(checkpoint);
     }
   }
 

@@ -1,6 +1,8 @@
 /** The state that all transactions of a client share. */
+
 import type { Env } from '@tessera/env';
 import type { PdClient } from '@tessera/pd-client';
+import { ClientCore } from '../client-core.ts';
 import { AbortedError } from '../errors.ts';
 import type { Route } from '../fan-out.ts';
 import type { KeySpace } from '../key-space.ts';
@@ -28,6 +30,7 @@ export class TxnContext {
   /** Present if the store is in this process. */
   readonly immediate: ImmediateReads | undefined;
   readonly background: Background;
+  readonly core: ClientCore;
   readonly resolver: LockResolver;
   readonly safePoints: SafePoints;
   readonly conflicts: ConflictQueues;
@@ -43,6 +46,7 @@ export class TxnContext {
     keys: KeySpace,
     keyspaceId: number | undefined,
     aloneSince: bigint,
+    core?: ClientCore,
   ) {
     this.aloneSince = aloneSince;
     this.env = env;
@@ -55,9 +59,10 @@ export class TxnContext {
     this.commands = txnCommands(keys, slab);
     this.immediate = router.isDirect ? new ImmediateReads(router, keys, slab) : undefined;
     this.background = new Background(env.log);
+    this.core = core ?? new ClientCore(env, pd, router.limits({}).timeoutMs, this.background.signal);
     this.resolver = new LockResolver(this);
     this.conflicts = new ConflictQueues(env.clock);
-    this.safePoints = new SafePoints(pd, env.clock, keyspaceId);
+    this.safePoints = new SafePoints(pd, env.clock, this.core.clock, keyspaceId);
   }
 
   operation(name: string, options: CallOptions): Operation {
@@ -66,7 +71,9 @@ export class TxnContext {
 
   /** Returns a timestamp if a PD in this process grants it immediately. Otherwise call {@link timestamp}. */
   tryTimestamp({ timeoutMs, signal }: CallOptions): bigint | undefined {
-    return signal?.aborted !== true && (timeoutMs === undefined || timeoutMs > 0) ? this.pd.tryTimestamp() : undefined;
+    const ts =
+      signal?.aborted !== true && (timeoutMs === undefined || timeoutMs > 0) ? this.pd.tryTimestamp() : undefined;
+    return ts === undefined ? undefined : this.core.clock.observe(ts);
   }
 
   /** Returns a timestamp that is greater than all earlier ones. Rejects with ClientError only. */
@@ -75,7 +82,7 @@ export class TxnContext {
       const { signal } = operation.limits;
       if (signal?.aborted === true) throw new AbortedError(`${operation.name} was aborted`, { cause: signal.reason });
       try {
-        return await this.pd.getTimestamp({ timeoutMs: Math.max(1, operation.leftMs) });
+        return this.core.clock.observe(await this.pd.getTimestamp({ timeoutMs: Math.max(1, operation.leftMs) }));
       } catch (error) {
         const fatal = fatalPdError(error, operation.name);
         if (fatal !== undefined) throw fatal;

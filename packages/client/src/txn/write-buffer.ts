@@ -26,6 +26,9 @@ export function detached<T extends Uint8Array | undefined>(bytes: T): T {
   return (bytes && Uint8Array.prototype.slice.call(bytes)) as T;
 }
 
+/** An earlier state of the buffer: for each key that was written since then, the write that it had, if any. */
+export type Checkpoint = Map<string, BufferedWrite | undefined>;
+
 export class WriteBuffer {
   readonly #maxBytes: number;
   readonly #writes = new Map<string, BufferedWrite>();
@@ -33,6 +36,7 @@ export class WriteBuffer {
   /** Keys that are not in `#sorted` yet. */
   #unsorted: string[] = [];
   #sizeBytes = 0;
+  #checkpoints: Set<Checkpoint> | undefined;
 
   constructor(maxBytes: number) {
     this.#maxBytes = maxBytes;
@@ -124,9 +128,24 @@ export class WriteBuffer {
   }
 
   #store(name: string, write: BufferedWrite): void {
+    if (this.#checkpoints !== undefined) {
+      for (const checkpoint of this.#checkpoints)
+        if (!checkpoint.has(name)) checkpoint.set(name, this.#writes.get(name));
+    }
     const { size } = this.#writes;
     this.#writes.set(name, write);
     if (this.#writes.size > size) this.#unsorted.push(name);
+  }
+
+  /** Preserves the current state for {@link merge} until it is released. */
+  checkpoint(): Checkpoint {
+    const checkpoint: Checkpoint = new Map();
+    (this.#checkpoints ??= new Set()).add(checkpoint);
+    return checkpoint;
+  }
+
+  release(checkpoint: Checkpoint): void {
+    this.#checkpoints?.delete(checkpoint);
   }
 
   /** The current writes in `range`, in key order. Later writes do not change the result. */
@@ -139,8 +158,9 @@ export class WriteBuffer {
     return this.#writes.size > 0 && this.#slice(range).length > 0;
   }
 
-  /** Merges this transaction's writes into the snapshot's `pairs`, which cover `range`. The result has user keys. */
+  /** Merges the writes as of `checkpoint` into the snapshot's `pairs`, which cover `range`. The result has user keys. */
   merge(
+    checkpoint: Checkpoint,
     pairs: readonly KvPair[],
     range: StoreRange,
     reverse: boolean,
@@ -151,20 +171,23 @@ export class WriteBuffer {
     const written = this.#slice(range);
     if (written.length === 0) return pairs;
     if (reverse) written.reverse();
+    const writeOf = (name: string): BufferedWrite | undefined =>
+      (checkpoint.has(name) ? checkpoint : this.#writes).get(name);
     const merged: KvPair[] = [];
     let next = 0;
     const takeUntil = (name: string | undefined): void => {
       for (; next < written.length; next++) {
         const own = written[next] as string;
         if (name !== undefined && (reverse ? own < name : own > name)) return;
-        const { key, value } = this.#writes.get(own) as BufferedWrite;
-        if (value !== undefined) merged.push({ key: detached(userKey(key)), value: detached(value) });
+        const write = writeOf(own);
+        if (write?.value !== undefined)
+          merged.push({ key: detached(userKey(write.key)), value: detached(write.value) });
       }
     };
     for (const pair of pairs) {
       const name = latin1(storeKey(pair.key));
       takeUntil(name);
-      if (!this.#writes.has(name)) merged.push(pair);
+      if (writeOf(name) === undefined) merged.push(pair);
     }
     takeUntil(undefined);
     return merged;

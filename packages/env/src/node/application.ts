@@ -54,7 +54,8 @@ function wallClock(): () => number {
 
 /** `followsFakeDate` suits a database in this process. The client of a cluster must use the real time, as PD does. */
 export function createApplicationEnv(followsFakeDate: boolean): Env {
-  const clock: Clock = { wallMs: followsFakeDate ? wallClock() : real.now, monotonicMs, setTimer };
+  const time = followsFakeDate ? { wallMs: wallClock(), calendarMs: () => Date.now() } : { wallMs: real.now };
+  const clock: Clock = { ...time, monotonicMs, setTimer };
   const tasks = { defer: (task: () => void): void => void real.setImmediate(task) };
   return { ...createNodeEnv({ log: silentLogger, network: { unref: true } }), clock, tasks };
 }

@@ -13,12 +13,16 @@ export class VirtualCluster {
   readonly errors: unknown[] = [];
   readonly #parts = new AsyncDisposableStack();
 
-  private constructor(seed: number) {
+  readonly #batchSize: number | undefined;
+
+  private constructor(seed: number, batchSize: number | undefined) {
+    this.#batchSize = batchSize;
     this.env = createMemoryEnv({ seed });
   }
 
-  static async start(seed = 1): Promise<VirtualCluster> {
-    const cluster = new VirtualCluster(seed);
+  /** `batchSize` limits the pages and batches of all handles. */
+  static async start(seed = 1, batchSize?: number): Promise<VirtualCluster> {
+    const cluster = new VirtualCluster(seed, batchSize);
     const { env } = cluster;
     const pdConfig = parsePdConfig('', { 'data-dir': '/pd', 'client-urls': 'http://127.0.0.1:2379' });
     const pd = await cluster.run(createPd(env, pdConfig));
@@ -37,6 +41,7 @@ export class VirtualCluster {
   async open(options: OpenOptions = {}): Promise<Database> {
     const onError = (error: unknown): void => void this.errors.push(error);
     const db = await open('tessera://127.0.0.1:2379', { env: this.env, onError, ...options });
+    scopeOf(db).context.client.core.limitBatchSize(this.#batchSize);
     this.#parts.defer(() => db.close());
     return db;
   }

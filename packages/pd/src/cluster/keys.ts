@@ -122,6 +122,11 @@ export class Keys {
     return `${this.root}/alloc_id`;
   }
 
+  /** The wall-clock time in milliseconds at which the wall clock catches up with the timestamps, or 0. */
+  get timestampCatchUp(): string {
+    return `${this.root}/timestamp_catch_up`;
+  }
+
   get timestamp(): string {
     return `${this.root}/timestamp`;
   }

@@ -12,6 +12,7 @@ class Fixture {
   readonly clock = new ManualClock(START_MS);
   readonly events: TsoEvent[] = [];
   savedMs = 0;
+  savedCatchUpMs = 0;
   #pending: { limitMs: number; done: (saved: boolean) => void } | undefined;
   tso: Tso;
 
@@ -29,7 +30,7 @@ class Fixture {
       },
       onEvent: (event: TsoEvent) => this.events.push(event),
     };
-    return new Tso(options, this.savedMs);
+    return new Tso(options, this.savedMs, this.savedCatchUpMs);
   }
 
   flush(saved = true): void {
@@ -37,7 +38,15 @@ class Fixture {
     if (pending === undefined) return;
     this.#pending = undefined;
     if (saved) this.savedMs = pending.limitMs;
+    if (saved) this.savedCatchUpMs = this.tso.catchUpMs;
     pending.done(saved);
+  }
+
+  /** Returns the physical part of a new timestamp. */
+  now(): number {
+    this.tso.request(1, new Recorder());
+    this.flush();
+    return this.tso.physicalMs;
   }
 
   /** Restarts the oracle. Saves that were not flushed are lost. */
@@ -196,5 +205,41 @@ test('tso: quick restarts keep timestamps within one save interval of the wall c
     fixture.clock.advance(100);
     fixture.restart();
     assert.ok(fixture.tso.physicalMs - fixture.clock.wallMs() <= 3000);
+  }
+});
+
+const DAY_MS = 86_400_000;
+
+test('tso: after the wall clock was set back, time elapses, also while stopped, until the clock has caught up', () => {
+  const fixture = new Fixture();
+  fixture.now();
+  fixture.clock.setWallMs(START_MS - DAY_MS);
+  assert.equal(fixture.now(), START_MS);
+  fixture.clock.advance(10_000);
+  assert.equal(fixture.now(), START_MS + 9900);
+  // Restarts must neither lose the time between them nor add a window each.
+  for (const pauseMs of [...Array(20).fill(100), 88_000]) {
+    fixture.clock.advance(pauseMs);
+    fixture.restart();
+    fixture.now();
+  }
+  assert.equal(fixture.now(), START_MS + 99_000);
+  fixture.clock.advance(100 * DAY_MS);
+  assert.deepEqual([fixture.now(), fixture.tso.catchUpMs], [fixture.clock.wallMs(), 0]);
+  assert.equal(fixture.events.filter((event) => event === 'clock_back').length, 1);
+});
+
+test('tso: repairing a clock that was behind does not move timestamps into the future', () => {
+  for (const restarts of [false, true]) {
+    const fixture = new Fixture();
+    fixture.now();
+    fixture.clock.setWallMs(0);
+    fixture.restart();
+    fixture.now();
+    fixture.clock.advance(60_000);
+    fixture.now();
+    fixture.clock.setWallMs(START_MS + 60_000);
+    if (restarts) fixture.restart();
+    assert.ok(fixture.now() - fixture.clock.wallMs() <= 6000);
   }
 });

@@ -6,8 +6,10 @@
  * - No timestamp is granted at or beyond `limitMs`, the end of the persisted window, and a restart begins at that
  *   limit. No timestamp can therefore be granted twice, regardless of the wall clock.
  * - Nothing is granted without a valid leader lease, so no other leader can have granted a later timestamp.
- * - `physical` follows the wall clock. If the wall clock has stepped back, `physical` advances only when the counter is
- *   exhausted, and no faster than the monotonic clock, so clients cannot drive it into the future.
+ * - `physical` follows the wall clock. If it is a few seconds ahead, as after a restart, it advances only when the
+ *   counter is exhausted, and no faster than the monotonic clock, so clients cannot drive it into the future.
+ * - If it is further ahead, the wall clock was set back. TTLs and leases are measured in timestamps and must keep
+ *   elapsing, so `physical` then follows the wall clock plus an offset, which shrinks slowly until it is zero.
  *
  * Requests that cannot be served wait in FIFO order for the window to be saved or for the next millisecond.
  * HOT: a granted request allocates nothing.
@@ -35,7 +37,7 @@ export interface TsoOptions {
   readonly lease?: TsoLease;
   /** How far ahead the persisted window extends (tso-save-interval). */
   readonly saveIntervalMs: number;
-  /** Persists `limitMs` and calls `done` with whether it succeeded. It is not called again before `done`. */
+  /** Persists `limitMs` and {@link Tso.catchUpMs}, and reports whether it succeeded. Calls do not overlap. */
   readonly save: (limitMs: number, done: (saved: boolean) => void) => void;
   readonly onEvent?: (event: TsoEvent) => void;
 }
@@ -52,6 +54,10 @@ export interface TsoConsumer {
 
 /** A larger clock jump is reported, because the clock was either set manually or is faulty. */
 const CLOCK_JUMP_MS = 10_000;
+/** The lead over the wall clock, in addition to one window, up to which timestamps wait for the wall clock. */
+const LEAD_SLACK_MS = 2000;
+/** The offset shrinks by 1 ms in this many, so durations last 1% longer while there is one. */
+const SLEW_DIVISOR = 100;
 /** The window while timestamps are ahead of the wall clock. It holds millions, and is shorter than any restart. */
 const MIN_WINDOW_MS = 20;
 /** The delay before a failed save is retried. */
@@ -65,22 +71,33 @@ export class Tso {
   #limitMs: number;
   /** Monotonic time of the last change of `#physicalMs`. */
   #changedMs: number;
-  /** The wall clock at the last request. */
-  #wallMs = 0;
+  /** The wall clock plus the offset, at the last request. */
+  #targetMs = 0;
+  #catchUpMs: number;
   #saving = false;
   #confirming = false;
   #stopped = false;
   #waiting: { count: number; consumer: TsoConsumer }[] = [];
   #timer: Timer | undefined;
 
-  /** `savedLimitMs` is the persisted end of the last window, or 0 in a new cluster. */
-  constructor(options: TsoOptions, savedLimitMs: number) {
+  /**
+   * `savedLimitMs` is the persisted end of the last window, or 0 in a new cluster. With `savedCatchUpMs`, which must
+   * come from the same wall clock, the time for which the oracle was stopped counts as elapsed.
+   */
+  constructor(options: TsoOptions, savedLimitMs: number, savedCatchUpMs = 0) {
     this.#options = options;
     this.#clock = options.clock;
     // No timestamp at or beyond the saved limit was ever granted, but any earlier one may have been.
     this.#limitMs = savedLimitMs;
-    this.#physicalMs = Math.max(savedLimitMs, Math.floor(options.clock.wallMs()));
+    this.#physicalMs = savedLimitMs;
+    this.#catchUpMs = savedCatchUpMs;
     this.#changedMs = options.clock.monotonicMs();
+    this.#physicalMs = Math.max(savedLimitMs, this.#target(this.#changedMs));
+  }
+
+  /** The wall-clock time at which the offset reaches zero, or 0 if there is no offset. */
+  get catchUpMs(): number {
+    return this.#catchUpMs;
   }
 
   /** An upper bound for the physical part of all granted timestamps. Used by GetMinTS and metrics. */
@@ -137,7 +154,7 @@ export class Tso {
       });
       return false;
     }
-    if (this.#limitMs - this.#wallMs < this.#options.saveIntervalMs / 2) this.#saveWindow();
+    if (this.#limitMs - this.#targetMs < this.#options.saveIntervalMs / 2) this.#saveWindow();
     this.#logical += count;
     consumer?.granted(physicalMs, this.#logical, count);
     return true;
@@ -145,16 +162,31 @@ export class Tso {
 
   /** Advances `physical` with the wall clock or, if the counter is exhausted, with the monotonic clock. */
   #advance(count: number, nowMs: number): void {
-    const wallMs = Math.floor(this.#clock.wallMs());
-    this.#wallMs = wallMs;
-    const aheadMs = wallMs - this.#physicalMs;
+    this.#targetMs = this.#target(nowMs);
+    const aheadMs = this.#targetMs - this.#physicalMs;
     if (aheadMs > 0) {
       if (aheadMs > nowMs - this.#changedMs + CLOCK_JUMP_MS) this.#options.onEvent?.('clock_jump');
-      this.#set(wallMs, nowMs);
+      this.#set(this.#targetMs, nowMs);
     } else if (this.#logical + count >= LOGICAL_LIMIT && nowMs - this.#changedMs >= 1) {
-      if (aheadMs < -CLOCK_JUMP_MS) this.#options.onEvent?.('clock_back');
       this.#set(this.#physicalMs + 1, nowMs);
     }
+  }
+
+  /** Returns the wall clock plus the offset, and adjusts the offset if the wall clock has stepped. */
+  #target(nowMs: number): number {
+    const wallMs = Math.floor(this.#clock.wallMs());
+    const expectedMs = this.#physicalMs + Math.floor(nowMs - this.#changedMs);
+    let offsetMs = 0;
+    if (this.#catchUpMs > 0) {
+      offsetMs = Math.ceil((this.#catchUpMs - wallMs) / SLEW_DIVISOR);
+      // A step over most of the offset may be the repair of a clock that was behind. Adding the offset to the repaired
+      // clock would expire live data, whereas dropping it only delays expiry.
+      if (offsetMs <= 0 || wallMs + offsetMs - expectedMs > offsetMs / 2) this.#catchUpMs = offsetMs = 0;
+    }
+    if (this.#physicalMs - wallMs - offsetMs <= this.#options.saveIntervalMs + LEAD_SLACK_MS) return wallMs + offsetMs;
+    this.#catchUpMs = wallMs + (expectedMs - wallMs) * SLEW_DIVISOR;
+    this.#options.onEvent?.('clock_back');
+    return expectedMs;
   }
 
   #set(physicalMs: number, nowMs: number): void {
@@ -179,7 +211,7 @@ export class Tso {
     this.#saving = true;
     // The window is counted from the wall clock. If it were counted from `physical`, each quick restart would move the
     // timestamps a further interval into the future, and TTLs that are judged by timestamps would end early.
-    const wantedMs = Math.floor(this.#clock.wallMs()) + this.#options.saveIntervalMs;
+    const wantedMs = this.#target(this.#clock.monotonicMs()) + this.#options.saveIntervalMs;
     const limitMs = Math.max(wantedMs, Math.max(this.#physicalMs, this.#limitMs) + MIN_WINDOW_MS);
     this.#options.save(limitMs, (saved) => this.#saved(limitMs, saved));
   }

@@ -29,6 +29,8 @@ class TsoStream implements StreamReceiver, TsoConsumer {
     header: pdpb.ResponseHeaderInit;
     count: number;
     timestamp: { physical: number; logical: number };
+    leadMs: number;
+    isClockBehind: boolean;
   };
   #waiting = 0;
   /** The arrival time of the oldest waiting request. */
@@ -39,7 +41,13 @@ class TsoStream implements StreamReceiver, TsoConsumer {
     this.#rpc = rpc;
     this.#pd = pd;
     this.#call = call;
-    this.#response = { header: rpc.header, count: 0, timestamp: { physical: 0, logical: 0 } };
+    this.#response = {
+      header: rpc.header,
+      count: 0,
+      timestamp: { physical: 0, logical: 0 },
+      leadMs: 0,
+      isClockBehind: false,
+    };
   }
 
   message(bytes: Uint8Array): void {
@@ -60,6 +68,9 @@ class TsoStream implements StreamReceiver, TsoConsumer {
     this.#response.count = count;
     this.#response.timestamp.physical = physicalMs;
     this.#response.timestamp.logical = logical;
+    const { clock, tso } = this.#pd;
+    this.#response.leadMs = physicalMs - Math.floor(clock.calendarMs?.() ?? Math.min(clock.wallMs(), physicalMs));
+    this.#response.isClockBehind = tso.catchUpMs > 0;
     this.#call.send(pdpb.TsoResponse, this.#response);
     this.#pd.metrics.times.tsoGranted(this.#pd.clock.monotonicMs() - this.#sinceMs);
     this.#responded();

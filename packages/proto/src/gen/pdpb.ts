@@ -735,6 +735,8 @@ export interface TsoResponseInit {
   readonly header?: ResponseHeaderInit | undefined;
   readonly count?: number | undefined;
   readonly timestamp?: TimestampInit | undefined;
+  readonly leadMs?: number | undefined;
+  readonly isClockBehind?: boolean | undefined;
 }
 
 export class TsoResponse {
@@ -742,11 +744,15 @@ export class TsoResponse {
   declare header: ResponseHeader | undefined;
   declare count: number;
   declare timestamp: Timestamp | undefined;
+  declare leadMs: number;
+  declare isClockBehind: boolean;
 
   constructor() {
     this.header = undefined;
     this.count = 0;
     this.timestamp = undefined;
+    this.leadMs = 0;
+    this.isClockBehind = false;
   }
 
   static merge(m: TsoResponse, r: Reader): TsoResponse {
@@ -756,6 +762,8 @@ export class TsoResponse {
         case 1: { if (tag !== 10) break; const outer = r.enter(); m.header = ResponseHeader.merge(m.header ?? new ResponseHeader(), r); r.leave(outer); continue; }
         case 2: { if (tag !== 16) break; m.count = r.uint32(); continue; }
         case 3: { if (tag !== 26) break; const outer = r.enter(); m.timestamp = Timestamp.merge(m.timestamp ?? new Timestamp(), r); r.leave(outer); continue; }
+        case 10101: { if (tag !== 80809) break; m.leadMs = r.double(); continue; }
+        case 10102: { if (tag !== 80816) break; m.isClockBehind = r.bool(); continue; }
       }
       r.skip(tag);
     }
@@ -766,6 +774,8 @@ export class TsoResponse {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
     { const v = m.count; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
     { const v = m.timestamp; if (v !== undefined) { w.tag(26); const at = w.begin(); Timestamp.write(v, w); w.end(at); } }
+    { const v = m.leadMs; if (v !== undefined && v !== 0) { w.tag(80809); w.double(v); } }
+    { const v = m.isClockBehind; if (v !== undefined && v) { w.tag(80816); w.bool(v); } }
   }
 
   static shapeOf(n: number): FieldShape {

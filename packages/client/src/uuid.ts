@@ -5,7 +5,7 @@ import type { Clock, Random } from '@tessera/env';
 const SEQUENCE_MAX = 0xfff;
 
 /** The IDs of one generator increase strictly, even within a millisecond and if the clock steps back. */
-export function idGenerator(clock: Clock, random: Random): () => string {
+export function uuidGenerator(clock: Clock, random: Random): () => string {
   let lastMs = 0;
   let sequence = 0;
   return () => {

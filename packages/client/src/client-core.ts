@@ -1,0 +1,49 @@
+/** The services of one client that its tables and the key-value API (`packages/kv`) share. */
+import { setMaxListeners } from 'node:events';
+import type { Env } from '@tessera/env';
+import type { PdClient } from '@tessera/pd-client';
+import { CallOrder } from './call-order.ts';
+import { DatabaseClock } from './database-clock.ts';
+import { Sweeper } from './sweeper.ts';
+import { uuidGenerator } from './uuid.ts';
+
+export class ClientCore {
+  readonly clock: DatabaseClock;
+  readonly sweeper: Sweeper;
+  readonly order: CallOrder;
+  readonly newUuid: () => string;
+  /** Aborted with ClosedError when the client closes. */
+  readonly closed: AbortSignal;
+  #batchSizeMax: number | undefined;
+  #onWrite: ((operation: string) => void) | undefined;
+
+  constructor(env: Pick<Env, 'clock' | 'random' | 'log'>, pd: PdClient, timeoutMs: number, closed: AbortSignal) {
+    // Each sweep and each lease listens to the signal.
+    setMaxListeners(0, closed);
+    this.clock = new DatabaseClock(pd, env.clock);
+    this.sweeper = new Sweeper(env, closed);
+    this.order = new CallOrder(env.clock, timeoutMs);
+    this.newUuid = uuidGenerator(env.clock, env.random);
+    this.closed = closed;
+  }
+
+  /** Returns the size to use for a page or batch. No result may depend on it. */
+  batchSize(preferred: number): number {
+    return this.#batchSizeMax === undefined ? preferred : Math.min(preferred, this.#batchSizeMax);
+  }
+
+  /** Makes all pages and batches small, so that tests cross their boundaries with little data. */
+  limitBatchSize(sizeMax: number | undefined): void {
+    this.#batchSizeMax = sizeMax;
+  }
+
+  /** Sets the listener of {@link noteStandaloneWrite}. */
+  onStandaloneWrite(listener: (operation: string) => void): void {
+    this.#onWrite = listener;
+  }
+
+  /** Reports that the application has called a write that commits in a transaction of its own. */
+  noteStandaloneWrite(operation: string): void {
+    this.#onWrite?.(operation);
+  }
+}

@@ -1,0 +1,60 @@
+/** Runs the periodic cleanup of a client until it closes: expired entries, expired rows and garbage collection. */
+import { describeError } from '@tessera/base';
+import { type Env, sleep } from '@tessera/env';
+
+const INTERVAL_MS = 5000;
+
+export interface Sweep {
+  /** Resolves to false if there will never be anything to do again. After a rejection, it runs again as usual. */
+  run(): Promise<unknown>;
+  /** The delay of the first run. Default: none, so that short-lived processes reclaim space too. */
+  readonly delayMs?: number;
+  /** The minimum pause between two runs. Default: 5 seconds. */
+  readonly intervalMs?: number | undefined;
+  /** The minimum pause as a multiple of the last run's duration, for a sweep whose cost grows with the live data. */
+  readonly pauseFactor?: number;
+}
+
+export class Sweeper {
+  readonly #env: Pick<Env, 'clock' | 'log'>;
+  readonly #closed: AbortSignal;
+  readonly #sweeps = new Map<string, Sweep>();
+  #onError: ((error: unknown) => void) | undefined;
+
+  constructor(env: Pick<Env, 'clock' | 'log'>, closed: AbortSignal) {
+    this.#env = env;
+    this.#closed = closed;
+  }
+
+  /** Passes failures to `onError`, which must not throw. */
+  reportTo(onError: (error: unknown) => void): void {
+    this.#onError = onError;
+  }
+
+  /** Starts a sweep, or replaces the one with the same name from its next run on. */
+  schedule(name: string, sweep: Sweep): void {
+    const isRunning = this.#sweeps.has(name);
+    this.#sweeps.set(name, sweep);
+    if (!isRunning) void this.#repeat(name, sweep.delayMs ?? 0);
+  }
+
+  async #repeat(name: string, delayMs: number): Promise<void> {
+    const { clock, log } = this.#env;
+    for (let pauseMs = delayMs; ; ) {
+      // The sleep rejects only when the client closes.
+      if (pauseMs > 0) await sleep(clock, pauseMs, this.#closed).catch(() => {});
+      if (this.#closed.aborted) break;
+      const sweep = this.#sweeps.get(name) as Sweep;
+      const startMs = clock.monotonicMs();
+      try {
+        if ((await sweep.run()) === false && this.#sweeps.get(name) === sweep) break;
+      } catch (error) {
+        if (this.#closed.aborted) break;
+        log.debug?.('a sweep failed', { name, error: describeError(error) });
+        this.#onError?.(error);
+      }
+      pauseMs = Math.max(sweep.intervalMs ?? INTERVAL_MS, (sweep.pauseFactor ?? 0) * (clock.monotonicMs() - startMs));
+    }
+    this.#sweeps.delete(name);
+  }
+}
