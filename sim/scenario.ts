@@ -15,6 +15,7 @@ export type LoadName =
   | 'modes'
   | 'feeds'
   | 'logs'
+  | 'serializable'
   | 'tables'
   /** Caches of raw keys that watches keep up to date, without transactions. */
   | 'caches'

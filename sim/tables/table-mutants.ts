@@ -1,5 +1,6 @@
-/** Deliberate bugs in tables, which the comparison with SQLite must detect. See `mutants.ts`. */
-import { Layout, LiveTable, Transaction } from '@tessera/client/testing/tables';
+/** Deliberate bugs in tables and serializable transactions, which the simulator must detect. See `mutants.ts`. */
+import { Client } from '@tessera/client';
+import { Layout, LiveTable, ReadSet, ReadValidator, Transaction } from '@tessera/client/testing/tables';
 import type { Mutant } from '../mutant.ts';
 
 /** Replaces a method, and returns a function that restores it. */
@@ -35,5 +36,34 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
     what: 'a client rewrites a row without a column that was added after it cached the definition',
     scenario: 'tables',
     apply: () => replace(Layout.prototype, 'lacksColumnsOf', () => false),
+  },
+  {
+    name: 'not-serializable',
+    what: 'transactions run without the serializable option',
+    scenario: 'serializable',
+    apply: () => {
+      const { begin } = Client.prototype;
+      return replace(Client.prototype, 'begin', function (this: Client, options) {
+        return begin.call(this, { ...options, isolation: 'snapshot' });
+      });
+    },
+  },
+  ...(['addKeys', 'addRange', 'addPlan'] as const).map(
+    (method): Mutant => ({
+      name: `unvalidated-${method.slice(3).toLowerCase()}`,
+      what: `ReadSet.${method} records nothing`,
+      scenario: 'serializable',
+      apply: () => replace(ReadSet.prototype, method, () => {}),
+    }),
+  ),
+  {
+    name: 'validator-skips-locks',
+    what: 'a validation ignores the locks of other transactions',
+    scenario: 'serializable',
+    apply: () =>
+      replace(ReadValidator.prototype, 'makeWay', async (locks, _, marks) => {
+        for (const { startTs } of locks) marks.resolved(startTs);
+        return 0;
+      }),
   },
 ];

@@ -1,4 +1,4 @@
-/** The scenarios of the `tables` workload. */
+/** The scenarios of the workloads that use tables. */
 import { type Scenario, TXN } from '../scenario.ts';
 
 const TABLES = {
@@ -25,5 +25,12 @@ export const TABLE_SCENARIOS = {
     ...TABLES,
     about: 'tables on three stores, with partitions and leader changes, compared with SQLite',
     stores: [3, 3],
+  },
+  serializable: {
+    ...TABLES,
+    about: 'serializable transactions over keys, ranges and table queries, checked for dependency cycles',
+    load: 'serializable',
+    stores: [3, 3],
+    callEveryMs: 10,
   },
 } as const satisfies Record<string, Scenario>;

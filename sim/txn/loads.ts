@@ -1,4 +1,5 @@
 /** Workloads of transactions by name. */
+
 import { must } from '@tessera/base';
 import type { StoreConfig } from '@tessera/store';
 import type { LoadName } from '../scenario.ts';
@@ -14,6 +15,7 @@ import { Ledger } from './ledger.ts';
 import { Lists } from './lists.ts';
 import { Logs } from './logs.ts';
 import { Modes } from './modes.ts';
+import { Serializable } from './serializable.ts';
 import type { TxnLoad } from './txn-load.ts';
 
 export interface LoadTerms {
@@ -47,6 +49,8 @@ export function createLoad(name: LoadName, { fleet, calm, config, seed, place }:
       return new Ledger(options);
     case 'tables':
       return new Tables(options, seed);
+    case 'serializable':
+      return new Serializable(options);
     case 'modes':
       return new Modes(options, seed);
     default:

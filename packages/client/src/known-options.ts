@@ -1,5 +1,5 @@
 /** The options of each kind of call, and the names from other databases that must not be silently ignored. */
-import { advise, OptionCheck } from './option-check.ts';
+import { advise, OptionCheck, type Rule } from './option-check.ts';
 import type { PutOptions, RangeOptions, RawOptions, ScanOptions, WriteOptions } from './raw-options.ts';
 import type { CallOptions } from './router.ts';
 import type { GcOptions } from './txn/gc.ts';
@@ -27,6 +27,8 @@ const SCAN_ADVICE = {
   ...advise('where filter match', 'a scan returns every key of its range'),
 };
 
+const USE_ISOLATION: Rule = (value) => (value ? "written as isolation: 'serializable'" : undefined);
+
 export const CALL_OPTIONS = new OptionCheck<CallOptions>(CALL);
 export const RAW_OPTIONS = new OptionCheck<RawOptions>(RAW);
 export const RAW_WRITE_OPTIONS = new OptionCheck<WriteOptions>({ ...RAW, atomic: true });
@@ -46,7 +48,9 @@ export const TXN_PUT_OPTIONS = new OptionCheck<LockOptions>(LOCK, {
   ...advise(CONDITION_NAMES, 'use insert, or read the key in the same transaction'),
 });
 export const SNAPSHOT_OPTIONS = new OptionCheck<SnapshotOptions & CallOptions>({ ...CALL, ...READ });
-export const BEGIN_OPTIONS = new OptionCheck<BeginOptions & SnapshotOptions & { maxAttempts?: number }>({
+export const BEGIN_OPTIONS = new OptionCheck<
+  BeginOptions & Omit<SnapshotOptions, 'isolation'> & { maxAttempts?: number; serializable?: never }
+>({
   ...LOCK,
   ...READ,
   pessimistic: true,
@@ -55,6 +59,7 @@ export const BEGIN_OPTIONS = new OptionCheck<BeginOptions & SnapshotOptions & { 
   causalConsistency: true,
   maxTxnBytes: true,
   maxAttempts: true,
+  serializable: USE_ISOLATION,
 });
 export const GC_OPTIONS = new OptionCheck<GcOptions>(
   { ...CALL, safePoint: true, keepMs: true, keyspaceId: true },

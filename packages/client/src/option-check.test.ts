@@ -43,7 +43,10 @@ test('options: those whose omission would give a wrong result are rejected, and 
   await rejects(() => txn.put('k', 'v', { ttlSeconds: 1 } as never), /keys of transactions cannot expire/);
   await rejects(() => client.raw.put('k', 'v', { ttl: 1 } as never), /use ttlSeconds/);
   await rejects(() => client.raw.put('k', 'v', 60 as never), /expected an object/);
-  await rejects(() => client.begin({ isolation: 'serializable' } as never), /isolation must be one of SI, RC/);
+  await rejects(
+    () => client.begin({ isolation: 'repeatable read' } as never),
+    /isolation must be one of snapshot, serializable/,
+  );
   await rejects(() => client.gc({ keepSeconds: 86_400 } as never), /use keepMs or safePoint/);
   const warnings: string[] = [];
   const listener = ({ message }: Error): void => void warnings.push(message);

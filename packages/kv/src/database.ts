@@ -27,6 +27,7 @@ import {
   DURATION,
   FUNCTION,
   given,
+  oneOf,
   type Rules,
   SCHEMA,
   SIGNAL,
@@ -38,6 +39,11 @@ import { KvWatch, type KvWatchOptions } from './watch.ts';
 
 /** Options of {@link Database.transaction}. */
 export interface TransactionOptions {
+  /**
+   * With 'serializable', the transaction also runs again if an entry, listing or query result that it read has changed
+   * by the time it commits. Default: 'snapshot'.
+   */
+  readonly isolation?: 'snapshot' | 'serializable' | undefined;
   /** The maximum number of attempts, after which the last conflict is thrown. Default: 50. */
   readonly maxAttempts?: number | undefined;
   /** The timeout of each call in the transaction, and of its commit. Default: the database's `timeoutMs`. */
@@ -49,7 +55,12 @@ export interface TransactionOptions {
 /** A table whose `within` also accepts the transactions of this API. */
 export type KvTable<T> = { within(tx: KvTransaction): T } & T;
 
-const TRANSACTION: Rules<TransactionOptions> = { maxAttempts: COUNT, timeoutMs: DURATION, signal: SIGNAL };
+const TRANSACTION: Rules<TransactionOptions> = {
+  isolation: oneOf('snapshot', 'serializable'),
+  maxAttempts: COUNT,
+  timeoutMs: DURATION,
+  signal: SIGNAL,
+};
 const COLLECTION: Rules<CollectionOptions> = { schema: SCHEMA, ttlMs: DURATION };
 
 /**

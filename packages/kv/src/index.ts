@@ -7,6 +7,7 @@ export {
   DuplicateRowError,
   InvalidArgumentError,
   jsonColumn,
+  ReadConflictError,
   UndeterminedError,
   WriteConflictError,
 } from '@tessera/client';

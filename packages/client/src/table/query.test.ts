@@ -154,6 +154,7 @@ test('query: random queries over random rows match a reference implementation', 
   let tables = 1;
   const property = fc.asyncProperty(table, fc.array(query, { minLength: 1, maxLength: 8 }), async (given, queries) => {
     const { primaryKey, indexes, splits, isInside } = given;
+    client.core.limitBatchSize(tables % 4 || undefined);
     const made = await run(
       client.table({
         name: `things ${++tables}`,

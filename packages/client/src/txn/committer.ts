@@ -28,7 +28,7 @@ import {
 } from '../fan-out.ts';
 import type { Heartbeat } from './heartbeat.ts';
 import { type CommitTsTooSmall, type Lock, Locked } from './key-errors.ts';
-import { leavesLock, lockTtlMs, MUTATION, type Mutation, RENEWED_FROM_BYTES } from './mutations.ts';
+import { leavesLock, lockTtlMs, MUTATION, type Mutation, RENEWED_FROM_BYTES, SHORTEST_TTL_MS } from './mutations.ts';
 import type { Operation } from './operation.ts';
 import type { Prewritten } from './txn-commands.ts';
 import type { TxnContext } from './txn-context.ts';
@@ -52,6 +52,8 @@ export interface CommitPlan {
   readonly causalConsistency: boolean;
   /** Returns the maximum commit timestamp that is currently allowed, or 0 if there is no limit. */
   readonly commitLimit: (() => Promise<bigint>) | undefined;
+  /** Rejects if a serializable transaction must not commit at this timestamp. It requires a two-phase commit. */
+  readonly validate: ((commitTs: bigint) => Promise<void>) | undefined;
   readonly extra: ContextExtra | undefined;
   readonly heartbeat: Heartbeat;
 }
@@ -84,11 +86,15 @@ export class Committer {
     this.#sizeBytes = keyBytes + valueBytes;
     const fitsAsync = mutations.length <= ASYNC_COMMIT_KEYS && keyBytes <= ASYNC_COMMIT_BYTES;
     // Stores do not choose a commit timestamp for shared keys, which other transactions may commit concurrently.
-    const mayBeShort = mutations.some(leavesLock) && !mutations.some(({ op }) => op === kvrpcpb.Op.SharedLock);
+    const mayBeShort =
+      plan.validate === undefined &&
+      mutations.some(leavesLock) &&
+      !mutations.some(({ op }) => op === kvrpcpb.Op.SharedLock);
     this.#asyncCommit = plan.asyncCommit && fitsAsync && mayBeShort;
     this.#onePc = plan.onePc && mayBeShort;
     this.#mayBeCommitted = this.#asyncCommit || this.#onePc;
-    this.#minCommitTs = largest([forUpdateTs, startTs]) + 1n;
+    // Readers wait for a lock without a minimum instead of pushing it. Each push would force another validation.
+    this.#minCommitTs = plan.validate !== undefined ? 0n : largest([forUpdateTs, startTs]) + 1n;
   }
 
   /** Returns the commit timestamp, or 0 if the transaction contained only existence checks. */
@@ -132,8 +138,18 @@ export class Committer {
         `commit timestamp ${commitTs} from PD is not after the start timestamp ${startTs}`,
         true,
       );
-    await this.#checkLimit(commitTs);
+    await this.#admit(commitTs);
     return await this.#commitPrimary(commitTs);
+  }
+
+  /** Rejects unless the prewritten transaction may commit at `commitTs`. */
+  async #admit(commitTs: bigint): Promise<void> {
+    const { validate, heartbeat, primary } = this.#plan;
+    await this.#checkLimit(commitTs);
+    if (validate === undefined) return;
+    // The TTL stays short, because readers wait for it if this process crashes.
+    heartbeat.start(primary, SHORTEST_TTL_MS);
+    await validate(commitTs);
   }
 
   /** Enforces the commit limit in a two-phase commit. When the stores choose the timestamp, they enforce it. */
@@ -260,7 +276,7 @@ export class Committer {
       pieces.splice(0, pieces.length, ...all);
       commitTs = await this.#world.timestamp(this.#operation);
       if (commitTs < output.minCommitTs) commitTs = output.minCommitTs;
-      await this.#checkLimit(commitTs);
+      await this.#admit(commitTs);
     }
   }
 

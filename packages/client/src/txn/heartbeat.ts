@@ -3,8 +3,6 @@ import type { Timer } from '@tessera/env';
 import { MANAGED_TTL_MS } from './mutations.ts';
 import type { TxnContext } from './txn-context.ts';
 
-/** Half of the TTL, so that one heartbeat may be lost. */
-const INTERVAL_MS = MANAGED_TTL_MS / 2;
 /** An abandoned transaction must not block other transactions forever (client-go's max-txn-ttl). */
 const MAX_AGE_MS = 60 * 60_000;
 
@@ -12,6 +10,7 @@ export class Heartbeat {
   readonly #world: TxnContext;
   readonly #startTs: bigint;
   #primary: Uint8Array | undefined;
+  #ttlMs = MANAGED_TTL_MS;
   #timer: Timer | undefined;
 
   constructor(world: TxnContext, startTs: bigint) {
@@ -20,9 +19,10 @@ export class Heartbeat {
   }
 
   /** Starts the heartbeats for `primary`, which is locked or being locked. It is idempotent. */
-  start(primary: Uint8Array): void {
+  start(primary: Uint8Array, ttlMs = MANAGED_TTL_MS): void {
     if (this.#primary !== undefined) return;
     this.#primary = primary;
+    this.#ttlMs = ttlMs;
     this.#arm();
   }
 
@@ -32,8 +32,9 @@ export class Heartbeat {
     this.#timer = undefined;
   }
 
+  /** The interval is half of the TTL, so that one heartbeat may be lost. */
   #arm(): void {
-    this.#timer = this.#world.env.clock.setTimer(INTERVAL_MS, () => {
+    this.#timer = this.#world.env.clock.setTimer(this.#ttlMs / 2, () => {
       this.#timer = undefined;
       void this.#world.background.run('heartbeat', () => this.#beat());
     });
@@ -44,11 +45,11 @@ export class Heartbeat {
     const primary = this.#primary;
     const ageMs = core.clock.ageMs(this.#startTs);
     if (primary === undefined || ageMs > MAX_AGE_MS) return;
-    const operation = this.#world.operation('heartbeat', { timeoutMs: INTERVAL_MS });
+    const operation = this.#world.operation('heartbeat', { timeoutMs: this.#ttlMs / 2 });
     const request = {
       primaryLock: primary,
       startVersion: this.#startTs,
-      adviseLockTtl: ageMs + MANAGED_TTL_MS,
+      adviseLockTtl: ageMs + this.#ttlMs,
     };
     const place = { key: keys.regionKey(primary) };
     let isAlive = true;

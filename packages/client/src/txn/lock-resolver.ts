@@ -87,12 +87,19 @@ export class LockResolver {
 
   /**
    * Like {@link resolve}, for a reader at `readTs`. Marks the locks it may bypass, and resolves them in the background.
+   * Without `awaitsPrimary`, a transaction whose primary lock is not written yet is reported as blocking at once.
    */
-  async makeWay(locks: readonly Lock[], readTs: bigint, marks: ReadMarks, operation: Operation): Promise<number> {
+  async makeWay(
+    locks: readonly Lock[],
+    readTs: bigint,
+    marks: ReadMarks,
+    operation: Operation,
+    awaitsPrimary = true,
+  ): Promise<number> {
     let waitMs = 0;
     for (const group of byTxn(locks)) {
       const lock = group[0] as Lock;
-      const { status, leftMs } = await this.#look(lock, readTs, operation);
+      const { status, leftMs } = await this.#look(lock, readTs, operation, awaitsPrimary);
       if (status.kind === 'alive') {
         if (status.pushed) marks.resolved(lock.startTs);
         else waitMs = Math.max(waitMs, leftMs, 1);
@@ -126,18 +133,29 @@ export class LockResolver {
     return status;
   }
 
-  async #look(lock: Lock, callerTs: bigint, operation: Operation): Promise<{ status: TxnStatus; leftMs: number }> {
+  async #look(
+    lock: Lock,
+    callerTs: bigint,
+    operation: Operation,
+    awaitsPrimary = true,
+  ): Promise<{ status: TxnStatus; leftMs: number }> {
     const known = this.#ended.get(txnId(lock));
     if (known !== undefined) return { status: known, leftMs: 0 };
     const isOver = lock.ttlMs === 0 || lock.startTs < this.#world.aloneSince;
     const now = isOver ? TS_MAX : await this.#world.timestamp(operation);
-    const status = await this.status(lock, callerTs, now, operation);
+    const status = await this.status(lock, callerTs, now, operation, awaitsPrimary);
     const ttlMs = status.kind === 'alive' ? status.ttlMs : 0;
     return { status, leftMs: physicalMsOf(lock.startTs) + ttlMs - physicalMsOf(now) };
   }
 
   /** Returns the status of the lock's transaction, and finishes the transaction if it has expired by `now`. */
-  async status(lock: Lock, callerTs: bigint, now: bigint, operation: Operation): Promise<TxnStatus> {
+  async status(
+    lock: Lock,
+    callerTs: bigint,
+    now: bigint,
+    operation: Operation,
+    awaitsPrimary = true,
+  ): Promise<TxnStatus> {
     let currentTs = now;
     let rollbackIfNotExist = false;
     let forceSyncCommit = false;
@@ -151,7 +169,7 @@ export class LockResolver {
       if (answer === TXN_NOT_FOUND) {
         // The primary's prewrite may still be in flight, so the transaction is rolled back only after its TTL.
         if (isExpired(lock, lock.ttlMs, currentTs)) rollbackIfNotExist = true;
-        else if (lock.isPessimistic) return { kind: 'alive', ttlMs: lock.ttlMs, pushed: false };
+        else if (lock.isPessimistic || !awaitsPrimary) return { kind: 'alive', ttlMs: lock.ttlMs, pushed: false };
         else await operation.pause('txnNotFound', 'the primary lock was not found');
         currentTs = now === TS_MAX ? now : await this.#world.timestamp(operation);
         continue;

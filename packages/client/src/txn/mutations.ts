@@ -61,7 +61,7 @@ export function leavesLock({ op }: Mutation): boolean {
 
 /** The TTL of locks that heartbeats renew. */
 export const MANAGED_TTL_MS = 20_000;
-const SHORTEST_TTL_MS = 3000;
+export const SHORTEST_TTL_MS = 3000;
 const TTL_MS_PER_ROOT_MIB = 6000;
 const MIB = 1024 * 1024;
 /** Transactions of at least this size send heartbeats during the prewrite. */

@@ -29,6 +29,8 @@ export interface LockRequest {
 }
 
 export interface LockWish {
+  /** Whether readers may push the commit timestamp. The prewrite inherits this from the pessimistic lock. */
+  readonly isPushable: boolean;
   /** Whether other transactions may hold these locks too. */
   readonly isShared: boolean;
   readonly returnValues: boolean;
@@ -287,7 +289,7 @@ export class PessimisticLocks {
       waitTimeout: wish.lockWaitMs === 0 ? -1 : Math.max(1, Math.floor(Math.min(leftMs, 0x7fff_ffff))),
       returnValues: wish.returnValues,
       checkExistence: wish.returnValues,
-      minCommitTs: forUpdateTs + 1n,
+      minCommitTs: wish.isPushable ? forUpdateTs + 1n : 0n,
       wakeUpMode: isFair ? WakeUpModeForceLock : WakeUpModeNormal,
     };
   }

@@ -26,7 +26,7 @@ export interface PageSizes {
   readonly most: number;
 }
 
-const WHOLE_REGIONS: PageSizes = { first: 0, most: 0 };
+export const WHOLE_REGIONS: PageSizes = { first: 0, most: 0 };
 /** The number of regions that are queried concurrently. */
 const CONCURRENCY = 16;
 

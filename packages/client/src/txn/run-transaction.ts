@@ -5,7 +5,7 @@ import { AbortedError, InvalidArgumentError } from '../errors.ts';
 import type { Claim, Contender } from './conflict-queues.ts';
 import type { Transaction } from './transaction.ts';
 import type { TxnContext, TxnEnv } from './txn-context.ts';
-import { TransactionError, WriteConflictError } from './txn-errors.ts';
+import { ReadConflictError, TransactionError, WriteConflictError } from './txn-errors.ts';
 import type { BeginOptions } from './txn-options.ts';
 
 /** Options of `client.transaction`. */
@@ -46,7 +46,8 @@ export async function runTransaction<T>(
         await txn.rollback();
         const isRetryable = error instanceof TransactionError && error.retryable;
         if (!isRetryable || attempt >= maxAttempts) throw error;
-        if (error instanceof WriteConflictError) lost = contender.lose(world.keys.storeKey(error.conflict.key));
+        if (error instanceof ReadConflictError) lost = contender.lose(error.queueKey);
+        else if (error instanceof WriteConflictError) lost = contender.lose(world.keys.storeKey(error.conflict.key));
       }
       contender.measure(world.env.clock.monotonicMs() - beganMs);
       await pause(world.env, contender, txn, lost, attempt, signal);

@@ -2,7 +2,8 @@
  * Snapshot reads, which return each value as it was committed at or before one timestamp, across all regions. Blocking
  * locks are resolved. A reader waits only for transactions that may still commit before its timestamp.
  */
-import { must } from '@tessera/base';
+
+import { EMPTY_BYTES, must } from '@tessera/base';
 import type { CallTarget, Command, ContextExtra, RegionRequest, RegionResponse, ReplicaChoice } from '../call.ts';
 import type { ClientError } from '../errors.ts';
 import { fanOutKeys, KEY, type Route, type StoreRange } from '../fan-out.ts';
@@ -13,9 +14,10 @@ import { type Bytes, ownRange, toBytes } from '../raw-options.ts';
 import { type Step, scanPosition, walk, withStop } from '../scan.ts';
 import type { ImmediateReads } from './immediate-reads.ts';
 import { type Lock, Locked } from './key-errors.ts';
-import type { ReadMarks } from './lock-resolver.ts';
+import type { LockResolver, ReadMarks } from './lock-resolver.ts';
 import type { Operation } from './operation.ts';
-import { DAG_REQUEST, type PlanPart } from './plan-ranges.ts';
+import { cutRanges, DAG_REQUEST, type PlanPart } from './plan-ranges.ts';
+import type { ReadSet } from './read-set.ts';
 import type { PlanPage } from './txn-commands.ts';
 import type { TxnContext } from './txn-context.ts';
 import { KeyLockedError } from './txn-errors.ts';
@@ -23,6 +25,14 @@ import { pageSizeOf, type ReadOptions, rangeOf, type TxnScanOptions } from './tx
 
 /** The limit of lock marks per request. Marks are only an optimization, so the oldest ones are dropped. */
 const MAX_MARKS = 256;
+
+/** What a serializable transaction changes in its snapshots. */
+interface SnapshotHooks {
+  /** Records every read. */
+  readonly reads?: ReadSet;
+  /** Replaces the client's handling of blocking locks. */
+  readonly resolver?: Pick<LockResolver, 'makeWay'>;
+}
 
 /**
  * A consistent, read-only view of the database at one timestamp. Reads are repeatable until garbage collection passes
@@ -34,10 +44,18 @@ export class Snapshot implements ReadMarks {
   readonly #world: TxnContext;
   readonly #base: ContextExtra | undefined;
   readonly #reading: ReplicaChoice | undefined;
+  readonly #hooks: SnapshotHooks | undefined;
   #marks: Record<'resolved' | 'committed', Set<bigint>> | undefined;
   #extra: ContextExtra | undefined;
 
-  constructor(world: TxnContext, ts: bigint, extra: ContextExtra | undefined, reading: ReplicaChoice | undefined) {
+  constructor(
+    world: TxnContext,
+    ts: bigint,
+    extra: ContextExtra | undefined,
+    reading: ReplicaChoice | undefined,
+    hooks?: SnapshotHooks,
+  ) {
+    this.#hooks = hooks;
     this.#world = world;
     this.ts = ts;
     this.#base = extra;
@@ -55,6 +73,7 @@ export class Snapshot implements ReadMarks {
   async batchGet(keys: Iterable<Bytes>, options: ReadOptions = {}): Promise<(Uint8Array | undefined)[]> {
     CALL_OPTIONS.check('snapshot.batchGet', options);
     const storeKeys = Array.from(keys, (key) => this.#world.keys.storeKey(toBytes(key)));
+    this.#hooks?.reads?.addKeys(storeKeys);
     const values = this.#immediate()?.getAll(storeKeys, this.ts, options);
     if (values !== undefined) return values;
     const found = await this.getStoreKeys(storeKeys, this.#world.operation('batchGet', options));
@@ -72,6 +91,7 @@ export class Snapshot implements ReadMarks {
   /** For internal use. Reads a value by its store key. */
   async getStoreKey(key: Uint8Array, options: ReadOptions): Promise<Uint8Array | undefined> {
     const { keys, commands } = this.#world;
+    this.#hooks?.reads?.addKeys([key]);
     const place = { key: keys.regionKey(key) };
     const immediate = this.#immediate();
     const value = immediate === undefined ? 'declined' : immediate.get(key, place, this.ts, options);
@@ -100,7 +120,14 @@ export class Snapshot implements ReadMarks {
       start: must(ranges[0], 'a range').start,
       end: must(ranges.at(-1), 'a range').end,
     });
-    return await this.#ask(commands.plan, request, place, operation.with(withStop(operation.limits, stop)));
+    const page = await this.#ask(commands.plan, request, place, operation.with(withStop(operation.limits, stop)));
+    if (this.#hooks?.reads !== undefined) {
+      const covered = page.covered ?? { start: keys.startOf(page.region.start), end: keys.endOf(page.region.end) };
+      // The page stands for everything from the beginning of the scan to where the next page starts.
+      const read = reverse ? { start: covered.start, end: EMPTY_BYTES } : { start: EMPTY_BYTES, end: covered.end };
+      this.#hooks.reads.addPlan({ data, reverse, ranges: cutRanges(ranges, read) });
+    }
+    return page;
   }
 
   /** Sends a request to one region, and retries it after resolving any blocking locks. */
@@ -110,20 +137,21 @@ export class Snapshot implements ReadMarks {
     place: CallTarget,
     operation: Operation,
   ): Promise<Output> {
-    const { router, resolver, safePoints } = this.#world;
+    const { router, safePoints } = this.#world;
     if (safePoints.needsCheck(this.ts)) await safePoints.check(this.ts);
     for (;;) {
       // Only pinned calls settle with MOVED.
       const output = (await router.run(command, request, this.#replica(place), operation.limits)) as Output | Locked;
       if (!(output instanceof Locked)) return output;
-      await this.#wait(output.locks, await resolver.makeWay(output.locks, this.ts, this, operation), operation);
+      await this.#wait(output.locks, await this.#resolver.makeWay(output.locks, this.ts, this, operation), operation);
     }
   }
 
   /** For internal use. Reads values by store key, and returns them indexed by region key. */
   async getStoreKeys(storeKeys: readonly Uint8Array[], operation: Operation): Promise<Map<string, Uint8Array>> {
-    const { keys, commands, resolver, safePoints } = this.#world;
+    const { keys, commands, safePoints } = this.#world;
     if (safePoints.needsCheck(this.ts)) await safePoints.check(this.ts);
+    this.#hooks?.reads?.addKeys(storeKeys);
     const found = new Map<string, Uint8Array>();
     const request = (part: readonly Uint8Array[]) => ({ keys: part, version: this.ts });
     let wanted: readonly Uint8Array[] = storeKeys;
@@ -137,7 +165,7 @@ export class Snapshot implements ReadMarks {
         all ||= answer.all;
       }
       if (locks.length === 0) return found;
-      await this.#wait(locks, await resolver.makeWay(locks, this.ts, this, operation), operation);
+      await this.#wait(locks, await this.#resolver.makeWay(locks, this.ts, this, operation), operation);
       // If a whole request was rejected, its keys are unknown here, so all keys without a value are read again.
       wanted = all ? wanted.filter((key) => !found.has(keys.regionKey(key))) : locks.map(({ key }) => key);
     }
@@ -147,12 +175,13 @@ export class Snapshot implements ReadMarks {
   steps(range: StoreRange, options: TxnScanOptions, limit: number): AsyncGenerator<Step, void, undefined> {
     const { reverse = false, keyOnly = false } = options;
     const pageSize = Math.min(this.#world.core.batchSize(pageSizeOf(options)), limit);
-    return walk(this.#world.keys, { range, reverse, limit, pageSize }, async (part, most, stop) => {
+    const steps = walk(this.#world.keys, { range, reverse, limit, pageSize }, async (part, most, stop) => {
       const page = reverse ? undefined : this.#immediate()?.page(part, most, keyOnly, this.ts, options);
       if (page !== undefined) return page;
       const operation = this.#world.operation('scan', options);
       return await this.#page(part, most, reverse, keyOnly, operation.with(withStop(operation.limits, stop)));
     });
+    return this.#hooks?.reads === undefined ? steps : recorded(steps, this.#hooks.reads, keyOnly);
   }
 
   async #page(
@@ -162,7 +191,7 @@ export class Snapshot implements ReadMarks {
     keyOnly: boolean,
     operation: Operation,
   ): Promise<Page> {
-    const { router, keys, commands, resolver, safePoints } = this.#world;
+    const { router, keys, commands, safePoints } = this.#world;
     const { start, end } = range;
     if (safePoints.needsCheck(this.ts)) await safePoints.check(this.ts);
     for (;;) {
@@ -174,7 +203,7 @@ export class Snapshot implements ReadMarks {
       const { entries, refusedFor, region, full } = page;
       const locks = refusedFor === undefined ? entries.filter(isLock) : [refusedFor];
       if (locks.length > 0) {
-        const waitMs = await resolver.makeWay(locks, this.ts, this, operation);
+        const waitMs = await this.#resolver.makeWay(locks, this.ts, this, operation);
         if (refusedFor !== undefined) {
           await this.#wait(locks, waitMs, operation);
           continue;
@@ -225,6 +254,10 @@ export class Snapshot implements ReadMarks {
     return { ...place, extra: this.#extra, reading: this.#reading };
   }
 
+  get #resolver(): Pick<LockResolver, 'makeWay'> {
+    return this.#hooks?.resolver ?? this.#world.resolver;
+  }
+
   get #route(): Route {
     return { ...this.#world.route, extra: this.#extra, reading: this.#reading };
   }
@@ -247,6 +280,17 @@ export class Snapshot implements ReadMarks {
     if (marks.size >= MAX_MARKS) marks.delete(marks.values().next().value as bigint);
     marks.add(startTs);
     this.#extra = { ...this.#base, resolvedLocks: [...resolved], committedLocks: [...committed] };
+  }
+}
+
+async function* recorded(
+  steps: AsyncIterable<Step>,
+  reads: ReadSet,
+  keyOnly: boolean,
+): AsyncGenerator<Step, void, undefined> {
+  for await (const step of steps) {
+    reads.addRange(step.covered, keyOnly);
+    yield step;
   }
 }
 

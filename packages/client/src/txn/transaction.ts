@@ -1,12 +1,13 @@
 /**
  * A transaction with snapshot isolation. It reads the snapshot at its start timestamp plus its own writes, buffers
  * writes in memory, and commits them atomically. Two concurrent transactions that write the same key cannot both
- * commit, but two that only read what the other writes can (write skew).
+ * commit, but two that only read what the other writes can (write skew), unless they are serializable.
  *
  * Keys and values are UTF-8 strings or bytes, and are copied. Methods reject with ClientError only. If `commit` fails,
  * the transaction is rolled back, except after UndeterminedError. A pessimistic transaction that is neither committed
  * nor rolled back keeps its locks until its client is closed.
  */
+
 import { copyBytes, latin1, prefixEnd } from '@tessera/base';
 import type { ContextExtra } from '../call.ts';
 import { InvalidArgumentError, UndeterminedError } from '../errors.ts';
@@ -24,21 +25,22 @@ import { type Bytes, isByteArray, ownRange, toBytes } from '../raw-options.ts';
 import type { CallOptions } from '../router.ts';
 import { Committer } from './committer.ts';
 import { Heartbeat } from './heartbeat.ts';
-import { type HeldLock, leavesLock, mutationsOf } from './mutations.ts';
+import { type HeldLock, leavesLock, type Mutation, mutationsOf } from './mutations.ts';
 import type { Operation } from './operation.ts';
 import { type LockWish, PessimisticLocks } from './pessimistic-locks.ts';
+import { ReadSet } from './read-set.ts';
 import { Snapshot } from './snapshot.ts';
 import type { TxnContext } from './txn-context.ts';
-import { TransactionEndedError } from './txn-errors.ts';
+import { AlreadyExistsError, ReadConflictError, TransactionEndedError } from './txn-errors.ts';
 import {
   type BeginOptions,
-  extraOf,
   type LockKeysOptions,
   type LockOptions,
   type ReadOptions,
   rangeOf,
   readingOf,
   type TxnScanOptions,
+  transactionExtraOf,
 } from './txn-options.ts';
 import { type Checkpoint, detached, WriteBuffer } from './write-buffer.ts';
 
@@ -84,6 +86,8 @@ export class Transaction {
   readonly #limits: CallOptions | undefined;
   readonly #extra: ContextExtra | undefined;
   readonly #snapshot: Snapshot;
+  /** Present if the transaction is serializable. */
+  readonly #reads: ReadSet | undefined;
   readonly #buffer: WriteBuffer;
   readonly #heartbeat: Heartbeat;
   readonly #locks: PessimisticLocks;
@@ -104,9 +108,12 @@ export class Transaction {
     const { timeoutMs, signal } = options;
     const hasLimits = timeoutMs !== undefined || signal !== undefined;
     this.#limits = hasLimits ? { ...(timeoutMs && { timeoutMs }), ...(signal && { signal }) } : undefined;
-    this.#extra = extraOf(options);
-    this.#snapshot = new Snapshot(world, startTs, this.#extra, readingOf(options));
-    this.#buffer = new WriteBuffer(options.maxTxnBytes ?? DEFAULT_MAX_BYTES);
+    this.#extra = transactionExtraOf(options);
+    const maxBytes = options.maxTxnBytes ?? DEFAULT_MAX_BYTES;
+    const reads = options.isolation === 'serializable' ? new ReadSet(maxBytes) : undefined;
+    this.#reads = reads;
+    this.#snapshot = new Snapshot(world, startTs, this.#extra, readingOf(options), reads && { reads });
+    this.#buffer = new WriteBuffer(maxBytes);
     this.#heartbeat = new Heartbeat(world, startTs);
     this.#locks = new PessimisticLocks(world, startTs, this.#extra, this.#heartbeat);
   }
@@ -262,8 +269,19 @@ export class Transaction {
     const isBuffered = this.#buffer.get(storeKey) !== undefined;
     const asks = this.isPessimistic && !isBuffered;
     const insert = (): void => this.#buffer.insert(storeKey, bytes, this.#world.keys.userKey(storeKey), asks);
-    if (asks) await this.#write([storeKey], { mustBeNew: true }, options, insert);
-    else insert();
+    if (!asks) {
+      // If the key is deleted again, the commit checks its absence but does not lock it.
+      if (!isBuffered) this.#reads?.addKeys([storeKey]);
+      return insert();
+    }
+    try {
+      await this.#write([storeKey], { mustBeNew: true }, options, insert);
+    } catch (error) {
+      // The error reveals the newest state without locking it, so a serializable transaction's snapshot must agree.
+      const isRead = error instanceof AlreadyExistsError && this.#reads !== undefined;
+      if (!isRead || (await this.get(error.key)) !== undefined) throw error;
+      throw new ReadConflictError(error.key, this.startTs, 0n, storeKey);
+    }
   }
 
   /** Deletes a key. Deleting a key that does not exist succeeds. */
@@ -343,7 +361,12 @@ export class Transaction {
     const { held } = this.#locks;
     const mutations = mutationsOf(this.#buffer, held);
     const primary = this.#locks.primary ?? (mutations.find(leavesLock) ?? mutations[0])?.key;
-    if (primary === undefined || (this.isPessimistic && this.#buffer.size === 0)) {
+    const reads = this.#reads;
+    // Locking reads see newer data than the snapshot, so a serializable transaction validates even if it wrote nothing.
+    if (
+      primary === undefined ||
+      (this.isPessimistic && this.#buffer.size === 0 && (reads === undefined || held.size === 0))
+    ) {
       this.#end('committed');
       await this.#locks.release([...held.values()]);
       return this.startTs;
@@ -359,6 +382,7 @@ export class Transaction {
       onePc,
       causalConsistency: causalConsistency && !this.#locks.isAheadOfOracle,
       commitLimit: this.#commitLimits === undefined ? undefined : () => this.#commitLimit(),
+      validate: reads && ((commitTs: bigint) => this.#validate(reads, commitTs, mutations, options)),
       extra: this.#extra,
       heartbeat: this.#heartbeat,
     };
@@ -370,6 +394,27 @@ export class Transaction {
       this.#end(error instanceof UndeterminedError ? 'undetermined' : 'rolled back');
       throw error;
     }
+  }
+
+  async #validate(
+    reads: ReadSet,
+    commitTs: bigint,
+    mutations: readonly Mutation[],
+    options: CallOptions,
+  ): Promise<void> {
+    // An application without serializable transactions does not load the messages of the coprocessor.
+    const { ReadValidator } = await import('./read-validator.ts');
+    // A pessimistic lock protects its key only from the time at which it was acquired.
+    const checked = new Set(this.isPessimistic ? [] : mutations.filter(leavesLock).map(({ key }) => latin1(key)));
+    const validation = {
+      reads,
+      startTs: this.startTs,
+      commitTs,
+      checked,
+      extra: this.#extra,
+      options: this.#limited(options),
+    };
+    await new ReadValidator(this.#world, validation).run();
   }
 
   /**
@@ -466,7 +511,12 @@ export class Transaction {
       then();
       return new Map();
     }
-    const wish: LockWish = { returnValues, isShared, lockWaitMs: options.lockWaitMs ?? this.#options.lockWaitMs };
+    const wish: LockWish = {
+      returnValues,
+      isShared,
+      isPushable: this.#reads === undefined,
+      lockWaitMs: options.lockWaitMs ?? this.#options.lockWaitMs,
+    };
     const requests = [...wanted.values()];
     const work = this.#locks.lock(requests, wish, this.#operation('lock', options)).then(async (values) => {
       if (this.#state !== 'active') await this.#giveBack(requests);

@@ -48,6 +48,19 @@ export class WriteConflictError extends TransactionError {
   }
 }
 
+/** Another transaction changed, or was about to change, something that this serializable transaction has read. */
+export class ReadConflictError extends WriteConflictError {
+  override name = 'ReadConflictError';
+  /** @internal The store key on which retries queue. Readers of one range share it, whichever key they lost on. */
+  readonly queueKey: Uint8Array;
+  /** @internal */
+  constructor(key: Uint8Array, startTs: bigint, conflictStartTs: bigint, queueKey: Uint8Array) {
+    super({ key, primary: new Uint8Array(), startTs, conflictStartTs, conflictCommitTs: 0n, reason: 'Serializable' });
+    this.message = `serializable transaction ${startTs} depends on key ${quoteKey(key)}, which another transaction wrote; retry the transaction`;
+    this.queueKey = queueKey;
+  }
+}
+
 /**
  * One edge of a deadlock cycle: transaction `txn` waits for the lock that `waitsFor` holds on `key`. Both are
  * identified by their start timestamps.

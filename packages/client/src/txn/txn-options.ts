@@ -53,6 +53,11 @@ export interface SnapshotOptions {
 
 /** Options of a transaction. `timeoutMs` and `signal` apply to each of its calls that does not specify its own. */
 export interface BeginOptions extends Omit<SnapshotOptions, 'staleRead' | 'isolation'>, CallOptions {
+  /**
+   * With 'serializable', the commit rejects with {@link ReadConflictError} if a key, range or query result that the
+   * transaction read has changed. It then always uses two-phase commit. Default: 'snapshot'.
+   */
+  readonly isolation?: 'snapshot' | 'serializable';
   /** Locks keys when they are written, so that transactions wait instead of conflicting at commit. Default: false. */
   readonly pessimistic?: boolean;
   /** Uses async commit, which takes one round trip instead of two, where the stores allow it. Default: true. */
@@ -104,7 +109,19 @@ export function extraOf({ priority = 'normal', isolation = 'SI', notFillCache = 
   return { priority: PRIORITIES[priority], isolationLevel, notFillCache } satisfies ContextExtra;
 }
 
-export function readingOf({ replicaRead, staleRead = false }: SnapshotOptions): ReplicaChoice | undefined {
+/** Like {@link extraOf} for a transaction, which also accepts the isolation levels of a snapshot. */
+export function transactionExtraOf(options: BeginOptions): ContextExtra | undefined {
+  const isolation: string | undefined = options.isolation;
+  if (isolation === undefined || isolation === 'SI' || isolation === 'RC')
+    return extraOf(options as Omit<BeginOptions, 'isolation'>);
+  checkChoice('isolation', isolation, ['snapshot', 'serializable']);
+  return extraOf({ ...options, isolation: 'SI' });
+}
+
+export function readingOf({
+  replicaRead,
+  staleRead = false,
+}: Omit<SnapshotOptions, 'isolation'>): ReplicaChoice | undefined {
   if (replicaRead !== undefined) checkChoice('replicaRead', replicaRead, ['leader', 'follower', 'any']);
   if (staleRead) return { replica: replicaRead ?? 'any', stale: true };
   return replicaRead === undefined || replicaRead === 'leader' ? undefined : { replica: replicaRead, stale: false };
