@@ -15,7 +15,7 @@ import { chromiumPath, openBrowser } from '../support/browser.ts';
 import { MadeCluster } from '../support/made-cluster.ts';
 import { killAll, Program } from './program.ts';
 
-const PAGES = ['', 'heat', 'regions', 'moves', 'keys', 'tables', 'locks', 'slow', 'profiles', 'settings'];
+const PAGES = ['', 'heat', 'regions', 'moves', 'keys', 'tables', 'queues', 'locks', 'slow', 'profiles', 'settings'];
 const path = chromiumPath();
 const options = path === undefined ? { skip: 'no Chromium on the PATH, nor in TESSERA_CHROMIUM' } : {};
 
@@ -142,6 +142,28 @@ test('console: shows entries of the application API, and pages through the rows 
   await page.getByRole('link', { name: 'Next page' }).click();
   await page.getByRole('cell', { name: 'person 50', exact: true }).waitFor();
   assert.deepEqual(complaints, []);
+  await page.context().close();
+});
+
+test('console: lists the jobs of a queue, and revives and cancels them', options, async () => {
+  await using db = await openKv(`tessera://${new URL(url).host}`, { namespace: 'shop' });
+  const queue = db.queue('mails', { maxAttempts: 1 });
+  const id = await queue.enqueue({ to: '<ada>' });
+  await (await queue.take())?.fail('no such mailbox');
+  await queue.repeat('digest', {}, { everyMs: 86_400_000 });
+  const body = JSON.stringify({ 'dashboard.allow-writes': true });
+  assert.equal((await fetch(new URL('/pd/api/v1/config', url), { method: 'POST', body })).status, 200);
+  const complaints: string[] = [];
+  const page = await open(`${url}#/queues`, complaints);
+  page.on('dialog', (dialog) => void dialog.accept());
+  await page.getByRole('row', { name: 'mails shop 0 1 0 1' }).waitFor();
+  await page.getByRole('row', { name: "{ to: '<ada>' } no such mailbox" }).waitFor();
+  await page.getByRole('button', { name: `Revive ${id}` }).click();
+  await page.getByRole('button', { name: 'Cancel digest' }).click();
+  await page.getByRole('row', { name: 'mails shop 1 0 0 0' }).waitFor();
+  await page.getByRole('button', { name: `Cancel ${id}` }).click();
+  await page.getByText('No queue has jobs.').waitFor();
+  assert.deepEqual([complaints, await db.queues()], [[], []]);
   await page.context().close();
 });
 

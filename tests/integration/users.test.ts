@@ -193,7 +193,13 @@ test('users: the console shows and changes the keys that its user may see', asyn
   assert.deepEqual(await listed(`mode=raw&from=${toHex(utf8('d'))}`), []);
   assert.deepEqual(await listed('mode=txn'), []);
   assert.deepEqual(JSON.parse((await http('/dashboard/api/keys/spaces?start', token)).text).start.mode, 'raw');
-  for (const path of ['tables', 'tables/rows?table=t', `keys/${toHex(utf8('other'))}?mode=txn`]) {
+  for (const path of [
+    'queues',
+    'queues/jobs?queue=q',
+    'tables',
+    'tables/rows?table=t',
+    `keys/${toHex(utf8('other'))}?mode=txn`,
+  ]) {
     assert.equal((await http(`/dashboard/api/${path}`, token)).status, 403, path);
   }
   assert.equal((await http('/dashboard/api/overview', token)).status, 200);

@@ -41,6 +41,8 @@ export const PD_ROUTES: HttpRules = table({
     GET /dashboard/api/load
     GET /dashboard/api/operators
     GET /dashboard/api/overview
+    GET /dashboard/api/queues
+    GET|POST /dashboard/api/queues/jobs
     GET /dashboard/api/regions
     GET /dashboard/api/regions/{id}
     GET /dashboard/api/settings

@@ -1,4 +1,5 @@
 /** The console's layout: the navigation and the current page. */
+
 import { type ComponentType, type JSX, render } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 import { HeatPage } from './heat-page.tsx';
@@ -8,6 +9,7 @@ import { Login, Logout, useRefusal } from './login.tsx';
 import { MovesPage } from './moves-page.tsx';
 import { OverviewPage } from './overview-page.tsx';
 import { ProfilesPage } from './profiles-page.tsx';
+import { QueuesPage } from './queues-page.tsx';
 import { RegionsPage } from './regions-page.tsx';
 import { linkTo, type Route, useRoute } from './route.ts';
 import { SettingsPage } from './settings-page.tsx';
@@ -28,6 +30,7 @@ const PAGES: readonly [Page, ...Page[]] = [
   { name: 'moves', title: 'Operators', Content: MovesPage },
   { name: 'keys', title: 'Keys', Content: KeysPage },
   { name: 'tables', title: 'Tables', Content: TablesPage },
+  { name: 'queues', title: 'Queues', Content: QueuesPage },
   { name: 'locks', title: 'Locks', Content: LocksPage },
   { name: 'slow', title: 'Slow requests', Content: SlowPage },
   { name: 'profiles', title: 'Flame graphs', Content: ProfilesPage },

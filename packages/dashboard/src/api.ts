@@ -356,3 +356,39 @@ export interface StoreSettings {
   readonly settings: readonly Setting[];
   readonly sources: readonly SourceState[];
 }
+
+export type JobState = 'waiting' | 'delayed' | 'active' | 'dead';
+
+export interface QueueSummary {
+  readonly namespace: string;
+  readonly name: string;
+  readonly counts: Readonly<Record<JobState, number>>;
+  /** The states whose counts are lower bounds, because the console stopped counting. */
+  readonly capped: readonly JobState[];
+}
+
+export interface Queues {
+  readonly queues: readonly QueueSummary[];
+  /** Whether there may be more queues than are listed. */
+  readonly isPartial: boolean;
+}
+
+/** One page of the jobs of a queue, and its repeating jobs. Values are formatted and truncated. */
+export interface QueueJobs {
+  readonly jobs: readonly {
+    readonly id: string;
+    readonly state: JobState;
+    readonly value: string;
+    readonly attempts: number;
+    readonly dueMs: number | undefined;
+    readonly error: string | undefined;
+  }[];
+  readonly next: string | undefined;
+  readonly repeats: readonly { readonly name: string; readonly schedule: string; readonly nextMs: number }[];
+}
+
+export interface JobChange {
+  readonly action: 'cancel' | 'revive' | 'discard' | 'cancelRepeat';
+  /** The ID of the job, or the name of the repeating job. */
+  readonly id: string;
+}

@@ -2,11 +2,18 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { runInNewContext } from 'node:vm';
 import { compareBytes, toHex } from '@tessera/base';
+import {
+  decodeKey,
+  decodeValue,
+  encodeKey,
+  encodeValue,
+  expiryOf,
+  type KeyPart,
+  Layout,
+  withExpiry,
+} from '@tessera/client/kv-format';
 import fc from 'fast-check';
-import { decodeKey, encodeKey, type KeyPart } from './key-codec.ts';
-import { Layout } from './layout.ts';
 import { parseLocation } from './location.ts';
-import { decodeValue, encodeValue, expiryOf, withExpiry } from './value-codec.ts';
 
 const NONE = new Uint8Array();
 const KINDS = ['Uint8Array', 'String', 'Number', 'BigInt', 'Boolean', 'Date'];

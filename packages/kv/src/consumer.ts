@@ -6,10 +6,12 @@
  * loop therefore continues at the time of its last job, and scans from the start once per second to find the jobs whose
  * transactions committed late.
  */
+import { AbortedError } from '@tessera/client';
+import type { JobStore } from '@tessera/client/kv-format';
 import { holdProcess } from '@tessera/env/application';
+import { JobTimeoutError } from './errors.ts';
 import { type Delivery, type Job, takeJobs } from './job.ts';
-import type { JobStore } from './job-store.ts';
-import { COUNT, checkArgument, checkOptions, DURATION, FUNCTION, type Rules } from './options.ts';
+import { COUNT, checkArgument, checkOptions, DELAY, DURATION, FUNCTION, OptionCheck, type Rules } from './options.ts';
 import { type AutoScope, isClosed, traced } from './scope.ts';
 
 /** Options of {@link Queue.consume}. */
@@ -18,9 +20,42 @@ export interface ConsumeOptions {
   readonly concurrency?: number | undefined;
   /** How often an idle consumer checks for delayed jobs and jobs from other processes. Default: 250 ms. */
   readonly pollMs?: number | undefined;
+  /** The time after which a handler's `job.signal` is aborted and its attempt fails. Default: no limit. */
+  readonly timeoutMs?: number | undefined;
 }
 
-const CONSUME: Rules<ConsumeOptions> = { concurrency: COUNT, pollMs: DURATION };
+/** Options of `consumer.stop` and `db.close`. */
+export interface StopOptions {
+  /**
+   * How long to wait for running handlers. Their jobs then return to the queue without losing an attempt. `Infinity`
+   * waits without a limit. Default: 30 seconds.
+   */
+  readonly timeoutMs?: number | undefined;
+}
+
+const STOP = new OptionCheck<StopOptions>({ timeoutMs: (value) => (value === Infinity ? undefined : DELAY(value)) });
+const STOP_TIMEOUT_MS = 30_000;
+
+/** A shutdown method is often the listener of a signal or a test hook, so it ignores arguments that are not options. */
+export function stopTimeoutOf(method: string, options: StopOptions | undefined): number {
+  if (options?.constructor?.name !== 'Object') return STOP_TIMEOUT_MS;
+  STOP.check(method, options);
+  return options.timeoutMs ?? STOP_TIMEOUT_MS;
+}
+
+/** Why the consumer stops waiting for a handler. */
+type Outcome =
+  | { readonly kind: 'returned' }
+  | { readonly kind: 'threw' | 'timed out' | 'abandoned'; readonly error: unknown };
+
+interface Running {
+  readonly delivery: Delivery;
+  /** Only the first outcome counts. */
+  readonly finish: (outcome: Outcome) => void;
+  readonly settled: Promise<void>;
+}
+
+const CONSUME: Rules<ConsumeOptions> = { concurrency: COUNT, pollMs: DURATION, timeoutMs: DURATION };
 const FULL_SCAN_INTERVAL_MS = 1000;
 const ERROR_PAUSE_MS = 2000;
 const CLAIM_MAX = 64;
@@ -30,7 +65,7 @@ export class Consumer<T> implements AsyncDisposable {
   readonly #scope: AutoScope;
   readonly #store: JobStore;
   readonly #handler: (job: Job<T>) => unknown;
-  readonly #running = new Set<Promise<void>>();
+  readonly #running = new Set<Running>();
   readonly #done: Promise<void>;
   #isStopping = false;
   /** The earliest due time of the jobs that this process has scheduled since the last claim began. */
@@ -49,11 +84,21 @@ export class Consumer<T> implements AsyncDisposable {
     this.#done = holdProcess(this.#run(options));
   }
 
-  /** Stops taking jobs, and resolves when the running handlers have finished. A handler must not await it. */
-  stop(): Promise<void> {
+  /**
+   * Stops taking jobs, and resolves when the running handlers have finished or `timeoutMs` has passed. Their leases are
+   * renewed meanwhile. A handler must not await it.
+   */
+  async stop(options?: StopOptions): Promise<void> {
+    const timeoutMs = stopTimeoutOf('stop', options);
     this.#isStopping = true;
     this.#wake();
-    return this.#done;
+    const abandon = (): void => {
+      const error = new AbortedError(`the consumer stopped, and the handler did not finish within ${timeoutMs} ms`);
+      for (const { finish } of this.#running) finish({ kind: 'abandoned', error });
+    };
+    const deadline = timeoutMs === Infinity ? undefined : this.#scope.context.clock.setTimer(timeoutMs, abandon);
+    await this.#done;
+    deadline?.cancel();
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -67,12 +112,21 @@ export class Consumer<T> implements AsyncDisposable {
     this.#wake();
   }
 
-  async #run({ concurrency = 1, pollMs = 250 }: ConsumeOptions): Promise<void> {
-    const { clock, consumers, report } = this.#scope.context;
+  /** @internal */
+  notifyCancelled(id: string): void {
+    for (const { delivery } of this.#running) {
+      if (delivery.claimed.id !== id) continue;
+      delivery.isSettled = true;
+      delivery.lease.lost();
+    }
+  }
+
+  async #run({ concurrency = 1, pollMs = 250, timeoutMs }: ConsumeOptions): Promise<void> {
+    const { client, clock, consumers, report } = this.#scope.context;
     let fromMs = 0;
     let fullScanMs = clock.monotonicMs();
     while (!this.#isStopping) {
-      const limit = Math.min(concurrency - this.#running.size, CLAIM_MAX);
+      const limit = Math.min(concurrency - this.#running.size, client.core.batchSize(CLAIM_MAX));
       if (limit === 0) {
         await this.#pause(pollMs);
         continue;
@@ -89,7 +143,7 @@ export class Consumer<T> implements AsyncDisposable {
         })) {
           taken++;
           fromMs = delivery.claimed.wasDueMs;
-          this.#start(job, delivery);
+          this.#start(job, delivery, timeoutMs);
         }
       } catch (error) {
         if (isClosed(error)) break;
@@ -99,7 +153,7 @@ export class Consumer<T> implements AsyncDisposable {
       if (isFullScan) fullScanMs = clock.monotonicMs();
       if (taken === 0 && this.#notifiedMs === Infinity && !this.#isStopping) await this.#pause(pollMs);
     }
-    await Promise.all(this.#running);
+    await Promise.all(Array.from(this.#running, ({ settled }) => settled));
     consumers.delete(this);
   }
 
@@ -113,25 +167,43 @@ export class Consumer<T> implements AsyncDisposable {
     });
   }
 
-  #start(job: Job<T>, delivery: Delivery): void {
-    const running = this.#handle(job, delivery).then(() => {
+  #start(job: Job<T>, delivery: Delivery, timeoutMs: number | undefined): void {
+    const { promise, resolve: finish } = Promise.withResolvers<Outcome>();
+    const timer =
+      timeoutMs === undefined
+        ? undefined
+        : this.#scope.context.clock.setTimer(timeoutMs, () =>
+            finish({ kind: 'timed out', error: new JobTimeoutError(job.id, timeoutMs) }),
+          );
+    const settled = promise.then(async (outcome) => {
+      timer?.cancel();
+      await this.#settle(job, delivery, outcome);
       this.#running.delete(running);
       this.#wake();
     });
+    const running: Running = { delivery, finish, settled };
     this.#running.add(running);
+    // The claim was in flight when the consumer was stopped.
+    if (this.#isStopping) finish({ kind: 'abandoned', error: undefined });
+    else {
+      traced({ operation: 'queue.handle', key: [this.#store.name] }, async () => await this.#handler(job)).then(
+        () => finish({ kind: 'returned' }),
+        (error: unknown) => finish({ kind: 'threw', error }),
+      );
+    }
   }
 
-  async #handle(job: Job<T>, delivery: Delivery): Promise<void> {
+  async #settle(job: Job<T>, delivery: Delivery, outcome: Outcome): Promise<void> {
     const { report } = this.#scope.context;
-    let settle = (): Promise<void> => job.ack();
-    try {
-      await traced({ operation: 'queue.handle', key: [this.#store.name] }, async () => await this.#handler(job));
-    } catch (error) {
-      report(error);
-      settle = () => job.fail(error);
-    }
+    const { kind } = outcome;
     delivery.lease.end();
+    if (kind === 'timed out' || (kind === 'threw' && !isClosed(outcome.error))) report(outcome.error);
+    let settling: Promise<void> | undefined;
+    if (!delivery.isSettled)
+      settling = kind === 'returned' ? job.ack() : kind === 'abandoned' ? job.release() : job.fail(outcome.error);
+    // This comes after the call above, so that a handler which reacts with `fail` or `ack` is too late.
+    if (kind === 'timed out' || kind === 'abandoned') delivery.lease.interrupt(outcome.error);
     // If this fails, the lease expires and the job is delivered again.
-    if (!delivery.isSettled) await settle().catch(report);
+    await settling?.catch((error: unknown) => delivery.isSettled || report(error));
   }
 }

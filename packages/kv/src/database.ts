@@ -13,12 +13,13 @@ import {
   type TableInfo,
   type Transaction,
 } from '@tessera/client';
+import { type Key, type KeyPart, partsOf } from '@tessera/client/kv-format';
 import { holdProcess } from '@tessera/env/application';
 import { warnProgram } from '@tessera/env/node';
 import { isInCallbackOf, runCallback } from './callback-context.ts';
+import { type StopOptions, stopTimeoutOf } from './consumer.ts';
 import { type CollectionOptions, Entries } from './entries.ts';
 import { holding } from './holding.ts';
-import { type Key, type KeyPart, partsOf } from './key-codec.ts';
 import { type Lock, type TryLockOptions, tryLock, type WaitLockOptions, waitForLock } from './lock.ts';
 import {
   COUNT,
@@ -212,6 +213,15 @@ export class Database extends Entries implements AsyncDisposable {
     return new Queue(this.#scope, name, options);
   }
 
+  /** Returns the sorted names of the queues that have jobs. */
+  queues(): Promise<string[]> {
+    return this.#scope.read({ operation: 'queues' }, async ({ source }) => {
+      const names: string[] = [];
+      for await (const name of this.#scope.context.layout.queues.names(source)) names.push(name);
+      return names;
+    });
+  }
+
   /** Opens an existing table with its stored definition. */
   table(name: string, options?: CallOptions): Promise<KvTable<AnyTable>>;
   /** Opens a table, and creates it if it does not exist. Tables are shared by all namespaces. */
@@ -244,17 +254,18 @@ export class Database extends Entries implements AsyncDisposable {
   }
 
   /**
-   * Stops the consumers, waits for their running handlers, and closes the database. Other pending calls reject. Locks
-   * that are still held expire with their leases. Calling it again has no effect.
+   * Stops the consumers, aborts the signals of jobs and locks, waits up to `timeoutMs` for running handlers, and closes
+   * the database. Leases are renewed until then, and an interrupted job loses no attempt. Other pending calls reject.
+   * Locks that are still held expire with their leases. Calling it again has no effect.
    */
-  close(): Promise<void> {
-    this.#closed ??= holdProcess(this.#close());
-    return this.#closed;
+  async close(options?: StopOptions): Promise<void> {
+    this.#closed ??= holdProcess(this.#close(stopTimeoutOf('close', options)));
+    await this.#closed;
   }
 
-  async #close(): Promise<void> {
+  async #close(timeoutMs: number): Promise<void> {
     const { client, consumers } = this.#scope.context;
-    const stopped = Array.from(consumers, (consumer) => consumer.stop());
+    const stopped = Array.from(consumers, (consumer) => consumer.stop({ timeoutMs }));
     this.#closing.abort(new ClosedError());
     try {
       await Promise.all(stopped);

@@ -1,12 +1,12 @@
 /** The operations on keys and values that a database, a transaction and a collection have in common. */
+
 import { InvalidArgumentError } from '@tessera/client';
+import { decodeValue, expiryOf, isLive, type Key, type KeyPart, partsOf, type Reader } from '@tessera/client/kv-format';
 import { KeyExistsError } from './errors.ts';
-import { type Key, type KeyPart, partsOf, show } from './key-codec.ts';
 import { type Entry, entryOf, Listing, type ListOptions } from './listing.ts';
-import { checkOptions, DURATION, FLAG, type Rules } from './options.ts';
+import { checkOptions, DURATION, FLAG, type Rules, show } from './options.ts';
 import { encodeValid, type Schema } from './schema.ts';
-import { Attempt, type Reader, type Scope } from './scope.ts';
-import { decodeValue, expiryOf, isLive } from './value-codec.ts';
+import { Attempt, type Scope } from './scope.ts';
 
 /** Options of `get`, `getEntry` and `getMany`. */
 export interface GetOptions {

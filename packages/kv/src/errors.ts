@@ -1,6 +1,7 @@
 /** The errors that the key-value API adds to those of the client. */
 import { ClientError } from '@tessera/client';
-import { type KeyPart, show } from './key-codec.ts';
+import type { KeyPart } from '@tessera/client/kv-format';
+import { show } from './options.ts';
 
 /** `insert` was called for a key that already has a value. */
 export class KeyExistsError extends ClientError {
@@ -50,12 +51,13 @@ export class LockTimeoutError extends ClientError {
   }
 }
 
-/** A stored key or value is not in the format of this API. */
-export class UnreadableEntryError extends ClientError {
-  override name = 'UnreadableEntryError';
-  constructor(storedKey: Uint8Array, cause?: unknown) {
-    const key = Buffer.from(storedKey).toString('hex');
-    const reason = 'a newer version of tessera-kv or another program wrote it; upgrade, or overwrite the entry';
-    super('Client:UnreadableEntry', `cannot decode the entry with the stored key ${key} (hex): ${reason}`, { cause });
+/** A queue handler ran for longer than its `timeoutMs`. The attempt counts as failed. */
+export class JobTimeoutError extends ClientError {
+  override name = 'JobTimeoutError';
+  constructor(id: string, timeoutMs: number) {
+    super(
+      'Client:JobTimeout',
+      `the handler of job ${id} did not finish within ${timeoutMs} ms; raise timeoutMs if it needs longer`,
+    );
   }
 }

@@ -1,20 +1,20 @@
 /** One delivery of a job to a consumer. */
-import type { Claimed, JobState, JobStore } from './job-store.ts';
-import { show } from './key-codec.ts';
+import type { Claimed, JobRecord, JobStore } from '@tessera/client/kv-format';
 import { Lease } from './lease.ts';
+import { show } from './options.ts';
 import { type Attempt, AutoScope, attemptOf, type Scope, type TransactionHandle } from './scope.ts';
 
 export interface Delivery {
   readonly store: JobStore;
   readonly claimed: Claimed;
   readonly lease: Lease;
-  /** Whether an `ack` or `fail` of this delivery has been committed. */
+  /** Whether this delivery is known to have ended. */
   isSettled: boolean;
 }
 
 /**
  * A job that this process has leased. Its methods reject with {@link LeaseLostError} once the job has been delivered
- * again, acknowledged or failed.
+ * again, acknowledged, failed, released or cancelled.
  */
 export class Job<T> {
   /** The ID that `enqueue` returned. It is the same in every delivery, so it can serve as an idempotency key. */
@@ -22,7 +22,7 @@ export class Job<T> {
   readonly value: T;
   /** The number of this delivery, starting at 1. */
   readonly attempt: number;
-  /** Aborted when the lease is lost or the database closes. */
+  /** Aborted when the lease is lost, the job is cancelled, its handler times out, or the database starts to close. */
   readonly signal: AbortSignal;
   readonly #scope: Scope;
   readonly #delivery: Delivery;
@@ -47,8 +47,18 @@ export class Job<T> {
     return this.#settle('job.ack', (attempt, state) => this.#delivery.store.remove(attempt, this.id, state));
   }
 
-  /** Schedules the job for another attempt after a backoff. After `maxAttempts`, it becomes a dead job instead. */
+  /** Returns the job to the queue at once. The delivery does not count as an attempt. */
+  release(): Promise<void> {
+    const { store, claimed } = this.#delivery;
+    return this.#settle('job.release', (attempt, state) => store.release(attempt, claimed, state));
+  }
+
+  /**
+   * Schedules the job for another attempt after a backoff. After `maxAttempts`, it becomes a dead job instead. While
+   * the database is closing, the job is released, because the shutdown is the likely cause of the failure.
+   */
   fail(error?: unknown): Promise<void> {
+    if (this.#scope.context.closing.aborted) return this.release();
     const reason = error instanceof Error ? String(error) : typeof error === 'string' ? error : show(error);
     return this.#settle('job.fail', (attempt, state) => this.#delivery.store.fail(attempt, this.id, state, reason));
   }
@@ -63,7 +73,7 @@ export class Job<T> {
     });
   }
 
-  #settle(operation: string, change: (attempt: Attempt, state: JobState) => Promise<void>): Promise<void> {
+  #settle(operation: string, change: (attempt: Attempt, state: JobRecord) => Promise<void>): Promise<void> {
     return this.#change(operation, async (attempt, state) => {
       await change(attempt, state);
       attempt.afterCommit.push(() => {
@@ -73,13 +83,17 @@ export class Job<T> {
     });
   }
 
-  async #change(operation: string, change: (attempt: Attempt, state: JobState) => Promise<void>): Promise<void> {
+  async #change(operation: string, change: (attempt: Attempt, state: JobRecord) => Promise<void>): Promise<void> {
     const { store, claimed, lease } = this.#delivery;
-    await this.#scope.write({ operation, key: [store.name] }, async (attempt) => {
-      const state = await store.owned(attempt, claimed);
-      if (state === undefined) throw lease.lost();
-      await change(attempt, state);
-    });
+    await this.#scope.write(
+      { operation, key: [store.name] },
+      async (attempt) => {
+        const state = await store.owned(attempt, claimed);
+        if (state === undefined) throw lease.lost();
+        await change(attempt, state);
+      },
+      [store.records.key('job', this.id)],
+    );
   }
 }
 

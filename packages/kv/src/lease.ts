@@ -3,8 +3,6 @@ import type { Timer } from '@tessera/env';
 import { LeaseLostError } from './errors.ts';
 import type { Context } from './scope.ts';
 
-export const DEFAULT_LEASE_MS = 30_000;
-
 export class Lease {
   readonly #context: Context;
   readonly #subject: string;
@@ -15,7 +13,8 @@ export class Lease {
   #deadline: Timer | undefined;
   #renewal: Timer | undefined;
   #isEnded = false;
-  readonly #onClosing = (): void => this.#lose(this.#context.closing.reason);
+  readonly #onClosing = (): void => this.interrupt(this.#context.closing.reason);
+  readonly #onClosed = (): void => this.#lose(this.#context.client.core.closed.reason);
 
   constructor(context: Context, subject: string, leaseMs: number) {
     this.#context = context;
@@ -30,9 +29,12 @@ export class Lease {
 
   /** Starts the timers once the acquisition is committed. With `renew`, the lease is renewed after each third. */
   start(renew: (() => Promise<void>) | undefined): void {
-    if (this.#context.closing.aborted) this.#onClosing();
+    const { closing, client } = this.#context;
+    if (closing.aborted) this.#onClosing();
+    if (client.core.closed.aborted) this.#onClosed();
     if (this.#isEnded) return;
-    this.#context.closing.addEventListener('abort', this.#onClosing);
+    closing.addEventListener('abort', this.#onClosing);
+    client.core.closed.addEventListener('abort', this.#onClosed);
     this.renewed(this.#sinceMs);
     if (renew !== undefined) this.#schedule(renew);
   }
@@ -54,6 +56,11 @@ export class Lease {
     this.#deadline = clock.setTimer(sinceMs + this.#leaseMs - clock.monotonicMs(), () => this.lost());
   }
 
+  /** Aborts the signal but keeps renewing, because the owner may need time to stop. */
+  interrupt(reason: unknown): void {
+    this.#lost.abort(reason);
+  }
+
   /** Aborts the signal, and returns the error for the caller to throw. */
   lost(): LeaseLostError {
     const error = new LeaseLostError(this.#subject);
@@ -71,6 +78,7 @@ export class Lease {
     this.#isEnded = true;
     this.#deadline?.cancel();
     this.#renewal?.cancel();
+    this.#context.client.core.closed.removeEventListener('abort', this.#onClosed);
     this.#context.closing.removeEventListener('abort', this.#onClosing);
   }
 }

@@ -2,13 +2,13 @@
  * An `abstract-level` database. It stores each value at `['level', name, key]`, where the key is bytes. Iterators read
  * the snapshot of the time at which they were created.
  */
+
 import { compareBytes } from '@tessera/base';
+import { after, decodeValue, type Range, type Reader, type Section } from '@tessera/client/kv-format';
 import { holdProcess } from '@tessera/env/application';
 import { type AbstractDatabaseOptions, AbstractIterator, AbstractLevel } from 'abstract-level';
 import { type Collection, type Database, scopeOf, writeBatch } from './database.ts';
-import { after, type Range, type Section } from './layout.ts';
-import type { AutoScope, Reader } from './scope.ts';
-import { decodeValue } from './value-codec.ts';
+import type { AutoScope } from './scope.ts';
 
 /** Options of {@link TesseraLevel}, in addition to those of `abstract-level`. */
 export interface TesseraLevelOptions<K, V> extends AbstractDatabaseOptions<K, V> {

@@ -1,12 +1,23 @@
 // biome-ignore-all lint/style/noRestrictedGlobals: a Date is a value of the user here, not the clock
 /** Range reads with cursors. A cursor is the last key that was returned, so it stays valid while entries change. */
+
 import { compareBytes } from '@tessera/base';
 import { InvalidArgumentError } from '@tessera/client';
-import { decodeKey, encodeKey, type Key, type KeyPart, partsOf, show } from './key-codec.ts';
-import { after, type Range } from './layout.ts';
-import { ANY, COUNT, checkOptions, FLAG, PREFIX, type Rules } from './options.ts';
-import { Attempt, type Reader, type Scope } from './scope.ts';
-import { decodeValue, expiryOf, isLive } from './value-codec.ts';
+import {
+  after,
+  cursorOf,
+  decodeValue,
+  expiryOf,
+  isLive,
+  type Key,
+  type KeyPart,
+  parseCursor,
+  partsOf,
+  type Range,
+  type Reader,
+} from '@tessera/client/kv-format';
+import { ANY, COUNT, checkOptions, FLAG, PREFIX, type Rules, show } from './options.ts';
+import { Attempt, type Scope } from './scope.ts';
 
 /** A key and its value. */
 export interface Entry<T> {
@@ -103,7 +114,7 @@ export class Listing<T> implements AsyncIterable<Entry<T>> {
     if (entries.length <= this.#limit) return { entries, cursor: undefined };
     entries.pop();
     const rest = (entries.at(-1) as Entry<T>).key.slice(this.#prefix.length - this.#base.length);
-    return { entries, cursor: Buffer.from(encodeKey(new Uint8Array(), rest)).toString('base64url') };
+    return { entries, cursor: cursorOf(rest) };
   }
 
   async #collect(limit: number): Promise<Entry<T>[]> {
@@ -152,12 +163,4 @@ export class Listing<T> implements AsyncIterable<Entry<T>> {
 
 function max(a: Uint8Array, b: Uint8Array): Uint8Array {
   return compareBytes(a, b) > 0 ? a : b;
-}
-
-/** A cursor holds only the parts after the prefix, so a forged one cannot leave the listed range. */
-function parseCursor(cursor: string): KeyPart[] {
-  const bytes = Buffer.from(String(cursor), 'base64url');
-  const parts = bytes.toString('base64url') === cursor ? decodeKey(bytes, 0) : undefined;
-  if (parts !== undefined) return parts;
-  throw new InvalidArgumentError(`list: invalid cursor ${show(cursor)}; pass the cursor of the previous page`);
 }

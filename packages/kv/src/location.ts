@@ -1,7 +1,7 @@
 /** Parses the first argument of `open`. */
 import { fileURLToPath } from 'node:url';
 import { InvalidArgumentError } from '@tessera/client';
-import { show } from './key-codec.ts';
+import { show } from './options.ts';
 
 export type Location =
   | { readonly kind: 'memory' }

@@ -8,13 +8,12 @@
  * that checked a lock therefore conflicts with a change of the owner, but not with a renewal.
  */
 import { AbortedError, InvalidArgumentError } from '@tessera/client';
+import { decodeValue, encodeValue, isLive, type Key, type KeyPart, partsOf } from '@tessera/client/kv-format';
 import { sleep } from '@tessera/env';
 import { LockTimeoutError } from './errors.ts';
-import { type Key, type KeyPart, partsOf, show } from './key-codec.ts';
-import { DEFAULT_LEASE_MS, Lease } from './lease.ts';
-import { checkOptions, DELAY, DURATION, FLAG, type Rules, SIGNAL } from './options.ts';
+import { Lease } from './lease.ts';
+import { checkOptions, DELAY, DURATION, FLAG, type Rules, SIGNAL, show } from './options.ts';
 import { type Attempt, AutoScope, attemptOf, type Scope, type TransactionHandle } from './scope.ts';
-import { decodeValue, encodeValue, isLive } from './value-codec.ts';
 
 /** Options of `tryLock`. */
 export interface TryLockOptions {
@@ -34,6 +33,7 @@ export interface WaitLockOptions extends TryLockOptions {
 
 const TRY_LOCK: Rules<TryLockOptions> = { leaseMs: DURATION, autoRenew: FLAG };
 const LOCK: Rules<WaitLockOptions> = { ...TRY_LOCK, waitMs: DELAY, signal: SIGNAL };
+const DEFAULT_LEASE_MS = 30_000;
 const POLL_MS_MIN = 5;
 const POLL_MS_MAX = 250;
 
@@ -119,7 +119,11 @@ export class Lock implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    if (!this.#scope.context.closing.aborted) await this.release();
+    if (this.#scope.context.client.core.closed.aborted) return;
+    // If the database closes first, the lock expires with its lease.
+    await this.release().catch((error: unknown) => {
+      if (!this.#scope.context.closing.aborted) throw error;
+    });
   }
 
   /** Returns the stored record if it still belongs to this owner. */

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '@tessera/base';
 import { sleep } from '@tessera/env';
-import { ClientError, type Database, type Entries, KeyExistsError } from './index.ts';
+import { ClientError, type Database, type Entries, type Job, type JobState, KeyExistsError } from './index.ts';
 import { VirtualCluster } from './testing/virtual-cluster.ts';
 
 const FIRST = Number(process.env['KV_SEED'] ?? 1);
@@ -122,6 +122,66 @@ async function entriesHistory(cluster: VirtualCluster, below: (n: number) => num
   assert.equal(await cluster.storedSections(handles[0]), 'd'.repeat(permanent.length));
 }
 
+async function queueHistory(cluster: VirtualCluster, below: (n: number) => number): Promise<void> {
+  const db = await cluster.open();
+  const queue = db.queue('q', { leaseMs: 1e9, backoffMs: 0, maxAttempts: 2 });
+  const model = new Map<
+    string,
+    { state: JobState; attempts: number; dedupeKey?: string | undefined; job?: Job<unknown> }
+  >();
+  const inState = (state?: JobState) => [...model].filter(([, one]) => one.state === (state ?? one.state));
+  const act = async (): Promise<void> => {
+    const kind = below(10);
+    const candidates = inState(kind < 8 ? 'active' : undefined);
+    const [id, old] = candidates[below(candidates.length)] ?? [];
+    if (kind < 2) {
+      const [dedupeKey, delayMs] = [['a', 'b'][below(4)], below(4) === 0 ? 1e9 : 0];
+      const holder = dedupeKey && inState().find(([, one]) => one.dedupeKey === dedupeKey)?.[0];
+      const added = await queue.enqueue(null, { dedupeKey, delayMs });
+      assert.equal(model.has(added) ? added : undefined, holder);
+      if (holder === undefined)
+        model.set(added, { state: delayMs > 0 ? 'delayed' : 'waiting', attempts: 0, dedupeKey });
+    } else if (kind < 4 || id === undefined || old === undefined) {
+      const job = await queue.take();
+      const taken = job && model.get(job.id);
+      assert.equal(taken?.state, inState('waiting')[0]?.[1].state);
+      if (job && taken) model.set(job.id, { ...taken, state: 'active', attempts: taken.attempts + 1, job });
+    } else if (kind < 6) {
+      await old.job?.fail('failed');
+      model.set(id, old.attempts === 2 ? { state: 'dead', attempts: 2 } : { ...old, state: 'waiting' });
+    } else if (kind === 6) {
+      await old.job?.release();
+      model.set(id, { ...old, state: 'waiting', attempts: old.attempts - 1 });
+    } else if (kind === 7) {
+      await old.job?.ack();
+      model.delete(id);
+    } else if (kind === 8) {
+      assert.deepEqual([await queue.cancel(id), await queue.discard(id)], [old.state !== 'dead', old.state === 'dead']);
+      model.delete(id);
+    } else if (await queue.revive(id)) model.set(id, { state: 'waiting', attempts: 0 });
+    if (id !== undefined) assert.equal((await queue.get(id))?.state, model.get(id)?.state);
+  };
+  const states = ['waiting', 'delayed', 'active', 'dead'] as const;
+  for (let i = 0; i < 100; i++) {
+    await act();
+    assert.deepEqual(await queue.counts(), Object.fromEntries(states.map((state) => [state, inState(state).length])));
+    const state = states[below(5)];
+    const found: string[] = [];
+    let cursor: string | undefined;
+    do {
+      const page = await queue.list({ state, limit: 1 + below(3), cursor });
+      found.push(...page.jobs.map((one) => `${one.id} ${one.state} ${one.attempts} ${one.dedupeKey}`));
+      cursor = page.cursor;
+    } while (cursor !== undefined);
+    assert.deepEqual(
+      found.sort(),
+      inState(state).map(([id, one]) => `${id} ${one.state} ${one.attempts} ${one.dedupeKey}`),
+    );
+  }
+  for (const id of model.keys()) assert.ok((await queue.cancel(id)) || (await queue.discard(id)));
+  assert.equal(await cluster.storedSections(db), '');
+}
+
 /** Three processes enqueue, consume and take one lock. They stall beyond their leases and crash at random. */
 async function crashHistory(cluster: VirtualCluster, below: (n: number) => number): Promise<void> {
   const { clock } = cluster.env;
@@ -224,6 +284,7 @@ for (const seed of SEEDS) {
   const batchSize = 1 + (seed % 3);
   for (const [title, history] of [
     ['entries with TTL match a map', entriesHistory],
+    ['the counts and listings of a queue match a map', queueHistory],
     ['jobs take effect once and lock owners exclude each other despite crashes', crashHistory],
   ] as const) {
     test(`model: ${title} (seed ${seed}, batches of ${batchSize})`, async () => {

@@ -2,12 +2,12 @@
 import { setMaxListeners } from 'node:events';
 import { describeError } from '@tessera/base';
 import { type Client, type ConnectOptions, connect, InvalidArgumentError } from '@tessera/client';
+import { Layout } from '@tessera/client/kv-format';
 import type { ConsoleOptions } from '@tessera/embedded';
 import { type Env, InlineHelpers } from '@tessera/env';
 import { createApplicationEnv, holdProcess } from '@tessera/env/application';
 import { warnProgram } from '@tessera/env/node';
 import { Database } from './database.ts';
-import { Layout } from './layout.ts';
 import { type Location, parseLocation } from './location.ts';
 import { ANY, checkOptions, DURATION, FUNCTION, given, NAME, type Rules, SIGNAL } from './options.ts';
 import { AutoScope } from './scope.ts';

@@ -1,11 +1,32 @@
-/** The public interface of a durable queue with at-least-once delivery. `job-store.ts` describes the mechanism. */
+/** The public interface of a durable queue with at-least-once delivery. `JobStore` describes the mechanism. */
 import { InvalidArgumentError } from '@tessera/client';
+import {
+  JOB_STATES,
+  type JobCounts,
+  type JobInfo,
+  type JobListOptions,
+  type JobPage,
+  JobStore,
+  QueueReader,
+  QueueRecords,
+  type Recurrence,
+  type RepeatInfo,
+} from '@tessera/client/kv-format';
 import { type ConsumeOptions, Consumer } from './consumer.ts';
 import { type Job, takeJobs } from './job.ts';
-import { type DeadJob, JobStore } from './job-store.ts';
-import { show } from './key-codec.ts';
-import { DEFAULT_LEASE_MS } from './lease.ts';
-import { COUNT, checkArgument, checkOptions, DELAY, DURATION, NAME, type Rules, SCHEMA } from './options.ts';
+import {
+  ANY,
+  COUNT,
+  checkArgument,
+  checkOptions,
+  DELAY,
+  DURATION,
+  NAME,
+  oneOf,
+  type Rules,
+  SCHEMA,
+  show,
+} from './options.ts';
 import { encodeValid, type Schema } from './schema.ts';
 import { AutoScope, attemptOf, type Scope, type TransactionHandle } from './scope.ts';
 
@@ -25,8 +46,32 @@ export interface QueueOptions<Input = unknown, Output = Input> {
 export interface EnqueueOptions {
   /** The time before which the job is not delivered. Default: 0. */
   readonly delayMs?: number | undefined;
+  /** While a waiting, delayed or active job has this key, `enqueue` adds nothing and returns the ID of that job. */
+  readonly dedupeKey?: string | undefined;
 }
 
+/** Options of {@link Queue.repeat}. Pass either `cron` or `everyMs`. */
+export interface RepeatOptions {
+  /** A cron pattern such as `'30 2 * * *'`. With six fields, the first is the second. */
+  readonly cron?: string | undefined;
+  /** The IANA time zone of `cron`, such as `'Europe/Oslo'`. Default: 'UTC'. */
+  readonly timezone?: string | undefined;
+  /** A fixed interval. The first occurrence is due after one interval. */
+  readonly everyMs?: number | undefined;
+}
+
+/** A job that was delivered `maxAttempts` times without being acknowledged. */
+export interface DeadJob<T> {
+  readonly id: string;
+  readonly value: T;
+  readonly attempts: number;
+  /** The reason why the last attempt failed. */
+  readonly error: string;
+}
+
+const ENQUEUE: Rules<EnqueueOptions> = { delayMs: DELAY, dedupeKey: NAME };
+const REPEAT: Rules<RepeatOptions> = { cron: NAME, timezone: NAME, everyMs: DURATION };
+const LIST: Rules<JobListOptions> = { state: oneOf(...JOB_STATES), limit: COUNT, cursor: ANY };
 const QUEUE: Rules<QueueOptions> = { schema: SCHEMA, leaseMs: DURATION, maxAttempts: COUNT, backoffMs: DELAY };
 
 /** A durable queue. Each job is delivered at least once, and to one consumer at a time while its lease lasts. */
@@ -39,11 +84,9 @@ export class Queue<Value = unknown, Input = Value> {
   constructor(scope: Scope, name: string, options: QueueOptions<Input, Value>) {
     checkArgument('queue', 'the name', name, NAME);
     checkOptions('queue', options, QUEUE);
-    const { leaseMs = DEFAULT_LEASE_MS, maxAttempts = 10, backoffMs = 1000 } = options;
     this.#scope = scope;
     this.#options = { ...options };
-    const policy = { leaseMs: Math.ceil(leaseMs), maxAttempts, backoffMs: Math.ceil(backoffMs) };
-    this.#store = new JobStore(scope.context.layout.queues, name, policy);
+    this.#store = new JobStore(new QueueRecords(scope.context.layout.queues, name), options);
   }
 
   /** Returns a view of this queue whose calls are part of `tx`. */
@@ -53,12 +96,47 @@ export class Queue<Value = unknown, Input = Value> {
 
   /** Adds a job and returns its ID. */
   async enqueue(value: Input, options: EnqueueOptions = {}): Promise<string> {
-    checkOptions('enqueue', options, { delayMs: DELAY });
-    const { name } = this.#store;
+    checkOptions('enqueue', options, ENQUEUE);
+    const { name, records } = this.#store;
+    const { dedupeKey } = options;
     const record = encodeValid(this.#options.schema, value, () => `the queue ${show(name)}`);
     const delayMs = Math.ceil(options.delayMs ?? 0);
-    return await this.#scope.write({ operation: 'queue.enqueue', key: [name] }, async (attempt) =>
-      this.#store.enqueue(attempt, await record, delayMs),
+    return await this.#scope.write(
+      { operation: 'queue.enqueue', key: [name] },
+      async (attempt) => this.#store.enqueue(attempt, await record, delayMs, dedupeKey),
+      dedupeKey === undefined ? undefined : [records.key('unique', dedupeKey)],
+    );
+  }
+
+  /**
+   * Creates or updates the repeating job `name`, which enqueues `value` on a schedule. Every process may call it at
+   * startup. The next occurrence is scheduled when the previous one ends, so occurrences never overlap.
+   */
+  async repeat(name: string, value: Input, options: RepeatOptions): Promise<void> {
+    checkArgument('repeat', 'the name', name, NAME);
+    const recurrence = recurrenceOf(options);
+    const store = this.#store;
+    const record = encodeValid(this.#options.schema, value, () => `the queue ${show(store.name)}`);
+    await this.#scope.write(
+      { operation: 'queue.repeat', key: [store.name] },
+      async (attempt) => store.repeat(attempt, name, await record, recurrence),
+      [store.records.key('repeat', name)],
+    );
+  }
+
+  /** Returns the repeating jobs, sorted by name. */
+  repeats(): Promise<RepeatInfo<Value>[]> {
+    return this.#read('repeats', (reader) => reader.repeats());
+  }
+
+  /** Deletes a repeating job and its pending occurrence, unless that is running. Returns false if there is none. */
+  async cancelRepeat(name: string): Promise<boolean> {
+    checkArgument('cancelRepeat', 'the name', name, NAME);
+    const store = this.#store;
+    return await this.#scope.write(
+      { operation: 'queue.cancelRepeat', key: [store.name] },
+      (attempt) => store.cancelRepeat(attempt, name),
+      [store.records.key('repeat', name)],
     );
   }
 
@@ -76,28 +154,84 @@ export class Queue<Value = unknown, Input = Value> {
     return (await takeJobs<Value>(this.#scope, this.#store, { limit: 1, fromMs: 0, autoRenew: false }))[0]?.job;
   }
 
+  /** Counts the jobs in each state, in one snapshot. It takes time in proportion to their number. */
+  counts(): Promise<JobCounts> {
+    return this.#read('counts', (reader) => reader.counts());
+  }
+
+  /** Returns one page of jobs. Dead jobs come first, and the others follow in the order of their due times. */
+  async list(options: JobListOptions = {}): Promise<JobPage<Value>> {
+    checkOptions('list', options, LIST);
+    const copy = { ...options };
+    return await this.#read('list', (reader) => reader.list(copy));
+  }
+
+  /** Returns the job with this ID, or undefined if it was acknowledged, cancelled or discarded. */
+  async get(id: string): Promise<JobInfo<Value> | undefined> {
+    checkArgument('get', 'the job ID', id, NAME);
+    return await this.#read('get', (reader) => reader.get(id), [this.#store.records.key('job', id)]);
+  }
+
+  /**
+   * Deletes a waiting, delayed or active job. Returns false if there is none with this ID. An active job can no longer
+   * be acknowledged, and its `signal` is aborted by its next renewal at the latest.
+   */
+  cancel(id: string): Promise<boolean> {
+    return this.#change(id, 'cancel');
+  }
+
   /** Returns the oldest dead jobs, 100 by default. They are kept until they are revived or discarded. */
   async dead(options: { readonly limit?: number | undefined } = {}): Promise<DeadJob<Value>[]> {
     checkOptions('dead', options, { limit: COUNT });
-    return await this.#scope.read({ operation: 'queue.dead', key: [this.#store.name] }, (reader) =>
-      this.#store.dead<Value>(reader, options.limit ?? 100),
-    );
+    const { limit } = options;
+    const { jobs } = await this.#read('dead', (reader) => reader.list<Value>({ state: 'dead', limit }));
+    return jobs.map(({ id, value, attempts, error = '' }) => ({ id, attempts, error, value }));
   }
 
   /** Enqueues a dead job again, with a new count of attempts. Returns false if there is no such dead job. */
   revive(id: string): Promise<boolean> {
-    return this.#resolveDead(id, 'revive');
+    return this.#change(id, 'revive');
   }
 
   /** Deletes a dead job. Returns false if there is no such dead job. */
   discard(id: string): Promise<boolean> {
-    return this.#resolveDead(id, 'discard');
+    return this.#change(id, 'discard');
   }
 
-  async #resolveDead(id: string, action: 'revive' | 'discard'): Promise<boolean> {
-    checkArgument(action, 'the job ID', id, NAME);
-    return await this.#scope.write({ operation: `queue.${action}`, key: [this.#store.name] }, (attempt) =>
-      this.#store.resolveDead(attempt, id, action),
+  #read<T>(method: string, read: (reader: QueueReader) => Promise<T>, keys?: readonly Uint8Array[]): Promise<T> {
+    const { name, records } = this.#store;
+    const { core } = this.#scope.context.client;
+    return this.#scope.read(
+      { operation: `queue.${method}`, key: [name] },
+      (reader) => read(new QueueReader(records, reader, core)),
+      keys,
     );
   }
+
+  async #change(id: string, action: 'cancel' | 'revive' | 'discard'): Promise<boolean> {
+    checkArgument(action, 'the job ID', id, NAME);
+    const store = this.#store;
+    const notify = (): void => {
+      for (const consumer of this.#scope.context.consumers) consumer.notifyCancelled(id);
+    };
+    return await this.#scope.write(
+      { operation: `queue.${action}`, key: [store.name] },
+      async (attempt) => {
+        const isFound = await store[action](attempt, id);
+        if (isFound && action === 'cancel') attempt.afterCommit.push(notify);
+        return isFound;
+      },
+      [store.records.key('job', id)],
+    );
+  }
+}
+
+function recurrenceOf(options: RepeatOptions): Recurrence {
+  checkOptions('repeat', options, REPEAT);
+  const { cron, timezone, everyMs } = options;
+  if (cron !== undefined && everyMs === undefined) return { cron, timezone: timezone ?? 'UTC' };
+  if (everyMs !== undefined && (cron ?? timezone) === undefined) return { everyMs: Math.ceil(everyMs) };
+  throw new InvalidArgumentError(
+    `repeat: pass either cron, with an optional timezone, or everyMs, not ${show(options)}`,
+  );
 }

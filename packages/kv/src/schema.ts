@@ -1,7 +1,8 @@
 /** Validation with any library that implements Standard Schema (https://standardschema.dev). */
+
+import { encodeValue } from '@tessera/client/kv-format';
 import { isInCallbackOf, runCallback } from './callback-context.ts';
 import { type SchemaIssue, ValidationError } from './errors.ts';
-import { encodeValue } from './value-codec.ts';
 
 /** The result of a validation: either the parsed value or the issues. */
 export type SchemaResult<Output> =

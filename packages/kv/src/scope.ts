@@ -14,13 +14,19 @@ import {
   type Transaction,
   TransactionEndedError,
 } from '@tessera/client';
+import {
+  expiryOf,
+  type JobTransaction,
+  type KeyPart,
+  type Layout,
+  type Reader,
+  withExpiry,
+} from '@tessera/client/kv-format';
 import { physicalMsOf } from '@tessera/codec';
 import type { Clock, Random } from '@tessera/env';
 import { holdProcess } from '@tessera/env/application';
-import type { KeyPart } from './key-codec.ts';
-import type { Layout } from './layout.ts';
+import { warnOfArguments } from './options.ts';
 import { isValidating } from './schema.ts';
-import { expiryOf, withExpiry } from './value-codec.ts';
 
 /** The context of the events on the `tessera-kv` tracing channel of `node:diagnostics_channel`. */
 export interface Span {
@@ -46,13 +52,14 @@ export interface Context {
   readonly closing: AbortSignal;
   /** Reports a failure of background work. */
   readonly report: (error: unknown) => void;
-  /** The consumers in this process, which are notified of each job that becomes due at `dueMs`. */
-  readonly consumers: Set<{ notify(queue: string, dueMs: number): void; stop(): Promise<void> }>;
+  readonly consumers: Set<LocalConsumer>;
 }
 
-export interface Reader {
-  readonly source: Pick<Transaction, 'get' | 'batchGet' | 'scan'>;
-  readonly nowMs: number;
+/** A consumer in this process, which learns of this handle's commits without polling. */
+interface LocalConsumer {
+  notify(queue: string, dueMs: number): void;
+  notifyCancelled(id: string): void;
+  stop(options: { readonly timeoutMs: number }): Promise<void>;
 }
 
 export interface Scope {
@@ -127,7 +134,7 @@ export class AutoScope implements Scope {
 const NO_VALUE = Uint8Array.of(0);
 
 /** One attempt of a transaction. Its steps run in the order of the calls, even if the calls overlap. */
-export class Attempt implements Scope, Reader {
+export class Attempt implements Scope, JobTransaction {
   readonly context: Context;
   readonly source: Transaction;
   readonly nowMs: number;
@@ -135,7 +142,6 @@ export class Attempt implements Scope, Reader {
   #last: Promise<unknown> | undefined;
   readonly #pending = new Set<Promise<unknown>>();
   #isFinished = false;
-  #sequence = 0;
 
   constructor(context: Context, txn: Transaction) {
     this.context = context;
@@ -170,9 +176,14 @@ export class Attempt implements Scope, Reader {
     this.#isFinished = true;
   }
 
-  /** Returns an ID that is unique in the cluster, and that sorts after the IDs of all earlier transactions. */
-  nextId(): string {
-    return `${this.source.startTs.toString(16).padStart(16, '0')}${(this.#sequence++).toString(16).padStart(6, '0')}`;
+  get calendarMs(): number {
+    return this.context.client.core.clock.calendarMs(this.source.startTs);
+  }
+
+  onJobDue(queue: string, dueMs: number): void {
+    this.afterCommit.push(() => {
+      for (const consumer of this.context.consumers) consumer.notify(queue, dueMs);
+    });
   }
 
   /** Writes a record and keeps the expiry index up to date. `old` is the record that it replaces, if that was read. */
@@ -211,6 +222,13 @@ export function attemptOf(tx: object, context: Context): Attempt {
   const attempt = attempts.get(tx);
   if (attempt?.context === context) return attempt;
   throw new InvalidArgumentError('within: expected the argument of a db.transaction callback of the same database');
+}
+
+/** Checks a method of a lock or job that takes no arguments. Ignoring a transaction would silently lose atomicity. */
+export function checkNoArguments(method: string, args: ArrayLike<unknown>): void {
+  if (attempts.has(args[0] as object))
+    throw new InvalidArgumentError(`${method} takes no arguments; use within(tx).${method}()`);
+  warnOfArguments(method, args);
 }
 
 export function isClosed(error: unknown): boolean {

@@ -5,9 +5,8 @@
  * that have expired in its snapshot, so it conflicts with a concurrent write instead of deleting the new value.
  */
 import { compareBytes } from '@tessera/base';
-import { after } from './layout.ts';
+import { after, isLive } from '@tessera/client/kv-format';
 import type { Attempt, AutoScope } from './scope.ts';
-import { isLive } from './value-codec.ts';
 
 /** Small enough that a conflict with the application repeats little work. */
 const BATCH = 256;

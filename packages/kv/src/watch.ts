@@ -1,13 +1,11 @@
 /** Decodes the client's change feed into changes of entries. */
 import { type Change, InvalidArgumentError, type Watch } from '@tessera/client';
+import { after, decodeValue, isLive, type Key, type KeyPart, partsOf, type Section } from '@tessera/client/kv-format';
 import { physicalMsOf } from '@tessera/codec';
 import { holdProcess } from '@tessera/env/application';
-import { type Key, type KeyPart, partsOf } from './key-codec.ts';
-import { after, type Section } from './layout.ts';
 import { type Entry, entryOf } from './listing.ts';
 import { ANY, checkOptions, given, NAME, PREFIX, type Rules, SIGNAL } from './options.ts';
 import type { Context } from './scope.ts';
-import { decodeValue, isLive } from './value-codec.ts';
 
 /** Options of `watch`. Without `prefix` or `key`, it watches all entries. */
 export interface KvWatchOptions {

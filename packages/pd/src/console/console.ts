@@ -4,6 +4,7 @@
  * The console is as accessible as the port itself. In addition to the checks of `http/browser-check.ts`, changes need a
  * header that a page of another origin cannot send, and the content security policy allows only our own files.
  */
+
 import type { ConsoleFile } from '@tessera/dashboard';
 import { CHANGE_HEADER } from '@tessera/dashboard/api';
 import type { HttpRequest, HttpResponse } from '@tessera/env';
@@ -15,6 +16,7 @@ import { registerFlamePage } from './flame-page.ts';
 import { registerKeyPages } from './key-pages.ts';
 import { registerLockPage } from './lock-page.ts';
 import { registerOverview } from './overview.ts';
+import { registerQueuePages } from './queue-pages.ts';
 import { registerRegionPages } from './region-pages.ts';
 import { API, CONSOLE } from './request.ts';
 import { registerSettingsPage } from './settings-page.ts';
@@ -52,6 +54,7 @@ export function createConsole(pd: PdContext, reach: StoreReach): (request: UserR
   const clients = new ConsoleClients(pd, reach);
   registerKeyPages(router, pd, clients);
   registerTablePages(router, clients);
+  registerQueuePages(router, pd, clients);
   registerLockPage(router, reach, clients);
   registerSlowPage(router, pd, reach);
   registerBusyRanges(router, reach);

@@ -9,9 +9,9 @@
  */
 import { types } from 'node:util';
 import { copyBytes, viewOf } from '@tessera/base';
-import { InvalidArgumentError } from '@tessera/client';
-import { UnreadableEntryError } from './errors.ts';
-import { show } from './key-codec.ts';
+import { InvalidArgumentError } from '../errors.ts';
+import { show } from '../option-check.ts';
+import { UnreadableEntryError } from './unreadable-entry.ts';
 
 const JSON_TEXT = 0x01;
 const TAGGED_JSON = 0x02;

@@ -7,8 +7,8 @@
 
 import { types } from 'node:util';
 import { fromHex, toHex, viewOf } from '@tessera/base';
-import { InvalidArgumentError } from '@tessera/client';
-import { show } from '@tessera/client/option-check';
+import { InvalidArgumentError } from '../errors.ts';
+import { show } from '../option-check.ts';
 
 /** One part of a key. Parts of different types sort in this order: bytes, string, number, bigint, boolean, Date. */
 export type KeyPart = Uint8Array | string | number | bigint | boolean | Date;
@@ -27,8 +27,6 @@ const BIGINT_BYTES_MAX = 255;
 
 const float = new Uint8Array(8);
 const floatView = viewOf(float);
-
-export { show };
 
 export function partsOf(key: Key): readonly KeyPart[] {
   return Array.isArray(key) ? key : [key as KeyPart];
@@ -92,10 +90,10 @@ function appendFloat(out: number[], tag: number, value: number): void {
 }
 
 /** Decodes the parts that start at `offset`. Returns undefined if the bytes are not a tuple. */
-export function decodeKey(key: Uint8Array, offset: number): KeyPart[] | undefined {
+export function decodeKey(key: Uint8Array, offset: number, partsMax = Infinity): KeyPart[] | undefined {
   const parts: KeyPart[] = [];
   let at = offset;
-  while (at < key.length) {
+  while (at < key.length && parts.length < partsMax) {
     const tag = key[at++];
     if (tag === STRING || tag === BYTES) {
       const bytes: number[] = [];
@@ -124,4 +122,16 @@ export function decodeKey(key: Uint8Array, offset: number): KeyPart[] | undefine
     }
   }
   return parts;
+}
+
+export function cursorOf(parts: readonly KeyPart[]): string {
+  return Buffer.from(encodeKey(new Uint8Array(), parts)).toString('base64url');
+}
+
+/** A cursor holds only the parts after the prefix, so a forged one cannot leave the listed range. */
+export function parseCursor(cursor: string): KeyPart[] {
+  const bytes = Buffer.from(String(cursor), 'base64url');
+  const parts = bytes.toString('base64url') === cursor ? decodeKey(bytes, 0) : undefined;
+  if (parts !== undefined) return parts;
+  throw new InvalidArgumentError(`list: invalid cursor ${show(cursor)}; pass the cursor of the previous page`);
 }

@@ -5,10 +5,13 @@
  *
  * 0xf5 occurs in no UTF-8 text, and tables and TiDB use keys that start with 't' and 'm'.
  */
+
 import { concatBytes } from '@tessera/base';
-import { InvalidArgumentError } from '@tessera/client';
-import { UnreadableEntryError } from './errors.ts';
-import { decodeKey, encodeKey, type KeyPart, show } from './key-codec.ts';
+import { InvalidArgumentError } from '../errors.ts';
+import { show } from '../option-check.ts';
+import type { Snapshot } from '../txn/snapshot.ts';
+import { decodeKey, encodeKey, type KeyPart } from './key-codec.ts';
+import { UnreadableEntryError } from './unreadable-entry.ts';
 
 const MAGIC = Uint8Array.of(0xf5, 0x6b, 0x76);
 /** A transaction allows keys of 7 KiB, which leaves space for the namespace and the expiry index. */
@@ -23,6 +26,25 @@ export interface Range {
 /** Returns the smallest possible key after `key`, which precedes every tuple that extends it. */
 export function after(key: Uint8Array): Uint8Array {
   return concatBytes(key, Uint8Array.of(0));
+}
+
+/** Yields the namespaces that have data. */
+export function namespaces(source: Pick<Snapshot, 'scan'>): AsyncGenerator<string, void> {
+  return namesAfter(source, MAGIC);
+}
+
+/** Yields the distinct string parts that follow `prefix`, with one seek for each. */
+async function* namesAfter(source: Pick<Snapshot, 'scan'>, prefix: Uint8Array): AsyncGenerator<string, void> {
+  const end = concatBytes(prefix, Uint8Array.of(0xff));
+  for (let start = prefix; ; ) {
+    let key: Uint8Array | undefined;
+    for await (const pair of source.scan({ start, end, limit: 1, keyOnly: true })) key = pair.key;
+    if (key === undefined) return;
+    const name = decodeKey(key, prefix.length, 1)?.[0];
+    if (typeof name !== 'string') throw new UnreadableEntryError(key);
+    yield name;
+    start = concatBytes(encodeKey(prefix, [name]), Uint8Array.of(0xff));
+  }
 }
 
 export class Section {
@@ -45,6 +67,11 @@ export class Section {
   range(prefix: readonly KeyPart[]): Range {
     const key = this.key(prefix);
     return { start: after(key), end: concatBytes(key, Uint8Array.of(0xff)) };
+  }
+
+  /** Yields the distinct strings with which the keys of this section begin. */
+  names(source: Pick<Snapshot, 'scan'>): AsyncGenerator<string, void> {
+    return namesAfter(source, this.#prefix);
   }
 
   parts(storedKey: Uint8Array): KeyPart[] {

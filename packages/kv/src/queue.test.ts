@@ -1,0 +1,163 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { test } from 'node:test';
+import { nextOccurrence } from '@tessera/client/kv-format';
+import { JobTimeoutError, LeaseLostError, open } from './index.ts';
+import { startScenarios } from './testing/scenarios.ts';
+
+const { cluster, pause, scenario } = await startScenarios();
+const { clock } = cluster.env;
+const forever = (): Promise<never> => new Promise(() => {});
+
+scenario('queue: concurrent calls with one deduplication key add one job', async (db, another) => {
+  const handles = [db, db, await another(), await another()];
+  const ids = await Promise.all(handles.map((one, i) => one.queue('q').enqueue(i, { dedupeKey: 'k' })));
+  assert.deepEqual([new Set(ids).size, (await db.queue('q').counts()).waiting, await db.queues()], [1, 1, ['q']]);
+});
+
+scenario('queue: cancelling an active job aborts its signal, also from another process', async (db, another) => {
+  const queue = db.queue('q', { leaseMs: 900 });
+  const signals: AbortSignal[] = [];
+  const [local, remote] = [await queue.enqueue(1), await queue.enqueue(2)];
+  const consumer = queue.consume(({ signal }) => signals.push(signal) && once(signal, 'abort'), { concurrency: 2 });
+  await pause(50);
+  assert.deepEqual([await db.queue('other').cancel(local), signals[0]?.aborted], [false, false]);
+  assert.deepEqual([await queue.cancel(local), signals[0]?.aborted], [true, true]);
+  await (await another()).queue('q').cancel(remote);
+  await consumer.stop();
+  assert.ok(signals[1]?.reason instanceof LeaseLostError && cluster.errors.pop() instanceof LeaseLostError);
+  assert.deepEqual(await db.queues(), []);
+});
+
+scenario('queue: a handler that times out fails its attempt and frees its slot', async (db) => {
+  const queue = db.queue('q', { maxAttempts: 1 });
+  await Promise.all([queue.enqueue('hangs'), queue.enqueue('works')]);
+  const signals: AbortSignal[] = [];
+  queue.consume(({ signal, value }) => signals.push(signal) && value === 'hangs' && forever(), { timeoutMs: 200 });
+  await pause(600);
+  assert.ok(signals[0]?.reason instanceof JobTimeoutError && cluster.errors.pop() === signals[0].reason);
+  assert.equal(signals[1]?.aborted, false);
+  assert.match((await queue.dead())[0]?.error ?? '', /did not finish within 200 ms/);
+});
+
+scenario('queue: a shutdown renews leases until its deadline, and costs no attempt', async (db, another) => {
+  const policy = { leaseMs: 300, maxAttempts: 1 };
+  const [queue, worker] = [db.queue('q', policy), await another()];
+  for (const kind of ['aborts', 'slow', 'hangs']) await queue.enqueue(kind);
+  worker.queue('q', policy).consume(
+    async ({ value, signal }) => {
+      await using _ = await worker.lock(String(value), { leaseMs: 300 });
+      if (value === 'aborts') throw await once(signal, 'abort').then(() => signal.reason);
+      await (value === 'slow' ? pause(1500) : forever());
+    },
+    { concurrency: 3 },
+  );
+  await pause(50);
+  const closed = worker.close({ timeoutMs: 2000 });
+  await pause(1000);
+  assert.deepEqual(await queue.counts(), { waiting: 1, delayed: 0, active: 2, dead: 0 });
+  assert.equal(await db.tryLock('slow'), undefined);
+  await closed;
+  // This consumer stops while its first claim is in flight.
+  await queue.consume(() => assert.fail('started after the stop')).stop();
+  const left = (await queue.list()).jobs.map(({ value, state, attempts }) => `${value} ${state} ${attempts}`);
+  assert.deepEqual(left, ['aborts waiting 0', 'hangs waiting 0']);
+});
+
+scenario('repeat: each occurrence runs once among several processes, also after a dead one', async (db, another) => {
+  const queues = [db, await another()].map((one) => one.queue('q', { maxAttempts: 1 }));
+  await Promise.all(queues.map((queue) => queue.repeat('tick', 1, { cron: '* * * * * *' })));
+  const seconds: number[] = [];
+  const handler = (): void => assert.notEqual(seconds.push(Math.floor(clock.wallMs() / 1000)), 2);
+  const consumers = queues.map((queue) => queue.consume(handler));
+  while (seconds.length < 4) await pause(100);
+  assert.deepEqual([await queues[0]?.cancelRepeat('tick'), await queues[1]?.cancelRepeat('tick')], [true, false]);
+  await pause(2000);
+  await Promise.all(consumers.map((consumer) => consumer.stop()));
+  assert.deepEqual(
+    seconds.map((second) => second - (seconds[0] ?? 0)),
+    [0, 1, 2, 3],
+  );
+  assert.equal(cluster.errors.splice(0).length, 1);
+});
+
+scenario('repeat: updates keep the rhythm, and missed or cancelled occurrences are skipped', async (db) => {
+  const queue = db.queue('q');
+  const nextMs = async (): Promise<number> => Number((await queue.repeats())[0]?.nextAt);
+  await queue.repeat('r', 'old', { everyMs: 1000 });
+  const firstMs = await nextMs();
+  await pause(3500);
+  await queue.repeat('r', 'new', { everyMs: 1000 });
+  const job = await queue.take();
+  await queue.repeat('r', 'newer', { everyMs: 1000 });
+  await job?.ack();
+  assert.deepEqual([job?.value, await queue.take(), await nextMs()], ['new', undefined, firstMs + 3000]);
+  await queue.cancel((await queue.list()).jobs[0]?.id ?? '');
+  assert.equal(await nextMs(), firstMs + 4000);
+  await queue.repeat('r', 'soon', { everyMs: 100 });
+  await pause(100);
+  const last = await queue.take();
+  await queue.cancelRepeat('r');
+  await last?.ack();
+  for (const options of [{}, { cron: 'daily' }, { cron: '0 0 31 2 *' }, { cron: '* * * * *', timezone: 'Mars' }]) {
+    await assert.rejects(queue.repeat('r', 1, options), { name: 'InvalidArgumentError' });
+  }
+  assert.deepEqual([last?.value, await db.queues()], ['soon', []]);
+});
+
+test('repeat: a cron pattern follows its time zone, and a clock that was set back', async () => {
+  const recurrence = { cron: '0 9 * * *', timezone: 'Europe/Oslo' };
+  const now = { timestampMs: 0, calendarMs: Date.parse('2026-03-28T08:00Z') };
+  const expected = { timestampMs: 23 * 3_600_000, calendarMs: Date.parse('2026-03-29T07:00Z') };
+  assert.deepEqual(await nextOccurrence(recurrence, now), expected);
+  assert.deepEqual(await nextOccurrence(recurrence, now, { ...now, calendarMs: Date.parse('2027-01-01') }), expected);
+});
+
+test('repeat: the next occurrence is never in the past when daylight saving time ends', async () => {
+  for (let minutes = 0; minutes < 180; minutes += 5) {
+    const now = { timestampMs: 0, calendarMs: Date.parse('2026-10-24T23:30Z') + minutes * 60_000 };
+    for (const cron of ['30 2 * * *', '*/10 * * * *']) {
+      assert.ok(
+        Number((await nextOccurrence({ cron, timezone: 'Europe/Oslo' }, now))?.timestampMs) > 0,
+        `${cron} ${minutes}`,
+      );
+    }
+  }
+});
+
+scenario('queue: the jobs that version 0.3.0 stored can be listed and processed', async () => {
+  await using db = await cluster.open({ namespace: 'old' });
+  const sample: Record<string, string> = JSON.parse(
+    readFileSync(new URL('testing/queue-0.3.0.json', import.meta.url), 'utf8'),
+  );
+  await db.client.transaction((txn) =>
+    txn.batchPut(Object.entries(sample).map(([key, value]) => [Buffer.from(key, 'hex'), value])),
+  );
+  const queue = db.queue('q');
+  assert.deepEqual(await queue.counts(), { waiting: 1, delayed: 1, active: 1, dead: 1 });
+  for (const { id, state, value } of (await queue.list()).jobs) {
+    assert.equal(state, value);
+    if (state !== 'waiting') assert.ok(await (state === 'dead' ? queue.revive(id) : queue.cancel(id)));
+  }
+  for (let i = 0; i < 2; i++) await (await queue.take())?.ack();
+  assert.deepEqual(await db.queues(), []);
+});
+
+test('queue: the console lists jobs, and changes none unless writes are enabled', async () => {
+  let url = '';
+  await using db = await open(':memory:', { console: { port: 0, onListening: (address) => (url = address) } });
+  const id = await db.queue('q').enqueue(1n);
+  const request = (path: string, init?: RequestInit) => fetch(new URL(`/dashboard/api/queues${path}`, url), init);
+  const queues = [{ namespace: 'default', name: 'q', counts: await db.queue('q').counts(), capped: [] }];
+  assert.deepEqual(await (await request('')).json(), { queues, isPartial: false });
+  assert.match(await (await request('/jobs?queue=q')).text(), /"value": ?"1n"/);
+  for (const query of ['', 'queue=q&state=done', 'queue=q&cursor=x'])
+    assert.equal((await request(`/jobs?${query}`)).status, 400);
+  const change = {
+    method: 'POST',
+    headers: { 'x-tessera-console': '1' },
+    body: JSON.stringify({ action: 'cancel', id }),
+  };
+  assert.match(await (await request('/jobs?queue=q', change)).text(), /changing jobs is disabled/);
+});
