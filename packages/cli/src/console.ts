@@ -1,8 +1,6 @@
 /** `tessera console`: serves the web console for the directory of an embedded database. */
-import { existsSync } from 'node:fs';
-import { join } from 'node:path';
 import { Command } from 'commander';
-import { UsageError } from './failure.ts';
+import { openDirectory } from './open-directory.ts';
 import { parsePort } from './options.ts';
 import { stopSignal } from './signals.ts';
 import { print } from './terminal.ts';
@@ -15,7 +13,7 @@ interface ConsoleFlags {
 
 export function consoleCommand(): Command {
   return new Command('console')
-    .description('Serve the web console for an embedded database that no other process has open.')
+    .description('Serve the web console for an embedded database.')
     .argument('<directory>', 'the directory of an embedded database')
     .option('--port <port>', 'port to listen on; 0 selects a free one (default: 2389)', parsePort)
     .option('--host <address>', 'address to listen on; the console has no authentication (default: 127.0.0.1)')
@@ -24,23 +22,13 @@ export function consoleCommand(): Command {
 }
 
 async function runConsole(directory: string, { port, host, allowedHosts }: ConsoleFlags): Promise<void> {
-  // A misspelled directory would otherwise become an empty database.
-  if (!existsSync(join(directory, 'store'))) {
-    throw new UsageError(
-      `there is no embedded database in ${directory}: check the path; the console of a cluster is at http://PD_ADDRESS/dashboard`,
-    );
-  }
-  const { EmbeddedError, openEmbedded } = await import('@tessera/embedded');
   const stopped = Promise.withResolvers<Error | undefined>();
   void stopSignal().then(() => stopped.resolve(undefined));
   const onListening = (url: string): void => print(`ready: console ${url}`);
-  await using _db = await openEmbedded(directory, {
+  await using _db = await openDirectory(directory, {
+    advice: 'check the path; the console of a cluster is at http://PD_ADDRESS/dashboard',
     console: { port, host, allowedHosts: allowedHosts?.split(','), onListening },
     onFailure: stopped.resolve,
-  }).catch((error: unknown) => {
-    if (!(error instanceof EmbeddedError) || error.code !== 'Embedded:Locked') throw error;
-    const message = `${error.message}, or let the application open it with the option { console: true }`;
-    throw new EmbeddedError('Embedded:Locked', message, undefined);
   });
   const failure = await stopped.promise;
   if (failure !== undefined) throw failure;

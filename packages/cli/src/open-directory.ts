@@ -1,4 +1,4 @@
-/** How commands open the directory of an embedded database. */
+/** How commands open the directory of an embedded database. They share it with any application that has it open. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { describeError } from '@tessera/base';
@@ -19,12 +19,12 @@ export async function openDirectory(directory: string, options: DirectoryOptions
   if (!createIfMissing) checkDatabaseExists(directory, advice);
   const { keyspace } = embedded;
   if (!createIfMissing && keyspace !== undefined) {
-    await using database = await openEmbedded(directory, { apiVersion: 2 });
+    await using database = await openEmbedded(directory, { apiVersion: 2, exclusive: false });
     await database.pd.loadKeyspace(keyspace).catch((error: unknown) => {
       throw new UsageError(`cannot open keyspace "${keyspace}" in ${directory}: ${describeError(error)}`);
     });
   }
-  return await openEmbedded(directory, embedded);
+  return await openEmbedded(directory, { exclusive: false, ...embedded });
 }
 
 function checkDatabaseExists(directory: string, advice: string): void {

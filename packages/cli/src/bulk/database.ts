@@ -22,6 +22,8 @@ export interface DatabaseOptions {
   readonly certPath?: string;
   readonly keyPath?: string;
   readonly tokenFile?: string;
+  /** The request timeout for an embedded database. */
+  readonly timeoutMs?: number;
   /** Set by commands that load data. All other commands reject an `--embedded` database or keyspace that is missing. */
   readonly createIfMissing?: boolean;
 }
@@ -29,7 +31,7 @@ export interface DatabaseOptions {
 export function withDatabaseOptions(command: Command): Command {
   return command
     .option('--pd <endpoints>', 'comma-separated placement driver (PD) endpoints', '127.0.0.1:2379')
-    .option('--embedded <directory>', 'use an embedded database, which must be closed, instead of a cluster')
+    .option('--embedded <directory>', 'use an embedded database instead of a cluster')
     .addOption(
       new Option(
         '--api-version <n>',
@@ -78,6 +80,7 @@ async function open(options: DatabaseOptions): Promise<Client> {
     const isSpecified = options.apiVersion !== undefined || options.keyspace !== undefined;
     return await openDirectory(options.embedded, {
       ...(isSpecified && keys),
+      timeoutMs: options.timeoutMs ?? CONNECT_MS,
       createIfMissing: options.createIfMissing,
       advice: 'check the path given to --embedded',
     });

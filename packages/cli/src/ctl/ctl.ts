@@ -38,6 +38,7 @@ export function ctlCommand(argv: readonly string[]): Promise<Command> {
   const ctl = new Command('ctl')
     .description('administer a cluster, read and write raw keys, and inspect the data files of a store')
     .option('--pd <endpoints>', 'comma-separated placement driver (PD) endpoints', '127.0.0.1:2379')
+    .option('--embedded <directory>', 'use an embedded database instead of a cluster')
     .addOption(new Option('--format <format>', 'output format').choices(['table', 'json']).default('table'))
     .option('--json', 'short for --format json')
     .option('--timeout <seconds>', 'request timeout in seconds', '10')

@@ -83,6 +83,7 @@ test('ctl table check: applies every global option to a cluster, and rejects con
   // For each option: a value, and the output that proves that the command has used the value.
   const effects: Readonly<Record<string, readonly [value: string, output: RegExp]>> = {
     '--pd': [',', /address is missing/],
+    '--embedded': ['missing', /--pd applies to a cluster/],
     '--format': ['json', /"table": "items"/],
     '--json': ['', /"table": "items"/],
     '--timeout': ['0', /--timeout must be a positive number/],
@@ -103,10 +104,10 @@ test('ctl table check: applies every global option to a cluster, and rejects con
     const args = [long, value, 'table', 'check'].filter((word) => word !== '');
     await ctl('--api-version', '2', ...args);
     assert.match(out + err, output, long);
-    if (['--format', '--json', '--api-version', '--keyspace'].includes(long)) continue;
+    if (['--format', '--json', '--api-version', '--keyspace', '--embedded'].includes(long)) continue;
     err = '';
     assert.equal(await runCli(['ctl', ...args, '--embedded', 'missing']), 2);
-    assert.match(err, new RegExp(`${long} applies to a cluster`));
+    assert.match(err, long === '--timeout' ? output : new RegExp(`${long} applies to a cluster`));
   }
 });
 

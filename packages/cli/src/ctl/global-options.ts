@@ -20,6 +20,7 @@ const KEYSPACE_COMMANDS = [
 
 /** The commands that read files and connect to no cluster. */
 const OFFLINE_COMMANDS = ['sst', 'blob', 'manifest', 'raft-log', 'encryption-meta'];
+const CLUSTER_OPTIONS = ['pd', 'caPath', 'certPath', 'keyPath', 'tokenFile'];
 const OUTPUT_OPTIONS = ['format', 'json'];
 
 /** Runs before the action of every subcommand of `ctl`. */
@@ -39,6 +40,10 @@ export function checkGlobalOptions(ctl: Command, command: Command): void {
   }
   if (keyspace !== undefined && apiVersion === '1' && given.some(({ long }) => long === '--api-version')) {
     throw new UsageError(`--keyspace ${keyspace} contradicts --api-version 1: only API version 2 has keyspaces`);
+  }
+  const forCluster = given.find((option) => CLUSTER_OPTIONS.includes(option.attributeName()));
+  if (forCluster !== undefined && ctl.getOptionValue('embedded') !== undefined) {
+    throw new UsageError(`${forCluster.long} applies to a cluster and cannot be used with --embedded`);
   }
   // Wrapper scripts pass the connection options to every command, and they cannot change what a file contains.
   const unused = given.filter((option) => !OUTPUT_OPTIONS.includes(option.attributeName()));

@@ -1,10 +1,19 @@
 /** A JSON client for PD's HTTP API, used by the administration commands. */
-import { fromUtf8, silentLogger, TesseraError } from '@tessera/base';
-import { createNodeEnv } from '@tessera/env/node';
+import { fromUtf8, TesseraError } from '@tessera/base';
+import type { Network } from '@tessera/env';
 import type { Command } from 'commander';
 import { parseEndpoints } from '../options.ts';
 import { json, print } from '../terminal.ts';
-import { type CtlOptions, ctlLine, isJson, timeoutOf, tlsOptions, tokenHeader } from './session.ts';
+import {
+  type CtlOptions,
+  ctlLine,
+  isJson,
+  openTarget,
+  type Target,
+  timeoutOf,
+  tlsOptions,
+  tokenHeader,
+} from './session.ts';
 
 const V1 = '/pd/api/v1';
 /** A firewall may hide the status ports, which must not delay a command for long. */
@@ -21,11 +30,13 @@ class RefusedError extends TesseraError {
 
 export class PdApi {
   readonly #options: CtlOptions;
-  readonly #network = createNodeEnv({ log: silentLogger }).network;
+  /** The network on which PD and the stores are reachable. */
+  readonly network: Network;
   /** The member that responded last. It is tried first, so an unreachable member delays a command only once. */
   #lastEndpoint: string | undefined;
 
-  constructor(options: CtlOptions) {
+  constructor({ options, env }: Target) {
+    this.network = env.network;
     this.#options = options;
   }
 
@@ -54,7 +65,7 @@ export class PdApi {
       if (found === undefined) return undefined;
       const url = `${tls === undefined ? 'http' : 'https'}://${found.store.status_address}/config`;
       const headers = tokenHeader(this.#options);
-      const { body } = await this.#network.request(url, { timeoutMs: STATUS_TIMEOUT_MS, headers, ...(tls && { tls }) });
+      const { body } = await this.network.request(url, { timeoutMs: STATUS_TIMEOUT_MS, headers, ...(tls && { tls }) });
       const version = (JSON.parse(fromUtf8(body)) as { storage?: Record<string, unknown> }).storage?.['api-version'];
       return version === 1 || version === 2 ? version : undefined;
     } catch {
@@ -89,7 +100,7 @@ export class PdApi {
     ]);
     for (const endpoint of endpoints) {
       const base = /^https?:\/\//.test(endpoint) ? endpoint : `${tls === undefined ? 'http' : 'https'}://${endpoint}`;
-      const response = await this.#network
+      const response = await this.network
         .request(`${base}${path.startsWith('/pd/') ? '' : V1}${path}`, {
           method,
           timeoutMs,
@@ -137,9 +148,8 @@ export async function withPd(
   command: Command,
   action: (api: PdApi, options: CtlOptions) => Promise<void>,
 ): Promise<void> {
-  const options = command.optsWithGlobals<CtlOptions>();
-  timeoutOf(options);
-  await action(new PdApi(options), options);
+  await using target = await openTarget(command);
+  await action(new PdApi(target), target.options);
 }
 
 /** Encodes `text` as one URL path segment. */

@@ -1,6 +1,6 @@
 /** Shared by all `ctl` commands: the connection and the output format that the global options select. */
 import { decodePemFile, fromUtf8, silentLogger } from '@tessera/base';
-import type { Client, ConnectOptions } from '@tessera/client';
+import type { Client, ClientEnv, ConnectOptions } from '@tessera/client';
 import type { TlsOptions } from '@tessera/env';
 import type { Command } from 'commander';
 import { UsageError } from '../failure.ts';
@@ -13,6 +13,7 @@ export type PdClient = Client['pd'];
 
 export interface CtlOptions {
   readonly pd: string;
+  readonly embedded?: string;
   readonly format: 'table' | 'json';
   readonly json?: boolean;
   readonly timeout: string;
@@ -30,14 +31,14 @@ export function isJson({ format, json: wanted }: CtlOptions): boolean {
 
 /** Returns a ready-to-run `ctl` command line for the same cluster. */
 export function ctlLine(options: CtlOptions, ...words: readonly string[]): string {
-  const { pd, caPath, certPath, keyPath, tokenFile, keyspace } = options;
+  const { pd, embedded, caPath, certPath, keyPath, tokenFile, keyspace } = options;
   const apiVersion = options.apiVersion === '1' ? undefined : options.apiVersion;
   const keys = { '--api-version': apiVersion, '--keyspace': keyspace };
   const files = { '--ca-path': caPath, '--cert-path': certPath, '--key-path': keyPath, '--token-file': tokenFile };
   const more = Object.entries({ ...keys, ...files }).flatMap(([flag, path]) =>
     path === undefined ? [] : [flag, path],
   );
-  return commandLine(['ctl', '--pd', pd, ...more, ...words]);
+  return commandLine(['ctl', ...(embedded === undefined ? ['--pd', pd] : ['--embedded', embedded]), ...more, ...words]);
 }
 
 /** Returns `--timeout` in milliseconds. */
@@ -100,14 +101,37 @@ function clientSettings(options: CtlOptions): ClientSettings {
   return { ...settings, ...(tls && { tls }), ...(token !== undefined && { token }) };
 }
 
+/** The database that the global options select. Every connection of a command must use its `env`. */
+export interface Target extends AsyncDisposable {
+  readonly options: CtlOptions;
+  readonly env: ClientEnv;
+}
+
+/** An embedded database is a cluster on a private network, on which its PD has the default address of `--pd`. */
+export async function openTarget(command: Command): Promise<Target> {
+  const options = command.optsWithGlobals<CtlOptions>();
+  const timeoutMs = timeoutOf(options);
+  if (options.embedded === undefined) {
+    const { createNodeEnv } = await import('@tessera/env/node');
+    return { options, env: createNodeEnv({ log: silentLogger }), [Symbol.asyncDispose]: async () => {} };
+  }
+  const { openDirectory } = await import('../open-directory.ts');
+  const isSpecified = command.getOptionValueSourceWithGlobals('apiVersion') === 'cli' || options.keyspace !== undefined;
+  const advice = 'check the path given to --embedded';
+  const client = await openDirectory(options.embedded, { ...(isSpecified && keysOf(options)), timeoutMs, advice });
+  const apiVersion = client.world.apiVersion === 2 ? '2' : '1';
+  return { options: { ...options, apiVersion }, env: client.world.env, [Symbol.asyncDispose]: () => client.close() };
+}
+
 /** Connects, runs `action`, and closes the client even if `action` fails. */
 export async function withClient(
   command: Command,
   action: (client: Client, options: CtlOptions) => Promise<void>,
   more: Pick<ConnectOptions, 'onTrace'> = {},
 ): Promise<void> {
-  const options = command.optsWithGlobals<CtlOptions>();
-  const settings = { ...clientSettings(options), ...keysOf(options), ...more };
+  await using target = await openTarget(command);
+  const { options, env } = target;
+  const settings = { ...clientSettings(options), ...keysOf(options), ...more, env };
   // Imported lazily, because commands that only call PD do not need the client.
   const { connect } = await import('@tessera/client');
   const client = await connect(settings);
@@ -138,13 +162,10 @@ export async function withPdClient(
   command: Command,
   action: (pd: PdClient, options: CtlOptions) => Promise<void>,
 ): Promise<void> {
-  const options = command.optsWithGlobals<CtlOptions>();
-  const settings = clientSettings(options);
-  const [{ connectPd }, { createNodeEnv }] = await Promise.all([
-    import('@tessera/client/pd'),
-    import('@tessera/env/node'),
-  ]);
-  const pd = await connectPd(createNodeEnv({ log: silentLogger }), settings);
+  await using target = await openTarget(command);
+  const { options, env } = target;
+  const { connectPd } = await import('@tessera/client/pd');
+  const pd = await connectPd(env, clientSettings(options));
   try {
     await action(pd, options);
   } finally {

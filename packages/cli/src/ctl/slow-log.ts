@@ -1,6 +1,5 @@
 /** `ctl slow-log`: merges the slow logs of all stores. */
-import { fromUtf8, silentLogger, TesseraError } from '@tessera/base';
-import { createNodeEnv } from '@tessera/env/node';
+import { fromUtf8, TesseraError } from '@tessera/base';
 import { Command } from 'commander';
 import { parsePositive } from '../options.ts';
 import { json, print, terminal } from '../terminal.ts';
@@ -32,7 +31,7 @@ export function slowLogCommand(): Command {
       withPd(command, async (api, options) => {
         const since = Date.now() - parsePositive('--minutes', minutes) * 60_000;
         const most = parsePositive('--limit', limit);
-        const { network } = createNodeEnv({ log: silentLogger });
+        const { network } = api;
         const tls = tlsOptions(options);
         const { stores } = await api.get<StoresJson>('/stores');
         let failed = 0;

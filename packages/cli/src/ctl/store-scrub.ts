@@ -50,7 +50,7 @@ function withStores(
   work: (stores: readonly StatusPort[], asJson: boolean) => Promise<void>,
 ): Promise<void> {
   return withPd(command, async (api, options) => {
-    const { network } = createNodeEnv({ log: silentLogger });
+    const { network } = api;
     const tls = tlsOptions(options);
     const known = (await api.get<StoresJson>('/stores')).stores.map(({ store }) => store).sort((a, b) => a.id - b.id);
     const chosen = known.filter(({ id }) => named === undefined || id === named);

@@ -7,7 +7,7 @@ import { UsageError } from '../failure.ts';
 import { parseCount } from '../options.ts';
 import { json, print, terminal, visible } from '../terminal.ts';
 import { table as formatTable } from './listing.ts';
-import { type CtlOptions, isJson, withClient } from './session.ts';
+import { type CtlOptions, isJson, timeoutOf, withClient } from './session.ts';
 
 interface TableOptions extends CtlOptions {
   readonly embedded?: string;
@@ -21,25 +21,11 @@ interface TableOptions extends CtlOptions {
 
 type Action = (client: Client, options: TableOptions, signal?: AbortSignal) => Promise<void>;
 
-/** Global options that describe the connection to a cluster, by their attribute names. */
-const CLUSTER_FLAGS = {
-  pd: '--pd',
-  timeout: '--timeout',
-  caPath: '--ca-path',
-  certPath: '--cert-path',
-  keyPath: '--key-path',
-  tokenFile: '--token-file',
-} as const;
-
 export function tableCommand(): Command {
   const table = new Command('table').description(
     'inspect, check and repair the tables that applications create with client.table()',
   );
-  const add = (name: string, description: string): Command =>
-    table
-      .command(name)
-      .description(description)
-      .option('--embedded <directory>', 'use an embedded database, which must be closed, instead of a cluster');
+  const add = (name: string, description: string): Command => table.command(name).description(description);
   add('list', 'list the tables').action((_, command: Command) => run(command, listTables));
   add('describe', 'print the columns of a table and the state of its indexes')
     .argument('<table>', 'name of the table')
@@ -91,13 +77,12 @@ async function run(command: Command, action: Action): Promise<void> {
   const { embedded, keyspace } = options;
   if (embedded === undefined) return await withClient(command, (client) => action(client, options));
   const isGiven = (name: string): boolean => command.getOptionValueSourceWithGlobals(name) === 'cli';
-  const [, flag] = Object.entries(CLUSTER_FLAGS).find(([name]) => isGiven(name)) ?? [];
-  if (flag !== undefined) throw new UsageError(`${flag} applies to a cluster and cannot be used with --embedded`);
   const { withDatabase } = await import('../bulk/database.ts');
   await withDatabase(
     {
       pd: options.pd,
       embedded,
+      ...(isGiven('timeout') && { timeoutMs: timeoutOf(options) }),
       ...(isGiven('apiVersion') && { apiVersion: options.apiVersion }),
       ...(keyspace !== undefined && { keyspace }),
     },
