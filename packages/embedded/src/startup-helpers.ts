@@ -14,8 +14,7 @@ export class StartupHelpers implements Helpers {
   constructor({ helpers, tasks }: Env) {
     this.#pool = helpers;
     this.threads = helpers.threads ?? 0;
-    // If a bundler has dropped the threads' files, opening must fail, rather than the first flush minutes later.
-    this.#inline = helpers.canStartThreads?.() === true ? new InlineHelpers(tasks) : helpers;
+    this.#inline = new InlineHelpers(tasks);
   }
 
   run<I, O>(job: Job<I, O>, input: I, call: JobCall): Promise<O> {

@@ -55,8 +55,6 @@ export interface JobCall {
 export interface Helpers {
   /** The maximum number of threads. If absent, jobs run on the event loop. */
   readonly threads?: number;
-  /** Whether the file that a thread starts from exists. A bundler may have left it out. */
-  canStartThreads?(): boolean;
   /**
    * Resolves with the job's result or rejects with its error. A TesseraError keeps its code and details. Rejects with
    * {@link HelperDied} if the thread dies, and with `KV:Helper:Busy` if too many jobs are queued.

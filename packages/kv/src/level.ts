@@ -10,6 +10,11 @@ import { type AbstractDatabaseOptions, AbstractIterator, AbstractLevel } from 'a
 import { type Collection, type Database, scopeOf, writeBatch } from './database.ts';
 import type { AutoScope } from './scope.ts';
 
+// The peer dependency accepts every version, so that it never blocks an installation. `hasMany` is new in version 3.
+if (typeof AbstractLevel.prototype.hasMany !== 'function') {
+  throw new Error('tessera-kv/level needs abstract-level 3 or newer: run "npm install abstract-level@3"');
+}
+
 /** Options of {@link TesseraLevel}, in addition to those of `abstract-level`. */
 export interface TesseraLevelOptions<K, V> extends AbstractDatabaseOptions<K, V> {
   /** Separates several Level databases in one Tessera database. Default: 'default'. */

@@ -21,6 +21,8 @@ export type ToHelper =
   | { readonly kind: 'refusal'; readonly error: SentError };
 
 export type FromHelper =
+  /** The job's modules are loaded. Until now, the job has had no effect. */
+  | { readonly kind: 'started' }
   | { readonly kind: 'ask'; readonly question: unknown }
   | { readonly kind: 'profile'; readonly profile: ThreadProfile | undefined }
   | { readonly kind: 'done'; readonly result: unknown }

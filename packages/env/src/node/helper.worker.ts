@@ -2,13 +2,12 @@
 import { readlinkSync } from 'node:fs';
 import { setPriority } from 'node:os';
 import { basename } from 'node:path';
-import { parentPort, receiveMessageOnPort } from 'node:worker_threads';
+import { type MessagePort, receiveMessageOnPort, workerData } from 'node:worker_threads';
 import { Cancellation, type Job, openRemoteDisk } from '../helpers.ts';
 import { type FromHelper, receiveError, sendError, type ToHelper } from './helper-messages.ts';
 import { ThreadProfiler } from './thread-profiler.ts';
 
-if (parentPort === null) throw new Error('this module must run as a worker thread');
-const pool = parentPort;
+const { pool } = workerData as { readonly pool: MessagePort };
 /** The pending `ask` request. A job has at most one in flight. */
 let waiting: PromiseWithResolvers<unknown> | undefined;
 const profiler = new ThreadProfiler('helper');
@@ -39,8 +38,10 @@ async function run(message: ToHelper & { kind: 'run' }): Promise<void> {
   try {
     const { job } = (await import(message.module)) as { job: Job<unknown, unknown> };
     const cancellation = new Cancellation(message.cancellation);
+    const disk = await openRemoteDisk(message.disk);
+    send({ kind: 'started' });
     const result = await job.run(message.input, {
-      disk: await openRemoteDisk(message.disk),
+      disk,
       get cancelled(): boolean {
         return cancellation.cancelled;
       },

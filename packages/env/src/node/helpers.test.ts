@@ -98,3 +98,15 @@ it('helper threads: a disk that no thread can open is served on the loop', async
   const result = await new NodeHelpers(2).run(job, { write: '/file' }, callOn(disk));
   assert.equal(result.read, 'from a job');
 });
+
+it('helper threads: a job whose module a thread cannot load runs on the loop, with one warning', async (t) => {
+  const warn = t.mock.method(process, 'emitWarning', () => {});
+  const helpers = new NodeHelpers(2);
+  const bundled = { ...job, module: `${job.module}.missing` };
+  const results = await Promise.all([1, 2].map((ask) => helpers.run(bundled, { asks: [ask] }, callOn())));
+  assert.deepEqual(
+    results.flatMap(({ answers }) => answers),
+    [{ heard: 1 }, { heard: 2 }],
+  );
+  assert.equal(warn.mock.callCount(), 1);
+});

@@ -2,18 +2,21 @@
  * The pool of helper threads, which all stores of a process share. Threads start on demand and run one job at a time.
  * Urgent jobs (flushes) are scheduled first, and one thread is reserved for them, so that they never wait for a
  * compaction. A thread that dies fails its job and is replaced when another is needed.
+ *
+ * If no thread can start, because a resource is exhausted, the host forbids threads or a bundler has dropped their files,
+ * jobs run on the event loop instead.
  */
-import { existsSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
-import { Worker } from 'node:worker_threads';
-import { TesseraError } from '@tessera/base';
+import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from 'node:worker_threads';
+import { describeError, TesseraError } from '@tessera/base';
 import { type Cancellation, HelperDied, type Helpers, InlineHelpers, type Job, type JobCall } from '../helpers.ts';
 import type { RemoteDisk } from '../ports.ts';
 import type { ThreadProfile } from '../profiler.ts';
-import { nodeTasks } from './clock.ts';
 import { type FromHelper, receiveError, sendError, type ToHelper } from './helper-messages.ts';
+import { realMonotonicMs, realTimers } from './real-timers.ts';
 import type { ProfileOrder } from './thread-profiler.ts';
 import { startOfThread } from './thread-start.ts';
+import { warnProgram } from './warning.ts';
 
 /**
  * Maximum number of queued jobs over all stores. Two or three per store is normal, so reaching this indicates a bug.
@@ -26,6 +29,8 @@ const HEAP_MEGABYTES_MAX = 512;
  * collections.
  */
 const YOUNG_MEGABYTES_MAX = 12;
+/** The time after a failed start of a thread during which no other start is attempted. */
+const RESTART_MS = 10_000;
 
 interface Waiting {
   readonly module: string;
@@ -36,15 +41,16 @@ interface Waiting {
   answer(question: unknown): unknown;
   resolve(result: unknown): void;
   reject(error: unknown): void;
-}
-
-function workerUrl(): URL {
-  return new URL('./helper.worker.ts', import.meta.url);
+  /** Runs the job on the event loop, because its thread failed before the job started. */
+  fallBack(cause: unknown): void;
 }
 
 class Helper {
   readonly #worker: Worker;
+  /** A channel of our own, because the host and its loaders may send messages on the thread's default channel. */
+  readonly #port: MessagePort;
   #job: Waiting | undefined;
+  #hasJobStarted = false;
   /** Callbacks of the profiling commands in flight. Responses arrive in the same order. */
   readonly #profiles: ((profile: ThreadProfile | undefined) => void)[] = [];
   readonly #free: (helper: Helper) => void;
@@ -53,12 +59,17 @@ class Helper {
   constructor(free: (helper: Helper) => void, gone: (helper: Helper) => void) {
     this.#free = free;
     this.#gone = gone;
-    this.#worker = new Worker(workerUrl(), {
+    const { port1, port2: pool } = new MessageChannel();
+    this.#port = port1;
+    this.#worker = new Worker(new URL('./helper.worker.ts', import.meta.url), {
+      workerData: { pool },
+      transferList: [pool],
       resourceLimits: { maxOldGenerationSizeMb: HEAP_MEGABYTES_MAX, maxYoungGenerationSizeMb: YOUNG_MEGABYTES_MAX },
       ...startOfThread(),
     });
-    this.#worker.on('message', (message: FromHelper) => this.#heard(message));
-    this.#worker.once('error', (error) => this.#died(error));
+    this.#port.on('message', (message: FromHelper) => this.#heard(message));
+    this.#port.unref();
+    this.#worker.on('error', (error) => this.#died(error));
     this.#worker.once('exit', (code) => this.#died(new Error(`exit code ${code}`)));
     this.#worker.unref();
   }
@@ -69,6 +80,7 @@ class Helper {
 
   run(job: Waiting): void {
     this.#job = job;
+    this.#hasJobStarted = false;
     // A running job keeps the process alive, and an idle thread does not.
     this.#worker.ref();
     const { module, disk, input, cancellation } = job;
@@ -82,7 +94,7 @@ class Helper {
   }
 
   #send(message: ToHelper): void {
-    this.#worker.postMessage(message);
+    this.#port.postMessage(message);
   }
 
   /**
@@ -102,9 +114,17 @@ class Helper {
     }
     const job = this.#job;
     if (job === undefined) return;
-    if (message.kind === 'ask') void this.#answer(job, message.question);
+    if (message.kind === 'started') this.#hasJobStarted = true;
+    else if (message.kind === 'ask') void this.#answer(job, message.question);
     else if (message.kind === 'done') this.#finish(() => job.resolve(message.result));
-    else this.#finish(() => job.reject(receiveError(message.error)));
+    else if (this.#hasJobStarted && message.error.code !== undefined)
+      this.#finish(() => job.reject(receiveError(message.error)));
+    else {
+      // The error may be a failed import, which the thread would remember forever.
+      const error = receiveError(message.error);
+      this.#retire(error, error);
+      void this.#worker.terminate();
+    }
   }
 
   async #answer(job: Waiting, question: unknown): Promise<void> {
@@ -124,19 +144,29 @@ class Helper {
   }
 
   #died(cause: unknown): void {
+    // The exit can overtake the thread's last messages.
+    for (let next = receiveMessageOnPort(this.#port); next !== undefined; next = receiveMessageOnPort(this.#port)) {
+      if ((next.message as FromHelper).kind === 'started') this.#hasJobStarted = true;
+    }
+    this.#retire(cause, new HelperDied('a helper thread ended in the middle of its job', cause));
+  }
+
+  #retire(cause: unknown, failure: Error): void {
     for (const told of this.#profiles.splice(0)) told(undefined);
     const job = this.#job;
     this.#job = undefined;
     this.#gone(this);
-    job?.reject(new HelperDied('a helper thread ended in the middle of its job', cause));
+    if (this.#hasJobStarted) job?.reject(failure);
+    else job?.fallBack(cause);
   }
 }
 
 export class NodeHelpers implements Helpers {
   readonly #size: number;
-  readonly #inline = new InlineHelpers(nodeTasks);
+  readonly #inline = new InlineHelpers({ defer: (task) => void realTimers.setImmediate(task) });
   readonly #helpers: Helper[] = [];
   readonly #waiting: Waiting[] = [];
+  #failedStartMs = -Infinity;
 
   /** `size` is the maximum number of threads. It is raised to two, because one is reserved for urgent jobs. */
   constructor(size: number) {
@@ -147,18 +177,10 @@ export class NodeHelpers implements Helpers {
     return this.#size;
   }
 
-  canStartThreads(): boolean {
-    try {
-      return existsSync(workerUrl());
-    } catch {
-      // A CommonJS bundle has no `import.meta.url`.
-      return false;
-    }
-  }
-
   run<I, O>(job: Job<I, O>, input: I, call: JobCall): Promise<O> {
     const { remote } = call.disk;
-    if (remote === undefined) return this.#inline.run(job, input, call);
+    if (remote === undefined || realMonotonicMs() < this.#failedStartMs + RESTART_MS)
+      return this.#inline.run(job, input, call);
     return new Promise<O>((resolve, reject) => {
       if (this.#waiting.length >= WAITING_MAX) {
         reject(new TesseraError('KV:Helper:Busy', `the helper thread queue is full (${WAITING_MAX} jobs)`));
@@ -174,9 +196,23 @@ export class NodeHelpers implements Helpers {
         reject,
         answer: (question) => call.answer(question),
         resolve: (result) => resolve(result as O),
+        fallBack: (cause) => {
+          this.#noteFailedStart(cause);
+          resolve(this.#inline.run(job, input, call));
+        },
       });
       this.#dispatch();
     });
+  }
+
+  #noteFailedStart(cause: unknown): void {
+    if (this.#failedStartMs === -Infinity) {
+      warnProgram(
+        `cannot start a helper thread, so flushes and compactions run on the event loop: ${describeError(cause)}; ` +
+          'if the application is bundled, mark tessera-kv as external',
+      );
+    }
+    this.#failedStartMs = realMonotonicMs();
   }
 
   /** Sends a profiling command to every live thread. */
@@ -189,8 +225,12 @@ export class NodeHelpers implements Helpers {
     for (let at = this.#next(); at >= 0; at = this.#next()) {
       const [job] = this.#waiting.splice(at, 1);
       if (job === undefined) return;
-      const idle = this.#helpers.find((helper) => !helper.busy) ?? this.#start();
-      idle.run(job);
+      try {
+        (this.#helpers.find((helper) => !helper.busy) ?? this.#start()).run(job);
+      } catch (error) {
+        // The thread cannot be created.
+        job.fallBack(error);
+      }
     }
   }
 

@@ -1,14 +1,18 @@
 /** The options with which all worker threads are started. */
-import { getCompileCacheDir } from 'node:module';
+import nodeModule from 'node:module';
 import type { WorkerOptions } from 'node:worker_threads';
 
+/**
+ * A thread runs only Tessera's code, so it inherits no flags: the application's preloads and loaders would run again in
+ * it. The exceptions are Yarn Plug'n'Play, whose loader provides our files, and the permission model, which must keep
+ * applying.
+ */
 export function startOfThread(): Pick<WorkerOptions, 'env' | 'execArgv'> {
-  const directory = getCompileCacheDir();
-  return {
-    // Share the process's compile cache, which saves each thread a third of a second and 20 MB.
-    env: { ...process.env, ...(directory === undefined ? {} : { NODE_COMPILE_CACHE: directory }) },
-    // A worker that runs a file rejects the `--input-type` of `node -e`, so pass no flags. Otherwise they are
-    // inherited.
-    ...(process.execArgv.some((flag) => flag.startsWith('--input-type')) ? { execArgv: [] } : {}),
-  };
+  // `node --watch` would make the thread send a message for each module that it loads.
+  const { NODE_OPTIONS, WATCH_REPORT_DEPENDENCIES: _, ...variables } = process.env;
+  const directory = nodeModule.getCompileCacheDir?.();
+  // Share the process's compile cache, which saves each thread a third of a second and 20 MB.
+  const env = { ...variables, ...(directory === undefined ? {} : { NODE_COMPILE_CACHE: directory }) };
+  const inherits = 'pnp' in process.versions || process.permission !== undefined;
+  return inherits ? { env: { ...env, NODE_OPTIONS: NODE_OPTIONS ?? '' } } : { env, execArgv: [] };
 }

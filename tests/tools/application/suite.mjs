@@ -1,0 +1,27 @@
+// The tests for Vitest and Jest. `timers` is `vi` or `jest`.
+import { open } from 'tessera-kv/kv';
+import { visit } from './db.mjs';
+
+export function defineTests({ test, expect }, timers) {
+  test('test files share a directory', async () => {
+    timers.useFakeTimers();
+    expect(await visit()).toMatch(/visit \d/);
+    timers.useRealTimers();
+  });
+
+  test('values survive a takeover, and expire under fake timers', async () => {
+    timers.useFakeTimers();
+    const directory = `${process.env.DATA}-${crypto.randomUUID()}`;
+    const [owner, db] = [await open(directory), await open(directory)];
+    const value = { at: new Date(5), tags: new Set(['a']), list: [1n], bytes: Uint8Array.of(1) };
+    await db.set('value', value);
+    await owner.close();
+    expect(await db.get('value')).toEqual(value);
+    await db.set('session', 1, { ttlMs: 3_600_000 });
+    expect(await db.get('session')).toBe(1);
+    timers.advanceTimersByTime(3_700_000);
+    expect(await db.get('session')).toBeUndefined();
+    await db.close();
+    timers.useRealTimers();
+  });
+}
