@@ -160,6 +160,9 @@ export function handleVoteResponse(core: RaftCore, response: Message): void {
   core.tracker.recordVote(response.from, !response.reject);
   switch (core.tracker.electionResult()) {
     case 'won':
+      // The node's own vote shows that its term is durable. Without it, a node whose disk hangs could lead, lose power,
+      // and then win the same term again with another log.
+      if (isVoterOf(core, core.id) && !core.tracker.votes.has(core.id)) break;
       if (preVote) {
         requestVotes(core, 'vote');
       } else {

@@ -467,3 +467,17 @@ test('raft: a learner leads when no voter is left, and becomes a voter by its ow
   run(raft, storage);
   assert.ok(raft.isLeader);
 });
+
+test('election: a candidate does not lead before its term is durable, even with all other votes', () => {
+  // After a crash it would campaign for the same term again, and could append other entries at the same indexes.
+  const storage = new MemoryStorage(voters(1, 2, 3));
+  const raft = new Raft(config(storage));
+  raft.campaign();
+  const { append: pending } = raft.ready();
+  for (const from of [2, 3]) raft.step(newMessage(MessageType.MsgRequestVoteResponse, from, 1, raft.term));
+  assert.equal(raft.isLeader, false);
+  assert.ok(pending !== undefined);
+  write(storage, pending);
+  raft.onAppended(pending);
+  assert.equal(raft.isLeader, true);
+});
