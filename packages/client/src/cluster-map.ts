@@ -72,9 +72,13 @@ export class ClusterMap {
    */
   async loadRegion(place: Place, limits: LoadLimits): Promise<CachedRegion | undefined> {
     const region = await this.#loader.load(place, limits);
-    // A follower may become the leader while PD is down.
-    for (const peer of region?.peers ?? []) if (peer !== region?.leader) this.stores.prefetch(peer.storeId);
+    this.#prefetchStores(region);
     return region;
+  }
+
+  /** A follower may become the leader while PD is down. */
+  #prefetchStores(region: CachedRegion | undefined): void {
+    for (const peer of region?.peers ?? []) if (peer !== region?.leader) this.stores.prefetch(peer.storeId);
   }
 
   /** Corrects the cache entry that an attempt relied on, unless another call has already corrected it. */
@@ -89,11 +93,8 @@ export class ClusterMap {
         if (!region.switchLeader(action.leader)) this.#regions.invalidate(region);
         return;
       case 'next-peer':
-        if (!region.switchFrom(peer)) this.#regions.invalidate(region);
-        return;
-      case 'find-leader':
         region.switchFrom(peer);
-        this.#loader.reload(region);
+        this.#loader.reload(region, (reloaded) => this.#prefetchStores(reloaded));
         return;
       case 'replace':
         this.#replace(region, action.regions, peer);

@@ -5,6 +5,7 @@
  * Both PD and a follower are queried. PD knows replicas that the cache does not. A follower knows the result of an
  * election first, responds while PD is down, and starts the election of a hibernated region when it receives a request.
  */
+import { fromLatin1, latin1 } from '@tessera/base';
 import type { PdClient } from '@tessera/pd-client';
 import type * as metapb from '@tessera/proto/metapb';
 import { Tikv } from '@tessera/proto/tikvpb';
@@ -16,9 +17,15 @@ import type { StoreCache } from './store-cache.ts';
 const LOOKUPS_MAX = 128;
 const PROBE_TIMEOUT_MS = 1000;
 
+/** A leader, and the bounds of its region if they may differ from the cached ones. */
+interface Found {
+  readonly leader?: metapb.Peer | undefined;
+  readonly region?: metapb.Region;
+}
+
 /** A way to find a region's leader, and the ids of the regions that are being looked up in that way. */
 interface Source {
-  readonly leaderOf: (region: CachedRegion, silent: metapb.Peer) => Promise<metapb.Peer | undefined>;
+  readonly leaderOf: (region: CachedRegion, call: AnyCall) => Promise<Found | undefined>;
   readonly pending: Set<number>;
 }
 
@@ -33,8 +40,15 @@ export class MovedLeaders {
     this.#stores = stores;
     this.#moved = moved;
     this.#sources = [
-      { leaderOf: async ({ id }) => (await pd.getRegionById(id))?.leader, pending: new Set() },
-      { leaderOf: (region, silent) => this.#probeFollower(region, silent), pending: new Set() },
+      // After a split or a merge, the key may no longer belong to the region with the cached id.
+      {
+        leaderOf: ({ start }, { key, before }) => pd.getRegion(fromLatin1(before === true ? start : key)),
+        pending: new Set(),
+      },
+      {
+        leaderOf: async (region, { peer = region.leader }) => ({ leader: await this.#probeFollower(region, peer) }),
+        pending: new Set(),
+      },
     ];
   }
 
@@ -55,12 +69,14 @@ export class MovedLeaders {
     const attempts = calls.map((call) => ({ call, connection: call.connection, requestId: call.requestId }));
     pending.add(region.id);
     // After a failure, the next check tries again.
-    const leader = await leaderOf(region, calls[0]?.peer ?? region.leader).catch(() => undefined);
+    const sample = calls[this.#checks % calls.length] as AnyCall;
+    const { leader, region: bounds } = (await leaderOf(region, sample).catch(() => undefined)) ?? {};
     pending.delete(region.id);
     if (leader === undefined || leader.id === 0) return;
     for (const { call, connection, requestId } of attempts) {
       const isPending = !call.settled && call.connection === connection && call.requestId === requestId;
-      if (isPending && call.peer?.storeId !== leader.storeId) this.#moved(call, leader);
+      const isInRegion = bounds === undefined || call.before === true || contains(bounds, call.key);
+      if (isPending && isInRegion && call.peer?.storeId !== leader.storeId) this.#moved(call, leader);
     }
   }
 
@@ -78,4 +94,8 @@ export class MovedLeaders {
     if (response === undefined || response.error !== undefined) return undefined;
     return response.regionError === undefined ? peer : response.regionError.notLeader?.leader;
   }
+}
+
+function contains({ startKey, endKey }: metapb.Region, key: string): boolean {
+  return key >= latin1(startKey) && (endKey.length === 0 || key < latin1(endKey));
 }

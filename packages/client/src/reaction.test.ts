@@ -11,7 +11,7 @@ const error = (init: errorpb.ErrorInit): errorpb.Error => errorpb.Error.decode(e
 
 const table: readonly (readonly [string, errorpb.ErrorInit, string, string | undefined])[] = [
   ['NotLeader', { notLeader: { leader: { id: 3, storeId: 2 } } }, 'switch-leader', 'updateLeader'],
-  ['NotLeader', { notLeader: {} }, 'find-leader', 'regionScheduling'],
+  ['NotLeader', { notLeader: {} }, 'next-peer', 'regionScheduling'],
   ['EpochNotMatch', { epochNotMatch: { currentRegions: [{ id: 1 }] } }, 'replace', 'regionMiss'],
   ['RegionNotFound', { regionNotFound: {} }, 'invalidate', 'regionMiss'],
   ['KeyNotInRegion', { keyNotInRegion: {} }, 'invalidate', 'regionMiss'],

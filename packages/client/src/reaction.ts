@@ -48,10 +48,11 @@ export type RegionAction =
   | { readonly kind: 'switch-leader'; readonly leader: metapb.Peer }
   /** Replaces the region with these regions, or evicts it if the list is empty. */
   | { readonly kind: 'replace'; readonly regions: readonly metapb.Region[] }
-  /** Tries another replica of the region, or queries PD if there is none. */
-  | { readonly kind: 'next-peer' }
-  /** Tries another replica and reloads the region in the background, so that an election does not depend on PD. */
-  | { readonly kind: 'find-leader' };
+  /**
+   * Tries another replica, and reloads the region in the background because all cached replicas may have been replaced.
+   * The cached region stays in use meanwhile, so that a failover does not depend on PD.
+   */
+  | { readonly kind: 'next-peer' };
 
 export interface Reaction {
   /** The name of the error, as in errorpb. */
@@ -115,7 +116,7 @@ function rareError(error: errorpb.Error): Reaction {
 
 function notLeader(leader: metapb.Peer | undefined): Reaction {
   if (leader === undefined || leader.id === 0) {
-    return { reason: 'NotLeader', region: { kind: 'find-leader' }, backoff: 'regionScheduling' };
+    return { reason: 'NotLeader', region: NEXT_PEER, backoff: 'regionScheduling' };
   }
   return { reason: 'NotLeader', region: { kind: 'switch-leader', leader }, backoff: 'updateLeader' };
 }

@@ -77,12 +77,13 @@ test('region cache: a failed replica is skipped once, however many calls report 
   const cached = cache.insert(region(1, '', ''), undefined);
   assert.ok(cached !== undefined);
   const failed = cached.leader;
-  assert.equal(cached.switchFrom(failed), true);
-  assert.equal(cached.switchFrom(failed), true);
+  cached.switchFrom(failed);
+  cached.switchFrom(failed);
   assert.equal(cached.leader.storeId, 2);
   const single = cache.insert(region(2, 'x', '', 2, 1, 1), undefined);
   assert.ok(single !== undefined);
-  assert.equal(single.switchFrom(single.leader), false);
+  single.switchFrom(single.leader);
+  assert.equal(single.leader, single.peers[0]);
 });
 
 test('region cache: learners are not used while there is a voter', () => {
@@ -91,7 +92,9 @@ test('region cache: learners are not used while there is a voter', () => {
   (meta.peers[0] as metapb.Peer).role = metapb.PeerRole.Learner;
   const cached = cache.insert(meta, undefined);
   assert.equal(cached?.leader.storeId, 2);
-  assert.equal(cached?.switchFrom(cached.leader), false);
+  const voter = cached?.leader;
+  cached?.switchFrom(cached.leader);
+  assert.equal(cached?.leader, voter);
 });
 
 test('region cache: regions without peers or an ID are rejected', () => {

@@ -71,13 +71,10 @@ export class CachedRegion {
     return true;
   }
 
-  /**
-   * Switches to the replica after `failed`, unless another call has already switched. Returns false if there is none.
-   */
-  switchFrom(failed: metapb.Peer): boolean {
-    if (this.#leader !== failed) return true;
-    const next = this.peers[(this.peers.indexOf(failed) + 1) % this.peers.length];
-    return next !== undefined && next !== failed && this.switchLeader(next);
+  /** Switches to the replica after `failed`, unless another call has already switched. */
+  switchFrom(failed: metapb.Peer): void {
+    if (this.#leader !== failed) return;
+    this.switchLeader(this.peers[(this.peers.indexOf(failed) + 1) % this.peers.length] ?? failed);
   }
 
   #makeContext(): kvrpcpb.ContextInit {

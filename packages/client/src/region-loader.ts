@@ -65,13 +65,23 @@ export class RegionLoader {
     });
   }
 
-  /** Loads a cached region again in the background. The cached entry is used until PD responds. */
-  reload({ id, start }: CachedRegion): void {
+  /**
+   * Loads a cached region again in the background, and calls `replaced` if it has changed. An unchanged entry is kept,
+   * because PD may still name the leader that the client has just failed to reach.
+   */
+  reload({ id, start }: CachedRegion, replaced: (region: CachedRegion | undefined) => void): void {
     if (this.#reloading.has(id) || this.#reloading.size >= MAX_RELOADS) return;
     this.#reloading.add(id);
     this.#pd
       .getRegion(fromLatin1(start))
-      .then((found) => found && this.#cache.insert(found.region, found.leader))
+      .then((found) => {
+        if (found === undefined) return;
+        const { confVer, version } = found.region.regionEpoch ?? {};
+        const cached = this.#cache.byId(found.region.id)?.epoch;
+        if (cached?.confVer === confVer && cached?.version === version) return;
+        replaced(this.#cache.insert(found.region, found.leader));
+      })
+      // After a failure, the region's next error starts another attempt.
       .catch(() => {})
       .finally(() => this.#reloading.delete(id));
   }

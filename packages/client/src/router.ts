@@ -227,12 +227,13 @@ export class Router implements CallOwner, CallSink {
         this.#fail(call, new RefusedError(text, { cause: error }));
         return;
       case Status.DEADLINE_EXCEEDED:
+        this.#tryNextPeer(call);
         this.#fail(call, outOfTime(call, true));
         return;
       default: {
-        const { region, peer } = call;
+        const { peer } = call;
+        this.#tryNextPeer(call);
         if (peer !== undefined) {
-          region?.switchFrom(peer);
           if (call.reading !== undefined) this.map.avoid(peer.storeId);
           this.map.stores.doubt(peer.storeId);
         }
@@ -261,8 +262,14 @@ export class Router implements CallOwner, CallSink {
   }
 
   expired(call: AnyCall): void {
-    if (!call.settled)
-      this.#fail(call, outOfTime(call, call.connection !== undefined, this.#env.network?.describeOutage?.()));
+    if (call.settled) return;
+    if (call.connection !== undefined) this.#tryNextPeer(call);
+    this.#fail(call, outOfTime(call, call.connection !== undefined, this.#env.network?.describeOutage?.()));
+  }
+
+  /** Also follows a timeout, because short timeouts may all expire before the connection is found to be dead. */
+  #tryNextPeer({ region, peer }: AnyCall): void {
+    if (region !== undefined && peer !== undefined) this.map.apply(region, peer, { kind: 'next-peer' });
   }
 
   aborted(call: AnyCall): void {
@@ -311,9 +318,7 @@ export class Router implements CallOwner, CallSink {
     }
     if (call.settled) return;
     if (connection === undefined) {
-      if (call.region !== undefined && call.peer !== undefined) {
-        this.map.apply(call.region, call.peer, { kind: 'next-peer' });
-      }
+      this.#tryNextPeer(call);
       this.#retry(call, 'regionMiss', `store ${storeId} has been removed or is unknown to PD`, undefined);
     } else {
       this.#dispatch(call);

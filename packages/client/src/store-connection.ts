@@ -213,7 +213,9 @@ export class StoreConnection implements StoreTransport {
     this.#stream = undefined;
     this.#receiver = undefined;
     this.#unaryOnly = error.status === Status.UNIMPLEMENTED;
-    this.#giveBack(error);
+    // A stopping store closes the stream only when it has responded to every command that it has received.
+    const isDrained = error.status === Status.UNAVAILABLE && error.message === 'the store is stopping';
+    this.#giveBack(isDrained ? new GrpcError(error.status, error.message, { unprocessed: true }) : error);
     this.#closeIfDone();
   }
 
