@@ -78,9 +78,12 @@ async function findObstacle(
   to: StorageApi,
   v1Only: Ranges,
 ): Promise<string | undefined> {
-  // Such writes are only in the Raft log, where the scans below do not find them. This must be checked before the
-  // first await, during which a new leader appends an empty entry.
-  const lagging = [...store.peers.values()].find(({ applied, raft }) => applied < raft.lastIndex)?.region;
+  // Such writes are only in the Raft log, where the scans below do not find them. The first entry of a leader that was
+  // elected during this start is empty.
+  const lagging = [...store.peers.values()].find(({ applied, raft }) => {
+    const entries = raft.lastIndex - applied > 1 ? 'many' : raft.entries(applied + 1, raft.lastIndex + 1);
+    return typeof entries === 'string' || entries.some(({ data }) => data.length > 0);
+  })?.region;
   const involvesV2 = from === 'V2' || to === 'V2';
   const v1Key = involvesV2 ? await firstKey(engine, v1Only) : undefined;
   if (from === 'V2' && v1Key !== undefined) {
