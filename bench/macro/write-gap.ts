@@ -13,6 +13,8 @@
  * The store leads about a third of the regions. Up to eight of them, spread over the key space, each get a new
  * transaction every 100 ms. A region's gap is the longest time without a commit, from the fault until it has recovered.
  * p50 and p99 are the median and the longest gap. The baseline is the target: 3 s with few regions, and 5 s with many.
+ *
+ * `write-gap/disk-rows.ts` has the rows for disk faults and rolling restarts, which `disks` selects.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -22,6 +24,7 @@ import { killAll } from '../../tests/integration/program.ts';
 import { Cluster, type Member, pause, type RegionView } from '../../tests/support/cluster.ts';
 import { REGIONS } from '../harness/many-regions.ts';
 import { median, type Row, round } from '../harness/row.ts';
+import { measureDiskRows } from './write-gap/disk-rows.ts';
 import { Proxies } from './write-gap/proxies.ts';
 
 const FAULTS = ['pd-cut', 'one-way', 'partition', 'pause', 'kill'] as const;
@@ -48,11 +51,16 @@ interface Setup {
 }
 
 export async function run(wanted: readonly string[]): Promise<Row[]> {
+  return [...(await measureStoreFailures(wanted)), ...(await measureDiskRows(wanted))];
+}
+
+async function measureStoreFailures(wanted: readonly string[]): Promise<Row[]> {
   const plan = [FEW_REGIONS, REGIONS].map((regions) => {
     const isWanted = (fault: Fault): boolean =>
       wanted.length === 0 || [fault, String(regions), `${fault}-${regions}`].some((name) => wanted.includes(name));
     return { regions, faults: FAULTS.filter(isWanted) };
   });
+  if (plan.every(({ faults }) => faults.length === 0)) return [];
   const directory = mkdtempSync(join(tmpdir(), 'tessera-write-gap-'));
   const proxies = new Proxies();
   const rows: Row[] = [];

@@ -14,7 +14,7 @@ export interface Place {
   readonly within: readonly string[];
 }
 
-const HERE: Place = { host: '127.0.0.1', within: [] };
+const loopback = ({ within = [] }: ClusterOptions): Place => ({ host: '127.0.0.1', within });
 
 export interface ClusterOptions {
   readonly directory: string;
@@ -26,6 +26,8 @@ export interface ClusterOptions {
   readonly pdConfig?: string;
   /** The locations of the first PD member and then of each store. Default: all on the loopback interface. */
   readonly places?: readonly Place[];
+  /** The wrapper command of the members that have no entry in `places`. */
+  readonly within?: readonly string[];
   /** Whether stores have a status port. */
   readonly status?: boolean;
   /** Returns the entry point of the release that a member starts with, by the member's name. Default: this checkout. */
@@ -173,7 +175,7 @@ export class Cluster {
   async newStore(): Promise<Member> {
     const { directory, places, storeConfig, status } = this.#options;
     const i = this.stores.length + 1;
-    const place = places?.[i] ?? HERE;
+    const place = places?.[i] ?? loopback(this.#options);
     const port = await unusedPort();
     const statusAddress = status === true ? `${place.host}:${await unusedPort()}` : '';
     const args = [
@@ -260,7 +262,7 @@ export class Cluster {
 
 async function placementDriver(options: ClusterOptions): Promise<Member[]> {
   const { directory, places, pdConfig, mainOf } = options;
-  const place = places?.[0] ?? HERE;
+  const place = places?.[0] ?? loopback(options);
   const count = options.pds ?? 1;
   const ports = [];
   for (let i = 0; i < count; i++) ports.push({ client: await unusedPort(), peer: await unusedPort() });
