@@ -1,44 +1,9 @@
 /** How long clients wait when the network separates a store from its peers or from PD. All times are virtual. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { CalmCluster, CLIENT_ID } from './calm-cluster.ts';
+import { type CalmCluster, CLIENT_ID } from './calm-cluster.ts';
 import { PD_ID } from './product-nodes.ts';
-
-interface RegionJson {
-  readonly leader: { readonly store_id: number };
-  readonly peers: readonly { readonly store_id: number; readonly role_name: string }[];
-}
-
-const STORES = [1, 2, 3];
-const except = (storeId: number): number[] => STORES.filter((id) => id !== storeId);
-const regionOf = (cluster: CalmCluster): Promise<RegionJson> => cluster.http<RegionJson>('/region/key/k');
-
-/** The machine of the leader. Stores start one after the other, so their ids ascend with their machines. */
-async function leaderOf(cluster: CalmCluster): Promise<number> {
-  const { leader, peers } = await regionOf(cluster);
-  return peers.filter((peer) => peer.store_id <= leader.store_id).length;
-}
-
-/** One region with three voters, whose leader the client has cached. */
-async function replicatedCluster(): Promise<CalmCluster> {
-  const cluster = await CalmCluster.start({
-    seed: 1,
-    pd: { 'schedule.leader-schedule-limit': 0 },
-    stores: STORES.map(() => ({})),
-  });
-  while ((await regionOf(cluster)).peers.filter(({ role_name: role }) => role === 'Voter').length < 3) {
-    await cluster.pass(1000);
-  }
-  await cluster.pass(6000);
-  await cluster.wait(cluster.client.raw.put('k', 'before'));
-  return cluster;
-}
-
-async function durationMs(cluster: CalmCluster, operation: Promise<unknown>): Promise<number> {
-  const startMs = cluster.scheduler.nowMs;
-  await cluster.wait(operation);
-  return cluster.scheduler.nowMs - startMs;
-}
+import { durationMs, except, leaderOf, replicatedCluster } from './replicated-cluster.ts';
 
 test('availability: a write that waits at a partitioned leader is retried at the new leader', async () => {
   const cluster = await replicatedCluster();

@@ -9,12 +9,15 @@ import type { PdConfig } from '@tessera/pd';
 import type { StoreConfig } from '@tessera/store';
 import { Links } from './links.ts';
 import {
+  memberConfig,
   type NodeOptions,
   PD_ID,
   PD_PORT,
   type ProductNode,
   ProductPd,
   ProductStore,
+  pdEndpoints,
+  pdMachines,
   Worlds,
 } from './product-nodes.ts';
 import { Scheduler } from './scheduler.ts';
@@ -29,6 +32,10 @@ const START_MS = 60_000;
 export interface CalmOptions {
   readonly seed: number;
   readonly pd?: Partial<PdConfig>;
+  /** The number of PD members. Default 1. */
+  readonly pds?: number;
+  /** The number of stores that start with the cluster. By default, all do. */
+  readonly started?: number;
   /** One for each store. The stores run on the machines 1, 2, ... in this order. */
   readonly stores: readonly Partial<StoreConfig>[];
 }
@@ -40,20 +47,20 @@ export class CalmCluster {
   readonly #links: Links;
   readonly #internet: SimInternet;
   readonly #network: Network;
-  readonly #pd: ProductPd;
+  readonly pds: readonly ProductPd[];
   readonly #stores: ProductStore[] = [];
   #client: Client | undefined;
   #failure: unknown;
 
-  private constructor({ seed, pd, stores }: CalmOptions) {
+  private constructor({ seed, pd, pds, stores }: CalmOptions) {
     this.prng = new Prng(seed);
     this.#links = new Links(this.scheduler, new Prng(this.prng.u32()), 1, 0);
     this.#internet = new SimInternet(this.scheduler, this.#links, new Prng(this.prng.u32()));
     this.#network = this.#internet.networkOf(CLIENT_ID, this.#process);
-    this.#pd = new ProductPd(this.#nodeOptions(PD_ID), pd ?? {});
+    this.pds = pdMachines(pds).map((id) => new ProductPd(this.#nodeOptions(id), { ...pd, ...memberConfig(id, pds) }));
     const sizes = { memtableBytes: 2 ** 20, segmentBytes: 2 ** 20, raftstore: {} };
     for (const [i, config] of stores.entries()) {
-      this.#stores.push(new ProductStore(this.#nodeOptions(i + 1), config, sizes, {}));
+      this.#stores.push(new ProductStore({ ...this.#nodeOptions(i + 1), pds: pdEndpoints(pds) }, config, sizes, {}));
     }
   }
 
@@ -74,13 +81,13 @@ export class CalmCluster {
   /** Starts the cluster and connects a client. Stores join one at a time, so their ids are predictable. */
   static async start(options: CalmOptions): Promise<CalmCluster> {
     const cluster = new CalmCluster(options);
-    await cluster.wait(cluster.#pd.start());
+    await cluster.pdComesBack();
     const worlds = new Worlds();
-    for (const store of cluster.#stores) await cluster.wait(store.start(worlds));
+    for (const store of cluster.#stores.slice(0, options.started)) await cluster.wait(store.start(worlds));
     const clock = new SimClock(new MachineClock(cluster.scheduler, 1, 0), cluster.#process);
     const tasks = { defer: (task: () => void): void => cluster.#process.after(0, 'task', task) };
     const env = { clock, tasks, network: cluster.#network, random: cluster.prng, log: silentLogger };
-    cluster.#client = await cluster.wait(connect({ pdEndpoints: [`${hostOf(PD_ID)}:${PD_PORT}`], env }));
+    cluster.#client = await cluster.wait(connect({ pdEndpoints: pdEndpoints(options.pds), env }));
     return cluster;
   }
 
@@ -131,6 +138,12 @@ export class CalmCluster {
     return JSON.parse(text) as T;
   }
 
+  /** Requests a page from an HTTP port of a machine. */
+  async page(machine: number, port: number, path: string): Promise<{ status: number; text: string }> {
+    const { status, body } = await this.wait(this.#network.request(`http://${hostOf(machine)}:${port}${path}`, {}));
+    return { status, text: Buffer.from(body).toString() };
+  }
+
   /** Partitions the network between `machine` and each of `others`. PD runs on the machine `PD_ID`. */
   partition(machine: number, others: readonly number[], forMs: number): void {
     for (const other of others) {
@@ -146,17 +159,17 @@ export class CalmCluster {
 
   /** Kills PD. It stays down until {@link pdComesBack}. */
   pdGoes(): void {
-    this.#pd.kill();
+    for (const pd of this.pds) pd.kill();
   }
 
   async pdComesBack(): Promise<void> {
-    await this.wait(this.#pd.start());
+    await this.wait(Promise.all(this.pds.map((pd) => pd.start())));
   }
 
   async close(): Promise<void> {
     await this.wait(this.client.close());
     this.#process.kill();
     for (const store of this.#stores) await this.wait(store.close());
-    await this.wait(this.#pd.close());
+    for (const pd of this.pds) await this.wait(pd.close());
   }
 }

@@ -9,6 +9,7 @@ import { LogFaults } from './log-faults.ts';
 import type { Fault } from './plan.ts';
 import type { Scheduler } from './scheduler.ts';
 import type { SimMachine } from './sim-machine.ts';
+import { StallFaults } from './stall-faults.ts';
 
 /** The parts of the cluster that the nemesis can act on. */
 export interface Victims {
@@ -36,6 +37,7 @@ const STALL_GAP_MS = 3000;
 export class Nemesis {
   readonly #victims: Victims;
   readonly #logFaults: LogFaults;
+  readonly #stallFaults: StallFaults;
   readonly #stalledMs = new Map<number, number>();
   readonly #slowed = new Set<number>();
   /** Pending power losses, which are triggered when a store creates a region. */
@@ -43,6 +45,7 @@ export class Nemesis {
 
   constructor(victims: Victims) {
     this.#victims = victims;
+    this.#stallFaults = new StallFaults(victims);
     this.#logFaults = new LogFaults(victims);
   }
 
@@ -61,6 +64,10 @@ export class Nemesis {
       case 'clock-stall':
       case 'wall-jump':
         return this.#clock(fault, store, prng);
+      case 'disk-hang':
+      case 'disk-lag':
+      case 'disk-outage':
+        return this.#stallFaults.act(fault, store, prng);
       case 'slow-disk':
       case 'disk-full':
       case 'sync-error':
@@ -101,6 +108,7 @@ export class Nemesis {
   /** Stops injecting faults. */
   rest(): void {
     this.#cuts.length = 0;
+    this.#stallFaults.rest();
     this.#logFaults.rest();
   }
 

@@ -23,6 +23,10 @@ export type Fault =
   | 'clock-stall'
   | 'wall-jump'
   | 'slow-disk'
+  /** Disk operations of stores or PD members hang or take up to seconds (`stall-faults.ts`). */
+  | 'disk-hang'
+  | 'disk-lag'
+  | 'disk-outage'
   | 'disk-full'
   /** Another process temporarily uses most of a disk's free space. */
   | 'disk-fills'

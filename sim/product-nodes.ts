@@ -92,6 +92,10 @@ export class ProductPd extends ProductNode {
     return this.#pd !== undefined;
   }
 
+  override get grantsTimestamps(): boolean {
+    return !this.paused && this.#pd?.tryTimestamps(1) !== undefined;
+  }
+
   async start(): Promise<void> {
     const { process, env } = this.boot((one) => this.options.internet.networkOf(this.id, one));
     const { disk } = this;
@@ -185,6 +189,13 @@ export class ProductStore extends ProductNode {
     this.#product = undefined;
     this.store = undefined;
     store?.close();
+  }
+
+  /** Stops the store as SIGTERM does. */
+  async stopGracefully(): Promise<void> {
+    await this.#product?.evictLeaders();
+    await this.#product?.close();
+    this.kill();
   }
 
   async close(): Promise<string | undefined> {

@@ -1,9 +1,11 @@
 /** The named scenarios. Each defines the faults, operators and calls of a run, and the ranges of its settings. */
+
 import { FILE_SCENARIOS } from './file-scenarios.ts';
 import { LOG_SCENARIOS } from './log-scenarios.ts';
 import { MERGE_SCENARIOS } from './merge-scenarios.ts';
 import { PD_SCENARIOS } from './pd/pd-scenarios.ts';
 import { BASE, LAGGING, type Scenario, STALLS, SWAPPING, TXN } from './scenario.ts';
+import { STALL_SCENARIOS } from './stall-scenarios.ts';
 import { TABLE_SCENARIOS } from './tables/table-scenarios.ts';
 
 export const SCENARIOS = {
@@ -318,6 +320,7 @@ export const SCENARIOS = {
     delayMs: [1, 5, 20],
   },
   ...PD_SCENARIOS,
+  ...STALL_SCENARIOS,
   ...FILE_SCENARIOS,
   calm: { ...BASE, about: 'orders and calls without faults', faults: {} },
   ...MERGE_SCENARIOS,

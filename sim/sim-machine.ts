@@ -59,6 +59,11 @@ export abstract class SimMachine {
     return this.process === undefined;
   }
 
+  /** True if the machine runs the PD leader, and that can allocate a timestamp now. */
+  get grantsTimestamps(): boolean {
+    return false;
+  }
+
   get paused(): boolean {
     return this.process?.paused === true;
   }

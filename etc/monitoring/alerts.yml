@@ -37,6 +37,15 @@ groups:
         expr: tessera_disk_usage > 0
         labels: { severity: critical }
         annotations: { summary: "{{ $labels.instance }} is rejecting writes because its disk is full." }
+      - alert: DiskStalled
+        expr: tessera_disk_condition{condition="stalled"} > 0
+        labels: { severity: critical }
+        annotations: { summary: "The disk of {{ $labels.directory }} on {{ $labels.instance }} does not respond." }
+      - alert: DiskSlow
+        expr: tessera_disk_condition{condition="slow"} > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations: { summary: "The disk of {{ $labels.directory }} on {{ $labels.instance }} syncs slowly." }
       - alert: CorruptFile
         expr: tessera_corrupt_files_total > 0 or tessera_scrub_failures_total > 0
         labels: { severity: warning }

@@ -1,5 +1,6 @@
 /** The ports for time, randomness, disk and network. Implementations: `@tessera/env/node`, `@tessera/env/memory`. */
 export { DeadlineWheel, type WheelEntry } from './deadline-wheel.ts';
+export { type DiskCondition, DiskHealth, STALL_MS } from './disk-health.ts';
 export { DiskLayer } from './disk-layer.ts';
 export * from './disk-space.ts';
 export { makeDurableDirectory } from './durable-directory.ts';
@@ -9,6 +10,7 @@ export { isForeignChange, isFromBrowser, unknownHost } from './foreign-page.ts';
 export * from './helpers.ts';
 export * from './lost-and-found.ts';
 export * from './machine.ts';
+export { MonitoredDisk } from './monitored-disk.ts';
 export * from './network.ts';
 export * from './ownership.ts';
 export * from './ports.ts';

@@ -103,6 +103,11 @@ export class Metrics {
     ['type'],
   );
 
+  readonly #disk = this.#gauge('tessera_disk_condition', '1 while the disk of the directory is slow or stalled', [
+    'condition',
+    'directory',
+  ]);
+
   readonly #role = this.#gauge('service_member_role', '1 if this member is the PD leader', ['service']);
 
   readonly #bucketReports = this.#counter('pd_server_bucket_report', 'Region bucket reports received', [
@@ -178,6 +183,8 @@ export class Metrics {
   async render(log: ReplicatedLog, pd?: MeasuredParts): Promise<string> {
     this.#countHeartbeats(this.#heartbeatsOk, 'ok');
     this.#countHeartbeats(this.#heartbeatsRefused, 'err');
+    const { condition, directory } = log.disks.health;
+    for (const name of ['slow', 'stalled']) this.#disk.set({ condition: name, directory }, Number(name === condition));
     this.#role.set({ service: 'PD' }, pd === undefined ? 0 : 1);
     if (pd === undefined) {
       for (const gauge of [this.#clusterStatus, this.#tso, this.#safePoint]) gauge.reset();

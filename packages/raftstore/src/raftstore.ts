@@ -14,11 +14,12 @@
  * - Initialized peers, including those that are installing a snapshot, never overlap.
  */
 import type { FlushOptions, KvEngine } from '@tessera/engine';
-import type { Env } from '@tessera/env';
+import { DiskHealth, type Env } from '@tessera/env';
 import type { Region } from '@tessera/proto/metapb';
 import type { StorageAppend } from '@tessera/raft';
 import type { RaftLog } from '@tessera/raft-log';
 import { storeIsClosing } from '@tessera/storage';
+import { DiskFailover } from './admin/disk-failover.ts';
 import { Merging } from './admin/merging.ts';
 import { SplitCheck } from './admin/split-check.ts';
 import { ApplyQueue } from './apply/apply-queue.ts';
@@ -86,6 +87,8 @@ export class RaftStore {
   readonly repairs: Repairs;
   readonly replicating = new Replicating(this);
   readonly slowness = new SlowScore();
+  readonly diskHealth: DiskHealth;
+  readonly diskFailover = new DiskFailover(this);
   readonly pressure = new MemoryPressure();
   readonly space = new DiskSpace(this);
   readonly pause = new RegionPause(() => this.nowMs());
@@ -96,6 +99,7 @@ export class RaftStore {
   readonly #batcher: ProposalBatcher<Peer>;
   readonly #spares = new SpareReplicas(this);
   readonly #ticker: Ticker;
+  #isStopping = false;
   #stopped = false;
   /** Called before each engine write, so that `RegionKv` can release the snapshot that reads share. */
   beforeWrite: () => void = () => {};
@@ -111,6 +115,9 @@ export class RaftStore {
     this.raftLog = options.raftLog;
     this.observer = options.observer ?? {};
     this.config = { ...DEFAULT_RAFTSTORE_CONFIG, ...options.config };
+    this.diskHealth =
+      options.diskHealth ?? new DiskHealth({ ...env, logDirectory: 'the raft log', checkMs: this.config.tickMs });
+    this.diskHealth.onChange(() => this.#announceStatus());
     this.snapshots = new Snapshots({
       env,
       engine: options.engine,
@@ -138,6 +145,7 @@ export class RaftStore {
     this.repairs = new Repairs(this, options.transport);
     const { hibernation, space, snapshots, gc, splits, merging, consistency, applies } = this;
     this.#ticker = new Ticker(this, [
+      this.diskFailover,
       hibernation,
       space,
       snapshots,
@@ -198,6 +206,21 @@ export class RaftStore {
     return this.#stopped;
   }
 
+  get isStopping(): boolean {
+    return this.#isStopping;
+  }
+
+  /** Tells the other stores that a graceful shutdown has begun, so that they transfer no leaders to this one. */
+  announceStop(): void {
+    this.#isStopping = true;
+    this.#announceStatus();
+  }
+
+  #announceStatus(): void {
+    for (const storeId of this.regions.stores.keys()) this.outbox.greet(storeId);
+    this.schedule();
+  }
+
   /** Whether apply is stalled on an engine flush. New writes are rejected meanwhile. */
   get busy(): boolean {
     return this.applies.blocked;
@@ -243,7 +266,9 @@ export class RaftStore {
     if (appends.length > 0) {
       this.#syncs++;
       this.slowness.began(nowMs);
+      const isSampled = this.diskHealth.beginSync();
       this.raftLog.flush((error) => {
+        this.diskHealth.endSync(isSampled);
         this.#syncs--;
         this.slowness.ended(nowMs, this.nowMs());
         this.#batcher.synced();

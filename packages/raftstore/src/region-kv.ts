@@ -259,6 +259,11 @@ export class RegionKv implements RaftKv {
       return { message: `region ${regionId} not initialized yet`, regionNotInitialized: { regionId } };
     if (peer.forced || this.#store.config.isRecovering)
       return { message: `region ${regionId} is in recovery progress`, recoveryInProgress: { regionId } };
+    if (this.#store.amnesia.withholds(peer)) {
+      const message = `region ${regionId} is not served until PD confirms that this store still has its only voter`;
+      return { ...notLeader(regionId, undefined), message };
+    }
+    if (!peer.isLeader && this.#store.diskHealth.condition === 'stalled') return notLeader(regionId, peer.leader);
     if (peer.installing) return { message: `peer ${peer.peerId} is applying snapshot` };
     if (isRead && peer.refusesReads) {
       // Every client retries NotLeader, at the named leader or after a backoff.

@@ -1,6 +1,6 @@
 /** Internal to the package: the published declarations of `store.ts` do not reference this file. */
 import type { Encryption } from '@tessera/encryption';
-import type { SpacePlaceholder } from '@tessera/env';
+import type { DiskHealth, SpacePlaceholder } from '@tessera/env';
 import type { Credentials } from '@tessera/grpc';
 import type { PdClient } from '@tessera/pd-client';
 import type { BootOptions } from './boot/boot.ts';
@@ -18,6 +18,7 @@ import type { Users } from './users/users.ts';
 export interface StoreContext extends BootOptions {
   /** Data is stored through `encryption.disk`, which encrypts it if encryption is configured. */
   readonly encryption: Encryption;
+  readonly diskHealth: DiskHealth;
   readonly placeholder: SpacePlaceholder;
   readonly options: StoreOptions;
   readonly online: OnlineConfig;

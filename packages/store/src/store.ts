@@ -15,10 +15,10 @@ import { takeDirectory } from './boot/data-directory.ts';
 import { refuseTwinAt, rejectDuplicateStore } from './boot/duplicate-store.ts';
 import { beginFirstRegion, untilLeadersKnown } from './boot/first-region.ts';
 import { listenGrpc, listenStatus, statusAddressOf, withPort } from './boot/listeners.ts';
-import { checkForOlderCopy, register, registerLate } from './boot/registration.ts';
+import { awaitOtherStores, checkForOlderCopy, confirmOnlyVoters, register, registerLate } from './boot/registration.ts';
 import { beginReplacement, decideReplacement, finishReplacement, isBeyondRepair } from './boot/replace.ts';
 import { StoreHeartbeat } from './boot/store-heartbeat.ts';
-import { writeIdent } from './boot/store-ident.ts';
+import { StoreError, writeIdent } from './boot/store-ident.ts';
 import { openTrust } from './boot/trust.ts';
 import { openBuckets } from './buckets/open.ts';
 import { BusyKeys } from './busy-keys/busy-keys.ts';
@@ -30,6 +30,7 @@ import { apiOf } from './config/storage-api.ts';
 import { connectDeadlockDetection } from './deadlock/deadlock-detection.ts';
 import { registerInspection } from './debug/inspection.ts';
 import { DiskGuard } from './disk/disk-guard.ts';
+import { diskHealthMetrics, monitorDisk } from './disk/disk-monitor.ts';
 import type { ChangeFeed } from './feed/change-feed.ts';
 import { openChangeFeed } from './feed/open-change-feed.ts';
 import { openBulk } from './import/open-bulk.ts';
@@ -117,7 +118,8 @@ async function openStore(env: Env, given: StoreConfig, options: StoreOptions): P
       keys: config.ignoredKeys.join(', '),
     });
   }
-  const { encryption, placeholder } = await takeDirectory(env, config, log, parts);
+  const { diskHealth, dataDisk } = monitorDisk(env, config, log, options.embedded !== undefined);
+  const { encryption, placeholder } = await takeDirectory({ ...env, disk: dataDisk }, config, log, parts);
   const background = new BackgroundMetrics();
   const clusterState = await ClusterState.open(env.disk, config['storage.data-dir'], log);
   parts.defer(() => clusterState.close());
@@ -138,6 +140,7 @@ async function openStore(env: Env, given: StoreConfig, options: StoreOptions): P
     ...bootOptions,
     ...trust,
     encryption,
+    diskHealth,
     placeholder,
     options,
     online,
@@ -179,6 +182,7 @@ async function openStore(env: Env, given: StoreConfig, options: StoreOptions): P
   const listener = await listenGrpc(env, config, certificates, (socket) => service.server.onSocket(socket));
   const serving = { clock: env.clock, ...service };
   parts.defer(() => drain(serving, listener, stopTime.callsMs()));
+  if (isPdDown) await awaitOtherStores(storeContext, replication.store);
   const address = config['server.advertise-addr'] || withPort(config['server.addr'], listener.port);
   service.context.forwarder.ownAddress = address;
   online.chosen['server.addr'] = withPort(config['server.addr'], listener.port);
@@ -231,7 +235,11 @@ async function openStore(env: Env, given: StoreConfig, options: StoreOptions): P
     statusAddress,
     direct,
     stopped,
-    evictLeaders: () => evictLeaders(reporting.eviction, stopTime.evictionMs()),
+    evictLeaders: () => {
+      replication.store.announceStop();
+      heartbeat.expedite();
+      return evictLeaders(reporting.eviction, stopTime.evictionMs());
+    },
     close: () => (closing ??= all.disposeAsync()),
   };
 }
@@ -281,6 +289,11 @@ function buildService(storeContext: StoreContext, replication: Replicated): Serv
   };
   context.metrics.buckets = openBuckets(storeContext, replication);
   context.health.register(server);
+  replication.store.diskFailover.onEvacuated((isEvacuated) => {
+    context.health.setEvacuated(isEvacuated);
+    // Commands that wait for a read from the disk would never get a response.
+    if (isEvacuated) for (const stream of context.streams) stream.abortPending?.('the disk of the store is stalled');
+  });
   registerTikvService(server, context);
   const feed = openChangeFeed(
     storeContext,
@@ -371,6 +384,14 @@ function startReporting(
     recovery: new Recovery(store),
     replication: new ReplicationModes(store, pd, log),
     amnesia: store.amnesia,
+    diskHealth: store.diskHealth,
+    isStopping: () => store.isStopping,
+    confirmOnlyVoters: () =>
+      // The next heartbeat tries again if PD is unreachable.
+      confirmOnlyVoters({ ...storeContext, config: { ...config, 'pd.retry-max-count': 0 } }, store).catch((error) => {
+        if (error instanceof StoreError) store.fail(error);
+        throw error;
+      }),
     onResponse: () => {
       const { mode } = store.replicating;
       void clusterState.update({
@@ -390,6 +411,8 @@ function startReporting(
   const memory = guardMemory(env, storeContext.budget, online, replication, log);
   parts.defer(async () => memory?.close());
   background.more.push(() => logLossMetrics(store.amnesia));
+  background.more.push(() => diskHealthMetrics(store.diskHealth));
+  store.diskHealth.onChange(() => heartbeat.expedite());
   const raft = new RaftMetrics();
   observers.add(raft);
   const safeTs = (regionId: number): bigint => service.context.txn.safeTs(regionId);
@@ -431,6 +454,7 @@ function startReporting(
     clock,
     disk: env.disk,
     metrics,
+    diskHealth: store.diskHealth,
     profiles: profiling.pages,
     repair: service.repair,
     slowLog: service.context.metrics.slowLog,

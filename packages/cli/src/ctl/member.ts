@@ -31,13 +31,14 @@ function showCommand(): Command {
 
 async function show(api: PdApi, options: CtlOptions): Promise<void> {
   const { members, leader } = await api.get<{ members: MemberJson[]; leader: MemberJson | null }>('/members');
-  const health = await api.get<{ name: string; health: boolean }[]>('/health');
+  const health = await api.get<{ name: string; health: boolean; disk?: string }[]>('/health');
   const shown = members.map((member) => ({
     name: member.name ?? '',
     clientUrls: member.client_urls ?? [],
     peerUrls: member.peer_urls ?? [],
     leader: leader !== null && member.name === leader.name,
     healthy: health.some(({ name, health: healthy }) => name === member.name && healthy),
+    disk: health.find(({ name }) => name === member.name)?.disk,
     priority: member.leader_priority ?? 0,
     version: member.binary_version ?? '',
   }));
@@ -47,7 +48,7 @@ async function show(api: PdApi, options: CtlOptions): Promise<void> {
     member.name,
     member.clientUrls.join(','),
     member.leader ? 'leader' : 'follower',
-    member.healthy ? 'healthy' : 'not healthy',
+    member.disk ?? (member.healthy ? 'healthy' : 'not healthy'),
     member.version,
   ]);
   print(table(['NAME', 'CLIENT URLS', 'ROLE', 'HEALTH', 'VERSION'], rows));

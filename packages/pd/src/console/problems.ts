@@ -99,7 +99,9 @@ function storeProblems(pd: PdContext, store: StoreRow): Problem[] {
     });
   }
   if (!away) problems.push(...corruptionProblems(pd, store, name, link));
-  if (!away && store.slowScore >= SLOW_SCORE) {
+  const disk = away ? undefined : diskProblem(pd, store.id, name, link);
+  if (disk !== undefined) problems.push(disk);
+  else if (!away && store.slowScore >= SLOW_SCORE) {
     problems.push({
       level: 'warn',
       what: `${name} is slow (slow score ${store.slowScore} of 100).`,
@@ -109,6 +111,19 @@ function storeProblems(pd: PdContext, store: StoreRow): Problem[] {
   }
   if (!away) problems.push(...logLossProblems(pd, store.id, name));
   return problems;
+}
+
+const DISK_REMEDY = 'Check the disk. Leaders move to servers with faster disks, and return when it has recovered.';
+
+/** A store reports a slow or stalled disk in the key of a named value of its heartbeat. */
+function diskProblem(pd: PdContext, storeId: number, name: string, link: string): Problem | undefined {
+  for (const { key } of pd.cluster.stores.get(storeId)?.stats?.opLatencies ?? []) {
+    const [, condition, directory] = /^disk-(slow|stalled):(.*)$/s.exec(key) ?? [];
+    if (condition === undefined) continue;
+    const what = `${name} reports that the disk of ${directory} is ${condition}.`;
+    return { level: condition === 'stalled' ? 'bad' : 'warn', what, todo: DISK_REMEDY, link };
+  }
+  return undefined;
 }
 
 function corruptionProblems(pd: PdContext, { id }: StoreRow, name: string, link: string): Problem[] {
@@ -242,13 +257,18 @@ function placementProblems(pd: PdContext, { singleCopy, hostQuorums }: Findings)
 }
 
 function memberProblems({ group, memberId }: PdContext): Problem[] {
-  return group.members
-    .filter((member) => member.memberId !== memberId && !group.isHealthy(member.memberId))
-    .map(({ name, clientUrls }) => ({
-      level: 'warn',
-      what: `The placement driver “${name}” (${clientUrls.join(', ')}) is unreachable.`,
-      todo: 'Restart it. Without a majority of its members, PD cannot allocate timestamps.',
-    }));
+  return group.members.flatMap(({ name, clientUrls, memberId: id }): Problem[] => {
+    const subject = `The placement driver “${name}” (${clientUrls.join(', ')})`;
+    const disk = group.diskProblemOf(id);
+    if (disk !== undefined) {
+      return [
+        { level: group.isHealthy(id) ? 'warn' : 'bad', what: `${subject} reports that ${disk}.`, todo: DISK_REMEDY },
+      ];
+    }
+    if (id === memberId || group.isHealthy(id)) return [];
+    const todo = 'Restart it. Without a majority of its members, PD cannot allocate timestamps.';
+    return [{ level: 'warn', what: `${subject} is unreachable.`, todo }];
+  });
 }
 
 /** Reports GC barriers that have blocked garbage collection for a long time. */

@@ -24,7 +24,11 @@ export function registerMemberApi(router: Router, member: MemberContext): void {
       name,
       member_id: memberId,
       client_urls: clientUrls,
-      health: memberId === member.memberId ? !member.closing.aborted : group.isHealthy(memberId),
+      health:
+        memberId === member.memberId
+          ? !member.closing.aborted && !group.log.disks.own.isStalled
+          : group.isHealthy(memberId),
+      disk: group.diskProblemOf(memberId),
     }));
   // Only the leader is in contact with all members, so its view of their health is preferred.
   router.on('GET', `${V1}/health`, health, { leaderFirst: true });

@@ -16,8 +16,11 @@ export function registerReadyApi(router: Router, { group, memberId, regions }: M
   const alive: Readonly<Record<string, Check>> = { 'etcd-serializable-read': fine };
   const ready: Readonly<Record<string, Check>> = {
     'etcd-data-corruption': fine,
-    'etcd-linearizable-read': () =>
-      group.leader === undefined ? 'etcd linearizable read failed: no leader' : undefined,
+    'etcd-linearizable-read': () => {
+      const { isStalled, problem } = group.log.disks.own;
+      if (isStalled) return problem;
+      return group.leader === undefined ? 'etcd linearizable read failed: no leader' : undefined;
+    },
     'etcd-non-learner': () => (group.isLearner(memberId) ? 'member is a learner' : undefined),
     'etcd-serializable-read': fine,
     'leader-promotion': fine,

@@ -41,13 +41,21 @@ export class Group {
   }
 
   /**
-   * Returns whether a member is known to be responsive. The leader tracks all members; a follower tracks only the
-   * leader.
+   * Returns whether a member is known to be responsive, with a disk that is not stalled. The leader tracks all members;
+   * a follower tracks only the leader.
    */
   isHealthy(memberId: bigint): boolean {
     const { raft, leaderId, memberId: own } = this.log;
+    if (this.log.disks.of(raftIdOf(memberId))?.isStalled === true) return false;
     if (memberId === own) return leaderId !== undefined;
     return raft.isLeader ? (raft.peer(raftIdOf(memberId))?.recentActive ?? false) : memberId === leaderId;
+  }
+
+  /** Describes the member's disk if it is slow or stalled. A follower knows only its own disk and the leader's. */
+  diskProblemOf(memberId: bigint): string | undefined {
+    const { raft, leaderId, memberId: own, disks } = this.log;
+    if (!raft.isLeader && memberId !== own && memberId !== leaderId) return undefined;
+    return disks.of(raftIdOf(memberId))?.problem || undefined;
   }
 
   /**

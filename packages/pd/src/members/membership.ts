@@ -179,7 +179,7 @@ export class Membership {
     const own = group.self.leaderPriority;
     const better = group.members
       .filter((member) => member.leaderPriority > own && group.isHealthy(member.memberId))
-      .filter((member) => !group.isLearner(member.memberId))
+      .filter(({ memberId }) => !group.isLearner(memberId) && group.diskProblemOf(memberId) === undefined)
       .sort((a, b) => b.leaderPriority - a.leaderPriority)[0];
     if (better !== undefined) group.log.handOver(better.memberId);
   }

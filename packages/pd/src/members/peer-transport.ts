@@ -10,6 +10,7 @@ import type { Clock } from '@tessera/env';
 import { type ClientStream, type GrpcError, type ServerCall, Status } from '@tessera/grpc';
 import { Peer, RaftMessages, type RaftMessagesInit } from '@tessera/proto/pdpeer';
 import { type Message, MessageType, Message as RaftMessage } from '@tessera/raft';
+import type { MemberDisk } from '../state/member-disks.ts';
 import type { Transport } from '../state/raft-settings.ts';
 import type { MemberChannels } from './member-channels.ts';
 import type { Mark } from './member-marks.ts';
@@ -30,6 +31,9 @@ export interface PeerTransportOptions {
   readonly marks: () => readonly Mark[];
   /** Called with the marks of incoming messages, before `receive`. */
   readonly onMarks: (marks: readonly Mark[]) => void;
+  /** Returns the state of this member's disk, to attach to outgoing messages. */
+  readonly disk: () => MemberDisk | undefined;
+  readonly onDisk: (raftId: number, disk: MemberDisk | undefined) => void;
   readonly onUnreachable: (raftId: number) => void;
   readonly onSnapshotSent: (raftId: number, delivered: boolean) => void;
   /** Called when another member reports that this member was removed. */
@@ -108,7 +112,8 @@ export class PeerTransport implements Transport {
     this.#receive(received);
   }
 
-  #receive({ messages, marks }: RaftMessages): void {
+  #receive({ messages, marks, disk }: RaftMessages): void {
+    this.#options.onDisk(messages[0]?.from ?? 0, disk);
     this.#options.onMarks(marks);
     for (const message of messages) {
       // Copy the data. Entries stay in memory for a long time, and a view would retain the whole receive buffer.
@@ -120,15 +125,16 @@ export class PeerTransport implements Transport {
   #sendTo(to: number, messages: readonly Message[], nowMs: number): void {
     const { clusterId, ownUrl } = this.#options;
     const marks = this.#options.marks();
+    const disk = this.#options.disk();
     const caller = this.#callers.get(to);
     if (caller?.call.closed === false && caller.call.writable && nowMs - caller.lastContactMs < RESPONSE_TIMEOUT_MS) {
-      caller.call.send(RaftMessages, { clusterId: clusterId(), messages, marks });
+      caller.call.send(RaftMessages, { clusterId: clusterId(), messages, marks, disk });
       return;
     }
     const own = this.#streams.get(to) ?? this.#open(to);
     if (own === undefined || own.stream.bufferedBytes > BUFFER_BYTES_MAX) return;
     own.usedMs = nowMs;
-    own.stream.send({ clusterId: clusterId(), messages, marks, senderUrl: ownUrl });
+    own.stream.send({ clusterId: clusterId(), messages, marks, disk, senderUrl: ownUrl });
   }
 
   #open(to: number): OwnStream | undefined {

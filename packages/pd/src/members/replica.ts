@@ -10,6 +10,7 @@ import type { Lifetime } from '../lifetime.ts';
 import type { Metrics } from '../metrics.ts';
 import { JournalCorruptError } from '../state/journal-format.ts';
 import type { LogStart } from '../state/log-start.ts';
+import { DISK_CHECK_MS } from '../state/member-disks.ts';
 import { idOf, raftIdOf } from '../state/members.ts';
 import { ReplicatedLog } from '../state/replicated-log.ts';
 import type { TlsFiles } from '../tls.ts';
@@ -55,7 +56,6 @@ export interface Replica {
 
 /** The interval at which a member without a leader checks whether it was removed. */
 const REMOVAL_CHECK_MS = 2000;
-const RECOVERY_CHECK_MS = 1000;
 
 export async function openReplica(options: ReplicaOptions): Promise<Replica> {
   const { env, config, directory, tls, users, log, channels, metrics, lifetime, components, signal } = options;
@@ -80,6 +80,10 @@ export async function openReplica(options: ReplicaOptions): Promise<Replica> {
     receive: (message) => guard?.receive(message),
     marks: () => guard?.marks ?? [],
     onMarks: (received) => guard?.learn(received),
+    disk: () => durable?.disks.own,
+    onDisk: (raftId, announced) => {
+      if (durable?.state.members.byRaftId(raftId) !== undefined) durable.disks.learn(raftId, announced);
+    },
     onUnreachable: (raftId) => durable?.raft.reportUnreachable(raftId),
     onSnapshotSent: (raftId, delivered) => {
       durable?.raft.reportSnapshot(raftId, delivered);
@@ -171,7 +175,8 @@ export async function openReplica(options: ReplicaOptions): Promise<Replica> {
   guard = restartGuard;
   registerPeerService(port.server, durable, transport, guard);
   watchForRemoval(opened, channels, lifetime, onRemoved);
-  lifetime.every(RECOVERY_CHECK_MS, () => {
+  lifetime.every(DISK_CHECK_MS, () => {
+    opened.checkDisk();
     // Once the log is settled, the term and the entries with which the amnesia ended are durable.
     if (!repair.isRecorded || !opened.raft.settled) return;
     repair.end();

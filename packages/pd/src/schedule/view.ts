@@ -323,6 +323,7 @@ export class View {
     if (store.state !== 'Up') return `is ${store.state}`;
     if (this.#parts.evicted.has(store.id)) return 'is having its leaders evicted (evict-leader-scheduler)';
     if (this.rejectsLeaders(store)) return 'has a label with the property reject-leader';
+    if (store.isStopping === true) return 'is stopping';
     if (store.busy) return 'is busy';
     return store.slowScore >= SLOW_SCORE ? `is slow (score ${store.slowScore})` : undefined;
   }

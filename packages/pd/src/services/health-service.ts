@@ -1,4 +1,4 @@
-/** grpc.health.v1.Health. It reports SERVING while PD runs, and sends NOT_SERVING to watchers on shutdown. */
+/** grpc.health.v1.Health. It reports SERVING unless the member is shutting down or its disk is stalled. */
 import { GrpcError, type ServerCall, Status } from '@tessera/grpc';
 import * as health from '@tessera/proto/grpc.health.v1';
 import type { MemberContext } from '../context.ts';
@@ -19,10 +19,13 @@ const SERVICES: readonly string[] = [
 
 export function registerHealthService(rpc: Rpc, pd: MemberContext): void {
   const watchers = new Set<ServerCall>();
-  pd.closing.addEventListener('abort', () => {
-    for (const call of watchers) call.send(health.HealthCheckResponse, { status: NOT_SERVING });
-  });
-  const status = (): number => (pd.closing.aborted ? NOT_SERVING : SERVING);
+  const { disks } = pd.group.log;
+  const status = (): number => (pd.closing.aborted || disks.own.isStalled ? NOT_SERVING : SERVING);
+  const notify = (): void => {
+    for (const call of watchers) call.send(health.HealthCheckResponse, { status: status() });
+  };
+  pd.closing.addEventListener('abort', notify);
+  disks.health.onChange(notify);
 
   rpc.unary(health.Health.Check, ({ service }) => {
     if (!SERVICES.includes(service)) throw new GrpcError(Status.NOT_FOUND, `unknown service ${service}`);

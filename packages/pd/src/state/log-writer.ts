@@ -7,10 +7,11 @@
  * once, and nothing more is written.
  */
 import { describeError, formatSize, type Logger } from '@tessera/base';
-import type { Clock, Disk, SpacePlaceholder } from '@tessera/env';
+import { type Clock, type Disk, DiskHealth, type SpacePlaceholder, STALL_MS } from '@tessera/env';
 import type { Entry, HardState, StorageAppend } from '@tessera/raft';
 import type { Journal } from './journal.ts';
 import type { StoredSnapshot } from './journal-format.ts';
+import { DISK_CHECK_MS } from './member-disks.ts';
 
 export interface LogWriterOptions {
   readonly disk: Disk;
@@ -47,6 +48,7 @@ const PLACEHOLDER_FREE_FACTOR = 16;
 const PLACEHOLDER_RETRY_MS = 60_000;
 
 export class LogWriter {
+  readonly health: DiskHealth;
   readonly #options: LogWriterOptions;
   readonly #journal: Journal;
   readonly #owner: LogWriterOwner;
@@ -63,6 +65,7 @@ export class LogWriter {
 
   constructor(options: LogWriterOptions, journal: Journal, hardState: HardState, owner: LogWriterOwner) {
     this.#options = options;
+    this.health = new DiskHealth({ ...options, logDirectory: options.directory, checkMs: DISK_CHECK_MS });
     this.#journal = journal;
     this.#hardState = hardState;
     this.#owner = owner;
@@ -104,8 +107,11 @@ export class LogWriter {
           break;
         }
         this.#owner.written(batch);
+        // Later appends wait for these operations too.
+        const upkeep = this.health.begin('write', `${this.#options.directory}/.`, STALL_MS);
         if (this.#snapshotDue()) await this.#startSnapshot();
         await this.#keepPlaceholder();
+        this.health.end(upkeep);
       }
     } catch (error) {
       this.#fail(error);
@@ -128,10 +134,14 @@ export class LogWriter {
     const mustWrite = batch.some(({ mustSync }) => mustSync);
     const { clock, onSync } = this.#options;
     const startedMs = clock.monotonicMs();
-    const isWritten = !mustWrite || (await this.#withReservedSpace(() => this.#store(batch, hardState, entries)));
-    if (!isWritten) return false;
+    if (mustWrite) {
+      const isSampled = this.health.beginSync();
+      const isWritten = await this.#withReservedSpace(() => this.#store(batch, hardState, entries));
+      this.health.endSync(isSampled);
+      if (!isWritten) return false;
+      onSync?.(clock.monotonicMs() - startedMs, entries.length);
+    }
     this.#hardState = hardState;
-    if (mustWrite) onSync?.(clock.monotonicMs() - startedMs, entries.length);
     return true;
   }
 

@@ -16,6 +16,7 @@ import {
   type Entry,
   EntryType,
   type Message,
+  MessageType,
   type Raft,
   type Role,
   type Snapshot,
@@ -29,6 +30,7 @@ import { LeaderLease } from './leader-lease.ts';
 import { FIRST_INDEX, type LogStart, startLog } from './log-start.ts';
 import { headOf, type LogStorage, type SnapshotWithTail } from './log-storage.ts';
 import { LogWriter, type LogWriterOwner } from './log-writer.ts';
+import { MemberDisks } from './member-disks.ts';
 import { raftIdOf } from './members.ts';
 import type { ApplyResult, PdState } from './pd-state.ts';
 import { PendingProposals } from './pending-proposals.ts';
@@ -44,6 +46,7 @@ export class ReplicatedLog implements LogWriterOwner {
   readonly memberId: bigint;
   readonly state: PdState;
   readonly lease: LeaderLease;
+  readonly disks: MemberDisks;
   /** The Raft node, for code that changes or inspects the group. Call {@link wake} after changing it. */
   readonly raft: Raft;
   readonly #options: LogOptions;
@@ -80,6 +83,7 @@ export class ReplicatedLog implements LogWriterOwner {
     this.lease = new LeaderLease(options.clock, promiseMs);
     this.#writer = new LogWriter(options, journal, start.hardState, this);
     this.raft = raft;
+    this.disks = new MemberDisks(raft.id, this.#writer.health);
     this.#held = new HeldProposals(
       options.tasks,
       () => this.#writer.retry(),
@@ -227,14 +231,28 @@ export class ReplicatedLog implements LogWriterOwner {
    * member.
    */
   handOver(memberId?: bigint): boolean {
-    const target = memberId === undefined ? successorOf(this.raft, this.#confState) : raftIdOf(memberId);
-    if (this.raft.peer(target)?.recentActive !== true || target === this.raft.id) return false;
+    const canLead = (id: number): boolean => this.disks.of(id)?.isStalled !== true;
+    const target =
+      memberId === undefined ? successorOf(this.raft, this.#confState.voters.filter(canLead)) : raftIdOf(memberId);
+    if (this.raft.peer(target)?.recentActive !== true || target === this.raft.id || !canLead(target)) return false;
     this.raft.transferLeader(target);
     this.wake();
     return true;
   }
 
-  // ---- Full disk
+  // ---- Disk faults
+
+  /** Updates the condition of the disk, and transfers leadership if a quorum of the voters has much faster disks. */
+  checkDisk(): void {
+    const { raft, disks } = this;
+    disks.health.check();
+    if (disks.health.condition === 'healthy' || !raft.isLeader || raft.transferee !== 0) return;
+    const { voters } = this.#confState;
+    const better = voters.filter((id) => disks.isBetter(id) && raft.peer(id)?.recentActive === true);
+    if (2 * better.length <= voters.length) return;
+    raft.transferLeader(successorOf(raft, better));
+    this.wake();
+  }
 
   /**
    * Handles a full disk. A single member has the only copy of the entries, so it turns them into no-ops and rejects
@@ -260,7 +278,10 @@ export class ReplicatedLog implements LogWriterOwner {
   /** Handles a message from another member. Raft takes ownership of its bytes. */
   receive(message: Message): void {
     if (this.#stopped) return;
-    this.raft.step(message);
+    // On a stalled disk, the entries and their acknowledgements would accumulate. The leader sends them again.
+    const isDropped = this.disks.health.isLogStalled && message.from === this.raft.leader;
+    if (!isDropped || message.msgType !== MessageType.MsgAppend) this.raft.step(message);
+    this.checkDisk();
     // A member with amnesia needs its ticks to poll the other members.
     if (message.from === this.raft.leader && !this.raft.hasAmnesia) this.#ticker.heard();
     this.wake();

@@ -2,8 +2,8 @@
 import type { Random } from '@tessera/env';
 import type { ConfState, Raft } from '@tessera/raft';
 
-/** Returns the active voter with the most complete log, or 0 if there is none. */
-export function successorOf(raft: Raft, { voters }: ConfState): number {
+/** Returns the active member of `voters` with the most complete log, or 0 if there is none. */
+export function successorOf(raft: Raft, voters: readonly number[]): number {
   let best = 0;
   let bestMatch = 0;
   for (const id of voters) {

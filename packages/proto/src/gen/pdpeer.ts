@@ -213,6 +213,7 @@ export interface RaftMessagesInit {
   readonly messages?: readonly eraftpb.MessageInit[] | undefined;
   readonly senderUrl?: string | undefined;
   readonly marks?: readonly MemberMarkInit[] | undefined;
+  readonly disk?: DiskStatusInit | undefined;
 }
 
 export class RaftMessages {
@@ -221,12 +222,14 @@ export class RaftMessages {
   declare messages: readonly eraftpb.Message[];
   declare senderUrl: string;
   declare marks: readonly MemberMark[];
+  declare disk: DiskStatus | undefined;
 
   constructor() {
     this.clusterId = 0n;
     this.messages = EMPTY_LIST;
     this.senderUrl = '';
     this.marks = EMPTY_LIST;
+    this.disk = undefined;
   }
 
   static merge(m: RaftMessages, r: Reader): RaftMessages {
@@ -237,6 +240,7 @@ export class RaftMessages {
         case 2: { if (tag !== 18) break; const outer = r.enter(); if (m.messages === EMPTY_LIST) m.messages = []; (m.messages as eraftpb.Message[]).push(eraftpb.Message.merge(new eraftpb.Message(), r)); r.leave(outer); continue; }
         case 3: { if (tag !== 26) break; m.senderUrl = r.string(); continue; }
         case 4: { if (tag !== 34) break; const outer = r.enter(); if (m.marks === EMPTY_LIST) m.marks = []; (m.marks as MemberMark[]).push(MemberMark.merge(new MemberMark(), r)); r.leave(outer); continue; }
+        case 5: { if (tag !== 42) break; const outer = r.enter(); m.disk = DiskStatus.merge(m.disk ?? new DiskStatus(), r); r.leave(outer); continue; }
       }
       r.skip(tag);
     }
@@ -248,12 +252,14 @@ export class RaftMessages {
     { const v = m.messages; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); eraftpb.Message.write(v[i] as eraftpb.MessageInit, w); w.end(at); } } }
     { const v = m.senderUrl; if (v !== undefined && v !== '') { w.tag(26); w.string(v); } }
     { const v = m.marks; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(34); const at = w.begin(); MemberMark.write(v[i] as MemberMarkInit, w); w.end(at); } } }
+    { const v = m.disk; if (v !== undefined) { w.tag(42); const at = w.begin(); DiskStatus.write(v, w); w.end(at); } }
   }
 
   static shapeOf(n: number): FieldShape {
     switch (n) {
       case 2: return eraftpb.Message;
       case 4: return MemberMark;
+      case 5: return DiskStatus;
       default: return undefined;
     }
   }
@@ -268,6 +274,58 @@ export class RaftMessages {
 
   static encode(m: RaftMessagesInit): Uint8Array {
     return encodeWith(RaftMessages.write, m);
+  }
+}
+
+export interface DiskStatusInit {
+  readonly delayMs?: number | undefined;
+  readonly isStalled?: boolean | undefined;
+  readonly problem?: string | undefined;
+}
+
+export class DiskStatus {
+  static readonly typeName = 'pdpeer.DiskStatus';
+  declare delayMs: number;
+  declare isStalled: boolean;
+  declare problem: string;
+
+  constructor() {
+    this.delayMs = 0;
+    this.isStalled = false;
+    this.problem = '';
+  }
+
+  static merge(m: DiskStatus, r: Reader): DiskStatus {
+    while (r.position < r.limit) {
+      const tag = r.tag();
+      switch (tag >>> 3) {
+        case 1: { if (tag !== 8) break; m.delayMs = r.uint64Saturating(); continue; }
+        case 2: { if (tag !== 16) break; m.isStalled = r.bool(); continue; }
+        case 3: { if (tag !== 26) break; m.problem = r.string(); continue; }
+      }
+      r.skip(tag);
+    }
+    return m;
+  }
+
+  static write(m: DiskStatusInit, w: Writer): void {
+    { const v = m.delayMs; if (v !== undefined && v !== 0) { w.tag(8); w.unsignedSaturating(v); } }
+    { const v = m.isStalled; if (v !== undefined && v) { w.tag(16); w.bool(v); } }
+    { const v = m.problem; if (v !== undefined && v !== '') { w.tag(26); w.string(v); } }
+  }
+
+  static shapeOf(): FieldShape { return undefined; }
+
+  static read(r: Reader): DiskStatus {
+    return DiskStatus.merge(new DiskStatus(), r);
+  }
+
+  static decode(bytes: Uint8Array): DiskStatus {
+    return DiskStatus.merge(new DiskStatus(), new Reader(bytes));
+  }
+
+  static encode(m: DiskStatusInit): Uint8Array {
+    return encodeWith(DiskStatus.write, m);
   }
 }
 

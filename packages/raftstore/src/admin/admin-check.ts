@@ -30,6 +30,13 @@ export function transferFlaw(store: CheckingStore, peer: Peer, to: MetaPeer | un
   if (store.others.ownPdLink === 'connected' && store.others.pdLinkOf(target.storeId) === 'isolated') {
     return `store ${target.storeId} cannot reach PD`;
   }
+  const { isStopping, condition } = store.others.statusOf(target.storeId);
+  if (isStopping) return `store ${target.storeId} is stopping`;
+  // A slow disk is no worse than this one if this one is slow too, or is about to stop.
+  const isFit = store.diskHealth.condition === 'healthy' && !store.isStopping;
+  if (condition === 'stalled' || (condition === 'slow' && isFit)) {
+    return `the disk of store ${target.storeId} is ${condition}`;
+  }
   // The change may leave a joint state and demote the target, which would then lose its new leadership.
   if (peer.raft.confChangePending) return 'a membership change is in progress';
   // The leader's in-memory locks would follow the split in the log and be rejected for their stale epoch.

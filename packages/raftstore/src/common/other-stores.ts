@@ -16,6 +16,7 @@
 import type { Region } from '@tessera/proto/metapb';
 import { PeerRole } from '@tessera/proto/metapb';
 import { GRACE_MS_MAX } from './event-loop-lag.ts';
+import { type StoreStatus, UNANNOUNCED } from './store-status.ts';
 
 /** `release1` is Tessera 0.1.0. */
 export type StoreKind = 'current' | 'release1' | 'tikv';
@@ -93,6 +94,7 @@ export class OtherStores {
   /** What this store announces in its greetings. */
   ownPdLink: PdLink = 'unknown';
   readonly #pdLinks = new Map<number, PdLink>();
+  readonly #statuses = new Map<number, StoreStatus>();
 
   /** `changed` is called when the regions with a member on that store must recompute their timeouts. */
   constructor(changed: (storeId: number) => void) {
@@ -105,6 +107,14 @@ export class OtherStores {
 
   pdLinkOf(storeId: number): PdLink {
     return this.#pdLinks.get(storeId) ?? 'unknown';
+  }
+
+  statusOf(storeId: number): StoreStatus {
+    return this.#statuses.get(storeId) ?? UNANNOUNCED;
+  }
+
+  setStatus(storeId: number, status: StoreStatus): void {
+    this.#statuses.set(storeId, status);
   }
 
   /** Whether the store is known to run Tessera, and can therefore receive Tessera-specific messages. */

@@ -1,5 +1,7 @@
 /** The raftstore's dependencies other than `env`: a transport to other stores and an observer for events. */
+
 import type { ExternalSst, KvEngine, WriteBatch } from '@tessera/engine';
+import type { DiskHealth } from '@tessera/env';
 import type { SSTMeta } from '@tessera/proto/import_sstpb';
 import type { LockInfo } from '@tessera/proto/kvrpcpb';
 import type { Region } from '@tessera/proto/metapb';
@@ -24,6 +26,8 @@ export interface RaftStoreOptions {
    * The stores that PD reports as running TiKV or release 0.1.0. More can be added later through `RaftStore.others`.
    */
   readonly otherStores?: ReadonlyMap<number, StoreKind>;
+  /** Pass it if other files are monitored too. By default, the store judges its disk by the raft log's syncs alone. */
+  readonly diskHealth?: DiskHealth;
   readonly observer?: Observer;
   readonly config?: Partial<RaftstoreConfig>;
   /** Without it, an IngestSST entry halts its peer. */

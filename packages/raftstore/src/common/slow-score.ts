@@ -11,6 +11,8 @@ const SLOW_SHARE = 0.1;
 /** The time to recover from the worst score to the best. */
 const RECOVERY_MS = 300_000;
 const WORST = 100;
+/** At this score PD assigns no leaders. Only `WORST` starts an eviction, which lasts for half an hour. */
+const SLOW = 80;
 /** A longer interval between ticks cannot be explained by one busy iteration. */
 const LATE_TICKS = 2;
 
@@ -26,6 +28,7 @@ export class SlowScore {
   #sinceMs = 0;
   #roundMs: number | undefined;
   #starved = false;
+  #isHeld = false;
   #tickedMs = Number.POSITIVE_INFINITY;
 
   /** Records the start of a sync. */
@@ -48,12 +51,26 @@ export class SlowScore {
     this.#tickedMs = nowMs;
   }
 
+  /** Fixes the score while the store moves its leaders away itself (`disk-failover.ts`). */
+  holdAtSlow(): void {
+    this.#isHeld = true;
+    this.value = SLOW;
+  }
+
+  /** Ends `holdAtSlow`, because the disk has recovered. */
+  release(): void {
+    if (!this.#isHeld) return;
+    this.#isHeld = false;
+    this.value = 1;
+    this.#slow = 0;
+  }
+
   /** Updates the score from the syncs since the last call, including one that is stuck. */
   round(nowMs: number): number {
     const hangs = this.#underWay > 0 && nowMs - this.#sinceMs > SLOW_MS ? 1 : 0;
     const slow = this.#slow + hangs;
     const share = slow / Math.max(1, this.#syncs + hangs);
-    if (this.#starved) this.#starved = false;
+    if (this.#starved || this.#isHeld) this.#starved = false;
     else if (slow > 0) this.value = Math.min(WORST, this.value * (1 + Math.min(1, share / SLOW_SHARE)));
     else this.value = Math.max(1, this.value - ((WORST - 1) * (nowMs - (this.#roundMs ?? nowMs))) / RECOVERY_MS);
     this.#roundMs = nowMs;

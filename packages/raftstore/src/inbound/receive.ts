@@ -97,7 +97,7 @@ function receive(store: ReceivingStore, message: RaftMessage): void {
 
 function step(store: ReceivingStore, peer: Peer, envelope: RaftMessage): void {
   const { message, fromPeer, extraMsg } = envelope;
-  if (fromPeer === undefined) return;
+  if (fromPeer === undefined || store.amnesia.withholds(peer)) return;
   const isMember = peerById(peer.region, fromPeer.id) !== undefined;
   if (message === undefined) {
     // Since version 8.2, a TiKV leader generates a snapshot only after this precheck. It precedes the membership check,
@@ -131,6 +131,9 @@ function step(store: ReceivingStore, peer: Peer, envelope: RaftMessage): void {
     if (store.others.isOurs(fromPeer.storeId)) store.outbox.rejectAppend(peer, fromPeer);
     return;
   }
+  // The entries and their acknowledgements would accumulate in memory. The leader sends them again.
+  const isDropped = store.diskHealth.isLogStalled && message.from === peer.raft.leader && message.term === peer.term;
+  if (isDropped && message.msgType === MessageType.MsgAppend) return;
   if (message.msgType === MessageType.MsgTimeoutNow && store.space.usage === DiskUsage.AlreadyFull) {
     store.space.timeoutsDropped++;
     return;
@@ -206,7 +209,7 @@ function remember(peer: Peer, other: MetaPeer): void {
 export function openSnapshot(store: ReceivingStore, head: RaftMessage): SnapshotReceiver | undefined {
   const { regionId, message } = head;
   if (store.stopped || store.ending.has(regionId) || message?.msgType !== MessageType.MsgSnapshot) return undefined;
-  if (store.space.usage === DiskUsage.AlreadyFull) return undefined;
+  if (store.space.usage === DiskUsage.AlreadyFull || store.diskHealth.condition === 'stalled') return undefined;
   const verdict = classify(head, store.storeId, store.peers.get(regionId), store.tombstones.get(regionId));
   if (verdict.kind !== 'step' || isBusy(store, verdict.peer) || verdict.peer.incoming !== undefined) return undefined;
   try {

@@ -49,6 +49,7 @@ export class Amnesia {
   /** The loss that was detected in this run. Further evidence of an older directory adds nothing to it. */
   #cause: LossCause | undefined;
   #isRestoring = true;
+  #awaitsEvidence = false;
   #unsaved: 'nothing' | 'pending' | 'unsynced' = 'nothing';
   #savedMs = 0;
   #syncedMs = 0;
@@ -85,11 +86,30 @@ export class Amnesia {
     return this.#suspectIdMax === ALL_IDS;
   }
 
-  /** `id` must have been allocated after `suspectsAllIds` became true. Peers with later ids have no past to forget. */
+  // HOT
+  /**
+   * Whether the peer must neither serve requests nor process messages. A region's only voter elects itself without
+   * asking another store. In an older copy of the directory, it may belong to a region that has other voters by now.
+   */
+  withholds({ region }: Peer): boolean {
+    return (this.#awaitsEvidence || this.suspectsAllIds) && isOnlyVoter(region, this.#store.storeId);
+  }
+
+  /** Withholds the only voters until `waited` resolves, so that other stores can report an older copy first. */
+  async awaitEvidence(waited: Promise<void>): Promise<void> {
+    this.#awaitsEvidence = true;
+    await waited;
+    this.#awaitsEvidence = false;
+  }
+
+  /**
+   * `id` must have been allocated after `suspectsAllIds` became true. Peers with later ids have no past to forget. The
+   * call also ends `withholds`, so PD must have confirmed the only voters.
+   */
   boundSuspectIds(id: number): void {
     if (!this.suspectsAllIds || this.#store.stopped) return;
     this.#suspectIdMax = id;
-    this.#store.guard(() => this.#sync());
+    this.#store.guard(() => this.sync());
   }
 
   /** Called when the stored peers exist. `corruption` describes what `repairLog` has found. */
@@ -97,7 +117,7 @@ export class Amnesia {
     this.#isRestoring = false;
     if (corruption !== undefined) this.onLoss('corrupt-log', corruption);
     // The batch advances the position, so a copy that was taken before this start is recognized.
-    else this.#sync();
+    else this.sync();
   }
 
   /** Whether a new peer with this id may have existed before a loss. */
@@ -134,7 +154,7 @@ export class Amnesia {
     const lag = seen + 1 - this.position;
     if (lag > 0) this.#offset += lag;
     this.onOlderCopy(`${witness} has seen its raft log at position ${seen}, but it started at ${this.#startPosition}`);
-    if (lag > 0) this.#sync();
+    if (lag > 0) this.sync();
   }
 
   onOlderCopy(evidence: string): void {
@@ -164,7 +184,7 @@ export class Amnesia {
         if (cause !== 'corrupt-log') this.#store.activate(peer);
       }
     }
-    this.#sync();
+    this.sync();
     const what = cause === 'corrupt-log' ? 'the raft log is corrupt' : 'the data directory is an older copy';
     const facts = { store: storeId, evidence };
     if (this.#peers.size > 0 || unprotected === 0) {
@@ -190,7 +210,7 @@ export class Amnesia {
     if (announcement === undefined) return;
     this.checkPosition(announcement.seenBefore, `store ${from}`);
     const news = this.#positions.learn(from, announcement);
-    if (news === 'run') this.#sync();
+    if (news === 'run') this.sync();
     else if (news === 'position') this.#unsaved = 'pending';
     if (announcement.wantsResponse && !isResponse) this.#store.outbox.greet(from, true);
   }
@@ -210,18 +230,22 @@ export class Amnesia {
     this.#unsaved = 'unsynced';
   }
 
-  #sync(): void {
+  /** Writes the store's record to the raft log, and syncs it. */
+  sync(): void {
     this.#save();
     this.#syncedMs = this.#savedMs;
     this.#unsaved = 'nothing';
-    this.#store.raftLog.flush((error) => {
+    const { raftLog, diskHealth } = this.#store;
+    const isSampled = diskHealth.beginSync();
+    raftLog.flush((error) => {
+      diskHealth.endSync(isSampled);
       if (error !== undefined) this.#store.fail(error);
     });
   }
 
   tick(): void {
     const nowMs = this.#store.nowMs();
-    if (this.#unsaved !== 'nothing' && nowMs - this.#syncedMs >= SYNC_MS) this.#sync();
+    if (this.#unsaved !== 'nothing' && nowMs - this.#syncedMs >= SYNC_MS) this.sync();
     else if (this.#unsaved === 'pending' && nowMs - this.#savedMs >= SAVE_MS) this.#save();
     if (this.#peers.size === 0) return;
     const { raftLog, env, storeId } = this.#store;
@@ -235,7 +259,7 @@ export class Amnesia {
       if (!peer.destroyed) this.counts.recovered++;
     }
     if (this.#peers.size === 0) {
-      this.#sync();
+      this.sync();
       const facts = { store: storeId, replicas: this.counts.recovered };
       if (this.#cause !== undefined) env.log.info?.('raftstore: all replicas have caught up and vote again', facts);
     } else if (nowMs - this.#remindedMs >= REMINDER_MS && this.#cause !== undefined) {

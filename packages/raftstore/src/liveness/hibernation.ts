@@ -23,6 +23,7 @@ import type { Peer as MetaPeer, Region } from '@tessera/proto/metapb';
 import { PeerRole } from '@tessera/proto/metapb';
 import { type ExtraMessage, ExtraMessageType, type RaftMessage } from '@tessera/proto/raft_serverpb';
 import { greetingExtension } from '../common/other-stores.ts';
+import { decodeStatus } from '../common/store-status.ts';
 import type { Peer } from '../peer/peer.ts';
 import { Fortification, type SendingStore } from './fortification.ts';
 import { StoreLiveness } from './store-liveness.ts';
@@ -53,7 +54,9 @@ export class Hibernation {
   readonly #store: SendingStore;
   readonly #liveness: StoreLiveness;
   readonly fortification: Fortification;
-  readonly #isAlive = (storeId: number): boolean => this.#liveness.isAlive(storeId);
+  /** A leader does not stay awake for a member that cannot acknowledge entries. */
+  readonly #acknowledges = (storeId: number): boolean =>
+    this.#liveness.isAlive(storeId) && !this.#store.others.statusOf(storeId).isLogStalled;
   /** The peers that are ticked. */
   readonly awake = new Set<Peer>();
   readonly #questions = new Map<Peer, Question>();
@@ -156,6 +159,11 @@ export class Hibernation {
       this.#sleep(peer);
       return;
     }
+    // Without its log the peer cannot be elected, and its campaigns would only wake the leader.
+    if (this.#store.diskHealth.isLogStalled && !peer.isLeader) {
+      this.fortification.tickFormerLeader(peer);
+      return;
+    }
     // Clients need not wait for raft's quorum check, which takes up to two more election timeouts.
     if (this.#isCutOff(peer) && (peer.hasProposals || !peer.reads.idle)) peer.raft.stepDown();
     if (config.isRecovering) peer.raft.setElectionTimeout(Number.POSITIVE_INFINITY);
@@ -178,7 +186,7 @@ export class Hibernation {
 
   /** Whether a leader can hibernate without asking its followers. Also asks them to fortify it. */
   #leaderCanRest(leader: Peer): boolean {
-    const isFortified = this.fortification.fortify(leader, this.#isAlive);
+    const isFortified = this.fortification.fortify(leader, this.#acknowledges);
     return (isFortified || leader.onlyReading) && this.#mayLeaderSleep(leader);
   }
 
@@ -255,7 +263,7 @@ export class Hibernation {
     if (this.#store.others.has(peer.region, 'tikv')) return false;
     for (const { id, storeId, role } of peer.region.peers) {
       if (role !== PeerRole.Voter && role !== PeerRole.Learner) return false;
-      if (id !== peer.peerId && this.#liveness.isAlive(storeId) && !peer.raft.caughtUp(id)) return false;
+      if (id !== peer.peerId && this.#acknowledges(storeId) && !peer.raft.caughtUp(id)) return false;
     }
     return !this.#lacksLiveQuorum(peer);
   }
@@ -266,7 +274,7 @@ export class Hibernation {
 
   /** The members that must agree before the leader hibernates. */
   #others(peer: Peer): MetaPeer[] {
-    return peer.region.peers.filter(({ id, storeId }) => id !== peer.peerId && this.#liveness.isAlive(storeId));
+    return peer.region.peers.filter(({ id, storeId }) => id !== peer.peerId && this.#acknowledges(storeId));
   }
 
   #ask(peer: Peer): void {
@@ -363,8 +371,12 @@ export class Hibernation {
    * A response is never responded to. Otherwise two stores that no longer share a region would exchange messages
    * forever.
    */
-  onStoreMessage({ fromPeer, extraMsg, extraCtx }: RaftMessage): void {
+  onStoreMessage({ fromPeer, extraMsg, extraCtx, endKey }: RaftMessage): void {
     const storeId = fromPeer?.storeId ?? 0;
+    const { others } = this.#store;
+    const status = decodeStatus(endKey);
+    if (others.statusOf(storeId).isLogStalled && !status.isLogStalled) this.#onBack(storeId);
+    others.setStatus(storeId, status);
     this.fortification.greeted(storeId, extraMsg?.index ?? 0, greetingExtension(extraCtx));
     if (this.#store.regions.stores.has(storeId)) this.#liveness.named(storeId, extraMsg?.index ?? 0);
     else if (this.#store.config.hibernateTicks > 0 && extraMsg?.type === ExtraMessageType.MsgHibernateRequest) {

@@ -1,6 +1,7 @@
 /**
  * Collects the messages of one iteration, so that each store gets one transport call. Snapshots are sent separately.
  */
+import type { DiskHealth } from '@tessera/env';
 import type { DiskUsage } from '@tessera/proto/disk_usage';
 import type { Peer as MetaPeer, Region } from '@tessera/proto/metapb';
 import { ExtraMessage, ExtraMessageType, RaftMessage, RefreshBuckets } from '@tessera/proto/raft_serverpb';
@@ -8,6 +9,7 @@ import { type Message, MessageType } from '@tessera/raft';
 import { electionMsOf, type RaftstoreConfig } from '../common/config.ts';
 import { encodeGreeting, type OtherStores } from '../common/other-stores.ts';
 import type { Transport } from '../common/ports.ts';
+import { encodeStatus } from '../common/store-status.ts';
 import type { Peer } from '../peer/peer.ts';
 import { newEpoch, newPeer, peerById } from '../region/region.ts';
 import type { Snapshots } from '../snapshot/snapshots.ts';
@@ -26,6 +28,8 @@ interface Sender {
     readonly incarnation: number;
     readonly fortification: { extendGreeting(storeId: number, greeting: Uint8Array): Uint8Array };
   };
+  readonly diskHealth: DiskHealth;
+  readonly isStopping: boolean;
   readonly stopped: boolean;
   readonly space: { readonly usage: DiskUsage };
   markDirty(peer: Peer): void;
@@ -192,6 +196,8 @@ export class Outbox {
     out.extraCtx = hibernation.fortification.extendGreeting(storeId, encodeGreeting(times, others.ownPdLink));
     out.diskUsage = this.#store.space.usage;
     out.startKey = this.#store.amnesia.greetingFor(storeId);
+    const { condition, isLogStalled, delayMs } = this.#store.diskHealth;
+    out.endKey = encodeStatus({ condition, isLogStalled, delayMs, isStopping: this.#store.isStopping });
     this.#greeted.add(storeId);
     this.#push(storeId, out);
   }

@@ -3,7 +3,7 @@
  * so that none depends on the whole store.
  */
 import type { FlushOptions, KvEngine } from '@tessera/engine';
-import type { Env } from '@tessera/env';
+import type { DiskHealth, Env } from '@tessera/env';
 import type { RaftLog } from '@tessera/raft-log';
 import type { RaftstoreConfig } from '../common/config.ts';
 import type { OtherStores } from '../common/other-stores.ts';
@@ -30,6 +30,9 @@ export interface StoreCore {
   readonly tombstones: Map<number, Tombstone>;
   /** Regions whose tombstone is not durable yet. No new peer may be created for them. */
   readonly ending: Set<number>;
+  readonly diskHealth: DiskHealth;
+  /** Whether a graceful shutdown has begun. */
+  readonly isStopping: boolean;
   readonly stopped: boolean;
   /** Returns the monotonic time. */
   nowMs(): number;

@@ -3,6 +3,7 @@
  * then repeats the checks that it had to skip. If one fails, the store stops with the error that its start would have
  * had.
  */
+import { sleep } from '@tessera/env';
 import type * as metapb from '@tessera/proto/metapb';
 import { isOnlyVoter, type RaftStore } from '@tessera/raftstore';
 import { reportedVersion } from '../raft/reported-version.ts';
@@ -19,6 +20,9 @@ import {
 import { rejectDuplicateStore } from './duplicate-store.ts';
 import { LOG_POSITION_KEY } from './store-heartbeat.ts';
 import { StoreError, type StoreIdent } from './store-ident.ts';
+
+/** Stores reconnect within a second, or within this time if an attempt to reach a machine that was down is pending. */
+const EVIDENCE_MS = 3000;
 
 export interface Registrant {
   readonly store: RaftStore;
@@ -37,7 +41,6 @@ export async function checkForOlderCopy(
   const own = stores.find(({ id }) => id === ident.storeId);
   // The PD of an embedded database shares its directory, so both are always copied together.
   if (own === undefined || context.options.embedded !== undefined) return;
-  const alone = [...store.peers.values()].filter(({ region }) => isOnlyVoter(region, own.id));
   const { startSeconds } = clusterState.facts;
   if (startSeconds > 0 && Number(own.startTimestamp) > startSeconds) {
     store.amnesia.onOlderCopy(
@@ -50,16 +53,34 @@ export async function checkForOlderCopy(
   // Registering replaces PD's evidence, so a loss must be on disk first.
   if (!store.amnesia.suspectsAllIds) return;
   await store.raftLog.flushed();
-  // A copy from a time when this store had a region's only voter would elect itself without asking the present voters.
-  for (const { region } of alone) {
-    const known = await retryWhilePdIsDown(context, 'region', (abortable) => pd.getRegionById(region.id, abortable));
-    if (known === undefined || isOnlyVoter(known.region, own.id)) continue;
+  await confirmOnlyVoters(context, store);
+}
+
+function regionsOfOnlyVoters({ peers, storeId }: RaftStore): metapb.Region[] {
+  return [...peers.values()].map(({ region }) => region).filter((region) => isOnlyVoter(region, storeId));
+}
+
+/**
+ * Rejects if this store is an older copy from a time when it had the only voter for keys that have other voters now.
+ * The regions are looked up by key, because they may have been split or merged since.
+ */
+export async function confirmOnlyVoters(context: StoreContext, store: RaftStore): Promise<void> {
+  for (const { id, startKey, endKey } of regionsOfOnlyVoters(store)) {
+    const known = await retryWhilePdIsDown(context, 'regions', (abortable) =>
+      context.pd.scanRegions(startKey, endKey, 0, abortable),
+    );
+    if (known.every(({ region }) => isOnlyVoter(region, store.storeId))) continue;
     throw new StoreError(
       'KV:Store:EngineLost',
-      `${context.config['storage.data-dir']} is an older copy from before region ${region.id} had other voters: ` +
+      `${context.config['storage.data-dir']} is an older copy from before region ${id} had other voters: ` +
         'start the store with its current directory, or with --replace to get the data from the other stores',
     );
   }
+}
+
+/** In a start without PD, gives stores that the directory does not know the time to report that it is an older copy. */
+export async function awaitOtherStores({ env, signal }: StoreContext, store: RaftStore): Promise<void> {
+  if (regionsOfOnlyVoters(store).length > 0) await store.amnesia.awaitEvidence(sleep(env.clock, EVIDENCE_MS, signal));
 }
 
 export async function register(

@@ -3,7 +3,7 @@
  * heartbeat reports the current state.
  */
 import { describeError, type Logger } from '@tessera/base';
-import type { Clock, Timer } from '@tessera/env';
+import type { Clock, DiskHealth, Timer } from '@tessera/env';
 import { type PdClient, PdError } from '@tessera/pd-client';
 import * as pdpb from '@tessera/proto/pdpb';
 import { type RaftStore, type Recovery, type SentSnapshot, SlowTrend, type StoreReads } from '@tessera/raftstore';
@@ -32,6 +32,10 @@ export interface StoreHeartbeatOptions {
   /** Returns the read statistics since the last call. */
   takeReads(): StoreReads;
   regions(): { readonly count: number; readonly busy: boolean };
+  readonly diskHealth: DiskHealth;
+  isStopping(): boolean;
+  /** Called after a loss of raft log entries. Rejects unless PD agrees on the regions that have no other voter. */
+  confirmOnlyVoters(): Promise<void>;
   readonly snapshots: {
     readonly sendingCount: number;
     readonly receivingCount: number;
@@ -90,6 +94,8 @@ export class StoreHeartbeat {
   /** The counters at the last heartbeat. The next heartbeat reports the difference. */
   #reported: Counters;
   #closed = false;
+  /** Whether the state has changed since the last heartbeat in a way that PD should learn of immediately. */
+  #isOutdated = false;
   readonly #trend = new SlowTrend();
   /** The slow trend that was last reported to PD. */
   trend: pdpb.SlowTrendInit | undefined;
@@ -121,6 +127,7 @@ export class StoreHeartbeat {
    */
   async start(signal?: AbortSignal): Promise<void> {
     this.#timer = undefined;
+    this.#isOutdated = false;
     try {
       const storeReport = this.#report;
       const { replication } = this.#options;
@@ -132,7 +139,10 @@ export class StoreHeartbeat {
       await replication.obey(replicationStatus);
       this.#options.onResponse();
       const { amnesia, pd } = this.#options;
-      if (amnesia.suspectsAllIds) amnesia.boundSuspectIds(await pd.allocId(1, { timeoutMs: this.intervalMs, signal }));
+      if (amnesia.suspectsAllIds) {
+        await this.#options.confirmOnlyVoters();
+        amnesia.boundSuspectIds(await pd.allocId(1, { timeoutMs: this.intervalMs, signal }));
+      }
     } catch (error) {
       this.failed++;
       this.#onFailure(error);
@@ -140,11 +150,19 @@ export class StoreHeartbeat {
     if (!this.#closed) this.#arm();
   }
 
+  /** Sends the next heartbeat now, or as soon as the one in flight has finished. */
+  expedite(): void {
+    this.#isOutdated = true;
+    if (this.#timer === undefined || this.#closed) return;
+    this.#timer.cancel();
+    this.#arm();
+  }
+
   #arm(): void {
     const { clock, replication } = this.#options;
     const isAwaited = clock.monotonicMs() - this.#plannedMs < RECOVERY_MS || replication.isAwaited;
     const delayMs = isAwaited ? Math.min(URGENT_INTERVAL_MS, this.#intervalMs) : this.#intervalMs;
-    this.#timer = clock.setTimer(delayMs, () => void this.start());
+    this.#timer = clock.setTimer(this.#isOutdated ? 0 : delayMs, () => void this.start());
   }
 
   #executePlan(plan: pdpb.RecoveryPlan): void {
@@ -176,7 +194,7 @@ export class StoreHeartbeat {
   }
 
   #stats(): pdpb.StoreStatsInit {
-    const { storeId, startSeconds, regions, snapshots, takeReads, space, amnesia } = this.#options;
+    const { storeId, startSeconds, regions, snapshots, takeReads, space, amnesia, diskHealth } = this.#options;
     const last = this.#reported;
     const now = this.#written();
     this.#reported = now;
@@ -199,7 +217,8 @@ export class StoreHeartbeat {
       receivingSnapCount: snapshots.receivingCount,
       applyingSnapCount: snapshots.applyingCount,
       snapshotStats: sent.map(snapshotStat),
-      isBusy: busy,
+      isBusy: busy || diskHealth.condition === 'stalled',
+      isStopping: this.#options.isStopping(),
       // Raft and apply run on the same event loop.
       isApplyBusy: busy,
       startTime: startSeconds,
@@ -215,12 +234,18 @@ export class StoreHeartbeat {
         { key: LOG_POSITION_KEY, value: amnesia.position },
         { key: AMNESIA_KEY, value: amnesia.peerCount },
         { key: LOSSES_KEY, value: amnesia.counts['corrupt-log'] + amnesia.counts['older-copy'] },
+        ...diskRecords(diskHealth),
         ...(this.#options.load?.take() ?? []),
       ],
       peerStats: hotPeers(reads, now.atSeconds - last.atSeconds),
       interval: { startTimestamp: last.atSeconds, endTimestamp: now.atSeconds },
     };
   }
+}
+
+/** The key names the condition and the directory, which the console shows. */
+function diskRecords({ condition, directory, delayMs }: DiskHealth): pdpb.RecordPairInit[] {
+  return condition === 'healthy' ? [] : [{ key: `disk-${condition}:${directory}`, value: delayMs }];
 }
 
 function snapshotStat({ regionId, generateMs, sendMs, sizeBytes }: SentSnapshot): pdpb.SnapshotStatInit {

@@ -94,6 +94,10 @@ export const ITEMS = {
     'Flush a memtable once it has held data for this long. 0s disables periodic flushes. TiKV has no such setting.',
     { max: 24 * HOUR, ...ONLINE },
   ),
+  'storage.inline-reads': flag(
+    true,
+    'Read blocks that are probably in the page cache on the event loop, which saves CPU time. A read that hangs there freezes the store until it returns. TiKV has no such setting.',
+  ),
   'storage.block-cache.capacity': size(
     256 * MIB,
     'Size of the cache for SST blocks, or a percentage of memory such as "45%". The store adjusts it to fit memory-usage-limit.',

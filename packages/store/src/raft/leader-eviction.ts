@@ -7,8 +7,10 @@ import type { RaftStore } from '@tessera/raftstore';
 /** The maximum number of transfers in one round. Each transfer is an election. */
 const TRANSFERS_MAX = 512;
 const ROUND_MS = 50;
-/** A shutdown continues if no leader has moved for this long, for example because the other stores are stopping too. */
-const STALL_MS = 1000;
+/** A shutdown continues if no leader has moved for this long. A transfer that has timed out gets a second attempt. */
+const STALL_MS = 2500;
+/** The time for transfers to this store that were already in flight, and for its successors to get its vote. */
+const LINGER_MS = 100;
 
 export interface EvictionOptions {
   readonly clock: Clock;
@@ -24,7 +26,6 @@ export interface EvictionOptions {
 export function transferLeaders(
   { store, instruct }: EvictionOptions,
   canTakeOver: (storeId: number) => boolean,
-  isWanted: (regionId: number) => boolean = () => true,
 ): number {
   const isTarget = (storeId: number): boolean =>
     storeId !== store.storeId && canTakeOver(storeId) && store.hibernation.isAlive(storeId);
@@ -32,7 +33,7 @@ export function transferLeaders(
   let count = 0;
   for (const peer of new Set([...store.hibernation.awake, ...store.peers.values()])) {
     const { id, regionEpoch, peers } = peer.region;
-    if (!peer.isLeader || !isWanted(id)) continue;
+    if (!peer.isLeader) continue;
     const targets = peers.filter(({ role, storeId }) => role === PeerRole.Voter && isTarget(storeId));
     if (targets.length === 0) continue;
     if (peer.raft.transferee === 0) {
@@ -45,24 +46,26 @@ export function transferLeaders(
   return count;
 }
 
-/** Transfers each current leader once, so that stores that stop together do not pass leaders back and forth. */
+/**
+ * Transfers all leaders before a shutdown. Stores that stop together announce it, and so do not pass leaders back and
+ * forth.
+ */
 export async function evictLeaders(options: EvictionOptions, timeoutMs: number): Promise<void> {
   const { clock, store } = options;
-  const remaining = new Set([...store.peers.values()].filter((peer) => peer.isLeader).map((peer) => peer.region.id));
-  const endMs = clock.monotonicMs() + timeoutMs;
-  let movedMs = clock.monotonicMs();
-  while (!store.stopped && clock.monotonicMs() < Math.min(endMs, movedMs + STALL_MS)) {
-    const count = transferLeaders(
-      options,
-      () => true,
-      (regionId) => remaining.has(regionId),
-    );
-    if (count === 0) return;
+  if (store.regions.stores.size === 0) return;
+  const canTakeOver = (storeId: number): boolean => {
+    const { isStopping, condition } = store.others.statusOf(storeId);
+    return !isStopping && condition !== 'stalled';
+  };
+  const startMs = clock.monotonicMs();
+  let movedMs = startMs;
+  let fewest = Number.POSITIVE_INFINITY;
+  while (!store.stopped && clock.monotonicMs() < Math.min(startMs + timeoutMs, movedMs + STALL_MS)) {
+    const isDone = transferLeaders(options, canTakeOver) === 0;
+    if (isDone && clock.monotonicMs() - movedMs >= LINGER_MS) return;
     await sleep(clock, ROUND_MS);
-    for (const regionId of remaining) {
-      if (store.peers.get(regionId)?.isLeader === true) continue;
-      remaining.delete(regionId);
-      movedMs = clock.monotonicMs();
-    }
+    const leaders = [...store.peers.values()].filter(({ isLeader }) => isLeader).length;
+    if (leaders < fewest) movedMs = clock.monotonicMs();
+    fewest = Math.min(fewest, leaders);
   }
 }

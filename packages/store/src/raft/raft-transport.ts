@@ -95,8 +95,9 @@ export class RaftTransport implements Transport {
       },
       (error) => {
         this.stats.snapshotsFailed++;
+        const level = isShutdown(error) || this.#links.get(storeId)?.isShutDown === true ? 'info' : 'warn';
         if (!this.#closed)
-          log.warn?.('failed to send a snapshot', { region, to: storeId, error: describeError(error) });
+          log[level]?.('failed to send a snapshot', { region, to: storeId, error: describeError(error) });
         tasks.defer(() => done(false));
       },
     );
@@ -148,6 +149,11 @@ export class RaftTransport implements Transport {
   }
 }
 
+/** A graceful shutdown of the other store is not a failure. */
+function isShutdown(error: unknown): boolean {
+  return error instanceof GrpcError && error.message === STORE_IS_STOPPING;
+}
+
 /** Tracks the flow-control window and the outcome of one Snapshot call. */
 class Upload {
   ended = false;
@@ -195,6 +201,7 @@ class Link {
   #stream: ClientStream<BatchRaftMessageInit> | undefined;
   #connecting: Promise<GrpcClient> | undefined;
   #waiting: RaftMessage[] = [];
+  #isShutDown = false;
   #retryAtMs = Number.NEGATIVE_INFINITY;
   #closed = false;
 
@@ -202,6 +209,11 @@ class Link {
     this.#storeId = storeId;
     this.#options = options;
     this.#stats = stats;
+  }
+
+  /** Whether the last stream ended because the store was stopped gracefully, and no new one is open. */
+  get isShutDown(): boolean {
+    return this.#isShutDown;
   }
 
   send(messages: readonly RaftMessage[]): void {
@@ -232,6 +244,7 @@ class Link {
       const stream = client.stream(Tikv.BatchRaft, { message: () => {}, end: (error) => this.#ended(error) });
       if (stream.closed) return;
       this.#stream = stream;
+      this.#isShutDown = false;
       const messages = this.#waiting;
       this.#waiting = [];
       if (messages.length > 0) this.send(messages);
@@ -284,9 +297,8 @@ class Link {
     client?.close();
     if (this.#closed) return;
     const facts = { store: this.#storeId, address: this.#address, error: describeError(error) };
-    // A graceful shutdown of the other store is not a failure.
-    const isStopping = error instanceof GrpcError && error.message === STORE_IS_STOPPING;
-    if (wasUp && isStopping) this.#options.log.info?.('another store is shutting down', facts);
+    this.#isShutDown ||= isShutdown(error);
+    if (wasUp && this.#isShutDown) this.#options.log.info?.('another store is shutting down', facts);
     else if (wasUp) this.#options.log.warn?.('lost the connection to a store', facts);
     else this.#options.log.debug?.('failed to connect to a store', facts);
   }

@@ -6,7 +6,7 @@
 import { describeError, EMPTY_BYTES, type Logger } from '@tessera/base';
 import { STORE_IDENT_KEY } from '@tessera/codec';
 import { CF, type EngineError, type KvEngine, LmdbEngine, LsmEngine, runRead, WriteBatch } from '@tessera/engine';
-import { type Env, endsWithin } from '@tessera/env';
+import { type DiskHealth, type Env, endsWithin } from '@tessera/env';
 import { StoreIdent as EngineIdent } from '@tessera/proto/raft_serverpb';
 import { RaftLog } from '@tessera/raft-log';
 import {
@@ -44,6 +44,7 @@ export interface ReplicationOptions {
   readonly log: Logger;
   readonly transport: Transport;
   readonly observers: Observers;
+  readonly diskHealth: DiskHealth;
   readonly imports: ImportedTables;
   /** Whether PD is marked for snapshot recovery. */
   readonly isRecovering?: boolean;
@@ -74,6 +75,7 @@ export async function openReplication(options: ReplicationOptions, parts: AsyncD
       transport,
       observer: observers,
       config: { ...raftstoreConfig(config), isRecovering },
+      diskHealth: options.diskHealth,
       imports: options.imports,
       otherStores: options.otherStores,
       snapshotDirectory: `${config['storage.data-dir']}/snap`,

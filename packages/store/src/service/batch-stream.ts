@@ -141,6 +141,12 @@ export class BatchStream implements StreamReceiver {
     this.#endWhenAnswered();
   }
 
+  /** Closes the stream if it has commands in flight, so that the client retries them on another store. */
+  abortPending(reason: string): void {
+    this.#flush(this.#context.clock.monotonicMs());
+    if (this.#inFlight > 0) this.#end(Status.UNAVAILABLE, reason);
+  }
+
   cancelled(): void {
     this.#context.streams.delete(this);
   }
@@ -174,6 +180,7 @@ export class BatchStream implements StreamReceiver {
   #endWhenAnswered(): void {
     if (this.#inFlight > 0 || this.#ids.length > 0) return;
     if (this.#halfClosed) this.#end(Status.OK, '');
+    // From this message, the TypeScript client concludes that its remaining commands were not executed.
     else if (this.#stopping) this.#end(Status.UNAVAILABLE, 'the store is stopping');
   }
 

@@ -19,6 +19,7 @@ export class Health {
   /** From 1 (healthy) to 100 (slowest). The same score is reported to PD. */
   slowScore = (): number => 1;
   #serving = false;
+  #isEvacuated = false;
   /** Starts at the wall clock time, so that it keeps increasing across restarts. */
   #feedbackSeqNo: number;
 
@@ -34,11 +35,24 @@ export class Health {
   set serving(serving: boolean) {
     if (serving === this.#serving) return;
     this.#serving = serving;
+    this.#notify();
+  }
+
+  /**
+   * Reports NOT_SERVING while a stalled disk has left the store without leaders. A stall alone is not enough, because
+   * client-go then sends nothing to the store, although its remaining leaders may still serve reads.
+   */
+  setEvacuated(isEvacuated: boolean): void {
+    this.#isEvacuated = isEvacuated;
+    this.#notify();
+  }
+
+  #notify(): void {
     for (const call of this.#watchers) call.send(health.HealthCheckResponse, { status: this.#status });
   }
 
   get #status(): health.HealthCheckResponse_ServingStatus {
-    return this.#serving ? SERVING : NOT_SERVING;
+    return this.#serving && !this.#isEvacuated ? SERVING : NOT_SERVING;
   }
 
   /** Sends NOT_SERVING to all watchers and closes their streams. */

@@ -30,5 +30,5 @@ export interface ServiceContext extends CommandTargets {
   /** `server.health-feedback-interval`, where 0 disables the feedback. It can change at runtime. */
   feedbackIntervalMs: number;
   /** The open BatchCommands streams. Clients never close them, so a stopping store must. */
-  readonly streams: Set<{ stop(): void }>;
+  readonly streams: Set<{ stop(): void; abortPending?(reason: string): void }>;
 }

@@ -7,6 +7,7 @@ import { describeError, JsonLimitError, parseRequestJson } from '@tessera/base';
 import {
   type Clock,
   type Disk,
+  type DiskHealth,
   type HttpRequest,
   type HttpResponse,
   isForeignChange,
@@ -28,6 +29,7 @@ import { resourceGroups } from './resource-groups.ts';
 export interface StatusParts {
   readonly clock: Clock;
   readonly disk: Disk;
+  readonly diskHealth: DiskHealth;
   readonly metrics: StoreMetrics;
   readonly profiles: ProfilePages;
   readonly repair: SelfRepair;
@@ -142,7 +144,10 @@ export class StatusServer {
   /** Keyed by method and pattern, like the authorization rules. */
   readonly routes: Readonly<Record<string, Route>> = {
     'GET /metrics': () => this.#metrics(),
-    'GET /status': () => ({ status: 200 }),
+    'GET /status': () => {
+      const { condition, problem } = this.#parts.diskHealth;
+      return problem === undefined ? { status: 200 } : text(condition === 'stalled' ? 503 : 200, `${problem}\n`);
+    },
     'GET /config': ({ query }) => this.#showConfig(query.get('full') ?? 'false'),
     'GET /config/online': () => json(CONFIG.changeable(this.#parts.config.current)),
     'POST /config': ({ request, query }) => this.#changeConfig(request.body, query.get('persist') ?? 'true'),

@@ -179,6 +179,7 @@ export class TestPd {
     const found = () => ({ region: this.region, leader: this.leader });
     this.#unary(server, pdpb.PD.GetRegion, found);
     this.#unary(server, pdpb.PD.GetRegionByID, ({ regionId }) => (regionId === this.region?.id ? found() : {}));
+    this.#unary(server, pdpb.PD.ScanRegions, () => ({ regions: [found()] }));
     server.stream(pdpb.PD.RegionHeartbeat, (call) => ({
       message: (bytes) => {
         const heartbeat = pdpb.RegionHeartbeatRequest.decode(new Uint8Array(bytes));

@@ -1,0 +1,73 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { silentLogger } from '@tessera/base';
+import { DiskHealth } from './disk-health.ts';
+import { openRemoteDisk } from './helpers.ts';
+import { ManualClock, MemoryDisk } from './memory/index.ts';
+import { MonitoredDisk } from './monitored-disk.ts';
+import type { Disk } from './ports.ts';
+
+function setUp(below: Disk = new MemoryDisk()) {
+  const clock = new ManualClock();
+  const health = new DiskHealth({ clock, log: silentLogger, logDirectory: '/log', checkMs: 100 });
+  const disk = new MonitoredDisk(below, { clock, health, helperDirectory: '/db', inlineReads: true });
+  const pass = (ms: number) => {
+    for (let left = ms; left > 0; left -= 100) {
+      clock.advance(100);
+      health.check();
+    }
+  };
+  return { clock, health, disk, pass };
+}
+
+test('disk health: a pause of the process during a sync is not a stall', () => {
+  const { clock, health, pass } = setUp();
+  health.beginSync();
+  clock.advance(60_000);
+  pass(1000);
+  assert.equal(health.condition, 'healthy');
+  pass(1000);
+  assert.equal(health.problem, 'the disk of /log is stalled');
+});
+
+test('disk health: a short run of slow syncs followed by idleness is not a slow disk', () => {
+  const { health, pass } = setUp();
+  for (let i = 0; i < 4; i++) {
+    const isSampled = health.beginSync();
+    pass(300);
+    health.endSync(isSampled);
+  }
+  pass(60_000);
+  health.endSync(health.beginSync());
+  pass(100);
+  assert.equal(health.condition, 'healthy');
+});
+
+test('disk health: a call that blocks a helper thread is a stall until it returns', async () => {
+  // The helper's disk runs the checks of the event loop while its call is in progress.
+  const block = (): string | undefined => {
+    pass(6000);
+    return health.problem;
+  };
+  const module = 'data:text/javascript,export const openDisk = (block) => ({ list: async () => [block()] })';
+  const { health, disk, pass } = setUp(Object.assign(new MemoryDisk(), { remote: { module, settings: block } }));
+  assert.ok(disk.remote !== undefined);
+  assert.deepEqual(await (await openRemoteDisk(disk.remote)).list('/db'), ['the disk of /db is stalled']);
+  pass(10_100);
+  assert.equal(health.condition, 'healthy');
+});
+
+test('disk health: after a read has blocked the event loop, reads go to the thread pool', async () => {
+  const below = new MemoryDisk();
+  const { clock, health, disk } = setUp(below);
+  const readNow = () => {
+    clock.advance(3000);
+    return true;
+  };
+  const blocking = Object.assign(await below.open('/file', 'create'), { readNow });
+  below.open = async () => blocking;
+  const file = await disk.open('/file', 'read');
+  assert.equal(file.readNow?.(new Uint8Array(1), 0), true);
+  assert.equal(health.problem, 'the disk of / is slow');
+  assert.equal(file.readNow?.(new Uint8Array(1), 0), false);
+});

@@ -1,0 +1,45 @@
+/**
+ * The part of a greeting that tells other stores whether its sender can take leaders. It travels in `end_key`, which
+ * releases before 0.4.0 leave empty and ignore:
+ *
+ *   disk condition (1) | flags (1): 1 = stopping, 2 = the raft log is stalled | disk delay in ms (u32, little-endian)
+ */
+import type { DiskCondition } from '@tessera/env';
+
+export interface StoreStatus {
+  readonly condition: DiskCondition;
+  readonly isStopping: boolean;
+  readonly isLogStalled: boolean;
+  /** See `DiskHealth.delayMs`. Undefined if the store does not announce it. */
+  readonly delayMs: number | undefined;
+}
+
+export const UNANNOUNCED: StoreStatus = {
+  condition: 'healthy',
+  isStopping: false,
+  isLogStalled: false,
+  delayMs: undefined,
+};
+
+/** In the order of their codes. */
+const CONDITIONS: readonly DiskCondition[] = ['healthy', 'slow', 'stalled'];
+const STATUS_BYTES = 6;
+const STOPPING = 1;
+const LOG_STALLED = 2;
+
+export function encodeStatus({ condition, isStopping, isLogStalled, delayMs = 0 }: StoreStatus): Uint8Array {
+  const flags = (isStopping ? STOPPING : 0) | (isLogStalled ? LOG_STALLED : 0);
+  const delay = Math.min(delayMs, 0xffff_ffff);
+  return Uint8Array.of(CONDITIONS.indexOf(condition), flags, delay, delay >>> 8, delay >>> 16, delay >>> 24);
+}
+
+export function decodeStatus(bytes: Uint8Array): StoreStatus {
+  if (bytes.length < STATUS_BYTES) return UNANNOUNCED;
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  return {
+    condition: CONDITIONS[view.getUint8(0)] ?? 'healthy',
+    isStopping: (view.getUint8(1) & STOPPING) !== 0,
+    isLogStalled: (view.getUint8(1) & LOG_STALLED) !== 0,
+    delayMs: view.getUint32(2, true),
+  };
+}
