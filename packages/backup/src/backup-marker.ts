@@ -10,7 +10,6 @@
  */
 import { fromUtf8, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { PdError } from '@tessera/pd-client';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import { BackupError } from './backup-error.ts';
 
@@ -19,13 +18,13 @@ const ATTEMPTS_MAX = 20;
 
 export async function announceBackup({ pd }: Client): Promise<void> {
   const value = utf8(`${await pd.getTimestamp()}`);
-  await pd.call(MetaStorage.Put, { key: KEY, value }).catch(ignoreUnimplemented);
+  await pd.call(MetaStorage.Put, { key: KEY, value });
 }
 
 /** Runs `load`, which must take a new commit timestamp each time, until no backup has started during it. */
 export async function repeatIfBackupStarts({ pd }: Client, load: () => Promise<void>): Promise<void> {
   const readMarker = async (): Promise<string | undefined> => {
-    const [found] = (await pd.call(MetaStorage.Get, { key: KEY }).catch(ignoreUnimplemented))?.kvs ?? [];
+    const [found] = (await pd.call(MetaStorage.Get, { key: KEY })).kvs;
     return found && fromUtf8(found.value);
   };
   for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
@@ -35,9 +34,4 @@ export async function repeatIfBackupStarts({ pd }: Client, load: () => Promise<v
   }
   const text = `a backup started during each of ${ATTEMPTS_MAX} attempts to load a batch, and could have missed it`;
   throw new BackupError('Backup:Failed', `${text}: run the import again when fewer backups are starting`);
-}
-
-/** TiKV's PD has no meta storage before 7.0. */
-function ignoreUnimplemented(error: unknown): undefined {
-  if (!(error instanceof PdError) || error.kind !== 'unimplemented') throw error;
 }

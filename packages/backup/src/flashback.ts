@@ -96,7 +96,7 @@ class Flashback {
         `flashback timestamp ${version} is in the future (the cluster is at ${startTs})`,
       );
     }
-    await using safePoint = await SafePoint.hold(this.#cluster.client, version);
+    await using safePoint = await SafePoint.hold(this.#cluster.client, version, { range: this.#range });
     await checkNotDeletedAfter(this.#cluster.client, this.#range, version, {
       what: 'cannot flash back to',
       advice: 'Choose a later timestamp or a prefix outside this range, or restore a backup.',

@@ -1,12 +1,17 @@
 /**
- * A service safe point in PD, which keeps garbage collection (GC) from passing a timestamp that is still being read.
+ * Keeps garbage collection (GC) from passing a timestamp that is still being read: with a service safe point for the
+ * cluster, and a GC barrier for each keyspace in the range that has its own safe point.
  */
-import { utf8 } from '@tessera/base';
+import { fromUtf8, prefixEnd, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
+import { keyspacePrefix } from '@tessera/codec';
 import type { Timer } from '@tessera/env';
+import { keyspaceGcStates } from '@tessera/pd-client';
+import { type DeleteGCBarrierRequestInit, PD } from '@tessera/proto/pdpb';
 import { BackupError } from './backup-error.ts';
+import type { UserRange } from './bulk-cluster.ts';
 import { timestampText } from './describe.ts';
-import { laterTs } from './ranges.ts';
+import { laterTs, overlapOf } from './ranges.ts';
 
 /** An interrupted backup can be resumed for this long. */
 const TTL_SECONDS = 3600n;
@@ -18,6 +23,8 @@ export interface SafePointOptions {
   /** What the timestamp is and what the user can do, for the error that reports it as too old. */
   readonly subject?: string;
   readonly advice?: string;
+  /** The transactional keys that are read. The default is all keys of the client. */
+  readonly range?: UserRange | undefined;
 }
 
 export class SafePoint implements AsyncDisposable {
@@ -25,6 +32,8 @@ export class SafePoint implements AsyncDisposable {
   readonly #serviceId: Uint8Array;
   readonly #ts: bigint;
   readonly #options: SafePointOptions;
+  /** The keyspaces in which a barrier has been set. */
+  readonly #keyspaces = new Set<number>();
   #timer: Timer | undefined;
   #isOver = false;
   /** Set if the safe point expired in PD and GC has passed the timestamp. */
@@ -40,7 +49,10 @@ export class SafePoint implements AsyncDisposable {
   /** Rejects if GC may already have removed versions that are visible at `ts`. */
   static async hold(client: Client, ts: bigint, options: SafePointOptions = {}): Promise<SafePoint> {
     const held = new SafePoint(client, ts, options);
-    await held.renew();
+    await held.renew().catch(async (error: unknown) => {
+      if (error instanceof BackupError) await held.end(false);
+      throw error;
+    });
     held.#arm();
     return held;
   }
@@ -55,11 +67,28 @@ export class SafePoint implements AsyncDisposable {
     // PD ignores a service safe point below the current minimum. If that is exactly `ts`, hold it there.
     if (announced === ts) announced = await update(ts);
     const collected = await pd.getGcSafePoint();
-    const safePoint = laterTs(announced, collected);
+    const { world } = this.#client;
+    const states = await keyspaceGcStates(pd);
+    let safePoint = states.has(world.keyspaceId ?? -1) ? 0n : laterTs(announced, collected);
+    for (const [id, { txnSafePoint }] of states) {
+      const startKey = keyspacePrefix('txn', id);
+      if (!overlapOf({ startKey, endKey: prefixEnd(startKey) }, this.#options.range ?? world.range(false))) continue;
+      safePoint = laterTs(safePoint, txnSafePoint);
+      if (safePoint > ts) break;
+      this.#keyspaces.add(id);
+      await pd.call(PD.SetGCBarrier, { ...this.#barrierIn(id), barrierTs: ts, ttlSeconds: TTL_SECONDS });
+    }
     if (safePoint <= ts) return;
     const { subject = 'the requested timestamp', advice = 'Choose a later timestamp' } = this.#options;
     const text = `${subject}, ${timestampText(ts)}, is too old: the GC safe point is ${timestampText(safePoint)}`;
     throw new BackupError('Backup:Refused', `${text}, and garbage collection removes earlier versions. ${advice}`);
+  }
+
+  #barrierIn(keyspaceId: number): DeleteGCBarrierRequestInit {
+    return {
+      keyspaceScope: { keyspace: { kind: 'keyspaceId', value: keyspaceId } },
+      barrierId: fromUtf8(this.#serviceId),
+    };
   }
 
   #arm(): void {
@@ -80,7 +109,13 @@ export class SafePoint implements AsyncDisposable {
   async end(keep: boolean): Promise<void> {
     this.#isOver = true;
     this.#timer?.cancel();
-    if (!keep) await this.#client.pd.updateServiceGcSafePoint(this.#serviceId, 0n, 0n).catch(() => {});
+    if (keep) return;
+    const { pd } = this.#client;
+    // Whatever cannot be released now expires later.
+    await Promise.allSettled([
+      pd.updateServiceGcSafePoint(this.#serviceId, 0n, 0n),
+      ...[...this.#keyspaces].map((id) => pd.call(PD.DeleteGCBarrier, this.#barrierIn(id))),
+    ]);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -37,7 +37,6 @@ import {
   type GcResult,
   type ResolveLocksOptions,
   resolveLocks,
-  worldOf,
 } from './txn/gc.ts';
 import { type RunOptions, runTransaction } from './txn/run-transaction.ts';
 import { Snapshot } from './txn/snapshot.ts';
@@ -181,7 +180,11 @@ const V1_KEY_SPACES: KeySpaces = { raw: V1_KEYS, txn: TXN_V1_KEYS, keyspaceId: u
 
 async function loadKeySpaces(pd: PdClient, name: string): Promise<KeySpaces> {
   const { keyspace } = await pd.loadKeyspace(name);
-  const keyspaceId = keyspace?.kind === 'id' ? keyspace.value : 0;
+  return keySpacesOf(keyspace?.kind === 'id' ? keyspace.value : 0);
+}
+
+function keySpacesOf(keyspaceId: number | undefined): KeySpaces {
+  if (keyspaceId === undefined) return V1_KEY_SPACES;
   return { raw: v2Keys('raw', keyspaceId), txn: v2Keys('txn', keyspaceId), keyspaceId };
 }
 
@@ -199,6 +202,9 @@ export class Client {
   readonly #txn: TxnContext;
   readonly #watching: WatchContext;
   readonly #onClose: () => Promise<void>;
+  /** The routers by API version, which this client shares with the results of {@link inKeyspace}. */
+  readonly #routers: Map<number, Router>;
+  readonly #derive: (keySpaces: KeySpaces) => Client;
   #closing: Promise<void> | undefined;
 
   constructor(
@@ -213,6 +219,8 @@ export class Client {
       readonly directStore?: DirectStore | undefined;
       /** @internal */
       readonly storeMetadata?: Metadata;
+      /** @internal */
+      readonly routers?: Map<number, Router>;
     },
   ) {
     const { clusterId } = pd;
@@ -225,25 +233,39 @@ export class Client {
     const grouped = resourceGroup && { resourceControlContext: { resourceGroupName: resourceGroup } };
     const traceId = onTrace === undefined ? 0n : BigInt(env.random.u32()) + 1n;
     const traced = onTrace && { traceContext: { remoteParentSpans: [{ traceId, spanId: 0n }] } };
-    this.#router = new Router(env, {
-      pd,
-      context: { clusterId, apiVersion: raw.apiVersion, requestSource: options.name, ...traced, ...grouped },
-      timeoutMs: options.timeoutMs,
-      maxInFlight: options.maxInFlight,
-      directStore,
-      openStore: ({ host, port }, sink) => {
-        const openGrpc = (): StoreConnection =>
-          new StoreConnection(env, { host, port, ...credentials }, sink, onTrace && { traceId, onTrace });
-        return directStore === undefined ? openGrpc() : new DirectConnection(env.tasks, directStore, sink, openGrpc);
-      },
-    });
+    this.#routers = options.routers ?? new Map();
+    this.#derive = (other) => new Client(env, pd, other, { ...options, routers: this.#routers });
+    this.#router =
+      this.#routers.get(raw.apiVersion) ??
+      new Router(env, {
+        pd,
+        context: { clusterId, apiVersion: raw.apiVersion, requestSource: options.name, ...traced, ...grouped },
+        timeoutMs: options.timeoutMs,
+        maxInFlight: options.maxInFlight,
+        directStore,
+        openStore: ({ host, port }, sink) => {
+          const openGrpc = (): StoreConnection =>
+            new StoreConnection(env, { host, port, ...credentials }, sink, onTrace && { traceId, onTrace });
+          return directStore === undefined ? openGrpc() : new DirectConnection(env.tasks, directStore, sink, openGrpc);
+        },
+      });
+    this.#routers.set(raw.apiVersion, this.#router);
     this.#txn = new TxnContext(env, pd, this.#router, txn, keyspaceId, options.aloneSince);
     this.core = this.#txn.core;
     this.#watching = { env, router: this.#router, txn: this.#txn };
     this.raw = new RawClient(this.#router, raw, this.#watching);
     // Readers and writers would resolve leftover locks on demand, but watches only wait for them.
     const end = () => this.resolveLocks({ allKeyspaces: true });
-    if (options.aloneSince > 0n) void this.#txn.background.run('resolve leftover locks', end);
+    if (options.aloneSince > 0n && options.routers === undefined)
+      void this.#txn.background.run('resolve leftover locks', end);
+  }
+
+  /**
+   * @internal Returns a client for a keyspace, or for unprefixed keys with API V1 if `keyspaceId` is undefined. The
+   * latter finds the locks of all keys in either API version. It shares this client's connections: do not close it.
+   */
+  inKeyspace(keyspaceId: number | undefined): Client {
+    return keyspaceId === this.world.keyspaceId ? this : this.#derive(keySpacesOf(keyspaceId));
   }
 
   /** The cluster ID reported by PD. */
@@ -329,13 +351,13 @@ export class Client {
   /** Resolves old locks and advances the GC safe point, so that the stores can garbage-collect old versions. */
   async gc(options: GcOptions = {}): Promise<GcResult> {
     GC_OPTIONS.check('gc', options);
-    return await collectGarbage(this.#txn, options);
+    return await collectGarbage(this.#txn, this.inKeyspace(options.keyspaceId).#txn, options);
   }
 
   /** Resolves the locks of finished or abandoned transactions, as a reader would, and returns how many it resolved. */
   async resolveLocks({ allKeyspaces = false, ...options }: ResolveLocksOptions = {}): Promise<number> {
     const operation = this.#txn.operation('resolveLocks', options);
-    const world = allKeyspaces ? worldOf(this.#txn, undefined) : this.#txn;
+    const world = allKeyspaces ? this.inKeyspace(undefined).#txn : this.#txn;
     const now = await this.#txn.timestamp(operation);
     const { resolvedLocks } = await resolveLocks(world, world.keys, now, operation);
     return resolvedLocks;
@@ -358,7 +380,7 @@ export class Client {
   close(): Promise<void> {
     if (this.#closing === undefined) {
       this.#txn.background.close();
-      this.#router.close();
+      for (const router of this.#routers.values()) router.close();
       this.pd.close();
       this.#closing = this.#onClose();
     }

@@ -47,9 +47,6 @@ export function v2Keys(mode: 'raw' | 'txn', keyspaceId: number): KeySpace {
   return keysAfterPrefix(keyspacePrefix(mode, keyspaceId));
 }
 
-/** The transactional keys of all API V2 keyspaces. Here a user key starts with the ID of its keyspace. */
-export const TXN_V2_KEYS = keysAfterPrefix(keyspacePrefix('txn', 0).subarray(0, 1));
-
 function keysAfterPrefix(prefix: Uint8Array): KeySpace {
   const end = prefixEnd(prefix);
   const first = latin1(encodeBytes(prefix));

@@ -5,6 +5,7 @@ export * from './codec-error.ts';
 export * from './crc64.ts';
 export * from './farmhash.ts';
 export * from './fixed64.ts';
+export * from './gc-safe-points.ts';
 export type { LastChange } from './last-change.ts';
 export * from './local-keys.ts';
 export * from './lock-record.ts';

@@ -12,6 +12,7 @@ import type { Method } from '@tessera/proto';
 import * as pdpb from '@tessera/proto/pdpb';
 import { type BackoffPolicy, backoffMs } from './backoff.ts';
 import { PdError } from './errors.ts';
+import { unaryOrEtcd } from './etcd-fallback.ts';
 import { isClusterMismatch, isDenied, type Members } from './members.ts';
 import {
   DEFAULT_ATTEMPT_TIMEOUT_MS,
@@ -79,7 +80,7 @@ export class Caller {
         if (channel === undefined) throw new PdError('unavailable', 'PD has no leader');
         const callOptions: CallOptions = { timeoutMs, signal: options.signal };
         const startMs = this.#env.clock.monotonicMs();
-        const response = await channel.unary(method, message, callOptions);
+        const response = await unaryOrEtcd(channel, method, message, callOptions);
         this.#options.onCall?.(method.path, this.#env.clock.monotonicMs() - startMs);
         return this.check(response);
       },

@@ -49,3 +49,8 @@ export class PdError extends TesseraError {
     this.type = type;
   }
 }
+
+/** A rejection handler that returns undefined if PD lacks the method, and rethrows every other error. */
+export function ifUnimplemented(error: unknown): undefined {
+  if (!(error instanceof PdError) || error.kind !== 'unimplemented') throw error;
+}

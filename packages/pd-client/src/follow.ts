@@ -8,11 +8,12 @@ import { type KeyValue, MetaStorage } from '@tessera/proto/meta_storagepb';
 import { backoffMs } from './backoff.ts';
 import { type Caller, RETRY, toPdError } from './caller.ts';
 import { PdError } from './errors.ts';
+import { isUnimplementedStatus, unaryOrEtcd } from './etcd-fallback.ts';
 import type { Members } from './members.ts';
 import type { PdEnv } from './options.ts';
 
-/** The retry interval for a PD that does not implement the meta storage service. */
-const NOT_SERVED_PAUSE_MS = 60_000;
+/** The polling interval for a PD that cannot watch its meta storage. */
+const POLL_MS = 2000;
 
 /** Runs until `signal` aborts or the client closes. Never rejects. The keys and values are valid only during `take`. */
 export async function follow(
@@ -23,25 +24,36 @@ export async function follow(
   signal: AbortSignal,
 ): Promise<void> {
   const range = { key: utf8(prefix), rangeEnd: prefixEnd(utf8(prefix)) };
+  let polled: string | undefined;
   for (let failures = 0; !signal.aborted && !caller.closed; ) {
     const leader = members.leaderAddress;
     try {
       if (leader === undefined) await members.refresh();
       const channel = members.leader();
       if (channel === undefined) throw new PdError('unavailable', 'PD has no leader');
-      const { header, kvs } = await channel.unary(MetaStorage.Get, range, { timeoutMs: caller.timeoutMs, signal });
-      take(kvs);
+      const { header, kvs } = await unaryOrEtcd(channel, MetaStorage.Get, range, {
+        timeoutMs: caller.timeoutMs,
+        signal,
+      });
+      // A poll returns the same keys most of the time.
+      const revisions = kvs.map(({ modRevision }) => modRevision).join();
+      if (revisions !== polled) take(kvs);
+      polled = undefined;
       failures = 0;
-      await changed(channel, { ...range, startRevision: (header?.revision ?? 0) + 1 }, signal);
+      await changed(channel, { ...range, startRevision: (header?.revision ?? 0) + 1 }, signal).catch(
+        (error: unknown) => {
+          if (!isUnimplementedStatus(error)) throw error;
+          polled = revisions;
+          return caller.pause(POLL_MS, signal);
+        },
+      );
     } catch (error) {
       if (signal.aborted || caller.closed) return;
-      const { kind, message } = toPdError(error, `following ${prefix}`);
+      const { message } = toPdError(error, `following ${prefix}`);
       // Log only the first failure. While PD is down, the retries would log four times a second.
-      if (kind !== 'unimplemented' && failures === 0)
-        env.log.info?.('failed to watch PD metadata; retrying', { error: message });
+      if (failures === 0) env.log.info?.('failed to watch PD metadata; retrying', { error: message });
       members.distrust(leader);
-      const pauseMs = kind === 'unimplemented' ? NOT_SERVED_PAUSE_MS : backoffMs(RETRY, failures++, env.random);
-      await caller.pause(pauseMs, signal);
+      await caller.pause(backoffMs(RETRY, failures++, env.random), signal);
     }
   }
 }

@@ -1,7 +1,9 @@
 /** The placement driver (PD) client: leader discovery, calls with retries, timestamps and heartbeat streams. */
 export { type BackoffPolicy, backoffMs } from './backoff.ts';
 export { type Endpoint, parseEndpoint } from './endpoint.ts';
-export { PdError, type PdErrorKind } from './errors.ts';
+export { ifUnimplemented, PdError, type PdErrorKind } from './errors.ts';
+export { gcSafePoints, holdAllKeyspaces, keyspaceGcStates } from './keyspace-gc.ts';
+export { type KeyspaceInfo, listKeyspaces } from './keyspaces.ts';
 export type { PdCallOptions, PdClientOptions, PdEnv } from './options.ts';
 export { PdClient } from './pd-client.ts';
 export type { PdRegion, PdStore, ServiceSafePoint } from './pd-types.ts';

@@ -15,7 +15,6 @@ import { createHash } from 'node:crypto';
 import { compareBytes, prefixEnd, utf8 } from '@tessera/base';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import * as tesserapb from '@tessera/proto/tesserapb';
-import { PdError } from './errors.ts';
 import type { PdCallOptions } from './options.ts';
 import type { PdClient } from './pd-client.ts';
 
@@ -54,21 +53,21 @@ export class RangeDeletionJournal {
     let key = firstKeyAt(ts + 1n);
     for (;;) {
       const request = { key, rangeEnd, limit: PAGE_RECORDS };
-      const page = await this.#pd.call(MetaStorage.Get, request, this.#options).catch(ignoreUnimplemented);
-      for (const { value } of page?.kvs ?? []) found.push(tesserapb.RangeDeletion.decode(new Uint8Array(value)));
+      const page = await this.#pd.call(MetaStorage.Get, request, this.#options);
+      for (const { value } of page.kvs) found.push(tesserapb.RangeDeletion.decode(new Uint8Array(value)));
       const last = found.at(-1);
-      if (page?.more !== true || last === undefined) return found;
+      if (!page.more || last === undefined) return found;
       key = prefixEnd(keyOf(last));
     }
   }
 
   async put(deletion: RangeDeletion): Promise<void> {
     const request = { key: keyOf(deletion), value: tesserapb.RangeDeletion.encode(deletion) };
-    await this.#pd.call(MetaStorage.Put, request, this.#options).catch(ignoreUnimplemented);
+    await this.#pd.call(MetaStorage.Put, request, this.#options);
   }
 
   async remove(deletion: RangeDeletion): Promise<void> {
-    await this.#pd.call(MetaStorage.Delete, { key: keyOf(deletion) }, this.#options).catch(ignoreUnimplemented);
+    await this.#pd.call(MetaStorage.Delete, { key: keyOf(deletion) }, this.#options);
   }
 
   /**
@@ -94,7 +93,7 @@ export class RangeDeletionJournal {
 
   async #removeBefore(endTs: bigint): Promise<void> {
     const request = { key: utf8(PREFIX), rangeEnd: firstKeyAt(endTs) };
-    await this.#pd.call(MetaStorage.Delete, request, this.#options).catch(ignoreUnimplemented);
+    await this.#pd.call(MetaStorage.Delete, request, this.#options);
   }
 }
 
@@ -141,9 +140,3 @@ const maxTs = (a: bigint, b: bigint): bigint => (a > b ? a : b);
 const digits = (ts: bigint): string => ts.toString().padStart(20, '0');
 const firstKeyAt = (endTs: bigint): Uint8Array => utf8(`${PREFIX}${digits(endTs)}/`);
 const keyOf = (deletion: RangeDeletion): Uint8Array => utf8(PREFIX + rangeDeletionId(deletion));
-
-/** An old TiKV PD has no meta storage service, and therefore no journal. */
-function ignoreUnimplemented(error: unknown): undefined {
-  if (error instanceof PdError && error.kind === 'unimplemented') return undefined;
-  throw error;
-}

@@ -4,9 +4,10 @@
  */
 import { EMPTY_BYTES, fromLatin1, latin1, prefixEnd, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { encodeBytes } from '@tessera/codec';
+import { encodeBytes, highestSafePoint } from '@tessera/codec';
 import { sleep } from '@tessera/env';
 import { type ExternalStorage, secretsOf } from '@tessera/external-storage';
+import { gcSafePoints, holdAllKeyspaces } from '@tessera/pd-client';
 import {
   type CipherInfoInit,
   CompressionType,
@@ -135,6 +136,7 @@ export async function startLog(client: Client, options: StartLogOptions): Promis
   const startTs = await client.pd.getTimestamp();
   await client.pd.updateServiceGcSafePoint(utf8(safePointId(name)), SAFE_POINT_SECONDS, startTs - 1n);
   const { apiVersion, env } = client.world;
+  if (apiVersion === 2) await holdAllKeyspaces(client.pd, safePointId(name), SAFE_POINT_SECONDS, startTs);
   const ranges = rangesToLog(client, options.allKeyspaces === true);
   const meta = { clusterId: client.clusterId, clusterVersion: '"8.5.0"', apiVersion, startVersion: startTs };
   await storage.write(LOCK_FILE, LOCK_TEXT);
@@ -188,6 +190,7 @@ export async function stopLog(client: Client, name?: string): Promise<LogTaskSta
     await keys.remove(`${kind}/${task.name}/`);
   await keys.remove(`pause/${task.name}`);
   await client.pd.updateServiceGcSafePoint(utf8(safePointId(task.name)), 0n, 0n).catch(() => {});
+  await holdAllKeyspaces(client.pd, safePointId(task.name), 0n, 0n);
   return last;
 }
 
@@ -238,7 +241,7 @@ export async function pauseLog(client: Client, name?: string): Promise<LogTaskSt
 /** The stores catch up with the changes made during the pause, unless GC has removed them. */
 export async function resumeLog(client: Client, name?: string): Promise<LogTaskState> {
   const task = await taskNamed(client, name);
-  if ((await client.pd.getGcSafePoint()) > task.checkpoint) {
+  if (highestSafePoint(await gcSafePoints(client.pd, true)) > task.checkpoint) {
     const text =
       'GC has removed versions that it had not logged yet. Stop it, start a new log, and take a new full backup';
     throw new BackupError('Backup:Refused', `cannot resume the log backup "${task.name}": ${text}`);

@@ -4,31 +4,30 @@
  *
  * The safe point never passes a service safe point or GC barrier in PD, or a live transaction.
  */
-import { equalBytes } from '@tessera/base';
+import { equalBytes, fromUtf8, prefixEnd, utf8 } from '@tessera/base';
 import { composeTimestamp, physicalMsOf, TS_MAX } from '@tessera/codec';
-import { PdError } from '@tessera/pd-client';
-import { APIVersion } from '@tessera/proto/kvrpcpb';
+import { ifUnimplemented, PdError } from '@tessera/pd-client';
+import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import * as pdpb from '@tessera/proto/pdpb';
 import { AbortedError, InvalidArgumentError, RefusedError } from '../errors.ts';
 import { cutAtRegions, type FanOut, fanOut, fanOutRange, type StoreRange } from '../fan-out.ts';
-import { TXN_V2_KEYS, v2Keys } from '../key-space.ts';
 import { fatalPdError } from '../locate.ts';
 import type { CallOptions } from '../router.ts';
 import { type Lock, Locked } from './key-errors.ts';
 import type { Operation } from './operation.ts';
-import { TxnContext } from './txn-context.ts';
+import type { TxnContext } from './txn-context.ts';
 
 export interface GcOptions extends CallOptions {
   /** Versions that were overwritten before this timestamp may be removed. Default: `keepMs` ago. */
   readonly safePoint?: bigint;
   /** How far back snapshots remain readable. Default: 10 minutes. */
   readonly keepMs?: number;
-  /** The ID of a keyspace that has its own garbage collection. Default: the whole cluster. */
+  /** The ID of a keyspace that has its own garbage collection. Default: all keys outside such keyspaces. */
   readonly keyspaceId?: number;
 }
 
 export interface ResolveLocksOptions extends CallOptions {
-  /** In API V2, resolves the locks of all keyspaces instead of only the client's own. */
+  /** In API V2, resolves the locks of all keyspaces and of API V1 clients instead of only the client's own. */
   readonly allKeyspaces?: boolean;
 }
 
@@ -44,10 +43,17 @@ const LOCKS_A_PAGE = 1024;
 /** The service ID that TiDB and PD use for the garbage collector itself. Its entry never expires. */
 const GC_WORKER = new TextEncoder().encode('gc_worker');
 const FOR_EVER_SECONDS = 2n ** 63n - 1n;
+/** The etcd keys in which TiDB servers publish their oldest transactions, and from which client-go reads the safe point. */
+const MIN_START_TS = utf8('/tidb/server/minstartts/');
+const SAVED_SAFE_POINT = utf8('/tidb/store/gcworker/saved_safe_point');
 /** PD's value for "no keyspace", which its Go client calls `NullKeyspaceID`. */
 const NULL_KEYSPACE_ID = 0xffff_ffff;
 
-export async function collectGarbage(world: TxnContext, options: GcOptions): Promise<GcResult> {
+/**
+ * `collected` must reach every key that the safe point applies to. Once a primary's commit record is collected, any
+ * remaining secondary lock would appear to be uncommitted.
+ */
+export async function collectGarbage(world: TxnContext, collected: TxnContext, options: GcOptions): Promise<GcResult> {
   const { keepMs = DEFAULT_KEEP_MS, keyspaceId } = options;
   if (!(keepMs >= 0)) throw new InvalidArgumentError(`keepMs must not be negative, not ${keepMs}`);
   const operation = world.operation('gc', { timeoutMs: DEFAULT_TIMEOUT_MS, ...options });
@@ -56,33 +62,23 @@ export async function collectGarbage(world: TxnContext, options: GcOptions): Pro
   if (wanted > now)
     throw new InvalidArgumentError(`the safe point ${wanted} must not be in the future (the cluster is at ${now})`);
   try {
+    const pd = new GcPd(world, keyspaceId, operation);
+    await pd.checkScope();
     // Locks are resolved even where a service still needs the versions, because a log backup waits for these
     // transactions to finish. Later commits are above `wanted`, because the lock scan raises the stores' max timestamp
     // to it.
-    const collected = worldOf(world, keyspaceId);
     const { oldestAlive, resolvedLocks } = await resolveLocks(collected, collected.keys, wanted, operation);
-    const pd = new GcPd(world, keyspaceId, operation);
     // Reads below the announced safe point are rejected, even those of a live transaction.
     const target = oldestAlive <= wanted ? oldestAlive - 1n : wanted;
     const allowed = await pd.announce(target);
     const safePoint = await pd.advance(allowed < target ? allowed : target);
-    if (keyspaceId === undefined || keyspaceId === world.keyspaceId) world.safePoints.learn(safePoint);
+    if (await pd.appliesTo(world.keyspaceId)) world.safePoints.learn(safePoint);
     return { safePoint, resolvedLocks };
   } catch (error) {
     // Without this check, an abort would be reported as a closed client.
     if (options.signal?.aborted === true) throw new AbortedError('gc was aborted', { cause: error });
     throw error instanceof PdError ? (fatalPdError(error, 'gc') ?? refused(error)) : error;
   }
-}
-
-/**
- * Returns the transaction context for one keyspace, or for all. The cluster's safe point applies to every keyspace.
- * Once a primary's commit record is collected, any remaining secondary locks would appear to be uncommitted.
- */
-export function worldOf(world: TxnContext, keyspaceId: number | undefined): TxnContext {
-  if (world.keys.apiVersion !== APIVersion.V2) return world;
-  const keys = keyspaceId === undefined ? TXN_V2_KEYS : v2Keys('txn', keyspaceId);
-  return new TxnContext(world.env, world.pd, world.router, keys, keyspaceId, world.aloneSince, world.core);
 }
 
 function refused(error: PdError): RefusedError {
@@ -186,6 +182,25 @@ class GcPd {
     this.#operation = operation;
   }
 
+  /** Rejects unless the safe point can be advanced for exactly the requested keys. */
+  async checkScope(): Promise<void> {
+    const id = this.#keyspaceId;
+    if (id === undefined) return;
+    const state = await this.#world.pd.getGcState(id, this.#limits).catch(ifUnimplemented);
+    if (state?.isKeyspaceLevelGc === true) return;
+    const reason =
+      state === undefined ? 'PD lacks the method GetGCState' : 'its gc_management_type is not keyspace_level';
+    throw new RefusedError(
+      `gc: keyspace ${id} has no garbage collection of its own, because ${reason}. Omit keyspaceId to collect the whole cluster`,
+    );
+  }
+
+  /** Whether the advanced safe point is the one that readers of this keyspace obey. */
+  async appliesTo(keyspaceId: number | undefined): Promise<boolean> {
+    if (this.#keyspaceId !== undefined || keyspaceId === undefined) return keyspaceId === this.#keyspaceId;
+    return this.#isOld || !(await this.#world.pd.getGcState(keyspaceId, this.#limits)).isKeyspaceLevelGc;
+  }
+
   /** Announces that no new read may start below `target`. Returns the highest safe point that other services allow. */
   async announce(target: bigint): Promise<bigint> {
     const { pd } = this.#world;
@@ -196,11 +211,29 @@ class GcPd {
       const request = { keyspaceScope: this.#scope, target };
       return (await pd.call(pdpb.PD.AdvanceTxnSafePoint, request, this.#limits)).newTxnSafePoint;
     } catch (error) {
-      if (!(error instanceof PdError) || error.kind !== 'unimplemented') throw error;
+      // The older methods can only advance the safe point of the whole cluster.
+      if (this.#keyspaceId !== undefined) throw error;
+      ifUnimplemented(error);
     }
     this.#isOld = true;
-    const { minSafePoint } = await pd.updateServiceGcSafePoint(GC_WORKER, FOR_EVER_SECONDS, target, this.#limits);
-    return minSafePoint < target ? minSafePoint : target;
+    return await this.#announceAsService(target);
+  }
+
+  /** Takes the steps of AdvanceTxnSafePoint one by one. */
+  async #announceAsService(target: bigint): Promise<bigint> {
+    const { pd } = this.#world;
+    const read = async (key: Uint8Array): Promise<bigint[]> => {
+      const { kvs } = await pd.call(MetaStorage.Get, { key, rangeEnd: prefixEnd(key) }, this.#limits);
+      return kvs.map(({ value }) => BigInt(fromUtf8(value)));
+    };
+    let allowed = target;
+    for (const ts of await read(MIN_START_TS)) if (ts > 0n && ts < allowed) allowed = ts;
+    const { minSafePoint } = await pd.updateServiceGcSafePoint(GC_WORKER, FOR_EVER_SECONDS, allowed, this.#limits);
+    if (minSafePoint < allowed) allowed = minSafePoint;
+    const [saved = 0n] = await read(SAVED_SAFE_POINT);
+    if (allowed > saved)
+      await pd.call(MetaStorage.Put, { key: SAVED_SAFE_POINT, value: utf8(`${allowed}`) }, this.#limits);
+    return allowed;
   }
 
   /** Advances the GC safe point, below which stores may collect. Returns the safe point now in effect. */

@@ -6,6 +6,7 @@ import type { Env } from '@tessera/env';
 import { GrpcError, GrpcServer, type ServerCall, Status } from '@tessera/grpc';
 import type { Method } from '@tessera/proto';
 import * as keyspacepb from '@tessera/proto/keyspacepb';
+import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import type * as metapb from '@tessera/proto/metapb';
 import * as pdpb from '@tessera/proto/pdpb';
 
@@ -179,6 +180,8 @@ export class TestPdMember {
       pd.txnSafePoint = safePoint;
       return { minSafePoint: safePoint };
     });
+    this.#unary(server, MetaStorage.Get, () => ({}));
+    this.#unary(server, MetaStorage.Put, () => ({}));
     this.#unary(server, pdpb.PD.GetGCSafePoint, () => ({ safePoint: pd.gcSafePoint }));
     this.#unary(server, pdpb.PD.UpdateGCSafePoint, ({ safePoint }) => {
       if (safePoint > pd.gcSafePoint) pd.gcSafePoint = safePoint;

@@ -128,6 +128,33 @@ function keyspaceJson(meta: keyspacepb.KeyspaceMeta): Record<string, unknown> {
   };
 }
 
+/** A change of `gc_management_type` must not lower the safe point of the keyspace, below which versions are gone. */
+async function changeConfig(
+  { gc, keyspaces }: PdContext,
+  before: keyspacepb.KeyspaceMeta,
+  changes: ReadonlyMap<string, string | undefined>,
+): Promise<keyspacepb.KeyspaceMeta> {
+  const id = keyspaceIdOf(before);
+  const hadOwnGc = keyspaces.hasOwnGc(before);
+  const hasOwnGc = changes.has('gc_management_type')
+    ? changes.get('gc_management_type') === 'keyspace_level'
+    : hadOwnGc;
+  if (hadOwnGc && !hasOwnGc && gc.state(id).txnSafePoint > gc.state(undefined).txnSafePoint) {
+    throw new HttpError(
+      400,
+      `the GC safe point of keyspace ${before.name} is ahead of the cluster's: run the cluster's GC first`,
+    );
+  }
+  const inherit = async (): Promise<void> => {
+    if (hasOwnGc && !hadOwnGc) orThrow(await gc.updateGcSafePoint(gc.state(undefined).gcSafePoint, id));
+  };
+  await inherit();
+  const after = orThrow(await keyspaces.setConfig(id, changes));
+  // The cluster's safe point may have advanced in the meantime.
+  await inherit();
+  return after;
+}
+
 function registerKeyspaces(router: Router, pd: PdContext): void {
   const { keyspaces } = pd;
   const named = ({ params }: RouteRequest): keyspacepb.KeyspaceMeta => {
@@ -179,6 +206,6 @@ function registerKeyspaces(router: Router, pd: PdContext): void {
         throw new HttpError(400, `config ${key} must be a string or null`);
       changes.set(key, value ?? undefined);
     }
-    return keyspaceJson(orThrow(await keyspaces.setConfig(keyspaceIdOf(named(request)), changes)));
+    return keyspaceJson(await changeConfig(pd, named(request), changes));
   });
 }

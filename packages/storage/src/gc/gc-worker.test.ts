@@ -20,7 +20,7 @@ async function world(region?: TestRegion, config = CONFIG): Promise<World> {
     clock: made.clock,
     tasks: { defer: (task) => queueMicrotask(task) },
     log: silentLogger,
-    safePoint: async () => made.safePoint ?? Promise.reject(new Error('no PD')),
+    safePoints: async () => ({ safePoint: made.safePoint ?? assert.fail('no PD') }),
     destroyRange: async (lower, upper) => {
       const batch = new WriteBatch();
       for (const cf of [CF.default, CF.lock, CF.write] as const) batch.deleteRange(cf, lower, upper);
@@ -46,11 +46,11 @@ test('gc: deletes the versions and values that no read at the safe point sees, a
   const long = 'x'.repeat(300);
   for (let i = 1n; i <= 5n; i++) r.write(i * 10n, i * 10n + 1n, { a: long, b: `${i}`, gone: i < 4n ? 'x' : undefined });
   r.prewrite(60n, 'a', { a: 'new' });
-  await r.storage.gc?.collect(45n);
+  await r.storage.gc?.collect({ safePoint: 45n });
   assert.deepEqual([r.read('a', 45n), r.read('b', 45n), r.read('b', 59n)], [long, '4', '5']);
   assert.equal(r.read('gone', 45n), undefined);
   assert.deepEqual([rows(r, CF.default), rows(r, CF.write), rows(r, CF.lock)], [2, 5, 1]);
-  await r.storage.gc?.collect(59n);
+  await r.storage.gc?.collect({ safePoint: 59n });
   assert.deepEqual([rows(r, CF.write), r.read('gone', 59n)], [2, undefined]);
   assert.equal(r.storage.gc?.stats.deletedVersions, 13);
 });
@@ -60,7 +60,7 @@ test('gc: no version is deleted while GC is paused, and the round continues afte
   const r = await world(undefined, config);
   r.write(10n, 11n, { a: '1' });
   r.write(20n, 21n, { a: '2' });
-  const round = r.storage.gc?.collect(30n);
+  const round = r.storage.gc?.collect({ safePoint: 30n });
   await settle();
   assert.equal(rows(r, CF.write), 2);
   config.isPaused = false;
@@ -74,7 +74,7 @@ test('gc: many keys and many versions, step by step', async () => {
   const keys = Array.from({ length: 1500 }, (_, i) => `k${i}`);
   for (let i = 1n; i <= 3n; i++) r.write(i * 10n, i * 10n + 1n, Object.fromEntries(keys.map((key) => [key, `${i}`])));
   for (let i = 10n; i < 3000n; i++) r.write(i * 10n, i * 10n + 1n, { hot: `${i}` });
-  await r.storage.gc?.collect(100_000n);
+  await r.storage.gc?.collect({ safePoint: 100_000n });
   assert.equal(rows(r, CF.write), 1501);
   assert.equal(r.read('k1499', 100_000n), '3');
 });
@@ -104,7 +104,7 @@ test('gc: skips a region that another store leads', async () => {
   r.write(10n, 11n, { a: '1' });
   r.write(20n, 21n, { a: '2' });
   r.region.refusal = notLeader(2, undefined);
-  await r.storage.gc?.collect(30n);
+  await r.storage.gc?.collect({ safePoint: 30n });
   r.region.refusal = undefined;
   assert.deepEqual([rows(r, CF.write), r.storage.gc?.stats.failedRegions], [2, 1]);
 });

@@ -6,7 +6,14 @@
  * GC is never urgent, so it processes one region and one write at a time.
  */
 import { describeError, type Logger } from '@tessera/base';
-import { txnDataKey } from '@tessera/codec';
+import {
+  type GcSafePoints,
+  hasAdvanced,
+  highestSafePoint,
+  keyspaceIdAt,
+  safePointOf,
+  txnDataKey,
+} from '@tessera/codec';
 import { type Clock, sleep, type Tasks } from '@tessera/env';
 import { kvrpcpb, type metapb } from '../messages.ts';
 import { RegionScanner } from '../scheduler/region-scanner.ts';
@@ -39,10 +46,10 @@ export interface GcWorkerOptions {
   readonly clock: Clock;
   readonly tasks: Tasks;
   readonly log: Logger;
-  /** Fetches the GC safe point from PD. Rejects if PD is unreachable. */
-  safePoint(): Promise<bigint>;
+  /** Fetches the GC safe points from PD. Rejects if PD is unreachable. */
+  safePoints(): Promise<GcSafePoints>;
   /** Called with each new safe point. */
-  learned(safePoint: bigint): void;
+  learned(safePoints: GcSafePoints): void;
   /** Deletes a range of data keys from this store's engine, bypassing Raft. Resolves when the deletion is durable. */
   destroyRange(lower: Uint8Array, upper: Uint8Array): Promise<void>;
   readonly config: GcConfig;
@@ -50,7 +57,7 @@ export interface GcWorkerOptions {
 
 /** A safe point from PD, and the time at which this store first saw it. */
 interface Announced {
-  readonly safePoint: bigint;
+  readonly safePoints: GcSafePoints;
   readonly sinceMs: number;
 }
 
@@ -70,6 +77,7 @@ export class GcWorker {
   readonly #regions: RegionTxns;
   readonly #stop = new AbortController();
   #announced: Announced | undefined;
+  #learned: GcSafePoints = { safePoint: 0n };
   #destroying = 0;
   #destroyed: Promise<void> = Promise.resolve();
 
@@ -89,17 +97,17 @@ export class GcWorker {
   }
 
   async #run(): Promise<void> {
-    const { clock, log, safePoint } = this.#options;
+    const { clock, log, safePoints } = this.#options;
     while (!this.#stop.signal.aborted) {
       try {
-        const known = await safePoint();
+        const known = await safePoints();
         const nowMs = clock.monotonicMs();
         const heard = this.#announced;
         if (heard !== undefined && nowMs - heard.sinceMs >= READERS_MS) {
           this.#announced = undefined;
-          await this.#learn(heard.safePoint);
+          await this.#learn(heard.safePoints);
         }
-        if (known > this.stats.safePoint) this.#announced ??= { safePoint: known, sinceMs: nowMs };
+        if (hasAdvanced(this.#learned, known)) this.#announced ??= { safePoints: known, sinceMs: nowMs };
       } catch (error) {
         if (!this.#stop.signal.aborted)
           log.warn?.('failed to update the GC safe point', { error: describeError(error) });
@@ -108,15 +116,17 @@ export class GcWorker {
     }
   }
 
-  async #learn(safePoint: bigint): Promise<void> {
+  async #learn(safePoints: GcSafePoints): Promise<void> {
     const { learned, config } = this.#options;
-    learned(safePoint);
-    if (config.compactionFilter) this.stats.safePoint = safePoint;
-    else await this.collect(safePoint);
+    this.#learned = safePoints;
+    learned(safePoints);
+    if (config.compactionFilter) this.stats.safePoint = safePoints.safePoint;
+    else await this.collect(safePoints);
   }
 
   /** Runs one GC round over the regions that this store currently leads. */
-  async collect(safePoint: bigint): Promise<void> {
+  async collect(safePoints: GcSafePoints): Promise<void> {
+    const { safePoint } = safePoints;
     const before = this.stats.deletedVersions;
     this.stats.safePoint = safePoint;
     for (const region of [...this.#regions.led()]) {
@@ -124,7 +134,7 @@ export class GcWorker {
       const { clock } = this.#options;
       const beganMs = clock.monotonicMs();
       const known = this.stats.deletedVersions;
-      const failure = await this.#collectRegion(region, safePoint);
+      const failure = await this.#collectRegion(region, safePoints);
       const deleted = this.stats.deletedVersions - known;
       this.#scheduler.stats.times?.gcTask('gc', (clock.monotonicMs() - beganMs) / 1000, deleted);
       this.stats.regions++;
@@ -136,20 +146,20 @@ export class GcWorker {
   }
 
   /** Returns the error that stopped the collection, if any. */
-  async #collectRegion(led: RegionTxn, safePoint: bigint): Promise<unknown> {
+  async #collectRegion(led: RegionTxn, safePoints: GcSafePoints): Promise<unknown> {
     const context = contextOf(led);
     if (context === undefined) return 'this store is no longer the leader';
     const { clock, config } = this.#options;
     const walk = new RegionScanner(this.#scheduler, 'gc', context, clock.monotonicMs());
     for (let from: Uint8Array | undefined; !this.#stop.signal.aborted; ) {
       const read = await walk.read((reader, { lower, upper }) =>
-        gcCandidates(reader, from ?? lower, upper, safePoint, Math.max(1, config.batchKeys)),
+        gcCandidates(reader, from ?? lower, upper, highestSafePoint(safePoints), Math.max(1, config.batchKeys)),
       );
       if ('failure' in read) return read.failure.regionError ?? read.failure.error;
       let rest = read.found.keys;
       while (rest.length > 0) {
         while (config.isPaused === true) await sleep(clock, POLL_MS, this.#stop.signal);
-        const step = await this.#collectKeys(walk, rest, safePoint);
+        const step = await this.#collectKeys(walk, rest, safePoints);
         if (step.failure !== undefined) return step.failure;
         rest = rest.slice(step.done);
       }
@@ -164,7 +174,7 @@ export class GcWorker {
   async #collectKeys(
     walk: RegionScanner,
     keys: readonly Uint8Array[],
-    safePoint: bigint,
+    safePoints: GcSafePoints,
   ): Promise<{ readonly done: number; readonly failure: unknown }> {
     let done = 0;
     let deleted = 0;
@@ -173,7 +183,7 @@ export class GcWorker {
       done = 0;
       deleted = 0;
       for (const key of keys) {
-        const { deletedVersions, isComplete } = gcKey(txn, reader, key, safePoint);
+        const { deletedVersions, isComplete } = gcKey(txn, reader, key, safePointOf(safePoints, keyspaceIdAt(key, 1)));
         deleted += deletedVersions;
         if (!isComplete) break;
         done++;

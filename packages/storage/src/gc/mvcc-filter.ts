@@ -7,7 +7,14 @@
  * are kept. It relies on the versions of a key reaching the engine oldest first, or all in one batch (a Raft snapshot).
  * If an SST file holds a DELETE, no memtable can therefore hold only older versions of that key.
  */
-import { decodeWriteRecord, isTxnKey, isVisibleThroughFence, TIMESTAMP_BYTES, writeU64Desc } from '@tessera/codec';
+import {
+  decodeWriteRecord,
+  type GcSafePoints,
+  isTxnKey,
+  isVisibleThroughFence,
+  TIMESTAMP_BYTES,
+  writeU64Desc,
+} from '@tessera/codec';
 import { CF, type CompactionFilter, type FilterJob } from '@tessera/engine';
 import { VersionKeys } from './version-keys.ts';
 
@@ -21,7 +28,6 @@ const SHORT_VALUE = 0x76;
 export class MvccFilter implements CompactionFilter {
   readonly ignoreSnapshots = false;
   readonly #job: FilterJob;
-  readonly #safePoint: bigint;
   readonly #keys: VersionKeys;
   /**
    * The current key's newest PUT or DELETE at or below the safe point has been seen, so all older versions are garbage.
@@ -33,10 +39,9 @@ export class MvccFilter implements CompactionFilter {
   #values = 0;
   #errors = 0;
 
-  constructor(job: FilterJob, safePoint: bigint) {
+  constructor(job: FilterJob, safePoints: GcSafePoints) {
     this.#job = job;
-    this.#safePoint = safePoint;
-    this.#keys = new VersionKeys(job, safePoint);
+    this.#keys = new VersionKeys(job, safePoints);
   }
 
   remove(
@@ -98,7 +103,7 @@ export class MvccFilter implements CompactionFilter {
     if (at < end && bytes[at] === SHORT_VALUE) at += 2 + (bytes[at + 1] as number);
     // Nearly all records end here.
     if (at >= end) return true;
-    return isVisibleThroughFence(decodeWriteRecord(bytes.slice(start, end)), this.#safePoint);
+    return isVisibleThroughFence(decodeWriteRecord(bytes.slice(start, end)), this.#keys.safePoint);
   }
 
   #deleteValue(

@@ -4,16 +4,27 @@
  *
  * Helper threads import this module and pass it the current settings.
  */
-import { isTxnKey, readU64, readU64Desc, V2_DELETED, writeU64 } from '@tessera/codec';
+
+import { concatBytes } from '@tessera/base';
+import {
+  type GcSafePoints,
+  highestSafePoint,
+  isTxnKey,
+  keyspaceIdAt,
+  readU64,
+  readU64Desc,
+  safePointOf,
+  V2_DELETED,
+  writeU64,
+} from '@tessera/codec';
 import { CF, type ColumnFamily, type MergePolicy, type PolicyModule, type TableCollector } from '@tessera/engine';
 import type { StorageApi } from '../api-check.ts';
 import { MvccFilter } from './mvcc-filter.ts';
 import { isRawVersion, RawFilter, TtlFilter } from './raw-filter.ts';
 import { TtlCollector, ttlGarbageIn } from './ttl-collector.ts';
 
-export interface MvccPolicySettings {
-  /** 0 disables the collection of versions. */
-  readonly safePoint: bigint;
+/** A safe point of 0 disables the collection of versions. */
+export interface MvccPolicySettings extends GcSafePoints {
   readonly api: StorageApi;
   /** Unix time. */
   readonly nowSeconds: number;
@@ -29,6 +40,8 @@ const NUM_VERSIONS = 'tikv.num_versions';
 const MAX_ROW_VERSIONS = 'tikv.max_row_versions';
 /** A Tessera property: the safe point when the SST file was written. The file can contain garbage only above it. */
 const SAFE_POINT = 'tessera.gc_safe_point';
+/** A Tessera property in API V2: the lowest and the highest keyspace ID in the file, each plus one, as two u64. */
+const KEYSPACES = 'tessera.keyspaces';
 
 /** The MVCC properties of an SST file in the write CF or, with API V2, of the raw versions in a default CF file. */
 export interface MvccProperties {
@@ -65,7 +78,8 @@ const DELETE = 0x44;
 
 // HOT: called for every flushed or compacted entry of the write CF, and of the default CF with API V2.
 class MvccCollector implements TableCollector {
-  readonly #safePoint: bigint;
+  readonly #settings: MvccPolicySettings;
+  readonly #isFiltered: boolean;
   readonly #isRaw: boolean;
   /** Eight-byte timestamps in descending encoding, so the largest bytes are the oldest. */
   readonly #oldest = new Uint8Array(8);
@@ -78,9 +92,12 @@ class MvccCollector implements TableCollector {
   #versions = 0;
   #rowVersions = 0;
   #maxRowVersions = 0;
+  #keyspaceMin = Number.POSITIVE_INFINITY;
+  #keyspaceMax = -1;
 
-  constructor(safePoint: bigint, isRaw: boolean) {
-    this.#safePoint = safePoint;
+  constructor(settings: MvccPolicySettings, isFiltered: boolean, isRaw: boolean) {
+    this.#settings = settings;
+    this.#isFiltered = isFiltered;
     this.#isRaw = isRaw;
   }
 
@@ -102,6 +119,9 @@ class MvccCollector implements TableCollector {
     else {
       this.#rows++;
       this.#rowVersions = 1;
+      const keyspaceId = keyspaceIdAt(keyBytes, keyStart + 1);
+      if (keyspaceId < this.#keyspaceMin) this.#keyspaceMin = keyspaceId;
+      if (keyspaceId > this.#keyspaceMax) this.#keyspaceMax = keyspaceId;
     }
     if (this.#rowVersions > this.#maxRowVersions) this.#maxRowVersions = this.#rowVersions;
     this.#versions++;
@@ -112,7 +132,7 @@ class MvccCollector implements TableCollector {
 
   finish(): ReadonlyMap<string, Uint8Array> {
     if (this.#versions === 0) return new Map();
-    return new Map([
+    const properties = new Map([
       [MIN_TS, eight(readU64Desc(this.#oldest, 0))],
       [MAX_TS, eight(readU64Desc(this.#newest, 0))],
       [NUM_ROWS, eight(BigInt(this.#rows))],
@@ -120,8 +140,14 @@ class MvccCollector implements TableCollector {
       [NUM_DELETES, eight(BigInt(this.#deletes))],
       [NUM_VERSIONS, eight(BigInt(this.#versions))],
       [MAX_ROW_VERSIONS, eight(BigInt(this.#maxRowVersions))],
-      [SAFE_POINT, eight(this.#safePoint)],
     ]);
+    if (this.#settings.api === 'V2') {
+      properties.set(
+        KEYSPACES,
+        concatBytes(eight(BigInt(this.#keyspaceMin + 1)), eight(BigInt(this.#keyspaceMax + 1))),
+      );
+    }
+    return properties.set(SAFE_POINT, eight(this.#isFiltered ? safePointOfFile(properties, this.#settings) : 0n));
   }
 
   /** Returns whether the key equals the previous one, and remembers it for the next call. */
@@ -160,6 +186,16 @@ function eight(value: bigint): Uint8Array {
   return bytes;
 }
 
+/** Returns the highest safe point that can apply to a key of the file. It only decides when the file is compacted. */
+function safePointOfFile(properties: ReadonlyMap<string, Uint8Array>, safePoints: GcSafePoints): bigint {
+  const bytes = properties.get(KEYSPACES);
+  if (bytes?.length !== 16) return highestSafePoint(safePoints);
+  const [first, last] = [Number(readU64(bytes, 0)) - 1, Number(readU64(bytes, 8)) - 1];
+  if (first === last) return safePointOf(safePoints, first);
+  const keyspaces = new Map([...(safePoints.keyspaces ?? [])].filter(([id]) => id >= first && id <= last));
+  return highestSafePoint({ safePoint: safePoints.safePoint, keyspaces });
+}
+
 /** Estimates from its properties how many versions in an SST file a compaction could remove now. */
 function garbageIn(properties: ReadonlyMap<string, Uint8Array>, safePoint: bigint): number {
   const found = readMvccProperties(properties);
@@ -185,25 +221,28 @@ function shareAtOrBelow({ minTs, maxTs }: MvccProperties, safePoint: bigint): nu
 /** Helper threads look up this export by name. */
 export const policy: PolicyModule = {
   module: import.meta.url,
-  create: (settings): MergePolicy => {
-    const { safePoint, api, nowSeconds } = settings as MvccPolicySettings;
+  create: (given): MergePolicy => {
+    const settings = given as MvccPolicySettings;
+    const { api, nowSeconds } = settings;
+    const collects = highestSafePoint(settings) > 0n;
     const hasVersions = (cf: ColumnFamily): boolean => cf === CF.write || (cf === CF.default && api === 'V2');
     const hasTtl = (cf: ColumnFamily): boolean => cf === CF.default && api === 'V1ttl';
     return {
       filter(job) {
         if (hasTtl(job.cf)) return new TtlFilter(nowSeconds);
-        if (!hasVersions(job.cf) || safePoint === 0n) return undefined;
-        return job.cf === CF.write ? new MvccFilter(job, safePoint) : new RawFilter(job, safePoint, nowSeconds);
+        if (!hasVersions(job.cf) || !collects) return undefined;
+        return job.cf === CF.write ? new MvccFilter(job, settings) : new RawFilter(job, settings, nowSeconds);
       },
       collectors(cf, isFiltered) {
         if (hasTtl(cf)) return [new TtlCollector()];
-        return hasVersions(cf) ? [new MvccCollector(isFiltered ? safePoint : 0n, cf === CF.default)] : [];
+        return hasVersions(cf) ? [new MvccCollector(settings, isFiltered, cf === CF.default)] : [];
       },
       garbage(cf, properties) {
         if (hasTtl(cf)) return ttlGarbageIn(properties, nowSeconds);
-        return hasVersions(cf) && safePoint > 0n ? garbageIn(properties, safePoint) : 0;
+        return hasVersions(cf) && collects ? garbageIn(properties, safePointOfFile(properties, settings)) : 0;
       },
-      settledKeys: (cf, properties) => (hasVersions(cf) && safePoint > 0n ? settledKeysIn(properties, safePoint) : 0),
+      settledKeys: (cf, properties) =>
+        hasVersions(cf) && collects ? settledKeysIn(properties, safePointOfFile(properties, settings)) : 0,
     };
   },
 };

@@ -7,7 +7,14 @@
  *
  * API V1TTL: a key is dropped when it has expired.
  */
-import { DATA_PREFIX, liveValueLength, RAW_KEY_BYTE, readU64Approximate, TIMESTAMP_BYTES } from '@tessera/codec';
+import {
+  DATA_PREFIX,
+  type GcSafePoints,
+  liveValueLength,
+  RAW_KEY_BYTE,
+  readU64Approximate,
+  TIMESTAMP_BYTES,
+} from '@tessera/codec';
 import type { CompactionFilter, FilterJob } from '@tessera/engine';
 import { VersionKeys } from './version-keys.ts';
 
@@ -31,9 +38,9 @@ export class RawFilter implements CompactionFilter {
   #deletes = 0;
   #errors = 0;
 
-  constructor(job: FilterJob, safePoint: bigint, nowSeconds: number) {
+  constructor(job: FilterJob, safePoints: GcSafePoints, nowSeconds: number) {
     this.#nowSeconds = nowSeconds;
-    this.#keys = new VersionKeys(job, safePoint);
+    this.#keys = new VersionKeys(job, safePoints);
   }
 
   remove(

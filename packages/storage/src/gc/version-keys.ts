@@ -2,7 +2,7 @@
  * Helpers for compaction filters of versioned keys: detects key boundaries, compares a version with the safe point and
  * checks whether it hides older versions. HOT.
  */
-import { TIMESTAMP_BYTES, writeU64Desc } from '@tessera/codec';
+import { type GcSafePoints, keyspaceIdAt, safePointOf, TIMESTAMP_BYTES, writeU64Desc } from '@tessera/codec';
 import type { FilterJob } from '@tessera/engine';
 
 export class VersionKeys {
@@ -13,9 +13,18 @@ export class VersionKeys {
   #key = new Uint8Array(64);
   #keyLength = -1;
 
-  constructor(job: FilterJob, safePoint: bigint) {
+  readonly #safePoints: GcSafePoints;
+  #keyspaceId = -1;
+
+  constructor(job: FilterJob, safePoints: GcSafePoints) {
     this.#job = job;
-    writeU64Desc(this.#safeSuffix, 0, safePoint);
+    this.#safePoints = safePoints;
+    writeU64Desc(this.#safeSuffix, 0, this.safePoint);
+  }
+
+  /** The safe point that applies to the current key. */
+  get safePoint(): bigint {
+    return safePointOf(this.#safePoints, this.#keyspaceId);
   }
 
   /** Returns whether the key differs from the previous one, and remembers it for the next call. */
@@ -30,6 +39,10 @@ export class VersionKeys {
     if (length > key.length) this.#key = new Uint8Array(length * 2);
     for (let i = 0; i < length; i++) this.#key[i] = bytes[start + i] as number;
     this.#keyLength = length;
+    if (this.#safePoints.keyspaces !== undefined && keyspaceIdAt(bytes, start + 1) !== this.#keyspaceId) {
+      this.#keyspaceId = keyspaceIdAt(bytes, start + 1);
+      writeU64Desc(this.#safeSuffix, 0, this.safePoint);
+    }
     return true;
   }
 

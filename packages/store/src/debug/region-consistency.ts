@@ -9,10 +9,11 @@
  * Unlike TiKV's check and the periodic one, this check never proposes VerifyHash, so it cannot stop a store.
  */
 import { describeError, equalBytes, type Logger, must, utf8 } from '@tessera/base';
-import { dataEndKey, dataKey, type RawApi } from '@tessera/codec';
+import { dataEndKey, dataKey, highestSafePoint, type RawApi } from '@tessera/codec';
 import { CF, CF_NAMES, runRead } from '@tessera/engine';
 import { sleep } from '@tessera/env';
 import { type GrpcClient, GrpcError, Status } from '@tessera/grpc';
+import { gcSafePoints, type PdClient } from '@tessera/pd-client';
 import { type GetChecksumsRequestInit, type GetChecksumsResponseInit, Repair } from '@tessera/proto/tesserapb';
 import type { RaftStore } from '@tessera/raftstore';
 import { checksumRetained, type GarbageHorizon, type RetainedChecksum } from '@tessera/storage';
@@ -39,7 +40,7 @@ export interface RegionConsistencyParts {
   readonly store: RaftStore;
   readonly api: RawApi;
   readonly log: Logger;
-  readonly pd: { getGcSafePoint(options: { timeoutMs: number }): Promise<bigint> };
+  readonly pd: PdClient;
   readonly clientOf: (storeId: number) => Promise<GrpcClient>;
 }
 
@@ -134,7 +135,8 @@ export class RegionConsistency {
 
   async #safePoint(regionId: number): Promise<bigint> {
     try {
-      return await this.#parts.pd.getGcSafePoint({ timeoutMs: PD_TIMEOUT_MS });
+      const { pd, api } = this.#parts;
+      return highestSafePoint(await gcSafePoints(pd, api === 'V2', { timeoutMs: PD_TIMEOUT_MS }));
     } catch (error) {
       throw notChecked(Status.UNAVAILABLE, regionId, `PD did not return the GC safe point: ${describeError(error)}`);
     }

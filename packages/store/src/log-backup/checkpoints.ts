@@ -11,7 +11,9 @@ import type { Clock, Disk, Timer } from '@tessera/env';
 import { openStorage } from '@tessera/external-storage';
 import type { GrpcClient } from '@tessera/grpc';
 import {
+  holdAllKeyspaces,
   isSuperseded,
+  listKeyspaces,
   type PdClient,
   type RangeDeletion,
   RangeDeletionJournal,
@@ -43,6 +45,8 @@ export interface CheckpointsOptions {
   readonly store: RaftStore;
   readonly backup: LogBackup;
   readonly config: { readonly checkpointIntervalMs: number };
+  /** Whether the store runs API V2. */
+  readonly hasKeyspaces: boolean;
   clientOf(storeId: number): Promise<GrpcClient>;
 }
 
@@ -66,6 +70,8 @@ export class Checkpoints {
 
   /** The range deletions after the checkpoint that this store has already copied to the log of this task. */
   #copied = new Set<string>();
+  /** The list of keyspaces that this store has last written to the log of this task. */
+  #savedKeyspaces = '';
   readonly #failures: FailureLog;
 
   constructor(options: CheckpointsOptions) {
@@ -123,6 +129,12 @@ export class Checkpoints {
     await this.#holdGarbage(task.name, isNews ? least : task.checkpoint);
     if (!isNews) return;
     const storage = openStorage({ disk, clock }, task.info.storage);
+    if (this.#options.hasKeyspaces) {
+      // A restore needs the names of the keyspaces that were created after its backup.
+      const keyspaces = JSON.stringify(await listKeyspaces(pd));
+      if (keyspaces !== this.#savedKeyspaces) await storage.write(`v1/keyspaces/${least}.json`, utf8(keyspaces));
+      this.#savedKeyspaces = keyspaces;
+    }
     await storage.write(`v1/global_checkpoint/${store.storeId}.ts`, u64(least, true));
     await pd.call(meta.MetaStorage.Put, { key: utf8(checkpointKey(task.name)), value: u64(least) });
   }
@@ -160,7 +172,10 @@ export class Checkpoints {
     const info = StreamBackupTaskInfo.encode(task.info);
     const known = this.#covered;
     const before = known !== undefined && equalBytes(known.info, info) ? known.steps : [];
-    if (before.length === 0) this.#copied = new Set();
+    if (before.length === 0) {
+      this.#copied = new Set();
+      this.#savedKeyspaces = '';
+    }
     const told: ReportedFrames[] = [];
     for (const range of ranges) told.push(...(await this.#askAll(range)));
     told.sort((a, b) => compareBytes(a.startKey, b.startKey));
@@ -221,6 +236,8 @@ export class Checkpoints {
     if (held?.task === task && held.ts === ts && nowMs - held.atMs < SAFE_POINT_MS) return;
     const serviceId = utf8(safePointId(task));
     await this.#options.pd.updateServiceGcSafePoint(serviceId, BigInt(SAFE_POINT_SECONDS), ts - 1n);
+    if (this.#options.hasKeyspaces)
+      await holdAllKeyspaces(this.#options.pd, safePointId(task), BigInt(SAFE_POINT_SECONDS), ts);
     this.#held = { task, ts, atMs: nowMs };
   }
 }

@@ -61,7 +61,17 @@ export function openLogBackup(
     rawClock,
   });
   background.more.push(() => metrics.text(backup.state));
-  const checkpoints = new Checkpoints({ clock, log, disk, pd, store, backup, config, clientOf });
+  const checkpoints = new Checkpoints({
+    clock,
+    log,
+    disk,
+    pd,
+    store,
+    backup,
+    config,
+    clientOf,
+    hasKeyspaces: hasVersions,
+  });
   const service = new LogBackupService(backup, peerStreams);
   service.register(server);
   backup.flushed = (regions) => {

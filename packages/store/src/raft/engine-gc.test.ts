@@ -26,12 +26,12 @@ test('engine gc: a new safe point drops old versions, unless it is lower or GC i
     await engine.settle();
     return [...engine.version.files()].reduce((sum, file) => sum + file.entries, 0);
   };
-  gc.advance(100n);
+  gc.advance({ safePoint: 100n });
   assert.equal(await settled(), 51);
-  gc.advance(50n);
+  gc.advance({ safePoint: 50n });
   assert.equal(gc.safePoint, 100n);
   gc.configure({ ...config, 'gc.enable-compaction-filter': false });
-  gc.advance(200n);
+  gc.advance({ safePoint: 200n });
   assert.equal(await settled(), 51);
   gc.configure(config);
   env.clock.advance(config['raftstore.region-compact-check-interval']);
@@ -62,7 +62,7 @@ test('engine gc: a new safe point triggers a flush of the memtables, at most onc
       batch.put(CF.write, versionedKey(key, ts * 2n), encodeWriteRecord(record));
     }
     engine.write(batch);
-    gc.advance((from + 10_000n) * 2n);
+    gc.advance({ safePoint: (from + 10_000n) * 2n });
     for (let i = 0; i < 500; i++) await new Promise((resolve) => setImmediate(resolve));
     await engine.settle();
     const entries = [...engine.version.files()].reduce((sum, file) => sum + file.entries, 0);
@@ -82,7 +82,7 @@ test('engine gc: a negative ratio-threshold keeps a delete until its older put h
   const gc = new EngineGc(env, silentLogger, config);
   const engine = await LsmEngine.open({ directory: '/db', disk: env.disk, tasks: env.tasks, ...gc.engineOptions });
   gc.start(engine);
-  gc.advance(100n);
+  gc.advance({ safePoint: 100n });
   const key = txnDataKey(Buffer.from('k'));
   const write = (kind: 'put' | 'delete', ts: bigint): void => {
     const batch = new WriteBatch();

@@ -3,6 +3,7 @@
  * garbage are compacted. `advance` is called for each new safe point, and SST files are also checked periodically.
  */
 import { describeError, type Logger } from '@tessera/base';
+import { type GcSafePoints, hasAdvanced } from '@tessera/codec';
 import type { LsmEngine, LsmOptions } from '@tessera/engine';
 import type { Clock, Timer } from '@tessera/env';
 import { type MvccPolicySettings, mvccPolicy } from '@tessera/storage';
@@ -24,7 +25,7 @@ export class EngineGc {
   readonly #clock: Clock;
   readonly #log: Logger;
   #config: StoreConfig;
-  #safePoint = 0n;
+  #safePoints: GcSafePoints = { safePoint: 0n };
   #engine: LsmEngine | undefined;
   #timer: Timer | undefined;
   #checking = false;
@@ -41,7 +42,7 @@ export class EngineGc {
   }
 
   get safePoint(): bigint {
-    return this.#safePoint;
+    return this.#safePoints.safePoint;
   }
 
   /** The options to pass to `LsmEngine.open`. */
@@ -91,9 +92,9 @@ export class EngineGc {
   }
 
   /** Advances the safe point, below which no read will ever happen. A lower value is ignored. */
-  advance(safePoint: bigint): void {
-    if (safePoint <= this.#safePoint) return;
-    this.#safePoint = safePoint;
+  advance(safePoints: GcSafePoints): void {
+    if (!hasAdvanced(this.#safePoints, safePoints)) return;
+    this.#safePoints = safePoints;
     const nowMs = this.#clock.monotonicMs();
     const engine = this.#engine;
     const isFlushDue = nowMs - this.#flushedMs >= FLUSH_PAUSE_MS && this.#config['gc.enable-compaction-filter'];
@@ -115,7 +116,7 @@ export class EngineGc {
 
   #settings(): MvccPolicySettings {
     return {
-      safePoint: this.#config['gc.enable-compaction-filter'] && !this.#isPaused ? this.#safePoint : 0n,
+      ...(this.#config['gc.enable-compaction-filter'] && !this.#isPaused ? this.#safePoints : { safePoint: 0n }),
       api: apiOf(this.#config),
       nowSeconds: this.#isPaused ? 0 : Math.floor(this.#clock.wallMs() / 1000),
     };

@@ -12,9 +12,15 @@
  * any release can apply it. Raw keys of API V1 have no versions to back up or to watch from, and need no record.
  */
 import { compareBytes, describeError, type Logger } from '@tessera/base';
-import { DATA_END_KEY, dataEndKey, dataKey, txnDataKey } from '@tessera/codec';
+import { DATA_END_KEY, dataEndKey, dataKey, lowestSafePoint, txnDataKey } from '@tessera/codec';
 import { BATCH_PUT, compareRanges, type WriteBatch } from '@tessera/engine';
-import { type PdClient, RANGE_DELETION_WINDOW, type RangeDeletion, RangeDeletionJournal } from '@tessera/pd-client';
+import {
+  gcSafePoints,
+  type PdClient,
+  RANGE_DELETION_WINDOW,
+  type RangeDeletion,
+  RangeDeletionJournal,
+} from '@tessera/pd-client';
 import type { ErrorInit } from '@tessera/proto/errorpb';
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import type { Region } from '@tessera/proto/metapb';
@@ -193,7 +199,10 @@ export class RangeDeleter {
       await this.journal.remove(intent);
       if (intent.ts - this.#prunedTs < PRUNE_INTERVAL) return;
       this.#prunedTs = intent.ts;
-      await this.journal.prune(await pd.getGcSafePoint(PD_CALL), intent.ts);
+      await this.journal.prune(
+        lowestSafePoint(await gcSafePoints(pd, this.#options.hasRawVersions, PD_CALL)),
+        intent.ts,
+      );
     } catch (error) {
       log.warn?.('failed to update the journal of range deletions in PD', { error: describeError(error) });
     }

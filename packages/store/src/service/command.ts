@@ -5,6 +5,7 @@
 import type { Logger } from '@tessera/base';
 import type { Method, Writer } from '@tessera/proto';
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
+import { UnsafeDestroyRangeResponse } from '@tessera/proto/kvrpcpb';
 import { QUERY_KINDS, type QueryKind } from '@tessera/raftstore';
 import type { FlowControlledKv, RawStorage, Reply, ResourceControl, TxnStorage } from '@tessera/storage';
 import type { PushDown } from '../coprocessor/push-down.ts';
@@ -139,6 +140,17 @@ const DETAILS: Partial<Record<RequestType, number>> = {
   kv_resolve_lock: 3,
 };
 
+/**
+ * UnsafeDestroyRange addresses a store, not a region, so client-go and TiDB read only its `error`. A rejection by any
+ * layer must appear there, or they would take the range as deleted.
+ */
+const DESTROY_RANGE_RESPONSE: Command['response'] = {
+  write({ regionError, error }: kvrpcpb.UnsafeDestroyRangeResponseInit, writer: Writer): void {
+    const rejection = regionError && (regionError.message || 'the store rejected the request');
+    UnsafeDestroyRangeResponse.write({ regionError, error: error || rejection }, writer);
+  },
+};
+
 export function command<Q extends ContextRequest, QI, R, RI extends object>(
   type: RequestType,
   method: Method<Q, QI, R, RI>,
@@ -166,7 +178,7 @@ export function command<Q extends ContextRequest, QI, R, RI extends object>(
     type: REQUEST_TYPES.indexOf(type),
     query,
     method,
-    response: method.response,
+    response: type === 'unsafe_destroy_range' ? DESTROY_RANGE_RESPONSE : method.response,
     details,
     run: rule === undefined ? run : runWithRule,
   };

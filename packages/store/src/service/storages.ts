@@ -1,8 +1,9 @@
 /** Opens the raw and the transactional storage, which execute commands on the same regions. */
 import { type Logger, throttledLog } from '@tessera/base';
+import type { GcSafePoints } from '@tessera/codec';
 import { CF, LsmEngine, WriteBatch } from '@tessera/engine';
 import type { Env } from '@tessera/env';
-import type { PdClient } from '@tessera/pd-client';
+import { gcSafePoints, type PdClient } from '@tessera/pd-client';
 import {
   CausalTs,
   type CausalTsConfig,
@@ -101,9 +102,9 @@ export function openStorages(
     engine.write(batch);
     await engine.flush();
   };
-  const safePoint = (): Promise<bigint> => pd.getGcSafePoint({ timeoutMs: PD_TIMEOUT_MS });
-  const learned = (safe: bigint): void => engineGc.advance(safe);
-  txn.openGc({ clock, tasks, log: log.child({ name: 'gc' }), safePoint, learned, destroyRange, config: gc }).start();
+  const safePoints = (): Promise<GcSafePoints> => gcSafePoints(pd, api === 'V2', { timeoutMs: PD_TIMEOUT_MS });
+  const learned = (safe: GcSafePoints): void => engineGc.advance(safe);
+  txn.openGc({ clock, tasks, log: log.child({ name: 'gc' }), safePoints, learned, destroyRange, config: gc }).start();
   observers.add(txn.observer);
   // Report the leaders that were elected before the observer was added.
   for (const { region, peerId, isLeader, term } of store.peers.values()) {

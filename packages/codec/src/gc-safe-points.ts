@@ -1,0 +1,36 @@
+/** The GC safe points of a cluster, and the rule for which of them applies to a key. */
+
+const RAW_MODE = 0x72;
+const TXN_MODE = 0x78;
+
+export interface GcSafePoints {
+  /** The cluster's safe point, which applies to every key outside `keyspaces`. */
+  readonly safePoint: bigint;
+  /** The safe points of the keyspaces that have their own, by keyspace ID. They may be lower or higher. */
+  readonly keyspaces?: ReadonlyMap<number, bigint> | undefined;
+}
+
+/** Returns the keyspace ID of the plain or encoded API V2 key at `offset`, or -1 for a key of API V1. */
+// HOT
+export function keyspaceIdAt(bytes: Uint8Array, offset: number): number {
+  if (bytes[offset] !== RAW_MODE && bytes[offset] !== TXN_MODE) return -1;
+  return ((bytes[offset + 1] ?? 0) << 16) | ((bytes[offset + 2] ?? 0) << 8) | (bytes[offset + 3] ?? 0);
+}
+
+export function safePointOf({ safePoint, keyspaces }: GcSafePoints, keyspaceId: number): bigint {
+  return keyspaces?.get(keyspaceId) ?? safePoint;
+}
+
+export function lowestSafePoint({ safePoint, keyspaces }: GcSafePoints): bigint {
+  return [...(keyspaces?.values() ?? [])].reduce((a, b) => (a < b ? a : b), safePoint);
+}
+
+export function highestSafePoint({ safePoint, keyspaces }: GcSafePoints): bigint {
+  return [...(keyspaces?.values() ?? [])].reduce((a, b) => (a > b ? a : b), safePoint);
+}
+
+/** Whether `next` allows the removal of any version that `known` does not. */
+export function hasAdvanced(known: GcSafePoints, next: GcSafePoints): boolean {
+  const ids = [-1, ...(known.keyspaces?.keys() ?? []), ...(next.keyspaces?.keys() ?? [])];
+  return ids.some((id) => safePointOf(next, id) > safePointOf(known, id));
+}
