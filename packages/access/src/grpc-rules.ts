@@ -22,6 +22,7 @@ import { Peer } from '@tessera/proto/pdpeer';
 import { RecoverData } from '@tessera/proto/recover_data';
 import { ResourceManager } from '@tessera/proto/resource_manager';
 import { ResourceMeteringPubSub } from '@tessera/proto/resource_usage_agent';
+import { LogRestore } from '@tessera/proto/tesseraimport';
 import { type RawAtomicRequest, Repair, Tessera, UserList } from '@tessera/proto/tesserapb';
 import { Tikv } from '@tessera/proto/tikvpb';
 import { TraceRecordPubSub } from '@tessera/proto/tracepb';
@@ -140,7 +141,7 @@ export function storeRules(hasPlainRawKeys: boolean): GrpcRules {
     ...rows('admin', ...Object.values(Debug), ...Object.values(Diagnostics)),
     // These services read and write the files and buckets that the request names.
     ...rows('admin', ...Object.values(Backup), ...Object.values(ImportSST), ...Object.values(LogBackup)),
-    ...rows('admin', ...Object.values(RecoverData)),
+    ...rows('admin', ...Object.values(RecoverData), LogRestore.ApplyDeletions),
     // Resource group tags identify the statements of all users.
     ...rows('admin', ResourceMeteringPubSub.Subscribe),
     ...rows('cluster', Tikv.Raft, Tikv.BatchRaft, Tikv.Snapshot, Tikv.ReadIndex, Tikv.CheckLeader, Deadlock.Detect),

@@ -2,31 +2,49 @@
  * Takes a full or incremental backup of a running cluster. The stores write the SST files (`range-backup.ts`), and the
  * manifest is written last: without it there is no backup. Progress is saved in checkpoints, so the same call resumes
  * an interrupted backup at its original timestamp.
+ *
+ * A backup of a whole cluster has all transactional keys at one timestamp, the metadata of PD in its manifest, and a
+ * second backup with all raw keys in a folder. Any other backup has one kind of keys of one keyspace.
  */
 import type { Client } from '@tessera/client';
+import {
+  ALL_KEYS,
+  allRawKeys,
+  type DataSet,
+  DEFAULT_KEYSPACE_ID,
+  dataSetsOf,
+  hasKeys,
+  type Inventory,
+  readClusterMetadata,
+  readInventory,
+} from '@tessera/client/inventory';
 import type { Random } from '@tessera/env';
-import type { ExternalStorage } from '@tessera/external-storage';
-import type { BackupMeta, CipherInfoInit, StorageBackend } from '@tessera/proto/backup';
+import { type ExternalStorage, subfolder } from '@tessera/external-storage';
+import { restoresSince } from '@tessera/pd-client';
+import type { BackupMeta, CipherInfoInit, File, StorageBackend } from '@tessera/proto/backup';
 import { BackupError } from './backup-error.ts';
 import { announceBackup } from './backup-marker.ts';
-import { BulkCluster, type UserRange } from './bulk-cluster.ts';
+import { BulkCluster, Retry, type UserRange } from './bulk-cluster.ts';
 import { Checkpoints } from './checkpoints.ts';
 import { rangesText, timestampText } from './describe.ts';
 import { findMissingFiles, type Progress, summarizeFlaws, type Totals, totalsOf } from './files.ts';
 import {
+  type Contents,
   LOCK_FILE,
   LOCK_TEXT,
   type ManifestInit,
   META_FILE,
+  RAW_FOLDER,
   readCheckpoints,
+  readMeta,
   removeCheckpoints,
   writeMeta,
 } from './manifest.ts';
-import { findOmittedKeys, type KeyKind } from './omitted-keys.ts';
+import { findOmittedKeys, type KeyKind, warnOfOmitted } from './omitted-keys.ts';
 import { RangeBackup, type RangeListener } from './range-backup.ts';
 import { checkNotDeletedAfter, rangesDeletedSince } from './range-deletions.ts';
-import { gapsOf } from './ranges.ts';
-import { RestoreRecords } from './restore-record.ts';
+import { gapsOf, overlapOf, splitAt } from './ranges.ts';
+import { checkApiVersion } from './raw-api.ts';
 import { SafePoint } from './safe-point.ts';
 
 const VERSION_NAME = 'tessera';
@@ -38,7 +56,10 @@ export interface BackupOptions {
   /** The same destination, opened by this process. */
   readonly storage: ExternalStorage;
   readonly random: Random;
-  /** Back up raw keys instead of transactional keys. */
+  /**
+   * Back up only the raw keys, or only the transactional keys. Without this option and `range`, the backup covers the
+   * whole cluster, unless the client belongs to a keyspace other than the default one.
+   */
   readonly raw?: boolean | undefined;
   /** The API version that raw keys are written in. The default is that of the cluster. */
   readonly apiVersion?: number | undefined;
@@ -63,12 +84,26 @@ export interface BackupResult extends Totals {
   readonly resumed: boolean;
   /** Set if the database also has keys of this kind, which the backup does not include. */
   readonly omitted: KeyKind | undefined;
+  /** Sentences that name everything that the backup leaves out. */
+  readonly warnings: readonly string[];
 }
 
+/** `nested` is the backup of raw keys inside the backup of a whole cluster. */
+type Scope = 'cluster' | 'nested' | 'partial';
+
 export async function backup(client: Client, options: BackupOptions): Promise<BackupResult> {
+  const apiVersion = await checkApiVersion(client);
+  const { keyspaceId = DEFAULT_KEYSPACE_ID } = client.world;
+  if (options.raw === undefined && options.range === undefined && keyspaceId === DEFAULT_KEYSPACE_ID) {
+    return await run(client.inKeyspace(undefined), { ...options, apiVersion: apiVersion === 2 ? 2 : 0 }, 'cluster');
+  }
+  return await run(apiVersion === 2 ? client.inKeyspace(keyspaceId) : client, options, 'partial');
+}
+
+async function run(client: Client, options: BackupOptions, scope: Scope): Promise<BackupResult> {
   const cluster = new BulkCluster(client);
   try {
-    return await new Backup(cluster, options).run();
+    return await new Backup(cluster, options, scope).run();
   } finally {
     cluster.close();
   }
@@ -77,6 +112,7 @@ export async function backup(client: Client, options: BackupOptions): Promise<Ba
 class Backup {
   readonly #cluster: BulkCluster;
   readonly #options: BackupOptions;
+  readonly #scope: Scope;
   readonly #done: Checkpoints;
   #ts = 0n;
   /** The ranges that an incremental backup contains in full, because they were deleted after its start. */
@@ -84,7 +120,8 @@ class Backup {
   /** The format of the keys in the files, as the stores report it. */
   #apiVersion: number;
 
-  constructor(cluster: BulkCluster, options: BackupOptions) {
+  constructor(cluster: BulkCluster, options: BackupOptions, scope: Scope) {
+    this.#scope = scope;
     this.#cluster = cluster;
     this.#options = options;
     this.#apiVersion = options.apiVersion ?? cluster.client.world.apiVersion;
@@ -92,7 +129,7 @@ class Backup {
   }
 
   async run(): Promise<BackupResult> {
-    const { storage, cipher, random, raw = false, signal } = this.#options;
+    const { storage, cipher, random, raw = false } = this.#options;
     const { client } = this.#cluster;
     const resumed = await this.#begin();
     await this.#checkNoRestoreSince();
@@ -106,9 +143,11 @@ class Backup {
       await this.#done.save();
     }
     if (!raw) await announceBackup(client);
+    // The keyspaces are listed after the timestamp was chosen, so none with data at that timestamp is missing.
+    const inventory = await readInventory(client);
     const saving = this.#done.saveNowAndThen();
     try {
-      await this.#backUpRanges(safePoint);
+      await this.#backUpRanges(inventory, safePoint);
     } finally {
       await saving.end();
     }
@@ -125,12 +164,79 @@ class Backup {
         `the backup is incomplete: ${summarizeFlaws(storage, missing)}. ${advice}`,
       );
     }
-    const omitted = await findOmittedKeys(client, raw, signal);
-    const meta = { ...this.#meta(), files, finishedTs: await client.pd.getTimestamp() };
+    const rawFiles = await this.#backUpRawKeys(inventory);
+    const all = [...files, ...(rawFiles ?? [])];
+    const { contents, omitted, warnings } = await this.#describe(all, rawFiles !== undefined);
+    const meta = { ...this.#meta(), files, contents, finishedTs: await client.pd.getTimestamp() };
     await writeMeta(storage, META_FILE, meta, cipher, random);
     await removeCheckpoints(storage);
     await safePoint?.end(false);
-    return { meta, resumed, omitted, ...totalsOf(files) };
+    return { meta, resumed, omitted, warnings, ...totalsOf(all) };
+  }
+
+  /** Raw keys have no snapshots: they are always copied in full, and never for an earlier timestamp. */
+  async #backUpRawKeys(inventory: Inventory): Promise<readonly File[] | undefined> {
+    const { ts, signal, cipher } = this.#options;
+    if (this.#scope !== 'cluster' || ts !== undefined) return undefined;
+    const isV2 = inventory.apiVersion === 2;
+    const client = this.#cluster.client.inKeyspace(isV2 ? DEFAULT_KEYSPACE_ID : undefined);
+    const options = {
+      ...subfolder(this.#options, RAW_FOLDER),
+      raw: true,
+      since: 0n,
+      range: allRawKeys(inventory.apiVersion),
+    };
+    if (await options.storage.exists(META_FILE)) return (await readMeta(options.storage, cipher)).files;
+    // In API V1, a backup of no raw keys would still copy the long values of transactions.
+    if (!isV2 && !(await hasKeys(client, { ...ALL_KEYS, isRaw: true, keyspace: undefined }, signal))) return undefined;
+    return (await run(client, options, 'nested')).meta.files as readonly File[];
+  }
+
+  /** Determines what the backup contains, and what it leaves out. */
+  async #describe(
+    files: readonly File[],
+    hasRawFolder: boolean,
+  ): Promise<Pick<BackupResult, 'omitted' | 'warnings'> & { readonly contents: Contents | undefined }> {
+    if (this.#scope === 'nested') return { contents: undefined, omitted: undefined, warnings: [] };
+    const { raw = false, ts, signal } = this.#options;
+    const { client } = this.#cluster;
+    const inventory = await readInventory(client);
+    const metadata = await this.#cluster.retrying(
+      'failed to read the users and placement rules from PD',
+      () => readClusterMetadata(client).catch((error: unknown) => Promise.reject(new Retry(error))),
+      signal,
+    );
+    if (this.#scope === 'partial') {
+      const { keyspaceId } = client.world;
+      const isOwn = (set: DataSet): boolean => set.keyspace?.id === keyspaceId;
+      const sets = await findOmittedKeys(client, inventory, (set) => isOwn(set) && set.isRaw === raw, signal);
+      return {
+        contents: { keyspaces: inventory.keyspaces.filter(({ id }) => id === keyspaceId) },
+        omitted: sets.some(isOwn) ? (raw ? 'transactional' : 'raw') : undefined,
+        warnings: warnOfOmitted(
+          'are not in this backup. A backup without a keyspace or a kind of keys includes everything',
+          sets,
+          metadata,
+        ),
+      };
+    }
+    const sets = await findOmittedKeys(client, inventory, (set) => !set.isRaw || ts === undefined, signal);
+    const warnings = warnOfOmitted(
+      'are not in this backup, because raw keys cannot be read at an earlier timestamp',
+      sets,
+    );
+    const known = dataSetsOf(inventory);
+    const strays = files.filter((file) => !known.some((set) => overlapOf(set, file)));
+    if (strays.length > 0) {
+      const text = `${totalsOf(strays).pairs} keys belong to no keyspace that PD knows, so a restore skips them`;
+      warnings.push(`${text}: they are in ${rangesText(strays.slice(0, 3))}`);
+    }
+    const cluster = { ...metadata, raw: hasRawFolder ? 'included' : ts === undefined ? 'none' : 'omitted' } as const;
+    return {
+      contents: { keyspaces: inventory.keyspaces, cluster },
+      omitted: sets.length > 0 ? 'raw' : undefined,
+      warnings,
+    };
   }
 
   #range(): UserRange {
@@ -202,9 +308,10 @@ class Backup {
   async #checkNoRestoreSince(): Promise<void> {
     const { since = 0n, raw = false } = this.#options;
     if (since === 0n) return;
-    const record = await new RestoreRecords(this.#cluster.client, raw).read();
-    if (record === undefined || record.writtenTs <= since) return;
-    const text = `a restore wrote to this cluster at ${timestampText(record.writtenTs)}, after the previous backup`;
+    const restores = await restoresSince(this.#cluster.client.pd, raw, since);
+    const restore = restores.find((range) => overlapOf(range, this.#range()));
+    if (restore === undefined) return;
+    const text = `a restore wrote to this cluster at ${timestampText(restore.ts)}, after the previous backup`;
     throw new BackupError('Backup:Refused', `${text}. An incremental backup would omit those keys: take a full backup`);
   }
 
@@ -218,8 +325,9 @@ class Backup {
     });
   }
 
-  async #backUpRanges(safePoint: SafePoint | undefined): Promise<void> {
+  async #backUpRanges(inventory: Inventory, safePoint: SafePoint | undefined): Promise<void> {
     const { raw = false, since = 0n, progress } = this.#options;
+    if (!raw && inventory.apiVersion === 1 && (await this.#cluster.isRawOnly())) return;
     const { parts } = this.#done;
     const state = { done: 0, total: 0, bytes: totalsOf(parts.flatMap((part) => part.files)).bytes };
     const listener: RangeListener = {
@@ -237,7 +345,9 @@ class Backup {
       },
     };
     const request = { ...this.#options, raw, since, ts: this.#ts, fullRanges: this.#deletedRanges };
-    await new RangeBackup(this.#cluster, request, listener).run(gapsOf(this.#range(), parts));
+    const sets = dataSetsOf(inventory).filter(({ isRaw }) => isRaw === raw);
+    const remaining = gapsOf(this.#range(), parts).flatMap((gap) => splitAt(gap, sets));
+    await new RangeBackup(this.#cluster, request, listener).run(remaining);
   }
 
   #meta(): ManifestInit {

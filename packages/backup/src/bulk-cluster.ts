@@ -4,7 +4,8 @@
  */
 import { compareBytes, describeError } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { encodeBytes } from '@tessera/codec';
+import { ALL_KEYS, hasCommitRecords } from '@tessera/client/inventory';
+import { encodeBytes, findEncodedEnd } from '@tessera/codec';
 import { type Clock, sleep } from '@tessera/env';
 import { GrpcClient, GrpcError, Status } from '@tessera/grpc';
 import { parseEndpoint } from '@tessera/pd-client';
@@ -96,6 +97,16 @@ export class BulkCluster {
       if (last === undefined || last.endKey.length === 0 || page.length < PAGE) return all;
       from = last.endKey;
     }
+  }
+
+  /**
+   * Whether a cluster of API V1 has been split at raw keys and has no transactional data. TiKV cannot decode such
+   * boundaries, so it must not receive requests for transactional ranges.
+   */
+  async isRawOnly(): Promise<boolean> {
+    const regions = await this.regions(ALL_KEYS.startKey, ALL_KEYS.endKey);
+    const hasRawBoundary = regions.some(({ endKey }) => endKey.length > 0 && findEncodedEnd(endKey) !== endKey.length);
+    return hasRawBoundary && !(await hasCommitRecords(this.client));
   }
 
   /** Divides `range` at the current region boundaries. The parts cover it even if PD has not learned of a split yet. */

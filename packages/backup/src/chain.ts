@@ -1,6 +1,7 @@
 /**
  * A backup chain is a full backup, any number of incremental backups, and optionally a log backup up to a timestamp.
- * This file validates a chain from its files alone. `restore-chain.ts` adds the checks that need the target cluster.
+ * This file validates the chain of one data set from its files alone.
+ * `restore-chain.ts` adds the checks that need the target cluster.
  *
  *   full (0, T1]    incremental (≤T1, T2]    incremental (≤T2, T3]    log (≤T3, ≥to]
  */
@@ -13,10 +14,10 @@ import type { UserRange } from './bulk-cluster.ts';
 import { coverageText, KEYSPACE_PREFIX_BYTES, rangesText, timestampText } from './describe.ts';
 import { checkFiles, type FileFlaw, findMissingFiles, type Progress } from './files.ts';
 import { checkLogParts } from './log/check-log.ts';
-import { isLog, type LogManifest, type LogSpan, readLog, spanWithin } from './log/log-manifest.ts';
+import { isLog, type LogManifest, type LogSpan, partsWithin, spanWithin } from './log/log-manifest.ts';
 import { isLogManifest, type Manifest, readMeta } from './manifest.ts';
 import { planLogDeletions } from './range-deletions.ts';
-import { gapsOf, overlapOf } from './ranges.ts';
+import { clip, gapsOf, overlapOf } from './ranges.ts';
 
 export interface Location {
   /** The location as the stores address it. */
@@ -32,6 +33,8 @@ export interface ChainOptions {
   readonly log?: Location | undefined;
   /** The timestamp up to which the log is applied. The default is the end of the log. */
   readonly to?: bigint | undefined;
+  /** Selects one keyspace of a backup of a whole cluster. */
+  readonly fromKeyspace?: string | undefined;
 }
 
 export interface ChainBackup extends Location {
@@ -49,7 +52,7 @@ export interface Chain {
 
 export interface ChainFlaws {
   readonly storage: ExternalStorage;
-  readonly files: number;
+  readonly files: readonly { readonly name: string }[];
   readonly flaws: readonly FileFlaw[];
 }
 
@@ -57,27 +60,41 @@ function reject(message: string): never {
   throw new BackupError('Backup:Refused', message);
 }
 
-/** Reads the manifests, and rejects unless each part of the chain continues the previous one. */
-export async function readChain(options: ChainOptions): Promise<Chain> {
-  const backups: ChainBackup[] = [];
-  for (const { place, storage, cipher } of options.backups) {
-    // The manifest of a log is never encrypted.
-    const meta = (await isLog(storage)) ? undefined : await readMeta(storage, cipher);
-    if (meta === undefined || isLogManifest(meta)) {
-      reject(`${storage.url} contains a log backup: name a full backup, and pass the log with --log`);
-    }
-    const backup = { place, storage, cipher, meta };
-    const previous = backups.at(-1);
-    if (previous !== undefined) checkContinues(previous, backup);
-    backups.push(backup);
+export async function readBackup({ place, storage, cipher }: Location): Promise<ChainBackup> {
+  // The manifest of a log is never encrypted.
+  const meta = (await isLog(storage)) ? undefined : await readMeta(storage, cipher);
+  if (meta === undefined || isLogManifest(meta)) {
+    reject(`${storage.url} contains a log backup: name a full backup, and pass the log with --log`);
   }
+  return { place, storage, cipher, meta };
+}
+
+/** Returns the part of a backup that lies within `range`, as if only that range had been backed up. */
+export function narrowed(backup: ChainBackup, { startKey, endKey }: UserRange): ChainBackup {
+  const { meta } = backup;
+  const range = { startKey, endKey, cf: 'default' };
+  const changes = {
+    rawRanges: [range],
+    files: clip(meta.files, range),
+    deletedRanges: clip(meta.deletedRanges, range),
+  };
+  return { ...backup, meta: { ...meta, ...changes } };
+}
+
+export interface ChainLog extends Location {
+  readonly manifest: LogManifest;
+  /** The timestamp up to which the log is applied. */
+  readonly to: bigint;
+}
+
+/** Throws unless each part of the chain continues the previous one. */
+export function chainOf(backups: readonly ChainBackup[], chainLog: ChainLog | undefined): Chain {
   const [first, last] = [backups[0], backups.at(-1)];
   if (first === undefined || last === undefined) reject('no backup was given: name at least one');
-  if (options.log === undefined) return { backups, first, last, log: undefined, ts: last.meta.endVersion };
+  for (const [i, backup] of backups.slice(1).entries()) checkContinues(backups[i] as ChainBackup, backup);
+  if (chainLog === undefined) return { backups, first, last, log: undefined, ts: last.meta.endVersion };
 
-  const { place, storage, cipher } = options.log;
-  const log = await readLog(storage);
-  const ts = options.to ?? log.checkpoint;
+  const { place, storage, cipher, manifest: log, to: ts } = chainLog;
   checkLogMatches(last, storage.url, log);
   const { endVersion, finishedTs, isRawKv } = last.meta;
   const span = spanWithin(storage, log, endVersion, ts, isRawKv);
@@ -86,7 +103,9 @@ export async function readChain(options: ChainOptions): Promise<Chain> {
     reject(`${text}, which may contain later writes: choose ${finishedTs} or later, or an earlier backup`);
   }
   for (const range of last.meta.rawRanges) planLogDeletions(span.deletions, range, endVersion, ts);
-  return { backups, first, last, log: { place, storage, cipher, span }, ts };
+  const [only, ...others] = last.meta.rawRanges;
+  const parts = only === undefined || others.length > 0 ? span.parts : partsWithin(span.parts, only);
+  return { backups, first, last, log: { place, storage, cipher, span: { ...span, parts } }, ts };
 }
 
 function checkContinues(previous: ChainBackup, { storage: { url }, meta }: ChainBackup): void {
@@ -177,7 +196,7 @@ export async function checkChainFiles(
   const results: ChainFlaws[] = [];
   for (const { storage, meta } of backups) {
     const flaws = await (checksum ? checkFiles(storage, meta, report) : findMissingFiles(storage, meta.files));
-    results.push({ storage, files: meta.files.length, flaws });
+    results.push({ storage, files: meta.files, flaws });
   }
   if (log !== undefined) {
     const { storage, cipher, span } = log;
@@ -186,19 +205,7 @@ export async function checkChainFiles(
     const flaws = await (checksum
       ? checkLogParts(storage, span.parts, scope, cipher, report)
       : findMissingFiles(storage, files));
-    results.push({ storage, files: files.length, flaws });
+    results.push({ storage, files, flaws });
   }
   return results;
-}
-
-/** Validates a chain and reads all its files. The names of the flaws are full URLs if there are several locations. */
-export async function verifyChain(
-  options: ChainOptions & CheckOptions,
-): Promise<{ readonly chain: Chain; readonly files: number; readonly flaws: readonly FileFlaw[] }> {
-  const chain = await readChain(options);
-  const results = await checkChainFiles(chain, options);
-  const flaws = results.flatMap(({ storage, flaws: found }) =>
-    found.map(({ name, flaw }) => ({ name: results.length === 1 ? name : `${storage.url}/${name}`, flaw })),
-  );
-  return { chain, files: results.reduce((sum, { files }) => sum + files, 0), flaws };
 }

@@ -1,9 +1,11 @@
 /** Checks that a cluster has neither keys nor deletion records that would hide the restored keys. */
 import { equalBytes } from '@tessera/base';
 import type { Client } from '@tessera/client';
+import { isVersionedKey } from '@tessera/client/inventory';
 import { BackupError } from './backup-error.ts';
-import type { UserRange } from './bulk-cluster.ts';
+import { BulkCluster, type UserRange } from './bulk-cluster.ts';
 import { dryRun } from './range-backup.ts';
+import { deleteRanges } from './range-deletions.ts';
 
 /** Rejects with the reason if any of the ranges is not empty. */
 export async function checkEmpty(client: Client, isRaw: boolean, ranges: readonly UserRange[]): Promise<void> {
@@ -37,8 +39,13 @@ async function hasDeletions(client: Client, range: UserRange, raw: boolean): Pro
 }
 
 async function hasKeys(client: Client, range: UserRange, isRaw: boolean): Promise<boolean> {
-  const options = { ...scanBoundsOf(client, range, isRaw), limit: 1 };
-  for await (const _ of isRaw ? client.raw.scan(options) : (await client.snapshot()).scan(options)) return true;
+  const bounds = { ...scanBoundsOf(client, range, isRaw), keyOnly: true };
+  if (isRaw) {
+    for await (const { key } of client.raw.scan(bounds))
+      if (client.world.apiVersion === 2 || !isVersionedKey(key)) return true;
+    return false;
+  }
+  for await (const _ of (await client.snapshot()).scan({ ...bounds, limit: 1 })) return true;
   return false;
 }
 
@@ -52,4 +59,23 @@ export function scanBoundsOf(
   const start = startKey.subarray(prefixBytes);
   const isOpen = endKey.length === 0 || equalBytes(endKey, client.world.range(isRaw).endKey);
   return isOpen ? { start } : { start, end: endKey.subarray(prefixBytes) };
+}
+
+/** Deletes all keys of one kind in the ranges. */
+export async function clearRanges(
+  client: Client,
+  isRaw: boolean,
+  ranges: readonly UserRange[],
+  signal: AbortSignal | undefined,
+): Promise<void> {
+  if (!isRaw || client.world.apiVersion === 2) {
+    const cluster = new BulkCluster(client);
+    return await deleteRanges(cluster, ranges, isRaw, signal).finally(() => cluster.close());
+  }
+  // In API V1, a range deletion would also destroy the long values of transactions.
+  for (const range of ranges) {
+    for await (const page of client.raw.scanPages({ ...scanBoundsOf(client, range, true), keyOnly: true, signal })) {
+      await client.raw.batchDelete(page.map(({ key }) => key).filter((key) => !isVersionedKey(key)));
+    }
+  }
 }

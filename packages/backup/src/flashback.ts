@@ -10,6 +10,7 @@
  */
 
 import type { Client } from '@tessera/client';
+import { type DataSet, readInventory } from '@tessera/client/inventory';
 import {
   FlashbackToVersionRequest,
   type FlashbackToVersionResponse,
@@ -20,8 +21,9 @@ import { Tikv } from '@tessera/proto/tikvpb';
 import type { Progress } from './backup.ts';
 import { BackupError } from './backup-error.ts';
 import { BulkCluster, type LedRegion, Retry, type UserRange } from './bulk-cluster.ts';
+import { findOmittedKeys, warnOfOmitted } from './omitted-keys.ts';
 import { checkNotDeletedAfter } from './range-deletions.ts';
-import { later, least } from './ranges.ts';
+import { later, least, overlapOf } from './ranges.ts';
 import { SafePoint } from './safe-point.ts';
 
 const REGIONS_AT_ONCE = 8;
@@ -41,12 +43,22 @@ export interface FlashbackResult {
   readonly regions: number;
   /** The timestamp from which the old values are visible. */
   readonly commitTs: bigint;
+  /** Present if no range was given and the database has keys that were not reverted. */
+  readonly warnings?: readonly string[];
 }
 
 export async function flashback(client: Client, options: FlashbackOptions): Promise<FlashbackResult> {
   const cluster = new BulkCluster(client);
   try {
-    return await new Flashback(cluster, options).run();
+    const result = await new Flashback(cluster, options).run();
+    if (options.range !== undefined) return result;
+    // The regions of an interrupted flashback reject reads, so the other keys can be listed only now.
+    const isCovered = (set: DataSet): boolean => !set.isRaw && overlapOf(set, client.world.range(false)) !== undefined;
+    const warnings = warnOfOmitted(
+      'were not reverted',
+      await findOmittedKeys(client, await readInventory(client), isCovered),
+    );
+    return warnings.length === 0 ? result : { ...result, warnings };
   } finally {
     cluster.close();
   }

@@ -3,7 +3,7 @@ export { backup, type Progress } from './backup.ts';
 export { BackupError } from './backup-error.ts';
 export { openBackupStorage, type Place } from './backup-storage.ts';
 export type { UserRange } from './bulk-cluster.ts';
-export { type ChainOptions, readChain, verifyChain } from './chain.ts';
+export type { ChainOptions } from './chain.ts';
 export { compactStore } from './compact-store.ts';
 export { coverageText } from './describe.ts';
 export { checkFiles, type FileFlaw, totalsOf } from './files.ts';
@@ -25,6 +25,7 @@ export {
 } from './log/log-tasks.ts';
 export { type RestoreLogOptions, restoreLog } from './log/restore-log.ts';
 export { truncateLog } from './log/truncate-log.ts';
-export { cipherOfKey, isLogManifest, LOCK_FILE, META_FILE, readMeta } from './manifest.ts';
+export { cipherOfKey, isLogManifest, LOCK_FILE, META_FILE, RAW_FOLDER, readMeta } from './manifest.ts';
 export { type RecoveredVolumes, recoverVolumes } from './recover-volumes.ts';
-export { type RestoreResult, restore, restoreChain } from './restore-chain.ts';
+export { type RestoreResult, restore, restoreChain } from './restore-cluster.ts';
+export { readPlan, verifyChain } from './restore-plan.ts';

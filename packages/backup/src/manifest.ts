@@ -10,8 +10,10 @@
  */
 import { createCipheriv, createDecipheriv, createHash } from 'node:crypto';
 import { concatBytes, equalBytes, utf8 } from '@tessera/base';
+import type { ClusterMetadata } from '@tessera/client/inventory';
 import type { Random } from '@tessera/env';
-import { type ExternalStorage, StorageError } from '@tessera/external-storage';
+import { type ExternalStorage, StorageError, type StoredFile } from '@tessera/external-storage';
+import type { KeyspaceInfo } from '@tessera/pd-client';
 import { BackupMeta, type BackupMetaInit, type CipherInfoInit, type File, MetaFile } from '@tessera/proto/backup';
 import { EncryptionMethod } from '@tessera/proto/encryptionpb';
 import { ManifestChecksum, ManifestExtras } from '@tessera/proto/tesserapb';
@@ -25,8 +27,23 @@ const CHECKPOINTS = 'checkpoint/';
 const IV_BYTES = 16;
 const CHECKSUM_FIELD_BYTES = ManifestChecksum.encode({ sha256: new Uint8Array(32) }).length;
 
+/** The folder in which a backup of a whole cluster has its raw keys, as a backup of their own. */
+export const RAW_FOLDER = 'raw';
+
+/** What a backup contains, beyond its key ranges. Manifests of BR and of Tessera before 0.4.0 do not say. */
+export interface Contents {
+  /** The keyspaces that the backup covers. */
+  readonly keyspaces: readonly KeyspaceInfo[];
+  /** Present if the backup covers the whole cluster. No file of such a backup spans two data sets. */
+  readonly cluster?: ClusterMetadata & {
+    /** Whether the raw keys are in {@link RAW_FOLDER}, did not exist, or were left out. */
+    readonly raw: 'included' | 'none' | 'omitted';
+  };
+}
+
 /** See `tesserapb.ManifestExtras`. */
 interface Extras {
+  readonly contents: Contents | undefined;
   readonly finishedTs: bigint;
   readonly deletedRanges: readonly UserRange[];
 }
@@ -70,7 +87,8 @@ export async function writeMeta(
   cipher: CipherInfoInit | undefined,
   random: Random,
 ): Promise<void> {
-  const body = concatBytes(ManifestExtras.encode(meta).slice(), BackupMeta.encode(meta));
+  const contentsJson = meta.contents && JSON.stringify(meta.contents);
+  const body = concatBytes(ManifestExtras.encode({ ...meta, contentsJson }).slice(), BackupMeta.encode(meta));
   const checksum = ManifestChecksum.encode({ sha256: createHash('sha256').update(body).digest() });
   await storage.write(name, encrypt(concatBytes(checksum, body), cipher, random));
 }
@@ -109,8 +127,9 @@ function decode(bytes: Uint8Array): Manifest | undefined {
     const meta = BackupMeta.decode(bytes);
     // Random bytes occasionally decode, but not to a manifest with a cluster id or files.
     if (meta.clusterId === 0n && meta.files.length === 0) return undefined;
-    const { finishedTs, deletedRanges } = ManifestExtras.decode(bytes);
-    return Object.assign(meta, { finishedTs, deletedRanges });
+    const { finishedTs, deletedRanges, contentsJson } = ManifestExtras.decode(bytes);
+    const contents = contentsJson === '' ? undefined : (JSON.parse(contentsJson) as Contents);
+    return Object.assign(meta, { finishedTs, deletedRanges, contents });
   } catch {
     return undefined;
   }
@@ -144,7 +163,7 @@ export async function readCheckpoints(
   storage: ExternalStorage,
   cipher: CipherInfoInit | undefined,
 ): Promise<Manifest[]> {
-  const found = await storage.list(CHECKPOINTS);
+  const found = await listCheckpoints(storage);
   return await Promise.all(found.map(({ name }) => readMeta(storage, cipher, name)));
 }
 
@@ -152,8 +171,18 @@ export function checkpointName(number: number): string {
   return `${CHECKPOINTS}${String(number).padStart(6, '0')}`;
 }
 
+/** Ignores objects that other tools have added, such as folder markers. */
+async function listCheckpoints(storage: ExternalStorage): Promise<StoredFile[]> {
+  return (await storage.list(CHECKPOINTS)).filter(({ name }) => /^\d+$/.test(name.slice(CHECKPOINTS.length)));
+}
+
+/** The checkpoints of a complete backup are never read, so a role that may not delete objects leaves them behind. */
 export async function removeCheckpoints(storage: ExternalStorage): Promise<void> {
-  for (const { name } of await storage.list(CHECKPOINTS)) await storage.remove(name);
+  try {
+    for (const { name } of await listCheckpoints(storage)) await storage.remove(name);
+  } catch (error) {
+    if (!(error instanceof StorageError)) throw error;
+  }
 }
 
 export const LOCK_TEXT: Uint8Array = utf8('This location belongs to a backup. Do not write another backup to it.\n');

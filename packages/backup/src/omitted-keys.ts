@@ -1,40 +1,44 @@
-/** A backup contains either raw or transactional keys. This finds out whether the database also has the other kind. */
+/** Finds what a command leaves out if it covers only a part of the cluster. */
 import type { Client } from '@tessera/client';
-import { CodecError, decodeBytes, encodedBytesLength, TIMESTAMP_BYTES } from '@tessera/codec';
-import { rawApiOf } from './raw-api.ts';
+import {
+  type ClusterMetadata,
+  type DataSet,
+  dataSetsOf,
+  describeDataSet,
+  hasKeys,
+  type Inventory,
+} from '@tessera/client/inventory';
 
 export type KeyKind = 'raw' | 'transactional';
 
-const PAGE_KEYS = 4096;
+/** A message names this many data sets, and counts the others. */
+const NAMED_MAX = 10;
 
-/** Returns the kind of keys that exist and that a backup with the option `raw` leaves out. */
+/** Returns the data sets that have keys and that are not covered. */
 export async function findOmittedKeys(
   client: Client,
-  raw: boolean,
-  signal: AbortSignal | undefined,
-): Promise<KeyKind | undefined> {
-  if (raw) return (await hasTransactionalKeys(client)) ? 'transactional' : undefined;
-  const isV2 = client.world.apiVersion === 2;
-  for await (const page of client.raw.scanPages({ keyOnly: true, pageSize: isV2 ? 1 : PAGE_KEYS })) {
-    signal?.throwIfAborted();
-    // In API V1 a raw scan also returns the long values of transactions, which share the default column family.
-    if (page.some(({ key }) => isV2 || !isVersionedKey(key))) return 'raw';
+  inventory: Inventory,
+  isCovered: (set: DataSet) => boolean,
+  signal?: AbortSignal,
+): Promise<DataSet[]> {
+  const omitted: DataSet[] = [];
+  for (const set of dataSetsOf(inventory)) {
+    if (!isCovered(set) && (await hasKeys(client, set, signal))) omitted.push(set);
   }
-  return undefined;
+  return omitted;
 }
 
-async function hasTransactionalKeys(client: Client): Promise<boolean> {
-  // Stores with TTL in API V1 reject transactions.
-  if ((await rawApiOf(client)) === 'V1ttl') return false;
-  for await (const _ of (await client.snapshot()).scan({ limit: 1, keyOnly: true })) return true;
-  return false;
+/** Lists data sets and metadata for a message. The result is empty if there are none. */
+export function listContents(sets: readonly DataSet[], metadata?: ClusterMetadata): string {
+  const names = sets.slice(0, NAMED_MAX).map(describeDataSet);
+  if (sets.length > NAMED_MAX) names.push(`${sets.length - NAMED_MAX} more sets of keys`);
+  if (metadata !== undefined && metadata.users.length > 0) names.push('users');
+  if (metadata !== undefined && metadata.placementGroups.length > 0) names.push('placement rules');
+  return names.join(', ');
 }
 
-function isVersionedKey(key: Uint8Array): boolean {
-  try {
-    return encodedBytesLength(decodeBytes(key).length) + TIMESTAMP_BYTES === key.length;
-  } catch (error) {
-    if (error instanceof CodecError) return false;
-    throw error;
-  }
+/** Returns a warning about data that exists, and which `consequence`. Returns none if there is no such data. */
+export function warnOfOmitted(consequence: string, sets: readonly DataSet[], metadata?: ClusterMetadata): string[] {
+  const list = listContents(sets, metadata);
+  return list === '' ? [] : [`the database also has ${list}, which ${consequence}`];
 }

@@ -10,7 +10,7 @@ import { PdError } from '@tessera/pd-client';
 import { type Progress, backup as runBackup } from './backup.ts';
 import { openBackupStorage, type Place } from './backup-storage.ts';
 import { flashback as runFlashback } from './flashback.ts';
-import { restoreChain } from './restore-chain.ts';
+import { restoreChain } from './restore-cluster.ts';
 
 export type { Progress } from './backup.ts';
 export { BackupError, BulkError } from './backup-error.ts';
@@ -36,7 +36,11 @@ export interface StorageOptions extends ProgressOptions {
 }
 
 export interface BackupOptions extends StorageOptions {
-  /** Back up raw keys instead of transactional keys. A raw backup is not a consistent snapshot. */
+  /**
+   * Back up only the raw keys (true) or only the transactional keys (false) of the client's keyspace. By default a backup
+   * covers the whole database, or the transactional keys if the client was opened with a keyspace other than `DEFAULT`.
+   * Raw keys are not copied as a consistent snapshot.
+   */
   readonly raw?: boolean;
   /** Takes an incremental backup. Pass the `ts` of the previous backup, which must not be before the GC safe point. */
   readonly since?: bigint;
@@ -49,6 +53,8 @@ export interface RestoreOptions extends StorageOptions {
   readonly allowNonEmpty?: boolean;
   /** With false, the files are not read before the restore, and the result is not compared with the backup. */
   readonly checksum?: boolean;
+  /** Restores only this keyspace from a backup of a whole database. */
+  readonly fromKeyspace?: string;
   /** @deprecated Use {@link RestoreOptions.allowNonEmpty}. */
   readonly over?: boolean;
 }
@@ -71,6 +77,8 @@ export interface BackupResult {
    * other value of {@link BackupOptions.raw} to include them.
    */
   readonly omitted?: 'raw' | 'transactional';
+  /** Present if the operation left anything out. Each sentence names what, and why. */
+  readonly warnings?: readonly string[];
 }
 
 export interface RestoreResult extends Omit<BackupResult, 'omitted'> {
@@ -89,6 +97,8 @@ export interface FlashbackResult {
   readonly regions: number;
   /** The restored values are visible from this timestamp on. */
   readonly commitTs: bigint;
+  /** Present if the flashback had no prefix and the database has keys that it did not revert. */
+  readonly warnings?: readonly string[];
 }
 
 /**
@@ -97,7 +107,7 @@ export interface FlashbackResult {
  * BackupError}.
  */
 export async function backup(client: Client, storageUrl: string, options: BackupOptions = {}): Promise<BackupResult> {
-  const { raw = false, since, bytesPerSec, signal, onProgress: progress } = options;
+  const { raw, since, bytesPerSec, signal, onProgress: progress } = options;
   if (raw && since !== undefined) {
     throw new InvalidArgumentError('since cannot be combined with raw: a raw backup is always a full backup');
   }
@@ -108,8 +118,16 @@ export async function backup(client: Client, storageUrl: string, options: Backup
   }
   const place = await placeOf(storageUrl, options);
   const running = runBackup(client, { ...place, raw, since, bytesPerSec, signal, progress });
-  const { meta, files, pairs, bytes, resumed, omitted } = await running.catch(rethrow);
-  return { ts: meta.endVersion ?? 0n, files, pairs, bytes, resumed, ...(omitted !== undefined && { omitted }) };
+  const { meta, files, pairs, bytes, resumed, omitted, warnings } = await running.catch(rethrow);
+  return {
+    ts: meta.endVersion ?? 0n,
+    files,
+    pairs,
+    bytes,
+    resumed,
+    ...(omitted !== undefined && { omitted }),
+    ...(warnings.length > 0 && { warnings }),
+  };
 }
 
 /** @deprecated Use {@link backup}. */
@@ -125,11 +143,19 @@ export async function restore(
   storageUrl: string | readonly string[],
   options: RestoreOptions = {},
 ): Promise<RestoreResult> {
-  const { over, allowNonEmpty = over, checksum, bytesPerSec, signal, onProgress: progress } = options;
+  const { over, allowNonEmpty = over, checksum, fromKeyspace, bytesPerSec, signal, onProgress: progress } = options;
   const backups = await Promise.all([storageUrl].flat().map((url) => placeOf(url, options)));
-  const running = restoreChain(client, { backups, allowNonEmpty, checksum, bytesPerSec, signal, progress });
-  const { ts, files, pairs, bytes, resumed, checked } = await running.catch(rethrow);
-  return { ts, files, pairs, bytes, resumed, checked };
+  const running = restoreChain(client, {
+    backups,
+    allowNonEmpty,
+    checksum,
+    fromKeyspace,
+    bytesPerSec,
+    signal,
+    progress,
+  });
+  const { ts, files, pairs, bytes, resumed, checked, warnings } = await running.catch(rethrow);
+  return { ts, files, pairs, bytes, resumed, checked, ...(warnings.length > 0 && { warnings }) };
 }
 
 /**

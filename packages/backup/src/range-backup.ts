@@ -5,6 +5,7 @@
  */
 import { describeError, equalBytes } from '@tessera/base';
 import type { Client } from '@tessera/client';
+import { keyspaceIdAt } from '@tessera/codec';
 import { storageOf } from '@tessera/external-storage';
 import {
   Backup,
@@ -18,7 +19,7 @@ import type { LockInfo } from '@tessera/proto/kvrpcpb';
 import { BackupError } from './backup-error.ts';
 import { BulkCluster, Retry, type UserRange } from './bulk-cluster.ts';
 import type { Part } from './checkpoints.ts';
-import { gapsOf, least, overlapOf } from './ranges.ts';
+import { least, overlapOf, splitAt } from './ranges.ts';
 import { runConcurrently } from './run-concurrently.ts';
 
 /** The number of regions that one store backs up concurrently. */
@@ -60,12 +61,6 @@ export async function dryRun(client: Client, range: UserRange, request: Omit<Ran
   } finally {
     cluster.close();
   }
-}
-
-/** Divides `range` so that each part is either inside or outside of `inner`. */
-function splitAt(range: UserRange, inner: readonly UserRange[]): UserRange[] {
-  const inside = inner.flatMap((one) => overlapOf(one, range) ?? []);
-  return [...inside, ...gapsOf(range, inside)];
 }
 
 export class RangeBackup {
@@ -159,7 +154,7 @@ export class RangeBackup {
     let at = range.startKey;
     for (const { startKey, endKey, files, error, apiVersion } of responses) {
       if (error !== undefined) {
-        await this.#handle(error);
+        await this.#handle(error, this.#request.apiVersion ?? this.#cluster.client.world.apiVersion);
         break;
       }
       // The store may have continued after a part that failed.
@@ -173,10 +168,10 @@ export class RangeBackup {
   }
 
   /** Returns if the part can be requested again, and throws otherwise. */
-  async #handle({ detail, msg }: NonNullable<BackupResponse['error']>): Promise<void> {
+  async #handle({ detail, msg }: NonNullable<BackupResponse['error']>, apiVersion: number): Promise<void> {
     if (detail?.kind === 'regionError') return;
     if (detail?.kind === 'kvError' && detail.value.locked !== undefined) {
-      await this.#resolveLock(detail.value.locked);
+      await this.#resolveLock(detail.value.locked, apiVersion);
       return;
     }
     const text = msg !== '' ? msg : (detail?.kind ?? 'unknown error');
@@ -184,9 +179,11 @@ export class RangeBackup {
   }
 
   /** Reading the key resolves the lock of a finished transaction, or waits for a running one. */
-  async #resolveLock({ key }: LockInfo): Promise<void> {
-    const snapshot = await this.#cluster.client.snapshot(this.#request.ts);
-    await snapshot.get(this.#cluster.client.world.withoutPrefix(key)).catch((error) => {
+  async #resolveLock({ key }: LockInfo, apiVersion: number): Promise<void> {
+    const keyspaceId = apiVersion === 2 ? keyspaceIdAt(key, 0) : -1;
+    const client = this.#cluster.client.inKeyspace(keyspaceId < 0 ? undefined : keyspaceId);
+    const snapshot = await client.snapshot(this.#request.ts);
+    await snapshot.get(client.world.withoutPrefix(key)).catch((error) => {
       throw new Retry(`a lock blocks the backup: ${describeError(error)}`);
     });
   }

@@ -13,7 +13,7 @@ import { Tikv } from '@tessera/proto/tikvpb';
 import { BackupError } from './backup-error.ts';
 import { type BulkCluster, Retry, type UserRange } from './bulk-cluster.ts';
 import { timestampText } from './describe.ts';
-import { gapsOf, least, overlapOf } from './ranges.ts';
+import { clip, gapsOf, least, overlapOf } from './ranges.ts';
 
 const DELETE_TIMEOUT_MS = 60_000;
 
@@ -128,14 +128,6 @@ async function deleteInFirstRegion(cluster: BulkCluster, range: UserRange, isRaw
   if (regionError !== undefined) throw new Retry(regionError.message);
   if (error !== '') throw new BackupError('Backup:Failed', `failed to delete a range in region ${region.id}: ${error}`);
   return endKey;
-}
-
-/** Keeps the items that overlap `range`, and limits them to it. */
-function clip<T extends UserRange>(items: readonly T[], range: UserRange): T[] {
-  return items.flatMap((item) => {
-    const overlap = overlapOf(item, range);
-    return overlap === undefined ? [] : [{ ...item, ...overlap }];
-  });
 }
 
 function union(ranges: readonly UserRange[]): UserRange[] {

@@ -39,3 +39,17 @@ export function laterTs(a: bigint, b: bigint): bigint {
   if (a > b) return a;
   return b;
 }
+
+/** Divides `range` so that each part is either inside or outside of `inner`. */
+export function splitAt(range: UserRange, inner: readonly UserRange[]): UserRange[] {
+  const inside = inner.flatMap((one) => overlapOf(one, range) ?? []);
+  return [...inside, ...gapsOf(range, inside)];
+}
+
+/** Keeps the items that overlap `range`, and limits them to it. */
+export function clip<T extends UserRange>(items: readonly T[], range: UserRange): T[] {
+  return items.flatMap((item) => {
+    const overlap = overlapOf(item, range);
+    return overlap === undefined ? [] : [{ ...item, ...overlap }];
+  });
+}

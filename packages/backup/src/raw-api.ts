@@ -6,7 +6,8 @@
  * panics on that request.
  */
 import { fromUtf8 } from '@tessera/base';
-import type { Client } from '@tessera/client';
+import { type Client, DeadlineExceededError, RegionUnavailableError } from '@tessera/client';
+import { detectApiVersion } from '@tessera/client/inventory';
 import type { RawApi } from '@tessera/codec';
 import { Debug, type GetStoreInfoResponse } from '@tessera/proto/debugpb';
 import type { Store } from '@tessera/proto/metapb';
@@ -88,5 +89,20 @@ export async function checkRawApi(client: Client, apiVersion: number): Promise<v
   throw new BackupError(
     'Backup:Refused',
     `the backup was taken ${difference}: copy the data with export and import instead`,
+  );
+}
+
+/** Returns the API version of the stores. Rejects if the client names a keyspace and the cluster has none. */
+export async function checkApiVersion(client: Client): Promise<1 | 2> {
+  const cluster = new BulkCluster(client);
+  const retryIfUnavailable = (error: unknown): never => {
+    throw error instanceof RegionUnavailableError || error instanceof DeadlineExceededError ? new Retry(error) : error;
+  };
+  const detect = (): Promise<1 | 2> => detectApiVersion(client).catch(retryIfUnavailable);
+  const apiVersion = await cluster.retrying('failed to detect the API version of the stores', detect);
+  if (apiVersion === 2 || client.world.apiVersion !== 2) return apiVersion;
+  throw new BackupError(
+    'Backup:Refused',
+    'the stores use API V1, which has no keyspaces: omit the API version and the keyspace',
   );
 }

@@ -1,138 +1,212 @@
 /**
- * Restores a backup chain. Everything that can be checked is checked before the first write:
- *
- *   the chain itself (chain.ts) -> the target's API version, clock and contents -> every file
+ * Restores the chain of one data set. `check` reads the target and writes nothing, so that `restore-cluster.ts` can check
+ * all data sets before it loads the first.
  *
  * The target's PD then records the progress (restore-record.ts), so the same call resumes an interrupted restore, and a
  * later call can add an incremental backup.
  */
+
+import { must, prefixEnd } from '@tessera/base';
 import type { Client } from '@tessera/client';
+import type { File } from '@tessera/proto/backup';
 import { awaitClock } from './await-clock.ts';
 import { BackupError } from './backup-error.ts';
-import {
-  type Chain,
-  type ChainBackup,
-  type ChainOptions,
-  type CheckOptions,
-  checkChainFiles,
-  checkOrder,
-  contentsText,
-  type Location,
-  readChain,
-} from './chain.ts';
-import { checkEmpty, isPristine } from './check-empty.ts';
+import { type Chain, type ChainBackup, checkOrder, contentsText } from './chain.ts';
+import { checkEmpty, clearRanges, isPristine } from './check-empty.ts';
 import { rangesText, timestampText } from './describe.ts';
-import { summarizeFlaws, type Totals, totalsOf } from './files.ts';
-import { KeyspaceMove } from './keyspace-move.ts';
-import { checkNoLogRunning, restoreLog } from './log/restore-log.ts';
-import type { Manifest } from './manifest.ts';
+import { checkNoLogRunning, holdGcForLog, restoreLog } from './log/restore-log.ts';
+import { PrefixMove, type Slice } from './prefix-move.ts';
+import { dryRun } from './range-backup.ts';
 import { laterTs } from './ranges.ts';
 import { checkRawApi } from './raw-api.ts';
 import { BackupRestore, type RestoreOptions } from './restore.ts';
+import type { PlanPart } from './restore-plan.ts';
 import { type RestoreRecord, RestoreRecords } from './restore-record.ts';
-import { SafePoint } from './safe-point.ts';
+import { TableMerge } from './table-merge.ts';
 
-export interface RestoreResult extends Totals {
-  /** The manifest of the last backup. */
-  readonly meta: Manifest;
-  /** The timestamp of the source that was restored. */
-  readonly ts: bigint;
-  /** The number of log parts that were applied. */
-  readonly parts: number;
+const CHECKSUM_TIMEOUT_MS = 3_600_000;
+
+type State = Omit<RestoreRecord, 'writtenTs'>;
+
+export interface ChainOutcome {
   readonly resumed: boolean;
   /** Whether the contents of the target were compared with the checksums of the full backup. */
   readonly checked: boolean;
 }
 
-type State = Omit<RestoreRecord, 'writtenTs'>;
-
-export function restore(client: Client, options: Location & RestoreOptions): Promise<RestoreResult> {
-  return restoreChain(client, { ...options, backups: [options] });
+export interface ChainRole {
+  /** Whether the chain is restored as a part of a whole cluster. */
+  readonly isWhole: boolean;
+  /** Set if another data set has proven that the target has the base of these incremental backups. */
+  readonly hasBase: boolean;
+  /** False if other data sets write into the range too, so that its checksum cannot match. */
+  readonly isComparable: boolean;
 }
 
-export async function restoreChain(client: Client, options: ChainOptions & RestoreOptions): Promise<RestoreResult> {
-  return await new ChainRestore(client, await readChain(options), options).run();
-}
-
-class ChainRestore {
+export class ChainRestore {
   readonly #client: Client;
   readonly #chain: Chain;
   readonly #options: RestoreOptions;
+  readonly #role: ChainRole;
   readonly #records: RestoreRecords;
   /** The key ranges that this call restores, as the record has them. */
   readonly #ranges: string;
+  /** The keys of the source, and where they go. */
+  readonly #source: Slice;
+  readonly #isPartial: boolean;
+  /** An empty chain only leaves a record, which later incremental backups continue. */
+  readonly #isEmpty: boolean;
+  /** The results of {@link check}. */
+  #checked: { state: State; readonly isResumed: boolean; readonly merge: TableMerge | undefined } | undefined;
 
-  constructor(client: Client, chain: Chain, options: RestoreOptions) {
+  /** `client` belongs to the data set in the target. */
+  constructor(client: Client, { chain, set, isEmpty }: PlanPart, options: RestoreOptions, role: ChainRole) {
     const { isRawKv, rawRanges } = chain.first.meta;
+    const prefix = client.world.prefix(isRawKv);
+    const move = PrefixMove.of(chain.last.meta, prefix);
+    const { startKey, endKey } =
+      set ?? (move ? { startKey: move.from, endKey: prefixEnd(move.from) } : client.world.range(isRawKv));
     this.#client = client;
     this.#chain = chain;
     this.#options = options;
-    this.#records = new RestoreRecords(client, isRawKv);
+    this.#role = role;
+    this.#source = { startKey, endKey, move };
+    this.#isEmpty = isEmpty;
+    this.#isPartial = set === undefined;
+    this.#records = new RestoreRecords(client, isRawKv, move?.to ?? startKey);
     this.#ranges = rangesText(options.range === undefined ? rawRanges : [...rawRanges, options.range]);
   }
 
-  async run(): Promise<RestoreResult> {
+  /** Returns the record of an earlier restore of the same data set of the same cluster. */
+  async earlier(): Promise<RestoreRecord | undefined> {
+    const record = await this.#records.read();
+    return record !== undefined && this.#isSameSource(record) ? record : undefined;
+  }
+
+  /** Rejects unless the chain fits the target. */
+  async check(): Promise<void> {
     const client = this.#client;
-    const { backups, last, log, ts } = this.#chain;
+    const { isRawKv, clusterId, startVersion } = this.#chain.first.meta;
     await this.#checkCluster();
     const record = await this.#records.read();
     const isResumed = record !== undefined && this.#isInterruptedBy(record);
-    let state: State = isResumed ? record : await this.#checkTarget(record);
-    const remaining = this.#remainingAfter(state, isResumed);
-    await this.#checkFiles(remaining);
-    // The log is applied in no particular order, so GC must not remove a deletion before an older put has arrived.
-    await using safePoint = log && (await this.#holdSafePoint());
+    const state: State = isResumed ? record : await this.#checkTarget(record);
+    this.#remainingAfter(state, isResumed);
+    const earlier = record !== undefined && this.#isSameSource(record) ? record : undefined;
+    const isOwn = clusterId === client.clusterId && this.#source.move === undefined;
+    const isRelated =
+      isOwn || (earlier === undefined ? startVersion > 0n && !this.#role.hasBase : earlier.isUnchecked !== true);
+    const mayHaveTables =
+      !isRawKv && !this.#isEmpty && (this.#options.allowNonEmpty === true || startVersion > 0n || isResumed);
+    const merge = mayHaveTables
+      ? await TableMerge.plan(client, this.#chain, this.#source, earlier?.tableIds, isRelated)
+      : undefined;
+    this.#checked = { state, isResumed, merge };
+  }
 
-    const step = async <T>(from: bigint, to: bigint, work: () => Promise<T>): Promise<T> => {
-      state = { ...state, newestTs: laterTs(to, state.newestTs) };
+  /** Writes the data. The restore still counts as interrupted until {@link finish}. */
+  async load(): Promise<ChainOutcome> {
+    const progress = must(this.#checked, 'the target was checked');
+    const { isResumed, merge } = progress;
+    const { last, log, ts } = this.#chain;
+    const save = (changes: Partial<State>): Promise<void> => {
+      progress.state = { ...progress.state, ...changes };
+      return this.#records.write(progress.state);
+    };
+    const remaining = this.#remainingAfter(progress.state, isResumed);
+    if (merge !== undefined) await save({ tableIds: await merge.allocate() });
+    if (progress.state.mustClear === true) {
+      await save({});
+      await clearRanges(this.#client, last.meta.isRawKv, this.#restoreOf(last).ranges, this.#options.signal);
+      await save({ mustClear: false });
+    }
+    const step = async (
+      from: bigint,
+      to: bigint,
+      work: (slice: Slice | undefined) => Promise<unknown>,
+    ): Promise<void> => {
+      const { newestTs, completeTs: before } = progress.state;
       // An incremental backup first clears the ranges that were deleted since its start. If it overlaps what has been
       // restored, the target is incomplete from that start on until the backup has been loaded.
-      if (from < state.completeTs && from > 0n) state = { ...state, completeTs: from };
-      await this.#records.write(state);
-      const result = await work();
+      const completeTs = from < before && from > 0n ? from : before;
+      await save({ newestTs: laterTs(to, newestTs), completeTs });
+      for (const slice of this.#isEmpty ? [] : (merge?.slices ?? [undefined])) await work(slice);
       // With allowNonEmpty the chain may have a gap, and the target is then complete only up to the gap.
-      if (from <= state.completeTs && to > state.completeTs) state = { ...state, completeTs: to };
-      return result;
+      if (from <= completeTs && to > completeTs) await save({ completeTs: to });
     };
-    let [resumed, checked, parts] = [isResumed, false, 0];
+    let [resumed, checked] = [
+      isResumed,
+      this.#isEmpty && this.#options.checksum !== false && last.meta.startVersion === 0n,
+    ];
     for (const backup of remaining) {
-      const { startVersion, endVersion } = backup.meta;
-      const result = await step(startVersion, endVersion, () => this.#restoreOf(backup).run());
-      resumed ||= result.resumed;
-      checked ||= result.checked;
+      await step(backup.meta.startVersion, backup.meta.endVersion, async (slice) => {
+        const result = await this.#restoreOf(backup, slice).run();
+        resumed ||= result.resumed;
+        checked ||= result.checked;
+      });
     }
     if (log !== undefined) {
       const { endVersion: from, isRawKv: raw } = last.meta;
-      const move = KeyspaceMove.of(last.meta, client.world.prefix(raw));
-      const { signal, progress } = this.#options;
-      const options = { ...log, raw, from, to: ts, move, signal, progress };
-      ({ parts } = await step(from, ts, () => restoreLog(client, options)));
+      const options = { ...log, raw, from, to: ts, signal: this.#options.signal, progress: this.#options.progress };
+      await step(from, ts, (slice = this.#source) => restoreLog(this.#client, { ...options, slice }));
     }
-    await this.#records.write({ ...state, isFinished: true });
-    await safePoint?.end(false);
-    const totals = totalsOf(backups.flatMap((backup) => this.#restoreOf(backup).files));
-    return { meta: last.meta, ts, parts, resumed, checked, ...totals };
+    await merge?.publish();
+    return { resumed, checked };
   }
 
-  #restoreOf(backup: ChainBackup): BackupRestore {
-    return new BackupRestore(this.#client, backup, this.#options);
+  async finish(): Promise<void> {
+    const { state } = must(this.#checked, 'the target was checked');
+    const rawChecksum = this.#role.isWhole && this.#chain.first.meta.isRawKv ? await this.#rawChecksum() : undefined;
+    await this.#records.write({ ...state, rawChecksum, isFinished: true });
+  }
+
+  get files(): File[] {
+    return this.#chain.backups.flatMap((backup) => this.#restoreOf(backup).files);
+  }
+
+  #restoreOf(backup: ChainBackup, slice?: Slice): BackupRestore {
+    const options =
+      this.#role.isComparable && slice === undefined ? this.#options : { ...this.#options, checksum: false };
+    return new BackupRestore(this.#client, backup, options, slice ?? (this.#isPartial ? undefined : this.#source));
   }
 
   async #checkCluster(): Promise<void> {
     const client = this.#client;
-    const { first, log, ts } = this.#chain;
+    const { first, last, log, ts } = this.#chain;
     const { apiVersion, isRawKv } = first.meta;
-    const [source, target] = [apiVersion, client.world.apiVersion].map((version) => (version === 2 ? 2 : 1));
-    if (source !== target) {
-      const text = `${first.storage.url} is a backup of API V${source}, but the target was opened with API V${target}`;
-      throw new BackupError('Backup:Refused', `${text}: restore it into a cluster of API V${source}`);
+    if (isRawKv && !this.#isEmpty) await checkRawApi(client, apiVersion);
+    if (log !== undefined) {
+      await checkNoLogRunning(client);
+      await (await holdGcForLog(client, last.meta.endVersion))?.end(false);
     }
-    if (isRawKv) await checkRawApi(client, apiVersion);
-    if (log !== undefined) await checkNoLogRunning(client);
     // Restored versions keep their timestamps, and would hide later writes with lower ones. Only raw keys of API V1
     // have no versions.
     if (!isRawKv) await awaitClock(client, ts);
-    else if (source === 2) await awaitClock(client, laterTs(first.meta.finishedTs, ts));
+    else if (apiVersion === 2) await awaitClock(client, laterTs(first.meta.finishedTs, ts));
+  }
+
+  async #rawChecksum(): Promise<string> {
+    return Object.values(await this.#client.raw.checksum({ timeoutMs: CHECKSUM_TIMEOUT_MS })).join();
+  }
+
+  /**
+   * Whether this full backup replaces what the restore of a whole cluster has put here. The raw keys of an incremental
+   * backup do. So does a partial backup, unless a client has written to the data set since.
+   */
+  async #replaces(record: RestoreRecord | undefined): Promise<boolean> {
+    if (
+      record?.isWhole !== true ||
+      !this.#isSameSource(record) ||
+      record.isMerged === true ||
+      record.isUnchecked === true
+    )
+      return false;
+    if (this.#role.hasBase) return true;
+    if (!this.#isPartial || !record.isFinished || this.#options.allowNonEmpty === true) return false;
+    if (this.#chain.first.meta.isRawKv) return record.rawChecksum === (await this.#rawChecksum());
+    if (this.#client.world.apiVersion !== 2) return false;
+    const changes = { raw: false, since: record.newestTs, ts: await this.#client.pd.getTimestamp() };
+    return (await dryRun(this.#client, this.#client.world.range(false), changes)).length === 0;
   }
 
   #isSameSource(record: RestoreRecord): boolean {
@@ -171,13 +245,28 @@ class ChainRestore {
     const { first } = this.#chain;
     const { clusterId, startVersion, endVersion } = first.meta;
     const isChecked = this.#options.allowNonEmpty !== true;
-    const empty = { clusterId, ranges: this.#ranges, baseTs: 0n, completeTs: 0n, newestTs: 0n, isFinished: false };
+    const { isWhole, hasBase } = this.#role;
+    const source = { clusterId, ranges: this.#ranges, isWhole, isMerged: !isChecked };
+    const empty = { ...source, baseTs: 0n, completeTs: 0n, newestTs: 0n, isFinished: false };
+    const restore = this.#restoreOf(first);
     if (startVersion === 0n) {
-      const full = this.#restoreOf(first);
-      if (isChecked && !(await full.hasCheckpoint())) await checkEmpty(this.#client, first.meta.isRawKv, full.ranges);
+      if (await this.#replaces(record)) return { ...empty, baseTs: endVersion, isMerged: false, mustClear: true };
+      if (this.#isEmpty) return { ...empty, baseTs: endVersion, isUnchecked: true };
+      if (isChecked && !(await restore.hasCheckpoint()))
+        await checkEmpty(this.#client, first.meta.isRawKv, restore.ranges);
       return { ...empty, baseTs: endVersion };
     }
-    if (isChecked) await this.#checkBase(record);
+    if (record?.isUnchecked === true && !this.#isEmpty && !hasBase && this.#isSameSource(record)) {
+      if (isChecked) await this.#checkBase(record);
+      if (isChecked) await checkEmpty(this.#client, false, restore.ranges);
+      return { ...record, isFinished: false, isUnchecked: false, isMerged: !isChecked };
+    }
+    if (hasBase) {
+      // A data set has no record of the backups in which it did not change.
+      if (record !== undefined && this.#isSameSource(record))
+        return { ...record, completeTs: startVersion, isFinished: false };
+      if (isChecked) await checkEmpty(this.#client, false, restore.ranges);
+    } else if (isChecked) await this.#checkBase(record);
     if (record !== undefined && this.#isSameSource(record)) return { ...record, isFinished: false };
     return { ...empty, completeTs: startVersion };
   }
@@ -190,7 +279,7 @@ class ChainRestore {
     let text: string;
     if (record === undefined || record.completeTs === 0n) {
       // Releases before 0.3.0 kept no record. For their backups, a target that has ever had data must be trusted.
-      const mayBeUnrecorded = record === undefined && (meta.finishedTs === 0n || !this.#records.isSupported);
+      const mayBeUnrecorded = record === undefined && meta.finishedTs === 0n;
       if (mayBeUnrecorded && !(await isPristine(this.#client, meta.isRawKv, this.#restoreOf(first).ranges))) return;
       text = `${url} is an incremental backup of the changes since ${timestampText(meta.startVersion)}, and no restore`;
       text += ' of its base backup has completed in this cluster. Restore the base backup first. If it was restored by';
@@ -206,28 +295,5 @@ class ChainRestore {
       return;
     }
     throw new BackupError('Backup:Refused', text);
-  }
-
-  async #checkFiles(backups: readonly ChainBackup[]): Promise<void> {
-    const { checksum, signal, progress } = this.#options;
-    // No bytes have been restored yet, so this phase reports only the number of files.
-    const options: CheckOptions = {
-      checksum,
-      signal,
-      progress: ({ total }) => progress?.({ done: 0, total, bytes: 0 }),
-    };
-    for (const { storage, flaws } of await checkChainFiles({ ...this.#chain, backups }, options)) {
-      if (flaws.length === 0) continue;
-      const text = `cannot restore a corrupt backup: ${summarizeFlaws(storage, flaws)}`;
-      throw new BackupError('Backup:Damaged', `${text}. "tessera verify" lists all affected files`);
-    }
-  }
-
-  #holdSafePoint(): Promise<SafePoint> {
-    return SafePoint.hold(this.#client, this.#chain.last.meta.endVersion, {
-      id: `restore-${this.#chain.last.meta.endVersion}`,
-      subject: 'for the target cluster, the timestamp of the backup',
-      advice: 'Restore into a new cluster in which garbage collection has not run yet',
-    });
   }
 }

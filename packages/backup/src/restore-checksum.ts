@@ -2,18 +2,15 @@
 import { equalBytes, toHex } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { decodeBytes, decodeRawValue, physicalMsOf } from '@tessera/codec';
-import { BatchCursor, CF, readExternalTable } from '@tessera/engine';
-import { MemoryDisk } from '@tessera/env/memory';
 import type { File } from '@tessera/proto/backup';
 import { BackupError } from './backup-error.ts';
 import type { UserRange } from './bulk-cluster.ts';
 import type { ChainBackup } from './chain.ts';
 import { scanBoundsOf } from './check-empty.ts';
-import { decrypt } from './manifest.ts';
 import { dryRun } from './range-backup.ts';
+import { readSst } from './read-sst.ts';
 import { SafePoint } from './safe-point.ts';
 
-const BATCH_BYTES = 1024 * 1024;
 /** Stores expire keys by their own clocks, which may be ahead of PD's by this much. */
 const CLOCK_SKEW_SECONDS = 60;
 const ADVICE =
@@ -77,7 +74,7 @@ function sumsOf(files: readonly File[]): Sums {
 
 /** Compares key by key. The cluster must have exactly the keys of the backup, except for those that have expired. */
 async function compareRawKeys(client: Client, backup: ChainBackup, ranges: readonly UserRange[]): Promise<void> {
-  const { storage, cipher, meta } = backup;
+  const { meta } = backup;
   const api = meta.apiVersion === 2 ? 'V2' : 'V1ttl';
   const prefixBytes = client.world.prefix(true).length;
   const mismatch = (key: Uint8Array, how: string): BackupError =>
@@ -100,20 +97,7 @@ async function compareRawKeys(client: Client, backup: ChainBackup, ranges: reado
     if (!hasExpired()) nowSeconds = physicalMsOf(await client.pd.getTimestamp()) / 1000;
     if (!hasExpired()) throw mismatch(key, 'is missing');
   };
-  for (const { name, cipherIv } of meta.files.toSorted((a, b) => Buffer.compare(a.startKey, b.startKey))) {
-    const disk = new MemoryDisk();
-    const table = { cf: CF.default, path: '/backup.sst' };
-    const file = await disk.open(table.path, 'create');
-    await file.write(decrypt(await storage.read(name), cipher, cipherIv), 0);
-    await file.close();
-    await readExternalTable(disk, table, BATCH_BYTES, async (batch) => {
-      const cursor = new BatchCursor(batch.encoded());
-      while (cursor.next()) {
-        const { bytes, keyStart, keyEnd, valueStart, valueEnd } = cursor;
-        // The first byte is the prefix of all data keys.
-        await compare(bytes.subarray(keyStart + 1, keyEnd), bytes.subarray(valueStart, valueEnd));
-      }
-    });
-  }
+  for (const file of meta.files.toSorted((a, b) => Buffer.compare(a.startKey, b.startKey)))
+    await readSst(backup, file, compare);
   if (actual !== undefined) throw mismatch(actual.key, 'is not in the backup');
 }

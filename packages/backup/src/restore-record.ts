@@ -7,7 +7,7 @@
  */
 import { fromUtf8, toHex, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { PdError } from '@tessera/pd-client';
+import { RESTORE_RECORDS } from '@tessera/pd-client';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 
 export interface RestoreRecord {
@@ -22,6 +22,18 @@ export interface RestoreRecord {
   readonly newestTs: bigint;
   /** False while the command runs, and after it was interrupted. */
   readonly isFinished: boolean;
+  /** Whether the data set was restored as a part of a whole cluster. */
+  readonly isWhole?: boolean | undefined;
+  /** Whether the target may have had keys of its own, which no later restore may delete. */
+  readonly isMerged?: boolean | undefined;
+  /** Set while the chain has had no keys in the data set, so that the target did not have to be empty. */
+  readonly isUnchecked?: boolean | undefined;
+  /** Set until the keys of an earlier restore, which this one replaces, have been deleted. */
+  readonly mustClear?: boolean | undefined;
+  /** The checksum of the raw keys after the restore of a whole cluster. */
+  readonly rawChecksum?: string | undefined;
+  /** Maps the table IDs of the source to those of the target, if the tables were added to an existing catalog. */
+  readonly tableIds?: Readonly<Record<number, number>> | undefined;
   /** The target's own timestamp when this record was written. */
   readonly writtenTs: bigint;
 }
@@ -31,29 +43,21 @@ const BIGINT_FIELDS: ReadonlySet<string> = new Set(['clusterId', 'baseTs', 'comp
 export class RestoreRecords {
   readonly #client: Client;
   readonly #key: Uint8Array;
-  /** False once PD has turned out to have no meta storage, as in TiKV before 7.0. */
-  isSupported = true;
 
-  constructor(client: Client, isRaw: boolean) {
-    const prefix = toHex(client.world.prefix(isRaw));
+  /** `keyPrefix` is the prefix of the data set in the target. */
+  constructor(client: Client, isRaw: boolean, keyPrefix: Uint8Array) {
+    const prefix = toHex(keyPrefix);
     this.#client = client;
-    this.#key = utf8(`/tessera/restore/${isRaw ? 'raw' : 'txn'}${prefix === '' ? '' : `-${prefix}`}`);
+    this.#key = utf8(`${RESTORE_RECORDS}${isRaw ? 'raw' : 'txn'}${prefix === '' ? '' : `-${prefix}`}`);
   }
 
   async read(): Promise<RestoreRecord | undefined> {
-    try {
-      const [found] = (await this.#client.pd.call(MetaStorage.Get, { key: this.#key })).kvs;
-      const revive = (name: string, value: unknown): unknown => (BIGINT_FIELDS.has(name) ? BigInt(`${value}`) : value);
-      return found && (JSON.parse(fromUtf8(found.value), revive) as RestoreRecord);
-    } catch (error) {
-      if (!(error instanceof PdError) || error.kind !== 'unimplemented') throw error;
-      this.isSupported = false;
-      return undefined;
-    }
+    const [found] = (await this.#client.pd.call(MetaStorage.Get, { key: this.#key })).kvs;
+    const revive = (name: string, value: unknown): unknown => (BIGINT_FIELDS.has(name) ? BigInt(`${value}`) : value);
+    return found && (JSON.parse(fromUtf8(found.value), revive) as RestoreRecord);
   }
 
   async write(record: Omit<RestoreRecord, 'writtenTs'>): Promise<void> {
-    if (!this.isSupported) return;
     const { pd } = this.#client;
     const stamped = { ...record, writtenTs: await pd.getTimestamp() };
     const json = JSON.stringify(stamped, (_, value: unknown) => (typeof value === 'bigint' ? `${value}` : value));

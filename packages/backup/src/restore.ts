@@ -3,9 +3,9 @@
  * downloads its files and the leader ingests them (`ImportSST`). A checkpoint next to the backup lists the files that
  * are complete, so that a resumed restore skips them. Ingesting a file twice changes nothing.
  */
-import { fromUtf8, toHex, utf8 } from '@tessera/base';
+import { EMPTY_BYTES, equalBytes, fromUtf8, toHex, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { decodeBytes } from '@tessera/codec';
+import { keyAtBoundary } from '@tessera/codec';
 import type { GrpcClient } from '@tessera/grpc';
 import type { File } from '@tessera/proto/backup';
 import {
@@ -17,10 +17,10 @@ import {
 } from '@tessera/proto/import_sstpb';
 import type { Region } from '@tessera/proto/metapb';
 import { BulkCluster, type UserRange } from './bulk-cluster.ts';
-import type { ChainBackup, CheckOptions } from './chain.ts';
+import { type ChainBackup, type CheckOptions, narrowed } from './chain.ts';
 import { totalsOf } from './files.ts';
 import { importErrorOf } from './import-error.ts';
-import { KeyspaceMove } from './keyspace-move.ts';
+import { PrefixMove, type Slice } from './prefix-move.ts';
 import { deleteRanges } from './range-deletions.ts';
 import { overlapOf } from './ranges.ts';
 import { checkRestored } from './restore-checksum.ts';
@@ -34,6 +34,8 @@ const REGION_BYTES = 64 * 1024 * 1024;
 const DOWNLOAD_TIMEOUT_MS = 300_000;
 const CHECKPOINT_MS = 15_000;
 const LIMIT_TIMEOUT_MS = 10_000;
+/** Replaces a checkpoint that cannot be deleted. */
+const FINISHED = utf8('finished');
 
 export interface RestoreOptions extends CheckOptions {
   /** Restore only this part of the backups. */
@@ -53,19 +55,26 @@ export class BackupRestore {
   readonly #cluster: BulkCluster;
   readonly #backup: ChainBackup;
   readonly #options: RestoreOptions;
-  readonly #move: KeyspaceMove | undefined;
+  readonly #move: PrefixMove | undefined;
+  /** There is one checkpoint for each target cluster, keyspace and slice. */
+  readonly #checkpointName: string;
   readonly #loader: SstLoader;
   readonly #groups: readonly Group[];
   /** The name of the first file of each group that has been ingested. */
   readonly #done = new Set<string>();
   #bytes = 0;
 
-  constructor(client: Client, backup: ChainBackup, options: RestoreOptions) {
+  constructor(client: Client, whole: ChainBackup, options: RestoreOptions, slice?: Slice) {
+    const backup = slice === undefined ? whole : narrowed(whole, slice);
     const { meta } = backup;
+    const prefixes = [client.world.prefix(meta.isRawKv), slice?.startKey ?? EMPTY_BYTES].filter(
+      ({ length }) => length > 0,
+    );
+    this.#checkpointName = [`restore/${client.clusterId}`, ...prefixes.map((prefix) => toHex(prefix))].join('-');
     this.#cluster = new BulkCluster(client);
     this.#backup = backup;
     this.#options = options;
-    this.#move = KeyspaceMove.of(meta, client.world.prefix(meta.isRawKv));
+    this.#move = slice ? slice.move : PrefixMove.of(meta, client.world.prefix(meta.isRawKv));
     this.#loader = new SstLoader(this.#cluster, meta.isRawKv);
     this.#groups = this.#groupFiles();
   }
@@ -105,7 +114,11 @@ export class BackupRestore {
     }
     const checked = checksum && !allowNonEmpty && meta.startVersion === 0n && range === undefined;
     if (checked) await checkRestored(this.#cluster.client, this.#backup, this.ranges, this.#move !== undefined);
-    await storage.remove(this.#checkpointName).catch(() => {});
+    // A role may be allowed to write objects but not to delete them, or to do neither.
+    await storage
+      .remove(this.#checkpointName)
+      .catch(() => storage.write(this.#checkpointName, FINISHED))
+      .catch(() => {});
     return { resumed, checked };
   }
 
@@ -194,7 +207,7 @@ export class BackupRestore {
     const range =
       this.#move === undefined
         ? { start: part.startKey, end: part.endKey }
-        : { start: decodeBytes(part.startKey), end: decodeBytes(part.endKey) };
+        : { start: keyAtBoundary(part.startKey), end: keyAtBoundary(part.endKey) };
     const moved = this.#move && {
       requestType: DownloadRequestType.Keyspace,
       rewriteRule: { oldKeyPrefix: this.#move.from, newKeyPrefix: this.#move.to },
@@ -231,16 +244,12 @@ export class BackupRestore {
 
   // ---- the checkpoint
 
-  /** There is one checkpoint for each target cluster and keyspace. */
-  get #checkpointName(): string {
-    const { client } = this.#cluster;
-    const keyspace = toHex(client.world.prefix(this.#backup.meta.isRawKv));
-    return `restore/${client.clusterId}${keyspace === '' ? '' : `-${keyspace}`}`;
-  }
-
   /** Whether a restore of this backup into this target was interrupted. */
-  hasCheckpoint(): Promise<boolean> {
-    return this.#backup.storage.exists(this.#checkpointName);
+  async hasCheckpoint(): Promise<boolean> {
+    const { storage } = this.#backup;
+    return (
+      (await storage.exists(this.#checkpointName)) && !equalBytes(await storage.read(this.#checkpointName), FINISHED)
+    );
   }
 
   async #readCheckpoint(): Promise<boolean> {

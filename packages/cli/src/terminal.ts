@@ -58,3 +58,7 @@ export function escapeCharacter(character: string, encoding: 'utf8' | 'latin1' =
 export function visible(text: string): string {
   return text.replace(HIDDEN, (character) => escapeCharacter(character));
 }
+
+export function printWarnings(warnings: readonly string[] = []): void {
+  for (const warning of warnings) terminal.err(`warning: ${warning}\n`);
+}

@@ -13,3 +13,4 @@ export { type CompressedPart, compressLogPart, type LogPart, readLogPart } from 
 export { NO_STORAGE, openStorage } from './open-storage.ts';
 export { resolveStorage, type SentCredentials } from './resolve-storage.ts';
 export { storageOf, storageText } from './storage-url.ts';
+export { subfolder } from './subfolder.ts';

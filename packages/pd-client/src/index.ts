@@ -15,3 +15,4 @@ export {
   rangeDeletionId,
 } from './range-deletions.ts';
 export type { RegionHeartbeatEvents, RegionHeartbeats } from './region-heartbeats.ts';
+export { RESTORE_RECORDS, restoresSince } from './restores.ts';

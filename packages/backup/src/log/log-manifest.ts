@@ -4,8 +4,9 @@
  */
 import { createHash } from 'node:crypto';
 import { equalBytes, fromUtf8 } from '@tessera/base';
-import type { ExternalStorage, LogPart } from '@tessera/external-storage';
-import type { RangeDeletion } from '@tessera/pd-client';
+import { encodeBytes } from '@tessera/codec';
+import type { ExternalStorage, LogPart, StoredFile } from '@tessera/external-storage';
+import type { KeyspaceInfo, RangeDeletion } from '@tessera/pd-client';
 import { type DataFileInfo, FileType, Metadata } from '@tessera/proto/backup';
 import { LogChain, LogRangeDeletions, LogTables } from '@tessera/proto/tesserapb';
 import { BackupError } from '../backup-error.ts';
@@ -17,6 +18,7 @@ import { laterTs } from '../ranges.ts';
 
 const LOG_METADATA = 'v1/backupmeta/';
 const CHECKPOINTS = 'v1/global_checkpoint/';
+const KEYSPACES = 'v1/keyspaces/';
 const HEADS = 'v1/heads/';
 /** The timestamp up to which the log was truncated, in decimal digits. The spelling is BR's. */
 export const TRUNCATED_FILE = 'v1_stream_trancate_safepoint.txt';
@@ -63,21 +65,22 @@ export async function readLog(storage: ExternalStorage): Promise<LogManifest> {
   const cutAt = await readTruncation(storage);
   let checkpoint = startVersion;
   const flaws: FileFlaw[] = [];
-  for (const { name } of await storage.list(CHECKPOINTS)) {
+  for (const { name } of await listOwn(storage, CHECKPOINTS, /^\d+\.ts$/)) {
     const bytes = await storage.read(name);
     if (bytes.length === 8) checkpoint = laterTs(checkpoint, Buffer.from(bytes).readBigUInt64LE());
     else flaws.push({ name, flaw: `the file is corrupt: it has ${bytes.length} bytes instead of 8` });
   }
   const flushes: LogFlush[] = [];
   const names = new Set<string>();
-  for (const { name } of await storage.list(LOG_METADATA)) {
+  for (const { name } of await listOwn(storage, LOG_METADATA, /^[\w-]+\.meta$/)) {
     names.add(name);
     const flush = readFlush(name, await storage.read(name));
     if (flush === undefined) flaws.push({ name, flaw: 'the file is corrupt' });
     else flushes.push(flush);
   }
   const wanted = flushes.map(({ previous }) => previous);
-  for (const { name } of await storage.list(HEADS)) wanted.push(new TextDecoder().decode(await storage.read(name)));
+  for (const { name } of await listOwn(storage, HEADS, /^[\w-]+$/))
+    wanted.push(new TextDecoder().decode(await storage.read(name)));
   for (const name of wanted) {
     if (name === '' || names.has(name) || newestIn(name) <= cutAt) continue;
     // A running log may have advanced since the listing. Such files are above the checkpoint that was read before.
@@ -85,6 +88,33 @@ export async function readLog(storage: ExternalStorage): Promise<LogManifest> {
   }
   const startTs = laterTs(cutAt, startVersion);
   return { clusterId, apiVersion, ranges, startTs, checkpoint, flushes, flaws };
+}
+
+/** Lists a folder without the objects that other tools have added, such as folder markers and `.DS_Store`. */
+async function listOwn(storage: ExternalStorage, folder: string, pattern: RegExp): Promise<StoredFile[]> {
+  return (await storage.list(folder)).filter(({ name }) => pattern.test(name.slice(folder.length)));
+}
+
+/** Returns the keyspaces that the log has recorded, each with the checkpoint at which it first appeared. */
+export async function readLogKeyspaces(storage: ExternalStorage): Promise<(KeyspaceInfo & { readonly ts: bigint })[]> {
+  const found = new Map<number, KeyspaceInfo & { readonly ts: bigint }>();
+  for (const { name } of await listOwn(storage, KEYSPACES, /^\d+\.json$/)) {
+    const ts = BigInt(name.slice(KEYSPACES.length, -'.json'.length));
+    const text = fromUtf8(await storage.read(name));
+    const keyspaces = attempt(() => JSON.parse(text) as KeyspaceInfo[]);
+    if (!Array.isArray(keyspaces)) throw new BackupError('Backup:Damaged', `${storage.url}/${name} is corrupt`);
+    for (const keyspace of keyspaces) if (!found.has(keyspace.id)) found.set(keyspace.id, { ...keyspace, ts });
+  }
+  return [...found.values()];
+}
+
+/** Returns the parts that may have keys in a range of store keys. */
+export function partsWithin(parts: readonly LogFilePart[], { startKey, endKey }: UserRange): LogFilePart[] {
+  const [start, end] = [encodeBytes(startKey), encodeBytes(endKey)];
+  return parts.filter(
+    ({ info }) =>
+      Buffer.compare(info.endKey, start) >= 0 && (endKey.length === 0 || Buffer.compare(info.startKey, end) < 0),
+  );
 }
 
 async function readTruncation(storage: ExternalStorage): Promise<bigint> {

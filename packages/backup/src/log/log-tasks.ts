@@ -4,6 +4,7 @@
  */
 import { EMPTY_BYTES, fromLatin1, latin1, prefixEnd, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
+import { ALL_KEYS, type DataSet, readInventory } from '@tessera/client/inventory';
 import { encodeBytes, highestSafePoint } from '@tessera/codec';
 import { sleep } from '@tessera/env';
 import { type ExternalStorage, secretsOf } from '@tessera/external-storage';
@@ -18,8 +19,10 @@ import {
 import { LogBackup } from '@tessera/proto/logbackup';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import { BackupError } from '../backup-error.ts';
-import { BulkCluster, type UserRange } from '../bulk-cluster.ts';
+import { BulkCluster } from '../bulk-cluster.ts';
 import { LOCK_FILE, LOCK_TEXT, META_FILE, writeMeta } from '../manifest.ts';
+import { findOmittedKeys, warnOfOmitted } from '../omitted-keys.ts';
+import { checkApiVersion } from '../raw-api.ts';
 
 const PREFIX = '/tidb/br-stream/';
 /** How long GC keeps the versions that the log needs while no store reports progress. */
@@ -43,7 +46,7 @@ export interface LogTaskState {
 
 export interface StartLogOptions {
   readonly name: string;
-  /** In API V2, log every keyspace instead of only that of the client. */
+  /** In API V2, log the whole cluster instead of only the keyspace of the client. */
   readonly allKeyspaces?: boolean | undefined;
   /** The destination as the stores address it. */
   readonly place: StorageBackend;
@@ -117,7 +120,10 @@ async function taskNamed(client: Client, name: string | undefined): Promise<LogT
 }
 
 /** The log covers every change after the returned timestamp. */
-export async function startLog(client: Client, options: StartLogOptions): Promise<{ readonly startTs: bigint }> {
+export async function startLog(
+  client: Client,
+  options: StartLogOptions,
+): Promise<{ readonly startTs: bigint; readonly warnings: readonly string[] }> {
   const { name, place, storage, cipher } = options;
   if (!/^[\w.-]{1,100}$/.test(name))
     throw new BackupError(
@@ -133,15 +139,22 @@ export async function startLog(client: Client, options: StartLogOptions): Promis
   if ((await storage.exists(META_FILE)) || (await storage.exists(LOCK_FILE))) {
     throw new BackupError('Backup:Refused', `${storage.url} already contains a backup: choose another destination`);
   }
+  const { world } = client;
+  const isV2 = (await checkApiVersion(client)) === 2;
+  const isWhole = options.allKeyspaces === true || world.keyspaceId === undefined;
+  // Raw keys have versions only in API V2.
+  const isCovered = ({ isRaw, keyspace }: DataSet): boolean =>
+    isV2 ? isWhole || keyspace?.id === world.keyspaceId : !isRaw;
+  const omitted = await findOmittedKeys(client, await readInventory(client), isCovered);
   const startTs = await client.pd.getTimestamp();
   await client.pd.updateServiceGcSafePoint(utf8(safePointId(name)), SAFE_POINT_SECONDS, startTs - 1n);
-  const { apiVersion, env } = client.world;
-  if (apiVersion === 2) await holdAllKeyspaces(client.pd, safePointId(name), SAFE_POINT_SECONDS, startTs);
-  const ranges = rangesToLog(client, options.allKeyspaces === true);
+  const apiVersion = isV2 ? 2 : 0;
+  if (isV2) await holdAllKeyspaces(client.pd, safePointId(name), SAFE_POINT_SECONDS, startTs);
+  const ranges = isWhole ? [ALL_KEYS] : [world.range(true), world.range(false)];
   const meta = { clusterId: client.clusterId, clusterVersion: '"8.5.0"', apiVersion, startVersion: startTs };
   await storage.write(LOCK_FILE, LOCK_TEXT);
   // As in BR, the manifest of a log is never encrypted. It describes the log and contains no user data.
-  await writeMeta(storage, META_FILE, { ...meta, rawRanges: ranges }, undefined, env.random);
+  await writeMeta(storage, META_FILE, { ...meta, rawRanges: ranges }, undefined, world.env.random);
   const keys = new Keys(client);
   // A start that was interrupted may have left other ranges behind.
   await keys.remove(`ranges/${name}/`);
@@ -160,7 +173,7 @@ export async function startLog(client: Client, options: StartLogOptions): Promis
   };
   // This key is written last, because the stores start the task when it appears.
   await keys.put(`info/${name}`, StreamBackupTaskInfo.encode(info));
-  return { startTs };
+  return { startTs, warnings: warnOfOmitted('this log does not cover', omitted) };
 }
 
 /** Whether PD returns storage credentials or an encryption key of a task to this client, as a PD without users does. */
@@ -169,15 +182,6 @@ export async function revealsLogSecrets(client: Client, name: string): Promise<b
   if (value === undefined) return false;
   const { storage, securityConfig } = StreamBackupTaskInfo.decode(value);
   return secretsOf(storage?.backend).length > 0 || securityConfig?.encryption !== undefined;
-}
-
-/** Raw keys have versions only in API V2, where they have a key range of their own. */
-function rangesToLog({ world }: Client, allKeyspaces: boolean): UserRange[] {
-  if (world.apiVersion !== 2) return [world.range(false)];
-  return [true, false].map((isRaw) => {
-    const startKey = allKeyspaces ? world.prefix(isRaw).subarray(0, 1) : world.prefix(isRaw);
-    return { startKey, endKey: prefixEnd(startKey) };
-  });
 }
 
 /** The log ends at the returned checkpoint. Unless the task is paused, that is not before the time of the call. */

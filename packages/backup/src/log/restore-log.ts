@@ -2,25 +2,33 @@
  * Advances a cluster from the timestamp of its restored backup to a later one. Each part of the log is sent to the
  * regions that have its keys now (`ImportSST/Apply`). The order does not matter, because versions keep their
  * timestamps, and applying a part twice changes nothing.
+ *
+ * The order does matter below the GC safe point: a compaction may drop a deletion before the older value that it hides
+ * has arrived. If the target's safe point has passed the backup, all deletions are therefore applied a second time,
+ * when every value is there.
  */
-import { concatBytes, prefixEnd } from '@tessera/base';
+import { concatBytes } from '@tessera/base';
 import type { Client } from '@tessera/client';
+import { storageOf } from '@tessera/external-storage';
+import { Status } from '@tessera/grpc';
 import { ApplyRequest, type ApplyResponse, ImportSST, type KVMetaInit } from '@tessera/proto/import_sstpb';
+import { LogRestore } from '@tessera/proto/tesseraimport';
 import { awaitClock } from '../await-clock.ts';
 import { BackupError } from '../backup-error.ts';
 import { BulkCluster, type LedRegion, Retry, type UserRange } from '../bulk-cluster.ts';
 import type { Location } from '../chain.ts';
 import type { Progress } from '../files.ts';
 import { importErrorOf } from '../import-error.ts';
-import type { KeyspaceMove } from '../keyspace-move.ts';
+import type { PrefixMove, Slice } from '../prefix-move.ts';
 import { type DestroyedChanges, deleteRanges, planLogDeletions, splitByDeletions } from '../range-deletions.ts';
 import { later, least } from '../ranges.ts';
 import { runConcurrently } from '../run-concurrently.ts';
 import { SafePoint } from '../safe-point.ts';
-import { type LogFilePart, type LogSpan, readLog, spanWithin } from './log-manifest.ts';
+import { type LogFilePart, type LogSpan, partsWithin, readLog, spanWithin } from './log-manifest.ts';
 import { logTasks } from './log-tasks.ts';
 
 const PARTS_AT_ONCE = 8;
+const PROBE_TIMEOUT_MS = 10_000;
 const APPLY_TIMEOUT_MS = 300_000;
 
 export interface RestoreLogOptions extends Location {
@@ -31,8 +39,8 @@ export interface RestoreLogOptions extends Location {
   readonly to: bigint;
   /** The parts between `from` and `to`, if the caller has already read the log. */
   readonly span?: LogSpan | undefined;
-  /** Set if the keyspace of the client differs from the keyspace of the backup. */
-  readonly move?: KeyspaceMove | undefined;
+  /** The keys of the source to restore. The default is all keys of the client. */
+  readonly slice?: Slice | undefined;
   readonly signal?: AbortSignal | undefined;
   readonly progress?: ((done: Progress) => void) | undefined;
 }
@@ -45,6 +53,37 @@ export async function checkNoLogRunning(client: Client): Promise<void> {
   throw new BackupError('Backup:Refused', text);
 }
 
+/**
+ * Holds the target's GC at `from`. If GC has already passed it, checks that all stores can apply deletions a second
+ * time, and returns undefined.
+ */
+export async function holdGcForLog(client: Client, from: bigint): Promise<SafePoint | undefined> {
+  try {
+    return await SafePoint.hold(client, from, { id: `restore-${from}-${client.world.keyspaceId ?? 'v1'}` });
+  } catch (error) {
+    if (!(error instanceof BackupError)) throw error;
+  }
+  const cluster = new BulkCluster(client);
+  try {
+    const stores = await client.pd.getAllStores({ excludeTombstoneStores: true });
+    const request = { storageBackend: storageOf('noop://') };
+    const probe = async (id: number): Promise<unknown> =>
+      await (await cluster.store(id)).unary(LogRestore.ApplyDeletions, request, { timeoutMs: PROBE_TIMEOUT_MS });
+    // A store that is down receives no part of the log either.
+    const results = await Promise.allSettled(stores.map(({ id }) => probe(id)));
+    const old =
+      stores[results.findIndex((one) => one.status === 'rejected' && one.reason?.status === Status.UNIMPLEMENTED)];
+    if (old === undefined) return undefined;
+    const text = `the target's GC safe point has passed the backup, and store ${old.id} cannot restore a log below it`;
+    throw new BackupError(
+      'Backup:Refused',
+      `${text}: upgrade it to Tessera 0.4.0, or use a cluster in which GC has not run yet`,
+    );
+  } finally {
+    cluster.close();
+  }
+}
+
 /** This does not check that the log belongs to the restored backup. `restoreChain` does. */
 export async function restoreLog(client: Client, options: RestoreLogOptions): Promise<{ readonly parts: number }> {
   const { storage, from, to, raw = false } = options;
@@ -53,21 +92,26 @@ export async function restoreLog(client: Client, options: RestoreLogOptions): Pr
   await awaitClock(client, to);
   const cluster = new BulkCluster(client);
   try {
-    await using safePoint = await SafePoint.hold(client, from);
-    await new RestoreLog(cluster, options, span).run();
-    await safePoint.renew();
-    await safePoint.end(false);
+    await using safePoint = await holdGcForLog(client, from);
+    await new RestoreLog(cluster, options, span).run(safePoint === undefined);
+    await safePoint?.renew();
+    await safePoint?.end(false);
   } finally {
     cluster.close();
   }
   return { parts: span.parts.length };
 }
 
+type ApplyMethod = typeof ImportSST.Apply | typeof LogRestore.ApplyDeletions;
+
 class RestoreLog {
   readonly #cluster: BulkCluster;
   readonly #options: RestoreLogOptions;
   readonly #span: LogSpan;
-  /** The bounds of the client's keys, encoded like region boundaries. An empty end is unbounded. */
+  readonly #slice: Slice;
+  /** The slice's rewrite rule for the encoded keys of the log. */
+  readonly #move: PrefixMove | undefined;
+  /** The bounds of the slice in the target, encoded like region boundaries. An empty end is unbounded. */
   readonly #start: Uint8Array;
   readonly #end: Uint8Array;
   /** The ranges of the target in which older changes are skipped, encoded like region boundaries. */
@@ -80,29 +124,37 @@ class RestoreLog {
     this.#options = options;
     this.#span = span;
     const isRaw = options.raw === true;
-    const { startKey, endKey } = cluster.client.world.range(isRaw);
+    const slice = options.slice ?? { ...cluster.client.world.range(isRaw), move: undefined };
+    this.#slice = slice;
+    this.#move = slice.move?.encoded();
+    const { startKey, endKey } = slice.move?.range(slice) ?? slice;
     this.#start = cluster.border(startKey, isRaw);
     this.#end = cluster.border(endKey, isRaw);
   }
 
-  async run(): Promise<void> {
-    const { parts } = this.#span;
-    await this.#applyDeletions();
-    await runConcurrently(parts, PARTS_AT_ONCE, async (part) => {
-      this.#options.signal?.throwIfAborted();
-      await this.#apply(part);
-      this.#done++;
-      this.#bytes += part.length;
-      this.#options.progress?.({ done: this.#done, total: parts.length, bytes: this.#bytes });
-    });
+  async run(isBelowSafePoint: boolean): Promise<void> {
+    const { raw = false, signal, progress } = this.#options;
+    const parts = partsWithin(this.#span.parts, this.#slice);
+    const repeated = isBelowSafePoint ? parts.filter(({ info }) => raw || info.cf === 'write') : [];
+    const applyAll = (some: readonly LogFilePart[], method: ApplyMethod): Promise<void> =>
+      runConcurrently(some, PARTS_AT_ONCE, async (part) => {
+        signal?.throwIfAborted();
+        await this.#apply(part, method);
+        this.#done++;
+        this.#bytes += part.length;
+        progress?.({ done: this.#done, total: parts.length + repeated.length, bytes: this.#bytes });
+      });
+    await this.#applyRangeDeletions();
+    await applyAll(parts, ImportSST.Apply);
+    await applyAll(repeated, LogRestore.ApplyDeletions);
   }
 
   /** Repeating this is harmless, because a resumed restore applies the whole log again. */
-  async #applyDeletions(): Promise<void> {
-    const { from, to, raw = false, move, signal } = this.#options;
+  async #applyRangeDeletions(): Promise<void> {
+    const { from, to, raw = false, signal } = this.#options;
+    const { move } = this.#slice;
     const cluster = this.#cluster;
-    const source = move ? { startKey: move.from, endKey: prefixEnd(move.from) } : cluster.client.world.range(raw);
-    const { toDelete, destroyed } = planLogDeletions(this.#span.deletions, source, from, to);
+    const { toDelete, destroyed } = planLogDeletions(this.#span.deletions, this.#slice, from, to);
     const inTarget = (range: UserRange): UserRange => move?.range(range) ?? range;
     this.#destroyed = destroyed.map((range) => {
       const { startKey, endKey } = inTarget(range);
@@ -111,18 +163,9 @@ class RestoreLog {
     await deleteRanges(cluster, toDelete.map(inTarget), raw, signal);
   }
 
-  /** The first and last key of the part in the target, or undefined if all its keys belong to other keyspaces. */
-  #here({ info: { startKey, endKey } }: LogFilePart): UserRange | undefined {
-    const { move } = this.#options;
-    if (move === undefined) return { startKey, endKey };
-    const isBefore = Buffer.compare(endKey, move.from) < 0;
-    const isBehind = Buffer.compare(startKey, prefixEnd(move.from)) >= 0;
-    return isBefore || isBehind ? undefined : move.range({ startKey, endKey });
-  }
-
-  async #apply(part: LogFilePart): Promise<void> {
-    const range = this.#here(part);
-    if (range === undefined) return;
+  async #apply(part: LogFilePart, method: ApplyMethod): Promise<void> {
+    // The first and the last key of the part in the target.
+    const range = this.#move?.range(part.info) ?? part.info;
     const { endKey } = range;
     let at: Uint8Array | undefined = later(range.startKey, this.#start);
     // The part has only keys of another kind or keyspace.
@@ -137,7 +180,7 @@ class RestoreLog {
           const { region } = found;
           const end = least(least(region.endKey, this.#end), concatBytes(endKey, new Uint8Array(1)));
           for (const piece of splitByDeletions({ startKey: from, endKey: end }, this.#destroyed)) {
-            await this.#send(found, part, piece);
+            await this.#send(found, part, piece, method);
           }
           const next = region.endKey;
           const isBeyond = this.#end.length > 0 && Buffer.compare(next, this.#end) >= 0;
@@ -148,8 +191,14 @@ class RestoreLog {
     }
   }
 
-  async #send({ region, leader }: LedRegion, part: LogFilePart, piece: DestroyedChanges): Promise<void> {
-    const { place, cipher, from, to, move, raw = false } = this.#options;
+  async #send(
+    { region, leader }: LedRegion,
+    part: LogFilePart,
+    piece: DestroyedChanges,
+    method: ApplyMethod,
+  ): Promise<void> {
+    const { place, cipher, from, to, raw = false } = this.#options;
+    const move = this.#move;
     const { info, ingestedTs, ...file } = part;
     if (ingestedTs !== 0n && ingestedTs <= piece.ts) return;
     let since = info.cf === 'write' ? from + 1n : this.#span.valuesFrom;
@@ -169,7 +218,7 @@ class RestoreLog {
     let response: ApplyResponse;
     try {
       const store = await this.#cluster.store(leader.storeId);
-      response = await store.unary(ImportSST.Apply, ApplyRequest.decode(ApplyRequest.encode(init)), {
+      response = await store.unary(method, ApplyRequest.decode(ApplyRequest.encode(init)), {
         timeoutMs: APPLY_TIMEOUT_MS,
         signal: this.#options.signal,
       });

@@ -9,7 +9,8 @@
  *
  * Locks, versions that are no longer visible, and the expiry times of raw keys are not compared.
  */
-import { compareBytes, concatBytes, equalBytes, toHex, utf8 } from '@tessera/base';
+import { compareBytes, concatBytes, equalBytes, toHex } from '@tessera/base';
+import { allRawKeys, isVersionedKey } from '@tessera/client/inventory';
 import { decodeBytes, findEncodedEnd, keyAtBoundary, type RawApi } from '@tessera/codec';
 import { sleep } from '@tessera/env';
 import type { GrpcClient } from '@tessera/grpc';
@@ -26,11 +27,10 @@ const CALL = { timeoutMs: 70_000 };
 const PAGE_KEYS = 256;
 /** The pauses between repeated reads. Their sum allows for store clocks that disagree on when a key expires. */
 const PAUSES_MS = [0, 100, 200, 400, 800, 1600];
-const TIMESTAMP_BYTES = 8;
 const NO_KEY = new Uint8Array(0);
 /** TiKV's coprocessor has no unbounded ranges. This key follows all keys of the default maximum size. */
 const AFTER_ALL_KEYS = new Uint8Array(8193).fill(0xff);
-const V2_RAW_KEYS: UserRange = { startKey: utf8('r'), endKey: utf8('s') };
+const V2_RAW_KEYS: UserRange = allRawKeys(2);
 
 interface Sums {
   readonly crc: bigint;
@@ -98,7 +98,7 @@ class RegionComparer {
       const endsAtRawKey = !isEncoded && region.endKey.length > 0;
       const records = await this.#onAll((peer) => this.#scanKeys(peer, region, 1, 'write', endsAtRawKey));
       const record = records.flat().sort(compareBytes).at(-1);
-      if (record === undefined || !isVersioned(record)) return undefined;
+      if (record === undefined || !isVersionedKey(record)) return undefined;
       // No transactional key corresponds to a raw boundary, and TiKV rejects a range that exceeds the region.
       if (endsAtRawKey) endKey = successor(decodeBytes(record));
     } else if (!isEncoded && region.endKey.length > 0) endKey = keyAtBoundary(region.endKey);
@@ -136,7 +136,9 @@ class RegionComparer {
       const [last] = pages.flatMap((page) => page.slice(PAGE_KEYS - 1)).sort(compareBytes);
       const keys = pages
         .flat()
-        .filter((key) => (last === undefined || compareBytes(key, last) <= 0) && !(skipsVersioned && isVersioned(key)))
+        .filter(
+          (key) => (last === undefined || compareBytes(key, last) <= 0) && !(skipsVersioned && isVersionedKey(key)),
+        )
         .sort(compareBytes)
         .filter((key, i, sorted) => i === 0 || !equalBytes(key, sorted[i - 1] as Uint8Array));
       if (skipsVersioned) this.result.keys += keys.length;
@@ -227,11 +229,6 @@ class RegionComparer {
     if (response.regionError !== undefined) throw new Retry(`store ${peer.storeId}: ${response.regionError.message}`);
     return response;
   }
-}
-
-/** Whether the key has the form of an MVCC key: an encoded key and a timestamp. */
-function isVersioned(key: Uint8Array): boolean {
-  return key.length > TIMESTAMP_BYTES && findEncodedEnd(key) === key.length - TIMESTAMP_BYTES;
 }
 
 function successor(key: Uint8Array): Uint8Array {

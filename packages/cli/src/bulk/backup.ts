@@ -4,7 +4,7 @@ import { formatSize, parseSize } from '@tessera/base';
 import { Command, Option } from 'commander';
 import { UsageError } from '../failure.ts';
 import { POINT_IN_TIME, parsePointInTime, timeText } from '../point-in-time.ts';
-import { json, print, terminal } from '../terminal.ts';
+import { json, print, printWarnings } from '../terminal.ts';
 import {
   openStorageUrl,
   STORAGE_URL,
@@ -27,6 +27,7 @@ interface BackupFlags extends DatabaseOptions, StorageFlags {
 interface ChainFlags extends StorageFlags {
   readonly log?: string;
   readonly to?: string;
+  readonly fromKeyspace?: string;
 }
 
 interface RestoreFlags extends DatabaseOptions, ChainFlags {
@@ -60,17 +61,18 @@ async function withProgress<T>(name: string, work: (progress: (done: Progress) =
 export function backupCommand(): Command {
   const command = new Command('backup')
     .description(
-      'back up a running cluster to a directory or cloud storage; run the command again to resume an interrupted backup',
+      'back up everything in a running cluster to a directory or cloud storage; run the command again to resume an interrupted backup',
     )
     .argument('<storage-url>', STORAGE_URL)
-    .option('--raw', 'back up raw keys instead of transactional keys')
+    .option('--raw', 'back up only the raw keys, in API V2 those of one keyspace')
+    .option('--no-raw', 'back up only the transactional keys, in API V2 those of one keyspace')
     .option('--at <time>', 'snapshot timestamp, which must not be before the GC safe point (default: now)')
     .option('--since <time>', 'take an incremental backup of the changes since the timestamp of an earlier backup')
     .option('--no-compress', 'write uncompressed files, which uses less CPU')
     .option('--rate-limit <size>', 'maximum bytes per second for all stores together, such as 100MB');
   command.addCommand(logCommand());
   return withSharedStorageOptions(withDatabaseOptions(command)).action(async (url: string, flags: BackupFlags) => {
-    const { raw, compress } = flags;
+    const { raw = flags.keyspace === undefined ? undefined : false, compress } = flags;
     if (raw === true && (flags.at ?? flags.since) !== undefined) {
       throw new UsageError('--at and --since cannot be combined with --raw: a raw backup copies the current values');
     }
@@ -85,14 +87,12 @@ export function backupCommand(): Command {
     const { backup } = await import('@tessera/backup');
     await withDatabase(flags, async (client, signal) => {
       const result = await withProgress('backup', (progress) => backup(client, { ...options, signal, progress }));
-      const { files, pairs, bytes, resumed, omitted, meta } = result;
+      const { files, pairs, bytes, resumed, omitted, warnings, meta } = result;
       const ts = meta.endVersion ?? 0n;
       const place = options.storage.url;
-      if (flags.json === true) print(json({ place, ts, files, pairs, bytes, resumed, omitted }));
+      if (flags.json === true) print(json({ place, ts, files, pairs, bytes, resumed, omitted, warnings }));
       else print(`${pairs} pairs as of ${timeText(ts)} (${ts}) in ${files} files, ${formatSize(bytes)}: ${place}`);
-      if (omitted === undefined) return;
-      const advice = `Take a second backup ${omitted === 'raw' ? 'with' : 'without'} --raw to include them.`;
-      terminal.err(`warning: the database also has ${omitted} keys, which are not in this backup. ${advice}\n`);
+      printWarnings(warnings);
     });
   });
 }
@@ -100,6 +100,7 @@ export function backupCommand(): Command {
 function withChainOptions(command: Command): Command {
   return command
     .argument('<storage-url...>', CHAIN)
+    .option('--from-keyspace <name>', 'use only this keyspace of a backup of a whole cluster')
     .option('--log <storage-url>', 'log backup that continues the last backup, for point-in-time recovery')
     .option('--to <time>', `target time for --log (default: the end of the log): ${POINT_IN_TIME}`);
 }
@@ -111,6 +112,7 @@ async function openChain(urls: readonly string[], flags: ChainFlags, send: 'all'
   return {
     backups: await Promise.all(urls.map((url) => openStorageUrl(url, flags, send))),
     log: flags.log === undefined ? undefined : await openStorageUrl(flags.log, flags, send),
+    fromKeyspace: flags.fromKeyspace,
     to: timestampOf('--to', flags.to),
   };
 }
@@ -127,19 +129,24 @@ export function restoreCommand(): Command {
     const options = {
       ...(await openChain(urls, flags, 'all')),
       allowNonEmpty: flags.allowNonEmpty ?? flags.over,
+      intoKeyspace: flags.keyspace !== undefined,
       checksum: flags.checksum && flags.check,
       bytesPerSec: bytesOf('--rate-limit', flags.rateLimit),
     };
-    const { readChain, restoreChain } = await import('@tessera/backup');
+    const { readPlan, restoreChain } = await import('@tessera/backup');
     // An invalid chain must not leave a new, empty database behind.
-    if (flags.embedded !== undefined) await readChain(options);
-    await withDatabase({ ...flags, createIfMissing: true }, async (client, signal) => {
+    const plan = flags.embedded === undefined ? undefined : await readPlan(options, flags.keyspace);
+    const hasTtl = plan?.parts.some(({ chain }) => chain.first.meta.apiVersion === 1);
+    const ifNew = plan && { apiVersion: plan.apiVersion, ...(hasTtl === true && { enableTtl: true }) };
+    await withDatabase({ ...flags, createIfMissing: true, ifNew }, async (client, signal) => {
       const result = await withProgress('restore', (progress) =>
         restoreChain(client, { ...options, signal, progress }),
       );
-      const { ts, files, pairs, bytes, parts, checked, resumed } = result;
+      const { ts, files, pairs, bytes, parts, checked, resumed, warnings } = result;
+      printWarnings(warnings);
       const hasLog = options.log !== undefined;
-      if (flags.json === true) print(json({ files, pairs, bytes, checked, resumed, ...(hasLog && { to: ts, parts }) }));
+      if (flags.json === true)
+        print(json({ files, pairs, bytes, checked, resumed, warnings, ...(hasLog && { to: ts, parts }) }));
       else if (hasLog) print(`${pairs} pairs, then ${parts} parts of the log: as of ${timeText(ts)} (${ts})`);
       else print(`${pairs} pairs from ${files} files, ${formatSize(bytes)}${checked ? ', checksums match' : ''}`);
     });
@@ -189,14 +196,17 @@ export function listCommand(): Command {
     .argument('<storage-url>', STORAGE_URL);
   return withStorageOptions(command).action(async (url: string, flags: StorageFlags) => {
     const location = await openStorageUrl(url, flags, 'none');
-    const { LOCK_FILE, META_FILE } = await import('@tessera/backup');
+    const { LOCK_FILE, META_FILE, RAW_FOLDER } = await import('@tessera/backup');
     const names = (await location.storage.list('')).map(({ name }) => name);
     const foldersWith = (file: string): string[] =>
       names.filter((name) => name.split('/').at(-1) === file).map((name) => name.slice(0, -file.length));
-    const complete = foldersWith(META_FILE);
+    // The raw keys of a whole cluster are a part of its backup.
+    const nested = new Set(foldersWith(LOCK_FILE).map((folder) => `${folder}${RAW_FOLDER}/`));
+    const complete = foldersWith(META_FILE).filter((folder) => !nested.has(folder));
     const rows = await Promise.all(complete.map((folder) => readRow(location, folder)));
     for (const folder of foldersWith(LOCK_FILE)) {
-      if (!complete.includes(folder)) rows.push({ place: folderText(folder), kind: 'unfinished' });
+      if (!complete.includes(folder) && !nested.has(folder))
+        rows.push({ place: folderText(folder), kind: 'unfinished' });
     }
     if (flags.json === true) return print(json(rows));
     if (rows.length === 0) return print(`no backups in ${location.storage.url}`);
@@ -209,11 +219,12 @@ function folderText(folder: string): string {
 }
 
 async function readRow({ storage, cipher }: Place, folder: string): Promise<Row> {
-  const { coverageText, isLogManifest, META_FILE, readMeta, totalsOf } = await import('@tessera/backup');
+  const { coverageText, isLogManifest, META_FILE, RAW_FOLDER, readMeta, totalsOf } = await import('@tessera/backup');
   const place = folderText(folder);
-  const name = `${folder}${META_FILE}`;
+  const read = (name: string): ReturnType<typeof readMeta> =>
+    readMeta(storage, undefined, folder + name).catch(() => readMeta(storage, cipher, folder + name));
   try {
-    const meta = await readMeta(storage, undefined, name).catch(() => readMeta(storage, cipher, name));
+    const meta = await read(META_FILE);
     const { clusterId, startVersion: since, endVersion: ts } = meta;
     const covers = coverageText(meta.apiVersion, meta.rawRanges);
     const source = { clusterId, apiVersion: meta.apiVersion === 2 ? 2 : 1, covers };
@@ -221,7 +232,9 @@ async function readRow({ storage, cipher }: Place, folder: string): Promise<Row>
       // A log that does not record its key ranges does not record its API version either.
       return { place, kind: 'log', since, ...(meta.rawRanges.length > 0 ? source : { clusterId }) };
     }
-    const { pairs, bytes } = totalsOf(meta.files);
+    const hasRaw = meta.contents?.cluster?.raw === 'included';
+    const raw = hasRaw ? await read(`${RAW_FOLDER}/${META_FILE}`) : undefined;
+    const { pairs, bytes } = totalsOf([...meta.files, ...(raw?.files ?? [])]);
     const kind = meta.isRawKv ? 'raw' : since === 0n ? 'full' : 'changes';
     return { place, kind, ts, since, pairs, bytes, ...source };
   } catch (error) {

@@ -5,7 +5,7 @@ import { secretsOf, storageText } from '@tessera/external-storage';
 import { Command } from 'commander';
 import { UsageError } from '../failure.ts';
 import { POINT_IN_TIME, parsePointInTime, timeText } from '../point-in-time.ts';
-import { json, print, terminal } from '../terminal.ts';
+import { json, print, printWarnings, terminal } from '../terminal.ts';
 import {
   openStorageUrl,
   STORAGE_URL,
@@ -75,7 +75,7 @@ export function logCommand(): Command {
 function startCommand(): Command {
   const command = new Command('start')
     .description(
-      'start a log backup, of all keyspaces unless --keyspace is given; then take a full backup, because a restore needs both',
+      'start a log backup, of the whole cluster unless --keyspace is given; then take a full backup, because a restore needs both',
     )
     .argument('<storage-url>', STORAGE_URL)
     .option('--task-name <name>', 'name of the log backup task', 'log');
@@ -86,12 +86,14 @@ function startCommand(): Command {
       const { revealsLogSecrets, startLog } = await import('@tessera/backup');
       await withDatabase(options, async (client) => {
         const name = options.taskName ?? 'log';
-        const isV2 = client.world.apiVersion === 2;
+        const { detectApiVersion } = await import('@tessera/client/inventory');
+        const isV2 = (await detectApiVersion(client)) === 2;
         if (options.raw === true && !isV2) {
           throw new UsageError('a log backup covers raw keys only in API V2: use "tessera backup --raw" instead');
         }
         const { keyspace } = options;
-        const { startTs } = await startLog(client, { ...opened, name, allKeyspaces: keyspace === undefined });
+        const { startTs, warnings } = await startLog(client, { ...opened, name, allKeyspaces: keyspace === undefined });
+        printWarnings(warnings);
         if (options.embedded === undefined && (await revealsLogSecrets(client, name))) terminal.err(SECRETS_WARNING);
         const isCloud = opened.storage.kind !== 'local' && opened.storage.kind !== 'noop';
         if (isCloud && options.sendCredentialsToTikv !== 'false' && secretsOf(opened.place.backend).length === 0) {
@@ -101,10 +103,12 @@ function startCommand(): Command {
         }
         const keyspaces = keyspace === undefined ? 'all keyspaces' : `keyspace "${keyspace}" only`;
         const covers = isV2 ? keyspaces : 'transactional keys only (not raw keys)';
-        if (options.json === true) print(json({ task: name, startTs, covers }));
+        if (options.json === true) print(json({ task: name, startTs, covers, warnings }));
         else {
           print(`${name}: changes after ${timeText(startTs)} to ${covers} are written to ${opened.storage.url}`);
-          print(`Now take a full backup${isV2 ? ' of each keyspace' : ''}: tessera backup STORAGE_URL`);
+          print(
+            `Now take a full backup: tessera backup ${keyspace === undefined ? '' : `--keyspace ${keyspace} `}STORAGE_URL`,
+          );
         }
       });
     },

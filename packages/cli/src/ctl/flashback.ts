@@ -9,7 +9,7 @@ import { progressBar } from '../bulk/progress.ts';
 import { UsageError } from '../failure.ts';
 import { POINT_IN_TIME, parsePointInTime, timeText } from '../point-in-time.ts';
 import { stopSignal } from '../signals.ts';
-import { json, print } from '../terminal.ts';
+import { json, print, printWarnings } from '../terminal.ts';
 import { type KeyForm, readKey, shownKey, withKeyForm } from './key-text.ts';
 import { withPd } from './pd-api.ts';
 import { checkKeysExist, ctlLine, isJson, withClient } from './session.ts';
@@ -45,7 +45,7 @@ export function flashbackCommand(): Command {
         const bar = progressBar('flashback');
         await checkKeysExist(client, prefix, false, version);
         const startKey = client.world.withPrefix(prefix, false);
-        const { regions, commitTs } = await flashback(client, {
+        const { regions, commitTs, warnings } = await flashback(client, {
           version,
           signal: stop.signal,
           progress: bar.update,
@@ -53,6 +53,7 @@ export function flashbackCommand(): Command {
         }).finally(() => bar.stop());
         if (isJson(options)) print(json({ version, regions, commitTs }));
         else print(`${regions} regions reverted to ${timeText(version)}`);
+        printWarnings(warnings);
       });
     });
 }

@@ -3,6 +3,8 @@
  * start far above those that TiDB allocates.
  */
 import { concatBytes, fromUtf8, utf8 } from '@tessera/base';
+import { tablePrefix } from '@tessera/codec';
+import type { StoreRange } from '../fan-out.ts';
 import type { CallOptions } from '../router.ts';
 import type { Snapshot } from '../txn/snapshot.ts';
 import type { Transaction } from '../txn/transaction.ts';
@@ -14,6 +16,12 @@ import { rangeOfPrefix, rowPrefix } from './table-keys.ts';
 
 const CATALOG_ID = 2 ** 40;
 const LAST_ID = concatBytes(rowPrefix(CATALOG_ID), utf8('#'));
+
+/** The keys of the catalog and of all tables. */
+export const TABLE_KEYS: StoreRange = { start: tablePrefix(CATALOG_ID), end: tablePrefix(2 * CATALOG_ID) };
+/** The key of a definition is this prefix, followed by the name of the table. */
+export const DEFINITION_PREFIX: Uint8Array = keyOf('');
+export type { StoredTable };
 
 function keyOf(name: string): Uint8Array {
   return concatBytes(rowPrefix(CATALOG_ID), utf8(`/${name}`));
@@ -33,10 +41,30 @@ export function openStored(client: TableClient, wanted: StoredTable, options: Ca
 }
 
 async function numbered(txn: Transaction, table: StoredTable): Promise<StoredTable> {
-  const last = await txn.get(LAST_ID);
-  const id = (last === undefined ? CATALOG_ID : Number(fromUtf8(last))) + 1;
-  await txn.put(LAST_ID, String(id));
-  return { ...table, id };
+  return { ...table, id: await allocateTableIds(txn, 1) };
+}
+
+/** Reserves `count` consecutive table IDs, and returns the first. */
+export async function allocateTableIds(txn: Transaction, count: number): Promise<number> {
+  const stored = await txn.get(LAST_ID);
+  const last = stored === undefined ? CATALOG_ID : Number(fromUtf8(stored));
+  await txn.put(LAST_ID, String(last + count));
+  return last + 1;
+}
+
+/** Whether a table has ever been created, even if it was dropped later. */
+export async function hasCatalog(snapshot: Snapshot): Promise<boolean> {
+  return (await snapshot.get(LAST_ID)) !== undefined;
+}
+
+/** Removes and stores definitions as they are, for a restore. */
+export async function replaceStored(
+  txn: Transaction,
+  removed: readonly string[],
+  tables: readonly StoredTable[],
+): Promise<void> {
+  for (const name of removed) await txn.delete(keyOf(name));
+  for (const table of tables) await txn.put(keyOf(table.name), JSON.stringify(table));
 }
 
 export async function readStored(

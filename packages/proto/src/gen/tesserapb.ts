@@ -746,16 +746,19 @@ export class ManifestChecksum {
 export interface ManifestExtrasInit {
   readonly finishedTs?: bigint | undefined;
   readonly deletedRanges?: readonly DeletedRangeInit[] | undefined;
+  readonly contentsJson?: string | undefined;
 }
 
 export class ManifestExtras {
   static readonly typeName = 'tesserapb.ManifestExtras';
   declare finishedTs: bigint;
   declare deletedRanges: readonly DeletedRange[];
+  declare contentsJson: string;
 
   constructor() {
     this.finishedTs = 0n;
     this.deletedRanges = EMPTY_LIST;
+    this.contentsJson = '';
   }
 
   static merge(m: ManifestExtras, r: Reader): ManifestExtras {
@@ -764,6 +767,7 @@ export class ManifestExtras {
       switch (tag >>> 3) {
         case 1011: { if (tag !== 8088) break; m.finishedTs = r.uint64Big(); continue; }
         case 1012: { if (tag !== 8098) break; const outer = r.enter(); if (m.deletedRanges === EMPTY_LIST) m.deletedRanges = []; (m.deletedRanges as DeletedRange[]).push(DeletedRange.merge(new DeletedRange(), r)); r.leave(outer); continue; }
+        case 1013: { if (tag !== 8106) break; m.contentsJson = r.string(); continue; }
       }
       r.skip(tag);
     }
@@ -773,6 +777,7 @@ export class ManifestExtras {
   static write(m: ManifestExtrasInit, w: Writer): void {
     { const v = m.finishedTs; if (v !== undefined && v !== 0n) { w.tag(8088); w.big(v); } }
     { const v = m.deletedRanges; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(8098); const at = w.begin(); DeletedRange.write(v[i] as DeletedRangeInit, w); w.end(at); } } }
+    { const v = m.contentsJson; if (v !== undefined && v !== '') { w.tag(8106); w.string(v); } }
   }
 
   static shapeOf(n: number): FieldShape {

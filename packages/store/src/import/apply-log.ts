@@ -3,7 +3,16 @@
  * TiKV's `sst_service.rs`). Versions keep their timestamps, so applying a file twice has no further effect.
  */
 import { compareBytes, concatBytes, EMPTY_BYTES } from '@tessera/base';
-import { dataKey, decodeWriteRecord, encodeWriteRecord, LogEventCursor, timestampOfKey } from '@tessera/codec';
+import {
+  dataKey,
+  decodeWriteRecord,
+  encodeWriteRecord,
+  keyspaceIdAt,
+  LogEventCursor,
+  liveValueLength,
+  RAW_KEY_BYTE,
+  timestampOfKey,
+} from '@tessera/codec';
 import { CF, WriteBatch } from '@tessera/engine';
 import type { Clock, Disk } from '@tessera/env';
 import { openStorage, readLogPart } from '@tessera/external-storage';
@@ -17,8 +26,8 @@ import { type RecordRules, recordValidator } from './sst-validation.ts';
 const BATCH_BYTES = 1024 * 1024;
 /** Marks a change as imported for change feeds (`TXN_SOURCE_LIGHTNING_PHY_IMPORT_MASK`). */
 const IMPORTED = 1 << 16;
-/** A longer prefix identifies a TiDB table, and every key of the file must then have it. */
-const KEYSPACE_PREFIX_BYTES = 4;
+/** Another replica, whose clock is this much ahead, may already have removed a value as expired. */
+const CLOCK_SKEW_SECONDS = 10;
 
 export interface ApplyLogContext {
   /** The disk of `local://` storage, which does not use the store's encryption. */
@@ -41,7 +50,11 @@ export class RegionRefused extends Error {
 }
 
 /** Returns the first and last key that were written, or undefined if there are none. */
-export async function applyLog(world: ApplyLogContext, request: ApplyRequest): Promise<RangeInit | undefined> {
+export async function applyLog(
+  world: ApplyLogContext,
+  request: ApplyRequest,
+  onlyDeletions: boolean,
+): Promise<RangeInit | undefined> {
   const { metas, rewriteRules, meta, rewriteRule, storageBackend, cipherInfo, context } = request;
   const { background, clock } = world;
   const asked = background.storageAsked.bind(background);
@@ -49,7 +62,7 @@ export async function applyLog(world: ApplyLogContext, request: ApplyRequest): P
   const files = metas.map((one, i) => [one, rewriteRules[i]] as const);
   // Older clients send one file a request.
   if (meta !== undefined) files.push([meta, rewriteRule]);
-  const writer = new LogWriter(world, context ?? EMPTY_CONTEXT);
+  const writer = new LogWriter(world, context ?? EMPTY_CONTEXT, onlyDeletions);
   for (const [file, rule] of files) {
     const beganMs = clock.monotonicMs();
     await world.throttle(file.rangeLength || file.length);
@@ -64,11 +77,13 @@ export async function applyLog(world: ApplyLogContext, request: ApplyRequest): P
 class LogWriter {
   readonly #world: ApplyLogContext;
   readonly #context: Context;
+  readonly #onlyDeletions: boolean;
   readonly #batch = new WriteBatch();
   #first: Uint8Array | undefined;
   #last: Uint8Array = EMPTY_BYTES;
 
-  constructor(world: ApplyLogContext, context: Context) {
+  constructor(world: ApplyLogContext, context: Context, onlyDeletions: boolean) {
+    this.#onlyDeletions = onlyDeletions;
     this.#world = world;
     this.#context = context;
   }
@@ -88,12 +103,20 @@ class LogWriter {
       if (value === undefined || (value.length === 0 && !isDelete)) continue;
       const stored = dataKey(key);
       validate(stored, stored.length, !isDelete, value, 0, value.length);
+      if (this.#onlyDeletions && (isDelete || !this.#hidesKey(cf === CF.write, key, value))) continue;
       if (isDelete) this.#batch.delete(cf, stored);
       else this.#batch.put(cf, stored, value);
       if (this.#first === undefined || compareBytes(key, this.#first) < 0) this.#first = key.slice();
       if (compareBytes(key, this.#last) > 0) this.#last = key.slice();
       if (this.#batch.sizeBytes >= BATCH_BYTES) await this.#write();
     }
+  }
+
+  #hidesKey(isWriteRecord: boolean, key: Uint8Array, value: Uint8Array): boolean {
+    if (isWriteRecord) return decodeWriteRecord(value).kind === 'delete';
+    const { rules, clock } = this.#world;
+    const nowSeconds = Math.ceil(clock.wallMs() / 1000) + CLOCK_SKEW_SECONDS;
+    return rules.api === 'V2' && key[0] === RAW_KEY_BYTE && liveValueLength('V2', value, nowSeconds) < 0;
   }
 
   async finish(): Promise<RangeInit | undefined> {
@@ -117,11 +140,14 @@ class LogWriter {
   }
 }
 
-/** Applies the rewrite rule. Returns undefined for a key of another keyspace, because a file may span several. */
+/**
+ * Applies the rewrite rule. In API V2 a file may span several keyspaces and tables, and the result for their keys is
+ * undefined. In API V1 a file has the keys of one table.
+ */
 function moved(key: Uint8Array, rule: RewriteRule | undefined): Uint8Array | undefined {
   const { oldKeyPrefix = EMPTY_BYTES, newKeyPrefix = EMPTY_BYTES } = rule ?? {};
   const hasPrefix = compareBytes(key.subarray(0, oldKeyPrefix.length), oldKeyPrefix) === 0;
-  if (!hasPrefix && oldKeyPrefix.length === KEYSPACE_PREFIX_BYTES) return undefined;
+  if (!hasPrefix && keyspaceIdAt(oldKeyPrefix, 0) >= 0) return undefined;
   if (!hasPrefix) throw new Error('a key of the log does not have the prefix that is to be rewritten');
   return compareBytes(oldKeyPrefix, newKeyPrefix) === 0
     ? key

@@ -1,6 +1,7 @@
 /** The ImportSST methods that read from external storage: Download, BatchDownload and Apply. */
 import type { Encoder, GrpcServerApi, ServerCall } from '@tessera/grpc';
 import * as sst from '@tessera/proto/import_sstpb';
+import { LogRestore } from '@tessera/proto/tesseraimport';
 import { type ApplyLogContext, applyLog, RegionRefused } from './apply-log.ts';
 import { batchDownload } from './batch-download.ts';
 import { type DownloadContext, download } from './download.ts';
@@ -68,10 +69,10 @@ export function registerFetches(server: GrpcServerApi, options: FetchOptions): v
       );
     });
   }
-  server.unary(ImportSST.Apply, (call, bytes) => {
+  const apply = (call: ServerCall, bytes: Uint8Array, onlyDeletions: boolean): void => {
     const request = sst.ApplyRequest.decode(bytes.slice());
     begin(call, async (world) => {
-      const range = await applyLog(world, request);
+      const range = await applyLog(world, request, onlyDeletions);
       await options.applied?.();
       return range;
     }).then(
@@ -82,7 +83,9 @@ export function registerFetches(server: GrpcServerApi, options: FetchOptions): v
         done(call, sst.ApplyResponse, { error: problem }, false);
       },
     );
-  });
+  };
+  server.unary(ImportSST.Apply, (call, bytes) => apply(call, bytes, false));
+  server.unary(LogRestore.ApplyDeletions, (call, bytes) => apply(call, bytes, true));
   // TiKV caches the files that Apply reads. This store does not, so there is nothing to clear.
   server.unary(ImportSST.ClearFiles, (call) => call.reply(sst.ClearResponse, {}));
 }

@@ -1,0 +1,178 @@
+/**
+ * The one definition of what a cluster holds. Commands that work on "all data" use it instead of their own rules.
+ *
+ *   API V1   transactional keys and raw keys, each over the whole key range
+ *   API V2   for each keyspace, transactional keys ('x' + ID) and raw keys ('r' + ID),
+ *            and the transactional keys of API V1 clients, which begin with 'm' or 't'
+ *   PD       keyspaces, users and placement rules
+ *
+ * Tables are transactional keys: each transactional data set has its own catalog (`table/catalog.ts`). All transactional
+ * keys lie in {@link ALL_KEYS}, where requests of API V1 reach their locks in either version. GC relies on that.
+ */
+import { EMPTY_BYTES, fromUtf8, prefixEnd, utf8 } from '@tessera/base';
+import { findEncodedEnd, keyspacePrefix, TIMESTAMP_BYTES } from '@tessera/codec';
+import { type KeyspaceInfo, listKeyspaces } from '@tessera/pd-client';
+import type { Client } from './client.ts';
+import { RequestRejectedError } from './errors.ts';
+
+/** A half-open range of store keys. An empty end is unbounded. */
+export interface KeyRange {
+  readonly startKey: Uint8Array;
+  readonly endKey: Uint8Array;
+}
+
+/** The keys that one kind of client reaches. `client.inKeyspace(keyspace?.id)` is such a client. */
+export interface DataSet extends KeyRange {
+  readonly isRaw: boolean;
+  readonly keyspace: KeyspaceInfo | undefined;
+}
+
+export interface Inventory {
+  readonly apiVersion: 1 | 2;
+  /** The list is empty in API V1. */
+  readonly keyspaces: readonly KeyspaceInfo[];
+}
+
+/** Users and placement rules, in the JSON form of PD's HTTP API. PD never returns the tokens of users. */
+export interface ClusterMetadata {
+  readonly users: readonly { readonly name: string; readonly grants: unknown; readonly common_names: unknown }[];
+  readonly placementGroups: readonly PlacementGroup[];
+}
+
+export interface PlacementGroup {
+  readonly group_id: string;
+  readonly group_index: number;
+  readonly group_override: boolean;
+  readonly rules: readonly { readonly id: string }[];
+}
+
+export const DEFAULT_KEYSPACE_ID = 0;
+export const ALL_KEYS: KeyRange = { startKey: EMPTY_BYTES, endKey: EMPTY_BYTES };
+const V1_PREFIXES_IN_V2 = ['m', 't'];
+const WRONG_API_VERSION = /api version in request does not match|ApiVersionNotMatched/i;
+const PAGE_KEYS = 4096;
+/** PD responds to the creation of a keyspace only after its regions have been split. */
+const HTTP_TIMEOUT_MS = 60_000;
+
+/** Returns the API version of the stores, whichever version the client was opened with. */
+export async function detectApiVersion(client: Client): Promise<1 | 2> {
+  try {
+    await client.inKeyspace(client.world.keyspaceId ?? DEFAULT_KEYSPACE_ID).raw.get('api-version');
+    return 2;
+  } catch (error) {
+    if (isWrongApiVersion(error)) return 1;
+    throw error;
+  }
+}
+
+function isWrongApiVersion(error: unknown): boolean {
+  return error instanceof RequestRejectedError && WRONG_API_VERSION.test(error.message);
+}
+
+export async function readInventory(client: Client): Promise<Inventory> {
+  const apiVersion = await detectApiVersion(client);
+  return { apiVersion, keyspaces: apiVersion === 2 ? await listKeyspaces(client.pd) : [] };
+}
+
+/** Returns all data sets, the transactional ones first. The very first is that of a client without options. */
+export function dataSetsOf({ apiVersion, keyspaces }: Inventory): DataSet[] {
+  if (apiVersion === 1) return [false, true].map((isRaw) => ({ ...ALL_KEYS, isRaw, keyspace: undefined }));
+  const ofKeyspaces = (isRaw: boolean): DataSet[] =>
+    keyspaces.map((keyspace) => ({ ...rangeOf(keyspacePrefix(isRaw ? 'raw' : 'txn', keyspace.id)), isRaw, keyspace }));
+  const ofV1 = V1_PREFIXES_IN_V2.map((prefix) => ({ ...rangeOf(utf8(prefix)), isRaw: false, keyspace: undefined }));
+  return [...ofKeyspaces(false), ...ofV1, ...ofKeyspaces(true)];
+}
+
+/** Returns the range that contains the raw keys of all present and future keyspaces. */
+export function allRawKeys(apiVersion: 1 | 2): KeyRange {
+  return apiVersion === 1 ? ALL_KEYS : rangeOf(utf8('r'));
+}
+
+function rangeOf(prefix: Uint8Array): KeyRange {
+  return { startKey: prefix, endKey: prefixEnd(prefix) };
+}
+
+export function describeDataSet({ isRaw, keyspace, startKey }: DataSet): string {
+  const kind = `${isRaw ? 'raw' : 'transactional'} keys`;
+  if (keyspace !== undefined) return `${kind} in keyspace "${keyspace.name}"`;
+  return startKey.length === 0 ? kind : `API V1 keys that begin with "${fromUtf8(startKey)}"`;
+}
+
+/** Whether the data set has at least one visible key. */
+export async function hasKeys(anyClient: Client, set: DataSet, signal?: AbortSignal): Promise<boolean> {
+  const client = anyClient.inKeyspace(set.keyspace?.id);
+  const isV1Cluster = set.startKey.length === 0;
+  const first = { limit: 1, keyOnly: true, signal };
+  if (set.isRaw) {
+    for await (const page of client.raw.scanPages({ keyOnly: true, pageSize: isV1Cluster ? PAGE_KEYS : 1, signal })) {
+      if (page.some(({ key }) => !isV1Cluster || !isVersionedKey(key))) return true;
+    }
+    return false;
+  }
+  if (isV1Cluster && !(await hasCommitRecords(client))) return false;
+  const bounds = set.keyspace === undefined && !isV1Cluster && { start: set.startKey, end: set.endKey };
+  for await (const _ of (await client.snapshot()).scan({ ...first, ...bounds })) return true;
+  return false;
+}
+
+/**
+ * Whether a cluster of API V1 has ever committed a transaction whose record remains. It sends no transactional request,
+ * because TiKV rejects those in regions whose boundaries are raw keys.
+ */
+export async function hasCommitRecords(client: Client): Promise<boolean> {
+  try {
+    for await (const _ of client.inKeyspace(undefined).raw.scan({ cf: 'write', limit: 1, keyOnly: true })) return true;
+  } catch (error) {
+    // Stores with TTL have neither transactions nor other column families.
+    if (!(error instanceof RequestRejectedError && /cf/i.test(error.message))) throw error;
+  }
+  return false;
+}
+
+/** In API V1, a raw scan also returns the long values of transactions. Their keys are encoded and have a timestamp. */
+export function isVersionedKey(key: Uint8Array): boolean {
+  return key.length > TIMESTAMP_BYTES && findEncodedEnd(key) === key.length - TIMESTAMP_BYTES;
+}
+
+/** The default placement rule is left out, because it describes the stores of a cluster and not its data. */
+export async function readClusterMetadata(client: Client): Promise<ClusterMetadata> {
+  const list = async <T>(path: string): Promise<T[]> => {
+    const { status, text } = await requestPd(client, 'GET', path);
+    // TiKV's PD has no users, and placement rules may be disabled.
+    if (status === 404 || status === 412) return [];
+    if (status !== 200) throw new RequestRejectedError(`PD responded to GET ${path} with HTTP ${status}: ${text}`);
+    return JSON.parse(text) ?? [];
+  };
+  const users = await list<ClusterMetadata['users'][number]>('/pd/api/v1/users');
+  const groups = (await list<PlacementGroup>('/pd/api/v1/config/placement-rule')).map((group) => ({
+    ...group,
+    rules: (group.rules ?? []).filter(({ id }) => group.group_id !== 'pd' || id !== 'default'),
+  }));
+  return {
+    users: users.map(({ name, grants, common_names }) => ({ name, grants, common_names })),
+    placementGroups: groups.filter(({ rules }) => rules.length > 0),
+  };
+}
+
+/** Sends one request to the HTTP API of the PD leader. */
+export async function requestPd(
+  { pd, world }: Client,
+  method: string,
+  path: string,
+  body?: unknown,
+): Promise<{ readonly status: number; readonly text: string }> {
+  const { tls, token } = world.credentials;
+  // This call waits for a leader.
+  await pd.getMembers();
+  const response = await world.env.network.request(
+    `${tls === undefined ? 'http' : 'https'}://${pd.leaderAddress}${path}`,
+    {
+      method,
+      timeoutMs: HTTP_TIMEOUT_MS,
+      headers: token === undefined ? {} : { authorization: `Bearer ${token}` },
+      ...(tls && { tls }),
+      ...(body !== undefined && { body: JSON.stringify(body) }),
+    },
+  );
+  return { status: response.status, text: fromUtf8(response.body).trim() };
+}
