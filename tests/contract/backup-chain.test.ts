@@ -20,27 +20,9 @@ import type { Client } from '@tessera/client';
 import { physicalMsOf } from '@tessera/codec';
 import { GrpcClient } from '@tessera/grpc';
 import { ImportSST } from '@tessera/proto/import_sstpb';
-import { type Api, ModelCluster, Simulation } from './backup-model-cluster.ts';
+import { type ModelCluster, simulate } from './backup-model-cluster.ts';
 
 const LONG = 'long'.repeat(100);
-
-type Open = (api: Api, storeConfig?: Record<string, unknown>) => Promise<ModelCluster>;
-
-async function simulate(work: (simulation: Simulation, open: Open) => Promise<void>): Promise<void> {
-  const simulation = new Simulation(1);
-  const clusters: ModelCluster[] = [];
-  const open: Open = async (api, storeConfig) => {
-    const cluster = new ModelCluster(simulation, api);
-    clusters.push(cluster);
-    await cluster.open(storeConfig);
-    return cluster;
-  };
-  try {
-    await simulation.run(work(simulation, open));
-  } finally {
-    for (const cluster of clusters) await simulation.run(cluster.close());
-  }
-}
 
 function put(client: Client, pairs: Record<string, string>): Promise<void> {
   return client.transaction((txn) => txn.batchPut(Object.entries(pairs)));

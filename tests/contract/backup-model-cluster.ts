@@ -1,15 +1,18 @@
 /**
- * The clusters of the backup model: embedded databases on in-memory disks and virtual time. All of them share one
- * backup storage, and each can lose power.
+ * The clusters of the backup model: embedded databases, or PD with several stores, on in-memory disks and virtual time.
+ * All of them share one backup storage, and each can lose power.
  */
 import { setImmediate } from 'node:timers/promises';
-import type { Place } from '@tessera/backup';
+import { compactStore, type Place } from '@tessera/backup';
 import { fromUtf8, Prng, utf8 } from '@tessera/base';
-import { type Client, connect } from '@tessera/client';
+import { type Client, type ConnectOptions, connect } from '@tessera/client';
 import { openEmbedded } from '@tessera/embedded';
-import { type Disk, sleep } from '@tessera/env';
+import { type Disk, type Env, sleep } from '@tessera/env';
 import { createMemoryEnv, ManualClock, MemoryDisk } from '@tessera/env/memory';
 import { openStorage, storageOf } from '@tessera/external-storage';
+import { GrpcServer } from '@tessera/grpc';
+import { createPd, parsePdConfig } from '@tessera/pd';
+import { createStore, parseStoreConfig } from '@tessera/store';
 
 export type Api = 'V1' | 'V1ttl' | 'V2';
 
@@ -17,9 +20,49 @@ const PD = '127.0.0.1:2379';
 const STORAGE_ROOT = '/backups/';
 /** An operation that takes this long in virtual time is considered to hang. */
 const HANG_MS = 20 * 60_000;
+/** Stores poll the GC safe point every 10 s, and use it at the first poll that is at least 15 s later. */
+const GC_DELAY_MS = 32_000;
 export const LOG_FLUSH_MS = 2000;
 /** The keyspaces of every API V2 cluster. */
 export const KEYSPACES = ['shop', 'DEFAULT'] as const;
+/** The index of the API V1 client of an API V2 cluster, after the clients of the keyspaces. */
+export const V1_CLIENT = KEYSPACES.length;
+
+const SINCE_9 = 'GCStates?|AdvanceGCSafePoint|AdvanceTxnSafePoint|GCBarrier|QueryRegion|UserList/Get';
+const SINCE_8 = `${SINCE_9}|BatchScanRegions|MetaStorage/Delete`;
+const SINCE_7 = `${SINCE_8}|MetaStorage/.*|SafePointV2|GetAllKeyspaces|GetClusterInfo|GetMinTS|ResourceManager/.*`;
+/** The gRPC methods that each release of TiKV's PD lacks. */
+export const MISSING_METHODS = { current: '^', '8.5': SINCE_9, '7.5': SINCE_8, '6.5': SINCE_7 } as const;
+export type PdRelease = keyof typeof MISSING_METHODS;
+
+/** Makes all servers of this process respond to the matching methods with UNIMPLEMENTED, until it is disposed. */
+export function withoutMethods(methods: string): Disposable {
+  const { find } = GrpcServer.prototype;
+  const pattern = new RegExp(`(${methods})$`);
+  GrpcServer.prototype.find = function (path) {
+    return pattern.test(path) ? undefined : find.call(this, path);
+  };
+  return { [Symbol.dispose]: () => void Object.assign(GrpcServer.prototype, { find }) };
+}
+
+export type Open = (api: Api, storeConfig?: Record<string, unknown>, stores?: number) => Promise<ModelCluster>;
+
+/** Runs `work` on virtual time, and closes the clusters that it has opened. */
+export async function simulate(work: (simulation: Simulation, open: Open) => Promise<void>): Promise<void> {
+  const simulation = new Simulation(1);
+  const clusters: ModelCluster[] = [];
+  const open: Open = async (api, storeConfig, stores) => {
+    const cluster = new ModelCluster(simulation, api, stores);
+    clusters.push(cluster);
+    await cluster.open(storeConfig);
+    return cluster;
+  };
+  try {
+    await simulation.run(work(simulation, open));
+  } finally {
+    for (const cluster of clusters) await simulation.run(cluster.close());
+  }
+}
 
 /** Virtual time and the backup storage. */
 export class Simulation {
@@ -66,7 +109,12 @@ export class ModelCluster {
   /** One client for each keyspace. The first one owns the database. */
   #clients: Client[] = [];
 
-  constructor(simulation: Simulation, api: Api) {
+  readonly #stores: number;
+  #servers = new AsyncDisposableStack();
+
+  /** With 0 `stores`, the cluster is an embedded database. */
+  constructor(simulation: Simulation, api: Api, stores = 0) {
+    this.#stores = stores;
     this.#simulation = simulation;
     this.api = api;
     this.#disk = new MemoryDisk({ clock: simulation.clock });
@@ -80,16 +128,66 @@ export class ModelCluster {
     const { clock, prng } = this.#simulation;
     const env = { ...createMemoryEnv({ clock, seed: prng.u32() }), disk: this.#diskWithStorage() };
     const storeConfig = { ...config, 'log-backup.max-flush-interval': `${LOG_FLUSH_MS}ms` };
-    if (this.api !== 'V2') {
-      this.#clients = [await openEmbedded('/data', { env, storeConfig, enableTtl: this.api === 'V1ttl' })];
-      return;
+    const keys = this.api === 'V2' ? ({ apiVersion: 2, keyspace: KEYSPACES[0] } as const) : {};
+    if (this.#stores > 0) await this.#startServers(env, storeConfig);
+    this.#clients = [
+      await (this.#stores > 0
+        ? connect({ pdEndpoints: [PD], env, ...keys })
+        : openEmbedded('/data', { env, storeConfig, enableTtl: this.api !== 'V1', ...keys })),
+    ];
+    if (this.api !== 'V2') return;
+    await this.connect({ apiVersion: 2 });
+    await this.connect({ apiVersion: 1 });
+  }
+
+  async #startServers(env: Env, storeConfig: Readonly<Record<string, unknown>>): Promise<void> {
+    const pdConfig = {
+      'data-dir': '/pd',
+      'client-urls': `http://${PD}`,
+      'keyspace.pre-alloc': this.api === 'V2' ? [KEYSPACES[0]] : [],
+    };
+    const pd = await createPd(env, parsePdConfig('', pdConfig));
+    this.#servers.defer(() => pd.close());
+    for (let i = 0; i < this.#stores; i++) {
+      const settings = {
+        ...storeConfig,
+        'server.addr': `127.0.0.1:${20_160 + i}`,
+        'server.status-addr': '',
+        'storage.data-dir': `/store-${i}`,
+        'storage.reserve-space': '0KiB',
+        'storage.api-version': this.api === 'V2' ? 2 : 1,
+        'storage.enable-ttl': this.api !== 'V1',
+        'pd.endpoints': [PD],
+      };
+      const store = await createStore(env, parseStoreConfig('', settings), { processMetrics: false });
+      this.#servers.defer(() => store.close());
     }
-    const database = await openEmbedded('/data', { env, storeConfig, apiVersion: 2, keyspace: KEYSPACES[0] });
-    this.#clients = [database, await connect({ pdEndpoints: [PD], env: database.world.env, apiVersion: 2 })];
+  }
+
+  /** Returns another client, which is closed with the cluster. */
+  async connect(keys: Pick<ConnectOptions, 'apiVersion' | 'keyspace'>): Promise<Client> {
+    const client = await connect({ pdEndpoints: [PD], env: this.client().world.env, ...keys });
+    this.#clients.push(client);
+    return client;
+  }
+
+  /** A client that was opened without options, like that of a command without flags. */
+  get plainClient(): Client {
+    return this.client(this.api === 'V2' ? V1_CLIENT : 0);
+  }
+
+  /** Waits until the stores use the current safe points, and compacts all their data. */
+  async compact(delayMs = GC_DELAY_MS): Promise<void> {
+    await this.#simulation.sleep(delayMs);
+    for (const { id } of await this.client().pd.getAllStores()) {
+      for (const cf of ['write', 'default']) await compactStore(this.client(), id, cf);
+    }
   }
 
   async close(): Promise<void> {
     for (const client of this.#clients.splice(0).reverse()) await client.close();
+    await this.#servers.disposeAsync();
+    this.#servers = new AsyncDisposableStack();
   }
 
   /** Restarts from what was synced to disk. The old process cannot reach the backup storage while it shuts down. */
@@ -111,7 +209,9 @@ export class ModelCluster {
   async scan(keyspace: number, isRaw: boolean): Promise<Map<string, string>> {
     const client = this.client(keyspace);
     const found = new Map<string, string>();
-    const pairs = isRaw ? client.raw.scan() : (await client.snapshot()).scan();
+    const pairs = isRaw
+      ? client.raw.scan()
+      : (await client.snapshot()).scan(keyspace === V1_CLIENT ? { start: 'm', end: 'm~' } : {});
     for await (const { key, value } of pairs) found.set(fromUtf8(key), fromUtf8(value));
     return found;
   }

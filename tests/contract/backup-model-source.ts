@@ -5,7 +5,6 @@
 import assert from 'node:assert/strict';
 import {
   checkLog,
-  compactStore,
   flashback,
   flushLog,
   PairLoader,
@@ -19,11 +18,9 @@ import {
 import { EMPTY_BYTES, type Prng, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { encodeBytes } from '@tessera/codec';
-import { GrpcClient } from '@tessera/grpc';
-import { Op } from '@tessera/proto/kvrpcpb';
 import { PD } from '@tessera/proto/pdpb';
-import { Tikv } from '@tessera/proto/tikvpb';
-import { LOG_FLUSH_MS, type ModelCluster, type Simulation } from './backup-model-cluster.ts';
+import { commit, prewrite } from '../support/manual-transaction.ts';
+import { LOG_FLUSH_MS, type ModelCluster, type Simulation, V1_CLIENT } from './backup-model-cluster.ts';
 
 /** What one backup covers: the raw or the transactional keys of one keyspace. */
 export interface Scope {
@@ -49,6 +46,12 @@ export interface ModelBackup {
   readonly contents: Contents;
 }
 
+/** A backup of the whole cluster. */
+export interface WholeBackup extends Point {
+  readonly location: Place;
+  readonly since: bigint;
+}
+
 export interface ModelLog {
   readonly source: ModelSource;
   readonly location: Place;
@@ -72,12 +75,11 @@ export interface SourceOptions {
 const KEYS = 24;
 /** Longer than a short value, so that it is stored in the default column family. */
 const LONG_VALUE_BYTES = 700;
-/** Stores poll the GC safe point every 10 s and wait 15 s before they use it. */
-const GC_DELAY_MS = 27_000;
 const NEVER = Number.POSITIVE_INFINITY;
 
 export class ModelSource {
   readonly backups: ModelBackup[] = [];
+  readonly wholeBackups: WholeBackup[] = [];
   readonly logs: ModelLog[] = [];
   readonly #options: SourceOptions;
   readonly #prng: Prng;
@@ -106,7 +108,9 @@ export class ModelSource {
       [1, () => this.#merge()],
       [1, () => this.#crash()],
       [1, () => this.#options.simulation.sleep(this.#prng.int(100, 8000))],
-      [2, () => this.backup(this.#scope())],
+      [2, () => this.backup(this.#partialScope())],
+      [3, () => this.wholeBackup()],
+      [1, () => this.#abandonTransaction()],
       [5, () => this.incrementalBackup()],
       [3, () => this.#point()],
       [1, () => (this.#runningLog === undefined || this.#prng.chance(0.3) ? this.toggleLog() : this.#truncateLog())],
@@ -136,12 +140,18 @@ export class ModelSource {
     return this.#prng.chance(0.5) ? (scopes[0] as Scope) : this.#prng.pick(scopes);
   }
 
+  /** Only a backup or log of the whole cluster covers the API V1 keys of an API V2 cluster. */
+  #partialScope(): Scope {
+    const scope = this.#scope();
+    return scope.keyspace === V1_CLIENT ? this.#partialScope() : scope;
+  }
+
   #client({ keyspace }: Scope): Client {
     return this.#options.cluster.client(keyspace);
   }
 
   #key(): string {
-    return `key-${String(this.#prng.int(0, KEYS)).padStart(2, '0')}`;
+    return `my-${String(this.#prng.int(0, KEYS)).padStart(2, '0')}`;
   }
 
   #value(isLong = this.#prng.chance(0.3)): string {
@@ -191,7 +201,7 @@ export class ModelSource {
   }
 
   async #import(): Promise<void> {
-    const scope = this.#scope();
+    const scope = this.#partialScope();
     const pairs = new Map(Array.from({ length: 6 }, () => [this.#key(), this.#value()]));
     this.#options.record('import', `${describeScope(scope)} ${[...pairs.keys()].join(' ')}`);
     const loader = new PairLoader(this.#client(scope), { raw: scope.isRaw });
@@ -201,7 +211,7 @@ export class ModelSource {
   }
 
   async #flashback(): Promise<void> {
-    const scope = this.#scope();
+    const scope = this.#partialScope();
     const points = this.#points.filter(({ ts }) => ts > this.#safePoint);
     if (scope.isRaw || points.length === 0) return;
     const { ts, contents } = this.#prng.pick(points);
@@ -219,36 +229,39 @@ export class ModelSource {
    * log has been flushed and truncated.
    */
   async #slowTransaction(): Promise<void> {
-    const scope = this.#scope();
+    const scope = this.#partialScope();
     if (scope.isRaw || this.#runningLog === undefined) return;
     const startVersion = await this.#client(scope).pd.getTimestamp();
     const { ts } = await this.backup(scope);
     await this.#point();
     const [key, value] = [this.#key(), this.#value(true)];
     this.#options.record('slow transaction', `${describeScope(scope)} ${key}`);
-    const { pd, world } = this.#client(scope);
-    const storedKey = world.withPrefix(utf8(key), false);
-    const found = await pd.getRegion(encodeBytes(storedKey));
-    const { id: regionId, regionEpoch } = found?.region ?? {};
-    const context = { regionId, regionEpoch, peer: found?.leader, apiVersion: world.apiVersion };
-    const store = new GrpcClient({ ...world.env, host: '127.0.0.1', port: 20160 });
-    try {
-      const mutations = [{ op: Op.Put, key: storedKey, value: utf8(value) }];
-      const request = { context, mutations, primaryLock: storedKey, startVersion, lockTtl: 600_000 };
-      const prewritten = await store.unary(Tikv.KvPrewrite, request);
-      if (prewritten.regionError !== undefined || prewritten.errors.length > 0) return;
-      await this.#options.simulation.sleep(2 * LOG_FLUSH_MS);
-      await this.#truncateLog(ts);
-      const commitVersion = await pd.getTimestamp();
-      const committed = await store.unary(Tikv.KvCommit, { context, keys: [storedKey], startVersion, commitVersion });
-      assert.deepEqual([committed.regionError, committed.error], [undefined, undefined]);
-      this.#set(scope, key, value);
-    } finally {
-      store.close();
-    }
+    const client = this.#client(scope);
+    if (!(await prewrite(client, startVersion, key, key, value, 600_000))) return;
+    await this.#options.simulation.sleep(2 * LOG_FLUSH_MS);
+    await this.#truncateLog(ts);
+    await commit(client, startVersion, key);
+    this.#set(scope, key, value);
     // The log is checked at once, because a split or a crash before the next checkpoint would log the value again.
     await this.#point();
     await this.#verifyLogs();
+  }
+
+  /** A client commits only its primary key. GC must resolve the other lock before it removes that commit record. */
+  async #abandonTransaction(): Promise<void> {
+    const scope = this.#prng.pick(this.#options.scopes);
+    if (scope.isRaw) return;
+    const client = this.#client(scope);
+    const value = this.#value();
+    const [primary, secondary] = [`mz-${this.#values}-a`, `mz-${this.#values}-b`];
+    const startVersion = await client.pd.getTimestamp();
+    for (const key of [primary, secondary])
+      assert.ok(await prewrite(client, startVersion, primary, key, value, 60_000));
+    await commit(client, startVersion, primary);
+    await client.transaction((txn) => txn.delete(primary));
+    this.#set(scope, secondary, value);
+    this.#options.record('abandoned transaction', describeScope(scope));
+    await (this.#prng.chance(0.5) ? this.#collectGarbage() : this.wholeBackup());
   }
 
   // ---- maintenance and faults
@@ -260,10 +273,7 @@ export class ModelSource {
     const { safePoint } = hasGc ? await client.gc({ safePoint: await client.pd.getTimestamp() }) : { safePoint: 0n };
     this.#safePoint = safePoint;
     this.#options.record('gc', `${safePoint}`);
-    await this.#options.simulation.sleep(GC_DELAY_MS);
-    for (const { id } of await client.pd.getAllStores()) {
-      for (const cf of ['write', 'default']) await compactStore(client, id, cf);
-    }
+    await this.#options.cluster.compact();
   }
 
   async #split(): Promise<void> {
@@ -335,7 +345,18 @@ export class ModelSource {
     return backup;
   }
 
-  async incrementalBackup(scope = this.#scope()): Promise<void> {
+  async wholeBackup(): Promise<void> {
+    const { simulation, cluster, cipher, record } = this.#options;
+    const previous = this.wholeBackups.at(-1)?.ts ?? 0n;
+    const since = previous >= this.#safePoint && this.#prng.chance(0.7) ? previous : 0n;
+    const location = simulation.newLocation('whole', cipher);
+    const { meta, warnings } = await takeBackup(cluster.plainClient, { ...location, since });
+    assert.deepEqual(warnings, []);
+    this.wholeBackups.push({ ...this.#snapshot(meta.endVersion as bigint), location, since });
+    record('whole backup', `${location.storage.url} (${since}, ${meta.endVersion}]`);
+  }
+
+  async incrementalBackup(scope = this.#partialScope()): Promise<void> {
     const earlier = this.backups.filter((backup) => backup.scope === scope);
     if (scope.isRaw || earlier.length === 0) {
       await this.backup(scope);
@@ -348,7 +369,7 @@ export class ModelSource {
     }
     const location = this.#options.simulation.newLocation('rejected', undefined);
     const message = `an incremental backup since ${since} was accepted after GC at ${this.#safePoint}`;
-    await assert.rejects(takeBackup(this.#client(scope), { ...location, since }), /GC safe point/, message);
+    await assert.rejects(takeBackup(this.#client(scope), { ...location, raw: false, since }), /GC safe point/, message);
     this.#options.record('incremental backup rejected after gc');
     await this.backup(scope);
   }
@@ -364,7 +385,7 @@ export class ModelSource {
     }
     // Raw keys have no versions in API V1, so a log cannot cover them.
     if (cluster.api !== 'V2' && scopes[0]?.isRaw === true) return;
-    const keyspace = cluster.api === 'V2' && this.#prng.chance(0.5) ? this.#scope().keyspace : undefined;
+    const keyspace = cluster.api === 'V2' && this.#prng.chance(0.5) ? this.#partialScope().keyspace : undefined;
     const location = simulation.newLocation('log', cipher);
     const allKeyspaces = keyspace === undefined;
     const { startTs } = await startLog(cluster.client(keyspace), { ...location, name: 'log', allKeyspaces });

@@ -5,7 +5,21 @@ import { BackupModel } from './backup-model.ts';
 
 /** The first three seeds cover all API versions. The others run only as long as a required event has not occurred. */
 const SEEDS = [0, 2, 5, 1, 3, 4, 6, 7, 9, 10];
-const REQUIRED = ['restored full backup', 'restored increments', 'restored log', 'gc', 'crash', 'expired keys'];
+const REQUIRED = [
+  'restored full backup',
+  'restored increments',
+  'restored log',
+  'gc',
+  'crash',
+  'expired keys',
+  'restored whole cluster',
+  'restored whole cluster and log',
+  'several stores',
+  'PD 6.5',
+  'PD 7.5',
+  'PD 8.5',
+  'PD current',
+];
 
 test('backup model: a restore equals the source, or it fails with the reason', async () => {
   const counts = new Map<string, number>();

@@ -14,7 +14,16 @@ import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
 import { cipherOfKey, type Place, restoreChain, verifyChain } from '@tessera/backup';
 import type { Prng } from '@tessera/base';
-import { type Api, KEYSPACES, ModelCluster, Simulation } from './backup-model-cluster.ts';
+import {
+  type Api,
+  KEYSPACES,
+  MISSING_METHODS,
+  ModelCluster,
+  type PdRelease,
+  Simulation,
+  V1_CLIENT,
+  withoutMethods,
+} from './backup-model-cluster.ts';
 import {
   type Contents,
   describeBackup,
@@ -23,10 +32,12 @@ import {
   ModelSource,
   type Point,
   type Scope,
+  type WholeBackup,
 } from './backup-model-source.ts';
 
 const STEPS = 40;
 const CHAINS = 8;
+const WHOLE_CHAINS = 2;
 /** TTLs are rounded to seconds, so a key this close to its expiry may be present or absent. */
 const EXPIRY_SLACK_MS = 2000;
 
@@ -38,15 +49,22 @@ interface Chain {
 /** The seed selects the API version and the kinds of keys, so that six consecutive seeds cover all of them. */
 function layoutOf(seed: number): { readonly api: Api; readonly scopes: readonly Scope[] } {
   const scopes = (isRaw: boolean): Scope[] => KEYSPACES.map((_, keyspace) => ({ keyspace, isRaw }));
+  const v1Keys = { keyspace: V1_CLIENT, isRaw: false };
   const layouts = [
     { api: 'V1', scopes: scopes(false).slice(0, 1) },
-    { api: 'V2', scopes: scopes(false) },
-    { api: 'V2', scopes: [...scopes(true), ...scopes(false)] },
+    { api: 'V2', scopes: [...scopes(false), v1Keys] },
+    { api: 'V2', scopes: [...scopes(true), ...scopes(false), v1Keys] },
     { api: 'V1', scopes: scopes(false).slice(0, 1) },
-    { api: 'V2', scopes: [...scopes(false), ...scopes(true)] },
+    { api: 'V2', scopes: [...scopes(false), ...scopes(true), v1Keys] },
     { api: seed % 12 < 6 ? 'V1ttl' : 'V1', scopes: scopes(true).slice(0, 1) },
   ] as const;
   return layouts[seed % layouts.length] as (typeof layouts)[number];
+}
+
+/** The periods 5 and 7 share no factor with that of the layouts, so every combination occurs. */
+function serversOf(seed: number): { readonly pd: PdRelease; readonly stores: number } {
+  const releases = ['6.5', '7.5', 'current', '8.5', 'current'] as const;
+  return { pd: releases[seed % releases.length] as PdRelease, stores: seed % 7 === 3 ? 3 : 0 };
 }
 
 /** The reasons for which a restore must reject the chain. It may name any of them. */
@@ -79,6 +97,7 @@ export class BackupModel {
   readonly #simulation: Simulation;
   readonly #prng: Prng;
   readonly #layout: ReturnType<typeof layoutOf>;
+  readonly #servers: ReturnType<typeof serversOf>;
   readonly #sources: ModelSource[] = [];
   readonly #clusters = new Set<ModelCluster>();
   readonly #triedFaults = new Set<string>();
@@ -89,12 +108,17 @@ export class BackupModel {
     this.#simulation = new Simulation(seed);
     this.#prng = this.#simulation.prng;
     this.#layout = layoutOf(seed);
+    this.#servers = serversOf(seed);
     this.counts = counts;
   }
 
   async run(): Promise<void> {
+    using _ = withoutMethods(MISSING_METHODS[this.#servers.pd]);
+    this.#record(`PD ${this.#servers.pd}`);
+    this.#record(this.#servers.stores > 0 ? 'several stores' : 'embedded');
     try {
       await this.#makeHistory();
+      for (let i = 0; i < WHOLE_CHAINS; i++) await this.#simulation.run(this.#checkWholeChain());
       for (let i = 0; i < CHAINS; i++) await this.#simulation.run(this.#checkChain(i % 2 === 0));
     } finally {
       for (const cluster of this.#clusters) await this.#simulation.run(cluster.close());
@@ -106,8 +130,8 @@ export class BackupModel {
     this.trace.push(`${event} ${detail}`);
   }
 
-  async #openCluster(): Promise<ModelCluster> {
-    const cluster = new ModelCluster(this.#simulation, this.#layout.api);
+  async #openCluster(stores = 0): Promise<ModelCluster> {
+    const cluster = new ModelCluster(this.#simulation, this.#layout.api, stores);
     this.#clusters.add(cluster);
     await cluster.open();
     return cluster;
@@ -120,7 +144,7 @@ export class BackupModel {
     const cipher = this.#prng.chance(0.3) ? cipherOfKey(this.#prng.fill(new Uint8Array(32))) : undefined;
     const clusters: ModelCluster[] = [];
     for (const name of ['A', 'B']) {
-      const cluster = await simulation.run(this.#openCluster());
+      const cluster = await simulation.run(this.#openCluster(name === 'A' ? this.#servers.stores : 0));
       const record = (event: string, detail = ''): void => this.#record(event, `[${name}] ${detail}`);
       const source = new ModelSource({ simulation, cluster, scopes, cipher, record });
       clusters.push(cluster);
@@ -131,6 +155,7 @@ export class BackupModel {
     }
     // The second cluster only supplies backups and a log whose timestamps would fit into the chains of the first.
     const [main, other] = this.#sources as [ModelSource, ModelSource];
+    await simulation.run(main.wholeBackup());
     for (let i = 0; i < STEPS; i++) await simulation.run(main.step());
     await simulation.run(other.write(scope));
     await simulation.run(other.incrementalBackup(scope));
@@ -221,8 +246,41 @@ export class BackupModel {
     else await target.close();
   }
 
+  /** Restores backups of the whole cluster, sometimes after GC has run in the target, and compares every scope. */
+  async #checkWholeChain(): Promise<void> {
+    const { wholeBackups: all, logs } = this.#sources[0] as ModelSource;
+    const end = this.#prng.int(0, all.length);
+    const backups = all.slice(
+      all.findLastIndex(({ since }, i) => i <= end && since === 0n),
+      end + 1,
+    );
+    const last = backups.at(-1) as WholeBackup;
+    const ends = logs
+      .filter(({ keyspace, startTs }) => keyspace === undefined && startTs <= last.ts)
+      .flatMap((log) => log.points.filter(({ ts }) => ts > last.ts).map((point) => ({ log, point })));
+    const log = ends.length > 0 && this.#prng.chance(0.7) ? this.#prng.pick(ends) : undefined;
+    const target = await this.#openCluster(this.#servers.stores);
+    if (target.api !== 'V1ttl' && this.#prng.chance(0.5)) {
+      await target.client().gc({ keepMs: 0 });
+      await target.compact();
+      this.#record('gc in the target');
+    }
+    const client = target.api === 'V2' ? V1_CLIENT : 0;
+    const cut = this.#prng.int(0, backups.length);
+    this.#record(
+      'whole chain',
+      `${backups.map(({ location }) => location.storage.url)} cut at ${cut} to ${log?.point.ts}`,
+    );
+    if (cut > 0) await this.#restore(target, client, { backups: backups.slice(0, cut) });
+    await this.#restore(target, client, { backups: backups.slice(cut), log });
+    for (const [scope, contents] of (log?.point ?? last).contents)
+      await this.#compare(target, scope, contents, 'the restored cluster');
+    this.#record(log === undefined ? 'restored whole cluster' : 'restored whole cluster and log');
+    await target.close();
+  }
+
   /** Some restores are interrupted first, with or without a crash of the target. */
-  async #restore(target: ModelCluster, keyspace: number, chain: Chain): Promise<void> {
+  async #restore(target: ModelCluster, keyspace: number, chain: Locations): Promise<void> {
     const stop = new AbortController();
     let callsLeft = this.#prng.chance(0.4) ? this.#prng.int(1, 8 * chain.backups.length) : Number.POSITIVE_INFINITY;
     const progress = (): void => {
@@ -270,7 +328,9 @@ export class BackupModel {
   }
 }
 
-function locationsOf({ backups, log }: Chain) {
+type Locations = Pick<Chain, 'log'> & { readonly backups: readonly { readonly location: Place }[] };
+
+function locationsOf({ backups, log }: Locations) {
   return { backups: backups.map(({ location }) => location), log: log?.log.location, to: log?.point.ts };
 }
 

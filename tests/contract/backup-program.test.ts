@@ -88,7 +88,7 @@ test('program: the names of release 0.2.0 still work, and the result names omitt
   await db.transaction((txn) => txn.put('key', 'value'));
   await db.raw.put('raw', 'value');
   const url = join(root, 'names-backup');
-  assert.equal((await backUp(db, url)).omitted, 'raw');
+  assert.equal((await backUp(db, url, { raw: false })).omitted, 'raw');
   await assert.rejects(restore(db, url), (error) => error instanceof BulkError && error.name === 'BulkError');
   assert.equal((await restore(db, [url], { over: true })).pairs, 1);
   assert.equal(BulkError, BackupError);

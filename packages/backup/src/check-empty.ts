@@ -1,7 +1,7 @@
 /** Checks that a cluster has neither keys nor deletion records that would hide the restored keys. */
 import { equalBytes } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { isVersionedKey } from '@tessera/client/inventory';
+import { isVersionedKey, scanEndOf } from '@tessera/client/inventory';
 import { BackupError } from './backup-error.ts';
 import { BulkCluster, type UserRange } from './bulk-cluster.ts';
 import { dryRun } from './range-backup.ts';
@@ -58,7 +58,7 @@ export function scanBoundsOf(
   const prefixBytes = client.world.prefix(isRaw).length;
   const start = startKey.subarray(prefixBytes);
   const isOpen = endKey.length === 0 || equalBytes(endKey, client.world.range(isRaw).endKey);
-  return isOpen ? { start } : { start, end: endKey.subarray(prefixBytes) };
+  return isOpen ? { start } : { start, end: scanEndOf({ startKey, endKey }).subarray(prefixBytes) };
 }
 
 /** Deletes all keys of one kind in the ranges. */

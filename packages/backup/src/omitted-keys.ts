@@ -1,5 +1,5 @@
 /** Finds what a command leaves out if it covers only a part of the cluster. */
-import type { Client } from '@tessera/client';
+import { type Client, ClientError } from '@tessera/client';
 import {
   type ClusterMetadata,
   type DataSet,
@@ -21,9 +21,15 @@ export async function findOmittedKeys(
   isCovered: (set: DataSet) => boolean,
   signal?: AbortSignal,
 ): Promise<DataSet[]> {
+  // A command must not fail because data that it does not need is unavailable.
+  const assumeKeys = (error: unknown): boolean => {
+    signal?.throwIfAborted();
+    if (error instanceof ClientError) return true;
+    throw error;
+  };
   const omitted: DataSet[] = [];
   for (const set of dataSetsOf(inventory)) {
-    if (!isCovered(set) && (await hasKeys(client, set, signal))) omitted.push(set);
+    if (!isCovered(set) && (await hasKeys(client, set, signal).catch(assumeKeys))) omitted.push(set);
   }
   return omitted;
 }

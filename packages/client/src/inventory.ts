@@ -9,7 +9,7 @@
  * Tables are transactional keys: each transactional data set has its own catalog (`table/catalog.ts`). All transactional
  * keys lie in {@link ALL_KEYS}, where requests of API V1 reach their locks in either version. GC relies on that.
  */
-import { EMPTY_BYTES, fromUtf8, prefixEnd, utf8 } from '@tessera/base';
+import { concatBytes, EMPTY_BYTES, equalBytes, fromUtf8, prefixEnd, utf8 } from '@tessera/base';
 import { findEncodedEnd, keyspacePrefix, TIMESTAMP_BYTES } from '@tessera/codec';
 import { type KeyspaceInfo, listKeyspaces } from '@tessera/pd-client';
 import type { Client } from './client.ts';
@@ -110,9 +110,15 @@ export async function hasKeys(anyClient: Client, set: DataSet, signal?: AbortSig
     return false;
   }
   if (isV1Cluster && !(await hasCommitRecords(client))) return false;
-  const bounds = set.keyspace === undefined && !isV1Cluster && { start: set.startKey, end: set.endKey };
+  const bounds = set.keyspace === undefined && !isV1Cluster && { start: set.startKey, end: scanEndOf(set) };
   for await (const _ of (await client.snapshot()).scan({ ...first, ...bounds })) return true;
   return false;
+}
+
+/** A store of API V2 rejects a scan from "m" to "n", because both ends must have the same first byte. */
+export function scanEndOf({ startKey, endKey }: KeyRange): Uint8Array {
+  const isWholePrefix = startKey.length === 1 && equalBytes(endKey, prefixEnd(startKey));
+  return isWholePrefix ? concatBytes(startKey, new Uint8Array(256).fill(0xff)) : endKey;
 }
 
 /**

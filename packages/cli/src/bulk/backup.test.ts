@@ -27,15 +27,19 @@ test('backup commands: a chain is listed, verified and restored, also with the d
     await db.raw.put('raw', 'value');
   }
   const taken = await run(backupCommand(), '--embedded', source, full);
-  assert.match(taken, /warning: the database also has raw keys/);
+  assert.match(taken, /^2 pairs [^\n]*\n$/);
+  assert.match(
+    await run(backupCommand(), '--embedded', source, '--no-raw', join(root, 'partial')),
+    /warning: the database also has raw keys/,
+  );
   const [, since = ''] = /\((\d+)\)/.exec(taken) ?? [];
   await run(backupCommand(), '--embedded', source, '--since', since, incremental);
   await assert.rejects(run(backupCommand(), 'log', 'start', '--since', since, full), /--since does not apply/);
 
   assert.match(await run(listCommand(), join(root, 'backups')), /incremental {2}changes .* since .* cluster \d+/);
-  assert.match(await run(verifyCommand(), full, incremental), /1 files are intact/);
+  assert.match(await run(verifyCommand(), full, incremental), /2 files are intact/);
   await assert.rejects(run(restoreCommand(), '--embedded', target, incremental, full), /is a full backup/);
   assert.equal(existsSync(target), false);
   assert.doesNotMatch(await run(restoreCommand(), '--embedded', target, '--no-check', full, incremental), /checksums/);
-  assert.match(await run(restoreCommand(), '--embedded', target, '--over', full), /^1 pairs from 1 files/);
+  assert.match(await run(restoreCommand(), '--embedded', target, '--over', full), /^2 pairs from 2 files/);
 });

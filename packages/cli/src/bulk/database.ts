@@ -1,4 +1,7 @@
 /** Opens the database for the bulk commands: either a running cluster or an embedded database. */
+
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import { silentLogger } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { createNodeEnv } from '@tessera/env/node';
@@ -26,6 +29,8 @@ export interface DatabaseOptions {
   readonly timeoutMs?: number;
   /** Set by commands that load data. All other commands reject an `--embedded` database or keyspace that is missing. */
   readonly createIfMissing?: boolean;
+  /** The settings of an `--embedded` database that does not exist yet. */
+  readonly ifNew?: { readonly apiVersion: 1 | 2; readonly enableTtl?: boolean } | undefined;
 }
 
 export function withDatabaseOptions(command: Command): Command {
@@ -79,6 +84,7 @@ async function open(options: DatabaseOptions): Promise<Client> {
     // Unless a flag specifies the API version, the database uses the one that its directory records.
     const isSpecified = options.apiVersion !== undefined || options.keyspace !== undefined;
     return await openDirectory(options.embedded, {
+      ...(!existsSync(join(options.embedded, 'store')) && options.ifNew),
       ...(isSpecified && keys),
       timeoutMs: options.timeoutMs ?? CONNECT_MS,
       createIfMissing: options.createIfMissing,

@@ -191,7 +191,9 @@ function fitScan(keys: KeySpace, request: ScanRequest, region: CachedRegion): vo
     request.endKey = first;
   } else {
     request.startKey = first;
-    request.endKey = last;
+    // If the region ends at a raw key, the encoded end exceeds it and TiKV rejects the scan. An open end stops there too.
+    const endsAtRawKey = keys.end.length === 0 && last === end && keys.regionKey(end) !== region.end;
+    request.endKey = endsAtRawKey && upper.length === 0 ? upper : last;
   }
 }
 
