@@ -1,7 +1,7 @@
 /**
  * Restores all data sets of a plan. Everything that can be checked is checked before the first write:
  *
- *   the manifests (restore-plan.ts) -> every file -> each data set of the target (restore-chain.ts)
+ *   the manifests (restore-plan.ts) -> each data set of the target (restore-chain.ts) -> every file
  *   -> create the missing keyspaces -> load each data set -> users and placement rules (restore-metadata.ts)
  */
 import type { Client } from '@tessera/client';
@@ -56,7 +56,6 @@ export async function restoreChain(client: Client, options: ClusterRestoreOption
     const text = `${chain.first.storage.url} is a backup of API V${plan.apiVersion}, but the target uses API V${target.apiVersion}`;
     throw new BackupError('Backup:Refused', `${text}: restore it into a cluster of API V${plan.apiVersion}`);
   }
-  await checkFiles(plan, options);
   // A partial backup goes into the keyspace of the client, even if that is the default one.
   return await new ClusterRestore(client, plan, options, target, set === undefined ? own : into).run();
 }
@@ -108,6 +107,7 @@ class ClusterRestore {
     const { parts, keyspaces, metadata } = this.#plan;
     const waiting = parts.filter((part) => this.#clientOf(part) === undefined);
     for (const part of parts) if (!waiting.includes(part)) await this.#check(part);
+    await checkFiles(this.#plan, this.#options);
     if (!this.#hasPartialBase) await this.#createKeyspaces();
     for (const part of waiting) await this.#check(part);
 

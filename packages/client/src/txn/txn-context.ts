@@ -46,7 +46,6 @@ export class TxnContext {
     keys: KeySpace,
     keyspaceId: number | undefined,
     aloneSince: bigint,
-    core?: ClientCore,
   ) {
     this.aloneSince = aloneSince;
     this.env = env;
@@ -59,7 +58,7 @@ export class TxnContext {
     this.commands = txnCommands(keys, slab);
     this.immediate = router.isDirect ? new ImmediateReads(router, keys, slab) : undefined;
     this.background = new Background(env.log);
-    this.core = core ?? new ClientCore(env, pd, router.limits({}).timeoutMs, this.background.signal);
+    this.core = new ClientCore(env, pd, router.limits({}).timeoutMs, this.background.signal);
     this.resolver = new LockResolver(this);
     this.conflicts = new ConflictQueues(env.clock);
     this.safePoints = new SafePoints(pd, env.clock, this.core.clock, keyspaceId);
