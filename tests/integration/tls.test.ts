@@ -1,9 +1,11 @@
 /** A cluster of real processes with mutual TLS: PD, a store and ctl, each with its own certificate. */
+
 import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
+import { open } from '@tessera/kv';
 import { TestAuthority } from '../support/certificates.ts';
 import { killAll, Program, run } from './program.ts';
 
@@ -63,6 +65,9 @@ test('TLS: PD, a store and ctl work with one CA, and other certificates are reje
     const ctl = (...args: string[]) => run(['ctl', '--pd', pdUrl, '--timeout', '2', ...args]);
     assert.deepEqual(await ctl(...tls, 'raw', 'put', 'a', 'b'), { code: 0, out: 'OK\n', err: '' });
     assert.equal((await ctl(...tls, 'raw', 'get', 'a')).out, 'b\n');
+    const db = await open(pdUrl, { tls: await authority.issue('application') });
+    assert.equal(await db.increment('n'), 1);
+    await db.close();
 
     const other = await certificateFiles(await TestAuthority.create('another'), directory, 'other');
     const foreign = ['--ca-path', ctlFiles.ca, '--cert-path', other.cert, '--key-path', other.key];

@@ -19,7 +19,7 @@ import { DirectConnection } from './direct-connection.ts';
 import { InvalidArgumentError } from './errors.ts';
 import type { Inspector } from './inspector.ts';
 import { type KeySpace, TXN_V1_KEYS, V1_KEYS, v2Keys } from './key-space.ts';
-import { GC_OPTIONS, SNAPSHOT_OPTIONS } from './known-options.ts';
+import { BEGIN_OPTIONS, CALL_OPTIONS, GC_OPTIONS, RESOLVE_LOCKS_OPTIONS, SNAPSHOT_OPTIONS } from './known-options.ts';
 import { OptionCheck } from './option-check.ts';
 import { RawClient } from './raw-client.ts';
 import { type Bytes, rangeToDelete } from './raw-options.ts';
@@ -282,6 +282,7 @@ export class Client {
 
   /** Begins a transaction at the current timestamp. Finish it with `commit` or `rollback`, or use `await using`. */
   async begin(options: BeginOptions = {}): Promise<Transaction> {
+    BEGIN_OPTIONS.check('transaction', options);
     const world = this.#txn;
     const startTs = world.tryTimestamp(options) ?? (await world.timestamp(world.operation('begin', options)));
     return new Transaction(world, startTs, options);
@@ -293,7 +294,7 @@ export class Client {
    * throws any other error, the transaction is rolled back and the error is rethrown.
    */
   transaction<T>(work: (txn: Transaction) => Promise<T>, options: RunOptions = {}): Promise<T> {
-    return runTransaction(this.#txn, () => this.begin(options), work, options);
+    return runTransaction(this.#txn, () => this.begin(options), work, options ?? {});
   }
 
   /** Returns a read-only snapshot at the timestamp `ts`, or at the current timestamp if `ts` is undefined. */
@@ -345,6 +346,7 @@ export class Client {
 
   /** Destroys all versions of the keys in `[start, end)`, outside any transaction. `end` must not be empty. */
   async deleteRange(start: Bytes, end: Bytes, options: CallOptions = {}): Promise<void> {
+    CALL_OPTIONS.check('deleteRange', options);
     await deleteRange(this.#txn, rangeToDelete(this.#txn.keys, start, end), options);
   }
 
@@ -355,9 +357,10 @@ export class Client {
   }
 
   /** Resolves the locks of finished or abandoned transactions, as a reader would, and returns how many it resolved. */
-  async resolveLocks({ allKeyspaces = false, ...options }: ResolveLocksOptions = {}): Promise<number> {
+  async resolveLocks(options: ResolveLocksOptions = {}): Promise<number> {
+    RESOLVE_LOCKS_OPTIONS.check('resolveLocks', options);
     const operation = this.#txn.operation('resolveLocks', options);
-    const world = allKeyspaces ? this.inKeyspace(undefined).#txn : this.#txn;
+    const world = options.allKeyspaces ? this.inKeyspace(undefined).#txn : this.#txn;
     const now = await this.#txn.timestamp(operation);
     const { resolvedLocks } = await resolveLocks(world, world.keys, now, operation);
     return resolvedLocks;

@@ -16,6 +16,9 @@ export function copyArgument(value: unknown): unknown {
   return copy;
 }
 
+/** Also recognizes objects without a prototype, and those of another realm, such as Jest's sandbox. */
 export function isPlain(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype;
+  if (typeof value !== 'object' || value === null) return false;
+  const prototype: object | null = Object.getPrototypeOf(value);
+  return prototype === Object.prototype || prototype === null || Object.getPrototypeOf(prototype) === null;
 }

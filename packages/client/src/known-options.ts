@@ -1,12 +1,12 @@
 /** The options of each kind of call, and the names from other databases that must not be silently ignored. */
-import { advise, OptionCheck, type Rule } from './option-check.ts';
+import { advise, CALL_RULES, OptionCheck, type Rule } from './option-check.ts';
 import type { PutOptions, RangeOptions, RawOptions, ScanOptions, WriteOptions } from './raw-options.ts';
 import type { CallOptions } from './router.ts';
-import type { GcOptions } from './txn/gc.ts';
+import type { GcOptions, ResolveLocksOptions } from './txn/gc.ts';
 import type { BeginOptions, LockKeysOptions, LockOptions, SnapshotOptions, TxnScanOptions } from './txn/txn-options.ts';
 import type { WatchOptions } from './watch/watch.ts';
 
-const CALL = { timeoutMs: true, signal: true } as const;
+const CALL = CALL_RULES;
 const RAW = { ...CALL, cf: true } as const;
 const LOCK = { ...CALL, lockWaitMs: true } as const;
 const RANGE = { prefix: true, start: true, end: true } as const;
@@ -68,7 +68,8 @@ export const GC_OPTIONS = new OptionCheck<GcOptions>(
     'use keepMs or safePoint',
   ),
 );
+export const RESOLVE_LOCKS_OPTIONS = new OptionCheck<ResolveLocksOptions>({ ...CALL, allKeyspaces: true });
 export const WATCH_OPTIONS = new OptionCheck<WatchOptions>(
-  { ...RANGE, from: true, order: true, previous: true, maxBufferBytes: true, signal: true },
+  { ...RANGE, from: true, order: true, previous: true, maxBufferBytes: true, signal: CALL.signal },
   { ...BOUNDS, ...advise('since startTs token revision', 'use from') },
 );

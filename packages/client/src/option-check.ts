@@ -33,6 +33,14 @@ export const COUNT = rule(
   'a positive integer',
 );
 export const SIGNAL = rule((value) => typeof (value as AbortSignal | null)?.aborted === 'boolean', 'an AbortSignal');
+/** The options of every call of the client. It has always accepted null, and a timeout from an environment variable. */
+export const CALL_RULES = {
+  timeoutMs: rule(
+    (value) => value === null || typeof value === 'number' || (typeof value === 'string' && Number(value) > 0),
+    'a number of milliseconds',
+  ),
+  signal: (value: unknown) => (value === null ? undefined : SIGNAL(value)),
+} as const;
 /** A string is iterable too, but it would be taken for a list of its characters. */
 export const LIST = rule(
   (value) => typeof value === 'object' && value !== null && (Symbol.iterator in value || 'length' in value),
@@ -134,7 +142,7 @@ export class OptionCheck<O> {
       }
       return;
     }
-    if (ArrayBuffer.isView(options)) throw notOptions(method, options);
+    if (options === null || ArrayBuffer.isView(options)) throw notOptions(method, options);
     for (const name in options) {
       const value = options[name];
       if (value === undefined || value === null || checkOption(method, name, value, this.#rules)) continue;
@@ -163,6 +171,15 @@ export function checkArity(method: string, args: ArrayLike<unknown>, count: numb
     throw new InvalidArgumentError(`${method}: unexpected argument ${show(surplus)}; ${hint}`);
   }
   if (count > 0) warnOnce(`${method}: the number after the first argument is ignored; ${hint}`);
+}
+
+/** Like {@link checkArity}, for a method that takes `count` arguments and then an optional object with options. */
+export function checkCall(method: string, args: ArrayLike<unknown>, count: number, advice?: string): void {
+  if (args.length <= count) return;
+  // `false` is the result of `condition && options`.
+  const hasOptions = typeof args[count] === 'object' || args[count] === undefined || args[count] === false;
+  if (hasOptions) checkArity(method, args, count + 1, advice);
+  else checkArity(method, args, count, advice ?? 'that position is for an object with options');
 }
 
 /** Warns about arguments to a method that takes none, but that may be the callback of a promise or an event. */

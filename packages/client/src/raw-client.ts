@@ -9,6 +9,7 @@
  * a write that races with another client may take effect more than once before its promise settles. A compare-and-swap
  * is never applied twice.
  */
+
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import type { Command, RegionRequest, RegionResponse } from './call.ts';
 import { InvalidArgumentError } from './errors.ts';
@@ -31,6 +32,7 @@ import {
   RAW_WRITE_OPTIONS,
 } from './known-options.ts';
 import type { KvPair } from './kv-pair.ts';
+import { checkArgument, checkCall, LIST } from './option-check.ts';
 import { PageEntries } from './page-entries.ts';
 import { AtomicBatch } from './raw-atomic.ts';
 import { type Checksum, type CompareAndSwapResult, type RawCommands, rawCommands } from './raw-commands.ts';
@@ -104,6 +106,7 @@ export class RawClient {
 
   /** Deletes a key. Deleting a key that does not exist succeeds. */
   delete(key: Bytes, options: WriteOptions = {}): Promise<void> {
+    checkCall('raw.delete', arguments, 1);
     RAW_WRITE_OPTIONS.check('raw.delete', options);
     const storeKey = this.#storeKey(key);
     const request = { key: storeKey, cf: options.cf ?? '', forCas: options.atomic ?? false };
@@ -151,6 +154,7 @@ export class RawClient {
 
   /** Returns the values in the order of `keys`, with undefined for each key that does not exist. */
   async batchGet(keys: Iterable<Bytes>, options: RawOptions = {}): Promise<(Uint8Array | undefined)[]> {
+    checkArgument('raw.batchGet', 'the keys', keys, LIST);
     RAW_OPTIONS.check('raw.batchGet', options);
     const storeKeys = Array.from(keys, (key) => this.#storeKey(key));
     const { cf = '' } = options;
@@ -168,6 +172,7 @@ export class RawClient {
    * wins.
    */
   async batchPut(pairs: Iterable<readonly [Bytes, Bytes]>, options: PutOptions = {}): Promise<void> {
+    checkArgument('raw.batchPut', 'the pairs', pairs, LIST);
     RAW_PUT_OPTIONS.check('raw.batchPut', options);
     const latest = new Map<string, StorePair>();
     for (const pair of pairs) {
@@ -188,6 +193,8 @@ export class RawClient {
 
   /** Deletes many keys. It is not atomic, so some may be deleted after a failure. */
   async batchDelete(keys: Iterable<Bytes>, options: WriteOptions = {}): Promise<void> {
+    checkCall('raw.batchDelete', arguments, 1);
+    checkArgument('raw.batchDelete', 'the keys', keys, LIST);
     RAW_WRITE_OPTIONS.check('raw.batchDelete', options);
     const storeKeys = Array.from(keys, (key) => this.#storeKey(key));
     const { cf = '', atomic: forCas = false } = options;
@@ -200,6 +207,7 @@ export class RawClient {
 
   /** Deletes `[start, end)`. It is not atomic across regions. `end` must not be empty, which prevents accidents. */
   async deleteRange(start: Bytes, end: Bytes, options: RawOptions = {}): Promise<void> {
+    checkCall('raw.deleteRange', arguments, 2);
     RAW_OPTIONS.check('raw.deleteRange', options);
     const range = rangeToDelete(this.#keys, start, end);
     const { cf = '' } = options;
@@ -256,7 +264,9 @@ export class RawClient {
     eachLimit: number,
     options: Omit<ScanOptions, keyof KeyRange | 'limit'> = {},
   ): Promise<KvPair[][]> {
-    const pageSize = options.pageSize ?? Math.max(1, Math.min(eachLimit, MAX_PAGE_SIZE));
+    checkArgument('raw.batchScan', 'the ranges', ranges, LIST);
+    RAW_SCAN_OPTIONS.check('raw.batchScan', options);
+    const pageSize = options.pageSize ?? Math.max(1, Math.min(Number(eachLimit), MAX_PAGE_SIZE));
     const all = Array.from(ranges, (range) => {
       RAW_SCAN_OPTIONS.check('raw.batchScan', range);
       return ownRange(range);

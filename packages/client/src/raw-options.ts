@@ -1,8 +1,10 @@
 /** The arguments and options of raw calls, and their validation. */
+
 import { compareBytes, prefixEnd } from '@tessera/base';
 import { InvalidArgumentError } from './errors.ts';
 import type { StoreRange } from './fan-out.ts';
 import type { KeySpace } from './key-space.ts';
+import { show } from './option-check.ts';
 import type { CallOptions } from './router.ts';
 
 /** A key or value. A string is encoded as UTF-8. */
@@ -131,8 +133,8 @@ export function pagingOf(options: Pick<ScanOptions, 'limit' | 'pageSize'>): {
   readonly pageSize: number;
 } {
   const { limit = Number.POSITIVE_INFINITY, pageSize = DEFAULT_PAGE_SIZE } = options;
-  if (!(limit >= 0) || (Number.isFinite(limit) && !Number.isInteger(limit))) {
-    throw new InvalidArgumentError(`limit must be a non-negative integer, not ${limit}`);
+  if (typeof limit === 'bigint' || !(limit >= 0) || (Number.isFinite(limit) && !Number.isInteger(limit))) {
+    throw new InvalidArgumentError(`limit must be a non-negative integer, not ${show(limit)}`);
   }
   if (!Number.isInteger(pageSize) || pageSize < 1 || pageSize > MAX_PAGE_SIZE) {
     throw new InvalidArgumentError(`pageSize must be an integer from 1 to ${MAX_PAGE_SIZE}, not ${pageSize}`);

@@ -112,7 +112,7 @@ export class Router implements CallOwner, CallSink {
 
   /** Returns the limits of a user operation that starts now. */
   limits(options: CallOptions): CallLimits {
-    const timeoutMs = options.timeoutMs ?? this.#timeoutMs;
+    const timeoutMs = Number(options.timeoutMs ?? this.#timeoutMs);
     if (!(timeoutMs > 0)) throw new InvalidArgumentError(`timeoutMs must be positive, not ${timeoutMs}`);
     return { deadlineMs: this.#env.clock.monotonicMs() + timeoutMs, timeoutMs, signal: options.signal };
   }

@@ -213,6 +213,29 @@ scenario('ttl: rows expire at the same time for clients whose clocks are wrong',
   }
 });
 
+scenario('ttl: the locks of a client whose clock is behind stay alive', async (db) => {
+  const { clock } = cluster.env;
+  const wrong = { wallMs: () => 0, monotonicMs: () => clock.monotonicMs(), setTimer: clock.setTimer.bind(clock) };
+  await using slow = await cluster.open({ env: { ...cluster.env, clock: wrong } });
+  const txn = await slow.client.begin({ pessimistic: true });
+  await txn.put('held', '');
+  await pause(25_000);
+  await db.client.resolveLocks();
+  await txn.commit();
+});
+
+scenario('scan: a transaction of the client does not see the writes of its loop', async ({ client }) => {
+  await client.transaction((txn) => txn.batchPut(['s/a', 's/b', 's/c'].map((key) => [key, 'old'])));
+  await using txn = await client.begin();
+  await txn.put('s/d', 'own');
+  const seen: string[] = [];
+  for await (const { value } of txn.scan({ prefix: 's/', pageSize: 1 })) {
+    seen.push(Buffer.from(value).toString());
+    await Promise.all([txn.delete('s/c'), txn.put('s/d', 'new'), txn.put('s/e', 'new')]);
+  }
+  assert.deepEqual(seen, ['old', 'old', 'old', 'own']);
+});
+
 for (const location of ['/ahead', 'tessera://127.0.0.1']) {
   test(`ttl: after the clock of ${location} was a day ahead, nothing expires early or stops expiring`, async (t) => {
     const warn = t.mock.method(process, 'emitWarning', () => {});

@@ -24,6 +24,8 @@ import { type Lock, type TryLockOptions, tryLock, type WaitLockOptions, waitForL
 import {
   COUNT,
   checkArgument,
+  checkArity,
+  checkCall,
   checkOptions,
   DURATION,
   FUNCTION,
@@ -32,6 +34,7 @@ import {
   type Rules,
   SCHEMA,
   SIGNAL,
+  warnOfArguments,
 } from './options.ts';
 import { Queue, type QueueOptions } from './queue.ts';
 import { type Attempt, type AutoScope, attemptOf, attempts, type Scope } from './scope.ts';
@@ -80,7 +83,8 @@ export class KvTransaction extends Entries {
   }
 
   /** Acquires a lock if this transaction commits. Returns undefined if the lock is held. */
-  tryLock(name: Key, options: TryLockOptions = {}): Promise<Lock | undefined> {
+  async tryLock(name: Key, options: TryLockOptions = {}): Promise<Lock | undefined> {
+    checkArity('tryLock', arguments, 2);
     return tryLock(this.#attempt, name, options);
   }
 }
@@ -101,11 +105,13 @@ export class Collection<Value = unknown, Input = Value> extends Entries<Value, I
 
   /** Returns a view of this collection whose reads and writes are part of `tx`. */
   within(tx: KvTransaction): Collection<Value, Input> {
+    checkArity('within', arguments, 1);
     return new Collection(attemptOf(tx, this.#scope.context), this.#prefix, this.#options);
   }
 
   /** Streams the committed changes of the collection's entries. */
   watch(options: KvWatchOptions = {}): KvWatch<Value> {
+    checkArity('watch', arguments, 1);
     return new KvWatch(this.#scope.context, this.#prefix, options);
   }
 }
@@ -167,6 +173,7 @@ export class Database extends Entries implements AsyncDisposable {
 
   /** Returns a new UUID of version 7. IDs sort by their time of creation, so they make good key parts. */
   newId(): string {
+    warnOfArguments('newId', arguments);
     return this.#scope.context.client.core.newUuid();
   }
 
@@ -176,6 +183,7 @@ export class Database extends Entries implements AsyncDisposable {
    * nothing is written.
    */
   async transaction<T>(work: (tx: KvTransaction) => T | Promise<T>, options: TransactionOptions = {}): Promise<T> {
+    checkArity('transaction', arguments, 2);
     checkArgument('transaction', 'the first argument', work, FUNCTION);
     checkOptions('transaction', options, TRANSACTION);
     const run = async (attempt: Attempt): Promise<T> => await runCallback(this, () => work(new KvTransaction(attempt)));
@@ -187,6 +195,7 @@ export class Database extends Entries implements AsyncDisposable {
     prefix: Key,
     options: CollectionOptions<Input, Value> = {},
   ): Collection<Value, Input> {
+    checkArity('collection', arguments, 2);
     checkOptions('collection', options, COLLECTION);
     const { data } = this.#scope.context.layout;
     // The round trip validates and copies the parts.
@@ -195,26 +204,31 @@ export class Database extends Entries implements AsyncDisposable {
 
   /** Streams the committed changes of entries, from this and every other process. */
   watch<T = unknown>(options: KvWatchOptions = {}): KvWatch<T> {
+    checkArity('watch', arguments, 1);
     return new KvWatch(this.#scope.context, [], options);
   }
 
   /** Waits until the lock is free, and acquires it. Locks are not reentrant, and waiters are served in no order. */
-  lock(name: Key, options: WaitLockOptions = {}): Promise<Lock> {
+  async lock(name: Key, options: WaitLockOptions = {}): Promise<Lock> {
+    checkArity('lock', arguments, 2);
     return holdProcess(waitForLock(this.#scope, name, options));
   }
 
   /** Acquires a lock, or returns undefined if it is held. */
-  tryLock(name: Key, options: TryLockOptions = {}): Promise<Lock | undefined> {
+  async tryLock(name: Key, options: TryLockOptions = {}): Promise<Lock | undefined> {
+    checkArity('tryLock', arguments, 2);
     return tryLock(this.#scope, name, options);
   }
 
   /** Returns the queue with this name. A queue does not need to be created. */
   queue<Value = unknown, Input = Value>(name: string, options: QueueOptions<Input, Value> = {}): Queue<Value, Input> {
+    checkArity('queue', arguments, 2);
     return new Queue(this.#scope, name, options);
   }
 
   /** Returns the sorted names of the queues that have jobs. */
-  queues(): Promise<string[]> {
+  async queues(): Promise<string[]> {
+    checkArity('queues', arguments, 0);
     return this.#scope.read({ operation: 'queues' }, async ({ source }) => {
       const names: string[] = [];
       for await (const name of this.#scope.context.layout.queues.names(source)) names.push(name);
@@ -230,6 +244,7 @@ export class Database extends Entries implements AsyncDisposable {
     options?: CallOptions,
   ): Promise<KvTable<Table<C, P, O>>>;
   async table(definition: object | string, options?: CallOptions): Promise<unknown> {
+    checkCall('table', arguments, 1);
     const { context } = this.#scope;
     const table = holding(await holdProcess(context.client.table(definition as string, options)));
     // An index build is pending work, whether or not the application awaits it.
@@ -244,12 +259,14 @@ export class Database extends Entries implements AsyncDisposable {
   }
 
   /** Lists all tables with their stored definitions. */
-  tables(options?: CallOptions): Promise<TableInfo[]> {
+  async tables(options?: CallOptions): Promise<TableInfo[]> {
+    checkCall('tables', arguments, 0);
     return holdProcess(this.#scope.context.client.tables(options));
   }
 
   /** Deletes the expired entries and locks now, and returns their number. This also happens every five seconds. */
   removeExpired(): Promise<number> {
+    warnOfArguments('removeExpired', arguments);
     return holdProcess(sweep(this.#scope));
   }
 

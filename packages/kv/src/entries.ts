@@ -4,7 +4,7 @@ import { InvalidArgumentError } from '@tessera/client';
 import { decodeValue, expiryOf, isLive, type Key, type KeyPart, partsOf, type Reader } from '@tessera/client/kv-format';
 import { KeyExistsError } from './errors.ts';
 import { type Entry, entryOf, Listing, type ListOptions } from './listing.ts';
-import { checkOptions, DURATION, FLAG, type Rules, show } from './options.ts';
+import { checkArity, checkOptions, DURATION, FLAG, type Rules, show } from './options.ts';
 import { encodeValid, type Schema } from './schema.ts';
 import { Attempt, type Scope } from './scope.ts';
 
@@ -31,6 +31,7 @@ export interface CollectionOptions<Input = unknown, Output = Input> {
   readonly ttlMs?: number | undefined;
 }
 
+const USE_ARRAY = "write a key of several parts as an array, such as ['users', 7]";
 const GET: Rules<GetOptions> = { forUpdate: FLAG };
 const SET: Rules<SetOptions> = { ttlMs: DURATION };
 
@@ -52,12 +53,14 @@ export class Entries<Value = unknown, Input = Value> {
 
   /** Returns the value of `key`, or undefined if there is none or it has expired. */
   async get<T extends Value = Value>(key: Key, options: GetOptions = {}): Promise<T | undefined> {
+    checkArity('get', arguments, 2);
     const { storedKey, record } = await this.#read('get', key, options);
     return record && decodeValue<T>(storedKey, record);
   }
 
   /** Like `get`, but also returns when the entry expires. */
   async getEntry<T extends Value = Value>(key: Key, options: GetOptions = {}): Promise<Entry<T> | undefined> {
+    checkArity('getEntry', arguments, 2);
     const { storedKey, record } = await this.#read('getEntry', key, options);
     return record && entryOf<T>([...partsOf(key)], storedKey, record);
   }
@@ -78,6 +81,7 @@ export class Entries<Value = unknown, Input = Value> {
 
   /** Returns the values of `keys` from one snapshot, in the same order. */
   async getMany<T extends Value = Value>(keys: readonly Key[], options: GetOptions = {}): Promise<(T | undefined)[]> {
+    checkArity('getMany', arguments, 2);
     checkOptions('getMany', options, GET);
     if (!Array.isArray(keys)) throw new InvalidArgumentError(`getMany: expected an array of keys, not ${show(keys)}`);
     const storedKeys = Array.from(keys, (key: Key) => this.#locate(key).storedKey);
@@ -96,16 +100,19 @@ export class Entries<Value = unknown, Input = Value> {
 
   /** Lists entries in key order. Iterate over the result with `for await`, or call its `page` or `toArray`. */
   list<T extends Value = Value>(options: ListOptions = {}): Listing<T> {
+    checkArity('list', arguments, 1);
     return new Listing(this.#scope, this.#prefix, options);
   }
 
   /** Stores a value. It replaces the previous value and its TTL. */
-  set(key: Key, value: Input, options: SetOptions = {}): Promise<void> {
+  async set(key: Key, value: Input, options: SetOptions = {}): Promise<void> {
+    checkArity('set', arguments, 3);
     return this.#store('set', key, value, options);
   }
 
   /** Stores a value for a key that has none. Otherwise it rejects with {@link KeyExistsError}. */
-  insert(key: Key, value: Input, options: SetOptions = {}): Promise<void> {
+  async insert(key: Key, value: Input, options: SetOptions = {}): Promise<void> {
+    checkArity('insert', arguments, 3);
     return this.#store('insert', key, value, options);
   }
 
@@ -128,6 +135,7 @@ export class Entries<Value = unknown, Input = Value> {
 
   /** Deletes an entry. Returns false if there was none. */
   async delete(key: Key): Promise<boolean> {
+    checkArity('delete', arguments, 1, USE_ARRAY);
     const { parts, storedKey } = this.#locate(key);
     return await this.#scope.write(
       { operation: 'delete', key: parts },
@@ -148,6 +156,7 @@ export class Entries<Value = unknown, Input = Value> {
   /** Atomically adds `by` to a bigint counter, and returns the new value. */
   increment(key: Key, by: bigint, options?: SetOptions): Promise<bigint>;
   async increment(key: Key, by: number | bigint = 1, options: SetOptions = {}): Promise<number | bigint> {
+    checkArity('increment', arguments, 3);
     checkOptions('increment', options, SET);
     if (typeof by !== 'bigint' && !Number.isFinite(by)) {
       throw new InvalidArgumentError(`increment: the amount must be a finite number or a bigint, not ${show(by)}`);

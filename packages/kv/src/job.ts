@@ -1,8 +1,9 @@
 /** One delivery of a job to a consumer. */
+
 import type { Claimed, JobRecord, JobStore } from '@tessera/client/kv-format';
 import { Lease } from './lease.ts';
-import { show } from './options.ts';
-import { type Attempt, AutoScope, attemptOf, type Scope, type TransactionHandle } from './scope.ts';
+import { checkArity, show } from './options.ts';
+import { type Attempt, AutoScope, attemptOf, checkNoArguments, type Scope, type TransactionHandle } from './scope.ts';
 
 export interface Delivery {
   readonly store: JobStore;
@@ -43,12 +44,14 @@ export class Job<T> {
   }
 
   /** Acknowledges the job, which deletes it. */
-  ack(): Promise<void> {
+  async ack(): Promise<void> {
+    checkNoArguments('ack', arguments);
     return this.#settle('job.ack', (attempt, state) => this.#delivery.store.remove(attempt, this.id, state));
   }
 
   /** Returns the job to the queue at once. The delivery does not count as an attempt. */
-  release(): Promise<void> {
+  async release(): Promise<void> {
+    checkNoArguments('release', arguments);
     const { store, claimed } = this.#delivery;
     return this.#settle('job.release', (attempt, state) => store.release(attempt, claimed, state));
   }
@@ -57,14 +60,16 @@ export class Job<T> {
    * Schedules the job for another attempt after a backoff. After `maxAttempts`, it becomes a dead job instead. While
    * the database is closing, the job is released, because the shutdown is the likely cause of the failure.
    */
-  fail(error?: unknown): Promise<void> {
+  async fail(error?: unknown): Promise<void> {
+    checkArity('fail', arguments, 1);
     if (this.#scope.context.closing.aborted) return this.release();
     const reason = error instanceof Error ? String(error) : typeof error === 'string' ? error : show(error);
     return this.#settle('job.fail', (attempt, state) => this.#delivery.store.fail(attempt, this.id, state, reason));
   }
 
   /** Extends the lease to `leaseMs` from now. `consume` does this automatically. */
-  renew(): Promise<void> {
+  async renew(): Promise<void> {
+    checkNoArguments('renew', arguments);
     const { store, lease } = this.#delivery;
     const sinceMs = this.#scope.context.clock.monotonicMs();
     return this.#change('job.renew', async (attempt, state) => {

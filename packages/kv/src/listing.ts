@@ -16,7 +16,7 @@ import {
   type Range,
   type Reader,
 } from '@tessera/client/kv-format';
-import { ANY, COUNT, checkOptions, FLAG, PREFIX, type Rules, show } from './options.ts';
+import { ANY, COUNT, checkArity, checkOptions, FLAG, PREFIX, type Rules, show } from './options.ts';
 import { Attempt, type Scope } from './scope.ts';
 
 /** A key and its value. */
@@ -51,6 +51,7 @@ export interface Page<T> {
   readonly cursor: string | undefined;
 }
 
+const USE_LIST = 'pass limit and cursor to list()';
 const LIST: Rules<ListOptions> = { prefix: PREFIX, start: ANY, end: ANY, reverse: FLAG, limit: COUNT, cursor: ANY };
 /** The client's default page size for scans. */
 const BATCH = 256;
@@ -104,12 +105,14 @@ export class Listing<T> implements AsyncIterable<Entry<T>> {
   }
 
   /** Returns all entries, up to `limit`. */
-  toArray(): Promise<Entry<T>[]> {
+  async toArray(): Promise<Entry<T>[]> {
+    checkArity('toArray', arguments, 0, USE_LIST);
     return this.#collect(this.#limit);
   }
 
   /** Returns up to `limit` entries, and the cursor of the next page if there are more. */
   async page(): Promise<Page<T>> {
+    checkArity('page', arguments, 0, USE_LIST);
     const entries = await this.#collect(this.#limit + 1);
     if (entries.length <= this.#limit) return { entries, cursor: undefined };
     entries.pop();

@@ -7,13 +7,14 @@
  * Acquisitions and releases also write a fence key, which never has a value, and `check` locks that key. A transaction
  * that checked a lock therefore conflicts with a change of the owner, but not with a renewal.
  */
+
 import { AbortedError, InvalidArgumentError } from '@tessera/client';
 import { decodeValue, encodeValue, isLive, type Key, type KeyPart, partsOf } from '@tessera/client/kv-format';
 import { sleep } from '@tessera/env';
 import { LockTimeoutError } from './errors.ts';
 import { Lease } from './lease.ts';
 import { checkOptions, DELAY, DURATION, FLAG, type Rules, SIGNAL, show } from './options.ts';
-import { type Attempt, AutoScope, attemptOf, type Scope, type TransactionHandle } from './scope.ts';
+import { type Attempt, AutoScope, attemptOf, checkNoArguments, type Scope, type TransactionHandle } from './scope.ts';
 
 /** Options of `tryLock`. */
 export interface TryLockOptions {
@@ -73,6 +74,7 @@ export class Lock implements AsyncDisposable {
    * transaction commits before any other owner acquires the lock, or not at all.
    */
   async check(): Promise<void> {
+    checkNoArguments('check', arguments);
     await this.#scope.write(
       { operation: 'lock.check', key: this.#held.name },
       async (attempt) => {
@@ -85,6 +87,7 @@ export class Lock implements AsyncDisposable {
 
   /** Extends the lease to `leaseMs` from now. Rejects with {@link LeaseLostError} if it has already expired. */
   async renew(): Promise<void> {
+    checkNoArguments('renew', arguments);
     const { name, key, token, leaseMs, lease } = this.#held;
     const sinceMs = this.#scope.context.clock.monotonicMs();
     await this.#scope.write(
@@ -101,6 +104,7 @@ export class Lock implements AsyncDisposable {
 
   /** Releases the lock. Returns false if it was no longer held. */
   async release(): Promise<boolean> {
+    checkNoArguments('release', arguments);
     const { name, key, fence, lease } = this.#held;
     // If the release fails, the lease must expire rather than be renewed indefinitely.
     if (this.#scope instanceof AutoScope) lease.end();

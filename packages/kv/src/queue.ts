@@ -1,4 +1,5 @@
 /** The public interface of a durable queue with at-least-once delivery. `JobStore` describes the mechanism. */
+
 import { InvalidArgumentError } from '@tessera/client';
 import {
   JOB_STATES,
@@ -18,6 +19,7 @@ import {
   ANY,
   COUNT,
   checkArgument,
+  checkArity,
   checkOptions,
   DELAY,
   DURATION,
@@ -91,11 +93,13 @@ export class Queue<Value = unknown, Input = Value> {
 
   /** Returns a view of this queue whose calls are part of `tx`. */
   within(tx: TransactionHandle): Queue<Value, Input> {
+    checkArity('within', arguments, 1);
     return new Queue(attemptOf(tx, this.#scope.context), this.#store.name, this.#options);
   }
 
   /** Adds a job and returns its ID. */
   async enqueue(value: Input, options: EnqueueOptions = {}): Promise<string> {
+    checkArity('enqueue', arguments, 2);
     checkOptions('enqueue', options, ENQUEUE);
     const { name, records } = this.#store;
     const { dedupeKey } = options;
@@ -113,6 +117,7 @@ export class Queue<Value = unknown, Input = Value> {
    * startup. The next occurrence is scheduled when the previous one ends, so occurrences never overlap.
    */
   async repeat(name: string, value: Input, options: RepeatOptions): Promise<void> {
+    checkArity('repeat', arguments, 3);
     checkArgument('repeat', 'the name', name, NAME);
     const recurrence = recurrenceOf(options);
     const store = this.#store;
@@ -125,12 +130,14 @@ export class Queue<Value = unknown, Input = Value> {
   }
 
   /** Returns the repeating jobs, sorted by name. */
-  repeats(): Promise<RepeatInfo<Value>[]> {
+  async repeats(): Promise<RepeatInfo<Value>[]> {
+    checkArity('repeats', arguments, 0);
     return this.#read('repeats', (reader) => reader.repeats());
   }
 
   /** Deletes a repeating job and its pending occurrence, unless that is running. Returns false if there is none. */
   async cancelRepeat(name: string): Promise<boolean> {
+    checkArity('cancelRepeat', arguments, 1);
     checkArgument('cancelRepeat', 'the name', name, NAME);
     const store = this.#store;
     return await this.#scope.write(
@@ -145,22 +152,26 @@ export class Queue<Value = unknown, Input = Value> {
    * returns, and retried if it throws.
    */
   consume(handler: (job: Job<Value>) => unknown, options: ConsumeOptions = {}): Consumer<Value> {
+    checkArity('consume', arguments, 2);
     if (this.#scope instanceof AutoScope) return new Consumer(this.#scope, this.#store, handler, options);
     throw new InvalidArgumentError('consume cannot be part of a transaction; use take, or job.within(tx).ack()');
   }
 
   /** Leases the job that has been due longest, or returns undefined if none is due. Call its `ack` or `fail`. */
   async take(): Promise<Job<Value> | undefined> {
+    checkArity('take', arguments, 0);
     return (await takeJobs<Value>(this.#scope, this.#store, { limit: 1, fromMs: 0, autoRenew: false }))[0]?.job;
   }
 
   /** Counts the jobs in each state, in one snapshot. It takes time in proportion to their number. */
-  counts(): Promise<JobCounts> {
+  async counts(): Promise<JobCounts> {
+    checkArity('counts', arguments, 0);
     return this.#read('counts', (reader) => reader.counts());
   }
 
   /** Returns one page of jobs. Dead jobs come first, and the others follow in the order of their due times. */
   async list(options: JobListOptions = {}): Promise<JobPage<Value>> {
+    checkArity('list', arguments, 1);
     checkOptions('list', options, LIST);
     const copy = { ...options };
     return await this.#read('list', (reader) => reader.list(copy));
@@ -168,6 +179,7 @@ export class Queue<Value = unknown, Input = Value> {
 
   /** Returns the job with this ID, or undefined if it was acknowledged, cancelled or discarded. */
   async get(id: string): Promise<JobInfo<Value> | undefined> {
+    checkArity('get', arguments, 1);
     checkArgument('get', 'the job ID', id, NAME);
     return await this.#read('get', (reader) => reader.get(id), [this.#store.records.key('job', id)]);
   }
@@ -176,12 +188,14 @@ export class Queue<Value = unknown, Input = Value> {
    * Deletes a waiting, delayed or active job. Returns false if there is none with this ID. An active job can no longer
    * be acknowledged, and its `signal` is aborted by its next renewal at the latest.
    */
-  cancel(id: string): Promise<boolean> {
+  async cancel(id: string): Promise<boolean> {
+    checkArity('cancel', arguments, 1);
     return this.#change(id, 'cancel');
   }
 
   /** Returns the oldest dead jobs, 100 by default. They are kept until they are revived or discarded. */
   async dead(options: { readonly limit?: number | undefined } = {}): Promise<DeadJob<Value>[]> {
+    checkArity('dead', arguments, 1);
     checkOptions('dead', options, { limit: COUNT });
     const { limit } = options;
     const { jobs } = await this.#read('dead', (reader) => reader.list<Value>({ state: 'dead', limit }));
@@ -189,12 +203,14 @@ export class Queue<Value = unknown, Input = Value> {
   }
 
   /** Enqueues a dead job again, with a new count of attempts. Returns false if there is no such dead job. */
-  revive(id: string): Promise<boolean> {
+  async revive(id: string): Promise<boolean> {
+    checkArity('revive', arguments, 1);
     return this.#change(id, 'revive');
   }
 
   /** Deletes a dead job. Returns false if there is no such dead job. */
-  discard(id: string): Promise<boolean> {
+  async discard(id: string): Promise<boolean> {
+    checkArity('discard', arguments, 1);
     return this.#change(id, 'discard');
   }
 

@@ -1,4 +1,5 @@
 /** Aggregation. Each region returns partial aggregates of its rows, and the client merges them. */
+
 import { latin1 } from '@tessera/base';
 import {
   ByteSink,
@@ -14,6 +15,7 @@ import {
 } from '@tessera/datum';
 import * as tipb from '@tessera/proto/tipb';
 import { InvalidArgumentError } from '../errors.ts';
+import { show } from '../option-check.ts';
 import { type Column, safeNumber } from './column.ts';
 import type { Term } from './condition.ts';
 import type { ColumnName, Columns, ValueOf } from './definition.ts';
@@ -133,7 +135,7 @@ function foldOf(layout: Layout, plan: TablePlan, wanted: Aggregate<Columns>): Fo
   const [name = '', column = ''] = entries[0] ?? [];
   if (entries.length !== 1 || !['sum', 'avg', 'min', 'max'].includes(name)) {
     const forms = "'count', or one of { sum }, { avg }, { min } and { max } with a column";
-    throw new InvalidArgumentError(`invalid aggregate ${JSON.stringify(wanted)}: expected ${forms}`);
+    throw new InvalidArgumentError(`invalid aggregate ${show(wanted)}: expected ${forms}`);
   }
   if (name === 'sum' || name === 'avg') return sumFold(plan, layout.column(column), name === 'avg');
   return extremumFold(plan, layout.column(column), name === 'max' ? 1 : -1);

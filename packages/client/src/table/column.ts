@@ -1,4 +1,5 @@
 /** Column types, and the conversion of their values between JavaScript and storage. */
+import { types } from 'node:util';
 import { copyBytes, fromUtf8, utf8 } from '@tessera/base';
 import {
   ColumnType,
@@ -15,7 +16,9 @@ import {
   textOfJson,
   type Value,
 } from '@tessera/datum';
+import { isPlain } from '../copy-argument.ts';
 import { InvalidArgumentError } from '../errors.ts';
+import { show } from '../option-check.ts';
 import { dateOfText, dateOfTime, MILLIS, timeOfDate } from './dates.ts';
 
 type Order = ReturnType<typeof orderOf>;
@@ -23,7 +26,7 @@ type Order = ReturnType<typeof orderOf>;
 /** Converts values of one column type. `toStored` returns undefined for an invalid value. */
 interface Kind {
   readonly type: FieldType;
-  toStored(value: unknown): Value | undefined;
+  toStored(value: unknown, column: string): Value | undefined;
   fromStored(value: Value): unknown;
 }
 
@@ -98,10 +101,27 @@ export function safeNumber(value: bigint): number {
   throw new RangeError(`${value} is too large for a column of type int; use the type bigint`);
 }
 
-function jsonOf(value: unknown): Json | undefined {
+/** Whether JSON would store `{}`, null or an object of indexes in place of a value. `toJSON` has already been applied. */
+function isLostInJson(value: unknown): boolean {
+  if (typeof value === 'number') return !Number.isFinite(value);
+  if (typeof value !== 'object' || value === null || Array.isArray(value) || isPlain(value)) return false;
+  if (types.isMap(value) || types.isSet(value) || types.isPromise(value) || ArrayBuffer.isView(value)) return true;
+  const isBuiltIn = Object.prototype.toString.call(value) !== '[object Object]' && !types.isBoxedPrimitive(value);
+  return isBuiltIn && Object.keys(value).length === 0;
+}
+
+function jsonOf(value: unknown, column: string): Json | undefined {
+  const check = (name: string, part: unknown): unknown => {
+    if (!isLostInJson(part)) return part;
+    const what = `${types.isNativeError(part) ? 'an Error' : show(part)}${name === '' ? '' : ` in "${name}"`}`;
+    throw new InvalidArgumentError(
+      `column ${column}: JSON cannot represent ${what}; convert it to a plain object, an array, a string or null`,
+    );
+  };
   try {
-    return parseJson(JSON.stringify(value));
-  } catch {
+    return parseJson(JSON.stringify(value, check));
+  } catch (error) {
+    if (error instanceof InvalidArgumentError) throw error;
     // The value is circular, too deeply nested, or contains a bigint.
     return undefined;
   }
@@ -235,16 +255,12 @@ export class Column {
   toStored(value: unknown): Value | null {
     const isAbsent = value === undefined || (value === null && !this.isJson);
     if (this.isNullable && (isAbsent || value === null)) return null;
-    const stored = isAbsent ? undefined : this.#kind.toStored(value);
+    const stored = isAbsent ? undefined : this.#kind.toStored(value, this.name);
     if (stored !== undefined) return stored;
-    throw new InvalidArgumentError(`column ${this.name}: ${shown(value)} is not a valid ${this.spelled}`);
+    throw new InvalidArgumentError(`column ${this.name}: ${show(value)} is not a valid ${this.spelled}`);
   }
 
   fromStored(value: Value | null): unknown {
     return value === null ? null : this.#kind.fromStored(value);
   }
-}
-
-function shown(value: unknown): string {
-  return typeof value === 'string' ? `'${value}'` : String(value);
 }

@@ -6,9 +6,11 @@
  *
  * As in SQL, a comparison with a null column is neither true nor false, and the row is excluded.
  */
+
 import type { Value } from '@tessera/datum';
 import { isPlain } from '../copy-argument.ts';
 import { InvalidArgumentError } from '../errors.ts';
+import { show } from '../option-check.ts';
 import type { Column } from './column.ts';
 import type { Columns, ValueOf } from './definition.ts';
 import type { Layout, Values } from './layout.ts';
@@ -80,14 +82,23 @@ function addTests(terms: Term[], column: Column, wanted: unknown): void {
     terms.push(testOf(column, '=', wanted));
     return;
   }
-  for (const [operator, value] of Object.entries(wanted)) {
+  const comparisons = Object.entries(wanted);
+  if (comparisons.length === 0) {
+    throw new InvalidArgumentError(
+      `column ${column.name}: the empty condition {} would match every row; add a comparison or omit the column`,
+    );
+  }
+  for (const [operator, value] of comparisons) {
     if (!OPERATORS.includes(operator)) {
       throw new InvalidArgumentError(
         `column ${column.name}: unknown operator "${operator}"; use one of ${OPERATORS.join(' ')}`,
       );
     }
     if (operator === 'between') {
-      const [from, to] = Array.isArray(value) ? value : [];
+      if (!Array.isArray(value) || value.length !== 2) {
+        throw new InvalidArgumentError(`column ${column.name}: "between" requires [from, to], not ${show(value)}`);
+      }
+      const [from, to] = value;
       terms.push(testOf(column, '>=', from), testOf(column, '<=', to));
     } else terms.push(testOf(column, operator as Operator, value));
   }

@@ -1,10 +1,12 @@
 /** The storage layout of a table: its column and index IDs, and the encoding of rows as key-value pairs. */
 
+import { types } from 'node:util';
 import { concatBytes } from '@tessera/base';
 import { tablePrefix } from '@tessera/codec';
 import { ByteSink, readRow, type Value, writeKeyDatum, writeRow } from '@tessera/datum';
 import { isPlain } from '../copy-argument.ts';
 import { InvalidArgumentError } from '../errors.ts';
+import { show } from '../option-check.ts';
 import { Column } from './column.ts';
 import { timeOfMs } from './dates.ts';
 import type { Generator } from './definition.ts';
@@ -119,8 +121,14 @@ export class Layout {
   }
 
   #parse(given: PlainRow, allowsIncrements: boolean): Assignments {
-    if (typeof given !== 'object' || given === null) {
-      throw new InvalidArgumentError(`table ${this.name}: expected an object with column values, not ${given}`);
+    if (
+      typeof given !== 'object' ||
+      given === null ||
+      Array.isArray(given) ||
+      types.isMap(given) ||
+      types.isPromise(given)
+    ) {
+      throw new InvalidArgumentError(`table ${this.name}: expected an object with column values, not ${show(given)}`);
     }
     for (const name of Object.keys(given)) {
       const column = this.column(name);

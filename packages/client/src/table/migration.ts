@@ -1,7 +1,8 @@
 /** Validates table definitions, and compares the application's definition with the stored one. */
+
 import { isPlain } from '../copy-argument.ts';
 import { InvalidArgumentError } from '../errors.ts';
-import { advise, checkChoice, OptionCheck } from '../option-check.ts';
+import { advise, checkArgument, checkChoice, LIST, NAME, OptionCheck, rule } from '../option-check.ts';
 import { CONNECTIVES } from './condition.ts';
 import type { AnyDefinition } from './definition.ts';
 import { Layout } from './layout.ts';
@@ -16,6 +17,8 @@ import {
 import { TableChangedError } from './table-errors.ts';
 
 const TTL_EXAMPLE = "ttl: { column: 'createdAt', seconds: 3600 }";
+const RECORD = rule((value) => typeof value === 'object' && value !== null, 'an object');
+const COLUMN_NAMES = rule((value) => LIST(value) === undefined, 'a column name or an array of column names');
 const DEFINITION = new OptionCheck<AnyDefinition>(
   {
     name: true,
@@ -41,9 +44,14 @@ const DEFINITION = new OptionCheck<AnyDefinition>(
 
 /** Converts a definition to a stored table that has no ID yet. Throws InvalidArgumentError if it is invalid. */
 export function tableOf(definition: AnyDefinition): StoredTable {
+  checkArgument('table', 'the definition', definition, RECORD);
   DEFINITION.check('table', definition);
   const { name, columns, primaryKey, indexes = {}, uniqueIndexes = {}, generated = {}, ttl } = definition;
   if (name === '') throw new InvalidArgumentError('the table name must not be empty');
+  checkArgument('table', 'name', name, NAME);
+  for (const [option, value] of Object.entries({ columns, indexes, uniqueIndexes, generated }))
+    checkArgument('table', option, value, RECORD);
+  if (typeof primaryKey !== 'string') checkArgument('table', 'primaryKey', primaryKey, COLUMN_NAMES);
   const reserved = CONNECTIVES.find((word) => word in columns);
   if (reserved !== undefined) {
     throw new InvalidArgumentError(`a column cannot be named "${reserved}", which is a reserved word in conditions`);

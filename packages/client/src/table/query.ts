@@ -2,10 +2,10 @@
  * Table queries. Each method returns a new query, and nothing is read until the rows are awaited. The stores filter,
  * sort, limit and aggregate their own rows, and the client merges the partial results.
  */
-// biome-ignore-all lint/complexity/noArguments: detects surplus arguments without adding them to public signatures
+
 import { copyArgument, isPlain } from '../copy-argument.ts';
 import { InvalidArgumentError } from '../errors.ts';
-import { checkChoice } from '../option-check.ts';
+import { CALL_RULES, checkArity, checkCall, checkChoice, type Rules, show } from '../option-check.ts';
 import type { CallOptions } from '../router.ts';
 import {
   type Aggregates,
@@ -23,14 +23,13 @@ import type { Assignments, PlainRow, Values } from './layout.ts';
 import { type QueryParts, QueryRun } from './query-run.ts';
 import { changedRows, writeSelected } from './query-write.ts';
 import {
-  CALL_NAMES,
-  checkOptions,
   limited,
+  optionsOf,
   type Returned,
   type Returning,
   returnedNames,
   type TableWriteOptions,
-  WRITE_NAMES,
+  WRITE_RULES,
 } from './table-options.ts';
 import { accessOf, openReader, readAll } from './table-read.ts';
 import { runWrite } from './table-world.ts';
@@ -74,7 +73,7 @@ export interface QueryPlan {
 export type JoinColumns<C extends Columns, D extends Columns> = { readonly [N in keyof C]?: ColumnName<D> };
 
 const USE_WHERE = 'use where(), orderBy() and limit() before it';
-const PAGE_NAMES = [...CALL_NAMES, 'limit', 'cursor'];
+const PAGE_RULES = { ...CALL_RULES, limit: true, cursor: true } as const;
 const DEFAULT_PAGE_ROWS = 100;
 
 /** A query on a table with the columns `C`, which returns rows of the type `R`. */
@@ -88,12 +87,13 @@ export class Query<C extends Columns, R = Row<C>> {
 
   /** Keeps only the rows that satisfy this condition and all earlier ones. */
   where(condition: Condition<C>): Selection<C, R> {
-    checkOptions('where', arguments[1], [], 'call where() once for each condition');
+    checkArity('where', arguments, 1, "pass one condition, such as { age: { '>': 18 } }");
     return new Selection({ ...this.#parts, conditions: [...this.#parts.conditions, copyArgument(condition)] });
   }
 
   /** Sorts by a column, after any earlier sort columns. Nulls sort lowest. Without it, the order is unspecified. */
   orderBy(column: ColumnName<C>, direction: Direction = 'ascending'): Selection<C, R> {
+    checkArity('orderBy', arguments, 2);
     const name = String(direction).toLowerCase();
     checkChoice('the direction of orderBy', name, ['ascending', 'descending', 'asc', 'desc']);
     return new Selection({ ...this.#parts, order: [...this.#parts.order, [column, name.startsWith('desc')]] });
@@ -101,8 +101,9 @@ export class Query<C extends Columns, R = Row<C>> {
 
   /** Limits the result to this number of rows. */
   limit(rows: number): Selection<C, R> {
+    checkArity('limit', arguments, 1);
     if (!(Number.isSafeInteger(rows) && rows >= 0))
-      throw new InvalidArgumentError(`limit must be a non-negative integer, not ${rows}`);
+      throw new InvalidArgumentError(`limit must be a non-negative integer, not ${show(rows)}`);
     return new Selection({ ...this.#parts, limit: Math.min(rows, this.#parts.limit) });
   }
 
@@ -124,6 +125,7 @@ export class Query<C extends Columns, R = Row<C>> {
     related: Query<D, S>,
     on: JoinColumns<C, D>,
   ): Selection<C, R & Record<N, S | null>> {
+    checkArity('include', arguments, 3);
     return new Selection(this.#joined(name, related, on, false));
   }
 
@@ -137,6 +139,7 @@ export class Query<C extends Columns, R = Row<C>> {
     related: Query<D, S>,
     on: JoinColumns<C, D>,
   ): Selection<C, R & Record<N, S[]>> {
+    checkArity('includeMany', arguments, 3);
     return new Selection(this.#joined(name, related, on, true));
   }
 
@@ -171,7 +174,8 @@ export class Query<C extends Columns, R = Row<C>> {
    * Iterates over the rows of one snapshot in non-empty batches, as they arrive. `timeoutMs` applies to each request.
    */
   async *pages(options?: CallOptions): AsyncGenerator<R[], void, undefined> {
-    const run = await QueryRun.open(this.#parts, { ...checkOptions('pages', options, CALL_NAMES, USE_WHERE) });
+    checkCall('pages', arguments, 0, USE_WHERE);
+    const run = await QueryRun.open(this.#parts, { ...optionsOf('pages', options, CALL_RULES, USE_WHERE) });
     const reader = openReader(run.source, run.query);
     try {
       while (!reader.isDone) {
@@ -185,13 +189,15 @@ export class Query<C extends Columns, R = Row<C>> {
 
   /** Returns all rows as an array. */
   async all(options?: CallOptions): Promise<R[]> {
-    return await this.#call('all', options, CALL_NAMES, (limits) => this.#rows(this.#parts, limits));
+    checkCall('all', arguments, 0, USE_WHERE);
+    return await this.#call('all', options, CALL_RULES, (limits) => this.#rows(this.#parts, limits));
   }
 
   /** Returns the first row, or undefined if there is none. */
   async first(options?: CallOptions): Promise<R | undefined> {
+    checkCall('first', arguments, 0, USE_WHERE);
     const parts = { ...this.#parts, limit: Math.min(1, this.#parts.limit) };
-    return (await this.#call('first', options, CALL_NAMES, (limits) => this.#rows(parts, limits)))[0];
+    return (await this.#call('first', options, CALL_RULES, (limits) => this.#rows(parts, limits)))[0];
   }
 
   async #rows(parts: QueryParts, options: CallOptions): Promise<R[]> {
@@ -206,6 +212,7 @@ export class Query<C extends Columns, R = Row<C>> {
    * by their primary key. Each page reads the current state, and starts after the last row of the previous page.
    */
   async page(options?: PageOptions): Promise<RowPage<R>> {
+    checkArity('page', arguments, 1);
     const { limit: queryLimit } = this.#parts;
     const limit = options?.limit ?? (Number.isFinite(queryLimit) ? queryLimit : DEFAULT_PAGE_ROWS);
     const cursor = options?.cursor ?? '';
@@ -213,9 +220,9 @@ export class Query<C extends Columns, R = Row<C>> {
       throw new InvalidArgumentError(`page() takes { limit, cursor }, not ${String(options)}`);
     }
     if (!(Number.isSafeInteger(limit) && limit >= 1)) {
-      throw new InvalidArgumentError(`the limit of a page must be a positive integer, not ${limit}`);
+      throw new InvalidArgumentError(`the limit of a page must be a positive integer, not ${show(limit)}`);
     }
-    return await this.#call('page', options, PAGE_NAMES, async (limits) => {
+    return await this.#call('page', options, PAGE_RULES, async (limits) => {
       const run = await QueryRun.open(this.#parts, limits);
       const { layout } = run.source;
       const ordering = totalOrder(layout, run.query.ordering);
@@ -229,7 +236,8 @@ export class Query<C extends Columns, R = Row<C>> {
 
   /** Describes how the query would read its rows, without reading them. */
   async explain(options?: CallOptions): Promise<QueryPlan> {
-    const { source, query } = await this.#call('explain', options, CALL_NAMES, (limits) =>
+    checkCall('explain', arguments, 0);
+    const { source, query } = await this.#call('explain', options, CALL_RULES, (limits) =>
       QueryRun.open(this.#parts, limits),
     );
     const { path, groups } = accessOf(source, query);
@@ -247,38 +255,48 @@ export class Query<C extends Columns, R = Row<C>> {
   #call<T>(
     method: string,
     options: CallOptions | undefined,
-    known: readonly string[],
+    known: Rules<CallOptions>,
     call: (options: CallOptions) => Promise<T>,
   ): Promise<T> {
-    return limited(this.#parts.world.txn.env.clock, method, checkOptions(method, options, known, USE_WHERE), call);
+    return limited(this.#parts.world.txn.env.clock, method, optionsOf(method, options, known, USE_WHERE), call);
   }
 
   // Aggregates
 
   /** Returns the number of rows. */
   async count(options?: CallOptions): Promise<number> {
+    // As in SQL, counting `*` or a column without nulls counts the rows.
+    const { columns } = this.#parts.world.live.cachedLayout;
+    const countsRows =
+      arguments[0] === '*' || columns.some(({ name, isNullable }) => name === arguments[0] && !isNullable);
+    if (!countsRows) checkCall('count', arguments, 0, USE_WHERE);
     return ((await this.#aggregate('count', [], { count: 'count' }, options))[0] as { count: number }).count;
   }
 
   /** Returns the sum of a column. Like `avg`, `min` and `max`, it returns null if no row has a value. */
   async sum<N extends NumericName<C>>(column: N, options?: CallOptions): Promise<Result<C, { sum: N }>> {
+    checkCall('sum', arguments, 1);
     return (await this.aggregate({ value: { sum: column } }, options)).value;
   }
 
   async avg<N extends NumericName<C>>(column: N, options?: CallOptions): Promise<Result<C, { avg: N }>> {
+    checkCall('avg', arguments, 1);
     return (await this.aggregate({ value: { avg: column } }, options)).value;
   }
 
   async min<N extends ColumnName<C>>(column: N, options?: CallOptions): Promise<Result<C, { min: N }>> {
+    checkCall('min', arguments, 1);
     return (await this.aggregate({ value: { min: column } }, options)).value;
   }
 
   async max<N extends ColumnName<C>>(column: N, options?: CallOptions): Promise<Result<C, { max: N }>> {
+    checkCall('max', arguments, 1);
     return (await this.aggregate({ value: { max: column } }, options)).value;
   }
 
   /** Computes several aggregates in one query, such as `{ people: 'count', oldest: { max: 'age' } }`. */
   async aggregate<const A extends Aggregates<C>>(aggregates: A, options?: CallOptions): Promise<Results<C, A>> {
+    checkCall('aggregate', arguments, 1);
     return (await this.#aggregate('aggregate', [], aggregates, options))[0] as Results<C, A>;
   }
 
@@ -302,8 +320,12 @@ export class Query<C extends Columns, R = Row<C>> {
     if (order.length > 0 || limit !== Number.POSITIVE_INFINITY) {
       throw new InvalidArgumentError('aggregates cannot be combined with orderBy or limit; remove them from the query');
     }
+    if (!isPlain(aggregates))
+      throw new InvalidArgumentError(
+        `${method}: expected an object such as { rows: 'count' }, not ${show(aggregates)}`,
+      );
     const grouping = { groups, aggregates: copyArgument(aggregates) as Grouping['aggregates'] };
-    return this.#call(method, options, CALL_NAMES, async (limits) => {
+    return this.#call(method, options, CALL_RULES, async (limits) => {
       const { source, query } = await QueryRun.open(this.#parts, limits);
       return await aggregate(source, query.terms, grouping);
     });
@@ -325,6 +347,7 @@ export class Selection<C extends Columns, R = Row<C>> extends Query<C, R> {
     changes: Changes<C>,
     options?: TableWriteOptions<T>,
   ): Promise<T extends false ? number : Returned<C, T>[]> {
+    checkArity('update', arguments, 2);
     const assignments = this.#parts.world.live.cachedLayout.parseChanges(changes as PlainRow);
     return (await this.#write('update', assignments, options)) as never;
   }
@@ -333,6 +356,7 @@ export class Selection<C extends Columns, R = Row<C>> extends Query<C, R> {
   async delete<const T extends Returning<C> = false>(
     options?: TableWriteOptions<T>,
   ): Promise<T extends false ? number : Returned<C, T>[]> {
+    checkArity('delete', arguments, 1);
     return (await this.#write('delete', undefined, options)) as never;
   }
 
@@ -346,7 +370,7 @@ export class Selection<C extends Columns, R = Row<C>> extends Query<C, R> {
     if (given !== undefined && !isPlain(given)) {
       throw new InvalidArgumentError(`${method}() of a query takes no key; ${USE_WHERE}`);
     }
-    const options = checkOptions<TableWriteOptions<unknown>>(method, given, WRITE_NAMES, USE_WHERE);
+    const options = optionsOf<TableWriteOptions<unknown>>(method, given, WRITE_RULES, USE_WHERE);
     const names = returnedNames(world.live.cachedLayout, options.returning);
     if (txn === undefined) world.txn.core.noteStandaloneWrite(`a write to the table ${world.live.name}`);
     const result = await limited(world.txn.env.clock, method, options, (limits) =>

@@ -5,7 +5,7 @@
  */
 import { latin1, toHex } from '@tessera/base';
 import { AbortedError, InvalidArgumentError } from '../errors.ts';
-import { OptionCheck } from '../option-check.ts';
+import { CALL_RULES, OptionCheck } from '../option-check.ts';
 import { readExisting, readStored } from './catalog.ts';
 import { auditEntries, auditRows, batchesOf, correct, type Finding, type Reader } from './index-audit.ts';
 import { Layout, type Values } from './layout.ts';
@@ -25,7 +25,7 @@ export interface TableCheckOptions {
   readonly signal?: AbortSignal;
 }
 
-const OPTIONS = new OptionCheck<TableCheckOptions>({ repair: true, signal: true });
+const OPTIONS = new OptionCheck<TableCheckOptions>({ repair: true, signal: CALL_RULES.signal });
 
 /** One inconsistency between the rows of a table and one of its indexes. */
 export interface TableProblem {

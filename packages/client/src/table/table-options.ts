@@ -1,8 +1,9 @@
 /** The options of table calls. An unknown option is rejected, because it is usually a misplaced row or condition. */
-import { nearestKey } from '@tessera/base';
+
 import type { Clock } from '@tessera/env';
 import { isPlain } from '../copy-argument.ts';
 import { AbortedError, DeadlineExceededError, InvalidArgumentError } from '../errors.ts';
+import { CALL_RULES, checkOptions, notOptions, type Rules } from '../option-check.ts';
 import type { CallOptions } from '../router.ts';
 import type { Column } from './column.ts';
 import type { ColumnName, Columns, Row } from './definition.ts';
@@ -20,24 +21,20 @@ export interface TableWriteOptions<R = false> extends CallOptions {
 /** A row with the columns that `R` selects. */
 export type Returned<C extends Columns, R> = R extends readonly (infer N extends keyof C)[] ? Pick<Row<C>, N> : Row<C>;
 
-export const CALL_NAMES: readonly string[] = ['signal', 'timeoutMs'];
-export const WRITE_NAMES: readonly string[] = [...CALL_NAMES, 'returning'];
+export const WRITE_RULES = { ...CALL_RULES, returning: true } as const;
 const NONE = {};
 
-/** Returns the options. A number is ignored, because `Array.map` passes the index in this position. */
-export function checkOptions<O extends object>(
+/** Returns the checked options. `checkCall` has already judged a value that is not an object. */
+export function optionsOf<O extends object>(
   method: string,
   options: O | undefined,
-  known: readonly string[],
+  rules: Rules<NoInfer<O>>,
   advice: string,
 ): Partial<O> {
   if (typeof options !== 'object' || options === null) return NONE;
-  const unknown = isPlain(options) ? Object.keys(options).find((name) => !known.includes(name)) : '';
-  if (unknown === undefined) return options;
-  const nearest = unknown === '' ? undefined : nearestKey(unknown, known);
-  const what = unknown === '' ? 'an argument' : `the option "${unknown}"`;
-  const hint = nearest === undefined ? advice : `did you mean "${nearest}"?`;
-  throw new InvalidArgumentError(`${method}() was given ${what}, which it does not take; ${hint}`);
+  if (!isPlain(options)) throw notOptions(method, options, advice);
+  checkOptions<O>(method, options, rules, advice);
+  return options;
 }
 
 /** The columns of `returning`: undefined for all, and false if nothing is returned. Throws InvalidArgumentError. */
@@ -60,7 +57,7 @@ export function limited<T>(
 ): Promise<T> {
   if (signal?.aborted === true)
     return Promise.reject(new AbortedError(`${method} was aborted`, { cause: signal.reason }));
-  if (timeoutMs !== undefined) return withDeadline(clock, method, timeoutMs, signal, call);
+  if (timeoutMs !== undefined) return withDeadline(clock, method, Number(timeoutMs), signal, call);
   return call(signal === undefined ? NONE : { signal });
 }
 

@@ -1,7 +1,9 @@
 /** A table: the methods that write rows and change the schema, on top of those that query them. */
 
 import { tablePrefix } from '@tessera/codec';
+import { isPlain } from '../copy-argument.ts';
 import { InvalidArgumentError } from '../errors.ts';
+import { CALL_RULES, checkArgument, checkArity, checkCall, LIST, NAME, show } from '../option-check.ts';
 import type { CallOptions } from '../router.ts';
 import { Snapshot } from '../txn/snapshot.ts';
 import type { Transaction } from '../txn/transaction.ts';
@@ -27,14 +29,13 @@ import { TableChangedError } from './table-errors.ts';
 import { infoOf, type TableInfo } from './table-info.ts';
 import { rangeOfPrefix } from './table-keys.ts';
 import {
-  CALL_NAMES,
-  checkOptions,
   limited,
+  optionsOf,
   type Returned,
   type Returning,
   returnedNames,
   type TableWriteOptions,
-  WRITE_NAMES,
+  WRITE_RULES,
 } from './table-options.ts';
 import { TableWatch, type TableWatchOptions } from './table-watch.ts';
 import { runWrite, type TableContext, timeOf } from './table-world.ts';
@@ -43,7 +44,8 @@ const NO_OPTIONS: CallOptions = {};
 const USE_WITHIN = 'use within(txn) for a transaction';
 const USE_ARRAY = `pass several rows as one array, and ${USE_WITHIN}`;
 const USE_LIMITS = 'its options are signal and timeoutMs';
-const WATCH_NAMES = ['from', 'order', 'maxBufferBytes', 'signal'];
+const WATCH_RULES = { from: true, order: true, maxBufferBytes: true, signal: CALL_RULES.signal } as const;
+const USE_KEY = 'write a key of several columns as an array, and use where() or getMany() for several rows';
 
 type Reader = Transaction | Snapshot;
 
@@ -81,6 +83,10 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
    * in which they were made. A call that fails has no effect.
    */
   within(txn: Transaction): Table<C, P, O> {
+    // Undefined means no transaction, which functions with an optional transaction rely on.
+    if (txn !== undefined && typeof txn?.readView !== 'function') {
+      throw new InvalidArgumentError(`within: expected a transaction of the table's client, not ${show(txn)}`);
+    }
     return new Table(this.#world, this.indexBuild, txn);
   }
 
@@ -88,6 +94,7 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
 
   /** The row with this primary key, or undefined if there is none. */
   async get(key: Key<C, P>, options?: CallOptions): Promise<Row<C> | undefined> {
+    checkCall('get', arguments, 1, USE_KEY);
     const handle = this.#handleOf(key);
     // HOT: the common call avoids the closures and promises of the general path.
     // It takes its timestamp at once, so no later write can overtake it.
@@ -107,7 +114,8 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
 
   /** Reads rows in one batch. Returns them in the order of `keys`, with undefined for each that does not exist. */
   async getMany(keys: Iterable<Key<C, P>>, options?: CallOptions): Promise<(Row<C> | undefined)[]> {
-    if (typeof keys !== 'object') throw new InvalidArgumentError(`getMany: expected an array of keys, not ${keys}`);
+    checkCall('getMany', arguments, 1);
+    checkArgument('getMany', 'the keys', keys, LIST);
     const handles = Array.from(keys, (key) => this.#handleOf(key));
     return await this.#read('getMany', handles, options, async (from, layout, limits) => {
       const rowKeys = handles.map((handle) => layout.rowKey(handle));
@@ -124,7 +132,7 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
   ): Promise<T> {
     const { client, live } = this.#world;
     const txn = this.#txn;
-    return this.#call(method, checkOptions(method, options, CALL_NAMES, USE_WITHIN), async (limits) => {
+    return this.#call(method, optionsOf(method, options, CALL_RULES, USE_WITHIN), async (limits) => {
       if (txn === undefined) {
         return await this.#inOrder(
           'read',
@@ -181,7 +189,8 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
     options: TableWriteOptions<R> & { readonly returning: R },
   ): Promise<Returned<C, R>>;
   insert(rows: NewRow<C, O> | readonly NewRow<C, O>[], options?: TableWriteOptions): Promise<void>;
-  insert(rows: object, options?: TableWriteOptions<unknown>): Promise<unknown> {
+  async insert(rows: object, options?: TableWriteOptions<unknown>): Promise<unknown> {
+    checkCall('insert', arguments, 1, USE_ARRAY);
     return this.#put('insert', rows, options);
   }
 
@@ -198,7 +207,8 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
     options: TableWriteOptions<R> & { readonly returning: R },
   ): Promise<Returned<C, R>>;
   upsert(rows: NewRow<C, O> | readonly NewRow<C, O>[], options?: TableWriteOptions): Promise<void>;
-  upsert(rows: object, options?: TableWriteOptions<unknown>): Promise<unknown> {
+  async upsert(rows: object, options?: TableWriteOptions<unknown>): Promise<unknown> {
+    checkCall('upsert', arguments, 1, USE_ARRAY);
     return this.#put('upsert', rows, options);
   }
 
@@ -208,7 +218,7 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
     unchecked: TableWriteOptions<unknown> | undefined,
   ): Promise<unknown> {
     const world = this.#world;
-    const options = checkOptions(method, unchecked, WRITE_NAMES, USE_ARRAY);
+    const options = optionsOf(method, unchecked, WRITE_RULES, USE_ARRAY);
     const names = returnedNames(world.live.cachedLayout, options.returning);
     const isList = Array.isArray(given);
     const rows = new NewRows(world, isList ? given : [given as PlainRow], method === 'insert');
@@ -233,6 +243,7 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
     changes: Changes<C>,
     options?: TableWriteOptions<R>,
   ): Promise<R extends false ? boolean : Returned<C, R> | undefined> {
+    checkCall('update', arguments, 2);
     const assignments = this.#world.live.cachedLayout.parseChanges(changes as PlainRow);
     return (await this.#change('update', key, assignments, options)) as never;
   }
@@ -242,6 +253,7 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
     key: Key<C, P>,
     options?: TableWriteOptions<R>,
   ): Promise<R extends false ? boolean : Returned<C, R> | undefined> {
+    checkCall('delete', arguments, 1, USE_KEY);
     return (await this.#change('delete', key, undefined, options)) as never;
   }
 
@@ -252,7 +264,7 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
     unchecked: TableWriteOptions<unknown> | undefined,
   ): Promise<unknown> {
     const world = this.#world;
-    const options = checkOptions(method, unchecked, WRITE_NAMES, USE_WITHIN);
+    const options = optionsOf(method, unchecked, WRITE_RULES, USE_WITHIN);
     const names = returnedNames(world.live.cachedLayout, options.returning);
     const handle = this.#handleOf(key);
     const changes = [changeOf(handle, assignments)];
@@ -273,7 +285,8 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
    * table with its `ttl` also does this in the background.
    */
   async deleteExpired(options?: CallOptions): Promise<number> {
-    const checked = checkOptions('deleteExpired', options, CALL_NAMES, USE_LIMITS);
+    checkCall('deleteExpired', arguments, 0);
+    const checked = optionsOf('deleteExpired', options, CALL_RULES, USE_LIMITS);
     return await this.#call('deleteExpired', checked, (limits) => deleteExpired(this.#world, limits));
   }
 
@@ -282,8 +295,9 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
    * reported when it is deleted or replaced.
    */
   watch(options?: TableWatchOptions): TableWatch<Row<C>> {
+    checkCall('watch', arguments, 0);
     const { client, live } = this.#world;
-    const checked = checkOptions('watch', options, WATCH_NAMES, `its options are ${WATCH_NAMES.join(', ')}`);
+    const checked = optionsOf('watch', options, WATCH_RULES, `its options are ${Object.keys(WATCH_RULES).join(', ')}`);
     return new TableWatch(client.watch({ ...checked, prefix: live.cachedLayout.rowPrefix, previous: true }), live);
   }
 
@@ -291,8 +305,9 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
 
   /** Returns the stored definition and the state of each index. */
   async describe(options?: CallOptions): Promise<TableInfo> {
+    checkCall('describe', arguments, 0);
     const { live } = this.#world;
-    await this.#call('describe', checkOptions('describe', options, CALL_NAMES, USE_LIMITS), (limits) =>
+    await this.#call('describe', optionsOf('describe', options, CALL_RULES, USE_LIMITS), (limits) =>
       live.refresh(limits),
     );
     return infoOf(live.cachedTable);
@@ -302,22 +317,31 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
    * Verifies that the committed rows and indexes agree, and repairs the indexes if `repair` is set. It reads the whole
    * table in transactions of its own, and is safe while other clients write.
    */
-  check(options: TableCheckOptions = {}): Promise<TableCheck> {
+  async check(options: TableCheckOptions = {}): Promise<TableCheck> {
+    checkCall('check', arguments, 0);
     return checkTable(this.#world.client, this.#world.live.name, options);
   }
 
   /** Renames a column. Definitions with the former name keep working. Returns false if it was already renamed. */
-  renameColumn(from: string, to: string): Promise<boolean> {
+  async renameColumn(from: string, to: string): Promise<boolean> {
+    checkArity('renameColumn', arguments, 2);
+    checkArgument('renameColumn', 'from', from, NAME);
+    checkArgument('renameColumn', 'to', to, NAME);
     return this.#alter((table) => renameColumn(table, from, to));
   }
 
   /** Renames an index. Definitions with the former name keep working. Returns false if it was already renamed. */
-  renameIndex(from: string, to: string): Promise<boolean> {
+  async renameIndex(from: string, to: string): Promise<boolean> {
+    checkArity('renameIndex', arguments, 2);
+    checkArgument('renameIndex', 'from', from, NAME);
+    checkArgument('renameIndex', 'to', to, NAME);
     return this.#alter((table) => renameIndex(table, from, to));
   }
 
   /** Allows null in a column, after which definitions may omit it. Returns false if it was already nullable. */
-  makeNullable(column: string): Promise<boolean> {
+  async makeNullable(column: string): Promise<boolean> {
+    checkArity('makeNullable', arguments, 1);
+    checkArgument('makeNullable', 'column', column, NAME);
     return this.#alter((table) => makeNullable(table, column));
   }
 
@@ -325,12 +349,15 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
    * Drops a column, whose values can never be read again. Clients whose definition still has the column then fail with
    * {@link TableChangedError}. Returns false if there is no such column.
    */
-  dropColumn(name: string): Promise<boolean> {
+  async dropColumn(name: string): Promise<boolean> {
+    checkArity('dropColumn', arguments, 1);
+    checkArgument('dropColumn', 'name', name, NAME);
     return this.#alter((table) => dropColumn(table, name));
   }
 
   /** Stops rows from expiring. Expired rows that were not deleted yet reappear. Returns false if there is no TTL. */
-  dropTtl(): Promise<boolean> {
+  async dropTtl(): Promise<boolean> {
+    checkArity('dropTtl', arguments, 0);
     return this.#alter(dropTtl);
   }
 
@@ -354,12 +381,17 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
    * seconds, and resumes if it is called again after an interruption. Returns false if there is no such index. Remove
    * the index from the definition first, or the next `client.table` builds it again.
    */
-  dropIndex(name: string): Promise<boolean> {
+  async dropIndex(name: string): Promise<boolean> {
+    checkArity('dropIndex', arguments, 1);
+    checkArgument('dropIndex', 'name', name, NAME);
     return dropIndex(this.#world.client, this.#world.live, name);
   }
 
   /** Deletes the table with its rows and indexes. It waits a few seconds, until no other client can write to it. */
   async drop(): Promise<void> {
+    // A test hook passes its context, but a name or a row means that the caller wants to delete less than the table.
+    if (typeof arguments[0] !== 'object' || isPlain(arguments[0]) || Array.isArray(arguments[0]))
+      checkArity('drop', arguments, 0, 'it deletes the whole table; see dropColumn, dropIndex and delete');
     const { client, live } = this.#world;
     const { id } = await forgetStored(client, live.name);
     await live.awaitLeases();
@@ -383,7 +415,7 @@ export async function openTable(
   definition: AnyDefinition | string,
   options: CallOptions | undefined,
 ): Promise<AnyTable> {
-  const checked = checkOptions('table', options, CALL_NAMES, 'put it into the definition');
+  const checked = optionsOf('table', options, CALL_RULES, 'put it into the definition');
   return await limited(txn.env.clock, 'table', checked, async (limits) => {
     const ids = new IdGenerator(client, txn.env);
     if (typeof definition === 'string') {
@@ -416,6 +448,6 @@ export async function listTables(
   txn: TxnContext,
   options: CallOptions | undefined,
 ): Promise<TableInfo[]> {
-  const checked = checkOptions('tables', options, CALL_NAMES, USE_LIMITS);
+  const checked = optionsOf('tables', options, CALL_RULES, USE_LIMITS);
   return (await limited(txn.env.clock, 'tables', checked, (limits) => storedTables(client, limits))).map(infoOf);
 }

@@ -1,7 +1,9 @@
 /** Runs a function in a transaction, and retries it after conflicts until it commits or the attempts are exhausted. */
+
 import { sleep } from '@tessera/env';
 import { backoffMs } from '@tessera/pd-client';
 import { AbortedError, InvalidArgumentError } from '../errors.ts';
+import { checkArgument, FUNCTION } from '../option-check.ts';
 import type { Claim, Contender } from './conflict-queues.ts';
 import type { Transaction } from './transaction.ts';
 import type { TxnContext, TxnEnv } from './txn-context.ts';
@@ -24,6 +26,7 @@ export async function runTransaction<T>(
   work: (txn: Transaction) => Promise<T>,
   { maxAttempts = DEFAULT_ATTEMPTS, signal }: RunOptions,
 ): Promise<T> {
+  checkArgument('transaction', 'the first argument', work, FUNCTION);
   if (!(maxAttempts >= 1)) throw new InvalidArgumentError(`maxAttempts must be at least 1, not ${maxAttempts}`);
   const contender = world.conflicts.contender();
   try {

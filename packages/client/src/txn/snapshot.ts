@@ -9,6 +9,7 @@ import type { ClientError } from '../errors.ts';
 import { fanOutKeys, KEY, type Route, type StoreRange } from '../fan-out.ts';
 import { CALL_OPTIONS, TXN_SCAN_OPTIONS } from '../known-options.ts';
 import type { KvPair, Page } from '../kv-pair.ts';
+import { checkArgument, LIST } from '../option-check.ts';
 import { PageEntries } from '../page-entries.ts';
 import { type Bytes, ownRange, toBytes } from '../raw-options.ts';
 import { type Step, scanPosition, walk, withStop } from '../scan.ts';
@@ -71,6 +72,7 @@ export class Snapshot implements ReadMarks {
 
   /** Returns the values in the order of `keys`, with undefined for each key that does not exist. */
   async batchGet(keys: Iterable<Bytes>, options: ReadOptions = {}): Promise<(Uint8Array | undefined)[]> {
+    checkArgument('snapshot.batchGet', 'the keys', keys, LIST);
     CALL_OPTIONS.check('snapshot.batchGet', options);
     const storeKeys = Array.from(keys, (key) => this.#world.keys.storeKey(toBytes(key)));
     this.#hooks?.reads?.addKeys(storeKeys);

@@ -12,15 +12,9 @@ import { copyBytes, latin1, prefixEnd } from '@tessera/base';
 import type { ContextExtra } from '../call.ts';
 import { InvalidArgumentError, UndeterminedError } from '../errors.ts';
 import type { StoreRange } from '../fan-out.ts';
-import {
-  BEGIN_OPTIONS,
-  CALL_OPTIONS,
-  LOCK_KEYS_OPTIONS,
-  LOCK_OPTIONS,
-  TXN_PUT_OPTIONS,
-  TXN_SCAN_OPTIONS,
-} from '../known-options.ts';
+import { CALL_OPTIONS, LOCK_KEYS_OPTIONS, LOCK_OPTIONS, TXN_PUT_OPTIONS, TXN_SCAN_OPTIONS } from '../known-options.ts';
 import type { KvPair } from '../kv-pair.ts';
+import { checkArgument, checkCall, LIST } from '../option-check.ts';
 import { type Bytes, isByteArray, ownRange, toBytes } from '../raw-options.ts';
 import type { CallOptions } from '../router.ts';
 import { Committer } from './committer.ts';
@@ -100,7 +94,6 @@ export class Transaction {
 
   /** Use `client.begin`. */
   constructor(world: TxnContext, startTs: bigint, options: BeginOptions) {
-    BEGIN_OPTIONS.check('transaction', options);
     this.#world = world;
     this.startTs = startTs;
     this.isPessimistic = options.pessimistic ?? false;
@@ -148,6 +141,7 @@ export class Transaction {
 
   /** Returns the values in the order of `keys`, with undefined for each key that does not exist. */
   async batchGet(keys: Iterable<Bytes>, options: ReadOptions = {}): Promise<(Uint8Array | undefined)[]> {
+    checkArgument('txn.batchGet', 'the keys', keys, LIST);
     CALL_OPTIONS.check('txn.batchGet', options);
     const storeKeys = Array.from(keys, (key) => this.#start(key));
     const written = this.#ownWrites(storeKeys);
@@ -206,7 +200,7 @@ export class Transaction {
 
   /** Writes a value. In a pessimistic transaction this locks the key, as every write does. */
   async put(key: Bytes, value: Bytes, options: LockOptions = {}): Promise<void> {
-    TXN_PUT_OPTIONS.check('txn.put', options);
+    TXN_PUT_OPTIONS.check('txn.put', options ?? {});
     const storeKey = this.#start(key);
     const bytes = own(value);
     if (this.isPessimistic) await this.#write([storeKey], {}, options, () => this.#buffer.put(storeKey, bytes));
@@ -215,8 +209,12 @@ export class Transaction {
 
   /** Writes many values. A pessimistic transaction locks all their keys in one operation. */
   async batchPut(pairs: Iterable<readonly [Bytes, Bytes]>, options: LockOptions = {}): Promise<void> {
-    TXN_PUT_OPTIONS.check('txn.batchPut', options);
-    const writes = Array.from(pairs, ([key, value]) => ({ key: this.#start(key), value: own(value) }));
+    checkArgument('txn.batchPut', 'the pairs', pairs, LIST);
+    TXN_PUT_OPTIONS.check('txn.batchPut', options ?? {});
+    const writes = Array.from(pairs, (pair) => {
+      if (!Array.isArray(pair)) throw new InvalidArgumentError('batchPut: each entry must be an array [key, value]');
+      return { key: this.#start(pair[0]), value: own(pair[1]) };
+    });
     await this.#writeAll(writes, options);
   }
 
@@ -263,7 +261,7 @@ export class Transaction {
    * AlreadyExistsError}, and an optimistic one rejects in `commit`.
    */
   async insert(key: Bytes, value: Bytes, options: LockOptions = {}): Promise<void> {
-    TXN_PUT_OPTIONS.check('txn.insert', options);
+    TXN_PUT_OPTIONS.check('txn.insert', options ?? {});
     const storeKey = this.#start(key);
     const bytes = own(value);
     const isBuffered = this.#buffer.get(storeKey) !== undefined;
@@ -286,7 +284,8 @@ export class Transaction {
 
   /** Deletes a key. Deleting a key that does not exist succeeds. */
   async delete(key: Bytes, options: LockOptions = {}): Promise<void> {
-    LOCK_OPTIONS.check('txn.delete', options);
+    checkCall('txn.delete', arguments, 1);
+    LOCK_OPTIONS.check('txn.delete', options ?? {});
     const storeKey = this.#start(key);
     await this.#write([storeKey], {}, options, () => this.#buffer.delete(storeKey));
   }
@@ -298,6 +297,7 @@ export class Transaction {
    * now. An optimistic one checks them in `commit`, which rejects with {@link WriteConflictError}.
    */
   async lockKeys(keys: Iterable<Bytes>, options: LockKeysOptions = {}): Promise<void> {
+    checkArgument('txn.lockKeys', 'the keys', keys, LIST);
     LOCK_KEYS_OPTIONS.check('txn.lockKeys', options);
     const storeKeys = Array.from(keys, (key) => this.#start(key));
     await this.#lock(storeKeys, { isShared: options.shared === true }, options);
@@ -332,6 +332,7 @@ export class Transaction {
     isShared: boolean,
     options: LockOptions,
   ): Promise<(Uint8Array | undefined)[]> {
+    checkArgument('a locking read', 'the keys', keys, LIST);
     LOCK_OPTIONS.check('a locking read', options);
     const storeKeys = Array.from(keys, (key) => this.#start(key));
     // A pending pessimistic write reaches the buffer only when it has its lock, which this call waits for.
@@ -469,7 +470,7 @@ export class Transaction {
   /** Validates the state and the key, and returns a private copy of the store key. */
   #start(key: Bytes): Uint8Array {
     this.#check();
-    if (key.length === 0) throw new InvalidArgumentError('a key must not be empty');
+    if (key?.length === 0) throw new InvalidArgumentError('a key must not be empty');
     return this.#world.keys.storeKey(own(key));
   }
 
@@ -515,10 +516,10 @@ export class Transaction {
       returnValues,
       isShared,
       isPushable: this.#reads === undefined,
-      lockWaitMs: options.lockWaitMs ?? this.#options.lockWaitMs,
+      lockWaitMs: options?.lockWaitMs ?? this.#options.lockWaitMs,
     };
     const requests = [...wanted.values()];
-    const work = this.#locks.lock(requests, wish, this.#operation('lock', options)).then(async (values) => {
+    const work = this.#locks.lock(requests, wish, this.#operation('lock', options ?? {})).then(async (values) => {
       if (this.#state !== 'active') await this.#giveBack(requests);
       then();
       return values;
