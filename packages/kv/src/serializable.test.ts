@@ -41,7 +41,7 @@ scenario('serializable: concurrent bookings never exceed the seats, however they
   }
 });
 
-scenario('serializable: only a change of what was read is a conflict, whoever made it', async (db, another) => {
+scenario('serializable: only a change of what was read is a conflict, also by a plain write', async (db, another) => {
   const other = await another();
   const [table, otherTable] = [await openBookings(db), await openBookings(other)];
   const around = (change: () => Promise<unknown>, writes = true): Promise<void> =>

@@ -1,5 +1,7 @@
 /** Registers tests that share one virtual cluster. */
 import assert from 'node:assert/strict';
+// biome-ignore lint/style/noRestrictedImports: the tests observe the warnings of the real process
+import process from 'node:process';
 import { after, type TestContext, test } from 'node:test';
 import { sleep } from '@tessera/env';
 import type { Database } from '../database.ts';
@@ -19,7 +21,7 @@ export async function startScenarios(): Promise<Scenarios> {
   after(() => cluster[Symbol.asyncDispose]());
   const run = async (t: TestContext, body: Body): Promise<void> => {
     const warnings: string[] = [];
-    t.mock.method(globalThis.process, 'emitWarning', (text: string) => warnings.push(text));
+    t.mock.method(process, 'emitWarning', (text: string) => warnings.push(text));
     const another = (): Promise<Database> => cluster.open({ namespace: t.name });
     await using db = await another();
     await body(db, another, warnings);
