@@ -8,6 +8,7 @@ import { Worlds } from './product-nodes.ts';
 import {
   durationMs,
   except,
+  leaderOf,
   regionOf,
   replicatedCluster,
   STORES,
@@ -89,6 +90,21 @@ for (const seed of [1, 2, 3]) {
     await cluster.close();
   });
 }
+
+test('routing: a stopping store stays in the quorum until the store that was restarted before it has caught up', async () => {
+  const stores = STORES.map(() => ({ 'raftstore.raft-max-inflight-msgs': 1, 'raftstore.raft-max-size-per-msg': 1024 }));
+  const cluster = await replicatedCluster({ stores });
+  const [first = 0, second = 0] = except(await leaderOf(cluster));
+  await cluster.wait(cluster.store(first).stopGracefully());
+  for (let i = 0; i < 300; i++) await cluster.wait(cluster.client.raw.put(`k${i}`, new Uint8Array(1000)));
+  await start(cluster, first);
+  cluster.store(first).diskSpeed.fault = { operations: 'syncs', path: '/', delayMs: 10 };
+  const calls = new SteadyCalls(cluster, () => cluster.client.raw.put('k', 'v'));
+  await cluster.wait(cluster.store(second).stopGracefully());
+  await cluster.pass(5000);
+  assert.ok(calls.longestMs() < 1000, `${calls.longestMs()} ms`);
+  await cluster.close();
+});
 
 test('routing: an older copy of a former only voter serves nothing while PD is down, and stops when PD returns', async () => {
   const cluster = await CalmCluster.start({ seed: 1, pd: UNBALANCED, stores: STORES.map(() => ({})), started: 1 });

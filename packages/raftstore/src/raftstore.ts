@@ -21,6 +21,7 @@ import type { RaftLog } from '@tessera/raft-log';
 import { storeIsClosing } from '@tessera/storage';
 import { DiskFailover } from './admin/disk-failover.ts';
 import { Merging } from './admin/merging.ts';
+import { PlannedStops } from './admin/planned-stops.ts';
 import { SplitCheck } from './admin/split-check.ts';
 import { ApplyQueue } from './apply/apply-queue.ts';
 import { ConsistencyCheck } from './apply/consistency.ts';
@@ -89,6 +90,7 @@ export class RaftStore {
   readonly slowness = new SlowScore();
   readonly diskHealth: DiskHealth;
   readonly diskFailover = new DiskFailover(this);
+  readonly plannedStops = new PlannedStops(this);
   readonly pressure = new MemoryPressure();
   readonly space = new DiskSpace(this);
   readonly pause = new RegionPause(() => this.nowMs());
@@ -146,6 +148,7 @@ export class RaftStore {
     const { hibernation, space, snapshots, gc, splits, merging, consistency, applies } = this;
     this.#ticker = new Ticker(this, [
       this.diskFailover,
+      this.plannedStops,
       hibernation,
       space,
       snapshots,

@@ -30,6 +30,7 @@ interface Sender {
   };
   readonly diskHealth: DiskHealth;
   readonly isStopping: boolean;
+  readonly plannedStops: { needs(storeId: number): boolean };
   readonly stopped: boolean;
   readonly space: { readonly usage: DiskUsage };
   markDirty(peer: Peer): void;
@@ -197,7 +198,8 @@ export class Outbox {
     out.diskUsage = this.#store.space.usage;
     out.startKey = this.#store.amnesia.greetingFor(storeId);
     const { condition, isLogStalled, delayMs } = this.#store.diskHealth;
-    out.endKey = encodeStatus({ condition, isLogStalled, delayMs, isStopping: this.#store.isStopping });
+    const needsReceiver = this.#store.plannedStops.needs(storeId);
+    out.endKey = encodeStatus({ condition, isLogStalled, delayMs, needsReceiver, isStopping: this.#store.isStopping });
     this.#greeted.add(storeId);
     this.#push(storeId, out);
   }

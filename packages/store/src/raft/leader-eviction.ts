@@ -9,8 +9,8 @@ const TRANSFERS_MAX = 512;
 const ROUND_MS = 50;
 /** A shutdown continues if no leader has moved for this long. A transfer that has timed out gets a second attempt. */
 const STALL_MS = 2500;
-/** The time for transfers to this store that were already in flight, and for its successors to get its vote. */
-const LINGER_MS = 100;
+/** The time for transfers to this store that were already in flight, and for the new leaders' next greeting. */
+const LINGER_MS = 300;
 
 export interface EvictionOptions {
   readonly clock: Clock;
@@ -37,7 +37,10 @@ export function transferLeaders(
     const targets = peers.filter(({ role, storeId }) => role === PeerRole.Voter && isTarget(storeId));
     if (targets.length === 0) continue;
     if (peer.raft.transferee === 0) {
-      const transferLeader = { peer: targets[store.env.random.u32() % targets.length] };
+      // Writes pause until the target has caught up.
+      const current = targets.filter((target) => peer.raft.matchOf(target.id) >= peer.raft.committed);
+      const choices = current.length > 0 ? current : targets;
+      const transferLeader = { peer: choices[store.env.random.u32() % choices.length] };
       const step = pdpb.RegionHeartbeatResponse.encode({ regionId: id, regionEpoch, transferLeader });
       instruct(pdpb.RegionHeartbeatResponse.decode(step));
     }
@@ -47,8 +50,8 @@ export function transferLeaders(
 }
 
 /**
- * Transfers all leaders before a shutdown. Stores that stop together announce it, and so do not pass leaders back and
- * forth.
+ * Transfers all leaders before a shutdown, and waits while other leaders need this store for their quorums. Stores that
+ * stop together announce it, and so do not pass leaders back and forth.
  */
 export async function evictLeaders(options: EvictionOptions, timeoutMs: number): Promise<void> {
   const { clock, store } = options;
@@ -65,7 +68,7 @@ export async function evictLeaders(options: EvictionOptions, timeoutMs: number):
     if (isDone && clock.monotonicMs() - movedMs >= LINGER_MS) return;
     await sleep(clock, ROUND_MS);
     const leaders = [...store.peers.values()].filter(({ isLeader }) => isLeader).length;
-    if (leaders < fewest) movedMs = clock.monotonicMs();
+    if (leaders < fewest || store.plannedStops.isNeeded) movedMs = clock.monotonicMs();
     fewest = Math.min(fewest, leaders);
   }
 }
