@@ -20,7 +20,15 @@ export type FileFault = 'corrupt-store' | 'corrupt-file' | 'corrupt-files';
 type Store = SimMachine & StoreView;
 type TableFile = LsmEngine['version']['levels'][number][number][number];
 
-const KINDS = ['bit flip', 'bit flip', 'lost write', 'misdirected write', 'truncation', 'missing file'] as const;
+const KINDS = [
+  'bit flip',
+  'bit flip',
+  'bad sector',
+  'lost write',
+  'misdirected write',
+  'truncation',
+  'missing file',
+] as const;
 const SECTOR_BYTES = 512;
 /** All versions of a key share at least the data prefix and one group of its encoding. */
 const SHARED_BYTES = 10;
@@ -108,7 +116,9 @@ export class FileFaults {
     const isCorrupt = [...this.#latent].some((latent) => latent.store === store && latent.number === number);
     if (bytes === undefined || isCorrupt) return undefined;
     const kind = prng.pick(KINDS);
-    const other = disk.durableContents(prng.pick(tables).table.path) ?? bytes;
+    // Ingested files have no positional checksums, so blocks with the same keys in two of them are interchangeable.
+    const sources = tables.filter((one) => one === file || one.globalSequence === 0);
+    const other = disk.durableContents(prng.pick(sources).table.path) ?? bytes;
     const { from, to, result } = corrupt(kind, bytes, other, prng);
     let spans: KeySpan[] = [];
     if (file.cf === CF.raft) {
@@ -120,7 +130,8 @@ export class FileFaults {
     } else spans = [affectedBy(file, index, from, to)];
     spans = spans.map(widened);
     if (!spans.every((span) => this.#keepsCopy(fault, store, span))) return undefined;
-    disk.corrupt(path, result);
+    if (kind === 'bad sector') disk.addBadSector(path, from);
+    else disk.corrupt(path, result);
     const latent = { store, number, spans };
     this.#latent.add(latent);
     this.counts.corruptions++;
@@ -198,11 +209,13 @@ function corrupt(
     case 'bit flip':
       result[at] = (bytes[at] as number) ^ (1 << prng.int(0, 8));
       return { from: at, to: at + 1, result };
+    case 'bad sector':
+      return { ...sector, result };
     case 'lost write':
       return { ...sector, result: result.fill(0, sector.from, sector.to) };
     case 'misdirected write': {
-      // A block of the same size at the same offset of another file would pass its checksum, so the offset differs.
-      const source = prng.int(0, other.length) | 1;
+      // The blocks at the same offset of another file are intact, and often have the same size.
+      const source = prng.chance(0.5) ? sector.from : prng.int(0, other.length);
       result.set(other.subarray(source, source + sector.to - sector.from), sector.from);
       return { ...sector, result };
     }

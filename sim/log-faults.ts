@@ -1,12 +1,13 @@
 /**
- * Faults that remove durable data from Raft logs: flipped bits, lost and misdirected writes, truncated and missing
- * files, and older copies of a whole disk. They are applied while the store is stopped.
+ * Faults that remove durable data from Raft logs: flipped bits, bad sectors, lost and misdirected writes, truncated
+ * and missing files, and older copies of a whole disk. They are applied while the store is stopped.
  *
  * Every acknowledged entry must keep a good copy. A fault on one store therefore waits until all stores have recovered
  * from the last one. A fault on several stores is first tried on copies of their disks, and is skipped if an entry
  * would be unreadable everywhere.
  */
 import type { Prng } from '@tessera/base';
+import { LOST_AND_FOUND } from '@tessera/env';
 import { createMemoryEnv } from '@tessera/env/memory';
 import { PeerRole } from '@tessera/proto/metapb';
 import { RaftLog } from '@tessera/raft-log';
@@ -126,9 +127,13 @@ export class LogFaults {
     const synced = raftstoreOf(victim)?.raftLog.syncedSequence ?? 0;
     this.#targets.stop(victim, prng.pick(['crash', 'kill']), prng.int(20, 600));
     const files = await readFiles(victim.disk);
-    if (!damage(files, synced, prng)) return;
+    const recent = batchesOf(files, synced).slice(-30);
+    if (recent.length === 0) return;
     victim.hasLostLog = true;
-    await writeFiles(victim.disk, files);
+    if (prng.chance(0.2)) {
+      const { path, offset, bytes } = prng.pick(recent);
+      victim.disk.addBadSector(path, prng.chance(0.2) ? 0 : offset + prng.int(0, bytes));
+    } else if (damage(files, synced, prng)) await writeFiles(victim.disk, files);
     // A second stop shows whether the store remembers the loss after it has repaired its log.
     if (prng.chance(0.3)) return;
     await this.#sleep(prng.int(700, 1500));
@@ -178,7 +183,7 @@ export class LogFaults {
 
 export async function readFiles(disk: SimDisk): Promise<Files> {
   if (disk.off) return new Map();
-  return new Map(await Promise.all(disk.paths().map(async (path) => [path, await disk.readFile(path)] as const)));
+  return new Map(disk.paths().map((path) => [path, disk.contents(path)]));
 }
 
 /** Makes `files` the durable contents of the disk, regardless of the faults that are scheduled for it. */
@@ -197,6 +202,10 @@ export async function writeFiles(disk: SimDisk, files: Files): Promise<void> {
   disk.faults = faults;
 }
 
+function isSegment(path: string): boolean {
+  return path.endsWith('.raftlog') && !path.includes(LOST_AND_FOUND);
+}
+
 interface Batch {
   readonly path: string;
   readonly offset: number;
@@ -207,7 +216,7 @@ interface Batch {
 function batchesOf(files: Files, synced: number): Batch[] {
   const batches: Batch[] = [];
   for (const [path, bytes] of files) {
-    if (!path.endsWith('.raftlog') || bytes.length < SECTOR_BYTES) continue;
+    if (!isSegment(path) || bytes.length < SECTOR_BYTES) continue;
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
     let offset = SECTOR_BYTES;
     // An earlier fault may have truncated the file within a batch.
@@ -268,7 +277,7 @@ function damage(files: Files, synced: number, prng: Prng): boolean {
 async function readableEntries(disks: readonly Files[]): Promise<Set<string>> {
   const entries = new Set<string>();
   for (const files of disks) {
-    const segments = [...files].filter(([path]) => path.endsWith('.raftlog'));
+    const segments = [...files].filter(([path]) => isSegment(path));
     const disk = new SimDisk();
     await writeFiles(
       disk,

@@ -3,7 +3,9 @@
  * independent of each other.
  */
 import type { Prng } from '@tessera/base';
+import { LOST_AND_FOUND } from '@tessera/env';
 import type { FileFault } from './file-faults.ts';
+import { damageJournal, damageManifest, exhaustDescriptors } from './io-faults.ts';
 import type { Links } from './links.ts';
 import { LogFaults } from './log-faults.ts';
 import type { Fault } from './plan.ts';
@@ -87,6 +89,12 @@ export class Nemesis {
       case 'stall':
       case 'starve':
         return this.#keepBack(fault, store, prng);
+      case 'no-descriptors':
+        return exhaustDescriptors(this.#victims, store, prng);
+      case 'manifest-damage':
+        return damageManifest(this.#victims, store, prng);
+      case 'journal-damage':
+        return damageJournal(this.#victims, prng);
       case 'cut-begin': {
         const afterMs = prng.pick([prng.int(0, 30), prng.int(30, 400)]);
         const cut = { afterMs, restartMs: prng.int(20, 1500) };
@@ -306,9 +314,9 @@ export class Nemesis {
  * a torn write.
  */
 function rot({ disk, id }: SimMachine, prng: Prng): string | undefined {
-  const logs = disk.paths().filter((path) => path.endsWith('.raftlog'));
+  const logs = disk.paths().filter((path) => path.endsWith('.raftlog') && !path.includes(LOST_AND_FOUND));
   const isLastOfLog = (path: string): boolean =>
-    path.includes('/MANIFEST-') || (path.startsWith('/raft') && logs.indexOf(path) >= logs.length - 2);
+    /manifest/i.test(path) || (path.startsWith('/raft') && logs.indexOf(path) >= logs.length - 2);
   // A store discards what it cannot read in these files, so their faults must leave a copy (`file-faults.ts`).
   const isEngineData = (path: string): boolean => /\/\d+\.(sst|blob)/.test(path);
   const paths = disk.paths().filter((path) => !isLastOfLog(path) && !isEngineData(path));

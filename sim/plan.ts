@@ -42,6 +42,10 @@ export type Fault =
   | 'logs-damage'
   /** A store restarts on a copy of its disk that is some seconds old. */
   | 'rollback'
+  /** Failing system calls (`io-faults.ts`). */
+  | 'no-descriptors'
+  | 'manifest-damage'
+  | 'journal-damage'
   | 'lose'
   | 'pd-down'
   | 'pd-stall'

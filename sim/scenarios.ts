@@ -1,6 +1,7 @@
 /** The named scenarios. Each defines the faults, operators and calls of a run, and the ranges of its settings. */
 
 import { FILE_SCENARIOS } from './file-scenarios.ts';
+import { IO_SCENARIOS } from './io-scenarios.ts';
 import { LOG_SCENARIOS } from './log-scenarios.ts';
 import { MERGE_SCENARIOS } from './merge-scenarios.ts';
 import { PD_SCENARIOS } from './pd/pd-scenarios.ts';
@@ -321,6 +322,7 @@ export const SCENARIOS = {
   },
   ...PD_SCENARIOS,
   ...STALL_SCENARIOS,
+  ...IO_SCENARIOS,
   ...FILE_SCENARIOS,
   calm: { ...BASE, about: 'orders and calls without faults', faults: {} },
   ...MERGE_SCENARIOS,

@@ -115,6 +115,11 @@ export class SimDisk implements Disk {
     this.#corruptions.push(this.#inode('rot', path).flip(offset, bit));
   }
 
+  /** Returns a copy of the contents of a file, regardless of faults. */
+  contents(path: string): Uint8Array {
+    return copyBytes(this.#inode('read', path).cached);
+  }
+
   /** Makes reads of the sector at `offset` fail with EIO until it is overwritten. */
   addBadSector(path: string, offset: number): void {
     this.#inode('corrupt', path).badSectors.add(offset);

@@ -75,6 +75,7 @@ export class SimStore extends SimMachine {
       disk,
       tasks,
       mirroredFamily: CF.raft,
+      defersCleanup: true,
       ...smallLsm(memtableBytes),
     });
     const heldSnapshots = countSnapshots(lsm);

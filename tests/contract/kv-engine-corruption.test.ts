@@ -132,7 +132,8 @@ for (const [name, kind] of KINDS) {
     for (const [path, bytes] of disk.files()) {
       for (let offset = 0; offset < bytes.length; offset += stride(offset, bytes.length, random, headerBytes)) {
         // Only tools read the headers and footers of blob files, and unreferenced values are never read.
-        const isRead = offset >= headerBytes && !path.endsWith('.blob');
+        // Either copy of the manifest replaces the other.
+        const isRead = offset >= headerBytes && !/\.blob$|manifest/i.test(path);
         if (isRead) tried++;
         const copy = disk.crash(random);
         const file = await copy.open(path, 'read-write');
@@ -144,6 +145,7 @@ for (const [name, kind] of KINDS) {
           const lostTail = path.endsWith('.log') ? contents.replace('0 logged value\n', '') : contents;
           assert.ok(result === contents || result === lostTail, `${path} at ${offset}: other data`);
         } else {
+          assert.doesNotMatch(path, /manifest/i);
           if (isRead) reported++;
           else if (offset >= headerBytes) blobsReported++;
           assert.equal(result.code, 'KV:Engine:Corruption', `${path} at ${offset}: ${result.message}`);
@@ -159,7 +161,7 @@ for (const [name, kind] of KINDS) {
 }
 
 it('malformed files: random bytes and truncated files cause an EngineError or are harmless', async () => {
-  const { disk } = await makeFiles({ wal: true, blobs: true });
+  const { disk, contents } = await makeFiles({ wal: true, blobs: true });
   const random = new Prng(3);
   for (let round = 0; round < 150; round++) {
     const copy = disk.crash(random);
@@ -169,7 +171,11 @@ it('malformed files: random bytes and truncated files cause an EngineError or ar
     if (dice === 0) await file.truncate(random.int(0, bytes.length));
     else if (dice === 1) await file.write(random.fill(new Uint8Array(random.int(1, 200))), random.int(0, bytes.length));
     else await file.write(random.fill(new Uint8Array(bytes.length)), 0);
-    await outcome(copy, { wal: true, blobs: true });
+    const result = await outcome(copy, { wal: true, blobs: true });
+    // A damaged last record of the log looks torn.
+    const lostTail = path.endsWith('.log') ? contents.replace('0 logged value\n', '') : contents;
+    if (typeof result === 'string') assert.ok(result === contents || result === lostTail, `${path}: other data`);
+    else assert.equal(result.code, 'KV:Engine:Corruption', `${path}: ${result.message}`);
   }
 });
 
@@ -217,4 +223,19 @@ it('scrub: accepts the ingested files of RocksDB and pebble, and salvages their 
     );
     await engine.close();
   }
+});
+
+it('release 0.3.0: its SST files, blob files and lost ranges are read, and a file that was put back is kept', async () => {
+  const disk = new TornDisk();
+  const sample = JSON.parse(readFileSync(`${import.meta.dirname}/engine-0.3.0.json`, 'utf8')) as Record<string, string>;
+  for (const [name, text] of Object.entries(sample)) {
+    await (await disk.open(`/db/${name}`, 'create')).write(Buffer.from(text, 'base64'), 0);
+  }
+  const engine = await LsmEngine.open(optionsOn(disk));
+  // That release may have dropped tombstones in the range, so restoring the file could undo deletions.
+  const [lost = assert.fail()] = engine.damage.lostRanges();
+  await engine.damage.acceptLoss(CF.default, [lost]);
+  assert.equal(await readAll(engine), '0 a a value in a blob file');
+  await engine.close();
+  assert.ok(disk.files().has(lost.file.replace('/db', '/db/lost+found')));
 });

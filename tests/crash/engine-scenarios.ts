@@ -288,7 +288,7 @@ export async function expectNoStray({ dataDisk, engine }: Subject): Promise<void
   for (let i = 0; i < 500; i++) await undefined;
   const named = [...engine.version.files()].map(({ table }) => table.path);
   named.push(...[...engine.version.blobs.values()].map(({ file }) => file.path));
-  const found = (await dataDisk.list('/db')).filter((name) => !/^(CURRENT|MANIFEST-\d+)$/.test(name));
+  const found = (await dataDisk.list('/db')).filter((name) => !/^(CURRENT|MANIFEST-\d+|\d+\.manifest)$/.test(name));
   assert.deepEqual(found.map((name) => `/db/${name}`).sort(), named.sort());
-  assert.equal((await dataDisk.list('/db')).filter((name) => name.startsWith('MANIFEST')).length, 1);
+  assert.equal((await dataDisk.list('/db')).filter((name) => /manifest/i.test(name)).length, 2);
 }

@@ -58,7 +58,8 @@ test('corrupt files: a corrupt manifest stops the start with file and offset, an
     const saved = join(directory, 'saved');
     cpSync(store.dataDir, saved, { recursive: true });
     const manifest = largest(store.dataDir, /^MANIFEST/);
-    flip(manifest, (size) => size >> 1);
+    const copies = [manifest, largest(store.dataDir, /\.manifest$/)];
+    for (const copy of copies) flip(copy, (size) => size >> 1);
     const said = await refused(store);
     assert.match(said, new RegExp(basename(manifest)), 'names the file');
     assert.match(said, /offset \d+/, 'names the offset');

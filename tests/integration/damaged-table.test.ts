@@ -67,10 +67,44 @@ test('corrupt SST files: three stores repair each other, and only keys without a
 
     const failure = await read(client, 190).then(String, String);
     const leader = /accept-loss (\d+)/.exec(failure)?.[1] ?? assert.fail(failure);
+    assert.match((await ctl('accept-loss', leader)).out, /discards up to \d+ entries.*keeps \S+lost\+found.\d+\.sst/s);
     assert.match((await ctl('accept-loss', leader, '--yes')).out, /^accepted the loss of the keys from/);
     assert.equal(await client.raw.get(nameOf(190)), undefined);
     const clean = await ctl('scrub', 'all');
     assert.equal(clean.code, 0, clean.out + clean.err);
+    await client.close();
+    await cluster.stop();
+  } finally {
+    rmSync(directory, { recursive: true, force: true });
+  }
+});
+
+test('corrupt SST files: a backup or a watch that is the first to read one continues on another replica', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'tessera-damaged-'));
+  try {
+    const cluster = await Cluster.start({ directory, stores: 3, status: true });
+    await cluster.replicated(3, WAIT_MS);
+    const client = await connect({ pdEndpoints: [cluster.pd.address] });
+    const from = (await client.snapshot()).ts;
+    await client.transaction((txn) => txn.batchPut(KEYS.map((i) => [nameOf(i), valueFor(i)] as const)));
+    const backUp = async (): Promise<void> => {
+      const { code, err } = await run(['backup', '--pd', cluster.pd.address, join(directory, 'backup')]);
+      assert.equal(code, 0, err);
+    };
+    const watch = async (): Promise<void> => {
+      let changes = 0;
+      for await (const _ of client.watch({ prefix: 'key/', from })) if (++changes === KEYS.length) break;
+    };
+    for (const [i, reader] of [backUp, watch].entries()) {
+      const store = cluster.stores[i] as Member;
+      await corrupt(store, 50 + 100 * i);
+      await cluster.lead(store, WAIT_MS);
+      await reader();
+      assert.match(
+        await (await fetch(`http://${store.statusAddress}/metrics`)).text(),
+        /^tessera_corrupt_files_total 1$/m,
+      );
+    }
     await client.close();
     await cluster.stop();
   } finally {

@@ -18,6 +18,7 @@ import {
   type OpenMode,
   type Random,
   type RemoteDisk,
+  unlessUnreadable,
 } from '@tessera/env';
 import { type DataKey, EncryptionError, IV_BYTES } from './data-key.ts';
 import { EncryptedFile, type FileCipher, plainRange } from './encrypted-file.ts';
@@ -102,14 +103,22 @@ export class EncryptedDisk extends DiskLayer {
 
   async #header(file: DiskFile): Promise<KnownHeader> {
     const bytes = new Uint8Array(FILE_HEADER_BYTES);
-    await file.read(bytes, 0);
+    if ((await file.read(bytes, 0).catch(unlessUnreadable)) === undefined) {
+      // Each half has a copy of the header. Without one, it is unknown whether the file is encrypted.
+      const half = FILE_HEADER_BYTES / 2;
+      const first = await file.read(bytes.fill(0).subarray(0, half), 0).catch(unlessUnreadable);
+      if (first === undefined)
+        await file.read(bytes.subarray(half), half).catch((error) => {
+          if (this.#ring.size > 0) throw error;
+        });
+    }
     return this.#decode(file.path, bytes);
   }
 
   #decode(path: string, bytes: Uint8Array): KnownHeader {
     const header = decodeFileHeader(bytes, this.#ring.find);
     if (header.kind === 'unknown-key') {
-      const what = `${path} is encrypted with data key ${header.keyId}, which is not in key.dict`;
+      const what = `${path} is encrypted with data key ${header.keyId}, which is not in key.dict: put back the newest key.dict of this directory`;
       throw new EncryptionError('KV:Encryption:Crypter', what, { details: { path, keyId: header.keyId } });
     }
     if (header.kind === 'damaged')
@@ -137,7 +146,8 @@ export class EncryptedDisk extends DiskLayer {
     if (found === undefined || found.directory || found.sizeBytes < FILE_HEADER_BYTES) return found;
     const file = await this.below.open(path, 'read');
     try {
-      const { kind } = await this.#header(file);
+      // Reads report an unreadable header.
+      const { kind } = (await this.#header(file).catch(unlessUnreadable)) ?? PLAIN;
       return kind === 'encrypted' ? { ...found, sizeBytes: found.sizeBytes - FILE_HEADER_BYTES } : found;
     } finally {
       await file.close();

@@ -3,7 +3,7 @@
  * and rotates the data key.
  */
 import { describeError, type Logger } from '@tessera/base';
-import type { Disk, Env, Timer } from '@tessera/env';
+import { type Disk, type Env, salvageFile, type Timer } from '@tessera/env';
 import { type CipherMethod, type DataEncryptionMethod, EncryptionError, keyBytesOf } from './data-key.ts';
 import { EncryptedDisk } from './encrypted-disk.ts';
 import { FileCensus } from './file-census.ts';
@@ -87,7 +87,7 @@ export class Encryption {
       throw missingMasterKey(path, `data-encryption-method is ${method}`);
     }
     const startMs = env.clock.monotonicMs();
-    const bytes = (await env.disk.stat(path)) === undefined ? undefined : await env.disk.readFile(path);
+    const bytes = (await env.disk.stat(path)) === undefined ? undefined : (await salvageFile(env.disk, path)).bytes;
     const stored = bytes && (await unlock(env, path, bytes, config));
     const master = stored?.isCurrent === true ? stored.master : await createMasterKey(env, masterKey);
     const ring = new KeyRing();
@@ -98,6 +98,7 @@ export class Encryption {
       encryption.#took('read', startMs);
       encryption.#dictionaryBytes = bytes.length;
       if (!stored.isCurrent) {
+        await encryption.checkComplete();
         // One rename replaces the keys and their wrapped master key, so a crash leaves either the old or the new pair.
         await encryption.#store(keys);
         const log = encryption.#log;
@@ -105,9 +106,19 @@ export class Encryption {
         else log.info?.('re-encrypted the key dictionary with the new master key', { path });
       }
     }
+    if (encryption.#isRotationDue()) await encryption.checkComplete();
     await encryption.rotateIfDue();
     if (method !== 'plaintext') encryption.#arm();
     return encryption;
+  }
+
+  /**
+   * Rejects if a file needs a key that the dictionary lacks. A missing or outdated dictionary must not be written,
+   * because a new key would take the ID of the absent one, and no dictionary could then decrypt all files.
+   */
+  async checkComplete(): Promise<void> {
+    // `stat` decodes the file's header.
+    for (const path of await this.#census.paths()) await this.disk.stat(path);
   }
 
   stats(): EncryptionStats {
@@ -156,17 +167,23 @@ export class Encryption {
     return this.#rotation;
   }
 
-  async #rotate(): Promise<void> {
+  #isRotationDue(): boolean {
     const { method, dataKeyRotationPeriodMs } = this.#config;
-    const { currentId, keys } = this.#ring.export();
-    if (method === 'plaintext') {
-      if (currentId !== undefined) await this.#install({ currentId: undefined, keys });
-      return;
-    }
-    const current = this.#ring.current;
+    const { current } = this.#ring;
+    if (method === 'plaintext') return current !== undefined;
+    return (
+      current?.method !== method ||
+      current.exposed ||
+      this.#env.clock.wallMs() - current.createdMs >= dataKeyRotationPeriodMs
+    );
+  }
+
+  async #rotate(): Promise<void> {
+    if (!this.#isRotationDue()) return;
+    const { method } = this.#config;
+    const { keys } = this.#ring.export();
+    if (method === 'plaintext') return await this.#install({ currentId: undefined, keys });
     const now = this.#env.clock.wallMs();
-    const age = current === undefined ? 0 : now - current.createdMs;
-    if (current?.method === method && !current.exposed && age < dataKeyRotationPeriodMs) return;
     const id = 1 + Math.max(0, ...keys.map((key) => key.id));
     await this.#install({ currentId: id, keys: [...keys, this.#newKey(id, method, now)] });
     this.#log.info?.('new data key', { id, method });

@@ -2,8 +2,9 @@
  * Counts the encrypted files under a directory, for metrics. There is no file dictionary, so each count lists the
  * directory and reads the headers of the files that it has not seen before.
  */
-import { type Disk, DiskError } from '@tessera/env';
+import { type Disk, DiskError, isUnreadable } from '@tessera/env';
 import { FILE_HEADER_BYTES, inspectFileHeader } from './file-header.ts';
+import { KEY_DICTIONARY_NAME } from './key-dictionary.ts';
 
 type Kind = 'directory' | 'encrypted' | 'plain';
 
@@ -28,10 +29,18 @@ export class FileCensus {
     return encrypted;
   }
 
+  /** Returns the encrypted files, except those in subdirectories that have their own key dictionary. */
+  async paths(): Promise<string[]> {
+    await this.count();
+    return [...this.#kinds].flatMap(([path, kind]) => (kind === 'encrypted' ? [path] : []));
+  }
+
   async #walk(directory: string, found: Map<string, Kind>): Promise<void> {
-    for (const name of await this.#disk.list(directory)) {
+    const names = (await this.#disk.list(directory).catch(ignoreInaccessible)) ?? [];
+    if (directory !== this.#directory && names.includes(KEY_DICTIONARY_NAME)) return;
+    for (const name of names) {
       const path = `${directory}/${name}`;
-      const kind = this.#kinds.get(path) ?? (await this.#classify(path).catch(ignoreGone));
+      const kind = this.#kinds.get(path) ?? (await this.#classify(path).catch(ignoreInaccessible));
       if (kind === undefined) continue;
       found.set(path, kind);
       if (kind === 'directory') await this.#walk(path, found);
@@ -55,6 +64,7 @@ export class FileCensus {
   }
 }
 
-function ignoreGone(error: unknown): undefined {
-  if (!(error instanceof DiskError) || error.errno !== 'ENOENT') throw error;
+function ignoreInaccessible(error: unknown): undefined {
+  const isInaccessible = error instanceof DiskError && ['ENOENT', 'EACCES', 'EPERM'].includes(error.errno);
+  if (!isInaccessible && !isUnreadable(error)) throw error;
 }

@@ -15,10 +15,10 @@ import {
 } from './lsm/blob/blob-format.ts';
 import { numberOfName } from './lsm/files.ts';
 import { RunIterator } from './lsm/read/run-iterator.ts';
-import { wrongSizes } from './lsm/startup.ts';
 import { compareRanges, corruption, KIND_BLOB, KIND_DELETE } from './lsm/table/coding.ts';
 import { Table } from './lsm/table/table.ts';
 import { JobSource } from './lsm/table/table-writer.ts';
+import { wrongSizes } from './lsm/version/file-sizes.ts';
 import { lossError } from './lsm/version/lost-ranges.ts';
 import { endsBefore, LEVELS, type TableFile } from './lsm/version/version.ts';
 import { VersionSet } from './lsm/version/version-set.ts';
@@ -107,7 +107,7 @@ export async function inspectBlobs(
   for (let at = BLOB_HEADER_BYTES; at < end; entries++) {
     const size = blobRecordSize(records, at);
     if (size === undefined) throw corruption(path, at, 'truncated blob record');
-    const record = readBlobRecord(records, at, size, path, at);
+    const record = readBlobRecord(records, at, size, { path, number: found.number }, at);
     valueBytes += record.value.length;
     visit({ offset: at, ...record });
     at += size;
@@ -154,7 +154,7 @@ export async function inspectManifest(disk: Disk, directory: string, verify: boo
   const versions = await VersionSet.open(disk, directory, () => {});
   const { current: version, lastSequence, flushedSequence } = versions;
   if (verify) {
-    const [error] = await wrongSizes(disk, version);
+    const error = versions.damage ?? (await wrongSizes(disk, version))[0];
     if (error !== undefined) throw error;
     for (const file of version.files()) await verifyTable(disk, file);
     for (const { file } of version.blobs.values()) await inspectBlobs(disk, file.path, () => {});

@@ -9,7 +9,7 @@
  * Keys are compared as unsigned bytes, and a prefix sorts before any longer key. Ranges are half-open.
  */
 import { assert } from '@tessera/base';
-import type { Job } from '@tessera/env';
+import type { FoundFile, Job } from '@tessera/env';
 import type { ColumnFamily } from './column-family.ts';
 import { EngineError } from './engine-error.ts';
 import type { KeySpan } from './key-spans.ts';
@@ -221,6 +221,12 @@ export interface LostRange extends KeySpan {
   readonly file: string;
 }
 
+/** A missing or corrupt file, and an upper bound of the number of entries that are unreadable without it. */
+export interface LostFile {
+  readonly path: string;
+  readonly entriesMax: number;
+}
+
 /** An SST or blob file. */
 export interface EngineFile {
   readonly number: number;
@@ -243,6 +249,14 @@ export interface EngineDamage {
    * again, so one batch that deletes a lost range and writes its contents repairs it atomically.
    */
   lostRanges(): readonly LostRange[];
+  /** Returns the files whose intact copies would undo the loss of `ranges`. */
+  lostFiles(ranges: readonly LostRange[]): LostFile[];
+  /** Undoes the losses whose files are readable again. Opening the engine does this too. */
+  restore(): Promise<void>;
+  /** Lists the engine's `lost+found` directory. */
+  keptFiles(): Promise<FoundFile[]>;
+  /** Deletes the files that `LsmOptions.defersCleanup` has left, or moves them to `lost+found` if `isDamaged`. */
+  clearLeftovers(isDamaged: boolean): Promise<void>;
   /** Makes the remains of lost ranges readable. Keys may be missing there, and older or deleted values may reappear. */
   acceptLoss(cf: ColumnFamily, spans: readonly KeySpan[]): Promise<void>;
   /** Returns the current files, oldest first. */

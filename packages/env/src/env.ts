@@ -11,6 +11,8 @@ export interface Env {
   readonly clock: Clock;
   readonly random: Random;
   readonly disk: Disk;
+  /** Caches of open files that register here close some of them when `disk` runs out of file descriptors. */
+  readonly descriptorCaches?: Set<{ giveBack(): Promise<void> }>;
   readonly network: Network;
   readonly tasks: Tasks;
   readonly helpers: Helpers;

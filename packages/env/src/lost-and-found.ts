@@ -91,7 +91,7 @@ export async function linkOrCopy(disk: Disk, path: string, target: string): Prom
   try {
     await disk.link(path, target);
   } catch (error) {
-    if (!(error instanceof DiskError)) throw error;
+    if (!(error instanceof DiskError) || error.errno === 'EIO') throw error;
     await writeNewFile(disk, target, (await salvageFile(disk, path)).bytes);
   }
 }

@@ -35,6 +35,9 @@ export interface SocketEvents {
   closed(error: Error | undefined): void;
 }
 
+/** `cluster` is traffic between stores and PD members. */
+export type ConnectionRole = 'client' | 'cluster';
+
 export interface Socket {
   /** `host:port` of the peer. */
   readonly peerAddress: string;
@@ -51,6 +54,8 @@ export interface Socket {
    * returns, and also if the bytes are dropped.
    */
   write(bytes: Uint8Array, done?: () => void): void;
+  /** Reports a request on an accepted connection. It determines which connections are closed first at the limit. */
+  usedBy?(role: ConnectionRole): void;
   /** Stops and restarts `data`: backpressure on the peer. */
   pause(): void;
   resume(): void;

@@ -139,6 +139,8 @@ export class ServerConnection extends Connection {
     if (head.contentLength >= 0) call.bodyLeft = head.contentLength;
     this.server.started();
     call.start(this.#admission);
+    // A call that was denied is closed by now.
+    this.socket.usedBy?.(!call.closed && isClusterStream(entry) ? 'cluster' : 'client');
     if (ended) this.endRemote(call);
   }
 
@@ -259,4 +261,11 @@ function unknownMethod(path: string): string {
   const cut = path.lastIndexOf('/');
   if (cut <= 0) return `malformed method name: ${path}`;
   return `unknown service ${path.slice(1, cut)} or method ${path.slice(cut + 1)}`;
+}
+
+/** The streams between stores and PD members, whose connections outlast those of clients at the connection limit. */
+const CLUSTER_STREAM = /\/(Raft|BatchRaft|Snapshot|RegionHeartbeat|SyncRegions)$/;
+
+function isClusterStream({ kind, method }: MethodEntry): boolean {
+  return kind === 'stream' && CLUSTER_STREAM.test(method?.path ?? '');
 }

@@ -6,7 +6,7 @@ import {
   inspectFileHeader,
   masterKeyConfigOf,
 } from '@tessera/encryption';
-import { type Disk, type DiskFile, DiskLayer, type Env, type OpenMode } from '@tessera/env';
+import { type Disk, type DiskFile, DiskLayer, type Env, type OpenMode, unlessUnreadable } from '@tessera/env';
 import type { PdConfig } from './config/items.ts';
 import { decodeLogHeader, JournalCorruptError } from './state/journal-format.ts';
 
@@ -31,6 +31,8 @@ export async function openEncryptedFiles(
     previousMasterKey: masterKeyConfigOf(config, 'previous-master-key'),
   });
   components.defer(() => encryption.close());
+  // Without its key, an encrypted journal would look corrupt and be rebuilt.
+  await encryption.checkComplete();
   if (encryption.stats().dataKeys === 0) return env.disk;
   await checkLogHeaders(env.disk, encryption.disk, `${directory}/journal`);
   if (method === 'plaintext') return encryption.disk;
@@ -67,7 +69,9 @@ async function checkLogHeaders(plain: Disk, encrypted: Disk, directory: string):
     const rawBytes = (await plain.stat(path))?.sizeBytes ?? 0;
     if (!name.endsWith('.log') || rawBytes <= FILE_HEADER_BYTES) continue;
     const isDecrypted = (await encrypted.stat(path))?.sizeBytes !== rawBytes;
-    if (isDecrypted || decodeLogHeader(await plain.readFile(path)) !== undefined) continue;
+    // The journal's recovery handles a bad sector.
+    const bytes = isDecrypted ? undefined : await plain.readFile(path).catch(unlessUnreadable);
+    if (bytes === undefined || decodeLogHeader(bytes) !== undefined) continue;
     throw new JournalCorruptError(path, 0, 'neither an encryption header nor a journal header');
   }
 }
@@ -82,8 +86,8 @@ async function encryptExisting(plain: Disk, encrypted: Disk, directory: string):
   if ((await plain.stat(temporary)) !== undefined) await plain.remove(temporary);
   for (const name of await plain.list(directory)) {
     const path = `${directory}/${name}`;
-    const bytes = await plain.readFile(path);
-    if (inspectFileHeader(bytes) !== undefined) continue;
+    const bytes = await plain.readFile(path).catch(unlessUnreadable);
+    if (bytes === undefined || inspectFileHeader(bytes) !== undefined) continue;
     const file = await encrypted.open(temporary, 'create');
     try {
       await file.write(bytes, 0);

@@ -4,7 +4,7 @@
  * services. No request is served before the cluster has an ID.
  */
 import { describeError, must } from '@tessera/base';
-import { type Env, endsWithin, makeDurableDirectory, orAborted } from '@tessera/env';
+import { type Env, endsWithin, makeDurableDirectory, orAborted, withDescriptorRetries } from '@tessera/env';
 import { type MethodEntry, Status } from '@tessera/grpc';
 import { openProfiling, type ProfilePages } from '@tessera/profiling';
 import * as pdpb from '@tessera/proto/pdpb';
@@ -84,6 +84,10 @@ const STATE_FILE_MS = 5000;
  * the journal is corrupt, and NetworkError if a port is in use.
  */
 export async function createPd(env: Env, config: PdConfig, options: PdOptions = {}): Promise<Pd> {
+  return await withDescriptorRetries(env, (ports) => openPd(ports, config, options));
+}
+
+async function openPd(env: Env, config: PdConfig, options: PdOptions): Promise<Pd> {
   checkPdConfig(config);
   const { signal, observer, isEmbedded = false } = options;
   const directory = config['data-dir'] === '' ? `default.${config.name}` : config['data-dir'];

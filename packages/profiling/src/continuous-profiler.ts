@@ -77,9 +77,11 @@ export class ContinuousProfiler {
     this.#helpers = undefined;
     this.#loopSinceMs = clock.wallMs();
     try {
+      // The recording must end even if the sampler thread has died.
+      const ofHelpers = (await helpers?.end()) ?? [];
       const loop = await this.#loop.take();
       if (loop !== undefined) await this.#keep('cpu', [loop], loopSinceMs, MINUTE_MS);
-      await this.#keep('cpu', (await helpers?.end()) ?? [], helpersSinceMs, RECORDING_MS);
+      await this.#keep('cpu', ofHelpers, helpersSinceMs, RECORDING_MS);
       await this.#sampleHeap();
       this.#failing = false;
     } catch (error) {

@@ -12,7 +12,7 @@
  * and a missing or unreadable file only weakens the check.
  */
 import { crc32, describeError, type Logger } from '@tessera/base';
-import type { Clock, Disk, Timer } from '@tessera/env';
+import { type Clock, type Disk, DiskError, type Timer, unlessUnreadable } from '@tessera/env';
 import { ALIGNMENT } from './format.ts';
 
 export const EXTENT_FILE = 'EXTENT';
@@ -27,7 +27,11 @@ export interface Extent {
 
 export async function readExtent(disk: Disk, directory: string): Promise<Extent | undefined> {
   const path = `${directory}/${EXTENT_FILE}`;
-  const bytes = await disk.readFile(path).catch(() => undefined);
+  const bytes = await disk
+    .readFile(path)
+    .catch((error: unknown) =>
+      error instanceof DiskError && error.errno === 'ENOENT' ? undefined : unlessUnreadable(error),
+    );
   if (bytes === undefined || bytes.length < RECORD_BYTES) return undefined;
   const data = new DataView(bytes.buffer, bytes.byteOffset, RECORD_BYTES);
   if (data.getUint32(0, true) !== crc32(bytes.subarray(4, RECORD_BYTES))) return undefined;

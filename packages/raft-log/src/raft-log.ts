@@ -8,7 +8,7 @@
  * - Changes appear in the file in the order in which they were made in memory.
  */
 import { assert, copyBytes, type Logger, must } from '@tessera/base';
-import { type Env, makeDurableDirectory } from '@tessera/env';
+import { type Env, LOST_AND_FOUND, LostAndFound, makeDurableDirectory } from '@tessera/env';
 import { EntryCache } from './entry-cache.ts';
 import { EXTENT_FILE, ExtentWriter } from './extent.ts';
 import {
@@ -21,7 +21,7 @@ import {
 } from './format.ts';
 import { ITEM, type LogEntry, PayloadWriter } from './items.ts';
 import type { RaftLogOptions } from './options.ts';
-import { type Recovered, recover } from './recovery.ts';
+import { foreignSegments, type Recovered, recover } from './recovery.ts';
 import { type BatchLocation, type Live, liveIn, RegionIndex, runsOf, type Slot } from './region-index.ts';
 import { RECYCLED_SUFFIX, SegmentFiles, writeDurably } from './segments.ts';
 
@@ -30,6 +30,9 @@ const SEGMENT_BYTES = 64 << 20;
  * The maximum fraction of a segment that `shrink` rewrites in order to free it. A full disk has little space for more.
  */
 const SHRINK_LIVE_SHARE = 1 / 16;
+
+/** The last segments of a corrupt log may be missing. If they are put back, they must not replace newer ones. */
+const SKIPPED_IDS = 100;
 
 /** `error` is undefined if everything written before the `flush` is durable. The callback must not throw. */
 export type FlushDone = (error: RaftLogError | undefined) => void;
@@ -55,6 +58,7 @@ export class RaftLog {
   readonly cache: EntryCache;
   #failure: RaftLogError | undefined;
   #idle: (() => void)[] = [];
+  readonly lostAndFound: LostAndFound;
   readonly #extent: ExtentWriter;
   /** The corruption that `open` found with the option `salvage`. Any change may then be missing from any region. */
   readonly damage: readonly RaftLogError[];
@@ -72,6 +76,7 @@ export class RaftLog {
     damage: readonly RaftLogError[],
   ) {
     this.damage = damage;
+    this.lostAndFound = new LostAndFound(env.disk, options.directory, env.log);
     this.isNew = segments.length === 0;
     this.#earlierRuns = earlierRuns;
     this.#lastRecovered = segments.at(-1)?.id ?? 0;
@@ -104,19 +109,27 @@ export class RaftLog {
       const id = parseSegmentFileName(name);
       if (id !== undefined) ids.push(id);
       else if (name.endsWith(RECYCLED_SUFFIX)) recycled.push(name);
-      else if (name !== EXTENT_FILE)
+      else if (name !== EXTENT_FILE && !name.startsWith(LOST_AND_FOUND))
         env.log.warn?.('raft log: ignoring an unknown file', { file: `${directory}/${name}` });
     }
     ids.sort((a, b) => a - b);
     const damage: RaftLogError[] = [];
     const onCorruption = options.salvage === true ? (error: RaftLogError) => void damage.push(error) : undefined;
     const recovered = await recover(env.disk, directory, ids, env.log, onCorruption);
-    const { segments, unused, torn } = recovered;
+    const foreign = damage.length === 0 ? [] : await foreignSegments(env.disk, directory, ids, recovered);
+    if (foreign.length > 0) {
+      const lostAndFound = new LostAndFound(env.disk, directory, env.log);
+      for (const id of foreign)
+        await lostAndFound.move(`${directory}/${segmentFileName(id)}`, 'the raft log begins after it');
+      return await RaftLog.open(env, options);
+    }
+    const { segments, unused, torn, hasBadSectors } = recovered;
     const last = segments.at(-1);
     // A batch that is written over a torn one could be torn too, and the mixture would look like corruption.
-    const isSealed = options.freshSegment === true || damage.length > 0 || torn !== undefined;
+    const isSealed = options.freshSegment === true || damage.length > 0 || torn !== undefined || hasBadSectors;
     if (isSealed && last !== undefined) last.writeOffset = last.sizeBytes;
-    for (const id of unused) {
+    // In a corrupt log, a file without a header may have held batches, so it is not reused.
+    for (const id of damage.length === 0 ? unused : []) {
       const name = segmentFileName(id);
       await env.disk.rename(`${directory}/${name}`, `${directory}/${name}${RECYCLED_SUFFIX}`);
       recycled.push(`${name}${RECYCLED_SUFFIX}`);
@@ -131,7 +144,8 @@ export class RaftLog {
       // One `purge` pass frees a few segments at once, and a deleted file would have to be zero-filled again.
       recycledMax: 4,
     };
-    const nextId = (segments.at(-1)?.id ?? 0) + 1;
+    const skipped = last === undefined ? 0 : SKIPPED_IDS;
+    const nextId = 1 + (damage.length === 0 ? (last?.id ?? 0) : (ids.at(-1) ?? 0) + skipped);
     const files = await SegmentFiles.open(segmentOptions, segments, recycled, nextId);
     const log = new RaftLog(env, options, files, recovered, damage);
     // The old extent may be the only evidence of a loss, so it remains until the owner has written something.
@@ -159,22 +173,21 @@ export class RaftLog {
   }
 
   /**
-   * Deletes all segments that `open` found, after moving their live contents. The next `open` finds no corruption, so
-   * the owner must have recorded the loss in the log by then. Nothing else may use the log during this call.
+   * Moves all segments that `open` found to `lost+found`, after rewriting their live contents. The next `open` finds no
+   * corruption, so the owner must have recorded the loss in the log by then. Nothing else may use the log meanwhile.
    */
   async dropDamaged(): Promise<void> {
     this.#earlierRuns.clear();
     await this.flushed();
     if (this.#files.active.id <= this.#lastRecovered) await this.#files.rotate(0);
-    while (must(this.#files.segments[0], 'raft log: a segment').id <= this.#lastRecovered) {
-      const oldest = must(this.#files.segments[0], 'raft log: a segment').id;
-      await this.#rewrite(oldest, liveIn(this.#regions.values(), oldest) ?? []);
+    const old = this.#files.segments.filter(({ id }) => id <= this.#lastRecovered);
+    for (const { id } of old) {
+      await this.#rewrite(id, liveIn(this.#regions.values(), id) ?? []);
       await this.flushed();
-      await this.#dropOldest();
     }
-    // Recovery has skipped the files without any readable batch.
-    await this.#files.removeBefore(this.#lastRecovered);
-    await this.#extent.write();
+    const first = must(this.#files.segments[old.length], 'raft log: a new segment').id;
+    await this.#extent.write(first);
+    await this.#files.retireBefore(first, this.lostAndFound);
   }
 
   async #dropOldest(): Promise<void> {

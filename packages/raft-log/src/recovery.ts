@@ -8,8 +8,8 @@
  *   region's entries. The error names the file and offset. If the caller collects the errors instead of throwing them,
  *   recovery continues and keeps everything that is readable.
  */
-import { copyBytes, type Logger } from '@tessera/base';
-import type { Disk } from '@tessera/env';
+import { copyBytes, type Logger, silentLogger } from '@tessera/base';
+import { type Disk, salvageFile } from '@tessera/env';
 import { readExtent } from './extent.ts';
 import {
   ALIGNMENT,
@@ -47,6 +47,7 @@ export interface Recovered {
   readonly nextSequence: number;
   /** The location of the torn batch that was dropped at the end of the log, if any. */
   readonly torn: Place | undefined;
+  readonly hasBadSectors: boolean;
 }
 
 export interface Place {
@@ -89,8 +90,11 @@ export async function recover(
   const segments: RecoveredSegment[] = [];
   const unused: number[] = [];
   const extent = await readExtent(disk, directory);
+  let badEnd: RaftLogError | undefined;
+  let hasBadSectors = false;
   const pathOf = (id: number): string => `${directory}/${segmentFileName(id)}`;
-  if (extent !== undefined && extent.firstSegment < (ids[0] ?? Number.POSITIVE_INFINITY)) {
+  // A log that never had a batch has lost nothing.
+  if (extent !== undefined && extent.sequence > 0 && extent.firstSegment < (ids[0] ?? Number.POSITIVE_INFINITY)) {
     replay.damaged(corruption(pathOf(extent.firstSegment), 0, 'segment is missing'));
   }
   for (const [position, id] of ids.entries()) {
@@ -99,11 +103,12 @@ export async function recover(
     if (before !== undefined && id !== before + 1) {
       replay.damaged(corruption(pathOf(before + 1), 0, 'segment is missing'));
     }
-    const bytes = await disk.readFile(file);
+    const { bytes, badSectors } = await salvageFile(disk, file);
     const stored = decodeSegmentHeader(file, bytes);
     // A recycled file keeps its old header until the new one is written.
     const header = stored?.id === id ? stored : replay.lostHeader(file, id, bytes);
     if (header === undefined) {
+      if (badSectors.includes(0)) replay.damaged(corruption(file, 0, 'unreadable sector'));
       unused.push(id);
       continue;
     }
@@ -111,20 +116,45 @@ export async function recover(
       replay.damaged(corruption(pathOf(id - 1), 0, 'unreadable segment header'));
       unused.length = 0;
     }
-    segments.push({ ...header, writeOffset: replay.segment(file, header, bytes), sizeBytes: bytes.length });
+    const writeOffset = replay.segment(file, header, bytes);
+    segments.push({ ...header, writeOffset, sizeBytes: bytes.length });
+    // A bad sector can hide the last batch. Further ahead, it only makes the rest of the segment unusable.
+    const hidden = badSectors.find((at) => at === writeOffset || (at > writeOffset && replay.end?.torn === true));
+    if (writeOffset > HEADER_BYTES) badEnd = undefined;
+    if (hidden !== undefined) badEnd = corruption(file, hidden, 'unreadable sector');
+    hasBadSectors ||= badSectors.length > 0;
   }
   const { end, nextSequence } = replay;
   const synced = extent?.sequence ?? 0;
-  const isLost = synced >= nextSequence || end?.isComplete === true;
+  const isLost = synced >= nextSequence || end?.isComplete === true || badEnd !== undefined;
   if (isLost) {
     const file = end?.file ?? pathOf(ids[0] ?? extent?.firstSegment ?? 1);
-    replay.damaged(corruption(file, end?.offset ?? 0, `batch ${nextSequence} was written but is unreadable`));
+    replay.damaged(badEnd ?? corruption(file, end?.offset ?? 0, `batch ${nextSequence} was written but is unreadable`));
   }
   const torn = end?.torn === true && !isLost ? { file: end.file, offset: end.offset } : undefined;
   if (torn !== undefined) log.warn?.('raft log: dropped a torn batch at the end', torn);
   // Sequence numbers are not reused, and the gap keeps the loss visible until the owner has dealt with it.
   const next = isLost ? Math.max(nextSequence, synced) + 1 : nextSequence;
-  return { ...replay.regions(directory), segments, unused, nextSequence: next, torn };
+  return { ...replay.regions(directory), segments, unused, nextSequence: next, torn, hasBadSectors };
+}
+
+/**
+ * Returns the leading segments that are not part of the log, although they make it look corrupt: those that were put
+ * back after the log had dropped them, or an empty one that a start created while all segments were absent.
+ */
+export async function foreignSegments(
+  disk: Disk,
+  directory: string,
+  ids: readonly number[],
+  { segments: [first] }: Recovered,
+): Promise<number[]> {
+  const { firstSegment = 0 } = (await readExtent(disk, directory)) ?? {};
+  const isEmpty = first?.id === 1 && first.writeOffset === HEADER_BYTES && !ids.includes(2);
+  const foreign = ids.filter((id) => id < firstSegment || (id === 1 && isEmpty));
+  if (foreign.length === 0 || foreign.length === ids.length) return [];
+  const damage: RaftLogError[] = [];
+  await recover(disk, directory, ids.slice(foreign.length), silentLogger, (error) => damage.push(error));
+  return damage.length === 0 ? foreign : [];
 }
 
 class Replay {

@@ -5,7 +5,16 @@
  * Syncing a growing file costs 1.6 times as much, and ten times as much if its pages are new to the page cache.
  */
 import { assert, describeError, type Logger, must } from '@tessera/base';
-import { type Clock, type Disk, type DiskFile, isNoSpace, type Random, type Timer } from '@tessera/env';
+import {
+  type Clock,
+  type Disk,
+  type DiskFile,
+  isNoSpace,
+  type LostAndFound,
+  type Random,
+  type Timer,
+  unlessUnreadable,
+} from '@tessera/env';
 import {
   alignUp,
   corruption,
@@ -126,7 +135,7 @@ export class SegmentFiles {
     const bytes = new Uint8Array(place.bytes);
     const read = segment.file.read(bytes, place.offset);
     segment.reads.add(read);
-    const count = await read.finally(() => segment.reads.delete(read));
+    const count = (await read.finally(() => segment.reads.delete(read)).catch(unlessUnreadable)) ?? 0;
     if (count < place.bytes || decodeBatchHeader(bytes, 0, segment.nonce)?.sequence !== place.sequence) {
       throw corruption(segment.file.path, place.offset, 'unreadable batch');
     }
@@ -207,7 +216,8 @@ export class SegmentFiles {
   async #nextSize(neededBytes: number): Promise<number> {
     const { disk, directory, segmentBytes } = this.#options;
     const before = this.segments.at(-1)?.sizeBytes ?? 0;
-    const { freeBytes } = await disk.space(directory);
+    // Without this statistic, a full disk shows when the segment is filled.
+    const { freeBytes } = await disk.space(directory).catch(() => ({ freeBytes: Number.POSITIVE_INFINITY }));
     const affordable = Math.max(SHORTEST_SEGMENT_BYTES, alignUp(freeBytes * FREE_SPACE_SHARE));
     const usual = Math.min(segmentBytes, affordable, Math.max(FIRST_SEGMENT_BYTES, 2 * before));
     return Math.max(usual, alignUp(neededBytes));
@@ -225,10 +235,20 @@ export class SegmentFiles {
     }
   }
 
+  /** Skips a file that cannot be opened because its encryption header is in a bad sector. */
+  async #takeRecycled(): Promise<string | undefined> {
+    const { disk, directory } = this.#options;
+    const name = this.#recycled.pop();
+    if (name === undefined) return undefined;
+    const file = await disk.open(`${directory}/${name}`, 'read').catch(unlessUnreadable);
+    await (file?.close() ?? disk.remove(`${directory}/${name}`));
+    return file && name;
+  }
+
   async #create(id: number, neededBytes: number): Promise<Segment> {
     const { disk, directory, random } = this.#options;
     const path = this.#path(id);
-    const used = this.#recycled.pop();
+    const used = await this.#takeRecycled();
     if (used !== undefined) await disk.rename(`${directory}/${used}`, path);
     this.#zeros ??= disk.memory?.(ZERO_BYTES) ?? new Uint8Array(ZERO_BYTES);
     const sizeBytes = await fill(disk, path, await this.#nextSize(neededBytes), this.#zeros);
@@ -266,13 +286,19 @@ export class SegmentFiles {
     this.#recycled.push(name);
   }
 
-  /** Deletes the segment files below `id` that are not open. */
-  async removeBefore(id: number): Promise<void> {
+  /** Moves all segment files below `id`, which must contain no live data, to `lostAndFound`, oldest first. */
+  async retireBefore(id: number, lostAndFound: LostAndFound): Promise<void> {
     const { disk, directory } = this.#options;
+    assert(this.active.id >= id, 'raft log: the active segment cannot be dropped');
+    for (const { file } of this.segments.splice(
+      0,
+      this.segments.findIndex((segment) => segment.id >= id),
+    ))
+      await file.close();
     for (const name of await disk.list(directory)) {
-      if ((parseSegmentFileName(name) ?? id) < id) await disk.remove(`${directory}/${name}`);
+      if ((parseSegmentFileName(name) ?? id) < id)
+        await lostAndFound.move(`${directory}/${name}`, 'the raft log was rebuilt');
     }
-    await disk.syncDirectory(directory);
   }
 
   /** Deletes the files that were kept for reuse. */

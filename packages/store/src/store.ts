@@ -3,7 +3,7 @@
  * build it in the same way. Components start in TiKV's order and stop in reverse order.
  */
 import { describeError, must, Prng } from '@tessera/base';
-import type { Env } from '@tessera/env';
+import { type Env, withDescriptorRetries } from '@tessera/env';
 import type { DirectStore, GrpcServer } from '@tessera/grpc';
 import { openProfiling, type Profiling } from '@tessera/profiling';
 import { Recovery, takeStoreReads } from '@tessera/raftstore';
@@ -103,8 +103,9 @@ export interface Store {
  */
 export async function createStore(env: Env, given: StoreConfig, options: StoreOptions = {}): Promise<Store> {
   checkStoreConfig(given);
-  const store = await openStore(env, given, options);
-  return store ?? must(await openStore(env, given, { ...options, replace: false }), 'the store has started');
+  const open = (chosen: StoreOptions): Promise<Store | undefined> =>
+    withDescriptorRetries(env, (ports) => openStore(ports, given, chosen));
+  return (await open(options)) ?? must(await open({ ...options, replace: false }), 'the store has started');
 }
 
 /** Resolves with undefined if the data must be replaced, which the next start does. */

@@ -155,7 +155,7 @@ test('ctl: an intact SST file that does not match the manifest is detected', asy
   const [first = '', second = ''] = (await readdir(db)).filter((name) => name.endsWith('.sst')).sort();
   await writeFile(join(db, first), await readFile(join(db, second)));
   assert.equal(await runCli(['ctl', 'manifest', 'verify', db]), 1);
-  assert.match(err, new RegExp(`${first}: SST file has keys outside the bounds in the manifest`));
+  assert.match(err, new RegExp(`${first}: found the contents of SST file`));
 });
 
 test('ctl: a listing stops silently when its pipe is closed', async () => {

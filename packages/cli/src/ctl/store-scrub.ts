@@ -17,6 +17,9 @@ const STALLED_MS = 30_000;
 interface RepairJson {
   readonly fetchedBytes: number;
   readonly lostRanges: number;
+  /** Stores of release 0.3.0 report neither list. */
+  readonly lostFiles?: readonly { readonly path: string; readonly entriesMax: number }[];
+  readonly lostAndFound?: readonly { readonly path: string; readonly sizeBytes: number }[];
   readonly scrub?: {
     readonly running: boolean;
     readonly files: number;
@@ -150,21 +153,33 @@ export function acceptLossCommand(): Command {
   return new Command('accept-loss')
     .description('make corrupt key ranges without an intact copy readable again; their keys may be missing or outdated')
     .argument('<store>', 'ID of the store that leads the affected regions, which the read error names')
-    .option('--yes', 'accept the loss; without this option, the command only lists the key ranges')
+    .option('--yes', 'accept the loss; without this option, the command only shows what it would discard')
     .action((store: string, { yes }: { yes?: boolean }, command: Command) =>
       withStores(command, parseId('store', store), async (stores, asJson) => {
         for (const { id, request } of stores) {
-          const { quarantined } = await request<RepairJson>('GET', '/repair');
+          const { quarantined, lostFiles = [], lostAndFound = [] } = await request<RepairJson>('GET', '/repair');
           const found = quarantined.flatMap(({ isLeader, unrecoverable }) => (isLeader ? unrecoverable : []));
           const ranges = yes === true ? await request<string[]>('POST', '/repair/accept-loss') : found;
-          if (ranges.length === 0) {
+          if (ranges.length === 0 && found.length === 0) {
             throw new TesseraError(
               'CLI:NotFound',
               `store ${id} leads no region in which all replicas have confirmed a loss; see tessera ctl store scrub all`,
             );
           }
           const verb = yes === true ? 'accepted the loss of' : 'with --yes, this accepts the loss of';
-          print(asJson ? json({ accepted: yes === true, ranges }) : ranges.map((keys) => `${verb} ${keys}`).join('\n'));
+          const lines = ranges.map((keys) => `${verb} ${keys}`);
+          if (ranges.length === 0) lines.push('nothing is lost any more, because the files are readable again');
+          else if (yes !== true) {
+            lines.push(
+              ...lostFiles.map(({ path, entriesMax }) => `it discards up to ${entriesMax} entries that need ${path}`),
+              'keys in these ranges may then be missing, outdated or undeleted',
+              ...(lostFiles.length > 0
+                ? ['to undo the loss instead, put intact files back and restart the store']
+                : []),
+              ...lostAndFound.map(({ path, sizeBytes }) => `it keeps ${path} (${formatSize(sizeBytes)})`),
+            );
+          }
+          print(asJson ? json({ accepted: yes === true, ranges, lostFiles, lostAndFound }) : lines.join('\n'));
         }
       }),
     );

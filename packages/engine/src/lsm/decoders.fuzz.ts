@@ -25,9 +25,9 @@ import { LsmEngine } from './lsm-engine.ts';
 import { FILTER_NAME, mayContain } from './table/bloom.ts';
 import { ByteReader, writeU32 } from './table/coding.ts';
 import { externalTableBounds, readExternalTable } from './table/external-table.ts';
-import { BLOCK_TRAILER_BYTES, Checksum, checksumOf, openBlock } from './table/sealed-block.ts';
+import { BLOCK_TRAILER_BYTES, Checksum, checksumOf, openBlock, placeOf } from './table/sealed-block.ts';
 import { FOOTER_BYTES, readFooter } from './table/table-footer.ts';
-import { type BlockHandle, eachEntry, readHandle, readIndex } from './table/table-format.ts';
+import { type BlockHandle, eachEntry, INDEX_BLOCK, readHandle, readIndex } from './table/table-format.ts';
 import { decodeEdit } from './version/manifest-edit.ts';
 import { Version } from './version/version.ts';
 import { readLog } from './write/record-log.ts';
@@ -90,21 +90,23 @@ function blocksOf(table: Uint8Array): { blocks: BlockHandle[]; filter: Uint8Arra
   const footerAt = table.length - FOOTER_BYTES;
   const footer = readFooter(table.subarray(footerAt), 'table', footerAt);
   const open = ({ offset, size }: BlockHandle): Uint8Array =>
-    openBlock(table.subarray(offset, offset + size + BLOCK_TRAILER_BYTES), footer.checksum, 'table', offset);
-  const blocks = [footer.metaindex, footer.index as BlockHandle];
+    openBlock(
+      table.subarray(offset, offset + size + BLOCK_TRAILER_BYTES),
+      footer.checksum,
+      'table',
+      offset,
+      footer.context,
+    );
+  const blocks = [footer.metaindex];
+  let indexBlock = new Uint8Array(0);
   let filter = new Uint8Array(0);
   eachEntry(open(footer.metaindex), 'table', 0, (key, value) => {
     const handle = readHandle(new ByteReader(value, 'table'));
     blocks.push(handle);
+    if (fromUtf8(key) === INDEX_BLOCK) indexBlock = open(handle).slice();
     if (fromUtf8(key) === FILTER_NAME) filter = open(handle).slice();
   });
-  const index = readIndex(
-    open(footer.index as BlockHandle),
-    { userKeys: true, deltaValues: false },
-    'table',
-    0,
-    footerAt,
-  );
+  const index = readIndex(indexBlock, { userKeys: true, deltaValues: false }, 'table', 0, footerAt);
   for (const [i, offset] of index.offsets.entries()) blocks.push({ offset, size: index.sizes[i] ?? 0 });
   return { blocks, filter };
 }
@@ -142,7 +144,9 @@ async function fuzzTable({ table, blocks }: Samples, random: Prng): Promise<void
   else {
     const { offset, size } = random.pick(blocks);
     spoil(bytes, offset, offset + size + (random.chance(0.1) ? 1 : 0), random);
-    writeU32(bytes, offset + size + 1, checksumOf(bytes, offset, offset + size, Checksum.xxh3));
+    const { context } = readFooter(table.subarray(-FOOTER_BYTES), 'table', table.length - FOOTER_BYTES);
+    const sum = checksumOf(bytes, offset, offset + size, Checksum.xxh3) + placeOf(context, offset);
+    writeU32(bytes, offset + size + 1, sum >>> 0);
   }
   const disk = await diskWith(bytes, '/t.sst');
   let entries = 0;
@@ -195,7 +199,7 @@ function fuzzBlob({ blob, blobNumber }: Samples, random: Prng): void {
     if (size === undefined) break;
     if (random.chance(0.3)) spoil(bytes, at + 4, Math.min(bytes.length, at + 24), random);
     writeU32(bytes, at, crc32(bytes.subarray(at + 4, at + size)));
-    harmless(() => readBlobRecord(bytes, at, size, 'blob', at));
+    harmless(() => readBlobRecord(bytes, at, size, { path: 'blob', number: blobNumber }, at));
     at += size;
   }
   const index = random.fill(new Uint8Array(random.int(0, 30)));
@@ -204,10 +208,10 @@ function fuzzBlob({ blob, blobNumber }: Samples, random: Prng): void {
 }
 
 /** Loads invalid blob references, which point between records or past the end of the file. */
-async function fuzzReferences({ blob }: Samples, random: Prng): Promise<void> {
+async function fuzzReferences({ blob, blobNumber }: Samples, random: Prng): Promise<void> {
   const disk = await diskWith(blob, '/b');
   const totals = { entries: 1, recordBytes: blob.length - 64, valueBytes: 1 };
-  const file = new BlobFile(disk, '/b', { number: 1, cf: CF.default, sizeBytes: blob.length, ...totals });
+  const file = new BlobFile(disk, '/b', { number: blobNumber, cf: CF.default, sizeBytes: blob.length, ...totals });
   const [offset, size] = [random.int(0, blob.length + 100), random.int(0, 1000)];
   await file.load(offset, size, random.int(0, 2000)).catch(expectOurs);
   await file.close();

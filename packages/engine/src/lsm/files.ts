@@ -1,11 +1,10 @@
 /** The engine's file names, and helpers that sync files and directories. */
-import type { Disk, DiskFile } from '@tessera/env';
+import { type Disk, type DiskFile, isUnreadable } from '@tessera/env';
 import { EngineError } from '../kv-engine.ts';
+import { corruption } from './table/coding.ts';
 
 /** Appended to the name of a mirrored SST file to name its copy. */
 export const COPY_SUFFIX = '.copy';
-/** Appended to the name of a corrupt file that has been replaced, for as long as any key range is lost. */
-export const CORRUPT_SUFFIX = '.corrupt';
 
 export function tableName(number: number): string {
   return `${String(number).padStart(6, '0')}.sst`;
@@ -23,19 +22,38 @@ export function manifestName(number: number): string {
   return `MANIFEST-${String(number).padStart(6, '0')}`;
 }
 
+/** The second copy of a manifest. */
+export function manifestCopyName(number: number): string {
+  return `${String(number).padStart(6, '0')}.manifest`;
+}
+
 /** Parses the name of an engine file. Returns undefined for any other name. */
 export function numberOfName(
   name: string,
 ): { kind: 'table' | 'blob' | 'log' | 'manifest'; number: number } | undefined {
-  const match = /^(?:(\d{6,})\.(sst|blob|log)|MANIFEST-(\d{6,}))$/.exec(name);
+  const match = /^(?:(\d{6,})\.(sst|blob|log|manifest)|MANIFEST-(\d{6,}))$/.exec(name);
   if (match === null) return undefined;
   if (match[3] !== undefined) return { kind: 'manifest', number: Number(match[3]) };
-  const kind = match[2] as 'sst' | 'blob' | 'log';
+  const kind = match[2] as 'sst' | 'blob' | 'log' | 'manifest';
   return { kind: kind === 'sst' ? 'table' : kind, number: Number(match[1]) };
 }
 
+/** Returns the name of the file of which `path` is a copy, or its own name. Release 0.3.0 wrote `*.corrupt`. */
+export function originalName(path: string): string {
+  return path.slice(path.lastIndexOf('/') + 1).replace(/(\.(copy|corrupt|accepted|\d+))+$/, '');
+}
+
+/** Reads a whole file, and reports a bad sector as corruption. */
+export async function readWholeFile(disk: Disk, path: string): Promise<Uint8Array> {
+  try {
+    return await disk.readFile(path);
+  } catch (error) {
+    throw isUnreadable(error) ? corruption(path, 0, `the disk failed a read (${error.errno})`) : error;
+  }
+}
+
 /** Syncs a file. A failure stops the engine, because it is unknown which data reached the disk. */
-export async function syncFile(file: DiskFile): Promise<void> {
+export async function syncFile(file: Pick<DiskFile, 'path' | 'sync'>): Promise<void> {
   try {
     await file.sync();
   } catch (cause) {

@@ -43,7 +43,7 @@ import { SnapshotList } from './read/snapshot-list.ts';
 import { TombstoneScanner } from './read/tombstone-scanner.ts';
 import { TransientFilters } from './read/transient-filter.ts';
 import { Damage } from './repair/damage.ts';
-import { removeStrays } from './startup.ts';
+import { KeptFiles } from './repair/kept-files.ts';
 import { type EngineStats, holdingsOf } from './statistics.ts';
 import { BlockBufferPool } from './table/block-buffer-pool.ts';
 import { BlockCache } from './table/block-cache.ts';
@@ -74,6 +74,7 @@ export class LsmEngine implements KvEngine {
   readonly #transientFilters: TransientFilters;
   readonly #flusher: Flusher;
   readonly #obsolete: ObsoleteTables;
+  readonly #kept: KeptFiles;
   readonly #loads: Loads;
   readonly readInBackground: BackgroundReads['run'];
   readonly health: Health;
@@ -142,8 +143,11 @@ export class LsmEngine implements KvEngine {
       idle: () => this.#writes.flushFiltered(),
       failed: (error) => this.health.backgroundFailed('compaction', error),
     });
+    this.#kept = new KeptFiles(this.options);
     this.damage = new Damage({
       ...this.#context,
+      kept: this.#kept,
+      mergeIn: (file) => this.#compactor.mergeIn(file),
       view: () => this.#view.current,
       commit: (edit) => this.#commit(edit, REVEALING),
       exclusively: (work) => this.#compactor.exclusively(work).then(() => this.#compactor.schedule()),
@@ -165,16 +169,19 @@ export class LsmEngine implements KvEngine {
       const versions = await VersionSet.open(disk, directory, (file) => obsolete.add(file));
       opened = versions;
       obsolete.forget();
-      await versions.restart();
-      await removeStrays(options, versions);
       const wal = new WriteAheadLog(disk, directory, () => versions.newFileNumber());
       const engine = new LsmEngine({ options, lock, versions, obsolete, wal });
+      await engine.#kept.bringBack(versions.current);
+      // If the metadata is lost, the directory is still unchanged.
       await engine.damage.restoreMirrored();
+      await engine.#kept.restart(versions);
+      engine.#view.drop(0, false);
+      if (versions.damage !== undefined) engine.damage.counts.corruptFiles++;
       await engine.#replay();
       await engine.damage.checkSizes();
       engine.#transientFilters.renew();
       // Resume pending compactions now, because there may never be another write to trigger them.
-      options.tasks.defer(() => engine.#compactor.schedule());
+      if (!engine.#kept.hasLeftovers) options.tasks.defer(() => engine.#compactor.schedule());
       return engine;
     } catch (error) {
       await opened?.close();
@@ -379,6 +386,7 @@ export class LsmEngine implements KvEngine {
     await this.#compactor.idle();
     await this.#flusher.running?.catch(() => {});
     await this.damage.mirror.idle();
+    await this.#kept.idle();
     await this.#wal.close();
     // Delete files replaced by a flush or compaction that has just finished, while the directory is still locked.
     await this.#obsolete.sweep(this.options, this.cache);

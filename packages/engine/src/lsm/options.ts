@@ -74,6 +74,11 @@ export interface LsmOptions extends Partial<KeySchema> {
    */
   readonly mirroredFamily?: ColumnFamily | undefined;
   /**
+   * Leaves the files that the manifest does not list until `EngineDamage.clearLeftovers`. A manifest that lacks its last
+   * flushes looks intact, and only the owner's log can show that it is outdated.
+   */
+  readonly defersCleanup?: boolean;
+  /**
    * Arena size of one memtable, shared by all column families. The default of 64 MiB flushes in half a second and
    * equals 8 typical SST files.
    */
@@ -173,6 +178,7 @@ export function resolveOptions(options: LsmOptions): ResolvedOptions {
     automaticCompaction: true,
     gapKeysMin: GAP_KEYS_MIN,
     wal: false,
+    defersCleanup: false,
     rateBytesPerSec: 0,
     garbage: GARBAGE_DEFAULTS,
     ...options,

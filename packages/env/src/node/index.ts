@@ -34,7 +34,7 @@ export function createNodeEnv({ log, network, loops = 1, profiles = false }: Nod
     clock: nodeClock,
     random: nodeRandom,
     disk: nodeDisk,
-    network: createNodeNetwork(log.child({ name: 'network' }), network),
+    network: createNodeNetwork(log.child({ name: 'network' }), network, loops),
     tasks: nodeTasks,
     helpers,
     memory: nodeMemory(loops),

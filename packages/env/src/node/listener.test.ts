@@ -266,6 +266,31 @@ describe('TLS', () => {
     assert.deepEqual(names, ['client-1']);
   });
 
+  test('the connection limit spans ports, counts only open connections, and closes the oldest unused one', async () => {
+    const limited = createNodeNetwork(silentLogger, { connectionsMax: 2 });
+    const ports = [await serve({}, limited), await serve({ tls: presenting(server) }, limited)] as const;
+    const echoed = async (port: 0 | 1): Promise<Recorder> => {
+      const one = await connectTo(ports[port], port === 1 ? presenting(client) : undefined);
+      one.socket.write(utf8(HELLO));
+      await one.untilText(HELLO);
+      return one;
+    };
+    const first = await echoed(1);
+    for (const port of [0, 1, 0, 1] as const) {
+      const brief = await echoed(port);
+      brief.socket.end();
+      await brief.untilClosed();
+      // After this round trip, the server has seen the close too.
+      const before = first.sizeBytes;
+      first.socket.write(utf8('x'));
+      await first.until(() => first.sizeBytes > before);
+    }
+    const second = await echoed(0);
+    const later = [await echoed(0), await echoed(1)];
+    await Promise.all([first.untilClosed(), second.untilClosed()]);
+    for (const { socket } of later) socket.destroy();
+  });
+
   test('HTTP: a certificate that was not asked for has no name', async () => {
     const names: (string | undefined)[] = [];
     const listener = await serve({

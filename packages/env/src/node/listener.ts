@@ -11,6 +11,7 @@ import { createServer as createTlsServer, TLSSocket } from 'node:tls';
 import { AssertionError, assert, type Logger } from '@tessera/base';
 import { errnoOf, NetworkError } from '../faults.ts';
 import type { Listener, ListenOptions, TlsOptions } from '../network.ts';
+import type { ConnectionLimit, ConnectionSlot } from './connection-limit.ts';
 import { awaitFirstBytes, type Protocol } from './first-bytes.ts';
 import { createHttpServer } from './http-server.ts';
 import { joinAddress, NodeSocket } from './socket.ts';
@@ -34,9 +35,11 @@ class NodeListener implements Listener {
   readonly #server: NetServer;
   /** Accepted connections whose protocol is not known yet. The listener owns them. */
   readonly #undecided = new Set<NetSocket>();
+  /** Keyed by {@link endpointsOf}, which a TLS socket shares with its TCP socket. */
+  readonly #slots = new Map<string, ConnectionSlot>();
   #port = 0;
 
-  constructor(options: ListenOptions, silenceTimeoutMs: number, log: Logger) {
+  constructor(options: ListenOptions, silenceTimeoutMs: number, log: Logger, limit: ConnectionLimit) {
     const { onSocket, onHttpRequest, tls } = options;
     assert(onSocket !== undefined || onHttpRequest !== undefined, 'a listener serves something');
     this.#options = options;
@@ -52,6 +55,16 @@ class NodeListener implements Listener {
       });
     const accepted = (socket: NetSocket): void => this.#accepted(socket);
     this.#server = tls === undefined ? createServer(TCP_OPTIONS, accepted) : this.#createTlsServer(tls, accepted);
+    this.#server.prependListener('connection', (socket: NetSocket) => {
+      const key = endpointsOf(socket);
+      this.#slots.set(key, limit.admit(socket));
+      socket.once('close', () => this.#slots.delete(key));
+    });
+    this.#http?.prependListener('request', ({ socket }) => {
+      const slot = this.#slots.get(endpointsOf(socket));
+      slot?.touch();
+      slot?.usedBy('client');
+    });
   }
 
   #createTlsServer(tls: TlsOptions, accepted: (socket: NetSocket) => void): NetServer {
@@ -97,7 +110,7 @@ class NodeListener implements Listener {
       socket.resume();
       return;
     }
-    const port = new NodeSocket(socket);
+    const port = new NodeSocket(socket, this.#slots.get(endpointsOf(socket)));
     onSocket?.(port);
     assert(port.attached, 'onSocket attaches before it returns');
   }
@@ -133,10 +146,19 @@ class NodeListener implements Listener {
   }
 }
 
-export async function listen(options: ListenOptions, silenceTimeoutMs: number, log: Logger): Promise<Listener> {
+function endpointsOf({ localAddress, remoteAddress, remotePort }: NetSocket): string {
+  return `${localAddress} ${remoteAddress} ${remotePort}`;
+}
+
+export async function listen(
+  options: ListenOptions,
+  silenceTimeoutMs: number,
+  log: Logger,
+  limit: ConnectionLimit,
+): Promise<Listener> {
   let listener: NodeListener;
   try {
-    listener = new NodeListener(options, silenceTimeoutMs, log);
+    listener = new NodeListener(options, silenceTimeoutMs, log, limit);
   } catch (error) {
     if (error instanceof AssertionError) throw error;
     // The TLS material is unusable. The cause has the details.

@@ -8,6 +8,7 @@ import { arch, cpus, freemem, hostname, loadavg, networkInterfaces, totalmem } f
 import { setTimeout as wait } from 'node:timers/promises';
 import type { Machine, MachineItem } from '../machine.ts';
 import { cpuQuota } from './cpu-quota.ts';
+import { statistic } from './statistic.ts';
 
 const LOAD_MS = 1000;
 /** Maps Node's architecture names to Go's. */
@@ -43,8 +44,8 @@ function shares(total: number, free: number): Record<string, string> {
 
 async function hardware(): Promise<readonly MachineItem[]> {
   const cores = cpus();
-  const { bsize, blocks, bavail } = await statfs('/');
-  const nets = Object.entries(networkInterfaces()).map(([name, addresses = []]) => ({
+  const { bsize, blocks, bavail } = await statfs('/').catch(() => ({ bsize: 0, blocks: 0, bavail: 0 }));
+  const nets = Object.entries(statistic(networkInterfaces, {})()).map(([name, addresses = []]) => ({
     kind: 'net',
     name,
     values: {
@@ -118,7 +119,7 @@ async function system(): Promise<readonly MachineItem[]> {
 
 async function fileSystemId(path: string): Promise<number | undefined> {
   // Containers on one machine have different host names, but share the boot ID.
-  const machine = (await textOf('/proc/sys/kernel/random/boot_id')) ?? hostname();
+  const machine = (await textOf('/proc/sys/kernel/random/boot_id')) ?? statistic(hostname, '')();
   const found = await stat(path).catch(() => undefined);
   return found && createHash('sha256').update(`${machine}/${found.dev}`).digest().readUIntBE(0, 6);
 }

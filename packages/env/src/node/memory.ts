@@ -3,18 +3,21 @@ import { totalmem } from 'node:os';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import type { Memory } from '../ports.ts';
+import { cgroupMemoryBytes } from './cgroups.ts';
+import { statistic } from './statistic.ts';
 
 /**
  * Returns an equal share for each of `loops` store threads, because resident pages cannot be attributed to a thread.
  */
 export function nodeMemory(loops: number): Memory {
   const confined = process.constrainedMemory();
-  const machine = totalmem();
+  // `constrainedMemory` ignores the parent cgroups, such as a systemd slice.
+  const machine = Math.min(totalmem(), cgroupMemoryBytes());
   // Without a limit it is 0, or more than any machine has.
   const total = confined > 0 ? Math.min(confined, machine) : machine;
   return {
     totalBytes: Math.floor(total / loops),
-    usedBytes: () => process.memoryUsage.rss() / loops,
+    usedBytes: statistic(() => process.memoryUsage.rss() / loops, 0),
     collect: () => {
       collect ??= collector();
       collect();

@@ -8,6 +8,9 @@ import { connect as connectTls } from 'node:tls';
 import type { Logger } from '@tessera/base';
 import { errnoOf, NetworkError } from '../faults.ts';
 import type { ConnectOptions, HttpClientRequest, HttpResponse, Network, Socket } from '../network.ts';
+import { nodeClock } from './clock.ts';
+import { ConnectionLimit, connectionsMaxFor } from './connection-limit.ts';
+import { descriptorsMax } from './descriptors.ts';
 import { nodeHttp, nodeHttps } from './http.ts';
 import { listen, TCP_OPTIONS } from './listener.ts';
 import { plainBytes } from './plain-bytes.ts';
@@ -15,6 +18,8 @@ import { joinAddress, NodeSocket } from './socket.ts';
 import { clientTlsOptions } from './tls-material.ts';
 
 const CONNECT_TIMEOUT_MS = 10_000;
+/** Used where /proc does not report the limit. It equals OPEN_MAX on macOS. */
+const ASSUMED_DESCRIPTORS = 10_240;
 const REQUEST_TIMEOUT_MS = 30_000;
 /** A PD response with ten thousand regions is a few MiB. */
 const MAX_RESPONSE_BYTES = 64 * 1024 * 1024;
@@ -24,12 +29,19 @@ export interface NodeNetworkOptions {
   readonly silenceTimeoutMs?: number;
   /** Outgoing connections do not keep the process alive. Default false. */
   readonly unref?: boolean;
+  /** The maximum number of accepted connections on all ports. The default follows from the file descriptor limit. */
+  readonly connectionsMax?: number;
 }
 
-export function createNodeNetwork(log: Logger, options: NodeNetworkOptions = {}): Network {
+export function createNodeNetwork(log: Logger, options: NodeNetworkOptions = {}, loops = 1): Network {
   const silenceTimeoutMs = options.silenceTimeoutMs ?? 10_000;
+  let limit: ConnectionLimit | undefined;
   return {
-    listen: (listenOptions) => listen(listenOptions, silenceTimeoutMs, log),
+    listen: (listenOptions) => {
+      const max = options.connectionsMax ?? connectionsMaxFor(descriptorsMax() ?? ASSUMED_DESCRIPTORS, loops);
+      limit ??= new ConnectionLimit(max, nodeClock, log);
+      return listen(listenOptions, silenceTimeoutMs, log, limit);
+    },
     connect: (target) => connect(target, options.unref === true),
     request,
   };

@@ -20,12 +20,18 @@ export class NodeProfiler implements Profiler {
 
   sampleLoop(samplesPerSecond: number): LoopSampler {
     this.#loop.sampleHeap();
-    return new NodeLoopSampler(samplesPerSecond);
+    try {
+      return new NodeLoopSampler(samplesPerSecond);
+    } catch (error) {
+      // No thread can be created. This is reported like a thread that has died.
+      return { take: () => Promise.reject(error), close: async () => {} };
+    }
   }
 
   begin(samplesPerSecond: number, threads: 'all' | 'helpers' = 'all'): CpuRecording {
     const title = `recording-${++this.#recordings}`;
-    void this.#order({ kind: 'begin', title, samplesPerSecond }, threads);
+    // A recording that cannot begin ends without a profile.
+    this.#order({ kind: 'begin', title, samplesPerSecond }, threads).catch(() => {});
     return { end: () => this.#order({ kind: 'end', title }, threads) };
   }
 

@@ -6,7 +6,8 @@ import type { Socket as NetSocket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { assert } from '@tessera/base';
 import { errnoOf, NetworkError } from '../faults.ts';
-import type { Socket, SocketEvents } from '../network.ts';
+import type { ConnectionRole, Socket, SocketEvents } from '../network.ts';
+import type { ConnectionSlot } from './connection-limit.ts';
 import { received } from './memory.ts';
 import { plainBytes } from './plain-bytes.ts';
 import { descriptorOf, withDirectReads, writeNow } from './socket-handle.ts';
@@ -29,6 +30,7 @@ export class NodeSocket implements Socket {
   readonly alpnProtocol: string | undefined;
   readonly peerCommonName: string | undefined;
   readonly #socket: NetSocket;
+  readonly #slot: ConnectionSlot | undefined;
   #events: SocketEvents | undefined;
   #error: Error | undefined;
   #closed = false;
@@ -39,12 +41,14 @@ export class NodeSocket implements Socket {
   #paused = true;
 
   /** Takes ownership of `given`, which must be connected and paused. */
-  constructor(given: NetSocket) {
+  constructor(given: NetSocket, slot?: ConnectionSlot) {
     this.peerAddress = joinAddress(given.remoteAddress ?? '', given.remotePort ?? 0);
     this.alpnProtocol = (given instanceof TLSSocket && given.alpnProtocol) || undefined;
     this.peerCommonName = commonName(given);
     const socket = withDirectReads(given, (chunk) => this.#read(chunk)) ?? given;
     this.#socket = socket;
+    this.#slot = slot;
+    slot?.follow(socket);
     this.#descriptor = descriptorOf(socket);
     socket.on('error', (error) => {
       this.#error ??= new NetworkError('connection to', this.peerAddress, errnoOf(error, 'EIO'), error);
@@ -90,6 +94,7 @@ export class NodeSocket implements Socket {
   }
 
   #deliver(chunk: Uint8Array): void {
+    this.#slot?.touch();
     this.#events?.data(chunk);
     received(chunk.length);
   }
@@ -117,6 +122,10 @@ export class NodeSocket implements Socket {
   readonly #written = (): void => {
     if (this.#socket.writableLength === 0 && !this.#socket.destroyed) this.#events?.drained?.();
   };
+
+  usedBy(role: ConnectionRole): void {
+    this.#slot?.usedBy(role);
+  }
 
   pause(): void {
     this.#paused = true;

@@ -2,6 +2,7 @@
 import type { Session } from 'node:inspector';
 import type { CallNode, ThreadProfile } from '../profiler.ts';
 import { sourceOf } from './source-index.ts';
+import { statistic } from './statistic.ts';
 
 /**
  * A sample costs 0.1 ms. TiKV's `memory.profiling-sample-per-bytes`, an eighth of this, would cost a busy thread 2%.
@@ -122,7 +123,7 @@ export class ThreadProfiler {
       name: '(array buffers)',
       file: '',
       line: 0,
-      self: process.memoryUsage().arrayBuffers,
+      self: statistic(() => process.memoryUsage().arrayBuffers, 0)(),
       children: [],
     };
     return { thread: this.#thread, root: { ...root, children: [...root.children, outside] }, sampleMs: 0 };

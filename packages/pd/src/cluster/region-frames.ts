@@ -1,6 +1,6 @@
 /** Reads the frames of the region file (region-storage.ts), up to the first incomplete or corrupt one. */
 import { crc32c } from '@tessera/base';
-import type { DiskFile } from '@tessera/env';
+import { type DiskFile, unlessUnreadable } from '@tessera/env';
 
 export const MAGIC = Buffer.from('TSPDREG1', 'latin1');
 export const FRAME_HEADER_BYTES = 8;
@@ -37,7 +37,7 @@ export class Frames {
     return this.#buffer.subarray(at + FRAME_HEADER_BYTES, end);
   }
 
-  /** Loads `count` bytes from `position` into the buffer. Returns false if the file is too short. */
+  /** Loads `count` bytes from `position` into the buffer. Returns false if the file is too short or unreadable. */
   async #has(count: number): Promise<boolean> {
     const at = this.position - this.#start;
     if (at + count <= this.#length) return true;
@@ -47,7 +47,8 @@ export class Frames {
     const kept = this.#length - at;
     this.#buffer = buffer;
     this.#start = this.position;
-    this.#length = kept + (await this.#file.read(buffer.subarray(kept), this.position + kept));
+    this.#length =
+      kept + ((await this.#file.read(buffer.subarray(kept), this.position + kept).catch(unlessUnreadable)) ?? 0);
     return this.#length >= count;
   }
 }

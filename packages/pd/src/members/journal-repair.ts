@@ -4,9 +4,10 @@
  *
  * The directory `journal-damaged` exists for as long as the amnesia lasts. It holds a copy of the damaged files, whose
  * entries after the corruption may be the only ones left, and the file `REBUILD` while the journal is being rewritten.
+ * Afterwards, the damaged files move to `lost+found`.
  */
 import { describeError, type Logger } from '@tessera/base';
-import { type Disk, makeDurableDirectory } from '@tessera/env';
+import { type Disk, LostAndFound, linkOrCopy, makeDurableDirectory } from '@tessera/env';
 import { applyChange, asConfChangeV2, decodeConfChange, fromConfState, HardState, type LogLoss } from '@tessera/raft';
 import { Journal } from '../state/journal.ts';
 import { type Salvaged, salvageJournal } from '../state/journal-salvage.ts';
@@ -68,14 +69,21 @@ export class JournalRepair {
       cause: cause.message.replace(/ It must not vote.*/s, ''),
     });
     await makeDurableDirectory(disk, this.#damaged);
-    await removeFiles(disk, this.#damaged);
+    await this.#retireDamaged();
     for (const name of await disk.list(this.#journal)) {
-      await writeFile(disk, `${this.#damaged}/${name}`, await disk.readFile(`${this.#journal}/${name}`));
+      await linkOrCopy(disk, `${this.#journal}/${name}`, `${this.#damaged}/${name}`);
     }
     await disk.syncDirectory(this.#damaged);
-    await writeFile(disk, `${this.#damaged}/${REBUILD}`, new Uint8Array(0));
+    await (await disk.open(`${this.#damaged}/${REBUILD}`, 'create')).close();
     await disk.syncDirectory(this.#damaged);
     return true;
+  }
+
+  async #retireDamaged(): Promise<void> {
+    const { disk, directory, log } = this.#options;
+    const kept = new LostAndFound(disk, directory, log);
+    for (const name of await disk.list(this.#damaged))
+      await kept.move(`${this.#damaged}/${name}`, 'the journal was rebuilt');
   }
 
   #memberId({ memberId, snapshot }: Salvaged): bigint {
@@ -113,7 +121,7 @@ export class JournalRepair {
     const { disk, directory } = this.#options;
     this.#isRecorded = false;
     this.#run(async () => {
-      await removeFiles(disk, this.#damaged);
+      await this.#retireDamaged();
       await disk.remove(this.#damaged);
       await disk.syncDirectory(directory);
     });
@@ -146,14 +154,4 @@ function hasOtherVoters({ snapshot, entries, hardState }: Salvaged): boolean {
 async function removeFiles(disk: Disk, directory: string): Promise<void> {
   for (const name of await disk.list(directory)) await disk.remove(`${directory}/${name}`);
   await disk.syncDirectory(directory);
-}
-
-async function writeFile(disk: Disk, path: string, bytes: Uint8Array): Promise<void> {
-  const file = await disk.open(path, 'create');
-  try {
-    await file.write(bytes, 0);
-    await file.sync();
-  } finally {
-    await file.close();
-  }
 }

@@ -12,7 +12,7 @@
  *   stale mark only weakens the evidence, so no request waits for this file.
  */
 import { crc32c, describeError, type Logger } from '@tessera/base';
-import type { Clock, Disk, DiskFile, Timer } from '@tessera/env';
+import { type Clock, type Disk, type DiskFile, salvageFile, type Timer } from '@tessera/env';
 import { type MemberMark, StoredMarks, type StoredMarksInit } from '@tessera/proto/pdpeer';
 
 export type Mark = Pick<MemberMark, 'node' | 'start' | 'index'>;
@@ -217,7 +217,7 @@ export class MemberMarks {
     const { directory, disk } = this.#options;
     const path = `${directory}/${name}`;
     if (directory === undefined || (await disk.stat(path)) === undefined) return undefined;
-    const bytes = Buffer.from(await disk.readFile(path));
+    const bytes = Buffer.from((await salvageFile(disk, path)).bytes);
     if (bytes.length < HEADER_BYTES) return undefined;
     const content = bytes.subarray(HEADER_BYTES, HEADER_BYTES + bytes.readUInt32LE(4));
     return bytes.readUInt32LE(0) === crc32c(content) ? StoredMarks.decode(content) : undefined;

@@ -166,6 +166,31 @@ export function decodeFrame(file: Uint8Array, offset: number): Frame | undefined
   return position === end ? { first, entries, hardState, end } : undefined;
 }
 
+/**
+ * Recognizes an intact frame that a misdirected write has put after its successors in a file, where it would undo them.
+ * A frame from another file, or one that comes too early, does not connect to the preceding entries.
+ */
+export class FrameOrder {
+  #previous: Frame | undefined;
+  /** The last entry that was written in the current term. The first frame of a file only repeats earlier entries. */
+  #written: Entry | undefined;
+
+  /** Frames must be passed in file order. */
+  admits(frame: Frame): boolean {
+    const [before, after] = [this.#previous?.hardState, frame.hardState];
+    const last = frame.entries.at(-1);
+    if (before !== undefined && after !== undefined) {
+      if (after.term < before.term) return false;
+      const written = after.term === before.term ? this.#written : undefined;
+      // A term has one leader, which never replaces the entries of its own term.
+      if (written?.term === after.term && frame.first <= written.index) return false;
+      this.#written = last ?? written;
+    }
+    this.#previous = frame;
+    return true;
+  }
+}
+
 export function storedEntry(index: number, term: number, entryType: number, data: Uint8Array): Entry {
   const entry = new Entry();
   entry.index = index;

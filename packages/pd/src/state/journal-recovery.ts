@@ -1,14 +1,15 @@
 /**
  * Recovers a journal from its newest snapshot and the log files after it. A torn tail of the last file is dropped and
- * logged. Any other defect throws an error with the file and offset.
+ * logged. Any other defect throws an error with the file and offset. Nothing on disk is changed.
  */
 import { assert, type Logger } from '@tessera/base';
-import type { Disk } from '@tessera/env';
+import { type Disk, salvageFile } from '@tessera/env';
 import type { Entry, HardState } from '@tessera/proto/eraftpb';
 import {
   decodeFrame,
   decodeLogHeader,
   decodeSnapshot,
+  FrameOrder,
   fileName,
   findFrame,
   JournalCorruptError,
@@ -32,7 +33,14 @@ export interface Recovered {
   readonly isOpen: boolean;
 }
 
+export interface TornTail {
+  readonly file: string;
+  readonly offset: number;
+  readonly bytes: Uint8Array;
+}
+
 export interface Position {
+  readonly torn?: TornTail;
   /** The name of the log file to append to, if there is one. */
   readonly file: string | undefined;
   readonly fileSizeBytes: number;
@@ -47,7 +55,6 @@ export async function recover(
 ): Promise<{ recovered: Recovered; position: Position }> {
   const names = await disk.list(directory);
   const pathOf = (name: string): string => `${directory}/${name}`;
-  for (const name of names) if (name.endsWith('.tmp')) await disk.remove(pathOf(name));
   const newest = indexesOf(names, 'snap').at(-1);
   const snapshot = newest === undefined ? undefined : await readSnapshot(disk, directory, newest);
   const start = newest ?? 0;
@@ -58,7 +65,7 @@ export async function recover(
   let position: Position = { file: undefined, fileSizeBytes: 0, lastIndex: start, memberId };
   for (const [i, base] of bases.entries()) {
     const path = pathOf(fileName(base, 'log'));
-    const file = await disk.readFile(path);
+    const file = base < start ? (await salvageFile(disk, path)).bytes : await readFile(disk, path);
     memberId = decodeLogHeader(file)?.memberId ?? memberId;
     // The snapshot supersedes this file, which has not been removed yet.
     if (base < start) continue;
@@ -67,6 +74,10 @@ export async function recover(
     }
     const { header, endOffset } = readLogFile(path, file, { base, last: i === bases.length - 1, tail });
     if (endOffset < file.length) {
+      position = {
+        ...position,
+        torn: { file: fileName(base, 'log'), offset: endOffset, bytes: file.slice(endOffset) },
+      };
       log.warn?.('journal: dropped a torn tail that was never acknowledged', {
         file: path,
         offset: endOffset,
@@ -82,13 +93,20 @@ export async function recover(
   return { position, recovered: { memberId, snapshot, entries, hardState, isV1, isOpen: position.file !== undefined } };
 }
 
+/** A bad sector is never a torn write, even at the end of the log. */
+async function readFile(disk: Disk, path: string): Promise<Uint8Array> {
+  const { bytes, badSectors } = await salvageFile(disk, path);
+  if (badSectors[0] !== undefined) throw new JournalCorruptError(path, badSectors[0], 'unreadable sector');
+  return bytes;
+}
+
 async function readSnapshot(
   disk: Disk,
   directory: string,
   index: number,
 ): Promise<StoredSnapshot & { readonly isV1: boolean }> {
   const path = `${directory}/${fileName(index, 'snap')}`;
-  const snapshot = decodeSnapshot(path, await disk.readFile(path));
+  const snapshot = decodeSnapshot(path, await readFile(disk, path));
   if (snapshot.index !== index) throw new JournalCorruptError(path, 8, 'index differs from the file name');
   return snapshot;
 }
@@ -147,8 +165,9 @@ function readLogFile(
   }
   if (header.base !== base) throw new JournalCorruptError(path, 8, 'base index differs from the file name');
   let offset = header.sizeBytes;
+  const order = new FrameOrder();
   for (let frame = decodeFrame(file, offset); frame !== undefined; frame = decodeFrame(file, offset)) {
-    if (!tail.add(frame.first, frame.entries, frame.hardState)) {
+    if (!order.admits(frame) || !tail.add(frame.first, frame.entries, frame.hardState)) {
       throw new JournalCorruptError(path, offset, `frame starts at entry ${frame.first}`);
     }
     offset = frame.end;

@@ -1,11 +1,12 @@
 /** Reads whatever is intact in a corrupt journal. `members/journal-repair.ts` rebuilds the journal from the result. */
-import type { Disk } from '@tessera/env';
+import { type Disk, salvageFile } from '@tessera/env';
 import { type Entry, HardState } from '@tessera/raft';
 import {
   decodeFrame,
   decodeLogHeader,
   decodeSnapshot,
   type Frame,
+  FrameOrder,
   findFrame,
   JournalCorruptError,
   parseFileName,
@@ -31,7 +32,7 @@ export async function salvageJournal(disk: Disk, directory: string): Promise<Sal
   let snapshot: StoredSnapshot | undefined;
   for (const name of names.filter((one) => parseFileName(one, 'snap') !== undefined)) {
     try {
-      snapshot = decodeSnapshot(name, await disk.readFile(`${directory}/${name}`));
+      snapshot = decodeSnapshot(name, (await salvageFile(disk, `${directory}/${name}`)).bytes);
     } catch (error) {
       if (!(error instanceof JournalCorruptError)) throw error;
     }
@@ -55,13 +56,15 @@ export async function salvageJournal(disk: Disk, directory: string): Promise<Sal
   for (const name of names) {
     const base = parseFileName(name, 'log');
     if (base === undefined) continue;
-    const file = await disk.readFile(`${directory}/${name}`);
+    const file = (await salvageFile(disk, `${directory}/${name}`)).bytes;
     const header = decodeLogHeader(file);
     memberId = header?.memberId ?? memberId;
     if (base < start) continue;
+    const order = new FrameOrder();
+    if (file.length === 0) run = undefined;
     for (let offset: number | undefined = header?.sizeBytes ?? 0; offset !== undefined && offset < file.length; ) {
       const frame = decodeFrame(file, offset);
-      if (frame === undefined) run = undefined;
+      if (frame === undefined || !order.admits(frame)) run = undefined;
       else add(frame);
       offset = frame?.end ?? findFrame(file, offset + 1);
     }

@@ -10,8 +10,10 @@
  *
  * Calls must not overlap, except that `writeSnapshot` may run concurrently with `append`. LogWriter ensures this.
  */
+
+import { dirname } from 'node:path';
 import { type Logger, must, TesseraError } from '@tessera/base';
-import { type Disk, type DiskFile, isNoSpace, makeDurableDirectory } from '@tessera/env';
+import { type Disk, type DiskFile, isNoSpace, LostAndFound, makeDurableDirectory } from '@tessera/env';
 import type { Entry, HardState } from '@tessera/proto/eraftpb';
 import {
   encodeFrame,
@@ -22,12 +24,15 @@ import {
   parseFileName,
   type StoredSnapshot,
 } from './journal-format.ts';
-import { type Position, type Recovered, recover } from './journal-recovery.ts';
+import { type Position, type Recovered, recover, type TornTail } from './journal-recovery.ts';
 
 /**
  * Snapshots are written in chunks of this size: large enough to be efficient, small enough not to block other writes.
  */
 const SNAPSHOT_WRITE_BYTES = 1 << 20;
+
+/** Every power loss can leave a torn tail, so `lost+found` keeps only the newest ones. */
+const TORN_TAILS_MAX = 8;
 
 export class Journal {
   readonly #disk: Disk;
@@ -38,6 +43,8 @@ export class Journal {
   #file: DiskFile | undefined;
   #fileSizeBytes: number;
   #lastIndex: number;
+  /** What a crash has left behind stays until the first write, so a start that is rejected changes nothing. */
+  #cleanup: { readonly torn: TornTail | undefined } | undefined;
   #failure: Error | undefined;
 
   private constructor(disk: Disk, directory: string, log: Logger, start: { position: Position; file?: DiskFile }) {
@@ -45,6 +52,7 @@ export class Journal {
     this.#directory = directory;
     this.#log = log;
     this.#file = start.file;
+    this.#cleanup = { torn: start.position.torn };
     this.#memberId = start.position.memberId ?? 0n;
     this.#fileSizeBytes = start.position.fileSizeBytes;
     this.#lastIndex = start.position.lastIndex;
@@ -59,8 +67,6 @@ export class Journal {
     const { position, recovered } = await recover(disk, directory, log);
     if (position.file === undefined) return { journal: new Journal(disk, directory, log, { position }), recovered };
     const file = await disk.open(join(directory, position.file), 'read-write');
-    // Truncate the torn tail, so that a later recovery does not find it after new frames.
-    if ((await file.sizeBytes()) !== position.fileSizeBytes) await file.truncate(position.fileSizeBytes);
     // After a process crash, the last frame and the directory entry may be only in the page cache. Sync them before
     // this member acknowledges them.
     await file.sync();
@@ -205,8 +211,27 @@ export class Journal {
     await this.#file?.close();
   }
 
+  async #cleanUp(torn: TornTail | undefined): Promise<void> {
+    const disk = this.#disk;
+    this.#cleanup = undefined;
+    for (const name of await disk.list(this.#directory)) {
+      if (name.endsWith('.tmp')) await disk.remove(join(this.#directory, name));
+    }
+    if (torn === undefined) return;
+    // A corrupt last frame looks the same as a torn one.
+    const kept = new LostAndFound(disk, dirname(this.#directory), this.#log);
+    const earlier = (await kept.paths()).filter((path) => /\.torn-at-[\d.]+$/.test(path));
+    for (const path of earlier.slice(0, 1 - TORN_TAILS_MAX)) await disk.remove(path);
+    const name = `${torn.file}.torn-at-${String(torn.offset).padStart(10, '0')}`;
+    await unlessDiskFull(kept.write(name, torn.bytes, 'it is the unreadable end of the journal'));
+    // A later recovery must not find the tail after new frames.
+    await this.#file?.truncate(torn.offset);
+    await this.#file?.sync();
+  }
+
   async #guard<T>(work: () => Promise<T>): Promise<T> {
     try {
+      if (this.#cleanup !== undefined) await this.#cleanUp(this.#cleanup.torn);
       return await work();
     } catch (cause) {
       this.#failure = new TesseraError('PD:storage:ErrJournalWrite', 'the journal could not be written', { cause });

@@ -7,7 +7,7 @@
  * once, and nothing more is written.
  */
 import { describeError, formatSize, type Logger } from '@tessera/base';
-import { type Clock, type Disk, DiskHealth, type SpacePlaceholder, STALL_MS } from '@tessera/env';
+import { type Clock, type Disk, DiskError, DiskHealth, type SpacePlaceholder, STALL_MS } from '@tessera/env';
 import type { Entry, HardState, StorageAppend } from '@tessera/raft';
 import type { Journal } from './journal.ts';
 import type { StoredSnapshot } from './journal-format.ts';
@@ -110,7 +110,10 @@ export class LogWriter {
         // Later appends wait for these operations too.
         const upkeep = this.health.begin('write', `${this.#options.directory}/.`, STALL_MS);
         if (this.#snapshotDue()) await this.#startSnapshot();
-        await this.#keepPlaceholder();
+        await this.#keepPlaceholder().catch((error: unknown) => {
+          if (!(error instanceof DiskError)) throw error;
+          this.#options.log.warn?.('failed to reserve disk space', { error: describeError(error) });
+        });
         this.health.end(upkeep);
       }
     } catch (error) {

@@ -4,7 +4,7 @@
  *
  *   1. Record the loss of each region, with the entries that are readable after a gap.
  *   2. Where the log no longer reaches back to the engine's truncated index, move that index forward.
- *   3. Rewrite each region's log as the entries that continue its applied state, and delete the old segments.
+ *   3. Rewrite each region's log as the entries that continue its applied state, and retire the old segments.
  *
  * Each step is durable before the next. After a crash in between, the next start finds the corruption or the records.
  */
@@ -38,14 +38,16 @@ export async function repairLog(
     log.damage[0]?.message ??
     findContradiction(log, stored) ??
     (alone === undefined ? findMissingRegion(log, stored) : undefined);
-  if (corruption === undefined) return { regions: recordAppliedTerms(store, stored), corruption };
-  if (alone !== undefined && !config.acceptsLogLoss) {
+  if (corruption !== undefined && alone !== undefined && !config.acceptsLogLoss) {
     throw new RaftLogError(
       'KV:RaftLog:Corruption',
-      `${corruption}. Region ${alone.region.id} has no other replica, so acknowledged writes may be lost. Restore a ` +
-        'backup, or start once with raft-engine.recovery-mode = "tolerate-any-corruption" to continue without them.',
+      `${corruption}. Region ${alone.region.id} has no other replica, so acknowledged writes may be lost. Put ` +
+        'intact files back, restore a backup, or start once with ' +
+        ' raft-engine.recovery-mode = "tolerate-any-corruption" to continue without them.',
     );
   }
+  await engine.damage?.clearLeftovers(corruption !== undefined);
+  if (corruption === undefined) return { regions: recordAppliedTerms(store, stored), corruption };
 
   const applies = new Map<number, ApplyState>();
   for (const { region, apply } of live) {

@@ -113,9 +113,16 @@ export class Repairs {
    * replicas would diverge if each kept its own remains. The other replicas then repair themselves from the leader.
    */
   async acceptLoss(): Promise<LostRange[]> {
-    const ranges = this.status().flatMap(({ isLeader, unrecoverable }) => (isLeader ? unrecoverable : []));
+    // A file that has been put back is used instead of being given up.
+    await this.#store.engine.damage?.restore();
+    const ranges = common(this.acceptableLoss(), this.#lostRanges());
     await this.#accept(ranges);
     return ranges;
+  }
+
+  /** Returns the ranges that {@link acceptLoss} would give up. */
+  acceptableLoss(): LostRange[] {
+    return this.status().flatMap(({ isLeader, unrecoverable }) => (isLeader ? unrecoverable : []));
   }
 
   async #accept(ranges: readonly LostRange[]): Promise<void> {
@@ -336,7 +343,8 @@ export class Repairs {
       return new EngineError(
         'KV:Engine:DataLost',
         `${describeRange(lost)} are unreadable: ${lost.file} was corrupt, and no replica of region ${peer.region.id} ` +
-          'has an intact copy. Restore a backup, or continue without the lost data: ' +
+          'has an intact copy. If you have the file, put it back and restart. ' +
+          'Otherwise restore a backup, or continue without the lost data: ' +
           `tessera ctl store accept-loss ${this.#store.storeId} ` +
           `(in an embedded database, add ${nameOf(lost.file)} to storage.accept-loss-of-files)`,
       );

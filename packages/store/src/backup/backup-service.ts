@@ -166,7 +166,8 @@ export class BackupService {
     } catch (error) {
       background.backedUp(clock.monotonicMs() - startMs, undefined);
       this.#options.log.info?.('failed to back up a region', { region: part.region.id, error: describeError(error) });
-      if (!call.closed) call.send(BackupResponse, { ...part.range, error: backupErrorOf(error), apiVersion });
+      if (!call.closed)
+        call.send(BackupResponse, { ...part.range, error: backupErrorOf(error, part.region.id), apiVersion });
     }
   }
 }

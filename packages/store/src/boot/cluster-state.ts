@@ -4,7 +4,7 @@
  * missing or corrupt, the store waits for PD.
  */
 import { crc32c, describeError, fromUtf8, type Logger, utf8 } from '@tessera/base';
-import type { Disk } from '@tessera/env';
+import { type Disk, salvageFile } from '@tessera/env';
 import type { StoreKind } from '@tessera/raftstore';
 import { replaceFile } from '../config/config-file.ts';
 
@@ -52,7 +52,7 @@ export class ClusterState {
   static async open(disk: Disk, dataDir: string, log: Logger): Promise<ClusterState> {
     const state = new ClusterState(disk, dataDir, log);
     if ((await disk.stat(state.#path)) === undefined) return state;
-    const facts = parseFacts(fromUtf8(await disk.readFile(state.#path)));
+    const facts = parseFacts(fromUtf8((await salvageFile(disk, state.#path)).bytes));
     if (facts === undefined) log.warn?.('ignoring a corrupt file; PD will supply its contents', { file: state.#path });
     else [state.#facts, state.#saved] = [facts, JSON.stringify(facts)];
     return state;

@@ -133,7 +133,9 @@ async function openEngine(
     openFilesMax: openFilesMax(config),
     versionedFamilies: [CF.write],
     mirroredFamily: CF.raft,
+    defersCleanup: true,
   });
+  env.descriptorCaches?.add(engine.options.disk);
   online.subscribe((changed) => engine.setBlobs(blobSettings(changed)));
   return engine;
 }

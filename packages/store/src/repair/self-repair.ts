@@ -4,6 +4,7 @@
  */
 import { describeError } from '@tessera/base';
 import type { EngineDamage } from '@tessera/engine';
+import type { FoundFile } from '@tessera/env';
 import { type GrpcServerApi, Status } from '@tessera/grpc';
 import { family } from '@tessera/profiling/metrics';
 import type { StoreStatsInit } from '@tessera/proto/pdpb';
@@ -16,6 +17,7 @@ export class SelfRepair {
   /** Undefined if the engine has no checksums. */
   readonly scrubber: Scrubber | undefined;
   readonly #repairs: RaftStore['repairs'];
+  readonly #keptFiles: () => Promise<FoundFile[]>;
   readonly #damage: EngineDamage | undefined;
 
   constructor({ env, log, online, parts }: StoreContext, store: RaftStore, server: GrpcServerApi) {
@@ -24,6 +26,10 @@ export class SelfRepair {
     this.scrubber = scrubber;
     this.#repairs = store.repairs;
     this.#damage = damage;
+    this.#keptFiles = async () => [
+      ...((await damage?.keptFiles()) ?? []),
+      ...(await store.raftLog.lostAndFound.files()),
+    ];
     online.subscribe((config) =>
       scrubber?.configure(config['storage.scrub-interval'], config['storage.scrub-bytes-per-sec']),
     );
@@ -38,8 +44,11 @@ export class SelfRepair {
   }
 
   /** The response of `GET /repair`. */
-  status(): object {
+  async status(): Promise<object> {
+    const lostAndFound = await this.#keptFiles();
     return {
+      lostAndFound,
+      lostFiles: this.#damage?.lostFiles(this.#repairs.acceptableLoss()) ?? [],
       ...this.#damage?.counts,
       ...this.#repairs.counts,
       lostRanges: this.#damage?.lostRanges().length ?? 0,

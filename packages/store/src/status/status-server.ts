@@ -155,7 +155,7 @@ export class StatusServer {
     'GET /slow-log': ({ query }) => this.#slowLog(query),
     'GET /busy-keys': () => json(this.#parts.busyKeys.recent()),
     'GET /resource_groups': () => json(resourceGroups(this.#parts.resources)),
-    'GET /repair': () => json(this.#parts.repair.status()),
+    'GET /repair': async () => json(await this.#parts.repair.status()),
     'POST /repair/scrub': () => this.#scrub(),
     'POST /repair/accept-loss': async () => json(await this.#parts.repair.acceptLoss()),
     'GET /engine_type': () => text(200, this.#parts.config.current['storage.engine']),
@@ -165,11 +165,11 @@ export class StatusServer {
     'GET /debug/pprof/{name}': (routed) => this.#profile(routed),
   };
 
-  #scrub(): HttpResponse {
+  async #scrub(): Promise<HttpResponse> {
     const { repair } = this.#parts;
     if (repair.scrubber === undefined) return text(400, 'only the LSM engine has checksums; see storage.kv-engine');
     repair.scrubber.start();
-    return json(repair.status());
+    return json(await repair.status());
   }
 
   #profile({ request, path, query }: RoutedRequest): Promise<HttpResponse | undefined> {

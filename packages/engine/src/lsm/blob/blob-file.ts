@@ -103,7 +103,7 @@ export class BlobFile implements BlobSummary {
     const bytes = buffer === undefined ? new Uint8Array(size) : new Uint8Array(buffer.buffer, buffer.byteOffset, size);
     if (!this.#file.readNow(bytes, offset)) return undefined;
     try {
-      const { value } = readBlobRecord(bytes, 0, size, this.path, offset);
+      const { value } = readBlobRecord(bytes, 0, size, this, offset);
       return new BlobValue(this, offset, value, value.buffer === buffer?.buffer ? buffer : undefined);
     } catch {
       return undefined;
@@ -116,7 +116,7 @@ export class BlobFile implements BlobSummary {
     for (let at = 0; at < bytes.length; ) {
       const length = at === 0 ? size : blobRecordSize(bytes, at);
       if (length === undefined) break;
-      const { value } = readBlobRecord(bytes, at, length, this.path, offset + at);
+      const { value } = readBlobRecord(bytes, at, length, this, offset + at);
       // Copy the value, so that it does not keep the whole read buffer alive.
       const owned = value.buffer === bytes.buffer && bytes.length > size ? value.slice() : value;
       found.push(new BlobValue(this, offset + at, owned));

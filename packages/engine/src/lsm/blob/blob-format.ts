@@ -5,17 +5,21 @@
  *    file   = header record* footer
  *    header = "TSRBLOB1", version (u32), column family (u32), file number (u64), crc32 of these 24 bytes (u32)
  *    record = crc32 of the rest (u32), key size (u32), stored size (u32), value size (u32), compression (1 byte),
- *             key, value
+ *             key, place, value
+ *    place  = "\xffTSRPLC\xfe", hash of the file number and the record's offset (u32)
  *    footer = record count (u64), total record bytes (u64), total value bytes (u64), crc32 of these 24 bytes (u32),
  *             "TSRBLOBE"
  *    index  = 1, file number, record offset, record size (varints), compression (1 byte)
+ *
+ * The place reveals a misdirected write. It counts as part of the key, which reads ignore, so releases up to 0.3.0 can
+ * read these records. Their own records have no place.
  *
  * Records are in key order. A blob index uses RocksDB's encoding and entry kind (17), so that sst_dump can list it.
  */
 import { crc32 } from '@tessera/base';
 import type { ColumnFamily } from '../../kv-engine.ts';
-import { ByteReader, type ByteWriter, corruption, readU32, writeU32 } from '../table/coding.ts';
-import type { Compression } from '../table/sealed-block.ts';
+import { ByteReader, type ByteWriter, corruption, readU32, sameBytes, writeU32 } from '../table/coding.ts';
+import { type Compression, contextOf, placeOf } from '../table/sealed-block.ts';
 import { compressZstd, unpackZstd } from '../table/zstd.ts';
 
 export const BLOB_HEADER_BYTES = 28;
@@ -24,6 +28,8 @@ const BLOB_RECORD_BYTES = 17;
 const VERSION = 1;
 const MAGIC = [0x54, 0x53, 0x52, 0x42, 0x4c, 0x4f, 0x42, 0x31] as const;
 const END_MAGIC = [0x54, 0x53, 0x52, 0x42, 0x4c, 0x4f, 0x42, 0x45] as const;
+const PLACE_MAGIC = Uint8Array.of(0xff, 0x54, 0x53, 0x52, 0x50, 0x4c, 0x43, 0xfe);
+const PLACE_BYTES = PLACE_MAGIC.length + 4;
 /** Compression is kept only if it saves at least an eighth. */
 const COMPRESSED_SHARE_MAX = 0.875;
 
@@ -68,9 +74,11 @@ export function appendBlobHeader(out: ByteWriter, cf: ColumnFamily, number: numb
   out.u32(crc32(out.bytes.subarray(start, start + 24)));
 }
 
-/** Appends a record and returns its size. All buffers are borrowed. */
+/** Appends the record at `offset` of file `number`, and returns its size. All buffers are borrowed. */
 export function appendBlobRecord(
   out: ByteWriter,
+  number: number,
+  offset: number,
   compression: Compression,
   keyBytes: Uint8Array,
   keyStart: number,
@@ -88,7 +96,7 @@ export function appendBlobRecord(
   }
   const storedLength = packed?.length ?? valueLength;
   const start = out.length;
-  const keyLength = keyEnd - keyStart;
+  const keyLength = keyEnd - keyStart + PLACE_BYTES;
   out.reserve(BLOB_RECORD_BYTES + keyLength + storedLength);
   out.u32(0);
   out.u32(keyLength);
@@ -96,6 +104,8 @@ export function appendBlobRecord(
   out.u32(valueLength);
   out.u8(packed === undefined ? COMPRESSION_NONE : COMPRESSION_ZSTD);
   out.append(keyBytes, keyStart, keyEnd);
+  out.append(PLACE_MAGIC);
+  out.u32(placeOf(contextOf(number), offset) >>> 0);
   if (packed === undefined) out.append(valueBytes, valueStart, valueEnd);
   else out.append(packed);
   writeU32(out.bytes, start, crc32(out.bytes.subarray(start + 4, out.length)));
@@ -123,13 +133,24 @@ export interface BlobRecord {
  * Verifies and decodes the record in `bytes[at, at + size)`, whose file offset is `offset`. An uncompressed value is a
  * view of `bytes`.
  */
-export function readBlobRecord(bytes: Uint8Array, at: number, size: number, file: string, offset: number): BlobRecord {
+export function readBlobRecord(
+  bytes: Uint8Array,
+  at: number,
+  size: number,
+  { path: file, number }: { readonly path: string; readonly number: number },
+  offset: number,
+): BlobRecord {
   const end = at + size;
   if (size < BLOB_RECORD_BYTES || end > bytes.length) throw corruption(file, offset, 'truncated blob record');
   if (readU32(bytes, at) !== crc32(bytes.subarray(at + 4, end)))
     throw corruption(file, offset, 'blob checksum mismatch');
   const keyEnd = at + BLOB_RECORD_BYTES + readU32(bytes, at + 4);
   if (keyEnd + readU32(bytes, at + 8) !== end) throw corruption(file, offset, 'blob record size mismatch');
+  const placeAt = keyEnd - PLACE_BYTES;
+  const hasPlace = placeAt >= at + BLOB_RECORD_BYTES && sameBytes(PLACE_MAGIC, 0, PLACE_MAGIC.length, bytes, placeAt);
+  if (hasPlace && readU32(bytes, keyEnd - 4) !== placeOf(contextOf(number), offset) >>> 0) {
+    throw corruption(file, offset, 'misplaced blob record');
+  }
   const stored = bytes.subarray(keyEnd, end);
   const length = readU32(bytes, at + 12);
   const kind = bytes[at + 16];
@@ -137,7 +158,7 @@ export function readBlobRecord(bytes: Uint8Array, at: number, size: number, file
   if (kind === COMPRESSION_ZSTD) value = unpack(stored, length, file, offset);
   else if (kind !== COMPRESSION_NONE) throw corruption(file, offset, `unknown blob compression ${kind}`);
   if (value.length !== length) throw corruption(file, offset, 'blob value size mismatch');
-  return { key: bytes.subarray(at + BLOB_RECORD_BYTES, keyEnd), value };
+  return { key: bytes.subarray(at + BLOB_RECORD_BYTES, hasPlace ? placeAt : keyEnd), value };
 }
 
 function unpack(stored: Uint8Array, length: number, file: string, offset: number): Uint8Array {

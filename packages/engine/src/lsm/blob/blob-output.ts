@@ -114,7 +114,18 @@ export class BlobOutput {
     const offset = this.#written + out.length;
     const { valueBytes, valueStart, valueEnd } = this;
     const { compression } = this.#rule;
-    const size = appendBlobRecord(out, compression, keyBytes, keyStart, keyEnd, valueBytes, valueStart, valueEnd);
+    const size = appendBlobRecord(
+      out,
+      this.#number,
+      offset,
+      compression,
+      keyBytes,
+      keyStart,
+      keyEnd,
+      valueBytes,
+      valueStart,
+      valueEnd,
+    );
     this.#entries++;
     this.#valueBytes += valueEnd - valueStart;
     this.#index.length = 0;

@@ -132,6 +132,27 @@ export class Compactor {
     }
   }
 
+  /**
+   * Returns the edit that adds the entries of `file`, which belongs to no level and may have any flushed sequence
+   * numbers. Everything that overlaps it is first compacted into one level, where a merge can order the entries. The
+   * caller must be in {@link exclusively} until it has installed the edit.
+   */
+  async mergeIn(file: TableFile): Promise<VersionEdit> {
+    const { cf, smallest } = file;
+    const end = `${file.largest}\0`;
+    const bottom = Math.max(1, deepestLevel(this.#owner.current(), cf, smallest, end));
+    for (let level = 0; level < bottom; level++) {
+      const version = this.#owner.current();
+      const inputs = inRange(version, cf, level, smallest, end);
+      if (inputs.length > 0) await this.#compact(compactionOf(version, cf, level, level + 1, inputs), 'request');
+    }
+    const version = this.#owner.current().retain();
+    const compaction = compactionOf(version, cf, 0, bottom, [file]);
+    const { files, blobs } = await this.#merge(compaction, version, 'request').finally(() => version.release());
+    const atBottom = (one: TableFile): { level: number; file: TableFile } => ({ level: bottom, file: one });
+    return { removed: compaction.overlapped.map(atBottom), added: files.map(atBottom), addedBlobs: blobs };
+  }
+
   #mayHaveCovered(): boolean {
     const version = this.#owner.current();
     return version !== this.#uncovered && hasRangeDeletions(version);

@@ -4,13 +4,14 @@
  * from.
  */
 import { assert, TesseraError } from '@tessera/base';
-import { Cancellation, DiskError, isOutOfDescriptors } from '@tessera/env';
+import { Cancellation, DiskError } from '@tessera/env';
 import { EngineError } from '../../kv-engine.ts';
 import { WriteBatch } from '../../write-batch.ts';
 import { BlobFile } from '../blob/blob-file.ts';
 import { blobRuleFor } from '../blob/blob-settings.ts';
 import type { Memtable } from '../memtable/memtable.ts';
 import { type ResolvedOptions, tableOptionsAt } from '../options.ts';
+import { runJob } from '../run-job.ts';
 import { Statistics } from '../statistics.ts';
 import type { KeyBounds } from '../table/key-bounds.ts';
 import { RangeTombstones } from '../table/range-tombstones.ts';
@@ -61,12 +62,7 @@ export class MergeRunner {
     const running = urgent ? 'runningFlushes' : 'runningCompactions';
     this.statistics[running]++;
     try {
-      const outcomes = await this.#runJob(tasks, urgent).catch(async (error) => {
-        if (!isOutOfDescriptors(error)) throw error;
-        // A helper thread cannot close this thread's files, so close some here and retry.
-        await disk.giveBack();
-        return await this.#runJob(tasks, urgent);
-      });
+      const outcomes = await this.#runJob(tasks, urgent);
       this.#count(tasks, outcomes, urgent, (options.clock?.monotonicMs() ?? 0) - startMs);
       return outcomes.map((outcome, i) => ({
         ...outcome,
@@ -87,9 +83,10 @@ export class MergeRunner {
   }
 
   #runJob(tasks: readonly MergeTask[], urgent: boolean): Promise<readonly MergeOutcome[]> {
-    const { disk, directory, policy, helpers } = this.#owner.options;
+    const { disk, directory, policy } = this.#owner.options;
     const reference = policy && { module: policy.module.module, settings: policy.settings() };
-    return helpers.run(
+    return runJob(
+      this.#owner.options,
       job,
       { directory, policy: reference, tasks },
       {
@@ -246,6 +243,12 @@ export function compactionTask(
     others.push(...near.map(boundsOf));
     if (level > outputLevel && near.length > 0) deeper.push(near.map(boundsOf));
   }
+  // The entries of a lost range may be restored, so it keeps its tombstones as if a deeper file covered it.
+  const lost = version.lost
+    .filter((range) => range.cf === cf)
+    .map(({ start, end }) => ({ smallest: start, largest: end, largestExclusive: true }));
+  if (lost.length > 0) deeper.push(lost);
+  others.push(...lost);
   return {
     cf,
     snapshots,
@@ -254,7 +257,7 @@ export function compactionTask(
     memtables: [],
     tombstones: [],
     // A filter would judge versions in a lost range by neighbors that are missing or outdated.
-    filtered: !version.lost.some((lost) => lost.cf === cf && overlaps(hull, lost.start, lost.end)),
+    filtered: !lost.some(({ smallest, largest }) => overlaps(hull, smallest, largest)),
     covering: coveringOf(version, cf, hull),
     // Older level 0 files may hold keys that a tombstone in level 0 deletes.
     mayDropDeletions: outputLevel > 0,

@@ -3,10 +3,11 @@
  */
 import { TesseraError } from '@tessera/base';
 import type { Job } from '@tessera/env';
-import { type CfRange, EngineError, type EngineSnapshot, type SnapshotInput } from '../../kv-engine.ts';
+import { type CfRange, EngineError, type EngineSnapshot, isCorruption, type SnapshotInput } from '../../kv-engine.ts';
 import type { Health } from '../health.ts';
 import type { Memtable } from '../memtable/memtable.ts';
 import type { ResolvedOptions } from '../options.ts';
+import { runJob } from '../run-job.ts';
 import { BorrowedSnapshot } from './borrowed-snapshot.ts';
 import type { LiveView } from './live-view.ts';
 import type { Loads } from './loads.ts';
@@ -17,6 +18,7 @@ import { isMuch, shipSnapshot } from './shipped-snapshot.ts';
 interface ReadEngine {
   readonly options: ResolvedOptions;
   readonly health: Health;
+  readonly damage: { report(error: EngineError): Promise<Error> };
   flush(options: { readonly inBackground: boolean }): Promise<void>;
 }
 
@@ -46,13 +48,16 @@ export class BackgroundReads {
     // The flush rotates the memtable synchronously. If it fails afterwards, the next flush retries.
     if (takesWrites() && isMuch(newest, ranges)) this.#engine.flush({ inBackground: true }).catch(() => {});
     const shipped = shipSnapshot(snapshot, ranges, takesWrites());
-    const { disk, helpers } = options;
+    const { disk } = options;
     const call = { disk, cancellation: this.#loads.cancellation, answer: () => undefined };
-    const running = helpers.run(job, { snapshot: shipped, input }, call).catch((error) => {
+    const running = runJob(options, job, { snapshot: shipped, input }, call).catch((error) => {
       const isOurs = error instanceof TesseraError && error.code.startsWith('KV:Engine:');
       if (!isOurs || error instanceof EngineError) throw error;
       throw new EngineError(error.code as EngineError['code'], error.message, { cause: error, details: error.details });
     });
-    return await this.#loads.during(running).catch((error) => health.rethrow(error));
+    return await this.#loads.during(running).catch(async (error) => {
+      if (isCorruption(error)) throw await this.#engine.damage.report(error);
+      return health.rethrow(error);
+    });
   };
 }

@@ -90,7 +90,12 @@ function versionOf({ levels, blobs, lost }: ShippedSnapshot, disk: FileCache): V
   const shares = blobs.map(
     (blob) => [blob.number, { file: new BlobFile(disk, blob.path, blob), liveBytes: 0 }] as const,
   );
-  return new Version(files, new Map(shares), () => {}, lost);
+  return new Version(
+    files,
+    new Map(shares),
+    () => {},
+    lost.map((range) => ({ ...range, sources: [] })),
+  );
 }
 
 interface Read {

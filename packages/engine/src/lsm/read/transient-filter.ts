@@ -63,6 +63,8 @@ export class TransientFilters {
     const version = this.#current();
     const cf = this.#cf;
     if (cf === undefined || version.filteredFamily === cf || this.#health.closed) return;
+    // The keys of a lost range may be restored, so their deletions need tombstones.
+    if (version.lost.some((range) => range.cf === cf)) return;
     const files = (version.levels[cf] as readonly (readonly TableFile[])[]).flat();
     const keys = files.reduce((sum, file) => sum + file.entries - file.deletions, 0);
     if (keys > KEYS_MAX || files.reduce((sum, file) => sum + file.sizeBytes, 0) > TABLE_BYTES_MAX) return;

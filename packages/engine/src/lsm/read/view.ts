@@ -46,9 +46,9 @@ export class View {
     const { version, memtables } = this;
     if (version.lost.length === 0) return version.lost;
     const deletedAt = Math.max(...memtables.flatMap(({ tombstones }) => tombstones.map(({ newest }) => newest)));
-    if (deletedAt > sequence) return stillLost(version.lost, memtables, sequence);
+    if (deletedAt > sequence) return stillLost(version.lost, memtables, sequence).map(plainRange);
     if (this.#lost?.deletedAt !== deletedAt) {
-      this.#lost = { deletedAt, ranges: stillLost(version.lost, memtables, sequence) };
+      this.#lost = { deletedAt, ranges: stillLost(version.lost, memtables, sequence).map(plainRange) };
     }
     return this.#lost.ranges;
   }
@@ -62,4 +62,9 @@ export class View {
     }
     return found;
   }
+}
+
+/** Omits the sources, which cannot be sent to a helper thread. */
+function plainRange({ cf, start, end, file }: LostRange): LostRange {
+  return { cf, start, end, file };
 }

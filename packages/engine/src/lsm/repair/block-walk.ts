@@ -4,7 +4,7 @@
  * for uncompressed and zstd blocks, which are the kinds that Tessera writes.
  */
 import { readU32 } from '../table/coding.ts';
-import { BLOCK_TRAILER_BYTES, Checksum, checksumOf } from '../table/sealed-block.ts';
+import { BLOCK_TRAILER_BYTES, Checksum, checksumOf, placeOf } from '../table/sealed-block.ts';
 
 const ZSTD_MAGIC = 0xfd2fb528;
 
@@ -12,16 +12,20 @@ export interface FoundBlock {
   /** The offset after the block's trailer. */
   readonly end: number;
   readonly checksum: Checksum;
+  readonly context: number;
 }
 
-/** Returns the intact block that starts at `start`, or undefined if there is none. */
-export function blockAt(file: Uint8Array, start: number): FoundBlock | undefined {
+/** Returns the intact block that starts at `start`, if any. Its checksum has the given `context` or none. */
+export function blockAt(file: Uint8Array, start: number, context: number): FoundBlock | undefined {
   const confirm = (end: number): FoundBlock | undefined => {
     if (end + BLOCK_TRAILER_BYTES > file.length) return undefined;
+    if ((checksumOf(file, start, end, Checksum.xxh3) + placeOf(context, start)) >>> 0 === readU32(file, end + 1)) {
+      return { end: end + BLOCK_TRAILER_BYTES, checksum: Checksum.xxh3, context };
+    }
     const checksum = [Checksum.xxh3, Checksum.crc32c].find(
       (kind) => checksumOf(file, start, end, kind) === readU32(file, end + 1),
     );
-    return checksum && { end: end + BLOCK_TRAILER_BYTES, checksum };
+    return checksum && { end: end + BLOCK_TRAILER_BYTES, checksum, context: 0 };
   };
   const frameEnd = zstdEnd(file, start);
   if (frameEnd !== undefined) return confirm(frameEnd);

@@ -4,8 +4,10 @@ import { fromLatin1, latin1, must, Prng } from '@tessera/base';
 import { MemoryDisk, microtasks } from '@tessera/env/memory';
 import { CF, type EngineIterator, isCorruption, runRead } from '../../kv-engine.ts';
 import { WriteBatch } from '../../write-batch.ts';
+import { BLOB_HEADER_BYTES } from '../blob/blob-format.ts';
 import { LsmEngine } from '../lsm-engine.ts';
 import type { LsmOptions } from '../options.ts';
+import { ExternalTableWriter } from '../table/external-table.ts';
 
 const KEYS = Array.from({ length: 120 }, (_, i) => `k${String(i).padStart(3, '0')}`);
 const UNTHROTTLED = async (): Promise<void> => {};
@@ -85,6 +87,30 @@ async function check(engine: LsmEngine, model: ReadonlyMap<string, string>, what
   }
 }
 
+async function writeRandomly(
+  engine: LsmEngine,
+  model: Map<string, string>,
+  random: Prng,
+  round: number,
+): Promise<void> {
+  await write(engine, (batch) => {
+    for (let i = 0; i < 60; i++) {
+      const at = random.int(0, KEYS.length - 5);
+      const [key, end] = [KEYS[at] as string, KEYS[at + 5] as string];
+      if (random.chance(0.02)) {
+        batch.deleteRange(CF.default, fromLatin1(key), fromLatin1(end));
+        for (const covered of KEYS.slice(at, at + 5)) model.delete(covered);
+      } else if (random.chance(0.25)) {
+        batch.delete(CF.default, fromLatin1(key));
+        model.delete(key);
+      } else {
+        model.set(key, `${round}/${i}`.repeat(random.int(1, 20)));
+        batch.put(CF.default, fromLatin1(key), fromLatin1(model.get(key) as string));
+      }
+    }
+  });
+}
+
 it('corruption: costs only its key range, which stays unreadable until it is replaced', async () => {
   let seedsWithLoss = 0;
   for (let seed = 1; seed <= 24; seed++) {
@@ -95,29 +121,15 @@ it('corruption: costs only its key range, which stays unreadable until it is rep
     const model = new Map<string, string>();
     let engine = await openOn(disk, options);
     for (let round = 0; round < 4; round++) {
-      await write(engine, (batch) => {
-        for (let i = 0; i < 60; i++) {
-          const at = random.int(0, KEYS.length - 5);
-          const [key, end] = [KEYS[at] as string, KEYS[at + 5] as string];
-          if (random.chance(0.02)) {
-            batch.deleteRange(CF.default, fromLatin1(key), fromLatin1(end));
-            for (const covered of KEYS.slice(at, at + 5)) model.delete(covered);
-          } else if (random.chance(0.25)) {
-            batch.delete(CF.default, fromLatin1(key));
-            model.delete(key);
-          } else {
-            model.set(key, `${round}/${i}`.repeat(random.int(1, 20)));
-            batch.put(CF.default, fromLatin1(key), fromLatin1(model.get(key) as string));
-          }
-        }
-      });
+      await writeRandomly(engine, model, random, round);
       if (round === 1) await engine.compactRange(CF.default);
     }
     await engine.close();
     const path = `/db/${random.pick((await disk.list('/db')).filter((name) => /\.(sst|blob)$/.test(name)))}`;
     const at = random.int(0, must(await disk.stat(path), 'the file').sizeBytes);
-    const fault = random.pick(['flip', 'flip', 'zeros', 'truncate', 'remove']);
+    const fault = random.pick(['flip', 'bad sector', 'zeros', 'truncate', 'remove']);
     if (fault === 'remove') await disk.remove(path);
+    else if (fault === 'bad sector') disk.badSectorsOf(path).add(at);
     else if (fault === 'flip') await overwrite(disk, path, flipAt(at));
     else await overwrite(disk, path, (bytes) => (fault === 'zeros' ? bytes.fill(0, at, at + 99) : bytes.slice(0, at)));
     const what = `seed ${seed}, ${fault} of ${path} at ${at}`;
@@ -149,7 +161,7 @@ it('corruption: costs only its key range, which stays unreadable until it is rep
     assert.deepEqual(engine.damage.lostRanges(), [], what);
     await check(engine, model, `${what}, repaired`);
     await engine.close();
-    assert.ok(!(await disk.list('/db')).some((name) => name.endsWith('.corrupt')), what);
+    assert.ok(!(await engine.damage.keptFiles()).some((kept) => /\.(sst|blob)/.test(kept.path)), what);
   }
   assert.ok(seedsWithLoss >= 15, `${seedsWithLoss} seeds lost a range`);
 });
@@ -194,7 +206,7 @@ for (const finder of ['read', 'compaction'] as const) {
     while (engine.damage.counts.replacedFiles === 0) await engine.settle();
     assert.deepEqual(engine.damage.lostRanges(), [{ cf: CF.default, start: 'k000', end: 'k005', file: path }]);
     await check(engine, FULL, finder);
-    assert.ok((await disk.stat(`${path}.corrupt`)) !== undefined);
+    assert.ok((await disk.stat(path.replace('/db', '/db/lost+found'))) !== undefined);
     await engine.damage.acceptLoss(CF.default, [{ start: 'k000', end: 'k005' }]);
     await check(engine, new Map([...FULL].slice(5)), 'after the loss is accepted');
     await engine.close();
@@ -233,3 +245,107 @@ it('corruption: a mirrored file and its copy restore each other, and losing both
   for (const damaged of [path, `${path}.copy`]) await overwrite(disk, damaged, flipAt(40));
   await assert.rejects(openOn(disk, options), { code: 'KV:Engine:MetadataLost' });
 });
+
+it('restoration: files that are put back one by one undo the loss, but no later write, deletion or repair', async () => {
+  let restorations = 0;
+  for (let seed = 1; seed <= 30; seed++) {
+    const random = new Prng(seed);
+    const disk = new MemoryDisk({ windows: true });
+    const options: Partial<LsmOptions> =
+      seed % 2 === 0 ? { blobs: { mode: 'normal', minBytes: 40 } } : { transientFamily: CF.default };
+    const model = new Map<string, string>();
+    let engine = await openOn(disk, options);
+    let round = 0;
+    for (; round < 4; round++) {
+      await writeRandomly(engine, model, random, round);
+      if (round === 1) await engine.compactRange(CF.default);
+    }
+    await engine.close();
+    const absent = (await disk.list('/db')).filter((name) => /\.(sst|blob)$/.test(name) && random.chance(0.5));
+    for (const name of absent) await disk.rename(`/db/${name}`, `/${name}`);
+    engine = await openOn(disk, options);
+    for (const name of random.chance(0.5) ? absent : absent.reverse()) {
+      await writeRandomly(engine, model, random, round++);
+      if (random.chance(0.7)) await engine.compactRange(CF.default);
+      if (engine.damage.lostRanges().length > 0) restorations++;
+      await disk.rename(`/${name}`, `/db/${name}`);
+      if (random.chance(0.3)) await engine.damage.restore();
+      await engine.close();
+      engine = await openOn(disk, options);
+      await check(engine, model, `seed ${seed}, ${name} is back`);
+    }
+    assert.deepEqual(engine.damage.lostRanges(), [], `seed ${seed}`);
+    await engine.close();
+  }
+  assert.ok(restorations > 40, `${restorations} restorations`);
+});
+
+it('restoration: a file that is put back after its loss was accepted is kept, but not used', async () => {
+  const disk = new MemoryDisk();
+  const path = await oneFile(disk);
+  await disk.rename(path, '/away');
+  let engine = await openOn(disk);
+  const lost = engine.damage.lostRanges();
+  assert.deepEqual(engine.damage.lostFiles(lost), [{ path, entriesMax: KEYS.length }]);
+  await engine.damage.acceptLoss(CF.default, lost);
+  await engine.close();
+  await disk.link('/away', path);
+  engine = await openOn(disk);
+  await check(engine, new Map(), 'accepted');
+  await engine.close();
+  assert.deepEqual(await disk.readFile(path.replace('/db', '/db/lost+found')), await disk.readFile('/away'));
+});
+
+it('recovery: a manifest that has lost its end in one file, or a compaction without its output, costs nothing', async () => {
+  for (const fault of [/MANIFEST/, /manifest/, /sst/]) {
+    const disk = new MemoryDisk();
+    const input = await oneFile(disk);
+    await disk.link(input, '/input');
+    let engine = await openOn(disk);
+    await engine.compactRange(CF.default);
+    await engine.close();
+    const name = (await disk.list('/db')).find((one) => fault.test(one));
+    await overwrite(disk, `/db/${name}`, (bytes) => bytes.slice(0, -32));
+    if (fault.test(input)) await disk.link('/input', input);
+    engine = await openOn(disk);
+    assert.deepEqual(engine.damage.lostRanges(), []);
+    await check(engine, FULL, `${name}`);
+    await engine.close();
+  }
+});
+
+for (const kind of ['SST', 'blob', 'ingested'] as const) {
+  it(`misdirected write: intact bytes from another offset or file are never served: ${kind} file`, async () => {
+    for (const from of kind === 'ingested' ? ['offset'] : ['offset', 'file', 'whole file']) {
+      const disk = new MemoryDisk();
+      const options = { blockBytes: 1, blobs: { mode: 'normal', minBytes: kind === 'blob' ? 8 : 1e6 } } as const;
+      let engine = await openOn(disk, options);
+      const valueFor = (key: string, age: string): Uint8Array => fromLatin1(`${key} ${age}`.padEnd(17_000));
+      for (const age of ['old', 'new']) {
+        const batch = new WriteBatch();
+        const writer = await ExternalTableWriter.create(disk, `/${age}`, CF.default);
+        for (const key of ['a', 'b']) {
+          batch.put(CF.default, fromLatin1(key), valueFor(key, age));
+          writer.add(fromLatin1(key), valueFor(key, age));
+        }
+        await writer.finish();
+        if (kind === 'ingested') await engine.ingest([{ cf: CF.default, path: writer.path }]);
+        else await write(engine, (target) => target.append(batch));
+      }
+      await engine.close();
+      const [older, newer] = (await disk.list('/db')).filter((name) => name.endsWith(kind === 'blob' ? 'blob' : 'sst'));
+      const old = Buffer.from(await disk.readFile(`/db/${older}`));
+      const size = old.indexOf('b old') - old.indexOf('a old');
+      const at = kind === 'blob' ? BLOB_HEADER_BYTES : 0;
+      await overwrite(disk, `/db/${newer}`, (bytes) => {
+        bytes.set(from === 'offset' ? bytes.slice(at + size, at + 2 * size) : old.subarray(at, at + size), at);
+        return from === 'whole file' ? old : bytes;
+      });
+      engine = await openOn(disk, options);
+      assert.equal((await get(engine, 'a'))?.trim(), 'lost', from);
+      await scrub(engine);
+      assert.equal((await get(engine, 'b'))?.trim(), from === 'whole file' ? 'lost' : 'b new', from);
+      await engine.close();
+    }
+  });
+}

@@ -7,39 +7,34 @@
  *      records the lost ranges again, because more of the file may have become unreadable.
  *
  * No version therefore lacks entries without listing their range as lost. After a crash between the steps, the next
- * read of the corrupt block starts again. While any range is lost, the original files are kept as `*.corrupt`.
+ * read of the corrupt block starts again. The original files are kept (`kept-files.ts`), so that the loss can be
+ * undone (`restoration.ts`).
  */
 import { describeError } from '@tessera/base';
-import type { KeySpan } from '../../key-spans.ts';
+import type { FoundFile } from '@tessera/env';
+import { type KeySpan, spansWithin } from '../../key-spans.ts';
 import {
   type ColumnFamily,
   type DamageCounts,
   type EngineDamage,
   EngineError,
   type EngineFile,
+  type LostFile,
   type LostRange,
 } from '../../kv-engine.ts';
 import type { BlobFile } from '../blob/blob-file.ts';
-import { CORRUPT_SUFFIX, syncDirectory, tableName } from '../files.ts';
 import type { Health } from '../health.ts';
-import { type ResolvedOptions, tableOptionsAt } from '../options.ts';
-import type { View } from '../read/view.ts';
-import { wrongSizes } from '../startup.ts';
 import { SEQUENCE_MAX } from '../table/coding.ts';
-import { Table } from '../table/table.ts';
-import { SstBuilder } from '../table/table-builder.ts';
-import { lossDetails, undeleted, withoutSpans, withRanges } from '../version/lost-ranges.ts';
+import { wrongSizes } from '../version/file-sizes.ts';
+import { lossDetails, sourcesOf, undeleted, withoutSpans, withRanges } from '../version/lost-ranges.ts';
 import type { TableFile, Version, VersionEdit } from '../version/version.ts';
 import { type ScanContext, scanBlobFile, TableScan } from './file-scan.ts';
 import { Mirror } from './mirror.ts';
-import { type Salvaged, salvage } from './salvage.ts';
+import { type RestorationOwner, restoreLostRanges } from './restoration.ts';
+import { type Salvaged, type SalvageInput, salvage, salvageToFile } from './salvage.ts';
 
-export interface DamageOwner {
-  readonly options: ResolvedOptions;
+export interface DamageOwner extends RestorationOwner {
   readonly health: Health;
-  view(): View;
-  newFileNumber(): number;
-  commit(makeEdit: (current: Version) => VersionEdit | undefined): Promise<void>;
   /** Runs `work` while no compaction is running, and then resumes compactions. */
   exclusively(work: () => Promise<void>): Promise<void>;
   /** Registers work that the engine waits for when it closes. */
@@ -60,8 +55,6 @@ export class Damage implements EngineDamage {
   readonly #context: ScanContext;
   /** The files that are being assessed or rewritten, by path. */
   readonly #handling = new Map<string, Handling>();
-  /** Whether the directory may have `*.corrupt` files. */
-  #keepsOriginals = true;
 
   constructor(owner: DamageOwner) {
     const { disk, tasks, directory, mirroredFamily } = owner.options;
@@ -81,25 +74,47 @@ export class Damage implements EngineDamage {
     for (const file of this.mirror.filesOf(this.#owner.view().version)) await this.#checkMirrored(file);
   }
 
-  /** Handles the files that are missing or have the wrong size. */
+  /** Handles the files that are missing or have the wrong size, and those that are back. */
   async checkSizes(): Promise<void> {
     const errors = await wrongSizes(this.#context.disk, this.#owner.view().version);
     for (const error of errors) await this.#handle(error)?.finished;
+    await this.restore().catch((error) => this.#owner.health.backgroundFailed('restoration of lost keys', error));
     await this.versionChanged();
+  }
+
+  async restore(): Promise<void> {
+    if (this.#owner.view().version.lost.length === 0) return;
+    await this.#owner.exclusively(() => restoreLostRanges(this.#owner, this.#context));
+  }
+
+  async clearLeftovers(isDamaged: boolean): Promise<void> {
+    const { kept } = this.#owner;
+    if (kept.hasLeftovers)
+      await this.#owner.exclusively(() => kept.clearLeftovers(isDamaged || this.counts.corruptFiles > 0));
+  }
+
+  keptFiles(): Promise<FoundFile[]> {
+    return this.#owner.kept.lostAndFound.files();
+  }
+
+  lostFiles(ranges: readonly LostRange[]): LostFile[] {
+    const { lost } = this.#owner.view().version;
+    const overlapping = ranges.flatMap((range) => spansWithin(lost, range).filter(({ cf }) => cf === range.cf));
+    const byPath = Map.groupBy(sourcesOf(overlapping), ({ corruptPath }) => corruptPath);
+    return [...byPath].map(([path, sources]) => ({
+      path,
+      entriesMax: sources.reduce((sum, { file }) => sum + file.entries, 0),
+    }));
   }
 
   /** Copies new mirrored files, and removes the originals of corrupt files once nothing is lost. Never rejects. */
   async versionChanged(): Promise<void> {
-    const { options, health } = this.#owner;
-    const { disk, directory } = options;
+    const { kept, health } = this.#owner;
     const { version } = this.#owner.view();
     try {
       await this.mirror.update(version).catch((error) => health.rethrow(error));
-      if (!this.#keepsOriginals || version.lost.length > 0 || this.#handling.size > 0) return;
-      this.#keepsOriginals = false;
-      for (const name of await disk.list(directory)) {
-        if (name.endsWith(CORRUPT_SUFFIX) && !health.closed) await disk.remove(`${directory}/${name}`);
-      }
+      const isWhole = this.#owner.view().version.lost.length === 0 && this.#handling.size === 0;
+      if (isWhole && !health.closed) await kept.discardSources();
     } catch (error) {
       health.backgroundFailed('maintenance of file copies', error);
     }
@@ -110,9 +125,12 @@ export class Damage implements EngineDamage {
   }
 
   async acceptLoss(cf: ColumnFamily, spans: readonly KeySpan[]): Promise<void> {
-    await this.#owner.exclusively(() =>
-      this.#owner.commit(({ lost }) => ({ added: [], removed: [], lost: withoutSpans(lost, cf, spans) })),
-    );
+    const owner = this.#owner;
+    await owner.exclusively(async () => {
+      const ranges = owner.view().version.lost.filter((range) => range.cf === cf);
+      await owner.kept.recordAcceptance(spans.flatMap((span) => spansWithin(ranges, span)));
+      await owner.commit(({ lost }) => ({ added: [], removed: [], lost: withoutSpans(lost, cf, spans) }));
+    });
   }
 
   files(): EngineFile[] {
@@ -203,12 +221,12 @@ export class Damage implements EngineDamage {
           await this.#checkMirrored(file);
           return false;
         }
-        const found = await salvage(this.#context, file, blob);
+        const found = await salvage(this.#context, inputOf(file, blob));
         error ??= found.error;
         if (found.lost.length > 0) await this.#commit(file, path, found, { added: [], removed: [] });
       }
       // A fault in memory or in the disk controller can corrupt a single read.
-      if (error === undefined) log?.warn?.('a read failed its checksum, but the file is intact', { file: path });
+      if (error === undefined) log?.warn?.('a read failed, but the file is intact', { file: path });
       if (error === undefined) return false;
       this.counts.corruptFiles++;
       const lost = this.lostRanges().filter((range) => range.file === path);
@@ -222,14 +240,9 @@ export class Damage implements EngineDamage {
 
   /** No compaction runs concurrently, so the files stay in the current version. */
   async #rewriteAll(path: string): Promise<void> {
-    const { disk, log } = this.#owner.options;
+    const { log } = this.#owner.options;
     const { tables, blob } = affected(this.#owner.view().version, path);
     if (tables.length === 0) return;
-    if (this.lostRanges().some((range) => range.file === path)) {
-      this.#keepsOriginals = true;
-      // The file may be missing, or the file system may have no hard links.
-      await disk.link(path, path + CORRUPT_SUFFIX).catch(ignore);
-    }
     for (const placed of tables) await this.#rewrite(placed, path, blob);
     this.counts.replacedFiles++;
     log?.info?.('replaced a corrupt file with its intact entries', { file: path });
@@ -237,26 +250,10 @@ export class Damage implements EngineDamage {
 
   async #rewrite(placed: Placed, corruptPath: string, blob: BlobFile | undefined): Promise<void> {
     const { options } = this.#owner;
-    const { disk, directory } = options;
     const { level, file } = placed;
     const number = this.#owner.newFileNumber();
-    const path = `${directory}/${tableName(number)}`;
-    const builder = new SstBuilder(file.cf, tableOptionsAt(options, file.cf, level));
-    const output = await disk.open(path, 'create');
-    let found: Salvaged | undefined;
-    try {
-      found = await salvage(this.#context, file, blob, { builder, file: output });
-    } finally {
-      await output.close();
-      if (found?.summary === undefined) await disk.remove(path);
-    }
-    const { summary } = found;
-    const added: Placed[] = [];
-    if (summary !== undefined) {
-      await syncDirectory(disk, directory);
-      const table = new Table(disk, path, summary.sizeBytes);
-      added.push({ level, file: { ...summary, number, cf: file.cf, globalSequence: 0, table, references: 0 } });
-    }
+    const found = await salvageToFile(this.#context, inputOf(file, blob), { options, number, level });
+    const added = found.copy === undefined ? [] : [{ level, file: found.copy }];
     await this.#commit(file, corruptPath, found, { added, removed: [placed] });
   }
 
@@ -268,12 +265,15 @@ export class Damage implements EngineDamage {
       // Overlooking a range deletion only makes the lost range larger than necessary.
       if (table.tombstones === undefined) await table.loadProperties().catch(ignore);
     }
+    const blobs = file.blobs.flatMap(({ number }) => version.blobs.get(number)?.file ?? []);
+    const source = { file, blobs, corruptPath: path };
     version.release();
+    await this.#owner.kept.keepSource(source);
     await this.#owner.commit((current) => {
       if (![...current.files()].includes(file)) return undefined;
       const tombstones = current.filesWithTombstones(cf).flatMap(({ table }) => table.tombstones ?? []);
       const ranges = lost.flatMap((span) =>
-        undeleted({ ...span, cf, file: path }, tombstones, largestSequence, SEQUENCE_MAX),
+        undeleted({ ...span, cf, file: path, sources: [source] }, tombstones, largestSequence, SEQUENCE_MAX),
       );
       return ranges.length === 0 ? edit : { ...edit, lost: withRanges(current.lost, ranges) };
     });
@@ -283,6 +283,10 @@ export class Damage implements EngineDamage {
 interface Placed {
   readonly level: number;
   readonly file: TableFile;
+}
+
+function inputOf(file: TableFile, blob: BlobFile | undefined): SalvageInput {
+  return { file, blobs: new Map(blob && [[blob.number, [blob]]]) };
 }
 
 function ignore(): void {}

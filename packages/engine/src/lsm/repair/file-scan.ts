@@ -3,17 +3,17 @@
  * manifest. A scan of an SST file continues after corruption, and yields every entry that can still be trusted.
  */
 import { latin1 } from '@tessera/base';
-import type { Disk } from '@tessera/env';
+import { type Disk, salvageFile } from '@tessera/env';
 import type { KeySpan } from '../../key-spans.ts';
 import { type EngineError, isCorruption } from '../../kv-engine.ts';
 import { BlobFile } from '../blob/blob-file.ts';
 import { BLOB_HEADER_BYTES, blobRecordLength, readBlobRecord } from '../blob/blob-format.ts';
-import { sizeError } from '../startup.ts';
 import { BlockCursor } from '../table/block-cursor.ts';
 import { corruption } from '../table/coding.ts';
 import type { RangeTombstones } from '../table/range-tombstones.ts';
-import { openBlock } from '../table/sealed-block.ts';
+import { contextOf, openBlock } from '../table/sealed-block.ts';
 import { DataBlock, Table } from '../table/table.ts';
+import { sizeError } from '../version/file-sizes.ts';
 import { endsBefore, type TableFile } from '../version/version.ts';
 import { blockAt } from './block-walk.ts';
 
@@ -112,12 +112,14 @@ export class TableScan {
   async *#walkedBlocks(): AsyncGenerator<DataBlock | undefined> {
     const { disk, pause } = this.#context;
     const { path } = this.#table;
-    const bytes = (await disk.stat(path)) === undefined ? new Uint8Array(0) : await disk.readFile(path);
+    const bytes = (await disk.stat(path)) === undefined ? new Uint8Array(0) : (await salvageFile(disk, path)).bytes;
     for (let at = 0, paused = 0; this.#entries < this.#file.entries && !this.#inGap; ) {
-      const found = blockAt(bytes, at);
+      const found = blockAt(bytes, at, contextOf(this.#file.number));
       const raw = bytes.subarray(at, found?.end);
       yield found &&
-        (await this.#attempt(() => new DataBlock(this.#table, 0, openBlock(raw, found.checksum, path, at))));
+        (await this.#attempt(
+          () => new DataBlock(this.#table, 0, openBlock(raw, found.checksum, path, at, found.context)),
+        ));
       at = found?.end ?? at;
       if (at - paused < READ_BYTES) continue;
       await pause(at - paused);
@@ -125,7 +127,7 @@ export class TableScan {
     }
   }
 
-  /** A misdirected write can leave a block with a valid checksum, so its keys and sequence numbers are checked too. */
+  /** In an ingested or old file, a misplaced block has a valid checksum, so keys and sequence numbers are checked. */
   #accept(block: DataBlock): true {
     const [file, cursor] = [this.#file, this.#cursor];
     const key = (): string => latin1(cursor.keyBytes, cursor.keyStart, cursor.keyEnd);
@@ -163,7 +165,7 @@ export async function scanBlobFile(context: ScanContext, live: BlobFile): Promis
       let at = 0;
       let size = blobRecordLength(bytes, at);
       for (; at + size <= bytes.length; size = blobRecordLength(bytes, at)) {
-        readBlobRecord(bytes, at, size, file.path, offset + at);
+        readBlobRecord(bytes, at, size, file, offset + at);
         at += size;
       }
       offset += at;

@@ -4,7 +4,7 @@
  * background after the edit, so a flush does not wait for them.
  */
 import { type ColumnFamily, EngineError } from '../../kv-engine.ts';
-import { COPY_SUFFIX, syncDirectory, syncFile } from '../files.ts';
+import { COPY_SUFFIX, readWholeFile, syncDirectory, syncFile } from '../files.ts';
 import type { TableFile, Version } from '../version/version.ts';
 import { type ScanContext, TableScan } from './file-scan.ts';
 
@@ -86,7 +86,7 @@ export class Mirror {
 
   async #copy(from: string, to: string): Promise<void> {
     const { disk } = this.#context;
-    const bytes = await disk.readFile(from);
+    const bytes = await readWholeFile(disk, from);
     if ((await disk.stat(to)) !== undefined) await disk.remove(to);
     const file = await disk.open(to, 'create');
     try {

@@ -9,11 +9,12 @@ import type { KeySpan } from '../../key-spans.ts';
 import { type EngineError, isCorruption } from '../../kv-engine.ts';
 import type { BlobFile } from '../blob/blob-file.ts';
 import { decodeBlobIndex, readBlobRecord } from '../blob/blob-format.ts';
-import { syncFile } from '../files.ts';
+import { syncDirectory, syncFile, tableName } from '../files.ts';
+import { type ResolvedOptions, tableOptionsAt } from '../options.ts';
 import { BlockCursor } from '../table/block-cursor.ts';
 import { KIND_BLOB, KIND_PUT } from '../table/coding.ts';
-import type { DataBlock } from '../table/table.ts';
-import type { SstBuilder } from '../table/table-builder.ts';
+import { type DataBlock, Table } from '../table/table.ts';
+import { SstBuilder } from '../table/table-builder.ts';
 import type { SstSummary } from '../table/table-summary.ts';
 import type { TableFile } from '../version/version.ts';
 import { type ScanContext, TableScan } from './file-scan.ts';
@@ -29,10 +30,45 @@ export interface Salvaged {
   readonly summary: SstSummary | undefined;
 }
 
+export interface SalvageInput {
+  readonly file: TableFile;
+  /** The path of a copy to read instead of the file. */
+  readonly path?: string;
+  /** The blob files whose values are verified and copied, by number. Each value is taken from any intact copy. */
+  readonly blobs: ReadonlyMap<number, readonly BlobFile[]>;
+  /** If set, entries outside these disjoint ranges are ignored. */
+  readonly within?: readonly KeySpan[];
+}
+
+/** Copies the intact entries to the new, durable SST file `number`. There is no `copy` if there are none. */
+export async function salvageToFile(
+  context: ScanContext,
+  input: SalvageInput,
+  { options, number, level }: { readonly options: ResolvedOptions; readonly number: number; readonly level: number },
+): Promise<Salvaged & { readonly copy?: TableFile }> {
+  const { disk, directory } = options;
+  const { cf } = input.file;
+  const path = `${directory}/${tableName(number)}`;
+  const builder = new SstBuilder(cf, tableOptionsAt(options, cf, level));
+  builder.bindToFile(number);
+  const output = await disk.open(path, 'create');
+  let found: Salvaged | undefined;
+  try {
+    found = await salvage(context, input, { builder, file: output });
+  } finally {
+    await output.close();
+    if (found?.summary === undefined) await disk.remove(path);
+  }
+  const { summary } = found;
+  if (summary === undefined) return found;
+  await syncDirectory(disk, directory);
+  const table = new Table(disk, path, summary.sizeBytes);
+  return { ...found, copy: { ...summary, number, cf, globalSequence: 0, table, references: 0 } };
+}
+
 export async function salvage(
   context: ScanContext,
-  file: TableFile,
-  blob: BlobFile | undefined,
+  { file, path, blobs, within }: SalvageInput,
   output?: { readonly builder: SstBuilder; readonly file: DiskFile },
 ): Promise<Salvaged> {
   const cursor = new BlockCursor();
@@ -48,13 +84,19 @@ export async function salvage(
     cursor.enter(block);
     for (let isValid = cursor.firstInBlock(); isValid; isValid = cursor.nextInBlock()) {
       const { keyBytes, keyStart, keyEnd, sequence, kind, valueBytes, valueStart, valueEnd } = cursor;
+      if (within !== undefined && !contains(within, latin1(keyBytes, keyStart, keyEnd))) {
+        followsLostValue = false;
+        continue;
+      }
       const index = kind === KIND_BLOB ? decodeBlobIndex(valueBytes, valueStart, valueEnd, file.table.path) : undefined;
-      if (blob === undefined || index?.number !== blob.number) {
+      const copies = index && blobs.get(index.number);
+      if (index === undefined || copies === undefined) {
         output?.builder.add(keyBytes, keyStart, keyEnd, sequence, kind, valueBytes, valueStart, valueEnd);
         followsLostValue = false;
       } else {
         const key = keyBytes.subarray(keyStart, keyEnd);
-        const value = await readValue(blob, index, key);
+        let value: Uint8Array | undefined;
+        for (const blob of copies) value ??= await readValue(blob, index, key);
         if (value === undefined) {
           const start = (followsLostValue ? lostValues.pop()?.start : undefined) ?? latin1(key);
           lostValues.push({ start, end: `${latin1(key)}\0` });
@@ -64,17 +106,25 @@ export async function salvage(
       if (output !== undefined && output.builder.readyBytes >= WRITE_BYTES) await drain(output);
     }
   };
-  const scan = await new TableScan(context, file).run(output === undefined && blob === undefined ? undefined : visit);
+  const scan = await new TableScan(context, file, path).run(
+    output === undefined && blobs.size === 0 ? undefined : visit,
+  );
   const found = { error: scan.error, lost: [...fewSpans(scan.lost), ...fewSpans(lostValues)] };
   if (output === undefined) return { ...found, summary: undefined };
-  scan.tombstones?.each('', undefined, (start, end, sequences) => {
-    for (const sequence of sequences) output.builder.addTombstone(start, end, sequence);
-  });
+  for (const span of within ?? [{ start: '', end: undefined }]) {
+    scan.tombstones?.each(span.start, span.end, (start, end, sequences) => {
+      for (const sequence of sequences) output.builder.addTombstone(start, end, sequence);
+    });
+  }
   if (output.builder.empty) return { ...found, summary: undefined };
   const summary = output.builder.finish();
   await drain(output);
   await syncFile(output.file);
   return { ...found, summary };
+}
+
+function contains(spans: readonly KeySpan[], key: string): boolean {
+  return spans.some(({ start, end }) => start <= key && key < end);
 }
 
 /** Returns undefined if the record is corrupt or belongs to another key. */
@@ -84,7 +134,7 @@ async function readValue(
   key: Uint8Array,
 ): Promise<Uint8Array | undefined> {
   try {
-    const record = readBlobRecord(await blob.read(offset, size), 0, size, blob.path, offset);
+    const record = readBlobRecord(await blob.read(offset, size), 0, size, blob, offset);
     return equalBytes(record.key, key) ? record.value : undefined;
   } catch (error) {
     if (isCorruption(error)) return undefined;

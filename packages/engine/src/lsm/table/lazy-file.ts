@@ -1,6 +1,7 @@
 /** An immutable engine file that is opened on its first read. */
-import { DiskError, type DiskFile } from '@tessera/env';
+import { DiskError, type DiskFile, isUnreadable } from '@tessera/env';
 import { EngineError } from '../../kv-engine.ts';
+import { corruption } from './coding.ts';
 
 type TableBytes = Pick<DiskFile, 'read' | 'readNow' | 'close'>;
 
@@ -41,16 +42,17 @@ export class LazyFile {
     } catch (cause) {
       // The next read retries, because running out of file descriptors is temporary.
       this.#file = undefined;
-      throw this.#failure(`cannot open ${this.path}`, cause);
+      throw this.#failure(`cannot open ${this.path}`, 0, cause);
     }
     try {
       return await file.read(target, offset);
     } catch (cause) {
-      throw this.#failure(`cannot read ${this.path} at ${offset}`, cause);
+      throw this.#failure(`cannot read ${this.path} at ${offset}`, offset, cause);
     }
   }
 
-  #failure(what: string, cause: unknown): EngineError {
+  #failure(what: string, offset: number, cause: unknown): EngineError {
+    if (isUnreadable(cause)) return corruption(this.path, offset, `the disk failed a read (${cause.errno})`);
     const isMissing = cause instanceof DiskError && cause.errno === 'ENOENT';
     if (!isMissing) return new EngineError('KV:Engine:Io', what, { cause });
     const details = { file: this.path, offset: 0 };

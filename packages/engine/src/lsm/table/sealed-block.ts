@@ -38,7 +38,7 @@ const LAST_BYTE_FACTOR = 0x6b9083d9;
 
 /**
  * Compresses the bytes of `target` from `start` on, if that saves an eighth, and appends the trailer. Returns the block
- * size without the trailer.
+ * size without the trailer. `place` is the result of {@link placeOf}.
  */
 export function sealBlock(
   target: ByteWriter,
@@ -46,6 +46,7 @@ export function sealBlock(
   checksum: Checksum,
   compression: Compression,
   level = 0,
+  place = 0,
 ): number {
   let kind: number = Packing.none;
   const length = target.length - start;
@@ -60,7 +61,7 @@ export function sealBlock(
   }
   const size = target.length - start;
   target.u8(kind);
-  target.u32(checksumOf(target.bytes, start, start + size, checksum));
+  target.u32((checksumOf(target.bytes, start, start + size, checksum) + place) >>> 0);
   return size;
 }
 
@@ -75,6 +76,11 @@ export function isPacked(raw: Uint8Array): boolean {
  */
 export function placeOf(context: number, offset: number): number {
   return context === 0 ? 0 : context ^ (offset + Math.floor(offset / 2 ** 32));
+}
+
+/** Returns the checksum context of the engine's file `number`. The odd factor gives every file a different one. */
+export function contextOf(number: number): number {
+  return Math.imul(number, 0x9e3779b1) >>> 0;
 }
 
 export function checkBlock(raw: Uint8Array, checksum: Checksum, file: string, offset: number, context = 0): void {

@@ -23,9 +23,15 @@ import { IndexBuilder, shortenToSeparator } from './index-builder.ts';
 import { deletionBlock, encodedHandle, namedBlock, type RangeDeletion } from './named-block.ts';
 import { NEWEST_VERSION, NewestVersion } from './newest-version.ts';
 import { PendingBlocks } from './pending-blocks.ts';
-import { Checksum, type Compression, PackingTrials, sealBlock } from './sealed-block.ts';
-import { writeFooter } from './table-footer.ts';
-import { type BlockBuilder, type BlockHandle, PROPERTIES_BLOCK, RANGE_DELETION_BLOCK } from './table-format.ts';
+import { Checksum, type Compression, contextOf, PackingTrials, placeOf, sealBlock } from './sealed-block.ts';
+import { writeCheckedFooter, writeFooter } from './table-footer.ts';
+import {
+  type BlockBuilder,
+  type BlockHandle,
+  INDEX_BLOCK,
+  PROPERTIES_BLOCK,
+  RANGE_DELETION_BLOCK,
+} from './table-format.ts';
 import { tableProperties } from './table-properties.ts';
 import type { SizeSample, SstSummary } from './table-summary.ts';
 
@@ -87,6 +93,7 @@ export class SstBuilder {
   readonly #keyView = new LastView();
   readonly #valueView = new LastView();
   readonly #tombstones: RangeDeletion[] = [];
+  #fileNumber = 0;
   #entries = 0;
   #deletions = 0;
   #rawKeyBytes = 0;
@@ -111,6 +118,15 @@ export class SstBuilder {
     this.#collectors = options.collectors ?? [];
     this.#isVersioned = options.versioned ?? false;
     this.#checksum = options.forRocksDb ? Checksum.crc32c : Checksum.xxh3;
+  }
+
+  /**
+   * Makes each block valid only at its own offset in the engine's file `number`, which reveals misdirected writes. This
+   * needs format version 6, so files that leave the store are built without it.
+   */
+  bindToFile(number: number): void {
+    assert(this.empty, 'an SST file gets its number before its entries');
+    this.#fileNumber = number;
   }
 
   /** The size of the file so far, without meta blocks. */
@@ -251,9 +267,11 @@ export class SstBuilder {
     const index = this.#writeBlock(this.#index.finish());
     if (this.#tombstones.length > 0) meta.set(RANGE_DELETION_BLOCK, this.#writeBlock(deletionBlock(this.#tombstones)));
     meta.set(PROPERTIES_BLOCK, this.#writeProperties(dataSize, index.size, meta.get(filterName)?.size ?? 0));
+    if (this.#fileNumber !== 0) meta.set(INDEX_BLOCK, index);
     const handles = [...meta].map(([name, handle]) => [name, encodedHandle(handle)] as const);
     const metaindex = this.#writeBlock(namedBlock(handles));
-    writeFooter(this.#out, this.#checksum, metaindex, index);
+    if (this.#fileNumber === 0) writeFooter(this.#out, this.#checksum, metaindex, index);
+    else writeCheckedFooter(this.#out, this.#checksum, metaindex, contextOf(this.#fileNumber));
     this.#data.begin();
     return this.#summary();
   }
@@ -329,6 +347,7 @@ export class SstBuilder {
     const values = tableProperties({
       cf: this.#cf,
       compression: this.#options.compression,
+      fileNumber: this.#fileNumber,
       forRocksDb: this.#options.forRocksDb ?? false,
       entries: this.#entries + this.#tombstones.length,
       deletions: this.#deletions + this.#tombstones.length,
@@ -351,9 +370,8 @@ export class SstBuilder {
   }
 
   #sealFrom(start: number, compression: Compression, level?: number): BlockHandle {
-    return {
-      offset: this.#blocks.drainedBytes + start,
-      size: sealBlock(this.#out, start, this.#checksum, compression, level),
-    };
+    const offset = this.#blocks.drainedBytes + start;
+    const place = placeOf(contextOf(this.#fileNumber), offset);
+    return { offset, size: sealBlock(this.#out, start, this.#checksum, compression, level, place) };
   }
 }

@@ -1,5 +1,5 @@
 /**
- * The last 53 bytes of an SST file, as written by Tessera and by RocksDB up to format version 5:
+ * The last 53 bytes of an SST file, up to format version 5, in which Tessera writes the files that leave a store:
  *    +---------------+------------------+--------------+----------------+---------+-----------+
  *    | checksum kind | metaindex handle | index handle | zeros up to 41 | version | magic u64 |
  *    | 1 byte        | 2 varints        | 2 varints    |                | u32 LE  | LE        |
@@ -10,12 +10,14 @@
  *    | 3e 00 7a 00 | footer checksum (with this field 0)   | checksum context | metaindex size | zeros up to 41 |
  *    +-------------+---------------------------------------+------------------+----------------+----------------+
  */
-import { ByteReader, type ByteWriter, corruption, readU32 } from './coding.ts';
+import { ByteReader, type ByteWriter, corruption, readU32, writeU32 } from './coding.ts';
 import { BLOCK_BYTES_MAX, BLOCK_TRAILER_BYTES, Checksum, checksumOf, placeOf } from './sealed-block.ts';
 import { type BlockHandle, readHandle, writeHandle } from './table-format.ts';
 
 export const FOOTER_BYTES = 53;
 export const FORMAT_VERSION = 5;
+/** The version of the engine's own files, whose checksums depend on the file and the offset. */
+export const POSITIONAL_FORMAT_VERSION = 6;
 const MAGIC_LOW = 0x85f4cff7;
 const MAGIC_HIGH = 0x88e241b7;
 const EXTENDED_MAGIC = 0x007a003e;
@@ -35,10 +37,29 @@ export function writeFooter(target: ByteWriter, checksum: Checksum, metaindex: B
   target.u8(checksum);
   writeHandle(target, metaindex);
   writeHandle(target, index);
+  finishFooter(target, start, FORMAT_VERSION);
+}
+
+/** Writes a footer of format version 6, which directly follows the metaindex. */
+export function writeCheckedFooter(
+  target: ByteWriter,
+  checksum: Checksum,
+  metaindex: BlockHandle,
+  context: number,
+): void {
+  const start = target.length;
+  target.u8(checksum);
+  for (const field of [EXTENDED_MAGIC, 0, context, metaindex.size]) target.u32(field);
+  finishFooter(target, start, POSITIONAL_FORMAT_VERSION);
+  const place = placeOf(context, metaindex.offset + metaindex.size + BLOCK_TRAILER_BYTES);
+  writeU32(target.bytes, start + 5, (checksumOf(target.bytes, start, target.length - 1, checksum) + place) >>> 0);
+}
+
+function finishFooter(target: ByteWriter, start: number, version: number): void {
   target.reserve(FOOTER_BYTES);
   target.bytes.fill(0, target.length, start + FOOTER_BYTES);
   target.length = start + FOOTER_BYTES - 12;
-  target.u32(FORMAT_VERSION);
+  target.u32(version);
   target.u32(MAGIC_LOW);
   target.u32(MAGIC_HIGH);
 }

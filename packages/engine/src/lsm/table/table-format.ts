@@ -1,5 +1,5 @@
 /**
- * The parts of RocksDB's block-based SST format, version 5, that are needed to write files and to read RocksDB's. See
+ * The parts of RocksDB's block-based SST format that are needed to write files and to read RocksDB's. See
  * docs/internals/formats/engine-tables.md for the file layout.
  *
  * Every block is followed by a trailer (`sealed-block.ts`), and the file ends with a footer (`table-footer.ts`).
@@ -83,6 +83,17 @@ export interface TableIndex {
   readonly separators: SortedKeys;
   readonly offsets: Float64Array;
   readonly sizes: Uint32Array;
+}
+
+/** Whether the first key of a data block is in the range that the index gives to block `ordinal`. */
+export function startsWithin(block: Uint8Array, separators: SortedKeys, ordinal: number, file: string): boolean {
+  const reader = new ByteReader(block, file);
+  reader.varint();
+  const length = reader.varint();
+  reader.varint();
+  const start = reader.pass(length);
+  const end = Math.max(start, start + length - TRAILER_BYTES);
+  return separators.lowerBound(block, start, end) === ordinal;
 }
 
 export interface IndexShape {

@@ -4,7 +4,8 @@
  */
 import { fromUtf8 } from '@tessera/base';
 import { EngineError } from '../../kv-engine.ts';
-import { ByteReader } from './coding.ts';
+import { numberOfName, originalName } from '../files.ts';
+import { ByteReader, corruption } from './coding.ts';
 import type { BlockHandle, IndexShape } from './table-format.ts';
 
 /** Small metadata that is read once and kept in memory. */
@@ -44,6 +45,16 @@ export function checkSupported(layout: Layout, path: string): void {
   if (propertyNumber(layout, 'rocksdb.merge.operands') > 0) {
     throw new EngineError('KV:Engine:Invalid', `${path}: merge operands are not supported`);
   }
+}
+
+/** The property with the number under which an engine wrote the file. */
+export const FILE_NUMBER = 'tessera.file.number';
+
+/** Throws if `path` is the name of one engine file, but has the contents of another. */
+export function checkFileNumber(layout: Layout, path: string): void {
+  const found = propertyNumber(layout, FILE_NUMBER);
+  const named = numberOfName(originalName(path))?.number ?? found;
+  if (found !== 0 && found !== named) throw corruption(path, 0, `found the contents of SST file ${found}`);
 }
 
 function indexKindOf({ properties }: Layout): number {

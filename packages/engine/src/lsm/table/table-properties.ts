@@ -3,13 +3,16 @@ import { utf8 } from '@tessera/base';
 import { CF_NAMES, type ColumnFamily } from '../../kv-engine.ts';
 import { ByteWriter } from './coding.ts';
 import type { Compression } from './sealed-block.ts';
-import { FORMAT_VERSION } from './table-footer.ts';
+import { FORMAT_VERSION, POSITIONAL_FORMAT_VERSION } from './table-footer.ts';
 import { fixed32 } from './table-format.ts';
+import { FILE_NUMBER } from './table-layout.ts';
 
 export interface TableFacts {
   readonly cf: ColumnFamily;
   readonly compression: Compression;
   readonly forRocksDb: boolean;
+  /** 0 for a file that does not belong to an engine. */
+  readonly fileNumber: number;
   /** Both `entries` and `deletions` include range deletions. */
   readonly entries: number;
   readonly deletions: number;
@@ -28,7 +31,7 @@ export function tableProperties(facts: TableFacts): Map<string, Uint8Array> {
     'rocksdb.deleted.keys': facts.deletions,
     'rocksdb.filter.size': facts.filterSize,
     'rocksdb.fixed.key.length': 0,
-    'rocksdb.format.version': FORMAT_VERSION,
+    'rocksdb.format.version': facts.fileNumber === 0 ? FORMAT_VERSION : POSITIONAL_FORMAT_VERSION,
     'rocksdb.index.key.is.user.key': 1,
     'rocksdb.index.size': facts.indexSize,
     'rocksdb.index.value.is.delta.encoded': 0,
@@ -39,6 +42,7 @@ export function tableProperties(facts: TableFacts): Map<string, Uint8Array> {
     'rocksdb.raw.key.size': facts.rawKeyBytes,
     'rocksdb.raw.value.size': facts.rawValueBytes,
   };
+  if (facts.fileNumber !== 0) numbers[FILE_NUMBER] = facts.fileNumber;
   const texts: Record<string, string> = {
     'rocksdb.block.based.table.prefix.filtering': '0',
     'rocksdb.block.based.table.whole.key.filtering': '1',

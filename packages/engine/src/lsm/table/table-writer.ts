@@ -71,7 +71,7 @@ export class JobSource implements BlockSource {
     if (run === undefined || offset < run.offset || offset + size > run.offset + run.bytes.length) {
       throw new InputMiss(reference);
     }
-    return readBlobRecord(run.bytes, offset - run.offset, size, this.#blob(number).path, offset).value;
+    return readBlobRecord(run.bytes, offset - run.offset, size, this.#blob(number), offset).value;
   }
 
   meta(table: Table): TableMeta {
@@ -139,20 +139,26 @@ export async function writeTables(
 ): Promise<OutputTable[]> {
   const tables: OutputTable[] = [];
   let output: OutputFile | undefined;
+  let number = 0;
   try {
     for (;;) {
       await blobs?.advance(WRITE_CHUNK_BYTES);
+      if (number === 0) {
+        number = await writer.newFileNumber();
+        job.builder.bindToFile(number);
+      }
       const result = await source.run(() => job.step(STEP_ENTRIES));
       if (result !== 'more') {
         if (!job.builder.empty) {
-          output ??= await OutputFile.create(writer);
+          output ??= await OutputFile.create(writer, number);
           tables.push(await output.finish(job));
           output = undefined;
         }
         if (result === 'done') break;
         job.nextOutput();
+        number = 0;
       } else if (job.builder.readyBytes >= WRITE_CHUNK_BYTES) {
-        output ??= await OutputFile.create(writer);
+        output ??= await OutputFile.create(writer, number);
         await output.write(job.builder.drain());
       }
       await writer.betweenSteps();
@@ -184,8 +190,7 @@ class OutputFile {
     this.#file = file;
   }
 
-  static async create(writer: SstWriter): Promise<OutputFile> {
-    const number = await writer.newFileNumber();
+  static async create(writer: SstWriter, number: number): Promise<OutputFile> {
     const file = await writer.disk.open(`${writer.directory}/${tableName(number)}`, 'create');
     return new OutputFile(writer, number, file);
   }

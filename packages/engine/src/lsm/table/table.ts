@@ -14,6 +14,7 @@ import { readMetaindex, readProperties, readTombstones } from './meta-blocks.ts'
 import { NEWEST_VERSION, NewestVersion } from './newest-version.ts';
 import { RangeTombstones } from './range-tombstones.ts';
 import { BLOCK_TRAILER_BYTES, Checksum, checkBlock, isPacked, openBlock } from './sealed-block.ts';
+import type { SortedKeys } from './sorted-keys.ts';
 import { FOOTER_BYTES, readFooter } from './table-footer.ts';
 import {
   type BlockHandle,
@@ -23,9 +24,10 @@ import {
   RANGE_DELETION_BLOCK,
   readIndex,
   restartsOf,
+  startsWithin,
   type TableIndex,
 } from './table-format.ts';
-import { checkSupported, hasTwoLevels, indexShapeOf, type Layout } from './table-layout.ts';
+import { checkFileNumber, checkSupported, hasTwoLevels, indexShapeOf, type Layout } from './table-layout.ts';
 
 /**
  * The size of the first read. It covers the footer, metaindex, properties and range deletions of nearly every file,
@@ -140,7 +142,9 @@ export class TableMeta extends CacheEntry {
   }
 
   drop(): void {
-    if (this.table.meta === this) this.table.meta = undefined;
+    if (this.table.meta !== this) return;
+    this.table.meta = undefined;
+    this.table.separators = undefined;
   }
 }
 
@@ -151,6 +155,8 @@ export class Table {
   readonly globalSequence: number;
   meta: TableMeta | undefined;
   readonly blocks: (DataBlock | undefined)[] = [];
+  /** Set while the index is loaded, if the checksums do not depend on positions. It reveals misplaced blocks instead. */
+  separators: SortedKeys | undefined;
   /** Undefined until the file is first read. */
   tombstones: RangeTombstones | undefined;
   /** The first and last key as bytes, cached by the first point read. */
@@ -284,12 +290,20 @@ export class Table {
     this.packs = isPacked(raw);
     if (!this.packs) {
       checkBlock(raw, this.#checksum, this.path, offset, this.#context);
-      return new DataBlock(this, ordinal, raw, raw.length - BLOCK_TRAILER_BYTES, buffer);
+      return this.#inPlace(new DataBlock(this, ordinal, raw, raw.length - BLOCK_TRAILER_BYTES, buffer));
     }
     let taken: DataView | undefined;
     const take = allocate && ((length: number): DataView => (taken = allocate(length)));
     const bytes = openBlock(raw, this.#checksum, this.path, offset, this.#context, take);
-    return new DataBlock(this, ordinal, bytes, bytes.length, taken?.buffer === bytes.buffer ? taken : undefined);
+    const view = taken?.buffer === bytes.buffer ? taken : undefined;
+    return this.#inPlace(new DataBlock(this, ordinal, bytes, bytes.length, view));
+  }
+
+  #inPlace(block: DataBlock): DataBlock {
+    const { separators, path } = this;
+    const { bytes, ordinal, restartsAt } = block;
+    if (separators === undefined || restartsAt === 0 || startsWithin(bytes, separators, ordinal, path)) return block;
+    throw corruption(path, this.offsetOf(ordinal), 'the index does not match the first key of the block');
   }
 
   /**
@@ -342,6 +356,8 @@ export class Table {
     const index = hasTwoLevels(layout) ? await joinIndex(top, open, this.path) : top;
     this.#offsets = index.offsets;
     this.#sizes = index.sizes;
+    // In RocksDB's own files, a key may span two blocks. Their index has internal keys, and they cannot be ingested.
+    if (this.#context === 0 && (shape.userKeys || this.globalSequence > 0)) this.separators = index.separators;
     return new TableMeta(this, index, filter, layout);
   }
 
@@ -389,13 +405,15 @@ export class Table {
     const metaindex = await this.#readBlock(footer.metaindex, tail);
     const handles = readMetaindex(metaindex, this.path, footer.metaindex.offset, footerAt);
     const properties = await this.#loadProperties(handles.get(PROPERTIES_BLOCK), tail);
-    this.tombstones = await this.#loadTombstones(handles.get(RANGE_DELETION_BLOCK), tail);
+    const tombstones = await this.#loadTombstones(handles.get(RANGE_DELETION_BLOCK), tail);
     const versioned = handles.get(VERSIONED_FILTER_NAME);
     const filter = versioned ?? handles.get(FILTER_NAME);
     const index = footer.index ?? handles.get(INDEX_BLOCK);
     if (index === undefined) throw corruption(this.path, footer.metaindex.offset, 'metaindex has no index block');
     const layout = { index, filter, isVersioned: versioned !== undefined, properties };
     checkSupported(layout, this.path);
+    if (this.globalSequence === 0) checkFileNumber(layout, this.path);
+    this.tombstones = tombstones;
     this.#layout = layout;
     return layout;
   }

@@ -4,13 +4,21 @@
  */
 import { assert, fromLatin1, latin1 } from '@tessera/base';
 import type { Disk } from '@tessera/env';
-import type { ColumnFamily, LostRange } from '../../kv-engine.ts';
+import type { ColumnFamily } from '../../kv-engine.ts';
 import { BlobFile } from '../blob/blob-file.ts';
-import { blobName, tableName } from '../files.ts';
+import { blobName, originalName, tableName } from '../files.ts';
 import { ByteReader, ByteWriter, corruption } from '../table/coding.ts';
 import { Table } from '../table/table.ts';
 import type { BlobUse, SizeSample } from '../table/table-summary.ts';
-import { LEVELS, type TableFile, type Version, type VersionEdit } from './version.ts';
+import { sourcesOf } from './lost-ranges.ts';
+import {
+  LEVELS,
+  type LostSource,
+  type RecordedLoss,
+  type TableFile,
+  type Version,
+  type VersionEdit,
+} from './version.ts';
 
 export interface ManifestState {
   readonly lastSequence: number;
@@ -57,22 +65,39 @@ export function encodeEdit(edit: VersionEdit, state: EditState): Uint8Array {
     out.u8(level);
     encodeFile(out, file);
   }
-  const { addedBlobs = [] } = edit;
-  out.varint(addedBlobs.length);
-  for (const blob of addedBlobs) {
-    out.u8(blob.cf);
-    for (const value of [blob.number, blob.sizeBytes, blob.entries, blob.recordBytes, blob.valueBytes])
-      out.varint(value);
-  }
+  encodeBlobs(out, edit.addedBlobs ?? []);
   // Releases without lost ranges reject this section, and so cannot serve what remains in those ranges.
-  if (edit.lost !== undefined) {
-    out.varint(edit.lost.length);
-    for (const { cf, start, end, file } of edit.lost) {
-      out.u8(cf);
-      for (const text of [start, end, file.slice(file.lastIndexOf('/') + 1)]) out.block(fromLatin1(text));
-    }
-  }
+  if (edit.lost !== undefined) encodeLost(out, edit.lost);
   return out.take();
+}
+
+function encodeBlobs(out: ByteWriter, blobs: readonly BlobFile[]): void {
+  out.varint(blobs.length);
+  for (const { cf, number, sizeBytes, entries, recordBytes, valueBytes } of blobs) {
+    out.u8(cf);
+    for (const value of [number, sizeBytes, entries, recordBytes, valueBytes]) out.varint(value);
+  }
+}
+
+function encodeLost(out: ByteWriter, lost: readonly RecordedLoss[]): void {
+  out.varint(lost.length);
+  for (const { cf, start, end, file } of lost) {
+    out.u8(cf);
+    for (const text of [start, end, originalName(file)]) out.block(fromLatin1(text));
+  }
+  const all = sourcesOf(lost);
+  if (all.length === 0) return;
+  // Release 0.3.0 rejects the rest. Its compactions would drop the tombstones that a restoration depends on.
+  out.varint(all.length);
+  for (const { file, blobs, corruptPath } of all) {
+    encodeFile(out, { ...file, samples: [] });
+    encodeBlobs(out, blobs);
+    out.block(fromLatin1(originalName(corruptPath)));
+  }
+  for (const { sources } of lost) {
+    out.varint(sources.length);
+    for (const { file } of sources) out.varint(file.number);
+  }
 }
 
 function encodeFile(out: ByteWriter, file: TableFile): void {
@@ -140,22 +165,38 @@ export function decodeEdit(
     const level = readLevel(reader);
     added.push({ level, file: decodeFile(reader, place) });
   }
-  const addedBlobs: BlobFile[] = [];
-  for (let count = reader.varint(); count > 0; count--) addedBlobs.push(decodeBlob(reader, place));
+  const addedBlobs = decodeList(reader, () => decodeBlob(reader, place));
   const lost = reader.done ? undefined : decodeLost(reader, place);
   if (!reader.done) reader.fail('edit has trailing bytes');
   checkBlobs(version, added, addedBlobs, reader);
   return { nextFileNumber, lastSequence, flushedSequence, logNumber, edit: { added, removed, addedBlobs, lost } };
 }
 
-function decodeLost(reader: ByteReader, { directory }: FileLocation): LostRange[] {
-  const lost: LostRange[] = [];
-  for (let count = reader.varint(); count > 0; count--) {
-    const cf = readFamily(reader);
-    const [start, end] = [latin1(reader.block()), latin1(reader.block())];
-    lost.push({ cf, start, end, file: `${directory}/${latin1(reader.block())}` });
-  }
-  return lost;
+function decodeList<T>(reader: ByteReader, decode: () => T): T[] {
+  const items: T[] = [];
+  for (let count = reader.varint(); count > 0; count--) items.push(decode());
+  return items;
+}
+
+function decodeLost(reader: ByteReader, place: FileLocation): RecordedLoss[] {
+  const text = (): string => latin1(reader.block());
+  const path = (): string => `${place.directory}/${text()}`;
+  const lost = decodeList(reader, () => ({
+    cf: readFamily(reader),
+    start: text(),
+    end: text(),
+    file: path(),
+    sources: [],
+  }));
+  if (reader.done) return lost;
+  const all = decodeList(reader, () => ({
+    file: decodeFile(reader, place),
+    blobs: decodeList(reader, () => decodeBlob(reader, place)),
+    corruptPath: path(),
+  }));
+  const byNumber = new Map(all.map((source) => [source.file.number, source]));
+  const source = (): LostSource => byNumber.get(reader.varint()) ?? reader.fail('lost range has an unknown source');
+  return lost.map((range) => ({ ...range, sources: decodeList(reader, source) }));
 }
 
 function decodeBlob(reader: ByteReader, { disk, directory }: FileLocation): BlobFile {

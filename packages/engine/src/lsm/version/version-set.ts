@@ -2,19 +2,29 @@
  * Maintains the manifest, which lists the engine's live files as a log of version edits that starts with a full
  * version.
  *    CURRENT          points to the manifest: "MANIFEST-000007 1a2b3c4d\n", with the CRC-32C of the name
- *    MANIFEST-NNNNNN  a record log (record-log.ts) with one edit per record
+ *    MANIFEST-NNNNNN  a record log (record-log.ts) with one edit per record, and its copy (manifest-files.ts)
  * See docs/internals/formats/engine-manifest.md for the format.
  *
  * Edits are written one at a time, and each is synced before its version is used. After a failed write, the next edit
  * starts a new manifest. CURRENT is replaced by a rename followed by a directory sync.
  */
 import { crc32c, fromUtf8, utf8 } from '@tessera/base';
-import type { Disk } from '@tessera/env';
+import { type Disk, LostAndFound } from '@tessera/env';
 import { EngineError } from '../../kv-engine.ts';
-import { manifestName, numberOfName, syncDirectory, syncFile } from '../files.ts';
+import {
+  manifestName,
+  numberOfName,
+  originalName,
+  readWholeFile,
+  syncDirectory,
+  syncFile,
+  tableName,
+} from '../files.ts';
 import { corruption } from '../table/coding.ts';
-import { RecordLogWriter, readLog } from '../write/record-log.ts';
+import { RecordLogWriter } from '../write/record-log.ts';
+import { wrongSizes } from './file-sizes.ts';
 import { decodeEdit, encodeEdit, type ManifestState, wholeVersion } from './manifest-edit.ts';
+import { createManifest, manifestPaths, readManifest } from './manifest-files.ts';
 import { type OnObsolete, Version, type VersionEdit } from './version.ts';
 
 /**
@@ -32,6 +42,8 @@ export class VersionSet {
   lastSequence = 0;
   flushedSequence = 0;
   logNumber = 0;
+  /** A corruption that recovery has worked around. */
+  damage: EngineError | undefined;
   #manifestNumber = 0;
   #writer: RecordLogWriter | undefined;
   /** The size of the manifest's first record. */
@@ -62,16 +74,14 @@ export class VersionSet {
   static async open(disk: Disk, directory: string, onObsolete: OnObsolete): Promise<VersionSet> {
     const set = new VersionSet(disk, directory, onObsolete);
     const names = await disk.list(directory);
-    if (names.includes('CURRENT')) await set.#recover();
-    else if (names.some((name) => numberOfName(name)?.kind === 'manifest')) {
+    if (names.includes('CURRENT')) await set.#recover(names);
+    else if (names.some((name) => ['table', 'blob'].includes(numberOfName(name)?.kind ?? ''))) {
       // A crash during the first startup leaves no SST files. If there are any, CURRENT has been lost.
-      if (names.some((name) => numberOfName(name)?.kind === 'table')) {
-        throw new EngineError('KV:Engine:Corruption', `${directory}: found SST files but no CURRENT file`);
-      }
+      throw new EngineError('KV:Engine:Corruption', `${directory}: found SST files but no CURRENT file`);
     }
-    // Never reuse the number of a file that a crash left behind.
-    for (const name of names) {
-      set.#nextFileNumber = Math.max(set.#nextFileNumber, (numberOfName(name)?.number ?? 0) + 1);
+    // Never reuse the number of a file that a crash left behind, or that recovery has kept.
+    for (const name of [...names, ...(await new LostAndFound(disk, directory).paths())]) {
+      set.#nextFileNumber = Math.max(set.#nextFileNumber, (numberOfName(originalName(name))?.number ?? 0) + 1);
     }
     return set;
   }
@@ -134,7 +144,7 @@ export class VersionSet {
   /** Writes a manifest and CURRENT for `version` into `directory`, which must already hold its files. */
   async writeCopy(directory: string, version: Version, state: ManifestState): Promise<void> {
     const number = this.#nextFileNumber;
-    const file = await this.#disk.open(`${directory}/${manifestName(number)}`, 'create');
+    const file = await createManifest(this.#disk, directory, number);
     const writer = new RecordLogWriter(file, number);
     writer.append(encodeEdit(wholeVersion(version), { ...state, nextFileNumber: number + 1 }));
     await writer.sync();
@@ -157,7 +167,7 @@ export class VersionSet {
 
   async #startManifest(version: Version, state: ManifestState): Promise<void> {
     const number = this.newFileNumber();
-    const file = await this.#disk.open(`${this.#directory}/${manifestName(number)}`, 'create');
+    const file = await createManifest(this.#disk, this.#directory, number);
     const writer = new RecordLogWriter(file, number);
     try {
       const record = encodeEdit(wholeVersion(version), { ...state, nextFileNumber: this.#nextFileNumber });
@@ -176,7 +186,8 @@ export class VersionSet {
     this.#manifestNumber = number;
     for (const doubtful of this.#doubtful.splice(0)) doubtful.release();
     // If this fails, the old manifest is removed at the next startup.
-    if (old !== 0) await this.#disk.remove(`${this.#directory}/${manifestName(old)}`).catch(() => {});
+    if (old === 0) return;
+    for (const path of manifestPaths(this.#directory, old)) await this.#disk.remove(path).catch(() => {});
   }
 
   async #pointTo(directory: string, number: number): Promise<void> {
@@ -197,21 +208,21 @@ export class VersionSet {
     await syncDirectory(this.#disk, directory);
   }
 
-  async #recover(): Promise<void> {
+  async #recover(names: readonly string[]): Promise<void> {
     const currentPath = `${this.#directory}/CURRENT`;
-    const text = fromUtf8(await this.#disk.readFile(currentPath));
+    const text = fromUtf8(await readWholeFile(this.#disk, currentPath));
     const match = /^(MANIFEST-(\d{6,})) ([0-9a-f]{8})\n$/.exec(text);
     if (match === null || Number.parseInt(match[3] as string, 16) !== crc32c(utf8(match[1] as string))) {
       throw corruption(currentPath, 0, 'CURRENT is corrupt');
     }
-    this.#manifestNumber = Number(match[2]);
-    const path = `${this.#directory}/${match[1]}`;
-    const bytes = await this.#readManifest(path);
-    const { records } = readLog(bytes, path, this.#manifestNumber);
-    if (records.length === 0) throw corruption(path, 0, 'manifest has no complete record');
+    const named = Number(match[2]);
+    const present = names.map(numberOfName).flatMap((found) => (found?.kind === 'manifest' ? [found.number] : []));
+    // CURRENT may be an older copy. A later manifest includes all edits of the one that it has replaced.
+    this.#manifestNumber = present.includes(named) ? named : Math.max(named, ...present);
+    const { path, records, damage } = await readManifest(this.#disk, this.#directory, this.#manifestNumber);
+    this.damage = this.#manifestNumber === named ? damage : corruption(currentPath, 0, `${match[1]} is missing`);
     let version = this.#current;
-    for (const record of records) {
-      const offset = record.byteOffset - bytes.byteOffset;
+    for (const [i, { bytes: record, offset }] of records.entries()) {
       const place = { disk: this.#disk, directory: this.#directory };
       const { edit, nextFileNumber, ...state } = decodeEdit(record, path, offset, version, place);
       this.#nextFileNumber = Math.max(this.#nextFileNumber, nextFileNumber);
@@ -219,16 +230,26 @@ export class VersionSet {
       this.flushedSequence = state.flushedSequence;
       this.logNumber = state.logNumber;
       const next = version.apply(edit).retain();
+      if (i === records.length - 1 && (await this.#canUndo(edit, version, next, names))) {
+        next.release();
+        break;
+      }
       version.release();
       version = next;
     }
     this.#current = version;
   }
 
-  async #readManifest(path: string): Promise<Uint8Array> {
-    if ((await this.#disk.stat(path)) === undefined) {
-      throw new EngineError('KV:Engine:Corruption', `${path}: the manifest that CURRENT points to is missing`);
-    }
-    return await this.#disk.readFile(path);
+  /**
+   * Whether `edit` is a compaction whose outputs are incomplete, while its inputs, which hold the same data, are all
+   * present. A directory that was copied during the compaction can be in this state.
+   */
+  async #canUndo(edit: VersionEdit, before: Version, after: Version, names: readonly string[]): Promise<boolean> {
+    const isCompaction = edit.removed.length > 0 && edit.added.length > 0 && edit.lost === undefined;
+    if (!isCompaction || !edit.removed.every(({ file }) => names.includes(tableName(file.number)))) return false;
+    const [error] = await wrongSizes(this.#disk, after);
+    if (error === undefined || (await wrongSizes(this.#disk, before)).length > 0) return false;
+    this.damage ??= error;
+    return true;
   }
 }

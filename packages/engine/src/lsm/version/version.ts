@@ -29,13 +29,26 @@ export interface TableFile extends SstSummary {
   references: number;
 }
 
+/** An SST file whose entries in a lost range were unreadable, with the blob files that it refers to. */
+export interface LostSource {
+  readonly file: TableFile;
+  readonly blobs: readonly BlobFile[];
+  /** The path of the file that was corrupt: the SST file or one of the blob files. */
+  readonly corruptPath: string;
+}
+
+export interface RecordedLoss extends LostRange {
+  /** The range is complete again when all of these are restored. Release 0.3.0 did not record any. */
+  readonly sources: readonly LostSource[];
+}
+
 export interface VersionEdit {
   readonly added: readonly { readonly level: number; readonly file: TableFile }[];
   readonly removed: readonly { readonly level: number; readonly file: TableFile }[];
   /** New blob files that `added` references. */
   readonly addedBlobs?: readonly BlobFile[];
   /** Replaces the lost ranges of the version. */
-  readonly lost?: readonly LostRange[] | undefined;
+  readonly lost?: readonly RecordedLoss[] | undefined;
   /** All writes up to this sequence number are in SST files. */
   readonly flushedSequence?: number;
   /** Write-ahead logs with a lower number are fully flushed. */
@@ -96,7 +109,7 @@ export class Version {
   /** Indexed by column family, then level. */
   readonly levels: readonly (readonly (readonly TableFile[])[])[];
   /** See `lost-ranges.ts`. */
-  readonly lost: readonly LostRange[];
+  readonly lost: readonly RecordedLoss[];
   references = 0;
   /**
    * A bloom filter over all files of `filteredFamily`, or empty if they hold no live key. See `transient-filter.ts`.
@@ -111,7 +124,7 @@ export class Version {
     levels: readonly (readonly (readonly TableFile[])[])[],
     blobs: ReadonlyMap<number, BlobShare>,
     onObsolete: OnObsolete,
-    lost: readonly LostRange[] = [],
+    lost: readonly RecordedLoss[] = [],
   ) {
     this.lost = lost;
     this.levels = levels;

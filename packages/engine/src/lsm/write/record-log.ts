@@ -21,14 +21,16 @@ const TYPE_DATA = 1;
 const TYPE_SEAL = 2;
 const SEAL_BYTES = RECORD_HEADER_BYTES + 8;
 
+export type LogFile = Pick<DiskFile, 'path' | 'write' | 'sync' | 'close'>;
+
 export class RecordLogWriter {
-  readonly file: DiskFile;
+  readonly file: LogFile;
   #pending = new ByteWriter(4096);
   /** The file offset of `#pending`. */
   #position = 0;
   #sealed = true;
 
-  constructor(file: DiskFile, number: number) {
+  constructor(file: LogFile, number: number) {
     this.file = file;
     this.#pending.append(MAGIC);
     this.#pending.u64(number);

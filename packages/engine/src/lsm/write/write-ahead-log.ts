@@ -11,7 +11,7 @@
 import { assert } from '@tessera/base';
 import type { Disk, DiskFile } from '@tessera/env';
 import { BatchCursor } from '../../write-batch.ts';
-import { logName, numberOfName, syncDirectory } from '../files.ts';
+import { logName, numberOfName, readWholeFile, syncDirectory } from '../files.ts';
 import { ByteReader, ByteWriter, corruption } from '../table/coding.ts';
 import { RecordLogWriter, readLog } from './record-log.ts';
 
@@ -145,7 +145,7 @@ export class WriteAheadLog {
     const batches: LoggedBatch[] = [];
     for (const number of numbers) {
       const path = `${this.#directory}/${logName(number)}`;
-      const bytes = await this.#disk.readFile(path);
+      const bytes = await readWholeFile(this.#disk, path);
       const { records, tornBytes } = readLog(bytes, path, number);
       if (tornBytes > 0 && number !== numbers.at(-1)) {
         throw corruption(path, bytes.length - tornBytes, 'corrupt record in a log that is not the newest');
