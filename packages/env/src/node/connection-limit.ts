@@ -23,7 +23,7 @@ const RESERVED_DESCRIPTORS = 192;
 /** Returns the limit for each of `loops` store threads. Half of all descriptors are for SST files. */
 export function connectionsMaxFor(descriptors: number, loops: number): number {
   const share = descriptors / loops;
-  return Math.ceil(Math.max(share / 8, share / 2 - RESERVED_DESCRIPTORS));
+  return Math.ceil(Math.max(share / 4, share / 2 - RESERVED_DESCRIPTORS));
 }
 
 type Queues = Readonly<Record<ConnectionRole | 'new', Set<ConnectionSlot>>>;

@@ -1,3 +1,4 @@
+/** The number of CPU cores that this process may use. */
 import { availableParallelism, cpus } from 'node:os';
 import { lowestLimit, readKernelFile } from './cgroups.ts';
 

@@ -43,7 +43,7 @@ export async function repairLog(
       'KV:RaftLog:Corruption',
       `${corruption}. Region ${alone.region.id} has no other replica, so acknowledged writes may be lost. Put ` +
         'intact files back, restore a backup, or start once with ' +
-        ' raft-engine.recovery-mode = "tolerate-any-corruption" to continue without them.',
+        'raft-engine.recovery-mode = "tolerate-any-corruption" to continue without them.',
     );
   }
   await engine.damage?.clearLeftovers(corruption !== undefined);

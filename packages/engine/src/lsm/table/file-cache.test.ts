@@ -175,3 +175,12 @@ it('too many open files: reads and flushes fail if none can be closed, and recov
   await engine.close();
   assert.equal(disk.openNow, 0);
 });
+
+it('file cache: a lowered limit grows back to the configured one', async () => {
+  const cache = new FileCache(new MemoryDisk(), 10);
+  await (await cache.open('/file', 'create')).close();
+  await cache.giveBack();
+  assert.equal(cache.filesMax, 8);
+  for (let i = 0; i < 500; i++) await (await cache.open('/file', 'read')).close();
+  assert.equal(cache.filesMax, 10);
+});

@@ -2,7 +2,7 @@
  * A disk layer that limits the number of open files, so that thousands of SST files do not need thousands of file
  * descriptors. A file that is opened for reading gets a descriptor on demand, and the least recently used file loses
  * its descriptor first. If the process runs out of descriptors (EMFILE), the cache closes half of its files, lowers its
- * limit permanently, and retries once.
+ * limit, and retries once. The limit then grows back slowly, because the shortage may have had another cause.
  *
  * Files opened for writing are not cached. Unlike with the underlying disk, a file opened for reading must not be
  * removed or replaced before it is closed.
@@ -12,10 +12,13 @@ import { type Disk, DiskError, type DiskFile, DiskLayer, isOutOfDescriptors, typ
 
 /** With fewer open files, a compaction would keep reopening its inputs. */
 const OPEN_FILES_MIN = 8;
+/** A lowered limit rises by one after this many opens, so a cache that is too small recovers fastest. */
+const OPENS_PER_RAISE = 64;
 
 export class FileCache extends DiskLayer {
   readonly #log: Logger | undefined;
   #filesMax: number;
+  readonly #configuredMax: number;
   /** The files that have a descriptor, least recently used first. Synchronous reads only set `touched`. */
   readonly #open = new Set<CachedFile>();
   /** The total number of descriptors opened. */
@@ -24,6 +27,7 @@ export class FileCache extends DiskLayer {
   constructor(disk: Disk, filesMax: number, log?: Logger) {
     super(disk);
     this.#filesMax = Math.max(OPEN_FILES_MIN, filesMax);
+    this.#configuredMax = this.#filesMax;
     this.#log = log;
   }
 
@@ -50,7 +54,7 @@ export class FileCache extends DiskLayer {
 
   /** @internal Opens a descriptor for `file`. */
   async descriptor(file: CachedFile): Promise<DiskFile> {
-    this.opens++;
+    if (++this.opens % OPENS_PER_RAISE === 0 && this.#filesMax < this.#configuredMax) this.#filesMax++;
     return await this.#tryTwice(() => this.below.open(file.path, 'read'));
   }
 
@@ -70,7 +74,7 @@ export class FileCache extends DiskLayer {
     this.#open.delete(file);
   }
 
-  /** Closes half of the cache's descriptors and lowers its limit permanently. Called when the process has run out. */
+  /** Closes half of the cache's descriptors and lowers its limit. Called when the process has run out. */
   async giveBack(): Promise<void> {
     const filesMax = Math.max(OPEN_FILES_MIN, Math.floor(this.#open.size / 2));
     if (filesMax < this.#filesMax) {
