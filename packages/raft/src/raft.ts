@@ -395,6 +395,10 @@ export class Raft {
     return this.#core.role === 'leader';
   }
 
+  get isFollower(): boolean {
+    return this.#core.role === 'follower';
+  }
+
   get term(): number {
     return this.#core.term;
   }

@@ -93,6 +93,8 @@ export class ApplyQueue {
       if (peer.destroyed) continue;
       // This must follow the write. Raft may take a snapshot immediately, and a read at this index must see the entry.
       if (done === apply.entries.length) peer.raft.onApplied(apply);
+      // After a crash, Raft declines to campaign until the committed entries have been replayed.
+      if (done === apply.entries.length && peer.raft.isFollower) peer.campaignIfAlone();
       peer.reads.grant(peer.applied, store.applyContext);
       store.gc.onWritten(peer, sequence);
       for (const proposal of peer.proposals.applied(nowMs)) store.observer.proposalApplied?.(proposal);

@@ -56,7 +56,7 @@ export async function restart(store: StartingStore): Promise<void> {
     if (state === PeerState.Applying) {
       peer.resumeInstall();
       resumeInstall(store, peer, must(found.get(region.id), 'an interrupted installation has its snapshot files'));
-    } else campaignAlone(peer);
+    } else peer.campaignIfAlone();
   }
   store.amnesia.onRestored(corruption);
 }
@@ -68,10 +68,5 @@ export async function bootstrapRegion(store: StartingStore, region: Region): Pro
   putApplyState(batch, region.id, INITIAL_APPLY_STATE);
   store.engine.write(batch);
   await store.engine.flush();
-  campaignAlone(store.createPeer(self.id, region, INITIAL_APPLY_STATE));
-}
-
-/** A region's only member need not wait for an election timeout, because it cannot disrupt another leader. */
-function campaignAlone(peer: Peer): void {
-  if (peer.region.peers.length === 1 && peer.initialized) peer.raft.campaign();
+  store.createPeer(self.id, region, INITIAL_APPLY_STATE).campaignIfAlone();
 }

@@ -753,6 +753,11 @@ export class Peer implements PeerState {
 
   // ---- ticks and state changes
 
+  /** A region's only member need not wait for an election timeout, because it cannot disrupt another leader. */
+  campaignIfAlone(): void {
+    if (this.#region.peers.length === 1 && this.initialized) this.raft.campaign();
+  }
+
   /** Stops applying at `index`. After the engine batch is written, call `notifyHalted` to fail the pending requests. */
   halt(index: number, reason: string): void {
     this.#halted = { index, reason };
