@@ -138,6 +138,7 @@ async function runHistory(disk: SimDisk, seed: number, wrap: Wrap): Promise<Outc
       await log.flushed();
       allowed = allowed.slice(current);
       if (prng.chance(0.3)) await log.purge();
+      else if (prng.chance(0.15)) await log.minimize();
     }
     assert.equal(await describeLog(log), describeModel(model));
     await log.close();

@@ -372,6 +372,11 @@ export class Client {
     return new Inspector(this.#txn);
   }
 
+  /** @internal Makes the next read of an old snapshot fetch the GC safe point from PD. */
+  forgetSafePoint(): void {
+    this.#txn.safePoints.expire();
+  }
+
   // Shutdown
 
   /** Waits for all background work, after which this client's committed transactions hold no more locks. */

@@ -35,6 +35,8 @@ const DEFAULT_TIMEOUT_MS = 20_000;
 const RETRY_MS = 500;
 
 export interface MembershipEvents {
+  /** The next owner does not know this handle yet, and may collect old versions without the usual delay. */
+  onOwnerGone(): void;
   onTakeover(): void;
   /** The handle cannot be used any more, and must be closed. */
   onFailure(error: Error): void;
@@ -49,7 +51,7 @@ export class Membership {
   readonly #closing = new AbortController();
   #role: Role = { kind: 'electing' };
   #following: Promise<void> | undefined;
-  #isLost = false;
+  #hasFailed = false;
 
   constructor(env: Env, directory: string, options: EmbeddedOptions, events: MembershipEvents) {
     this.#env = env;
@@ -62,6 +64,11 @@ export class Membership {
   /** The servers, if this handle is the owner. */
   get servers(): Servers | undefined {
     return this.#role.kind === 'owner' ? this.#role.servers : undefined;
+  }
+
+  /** Whether this handle owns working servers, and no other handle is attached. */
+  get isAlone(): boolean {
+    return this.#role.kind === 'owner' && !this.#hasFailed && this.#role.bridge.retentionsMs.length === 0;
   }
 
   /** The longest retention that any handle has requested, or Infinity if none has. Only the owner knows it. */
@@ -109,16 +116,17 @@ export class Membership {
   /** Resolves with undefined if the directory has another owner. */
   async #own(options: EmbeddedOptions): Promise<Settings | undefined> {
     const bridge = new Bridge(this.#env.clock, options.exclusive ?? true);
-    const onLost = (error: Error): void => {
-      this.#isLost = true;
-      this.#events.onFailure(new EmbeddedError('Embedded:Lost', error.message, undefined));
+    const fail = (error: Error): void => {
+      this.#hasFailed = true;
+      this.#events.onFailure(error);
     };
+    const onLost = ({ message }: Error): void => fail(new EmbeddedError('Embedded:Lost', message, undefined));
     let claim: Claim | undefined;
     try {
       claim = await this.#ownership.claim(this.#directory, { onSocket: (socket) => bridge.accept(socket), onLost });
       if (claim === undefined) return undefined;
       const servers = await startServers({ ...this.#env, disk: claim.disk }, this.#directory, options);
-      void servers.failed.then((error) => this.#events.onFailure(error));
+      void servers.failed.then(fail);
       this.#role = { kind: 'owner', claim, bridge, servers };
       bridge.serve(servers);
       return servers.settings;
@@ -184,6 +192,7 @@ export class Membership {
         else await role.attachment.changed();
         continue;
       }
+      this.#events.onOwnerGone();
       try {
         const ident = await readIdent(this.#env.disk, join(this.#directory, 'store'));
         if (ident?.clusterId.toString() !== clusterId) {
@@ -253,7 +262,8 @@ export class Membership {
     try {
       await role.servers.close();
     } catch (error) {
-      if (!this.#isLost) throw error;
+      // The cause has already been reported.
+      if (!this.#hasFailed) throw error;
     } finally {
       await role.claim.release();
       role.bridge.close();

@@ -8,7 +8,6 @@
  * An acknowledged write is in the synced Raft log, so it survives `kill -9` and power loss. With `exclusive: false`, the
  * servers may run in another handle or process instead (membership.ts).
  */
-import { resolve } from 'node:path';
 import { describeError, fromUtf8, silentLogger, TesseraError } from '@tessera/base';
 import { type Client, type ConnectOptions, connect, InvalidArgumentError } from '@tessera/client';
 import { OptionCheck } from '@tessera/client/option-check';
@@ -18,7 +17,7 @@ import { Collector } from './collector.ts';
 import { consoleAddressOf, consoleOptionsOf, serveConsole, standByForConsole } from './console-server.ts';
 import { Membership } from './membership.ts';
 import { EmbeddedError, type EmbeddedOptions, given } from './options.ts';
-import { PD_ADDRESS } from './servers.ts';
+import { absolutePath, PD_ADDRESS } from './servers.ts';
 
 const OPTIONS = new OptionCheck<EmbeddedOptions>({
   timeoutMs: true,
@@ -58,12 +57,15 @@ export async function openEmbedded(directory: string, options: EmbeddedOptions =
   const parts = new AsyncDisposableStack();
   const failed = Promise.withResolvers<Error>();
   const tookOver = Promise.withResolvers<void>();
+  let onOwnerGone = (): void => {};
   try {
     signal?.throwIfAborted();
     await makeDurableDirectory(env.disk, directory);
-    // The application may change its working directory later. An in-memory disk has none.
-    const path = env.disk.remote === undefined ? directory : resolve(directory);
-    const membership = new Membership(env, path, options, { onFailure: failed.resolve, onTakeover: tookOver.resolve });
+    const membership = new Membership(env, absolutePath(env, directory), options, {
+      onFailure: failed.resolve,
+      onTakeover: tookOver.resolve,
+      onOwnerGone: () => onOwnerGone(),
+    });
     parts.defer(() => membership.close());
     const { apiVersion, entryBytesMax, consoleAddress } = await membership.join();
     const { servers } = membership;
@@ -75,8 +77,9 @@ export async function openEmbedded(directory: string, options: EmbeddedOptions =
       const listener = await (isServed ? standByForConsole : serveConsole)(env, network, PD_URL, consoleOptions);
       parts.defer(() => listener.close());
     }
-    const collector = new Collector(env.clock, membership, onError);
+    const collector = new Collector(env, membership, onError);
     parts.defer(() => collector.close());
+    await collector.recover();
     const client = await connect({
       pdEndpoints: [PD_ADDRESS],
       env: { ...env, network },
@@ -85,6 +88,7 @@ export async function openEmbedded(directory: string, options: EmbeddedOptions =
       onClose: () => parts.disposeAsync(),
       ...given({ timeoutMs, maxInFlight, apiVersion, keyspace, signal }),
     });
+    onOwnerGone = () => client.forgetSafePoint();
     if (servers !== undefined) void collector.run(client, 0);
     void tookOver.promise.then(() => collector.run(client, REATTACH_MS));
     void failed.promise.then((error) => closeAfterFailure(client, error, options));

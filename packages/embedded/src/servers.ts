@@ -24,6 +24,8 @@ const STORE_DEFAULTS = {
   'split.byte-threshold': Number.MAX_SAFE_INTEGER,
   // There is no follower that could need old entries.
   'raft-engine.memory-limit': '8MiB',
+  // Garbage in blob files counts toward the bound on the directory's size.
+  'rocksdb.defaultcf.titan.discardable-ratio': 0.25,
 } as const;
 
 export interface Servers {
@@ -69,7 +71,7 @@ export async function startServers(outer: Env, directory: string, options: Embed
     clusterId: pd.clusterId.toString(),
     apiVersion,
     enableTtl: config['storage.enable-ttl'],
-    storeConfig: withAbsolutePaths(options.storeConfig),
+    storeConfig: withAbsolutePaths(env, options.storeConfig),
     entryBytesMax: store.direct.entryBytesMax,
     consoleAddress: consoleAddressOf(options.console),
   };
@@ -105,7 +107,7 @@ function isInspected({ console, exclusive }: EmbeddedOptions): boolean {
 function storeConfigOf(env: Env, directory: string, options: EmbeddedOptions): StoreConfig {
   const settings = {
     ...STORE_DEFAULTS,
-    ...withAbsolutePaths(options.storeConfig),
+    ...withAbsolutePaths(env, options.storeConfig),
     'server.addr': STORE_ADDRESS,
     'server.status-addr': isInspected(options) ? STATUS_ADDRESS : '',
     'storage.data-dir': join(directory, 'store'),
@@ -116,11 +118,15 @@ function storeConfigOf(env: Env, directory: string, options: EmbeddedOptions): S
   return parseStoreConfig('', settings, { memoryBytes: env.memory?.totalBytes });
 }
 
-/** The process that takes over may have another working directory. */
-function withAbsolutePaths(storeConfig: EmbeddedOptions['storeConfig']): Record<string, unknown> {
+/** The working directory may change, and the process that takes over may have another. An in-memory disk has none. */
+export function absolutePath({ disk }: Env, path: string): string {
+  return disk.remote === undefined ? path : resolve(path);
+}
+
+function withAbsolutePaths(env: Env, storeConfig: EmbeddedOptions['storeConfig']): Record<string, unknown> {
   const entries = Object.entries(storeConfig ?? {}).map(([key, value]) => {
     const isPath = /[.-](path|dir|file|filename)$/.test(key) && typeof value === 'string' && value !== '';
-    return [key, isPath ? resolve(value) : value];
+    return [key, isPath ? absolutePath(env, value) : value];
   });
   return Object.fromEntries(entries);
 }

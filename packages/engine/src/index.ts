@@ -4,6 +4,7 @@ export { type KeySpan, spansWithin, spansWithout, unionOfSpans } from './key-spa
 export * from './kv-engine.ts';
 export { LmdbEngine } from './lmdb/lmdb-engine.ts';
 export type { CompactionFilter, FilterJob, MergePolicy, PolicyModule } from './lsm/compaction/policy.ts';
+export type { StoredSample } from './lsm/compaction/stored-samples.ts';
 export { checkTable, checkTableFile } from './lsm/ingest.ts';
 export type { KeySchema } from './lsm/key-schema.ts';
 export { LsmEngine } from './lsm/lsm-engine.ts';

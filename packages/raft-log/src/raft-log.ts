@@ -52,6 +52,8 @@ export class RaftLog {
   #pendingDone: FlushDone[] = [];
   #spare: PayloadWriter;
   #flushing = false;
+  /** Whether the next batch starts a small segment. */
+  #startsSmall = false;
   #nextSequence: number;
   #syncedSequence: number;
   /** Entries that need not be read from disk. */
@@ -337,6 +339,10 @@ export class RaftLog {
 
   async #writeBatch(payload: PayloadWriter, place: BatchLocation): Promise<void> {
     const length = alignUp(payload.position);
+    if (this.#startsSmall) {
+      this.#startsSmall = false;
+      await this.#files.rotateToSmall(length);
+    }
     if (this.#files.active.writeOffset + length > this.#files.active.sizeBytes) await this.#files.rotate(length);
     const segment = this.#files.active;
     const sequence = this.#nextSequence++;
@@ -443,6 +449,17 @@ export class RaftLog {
   async shrink(): Promise<void> {
     await this.purge(0, this.#segmentBytes * SHRINK_LIVE_SHARE);
     await this.#files.dropRecycled();
+  }
+
+  /** Like `shrink`, but first moves on to a small segment, so that the active one is freed too. */
+  async minimize(): Promise<void> {
+    const some = [...this.#regions.values()].find(({ state }) => state !== undefined);
+    if (some?.state === undefined) return;
+    // Only the writer of a batch may rotate, so this repeats a state in order to have a batch.
+    this.#startsSmall = true;
+    this.putState(some.region, some.state);
+    await this.flushed();
+    await this.shrink();
   }
 
   /** Rewrites the entries and states of `live` that are still in the log to its end. */

@@ -77,6 +77,8 @@ export class SegmentFiles {
   /** Set while a batch waits for free disk space. Calling it triggers the next attempt immediately. */
   #waiting: (() => void) | undefined;
   #closing = false;
+  /** The segment after this one has the initial size again. */
+  #restartAfter: Segment | undefined;
 
   private constructor(options: SegmentOptions, recycled: string[], nextId: number) {
     this.#options = options;
@@ -177,6 +179,19 @@ export class SegmentFiles {
     this.segments.push(next);
   }
 
+  /** Like `rotate`, but deletes all spare files and activates a segment of the initial size. */
+  async rotateToSmall(batchBytes: number): Promise<void> {
+    const next = await this.#prepared();
+    if (next !== undefined) {
+      await next.file.close();
+      await this.#recycle(next);
+      this.#nextId = next.id;
+    }
+    await this.dropRecycled();
+    this.#restartAfter = this.active;
+    await this.rotate(batchBytes);
+  }
+
   /** Returns the preallocated segment, or undefined if there is none or the disk was too full to create it. */
   async #prepared(): Promise<Segment | undefined> {
     const next = this.#next;
@@ -215,7 +230,7 @@ export class SegmentFiles {
 
   async #nextSize(neededBytes: number): Promise<number> {
     const { disk, directory, segmentBytes } = this.#options;
-    const before = this.segments.at(-1)?.sizeBytes ?? 0;
+    const before = this.segments.at(-1) === this.#restartAfter ? 0 : this.active.sizeBytes;
     // Without this statistic, a full disk shows when the segment is filled.
     const { freeBytes } = await disk.space(directory).catch(() => ({ freeBytes: Number.POSITIVE_INFINITY }));
     const affordable = Math.max(SHORTEST_SEGMENT_BYTES, alignUp(freeBytes * FREE_SPACE_SHARE));

@@ -31,6 +31,7 @@ import { connectDeadlockDetection } from './deadlock/deadlock-detection.ts';
 import { registerInspection } from './debug/inspection.ts';
 import { DiskGuard } from './disk/disk-guard.ts';
 import { diskHealthMetrics, monitorDisk } from './disk/disk-monitor.ts';
+import { openSpaceReclaimer, type SpaceReclaimer } from './disk/space-reclaimer.ts';
 import type { ChangeFeed } from './feed/change-feed.ts';
 import { openChangeFeed } from './feed/open-change-feed.ts';
 import { openBulk } from './import/open-bulk.ts';
@@ -83,6 +84,8 @@ export interface Store {
   readonly statusAddress: string;
   /** @internal Serves a client in the same process without gRPC. */
   readonly direct: DirectStore;
+  /** @internal Reclaims disk space when an embedded database requests it. Only the LSM engine has one. */
+  readonly reclaimer: SpaceReclaimer | undefined;
   /** Resolves with the error if the store stops because of a failed sync, lost metadata or a violated invariant. */
   readonly stopped: Promise<Error>;
   /**
@@ -235,6 +238,7 @@ async function openStore(env: Env, given: StoreConfig, options: StoreOptions): P
     address,
     statusAddress,
     direct,
+    reclaimer: openSpaceReclaimer(storeContext, replication, space),
     stopped,
     evictLeaders: () => {
       replication.store.announceStop();

@@ -36,6 +36,11 @@ export class SafePoints {
     if (safePoint > this.#known) this.#known = safePoint;
   }
 
+  /** Marks the cached safe point as out of date. */
+  expire(): void {
+    this.#requestedAtMs = Number.NEGATIVE_INFINITY;
+  }
+
   /** Whether {@link check} must be awaited, which is rare. */
   needsCheck(ts: bigint): boolean {
     return ts < this.#known || (this.#databaseClock.ageMs(ts) > FRESH_MS && this.#isDue());

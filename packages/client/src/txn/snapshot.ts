@@ -144,6 +144,8 @@ export class Snapshot implements ReadMarks {
     for (;;) {
       // Only pinned calls settle with MOVED.
       const output = (await router.run(command, request, this.#replica(place), operation.limits)) as Output | Locked;
+      // The safe point may have passed this snapshot while the request was being retried.
+      if (safePoints.needsCheck(this.ts)) await safePoints.check(this.ts);
       if (!(output instanceof Locked)) return output;
       await this.#wait(output.locks, await this.#resolver.makeWay(output.locks, this.ts, this, operation), operation);
     }
@@ -159,6 +161,7 @@ export class Snapshot implements ReadMarks {
     let wanted: readonly Uint8Array[] = storeKeys;
     for (;;) {
       const answers = await fanOutKeys(this.#route, commands.batchGet, KEY, request, wanted, operation.limits);
+      if (safePoints.needsCheck(this.ts)) await safePoints.check(this.ts);
       const locks: Lock[] = [];
       let all = false;
       for (const answer of answers) {
@@ -201,6 +204,7 @@ export class Snapshot implements ReadMarks {
       const request = { startKey: start, endKey: end, lower: start, upper: end, limit, version, keyOnly, reverse };
       const place = this.#replica(scanPosition(keys, reverse, range));
       const page = await router.run(commands.scan, request, place, operation.limits);
+      if (safePoints.needsCheck(this.ts)) await safePoints.check(this.ts);
       if (typeof page === 'symbol') continue;
       const { entries, refusedFor, region, full } = page;
       const locks = refusedFor === undefined ? entries.filter(isLock) : [refusedFor];

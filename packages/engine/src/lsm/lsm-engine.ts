@@ -27,6 +27,7 @@ import { Flusher } from './compaction/flusher.ts';
 import { MergeRunner } from './compaction/merge-runner.ts';
 import { ObsoleteTables } from './compaction/obsolete-ssts.ts';
 import { rememberPolicy } from './compaction/policy.ts';
+import { type StoredSample, sampleStored, storedBytes } from './compaction/stored-samples.ts';
 import { Health } from './health.ts';
 import { type ExternalSst, Ingestion, type IngestionContext } from './ingest.ts';
 import type { Memtable } from './memtable/memtable.ts';
@@ -266,6 +267,19 @@ export class LsmEngine implements KvEngine {
     this.health.check();
     const properties = propertiesOf(this.#versions.current, cf, start, end);
     return await this.#loads.during(properties).catch((error) => this.health.rethrow(error));
+  }
+
+  /** The size of all SST files and of the blob values that they reference. */
+  get storedBytes(): number {
+    return storedBytes(this.version);
+  }
+
+  /** Samples the stored entries. Each sample stands for one `count`th of {@link storedBytes}. */
+  async sampleStored(count: number): Promise<StoredSample[]> {
+    this.health.check();
+    const version = this.version.retain();
+    const samples = sampleStored(version, count).finally(() => version.release());
+    return await this.#loads.during(samples).catch((error) => this.health.rethrow(error));
   }
 
   /** Changes the blob settings, starting with the next flush or compaction. */

@@ -10,10 +10,9 @@ import { silentLogger } from '@tessera/base';
 import type { Env } from '../env.ts';
 import type { Clock, Timer } from '../ports.ts';
 import { createNodeEnv } from './index.ts';
-import { realMonotonicMs as monotonicMs, realTimers } from './real-timers.ts';
+import { realMonotonicMs as monotonicMs, RealDate, realTimers } from './real-timers.ts';
 
-const RealDate = Date;
-const real = { now: Date.now, ...realTimers };
+const real = { now: RealDate.now, ...realTimers };
 /** setTimeout turns anything larger into 1 ms. */
 const MAX_TIMEOUT_MS = 2 ** 31 - 1;
 
@@ -72,4 +71,22 @@ export function holdProcess<T>(work: Promise<T>): Promise<T> {
   holder ??= real.setInterval(() => {}, MAX_TIMEOUT_MS);
   if (holds++ === 0) holder.ref();
   return work.finally(release);
+}
+
+const exitTasks = new Set<() => Promise<void>>();
+
+function runExitTasks(): void {
+  for (const task of exitTasks) void holdProcess(task());
+  exitTasks.clear();
+}
+
+/** Runs `task` once when the process has nothing left to do, unless `signal` aborts first. It must not reject. */
+export function beforeExit(task: () => Promise<void>, signal: AbortSignal): void {
+  if (signal.aborted) return;
+  if (exitTasks.size === 0) process.once('beforeExit', runExitTasks);
+  exitTasks.add(task);
+  signal.addEventListener('abort', () => {
+    exitTasks.delete(task);
+    if (exitTasks.size === 0) process.off('beforeExit', runExitTasks);
+  });
 }

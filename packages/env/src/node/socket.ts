@@ -10,6 +10,7 @@ import type { ConnectionRole, Socket, SocketEvents } from '../network.ts';
 import type { ConnectionSlot } from './connection-limit.ts';
 import { received } from './memory.ts';
 import { plainBytes } from './plain-bytes.ts';
+import { realTimers } from './real-timers.ts';
 import { descriptorOf, withDirectReads, writeNow } from './socket-handle.ts';
 
 export function joinAddress(host: string, port: number): string {
@@ -71,7 +72,7 @@ export class NodeSocket implements Socket {
     assert(this.#events === undefined, 'a socket is attached once');
     this.#events = events;
     if (this.#closed) {
-      setImmediate(() => events.closed(this.#error));
+      realTimers.setImmediate(() => events.closed(this.#error));
       return;
     }
     const socket = this.#socket;
@@ -135,7 +136,7 @@ export class NodeSocket implements Socket {
   resume(): void {
     this.#paused = false;
     if (this.#held.length === 0) this.#socket.resume();
-    else process.nextTick(() => this.#release());
+    else realTimers.setImmediate(() => this.#release());
   }
 
   #release(): void {

@@ -26,6 +26,9 @@ import { PeerTransport } from './peer-transport.ts';
 import { dataLossError, type MemberIdentity, removedError, TruncatedJournalError } from './rejections.ts';
 import { RestartGuard } from './restart-guard.ts';
 
+/** The state of an embedded database is tiny, and its journal is replayed at every opening. */
+const EMBEDDED_JOURNAL_BYTES = 128 * 1024;
+
 export interface ReplicaOptions {
   readonly env: Env;
   readonly config: PdConfig;
@@ -120,6 +123,7 @@ export async function openReplica(options: ReplicaOptions): Promise<Replica> {
       log,
       directory: `${directory}/journal`,
       founding,
+      snapshotAfterBytes: options.isEmbedded ? EMBEDDED_JOURNAL_BYTES : undefined,
       verify: async (start) => {
         marks = await openMarks(options, start, identityOf(start.memberId), loss !== undefined);
       },

@@ -36,7 +36,7 @@ export class LogGc {
   #purging = false;
   readonly #truncated = new Set<Peer>();
   /** Leaders with a CompactLog in flight. Each CompactLog is itself an entry, so overlapping ones would never stop. */
-  readonly #cutting = new Set<Peer>();
+  readonly #cutting = new Map<Peer, Promise<void>>();
 
   constructor(store: StoreWithSpace) {
     this.#store = store;
@@ -54,14 +54,7 @@ export class LogGc {
 
   tick(): void {
     if (++this.#ticks % this.#store.config.logGcTicks !== 0) return;
-    const { peers, engine, pause } = this.#store;
-    const mayCut = !pause.active;
-    for (const peer of peers.values()) {
-      if (peer.installing) continue;
-      peer.compactLog(engine.persistedSequence);
-      const isFree = peer.isLeader && !peer.merging && !peer.region.isInFlashback;
-      if (mayCut && isFree && !this.#cutting.has(peer)) this.#propose(peer);
-    }
+    this.#compactLogs(false);
     const { raftLog, config } = this.#store;
     const liveBytesMax = config.logTrimBytes * TRIM_LIVE_SHARE;
     if (raftLog.totalBytes > config.logBytesMax) void this.#purge();
@@ -73,7 +66,29 @@ export class LogGc {
     }
   }
 
-  #propose(peer: Peer): void {
+  /** Truncates all logs as far as possible now, and frees their files. It flushes the engine. */
+  async emptyLog(): Promise<void> {
+    await Promise.all(this.#cutting.values());
+    if (this.#store.stopped) return;
+    this.#compactLogs(true);
+    await Promise.all(this.#cutting.values());
+    if (!(await this.#flush())) return;
+    this.#compactLogs(false);
+    await this.#trim(() => this.#store.raftLog.minimize());
+  }
+
+  #compactLogs(isForced: boolean): void {
+    const { peers, engine, pause } = this.#store;
+    const mayCut = !pause.active;
+    for (const peer of peers.values()) {
+      if (peer.installing) continue;
+      peer.compactLog(engine.persistedSequence);
+      const isFree = peer.isLeader && !peer.merging && !peer.region.isInFlashback;
+      if (mayCut && isFree && !this.#cutting.has(peer)) this.#propose(peer, isForced);
+    }
+  }
+
+  #propose(peer: Peer, isForced: boolean): void {
     const { config, space, raftLog } = this.#store;
     let index = neededByNobody(peer);
     const { truncatedIndex, applied } = peer.apply;
@@ -82,7 +97,8 @@ export class LogGc {
       index = Math.max(index, applied - Math.floor(config.logGcCountLimit / 2));
     }
     // With many regions, logs below the usual threshold add up to gigabytes if their entries are large.
-    const isUrgent = space.isTight || raftLog.isInOldSegment(peer.region.id, truncatedIndex + 1, config.logTrimBytes);
+    const isUrgent =
+      isForced || space.isTight || raftLog.isInOldSegment(peer.region.id, truncatedIndex + 1, config.logTrimBytes);
     // CompactLog is itself an entry, so the threshold must be above one.
     const threshold = isUrgent ? Math.min(config.logGcThreshold, TIGHT_THRESHOLD) : config.logGcThreshold;
     if (index - truncatedIndex < threshold) return;
@@ -90,8 +106,13 @@ export class LogGc {
     if (compactTerm === undefined) return;
     const compactLog = { compactIndex: index, compactTerm };
     const data = encodeAdmin(peer.region, { cmdType: AdminCmdType.CompactLog, compactLog });
-    this.#cutting.add(peer);
-    peer.proposeAdmin(data, false, { written: () => this.#cutting.delete(peer) }, this.#store.nowMs());
+    const done = Promise.withResolvers<void>();
+    this.#cutting.set(peer, done.promise);
+    const written = (): void => {
+      this.#cutting.delete(peer);
+      done.resolve();
+    };
+    peer.proposeAdmin(data, false, { written }, this.#store.nowMs());
     this.#store.activate(peer);
   }
 

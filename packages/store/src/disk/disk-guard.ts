@@ -106,6 +106,15 @@ export class DiskGuard {
     this.#arm();
   }
 
+  /** Checks without waiting for the timer, so that the placeholder follows data that has just shrunk. */
+  async checkNow(): Promise<void> {
+    await this.#running;
+    if (this.#closed) return;
+    this.#timer?.cancel();
+    this.#running = this.#check().then(() => this.#arm());
+    await this.#running;
+  }
+
   /** Resolves when the running check has finished. */
   async #close(): Promise<void> {
     this.#closed = true;

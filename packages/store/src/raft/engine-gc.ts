@@ -45,6 +45,11 @@ export class EngineGc {
     return this.#safePoints.safePoint;
   }
 
+  /** The safe points that compactions apply at the moment. */
+  get effectiveSafePoints(): GcSafePoints {
+    return this.#config['gc.enable-compaction-filter'] && !this.#isPaused ? this.#safePoints : { safePoint: 0n };
+  }
+
   /** The options to pass to `LsmEngine.open`. */
   get engineOptions(): Pick<LsmOptions, 'policy' | 'garbage'> {
     const config = this.#config;
@@ -116,7 +121,7 @@ export class EngineGc {
 
   #settings(): MvccPolicySettings {
     return {
-      ...(this.#config['gc.enable-compaction-filter'] && !this.#isPaused ? this.#safePoints : { safePoint: 0n }),
+      ...this.effectiveSafePoints,
       api: apiOf(this.#config),
       nowSeconds: this.#isPaused ? 0 : Math.floor(this.#clock.wallMs() / 1000),
     };

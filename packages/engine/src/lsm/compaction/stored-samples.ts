@@ -1,0 +1,110 @@
+/** Samples the entries of SST files in proportion to their disk space, from which an owner can estimate its garbage. */
+import { EMPTY_BYTES, fromLatin1 } from '@tessera/base';
+import { COLUMN_FAMILIES, type ColumnFamily } from '../../kv-engine.ts';
+import { decodeBlobIndex } from '../blob/blob-format.ts';
+import { LookupKey } from '../read/lookup-key.ts';
+import { BlockCursor } from '../table/block-cursor.ts';
+import { KIND_BLOB, SEQUENCE_MAX, sameBytes } from '../table/coding.ts';
+import type { DataBlock } from '../table/table.ts';
+import type { TableFile, Version } from '../version/version.ts';
+import { bytesWithBlobs } from './compaction-picker.ts';
+
+export interface StoredSample {
+  readonly cf: ColumnFamily;
+  readonly key: Uint8Array;
+  /** Whether a newer SST file has an entry for the same key. */
+  readonly isShadowed: boolean;
+}
+
+/** Multiples of this number are spread evenly over [0, 1), without falling in step with files of equal size. */
+const GOLDEN_RATIO = (Math.sqrt(5) - 1) / 2;
+
+/** The files of each column family are ordered from newest to oldest. */
+function filesOf(version: Version): TableFile[] {
+  return COLUMN_FAMILIES.flatMap((cf) => version.levels[cf]?.flat() ?? []);
+}
+
+/** Returns the size of all SST files and of the blob values that they reference. */
+export function storedBytes(version: Version): number {
+  return bytesWithBlobs(filesOf(version));
+}
+
+/** Each sample stands for one `count`th of {@link storedBytes}. The caller must retain `version`. */
+export async function sampleStored(version: Version, count: number): Promise<StoredSample[]> {
+  const files = filesOf(version);
+  const sizes = files.map((file) => bytesWithBlobs([file]));
+  const samples: StoredSample[] = [];
+  for (let i = 1; i <= count && files.length > 0; i++) {
+    const { index, within } = locate(sizes, (i * GOLDEN_RATIO) % 1);
+    const file = files[index] as TableFile;
+    const key = await keyAt(file, within);
+    if (key === undefined) continue;
+    let isShadowed = false;
+    for (const newer of files.slice(0, index)) isShadowed ||= newer.cf === file.cf && (await hasKey(newer, key));
+    samples.push({ cf: file.cf, key, isShadowed });
+  }
+  return samples;
+}
+
+/** Finds the item at a fraction of the total size, and the fraction within that item. */
+function locate(sizes: readonly number[], fraction: number): { index: number; within: number } {
+  let left = fraction * sizes.reduce((sum, size) => sum + size, 0);
+  for (const [index, size] of sizes.entries()) {
+    if (left < size) return { index, within: left / size };
+    left -= size;
+  }
+  return { index: sizes.length - 1, within: 0 };
+}
+
+/** Returns undefined for a file that has only range deletions. */
+async function keyAt(file: TableFile, fraction: number): Promise<Uint8Array | undefined> {
+  const { table, samples } = file;
+  const meta = await table.loadMeta();
+  if (table.blockCount === 0) return undefined;
+  // The manifest's samples divide the file into sections whose sizes include blob values.
+  const ends = [...samples.map(({ sizeBytes }) => sizeBytes), bytesWithBlobs([file])];
+  const section = locate(
+    ends.map((end, i) => end - (ends[i - 1] ?? 0)),
+    fraction,
+  );
+  const [before, after] = [samples[section.index - 1], samples[section.index]];
+  let last = after === undefined ? table.blockCount - 1 : meta.find(fromLatin1(after.key));
+  let first = before === undefined ? 0 : Math.min(last, meta.find(fromLatin1(before.key)) + 1);
+  let { within } = section;
+  if (file.blobs.length === 0) {
+    const position = within * (last - first + 1);
+    first += Math.floor(position);
+    last = first;
+    within = position % 1;
+  }
+  const keys: Uint8Array[] = [];
+  const sizes: number[] = [];
+  const cursor = new BlockCursor();
+  for (const block of (await table.loadRun(first, last, EMPTY_BYTES)).blocks) {
+    cursor.enter(block);
+    for (let isValid = cursor.firstInBlock(); isValid; isValid = cursor.nextInBlock()) {
+      const { keyBytes, keyStart, keyEnd, valueBytes, valueStart, valueEnd } = cursor;
+      const blob =
+        cursor.kind === KIND_BLOB ? decodeBlobIndex(valueBytes, valueStart, valueEnd, table.path) : undefined;
+      keys.push(keyBytes.slice(keyStart, keyEnd));
+      sizes.push(keyEnd - keyStart + (blob?.size ?? valueEnd - valueStart));
+    }
+  }
+  return keys[locate(sizes, within).index];
+}
+
+async function hasKey(file: TableFile, key: Uint8Array): Promise<boolean> {
+  const sought = new LookupKey();
+  sought.set(key, 0, key.length);
+  if (sought.isAfter(file) || sought.prefixIsBefore(file, key.length)) return false;
+  const meta = await file.table.loadMeta();
+  const ordinal = meta.find(key);
+  if (ordinal >= file.table.blockCount || !meta.mayContain(sought)) return false;
+  const cursor = new BlockCursor();
+  cursor.enter((await file.table.loadRun(ordinal, ordinal, EMPTY_BYTES)).blocks[0] as DataBlock);
+  return (
+    cursor.seekInBlock(key, SEQUENCE_MAX) &&
+    cursor.keyEnd - cursor.keyStart === key.length &&
+    sameBytes(key, 0, key.length, cursor.keyBytes, cursor.keyStart)
+  );
+}
