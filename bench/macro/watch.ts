@@ -62,7 +62,8 @@ export async function run(): Promise<Row[]> {
     })();
     // Wait until the watch covers all regions.
     const began = await watch.startTs;
-    while (BigInt(watch.token ?? 0) <= began) await new Promise((resolve) => setTimeout(resolve, 50));
+    while (BigInt(watch.token?.match(/^\d+/)?.[0] ?? 0) <= began)
+      await new Promise((resolve) => setTimeout(resolve, 50));
     const done = await write(WINDOW_MS);
     followed.push(done.cpuUs / done.keys);
     rates.push((done.keys * 1000) / done.elapsedMs);

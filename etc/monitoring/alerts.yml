@@ -107,6 +107,11 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Garbage collection is off or blocked, so old MVCC versions accumulate. To enable it, run: tessera ctl config set gc.enable true"
+      - alert: BackupFailing
+        expr: tessera_pd_backup_failing > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations: { summary: "The {{ $labels.type }} backup is failing or overdue. Run: tessera backup status" }
       - alert: CriticalError
         expr: increase(tikv_critical_error_total[5m]) > 0
         labels: { severity: critical }

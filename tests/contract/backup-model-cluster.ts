@@ -3,7 +3,7 @@
  * All of them share one backup storage, and each can lose power.
  */
 import { setImmediate } from 'node:timers/promises';
-import { compactStore, type Place } from '@tessera/backup';
+import { compactStore, type Place, runSchedule } from '@tessera/backup';
 import { fromUtf8, Prng, utf8 } from '@tessera/base';
 import { type Client, type ConnectOptions, connect } from '@tessera/client';
 import { openEmbedded } from '@tessera/embedded';
@@ -69,6 +69,8 @@ export class Simulation {
   readonly clock = new ManualClock();
   readonly storageDisk = new MemoryDisk({ clock: this.clock });
   readonly prng: Prng;
+  /** Selects the paths of the backup storage that the clusters cannot access. */
+  isBroken: (path: string) => boolean = () => false;
   #locations = 0;
 
   constructor(seed: number) {
@@ -146,7 +148,7 @@ export class ModelCluster {
       'client-urls': `http://${PD}`,
       'keyspace.pre-alloc': this.api === 'V2' ? [KEYSPACES[0]] : [],
     };
-    const pd = await createPd(env, parsePdConfig('', pdConfig));
+    const pd = await createPd(env, parsePdConfig('', pdConfig), { runBackupSchedule: runSchedule });
     this.#servers.defer(() => pd.close());
     for (let i = 0; i < this.#stores; i++) {
       const settings = {
@@ -222,6 +224,7 @@ export class ModelCluster {
     const at = async (path: string): Promise<Disk> => {
       if (!`${path}/`.startsWith(STORAGE_ROOT)) return own;
       if (!power.isOn) throw new Error('the machine has lost power');
+      if (this.#simulation.isBroken(path)) throw new Error('the storage is broken');
       return this.#simulation.storageDisk;
     };
     return {

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { backup, flashback, flushLog, restore, restoreChain, startLog, stopLog } from '@tessera/backup';
+import { Migration } from '@tessera/backup/migrate';
 import { fromUtf8, toHex, utf8 } from '@tessera/base';
 import { type Client, SnapshotTooOldError } from '@tessera/client';
 import { readClusterMetadata, requestPd } from '@tessera/client/inventory';
@@ -281,4 +282,19 @@ test('a raw API V1 cluster after splits: no command sends a scan whose encoded e
     await collect(source);
     assert.ok(scans.mock.callCount() > 0);
     assert.deepEqual(exceeding, []);
+  }));
+
+test('migrate check: it names the methods that each release of PD lacks', () =>
+  simulate(async (_, open) => {
+    const client = (await open('V1', {}, 1)).client();
+    for (const [release, count] of [
+      ['current', 0],
+      ['8.5', 2],
+      ['7.5', 3],
+      ['6.5', 5],
+    ] as const) {
+      using _methods = withoutMethods(MISSING_METHODS[release]);
+      using migration = new Migration(client, { identify: () => 'tikv' });
+      assert.equal((await migration.check('tessera')).filter(({ check }) => check === 'pd-methods').length, count);
+    }
   }));

@@ -1,7 +1,7 @@
 /** Checks the SST files of a backup against its manifest. This needs no cluster. */
 import { createHash } from 'node:crypto';
 import { describeError, equalBytes } from '@tessera/base';
-import type { ExternalStorage } from '@tessera/external-storage';
+import { type ExternalStorage, ifDenied } from '@tessera/external-storage';
 import type { BackupMeta, File } from '@tessera/proto/backup';
 import { runConcurrently } from './run-concurrently.ts';
 
@@ -49,12 +49,32 @@ export async function findMissingFiles(
   files: readonly Pick<File, 'name' | 'size'>[],
 ): Promise<FileFlaw[]> {
   if (storage.kind === 'noop') return [];
-  const sizes = new Map((await storage.list('')).map(({ name, sizeBytes }) => [name, sizeBytes]));
+  const listed = await storage.list('').catch(ifDenied);
+  if (listed === undefined) return await findUnreadableFiles(storage, files);
+  const sizes = new Map(listed.map(({ name, sizeBytes }) => [name, sizeBytes]));
   return files.flatMap(({ name, size }) => {
     const found = sizes.get(name);
     if (found === undefined) return [{ name, flaw: 'the file is missing' }];
     return size === 0 || found === size ? [] : [{ name, flaw: `the file has ${found} bytes instead of ${size}` }];
   });
+}
+
+/** Reads the last byte of each file, for a role that may read objects but not list them. */
+async function findUnreadableFiles(
+  storage: ExternalStorage,
+  files: readonly Pick<File, 'name' | 'size'>[],
+): Promise<FileFlaw[]> {
+  const flaws: FileFlaw[] = [];
+  await runConcurrently(files, FILES_AT_ONCE, async ({ name, size }) => {
+    const flaw = await storage
+      .read(name, Math.max(0, size - 1), 2)
+      .then(
+        ({ length }) => (size === 0 || length === 1 ? undefined : `the file does not have ${size} bytes`),
+        describeError,
+      );
+    if (flaw !== undefined) flaws.push({ name, flaw });
+  });
+  return flaws;
 }
 
 /** Reads every file, and returns those that are missing, truncated or corrupt. `progress` may throw to stop. */

@@ -13,8 +13,8 @@ export { type LoadOptions, type Pair, PairLoader } from './load-pairs.ts';
 export { checkLog } from './log/check-log.ts';
 export { isLog, type LogManifest, readLog } from './log/log-manifest.ts';
 export {
+  backupStatus,
   flushLog,
-  type LogTaskState,
   logTasks,
   pauseLog,
   resumeLog,
@@ -29,3 +29,6 @@ export { cipherOfKey, isLogManifest, LOCK_FILE, META_FILE, RAW_FOLDER, readMeta 
 export { type RecoveredVolumes, recoverVolumes } from './recover-volumes.ts';
 export { type RestoreResult, restore, restoreChain } from './restore-cluster.ts';
 export { readPlan, verifyChain } from './restore-plan.ts';
+export { resolveSchedule } from './schedule/folders.ts';
+export { runSchedule } from './schedule/run-schedule.ts';
+export { setSchedule, stopSchedule } from './schedule/set-schedule.ts';

@@ -11,6 +11,7 @@ import { type Progress, backup as runBackup } from './backup.ts';
 import { openBackupStorage, type Place } from './backup-storage.ts';
 import { flashback as runFlashback } from './flashback.ts';
 import { restoreChain } from './restore-cluster.ts';
+import { resolveSchedule } from './schedule/folders.ts';
 
 export type { Progress } from './backup.ts';
 export { BackupError, BulkError } from './backup-error.ts';
@@ -145,8 +146,9 @@ export async function restore(
 ): Promise<RestoreResult> {
   const { over, allowNonEmpty = over, checksum, fromKeyspace, bytesPerSec, signal, onProgress: progress } = options;
   const backups = await Promise.all([storageUrl].flat().map((url) => placeOf(url, options)));
+  const chain = await resolveSchedule({ backups });
   const running = restoreChain(client, {
-    backups,
+    ...chain,
     allowNonEmpty,
     checksum,
     fromKeyspace,

@@ -24,6 +24,7 @@ import { runConcurrently } from './run-concurrently.ts';
 
 /** The number of regions that one store backs up concurrently. */
 const REGIONS_PER_STORE = 2;
+const STORAGE_UNREACHABLE = /ECONNREFUSED|ENOTFOUND|EAI_AGAIN|EHOSTUNREACH|ENETUNREACH/;
 
 export interface RangeRequest {
   readonly place: StorageBackend;
@@ -175,6 +176,8 @@ export class RangeBackup {
       return;
     }
     const text = msg !== '' ? msg : (detail?.kind ?? 'unknown error');
+    // This process has reached the storage, so it may be having an outage.
+    if (STORAGE_UNREACHABLE.test(text)) throw new Retry(text);
     throw new BackupError('Backup:Failed', `a store failed to back up a region: ${text}`);
   }
 

@@ -6,6 +6,7 @@
 import { EMPTY_BYTES, equalBytes, fromUtf8, toHex, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { keyAtBoundary } from '@tessera/codec';
+import { ifDenied } from '@tessera/external-storage';
 import type { GrpcClient } from '@tessera/grpc';
 import type { File } from '@tessera/proto/backup';
 import {
@@ -248,7 +249,8 @@ export class BackupRestore {
   async hasCheckpoint(): Promise<boolean> {
     const { storage } = this.#backup;
     return (
-      (await storage.exists(this.#checkpointName)) && !equalBytes(await storage.read(this.#checkpointName), FINISHED)
+      (await storage.exists(this.#checkpointName).catch(ifDenied)) === true &&
+      !equalBytes(await storage.read(this.#checkpointName), FINISHED)
     );
   }
 

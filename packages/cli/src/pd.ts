@@ -2,6 +2,7 @@
 import { createPd, inertKeys, type PdConfig, parsePdConfig, samplePdConfig } from '@tessera/pd';
 import { Command } from 'commander';
 import { checkCertificates, given, printConfigCheck, readConfigFile } from './config-file.ts';
+import { runBackupSchedule } from './run-backup-schedule.ts';
 import { serve } from './serve.ts';
 import { print } from './terminal.ts';
 
@@ -87,7 +88,7 @@ async function runPd(flags: PdFlags): Promise<void> {
   await serve('pd', log, async (env, signal) => {
     if (ignored.length > 0)
       env.log.warn?.('ignoring TiKV PD config keys that have no effect in Tessera', { keys: ignored.join(', ') });
-    const pd = await createPd(env, config, { signal });
+    const pd = await createPd(env, config, { signal, runBackupSchedule });
     print(`ready: pd ${pd.clientUrl}, cluster ${pd.clusterId}`);
     return pd;
   });

@@ -8,6 +8,7 @@ import { createPd, parsePdConfig } from '@tessera/pd';
 import { directoryFault } from './playground-directory.ts';
 import type { Playground } from './playground-flags.ts';
 import { freePort, onFreePorts, someFreePort } from './ports.ts';
+import { runBackupSchedule } from './run-backup-schedule.ts';
 import { ServerProcess } from './server-process.ts';
 
 export interface PlaygroundMember {
@@ -41,7 +42,9 @@ function startHere({ env, flags, dataDir, isNamed }: Playground): Promise<Playgr
   return onFreePorts(isNamed('pdPort'), async () => {
     const port = isNamed('pdPort') ? flags.pdPort : await freePort(host, flags.pdPort);
     const urls = { 'client-urls': `http://${host}:${port}`, 'peer-urls': `http://${host}:0` };
-    const pd = await createPd(env, parsePdConfig('', { name: 'pd', 'data-dir': join(dataDir, 'pd'), ...urls }));
+    const pd = await createPd(env, parsePdConfig('', { name: 'pd', 'data-dir': join(dataDir, 'pd'), ...urls }), {
+      runBackupSchedule,
+    });
     const address = pd.clientUrl.replace(/^https?:\/\//, '');
     return {
       members: [{ name: 'pd', address, server: undefined }],

@@ -15,6 +15,7 @@ import { ClientContext } from './client-context.ts';
 import type { ClientCore } from './client-core.ts';
 import { connectError, connectPd } from './connect-pd.ts';
 import { copyArgument } from './copy-argument.ts';
+import type { DatabaseStamp } from './database-stamp.ts';
 import { DirectConnection } from './direct-connection.ts';
 import { InvalidArgumentError } from './errors.ts';
 import type { Inspector } from './inspector.ts';
@@ -266,6 +267,11 @@ export class Client {
    */
   inKeyspace(keyspaceId: number | undefined): Client {
     return keyspaceId === this.world.keyspaceId ? this : this.#derive(keySpacesOf(keyspaceId));
+  }
+
+  /** @internal Marks cursors as belonging to this database. */
+  get stamp(): DatabaseStamp {
+    return this.#txn.stamp;
   }
 
   /** The cluster ID reported by PD. */

@@ -65,7 +65,7 @@ export async function detectApiVersion(client: Client): Promise<1 | 2> {
   }
 }
 
-function isWrongApiVersion(error: unknown): boolean {
+export function isWrongApiVersion(error: unknown): boolean {
   return error instanceof RequestRejectedError && WRONG_API_VERSION.test(error.message);
 }
 

@@ -23,7 +23,7 @@ export function OverviewPage({ route }: { readonly route: Route }): JSX.Element 
   const live = useLive<Overview>('api/overview');
   const { data } = live;
   if (data === undefined) return <State live={live} />;
-  const { stores, regions, disks, isEmbedded } = data;
+  const { stores, regions, disks, isEmbedded, backups } = data;
   const sum = (of: (store: StoreRow) => number): number => stores.reduce((total, store) => total + of(store), 0);
   const up = stores.filter(({ state }) => state === 'Up').length;
   return (
@@ -41,6 +41,13 @@ export function OverviewPage({ route }: { readonly route: Route }): JSX.Element 
         <Tile name="Regions" value={count(regions)} more={plural(data.runningOperators, 'operator')} />
         <Tile name="Read" value={rate(sum((store) => store.readBytes))} />
         <Tile name="Written" value={rate(sum((store) => store.writtenBytes))} more="including replicas" />
+        {backups && (
+          <Tile
+            name={backups.restorableFromMs === undefined ? 'Log backup up to' : 'Restorable up to'}
+            value={time(backups.logUpToMs)}
+            more={backups.restorableFromMs === undefined ? 'needs a full backup' : `from ${time(backups.restorableFromMs)}`}
+          />
+        )}
       </dl>
       <LoadCharts route={route} overview={data} />
       <h2>Stores</h2>

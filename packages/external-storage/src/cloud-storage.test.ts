@@ -1,7 +1,7 @@
 /** Tests the requests of the AWS SDK against a mock that injects faults. `npm run test:cloud` uses real emulators. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { inspect } from 'node:util';
@@ -20,7 +20,7 @@ const fail = (response: ServerResponse, status: number, code: string, message = 
 async function mock(
   t: TestContext,
   handle: Handler,
-): Promise<{ storage: ExternalStorage; pauses: number[]; url: string }> {
+): Promise<{ storage: ExternalStorage; pauses: number[]; url: string; server: Server }> {
   const server = createServer(async (request, response) => {
     handle(request, response, Buffer.concat(await request.toArray()));
   }).listen(0, '127.0.0.1');
@@ -35,7 +35,7 @@ async function mock(
   };
   const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   const url = `s3://b/copy(1)?endpoint=${endpoint}&access-key=K&secret-access-key=HIDDEN+1&session-token=HIDDEN2`;
-  return { storage: openStorage({ disk, clock: { ...clock, setTimer } }, storageOf(url)), pauses, url };
+  return { storage: openStorage({ disk, clock: { ...clock, setTimer } }, storageOf(url)), pauses, url, server };
 }
 
 test('S3: an upload has a checksum, the session token and a strictly encoded path', async (t) => {
@@ -84,6 +84,30 @@ test('S3: a large file is uploaded in parts, and a failed upload is aborted', as
   assert.deepEqual(seen.splice(0), ['POST', `PUT ${PART_BYTES}`, 'PUT 1', 'POST']);
   await assert.rejects(storage.write('denied', new Uint8Array(PART_BYTES + 1)), /AccessDenied/);
   assert.deepEqual(seen, ['POST', `PUT ${PART_BYTES}`, 'DELETE']);
+});
+
+test('S3: a conflict and a lost response to the completion of an upload are retried', async (t) => {
+  const faults = ['conflict', 'lost', 'NoSuchUpload'];
+  let uploads = 0;
+  const { storage } = await mock(t, ({ method, url = '' }, response) => {
+    if (url.includes('uploads')) return response.end(`<Result><UploadId>${++uploads}</UploadId></Result>`);
+    const fault = method === 'POST' ? faults.shift() : undefined;
+    if (fault === 'conflict') return fail(response, 409, 'OperationAborted');
+    if (fault === 'lost') return response.destroy();
+    return fault === undefined ? response.end('<Result></Result>') : fail(response, 404, fault);
+  });
+  await storage.write('a', new Uint8Array(PART_BYTES + 1));
+  assert.equal(uploads, 2);
+});
+
+test('S3: an unreachable endpoint is retried for minutes only if it has responded before', async (t) => {
+  for (const hasResponded of [false, true]) {
+    const { storage, pauses, server } = await mock(t, (_request, response) => response.end());
+    if (hasResponded) await storage.write('a', utf8('x'));
+    server.close().closeAllConnections();
+    await assert.rejects(storage.write('a', utf8('x')), /ECONNREFUSED/);
+    assert.equal(pauses.reduce((a, b) => a + b) > 120_000, hasResponded);
+  }
 });
 
 test('S3: an error names the bucket, the endpoint and what to check, but no secret', async (t) => {

@@ -6,14 +6,22 @@ import { describeError } from '@tessera/base';
 import { sleep } from '@tessera/env';
 import type { Bucket, Failure, Send } from './bucket.ts';
 import { type CloudBackend, secretsOf } from './credentials.ts';
-import { checkName, type ExternalStorage, type StorageEnv, StorageError, type StoredFile } from './external-storage.ts';
+import {
+  checkName,
+  type ExternalStorage,
+  ifDenied,
+  StorageDeniedError,
+  type StorageEnv,
+  StorageError,
+  type StoredFile,
+} from './external-storage.ts';
 import { SCHEMES } from './storage-url.ts';
 
 const FIRST_PAUSE_MS = 400;
 const PAUSE_MS_MAX = 10_000;
 /** The total of the pauses for one request. S3 can answer SlowDown for a minute or more while it scales a prefix. */
 const RETRY_MS = 180_000;
-/** The retry period for an endpoint that cannot be reached at all, which is usually a mistake in the URL. */
+/** The retry period for an endpoint that has never responded, which is usually a mistake in the URL. */
 const UNREACHABLE_RETRY_MS = 6000;
 /** Ends an attempt that hangs. It is long enough to download a large SST file over a slow link. */
 const ATTEMPT_MS_MAX = 600_000;
@@ -24,6 +32,11 @@ const UNREACHABLE = /^(ECONNREFUSED|ENOTFOUND|EAI_AGAIN|EHOSTUNREACH|ENETUNREACH
 const INTERRUPTED = /^(ECONN|EPIPE|ETIMEDOUT|ERR_STREAM|REQUEST_SEND_ERROR|TimeoutError|AbortError)/;
 /** These include a checksum mismatch, which means that the upload was corrupted in transit. */
 const TRANSIENT = /^(RequestTimeout|SlowDown|InternalError|Throttl|BadDigest|Md5Mismatch|XAmzContentSHA256Mismatch)/;
+/** The code of an attempt that has exceeded its time. */
+const HANGS = 'AttemptTimeout';
+/** Conflicts with a concurrent request. Others, such as that with an immutability policy, are permanent. */
+const CONFLICT = /^$|OperationAborted|conflict/i;
+const UNTRUSTED = /SELF_SIGNED|UNABLE_TO_(VERIFY|GET_ISSUER)/;
 const NO_BUCKET = /NoSuchBucket|ContainerNotFound/;
 
 /** Advice for each error, matched by its code or else by its HTTP status, which is all that some responses contain. */
@@ -38,11 +51,13 @@ const ADVICE: readonly (readonly [response: RegExp, advice: string])[] = [
 ];
 
 const clients = new Map<string, Bucket>();
+/** The clients whose endpoint has responded. If it becomes unreachable, that is an outage. */
+const reached = new WeakSet<Bucket>();
 
-async function connect(backend: CloudBackend): Promise<Bucket> {
+async function connect({ disk }: StorageEnv, backend: CloudBackend): Promise<Bucket> {
   switch (backend.kind) {
     case 's3':
-      return new (await import('./s3-bucket.ts')).S3Bucket(backend.value);
+      return await (await import('./s3-bucket.ts')).S3Bucket.open(disk, backend.value);
     case 'gcs':
       return new (await import('./gcs-bucket.ts')).GcsBucket(backend.value);
     case 'azureBlobStorage':
@@ -51,8 +66,10 @@ async function connect(backend: CloudBackend): Promise<Bucket> {
 }
 
 /** How long a request that fails in this way is retried. */
-function retryMsOf({ status, code }: Failure): number {
-  if (UNREACHABLE.test(code)) return UNREACHABLE_RETRY_MS;
+function retryMsOf({ status, code }: Failure, wasReached: boolean): number {
+  if (code === HANGS) return UNREACHABLE_RETRY_MS;
+  if (UNREACHABLE.test(code)) return wasReached ? RETRY_MS : UNREACHABLE_RETRY_MS;
+  if (status === 409 && CONFLICT.test(code)) return RETRY_MS;
   const isBusy = status === 408 || status === 429 || (status >= 500 && status !== 501);
   return isBusy || INTERRUPTED.test(code) || TRANSIENT.test(code) ? RETRY_MS : 0;
 }
@@ -91,7 +108,7 @@ export class CloudStorage implements ExternalStorage {
   async #bucket(): Promise<Bucket> {
     checkRealTime(this.#env);
     const id = JSON.stringify(this.#backend);
-    const bucket = clients.get(id) ?? (await connect(this.#backend));
+    const bucket = clients.get(id) ?? (await connect(this.#env, this.#backend));
     // The map is ordered by last use.
     clients.delete(id);
     clients.set(id, bucket);
@@ -121,9 +138,13 @@ export class CloudStorage implements ExternalStorage {
   async #send<T>(bucket: Bucket, name: string, request: (signal: AbortSignal) => Promise<T>): Promise<T> {
     for (let pausedMs = 0; ; ) {
       try {
-        return await this.#attempt(name, request);
+        const result = await this.#attempt(name, request);
+        reached.add(bucket);
+        return result;
       } catch (error) {
-        if (pausedMs >= retryMsOf(bucket.failureOf(error))) throw error;
+        const failure = bucket.failureOf(error);
+        if (failure.status > 0) reached.add(bucket);
+        if (pausedMs >= retryMsOf(failure, reached.has(bucket))) throw error;
         const pauseMs = Math.min(PAUSE_MS_MAX, FIRST_PAUSE_MS + pausedMs);
         await sleep(this.#env.clock, pauseMs);
         pausedMs += pauseMs;
@@ -137,7 +158,7 @@ export class CloudStorage implements ExternalStorage {
     const abort = new AbortController();
     const { promise, resolve, reject } = Promise.withResolvers<T>();
     const timer = clock.setTimer(ATTEMPT_MS_MAX, () => {
-      reject(Object.assign(new Error(`no response within ${ATTEMPT_MS_MAX / 1000} s`), { code: 'EHOSTUNREACH' }));
+      reject(Object.assign(new Error(`no response within ${ATTEMPT_MS_MAX / 1000} s`), { code: HANGS }));
       abort.abort();
     });
     try {
@@ -159,11 +180,26 @@ export class CloudStorage implements ExternalStorage {
     if (code === 'CredentialsProviderError') {
       detail += ': set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or give this process a role or profile';
     }
+    if (UNTRUSTED.test(code)) {
+      detail +=
+        ': name the file of your CA in NODE_EXTRA_CA_CERTS, or for S3 in AWS_CA_BUNDLE, for this command and for every store';
+    }
     for (const secret of secretsOf(this.#backend)) {
       detail = detail.replaceAll(secret, '***').replaceAll(encodeURIComponent(secret.toWellFormed()), '***');
     }
     detail = detail.replace(/\bsig=[^&\s]+/g, 'sig=***');
-    return new StorageError('Io', `${what}: bucket "${bucket}"${endpoint === '' ? '' : ` at ${endpoint}`}${detail}`);
+    const message = `${what}: bucket "${bucket}"${endpoint === '' ? '' : ` at ${endpoint}`}${detail}`;
+    return status === 403 ? new StorageDeniedError(message) : new StorageError('Io', message);
+  }
+
+  /**
+   * S3 denies access to a missing object unless the role may list the whole bucket. A role that may list only its own
+   * prefix can still find out whether the object exists. Rethrows `error` if it cannot.
+   */
+  async #isListed(name: string, error: unknown): Promise<boolean> {
+    const listed = error instanceof StorageDeniedError ? await this.list(name).catch(ifDenied) : undefined;
+    if (listed === undefined) throw error;
+    return listed.some((file) => file.name === name);
   }
 
   #keyOf(name: string): string {
@@ -192,7 +228,9 @@ export class CloudStorage implements ExternalStorage {
         // The range begins after the end of the file. A caller that expected data reports the file as corrupt.
         return status === 416 ? new Uint8Array(0) : undefined;
       },
-    );
+    ).catch(async (error: unknown) => {
+      throw (await this.#isListed(name, error)) ? error : new StorageError('NotFound', `${what}: not there`);
+    });
     // Callers expect `slice` to copy, which it does not for a Buffer.
     return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
   }
@@ -203,12 +241,14 @@ export class CloudStorage implements ExternalStorage {
       `${this.url}: ${name}`,
       (bucket, send) => bucket.head(send, key).then(() => true),
       ({ status }) => (status === 404 ? false : undefined),
-    );
+    ).catch((error: unknown) => this.#isListed(name, error));
   }
 
   async list(prefix: string): Promise<StoredFile[]> {
     const found = await this.#run(this.url, (bucket, send) => bucket.list(send, this.#prefix + prefix));
+    // Consoles and file system gateways create an empty object for each folder.
     return found
+      .filter(({ name }) => !name.endsWith('/'))
       .map(({ name, sizeBytes }) => ({ name: name.slice(this.#prefix.length), sizeBytes }))
       .sort((a, b) => (a.name < b.name ? -1 : 1));
   }

@@ -24,6 +24,18 @@ export class StorageError extends TesseraError {
   }
 }
 
+/** The service has denied the request. The role may still have the permissions for other requests. */
+export class StorageDeniedError extends StorageError {
+  constructor(message: string) {
+    super('Io', message);
+  }
+}
+
+/** A rejection handler for a request that a command can do without. It returns undefined if the request was denied. */
+export function ifDenied(error: unknown): undefined {
+  if (!(error instanceof StorageDeniedError)) throw error;
+}
+
 export interface StoredFile {
   readonly name: string;
   readonly sizeBytes: number;

@@ -3,6 +3,7 @@ export { secretsOf } from './credentials.ts';
 export {
   type ExternalStorage,
   type GrowingFile,
+  ifDenied,
   type RemoteStorage,
   type StorageEnv,
   StorageError,
@@ -13,4 +14,4 @@ export { type CompressedPart, compressLogPart, type LogPart, readLogPart } from 
 export { NO_STORAGE, openStorage } from './open-storage.ts';
 export { resolveStorage, type SentCredentials } from './resolve-storage.ts';
 export { storageOf, storageText } from './storage-url.ts';
-export { subfolder } from './subfolder.ts';
+export { parentOf, subfolder } from './subfolder.ts';

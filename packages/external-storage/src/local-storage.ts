@@ -174,9 +174,17 @@ export class LocalStorage implements ExternalStorage {
     }
   }
 
+  /** Given a folder, this removes the directories in it that contain no files. */
   async remove(name: string): Promise<void> {
     const path = this.#pathOf(name);
-    if ((await this.#stat(path)) === undefined) return;
+    const stat = await this.#stat(path);
+    if (stat === undefined) return;
+    if (stat.directory) {
+      for (const entry of await this.#env.disk.list(path)) {
+        if ((await this.#stat(`${path}/${entry}`))?.directory === true) await this.remove(`${name}/${entry}`);
+      }
+      if ((await this.#env.disk.list(path)).length > 0) return;
+    }
     await this.#env.disk.remove(path).catch((error) => {
       throw new StorageError('Io', `${path} cannot be removed: ${describeError(error)}`, error);
     });

@@ -26,6 +26,15 @@ export async function resolveStorage(
   if (backend?.kind === 'gcs' && credentialsFile !== undefined) {
     backend.value.credentialsBlob = await readKeyFile(env, credentialsFile);
   }
+  if (backend?.kind === 's3' && env.clock.isRealTime === true) {
+    const { endpoint, region } = await (await import('./aws-profile.ts')).readAwsProfile(
+      backend.value.profile,
+      variables,
+    );
+    // The region of a profile does not apply to an endpoint from elsewhere.
+    if (backend.value.endpoint === '')
+      Object.assign(backend.value, { endpoint, region: backend.value.region || region });
+  }
   if (send === 'none') return { own, sent: withoutCredentials(own) };
   if (send === 'all') return { own, sent: await withDefaultCredentials(env, own, variables) };
   if (backend?.kind === 's3' && backend.value.sessionToken !== '') {

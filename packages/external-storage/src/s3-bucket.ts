@@ -16,11 +16,16 @@ import {
   UploadPartCommand,
 } from '@aws-sdk/client-s3';
 import { fromNodeProviderChain, fromTemporaryCredentials } from '@aws-sdk/credential-providers';
+import { fromUtf8 } from '@tessera/base';
+import type { Disk } from '@tessera/env';
+import { nodeVariables } from '@tessera/env/node';
 import type { S3 } from '@tessera/proto/backup';
+import { readAwsProfile } from './aws-profile.ts';
 import { type Bucket, type Failure, md5, PART_BYTES, partsOf, type Send } from './bucket.ts';
 import type { StoredFile } from './external-storage.ts';
 
 const TIMEOUTS = { connectionTimeout: 30_000, socketTimeout: 60_000 };
+const UPLOADS_MAX = 3;
 
 type CredentialProvider = ReturnType<typeof fromNodeProviderChain>;
 
@@ -34,11 +39,17 @@ export class S3Bucket implements Bucket {
   readonly #s3: S3;
   readonly #client: S3Client;
 
-  constructor(s3: S3) {
+  /** Trusts the certificate authorities that this process's `AWS_CA_BUNDLE` or profile names. */
+  static async open(disk: Disk, s3: S3): Promise<S3Bucket> {
+    const { caBundle } = await readAwsProfile(s3.profile, nodeVariables);
+    return new S3Bucket(s3, caBundle === '' ? undefined : fromUtf8(await disk.readFile(caBundle)));
+  }
+
+  private constructor(s3: S3, ca: string | undefined) {
     const region = s3.region || 'us-east-1';
     const base = baseCredentials(s3);
     const role = { RoleArn: s3.roleArn, RoleSessionName: 'tessera', ExternalId: s3.externalId || undefined };
-    const clientConfig = { region, requestHandler: TIMEOUTS };
+    const clientConfig = { region, requestHandler: { ...TIMEOUTS, ...(ca !== undefined && { httpsAgent: { ca } }) } };
     this.#s3 = s3;
     this.#client = new S3Client({
       ...clientConfig,
@@ -56,6 +67,17 @@ export class S3Bucket implements Bucket {
   }
 
   async put(send: Send, key: string, bytes: Buffer): Promise<void> {
+    for (let attempt = 1; ; attempt++) {
+      try {
+        return await this.#upload(send, key, bytes);
+      } catch (error) {
+        // The response to its completion was lost, or the service has forgotten the upload. A new one covers both.
+        if (this.failureOf(error).code !== 'NoSuchUpload' || attempt === UPLOADS_MAX) throw error;
+      }
+    }
+  }
+
+  async #upload(send: Send, key: string, bytes: Buffer): Promise<void> {
     const { bucket, storageClass, sse, sseKmsKeyId, acl } = this.#s3;
     const target = { Bucket: bucket, Key: key };
     const object = {

@@ -26,3 +26,17 @@ export function subfolder<T extends { readonly place: StorageBackend; readonly s
   };
   return { ...parent, place, storage };
 }
+
+/** Returns the storage that contains `place`, and the name of `place` in it. This reverses {@link subfolder}. */
+export function parentOf(place: StorageBackend): { readonly parent: StorageBackend; readonly folder: string } {
+  const parent = createBackend(place.backend);
+  const { backend } = parent;
+  let folder = '';
+  const above = (path: string): string => {
+    folder = path.slice(path.lastIndexOf('/') + 1);
+    return path.slice(0, -folder.length - 1);
+  };
+  if (backend?.kind === 'local') backend.value.path = above(backend.value.path) || '/';
+  else if (backend !== undefined && 'prefix' in backend.value) backend.value.prefix = above(backend.value.prefix);
+  return { parent, folder };
+}

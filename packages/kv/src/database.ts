@@ -142,9 +142,12 @@ export class Database extends Entries implements AsyncDisposable {
   #closed: Promise<void> | undefined;
   #releaseProcess: (() => void) | undefined;
 
+  readonly #tablePrefix: string;
+
   /** @internal */
-  constructor(scope: AutoScope, closing: AbortController) {
+  constructor(scope: AutoScope, closing: AbortController, tableNamespace: string | undefined) {
     super(scope);
+    this.#tablePrefix = tableNamespace === undefined ? '' : `${tableNamespace}/`;
     this.#scope = scope;
     this.#closing = closing;
     scopes.set(this, scope);
@@ -246,7 +249,7 @@ export class Database extends Entries implements AsyncDisposable {
   async table(definition: object | string, options?: CallOptions): Promise<unknown> {
     checkCall('table', arguments, 1);
     const { context } = this.#scope;
-    const table = holding(await holdProcess(context.client.table(definition as string, options)));
+    const table = holding(await holdProcess(context.client.table(this.#qualified(definition) as string, options)));
     // An index build is pending work, whether or not the application awaits it.
     if (table.indexBuild !== undefined) {
       holdProcess(table.indexBuild.done).catch((error: unknown) => context.closing.aborted || context.report(error));
@@ -258,10 +261,24 @@ export class Database extends Entries implements AsyncDisposable {
     });
   }
 
-  /** Lists all tables with their stored definitions. */
+  /** Adds the table namespace to a name. An invalid name is passed on, so that the client rejects it. */
+  #qualified(definition: object | string): object | string {
+    const name = typeof definition === 'string' ? definition : (definition as { name?: unknown } | null)?.name;
+    if (this.#tablePrefix === '' || typeof name !== 'string' || name === '') return definition;
+    return typeof definition === 'string'
+      ? this.#tablePrefix + name
+      : { ...definition, name: this.#tablePrefix + name };
+  }
+
+  /** Lists the tables with their stored definitions. With the option `tableNamespace`, it lists only that namespace. */
   async tables(options?: CallOptions): Promise<TableInfo[]> {
-    checkCall('tables', arguments, 0);
-    return holdProcess(this.#scope.context.client.tables(options));
+    const all = await holdProcess(this.#scope.context.client.tables(options));
+    return all
+      .filter(({ name }) => name.startsWith(this.#tablePrefix))
+      .map((table) => {
+        const name = table.name.slice(this.#tablePrefix.length);
+        return { ...table, name, definition: { ...table.definition, name } };
+      });
   }
 
   /** Deletes the expired entries and locks now, and returns their number. This also happens every five seconds. */

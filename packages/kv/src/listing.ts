@@ -89,7 +89,7 @@ export class Listing<T> implements AsyncIterable<Entry<T>> {
     if (options.end !== undefined) end = bound('end', options.end);
     // `URLSearchParams.get` returns null or an empty string for the first page.
     if (cursor !== undefined && cursor !== null && cursor !== '') {
-      const last = data.key([...this.#prefix, ...parseCursor(cursor)]);
+      const last = data.key([...this.#prefix, ...parseCursor(scope.context.client.stamp.remove('cursor', cursor))]);
       if (!reverse) start = max(start, after(last));
       else if (compareBytes(last, end) < 0) end = last;
     }
@@ -117,7 +117,7 @@ export class Listing<T> implements AsyncIterable<Entry<T>> {
     if (entries.length <= this.#limit) return { entries, cursor: undefined };
     entries.pop();
     const rest = (entries.at(-1) as Entry<T>).key.slice(this.#prefix.length - this.#base.length);
-    return { entries, cursor: cursorOf(rest) };
+    return { entries, cursor: this.#scope.context.client.stamp.add(cursorOf(rest)) };
   }
 
   async #collect(limit: number): Promise<Entry<T>[]> {

@@ -17,6 +17,11 @@ import { sweep } from './sweeper.ts';
 export interface OpenOptions {
   /** Separates the entries, locks and queues of applications that share a database. Default: 'default'. */
   readonly namespace?: string | undefined;
+  /**
+   * Separates the tables of applications that share a database. The table `users` is stored as `NAMESPACE/users`, and
+   * the handle sees no other tables. By default, all handles share all tables.
+   */
+  readonly tableNamespace?: string | undefined;
   /** The keyspace, which selects API V2. Default: API V1, or the version that the directory records. */
   readonly keyspace?: string | undefined;
   /** The timeout of each request, including its retries. Default: 20 seconds. */
@@ -50,6 +55,8 @@ export interface OpenOptions {
 
 const OPEN: Rules<OpenOptions> = {
   namespace: NAME,
+  tableNamespace: (value) =>
+    typeof value === 'string' && /^[^/]+$/.test(value) ? undefined : 'a non-empty string without "/"',
   keyspace: NAME,
   timeoutMs: DURATION,
   keepVersionsMs: (value) =>
@@ -97,7 +104,7 @@ export async function open(location: string | URL, options: OpenOptions = {}): P
   if (options.console && target.kind !== 'cluster') {
     void holdProcess(new Promise((resolve) => closing.signal.addEventListener('abort', resolve)));
   }
-  return new Database(scope, closing);
+  return new Database(scope, closing, options.tableNamespace);
 }
 
 function setting(name: 'keyspace' | 'namespace', target: Location, options: OpenOptions): string | undefined {

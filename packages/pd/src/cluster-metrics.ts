@@ -2,8 +2,11 @@
  * Cluster gauges with TiKV PD's names: store labels, hot regions, rules and the TSO gap. They are computed on each
  * scrape.
  */
+
+import { physicalMsOf } from '@tessera/codec';
 import type { Clock } from '@tessera/env';
 import { Counter, Gauge, type Registry } from 'prom-client';
+import { backupStatus } from './backups/status.ts';
 import type { Cluster } from './cluster/cluster.ts';
 import type { Flow } from './cluster/flow.ts';
 import { eachHotPeer } from './cluster/hot-peers.ts';
@@ -15,12 +18,14 @@ import { isolationOf } from './move-metrics.ts';
 import type { RegionLabelStore } from './placement/region-labels.ts';
 import type { RuleStore } from './placement/rule-store.ts';
 import type { Coordinator } from './schedule/coordinator.ts';
+import type { PdStorage } from './state/pd-storage.ts';
 
 export interface ClusterParts {
   readonly clusterId: bigint;
   readonly clock: Clock;
   readonly cluster: Cluster;
   readonly tso: Tso;
+  readonly storage: PdStorage;
   readonly placementRules: RuleStore;
   readonly settings: Settings;
   readonly ids: IdAllocator;
@@ -54,6 +59,8 @@ export class ClusterMetrics {
   readonly #labelRules: Gauge;
   readonly #hotSummary: Gauge;
   readonly #atRisk: Gauge;
+  readonly #backupFailing: Gauge;
+  readonly #backupTimes: Gauge;
   readonly #events: Counter;
 
   constructor(registry: Registry) {
@@ -91,6 +98,16 @@ export class ClusterMetrics {
       'Number of regions with a single replica, or with a majority of voters on one host',
       ['type'],
     );
+    this.#backupFailing = gauge(
+      'tessera_pd_backup_failing',
+      '1 if the log backup or the scheduled full backups are failing or overdue',
+      ['type'],
+    );
+    this.#backupTimes = gauge(
+      'tessera_pd_backup_timestamp_seconds',
+      'Unix time of the log checkpoint, the last scheduled full backup, and both ends of the restorable range',
+      ['type'],
+    );
     this.#events = new Counter({
       name: 'pd_cluster_region_event',
       help: 'Region heartbeats that updated the region cache or the region storage',
@@ -101,6 +118,8 @@ export class ClusterMetrics {
 
   /** Clears the metrics, for example because this member is not the leader. */
   reset(): void {
+    this.#backupFailing.reset();
+    this.#backupTimes.reset();
     const own = [this.#lastId, this.#isolation, this.#labelRules, this.#hotSummary, this.#atRisk, this.#events];
     for (const each of [this.#metadata, this.#labels, this.#hot, this.#rules, this.#tsoGap, ...own]) each.reset();
   }
@@ -110,6 +129,7 @@ export class ClusterMetrics {
     this.reset();
     this.#refreshRegions(parts);
     this.#refreshRisks(parts);
+    this.#refreshBackups(parts);
     this.#metadata.set({ type: `cluster${clusterId}` }, 0);
     for (const { meta } of cluster.stores.all()) {
       for (const { key, value } of meta.labels)
@@ -120,6 +140,19 @@ export class ClusterMetrics {
     this.#rules.set({ type: 'rule_count' }, rules.all().length);
     this.#rules.set({ type: 'group_count' }, rules.groups().length);
     if (tso.physicalMs > 0) this.#tsoGap.set({ groupLabel: '0' }, tso.physicalMs - clock.wallMs());
+  }
+
+  #refreshBackups(parts: ClusterParts): void {
+    const { failures, log, progress, restorable } = backupStatus(parts);
+    for (const type of ['log', 'full'])
+      this.#backupFailing.set({ type }, Number(failures.some(({ kind }) => kind === type)));
+    const times = {
+      'log-checkpoint': log && physicalMsOf(log.checkpoint),
+      'last-full': progress?.lastFullMs,
+      'restorable-from': restorable?.fromMs,
+      'restorable-to': restorable?.toMs,
+    };
+    for (const [type, ms] of Object.entries(times)) if (ms !== undefined) this.#backupTimes.set({ type }, ms / 1000);
   }
 
   #refreshRisks({ scheduling, regions }: ClusterParts): void {

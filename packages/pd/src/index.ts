@@ -1,4 +1,6 @@
 /** The placement driver: `createPd(env, config)`. */
+
+export type { RunBackupSchedule } from './backups/scheduler.ts';
 export {
   CONFIG,
   ConfigError,

@@ -8,6 +8,7 @@ import { MethodTable, Status } from '@tessera/grpc';
 import type { ProfilePages } from '@tessera/profiling';
 import type { DiagnosticsParts } from '@tessera/profiling/diagnostics';
 import * as pdpb from '@tessera/proto/pdpb';
+import { openBackupScheduler, type RunBackupSchedule } from './backups/scheduler.ts';
 import { Cluster, type ClusterOptions } from './cluster/cluster.ts';
 import { Gc } from './cluster/gc.ts';
 import { HotHistory } from './cluster/hot-history.ts';
@@ -34,6 +35,7 @@ import type { Group } from './members/group.ts';
 import { Membership } from './members/membership.ts';
 import type { Metrics } from './metrics.ts';
 import type { PdObserver } from './observer.ts';
+import { connectToOwnCluster } from './own-client.ts';
 import { AffinityGroups } from './placement/affinity-groups.ts';
 import { RegionLabelStore } from './placement/region-labels.ts';
 import { RuleStore } from './placement/rule-store.ts';
@@ -78,6 +80,7 @@ export interface MemberParts extends Trust {
   readonly profiles: ProfilePages;
   readonly log: Env['log'];
   readonly startedMs: number;
+  readonly runBackupSchedule: RunBackupSchedule | undefined;
   readonly observer: PdObserver | undefined;
 }
 
@@ -109,6 +112,9 @@ export async function startLeading(parts: MemberParts, term: number, scope: Scop
   // There is no need to wait for this write, because the log orders later writes after it.
   storage.writeThen([{ key: pd.keys.leader, value: pdpb.Member.encode(group.self) }], () => undefined);
   publishControllerConfig(storage);
+  const { runBackupSchedule: run } = parts;
+  if (run !== undefined)
+    openBackupScheduler({ env, storage, run, connect: () => connectToOwnCluster(env, parts, group, 'backup') }, scope);
   if (!group.log.isOnlyVoter) pd.tso.prepare();
   scope.atEnd(() => {
     pd.tso.stop();

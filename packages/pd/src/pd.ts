@@ -8,6 +8,7 @@ import { type Env, endsWithin, makeDurableDirectory, orAborted, withDescriptorRe
 import { type MethodEntry, Status } from '@tessera/grpc';
 import { openProfiling, type ProfilePages } from '@tessera/profiling';
 import * as pdpb from '@tessera/proto/pdpb';
+import type { RunBackupSchedule } from './backups/scheduler.ts';
 import { openClientPort } from './client-port.ts';
 import { readClusterId } from './cluster/identity.ts';
 import { Keys } from './cluster/keys.ts';
@@ -55,6 +56,8 @@ export interface Pd {
 export interface PdOptions {
   /** Aborts the wait for other members during startup. */
   readonly signal?: AbortSignal | undefined;
+  /** Without this function, PD rejects backup schedules. */
+  readonly runBackupSchedule?: RunBackupSchedule | undefined;
   readonly observer?: PdObserver | undefined;
   /**
    * PD runs inside an embedded database. It keeps no member marks, because it has no other members and no operator
@@ -163,6 +166,7 @@ async function openPd(env: Env, config: PdConfig, options: PdOptions): Promise<P
     startedMs,
     ...trust,
     observer,
+    runBackupSchedule: options.runBackupSchedule,
   };
   leadership = new Leadership(parts, forwarding);
   components.defer(() => leadership.close());

@@ -5,17 +5,20 @@
 import { EMPTY_BYTES, fromLatin1, latin1, prefixEnd, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { ALL_KEYS, type DataSet, readInventory } from '@tessera/client/inventory';
-import { encodeBytes, highestSafePoint } from '@tessera/codec';
+import { encodeBytes, highestSafePoint, physicalMsOf } from '@tessera/codec';
 import { sleep } from '@tessera/env';
 import { type ExternalStorage, secretsOf } from '@tessera/external-storage';
 import { gcSafePoints, holdAllKeyspaces } from '@tessera/pd-client';
 import {
-  type CipherInfoInit,
-  CompressionType,
-  type StorageBackend,
-  StreamBackupError,
-  StreamBackupTaskInfo,
-} from '@tessera/proto/backup';
+  BACKUP_PREFIXES,
+  type BackupKeys,
+  type BackupStatus,
+  backupStatusOf,
+  LOG_PREFIX,
+  type LogTaskState,
+  logTasksOf,
+} from '@tessera/pd-client/backup-status';
+import { type CipherInfoInit, CompressionType, type StorageBackend, StreamBackupTaskInfo } from '@tessera/proto/backup';
 import { LogBackup } from '@tessera/proto/logbackup';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import { BackupError } from '../backup-error.ts';
@@ -24,7 +27,6 @@ import { LOCK_FILE, LOCK_TEXT, META_FILE, writeMeta } from '../manifest.ts';
 import { findOmittedKeys, warnOfOmitted } from '../omitted-keys.ts';
 import { checkApiVersion } from '../raw-api.ts';
 
-const PREFIX = '/tidb/br-stream/';
 /** How long GC keeps the versions that the log needs while no store reports progress. */
 const SAFE_POINT_SECONDS = 24n * 3600n;
 /** A key after all others. TiKV does not accept an unbounded end in a task's range. */
@@ -33,16 +35,6 @@ const FLUSH_TIMEOUT_MS = 120_000;
 const WAIT_MS = 500;
 const WAITS_MAX = 240;
 const NEVER = 2n ** 64n - 1n;
-
-export interface LogTaskState {
-  readonly name: string;
-  readonly place: StorageBackend | undefined;
-  readonly startTs: bigint;
-  /** The log is complete up to this timestamp. */
-  readonly checkpoint: bigint;
-  readonly paused: boolean;
-  readonly errors: readonly { readonly storeId: number; readonly message: string; readonly atMs: number }[];
-}
 
 export interface StartLogOptions {
   readonly name: string;
@@ -63,50 +55,40 @@ class Keys {
   }
 
   put(path: string, value: Uint8Array): Promise<unknown> {
-    return this.#client.pd.call(MetaStorage.Put, { key: fromLatin1(`${PREFIX}${path}`), value });
+    return this.#client.pd.call(MetaStorage.Put, { key: fromLatin1(`${LOG_PREFIX}${path}`), value });
   }
 
   /** A path that ends with a slash removes all keys with that prefix. */
   remove(path: string): Promise<unknown> {
-    const key = fromLatin1(`${PREFIX}${path}`);
+    const key = fromLatin1(`${LOG_PREFIX}${path}`);
     return this.#client.pd.call(MetaStorage.Delete, {
       key,
       rangeEnd: path.endsWith('/') ? prefixEnd(key) : EMPTY_BYTES,
     });
   }
+}
 
-  async all(): Promise<ReadonlyMap<string, Uint8Array>> {
-    const key = utf8(PREFIX);
-    const { kvs } = await this.#client.pd.call(MetaStorage.Get, { key, rangeEnd: prefixEnd(key) });
-    return new Map(kvs.map((pair) => [latin1(pair.key).slice(PREFIX.length), pair.value.slice()]));
+export async function readBackupKeys({ pd }: Client): Promise<BackupKeys> {
+  const keys = new Map<string, Uint8Array>();
+  for (const prefix of BACKUP_PREFIXES.map(utf8)) {
+    const { kvs } = await pd.call(MetaStorage.Get, { key: prefix, rangeEnd: prefixEnd(prefix) });
+    for (const { key, value } of kvs) keys.set(latin1(key), value.slice());
   }
+  return keys;
 }
 
 export async function logTasks(client: Client): Promise<LogTaskState[]> {
-  const keys = await new Keys(client).all();
-  const tasks: LogTaskState[] = [];
-  for (const [path, value] of keys) {
-    if (!path.startsWith('info/')) continue;
-    const name = path.slice('info/'.length);
-    const { startTs, storage: place } = StreamBackupTaskInfo.decode(value);
-    const known = keys.get(`checkpoint/${name}/central_global`);
-    const checkpoint = known?.length === 8 ? Buffer.from(known).readBigUInt64BE() : 0n;
-    const errors = [...keys].flatMap(([key, bytes]) => {
-      if (!key.startsWith(`last-error/${name}/`)) return [];
-      const { storeId, errorMessage: message, happenAt: atMs } = StreamBackupError.decode(bytes);
-      return [{ storeId, message, atMs }];
-    });
-    const paused = keys.has(`pause/${name}`);
-    tasks.push({
-      name,
-      place,
-      startTs,
-      paused,
-      errors,
-      checkpoint: checkpoint > startTs ? checkpoint : startTs,
-    });
-  }
-  return tasks;
+  return logTasksOf(await readBackupKeys(client));
+}
+
+export async function backupStatus(client: Client): Promise<BackupStatus> {
+  return backupStatusOf(await readBackupKeys(client), physicalMsOf(await client.pd.getTimestamp()));
+}
+
+/** Returns the definition of a task. PD removes its secrets unless the client is a server, or there are no users. */
+export async function readLogTask(client: Client, name: string): Promise<StreamBackupTaskInfo | undefined> {
+  const value = (await readBackupKeys(client)).get(`${LOG_PREFIX}info/${name}`);
+  return value && StreamBackupTaskInfo.decode(value);
 }
 
 async function taskNamed(client: Client, name: string | undefined): Promise<LogTaskState> {
@@ -124,7 +106,7 @@ export async function startLog(
   client: Client,
   options: StartLogOptions,
 ): Promise<{ readonly startTs: bigint; readonly warnings: readonly string[] }> {
-  const { name, place, storage, cipher } = options;
+  const { name, storage } = options;
   if (!/^[\w.-]{1,100}$/.test(name))
     throw new BackupError(
       'Backup:Refused',
@@ -162,6 +144,17 @@ export async function startLog(
     const start = startKey.length === 0 ? startKey : encodeBytes(startKey);
     await keys.put(`ranges/${name}/${latin1(start)}`, endKey.length === 0 ? LAST_KEY : encodeBytes(endKey));
   }
+  // This key is written last, because the stores start the task when it appears.
+  await writeLogTask(client, options, startTs);
+  return { startTs, warnings: warnOfOmitted('this log does not cover', omitted) };
+}
+
+/** Writes the definition of a task. For a running task, the stores switch to the new credentials. */
+export async function writeLogTask(
+  client: Client,
+  { name, place, cipher }: StartLogOptions,
+  startTs: bigint,
+): Promise<void> {
   const info: Parameters<typeof StreamBackupTaskInfo.encode>[0] = {
     name,
     storage: place,
@@ -171,16 +164,12 @@ export async function startLog(
     compressionType: CompressionType.ZSTD,
     ...(cipher !== undefined && { securityConfig: { encryption: { kind: 'plaintextDataKey', value: cipher } } }),
   };
-  // This key is written last, because the stores start the task when it appears.
-  await keys.put(`info/${name}`, StreamBackupTaskInfo.encode(info));
-  return { startTs, warnings: warnOfOmitted('this log does not cover', omitted) };
+  await new Keys(client).put(`info/${name}`, StreamBackupTaskInfo.encode(info));
 }
 
 /** Whether PD returns storage credentials or an encryption key of a task to this client, as a PD without users does. */
 export async function revealsLogSecrets(client: Client, name: string): Promise<boolean> {
-  const value = (await new Keys(client).all()).get(`info/${name}`);
-  if (value === undefined) return false;
-  const { storage, securityConfig } = StreamBackupTaskInfo.decode(value);
+  const { storage, securityConfig } = (await readLogTask(client, name)) ?? {};
   return secretsOf(storage?.backend).length > 0 || securityConfig?.encryption !== undefined;
 }
 

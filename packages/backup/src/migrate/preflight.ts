@@ -11,6 +11,7 @@ import {
   type Settings,
   type StoreInfo,
 } from './pd-admin.ts';
+import { describeMissingPdMethods } from './pd-methods.ts';
 
 /** The checks whose errors an operator may override. Overriding any other would corrupt data or could not succeed. */
 export const IGNORABLE_CHECKS = [
@@ -27,7 +28,15 @@ export const IGNORABLE_CHECKS = [
 
 export type IgnorableCheck = (typeof IGNORABLE_CHECKS)[number];
 
-type Check = IgnorableCheck | 'api-version' | 'store-count' | 'scheduling' | 'raft-timing' | 'feature' | 'sizes';
+type Check =
+  | IgnorableCheck
+  | 'api-version'
+  | 'store-count'
+  | 'scheduling'
+  | 'raft-timing'
+  | 'feature'
+  | 'sizes'
+  | 'pd-methods';
 
 export interface Finding {
   readonly check: Check;
@@ -83,6 +92,9 @@ export async function preflight(cluster: BulkCluster, admin: PdAdmin, options: P
     ...stores.flatMap((store) => checkStoreSettings(store, configs.get(store))),
     ...compareSettings(configs, options.to),
     ...checkPd(pd),
+    ...(options.to === 'tessera' ? await describeMissingPdMethods(cluster) : []).map((text) =>
+      warning('pd-methods', text),
+    ),
     ...(options.needsTargets ? checkTargets(stores, pd, rules, options.to) : []),
     ...(await checkRegions(cluster, stores, options.to)),
     ...(options.to === 'tessera' ? await checkTidb(cluster) : []),
@@ -274,8 +286,7 @@ async function checkRegions(
 
 async function checkTidb(cluster: BulkCluster): Promise<Finding[]> {
   const request = { key: TIDB_TOPOLOGY, rangeEnd: prefixEnd(TIDB_TOPOLOGY), limit: 1 };
-  // PD before 7.1 does not have this service.
-  const found = await cluster.client.pd.call(MetaStorage.Get, request).catch(() => undefined);
-  if (found === undefined || found.kvs.length === 0) return [];
+  const found = await cluster.client.pd.call(MetaStorage.Get, request);
+  if (found.kvs.length === 0) return [];
   return [error('tidb', 'TiDB servers use this cluster, and TiDB has never been run on Tessera')];
 }

@@ -1,6 +1,6 @@
 /** The storage URL and the encryption key, as the backup commands accept them. */
 import type { Place } from '@tessera/backup';
-import { fromHex } from '@tessera/base';
+import { fromHex, parseSize } from '@tessera/base';
 import type { SentCredentials } from '@tessera/external-storage';
 import { type Command, Option } from 'commander';
 import { UsageError } from '../failure.ts';
@@ -40,4 +40,11 @@ function keyIn(path: string): Uint8Array {
   const key = fromHex(text);
   if (key === undefined) throw new UsageError(`${path} must contain the encryption key as hex digits`);
   return key;
+}
+
+export function bytesOf(name: string, text: string | undefined): number | undefined {
+  if (text === undefined) return undefined;
+  const bytes = parseSize(text);
+  if (bytes === undefined || bytes <= 0) throw new UsageError(`${name} must be a size such as 100MB, got "${text}"`);
+  return bytes;
 }

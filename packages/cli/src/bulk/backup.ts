@@ -1,11 +1,13 @@
 /** `tessera backup`, `restore`, `verify` and `list`. */
 import type { ChainOptions, FileFlaw, Place, Progress } from '@tessera/backup';
-import { formatSize, parseSize } from '@tessera/base';
+import { formatSize } from '@tessera/base';
 import { Command, Option } from 'commander';
 import { UsageError } from '../failure.ts';
 import { POINT_IN_TIME, parsePointInTime, timeText } from '../point-in-time.ts';
 import { json, print, printWarnings } from '../terminal.ts';
+import { backupStatusCommand, scheduleCommand } from './backup-schedule.ts';
 import {
+  bytesOf,
   openStorageUrl,
   STORAGE_URL,
   type StorageFlags,
@@ -40,14 +42,7 @@ interface RestoreFlags extends DatabaseOptions, ChainFlags {
   readonly check: boolean;
 }
 
-const CHAIN = `a full backup, then its incremental backups from oldest to newest; each is ${STORAGE_URL}`;
-
-function bytesOf(name: string, text: string | undefined): number | undefined {
-  if (text === undefined) return undefined;
-  const bytes = parseSize(text);
-  if (bytes === undefined || bytes <= 0) throw new UsageError(`${name} must be a size such as 100MB, got "${text}"`);
-  return bytes;
-}
+const CHAIN = `the storage of a schedule, or a full backup and then its incremental backups from oldest to newest; each is ${STORAGE_URL}`;
 
 function timestampOf(name: string, text: string | undefined): bigint | undefined {
   return text === undefined ? undefined : parsePointInTime(name, text, Date.now());
@@ -70,7 +65,7 @@ export function backupCommand(): Command {
     .option('--since <time>', 'take an incremental backup of the changes since the timestamp of an earlier backup')
     .option('--no-compress', 'write uncompressed files, which uses less CPU')
     .option('--rate-limit <size>', 'maximum bytes per second for all stores together, such as 100MB');
-  command.addCommand(logCommand());
+  command.addCommand(logCommand()).addCommand(scheduleCommand()).addCommand(backupStatusCommand());
   return withSharedStorageOptions(withDatabaseOptions(command)).action(async (url: string, flags: BackupFlags) => {
     const { raw = flags.keyspace === undefined ? undefined : false, compress } = flags;
     if (raw === true && (flags.at ?? flags.since) !== undefined) {
@@ -102,19 +97,21 @@ function withChainOptions(command: Command): Command {
     .argument('<storage-url...>', CHAIN)
     .option('--from-keyspace <name>', 'use only this keyspace of a backup of a whole cluster')
     .option('--log <storage-url>', 'log backup that continues the last backup, for point-in-time recovery')
-    .option('--to <time>', `target time for --log (default: the end of the log): ${POINT_IN_TIME}`);
+    .option('--to <time>', `target time for --log or a schedule (default: the end of the log): ${POINT_IN_TIME}`);
 }
 
 async function openChain(urls: readonly string[], flags: ChainFlags, send: 'all' | 'none'): Promise<ChainOptions> {
-  if (flags.to !== undefined && flags.log === undefined) {
-    throw new UsageError('--to needs --log: without a log, a backup restores only its own timestamp');
-  }
-  return {
+  const { resolveSchedule } = await import('@tessera/backup');
+  const chain = await resolveSchedule({
     backups: await Promise.all(urls.map((url) => openStorageUrl(url, flags, send))),
     log: flags.log === undefined ? undefined : await openStorageUrl(flags.log, flags, send),
     fromKeyspace: flags.fromKeyspace,
     to: timestampOf('--to', flags.to),
-  };
+  });
+  if (chain.to !== undefined && chain.log === undefined) {
+    throw new UsageError('--to needs --log: without a log, a backup restores only its own timestamp');
+  }
+  return chain;
 }
 
 export function restoreCommand(): Command {

@@ -6,6 +6,7 @@ import { silentLogger } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { createNodeEnv } from '@tessera/env/node';
 import { type Command, Option } from 'commander';
+import { connectDetecting, type KeyKind } from '../connect-detecting.ts';
 import { TOKEN_FILE_HELP, tlsOptions, tokenOf } from '../ctl/session.ts';
 import { UsageError } from '../failure.ts';
 import { openDirectory } from '../open-directory.ts';
@@ -29,6 +30,8 @@ export interface DatabaseOptions {
   readonly timeoutMs?: number;
   /** Set by commands that load data. All other commands reject an `--embedded` database or keyspace that is missing. */
   readonly createIfMissing?: boolean;
+  /** Set by commands that work on one data set. See {@link connectDetecting}. */
+  readonly detectFor?: KeyKind | undefined;
   /** The settings of an `--embedded` database that does not exist yet. */
   readonly ifNew?: { readonly apiVersion: 1 | 2; readonly enableTtl?: boolean } | undefined;
 }
@@ -40,7 +43,7 @@ export function withDatabaseOptions(command: Command): Command {
     .addOption(
       new Option(
         '--api-version <n>',
-        'API version (default: 1 for a cluster, the recorded one for --embedded)',
+        'API version (default: detected, but 1 for a transactional import into a cluster)',
       ).choices(['1', '2']),
     )
     .option('--keyspace <name>', KEYSPACE_HELP)
@@ -93,14 +96,16 @@ async function open(options: DatabaseOptions): Promise<Client> {
   }
   const tls = tlsOptions(options);
   const token = tokenOf(options);
-  const { connect } = await import('@tessera/client');
-  return await connect({
-    pdEndpoints: parseEndpoints(options.pd),
-    timeoutMs: CONNECT_MS,
-    name: 'tessera',
-    ...keys,
-    env: createNodeEnv({ log: silentLogger }),
-    ...(tls && { tls }),
-    ...(token !== undefined && { token }),
-  });
+  return await connectDetecting(
+    {
+      pdEndpoints: parseEndpoints(options.pd),
+      timeoutMs: CONNECT_MS,
+      name: 'tessera',
+      ...keys,
+      env: createNodeEnv({ log: silentLogger }),
+      ...(tls && { tls }),
+      ...(token !== undefined && { token }),
+    },
+    options.apiVersion === undefined ? options.detectFor : undefined,
+  );
 }

@@ -58,7 +58,7 @@ export function exportCommand(): Command {
     }
     const encoder = createEncoder(options.format ?? formatOfName(path) ?? 'pairs', options);
     await withDatabase(
-      options,
+      { ...options, detectFor: options.raw === true ? 'raw' : 'transactional' },
       async (client, signal) => await writeFile(path, await scan(client, options), encoder, signal),
       'nothing was exported',
     );

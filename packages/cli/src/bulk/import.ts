@@ -87,7 +87,7 @@ async function printPairs(source: ImportSource): Promise<void> {
 async function load(source: ImportSource, options: ImportFlags, ttlSeconds: number | undefined): Promise<void> {
   const partial = 'some of the records were imported; run the command again to import all of them';
   await withDatabase(
-    { ...options, createIfMissing: true },
+    { ...options, createIfMissing: true, detectFor: options.raw === true ? 'raw' : undefined },
     async (client, signal) => {
       const bar = progressBar('import');
       const slower = (why: string): void =>

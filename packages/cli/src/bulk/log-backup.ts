@@ -25,7 +25,7 @@ type Tasks = typeof import('@tessera/backup');
 /** Options of `tessera backup` that have no meaning for a log. */
 const SNAPSHOT_ONLY = { at: '--at', since: '--since', compress: '--no-compress', rateLimit: '--rate-limit' };
 
-const SECRETS_WARNING = `warning: the task in PD contains storage credentials or an encryption key. Without security.users, \
+export const SECRETS_WARNING = `warning: the task in PD contains storage credentials or an encryption key. Without security.users, \
 PD returns them to every client. Enable authentication, or keep credentials out of PD with \
 --send-credentials-to-tikv=false.\n`;
 
@@ -88,6 +88,7 @@ function startCommand(): Command {
         const name = options.taskName ?? 'log';
         const { detectApiVersion } = await import('@tessera/client/inventory');
         const isV2 = (await detectApiVersion(client)) === 2;
+        if (options.raw === false && isV2) throw new UsageError('--no-raw does not apply to a log backup: remove it');
         if (options.raw === true && !isV2) {
           throw new UsageError('a log backup covers raw keys only in API V2: use "tessera backup --raw" instead');
         }
@@ -142,27 +143,29 @@ function taskCommand(
 
 function statusCommand(): Command {
   const command = new Command('status')
-    .description('show the checkpoint of the log backup and the errors that block it')
+    .description('show the checkpoint of the log backup and the errors that block it; exits with 1 if it is failing')
     .option('--json', 'print the result as JSON');
   return withDatabaseOptions(command).action(async (_: TaskFlags, self: Command) => {
     const options = flagsOf<TaskFlags>(self);
-    const { logTasks } = await import('@tessera/backup');
+    const { BackupError, backupStatus } = await import('@tessera/backup');
     await withDatabase(options, async (client) => {
-      const tasks = await logTasks(client);
-      const shown = tasks.map(({ place, ...task }) => ({
+      const { log, failures } = await backupStatus(client);
+      const shown = (log === undefined ? [] : [log]).map(({ place, ...task }) => ({
         ...task,
         place: place === undefined ? '' : storageText(place),
       }));
-      if (options.json === true) return print(json(shown));
-      if (shown.length === 0) return print('no log backup is running');
-      for (const { name, place, paused, checkpoint, errors } of shown) {
+      if (options.json === true) print(json(shown));
+      else if (shown.length === 0) print('no log backup is running');
+      for (const { name, place, state, checkpoint, errors } of options.json === true ? [] : shown) {
         const lagSeconds = Math.max(0, Math.round((Date.now() - Number(checkpoint >> 18n)) / 1000));
-        print(`${name}  ${paused ? 'paused' : 'running'}  ${place}`);
+        print(`${name}  ${state}  ${place}`);
         print(`  complete up to ${timeText(checkpoint)}, ${lagSeconds} s ago`);
         for (const { storeId, message, atMs } of errors) {
           print(`  store ${storeId}, ${new Date(atMs).toISOString()}: ${message}`);
         }
       }
+      const failure = failures.find(({ kind }) => kind === 'log');
+      if (failure !== undefined) throw new BackupError('Backup:Failed', failure.message);
     });
   });
 }

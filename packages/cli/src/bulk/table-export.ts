@@ -31,7 +31,7 @@ export async function exportTable(name: string, path: string, options: TableExpo
     throw new UsageError(`--bom and --no-escape-formulas apply only to CSV and TSV, but the format is ${format}`);
   }
   await withDatabase(
-    options,
+    { ...options, detectFor: 'transactional' },
     async (client, signal) => {
       const table = await existingTable(client, name);
       const { definition } = await table.describe();

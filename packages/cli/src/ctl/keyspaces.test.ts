@@ -1,4 +1,4 @@
-/** Tests `ctl` on an API V2 cluster: keys belong to a keyspace, and omitting the API version is an error. */
+/** Tests `ctl` on an API V2 cluster: keys belong to a keyspace, and the API version is detected or its omission is an error. */
 import assert from 'node:assert/strict';
 import { after, afterEach, before, beforeEach, test } from 'node:test';
 import { runCli } from '../cli.ts';
@@ -60,9 +60,20 @@ test('ctl: commands without the API version fail instead of silently doing nothi
     ['flashback', '--yes', '--prefix', 'order/', '--to', '1s'],
     ['watch', '--prefix', 'order/', '--count', '1'],
     ['watch', '--raw', '--prefix', 'raw/', '--count', '1'],
-    ['raw', 'get', 'user/1'],
+    ['--api-version', '1', 'raw', 'get', 'user/1'],
   ]) {
     assert.equal(await ctl(...command), 1, command.join(' '));
     assert.match(err, /see --api-version/, command.join(' '));
   }
+});
+
+test('ctl: raw and table commands detect API V2', async () => {
+  assert.equal(await ctl('raw', 'put', 'detected', 'yes'), 0, err);
+  assert.equal(await ctl('--api-version', '2', 'raw', 'get', 'detected'), 0, err);
+  assert.equal(await ctl('raw', 'scan'), 0, err);
+  assert.match(out, /detected/);
+  await using client = await connect({ pdEndpoints: [cluster.pdUrl], apiVersion: 2 });
+  await client.table({ name: 'items', columns: { id: 'int' }, primaryKey: 'id' });
+  assert.equal(await ctl('table', 'check'), 0, err);
+  assert.match(out, /^items: 0 rows/);
 });

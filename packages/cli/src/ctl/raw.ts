@@ -6,7 +6,7 @@ import { parsePositive } from '../options.ts';
 import { json, print, terminal } from '../terminal.ts';
 import { jsonKey, type KeyForm, readKey, readValue, shownKey, textOf, withKeyForm } from './key-text.ts';
 import { mapped, printJsonArray, printTable } from './listing.ts';
-import { isJson, withClient } from './session.ts';
+import { isJson, withRawClient } from './session.ts';
 
 interface RawOptions extends KeyForm {
   readonly cf?: string;
@@ -38,7 +38,7 @@ function getCommand(): Command {
     .argument('<key>', KEY)
     .action(async (key: string, options: RawOptions, command: Command) => {
       const bytes = await readKey(key, options);
-      await withClient(command, async (client, output) => {
+      await withRawClient(command, async (client, output) => {
         const value = await client.raw.get(bytes, rawOptions(options));
         if (value === undefined) throw new TesseraError('CLI:NotFound', `key "${shownKey(bytes, options)}" not found`);
         if (!isJson(output)) return printValue(value, options);
@@ -72,7 +72,7 @@ function putCommand(): Command {
       if (key === '-' && value === '-') throw new UsageError('only one of key and value can come from standard input');
       const keyBytes = await readKey(key, options);
       const valueBytes = await readValue(value, options);
-      await withClient(command, async (client, output) => {
+      await withRawClient(command, async (client, output) => {
         await client.raw.put(keyBytes, valueBytes, put);
         print(isJson(output) ? json({ message: 'OK' }) : 'OK');
       });
@@ -84,7 +84,7 @@ function deleteCommand(): Command {
     .argument('<key>', KEY)
     .action(async (key: string, options: RawOptions, command: Command) => {
       const bytes = await readKey(key, options);
-      await withClient(command, async (client, output) => {
+      await withRawClient(command, async (client, output) => {
         await client.raw.delete(bytes, rawOptions(options));
         print(isJson(output) ? json({ message: 'OK' }) : 'OK');
       });
@@ -129,7 +129,7 @@ function scanCommand(): Command {
       const limit = parsePositive('--limit', options.limit);
       const range = await scanRange(options);
       const scan = { ...range, ...rawOptions(options), limit, keyOnly, reverse: options.reverse === true };
-      await withClient(command, async (client, output) => {
+      await withRawClient(command, async (client, output) => {
         const pairs = client.raw.scan(scan);
         if (isJson(output)) {
           return await printJsonArray(

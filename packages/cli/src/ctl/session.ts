@@ -3,6 +3,7 @@ import { decodePemFile, fromUtf8, silentLogger } from '@tessera/base';
 import type { Client, ClientEnv, ConnectOptions } from '@tessera/client';
 import type { TlsOptions } from '@tessera/env';
 import type { Command } from 'commander';
+import { connectDetecting, type KeyKind } from '../connect-detecting.ts';
 import { UsageError } from '../failure.ts';
 import { commandLine } from '../hint.ts';
 import { readInput } from '../input.ts';
@@ -127,14 +128,13 @@ export async function openTarget(command: Command): Promise<Target> {
 export async function withClient(
   command: Command,
   action: (client: Client, options: CtlOptions) => Promise<void>,
-  more: Pick<ConnectOptions, 'onTrace'> = {},
+  { detectFor, ...more }: Pick<ConnectOptions, 'onTrace'> & { readonly detectFor?: KeyKind } = {},
 ): Promise<void> {
   await using target = await openTarget(command);
   const { options, env } = target;
   const settings = { ...clientSettings(options), ...keysOf(options), ...more, env };
-  // Imported lazily, because commands that only call PD do not need the client.
-  const { connect } = await import('@tessera/client');
-  const client = await connect(settings);
+  const isGiven = command.getOptionValueSourceWithGlobals('apiVersion') === 'cli';
+  const client = await connectDetecting(settings, isGiven ? undefined : detectFor);
   try {
     await action(client, options);
     // Locks that are left behind would block log backups and watches.
@@ -171,4 +171,21 @@ export async function withPdClient(
   } finally {
     pd.close();
   }
+}
+
+/**
+ * Like {@link withClient}, for one request on raw keys. Stores of API V2 reject it in API V1 before it has any effect, so
+ * it is then repeated in the default keyspace. This keeps the command independent of all other regions.
+ */
+export function withRawClient(command: Command, action: Parameters<typeof withClient>[1]): Promise<void> {
+  return withClient(command, async (client, options) => {
+    try {
+      await action(client, options);
+    } catch (error) {
+      const { DEFAULT_KEYSPACE_ID, isWrongApiVersion } = await import('@tessera/client/inventory');
+      const isGiven = command.getOptionValueSourceWithGlobals('apiVersion') === 'cli' || client.world.apiVersion === 2;
+      if (isGiven || !isWrongApiVersion(error)) throw error;
+      await action(client.inKeyspace(DEFAULT_KEYSPACE_ID), options);
+    }
+  });
 }

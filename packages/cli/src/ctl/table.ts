@@ -75,7 +75,8 @@ export function tableCommand(): Command {
 async function run(command: Command, action: Action): Promise<void> {
   const options = command.optsWithGlobals<TableOptions>();
   const { embedded, keyspace } = options;
-  if (embedded === undefined) return await withClient(command, (client) => action(client, options));
+  if (embedded === undefined)
+    return await withClient(command, (client) => action(client, options), { detectFor: 'transactional' });
   const isGiven = (name: string): boolean => command.getOptionValueSourceWithGlobals(name) === 'cli';
   const { withDatabase } = await import('../bulk/database.ts');
   await withDatabase(

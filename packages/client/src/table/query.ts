@@ -226,11 +226,12 @@ export class Query<C extends Columns, R = Row<C>> {
       const run = await QueryRun.open(this.#parts, limits);
       const { layout } = run.source;
       const ordering = totalOrder(layout, run.query.ordering);
-      const after = cursor === '' ? undefined : decodeCursor(layout, ordering, cursor);
+      const { stamp } = this.#parts.world.txn;
+      const after = cursor === '' ? undefined : decodeCursor(layout, ordering, stamp.remove('cursor', cursor));
       // One more row shows whether another page follows.
       const rows = await readAll(openReader(run.source, { ...run.query, ordering, after, limit: limit + 1 }));
       const next = rows.length > limit ? encodeCursor(layout, ordering, rows[limit - 1] as Values) : undefined;
-      return { rows: (await run.output(rows.slice(0, limit))) as R[], cursor: next };
+      return { rows: (await run.output(rows.slice(0, limit))) as R[], cursor: next && stamp.add(next) };
     });
   }
 

@@ -3,6 +3,7 @@
 import type { Env } from '@tessera/env';
 import type { PdClient } from '@tessera/pd-client';
 import { ClientCore } from '../client-core.ts';
+import { DatabaseStamp } from '../database-stamp.ts';
 import { AbortedError } from '../errors.ts';
 import type { Route } from '../fan-out.ts';
 import type { KeySpace } from '../key-space.ts';
@@ -32,6 +33,7 @@ export class TxnContext {
   readonly background: Background;
   readonly core: ClientCore;
   readonly resolver: LockResolver;
+  readonly stamp: DatabaseStamp;
   readonly safePoints: SafePoints;
   readonly conflicts: ConflictQueues;
   /** The keyspace ID in API V2, otherwise undefined. */
@@ -51,6 +53,7 @@ export class TxnContext {
     this.env = env;
     this.keyspaceId = keyspaceId;
     this.pd = pd;
+    this.stamp = new DatabaseStamp(pd.clusterId, keyspaceId);
     this.router = router;
     this.keys = keys;
     this.route = { router, keys };

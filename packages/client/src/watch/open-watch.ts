@@ -60,7 +60,8 @@ function open<C extends RawChange>(
 ): Watch<C> {
   WATCH_OPTIONS.check('watch', options);
   const { from, order = 'commit', previous = false, maxBufferBytes = DEFAULT_BUFFER_BYTES, signal } = options;
-  const given = from === undefined ? undefined : placeOf(from);
+  const given =
+    from === undefined ? undefined : placeOf(typeof from === 'string' ? txn.stamp.remove('watch token', from) : from);
   const range = rangeOf(keys, options);
   const begin = async (): Promise<Watcher> => {
     const place = given ?? (await now(txn, kind));
@@ -90,7 +91,7 @@ function open<C extends RawChange>(
     if (signal?.aborted === true) abort();
     return watcher;
   };
-  return new Watch<C>(begin());
+  return new Watch<C>(begin(), (token) => txn.stamp.add(token));
 }
 
 async function now(txn: TxnContext, kind: WatcherOptions['kind']): Promise<Place> {

@@ -4,6 +4,8 @@
  *
  *   '450829217890435072'                all changes up to this timestamp have been read
  *   '450829217890435072/757365722F31'   all earlier changes, and those at this timestamp up to this store key
+ *
+ * Applications receive it with the stamp of the database (`database-stamp.ts`).
  */
 import { fromHex, fromLatin1, latin1, toHex } from '@tessera/base';
 import { composeTimestamp } from '@tessera/codec';

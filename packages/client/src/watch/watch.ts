@@ -47,9 +47,11 @@ export class Watch<C extends RawChange> implements AsyncIterableIterator<C, unde
   /** @deprecated Use {@link Watch.startTs}, which is the same promise. */
   readonly begun: Promise<bigint>;
   readonly #watcher: Promise<Watcher>;
+  readonly #addStamp: (token: string) => string;
   #open: Watcher | undefined;
 
-  constructor(watcher: Promise<Watcher>) {
+  constructor(watcher: Promise<Watcher>, addStamp: (token: string) => string) {
+    this.#addStamp = addStamp;
     this.#watcher = watcher;
     this.startTs = watcher.then(async (open) => {
       this.#open = open;
@@ -67,7 +69,7 @@ export class Watch<C extends RawChange> implements AsyncIterableIterator<C, unde
    */
   get token(): string | undefined {
     const place = this.#open?.queue.place;
-    return place === undefined || place.ts === 0n ? undefined : tokenOf(place);
+    return place === undefined || place.ts === 0n ? undefined : this.#addStamp(tokenOf(place));
   }
 
   /** Waits for the next change. If the watch cannot continue, this rejects with a ClientError and the watch ends. */

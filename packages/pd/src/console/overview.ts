@@ -1,8 +1,10 @@
 /** The console's overview API: a summary of the cluster and a list of its problems. */
 import { VERSION } from '@tessera/base/version';
+import { physicalMsOf } from '@tessera/codec';
 import type { Leaving, Load, Overview, Problem, StoreRow } from '@tessera/dashboard/api';
 import { type DiskReport, decodeLoadReport } from '@tessera/profiling/load-report';
 import * as metapb from '@tessera/proto/metapb';
+import { backupStatus } from '../backups/status.ts';
 import type { StoreInfo } from '../cluster/stores.ts';
 import type { PdContext } from '../context.ts';
 import { GC_OFF } from '../garbage/gc-status.ts';
@@ -49,12 +51,18 @@ export function registerOverview(router: Router, pd: PdContext): void {
       regions: pd.cluster.regions.tree.size,
       runningOperators: pd.scheduling.operators.size,
       traffic: traffic(pd),
+      backups: backups(pd),
     };
   });
   router.on('GET', `${API}/load`, (request): Load => {
     const storeId = numberParam(request, 'store', 0, Number.MAX_SAFE_INTEGER) || undefined;
     return { points: pd.cluster.load.series(pd.clock.wallMs(), storeId) };
   });
+}
+
+function backups(pd: PdContext): Overview['backups'] {
+  const { log, restorable } = backupStatus(pd);
+  return log && { logUpToMs: physicalMsOf(log.checkpoint), restorableFromMs: restorable?.fromMs };
 }
 
 /** An embedded database has one replica by design, and its application decides about garbage collection. */

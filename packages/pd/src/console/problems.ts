@@ -1,5 +1,6 @@
 /** Describes the cluster's current problems and their remedies. Each problem is listed once, most severe first. */
 import type { Problem, StoreRow } from '@tessera/dashboard/api';
+import { backupStatus } from '../backups/status.ts';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import type { PdContext } from '../context.ts';
 import { GC_OFF, isGcOff } from '../garbage/gc-status.ts';
@@ -66,6 +67,13 @@ export function problemsOf(pd: PdContext, stores: readonly StoreRow[], found: Fi
     });
   }
   problems.push(...placementProblems(pd, found), ...memberProblems(pd), ...barrierProblems(pd));
+  for (const { message } of backupStatus(pd).failures) {
+    problems.push({
+      level: 'bad',
+      what: `${message}.`,
+      todo: 'Recent changes may not be restorable. For details, run: tessera backup status',
+    });
+  }
   if (isGcOff(pd)) problems.push({ level: 'warn', ...GC_OFF, link: '#/settings?find=gc.enable' });
   return problems.sort((a, b) => LEVELS.indexOf(a.level) - LEVELS.indexOf(b.level));
 }

@@ -7,12 +7,8 @@ import { GarbageCollector } from './garbage-collector.ts';
 
 const MINUTE = 60_000;
 
-class Refused extends Error {
-  override name = 'RefusedError';
-}
-
 /** With `follows`, the resolved timestamp keeps up with the clock. */
-function fixture({ isEnabled = false, speaks = 1, hasTidb = false, follows = false, minutes = 10 } = {}) {
+function fixture({ isEnabled = false, hasTidb = false, follows = false, minutes = 10 } = {}) {
   const { clock } = createMemoryEnv();
   const warnings: string[] = [];
   const log = { ...silentLogger, warn: (message: string) => void warnings.push(message) };
@@ -25,11 +21,10 @@ function fixture({ isEnabled = false, speaks = 1, hasTidb = false, follows = fal
     minResolvedTs: () => composeTimestamp(follows ? clock.wallMs() : state.resolvedMs, 0),
     hasTidb: () => state.hasTidb,
     isOff: () => !isEnabled,
-    connect: async (apiVersion) => {
+    connect: async () => {
       const call = async (what: string): Promise<void> => {
-        calls.push(`V${apiVersion} ${what}`);
+        calls.push(what);
         if (state.error !== undefined) throw state.error;
-        if (apiVersion !== speaks) throw new Refused('Api version in request does not match');
       };
       return {
         gc: async ({ keepMs }) => {
@@ -59,29 +54,23 @@ function fixture({ isEnabled = false, speaks = 1, hasTidb = false, follows = fal
 test('garbage collector: runs every ten minutes when enabled', async () => {
   const { pass } = fixture({ isEnabled: true, follows: true });
   assert.deepEqual(await pass(9), []);
-  assert.deepEqual(await pass(12), ['V1 gc 20', 'close', 'V1 gc 20', 'close']);
-});
-
-test('garbage collector: detects the API version of the stores once', async () => {
-  const { pass } = fixture({ isEnabled: true, speaks: 2, follows: true });
-  assert.deepEqual(await pass(10), ['V1 gc 20', 'close', 'V2 gc 20', 'close']);
-  assert.deepEqual(await pass(10), ['V2 gc 20', 'close']);
+  assert.deepEqual(await pass(12), ['gc 20', 'close', 'gc 20', 'close']);
 });
 
 test('garbage collector: resolves locks that stall the resolved timestamp, also between collections', async () => {
   const off = fixture();
   assert.deepEqual(await off.pass(2), []);
-  assert.deepEqual(await off.pass(1), ['V1 resolve', 'close']);
+  assert.deepEqual(await off.pass(1), ['resolve', 'close']);
   // A transaction that is alive.
-  assert.deepEqual(await off.pass(4), ['V1 resolve', 'close', 'V1 resolve', 'close']);
+  assert.deepEqual(await off.pass(4), ['resolve', 'close', 'resolve', 'close']);
   off.state.resolvedMs = off.clock.wallMs();
   assert.deepEqual(await off.pass(2), []);
   const on = fixture({ isEnabled: true });
-  assert.deepEqual((await on.pass(12)).filter((call) => call === 'V1 gc 20').length, 1);
+  assert.deepEqual((await on.pass(12)).filter((call) => call === 'gc 20').length, 1);
 });
 
 test('garbage collector: frequent collections do not postpone the scan for locks', async () => {
-  assert.ok((await fixture({ isEnabled: true, minutes: 1 }).pass(3)).includes('V1 resolve'));
+  assert.ok((await fixture({ isEnabled: true, minutes: 1 }).pass(3)).includes('resolve'));
 });
 
 test('garbage collector: warns once a day while it is off', async () => {
@@ -98,7 +87,7 @@ test('garbage collector: defers to TiDB, and retries after an error', async () =
   assert.deepEqual(await pass(10), []);
   state.hasTidb = false;
   state.error = new Error('no leader');
-  assert.deepEqual(await pass(10), ['V1 gc 20', 'close']);
+  assert.deepEqual(await pass(10), ['gc 20', 'close']);
   state.error = undefined;
-  assert.deepEqual(await pass(10), ['V1 gc 20', 'close']);
+  assert.deepEqual(await pass(10), ['gc 20', 'close']);
 });

@@ -21,8 +21,6 @@ export interface Collecting {
   close(): Promise<void>;
 }
 
-type ApiVersion = 1 | 2;
-
 /** Long enough for another transaction to resolve the locks of a crashed client, or for a store to restart. */
 const STALL_MS = 120_000;
 /** Leaves time to enable garbage collection in a new cluster. */
@@ -39,7 +37,7 @@ export interface GarbageCollectorParts {
   readonly hasTidb: () => boolean;
   /** Whether nothing collects garbage in this cluster. */
   readonly isOff: () => boolean;
-  readonly connect: (apiVersion: ApiVersion) => Promise<Collecting>;
+  readonly connect: () => Promise<Collecting>;
 }
 
 export class GarbageCollector {
@@ -53,8 +51,6 @@ export class GarbageCollector {
   #isRunning = false;
   #hasStopped = false;
   #client: Collecting | undefined;
-  /** The API version of the stores, detected during the first run. */
-  #apiVersion: ApiVersion | undefined;
 
   constructor(parts: GarbageCollectorParts) {
     this.#parts = parts;
@@ -105,24 +101,12 @@ export class GarbageCollector {
 
   /** If `keepMs` is undefined, the run only resolves locks. */
   async #run(keepMs: number | undefined): Promise<void> {
-    const { log, hasTidb } = this.#parts;
+    const { connect, log, hasTidb } = this.#parts;
     if (hasTidb()) {
       log.warn?.('gc.enable has no effect because TiDB runs garbage collection in this cluster');
       return;
     }
-    if (this.#apiVersion === undefined) {
-      try {
-        return await this.#collect(1, keepMs);
-      } catch (error) {
-        if ((error as Error).name !== 'RefusedError') throw error;
-      }
-    }
-    await this.#collect(this.#apiVersion ?? 2, keepMs);
-  }
-
-  async #collect(apiVersion: ApiVersion, keepMs: number | undefined): Promise<void> {
-    const { connect, log } = this.#parts;
-    const client = await connect(apiVersion);
+    const client = await connect();
     this.#client = client;
     try {
       // The collector was stopped while it was connecting.
@@ -135,7 +119,6 @@ export class GarbageCollector {
         const before = isoTime(physicalMsOf(safePoint));
         log.info?.('advanced the GC safe point', { before, resolvedLocks });
       }
-      this.#apiVersion = apiVersion;
     } finally {
       await client.close();
     }

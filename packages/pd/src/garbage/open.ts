@@ -1,7 +1,6 @@
-/** Runs the garbage collector against the cluster while this member is the leader. */
-import { must } from '@tessera/base';
 import type { Env } from '@tessera/env';
 import type { PdContext } from '../context.ts';
+import { connectToOwnCluster } from '../own-client.ts';
 import type { Scope } from '../scope.ts';
 import type { Trust } from '../trust.ts';
 import { GarbageCollector } from './garbage-collector.ts';
@@ -12,7 +11,7 @@ const TICK_MS = 10_000;
 
 export function openGarbageCollector(
   env: Env,
-  { tls, clusterToken }: Trust,
+  trust: Trust,
   {
     group,
     gc,
@@ -29,18 +28,7 @@ export function openGarbageCollector(
     minResolvedTs: () => minResolvedTs.cluster,
     hasTidb: () => hasTidb({ storage }),
     isOff: () => isGcOff({ clock: env.clock, gc, settings, storage }),
-    connect: async (apiVersion) => {
-      // Load the client lazily, because most members never need it.
-      const { connect } = await import('@tessera/client');
-      return await connect({
-        env,
-        apiVersion,
-        name: 'gc',
-        pdEndpoints: [must(group.self.clientUrls[0], 'the leader has a client URL')],
-        ...(tls === undefined ? {} : { tls: tls.clientOptions }),
-        ...(clusterToken === undefined ? {} : { token: clusterToken }),
-      });
-    },
+    connect: () => connectToOwnCluster(env, trust, group, 'gc'),
   });
   scope.every(TICK_MS, () => void collector.tick());
   scope.atEnd(() => collector.stop());

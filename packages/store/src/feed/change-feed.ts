@@ -13,6 +13,7 @@ import { compareBytes, type Logger, must } from '@tessera/base';
 import { dataEndKey, dataKey, type RawApi } from '@tessera/codec';
 import type { Clock } from '@tessera/env';
 import { type GrpcServerApi, type ServerCall, Status, type StreamReceiver } from '@tessera/grpc';
+import { type PdClient, restoresSince } from '@tessera/pd-client';
 import * as cdcpb from '@tessera/proto/cdcpb';
 import type { SSTMeta } from '@tessera/proto/import_sstpb';
 import { ExtraOp } from '@tessera/proto/kvrpcpb';
@@ -50,6 +51,7 @@ export interface ChangeFeedOptions {
   readonly kv: RegionKv;
   readonly txn: TxnStorage;
   readonly ranges: RangeDeleter;
+  readonly pd: PdClient;
   readonly resolvedTs: ResolvedTs;
   /** Returns a timestamp below all later writes. */
   readonly timestamp: () => Promise<bigint>;
@@ -236,8 +238,14 @@ export class ChangeFeed implements Observer, Isolated {
 
   /** Deletions that this store executes after the subscription has joined arrive through `onDeleted`. */
   async #loadDeletions(subscription: Subscription): Promise<void> {
-    const { ranges, timestamp } = this.#options;
-    const deletions = await ranges.journal.since(subscription.options.checkpointTs);
+    const { ranges, timestamp, pd } = this.#options;
+    const { checkpointTs, kind } = subscription.options;
+    const [deletions, restores] = await Promise.all([
+      ranges.journal.since(checkpointTs),
+      restoresSince(pd, kind === 'raw', checkpointTs),
+    ]);
+    // A restore writes versions that are older than the checkpoint, so it causes a gap as a deletion does.
+    for (const { startKey, endKey, ts } of restores) subscription.rangeDeleted(startKey, endKey, ts);
     // A former leader's deletion with an unknown outcome has been applied here by now, or never will be.
     const now = deletions.every(({ completed }) => completed) ? 0n : await timestamp();
     for (const { startKey, endKey, endTs, completed } of deletions) {

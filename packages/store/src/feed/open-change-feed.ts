@@ -2,6 +2,7 @@
 import type { Logger } from '@tessera/base';
 import type { Disk, Env } from '@tessera/env';
 import type { GrpcServerApi } from '@tessera/grpc';
+import type { PdClient } from '@tessera/pd-client';
 import type { OnlineConfig } from '../config/online-config.ts';
 import { apiOf } from '../config/storage-api.ts';
 import type { Observers } from '../raft/observers.ts';
@@ -17,6 +18,7 @@ export interface ChangeFeedParts {
   readonly online: OnlineConfig;
   readonly log: Logger;
   readonly observers: Observers;
+  readonly pd: PdClient;
   readonly ident: { readonly clusterId: bigint };
   readonly encryption: { readonly disk: Disk };
 }
@@ -30,7 +32,7 @@ export interface ChangeFeedSurroundings {
 
 /** Disposing of `parts` closes the change feed. */
 export function openChangeFeed(
-  { env, online, log: parent, observers, ident, encryption }: ChangeFeedParts,
+  { env, pd, online, log: parent, observers, ident, encryption }: ChangeFeedParts,
   { store, kv }: Replication,
   { server, resolvedTs, storages, streams }: ChangeFeedSurroundings,
   parts: AsyncDisposableStack,
@@ -57,6 +59,7 @@ export function openChangeFeed(
     log,
     clusterId: ident.clusterId,
     loadedFile,
+    pd,
     api: apiOf(online.current),
     store,
     kv,

@@ -8,7 +8,7 @@
  */
 import { compareBytes, describeError, EMPTY_BYTES, equalBytes, type Logger, utf8 } from '@tessera/base';
 import type { Clock, Disk, Timer } from '@tessera/env';
-import { openStorage } from '@tessera/external-storage';
+import { openStorage, StorageError } from '@tessera/external-storage';
 import type { GrpcClient } from '@tessera/grpc';
 import {
   holdAllKeyspaces,
@@ -27,7 +27,7 @@ import type { RaftStore } from '@tessera/raftstore';
 import { FailureLog } from '../raft/isolation.ts';
 import { evenSteps, type KeyRange, leastStep, risen, type Step, stepsOf } from './covered.ts';
 import type { LogBackup } from './log-backup.ts';
-import { checkpointKey, type LogTask, u64 } from './log-task.ts';
+import { checkpointKey, type LogTask, reportLogError, u64 } from './log-task.ts';
 
 const PAGE = 256;
 const CALL_TIMEOUT_MS = 10_000;
@@ -101,13 +101,17 @@ export class Checkpoints {
   async #round(): Promise<void> {
     if (this.#running) return;
     this.#running = true;
-    const { backup, config } = this.#options;
+    const { backup, config, pd, store, clock } = this.#options;
     try {
       const { task } = backup;
       if (task !== undefined && this.#isFirst()) await this.#advance(task);
       this.#failures.clear(0);
     } catch (error) {
       if (!this.#closed) this.#failures.report(0, 'failed to advance the log backup checkpoint', error);
+      // Without changes to flush, this is the only write that notices a broken storage.
+      if (error instanceof StorageError && backup.task !== undefined) {
+        await reportLogError(pd, backup.task.name, store.storeId, describeError(error), clock.wallMs());
+      }
     } finally {
       this.#running = false;
       this.#arm(config.checkpointIntervalMs);

@@ -9,9 +9,10 @@
  * are after the task's checkpoint, so the next leader's scan finds them. GC does not pass the checkpoint
  * (checkpoints.ts).
  */
-import { describeError, type Logger } from '@tessera/base';
+import { describeError, equalBytes, type Logger } from '@tessera/base';
 import { type Clock, type Disk, type Random, sleep, type Tasks, type Timer } from '@tessera/env';
 import type { PdClient, RangeDeletion } from '@tessera/pd-client';
+import { StreamBackupTaskInfo } from '@tessera/proto/backup';
 import type { SSTMeta } from '@tessera/proto/import_sstpb';
 import { Context } from '@tessera/proto/kvrpcpb';
 import type { Region } from '@tessera/proto/metapb';
@@ -188,7 +189,8 @@ export class LogBackup implements Observer, Isolated {
   /** Applies the current state of the task in PD. */
   subscribe(task: LogTask | undefined): void {
     const before = this.task;
-    const isSame = before?.name === task?.name && before?.info.startTs === task?.info.startTs;
+    const definitionOf = (one: LogTask | undefined): Uint8Array => StreamBackupTaskInfo.encode(one?.info ?? {}).slice();
+    const isSame = before?.name === task?.name && equalBytes(definitionOf(before), definitionOf(task));
     this.task = task;
     if (isSame && before?.paused === task?.paused) return;
     this.#timer?.cancel();

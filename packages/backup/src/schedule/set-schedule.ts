@@ -1,0 +1,86 @@
+/** Sets and stops the backup schedule of a cluster. The PD leader runs it (`run-schedule.ts`). */
+import { hash } from 'node:crypto';
+import { fromUtf8, utf8 } from '@tessera/base';
+import type { Client } from '@tessera/client';
+import { physicalMsOf } from '@tessera/codec';
+import { parentOf, storageText, subfolder } from '@tessera/external-storage';
+import {
+  type BackupSchedule,
+  logTasksOf,
+  PROGRESS_KEY,
+  SCHEDULE_KEY,
+  SCHEDULE_TASK,
+  SCHEDULER_KEY,
+} from '@tessera/pd-client/backup-status';
+import { MetaStorage } from '@tessera/proto/meta_storagepb';
+import { BackupError } from '../backup-error.ts';
+import type { Location } from '../chain.ts';
+import { backupStatus, pauseLog, readBackupKeys, startLog, stopLog, writeLogTask } from '../log/log-tasks.ts';
+import { LOCK_FILE, META_FILE } from '../manifest.ts';
+import { folderName, OWNER_FILE } from './folders.ts';
+
+export type ScheduleOptions = Location & Pick<BackupSchedule, 'everyMs' | 'keepMs' | 'bytesPerSec'>;
+
+function reject(message: string): never {
+  throw new BackupError('Backup:Refused', message);
+}
+
+/** Starts a schedule, or changes the periods and credentials of the one that uses this storage. Returns warnings. */
+export async function setSchedule(client: Client, options: ScheduleOptions): Promise<readonly string[]> {
+  const { place, everyMs, keepMs, bytesPerSec } = options;
+  const keys = await readBackupKeys(client);
+  if (!keys.has(SCHEDULER_KEY)) {
+    reject(
+      'only "tessera pd" 0.4.0 or later can run a backup schedule: start a log backup, and run "tessera backup" periodically instead',
+    );
+  }
+  const url = storageText(place);
+  const [task] = logTasksOf(keys);
+  if (task !== undefined && task.name !== SCHEDULE_TASK) {
+    reject(`the log backup "${task.name}" is running, and a schedule has its own: run "tessera backup log stop" first`);
+  }
+  const running = task?.place && parentOf(task.place);
+  const setMs = physicalMsOf(await client.pd.getTimestamp());
+  const log = { ...subfolder(options, running?.folder ?? folderName('log', setMs)), name: SCHEDULE_TASK };
+  if (running !== undefined && !(storageText(running.parent) === url && (await log.storage.exists(META_FILE)))) {
+    reject(
+      `the schedule writes to ${storageText(running.parent)}, and its log is not in this storage: run "tessera backup schedule stop" first`,
+    );
+  }
+  await claimStorage(client, options);
+  let warnings: readonly string[] = [];
+  if (task === undefined) {
+    await client.pd.call(MetaStorage.Delete, { key: utf8(PROGRESS_KEY) });
+    ({ warnings } = await startLog(client, { ...log, allKeyspaces: true }));
+  } else await writeLogTask(client, log, task.startTs);
+  const schedule: BackupSchedule = { url, everyMs, keepMs, bytesPerSec, setMs };
+  await client.pd.call(MetaStorage.Put, { key: utf8(SCHEDULE_KEY), value: utf8(JSON.stringify(schedule)) });
+  return warnings;
+}
+
+/** Retention deletes files, so two clusters must never share a storage. */
+async function claimStorage(client: Client, { storage, cipher }: Location): Promise<void> {
+  const owner = JSON.stringify({
+    clusterId: `${client.clusterId}`,
+    keySha256: cipher?.cipherKey && hash('sha256', cipher.cipherKey),
+  });
+  if (await storage.exists(LOCK_FILE)) reject(`${storage.url} already contains a backup: choose another destination`);
+  if (!(await storage.exists(OWNER_FILE))) await storage.write(OWNER_FILE, utf8(owner));
+  else if (fromUtf8(await storage.read(OWNER_FILE)) !== owner) {
+    reject(
+      `${storage.url} has the scheduled backups of another cluster, or with another encryption key: choose another destination`,
+    );
+  }
+}
+
+/** Stops the schedule and its log, and keeps all files. Returns the timestamp at which the log ends, if it was running. */
+export async function stopSchedule(client: Client): Promise<bigint | undefined> {
+  const { schedule, log } = await backupStatus(client);
+  const hasLog = log?.name === SCHEDULE_TASK;
+  if (schedule === undefined && !hasLog) reject('no backup schedule is set');
+  for (const key of [SCHEDULE_KEY, PROGRESS_KEY]) await client.pd.call(MetaStorage.Delete, { key: utf8(key) });
+  if (!hasLog) return undefined;
+  // A log that cannot write cannot be flushed either.
+  if (log.state === 'failing') await pauseLog(client, SCHEDULE_TASK);
+  return (await stopLog(client, SCHEDULE_TASK)).checkpoint;
+}

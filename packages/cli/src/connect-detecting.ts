@@ -1,0 +1,35 @@
+/** Connects a command that works on one data set, and chooses the API version if the command line does not. */
+import type { Client, ConnectOptions } from '@tessera/client';
+
+/** The kind of keys that a command works on. */
+export type KeyKind = 'raw' | 'transactional';
+
+/**
+ * With `kind`, a client of API V1 is replaced by one of the default keyspace if the stores use API V2. Transactional
+ * commands stay with API V1 if the cluster has such keys, because those are what they have always reached.
+ */
+export async function connectDetecting(options: ConnectOptions, kind: KeyKind | undefined): Promise<Client> {
+  // Imported lazily, because commands that only call PD do not need the client.
+  const { connect, RequestRejectedError } = await import('@tessera/client');
+  const client = await connect(options);
+  if (kind === undefined || options.apiVersion === 2) return client;
+  try {
+    if (!(await needsKeyspace(client, kind))) return client;
+  } catch (error) {
+    // A user whose role is limited to a prefix may not read the keys that the detection needs.
+    if (error instanceof RequestRejectedError) return client;
+    await client.close();
+    throw error;
+  }
+  await client.close();
+  return await connect({ ...options, apiVersion: 2 });
+}
+
+async function needsKeyspace(client: Client, kind: KeyKind): Promise<boolean> {
+  const { dataSetsOf, detectApiVersion, hasKeys } = await import('@tessera/client/inventory');
+  if ((await detectApiVersion(client)) === 1) return false;
+  for (const set of kind === 'raw' ? [] : dataSetsOf({ apiVersion: 2, keyspaces: [] })) {
+    if (await hasKeys(client, set)) return false;
+  }
+  return true;
+}

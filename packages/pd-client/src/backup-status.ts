@@ -1,0 +1,135 @@
+/**
+ * Derives the state of a cluster's backups from the keys in PD. The console, the metrics and `backup status` all use it,
+ * so they cannot disagree.
+ *
+ *   /tidb/br-stream/...                the log backup, in BR's layout (`log-task.ts` in the store package)
+ *   /tessera/backup/scheduler          present if PD can run a schedule
+ *   /tessera/backup/schedule           {@link BackupSchedule} as JSON, written by the command
+ *   /tessera/backup/schedule-progress  {@link ScheduleProgress} as JSON, written by the PD leader
+ */
+import { fromUtf8 } from '@tessera/base';
+import { physicalMsOf } from '@tessera/codec';
+import { type StorageBackend, StreamBackupError, StreamBackupTaskInfo } from '@tessera/proto/backup';
+
+export const LOG_PREFIX = '/tidb/br-stream/';
+export const SCHEDULE_KEY = '/tessera/backup/schedule';
+export const SCHEDULER_KEY = '/tessera/backup/scheduler';
+export const PROGRESS_KEY = '/tessera/backup/schedule-progress';
+/** The prefixes of all keys that {@link backupStatusOf} reads. */
+export const BACKUP_PREFIXES = [LOG_PREFIX, '/tessera/backup/'] as const;
+/** The name of the log backup that belongs to the schedule. */
+export const SCHEDULE_TASK = 'schedule';
+
+/** This is five times the default flush interval, and longer than it takes to resolve abandoned locks. */
+const STALL_MS = 15 * 60_000;
+
+/** The values of PD's keys, by key as a latin1 string. */
+export type BackupKeys = ReadonlyMap<string, Uint8Array>;
+
+export interface LogTaskState {
+  readonly name: string;
+  readonly place: StorageBackend | undefined;
+  readonly startTs: bigint;
+  /** The log is complete up to this timestamp. */
+  readonly checkpoint: bigint;
+  readonly paused: boolean;
+  /** The last error of each store, even if the log has advanced since. */
+  readonly errors: readonly { readonly storeId: number; readonly message: string; readonly atMs: number }[];
+}
+
+/** The storage, its credentials and the encryption key are those of the schedule's log backup. */
+export interface BackupSchedule {
+  /** The storage URL for display. */
+  readonly url: string;
+  readonly everyMs: number;
+  readonly keepMs: number;
+  readonly bytesPerSec?: number | undefined;
+  /** When the schedule was last set. */
+  readonly setMs: number;
+}
+
+export interface ScheduleProgress {
+  /** The `setMs` of the schedule that the last run used. */
+  readonly setMs: number;
+  readonly nextRunMs: number;
+  /** When the oldest full backup that the running log continues was finished. */
+  readonly restorableFromMs?: number | undefined;
+  /** The timestamp of the newest full backup. */
+  readonly lastFullMs?: number | undefined;
+  /** Why the last run failed. */
+  readonly error?: string | undefined;
+}
+
+export interface BackupStatus {
+  readonly log: (LogTaskState & { readonly state: 'running' | 'paused' | 'failing' }) | undefined;
+  readonly schedule: BackupSchedule | undefined;
+  readonly progress: ScheduleProgress | undefined;
+  /** The times to which the schedule's backups can be restored. */
+  readonly restorable: { readonly fromMs: number; readonly toMs: number } | undefined;
+  readonly failures: readonly { readonly kind: 'log' | 'full'; readonly message: string }[];
+}
+
+export function logTasksOf(keys: BackupKeys): LogTaskState[] {
+  const under = (path: string): [string, Uint8Array][] =>
+    [...keys].filter(([key]) => key.startsWith(LOG_PREFIX + path));
+  return under('info/').map(([key, value]) => {
+    const name = key.slice(`${LOG_PREFIX}info/`.length);
+    const { startTs, storage: place } = StreamBackupTaskInfo.decode(value);
+    const known = keys.get(`${LOG_PREFIX}checkpoint/${name}/central_global`);
+    const checkpoint = known?.length === 8 ? Buffer.from(known).readBigUInt64BE() : 0n;
+    const errors = under(`last-error/${name}/`).map(([, bytes]) => {
+      const { storeId, errorMessage: message, happenAt: atMs } = StreamBackupError.decode(bytes);
+      return { storeId, message, atMs };
+    });
+    const paused = keys.has(`${LOG_PREFIX}pause/${name}`);
+    return { name, place, startTs, paused, errors, checkpoint: checkpoint > startTs ? checkpoint : startTs };
+  });
+}
+
+export function backupStatusOf(keys: BackupKeys, nowMs: number): BackupStatus {
+  const read = <T>(key: string): T | undefined => {
+    const value = keys.get(key);
+    return value && (JSON.parse(fromUtf8(value)) as T);
+  };
+  const [task] = logTasksOf(keys);
+  const schedule = read<BackupSchedule>(SCHEDULE_KEY);
+  const progress = schedule && read<ScheduleProgress>(PROGRESS_KEY);
+  const logFailure = task && logFailureOf(task, nowMs);
+  const failures: BackupStatus['failures'][number][] = [];
+  if (logFailure !== undefined) failures.push({ kind: 'log', message: logFailure });
+  const hasLog = task?.name === SCHEDULE_TASK;
+  if (schedule !== undefined) {
+    const ageMs = nowMs - (progress?.lastFullMs ?? schedule.setMs);
+    if (!hasLog)
+      failures.push({
+        kind: 'log',
+        message: 'The log backup of the schedule has been stopped: set the schedule again',
+      });
+    else if (progress?.error !== undefined)
+      failures.push({ kind: 'full', message: `The scheduled backup failed: ${progress.error}` });
+    else if (ageMs > schedule.everyMs + Math.max(schedule.everyMs, STALL_MS)) {
+      failures.push({ kind: 'full', message: `No scheduled full backup has completed for ${minutes(ageMs)}` });
+    }
+  }
+  const [fromMs, toMs] = [progress?.restorableFromMs, hasLog ? physicalMsOf(task.checkpoint) : 0];
+  return {
+    log: task && { ...task, state: task.paused ? 'paused' : logFailure === undefined ? 'running' : 'failing' },
+    schedule,
+    progress,
+    restorable: fromMs !== undefined && fromMs <= toMs ? { fromMs, toMs } : undefined,
+    failures,
+  };
+}
+
+function logFailureOf({ name, checkpoint, errors, paused }: LogTaskState, nowMs: number): string | undefined {
+  const checkpointMs = physicalMsOf(checkpoint);
+  // An error is over once the checkpoint has passed it.
+  const error = paused ? undefined : errors.find(({ atMs }) => atMs >= checkpointMs);
+  if (error !== undefined) return `The log backup "${name}" is failing on store ${error.storeId}: ${error.message}`;
+  if (nowMs - checkpointMs <= STALL_MS) return undefined;
+  return `The log backup "${name}" ${paused ? 'is paused and ' : ''}has not advanced for ${minutes(nowMs - checkpointMs)}`;
+}
+
+function minutes(durationMs: number): string {
+  return `${Math.round(durationMs / 60_000)} minutes`;
+}
