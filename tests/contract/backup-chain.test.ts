@@ -32,40 +32,42 @@ async function contentsOf(cluster: ModelCluster, isRaw = false, keyspace = 0): P
   return Object.fromEntries(await cluster.scan(keyspace, isRaw));
 }
 
-test('backups and logs that release 0.2.0 wrote still restore, and wrong chains of them are rejected', () =>
-  simulate(async (simulation, open) => {
-    // Each source wrote a=1 b=LONG c=1, took the full backup, wrote a=2 and deleted c, took the incremental backup,
-    // wrote d=LONG and deleted b. The log of API V2 was started for one keyspace.
-    const text = readFileSync(new URL('backup-0.2.0.json', import.meta.url), 'utf8');
-    const samples = new Map<string, Place>();
-    for (const [sample, files] of Object.entries(JSON.parse(text) as Record<string, Record<string, string>>)) {
-      const location = simulation.newLocation(sample);
-      for (const [name, bytes] of Object.entries(files))
-        await location.storage.write(name, Buffer.from(bytes, 'base64'));
-      samples.set(sample, location);
-    }
-    const sample = (name: string): Place => samples.get(name) as Place;
-    const log = await readLog(sample('v2-log').storage);
-    assert.deepEqual(await checkLog(sample('v2-log').storage, log, undefined), []);
-    simulation.clock.setWallMs(physicalMsOf(log.checkpoint) + 86_400_000);
+for (const release of ['0.2.0', '0.3.0']) {
+  test(`backups and logs that release ${release} wrote still restore, and wrong chains of them are rejected`, () =>
+    simulate(async (simulation, open) => {
+      // Each source wrote a=1 b=LONG c=1, took the full backup, wrote a=2 and deleted c, took the incremental backup,
+      // wrote d=LONG and deleted b. The log of API V2 was started for one keyspace.
+      const text = readFileSync(new URL(`backup-${release}.json`, import.meta.url), 'utf8');
+      const samples = new Map<string, Place>();
+      for (const [sample, files] of Object.entries(JSON.parse(text) as Record<string, Record<string, string>>)) {
+        const location = simulation.newLocation(sample);
+        for (const [name, bytes] of Object.entries(files))
+          await location.storage.write(name, Buffer.from(bytes, 'base64'));
+        samples.set(sample, location);
+      }
+      const sample = (name: string): Place => samples.get(name) as Place;
+      const log = await readLog(sample('v2-log').storage);
+      assert.deepEqual(await checkLog(sample('v2-log').storage, log, undefined), []);
+      simulation.clock.setWallMs(physicalMsOf(log.checkpoint) + 86_400_000);
 
-    const v1 = await open('V1');
-    await assert.rejects(restore(v1.client(), sample('v1-incremental')), /Restore the base backup first/);
-    await assert.rejects(restore(v1.client(), sample('v1-log')), /contains a log backup/);
-    await assert.rejects(verifyChain({ backups: [sample('v1-full')], log: sample('v2-log') }), /different cluster/);
-    assert.equal((await restore(v1.client(), sample('v1-full'))).checked, true);
-    assert.deepEqual(await contentsOf(v1), { a: '1', b: LONG, c: '1' });
-    await restoreChain(v1.client(), { backups: [sample('v1-incremental')], log: sample('v1-log') });
-    assert.deepEqual(await contentsOf(v1), { a: '2', d: LONG });
+      const v1 = await open('V1');
+      await assert.rejects(restore(v1.client(), sample('v1-incremental')), /Restore the base backup first/);
+      await assert.rejects(restore(v1.client(), sample('v1-log')), /contains a log backup/);
+      await assert.rejects(verifyChain({ backups: [sample('v1-full')], log: sample('v2-log') }), /different cluster/);
+      assert.equal((await restore(v1.client(), sample('v1-full'))).checked, true);
+      assert.deepEqual(await contentsOf(v1), { a: '1', b: LONG, c: '1' });
+      await restoreChain(v1.client(), { backups: [sample('v1-incremental')], log: sample('v1-log') });
+      assert.deepEqual(await contentsOf(v1), { a: '2', d: LONG });
 
-    const v2 = await open('V2');
-    const uncovered = { backups: [sample('v2-other-keyspace')], log: sample('v2-log') };
-    await assert.rejects(restoreChain(v2.client(1), uncovered), /does not cover/);
-    await restoreChain(v2.client(1), { backups: [sample('v2-full')], log: sample('v2-log') });
-    assert.deepEqual(await contentsOf(v2, false, 1), { a: '2', d: LONG });
-    assert.equal((await restore(v2.client(), sample('v2-raw'))).checked, true);
-    assert.deepEqual(await contentsOf(v2, true), { stays: '1' });
-  }));
+      const v2 = await open('V2');
+      const uncovered = { backups: [sample('v2-other-keyspace')], log: sample('v2-log') };
+      await assert.rejects(restoreChain(v2.client(1), uncovered), /does not cover/);
+      await restoreChain(v2.client(1), { backups: [sample('v2-full')], log: sample('v2-log') });
+      assert.deepEqual(await contentsOf(v2, false, 1), { a: '2', d: LONG });
+      assert.equal((await restore(v2.client(), sample('v2-raw'))).checked, true);
+      assert.deepEqual(await contentsOf(v2, true), { stays: '1' });
+    }));
+}
 
 test('an incremental backup holds the GC safe point at its start, and fails if GC passes it nevertheless', () =>
   simulate(async (simulation, open) => {

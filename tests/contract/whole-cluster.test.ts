@@ -89,6 +89,21 @@ for (const hasFilter of [true, false]) {
     }));
 }
 
+test('gc: a store rejects reads below its safe point if the client cannot learn it from PD', () =>
+  simulate(async (_, open) => {
+    const cluster = await open('V2');
+    const reader = cluster.client(1);
+    await put(reader, 'k', 'old');
+    const snapshot = await reader.snapshot();
+    await put(reader, 'k', 'new');
+    await collect(cluster.client());
+    await cluster.compact();
+    using _methods = withoutMethods('GetGCState|GetGCSafePoint');
+    for (const read of [() => snapshot.get('k'), () => snapshot.batchGet(['k']), () => snapshot.scan().next()]) {
+      await assert.rejects(read, SnapshotTooOldError);
+    }
+  }));
+
 test('gc: a PD without GC states rejects the GC of one keyspace, and its safe point stays', () =>
   simulate(async (_, open) => {
     using _methods = withoutMethods(MISSING_METHODS['8.5']);

@@ -1,6 +1,7 @@
 /** Tests `ctl` on an API V2 cluster: keys belong to a keyspace, and the API version is detected or its omission is an error. */
 import assert from 'node:assert/strict';
 import { after, afterEach, before, beforeEach, test } from 'node:test';
+import { connect } from '@tessera/client';
 import { runCli } from '../cli.ts';
 import { terminal } from '../terminal.ts';
 import { type OneStore, startOneStore } from '../testing/one-store.ts';

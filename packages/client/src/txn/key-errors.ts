@@ -11,6 +11,7 @@ import {
   AlreadyExistsError,
   type Conflict,
   DeadlockError,
+  SnapshotTooOldError,
   TransactionAbortedError,
   WriteConflictError,
 } from './txn-errors.ts';
@@ -85,6 +86,9 @@ export function keyFailure(name: string, keys: KeySpace, error: kvrpcpb.KeyError
   if (error.conflict !== undefined) return new WriteConflictError(toConflict(keys, error.conflict));
   if (error.alreadyExist !== undefined) return new AlreadyExistsError(userKey(keys, error.alreadyExist.key));
   if (error.deadlock !== undefined) return toDeadlock(keys, error.deadlock);
+  const [, readTs, safePoint] = /^GC life time .* read at (\d+), GC safe point (\d+)$/.exec(error.abort) ?? [];
+  if (readTs !== undefined && safePoint !== undefined)
+    return new SnapshotTooOldError(BigInt(readTs), BigInt(safePoint));
   const text = error.retryable || error.abort || reasonOf(error);
   // TiDB and client-go recognize these by name: the lock was lost in a leader change, and the transaction can be
   // retried.

@@ -12,7 +12,7 @@ import { SnapshotTooOldError } from './txn-errors.ts';
 
 /** The refresh interval of the official clients. */
 const FRESH_MS = 10_000;
-/** If PD does not respond within this time, the read proceeds without the check. */
+/** If PD does not respond within this time, the read proceeds, and only the store checks it. */
 const PD_TIMEOUT_MS = 3000;
 
 export class SafePoints {

@@ -78,6 +78,7 @@ export class GcWorker {
   readonly #stop = new AbortController();
   #announced: Announced | undefined;
   #learned: GcSafePoints = { safePoint: 0n };
+  #highest = 0n;
   #destroying = 0;
   #destroyed: Promise<void> = Promise.resolve();
 
@@ -94,6 +95,21 @@ export class GcWorker {
 
   close(): void {
     this.#stop.abort();
+  }
+
+  /** Whether any key may have lost versions that a read at `ts` needs. */
+  hasPassed(ts: bigint): boolean {
+    return ts < this.#highest;
+  }
+
+  /**
+   * Returns an error if the safe point of a key is above `ts`. Clients check that themselves, but only if they reach PD,
+   * and some never do. The message begins like TiDB's.
+   */
+  rejectionOf(ts: bigint, key: Uint8Array): kvrpcpb.KeyErrorInit | undefined {
+    const safePoint = safePointOf(this.#learned, keyspaceIdAt(key, 0));
+    if (ts >= safePoint) return undefined;
+    return { abort: `GC life time is shorter than transaction duration: read at ${ts}, GC safe point ${safePoint}` };
   }
 
   async #run(): Promise<void> {
@@ -119,6 +135,7 @@ export class GcWorker {
   async #learn(safePoints: GcSafePoints): Promise<void> {
     const { learned, config } = this.#options;
     this.#learned = safePoints;
+    this.#highest = highestSafePoint(safePoints);
     learned(safePoints);
     if (config.compactionFilter) this.stats.safePoint = safePoints.safePoint;
     else await this.collect(safePoints);

@@ -10,6 +10,7 @@ import { BlockMiss, retryRead } from '@tessera/engine';
 import type { StorageApi } from '../api-check.ts';
 import { type DriverOptions, isLate, type RegionErrorResponse } from '../driver.ts';
 import { EMPTY_CONTEXT } from '../empty-context.ts';
+import type { GcWorker } from '../gc/gc-worker.ts';
 import { type LongTask, LongTasks } from '../long-tasks.ts';
 import { kvrpcpb } from '../messages.ts';
 import { failureOfFault, keyErrorOf } from '../mvcc/mvcc-error.ts';
@@ -77,7 +78,10 @@ export class TxnReads {
   readonly #longTasks: LongTasks;
   readonly #iterationReader: IterationReader;
 
-  constructor(options: TxnReadOptions) {
+  readonly #gc: () => GcWorker | undefined;
+
+  constructor(options: TxnReadOptions, gc: () => GcWorker | undefined) {
+    this.#gc = gc;
     this.#options = options;
     this.#longTasks = new LongTasks(options);
     this.#iterationReader = new IterationReader(options.tasks);
@@ -92,10 +96,18 @@ export class TxnReads {
     const { context } = request;
     const { api, stats } = this.#options;
     stats.arrived('get', context?.priority ?? 0);
-    const error = checkGetApi(context, api, request.key);
+    const error =
+      checkGetApi(context, api, request.key) ??
+      this.#gcAbove(request.version)?.rejectionOf(request.version, request.key);
     if (error !== undefined) reply.done({ error });
     else if (this.#doubts(request.version, context)) this.#getLater(request, reply);
     else this.#get(request, reply);
+  }
+
+  /** Returns the GC worker if a safe point is above `readTs`. A command without a timestamp has 0. */
+  #gcAbove(readTs: bigint): GcWorker | undefined {
+    const gc = this.#gc();
+    return gc?.hasPassed(readTs) === true && readTs > 0n ? gc : undefined;
   }
 
   // Closures are kept in separate methods, because capturing a parameter slows down every call of the enclosing method.
@@ -231,8 +243,12 @@ export class TxnReads {
     const { context } = request;
     const { api, doubted, stats } = this.#options;
     stats.arrived(command.kind, context?.priority ?? 0);
-    const error = command.checkApi(request, api);
-    const raised = command.raises?.(request) ?? command.readTs(request) ?? 0n;
+    const readTs = command.readTs(request) ?? 0n;
+    // The keys of one request belong to one keyspace.
+    const error =
+      command.checkApi(request, api) ??
+      this.#gcAbove(readTs)?.rejectionOf(readTs, command.ranges(request)[0]?.startKey ?? EMPTY_BYTES);
+    const raised = command.raises?.(request) ?? readTs;
     if (error !== undefined) reply.done(command.failed(error));
     else if (this.#doubts(raised, context)) doubted.hold(raised, reply, () => this.#long(command, request, reply));
     else this.#long(command, request, reply);

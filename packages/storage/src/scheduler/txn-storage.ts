@@ -112,7 +112,7 @@ export class TxnStorage {
       leads: (regionId) => this.#regions.of(regionId).term !== 0,
       doubted: this.#doubted,
     };
-    this.#reads = new TxnReads(readOptions);
+    this.#reads = new TxnReads(readOptions, () => this.gc);
     this.immediate = new ImmediateReads(readOptions);
   }
 
