@@ -88,6 +88,8 @@ async function expireWithFakeTime(location: string, tick: (ms: number) => void):
   tick(1);
   assert.deepEqual([await table.count(), await table.get(1)], [0, undefined]);
   assert.deepEqual([await db.get('session'), (await db.queue('q').take())?.value], [undefined, 1]);
+  // The tick has also ended the lease of the table's definition.
+  await db.transaction((tx) => table.within(tx).insert({ id: 1, at: new Date() }), { maxAttempts: 1 });
   await using watch = db.watch();
   await watch.ready;
   await db.removeExpired();

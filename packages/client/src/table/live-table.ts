@@ -114,7 +114,9 @@ export class LiveTable {
    * an index has changed its state since.
    */
   async commitLimit(layout: Layout): Promise<bigint> {
-    const known = await this.#leased({});
+    // Timestamps can outrun the monotonic clock: under fake timers, after a suspend, or when PD restarts.
+    const hasJumped = this.#txn.core.clock.ageMs(this.#known.ts) >= LEASE_MS / 2;
+    const known = await (hasJumped ? this.#read({}) : this.#leased({}));
     if (known.layout === layout || writesAlike(known.layout, layout)) return known.ts + LEASE;
     const text = `the indexes of table ${this.name} changed during the transaction; run the transaction again`;
     throw new TransactionAbortedError(text, true);
