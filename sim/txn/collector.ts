@@ -105,6 +105,11 @@ export class Collector extends TxnLoad {
         const old = before.get(key);
         if (value !== old) this.flaw(`${name} holds ${ts}, where ${key} was "${brief(old)}" and is "${brief(value)}"`);
       }
+    } catch (error) {
+      // A store rejects a read below its safe point, which must never pass a hold.
+      if (error instanceof TxnAborted && /safe point/.test(error.message))
+        this.flaw(`${name} holds ${ts}, but: ${error.message}`);
+      throw error;
     } finally {
       hold.busy = false;
     }

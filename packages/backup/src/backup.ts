@@ -7,6 +7,7 @@
  * second backup with all raw keys in a folder. Any other backup has one kind of keys of one keyspace.
  */
 import type { Client } from '@tessera/client';
+import type { ClusterMetadata } from '@tessera/client/inventory';
 import {
   ALL_KEYS,
   allRawKeys,
@@ -48,6 +49,8 @@ import { checkApiVersion } from './raw-api.ts';
 import { SafePoint } from './safe-point.ts';
 
 const VERSION_NAME = 'tessera';
+/** Long enough for a new PD leader to start serving. */
+const METADATA_WAIT_MS = 10_000;
 const NEW_BACKUP = 'Start a new backup in another destination.';
 
 export interface BackupOptions {
@@ -106,6 +109,23 @@ async function run(client: Client, options: BackupOptions, scope: Scope): Promis
     return await new Backup(cluster, options, scope).run();
   } finally {
     cluster.close();
+  }
+}
+
+/** The keys are worth keeping even if PD's HTTP API cannot be reached, so that is reported as `failure`. */
+async function readMetadata(
+  client: Client,
+  signal: AbortSignal | undefined,
+): Promise<{ readonly metadata: ClusterMetadata; readonly failure?: string }> {
+  const read = (): Promise<ClusterMetadata> =>
+    readClusterMetadata(client).catch((error: unknown) => Promise.reject(new Retry(error)));
+  try {
+    return {
+      metadata: await new BulkCluster(client, METADATA_WAIT_MS).retrying('PD did not return them', read, signal),
+    };
+  } catch (error) {
+    if (!(error instanceof BackupError)) throw error;
+    return { metadata: { users: [], placementGroups: [] }, failure: error.message };
   }
 }
 
@@ -201,11 +221,7 @@ class Backup {
     const { raw = false, ts, signal } = this.#options;
     const { client } = this.#cluster;
     const inventory = await readInventory(client);
-    const metadata = await this.#cluster.retrying(
-      'failed to read the users and placement rules from PD',
-      () => readClusterMetadata(client).catch((error: unknown) => Promise.reject(new Retry(error))),
-      signal,
-    );
+    const { metadata, failure } = await readMetadata(client, signal);
     if (this.#scope === 'partial') {
       const { keyspaceId } = client.world;
       const isOwn = (set: DataSet): boolean => set.keyspace?.id === keyspaceId;
@@ -225,6 +241,7 @@ class Backup {
       'are not in this backup, because raw keys cannot be read at an earlier timestamp',
       sets,
     );
+    if (failure !== undefined) warnings.push(`users and placement rules are not in this backup: ${failure}`);
     const known = dataSetsOf(inventory);
     const strays = files.filter((file) => !known.some((set) => overlapOf(set, file)));
     if (strays.length > 0) {

@@ -9,7 +9,7 @@
 import type { Client } from '@tessera/client';
 import { physicalMsOf } from '@tessera/codec';
 import type { Env } from '@tessera/env';
-import { openStorage, parentOf, subfolder } from '@tessera/external-storage';
+import { ifDenied, openStorage, parentOf, subfolder } from '@tessera/external-storage';
 import { type BackupSchedule, SCHEDULE_TASK, type ScheduleProgress } from '@tessera/pd-client/backup-status';
 import { backup } from '../backup.ts';
 import { BackupError } from '../backup-error.ts';
@@ -119,7 +119,7 @@ async function takeFull(
       const isLost =
         error instanceof BackupError && (error.code !== 'Backup:Failed' || /is incomplete/.test(error.message));
       if (!isLost) throw error;
-      await removeFolder(root, last);
+      await removeFolder(root, last).catch(ifDenied);
     }
   }
   await run(folderName('full', nowMs));

@@ -134,7 +134,14 @@ export function restoreCommand(): Command {
     // An invalid chain must not leave a new, empty database behind.
     const plan = flags.embedded === undefined ? undefined : await readPlan(options, flags.keyspace);
     const hasTtl = plan?.parts.some(({ chain }) => chain.first.meta.apiVersion === 1);
-    const ifNew = plan && { apiVersion: plan.apiVersion, ...(hasTtl === true && { enableTtl: true }) };
+    // A backup of one keyspace keeps its name, unless a flag selects the target.
+    const keyspace =
+      plan?.metadata === undefined && flags.apiVersion === undefined ? plan?.keyspaces[0]?.name : undefined;
+    const ifNew = plan && {
+      ...(keyspace !== undefined && { keyspace }),
+      apiVersion: plan.apiVersion,
+      ...(hasTtl === true && { enableTtl: true }),
+    };
     await withDatabase({ ...flags, createIfMissing: true, ifNew }, async (client, signal) => {
       const result = await withProgress('restore', (progress) =>
         restoreChain(client, { ...options, signal, progress }),

@@ -33,7 +33,7 @@ export interface DatabaseOptions {
   /** Set by commands that work on one data set. See {@link connectDetecting}. */
   readonly detectFor?: KeyKind | undefined;
   /** The settings of an `--embedded` database that does not exist yet. */
-  readonly ifNew?: { readonly apiVersion: 1 | 2; readonly enableTtl?: boolean } | undefined;
+  readonly ifNew?: { readonly apiVersion: 1 | 2; readonly keyspace?: string; readonly enableTtl?: boolean } | undefined;
 }
 
 export function withDatabaseOptions(command: Command): Command {
