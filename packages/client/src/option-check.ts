@@ -91,12 +91,16 @@ export function checkArgument(method: string, name: string, value: unknown, chec
     throw new InvalidArgumentError(`${method}: ${name} must be ${expected}, not ${show(value)}`);
 }
 
-/** Rejects unknown options and invalid values. `advice` replaces the list of options in the message. */
+/** Rejects unknown options and invalid values. `advice` is for a method whose options may be a misplaced argument. */
 export function checkOptions<O>(method: string, options: O, rules: Rules<NoInfer<O>>, advice?: string): void {
   if (Object.prototype.toString.call(options) !== '[object Object]') throw notOptions(method, options, advice);
   for (const name in options) {
     if (checkOption(method, name, options[name], rules)) continue;
-    throw new InvalidArgumentError(`${method}: there is no option "${name}"; ${hintFor(name, rules, advice)}`);
+    const problem =
+      advice === undefined
+        ? `${method}: there is no option "${name}"`
+        : `${method}() was given the option "${name}", which it does not take`;
+    throw new InvalidArgumentError(`${problem}; ${hintFor(name, rules, advice)}`);
   }
 }
 

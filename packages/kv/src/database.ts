@@ -272,6 +272,7 @@ export class Database extends Entries implements AsyncDisposable {
 
   /** Lists the tables with their stored definitions. With the option `tableNamespace`, it lists only that namespace. */
   async tables(options?: CallOptions): Promise<TableInfo[]> {
+    checkCall('tables', arguments, 0);
     const all = await holdProcess(this.#scope.context.client.tables(options));
     return all
       .filter(({ name }) => name.startsWith(this.#tablePrefix))

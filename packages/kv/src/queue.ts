@@ -173,8 +173,10 @@ export class Queue<Value = unknown, Input = Value> {
   async list(options: JobListOptions = {}): Promise<JobPage<Value>> {
     checkArity('list', arguments, 1);
     checkOptions('list', options, LIST);
-    const copy = { ...options };
-    return await this.#read('list', (reader) => reader.list(copy));
+    const { stamp } = this.#scope.context.client;
+    const copy = { ...options, cursor: stamp.remove('cursor', options.cursor ?? '') };
+    const { jobs, cursor } = await this.#read('list', (reader) => reader.list<Value>(copy));
+    return { jobs, cursor: cursor && stamp.add(cursor) };
   }
 
   /** Returns the job with this ID, or undefined if it was acknowledged, cancelled or discarded. */
