@@ -1,6 +1,6 @@
 /** Runs the periodic cleanup of a client until it closes: expired entries, expired rows and garbage collection. */
 import { describeError } from '@tessera/base';
-import { type Env, sleep } from '@tessera/env';
+import { type Env, endsWithin, sleep } from '@tessera/env';
 
 const INTERVAL_MS = 5000;
 
@@ -19,6 +19,7 @@ export class Sweeper {
   readonly #env: Pick<Env, 'clock' | 'log'>;
   readonly #closed: AbortSignal;
   readonly #sweeps = new Map<string, Sweep>();
+  readonly #running = new Map<string, Promise<unknown>>();
   #onError: ((error: unknown) => void) | undefined;
 
   constructor(env: Pick<Env, 'clock' | 'log'>, closed: AbortSignal) {
@@ -38,6 +39,12 @@ export class Sweeper {
     if (!isRunning) void this.#repeat(name, sweep.delayMs ?? 0);
   }
 
+  /** Waits up to `limitMs` for the current run of a sweep, which a short-lived process would otherwise never finish. */
+  async finish(name: string, limitMs: number): Promise<void> {
+    const running = this.#running.get(name);
+    if (running !== undefined) await endsWithin(this.#env.clock, limitMs, Promise.allSettled([running]));
+  }
+
   async #repeat(name: string, delayMs: number): Promise<void> {
     const { clock, log } = this.#env;
     for (let pauseMs = delayMs; ; ) {
@@ -47,7 +54,9 @@ export class Sweeper {
       const sweep = this.#sweeps.get(name) as Sweep;
       const startMs = clock.monotonicMs();
       try {
-        if ((await sweep.run()) === false && this.#sweeps.get(name) === sweep) break;
+        const running = sweep.run().finally(() => this.#running.delete(name));
+        this.#running.set(name, running);
+        if ((await running) === false && this.#sweeps.get(name) === sweep) break;
       } catch (error) {
         if (this.#closed.aborted) break;
         log.debug?.('a sweep failed', { name, error: describeError(error) });

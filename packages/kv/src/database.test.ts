@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { tracingChannel } from 'node:diagnostics_channel';
 import { test } from 'node:test';
 import { sleep } from '@tessera/env';
+import { withTime } from '@tessera/env/memory';
 import * as v from 'valibot';
 import {
   type Database,
@@ -389,4 +390,23 @@ test('gc: an embedded database is collected by default, and a cluster only on re
   assert.equal(await cluster.run(collects('/collected', {})), true);
   assert.equal(await cluster.run(collects('tessera://127.0.0.1', {})), false);
   assert.equal(await cluster.run(collects('tessera://127.0.0.1', { keepVersionsMs: 600_000 })), true);
+});
+
+test('ttl: a run that closes at once still removes the expired entries', async () => {
+  const { env } = cluster;
+  const runs = async (): Promise<number> => {
+    const first = await open('/short-runs', { env });
+    await first.transaction(async (tx) => {
+      for (let i = 0; i < 300; i++) await tx.set([i], i, { ttlMs: 60_000 });
+    });
+    await first.close();
+    env.clock.setWallMs(env.clock.wallMs() + 3_600_000);
+    await (await open('/short-runs', { env })).close();
+    // Another namespace does not sweep these entries.
+    await using db = await open('/short-runs', { env, namespace: 'other' });
+    let keys = 0;
+    for await (const _ of (await db.client.snapshot()).scan()) keys++;
+    return keys;
+  };
+  assert.equal(await withTime(env.clock, runs(), 1), 0);
 });

@@ -116,6 +116,9 @@ export class Collection<Value = unknown, Input = Value> extends Entries<Value, I
   }
 }
 
+/** How long `close` waits for the removal of expired entries that is in progress. */
+const SWEEP_MS_MAX = 2000;
+
 const scopes = new WeakMap<Database, AutoScope>();
 
 /** Gives the adapters of this package access to snapshots. */
@@ -304,6 +307,7 @@ export class Database extends Entries implements AsyncDisposable {
     this.#closing.abort(new ClosedError());
     try {
       await Promise.all(stopped);
+      await client.core.sweeper.finish('entries', Math.min(timeoutMs, SWEEP_MS_MAX));
       await client.drain();
       await client.close();
     } finally {
