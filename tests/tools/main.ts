@@ -117,7 +117,7 @@ const TOOLS: Readonly<Record<string, (project: Project) => Promise<void>>> = {
     ]) {
       const config = { transform: {}, testTimeout: 60_000, maxWorkers, fakeTimers: { enableGlobally } };
       project.write('jest.config.json', JSON.stringify(config));
-      assert.match(await project.run('jest'), /6 passed/);
+      assert.match(await project.run('jest', '--updateSnapshot'), /6 passed.*\nSnapshots: +0 total/);
     }
   },
   async 'yarn-pnp'(project) {

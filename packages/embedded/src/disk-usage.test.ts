@@ -112,3 +112,17 @@ scenario(
   },
   250,
 );
+
+scenario("PD's journal is compacted early, and its current snapshot has the only marker for Jest", async (app) => {
+  const db = await app.open();
+  const { ts } = await db.snapshot();
+  for (let i = 1n; i <= 500n; i++) await db.pd.updateServiceGcSafePoint(new Uint8Array(400).fill(97), 1000n, ts + i);
+  await db.close();
+  const { disk } = app.env;
+  const markers = (await disk.list('/data/pd')).filter((name) => /^[\da-f]{16}$/.test(name));
+  assert.ok(Number.parseInt(markers.join(), 16) > 100);
+  assert.deepEqual(
+    (await disk.list('/data/pd/journal')).filter((name) => name.endsWith('.snap')),
+    markers.map((name) => `${name}.snap`),
+  );
+});
