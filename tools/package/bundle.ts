@@ -96,6 +96,19 @@ const LATE_BUILT_INS: Plugin = {
   },
 };
 
+/** The index of prom-client loads node:http and OpenTelemetry, which an embedded database does not need. */
+const LEAN_PROM_CLIENT: Plugin = {
+  name: 'lean-prom-client',
+  setup(builder) {
+    const classes = ['Counter', 'Gauge', 'Histogram', 'Registry'];
+    const contents = [
+      ...classes.map((name) => `export const ${name} = require('./lib/${name.toLowerCase()}');`),
+      "export const collectDefaultMetrics = (config) => require('./lib/defaultMetrics')(config);",
+    ].join('\n');
+    builder.onLoad({ filter: /prom-client[\\/]index\.js$/ }, () => ({ contents }));
+  },
+};
+
 /** Replaces the module that builds the console with the prebuilt console. */
 function builtConsole(built: BuiltConsole): Plugin {
   return {
@@ -129,7 +142,7 @@ export async function bundle({ outDir, faces, external, target }: Bundle): Promi
     target,
     external: [...external],
     banner: { js: BANNER },
-    plugins: [builtConsole(console), builtAddresses(entries), LATE_BUILT_INS],
+    plugins: [builtConsole(console), builtAddresses(entries), LATE_BUILT_INS, LEAN_PROM_CLIENT],
     inject: [join(ROOT, 'tools/package/disposable-stack.ts')],
     // This saves a third of the size. Names are kept and lines are short, so stack traces remain useful.
     minifyWhitespace: true,

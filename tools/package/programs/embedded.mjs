@@ -1,5 +1,5 @@
 /**
- * Exercises the embedded database of the installed package on the current runtime: locking, a hard kill, flushes and
+ * Exercises the embedded database of the installed package on the current runtime: locking, sharing, a kill, flushes and
  * compactions on helper threads, encryption, a backup, and the key-value API. The argument is an empty directory.
  */
 import assert from 'node:assert/strict';
@@ -34,7 +34,11 @@ for (const location of [killed, pathToFileURL(killed)]) {
   const kv = await open(location);
   assert.equal(await kv.get(['starts']), 1);
   await assert.rejects(openEmbedded(killed), { code: 'Embedded:Locked' });
+  const attached = await open(location);
+  const count = await attached.increment(['shared']);
   await kv.close();
+  assert.equal(await attached.increment(['shared']), count + 1);
+  await attached.close();
 }
 const memory = await open(':memory:');
 await memory.set(['users', 1], { born: new Date(5) });
