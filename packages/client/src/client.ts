@@ -77,7 +77,7 @@ export interface ConnectOptions {
    */
   readonly onTrace?: (trace: RequestTrace) => void;
   /**
-   * Set by the embedded database, whose only client this is: transactions that began before `connect` are resolved
+   * Set by the embedded database, whose first client this is: transactions that began before `connect` are resolved
    * without waiting for their TTL. The option has no effect on a cluster that is reached over a network.
    *
    * @internal
