@@ -80,6 +80,7 @@ for (const hasFilter of [true, false]) {
       await collect(slow);
       assert.deepEqual(await versions(), [2, 1, 1]);
       assert.equal(await get(slow, 'k', ts), 'old');
+      assert.match((await requestPd(shared, 'GET', '/dashboard/api/overview')).text, /in 1 keyspace .*“slow”/);
 
       // A keyspace that gets its own safe point starts from the cluster's.
       await requestPd(shared, 'PATCH', '/pd/api/v2/keyspaces/shop/config', { config: OWN_GC });

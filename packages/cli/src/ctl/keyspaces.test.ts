@@ -78,3 +78,17 @@ test('ctl: raw and table commands detect API V2', async () => {
   assert.equal(await ctl('table', 'check'), 0, err);
   assert.match(out, /^items: 0 rows/);
 });
+
+test('ctl watch: --from accepts the token of a watch that has read no change', async () => {
+  await using client = await connect({ pdEndpoints: [cluster.pdUrl], apiVersion: 2 });
+  await using watch = client.watch({ prefix: 'resumed' });
+  await watch.startTs;
+  const token = watch.token as string;
+  await client.transaction((txn) => txn.put('resumed', '1'));
+  assert.equal(
+    await ctl('--api-version', '2', 'watch', '--prefix', 'resumed', '--from', token, '--count', '1'),
+    0,
+    err,
+  );
+  assert.match(out, /resumed/);
+});

@@ -45,7 +45,7 @@ export function watchCommand(): Command {
         ...(prefix.length > 0 && { prefix }),
         ...(flags.from === undefined
           ? {}
-          : { from: flags.from.includes('/') ? flags.from : parsePointInTime('--from', flags.from, Date.now()) }),
+          : { from: /^\d+[/_]/.test(flags.from) ? flags.from : parsePointInTime('--from', flags.from, Date.now()) }),
       };
       await withClient(command, async (client, output) => {
         await checkKeysExist(client, prefix, flags.raw === true);

@@ -3,7 +3,7 @@ import type { Problem, StoreRow } from '@tessera/dashboard/api';
 import { backupStatus } from '../backups/status.ts';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import type { PdContext } from '../context.ts';
-import { GC_OFF, isGcOff } from '../garbage/gc-status.ts';
+import { GC_OFF, isGcOff, uncollectedKeyspaces } from '../garbage/gc-status.ts';
 import { labelOf } from '../placement/rule.ts';
 import { isVoter } from '../schedule/model.ts';
 import type { View } from '../schedule/view.ts';
@@ -67,6 +67,11 @@ export function problemsOf(pd: PdContext, stores: readonly StoreRow[], found: Fi
     });
   }
   problems.push(...placementProblems(pd, found), ...memberProblems(pd), ...barrierProblems(pd));
+  const uncollected = uncollectedKeyspaces(pd);
+  if (uncollected.length > 0) {
+    const what = `Old MVCC versions accumulate in ${count(uncollected.length, 'keyspace')} with keyspace-level GC, such as “${uncollected[0]}”.`;
+    problems.push({ level: 'warn', what, todo: 'Call client.gc({ keyspaceId }) for each of them periodically.' });
+  }
   for (const { message } of backupStatus(pd).failures) {
     problems.push({
       level: 'bad',

@@ -1,5 +1,7 @@
 /** Determines who collects old MVCC versions in the cluster, for the collector and the console. */
 import { physicalMsOf } from '@tessera/codec';
+import { KeyspaceState } from '@tessera/proto/keyspacepb';
+import { keyspaceIdOf } from '../cluster/keyspaces.ts';
 import type { PdContext } from '../context.ts';
 
 /** The etcd key prefixes under which TiDB servers register. */
@@ -21,4 +23,17 @@ export function isGcOff(pd: Pick<PdContext, 'clock' | 'gc' | 'settings' | 'stora
   if (pd.settings.current['gc.enable'] || hasTidb(pd)) return false;
   const { gcSafePoint } = pd.gc.state(undefined);
   return gcSafePoint === 0n || pd.clock.wallMs() - physicalMsOf(gcSafePoint) > SAFE_POINT_AGE_MS_MAX;
+}
+
+/** Returns the names of the keyspaces that have their own safe point, and whose owners do not advance it. */
+export function uncollectedKeyspaces({
+  clock,
+  gc,
+  keyspaces,
+}: Pick<PdContext, 'clock' | 'gc' | 'keyspaces'>): string[] {
+  return keyspaces
+    .all()
+    .filter((meta) => keyspaces.hasOwnGc(meta) && meta.state === KeyspaceState.ENABLED)
+    .filter((meta) => clock.wallMs() - physicalMsOf(gc.state(keyspaceIdOf(meta)).gcSafePoint) > SAFE_POINT_AGE_MS_MAX)
+    .map(({ name }) => name);
 }
