@@ -2,17 +2,16 @@
 import { performance } from 'node:perf_hooks';
 
 /** If the fake timers of Jest, Vitest or Sinon are already installed, their clock has the original of each global. */
-function original<Name extends keyof typeof globalThis>(name: Name): (typeof globalThis)[Name] {
-  const current = globalThis[name];
-  return (current as { clock?: Record<string, typeof current> }).clock?.[`_${name}`] ?? current;
+function original<T>(name: string, current: T): T {
+  return (current as { clock?: Record<string, T> }).clock?.[`_${name}`] ?? current;
 }
 
-export const RealDate: DateConstructor = original('Date');
+export const RealDate: DateConstructor = original('Date', Date);
 export const realTimers = {
-  setTimeout: original('setTimeout'),
-  clearTimeout: original('clearTimeout'),
-  setInterval: original('setInterval'),
-  clearInterval: original('clearInterval'),
-  setImmediate: original('setImmediate'),
+  setTimeout: original('setTimeout', setTimeout),
+  clearTimeout: original('clearTimeout', clearTimeout),
+  setInterval: original('setInterval', setInterval),
+  clearInterval: original('clearInterval', clearInterval),
+  setImmediate: original('setImmediate', setImmediate),
 };
 export const realMonotonicMs: () => number = performance.now.bind(performance);
