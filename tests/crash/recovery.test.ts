@@ -6,9 +6,11 @@
 import assert from 'node:assert/strict';
 import { dirname } from 'node:path';
 import { it } from 'node:test';
-import { equalBytes, Prng, TesseraError } from '@tessera/base';
+import { equalBytes, Prng, silentLogger, TesseraError } from '@tessera/base';
 import { type Env, salvageFile } from '@tessera/env';
 import { createMemoryEnv, MemoryDisk } from '@tessera/env/memory';
+import { Journal } from '@tessera/pd/testing';
+import { Entry, HardState } from '@tessera/proto/eraftpb';
 import { DIRECTORY, engine, pdJournal, raftLog, type Subject, withEncryption } from './recovery-subjects.ts';
 
 const SEEDS = Number(process.env['TESSERA_RECOVERY_SEEDS'] ?? 36);
@@ -132,3 +134,38 @@ for (const [name, plain] of Object.entries({ engine, 'raft log': raftLog, 'PD jo
     });
   }
 }
+
+it('recovery: raft log segments that are put back after a rebuild are kept, but not replayed', async () => {
+  const random = new Prng(1);
+  const segments = [...(await build(raftLog, random)).files].filter(([path]) => path.endsWith('.raftlog'));
+  const disk = new MemoryDisk();
+  const env = createMemoryEnv({ disk });
+  await put(disk, segments.toSpliced(1, 1));
+  assert.equal(await start(raftLog, env, true), undefined);
+  const rebuilt = (await start(raftLog, env, false)) ?? assert.fail('the log is still corrupt');
+  await put(disk, segments);
+  assert.equal(await start(raftLog, env, false), rebuilt);
+  assert.equal((await disk.list(`${DIRECTORY}/raft/lost+found`)).length, 2 * segments.length - 1);
+});
+
+it('recovery: PD keeps only the newest torn tails, and detects a frame that overwrote its successor', async () => {
+  const disk = new MemoryDisk();
+  const open = () => Journal.open(disk, `${DIRECTORY}/journal`, silentLogger);
+  const path = `${DIRECTORY}/journal/0000000000000000.log`;
+  for (let index = 1; index <= 20; index++) {
+    const { journal } = await open();
+    if (index === 1) await journal.begin(1n, new HardState());
+    await journal.append(new HardState(), [Object.assign(new Entry(), { index })]);
+    await journal.close();
+    await put(disk, [[path, Uint8Array.of(...(await disk.readFile(path)), index)]]);
+  }
+  const tails = [...(await filesOf(disk, `${DIRECTORY}/lost+found`)).values()];
+  assert.deepEqual(
+    tails.flatMap((bytes) => [...bytes]),
+    [12, 13, 14, 15, 16, 17, 18, 19],
+  );
+  const bytes = Buffer.from(await disk.readFile(path));
+  const last = bytes.lastIndexOf('FRM2');
+  await put(disk, [[path, bytes.copyWithin(last, bytes.lastIndexOf('FRM2', last - 1), last)]]);
+  await assert.rejects(open(), { code: 'PD:storage:ErrJournalCorrupt' });
+});

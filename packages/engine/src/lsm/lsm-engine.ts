@@ -182,6 +182,7 @@ export class LsmEngine implements KvEngine {
       await engine.damage.checkSizes();
       engine.#transientFilters.renew();
       // Resume pending compactions now, because there may never be another write to trigger them.
+      // With leftovers, the manifest may yet turn out to be outdated, and clearing them resumes compactions.
       if (!engine.#kept.hasLeftovers) options.tasks.defer(() => engine.#compactor.schedule());
       return engine;
     } catch (error) {
