@@ -55,6 +55,8 @@ export class Damage implements EngineDamage {
   readonly #context: ScanContext;
   /** The files that are being assessed or rewritten, by path. */
   readonly #handling = new Map<string, Handling>();
+  /** Until `checkSizes` has seen every file, an empty list of lost ranges does not mean that nothing is lost. */
+  #hasCheckedSizes = false;
 
   constructor(owner: DamageOwner) {
     const { disk, tasks, directory, mirroredFamily } = owner.options;
@@ -78,6 +80,7 @@ export class Damage implements EngineDamage {
   async checkSizes(): Promise<void> {
     const errors = await wrongSizes(this.#context.disk, this.#owner.view().version);
     for (const error of errors) await this.#handle(error)?.finished;
+    this.#hasCheckedSizes = true;
     await this.restore().catch((error) => this.#owner.health.backgroundFailed('restoration of lost keys', error));
     await this.versionChanged();
   }
@@ -114,7 +117,7 @@ export class Damage implements EngineDamage {
     try {
       await this.mirror.update(version).catch((error) => health.rethrow(error));
       const isWhole = this.#owner.view().version.lost.length === 0 && this.#handling.size === 0;
-      if (isWhole && !health.closed) await kept.discardSources();
+      if (isWhole && this.#hasCheckedSizes && !health.closed) await kept.discardSources();
     } catch (error) {
       health.backgroundFailed('maintenance of file copies', error);
     }
