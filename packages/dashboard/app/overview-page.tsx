@@ -45,7 +45,9 @@ export function OverviewPage({ route }: { readonly route: Route }): JSX.Element 
           <Tile
             name={backups.restorableFromMs === undefined ? 'Log backup up to' : 'Restorable up to'}
             value={time(backups.logUpToMs)}
-            more={backups.restorableFromMs === undefined ? 'needs a full backup' : `from ${time(backups.restorableFromMs)}`}
+            more={
+              backups.restorableFromMs === undefined ? 'needs a full backup' : `from ${time(backups.restorableFromMs)}`
+            }
           />
         )}
       </dl>

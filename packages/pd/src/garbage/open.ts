@@ -1,3 +1,4 @@
+/** Runs the garbage collector against the cluster while this member is the leader. */
 import type { Env } from '@tessera/env';
 import type { PdContext } from '../context.ts';
 import { connectToOwnCluster } from '../own-client.ts';
