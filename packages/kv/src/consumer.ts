@@ -6,7 +6,7 @@
  * loop therefore continues at the time of its last job, and scans from the start once per second to find the jobs whose
  * transactions committed late.
  */
-import { AbortedError } from '@tessera/client';
+import { AbortedError, WriteConflictError } from '@tessera/client';
 import type { JobStore } from '@tessera/client/kv-format';
 import { holdProcess } from '@tessera/env/application';
 import { JobTimeoutError } from './errors.ts';
@@ -147,7 +147,8 @@ export class Consumer<T> implements AsyncDisposable {
         }
       } catch (error) {
         if (isClosed(error)) break;
-        report(error);
+        // Losing every race for the oldest jobs to other consumers is not a failure.
+        if (!(error instanceof WriteConflictError)) report(error);
         if (!this.#isStopping) await this.#pause(ERROR_PAUSE_MS);
       }
       if (isFullScan) fullScanMs = clock.monotonicMs();
