@@ -68,7 +68,10 @@ async function build(subject: Subject, random: Prng): Promise<{ files: Files; da
 }
 
 function reported(error: unknown): undefined {
-  assert.ok(error instanceof TesseraError && /Corrupt|Crypter/.test(error.code), error as Error);
+  assert.ok(error instanceof TesseraError, error as Error);
+  // The key dictionary has no copy to be repaired from, so its read error is reported as it is.
+  const isDictionary = error.code === 'KV:Disk:EIO' && error.message.includes('key.dict');
+  assert.ok(isDictionary || /Corrupt|Crypter/.test(error.code), error);
 }
 
 /** Returns the data, or undefined if a loss is reported. */

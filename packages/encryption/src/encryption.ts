@@ -3,7 +3,7 @@
  * and rotates the data key.
  */
 import { describeError, type Logger } from '@tessera/base';
-import { type Disk, type Env, salvageFile, type Timer } from '@tessera/env';
+import type { Disk, Env, Timer } from '@tessera/env';
 import { type CipherMethod, type DataEncryptionMethod, EncryptionError, keyBytesOf } from './data-key.ts';
 import { EncryptedDisk } from './encrypted-disk.ts';
 import { FileCensus } from './file-census.ts';
@@ -87,7 +87,7 @@ export class Encryption {
       throw missingMasterKey(path, `data-encryption-method is ${method}`);
     }
     const startMs = env.clock.monotonicMs();
-    const bytes = (await env.disk.stat(path)) === undefined ? undefined : (await salvageFile(env.disk, path)).bytes;
+    const bytes = (await env.disk.stat(path)) === undefined ? undefined : await env.disk.readFile(path);
     const stored = bytes && (await unlock(env, path, bytes, config));
     const master = stored?.isCurrent === true ? stored.master : await createMasterKey(env, masterKey);
     const ring = new KeyRing();
