@@ -18,6 +18,8 @@ const PROGRAM = 'packages/cli/src/main.ts';
 const BANNER = "import { tesseraBuildUrl, tesseraRequire } from './runtime.js'; const require = tesseraRequire;";
 /** The built-in modules from which we import names that unsupported versions of Node.js lack. */
 const RECENT_BUILT_INS = /^(node:)?(module|zlib)$|^node:sea$/;
+/** Importing a built-in module evaluates its lazy properties, which for these are Web Crypto and the root certificates. */
+const COSTLY_BUILT_INS = /^node:(crypto|tls)$/;
 
 export interface Bundle {
   readonly outDir: string;
@@ -81,15 +83,17 @@ function builtAddresses(entries: ReadonlyMap<string, string>): Plugin {
 }
 
 /**
- * Loads recent built-in modules with `require`. Node resolves all imported names before it runs any code, so a missing
- * name would cause a SyntaxError instead of the message of `runtime.ts`.
+ * Loads recent and costly built-in modules with `require`. Node resolves all imported names before it runs any code, so
+ * a missing name would cause a SyntaxError instead of the message of `runtime.ts`.
  */
 const LATE_BUILT_INS: Plugin = {
   name: 'late-built-ins',
   setup(builder) {
-    builder.onResolve({ filter: RECENT_BUILT_INS }, ({ path, kind }) =>
-      kind === 'import-statement' ? { path, namespace: 'built-in' } : undefined,
-    );
+    for (const filter of [RECENT_BUILT_INS, COSTLY_BUILT_INS]) {
+      builder.onResolve({ filter }, ({ path, kind }) =>
+        kind === 'import-statement' ? { path, namespace: 'built-in' } : undefined,
+      );
+    }
     builder.onLoad({ filter: /./, namespace: 'built-in' }, ({ path }) => ({
       contents: `module.exports = require('${path}');`,
     }));
@@ -147,7 +151,8 @@ export async function bundle({ outDir, faces, external, target }: Bundle): Promi
     // This saves a third of the size. Names are kept and lines are short, so stack traces remain useful.
     minifyWhitespace: true,
     lineLimit: 160,
-    charset: 'utf8',
+    // A single character beyond Latin-1 would make V8 decode and store the whole file with two bytes per character.
+    charset: 'ascii',
     legalComments: 'none',
     sourcemap: 'external',
     sourcesContent: false,
