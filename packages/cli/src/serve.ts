@@ -3,7 +3,7 @@ import { VERSION } from '@tessera/base/version';
 import type { Env } from '@tessera/env';
 import { createNodeEnv, createNodeLogger, type LogLevel, type NodeLogger } from '@tessera/env/node';
 import type { StoreConfig } from '@tessera/store';
-import { STOP_MESSAGE, stopSignal } from './signals.ts';
+import { endAtOnce, STOP_MESSAGE, stopSignal } from './signals.ts';
 
 export interface LogSettings {
   readonly level: string;
@@ -106,7 +106,7 @@ class StopLimit implements Disposable {
   begin(): void {
     this.#timer ??= setTimeout(() => {
       this.#log.error?.('graceful shutdown timed out; exiting', { limitMs: this.#limitMs });
-      process.exit(1);
+      endAtOnce('SIGKILL');
     }, this.#limitMs);
   }
 
