@@ -5,6 +5,7 @@
  */
 import { prefixEnd, utf8 } from '@tessera/base';
 import { type Client, ClosedError, InvalidArgumentError } from '@tessera/client';
+import { show } from '@tessera/client/option-check';
 import { composeTimestamp, physicalMsOf } from '@tessera/codec';
 import { PdError } from '@tessera/pd-client';
 import { type Progress, backup as runBackup } from './backup.ts';
@@ -102,12 +103,19 @@ export interface FlashbackResult {
   readonly warnings?: readonly string[];
 }
 
+/** A client, or the database that `open` of `tessera-kv/kv` returns. */
+export type DatabaseHandle = Client | { readonly client: Client };
+
 /**
  * Backs up a database while it serves reads and writes. `storageUrl` is a directory that all stores can reach, or an
  * `s3://`, `gcs://` or `azure://` URL. Garbage collection is held back during the backup. Rejects with {@link
  * BackupError}.
  */
-export async function backup(client: Client, storageUrl: string, options: BackupOptions = {}): Promise<BackupResult> {
+export async function backup(
+  db: DatabaseHandle,
+  storageUrl: string,
+  options: BackupOptions = {},
+): Promise<BackupResult> {
   const { raw, since, bytesPerSec, signal, onProgress: progress } = options;
   if (raw && since !== undefined) {
     throw new InvalidArgumentError('since cannot be combined with raw: a raw backup is always a full backup');
@@ -118,7 +126,9 @@ export async function backup(client: Client, storageUrl: string, options: Backup
     );
   }
   const place = await placeOf(storageUrl, options);
-  const running = runBackup(client, { ...place, raw, since, bytesPerSec, signal, progress });
+  const running = withClient(db, (client) =>
+    runBackup(client, { ...place, raw, since, bytesPerSec, signal, progress }),
+  );
   const { meta, files, pairs, bytes, resumed, omitted, warnings } = await running.catch(rethrow);
   return {
     ts: meta.endVersion ?? 0n,
@@ -140,22 +150,24 @@ export const backUp: typeof backup = backup;
  * Rejects with {@link BackupError}.
  */
 export async function restore(
-  client: Client,
+  db: DatabaseHandle,
   storageUrl: string | readonly string[],
   options: RestoreOptions = {},
 ): Promise<RestoreResult> {
   const { over, allowNonEmpty = over, checksum, fromKeyspace, bytesPerSec, signal, onProgress: progress } = options;
   const backups = await Promise.all([storageUrl].flat().map((url) => placeOf(url, options)));
   const chain = await resolveSchedule({ backups });
-  const running = restoreChain(client, {
-    ...chain,
-    allowNonEmpty,
-    checksum,
-    fromKeyspace,
-    bytesPerSec,
-    signal,
-    progress,
-  });
+  const running = withClient(db, (client) =>
+    restoreChain(client, {
+      ...chain,
+      allowNonEmpty,
+      checksum,
+      fromKeyspace,
+      bytesPerSec,
+      signal,
+      progress,
+    }),
+  );
   const { ts, files, pairs, bytes, resumed, checked, warnings } = await running.catch(rethrow);
   return { ts, files, pairs, bytes, resumed, checked, ...(warnings.length > 0 && { warnings }) };
 }
@@ -166,15 +178,27 @@ export async function restore(
  * Rejects with {@link BackupError}.
  */
 export async function flashback(
-  client: Client,
+  db: DatabaseHandle,
   to: bigint | Date,
   options: FlashbackOptions = {},
 ): Promise<FlashbackResult> {
   const { prefix = '', signal, onProgress: progress } = options;
   const version = timestampOf(to);
-  const startKey = client.world.withPrefix(typeof prefix === 'string' ? utf8(prefix) : prefix, false);
-  const range = prefix.length === 0 ? undefined : { startKey, endKey: prefixEnd(startKey) };
-  return await runFlashback(client, { version, range, signal, progress }).catch(rethrow);
+  return await withClient(db, (client) => {
+    const startKey = client.world.withPrefix(typeof prefix === 'string' ? utf8(prefix) : prefix, false);
+    const range = prefix.length === 0 ? undefined : { startKey, endKey: prefixEnd(startKey) };
+    return runFlashback(client, { version, range, signal, progress }).catch(rethrow);
+  });
+}
+
+/** A handle of the key-value API lends its client, because reading `client` would keep the process alive. */
+function withClient<T>(db: DatabaseHandle, work: (client: Client) => Promise<T>): Promise<T> {
+  if (typeof db === 'object' && db !== null) {
+    if ('world' in db) return work(db);
+    if ('withClient' in db && typeof db.withClient === 'function') return db.withClient(work);
+    if ('client' in db) return withClient(db.client, work);
+  }
+  throw new InvalidArgumentError(`expected a database from open, openEmbedded or connect, not ${show(db)}`);
 }
 
 /** Reports a closed client with the same error as every other call does. */

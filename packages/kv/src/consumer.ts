@@ -8,6 +8,7 @@
  */
 import { AbortedError, WriteConflictError } from '@tessera/client';
 import type { JobStore } from '@tessera/client/kv-format';
+import { warnOnce } from '@tessera/client/option-check';
 import { holdProcess } from '@tessera/env/application';
 import { JobTimeoutError } from './errors.ts';
 import { type Delivery, type Job, takeJobs } from './job.ts';
@@ -38,6 +39,8 @@ const STOP_TIMEOUT_MS = 30_000;
 
 /** A shutdown method is often the listener of a signal or a test hook, so it ignores arguments that are not options. */
 export function stopTimeoutOf(method: string, options: StopOptions | undefined): number {
+  // An exit code is below 256.
+  if (typeof options === 'number' && options > 255) warnOnce(`${method}: the number is ignored; pass { timeoutMs }`);
   if (options?.constructor?.name !== 'Object') return STOP_TIMEOUT_MS;
   STOP.check(method, options);
   return options.timeoutMs ?? STOP_TIMEOUT_MS;

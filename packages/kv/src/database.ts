@@ -167,7 +167,7 @@ export class Database extends Entries implements AsyncDisposable {
   }
 
   /**
-   * The underlying client, for backups and other lower-level calls. Its pending calls are not tracked, so once this
+   * The underlying client, for lower-level calls. Its pending calls are not tracked, so once this
    * property has been read, the process stays alive until `close`.
    */
   get client(): Client {
@@ -175,6 +175,11 @@ export class Database extends Entries implements AsyncDisposable {
       void holdProcess(new Promise<void>((resolve) => (this.#releaseProcess = resolve)));
     }
     return this.#scope.context.client;
+  }
+
+  /** @internal Runs `work` with the client, and keeps the process alive only until it has finished. */
+  withClient<T>(work: (client: Client) => Promise<T>): Promise<T> {
+    return holdProcess(work(this.#scope.context.client));
   }
 
   /** Returns a new UUID of version 7. IDs sort by their time of creation, so they make good key parts. */

@@ -59,7 +59,7 @@ export class Mirror {
       else this.#copied.delete(file);
       if (error === undefined) return undefined;
       if (!hasCopy) {
-        const what = `${error.message}. The file holds the store's metadata and has no intact copy: replace the store`;
+        const what = `${error.message}. The file holds the store's metadata and has no intact copy: replace the store, or put back the missing file or the complete manifest`;
         throw new EngineError('KV:Engine:MetadataLost', what, { details: error.details });
       }
       await this.#copy(copy, path).catch(async () => {
