@@ -131,7 +131,6 @@ test('replication: a store evicts its leaders before it stops, and gives up if n
     for (const store of others) await cluster.addVoter(store);
     await cluster.put('k', 'v');
     await cluster.withTime(first.evictLeaders(), 10);
-    await cluster.advance(100);
     const leader = cluster.leaderStore;
     assert.notEqual(leader, first);
     assert.equal(await cluster.get(leader, 'k'), 'v');
