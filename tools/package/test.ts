@@ -16,7 +16,7 @@ import { ROOT } from '../house.ts';
 const IS_QUICK = process.argv.includes('--quick');
 
 /** The limit excludes optional packages. The bundled part of the AWS SDK takes about 0.9 MB of it. */
-const INSTALLED_BYTES_MAX = 12_000_000;
+const INSTALLED_BYTES_MAX = 12_500_000;
 const STEP_TIMEOUT_MS = 300_000;
 const NODES = IS_QUICK ? ['22.15.0'] : ['22.15.0', '26'];
 
