@@ -28,7 +28,7 @@ const MAIN_JOB = `
   if (Buffer.from(value ?? []).toString() !== 'hello') throw new Error('read something else');
   if (typeof connect !== 'function') throw new Error('the client is missing');
   const { pairs } = await backUp(db, directory + '-backup-' + Date.now());
-  if (pairs !== 1) throw new Error('the backup has other pairs');
+  if (pairs !== 2) throw new Error('the backup lacks the raw or the transactional key');
   await db.close();
   for (const location of [directory + '-kv', ':memory:']) {
     // The process must exit although these databases stay open.
