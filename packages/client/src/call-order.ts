@@ -15,7 +15,7 @@ interface Call {
   readonly keys: CallKeys;
   names: readonly string[];
   /** Exists if a later call waits. It resolves to whether this call failed because the database was unavailable. */
-  done: PromiseWithResolvers<boolean> | undefined;
+  done: { readonly promise: Promise<boolean>; resolve(wasUnavailable: boolean): void } | undefined;
 }
 
 /** The last pending write of a key, and the pending reads that were called after it. */

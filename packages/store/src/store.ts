@@ -31,7 +31,7 @@ import { connectDeadlockDetection } from './deadlock/deadlock-detection.ts';
 import { registerInspection } from './debug/inspection.ts';
 import { DiskGuard } from './disk/disk-guard.ts';
 import { diskHealthMetrics, monitorDisk } from './disk/disk-monitor.ts';
-import { openSpaceReclaimer, type SpaceReclaimer } from './disk/space-reclaimer.ts';
+import { openSpaceReclaimer } from './disk/space-reclaimer.ts';
 import type { ChangeFeed } from './feed/change-feed.ts';
 import { openChangeFeed } from './feed/open-change-feed.ts';
 import { openBulk } from './import/open-bulk.ts';
@@ -76,6 +76,13 @@ import type { StoreContext } from './store-context.ts';
 import type { StoreOptions } from './store-options.ts';
 import { STORE_VERSION } from './version.ts';
 
+/** @internal Repeats the interface of `SpaceReclaimer`, so that the published declarations need none of its imports. */
+interface Reclaimer {
+  readonly hasLargeLog: boolean;
+  readonly mayHaveWork: boolean;
+  run(isIdle: boolean): Promise<void>;
+}
+
 export interface Store {
   readonly id: number;
   /** The advertised address, which clients get from PD. */
@@ -85,7 +92,7 @@ export interface Store {
   /** @internal Serves a client in the same process without gRPC. */
   readonly direct: DirectStore;
   /** @internal Reclaims disk space when an embedded database requests it. Only the LSM engine has one. */
-  readonly reclaimer: SpaceReclaimer | undefined;
+  readonly reclaimer: Reclaimer | undefined;
   /** Resolves with the error if the store stops because of a failed sync, lost metadata or a violated invariant. */
   readonly stopped: Promise<Error>;
   /**
