@@ -198,4 +198,10 @@ export const REGRESSIONS: readonly Regression[] = [
     seconds: 20,
     story: 'the client retried a delete whose response was lost, and the model did not allow it to take effect twice',
   },
+  {
+    scenario: 'pd-journals',
+    seed: 92282001,
+    seconds: 20,
+    story: 'the polls of a PD leader that had restarted with a damaged journal postponed every election',
+  },
 ];

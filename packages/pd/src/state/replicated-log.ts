@@ -41,6 +41,12 @@ import { Ticker } from './ticker.ts';
 
 /** The delay before a member of a larger cluster retries a write on a full disk. */
 const DISK_FULL_RETRY_MS = 1000;
+/** Only these postpone an election. A leader that has restarted sends others, such as polls and vote requests. */
+const LEADER_MESSAGES: ReadonlySet<number> = new Set([
+  MessageType.MsgAppend,
+  MessageType.MsgHeartbeat,
+  MessageType.MsgSnapshot,
+]);
 
 export class ReplicatedLog implements LogWriterOwner {
   readonly memberId: bigint;
@@ -283,7 +289,8 @@ export class ReplicatedLog implements LogWriterOwner {
     if (!isDropped || message.msgType !== MessageType.MsgAppend) this.raft.step(message);
     this.checkDisk();
     // A member with amnesia needs its ticks to poll the other members.
-    if (message.from === this.raft.leader && !this.raft.hasAmnesia) this.#ticker.heard();
+    if (message.from === this.raft.leader && LEADER_MESSAGES.has(message.msgType) && !this.raft.hasAmnesia)
+      this.#ticker.heard();
     this.wake();
   }
 
