@@ -38,7 +38,16 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        command: ["sim -- --mutants", "test:package", "test:interop", "test:judges", "test:cloud", "test:tools", "test:sharing -- --minutes 10"]
+        command:
+          [
+            "sim -- --mutants",
+            "test:package",
+            "test:interop",
+            "test:judges",
+            "test:cloud",
+            "test:tools",
+            "test:sharing -- --minutes 10",
+          ]
     steps:
       - uses: actions/checkout@v4
         with:
