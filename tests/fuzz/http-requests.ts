@@ -9,7 +9,7 @@ const FOLDERS = [
   'pd/src/console',
   'pd/src/placement',
   'pd/src/config',
-  'store/src/status',
+  'store/src/services/status',
   'store/src/config',
 ];
 const SOURCES = FOLDERS.flatMap((folder) =>

@@ -44,7 +44,7 @@ type End = () => Promise<void>;
  * this often. It uses the store's own command tables.
  */
 async function detailsByTurns(): Promise<End> {
-  const file = join(ROOT, 'packages/store/src/service/txn-commands.ts');
+  const file = join(ROOT, 'packages/store/src/core/rpc/txn-commands.ts');
   const { TXN_COMMANDS = {}, TXN_BATCH_COMMANDS = {} } = (await import(file)) as Tables;
   const commands = [...Object.values(TXN_COMMANDS), ...Object.values(TXN_BATCH_COMMANDS)];
   const usual = commands.map((command) => ({ ...command }));

@@ -1,25 +1,26 @@
 /** The storage layer: raw and transactional commands on regions. */
-export type { StorageApi } from './api-check.ts';
+
 export { CausalTs, type CausalTsConfig, type CausalTsRenewal, defaultCausalTsConfig } from './causal-ts/causal-ts.ts';
-export { EMPTY_CONTEXT } from './empty-context.ts';
+export type { StorageApi } from './common/api-check.ts';
+export { EMPTY_CONTEXT } from './common/empty-context.ts';
+export * from './common/raft-kv.ts';
+export * from './common/region-check.ts';
+export * from './common/region-errors.ts';
+export { continueRequest, type Reply, type RequestWork, WorkTimes } from './common/reply.ts';
 export { FlowControlledKv } from './flow-control/flow-controlled-kv.ts';
 export type { FlowControlConfig } from './flow-control/flow-controller.ts';
-export type { GcConfig } from './gc/gc-worker.ts';
 export { type MvccPolicySettings, policy as mvccPolicy } from './gc/mvcc-policy.ts';
 export { checksumRetained, type GarbageHorizon, type RetainedChecksum } from './gc/retained-data.ts';
 export type { DeadlockDetector, DetectorLink } from './lock-wait/deadlock-detector.ts';
-export type { LongTask, TaskLimits } from './long-tasks.ts';
 export * as mvcc from './mvcc/index.ts';
-export * from './raft-kv.ts';
 export { RawStorage, type RawStorageOptions } from './raw/raw-storage.ts';
 export type { WriteOutcome } from './raw/writes.ts';
-export { defaultReadPoolConfig, ReadPool, type ReadPoolConfig } from './read-pool.ts';
-export * from './region-check.ts';
-export * from './region-errors.ts';
-export { continueRequest, type Reply, type RequestWork, WorkTimes } from './reply.ts';
+export type { LongTask, TaskLimits } from './read-pool/long-tasks.ts';
+export { defaultReadPoolConfig, ReadPool, type ReadPoolConfig } from './read-pool/read-pool.ts';
 export { SafeTsTable } from './resolved-ts/safe-ts-table.ts';
 export { type Admissible, type GroupSettings, type Lane, unitsOf } from './resource-control/lanes.ts';
 export { ResourceControl } from './resource-control/resource-control.ts';
+export type { GcConfig } from './scheduler/gc-worker.ts';
 export { defaultPessimisticTxnConfig, type PessimisticTxnConfig } from './scheduler/pessimistic-config.ts';
 export type { RegionObserver } from './scheduler/region-txn.ts';
 export { TXN_COMMANDS } from './scheduler/txn-command.ts';

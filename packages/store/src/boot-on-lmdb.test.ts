@@ -18,4 +18,4 @@ runOn({
   },
   yield: () => new Promise((resolve) => setImmediate(resolve)),
 });
-await import('./boot/boot.test.ts');
+await import('./core/boot/boot.test.ts');

@@ -3,4 +3,4 @@ import { MemoryEngine } from '@tessera/engine';
 import { runOn } from './testing/test-cluster.ts';
 
 runOn({ name: 'the engine in memory', open: async () => new MemoryEngine() });
-await import('./boot/boot.test.ts');
+await import('./core/boot/boot.test.ts');

@@ -1,7 +1,7 @@
 /**
  * A TiKV-compatible store: it registers with PD, serves the key-value API over gRPC, and reports its status over HTTP.
  */
-export { StoreError } from './boot/store-ident.ts';
+
 export {
   CONFIG,
   ConfigError,
@@ -12,8 +12,9 @@ export {
 } from './config/config.ts';
 export { openFilesMax } from './config/engine-options.ts';
 export { CONFIG_KEYS, type ConfigKey, type StoreConfig } from './config/items.ts';
-export { loadPushDown } from './coprocessor/push-down.ts';
-export { engineMemory, memoryLimit } from './memory/memory-budget.ts';
+export { StoreError } from './core/common/store-ident.ts';
+export type { StoreOptions } from './core/common/store-options.ts';
+export { STORE_VERSION } from './core/common/version.ts';
+export { loadPushDown } from './core/coprocessor/push-down.ts';
+export { engineMemory, memoryLimit } from './core/resources/memory-budget.ts';
 export { createStore, type Store } from './store.ts';
-export type { StoreOptions } from './store-options.ts';
-export { STORE_VERSION } from './version.ts';

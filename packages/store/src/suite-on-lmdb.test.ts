@@ -18,6 +18,6 @@ runOn({
   },
   yield: () => new Promise((resolve) => setImmediate(resolve)),
 });
-await import('./raft/replication.test.ts');
-await import('./service/service.test.ts');
-await import('./status/status-server.test.ts');
+await import('./core/raft/replication.test.ts');
+await import('./core/rpc/service.test.ts');
+await import('./services/status/status-server.test.ts');

@@ -3,6 +3,6 @@ import { MemoryEngine } from '@tessera/engine';
 import { runOn } from './testing/test-cluster.ts';
 
 runOn({ name: 'the engine in memory', open: async () => new MemoryEngine() });
-await import('./raft/replication.test.ts');
-await import('./service/service.test.ts');
-await import('./status/status-server.test.ts');
+await import('./core/raft/replication.test.ts');
+await import('./core/rpc/service.test.ts');
+await import('./services/status/status-server.test.ts');

@@ -13,7 +13,7 @@ import { Tikv } from '@tessera/proto/tikvpb';
 import { TestAuthority } from '../../../tests/support/certificates.ts';
 import { defaultStoreConfig } from './config/config.ts';
 import { replaceFile } from './config/config-file.ts';
-import { FORWARD_HEADER } from './service/forwarder.ts';
+import { FORWARD_HEADER } from './core/rpc/forwarder.ts';
 import { createStore } from './store.ts';
 import { MemoryLog, settle } from './testing/test-cluster.ts';
 import { TestPd } from './testing/test-pd.ts';

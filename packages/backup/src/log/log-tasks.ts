@@ -1,6 +1,6 @@
 /**
  * Starts, stops and reports log backups. A task is a few keys in PD, in the layout of BR (`br/pkg/streamhelper`). The
- * stores watch these keys and do the work (`packages/store/src/log-backup`).
+ * stores watch these keys and do the work (`packages/store/src/services/log-backup`).
  */
 import { EMPTY_BYTES, fromLatin1, latin1, prefixEnd, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';

@@ -1,6 +1,6 @@
 /**
  * Finds the narrow key ranges that receive most requests, from the keys that stores sample
- * (`packages/store/src/busy-keys`). The search starts with all keys and descends into longer common prefixes as long as
+ * (`packages/store/src/services/busy-keys`). The search starts with all keys and descends into longer common prefixes as long as
  * those account for most of the traffic.
  */
 import type { BusyRange } from '@tessera/dashboard/api';

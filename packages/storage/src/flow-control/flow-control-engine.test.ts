@@ -5,8 +5,8 @@ import { fromLatin1 } from '@tessera/base';
 import { CF, LsmEngine, runRead, WriteBatch } from '@tessera/engine';
 import { type Helpers, InlineHelpers } from '@tessera/env';
 import { ManualClock, MemoryDisk, microtasks } from '@tessera/env/memory';
-import { EMPTY_CONTEXT } from '../empty-context.ts';
-import type { RaftKv, RegionError } from '../raft-kv.ts';
+import { EMPTY_CONTEXT } from '../common/empty-context.ts';
+import type { RaftKv, RegionError } from '../common/raft-kv.ts';
 import { FlowControlledKv } from './flow-controlled-kv.ts';
 
 const KIB = 1024;

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CF, type EngineSignals, WriteBatch } from '@tessera/engine';
 import { ManualClock } from '@tessera/env/memory';
-import { EMPTY_CONTEXT } from '../empty-context.ts';
-import type { RaftKv, RegionError } from '../raft-kv.ts';
+import { EMPTY_CONTEXT } from '../common/empty-context.ts';
+import type { RaftKv, RegionError } from '../common/raft-kv.ts';
 import { FlowControlledKv } from './flow-controlled-kv.ts';
 import { type FlowControlConfig, FlowController, REFUSED } from './flow-controller.ts';
 

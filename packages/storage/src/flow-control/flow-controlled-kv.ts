@@ -6,9 +6,16 @@
 import { type EngineSignals, WriteBatch } from '@tessera/engine';
 import type { Clock, Timer } from '@tessera/env';
 import type { ReadIndexRequestInit } from '@tessera/proto/raft_cmdpb';
-import type { kvrpcpb } from '../messages.ts';
-import type { RaftKv, ReadGrant, RegionError, RegionRejection, RegionSnapshot, WriteListener } from '../raft-kv.ts';
-import { deadlineExceeded, storeIsClosing } from '../region-errors.ts';
+import type { kvrpcpb } from '../common/messages.ts';
+import type {
+  RaftKv,
+  ReadGrant,
+  RegionError,
+  RegionRejection,
+  RegionSnapshot,
+  WriteListener,
+} from '../common/raft-kv.ts';
+import { deadlineExceeded, storeIsClosing } from '../common/region-errors.ts';
 import { type FlowControlConfig, FlowController, REFUSED, shortened } from './flow-controller.ts';
 
 /** The interval at which the engine's signals are sampled while writes arrive or wait. */

@@ -18,7 +18,7 @@ import {
   writeU64,
 } from '@tessera/codec';
 import { CF, type ColumnFamily, type MergePolicy, type PolicyModule, type TableCollector } from '@tessera/engine';
-import type { StorageApi } from '../api-check.ts';
+import type { StorageApi } from '../common/api-check.ts';
 import { MvccFilter } from './mvcc-filter.ts';
 import { isRawVersion, RawFilter, TtlFilter } from './raw-filter.ts';
 import { TtlCollector, ttlGarbageIn } from './ttl-collector.ts';

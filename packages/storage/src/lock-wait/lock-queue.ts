@@ -1,7 +1,7 @@
 /** The waiters for one key, oldest transaction first, and the lock that they are waiting for. */
 import type { Timer, WheelEntry } from '@tessera/env';
-import type { kvrpcpb } from '../messages.ts';
-import type { RegionError } from '../raft-kv.ts';
+import type { kvrpcpb } from '../common/messages.ts';
+import type { RegionError } from '../common/raft-kv.ts';
 
 /** A request that is about to wait for a lock. */
 export interface WaitingRequest {

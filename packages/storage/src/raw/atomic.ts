@@ -6,7 +6,7 @@ import { equalBytes } from '@tessera/base';
 import { liveValueLength } from '@tessera/codec';
 import type { ColumnFamily, WriteBatch } from '@tessera/engine';
 import type * as tesserapb from '@tessera/proto/tesserapb';
-import type { RegionSnapshot } from '../raft-kv.ts';
+import type { RegionSnapshot } from '../common/raft-kv.ts';
 import { keyOutside } from './point-reads.ts';
 import {
   checkKeySize,

@@ -2,8 +2,8 @@
 import { equalBytes } from '@tessera/base';
 import { liveValueLength } from '@tessera/codec';
 import type { ColumnFamily, WriteBatch } from '@tessera/engine';
-import type { kvrpcpb } from '../messages.ts';
-import type { RegionSnapshot } from '../raft-kv.ts';
+import type { kvrpcpb } from '../common/messages.ts';
+import type { RegionSnapshot } from '../common/raft-kv.ts';
 import { keyOutside } from './point-reads.ts';
 import {
   checkKeyApi,

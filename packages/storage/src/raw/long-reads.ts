@@ -5,11 +5,11 @@
 import { Crc64Xor, liveValueLength } from '@tessera/codec';
 import { CF, type ColumnFamily } from '@tessera/engine';
 import type { Writer } from '@tessera/proto';
-import type { LongTask } from '../long-tasks.ts';
-import type { kvrpcpb } from '../messages.ts';
-import { PairWriter } from '../pair-writer.ts';
-import type { RegionSnapshot } from '../raft-kv.ts';
-import type { Reply } from '../reply.ts';
+import type { kvrpcpb } from '../common/messages.ts';
+import { PairWriter } from '../common/pair-writer.ts';
+import type { RegionSnapshot } from '../common/raft-kv.ts';
+import type { Reply } from '../common/reply.ts';
+import type { LongTask } from '../read-pool/long-tasks.ts';
 import type { Range, RawRows } from './layout.ts';
 import { keyOutside, type RawRequest } from './point-reads.ts';
 import {

@@ -1,9 +1,9 @@
 /** Reads of one key: RawGet and RawGetKeyTTL, as functions of a snapshot. */
 import { decodeRawValue, liveValueLength } from '@tessera/codec';
-import type { kvrpcpb } from '../messages.ts';
-import type { RegionSnapshot } from '../raft-kv.ts';
-import { keyInRegion } from '../region-check.ts';
-import { keyNotInRegion } from '../region-errors.ts';
+import type { kvrpcpb } from '../common/messages.ts';
+import type { RegionSnapshot } from '../common/raft-kv.ts';
+import { keyInRegion } from '../common/region-check.ts';
+import { keyNotInRegion } from '../common/region-errors.ts';
 import { checkKeyApi, type RawCommandKind, type RawEnv, type RegionFailure, rawColumnFamily } from './raw-command.ts';
 
 /** The part of a request that every raw command has. */

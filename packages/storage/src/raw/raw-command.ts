@@ -5,9 +5,9 @@
 import { toHex } from '@tessera/base';
 import { dataKey, isTxnKey, TIMESTAMP_BYTES } from '@tessera/codec';
 import { CF, type ColumnFamily } from '@tessera/engine';
-import { ApiCheck, keyTooLarge, type StorageApi } from '../api-check.ts';
-import type { kvrpcpb } from '../messages.ts';
-import type { RegionError } from '../raft-kv.ts';
+import { ApiCheck, keyTooLarge, type StorageApi } from '../common/api-check.ts';
+import type { kvrpcpb } from '../common/messages.ts';
+import type { RegionError } from '../common/raft-kv.ts';
 import type { RawLayout } from './layout.ts';
 
 /** Names as they appear in TiKV's error texts and metrics. */

@@ -5,9 +5,9 @@
  */
 import { compareBytes } from '@tessera/base';
 import { dataEndKey, dataKey } from '@tessera/codec';
-import type { kvrpcpb, metapb } from '../messages.ts';
-import { scanStartInRegion } from '../region-check.ts';
-import { keyNotInRegion } from '../region-errors.ts';
+import type { kvrpcpb, metapb } from '../common/messages.ts';
+import { scanStartInRegion } from '../common/region-check.ts';
+import { keyNotInRegion } from '../common/region-errors.ts';
 import type { Range, RawLayout } from './layout.ts';
 import type { RegionFailure } from './raw-command.ts';
 

@@ -5,10 +5,10 @@
  */
 import { assert } from '@tessera/base';
 import type * as tesserapb from '@tessera/proto/tesserapb';
-import type { StorageApi } from '../api-check.ts';
-import type { DriverOptions } from '../driver.ts';
-import type { kvrpcpb } from '../messages.ts';
-import type { Reply } from '../reply.ts';
+import type { StorageApi } from '../common/api-check.ts';
+import type { kvrpcpb } from '../common/messages.ts';
+import type { Reply } from '../common/reply.ts';
+import type { DriverOptions } from '../read-pool/driver.ts';
 import { PlainLayout, type RawLayout } from './layout.ts';
 import { rawBatchGet, rawBatchScan, rawChecksum, rawScan } from './long-reads.ts';
 import { rawGet, rawGetKeyTtl } from './point-reads.ts';

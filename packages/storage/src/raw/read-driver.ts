@@ -5,13 +5,13 @@
  */
 import { describeError, type Logger } from '@tessera/base';
 import { BlockMiss, retryRead } from '@tessera/engine';
-import { type DriverOptions, isLate, type RegionErrorResponse, rejectOrWait } from '../driver.ts';
-import { EMPTY_CONTEXT } from '../empty-context.ts';
-import { LongTasks } from '../long-tasks.ts';
-import type { RegionSnapshot } from '../raft-kv.ts';
-import { corruptReplica, deadlineExceeded } from '../region-errors.ts';
-import { type Reply, WorkTimes } from '../reply.ts';
-import { giveArena, takeArena } from '../spare-arenas.ts';
+import { EMPTY_CONTEXT } from '../common/empty-context.ts';
+import type { RegionSnapshot } from '../common/raft-kv.ts';
+import { corruptReplica, deadlineExceeded } from '../common/region-errors.ts';
+import { type Reply, WorkTimes } from '../common/reply.ts';
+import { giveArena, takeArena } from '../common/spare-arenas.ts';
+import { type DriverOptions, isLate, type RegionErrorResponse, rejectOrWait } from '../read-pool/driver.ts';
+import { LongTasks } from '../read-pool/long-tasks.ts';
 import type { LongRead } from './long-reads.ts';
 import type { PointRead, RawRequest } from './point-reads.ts';
 import type { RawEnv } from './raw-command.ts';

@@ -6,19 +6,19 @@ import { EMPTY_BYTES, must } from '@tessera/base';
 import { BlockMiss, retryRead, WriteBatch } from '@tessera/engine';
 import type * as tesserapb from '@tessera/proto/tesserapb';
 import type { CausalTs } from '../causal-ts/causal-ts.ts';
-import { type DriverOptions, isLate } from '../driver.ts';
-import { EMPTY_CONTEXT } from '../empty-context.ts';
-import { type Latched, Latches, type LatchJob } from '../latches.ts';
-import type { kvrpcpb } from '../messages.ts';
-import type { RegionError, RegionRejection, RegionSnapshot, WriteListener, WriteStages } from '../raft-kv.ts';
+import { EMPTY_CONTEXT } from '../common/empty-context.ts';
+import { type Latched, Latches, type LatchJob } from '../common/latches.ts';
+import type { kvrpcpb } from '../common/messages.ts';
+import type { RegionError, RegionRejection, RegionSnapshot, WriteListener, WriteStages } from '../common/raft-kv.ts';
 import {
   corruptReplica,
   deadlineExceeded,
   rawMaxTsNotSynced,
   schedulerIsBusy,
   staleCommand,
-} from '../region-errors.ts';
-import { noteBlindWrite, type Reply } from '../reply.ts';
+} from '../common/region-errors.ts';
+import { noteBlindWrite, type Reply } from '../common/reply.ts';
+import { type DriverOptions, isLate } from '../read-pool/driver.ts';
 import { atomicKeys, checkAtomic, runAtomic } from './atomic.ts';
 import { checkCompareAndSwap, compareAndSwap } from './compare-and-swap.ts';
 import type { RawRequest } from './point-reads.ts';

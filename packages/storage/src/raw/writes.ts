@@ -7,8 +7,8 @@
 import { compareBytes } from '@tessera/base';
 import { dataEndKey, dataKey } from '@tessera/codec';
 import type { ColumnFamily, WriteBatch } from '@tessera/engine';
-import type { kvrpcpb } from '../messages.ts';
-import type { RegionError } from '../raft-kv.ts';
+import type { kvrpcpb } from '../common/messages.ts';
+import type { RegionError } from '../common/raft-kv.ts';
 import type { RawRequest } from './point-reads.ts';
 import {
   checkKeyApi,

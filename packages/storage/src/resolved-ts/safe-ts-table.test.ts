@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { metapb } from '../messages.ts';
+import { metapb } from '../common/messages.ts';
 import { SafeTsTable } from './safe-ts-table.ts';
 
 test('safe ts: takes effect when its index is applied, never decreases, and is reset when the range grows', () => {

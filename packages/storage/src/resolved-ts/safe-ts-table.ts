@@ -5,7 +5,7 @@
  * It never decreases while the region keeps its range. After a merge it is the minimum of the two regions. After a
  * restart it is unknown until the leader sends the next one.
  */
-import type { metapb } from '../messages.ts';
+import type { metapb } from '../common/messages.ts';
 
 interface Pending {
   readonly appliedIndex: number;

@@ -1,9 +1,9 @@
 /** The jobs for a whole command and for one step of a long command. */
 import type { KeyErrorInit } from '@tessera/proto/kvrpcpb';
-import type { RegionErrorResponse } from '../driver.ts';
+import type { RegionError } from '../common/raft-kv.ts';
+import type { Reply, RequestWork } from '../common/reply.ts';
 import type { MvccReader } from '../mvcc/mvcc-reader.ts';
-import type { RegionError } from '../raft-kv.ts';
-import type { Reply, RequestWork } from '../reply.ts';
+import type { RegionErrorResponse } from '../read-pool/driver.ts';
 import { KeySteps } from '../txn/key-steps.ts';
 import type { MvccTxn } from '../txn/mvcc-txn.ts';
 import type { TxnRequest } from './txn-command.ts';

@@ -2,12 +2,12 @@
 import { compareBytes } from '@tessera/base';
 import { txnDataKey } from '@tessera/codec';
 import { CF, WriteBatch } from '@tessera/engine';
-import type { StorageApi } from '../api-check.ts';
-import { isLate, type RegionErrorResponse } from '../driver.ts';
-import { EMPTY_CONTEXT } from '../empty-context.ts';
-import type { kvrpcpb } from '../messages.ts';
-import { deadlineExceeded } from '../region-errors.ts';
-import type { Reply } from '../reply.ts';
+import type { StorageApi } from '../common/api-check.ts';
+import { EMPTY_CONTEXT } from '../common/empty-context.ts';
+import type { kvrpcpb } from '../common/messages.ts';
+import { deadlineExceeded } from '../common/region-errors.ts';
+import type { Reply } from '../common/reply.ts';
+import { isLate, type RegionErrorResponse } from '../read-pool/driver.ts';
 import { deleteRangeRejection } from './txn-command.ts';
 import type { TxnSchedulerOptions } from './txn-scheduler.ts';
 

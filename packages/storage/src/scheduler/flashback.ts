@@ -9,16 +9,16 @@
  */
 import { describeError } from '@tessera/base';
 import { txnDataKey } from '@tessera/codec';
-import type { StorageApi } from '../api-check.ts';
-import { EMPTY_CONTEXT } from '../empty-context.ts';
-import type { kvrpcpb } from '../messages.ts';
+import type { StorageApi } from '../common/api-check.ts';
+import { EMPTY_CONTEXT } from '../common/empty-context.ts';
+import type { kvrpcpb } from '../common/messages.ts';
+import type { RegionError } from '../common/raft-kv.ts';
+import { flashbackContext } from '../common/region-check.ts';
+import { flashbackNotPrepared } from '../common/region-errors.ts';
+import type { Reply } from '../common/reply.ts';
 import { type LockedKey, locksOfTransactions, scanLocks } from '../mvcc/lock-scan.ts';
 import { MvccFailure } from '../mvcc/mvcc-error.ts';
 import type { MvccReader } from '../mvcc/mvcc-reader.ts';
-import type { RegionError } from '../raft-kv.ts';
-import { flashbackContext } from '../region-check.ts';
-import { flashbackNotPrepared } from '../region-errors.ts';
-import type { Reply } from '../reply.ts';
 import { SCAN_STEP_LOCKS } from '../txn/cleanup.ts';
 import {
   commitFlashback,

@@ -9,13 +9,13 @@
  * HOT
  */
 import { txnDataKey } from '@tessera/codec';
-import type { kvrpcpb } from '../messages.ts';
+import type { kvrpcpb } from '../common/messages.ts';
+import type { RegionSnapshot } from '../common/raft-kv.ts';
 import { readViewOf } from '../mvcc/lock-info.ts';
 import { MvccFailure } from '../mvcc/mvcc-error.ts';
 import { MvccRows } from '../mvcc/mvcc-rows.ts';
 import { pointGet } from '../mvcc/point-get.ts';
 import { RowBlock } from '../mvcc/row-block.ts';
-import type { RegionSnapshot } from '../raft-kv.ts';
 import { prepareGet } from '../txn/reads.ts';
 import { IterationReader } from './iteration-reader.ts';
 import { checkGetApi, checkRangeApi } from './txn-command.ts';

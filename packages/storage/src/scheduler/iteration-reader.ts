@@ -5,8 +5,8 @@
  */
 import type { EngineSnapshot } from '@tessera/engine';
 import type { Tasks } from '@tessera/env';
+import { markReads } from '../common/read-mark.ts';
 import { MvccReader } from '../mvcc/mvcc-reader.ts';
-import { markReads } from '../read-mark.ts';
 
 // HOT
 export class IterationReader {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '@tessera/base';
-import { kvrpcpb } from '../messages.ts';
+import { kvrpcpb } from '../common/messages.ts';
 import { TestRegion } from '../testing/test-region.ts';
 import { settle, TxnRig } from './testing/txn-rig.ts';
 

@@ -7,11 +7,11 @@
  * timestamp that was computed for the first key.
  */
 import { BlockMiss } from '@tessera/engine';
+import type { RegionSnapshot } from '../common/raft-kv.ts';
+import { countReads, markReads } from '../common/read-mark.ts';
+import type { RequestWork } from '../common/reply.ts';
 import type { MvccReader } from '../mvcc/mvcc-reader.ts';
-import type { RegionSnapshot } from '../raft-kv.ts';
-import { countReads, markReads } from '../read-mark.ts';
-import type { RequestWork } from '../reply.ts';
-import { type StepQueue, Steps } from '../step-queue.ts';
+import { type StepQueue, Steps } from '../read-pool/step-queue.ts';
 import type { KeySteps } from '../txn/key-steps.ts';
 import type { MvccTxn } from '../txn/mvcc-txn.ts';
 import type { TxnScheduler } from './txn-scheduler.ts';

@@ -3,15 +3,15 @@
  * MvccGetBy*.
  */
 import { txnDataKey, userKeyOfDataKey } from '@tessera/codec';
-import type { LongTask } from '../long-tasks.ts';
-import type { kvrpcpb } from '../messages.ts';
+import type { kvrpcpb } from '../common/messages.ts';
+import { PairWriter } from '../common/pair-writer.ts';
+import type { RegionSnapshot } from '../common/raft-kv.ts';
+import type { Reply, RequestWork } from '../common/reply.ts';
+import { giveArena, takeArena } from '../common/spare-arenas.ts';
 import { KeyByStartTs, mvccInfo } from '../mvcc/mvcc-info.ts';
 import { MvccReader, newMvccStats } from '../mvcc/mvcc-reader.ts';
 import type { MvccRows } from '../mvcc/mvcc-rows.ts';
-import { PairWriter } from '../pair-writer.ts';
-import type { RegionSnapshot } from '../raft-kv.ts';
-import type { Reply, RequestWork } from '../reply.ts';
-import { giveArena, takeArena } from '../spare-arenas.ts';
+import type { LongTask } from '../read-pool/long-tasks.ts';
 import { KvBufferBatchGet } from '../txn/flush.ts';
 import { KvScan } from '../txn/kv-scan.ts';
 import { KvBatchGet, prepareBatchGet, prepareScan } from '../txn/reads.ts';

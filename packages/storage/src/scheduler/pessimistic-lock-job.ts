@@ -1,12 +1,12 @@
 /** KvPessimisticLock: acquires its locks, or waits for a conflicting lock and is later woken or resumed. */
 import { txnDataKey } from '@tessera/codec';
 import { type KeyErrorInit, Op } from '@tessera/proto/kvrpcpb';
+import type { kvrpcpb } from '../common/messages.ts';
+import type { RegionError } from '../common/raft-kv.ts';
+import { schedulerIsBusy } from '../common/region-errors.ts';
+import type { Reply, RequestWork } from '../common/reply.ts';
 import type { WaitingRequest } from '../lock-wait/lock-queue.ts';
-import type { kvrpcpb } from '../messages.ts';
 import type { MvccReader } from '../mvcc/mvcc-reader.ts';
-import type { RegionError } from '../raft-kv.ts';
-import { schedulerIsBusy } from '../region-errors.ts';
-import type { Reply, RequestWork } from '../reply.ts';
 import { KeySteps } from '../txn/key-steps.ts';
 import type { MvccTxn } from '../txn/mvcc-txn.ts';
 import {

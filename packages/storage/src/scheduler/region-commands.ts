@@ -3,7 +3,7 @@
  * keys. Each step finds keys without latches and then rechecks them under latches, on a new snapshot.
  */
 import { EMPTY_BYTES } from '@tessera/base';
-import type { kvrpcpb } from '../messages.ts';
+import type { kvrpcpb } from '../common/messages.ts';
 import { keyErrorOf, MvccFailure } from '../mvcc/mvcc-error.ts';
 import { pessimisticLocksOf, pessimisticRollbackKey } from '../txn/cleanup.ts';
 import { type LocksToResolve, locksToResolve, resolveKeys, statusesOf } from '../txn/resolve-lock.ts';

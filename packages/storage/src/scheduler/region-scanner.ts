@@ -4,12 +4,12 @@
 import { compareBytes, EMPTY_BYTES, prefixEnd } from '@tessera/base';
 import { txnDataKey, userKeyOfDataKey } from '@tessera/codec';
 import { runRead } from '@tessera/engine';
-import { isLate } from '../driver.ts';
-import { EMPTY_CONTEXT } from '../empty-context.ts';
-import type { kvrpcpb } from '../messages.ts';
+import { EMPTY_CONTEXT } from '../common/empty-context.ts';
+import type { kvrpcpb } from '../common/messages.ts';
+import type { RegionRejection, RegionSnapshot } from '../common/raft-kv.ts';
+import { corruptReplica, deadlineExceeded, schedulerIsBusy } from '../common/region-errors.ts';
 import type { MvccReader } from '../mvcc/mvcc-reader.ts';
-import type { RegionRejection, RegionSnapshot } from '../raft-kv.ts';
-import { corruptReplica, deadlineExceeded, schedulerIsBusy } from '../region-errors.ts';
+import { isLate } from '../read-pool/driver.ts';
 import type { MvccTxn } from '../txn/mvcc-txn.ts';
 import { StepJob } from './command-job.ts';
 import type { TxnCommandKind } from './txn-command.ts';

@@ -1,8 +1,8 @@
 /** What all transactional commands share: their names and the checks that run before the region is involved. */
 import { encodeBytes, encodedBytesLength } from '@tessera/codec';
 import type { KeyErrorInit } from '@tessera/proto/kvrpcpb';
-import { ApiCheck, keyTooLarge, type RejectionForm, type StorageApi } from '../api-check.ts';
-import type { kvrpcpb } from '../messages.ts';
+import { ApiCheck, keyTooLarge, type RejectionForm, type StorageApi } from '../common/api-check.ts';
+import type { kvrpcpb } from '../common/messages.ts';
 
 /** Names as in TiKV's metrics and error texts. */
 export const TXN_COMMANDS = [

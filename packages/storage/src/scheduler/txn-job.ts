@@ -11,15 +11,22 @@
  */
 import { assert } from '@tessera/base';
 import { BlockMiss, retryRead, WriteBatch } from '@tessera/engine';
-import { isLate } from '../driver.ts';
-import { EMPTY_CONTEXT } from '../empty-context.ts';
-import type { Latched, LatchJob } from '../latches.ts';
-import type { kvrpcpb } from '../messages.ts';
+import { EMPTY_CONTEXT } from '../common/empty-context.ts';
+import type { Latched, LatchJob } from '../common/latches.ts';
+import type { kvrpcpb } from '../common/messages.ts';
+import type {
+  ReadWait,
+  RegionError,
+  RegionRejection,
+  RegionSnapshot,
+  WriteListener,
+  WriteStages,
+} from '../common/raft-kv.ts';
+import { markReads } from '../common/read-mark.ts';
+import { corruptReplica, deadlineExceeded, staleCommand } from '../common/region-errors.ts';
+import { noteSnapshot, noteWrite, type RequestWork, WorkTimes } from '../common/reply.ts';
 import type { MvccReader } from '../mvcc/mvcc-reader.ts';
-import type { ReadWait, RegionError, RegionRejection, RegionSnapshot, WriteListener, WriteStages } from '../raft-kv.ts';
-import { markReads } from '../read-mark.ts';
-import { corruptReplica, deadlineExceeded, staleCommand } from '../region-errors.ts';
-import { noteSnapshot, noteWrite, type RequestWork, WorkTimes } from '../reply.ts';
+import { isLate } from '../read-pool/driver.ts';
 import type { KeySteps } from '../txn/key-steps.ts';
 import { MvccTxn } from '../txn/mvcc-txn.ts';
 import { LONG_KEYS, LongAction } from './long-action.ts';

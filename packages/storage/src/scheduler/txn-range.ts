@@ -4,9 +4,9 @@
 import { compareBytes, toHex } from '@tessera/base';
 import { compareEncoded, dataEndKey, dataKey, encodeBytes, keyAtBoundary, txnDataKey } from '@tessera/codec';
 import type { KeyErrorInit } from '@tessera/proto/kvrpcpb';
-import type { kvrpcpb, metapb } from '../messages.ts';
-import type { RegionError } from '../raft-kv.ts';
-import { keyNotInRegion } from '../region-errors.ts';
+import type { kvrpcpb, metapb } from '../common/messages.ts';
+import type { RegionError } from '../common/raft-kv.ts';
+import { keyNotInRegion } from '../common/region-errors.ts';
 
 /** A half-open range of data keys. */
 export interface TxnRange {

@@ -1,16 +1,16 @@
 /** Schedules transactional write commands: admission, shared resources and the cache of committed transactions. */
 import { describeError } from '@tessera/base';
 import { WriteBatch } from '@tessera/engine';
-import type { DriverOptions } from '../driver.ts';
-import { Latches, type LatchJob } from '../latches.ts';
+import { Latches, type LatchJob } from '../common/latches.ts';
+import { kvrpcpb } from '../common/messages.ts';
+import type { RaftKv, RegionError, RegionSnapshot } from '../common/raft-kv.ts';
+import { countReads } from '../common/read-mark.ts';
+import type { RequestWork } from '../common/reply.ts';
 import type { LockWaits } from '../lock-wait/lock-waits.ts';
-import { kvrpcpb } from '../messages.ts';
 import { failureOfFault, keyErrorOf } from '../mvcc/mvcc-error.ts';
 import { type MemoryPessimisticLocks, MvccReader, newMvccStats } from '../mvcc/mvcc-reader.ts';
-import type { RaftKv, RegionError, RegionSnapshot } from '../raft-kv.ts';
-import { countReads } from '../read-mark.ts';
-import type { RequestWork } from '../reply.ts';
-import { StepQueue } from '../step-queue.ts';
+import type { DriverOptions } from '../read-pool/driver.ts';
+import { StepQueue } from '../read-pool/step-queue.ts';
 import type { KnownStatus } from '../txn/mvcc-txn.ts';
 import { IterationReader } from './iteration-reader.ts';
 import { KnownCommitted } from './known-committed.ts';

@@ -1,9 +1,10 @@
 /**
  * Holds requests whose timestamp the TSO may not have issued until the TSO has been queried (`txn/max-ts-limit.ts`).
  */
-import type { RegionErrorResponse } from '../driver.ts';
-import { schedulerIsBusy } from '../region-errors.ts';
-import { continueRequest, type Reply } from '../reply.ts';
+
+import { schedulerIsBusy } from '../common/region-errors.ts';
+import { continueRequest, type Reply } from '../common/reply.ts';
+import type { RegionErrorResponse } from '../read-pool/driver.ts';
 import type { ConcurrencyManager } from '../txn/concurrency-manager.ts';
 
 /** Waiting requests share one TSO query, which completes within seconds. Each retains its request's bytes. */

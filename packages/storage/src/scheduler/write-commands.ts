@@ -1,6 +1,6 @@
 /** Describes the transactional write commands for the scheduler. Their logic is in `txn/`. */
 import type { KeyErrorInit } from '@tessera/proto/kvrpcpb';
-import type { kvrpcpb } from '../messages.ts';
+import type { kvrpcpb } from '../common/messages.ts';
 import type { MvccReader } from '../mvcc/mvcc-reader.ts';
 import { checkSecondaryLocks, openCheckSecondaryLocks } from '../txn/check-secondary-locks.ts';
 import { checkTxnStatus, txnHeartBeat } from '../txn/check-txn-status.ts';

@@ -3,7 +3,7 @@
  */
 import assert from 'node:assert/strict';
 import { concatBytes } from '@tessera/base';
-import type { Reply } from '../reply.ts';
+import type { Reply } from '../common/reply.ts';
 
 export interface MessageType<R> {
   encode(init: never): Uint8Array;

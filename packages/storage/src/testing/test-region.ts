@@ -14,10 +14,17 @@ import {
   type WriteBatch,
 } from '@tessera/engine';
 import type { ReadIndexRequestInit } from '@tessera/proto/raft_cmdpb';
-import { type kvrpcpb, metapb } from '../messages.ts';
-import type { RaftKv, ReadGrant, RegionError, RegionRejection, RegionSnapshot, WriteListener } from '../raft-kv.ts';
-import { checkBatchKeys } from '../region-check.ts';
-import { staleCommand } from '../region-errors.ts';
+import { type kvrpcpb, metapb } from '../common/messages.ts';
+import type {
+  RaftKv,
+  ReadGrant,
+  RegionError,
+  RegionRejection,
+  RegionSnapshot,
+  WriteListener,
+} from '../common/raft-kv.ts';
+import { checkBatchKeys } from '../common/region-check.ts';
+import { staleCommand } from '../common/region-errors.ts';
 
 export class TestRegion implements RaftKv {
   readonly engine: KvEngine;

@@ -5,9 +5,9 @@
  */
 import { type LockRecord, txnDataKey } from '@tessera/codec';
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
+import { RESPONSE_BYTES_MAX, responseTooLarge } from '../common/response-limit.ts';
 import { lockInfo, lockInfoBytes } from '../mvcc/lock-info.ts';
 import type { MvccReader, OverlappedWrite } from '../mvcc/mvcc-reader.ts';
-import { RESPONSE_BYTES_MAX, responseTooLarge } from '../response-limit.ts';
 import { KeySteps } from './key-steps.ts';
 import type { MvccTxn } from './mvcc-txn.ts';
 import { collapsePreviousRollback, noteRollbackInLock, rollbackWrite, statusFromRecords } from './rollback.ts';

@@ -12,9 +12,9 @@
  */
 import { latin1, lowerBound, TransientMap } from '@tessera/base';
 import { type LockRecord, TS_MAX } from '@tessera/codec';
+import type { RegionError } from '../common/raft-kv.ts';
 import { keyIsLocked, type ReadView, readConflict } from '../mvcc/lock-info.ts';
 import type { MvccFailure } from '../mvcc/mvcc-error.ts';
-import type { RegionError } from '../raft-kv.ts';
 import type { MaxTsLimit } from './max-ts-limit.ts';
 
 export interface MemoryLock {

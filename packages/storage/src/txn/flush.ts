@@ -5,10 +5,10 @@
 import { EMPTY_BYTES } from '@tessera/base';
 import { TS_MAX, TXN_SIZE_UNKNOWN, txnDataKey } from '@tessera/codec';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
+import { RESPONSE_BYTES_MAX, responseTooLarge } from '../common/response-limit.ts';
 import { lockInfoBytes } from '../mvcc/lock-info.ts';
 import { fail, keyErrorOf, MvccFailure } from '../mvcc/mvcc-error.ts';
 import type { MvccReader } from '../mvcc/mvcc-reader.ts';
-import { RESPONSE_BYTES_MAX, responseTooLarge } from '../response-limit.ts';
 import { KeySteps, runSteps } from './key-steps.ts';
 import type { MvccTxn } from './mvcc-txn.ts';
 import { committedAt, LOCKED_BYTES_MAX, mayBeLateRetry } from './prewrite.ts';

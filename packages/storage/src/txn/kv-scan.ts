@@ -1,9 +1,9 @@
 /** KvScan in steps. Each batch of rows is written directly into the encoded response. */
 import type { EngineSnapshot } from '@tessera/engine';
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
+import type { PairWriter } from '../common/pair-writer.ts';
 import { keyErrorOf, MvccRows, readViewOf } from '../mvcc/index.ts';
 import { RowBlock } from '../mvcc/row-block.ts';
-import type { PairWriter } from '../pair-writer.ts';
 
 /** The budget of one step: about fifty microseconds. A row on the slow path costs as much as several batched rows. */
 const STEP_WORK = 256;

@@ -10,7 +10,7 @@
 import { describeError, type Logger } from '@tessera/base';
 import { TS_MAX } from '@tessera/codec';
 import { type Clock, sleep } from '@tessera/env';
-import type { RegionError } from '../raft-kv.ts';
+import type { RegionError } from '../common/raft-kv.ts';
 
 export interface MaxTsConfig {
   maxDriftMs: number;

@@ -4,9 +4,9 @@
  */
 import { txnDataKey } from '@tessera/codec';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
+import { RESPONSE_BYTES_MAX, responseTooLarge } from '../common/response-limit.ts';
 import { fail, keyErrorOf, MvccFailure } from '../mvcc/mvcc-error.ts';
 import type { MvccReader } from '../mvcc/mvcc-reader.ts';
-import { RESPONSE_BYTES_MAX, responseTooLarge } from '../response-limit.ts';
 import { KeySteps, runSteps } from './key-steps.ts';
 import type { MvccTxn } from './mvcc-txn.ts';
 import { lockKey, type PessimisticLockProps, type PessimisticLockResult } from './pessimistic-lock-key.ts';

@@ -6,7 +6,7 @@ import { BlockMiss, CF, type EngineSnapshot, LsmEngine, readCounts, WriteBatch }
 import { MemoryDisk, microtasks } from '@tessera/env/memory';
 import { Writer } from '@tessera/proto';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
-import { PairWriter } from '../pair-writer.ts';
+import { PairWriter } from '../common/pair-writer.ts';
 import { Answer } from '../testing/answer.ts';
 import { get, KvBatchGet, KvScan, prepareBatchGet, prepareGet, prepareScan } from './index.ts';
 import { MissingSnapshot } from './testing/missing-snapshot.ts';

@@ -7,6 +7,7 @@
 import { txnDataKey } from '@tessera/codec';
 import type { EngineSnapshot } from '@tessera/engine';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
+import type { PairWriter } from '../common/pair-writer.ts';
 import {
   keyErrorOf,
   MvccFailure,
@@ -16,7 +17,6 @@ import {
   type ReadView,
   readViewOf,
 } from '../mvcc/index.ts';
-import type { PairWriter } from '../pair-writer.ts';
 import type { TxnEnv } from './mvcc-txn.ts';
 
 const { RC } = kvrpcpb.IsolationLevel;

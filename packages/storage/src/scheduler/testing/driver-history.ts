@@ -9,9 +9,16 @@ import assert from 'node:assert/strict';
 import type { Prng } from '@tessera/base';
 import { utf8 } from '@tessera/base';
 import { type KvEngine, MemoryEngine, WriteBatch } from '@tessera/engine';
-import { kvrpcpb, metapb } from '../../messages.ts';
-import type { RaftKv, ReadGrant, RegionError, RegionRejection, RegionSnapshot, WriteListener } from '../../raft-kv.ts';
-import { notLeader, staleCommand } from '../../region-errors.ts';
+import { kvrpcpb, metapb } from '../../common/messages.ts';
+import type {
+  RaftKv,
+  ReadGrant,
+  RegionError,
+  RegionRejection,
+  RegionSnapshot,
+  WriteListener,
+} from '../../common/raft-kv.ts';
+import { notLeader, staleCommand } from '../../common/region-errors.ts';
 import { client, KEYS } from '../../txn/testing/history.ts';
 import { type Mode, type Pending, type StoreApi, World } from '../../txn/testing/history-client.ts';
 import { MissingSnapshot } from '../../txn/testing/missing-snapshot.ts';

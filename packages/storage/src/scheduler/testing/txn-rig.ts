@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { fromUtf8, silentLogger, utf8 } from '@tessera/base';
 import { ManualClock } from '@tessera/env/memory';
-import { kvrpcpb, type metapb } from '../../messages.ts';
-import type { RaftKv } from '../../raft-kv.ts';
-import type { Reply } from '../../reply.ts';
+import { kvrpcpb, type metapb } from '../../common/messages.ts';
+import type { RaftKv } from '../../common/raft-kv.ts';
+import type { Reply } from '../../common/reply.ts';
 import { Answer } from '../../testing/answer.ts';
 import { TestRegion } from '../../testing/test-region.ts';
 import { type Changes, mutationsOf } from '../../txn/testing/txn-fixture.ts';

@@ -1,0 +1,151 @@
+/**
+ * Runs reads of many keys in bounded steps on one retained snapshot, yielding to the event loop between steps, so that
+ * a long scan does not block other requests. `read-pool.ts` decides which task runs next.
+ */
+import { addLoads, BlockMiss } from '@tessera/engine';
+import type { kvrpcpb } from '../common/messages.ts';
+import type { RegionSnapshot } from '../common/raft-kv.ts';
+import { markReads } from '../common/read-mark.ts';
+import { corruptReplica, deadlineExceeded } from '../common/region-errors.ts';
+import { continueRequest, type Reply, type RequestWork, WorkTimes } from '../common/reply.ts';
+import { type DriverOptions, isLate, type RegionErrorResponse } from './driver.ts';
+import { type PooledRead, ReadPool } from './read-pool.ts';
+
+export interface LongTask<Response> {
+  /** If absent, only the limits common to all reads apply. */
+  readonly limits?: TaskLimits | undefined;
+  /**
+   * Returns true when the task is complete. If it throws BlockMiss it is called again, and must not repeat finished
+   * work.
+   */
+  step(): boolean;
+  /** A promise to await before the next step, for backpressure from a streaming client. Never rejects. */
+  readonly waitsFor?: Promise<void> | undefined;
+  /** Sends the response. Called only after `step` has returned true. */
+  answer(reply: Reply<Response>): void;
+  /** Called once when the task ends, whatever the outcome. */
+  end?(): void;
+}
+
+/** The limits of a coprocessor task. */
+export interface TaskLimits {
+  /** The timeout for a request that does not specify one. */
+  readonly durationMs: number;
+  /** The message of the region error for a task that times out. */
+  readonly lateText: string;
+}
+
+export interface TaskStart<Response> {
+  readonly region: RegionSnapshot;
+  readonly context: kvrpcpb.Context | undefined;
+  /** The start timestamp of the task's transaction, or 0 if it has none. */
+  readonly startTs: bigint;
+  readonly reply: Reply<Response | RegionErrorResponse>;
+  /** Builds the response for an exception. */
+  readonly fail: (thrown: unknown) => Response;
+  /** Called after the response is sent. */
+  readonly ended?: () => void;
+}
+
+export class LongTasks {
+  readonly pool: ReadPool;
+  readonly #options: DriverOptions;
+  /** Tasks that are waiting for a disk read or have not used its result yet. */
+  readonly #loading = new Set<PooledRead>();
+
+  constructor(options: DriverOptions) {
+    this.#options = options;
+    this.pool = options.readPool ?? new ReadPool(options);
+  }
+
+  /** Starts a task. Its first step runs immediately if the pool allows it. */
+  start<Response>(task: LongTask<Response>, start: TaskStart<Response>): void {
+    const { region, context, startTs, ended } = start;
+    region.retain();
+    const run = (): void => {
+      if (!this.#step(task, start, read)) return;
+      this.pool.end(read);
+      region.release();
+      continueRequest(start.reply, () => task.end?.());
+      ended?.();
+    };
+    const read = this.pool.begin(run, context, startTs, task.limits !== undefined);
+    this.pool.start(read);
+  }
+
+  /**
+   * Returns true if the response was sent. Otherwise `read` is queued again, or resumed when its missing blocks are
+   * loaded.
+   */
+  #step<Response>(task: LongTask<Response>, start: TaskStart<Response>, read: PooledRead): boolean {
+    const { region, reply, fail } = start;
+    this.#loading.delete(read);
+    if (this.#isLate(task, start)) {
+      reply.done({ regionError: deadlineExceeded(task.limits?.lateText) });
+      return true;
+    }
+    markReads();
+    try {
+      const isDone = task.step();
+      // The blocks loaded for this step are no longer needed, but other tasks on the same snapshot may still need
+      // theirs.
+      if (this.#loading.size === 0) region.data.unpin();
+      if (isDone) {
+        noteSteps(reply, read);
+        task.answer(reply);
+        return true;
+      }
+      const { waitsFor } = task;
+      if (waitsFor === undefined) this.pool.again(read);
+      else void waitsFor.then(() => this.pool.again(read));
+    } catch (thrown) {
+      if (!(thrown instanceof BlockMiss)) {
+        const regionError = corruptReplica(thrown, region.region.id);
+        reply.done(regionError === undefined ? fail(thrown) : { regionError });
+        return true;
+      }
+      // If the load fails, make the next step throw its error.
+      const failed = (error: unknown): void => {
+        task.step = () => {
+          throw error;
+        };
+      };
+      const missedMs = this.#options.clock.monotonicMs();
+      this.#loading.add(read);
+      void region.engine
+        .load(thrown)
+        .catch(failed)
+        .then(() => {
+          noteLoad(reply.work, thrown, this.#options.clock.monotonicMs() - missedMs);
+          this.pool.resume(read);
+        });
+    }
+    return false;
+  }
+
+  #isLate<Response>({ limits }: LongTask<Response>, { context, reply }: TaskStart<Response>): boolean {
+    const { clock } = this.#options;
+    if (limits === undefined || (context?.maxExecutionDurationMs ?? 0) > 0) {
+      return isLate(context, reply.receivedMs, clock);
+    }
+    return clock.monotonicMs() - reply.receivedMs >= limits.durationMs;
+  }
+}
+
+function noteLoad(work: RequestWork | undefined, { loaded }: BlockMiss, tookMs: number): void {
+  if (work === undefined) return;
+  work.times ??= new WorkTimes();
+  work.times.blockReadMs += tookMs;
+  addLoads(work, loaded);
+}
+
+/**
+ * Records the timings after the last step. Any time since arrival that is not otherwise accounted for was spent queued.
+ */
+function noteSteps({ work, receivedMs }: Reply<never>, { steps }: PooledRead): void {
+  if (work === undefined) return;
+  const times = (work.times ??= new WorkTimes());
+  ({ startedMs: times.startedMs, processMs: times.processMs } = steps.times);
+  const otherMs = times.snapshotMs + times.processMs + times.blockReadMs;
+  times.scheduleWaitMs = Math.max(0, times.startedMs - receivedMs - otherMs);
+}

@@ -1,0 +1,259 @@
+/**
+ * The store's MVCC garbage collector. It follows PD's GC safe point and, in the regions that this store leads, deletes
+ * the versions that no read at or after the safe point can see. Deletes go through Raft, so replicas stay identical.
+ * The client that advanced the safe point has already resolved all older locks.
+ *
+ * GC is never urgent, so it processes one region and one write at a time.
+ */
+import { describeError, type Logger } from '@tessera/base';
+import {
+  type GcSafePoints,
+  hasAdvanced,
+  highestSafePoint,
+  keyspaceIdAt,
+  safePointOf,
+  txnDataKey,
+} from '@tessera/codec';
+import { type Clock, sleep, type Tasks } from '@tessera/env';
+import { kvrpcpb, type metapb } from '../common/messages.ts';
+import { gcCandidates, gcKey } from '../txn/gc.ts';
+import { RegionScanner } from './region-scanner.ts';
+import type { RegionTxn, RegionTxns } from './region-txn.ts';
+import type { TxnScheduler } from './txn-scheduler.ts';
+
+/** The same interval as in TiKV. */
+const POLL_MS = 10_000;
+/**
+ * The delay before a new safe point is used. Clients that read old snapshots poll PD for it every 10 s, and would
+ * silently miss any version that was collected sooner.
+ */
+const READERS_MS = 15_000;
+/** Maximum number of queued UnsafeDestroyRange requests. */
+const TASKS_MAX = 1024;
+
+export interface GcConfig {
+  /** `gc.batch-keys`: the maximum number of keys per write. */
+  batchKeys: number;
+  /** `gc.max-write-bytes-per-sec`. 0 means no limit. */
+  maxWriteBytesPerSec: number;
+  /** `gc.enable-compaction-filter`: compactions collect garbage, and regions are not scanned. */
+  compactionFilter: boolean;
+  /** While set, no version is deleted. This is the effect of a negative `gc.ratio-threshold`. */
+  isPaused?: boolean;
+}
+
+export interface GcWorkerOptions {
+  readonly clock: Clock;
+  readonly tasks: Tasks;
+  readonly log: Logger;
+  /** Fetches the GC safe points from PD. Rejects if PD is unreachable. */
+  safePoints(): Promise<GcSafePoints>;
+  /** Called with each new safe point. */
+  learned(safePoints: GcSafePoints): void;
+  /** Deletes a range of data keys from this store's engine, bypassing Raft. Resolves when the deletion is durable. */
+  destroyRange(lower: Uint8Array, upper: Uint8Array): Promise<void>;
+  readonly config: GcConfig;
+}
+
+/** A safe point from PD, and the time at which this store first saw it. */
+interface Announced {
+  readonly safePoints: GcSafePoints;
+  readonly sinceMs: number;
+}
+
+/** Cumulative counters for metrics. */
+export interface GcStats {
+  safePoint: bigint;
+  deletedVersions: number;
+  regions: number;
+  failedRegions: number;
+  destroyedRanges: number;
+}
+
+export class GcWorker {
+  readonly stats: GcStats = { safePoint: 0n, deletedVersions: 0, regions: 0, failedRegions: 0, destroyedRanges: 0 };
+  readonly #options: GcWorkerOptions;
+  readonly #scheduler: TxnScheduler;
+  readonly #regions: RegionTxns;
+  readonly #stop = new AbortController();
+  #announced: Announced | undefined;
+  #learned: GcSafePoints = { safePoint: 0n };
+  #highest = 0n;
+  #destroying = 0;
+  #destroyed: Promise<void> = Promise.resolve();
+
+  constructor(scheduler: TxnScheduler, options: GcWorkerOptions) {
+    this.#scheduler = scheduler;
+    this.#regions = scheduler.regions;
+    this.#options = options;
+  }
+
+  /** Follows the safe point until {@link close}. */
+  start(): void {
+    void this.#run();
+  }
+
+  close(): void {
+    this.#stop.abort();
+  }
+
+  /** Whether any key may have lost versions that a read at `ts` needs. */
+  hasPassed(ts: bigint): boolean {
+    return ts < this.#highest;
+  }
+
+  /**
+   * Returns an error if the safe point of a key is above `ts`. Clients check that themselves, but only if they reach PD,
+   * and some never do. The message begins like TiDB's.
+   */
+  rejectionOf(ts: bigint, key: Uint8Array): kvrpcpb.KeyErrorInit | undefined {
+    const safePoint = safePointOf(this.#learned, keyspaceIdAt(key, 0));
+    if (ts >= safePoint) return undefined;
+    return { abort: `GC life time is shorter than transaction duration: read at ${ts}, GC safe point ${safePoint}` };
+  }
+
+  async #run(): Promise<void> {
+    const { clock, log, safePoints } = this.#options;
+    while (!this.#stop.signal.aborted) {
+      try {
+        const known = await safePoints();
+        const nowMs = clock.monotonicMs();
+        const heard = this.#announced;
+        if (heard !== undefined && nowMs - heard.sinceMs >= READERS_MS) {
+          this.#announced = undefined;
+          await this.#learn(heard.safePoints);
+        }
+        if (hasAdvanced(this.#learned, known)) this.#announced ??= { safePoints: known, sinceMs: nowMs };
+      } catch (error) {
+        if (!this.#stop.signal.aborted)
+          log.warn?.('failed to update the GC safe point', { error: describeError(error) });
+      }
+      await sleep(clock, POLL_MS, this.#stop.signal).catch(() => {});
+    }
+  }
+
+  async #learn(safePoints: GcSafePoints): Promise<void> {
+    const { learned, config } = this.#options;
+    this.#learned = safePoints;
+    this.#highest = highestSafePoint(safePoints);
+    learned(safePoints);
+    if (config.compactionFilter) this.stats.safePoint = safePoints.safePoint;
+    else await this.collect(safePoints);
+  }
+
+  /** Runs one GC round over the regions that this store currently leads. */
+  async collect(safePoints: GcSafePoints): Promise<void> {
+    const { safePoint } = safePoints;
+    const before = this.stats.deletedVersions;
+    this.stats.safePoint = safePoint;
+    for (const region of [...this.#regions.led()]) {
+      if (this.#stop.signal.aborted) return;
+      const { clock } = this.#options;
+      const beganMs = clock.monotonicMs();
+      const known = this.stats.deletedVersions;
+      const failure = await this.#collectRegion(region, safePoints);
+      const deleted = this.stats.deletedVersions - known;
+      this.#scheduler.stats.times?.gcTask('gc', (clock.monotonicMs() - beganMs) / 1000, deleted);
+      this.stats.regions++;
+      // The region has moved or changed. Its new leader or the next round will collect it.
+      if (failure !== undefined) this.stats.failedRegions++;
+    }
+    const deleted = this.stats.deletedVersions - before;
+    if (deleted > 0) this.#options.log.info?.('GC finished', { safePoint: String(safePoint), deleted });
+  }
+
+  /** Returns the error that stopped the collection, if any. */
+  async #collectRegion(led: RegionTxn, safePoints: GcSafePoints): Promise<unknown> {
+    const context = contextOf(led);
+    if (context === undefined) return 'this store is no longer the leader';
+    const { clock, config } = this.#options;
+    const walk = new RegionScanner(this.#scheduler, 'gc', context, clock.monotonicMs());
+    for (let from: Uint8Array | undefined; !this.#stop.signal.aborted; ) {
+      const read = await walk.read((reader, { lower, upper }) =>
+        gcCandidates(reader, from ?? lower, upper, highestSafePoint(safePoints), Math.max(1, config.batchKeys)),
+      );
+      if ('failure' in read) return read.failure.regionError ?? read.failure.error;
+      let rest = read.found.keys;
+      while (rest.length > 0) {
+        while (config.isPaused === true) await sleep(clock, POLL_MS, this.#stop.signal);
+        const step = await this.#collectKeys(walk, rest, safePoints);
+        if (step.failure !== undefined) return step.failure;
+        rest = rest.slice(step.done);
+      }
+      if (read.found.next === undefined) return undefined;
+      from = read.found.next;
+      await this.#turn();
+    }
+    return 'the store is closing';
+  }
+
+  /** Collects keys until the write batch is full. `done` is the number of keys that were fully collected. */
+  async #collectKeys(
+    walk: RegionScanner,
+    keys: readonly Uint8Array[],
+    safePoints: GcSafePoints,
+  ): Promise<{ readonly done: number; readonly failure: unknown }> {
+    let done = 0;
+    let deleted = 0;
+    let bytes = 0;
+    const outcome = await walk.write(keys, 0n, (reader, txn) => {
+      done = 0;
+      deleted = 0;
+      for (const key of keys) {
+        const { deletedVersions, isComplete } = gcKey(txn, reader, key, safePointOf(safePoints, keyspaceIdAt(key, 1)));
+        deleted += deletedVersions;
+        if (!isComplete) break;
+        done++;
+      }
+      bytes = txn.sizeBytes;
+    });
+    const failure = outcome.regionError ?? outcome.error;
+    if (failure === undefined) this.stats.deletedVersions += deleted;
+    const { maxWriteBytesPerSec } = this.#options.config;
+    if (maxWriteBytesPerSec > 0) {
+      await sleep(this.#options.clock, (1000 * bytes) / maxWriteBytesPerSec, this.#stop.signal).catch(() => {});
+    }
+    return { done, failure };
+  }
+
+  /** Yields to other work on the event loop. */
+  #turn(): Promise<void> {
+    return new Promise((resolve) => this.#options.tasks.defer(resolve));
+  }
+
+  /**
+   * UnsafeDestroyRange: deletes all user keys in `[start, end)` from this store, regardless of regions. Use it only for
+   * ranges that will never be read again. Returns undefined if the queue is full.
+   */
+  destroyRange(start: Uint8Array, end: Uint8Array): Promise<void> | undefined {
+    if (this.#destroying >= TASKS_MAX) {
+      this.#scheduler.stats.gcBusy++;
+      return undefined;
+    }
+    this.#destroying++;
+    const [lower, upper] = [txnDataKey(start), txnDataKey(end)];
+    const run = async (): Promise<void> => {
+      const { clock } = this.#options;
+      const beganMs = clock.monotonicMs();
+      await this.#options.destroyRange(lower, upper);
+      const seconds = (clock.monotonicMs() - beganMs) / 1000;
+      this.#scheduler.stats.times?.gcTask('unsafe_destroy_range', seconds, 0);
+      this.stats.destroyedRanges++;
+    };
+    const ended = this.#destroyed.then(run).finally(() => this.#destroying--);
+    this.#destroyed = ended.catch(() => {});
+    return ended;
+  }
+}
+
+function contextOf({ region, peerId, term }: RegionTxn): kvrpcpb.Context | undefined {
+  if (region === undefined || term === 0) return undefined;
+  const peer: metapb.Peer | undefined = region.peers.find(({ id }) => id === peerId);
+  return Object.assign(new kvrpcpb.Context(), {
+    regionId: region.id,
+    regionEpoch: region.regionEpoch,
+    peer,
+    term,
+    diskFullOpt: kvrpcpb.DiskFullOpt.AllowedOnAlreadyFull,
+  });
+}

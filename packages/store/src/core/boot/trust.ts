@@ -1,0 +1,45 @@
+/**
+ * Sets up authentication between this store and other servers: certificates, the cluster token, users, and the
+ * connection to PD, which stores the users.
+ */
+import { readClusterToken } from '@tessera/access/cluster';
+import type { Credentials } from '@tessera/grpc';
+import type { PdClient } from '@tessera/pd-client';
+import { Certificates } from '../../tls.ts';
+import type { BackgroundMetrics } from '../metrics/background-metrics.ts';
+import { Users } from '../users/users.ts';
+import { type BootOptions, connectPd } from './boot.ts';
+
+export interface Trust {
+  readonly certificates: Certificates | undefined;
+  /** The credentials for connections to other servers. */
+  readonly credentials: Credentials;
+  readonly pd: PdClient;
+  /** PD was unreachable, and the store starts without it. */
+  readonly isPdDown: boolean;
+  /** Undefined when `security.users` is off. */
+  readonly users: Users | undefined;
+}
+
+/** `given` is an existing PD client, which the caller must close. See `connectPd` for `knownClusterId`. */
+export async function openTrust(
+  options: BootOptions,
+  given: PdClient | undefined,
+  parts: AsyncDisposableStack,
+  background: BackgroundMetrics,
+  knownClusterId: bigint | undefined,
+): Promise<Trust> {
+  const { env, config, log } = options;
+  const certificates = await Certificates.load({ ...env, log }, config);
+  parts.defer(async () => certificates?.close());
+  const token = await readClusterToken(env.disk, config['security.cluster-token-path']);
+  const credentials = { tls: certificates && { material: certificates.material }, token };
+  const { pd, isPdDown } =
+    given === undefined
+      ? await connectPd(options, credentials, background.pdCall.bind(background), knownClusterId)
+      : { pd: given, isPdDown: false };
+  if (given === undefined) parts.defer(async () => pd.close());
+  const users = await Users.open({ ...options, pd, credentials });
+  parts.defer(async () => users?.close());
+  return { certificates, credentials, pd, isPdDown, users };
+}

@@ -1,0 +1,105 @@
+/**
+ * What a store remembers of its cluster, so that it can start while PD is down: the addresses of the other stores, its
+ * own registration and the replication mode. The file `{data-dir}/cluster-state.json` is a cache of PD's data. If it is
+ * missing or corrupt, the store waits for PD.
+ */
+import { crc32c, describeError, fromUtf8, type Logger, utf8 } from '@tessera/base';
+import { type Disk, salvageFile } from '@tessera/env';
+import type { StoreKind } from '@tessera/raftstore';
+import { replaceFile } from '../../config/config-file.ts';
+
+const FILE = 'cluster-state.json';
+const FORMAT = 1;
+
+export interface KnownStore {
+  readonly id: number;
+  readonly address: string;
+  readonly kind: StoreKind;
+}
+
+export interface ClusterFacts {
+  /** The address with which this store last registered, or an empty string. */
+  readonly address: string;
+  /** The start time of this store's last registration. It is durable here before PD receives it. */
+  readonly startSeconds: number;
+  readonly stores: readonly KnownStore[];
+  /** Set in DR auto-sync mode. `groups` maps store ids to data centers. */
+  readonly replication?:
+    | { readonly state: number; readonly stateId: number; readonly groups: readonly (readonly [number, number])[] }
+    | undefined;
+  /** Why the next start must not proceed without PD. */
+  readonly needsPd?: string | undefined;
+}
+
+const NO_FACTS: ClusterFacts = { address: '', startSeconds: 0, stores: [] };
+
+export class ClusterState {
+  readonly #disk: Disk;
+  readonly #path: string;
+  readonly #log: Logger;
+  #facts = NO_FACTS;
+  /** The encoding of the facts that are known to be on disk. */
+  #saved = '';
+  #saving: Promise<boolean> = Promise.resolve(true);
+  #closed = false;
+
+  private constructor(disk: Disk, dataDir: string, log: Logger) {
+    this.#disk = disk;
+    this.#path = `${dataDir}/${FILE}`;
+    this.#log = log;
+  }
+
+  static async open(disk: Disk, dataDir: string, log: Logger): Promise<ClusterState> {
+    const state = new ClusterState(disk, dataDir, log);
+    if ((await disk.stat(state.#path)) === undefined) return state;
+    const facts = parseFacts(fromUtf8((await salvageFile(disk, state.#path)).bytes));
+    if (facts === undefined) log.warn?.('ignoring a corrupt file; PD will supply its contents', { file: state.#path });
+    else [state.#facts, state.#saved] = [facts, JSON.stringify(facts)];
+    return state;
+  }
+
+  get facts(): ClusterFacts {
+    return this.#facts;
+  }
+
+  /** Resolves with whether the facts are durable. After a failure, the next call tries again. */
+  update(changes: Partial<ClusterFacts>): Promise<boolean> {
+    this.#facts = { ...this.#facts, ...changes };
+    if (!this.#closed) this.#saving = this.#saving.then(() => this.#save());
+    return this.#saving;
+  }
+
+  learnStore(store: KnownStore): void {
+    const stores = [...this.#facts.stores.filter(({ id }) => id !== store.id), store];
+    void this.update({ stores: stores.sort((a, b) => a.id - b.id) });
+  }
+
+  async #save(): Promise<boolean> {
+    const facts = this.#facts;
+    const text = JSON.stringify(facts);
+    if (text === this.#saved) return true;
+    try {
+      const content = { format: FORMAT, facts, checksum: crc32c(utf8(text)) };
+      await replaceFile(this.#disk, this.#path, utf8(`${JSON.stringify(content)}\n`));
+      this.#saved = text;
+      return true;
+    } catch (error) {
+      this.#log.warn?.('failed to save the cluster state', { file: this.#path, error: describeError(error) });
+      return false;
+    }
+  }
+
+  async close(): Promise<void> {
+    this.#closed = true;
+    await this.#saving;
+  }
+}
+
+function parseFacts(text: string): ClusterFacts | undefined {
+  try {
+    const { format, facts, checksum } = JSON.parse(text);
+    return format === FORMAT && checksum === crc32c(utf8(JSON.stringify(facts))) ? facts : undefined;
+  } catch {
+    return undefined;
+  }
+}

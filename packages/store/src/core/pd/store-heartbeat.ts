@@ -1,0 +1,266 @@
+/**
+ * Sends the store heartbeat to PD, every 10 s by default. Nothing is queued while PD is down, because the next
+ * heartbeat reports the current state.
+ */
+import { describeError, type Logger } from '@tessera/base';
+import type { Clock, DiskHealth, Timer } from '@tessera/env';
+import { type PdClient, PdError } from '@tessera/pd-client';
+import * as pdpb from '@tessera/proto/pdpb';
+import { type RaftStore, type Recovery, type SentSnapshot, SlowTrend, type StoreReads } from '@tessera/raftstore';
+import type { SelfRepair } from '../../services/repair/self-repair.ts';
+import type { BackgroundMetrics } from '../metrics/background-metrics.ts';
+import type { DiskGuard } from '../resources/disk-guard.ts';
+import type { LoadReporter } from './load-reporter.ts';
+import { hotPeers, queryStats } from './read-traffic.ts';
+import type { ReplicationModes } from './replication-mode.ts';
+
+export interface StoreHeartbeatOptions {
+  readonly clock: Clock;
+  readonly log: Logger;
+  readonly pd: PdClient;
+  readonly space: Pick<DiskGuard, 'capacityBytes' | 'availableBytes' | 'usedBytes'>;
+  readonly storeId: number;
+  readonly startSeconds: number;
+  /** Cumulative CPU time, or undefined if it is not measured. */
+  readonly cpuSeconds: (() => number) | undefined;
+  readonly background: BackgroundMetrics;
+  /** Undefined in an embedded database that serves no console. */
+  readonly load: LoadReporter | undefined;
+  readonly repair: Pick<SelfRepair, 'stats'>;
+  /** Returns the totals since startup. */
+  written(): { readonly bytes: number; readonly keys: number };
+  /** Returns the read statistics since the last call. */
+  takeReads(): StoreReads;
+  regions(): { readonly count: number; readonly busy: boolean };
+  readonly diskHealth: DiskHealth;
+  isStopping(): boolean;
+  /** Called after a loss of raft log entries. Rejects unless PD agrees on the regions that have no other voter. */
+  confirmOnlyVoters(): Promise<void>;
+  readonly snapshots: {
+    readonly sendingCount: number;
+    readonly receivingCount: number;
+    readonly applyingCount: number;
+    takeSent(): readonly SentSnapshot[];
+  };
+  /** Returns the slow score since the last call, from 1 (healthy) to 100. */
+  slowScore(): number;
+  /** Returns the mean sync latency in the period that {@link slowScore} last evaluated. */
+  syncMs(): number | undefined;
+  /** Executes PD's recovery plans for regions that have lost their quorum. */
+  readonly recovery: Pick<Recovery, 'start'>;
+  readonly replication: Pick<ReplicationModes, 'status' | 'obey' | 'isAwaited'>;
+  readonly amnesia: Pick<
+    RaftStore['amnesia'],
+    'position' | 'peerCount' | 'counts' | 'suspectsAllIds' | 'boundSuspectIds'
+  >;
+  /** Called after each successful heartbeat. */
+  onResponse(): void;
+  /** Called when PD has permanently removed this store. */
+  onTombstone(): void;
+}
+
+interface Counters {
+  readonly bytes: number;
+  readonly keys: number;
+  readonly cpuSeconds: number;
+  readonly atSeconds: number;
+}
+
+/**
+ * The heartbeat interval during an unsafe recovery or a replication mode change. Each step of those waits for a
+ * heartbeat from every store.
+ */
+const URGENT_INTERVAL_MS = 1000;
+/** How long the short interval stays in effect after the last recovery plan. */
+const RECOVERY_MS = 60_000;
+
+/** The name under which the event loop's CPU usage is reported. TiKV reports its thread pools here. */
+const CPU_KEY = 'store-loop';
+
+/**
+ * PD returns a store's last statistics unchanged, so these entries of `op_latencies` work with any PD. The position
+ * lets the next start detect an older copy of the directory, and the console shows the replicas that are catching up.
+ */
+export const LOG_POSITION_KEY = 'raft-log-position';
+const AMNESIA_KEY = 'raft-log-recovering-peers';
+const LOSSES_KEY = 'raft-log-losses';
+
+export class StoreHeartbeat {
+  sent = 0;
+  failed = 0;
+  readonly #options: StoreHeartbeatOptions;
+  #intervalMs = 10_000;
+  #timer: Timer | undefined;
+  /** The counters at the last heartbeat. The next heartbeat reports the difference. */
+  #reported: Counters;
+  #closed = false;
+  /** Whether the state has changed since the last heartbeat in a way that PD should learn of immediately. */
+  #isOutdated = false;
+  readonly #trend = new SlowTrend();
+  /** The slow trend that was last reported to PD. */
+  trend: pdpb.SlowTrendInit | undefined;
+  /** The report that PD requested with its last recovery plan. */
+  #report: pdpb.StoreReportInit | undefined;
+  #plannedMs = Number.NEGATIVE_INFINITY;
+
+  constructor(options: StoreHeartbeatOptions) {
+    this.#options = options;
+    this.#reported = this.#written();
+  }
+
+  get intervalMs(): number {
+    return this.#intervalMs;
+  }
+
+  /** Takes effect immediately: a pending heartbeat is rescheduled with the new interval. */
+  set intervalMs(intervalMs: number) {
+    if (intervalMs === this.#intervalMs) return;
+    this.#intervalMs = intervalMs;
+    if (this.#timer === undefined) return;
+    this.#timer.cancel();
+    this.#arm();
+  }
+
+  /**
+   * Resolves when the first heartbeat has succeeded or failed, or `signal` aborts. Later heartbeats are sent
+   * automatically.
+   */
+  async start(signal?: AbortSignal): Promise<void> {
+    this.#timer = undefined;
+    this.#isOutdated = false;
+    try {
+      const storeReport = this.#report;
+      const { replication } = this.#options;
+      const options = { timeoutMs: this.intervalMs, signal, storeReport, drAutosyncStatus: replication.status };
+      const { recoveryPlan, replicationStatus } = await this.#options.pd.storeHeartbeat(this.#stats(), options);
+      this.sent++;
+      if (this.#report === storeReport) this.#report = undefined;
+      if (recoveryPlan !== undefined) this.#executePlan(recoveryPlan);
+      await replication.obey(replicationStatus);
+      this.#options.onResponse();
+      const { amnesia, pd } = this.#options;
+      if (amnesia.suspectsAllIds) {
+        await this.#options.confirmOnlyVoters();
+        amnesia.boundSuspectIds(await pd.allocId(1, { timeoutMs: this.intervalMs, signal }));
+      }
+    } catch (error) {
+      this.failed++;
+      this.#onFailure(error);
+    }
+    if (!this.#closed) this.#arm();
+  }
+
+  /** Sends the next heartbeat now, or as soon as the one in flight has finished. */
+  expedite(): void {
+    this.#isOutdated = true;
+    if (this.#timer === undefined || this.#closed) return;
+    this.#timer.cancel();
+    this.#arm();
+  }
+
+  #arm(): void {
+    const { clock, replication } = this.#options;
+    const isAwaited = clock.monotonicMs() - this.#plannedMs < RECOVERY_MS || replication.isAwaited;
+    const delayMs = isAwaited ? Math.min(URGENT_INTERVAL_MS, this.#intervalMs) : this.#intervalMs;
+    this.#timer = clock.setTimer(this.#isOutdated ? 0 : delayMs, () => void this.start());
+  }
+
+  #executePlan(plan: pdpb.RecoveryPlan): void {
+    this.#plannedMs = this.#options.clock.monotonicMs();
+    this.#options.recovery.start(pdpb.RecoveryPlan.decode(pdpb.RecoveryPlan.encode(plan)), (report) => {
+      this.#report = report;
+    });
+  }
+
+  close(): void {
+    this.#closed = true;
+    this.#timer?.cancel();
+  }
+
+  #written(): Counters {
+    const { cpuSeconds, written } = this.#options;
+    return {
+      ...written(),
+      cpuSeconds: cpuSeconds?.() ?? 0,
+      atSeconds: Math.floor(this.#options.clock.wallMs() / 1000),
+    };
+  }
+
+  #onFailure(error: unknown): void {
+    if (this.#closed) return;
+    const { log, onTombstone } = this.#options;
+    log.warn?.('store heartbeat failed', { error: describeError(error) });
+    if (error instanceof PdError && error.type === pdpb.ErrorType.STORE_TOMBSTONE) onTombstone();
+  }
+
+  #stats(): pdpb.StoreStatsInit {
+    const { storeId, startSeconds, regions, snapshots, takeReads, space, amnesia, diskHealth } = this.#options;
+    const last = this.#reported;
+    const now = this.#written();
+    this.#reported = now;
+    const reads = takeReads();
+    const sent = snapshots.takeSent();
+    this.#options.background.snapshotsSent(sent);
+    const { count, busy } = regions();
+    const slowScore = Math.round(this.#options.slowScore());
+    const requests = reads.queries.reduce((sum, queries) => sum + queries, 0);
+    const perSecond = requests / Math.max(1, now.atSeconds - last.atSeconds);
+    this.trend = this.#trend.round(this.#options.syncMs(), perSecond);
+    return {
+      storeId,
+      capacity: space.capacityBytes,
+      available: space.availableBytes,
+      usedSize: space.usedBytes(),
+      regionCount: count,
+      ...this.#options.repair.stats(),
+      sendingSnapCount: snapshots.sendingCount,
+      receivingSnapCount: snapshots.receivingCount,
+      applyingSnapCount: snapshots.applyingCount,
+      snapshotStats: sent.map(snapshotStat),
+      isBusy: busy || diskHealth.condition === 'stalled',
+      isStopping: this.#options.isStopping(),
+      // Raft and apply run on the same event loop.
+      isApplyBusy: busy,
+      startTime: startSeconds,
+      slowScore,
+      slowTrend: this.trend,
+      bytesWritten: now.bytes - last.bytes,
+      keysWritten: now.keys - last.keys,
+      bytesRead: reads.bytesRead,
+      keysRead: reads.keysRead,
+      queryStats: queryStats(reads),
+      cpuUsages: cpuUsages(last, now),
+      opLatencies: [
+        { key: LOG_POSITION_KEY, value: amnesia.position },
+        { key: AMNESIA_KEY, value: amnesia.peerCount },
+        { key: LOSSES_KEY, value: amnesia.counts['corrupt-log'] + amnesia.counts['older-copy'] },
+        ...diskRecords(diskHealth),
+        ...(this.#options.load?.take() ?? []),
+      ],
+      peerStats: hotPeers(reads, now.atSeconds - last.atSeconds),
+      interval: { startTimestamp: last.atSeconds, endTimestamp: now.atSeconds },
+    };
+  }
+}
+
+/** The key names the condition and the directory, which the console shows. */
+function diskRecords({ condition, directory, delayMs }: DiskHealth): pdpb.RecordPairInit[] {
+  return condition === 'healthy' ? [] : [{ key: `disk-${condition}:${directory}`, value: delayMs }];
+}
+
+function snapshotStat({ regionId, generateMs, sendMs, sizeBytes }: SentSnapshot): pdpb.SnapshotStatInit {
+  return {
+    regionId,
+    transportSize: sizeBytes,
+    generateDurationSec: Math.round(generateMs / 1000),
+    sendDurationSec: Math.round(sendMs / 1000),
+    totalDurationSec: Math.round((generateMs + sendMs) / 1000),
+  };
+}
+
+/** Returns the CPU usage in percent of one core. */
+function cpuUsages(last: Counters, now: Counters): pdpb.RecordPairInit[] {
+  const seconds = now.atSeconds - last.atSeconds;
+  if (now.cpuSeconds === 0 || seconds <= 0) return [];
+  return [{ key: CPU_KEY, value: Math.round((100 * (now.cpuSeconds - last.cpuSeconds)) / seconds) }];
+}

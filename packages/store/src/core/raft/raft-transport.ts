@@ -1,0 +1,312 @@
+/**
+ * Sends raft messages and snapshots to other stores over gRPC. There is one BatchRaft stream per store, which carries
+ * the messages of each event-loop iteration as a batch, and one Snapshot call per snapshot. Raft retransmits lost
+ * messages, so nothing is buffered for an unreachable store.
+ *
+ *   address unknown       -> look it up in PD; messages wait in a bounded queue
+ *   stream closed         -> the next message looks up the address again, because the store may have moved
+ *   peer reads too slowly -> messages are dropped until it has caught up
+ */
+import { describeError, type Logger, TesseraError } from '@tessera/base';
+import type { Clock, Network, Tasks } from '@tessera/env';
+import { type ClientReceiver, type ClientStream, type Credentials, GrpcClient, GrpcError, Status } from '@tessera/grpc';
+import { exponentialBuckets, HistogramFamily } from '@tessera/profiling/metrics';
+import type { Done, RaftMessage } from '@tessera/proto/raft_serverpb';
+import { type FetchRangeRequestInit, type FetchRangeResponse, Repair } from '@tessera/proto/tesserapb';
+import { type BatchRaftMessageInit, Tikv } from '@tessera/proto/tikvpb';
+import type { Transport } from '@tessera/raftstore';
+import { parseAddress } from '../../config/config.ts';
+import { STORE_IS_STOPPING } from '../common/peer-streams.ts';
+
+/** The maximum number of messages that wait for an address: those of a few event-loop iterations. */
+const WAITING_MAX = 4096;
+/**
+ * Messages to a store are dropped above this many unsent bytes. On any network, they would arrive after an election
+ * timeout.
+ */
+const BUFFER_BYTES_MAX = 64 * 1024 * 1024;
+/** After a failure, there is no address lookup or connection attempt for this long. */
+const RETRY_MS = 200;
+/** A chunk of a few megabytes arrives within this time even from a slow disk. */
+const FETCH_RANGE_MS = 10_000;
+
+export interface RaftTransportOptions {
+  readonly network: Network;
+  readonly clock: Clock;
+  readonly tasks: Tasks;
+  readonly log: Logger;
+  readonly credentials: Credentials;
+  /** Returns the address of a store as registered in PD. Rejects if PD does not respond or the store was removed. */
+  addressOf(storeId: number): Promise<string>;
+}
+
+/** Totals since startup. */
+export interface RaftTransportStats {
+  sent: number;
+  dropped: number;
+  snapshotsSent: number;
+  snapshotsFailed: number;
+  readonly batches: HistogramFamily;
+  readonly lookUps: HistogramFamily;
+}
+
+export class RaftTransport implements Transport {
+  readonly stats: RaftTransportStats = {
+    sent: 0,
+    dropped: 0,
+    snapshotsSent: 0,
+    snapshotsFailed: 0,
+    batches: new HistogramFamily(
+      'tikv_server_raft_message_batch_size',
+      'Number of raft messages in a batch sent to another store',
+      exponentialBuckets(1, 2, 10),
+    ),
+    lookUps: new HistogramFamily(
+      'tikv_server_address_resolve_duration_secs',
+      'Time to look up the address of a store in PD',
+      exponentialBuckets(0.0005, 2, 20),
+    ),
+  };
+  readonly #options: RaftTransportOptions;
+  readonly #links = new Map<number, Link>();
+  #closed = false;
+
+  constructor(options: RaftTransportOptions) {
+    this.#options = options;
+  }
+
+  send(storeId: number, messages: readonly RaftMessage[]): void {
+    if (!this.#closed) this.#link(storeId).send(messages);
+  }
+
+  sendSnapshot(
+    storeId: number,
+    head: RaftMessage,
+    chunks: AsyncIterable<Uint8Array>,
+    done: (delivered: boolean) => void,
+  ): void {
+    const { log, tasks } = this.#options;
+    const region = head.regionId;
+    this.#sendSnapshot(storeId, head, chunks).then(
+      () => {
+        this.stats.snapshotsSent++;
+        log.info?.('snapshot sent', { region, to: storeId });
+        tasks.defer(() => done(true));
+      },
+      (error) => {
+        this.stats.snapshotsFailed++;
+        const level = isShutdown(error) || this.#links.get(storeId)?.isShutDown === true ? 'info' : 'warn';
+        if (!this.#closed)
+          log[level]?.('failed to send a snapshot', { region, to: storeId, error: describeError(error) });
+        tasks.defer(() => done(false));
+      },
+    );
+  }
+
+  async #sendSnapshot(storeId: number, head: RaftMessage, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    const client = await this.#link(storeId).connect();
+    const upload = new Upload();
+    const stream = client.stream(Tikv.Snapshot, upload.receiver);
+    try {
+      stream.send({ message: head });
+      for await (const data of chunks) {
+        if (upload.ended) break;
+        stream.send({ data });
+        if (!stream.writable) await upload.writable();
+      }
+      stream.halfClose();
+      await upload.end;
+    } finally {
+      stream.cancel();
+    }
+  }
+
+  async fetchRange(storeId: number, request: FetchRangeRequestInit): Promise<FetchRangeResponse | undefined> {
+    const client = await this.clientOf(storeId);
+    return await client.unary(Repair.FetchRange, request, { timeoutMs: FETCH_RANGE_MS }).catch((error: unknown) => {
+      if (error instanceof GrpcError && error.status === Status.UNIMPLEMENTED) return undefined;
+      throw error;
+    });
+  }
+
+  /** Returns a client of the store for calls other than raft. Rejects if its address is unknown. */
+  clientOf(storeId: number): Promise<GrpcClient> {
+    return this.#link(storeId).connect();
+  }
+
+  #link(storeId: number): Link {
+    let link = this.#links.get(storeId);
+    if (link === undefined) {
+      link = new Link(storeId, this.#options, this.stats);
+      this.#links.set(storeId, link);
+    }
+    return link;
+  }
+
+  close(): void {
+    this.#closed = true;
+    for (const link of this.#links.values()) link.close();
+  }
+}
+
+/** A graceful shutdown of the other store is not a failure. */
+function isShutdown(error: unknown): boolean {
+  return error instanceof GrpcError && error.message === STORE_IS_STOPPING;
+}
+
+/** Tracks the flow-control window and the outcome of one Snapshot call. */
+class Upload {
+  ended = false;
+  readonly end: Promise<void>;
+  readonly receiver: ClientReceiver<Done>;
+  #wake: (() => void) | undefined;
+
+  constructor() {
+    const { promise, resolve, reject } = Promise.withResolvers<void>();
+    this.end = promise;
+    // A sender that fails locally never awaits this promise.
+    promise.catch(() => {});
+    this.receiver = {
+      message: () => {},
+      drained: () => this.#go(),
+      end: (error) => {
+        this.ended = true;
+        if (error === undefined) resolve();
+        else reject(error);
+        this.#go();
+      },
+    };
+  }
+
+  async writable(): Promise<void> {
+    if (this.ended) return;
+    const { promise, resolve } = Promise.withResolvers<void>();
+    this.#wake = resolve;
+    await promise;
+  }
+
+  #go(): void {
+    this.#wake?.();
+    this.#wake = undefined;
+  }
+}
+
+/** The connection to one store. */
+class Link {
+  readonly #storeId: number;
+  readonly #options: RaftTransportOptions;
+  readonly #stats: RaftTransportStats;
+  #client: GrpcClient | undefined;
+  #address = '';
+  #stream: ClientStream<BatchRaftMessageInit> | undefined;
+  #connecting: Promise<GrpcClient> | undefined;
+  #waiting: RaftMessage[] = [];
+  #isShutDown = false;
+  #retryAtMs = Number.NEGATIVE_INFINITY;
+  #closed = false;
+
+  constructor(storeId: number, options: RaftTransportOptions, stats: RaftTransportStats) {
+    this.#storeId = storeId;
+    this.#options = options;
+    this.#stats = stats;
+  }
+
+  /** Whether the last stream ended because the store was stopped gracefully, and no new one is open. */
+  get isShutDown(): boolean {
+    return this.#isShutDown;
+  }
+
+  send(messages: readonly RaftMessage[]): void {
+    const stream = this.#stream;
+    if (stream !== undefined && !stream.closed) {
+      if (stream.bufferedBytes > BUFFER_BYTES_MAX) this.#stats.dropped += messages.length;
+      else {
+        stream.send({ msgs: messages });
+        this.#stats.batches.observe(0, messages.length);
+        this.#stats.sent += messages.length;
+      }
+      return;
+    }
+    const mayWait = this.#options.clock.monotonicMs() >= this.#retryAtMs || this.#connecting !== undefined;
+    if (!mayWait || this.#waiting.length + messages.length > WAITING_MAX) {
+      this.#stats.dropped += messages.length;
+      return;
+    }
+    this.#waiting.push(...messages);
+    if (this.#connecting === undefined) void this.#open();
+  }
+
+  async #open(): Promise<void> {
+    try {
+      const client = await this.connect();
+      await client.connect();
+      if (this.#closed || this.#stream?.closed === false) return;
+      const stream = client.stream(Tikv.BatchRaft, { message: () => {}, end: (error) => this.#ended(error) });
+      if (stream.closed) return;
+      this.#stream = stream;
+      this.#isShutDown = false;
+      const messages = this.#waiting;
+      this.#waiting = [];
+      if (messages.length > 0) this.send(messages);
+    } catch (error) {
+      this.#ended(error);
+    }
+  }
+
+  /** Returns a client for the store's current address in PD. Concurrent callers share one lookup. */
+  connect(): Promise<GrpcClient> {
+    if (this.#client !== undefined) return Promise.resolve(this.#client);
+    this.#connecting ??= this.#lookUp().finally(() => {
+      this.#connecting = undefined;
+    });
+    return this.#connecting;
+  }
+
+  async #lookUp(): Promise<GrpcClient> {
+    const { addressOf, network, clock, tasks, log, credentials } = this.#options;
+    const beganMs = clock.monotonicMs();
+    const text = await addressOf(this.#storeId);
+    this.#stats.lookUps.observe(0, (clock.monotonicMs() - beganMs) / 1000);
+    const address = parseAddress(text);
+    if (address === undefined)
+      throw new TesseraError('KV:Server:Address', `store ${this.#storeId} has an invalid address in PD: "${text}"`);
+    if (this.#closed) throw new TesseraError('KV:Server:Closing', 'the store is closing');
+    this.#address = text;
+    // Keepalive is not needed: raft sends frequent heartbeats and detects an unresponsive peer itself.
+    const backoff = { backoffMinMs: RETRY_MS, backoffMaxMs: 1000, connectTimeoutMs: 2000 };
+    this.#client = new GrpcClient({
+      network,
+      clock,
+      tasks,
+      log,
+      ...address,
+      ...backoff,
+      ...credentials,
+    });
+    return this.#client;
+  }
+
+  #ended(error: unknown): void {
+    const wasUp = this.#stream !== undefined;
+    this.#stream = undefined;
+    this.#stats.dropped += this.#waiting.length;
+    this.#waiting = [];
+    this.#retryAtMs = this.#options.clock.monotonicMs() + RETRY_MS;
+    const client = this.#client;
+    this.#client = undefined;
+    client?.close();
+    if (this.#closed) return;
+    const facts = { store: this.#storeId, address: this.#address, error: describeError(error) };
+    this.#isShutDown ||= isShutdown(error);
+    if (wasUp && this.#isShutDown) this.#options.log.info?.('another store is shutting down', facts);
+    else if (wasUp) this.#options.log.warn?.('lost the connection to a store', facts);
+    else this.#options.log.debug?.('failed to connect to a store', facts);
+  }
+
+  close(): void {
+    this.#closed = true;
+    this.#waiting = [];
+    this.#stream?.cancel();
+    this.#client?.close();
+  }
+}

@@ -1,0 +1,68 @@
+/** Sets up replication at startup: the transport to other stores, and the regions of this store. */
+import { endsWithin } from '@tessera/env';
+import type { GrpcClient } from '@tessera/grpc';
+import type { RaftStore } from '@tessera/raftstore';
+import { ImportFiles } from '../../services/import/import-files.ts';
+import { isPdUnreachable } from '../boot/boot.ts';
+import type { KnownStore } from '../common/cluster-state.ts';
+import { knownStoreOf } from '../common/store-kinds.ts';
+import type { StoreContext } from '../store-context.ts';
+import { RaftTransport, type RaftTransportStats } from './raft-transport.ts';
+import { openReplication, type Replication } from './replication.ts';
+
+export interface Replicated extends Replication {
+  /** Returns a client of another store. */
+  clientOf(storeId: number): Promise<GrpcClient>;
+  readonly imports: ImportFiles;
+  /** Statistics of the messages sent to other stores. */
+  readonly sent: RaftTransportStats;
+}
+
+/** The timeout for looking up the address of a store in PD. */
+const LOOKUP_MS = 2000;
+/** How long PD may take to confirm a known address before that address is used. */
+const REFRESH_MS = 500;
+
+/** `stores` are the stores that are registered with PD, or were when this store last reached it. */
+export async function replicate(storeContext: StoreContext, stores: readonly KnownStore[]): Promise<Replicated> {
+  const { env, encryption, log, credentials, pd, options, parts } = storeContext;
+  const { network, clock, tasks } = env;
+  let raftstore: RaftStore | undefined;
+  const addresses = new Map(stores.map((store) => [store.id, store.address]));
+  const lookUp = async (storeId: number): Promise<void> => {
+    const { store } = await pd.getStore(storeId, { timeoutMs: LOOKUP_MS });
+    const known = knownStoreOf(store);
+    raftstore?.others.described(storeId, known.kind);
+    addresses.set(storeId, known.address);
+    storeContext.clusterState.learnStore(known);
+  };
+  const addressOf = async (storeId: number): Promise<string> => {
+    if (addresses.has(storeId)) {
+      // Replication must not depend on PD: while PD is down, the last known address is used.
+      await endsWithin(clock, REFRESH_MS, lookUp(storeId).catch(ignoreUnreachable));
+    } else await lookUp(storeId);
+    return addresses.get(storeId) ?? '';
+  };
+  const transport = new RaftTransport({
+    network,
+    clock,
+    tasks,
+    credentials,
+    addressOf,
+    log: log.child({ name: 'raft-client' }),
+  });
+  parts.defer(async () => transport.close());
+  const parted = { ...storeContext, env: { ...env, disk: encryption.disk }, transport, engine: options.engine };
+  const others = stores.filter(({ id }) => id !== storeContext.ident.storeId);
+  const otherStores = new Map(others.map((store) => [store.id, store.kind]));
+  const directory = `${storeContext.config['storage.data-dir']}/import`;
+  const imports = await ImportFiles.open(encryption.disk, directory, log.child({ name: 'import' }));
+  parts.defer(async () => imports.close());
+  const opened = await openReplication({ ...parted, imports, otherStores }, parts);
+  raftstore = opened.store;
+  return { ...opened, imports, sent: transport.stats, clientOf: (storeId) => transport.clientOf(storeId) };
+}
+
+function ignoreUnreachable(error: unknown): void {
+  if (!isPdUnreachable(error)) throw error;
+}

@@ -1,0 +1,152 @@
+/**
+ * The response to a command, whether it came as a unary call, in BatchCommands or on a coprocessor stream. It encodes the
+ * response with the execution details that TiKV reports, and turns an exception of the command into an error response.
+ */
+import { describeError } from '@tessera/base';
+import { Writer } from '@tessera/proto';
+import { Response as CoprocessorResponse } from '@tessera/proto/coprocessor';
+import { type Lane, type Reply, type RequestWork, unitsOf, WorkTimes } from '@tessera/storage';
+import type { RequestMeter } from '../../services/metering/usage-recorder.ts';
+import { COPROCESSOR, type RequestMetrics } from '../metrics/request-metrics.ts';
+import type { SlowSource } from '../metrics/slow-log.ts';
+import type { Command, ContextRequest } from './command.ts';
+import { writeExecDetails } from './exec-details.ts';
+import type { ServiceContext } from './service-context.ts';
+
+/** Buffer space for the execution details of a response. */
+const DETAILS_BYTES = 256;
+
+// HOT: one object per request, which records the request's cost and encodes its response.
+export abstract class CommandReply implements Reply<object>, RequestWork, SlowSource {
+  totalVersions = 0;
+  processedVersions = 0;
+  processedBytes = 0;
+  blocksUsed = 0;
+  blockReads = 0;
+  blockReadBytes = 0;
+  keysSkipped = 0;
+  deletesSkipped = 0;
+  keysRequested = 0;
+  writtenBytes = 0;
+  times: WorkTimes | undefined = undefined;
+  /** The lane of the request's resource group, if resource control applies. */
+  lane: Lane | undefined = undefined;
+  /** Set only while resource metering has a subscriber. */
+  meter: RequestMeter | undefined = undefined;
+  /** The request source, set only for sampled requests. */
+  protected readonly source: string | undefined = undefined;
+  /** Whether the execution details have been written to the response. */
+  protected isReported = false;
+  readonly regionId: number;
+  /**
+   * Retained for the slow log. A raw write is not retained, because its value would pin the receive buffer until the
+   * write is applied.
+   */
+  readonly request: ContextRequest | undefined;
+  protected readonly command: Command;
+  protected readonly metrics: RequestMetrics;
+  readonly #context: ServiceContext;
+  #isAnswered = false;
+
+  constructor(command: Command, request: ContextRequest, context: ServiceContext) {
+    const { metrics } = context;
+    this.#context = context;
+    this.command = command;
+    this.regionId = request.context?.regionId ?? 0;
+    if (!command.isRawWrite) this.request = request;
+    else if (request.context?.traceContext === undefined) this.request = undefined;
+    else {
+      this.request = request;
+      this.times = new WorkTimes();
+    }
+    this.metrics = metrics;
+    if (metrics.sources.takes()) this.source = request.context?.requestSource ?? '';
+  }
+
+  abstract get receivedMs(): number;
+  /** Encodes and sends the response. Nothing is sent if encoding throws. */
+  protected abstract respond(response: object): void;
+  /** Sends an error for a command other than a coprocessor request. */
+  protected abstract respondFailed(message: string): void;
+
+  /** Never throws, because the caller may be the raftstore in the middle of applying entries. */
+  done(response: object): void {
+    if (this.#isAnswered) return;
+    try {
+      this.metrics.countError(this.command.type, response);
+      this.respond(response);
+    } catch (thrown) {
+      this.fail(thrown);
+    }
+  }
+
+  fail(thrown: unknown): void {
+    const error = describeError(thrown);
+    const stack = thrown instanceof Error ? thrown.stack : undefined;
+    this.#context.requestLog.error?.('request failed', { method: this.method, region: this.regionId, error, stack });
+    if (this.#isAnswered) return;
+    this.metrics.countException();
+    if (this.command.response === CoprocessorResponse) this.respond({ otherError: error });
+    else this.respondFailed(`${this.method} failed: ${error}`);
+    this.#isAnswered = true;
+  }
+
+  doneEncoded(fields: Uint8Array, before?: readonly Uint8Array[]): void {
+    if (before === undefined) {
+      this.done(fields);
+      return;
+    }
+    if (this.#isAnswered) return;
+    if (this.meter !== undefined) for (const piece of before) this.meter.addResponse(piece, piece.length);
+    const end = new Writer(fields.length + DETAILS_BYTES);
+    this.write(fields, end);
+    this.doneLarge([...before, end.view()]);
+  }
+
+  /** Sends a complete response in chunks, and takes ownership of them. */
+  protected abstract doneLarge(pieces: readonly Uint8Array[]): void;
+
+  get method(): string {
+    return this.command.name;
+  }
+
+  /** Called when the request leaves the queue and starts to run. */
+  begins(nowMs: number): void {
+    const times = (this.times ??= new WorkTimes());
+    times.startedMs = nowMs;
+    times.scheduleWaitMs = Math.max(0, nowMs - this.receivedMs);
+  }
+
+  get work(): RequestWork {
+    return this;
+  }
+
+  /** Called when the response is being sent, `elapsedMs` after the request arrived. */
+  protected answered(elapsedMs: number): void {
+    this.#isAnswered = true;
+    const { slowLog, traces, coprocessor, buckets, sources } = this.metrics;
+    if (this.source !== undefined) sources.answered(this.source, elapsedMs);
+    const { lane, command } = this;
+    if (lane !== undefined) lane.group.charge(unitsOf(command.reads, this.processedBytes, this.writtenBytes));
+    if (this.command.type === COPROCESSOR) coprocessor.answered(this, elapsedMs);
+    if (command.reads && buckets?.counts(this.regionId) === true)
+      buckets.answered(this.regionId, command, this.request);
+    this.meter?.finish(this);
+    if (elapsedMs >= slowLog.thresholdMs) slowLog.add(this, elapsedMs);
+    const trace = this.request?.context?.traceContext;
+    if (trace !== undefined) traces.report(this, trace, elapsedMs);
+  }
+
+  write(response: object, writer: Writer): void {
+    const { details, type } = this.command;
+    const from = writer.position;
+    if (response instanceof Uint8Array) writer.raw(response);
+    else this.command.response.write(response, writer);
+    this.meter?.addResponse(response, writer.position - from);
+    if (details === undefined) return;
+    const isRefused = (response as { regionError?: unknown }).regionError !== undefined;
+    writeExecDetails(writer, details, this, this.receivedMs, this.metrics, isRefused);
+    this.isReported = true;
+    if (type === COPROCESSOR) this.metrics.coprocessor.told(response, writer.position - from);
+  }
+}

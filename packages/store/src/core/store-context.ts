@@ -1,0 +1,39 @@
+/** Internal to the package: the published declarations of `store.ts` do not reference this file. */
+import type { Encryption } from '@tessera/encryption';
+import type { DiskHealth, SpacePlaceholder } from '@tessera/env';
+import type { Credentials } from '@tessera/grpc';
+import type { PdClient } from '@tessera/pd-client';
+import type { OnlineConfig } from '../config/online-config.ts';
+import type { BootOptions } from './boot/boot.ts';
+import type { ClusterState } from './common/cluster-state.ts';
+import type { Observers } from './common/observers.ts';
+import type { StopTime } from './common/stop-time.ts';
+import type { StoreIdent } from './common/store-ident.ts';
+import type { StoreOptions } from './common/store-options.ts';
+import type { BackgroundMetrics } from './metrics/background-metrics.ts';
+import type { MemoryBudget } from './resources/memory-budget.ts';
+import type { Users } from './users/users.ts';
+
+/** The state that the components of a store share while it is being assembled. */
+export interface StoreContext extends BootOptions {
+  /** Data is stored through `encryption.disk`, which encrypts it if encryption is configured. */
+  readonly encryption: Encryption;
+  readonly diskHealth: DiskHealth;
+  readonly placeholder: SpacePlaceholder;
+  readonly options: StoreOptions;
+  readonly online: OnlineConfig;
+  /** The credentials for connections to other stores. */
+  readonly credentials: Credentials;
+  /** Undefined when `security.users` is off. */
+  readonly users: Users | undefined;
+  readonly pd: PdClient;
+  readonly clusterState: ClusterState;
+  readonly ident: StoreIdent;
+  /** See `Established`. */
+  readonly isRecovering: boolean;
+  readonly observers: Observers;
+  readonly background: BackgroundMetrics;
+  readonly budget: MemoryBudget | undefined;
+  readonly parts: AsyncDisposableStack;
+  readonly stopTime: StopTime;
+}

@@ -1,0 +1,223 @@
+/**
+ * Backs up the part of a range that belongs to one region. A snapshot of the region is written to SST files
+ * (`range-ssts.ts`), and each file goes to the storage as soon as it is large enough.
+ */
+import { createHash } from 'node:crypto';
+import { type PieceMemory, toHex } from '@tessera/base';
+import { dataEndKey, dataKey, decodeBytes, encodeBytes } from '@tessera/codec';
+import { CF, CF_NAMES, type ColumnFamily, type KvEngine, runRead } from '@tessera/engine';
+import type { Clock, Random, Tasks } from '@tessera/env';
+import type { ExternalStorage } from '@tessera/external-storage';
+import type { CipherInfo, FileInit } from '@tessera/proto/backup';
+import { Context } from '@tessera/proto/kvrpcpb';
+import type { Peer, Region } from '@tessera/proto/metapb';
+import { mvcc, type RaftKv, type RegionSnapshot, type TxnStorage } from '@tessera/storage';
+import type { BackgroundMetrics } from '../../core/metrics/background-metrics.ts';
+import { holdRegion } from '../../core/raft/region-read.ts';
+import { BackupError } from './backup-error.ts';
+import { type FinishedTable, IV_BYTES } from './backup-sst.ts';
+import { findLock, type Versions } from './committed-rows.ts';
+import { fileName, job, type RangeInput, type RangeTables, rangeTables } from './range-ssts.ts';
+import { boundaryFor, type RawForms, rawBounds, rawKeyOfBoundary } from './raw-rows.ts';
+
+export interface RegionBackupContext {
+  readonly storeId: number;
+  readonly kv: RaftKv;
+  readonly engine: KvEngine;
+  readonly txn: Pick<TxnStorage, 'checkMemoryLocks' | 'concurrency'>;
+  readonly clock: Clock;
+  readonly tasks: Tasks;
+  readonly background: BackgroundMetrics;
+}
+
+export interface BackupPlan {
+  readonly storage: ExternalStorage;
+  /** Waits until the rate limit allows this many more bytes. */
+  readonly throttle: (bytes: number) => Promise<void>;
+  readonly compression: 'none' | 'zstd';
+  readonly cipher: CipherInfo | undefined;
+  readonly random: Random;
+  /** Buffers for the chunks of files, shared with helper threads. */
+  readonly memory: PieceMemory;
+  /** The target size of the keys and values in one set of files, before compression. */
+  readonly fileBytes: number;
+  /** Undefined for a raw backup. */
+  readonly versions: Versions | undefined;
+  readonly raw: RawForms & { readonly cf: ColumnFamily };
+  readonly replicaRead: boolean;
+  readonly cancelled: () => boolean;
+  /** Reports the time that the last files took to resource control, and resolves when reading may continue. */
+  readonly pace: (tookMs: number) => Promise<void>;
+}
+
+/** A completed part of the range, in user keys. An empty end key is unbounded. */
+export interface BackedUp {
+  readonly startKey: Uint8Array;
+  readonly endKey: Uint8Array;
+  readonly files: readonly FileInit[];
+}
+
+/** `range` has user keys within the region. A {@link BackupError} tells the client how to proceed. */
+export async function backUpRegion(
+  world: RegionBackupContext,
+  plan: BackupPlan,
+  region: Region,
+  peer: Peer,
+  range: { readonly startKey: Uint8Array; readonly endKey: Uint8Array },
+  done: (part: BackedUp) => void,
+): Promise<void> {
+  const { versions } = plan;
+  const context = new Context();
+  Object.assign(context, { regionId: region.id, regionEpoch: region.regionEpoch, peer, replicaRead: plan.replicaRead });
+  const bound = (key: Uint8Array): Uint8Array => (key.length === 0 ? key : encodeBytes(key));
+  const [start, end] =
+    versions === undefined
+      ? rawBounds(range.startKey, range.endKey, plan.raw.from)
+      : [bound(range.startKey), bound(range.endKey)];
+  const keyRanges = [{ startKey: start, endKey: end }];
+  if (versions !== undefined && !plan.replicaRead) {
+    const lock = world.txn.checkMemoryLocks(keyRanges, versions.ts);
+    if (lock !== undefined) throw new BackupError({ kind: 'kvError', value: { locked: lock } });
+  }
+  const check = plan.replicaRead && versions !== undefined ? { startTs: versions.ts, keyRanges } : undefined;
+  const held = await holdRegion(world.kv, context, check);
+  if (held.kind === 'refused') {
+    const { locked, error } = held;
+    throw new BackupError(
+      locked === undefined ? { kind: 'regionError', value: error } : { kind: 'kvError', value: { locked } },
+    );
+  }
+  try {
+    const lower = dataKey(start);
+    const upper = dataEndKey(end);
+    if (versions !== undefined) await checkLocks(world, held, lower, upper, versions, context);
+    await new RegionBackup(world, plan, region, held, range, done).run(lower, upper);
+  } finally {
+    held.release();
+  }
+}
+
+async function checkLocks(
+  { engine }: RegionBackupContext,
+  { data }: RegionSnapshot,
+  lower: Uint8Array,
+  upper: Uint8Array,
+  { ts }: Versions,
+  context: Context,
+): Promise<void> {
+  const view = mvcc.readViewOf(context, ts);
+  for (let from: Uint8Array | undefined = lower; from !== undefined; ) {
+    const start: Uint8Array = from;
+    const { error, next } = await runRead(engine, data, () => findLock(data, start, upper, view));
+    if (error !== undefined) throw new BackupError({ kind: 'kvError', value: error });
+    from = next;
+  }
+}
+
+class RegionBackup {
+  readonly #world: RegionBackupContext;
+  readonly #plan: BackupPlan;
+  readonly #region: Region;
+  readonly #snapshot: RegionSnapshot;
+  readonly #range: { readonly startKey: Uint8Array; readonly endKey: Uint8Array };
+  readonly #done: (part: BackedUp) => void;
+
+  constructor(
+    world: RegionBackupContext,
+    plan: BackupPlan,
+    region: Region,
+    snapshot: RegionSnapshot,
+    range: { readonly startKey: Uint8Array; readonly endKey: Uint8Array },
+    done: (part: BackedUp) => void,
+  ) {
+    this.#world = world;
+    this.#plan = plan;
+    this.#region = region;
+    this.#snapshot = snapshot;
+    this.#range = range;
+    this.#done = done;
+  }
+
+  async run(lower: Uint8Array, upper: Uint8Array): Promise<void> {
+    const { clock, background } = this.#world;
+    const { memory, cancelled, pace } = this.#plan;
+    let { startKey } = this.#range;
+    for (let from: Uint8Array | undefined = lower; from !== undefined && !cancelled(); ) {
+      const startedMs = clock.monotonicMs();
+      const name = this.#nameOf(startKey);
+      const { tables, next, memory: unused, expired } = await this.#tables(from, upper, name);
+      background.expiredInBackups += expired;
+      memory.free(unused);
+      if (cancelled()) return;
+      await pace(clock.monotonicMs() - startedMs);
+      const endKey = next === undefined ? this.#range.endKey : this.#userKeyOf(next);
+      await this.#save(startKey, endKey, name, tables);
+      startKey = endKey;
+      from = next;
+    }
+  }
+
+  /** Builds the files in a helper thread if the engine has threads, and otherwise on the event loop, page by page. */
+  async #tables(lower: Uint8Array, upper: Uint8Array, name: string): Promise<RangeTables> {
+    const { engine, tasks, clock } = this.#world;
+    const { versions, raw, fileBytes, compression, cipher, random, memory, storage } = this.#plan;
+    const { data } = this.#snapshot;
+    const iv = (): Uint8Array => random.fill(new Uint8Array(IV_BYTES));
+    const input: RangeInput = {
+      lower,
+      upper,
+      fileBytes,
+      versions,
+      raw,
+      compression,
+      memory: memory.take(),
+      cipherIvs: [iv(), iv()],
+      cipher: cipher && { cipherType: cipher.cipherType, cipherKey: cipher.cipherKey.slice() },
+      nowSeconds: Math.floor(clock.wallMs() / 1000),
+      name,
+      storage: storage.remote,
+    };
+    if (engine.readInBackground !== undefined) {
+      const families = versions === undefined ? [raw.cf] : [CF.default, CF.write];
+      const ranges = families.map((cf) => ({ cf, lower, upper }));
+      return await engine.readInBackground(job, data, ranges, input);
+    }
+    const pause = (): Promise<void> => new Promise((resolve) => tasks.defer(resolve));
+    return await rangeTables(engine, data, input, { pause, cancelled: false });
+  }
+
+  #userKeyOf(key: Uint8Array): Uint8Array {
+    return this.#plan.versions === undefined
+      ? rawKeyOfBoundary(key.subarray(1), this.#plan.raw.from).slice()
+      : decodeBytes(key, 1);
+  }
+
+  async #save(startKey: Uint8Array, endKey: Uint8Array, name: string, tables: readonly FinishedTable[]): Promise<void> {
+    const { versions, raw, storage, throttle, memory } = this.#plan;
+    const [start, end] =
+      versions === undefined ? [boundaryFor(startKey, false, raw), boundaryFor(endKey, true, raw)] : [startKey, endKey];
+    const stamps = {
+      startVersion: versions?.after ?? 0n,
+      endVersion: versions?.ts ?? 0n,
+      startKey: start,
+      endKey: end,
+    };
+    const files: FileInit[] = [];
+    for (const { cf, pieces, ...sums } of tables) {
+      const file = fileName(name, cf);
+      await throttle(sums.size);
+      if (pieces.length > 0) await storage.write(file, pieces);
+      memory.free(pieces);
+      files.push({ name: file, cf: CF_NAMES[cf], ...sums, ...stamps });
+    }
+    this.#done({ startKey, endKey, files });
+  }
+
+  /** The name has TiKV's format: STORE/REGION_VERSION_HASH-OF-START-KEY_TIME. */
+  #nameOf(startKey: Uint8Array): string {
+    const { storeId, clock } = this.#world;
+    const { id, regionEpoch } = this.#region;
+    const hash = toHex(createHash('sha256').update(startKey).digest()).toLowerCase();
+    return `${storeId}/${id}_${regionEpoch?.version ?? 0}_${hash}_${Math.floor(clock.wallMs())}`;
+  }
+}

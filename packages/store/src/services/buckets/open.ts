@@ -1,0 +1,36 @@
+/** Sets up region buckets for a starting store. */
+import { Prng } from '@tessera/base';
+import { apiOf } from '../../config/storage-api.ts';
+import type { ReadListener } from '../../core/metrics/request-metrics.ts';
+import type { Replication } from '../../core/raft/replication.ts';
+import type { StoreContext } from '../../core/store-context.ts';
+import { readRangeOf } from '../load-split/read-range.ts';
+import { BucketKeeper } from './bucket-keeper.ts';
+
+/** Returns the listener to which replies report their reads. */
+export function openBuckets(storeContext: StoreContext, { store }: Replication): ReadListener {
+  const { env, log, online, observers, parts, pd } = storeContext;
+  const random = new Prng(env.random.u32());
+  const keeper = new BucketKeeper({
+    clock: env.clock,
+    store,
+    log: log.child({ name: 'buckets' }),
+    config: () => online.current,
+    report: (buckets, regionEpoch) => pd.reportBuckets(buckets, regionEpoch),
+  });
+  observers.add(keeper);
+  parts.defer(async () => keeper.close());
+  const rawEncoded = apiOf(online.current) === 'V2';
+  const pick = (count: number): number => random.int(0, Math.max(0, count - 1));
+  return {
+    counts: (regionId) => keeper.counts(regionId),
+    answered: (regionId, command, request) => {
+      const range = request === undefined ? undefined : readRangeOf(command, request, rawEncoded, pick);
+      if (range === undefined) return;
+      const { limit = 0, reverse = false } = request as { readonly limit?: number; readonly reverse?: boolean };
+      // A scan with a limit usually ends in the bucket in which it starts.
+      const begin = reverse ? range.end : range.start;
+      keeper.answered(regionId, limit > 0 && begin.length > 0 ? { start: begin, end: begin } : range);
+    },
+  };
+}

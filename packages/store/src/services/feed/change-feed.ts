@@ -1,0 +1,396 @@
+/**
+ * The change feed service of a store (`cdcpb.ChangeData`). It manages subscriptions, schedules their initial scans, and
+ * advances their resolved timestamps.
+ *
+ *   request -> validation -> scan queue -> a snapshot at the leader, then the region's entries (region-feed.ts)
+ *   each round (resolve-rounds.ts): take a timestamp -> a quorum confirms the leadership -> send resolved timestamps
+ *
+ * The feed of a region ends when the region splits, merges or changes its leader. Subscribers receive the reason,
+ * locate the region again, and continue from their last resolved timestamp. The errors and the order of the checks are
+ * TiKV's (`endpoint.rs` of its cdc component).
+ */
+import { compareBytes, type Logger, must } from '@tessera/base';
+import { dataEndKey, dataKey, type RawApi } from '@tessera/codec';
+import type { Clock } from '@tessera/env';
+import { type GrpcServerApi, type ServerCall, Status, type StreamReceiver } from '@tessera/grpc';
+import { type PdClient, restoresSince } from '@tessera/pd-client';
+import * as cdcpb from '@tessera/proto/cdcpb';
+import type { SSTMeta } from '@tessera/proto/import_sstpb';
+import { ExtraOp } from '@tessera/proto/kvrpcpb';
+import type { Region } from '@tessera/proto/metapb';
+import { listenTo, type Observer, type RaftStore, type RegionKv, stopListening } from '@tessera/raftstore';
+import { epochNotMatch, notLeader, type RegionSnapshot, type TxnStorage } from '@tessera/storage';
+import { FailureLog, type Isolated, isolate } from '../../core/common/isolation.ts';
+import { overlapsRegion, type RangeDeleter } from '../../core/range-deletion/range-deleter.ts';
+import type { ResolvedTs } from '../resolved-ts/resolved-ts.ts';
+import { gapRow } from './change-row.ts';
+import { FeedStream, featuresOf } from './feed-stream.ts';
+import { scanLocks } from './incremental-scan.ts';
+import type { LoadedFile } from './loaded-file.ts';
+import { LoadedRanges, rangeOfTable } from './loaded-ranges.ts';
+import { feedError, scanError } from './region-error.ts';
+import { RegionFeed } from './region-feed.ts';
+import { ResolveRounds } from './resolve-rounds.ts';
+import { type ScanConfig, ScanQueue } from './scan-queue.ts';
+import { type FeedKind, Subscription } from './subscription.ts';
+
+export interface ChangeFeedConfig extends ScanConfig {
+  minTsIntervalMs: number;
+  /** The maximum number of subscriptions whose initial scan is waiting or running. */
+  pendingScansMax: number;
+  /** The maximum size of unsent events, for all streams together. */
+  bufferBytesMax: number;
+}
+
+export interface ChangeFeedOptions {
+  readonly clock: Clock;
+  readonly log: Logger;
+  readonly clusterId: bigint;
+  readonly api: RawApi;
+  readonly store: RaftStore;
+  readonly kv: RegionKv;
+  readonly txn: TxnStorage;
+  readonly ranges: RangeDeleter;
+  readonly pd: PdClient;
+  readonly resolvedTs: ResolvedTs;
+  /** Returns a timestamp below all later writes. */
+  readonly timestamp: () => Promise<bigint>;
+  /** Returns the size of the writes that flow control is holding back. They already have their timestamps. */
+  readonly heldBytes: () => number;
+  readonly config: Readonly<ChangeFeedConfig>;
+  readonly streams: Set<{ stop(): void }>;
+  readonly loadedFile: LoadedFile;
+  defer(task: () => void): void;
+}
+
+/** An unresponsive store must not delay the resolved timestamps of other regions for longer than this. */
+const CONFIRM_TIMEOUT_MS = 1000;
+/** The number of bits below the milliseconds of a timestamp. */
+const LOGICAL_BITS = 18n;
+/** The suffix of the version that Tessera's client sends. */
+const OWN_CLIENT = '+tessera';
+const SILENT: StreamReceiver = { message: () => {}, halfClosed: () => {} };
+
+export class ChangeFeed implements Observer, Isolated {
+  readonly #options: ChangeFeedOptions;
+  readonly #feeds = new Map<number, RegionFeed>();
+  readonly #streams = new Set<FeedStream>();
+  readonly #scans: ScanQueue;
+  readonly #loaded = new LoadedRanges();
+  readonly #rounds: ResolveRounds;
+  readonly #failures: FailureLog;
+  #closed = false;
+  /** The timestamp of the last round, for metrics. */
+  resolvedTs = 0n;
+
+  constructor(options: ChangeFeedOptions) {
+    this.#options = options;
+    this.#failures = new FailureLog(options.log);
+    options.ranges.onDeleted = (range) =>
+      isolate(this, () => {
+        for (const feed of this.#feeds.values()) if (overlapsRegion(range, feed.region)) feed.rangeDeleted(range);
+      });
+    void options.loadedFile.read().then((ranges) => this.#loaded.restore(ranges));
+    this.#rounds = new ResolveRounds({
+      clock: options.clock,
+      intervalMs: () => options.config.minTsIntervalMs,
+      regions: () => this.#feeds.size,
+      settle: () => this.#settle(),
+    });
+    this.#scans = new ScanQueue({
+      ...options,
+      failures: this.#failures,
+      loadDeletions: (subscription) => this.#loadDeletions(subscription),
+      join: (subscription, snapshot) => this.#join(subscription, snapshot),
+      leave: (subscription, error) => this.#leave(subscription, error),
+    });
+  }
+
+  get stats() {
+    let pendingBytes = 0;
+    for (const feed of this.#feeds.values()) pendingBytes += feed.pendingBytes;
+    let bufferedBytes = 0;
+    for (const stream of this.#streams) bufferedBytes += stream.bufferedBytes;
+    const { running: scans, waiting: waitingScans } = this.#scans;
+    return {
+      regions: this.#feeds.size,
+      streams: this.#streams.size,
+      scans,
+      waitingScans,
+      pendingBytes,
+      bufferedBytes,
+    };
+  }
+
+  register(server: GrpcServerApi): void {
+    const open = (call: ServerCall, features: ReadonlySet<string>): StreamReceiver => {
+      const stream = new FeedStream(call, this.#requests, features);
+      this.#streams.add(stream);
+      this.#options.streams.add(stream);
+      return stream;
+    };
+    server.stream(cdcpb.ChangeData.EventFeed, (call) => open(call, new Set()));
+    server.stream(cdcpb.ChangeData.EventFeedV2, (call) => {
+      const { features, unknown } = featuresOf(call);
+      if (unknown === '') return open(call, features);
+      call.finish(Status.UNIMPLEMENTED, unknown);
+      return SILENT;
+    });
+  }
+
+  close(): void {
+    this.#closed = true;
+    this.#rounds.close();
+    this.#scans.close();
+    for (const stream of [...this.#streams]) stream.stop();
+  }
+
+  readonly #requests = {
+    register: (stream: FeedStream, request: cdcpb.ChangeDataRequest): void => this.#subscribe(stream, request),
+    deregister: (stream: FeedStream, requestId: number, regionId: number): void => {
+      for (const one of [...stream.subscriptions.values()]) {
+        const { options } = one;
+        if (options.requestId !== requestId || (regionId !== 0 && options.regionId !== regionId)) continue;
+        this.#leave(one, { regionNotFound: { regionId: options.regionId } });
+      }
+    },
+    closed: (stream: FeedStream): void => {
+      for (const one of [...stream.subscriptions.values()]) this.#leave(one);
+      this.#streams.delete(stream);
+      this.#options.streams.delete(stream);
+    },
+    bufferBytesMax: (): number => this.#options.config.bufferBytesMax / Math.max(1, this.#streams.size),
+    defer: (task: () => void): void => this.#options.defer(() => isolate(this, task)),
+  };
+
+  abort(error: unknown): void {
+    this.#failures.report(0, 'the change feed failed; all subscribers must register again', error);
+    this.failed();
+  }
+
+  #leave(subscription: Subscription, error?: cdcpb.ErrorInit): void {
+    subscription.end(error);
+    this.#feeds.get(subscription.options.regionId)?.remove(subscription);
+  }
+
+  // ---- subscribing
+
+  #subscribe(stream: FeedStream, request: cdcpb.ChangeDataRequest): void {
+    const { regionId, requestId, kvApi, checkpointTs, startKey, endKey, filterLoop, extraOp, regionEpoch } = request;
+    const { api, clusterId, config, store } = this.#options;
+    const kind = kindOf(kvApi, api, stream);
+    const subscription = new Subscription({
+      output: stream,
+      regionId,
+      requestId,
+      kind: kind ?? 'txn',
+      checkpointTs,
+      startKey,
+      endKey,
+      filterLoop,
+      oldValues: extraOp === ExtraOp.ReadOldValue,
+      regionVersion: regionEpoch?.version ?? 0,
+      supportsGapEvents: request.header?.ticdcVersion.endsWith(OWN_CLIENT) === true,
+    });
+    const refuse = (error: cdcpb.ErrorInit): void => stream.error(subscription, error);
+    const named = request.header?.clusterId ?? 0n;
+    if (stream.namesCluster && named !== clusterId) {
+      refuse({ clusterIdMismatch: { current: clusterId, request: named } });
+    } else if (kind === undefined) refuse({ compatibility: { requiredVersion: '6.2.0' } });
+    else if (this.#scans.waiting + this.#scans.running >= config.pendingScansMax) {
+      refuse({ serverIsBusy: { reason: 'too many pending incremental scans' } });
+    } else if (!store.peers.has(regionId)) refuse({ regionNotFound: { regionId } });
+    else if (stream.subscriptions.has(FeedStream.key(requestId, regionId))) {
+      refuse({ duplicateRequest: { regionId } });
+    } else {
+      stream.subscriptions.set(FeedStream.key(requestId, regionId), subscription);
+      this.#scans.add(subscription);
+    }
+  }
+
+  #join(subscription: Subscription, snapshot: RegionSnapshot): void {
+    const { region, appliedIndex } = snapshot;
+    let feed = this.#feeds.get(region.id);
+    if (feed !== undefined && subscription.options.kind !== 'live-raw' && !feed.knowsLocks) {
+      feed.end({ epochNotMatch: {} });
+      feed = undefined;
+    }
+    if (feed === undefined) {
+      feed = this.#newFeed(region);
+      this.#feeds.set(region.id, feed);
+      listenTo(must(this.#options.store.peers.get(region.id), 'a region with a snapshot has its peer'), feed);
+      void this.#learnLocks(feed, snapshot);
+      this.#rounds.arm();
+    }
+    feed.subscriptions.add(subscription);
+    subscription.begin(region, appliedIndex);
+    this.#reportIngestions(subscription);
+  }
+
+  /** Reports the SST ingestions since the subscriber's checkpoint, which it may have missed between two leaders. */
+  #reportIngestions(subscription: Subscription): void {
+    const { kind, checkpointTs, output } = subscription.options;
+    if (kind === 'live-raw') return;
+    const loaded = this.#loaded.since(Number(checkpointTs >> LOGICAL_BITS));
+    const rows = loaded.map(({ start, end }) => gapRow(start, end)).filter((row) => subscription.wants(row));
+    if (rows.length > 0) output.rows(subscription, 0, rows);
+  }
+
+  /** Deletions that this store executes after the subscription has joined arrive through `onDeleted`. */
+  async #loadDeletions(subscription: Subscription): Promise<void> {
+    const { ranges, timestamp, pd } = this.#options;
+    const { checkpointTs, kind } = subscription.options;
+    const [deletions, restores] = await Promise.all([
+      ranges.journal.since(checkpointTs),
+      restoresSince(pd, kind === 'raw', checkpointTs),
+    ]);
+    // A restore writes versions that are older than the checkpoint, so it causes a gap as a deletion does.
+    for (const { startKey, endKey, ts } of restores) subscription.rangeDeleted(startKey, endKey, ts);
+    // A former leader's deletion with an unknown outcome has been applied here by now, or never will be.
+    const now = deletions.every(({ completed }) => completed) ? 0n : await timestamp();
+    for (const { startKey, endKey, endTs, completed } of deletions) {
+      subscription.rangeDeleted(startKey, endKey, completed || endTs < now ? endTs : now);
+    }
+  }
+
+  #newFeed(region: Region): RegionFeed {
+    const { store, kv, api, config } = this.#options;
+    const regionId = region.id;
+    return new RegionFeed({
+      region,
+      api,
+      queueBytesMax: config.bufferBytesMax / 4,
+      defer: this.#requests.defer,
+      told: this.#rounds.told,
+      failed: (error) => this.#failures.report(regionId, 'the change feed of a region failed', error),
+      snapshot: () => {
+        const peer = store.peers.get(regionId);
+        return peer === undefined ? { kind: 'refused', error: { message: 'gone' } } : kv.localSnapshot(peer);
+      },
+      ended: (feed) => {
+        if (this.#feeds.get(regionId) === feed) this.#feeds.delete(regionId);
+        stopListening(store.peers.get(regionId), feed);
+      },
+    });
+  }
+
+  async #learnLocks(feed: RegionFeed, snapshot: RegionSnapshot): Promise<void> {
+    const { region } = snapshot;
+    snapshot.retain();
+    try {
+      const range = { lower: dataKey(region.startKey), upper: dataEndKey(region.endKey) };
+      feed.begin(await scanLocks(snapshot, range));
+    } catch (error) {
+      this.#failures.report(region.id, 'the initial scan of a change feed failed', error);
+      feed.end(scanError(region.id, error));
+    } finally {
+      snapshot.release();
+    }
+  }
+
+  // ---- resolved timestamps
+
+  async #settle(): Promise<void> {
+    try {
+      await this.#advance();
+      this.#failures.clear(0);
+    } catch (error) {
+      if (!this.#closed) this.#failures.report(0, 'failed to advance the resolved timestamp of change feeds', error);
+    }
+  }
+
+  async #advance(): Promise<void> {
+    const { store, txn, ranges, resolvedTs, timestamp, heldBytes } = this.#options;
+    const ts = await timestamp();
+    for (const { regionId, term } of await resolvedTs.confirm(ts, this.#feeds.keys(), CONFIRM_TIMEOUT_MS)) {
+      const feed = this.#feeds.get(regionId);
+      const peer = store.peers.get(regionId);
+      if (feed === undefined || peer === undefined || !peer.isLeader || peer.term !== term || peer.merging) continue;
+      const isQuiet = peer.waitingWrites === 0 && peer.raft.lastIndex === peer.applied && heldBytes() === 0;
+      const limit = ranges.limitResolvedTs(peer.region, ts);
+      feed.settle(txn.settle(peer.region, limit), isQuiet ? limit : undefined);
+    }
+    this.resolvedTs = ts;
+  }
+
+  // ---- region events
+
+  regionChanged(region: Region): void {
+    const feed = this.#feeds.get(region.id);
+    if (feed === undefined || feed.region.regionEpoch?.version === region.regionEpoch?.version) return;
+    const { store, kv } = this.#options;
+    if (feed.followsOnlyRaw && isWithin(region, feed.region)) {
+      // The remaining keys are about to become new regions: see `split`.
+      feed.region = region;
+      return;
+    }
+    feed.end(() => {
+      const peer = store.peers.get(region.id);
+      return feedError(region.id, epochNotMatch(undefined, region, peer === undefined ? [] : kv.current(peer)));
+    });
+  }
+
+  /** Raw keys of API V1 have no history to resume from, so their subscriptions extend to all regions of a split. */
+  split(derived: Region, created: readonly Region[]): void {
+    const parent = this.#feeds.get(derived.id);
+    if (parent?.followsOnlyRaw !== true) return;
+    for (const region of created) {
+      const peer = this.#options.store.peers.get(region.id);
+      if (peer === undefined) {
+        parent.end({ epochNotMatch: {} });
+        return;
+      }
+      const feed = this.#newFeed(region);
+      feed.begin(undefined);
+      for (const subscription of parent.subscriptions) {
+        // The new region has its own raft log, with unrelated indexes.
+        subscription.fromIndex = 0;
+        feed.subscriptions.add(subscription);
+      }
+      this.#feeds.set(region.id, feed);
+      listenTo(peer, feed);
+    }
+  }
+
+  /**
+   * Ingested versions can be older than the resolved timestamp, so subscribers receive a gap and read the range again.
+   */
+  ingested({ id }: Region, tables: readonly SSTMeta[]): void {
+    const ranges = tables.map(rangeOfTable);
+    this.#loaded.add(this.#options.clock.wallMs(), ranges);
+    this.#options.loadedFile.write(this.#loaded.all);
+    for (const { start, end } of ranges) this.#feeds.get(id)?.missed(start, end);
+  }
+
+  leaderChanged(region: Region, peerId: number, leader: number): void {
+    if (leader === peerId) return;
+    // The regions of a split first elect a leader, which is usually on this store.
+    if (leader === 0 && this.#feeds.get(region.id)?.knowsLocks === false) return;
+    const known = region.peers.find(({ id }) => id === leader);
+    this.#feeds.get(region.id)?.end(feedError(region.id, notLeader(region.id, known)));
+  }
+
+  destroyed(regionId: number): void {
+    this.#failures.clear(regionId);
+    this.#feeds.get(regionId)?.end({ regionNotFound: { regionId } });
+  }
+
+  failed(): void {
+    for (const feed of [...this.#feeds.values()]) feed.end({ regionNotFound: { regionId: feed.regionId } });
+  }
+}
+
+function isWithin(inner: Region, outer: Region): boolean {
+  const startsWithin = compareBytes(inner.startKey, outer.startKey) >= 0;
+  const endsWithin =
+    outer.endKey.length === 0 || (inner.endKey.length > 0 && compareBytes(inner.endKey, outer.endKey) <= 0);
+  return startsWithin && endsWithin;
+}
+
+/** Returns undefined for a kind of feed that the store does not support. TiKV rejects the same requests. */
+function kindOf(kvApi: number, api: RawApi, stream: FeedStream): FeedKind | undefined {
+  if (kvApi === cdcpb.ChangeDataRequest_KvAPI.TiDB) return 'txn';
+  if (kvApi !== cdcpb.ChangeDataRequest_KvAPI.RawKV) return undefined;
+  if (api === 'V2') return 'raw';
+  return stream.followsLiveRaw ? 'live-raw' : undefined;
+}

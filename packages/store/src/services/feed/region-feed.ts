@@ -1,0 +1,320 @@
+/**
+ * Delivers the writes of one region to its subscribers. The difficult part is the handover from the scan to live
+ * entries:
+ *
+ *   log     ... 41   42   43   44   45   46 ...
+ *                    |snapshot
+ *   scan    [ all up to 42, in key order ........................ ] INITIALIZED
+ *   live         -   -    43   44   45   46 ...
+ *
+ * The snapshot is taken and this listener is attached in one event-loop iteration, so every entry is either in the
+ * snapshot or after `Subscription.fromIndex`. Scanned and live rows are sent concurrently. A COMMIT may therefore
+ * arrive before the scan sends its PREWRITE, and subscribers match the two after INITIALIZED. Resolved timestamps start
+ * only then.
+ *
+ * Entries are queued while data must be read first: the region's existing locks (once), and previous values. The queue
+ * preserves the order of entries and resolved timestamps. If it exceeds `queueBytesMax`, the feed ends as congested and
+ * the subscribers register again.
+ */
+import { must } from '@tessera/base';
+import type { RawApi } from '@tessera/codec';
+import { runRead } from '@tessera/engine';
+import type { ErrorInit } from '@tessera/proto/cdcpb';
+import type { Region } from '@tessera/proto/metapb';
+import type { ChangeListener } from '@tessera/raftstore';
+import { mvcc, type RegionRejection, type RegionSnapshot } from '@tessera/storage';
+import { isolate } from '../../core/common/isolation.ts';
+import type { DataRange, DeletedRange } from '../../core/range-deletion/range-deleter.ts';
+import { type ChangeRow, gapRow } from './change-row.ts';
+import { readRawChanges } from './raw-changes.ts';
+import type { Subscription } from './subscription.ts';
+import { LockTable, type Lookup, TxnChanges } from './txn-changes.ts';
+
+export interface RegionFeedOptions {
+  readonly region: Region;
+  readonly api: RawApi;
+  readonly queueBytesMax: number;
+  /** Runs the task later, outside the event-loop iteration that applies entries. */
+  defer(task: () => void): void;
+  /** Returns a snapshot of the region's current data. */
+  snapshot(): RegionSnapshot | RegionRejection;
+  /** Called when subscribers have received changes and are waiting for a resolved timestamp. */
+  told(): void;
+  /** Called when the feed has no subscribers or cannot continue. It must receive no further entries. */
+  ended(feed: RegionFeed): void;
+  /** Called with the exception that ends the feed. */
+  failed(error: unknown): void;
+}
+
+type Item =
+  | { readonly kind: 'entry'; readonly index: number; readonly operations: Uint8Array }
+  | { readonly kind: 'gap'; readonly start: Uint8Array; readonly end: Uint8Array }
+  | { readonly kind: 'destroyed'; readonly range: DataRange }
+  | { readonly kind: 'settled'; readonly ts: bigint; readonly rawTs: bigint | undefined };
+
+/** The number of previous values that are read without yielding. */
+const LOOKUPS_A_PAGE = 64;
+const ITEM_BYTES = 64;
+
+export class RegionFeed implements ChangeListener {
+  readonly options: RegionFeedOptions;
+  readonly regionId: number;
+  /** The region that the feed currently covers. */
+  region: Region;
+  readonly subscriptions = new Set<Subscription>();
+  /** Whether the feed tracks locks, which transactional subscriptions require. */
+  knowsLocks = true;
+  #changes: TxnChanges | undefined;
+  #queue: Item[] = [];
+  #queueBytes = 0;
+  #due = false;
+  #reading = false;
+  #ended = false;
+  #newestRaw = 0n;
+
+  constructor(options: RegionFeedOptions) {
+    this.options = options;
+    this.region = options.region;
+    this.regionId = options.region.id;
+  }
+
+  /** The size of the queued entries and the tracked locks. */
+  get pendingBytes(): number {
+    return this.#queueBytes + (this.#changes?.locks.sizeBytes ?? 0);
+  }
+
+  /** Whether the region's locks have been loaded, so that timestamps can be resolved. */
+  get ready(): boolean {
+    return this.#changes !== undefined;
+  }
+
+  /**
+   * Whether the feed can continue across a split. No subscriber may need the locks, and no read may be pending, which
+   * rows of the new regions could overtake.
+   */
+  get followsOnlyRaw(): boolean {
+    if (!this.ready || this.#reading) return false;
+    for (const { options } of this.subscriptions) if (options.kind !== 'live-raw') return false;
+    return true;
+  }
+
+  // HOT: every entry of the region passes here.
+  applied(index: number, operations: Uint8Array): void {
+    if (this.#ended) return;
+    this.#queueBytes += operations.length + ITEM_BYTES;
+    if (this.#queueBytes > this.options.queueBytesMax) {
+      this.end({ congested: { regionId: this.regionId } });
+      return;
+    }
+    this.#add({ kind: 'entry', index, operations: operations.slice() });
+  }
+
+  /**
+   * Advances the resolved timestamps. No later change has a timestamp at or below `ts`, except for transactions that
+   * hold locks, and no later raw version has one at or below `rawTs`. `rawTs` is undefined while writes are in flight;
+   * their timestamps are above that of the newest applied version.
+   */
+  settle(ts: bigint, rawTs: bigint | undefined): void {
+    if (!this.ready || this.#ended) return;
+    // In most regions, nothing is queued.
+    if (this.#queue.length === 0 && !this.#reading) isolate(this, () => this.#settled(ts, rawTs ?? this.#newestRaw));
+    else this.#add({ kind: 'settled', ts, rawTs });
+  }
+
+  /** Reports an SST ingestion into a range of user keys. */
+  missed(start: Uint8Array, end: Uint8Array): void {
+    if (!this.#ended) this.#add({ kind: 'gap', start, end });
+  }
+
+  /** A range that overlaps the region has been deleted, or may have been. */
+  rangeDeleted(range: DeletedRange): void {
+    const { startKey, endKey, lower, upper, ts, isReplicated } = range;
+    for (const subscription of this.subscriptions) {
+      if (subscription.options.kind !== 'live-raw') subscription.rangeDeleted(startKey, endKey, ts);
+      // Raw keys of API V1 are not encoded. Their subscribers see replicated deletions in the raft entry.
+      else if (!isReplicated) subscription.rangeDeleted(lower.subarray(1), upper.subarray(1), ts);
+    }
+    if (!isReplicated && !this.#ended) this.#add({ kind: 'destroyed', range });
+    this.options.told();
+  }
+
+  /** Subscribers register again from their last resolved timestamp, and the scan finds whatever was missed here. */
+  abort(error: unknown): void {
+    this.options.failed(error);
+    this.end({ regionNotFound: { regionId: this.regionId } });
+  }
+
+  /**
+   * Starts with the locks of the first subscription's snapshot, or with undefined if there are only raw subscriptions.
+   */
+  begin(locks: LockTable | undefined): void {
+    if (this.#ended) return;
+    this.knowsLocks = locks !== undefined;
+    this.#changes = new TxnChanges(locks ?? new LockTable());
+    this.#run();
+  }
+
+  /** Ends all subscriptions with `error`. This is deferred, because raftstore may be in the middle of an event. */
+  end(error: ErrorInit | (() => ErrorInit)): void {
+    if (this.#ended) return;
+    this.#ended = true;
+    this.#queue = [];
+    this.#queueBytes = 0;
+    this.options.ended(this);
+    this.options.defer(() => {
+      const told = typeof error === 'function' ? error() : error;
+      // Subscriptions that were inherited in a split know the region by another id.
+      const moved = { epochNotMatch: {} };
+      for (const one of [...this.subscriptions]) one.end(one.options.regionId === this.regionId ? told : moved);
+    });
+  }
+
+  remove(subscription: Subscription): void {
+    this.subscriptions.delete(subscription);
+    if (this.subscriptions.size > 0 || this.#ended) return;
+    this.#ended = true;
+    this.#queue = [];
+    this.options.ended(this);
+  }
+
+  #add(item: Item): void {
+    this.#queue.push(item);
+    if (this.#due) return;
+    this.#due = true;
+    this.options.defer(() => {
+      this.#due = false;
+      this.#run();
+    });
+  }
+
+  #run(): void {
+    isolate(this, () => this.#drain());
+  }
+
+  #drain(): void {
+    if (this.#reading || this.#ended || this.#changes === undefined) return;
+    const queue = this.#queue;
+    let done = 0;
+    while (done < queue.length && !this.#ended) {
+      const item = queue[done++] as Item;
+      if (item.kind === 'settled') this.#settled(item.ts, item.rawTs ?? this.#newestRaw);
+      else if (item.kind === 'destroyed') this.#changes.locks.deleteRange(item.range.lower, item.range.upper);
+      else if (item.kind === 'gap') {
+        const rows = [gapRow(item.start, item.end)];
+        this.#deliver(Number.POSITIVE_INFINITY, rows, rows);
+      } else {
+        this.#queueBytes -= item.operations.length + ITEM_BYTES;
+        if (!this.#entry(item.index, item.operations, this.#changes)) break;
+      }
+    }
+    if (!this.#ended) queue.splice(0, done);
+  }
+
+  /** Returns false if data must be read from disk first. The entry is then delivered when the read completes. */
+  #entry(index: number, operations: Uint8Array, changes: TxnChanges): boolean {
+    const txnRows: ChangeRow[] = [];
+    const lookups: Lookup[] = [];
+    changes.read(operations, txnRows, lookups);
+    const rawRows: ChangeRow[] = [];
+    if (this.#has('raw') || this.#has('live-raw')) {
+      const newest = readRawChanges(operations, this.options.api, rawRows);
+      if (newest > this.#newestRaw) this.#newestRaw = newest;
+    }
+    const wanted = this.#has('txn') ? this.#wantedLookups(lookups) : [];
+    const deliver = (): void => this.#deliver(index, txnRows, rawRows);
+    if (wanted.length === 0) {
+      deliver();
+      return true;
+    }
+    const reading = this.#look(wanted, deliver);
+    if (reading === undefined) return true;
+    this.#reading = true;
+    reading.then(
+      () => {
+        this.#reading = false;
+        this.#run();
+      },
+      (error: unknown) => this.abort(error),
+    );
+    return false;
+  }
+
+  #has(kind: Subscription['options']['kind']): boolean {
+    for (const { options } of this.subscriptions) if (options.kind === kind) return true;
+    return false;
+  }
+
+  #wantedLookups(lookups: readonly Lookup[]): readonly Lookup[] {
+    for (const { options } of this.subscriptions) if (options.oldValues) return lookups;
+    return lookups.filter(({ needsValue }) => needsValue);
+  }
+
+  /**
+   * Reads the values that the rows lack, and calls `deliver` while they are valid. Returns undefined if everything was
+   * in memory and the rows have been delivered.
+   */
+  #look(lookups: readonly Lookup[], deliver: () => void): Promise<void> | undefined {
+    const view = this.options.snapshot();
+    if (view.kind === 'refused') return Promise.reject(new Error(view.error.message));
+    let at = 0;
+    /** Continues at the same lookup if it is restarted. Returns true if lookups remain. */
+    const page = (): boolean => {
+      using reader = new mvcc.MvccReader(view.data);
+      for (const end = Math.min(lookups.length, at + LOOKUPS_A_PAGE); at < end; at++) {
+        look(reader, must(lookups[at], 'a lookup'));
+      }
+      return at < lookups.length;
+    };
+    let more = runRead(view.engine, view.data, page);
+    while (more === true) more = runRead(view.engine, view.data, page);
+    if (more === false) {
+      deliver();
+      return undefined;
+    }
+    view.retain();
+    return this.#lookOn(view, more, page, deliver);
+  }
+
+  async #lookOn(
+    view: RegionSnapshot,
+    first: Promise<boolean>,
+    page: () => boolean,
+    deliver: () => void,
+  ): Promise<void> {
+    try {
+      for (let more = await first; more; ) more = await runRead(view.engine, view.data, page);
+      if (!this.#ended) deliver();
+    } finally {
+      view.release();
+    }
+  }
+
+  #deliver(index: number, txnRows: readonly ChangeRow[], rawRows: readonly ChangeRow[]): void {
+    this.options.told();
+    for (const subscription of [...this.subscriptions]) {
+      const { state, fromIndex, options } = subscription;
+      if (state === 'ended') this.remove(subscription);
+      if (index <= fromIndex || (state !== 'scanning' && state !== 'live')) continue;
+      const rows = (options.kind === 'txn' ? txnRows : rawRows).filter((row) => subscription.wants(row));
+      if (rows.length > 0 && !options.output.rows(subscription, index, rows)) {
+        subscription.end({ congested: { regionId: options.regionId } });
+        this.remove(subscription);
+      }
+    }
+  }
+
+  #settled(ts: bigint, rawTs: bigint): void {
+    const oldest = this.#changes?.locks.oldest();
+    const txnTs = oldest !== undefined && oldest < ts ? oldest : ts;
+    for (const subscription of this.subscriptions) {
+      if (subscription.state === 'ended') this.remove(subscription);
+      if (subscription.state !== 'live') continue;
+      subscription.resolve(subscription.options.kind === 'txn' ? txnTs : rawTs);
+    }
+  }
+}
+
+function look(reader: mvcc.MvccReader, { row, dataKey, oldValueTs, needsValue }: Lookup): void {
+  if (needsValue) row.value = reader.loadLongValue(dataKey, row.startTs);
+  row.oldValue = reader.get(dataKey, oldValueTs, oldValueTs);
+}

@@ -1,0 +1,193 @@
+/**
+ * Runs the initial scans of new subscriptions, a few at a time. Each subscription takes a snapshot of its region, joins
+ * the region's feed in the same event-loop iteration, and receives the earlier changes. A slow subscriber delays only
+ * its own scan.
+ */
+import { dataEndKey, dataKey, RAW_KEY_BYTE } from '@tessera/codec';
+import type { Clock } from '@tessera/env';
+import type { ErrorInit } from '@tessera/proto/cdcpb';
+import { Context } from '@tessera/proto/kvrpcpb';
+import { type RaftStore, RateLimiter, type RegionKv } from '@tessera/raftstore';
+import type { ReadGrant, RegionSnapshot } from '@tessera/storage';
+import { type FailureLog, isolate } from '../../core/common/isolation.ts';
+import type { FeedStream } from './feed-stream.ts';
+import { IncrementalScan } from './incremental-scan.ts';
+import { feedError, scanError } from './region-error.ts';
+import type { Subscription } from './subscription.ts';
+
+export interface ScanConfig {
+  scansMax: number;
+  /** The rate limit for the changes that scans find. */
+  scanBytesPerSecond: number;
+}
+
+export interface ScanQueueOptions {
+  readonly clock: Clock;
+  readonly failures: FailureLog;
+  readonly store: RaftStore;
+  readonly kv: RegionKv;
+  readonly config: Readonly<ScanConfig>;
+  defer(task: () => void): void;
+  /** From this call on, the subscription receives the writes that follow the snapshot. */
+  join(subscription: Subscription, snapshot: RegionSnapshot): void;
+  leave(subscription: Subscription, error: ErrorInit): void;
+  /** Passes the range deletions since its checkpoint to a subscription that has joined. */
+  loadDeletions(subscription: Subscription): Promise<void>;
+}
+
+/** Scans yield to other requests after running this long. */
+const TURN_MS = 2;
+/** The range of raw keys in API V2. */
+const RAW_FROM = Uint8Array.of(RAW_KEY_BYTE);
+const RAW_TO = Uint8Array.of(0x73);
+
+export class ScanQueue {
+  readonly #options: ScanQueueOptions;
+  /** Subscriptions wait in FIFO order. */
+  #waiting: Subscription[] = [];
+  #limiter: RateLimiter;
+  #limiterRate: number;
+  #closed = false;
+  /** When the scans last yielded. */
+  #restedMs = 0;
+  running = 0;
+
+  constructor(options: ScanQueueOptions) {
+    this.#options = options;
+    this.#limiterRate = options.config.scanBytesPerSecond;
+    this.#limiter = new RateLimiter(options.clock, this.#limiterRate);
+  }
+
+  get waiting(): number {
+    return this.#waiting.length;
+  }
+
+  add(subscription: Subscription): void {
+    this.#waiting.push(subscription);
+    this.#next();
+  }
+
+  close(): void {
+    this.#closed = true;
+    this.#limiter.close();
+  }
+
+  #next(): void {
+    const { config } = this.#options;
+    while (this.running < config.scansMax) {
+      const subscription = this.#waiting.shift();
+      if (subscription === undefined) return;
+      if (subscription.ended) continue;
+      this.running++;
+      void this.#scan(subscription).finally(() => {
+        this.running--;
+        if (!this.#closed) this.#next();
+      });
+    }
+  }
+
+  /** Never rejects. */
+  async #scan(subscription: Subscription): Promise<void> {
+    const { regionId } = subscription.options;
+    let region: RegionSnapshot | undefined;
+    try {
+      region = await this.#begin(subscription);
+      if (region !== undefined) await this.#send(subscription, region);
+    } catch (error) {
+      if (!this.#closed) this.#options.failures.report(regionId, 'the initial scan of a change feed failed', error);
+      this.#options.leave(subscription, scanError(regionId, error));
+    } finally {
+      region?.release();
+    }
+  }
+
+  /**
+   * Takes a snapshot at the leader and joins the region's feed in the same event-loop iteration. Resolves with
+   * undefined if the subscription has ended.
+   */
+  #begin(subscription: Subscription): Promise<RegionSnapshot | undefined> {
+    const { kv, store } = this.#options;
+    const { regionId, regionVersion } = subscription.options;
+    const peer = store.peers.get(regionId);
+    const context = new Context();
+    context.regionId = regionId;
+    const meta = peer?.region.peers.find(({ id }) => id === peer.peerId);
+    Object.assign(context, { peer: meta, regionEpoch: { confVer: 0, version: regionVersion } });
+    return new Promise((resolve, reject) => {
+      const granted = (grant: Exclude<ReadGrant, { kind: 'wait' }>): void => {
+        if (subscription.ended) resolve(undefined);
+        else if (grant.kind === 'refused') {
+          this.#options.leave(subscription, feedError(regionId, grant.error));
+          resolve(undefined);
+        } else {
+          this.#options.join(subscription, grant);
+          grant.retain();
+          resolve(grant);
+        }
+      };
+      const grant = kv.read(context);
+      // Raftstore calls back while it is processing its own events.
+      if (grant.kind === 'wait') grant.onReady((ready) => isolate({ abort: reject }, () => granted(ready)));
+      else granted(grant);
+    });
+  }
+
+  /** Sends the changes up to the snapshot, followed by INITIALIZED. */
+  async #send(subscription: Subscription, region: RegionSnapshot): Promise<void> {
+    const { options } = subscription;
+    const stream = options.output as FeedStream;
+    if (options.kind !== 'live-raw') {
+      const { checkpointTs: since, oldValues } = options;
+      const raw = options.kind === 'raw';
+      if (options.supportsGapEvents) await this.#options.loadDeletions(subscription);
+      if (subscription.ended) return;
+      const scan = new IncrementalScan(region, { ...rangeOf(subscription, region), since, oldValues, raw });
+      while (!scan.done) {
+        const rows = (await scan.next()).filter((row) => subscription.wants(row));
+        if (subscription.ended) return;
+        if (rows.length > 0 && !stream.rows(subscription, 0, rows)) {
+          this.#options.leave(subscription, { congested: { regionId: options.regionId } });
+          return;
+        }
+        await this.#pace(rows.reduce((sum, row) => sum + row.sizeBytes, 0));
+        await stream.room();
+        if (subscription.ended) return;
+      }
+    }
+    stream.initialized(subscription);
+    subscription.state = 'live';
+  }
+
+  /**
+   * Applies the rate limit. It also yields regularly, because a subscriber may scan a thousand regions with few
+   * changes.
+   */
+  async #pace(bytes: number): Promise<void> {
+    const { scanBytesPerSecond } = this.#options.config;
+    if (scanBytesPerSecond !== this.#limiterRate) {
+      this.#limiter.close();
+      this.#limiterRate = scanBytesPerSecond;
+      this.#limiter = new RateLimiter(this.#options.clock, scanBytesPerSecond);
+    }
+    if (bytes > 0) await this.#limiter.take(bytes);
+    const { clock, defer } = this.#options;
+    if (clock.monotonicMs() - this.#restedMs < TURN_MS) return;
+    await new Promise<void>((resolve) => defer(resolve));
+    this.#restedMs = clock.monotonicMs();
+  }
+}
+
+/** Returns the intersection of the region and the subscribed range. */
+function rangeOf({ options }: Subscription, { region }: RegionSnapshot) {
+  let lower = later(options.startKey, region.startKey);
+  let upper = earlier(options.endKey, region.endKey);
+  if (options.kind === 'raw') {
+    lower = later(lower, RAW_FROM);
+    upper = earlier(upper, RAW_TO);
+  }
+  return { lower: dataKey(lower), upper: dataEndKey(upper) };
+}
+
+const later = (a: Uint8Array, b: Uint8Array): Uint8Array => (Buffer.compare(a, b) > 0 ? a : b);
+const earlier = (a: Uint8Array, b: Uint8Array): Uint8Array =>
+  a.length === 0 || (b.length > 0 && Buffer.compare(b, a) < 0) ? b : a;

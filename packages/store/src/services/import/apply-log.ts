@@ -1,0 +1,163 @@
+/**
+ * ImportSST/Apply writes the changes of a log backup to one region, through raft like any other write (`do_apply` in
+ * TiKV's `sst_service.rs`). Versions keep their timestamps, so applying a file twice has no further effect.
+ */
+import { compareBytes, concatBytes, EMPTY_BYTES } from '@tessera/base';
+import {
+  dataKey,
+  decodeWriteRecord,
+  encodeWriteRecord,
+  keyspaceIdAt,
+  LogEventCursor,
+  liveValueLength,
+  RAW_KEY_BYTE,
+  timestampOfKey,
+} from '@tessera/codec';
+import { CF, WriteBatch } from '@tessera/engine';
+import type { Clock, Disk } from '@tessera/env';
+import { openStorage, readLogPart } from '@tessera/external-storage';
+import type { ApplyRequest, KVMeta, RangeInit, RewriteRule } from '@tessera/proto/import_sstpb';
+import type { Context } from '@tessera/proto/kvrpcpb';
+import { EMPTY_CONTEXT, type RaftKv, type RegionError } from '@tessera/storage';
+import type { BackgroundMetrics } from '../../core/metrics/background-metrics.ts';
+import { type RecordRules, recordValidator } from './sst-validation.ts';
+
+/** The size of one write, well below the maximum size of a raft entry. */
+const BATCH_BYTES = 1024 * 1024;
+/** Marks a change as imported for change feeds (`TXN_SOURCE_LIGHTNING_PHY_IMPORT_MASK`). */
+const IMPORTED = 1 << 16;
+/** Another replica, whose clock is this much ahead, may already have removed a value as expired. */
+const CLOCK_SKEW_SECONDS = 10;
+
+export interface ApplyLogContext {
+  /** The disk of `local://` storage, which does not use the store's encryption. */
+  readonly outside: Disk;
+  readonly clock: Clock;
+  readonly kv: RaftKv;
+  readonly rules: RecordRules;
+  readonly throttle: (bytes: number) => Promise<void>;
+  readonly background: BackgroundMetrics;
+}
+
+/** The write failed with a region error. The client looks the region up again and retries. */
+export class RegionRefused extends Error {
+  readonly error: RegionError;
+
+  constructor(error: RegionError) {
+    super(error.message ?? 'the region rejected the write');
+    this.error = error;
+  }
+}
+
+/** Returns the first and last key that were written, or undefined if there are none. */
+export async function applyLog(
+  world: ApplyLogContext,
+  request: ApplyRequest,
+  onlyDeletions: boolean,
+): Promise<RangeInit | undefined> {
+  const { metas, rewriteRules, meta, rewriteRule, storageBackend, cipherInfo, context } = request;
+  const { background, clock } = world;
+  const asked = background.storageAsked.bind(background);
+  const storage = openStorage({ disk: world.outside, clock, asked }, storageBackend);
+  const files = metas.map((one, i) => [one, rewriteRules[i]] as const);
+  // Older clients send one file a request.
+  if (meta !== undefined) files.push([meta, rewriteRule]);
+  const writer = new LogWriter(world, context ?? EMPTY_CONTEXT, onlyDeletions);
+  for (const [file, rule] of files) {
+    const beganMs = clock.monotonicMs();
+    await world.throttle(file.rangeLength || file.length);
+    const readMs = clock.monotonicMs();
+    const events = await readLogPart(storage, file, cipherInfo);
+    background.imports.logRead(readMs - beganMs, clock.monotonicMs() - readMs);
+    await writer.add(events, file, rule);
+  }
+  return await writer.finish();
+}
+
+class LogWriter {
+  readonly #world: ApplyLogContext;
+  readonly #context: Context;
+  readonly #onlyDeletions: boolean;
+  readonly #batch = new WriteBatch();
+  #first: Uint8Array | undefined;
+  #last: Uint8Array = EMPTY_BYTES;
+
+  constructor(world: ApplyLogContext, context: Context, onlyDeletions: boolean) {
+    this.#onlyDeletions = onlyDeletions;
+    this.#world = world;
+    this.#context = context;
+  }
+
+  async add(events: Uint8Array, file: KVMeta, rule: RewriteRule | undefined): Promise<void> {
+    const { startTs, restoreTs, startKey, endKey, isDelete } = file;
+    const cf = file.cf === 'write' ? CF.write : CF.default;
+    const validate = recordValidator(this.#world.rules, cf);
+    const cursor = new LogEventCursor(events);
+    while (cursor.next()) {
+      const key = moved(cursor.key, rule);
+      if (key === undefined) continue;
+      const ts = timestampOfKey(key);
+      if (ts < startTs || ts > restoreTs || compareBytes(key, startKey) < 0) continue;
+      if (endKey.length > 0 && compareBytes(key, endKey) >= 0) continue;
+      const value = cf === CF.write && !isDelete ? imported(cursor.value) : cursor.value;
+      if (value === undefined || (value.length === 0 && !isDelete)) continue;
+      const stored = dataKey(key);
+      validate(stored, stored.length, !isDelete, value, 0, value.length);
+      if (this.#onlyDeletions && (isDelete || !this.#hidesKey(cf === CF.write, key, value))) continue;
+      if (isDelete) this.#batch.delete(cf, stored);
+      else this.#batch.put(cf, stored, value);
+      if (this.#first === undefined || compareBytes(key, this.#first) < 0) this.#first = key.slice();
+      if (compareBytes(key, this.#last) > 0) this.#last = key.slice();
+      if (this.#batch.sizeBytes >= BATCH_BYTES) await this.#write();
+    }
+  }
+
+  #hidesKey(isWriteRecord: boolean, key: Uint8Array, value: Uint8Array): boolean {
+    if (isWriteRecord) return decodeWriteRecord(value).kind === 'delete';
+    const { rules, clock } = this.#world;
+    const nowSeconds = Math.ceil(clock.wallMs() / 1000) + CLOCK_SKEW_SECONDS;
+    return rules.api === 'V2' && key[0] === RAW_KEY_BYTE && liveValueLength('V2', value, nowSeconds) < 0;
+  }
+
+  async finish(): Promise<RangeInit | undefined> {
+    await this.#write();
+    return this.#first === undefined ? undefined : { start: this.#first, end: this.#last };
+  }
+
+  #write(): Promise<void> {
+    const { kv, clock, background } = this.#world;
+    const { sizeBytes } = this.#batch;
+    const beganMs = clock.monotonicMs();
+    return new Promise((resolve, reject) => {
+      const written = (error: RegionError | undefined): void => {
+        background.imports.logWritten(sizeBytes, clock.monotonicMs() - beganMs);
+        if (error === undefined) resolve();
+        else reject(new RegionRefused(error));
+      };
+      kv.write(this.#context, this.#batch, { written });
+      this.#batch.clear();
+    });
+  }
+}
+
+/**
+ * Applies the rewrite rule. In API V2 a file may span several keyspaces and tables, and the result for their keys is
+ * undefined. In API V1 a file has the keys of one table.
+ */
+function moved(key: Uint8Array, rule: RewriteRule | undefined): Uint8Array | undefined {
+  const { oldKeyPrefix = EMPTY_BYTES, newKeyPrefix = EMPTY_BYTES } = rule ?? {};
+  const hasPrefix = compareBytes(key.subarray(0, oldKeyPrefix.length), oldKeyPrefix) === 0;
+  if (!hasPrefix && keyspaceIdAt(oldKeyPrefix, 0) >= 0) return undefined;
+  if (!hasPrefix) throw new Error('a key of the log does not have the prefix that is to be rewritten');
+  return compareBytes(oldKeyPrefix, newKeyPrefix) === 0
+    ? key
+    : concatBytes(newKeyPrefix, key.subarray(oldKeyPrefix.length));
+}
+
+/** Marks a write record as imported. Returns undefined for lock and rollback records, which could hide a version. */
+function imported(value: Uint8Array): Uint8Array | undefined {
+  const write = decodeWriteRecord(value);
+  if (write.kind !== 'put' && write.kind !== 'delete') return undefined;
+  const txnSource = write.txnSource % (2 * IMPORTED) >= IMPORTED ? write.txnSource : write.txnSource + IMPORTED;
+  return encodeWriteRecord({ ...write, hasOverlappedRollback: false, gcFence: undefined, txnSource });
+}

@@ -1,0 +1,251 @@
+/**
+ * Advances the global checkpoint of a log backup, up to which the log is complete for all regions. The store that leads
+ * the first region collects the leaders' checkpoints, saves the result in PD and in the log storage, and holds the GC
+ * safe point at it. The progress by key (covered.ts) is only in memory, so a store that takes over starts at the
+ * checkpoint.
+ *
+ * TiDB's checkpoint advancer does the same. Both only ever move the checkpoint forward.
+ */
+import { compareBytes, describeError, EMPTY_BYTES, equalBytes, type Logger, utf8 } from '@tessera/base';
+import type { Clock, Disk, Timer } from '@tessera/env';
+import { openStorage, StorageError } from '@tessera/external-storage';
+import type { GrpcClient } from '@tessera/grpc';
+import {
+  holdAllKeyspaces,
+  isSuperseded,
+  listKeyspaces,
+  type PdClient,
+  type RangeDeletion,
+  RangeDeletionJournal,
+  rangeDeletionId,
+} from '@tessera/pd-client';
+import { StreamBackupTaskInfo } from '@tessera/proto/backup';
+import { LogBackup as Rpc } from '@tessera/proto/logbackup';
+import * as meta from '@tessera/proto/meta_storagepb';
+import type { Region } from '@tessera/proto/metapb';
+import type { RaftStore } from '@tessera/raftstore';
+import { FailureLog } from '../../core/common/isolation.ts';
+import { evenSteps, type KeyRange, leastStep, risen, type Step, stepsOf } from './covered.ts';
+import type { LogBackup } from './log-backup.ts';
+import { checkpointKey, type LogTask, reportLogError, u64 } from './log-task.ts';
+
+const PAGE = 256;
+const CALL_TIMEOUT_MS = 10_000;
+/** How long a task may stall before GC can remove versions that it needs. TiKV uses this value for a paused task. */
+const SAFE_POINT_SECONDS = 24 * 3600;
+const SAFE_POINT_MS = 600_000;
+/** The delay after a local flush, during which other stores can finish theirs. */
+const SOON_MS = 500;
+
+export interface CheckpointsOptions {
+  readonly clock: Clock;
+  readonly log: Logger;
+  readonly disk: Disk;
+  readonly pd: PdClient;
+  readonly store: RaftStore;
+  readonly backup: LogBackup;
+  readonly config: { readonly checkpointIntervalMs: number };
+  /** Whether the store runs API V2. */
+  readonly hasKeyspaces: boolean;
+  clientOf(storeId: number): Promise<GrpcClient>;
+}
+
+type ReportedFrames = KeyRange & { readonly checkpoint: bigint };
+
+export class Checkpoints {
+  readonly #options: CheckpointsOptions;
+  #timer: Timer | undefined;
+  #closed = false;
+  /** When the timer is due. */
+  #dueMs = Number.POSITIVE_INFINITY;
+  #running = false;
+  /** The last safe point that was requested, and when. */
+  #held: { readonly task: string; readonly ts: bigint; readonly atMs: number } | undefined;
+
+  /**
+   * The progress of the task with this encoded info. The name is not enough to identify a task, because BR can restart
+   * one with the same name and timestamp in another storage.
+   */
+  #covered: { readonly info: Uint8Array; readonly steps: readonly Step[] } | undefined;
+
+  /** The range deletions after the checkpoint that this store has already copied to the log of this task. */
+  #copied = new Set<string>();
+  /** The list of keyspaces that this store has last written to the log of this task. */
+  #savedKeyspaces = '';
+  readonly #failures: FailureLog;
+
+  constructor(options: CheckpointsOptions) {
+    this.#options = options;
+    this.#failures = new FailureLog(options.log);
+  }
+
+  close(): void {
+    this.#closed = true;
+    this.#timer?.cancel();
+  }
+
+  /** Schedules a round shortly. Called when a task has started, and after each flush. */
+  soon(): void {
+    const nowMs = this.#options.clock.monotonicMs();
+    if (this.#dueMs - nowMs > SOON_MS) this.#arm(SOON_MS);
+  }
+
+  #arm(delayMs: number): void {
+    this.#timer?.cancel();
+    this.#dueMs = Number.POSITIVE_INFINITY;
+    if (this.#closed || this.#options.backup.task === undefined) return;
+    this.#dueMs = this.#options.clock.monotonicMs() + delayMs;
+    this.#timer = this.#options.clock.setTimer(delayMs, () => void this.#round());
+  }
+
+  async #round(): Promise<void> {
+    if (this.#running) return;
+    this.#running = true;
+    const { backup, config, pd, store, clock } = this.#options;
+    try {
+      const { task } = backup;
+      if (task !== undefined && this.#isFirst()) await this.#advance(task);
+      this.#failures.clear(0);
+    } catch (error) {
+      if (!this.#closed) this.#failures.report(0, 'failed to advance the log backup checkpoint', error);
+      // Without changes to flush, this is the only write that notices a broken storage.
+      if (error instanceof StorageError && backup.task !== undefined) {
+        await reportLogError(pd, backup.task.name, store.storeId, describeError(error), clock.wallMs());
+      }
+    } finally {
+      this.#running = false;
+      this.#arm(config.checkpointIntervalMs);
+    }
+  }
+
+  #isFirst(): boolean {
+    for (const { region, isLeader } of this.#options.store.peers.values()) {
+      if (isLeader && region.startKey.length === 0 && region.peers.length > 0) return true;
+    }
+    return false;
+  }
+
+  async #advance(task: LogTask): Promise<void> {
+    const { pd, store, disk, clock } = this.#options;
+    const flushedTs = (task.paused ? undefined : await this.#least(task)) ?? 0n;
+    const least = flushedTs > task.checkpoint ? await this.#copyDeletions(task, flushedTs) : 0n;
+    const isNews = least > task.checkpoint;
+    await this.#holdGarbage(task.name, isNews ? least : task.checkpoint);
+    if (!isNews) return;
+    const storage = openStorage({ disk, clock }, task.info.storage);
+    if (this.#options.hasKeyspaces) {
+      // A restore needs the names of the keyspaces that were created after its backup.
+      const keyspaces = JSON.stringify(await listKeyspaces(pd));
+      if (keyspaces !== this.#savedKeyspaces) await storage.write(`v1/keyspaces/${least}.json`, utf8(keyspaces));
+      this.#savedKeyspaces = keyspaces;
+    }
+    await storage.write(`v1/global_checkpoint/${store.storeId}.ts`, u64(least, true));
+    await pd.call(meta.MetaStorage.Put, { key: utf8(checkpointKey(task.name)), value: u64(least) });
+  }
+
+  /**
+   * Copies new range deletions from PD's journal to the log, and returns how far the checkpoint may advance. The
+   * journal is read after `flushedTs` was determined, so it lists every deletion that can have affected the log up to
+   * there.
+   */
+  async #copyDeletions(task: LogTask, flushedTs: bigint): Promise<bigint> {
+    const { pd, backup } = this.#options;
+    const deletions = await new RangeDeletionJournal(pd).since(task.checkpoint);
+    const copied = new Set<string>();
+    const fresh: RangeDeletion[] = [];
+    let checkpoint = flushedTs;
+    for (const deletion of deletions) {
+      const id = rangeDeletionId(deletion);
+      const isCopied = this.#copied.has(id);
+      if (isCopied || deletion.completed || deletion.endTs <= flushedTs || isSuperseded(deletion, deletions)) {
+        copied.add(id);
+        if (!isCopied) fresh.push(deletion);
+      } else if (deletion.loggedTs < checkpoint) {
+        // The deletion is in progress. The checkpoint waits for its outcome, or for the end of its window.
+        checkpoint = deletion.loggedTs;
+      }
+    }
+    if (fresh.length > 0) await backup.writeDeletions(fresh, task.checkpoint);
+    this.#copied = copied;
+    return checkpoint;
+  }
+
+  /** Returns the minimum checkpoint over all keys of the task. */
+  async #least(task: LogTask): Promise<bigint | undefined> {
+    const { ranges, checkpoint } = task;
+    const info = StreamBackupTaskInfo.encode(task.info);
+    const known = this.#covered;
+    const before = known !== undefined && equalBytes(known.info, info) ? known.steps : [];
+    if (before.length === 0) {
+      this.#copied = new Set();
+      this.#savedKeyspaces = '';
+    }
+    const told: ReportedFrames[] = [];
+    for (const range of ranges) told.push(...(await this.#askAll(range)));
+    told.sort((a, b) => compareBytes(a.startKey, b.startKey));
+    const steps = risen(risen(before, evenSteps(checkpoint)), stepsOf(told));
+    this.#covered = { info, steps };
+    return leastStep(steps, ranges);
+  }
+
+  /** Queries the leaders of all regions in a range for their checkpoints. */
+  async #askAll({ startKey, endKey }: KeyRange): Promise<readonly ReportedFrames[]> {
+    const told: ReportedFrames[] = [];
+    for (let from: Uint8Array | undefined = startKey; from !== undefined; ) {
+      const page = await this.#options.pd.scanRegions(from, endKey, PAGE);
+      const byStore = new Map<number, Region[]>();
+      for (const { region, leader } of page) {
+        if (leader !== undefined) byStore.set(leader.storeId, [...(byStore.get(leader.storeId) ?? []), region]);
+      }
+      told.push(...(await Promise.all([...byStore].map((asked) => this.#ask(...asked)))).flat());
+      const last = page.at(-1)?.region.endKey ?? EMPTY_BYTES;
+      const isEnd = last.length === 0 || (endKey.length > 0 && compareBytes(last, endKey) >= 0);
+      from = isEnd || page.length < PAGE ? undefined : last;
+    }
+    return told;
+  }
+
+  /**
+   * Omits regions without a checkpoint, which have changed or have a new leader, and all regions of an unreachable
+   * store.
+   */
+  async #ask(storeId: number, regions: readonly Region[]): Promise<readonly ReportedFrames[]> {
+    const { store, backup, clientOf, log } = this.#options;
+    const versionOf = ({ regionEpoch }: Region): number => regionEpoch?.version ?? 0;
+    let checkpoints: readonly (bigint | undefined)[] = [];
+    if (storeId === store.storeId) checkpoints = regions.map((one) => backup.checkpointOf(one.id, versionOf(one)));
+    else {
+      try {
+        const client = await clientOf(storeId);
+        const wanted = regions.map((one) => ({ id: one.id, epochVersion: versionOf(one) }));
+        const limit = { timeoutMs: CALL_TIMEOUT_MS };
+        const answer = await client.unary(Rpc.GetLastFlushTSOfRegion, { regions: wanted }, limit);
+        checkpoints = answer.checkpoints.map(({ err, checkpoint }) => (err === undefined ? checkpoint : undefined));
+      } catch (error) {
+        log.warn?.('failed to get the log backup checkpoints of a store', {
+          store: storeId,
+          error: describeError(error),
+        });
+      }
+    }
+    return regions.flatMap(({ startKey, endKey }, i) => {
+      const checkpoint = checkpoints[i] ?? 0n;
+      return checkpoint === 0n ? [] : [{ startKey, endKey, checkpoint }];
+    });
+  }
+
+  async #holdGarbage(task: string, ts: bigint): Promise<void> {
+    const nowMs = this.#options.clock.monotonicMs();
+    const held = this.#held;
+    if (held?.task === task && held.ts === ts && nowMs - held.atMs < SAFE_POINT_MS) return;
+    const serviceId = utf8(safePointId(task));
+    await this.#options.pd.updateServiceGcSafePoint(serviceId, BigInt(SAFE_POINT_SECONDS), ts - 1n);
+    if (this.#options.hasKeyspaces)
+      await holdAllKeyspaces(this.#options.pd, safePointId(task), BigInt(SAFE_POINT_SECONDS), ts);
+    this.#held = { task, ts, atMs: nowMs };
+  }
+}
+
+function safePointId(task: string): string {
+  return `backup-stream-${task}`;
+}

@@ -1,0 +1,429 @@
+/**
+ * A store's part of a log backup. Every commit in the regions that it leads reaches the task's storage within
+ * `log-backup.max-flush-interval`.
+ *
+ *   task in PD -> for each led region: a scan from the checkpoint, then all applied entries (region-log.ts)
+ *   flush: a quorum confirms each resolved timestamp -> files and metadata (log-files.ts) -> region checkpoints
+ *
+ * The store keeps none of this on disk. Changes that are lost in a crash, a leader change, a split or a failed write
+ * are after the task's checkpoint, so the next leader's scan finds them. GC does not pass the checkpoint
+ * (checkpoints.ts).
+ */
+import { describeError, equalBytes, type Logger } from '@tessera/base';
+import { type Clock, type Disk, type Random, sleep, type Tasks, type Timer } from '@tessera/env';
+import type { PdClient, RangeDeletion } from '@tessera/pd-client';
+import { StreamBackupTaskInfo } from '@tessera/proto/backup';
+import type { SSTMeta } from '@tessera/proto/import_sstpb';
+import { Context } from '@tessera/proto/kvrpcpb';
+import type { Region } from '@tessera/proto/metapb';
+import { listenTo, type Observer, type RaftStore, RateLimiter, type RegionKv, stopListening } from '@tessera/raftstore';
+import { flashbackContext } from '@tessera/storage';
+import { FailureLog, type Isolated, isolate } from '../../core/common/isolation.ts';
+import { holdRegion } from '../../core/raft/region-read.ts';
+import { type DataRange, overlapsRegion } from '../../core/range-deletion/range-deleter.ts';
+import type { ResolvedTs } from '../resolved-ts/resolved-ts.ts';
+import type { LogBackupMetrics, LogBackupState } from './log-backup-metrics.ts';
+import { greatestTs, type LogFiles, leastTs, openLogFiles } from './log-files.ts';
+import { logTables } from './log-ssts.ts';
+import { isWanted, type LogTask, reportLogError } from './log-task.ts';
+import { type RawClock, settledWithRaw } from './raw-clock.ts';
+import { type LoggedChanges, RegionLog } from './region-log.ts';
+import { scanRegion } from './region-scan.ts';
+
+export interface LogBackupConfig {
+  enable: boolean;
+  flushIntervalMs: number;
+  checkpointIntervalMs: number;
+  /** The size of buffered changes that triggers an early flush. */
+  bufferBytes: number;
+  scanBytesPerSecond: number;
+}
+
+export interface LogBackupOptions {
+  readonly clock: Clock;
+  readonly tasks: Tasks;
+  readonly random: Random;
+  readonly log: Logger;
+  /** The disk for a log storage that is a local directory. */
+  readonly disk: Disk;
+  readonly pd: PdClient;
+  readonly store: RaftStore;
+  readonly kv: RegionKv;
+  readonly resolvedTs: ResolvedTs;
+  readonly config: Readonly<LogBackupConfig>;
+  readonly metrics: LogBackupMetrics;
+  /** Undefined in API V1, where raw keys have no versions and are not logged. */
+  readonly rawClock: RawClock | undefined;
+}
+
+export interface FlushedRegion {
+  readonly region: Region;
+  readonly checkpoint: bigint;
+}
+
+type Peer = NonNullable<ReturnType<RaftStore['peers']['get']>>;
+
+const SCANS_AT_ONCE = 2;
+/**
+ * The buffer limit as a multiple of `bufferBytes`. It is reached if the storage is slow or unavailable. The buffers are
+ * then discarded, and a later scan finds their changes.
+ */
+const BUFFERS_MAX = 4;
+const RETRY_MS = 5000;
+/** The longest time that a range deletion waits for the log. Client requests time out after about ten seconds. */
+const DELETION_WAIT_MS = 2000;
+const SCAN_POLL_MS = 20;
+
+export class LogBackup implements Observer, Isolated {
+  readonly #options: LogBackupOptions;
+  readonly #regions = new Map<number, RegionLog>();
+  readonly #waiting = new Set<number>();
+  readonly #limiter: RateLimiter;
+  #scans = 0;
+  #files: LogFiles | undefined;
+  #bytes = 0;
+  #timer: Timer | undefined;
+  #retry: Timer | undefined;
+  #flushing: Promise<string | undefined> | undefined;
+  #closed = false;
+  readonly #failures: FailureLog;
+  task: LogTask | undefined;
+  /** Called after a flush, with the regions whose checkpoints have advanced. */
+  flushed: (regions: readonly FlushedRegion[]) => void = () => {};
+
+  constructor(options: LogBackupOptions) {
+    this.#options = options;
+    this.#failures = new FailureLog(options.log);
+    this.#limiter = new RateLimiter(options.clock, options.config.scanBytesPerSecond);
+  }
+
+  get state(): LogBackupState {
+    let least: LogBackupState['least'];
+    for (const [regionId, { checkpoint }] of this.#regions) {
+      if (checkpoint > 0n && (least === undefined || checkpoint < least.checkpoint)) least = { regionId, checkpoint };
+    }
+    const [regions, waitingScans, scans, bytes] = [this.#regions.size, this.#waiting.size, this.#scans, this.#bytes];
+    return { task: this.task, failing: this.#failures.isFailing, regions, waitingScans, scans, bytes, least };
+  }
+
+  /** Returns 0 before the region's first flush, and undefined if this store is not logging the region. */
+  checkpointOf(regionId: number, regionVersion: number): bigint | undefined {
+    const log = this.#regions.get(regionId);
+    return log?.region.regionEpoch?.version === regionVersion ? log.checkpoint : undefined;
+  }
+
+  /** Returns the reason why SST files cannot be ingested into the region now, because they could not be logged. */
+  rejectionOfSsts(regionId: number): string | undefined {
+    const { task } = this;
+    const region = this.#options.store.peers.get(regionId)?.region;
+    if (task === undefined || region === undefined || this.#files !== undefined || !isWanted(task, region)) return;
+    const why = task.paused ? 'is paused: resume it first, or stop it' : 'cannot be written';
+    return `cannot ingest SST files because the log backup "${task.name}" ${why}`;
+  }
+
+  /** Logs SST files that were ingested into a region led here. Resolves with an error message if that failed. */
+  async takeTables(regionId: number, tables: readonly SSTMeta[]): Promise<string | undefined> {
+    const { task } = this;
+    const peer = this.#options.store.peers.get(regionId);
+    if (task === undefined || (peer !== undefined && !isWanted(task, peer.region))) return undefined;
+    try {
+      if (this.#files === undefined || peer === undefined)
+        throw new Error('the task has stopped, or the region has left this store');
+      return await logTables(this.#options, this.#files, peer, tables, task.checkpoint);
+    } catch (error) {
+      // The new scan logs the ingested versions that are newer than the checkpoint, or holds the checkpoint back.
+      this.#abortRegion(regionId, error);
+      return `the SST files were ingested, but could not be added to the log backup "${task.name}": ${describeError(error)}`;
+    }
+  }
+
+  /**
+   * Flushes the regions of a range that is about to be deleted, because a later scan would not find its versions.
+   * Resolves with the timestamp up to which the log holds all changes of the range. Never rejects.
+   */
+  async flushRange(range: DataRange): Promise<bigint> {
+    const { task } = this;
+    const { store, clock } = this.#options;
+    if (task === undefined) return 0n;
+    const regionIds = (): number[] =>
+      [...store.peers.values()]
+        .filter(({ region, initialized }) => initialized && overlapsRegion(range, region) && isWanted(task, region))
+        .map(({ region }) => region.id);
+    const isScanning = (id: number): boolean =>
+      store.peers.get(id)?.isLeader === true && this.#regions.get(id)?.isScanned !== true;
+    if (this.#files !== undefined && regionIds().length > 0) {
+      const waited = Promise.withResolvers<void>();
+      let isLate = false;
+      const timer = clock.setTimer(DELETION_WAIT_MS, () => {
+        isLate = true;
+        waited.resolve();
+      });
+      const flush = async (): Promise<void> => {
+        while (!isLate && !this.#closed && regionIds().some(isScanning)) await sleep(clock, SCAN_POLL_MS);
+        // A flush that is already running may have taken its changes too early.
+        await this.#flushing;
+        await this.flush();
+      };
+      void flush().then(waited.resolve, waited.resolve);
+      await waited.promise;
+      timer.cancel();
+    }
+    const flushed = leastTs(regionIds().map((id) => this.#regions.get(id)?.checkpoint ?? 0n));
+    return greatestTs([flushed, task.checkpoint]);
+  }
+
+  /** Stores records of range deletions in the log. Rejects if the log storage cannot be written. */
+  async writeDeletions(deletions: readonly RangeDeletion[], resolvedTs: bigint): Promise<void> {
+    const files = this.#files;
+    if (files === undefined) throw new Error('no log backup is running on this store');
+    await files.write({ changes: [], deletions, flushTs: await this.#options.pd.getTimestamp(), resolvedTs });
+  }
+
+  /** Discards all buffered changes. The regions are scanned again from the task's checkpoint. */
+  abort(error: unknown): void {
+    this.#dropAll();
+    this.#tryAgain();
+    void this.#reportError(error);
+  }
+
+  /** Applies the current state of the task in PD. */
+  subscribe(task: LogTask | undefined): void {
+    const before = this.task;
+    const definitionOf = (one: LogTask | undefined): Uint8Array => StreamBackupTaskInfo.encode(one?.info ?? {}).slice();
+    const isSame = before?.name === task?.name && equalBytes(definitionOf(before), definitionOf(task));
+    this.task = task;
+    if (isSame && before?.paused === task?.paused) return;
+    this.#timer?.cancel();
+    this.#dropAll();
+    this.#failures.clearAll();
+    this.#files = undefined;
+    if (task === undefined || task.paused || this.#closed) return;
+    try {
+      this.#files = openLogFiles(this.#options, task.info);
+    } catch (error) {
+      void this.#reportError(error);
+      return;
+    }
+    this.#options.log.info?.('a log backup begins on this store', { task: task.name, since: task.checkpoint });
+    this.#followAll();
+    this.#arm();
+  }
+
+  close(): void {
+    this.#closed = true;
+    this.#timer?.cancel();
+    this.#retry?.cancel();
+    this.#limiter.close();
+    this.#dropAll();
+  }
+
+  // ---- regions
+
+  #followAll(): void {
+    for (const { region, isLeader } of this.#options.store.peers.values()) if (isLeader) this.#follow(region.id);
+  }
+
+  #follow(regionId: number): void {
+    if (this.#files === undefined) return;
+    this.#waiting.add(regionId);
+    this.#options.tasks.defer(() => isolate(this, () => this.#next()));
+  }
+
+  #drop(regionId: number): void {
+    this.#waiting.delete(regionId);
+    const log = this.#regions.get(regionId);
+    if (log === undefined) return;
+    log.isOver = true;
+    this.#regions.delete(regionId);
+    this.#bytes -= log.sizeBytes;
+    stopListening(this.#options.store.peers.get(regionId), log);
+  }
+
+  #dropAll(): void {
+    this.#waiting.clear();
+    for (const regionId of [...this.#regions.keys()]) this.#drop(regionId);
+  }
+
+  #next(): void {
+    while (this.#scans < SCANS_AT_ONCE && !this.#closed) {
+      const [regionId] = this.#waiting;
+      if (regionId === undefined) return;
+      this.#waiting.delete(regionId);
+      const peer = this.#options.store.peers.get(regionId);
+      const { task } = this;
+      if (peer?.isLeader !== true || task === undefined || !isWanted(task, peer.region)) continue;
+      this.#scans++;
+      void this.#begin(peer, task)
+        .catch((error: unknown) => this.#abortRegion(regionId, error))
+        .finally(() => {
+          this.#scans--;
+          isolate(this, () => this.#next());
+        });
+    }
+  }
+
+  /** The region has no checkpoint until a new scan succeeds, so the task's checkpoint cannot pass what was lost. */
+  #abortRegion(regionId: number, error: unknown): void {
+    this.#drop(regionId);
+    this.#tryAgain();
+    if (!this.#closed) void this.#reportError(error, regionId);
+  }
+
+  async #begin(peer: Peer, task: LogTask): Promise<void> {
+    const { kv, clock, metrics, rawClock } = this.#options;
+    const { region } = peer;
+    const beganMs = clock.monotonicMs();
+    let scannedBytes = 0;
+    this.#drop(region.id);
+    const log: RegionLog = new RegionLog(region, {
+      hasRawVersions: rawClock !== undefined,
+      grown: (bytes) => this.#grow(log, bytes),
+      failed: (error) => this.#abortRegion(region.id, error),
+    });
+    const context = Object.assign(new Context(), {
+      regionId: region.id,
+      regionEpoch: region.regionEpoch,
+      peer: region.peers.find(({ id }) => id === peer.peerId),
+    });
+    // The listener is attached together with the snapshot, so that no entry is missed.
+    const joined = (): void => {
+      this.#regions.set(region.id, log);
+      listenTo(peer, log);
+    };
+    const snapshot = await holdRegion(kv, flashbackContext(context), undefined, joined);
+    if (snapshot.kind === 'refused') {
+      // The region has changed, or is about to.
+      this.#tryAgain();
+      return;
+    }
+    try {
+      const scan = scanRegion(snapshot, log, { since: task.checkpoint, raw: rawClock !== undefined });
+      for await (const _ of scan) {
+        await this.#limiter.take(log.scannedBytes - scannedBytes);
+        scannedBytes = log.scannedBytes;
+        if (this.#bytes > this.#options.config.bufferBytes) await this.flush();
+        await new Promise<void>((resolve) => this.#options.tasks.defer(resolve));
+      }
+      log.isScanned = !log.isOver;
+      metrics.scanned(clock.monotonicMs() - beganMs, scannedBytes);
+      if (log.isScanned) this.#failures.clear(region.id);
+    } finally {
+      snapshot.release();
+    }
+  }
+
+  #grow(log: RegionLog, bytes: number): void {
+    if (log.isOver) return;
+    this.#bytes += bytes;
+    const { bufferBytes } = this.#options.config;
+    if (this.#bytes > bufferBytes * BUFFERS_MAX) {
+      this.#options.tasks.defer(() => {
+        this.#dropAll();
+        this.#tryAgain();
+      });
+    } else if (this.#bytes > bufferBytes && this.#flushing === undefined) {
+      this.#options.tasks.defer(() => void this.flush());
+    }
+  }
+
+  #tryAgain(): void {
+    if (this.#closed || this.#retry !== undefined) return;
+    this.#retry = this.#options.clock.setTimer(RETRY_MS, () => {
+      this.#retry = undefined;
+      for (const { region, isLeader } of this.#options.store.peers.values()) {
+        if (isLeader && !this.#regions.has(region.id)) this.#follow(region.id);
+      }
+    });
+  }
+
+  // ---- flushing
+
+  #arm(): void {
+    this.#timer?.cancel();
+    if (this.#closed || this.#files === undefined) return;
+    this.#timer = this.#options.clock.setTimer(this.#options.config.flushIntervalMs, () => {
+      void this.flush().then(() => this.#arm());
+    });
+  }
+
+  /** Writes the buffered changes. Resolves with an error message if that failed, and never rejects. */
+  flush(): Promise<string | undefined> {
+    this.#flushing ??= this.#flush().finally(() => {
+      this.#flushing = undefined;
+    });
+    return this.#flushing;
+  }
+
+  async #flush(): Promise<string | undefined> {
+    const files = this.#files;
+    if (files === undefined) return 'no log backup is running on this store';
+    try {
+      const { pd, resolvedTs, clock, metrics, rawClock, store } = this.#options;
+      const scanned = new Set([...this.#regions.values()].filter(({ isScanned }) => isScanned));
+      const rawTs = await rawClock?.timestamp();
+      const settled = await resolvedTs.settled([...scanned].map(({ region }) => region.id));
+      const flushTs = await pd.getTimestamp();
+      // The buffers hold everything that has been applied, and therefore everything up to the resolved timestamps.
+      const changes: LoggedChanges[] = [];
+      const moved: { readonly log: RegionLog; readonly checkpoint: bigint }[] = [];
+      for (const [regionId, log] of this.#regions) {
+        let checkpoint = settled.get(regionId);
+        if (rawClock !== undefined && rawTs !== undefined && checkpoint !== undefined)
+          checkpoint = settledWithRaw(rawClock, store.peers.get(regionId), log, checkpoint, rawTs);
+        if (checkpoint !== undefined && scanned.has(log)) moved.push({ log, checkpoint });
+        this.#bytes -= log.sizeBytes;
+        changes.push(log.take());
+      }
+      const least = leastTs([flushTs, ...moved.map(({ checkpoint }) => checkpoint)]);
+      const beganMs = clock.monotonicMs();
+      await files.write({ changes, flushTs, resolvedTs: least });
+      metrics.flushed(
+        clock.monotonicMs() - beganMs,
+        changes.reduce((sum, { writes, values }) => sum + writes.length + values.length, 0),
+      );
+      this.#failures.clear(0);
+      const told: FlushedRegion[] = [];
+      for (const { log, checkpoint } of moved) {
+        if (log.isOver || checkpoint <= log.checkpoint) continue;
+        log.checkpoint = checkpoint;
+        told.push({ region: log.region, checkpoint });
+      }
+      this.flushed(told);
+      return undefined;
+    } catch (error) {
+      // The buffers that were taken are lost, but a new scan finds their changes in the regions.
+      this.#dropAll();
+      this.#tryAgain();
+      await this.#reportError(error);
+      return describeError(error);
+    }
+  }
+
+  /** Logs the error once, and stores it in PD for `backup log status`. Region id 0 stands for the whole task. */
+  async #reportError(error: unknown, regionId = 0): Promise<void> {
+    const { pd, clock, store, metrics } = this.#options;
+    const message = `${regionId === 0 ? '' : `region ${regionId}: `}${describeError(error)}`;
+    metrics.failed();
+    this.#failures.report(regionId, 'the log backup failed and will be retried from its checkpoint', error);
+    await reportLogError(pd, this.task?.name ?? '', store.storeId, message, clock.wallMs());
+  }
+
+  // ---- region events
+
+  leaderChanged(region: Region, peerId: number, leader: number): void {
+    if (leader === peerId) this.#follow(region.id);
+    else this.destroyed(region.id);
+  }
+
+  regionChanged(region: Region): void {
+    const log = this.#regions.get(region.id);
+    if (log === undefined || log.region.regionEpoch?.version === region.regionEpoch?.version) return;
+    this.#drop(region.id);
+    this.#follow(region.id);
+  }
+
+  destroyed(regionId: number): void {
+    this.#failures.clear(regionId);
+    this.#drop(regionId);
+  }
+}

@@ -1,0 +1,100 @@
+/** Assembles the log backup of a store. */
+import type { GrpcServerApi } from '@tessera/grpc';
+import { isolate } from '../../core/common/isolation.ts';
+import type { PeerStreams } from '../../core/common/peer-streams.ts';
+import type { Replicated } from '../../core/raft/replicate.ts';
+import type { RangeDeleter } from '../../core/range-deletion/range-deleter.ts';
+import type { OpenedStorages } from '../../core/rpc/storages.ts';
+import type { StoreContext } from '../../core/store-context.ts';
+import type { ResolvedTs } from '../resolved-ts/resolved-ts.ts';
+import { Checkpoints } from './checkpoints.ts';
+import { LogBackup, type LogBackupConfig } from './log-backup.ts';
+import { LogBackupMetrics } from './log-backup-metrics.ts';
+import { LogBackupService } from './log-backup-service.ts';
+import { LOG_TASKS_PREFIX, tasksOf } from './log-task.ts';
+
+export interface LogBackupParts {
+  readonly server: GrpcServerApi;
+  readonly resolvedTs: ResolvedTs;
+  readonly peerStreams: PeerStreams;
+  readonly storages: OpenedStorages & { readonly ranges: RangeDeleter };
+}
+
+/** Returns undefined if `log-backup.enable` is off. The log backup is closed with the store's parts. */
+export function openLogBackup(
+  { env, online, log: parent, pd, observers, parts, background }: StoreContext,
+  { store, kv, clientOf }: Replicated,
+  { server, resolvedTs, peerStreams, storages }: LogBackupParts,
+): LogBackup | undefined {
+  if (!online.current['log-backup.enable']) return undefined;
+  const config: LogBackupConfig = {
+    enable: true,
+    flushIntervalMs: 0,
+    checkpointIntervalMs: 0,
+    bufferBytes: 0,
+    scanBytesPerSecond: 1,
+  };
+  online.subscribe((changed) => {
+    config.flushIntervalMs = changed['log-backup.max-flush-interval'];
+    config.checkpointIntervalMs = changed['log-backup.min-ts-interval'];
+    config.bufferBytes = changed['log-backup.file-size-limit'];
+    config.scanBytesPerSecond = changed['log-backup.initial-scan-rate-limit'];
+  });
+  const { clock, tasks, random, disk } = env;
+  const log = parent.child({ name: 'log-backup' });
+  const metrics = new LogBackupMetrics();
+  const { timestamp, flow } = storages;
+  const hasVersions = online.current['storage.api-version'] === 2;
+  const rawClock = hasVersions ? { timestamp, heldBytes: () => flow.waitingBytes } : undefined;
+  const backup = new LogBackup({
+    clock,
+    tasks,
+    random,
+    disk,
+    log,
+    pd,
+    store,
+    kv,
+    resolvedTs,
+    config,
+    metrics,
+    rawClock,
+  });
+  background.more.push(() => metrics.text(backup.state));
+  const checkpoints = new Checkpoints({
+    clock,
+    log,
+    disk,
+    pd,
+    store,
+    backup,
+    config,
+    clientOf,
+    hasKeyspaces: hasVersions,
+  });
+  const service = new LogBackupService(backup, peerStreams);
+  service.register(server);
+  backup.flushed = (regions) => {
+    service.flushed(regions);
+    checkpoints.soon();
+  };
+  observers.addIsolated(backup);
+  storages.ranges.flushLog = (range) => backup.flushRange(range);
+  const stop = new AbortController();
+  void pd.follow(
+    LOG_TASKS_PREFIX,
+    (pairs) => {
+      // As with BR, only one task runs at a time.
+      const before = backup.task;
+      isolate(backup, () => backup.subscribe(tasksOf(pairs)[0]));
+      if (before === undefined) checkpoints.soon();
+    },
+    stop.signal,
+  );
+  parts.defer(async () => {
+    stop.abort();
+    checkpoints.close();
+    backup.close();
+  });
+  return backup;
+}

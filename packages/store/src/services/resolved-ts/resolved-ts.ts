@@ -1,0 +1,345 @@
+/**
+ * Tracks the timestamps up to which stale reads are safe. Every `resolved-ts.advance-ts-interval`, a round runs for the
+ * regions that this store leads:
+ *
+ *   1. Take a timestamp from PD.
+ *   2. Send CheckLeader to the other replicas' stores. A quorum confirms that no other peer has led since then.
+ *   3. Find the oldest lock of each region.
+ *   4. Send CheckLeader again, with the resolved timestamp and the index that a replica must have applied for it.
+ *
+ * A round makes two calls to each store, regardless of the number of regions. It causes no raft traffic, so idle
+ * regions remain hibernated.
+ */
+import { compareBytes, describeError, type Logger } from '@tessera/base';
+import type { Clock, Timer } from '@tessera/env';
+import type { GrpcClient, GrpcServerApi } from '@tessera/grpc';
+import type { PdClient } from '@tessera/pd-client';
+import * as kvrpcpb from '@tessera/proto/kvrpcpb';
+import { PeerRole, type Region } from '@tessera/proto/metapb';
+import * as pdpb from '@tessera/proto/pdpb';
+import { Tikv } from '@tessera/proto/tikvpb';
+import type { Observer, RaftStore, RegionKv } from '@tessera/raftstore';
+import { SafeTsTable, type TxnStorage } from '@tessera/storage';
+import type { OnlineConfig } from '../../config/online-config.ts';
+import { FailureLog, type Isolated } from '../../core/common/isolation.ts';
+import type { Observers } from '../../core/common/observers.ts';
+import type { BackgroundMetrics } from '../../core/metrics/background-metrics.ts';
+
+const CALL_TIMEOUT_MS = 5000;
+
+export interface ResolvedTsOptions {
+  readonly clock: Clock;
+  readonly background: BackgroundMetrics;
+  readonly log: Logger;
+  readonly pd: PdClient;
+  readonly store: RaftStore;
+  readonly kv: RegionKv;
+  readonly txn: TxnStorage;
+  clientOf(storeId: number): Promise<GrpcClient>;
+  /** `resolved-ts.enable` and `resolved-ts.advance-ts-interval`. Both can be changed online. */
+  readonly config: Readonly<ResolvedTsConfig>;
+}
+
+export interface ResolvedTsConfig {
+  enable: boolean;
+  intervalMs: number;
+}
+
+/** The voters after and before a membership change. They differ only in a joint configuration. */
+const INCOMING: readonly PeerRole[] = [PeerRole.Voter, PeerRole.IncomingVoter];
+const OUTGOING: readonly PeerRole[] = [PeerRole.Voter, PeerRole.DemotingVoter];
+
+type LeaderInfo = kvrpcpb.LeaderInfoInit & { readonly regionId: number };
+
+export class ResolvedTs implements Observer, Isolated {
+  readonly #options: ResolvedTsOptions;
+  readonly #failures: FailureLog;
+  #table = new SafeTsTable();
+  #timer: Timer | undefined;
+  #closed = false;
+
+  constructor(options: ResolvedTsOptions) {
+    this.#options = options;
+    this.#failures = new FailureLog(options.log);
+  }
+
+  start(): void {
+    this.#timer = this.#options.clock.setTimer(this.#options.config.intervalMs, () => void this.#round());
+  }
+
+  /** Reschedules the next round after the interval has changed. */
+  restart(): void {
+    if (this.#timer === undefined) return;
+    this.#timer.cancel();
+    this.start();
+  }
+
+  close(): void {
+    this.#closed = true;
+    this.#timer?.cancel();
+  }
+
+  register(server: GrpcServerApi): void {
+    server.unary(Tikv.CheckLeader, (call, bytes) => {
+      call.reply(kvrpcpb.CheckLeaderResponse, this.checkLeader(kvrpcpb.CheckLeaderRequest.decode(bytes)));
+    });
+  }
+
+  /** Forgets all safe timestamps, as a restart does. Stale reads are rejected until the next round. */
+  abort(error: unknown): void {
+    this.#failures.report(0, 'resolved timestamp tracking failed and was reset', error);
+    this.#table = new SafeTsTable();
+  }
+
+  split(derived: Region, created: readonly Region[]): void {
+    this.#table.split(derived, created);
+  }
+
+  /** A resolved timestamp remains valid under the next leader of its range. */
+  merged(merged: Region, source: Region): void {
+    const { peers } = this.#options.store;
+    // The source's safe timestamp is recorded for its version before PrepareMerge, which did not change its range.
+    const settled = (source.regionEpoch?.version ?? 0) - 1;
+    const known = this.#table.safeTs(source.id, settled, peers.get(source.id)?.applied ?? 0);
+    this.#table.merged(merged, this.safeTs(merged.id), known);
+  }
+
+  destroyed(regionId: number): void {
+    this.#table.forget(regionId);
+  }
+
+  /** Returns 0 if no safe timestamp is known. */
+  safeTs(regionId: number): bigint {
+    const peer = this.#options.store.peers.get(regionId);
+    if (peer === undefined || !peer.initialized) return 0n;
+    return this.#table.safeTs(regionId, peer.region.regionEpoch?.version ?? 0, peer.applied);
+  }
+
+  /** Returns the minimum over the regions that overlap `[start, end)` of encoded keys. An empty bound is unbounded. */
+  safeTsOfRange(start: Uint8Array, end: Uint8Array): bigint {
+    let least: bigint | undefined;
+    for (const { region } of this.#options.store.peers.values()) {
+      if (end.length > 0 && region.startKey.length > 0 && compareBytes(region.startKey, end) >= 0) continue;
+      if (region.endKey.length > 0 && compareBytes(region.endKey, start) <= 0) continue;
+      const safe = this.safeTs(region.id);
+      if (least === undefined || safe < least) least = safe;
+    }
+    return least ?? 0n;
+  }
+
+  /** Confirms another store's leadership as far as the local peers know it, and learns its resolved timestamps. */
+  checkLeader({ regions, ts }: kvrpcpb.CheckLeaderRequest): kvrpcpb.CheckLeaderResponseInit {
+    const agreed: number[] = [];
+    for (const { regionId, peerId, term, regionEpoch, readState } of regions) {
+      const peer = this.#options.store.peers.get(regionId);
+      const version = regionEpoch?.version ?? 0;
+      if (peer === undefined || peer.term !== term || peer.raft.leader !== peerId) continue;
+      if (peer.region.regionEpoch?.version !== version) continue;
+      agreed.push(regionId);
+      if (readState !== undefined && readState.safeTs > 0n) {
+        this.#table.learn(regionId, version, readState.safeTs, readState.appliedIndex);
+      }
+    }
+    return { regions: agreed, ts };
+  }
+
+  async #round(): Promise<void> {
+    this.#timer = undefined;
+    if (this.#options.config.enable) {
+      try {
+        await this.#advance();
+        this.#failures.clear(0);
+      } catch (error) {
+        if (!this.#closed) this.#failures.report(0, 'failed to advance the resolved timestamp', error);
+      }
+    }
+    if (!this.#closed) this.start();
+  }
+
+  /**
+   * Returns those of the regions for which a quorum of voters confirms that this store was still the leader after PD
+   * issued `ts`. This store has applied everything that earlier leaders wrote to them.
+   */
+  async confirm(
+    ts: bigint,
+    regionIds: Iterable<number>,
+    timeoutMs = CALL_TIMEOUT_MS,
+  ): Promise<readonly { readonly regionId: number; readonly term: number }[]> {
+    const led = this.#led(regionIds);
+    const confirmed = led.length === 0 ? [] : await this.#confirm(led, ts, timeoutMs);
+    return confirmed.map(({ regionId, term = 0 }) => ({ regionId, term }));
+  }
+
+  /** For each of the regions that this store leads, returns the timestamp up to which all commits have been applied. */
+  async settled(regionIds: Iterable<number>): Promise<ReadonlyMap<number, bigint>> {
+    const ts = await this.#options.pd.getTimestamp();
+    const led = this.#led(regionIds);
+    const settled = new Map<number, bigint>();
+    for (const info of led.length === 0 ? [] : await this.#confirm(led, ts, CALL_TIMEOUT_MS)) {
+      const state = await this.#resolve(info, ts);
+      if (state?.safeTs !== undefined) settled.set(info.regionId, state.safeTs);
+    }
+    return settled;
+  }
+
+  #led(regionIds: Iterable<number>): LeaderInfo[] {
+    const led: LeaderInfo[] = [];
+    for (const id of regionIds) {
+      const peer = this.#options.store.peers.get(id);
+      if (peer === undefined) continue;
+      // A leader does not know all locks until it has applied an entry of its own term. A region that is being merged
+      // away does not know when its range accepts writes elsewhere. This check follows the timestamp request, so a
+      // merge that starts later cannot affect that timestamp.
+      if (!peer.isLeader || peer.appliedTerm !== peer.term || peer.merging) continue;
+      led.push({
+        regionId: peer.region.id,
+        peerId: peer.peerId,
+        term: peer.term,
+        regionEpoch: peer.region.regionEpoch,
+      });
+    }
+    return led;
+  }
+
+  async #advance(): Promise<void> {
+    const { pd, store } = this.#options;
+    const ts = await pd.getTimestamp();
+    const led = this.#led(store.peers.keys());
+    if (led.length === 0) return;
+    const confirmed = await this.#confirm(led, ts, CALL_TIMEOUT_MS);
+    const settled: LeaderInfo[] = [];
+    for (const info of confirmed) {
+      const readState = await this.#resolve(info, ts);
+      if (readState !== undefined) settled.push({ ...info, readState });
+    }
+    this.#options.background.notAdvanced += led.length - settled.length;
+    await this.#tell(settled, ts);
+    await this.#report();
+  }
+
+  /** Returns the regions whose leadership a quorum confirms. A joint configuration needs both of its quorums. */
+  async #confirm(led: readonly LeaderInfo[], ts: bigint, timeoutMs: number): Promise<LeaderInfo[]> {
+    const votes = new Map<number, Set<number>>();
+    const answered = (storeId: number, { regions }: kvrpcpb.CheckLeaderResponse): void => {
+      for (const id of regions) votes.set(id, (votes.get(id) ?? new Set()).add(storeId));
+    };
+    await this.#callAll(led, ts, timeoutMs, answered);
+    const { store } = this.#options;
+    return led.filter(({ regionId }) => {
+      const peers = store.peers.get(regionId)?.region.peers ?? [];
+      const agrees = (id: number): boolean => id === store.storeId || votes.get(regionId)?.has(id) === true;
+      return [INCOMING, OUTGOING].every((roles) => {
+        const voters = peers.filter(({ role }) => roles.includes(role));
+        return voters.filter(({ storeId }) => agrees(storeId)).length * 2 > voters.length;
+      });
+    });
+  }
+
+  async #resolve(info: LeaderInfo, ts: bigint): Promise<kvrpcpb.ReadStateInit | undefined> {
+    const { store, kv, txn } = this.#options;
+    const peer = store.peers.get(info.regionId);
+    if (peer === undefined || !peer.isLeader || peer.term !== info.term || peer.merging) return undefined;
+    if (peer.region.regionEpoch?.version !== info.regionEpoch?.version) return undefined;
+    // The in-memory locks are checked before the snapshot is taken. A lock that leaves memory has been applied.
+    const bound = txn.settle(peer.region, ts);
+    const appliedIndex = peer.applied;
+    const snapshot = kv.localSnapshot(peer);
+    if (snapshot.kind === 'refused') return undefined;
+    const safeTs = await txn.resolve(snapshot, bound);
+    return safeTs === undefined ? undefined : { appliedIndex, safeTs };
+  }
+
+  async #tell(settled: readonly LeaderInfo[], ts: bigint): Promise<void> {
+    for (const { regionId, regionEpoch, readState } of settled) {
+      const { safeTs = 0n, appliedIndex = 0 } = readState ?? {};
+      this.#table.learn(regionId, regionEpoch?.version ?? 0, safeTs, appliedIndex);
+    }
+    await this.#callAll(settled, ts, CALL_TIMEOUT_MS, () => {});
+  }
+
+  /** Makes one call to each store that has a replica of any of the regions. */
+  async #callAll(
+    infos: readonly LeaderInfo[],
+    ts: bigint,
+    timeoutMs: number,
+    answered: (storeId: number, response: kvrpcpb.CheckLeaderResponse) => void,
+  ): Promise<void> {
+    const { store, clientOf, log, clock, background } = this.#options;
+    const byStore = new Map<number, LeaderInfo[]>();
+    for (const info of infos) {
+      for (const { storeId } of store.peers.get(info.regionId)?.region.peers ?? []) {
+        if (storeId === store.storeId) continue;
+        const list = byStore.get(storeId);
+        if (list === undefined) byStore.set(storeId, [info]);
+        else list.push(info);
+      }
+    }
+    await Promise.all(
+      [...byStore].map(async ([storeId, regions]) => {
+        try {
+          const client = await clientOf(storeId);
+          const startMs = clock.monotonicMs();
+          answered(storeId, await client.unary(Tikv.CheckLeader, { regions, ts }, { timeoutMs }));
+          const sizeBytes = regions.length * kvrpcpb.LeaderInfo.encode(regions[0] ?? {}).length;
+          background.leadersChecked(regions.length, sizeBytes, clock.monotonicMs() - startMs);
+        } catch (error) {
+          log.debug?.('a CheckLeader request failed', { store: storeId, error: describeError(error) });
+        }
+      }),
+    );
+  }
+
+  async #report(): Promise<void> {
+    const { pd, store } = this.#options;
+    let least: bigint | undefined;
+    for (const { region, isLeader } of store.peers.values()) {
+      const safe = isLeader ? this.safeTs(region.id) : undefined;
+      if (safe !== undefined && (least === undefined || safe < least)) least = safe;
+    }
+    if (least === undefined || least === 0n) return;
+    await pd.call(pdpb.PD.ReportMinResolvedTS, { storeId: store.storeId, minResolvedTs: least }).catch(() => {});
+  }
+}
+
+export interface ResolvedTsParts {
+  readonly background: BackgroundMetrics;
+  readonly env: { readonly clock: Clock };
+  readonly online: OnlineConfig;
+  readonly pd: PdClient;
+  readonly log: Logger;
+  readonly observers: Observers;
+}
+
+/** Provides the safe timestamps for stale reads. Disposing of `parts` stops the rounds. */
+export function openResolvedTs(
+  { env, online, pd, log, observers, background }: ResolvedTsParts,
+  { store, kv }: { readonly store: RaftStore; readonly kv: RegionKv },
+  { server, txn, clientOf }: { server: GrpcServerApi; txn: TxnStorage; clientOf(id: number): Promise<GrpcClient> },
+  parts: AsyncDisposableStack,
+): ResolvedTs {
+  const config: ResolvedTsConfig = { enable: true, intervalMs: 0 };
+  const { clock } = env;
+  const made = new ResolvedTs({
+    clock,
+    log: log.child({ name: 'resolved-ts' }),
+    pd,
+    store,
+    kv,
+    txn,
+    clientOf,
+    config,
+    background,
+  });
+  made.register(server);
+  observers.addIsolated(made);
+  txn.safeTs = (regionId) => made.safeTs(regionId);
+  online.subscribe((changed) => {
+    config.enable = changed['resolved-ts.enable'];
+    if (config.intervalMs === changed['resolved-ts.advance-ts-interval']) return;
+    config.intervalMs = changed['resolved-ts.advance-ts-interval'];
+    made.restart();
+  });
+  made.start();
+  parts.defer(async () => made.close());
+  return made;
+}
