@@ -35,3 +35,12 @@ test('layers: a folder imports only from itself and from lower folders', () => {
   assert.match(check(file('high/b', '../top.ts')).join(), /higher layer/);
   assert.match(check(file('new/e')).join(), /has no layer/);
 });
+
+test('layers: a file belongs to the longest listed path, which may be a nested folder or a file', () => {
+  const check = (...files: ReturnType<typeof file>[]) =>
+    layerViolations(files, { a: ['ports.ts', 'core/low', 'core', 'extras/one'] });
+  assert.deepEqual(check(file('extras/one/a', '../../core/b.ts'), file('core/b', './low/c.ts', '../ports.ts')), []);
+  assert.match(check(file('core/low/c', '../b.ts')).join(), /higher layer/);
+  assert.match(check(file('ports', './core/low/c.ts')).join(), /higher layer/);
+  assert.match(check(file('extras/two/d')).join(), /has no layer/);
+});

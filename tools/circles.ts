@@ -7,7 +7,10 @@ import { posix } from 'node:path';
 import { importsOf, type SourceFile } from './graph.ts';
 import { isTest, readText, sourceFiles } from './house.ts';
 
-/** The folders in a package's `src`, lowest first. The files directly in `src` are above all of them. */
+/**
+ * The layers of a package, lowest first. A layer is a folder or a file, given by its path in `src`, and a file belongs to
+ * the longest path that contains it. The remaining files directly in `src` are above all layers.
+ */
 const FOLDER_LAYERS: Readonly<Record<string, readonly string[]>> = {
   raftstore: [
     'common',
@@ -24,6 +27,52 @@ const FOLDER_LAYERS: Readonly<Record<string, readonly string[]>> = {
     'recovery',
     'repair',
   ],
+  storage: [
+    'common',
+    'resource-control',
+    'read-pool',
+    'causal-ts',
+    'flow-control',
+    'raw',
+    'mvcc',
+    'txn',
+    'lock-wait',
+    'resolved-ts',
+    'gc',
+    'scheduler',
+  ],
+  store: [
+    'config',
+    'tls.ts',
+    'core/common',
+    'core/metrics',
+    'core/users',
+    'core/resources',
+    'core/store-context.ts',
+    'core/raft',
+    'core/pd',
+    'core/boot',
+    'core/coprocessor',
+    'core/range-deletion',
+    'core/deadlock',
+    'core/rpc',
+    'core/service-host.ts',
+    'services/resolved-ts',
+    'services/feed',
+    'services/log-backup',
+    'services/backup',
+    'services/import',
+    'services/recovery',
+    'services/repair',
+    'services/space-reclaimer',
+    'services/busy-keys',
+    'services/load-split',
+    'services/buckets',
+    'services/balance',
+    'services/metering',
+    'services/debug',
+    'services/status',
+  ],
 };
 
 /** Returns a message for each import from a higher folder, and for each file whose folder has no layer. */
@@ -33,8 +82,12 @@ export function layerViolations(files: readonly SourceFile[], layers = FOLDER_LA
     const folders = layers[path.split('/')[1] ?? ''];
     if (folders === undefined || !path.startsWith('packages/')) continue;
     const layerOf = (file: string): number => {
-      const [folder = '', ...rest] = file.split('/').slice(3);
-      return rest.length === 0 ? folders.length : folders.indexOf(folder);
+      const parts = file.split('/').slice(3);
+      for (let length = parts.length; length > 0; length--) {
+        const layer = folders.indexOf(parts.slice(0, length).join('/'));
+        if (layer >= 0) return layer;
+      }
+      return parts.length === 1 ? folders.length : -1;
     };
     if (layerOf(path) < 0) {
       problems.push(`${path}: its folder has no layer. Add it to FOLDER_LAYERS in tools/circles.ts.`);

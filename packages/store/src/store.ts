@@ -2,9 +2,9 @@
  * Assembles a store. All dependencies are injected as ports and configuration, so that `main`, tests and the simulator
  * build it in the same way. Components start in TiKV's order and stop in reverse order.
  */
-import { describeError, must, Prng } from '@tessera/base';
+import { describeError, must } from '@tessera/base';
 import { type Env, withDescriptorRetries } from '@tessera/env';
-import type { DirectStore, GrpcServer } from '@tessera/grpc';
+import type { DirectStore } from '@tessera/grpc';
 import { openProfiling, type Profiling } from '@tessera/profiling';
 import { Recovery, takeStoreReads } from '@tessera/raftstore';
 import { checkStoreConfig } from './config/config.ts';
@@ -13,7 +13,7 @@ import { followLogLevel } from './config/log-level.ts';
 import { OnlineConfig } from './config/online-config.ts';
 import { apiOf } from './config/storage-api.ts';
 import { resolveApiVersion } from './core/boot/api-version.ts';
-import { type BootOptions, establishIdent, identForStartWithoutPd, registeredStores } from './core/boot/boot.ts';
+import { establishIdent, identForStartWithoutPd, registeredStores } from './core/boot/boot.ts';
 import { takeDirectory } from './core/boot/data-directory.ts';
 import { refuseTwinAt, rejectDuplicateStore } from './core/boot/duplicate-store.ts';
 import { beginFirstRegion, untilLeadersKnown } from './core/boot/first-region.ts';
@@ -29,16 +29,13 @@ import { beginReplacement, decideReplacement, finishReplacement, isBeyondRepair 
 import { openTrust } from './core/boot/trust.ts';
 import { ClusterState } from './core/common/cluster-state.ts';
 import { Observers, stopOf } from './core/common/observers.ts';
-import { PeerStreams } from './core/common/peer-streams.ts';
 import { StopTime } from './core/common/stop-time.ts';
 import { StoreError, writeIdent } from './core/common/store-ident.ts';
 import { knownStoreOf } from './core/common/store-kinds.ts';
 import type { StoreOptions } from './core/common/store-options.ts';
 import { STORE_VERSION } from './core/common/version.ts';
-import { connectDeadlockDetection } from './core/deadlock/deadlock-detection.ts';
 import { BackgroundMetrics } from './core/metrics/background-metrics.ts';
 import { logLossMetrics } from './core/metrics/log-loss-metrics.ts';
-import { RequestMetrics } from './core/metrics/request-metrics.ts';
 import { type EvictionOptions, evictLeaders } from './core/pd/leader-eviction.ts';
 import { LoadReporter } from './core/pd/load-reporter.ts';
 import { watchPdIsolation } from './core/pd/pd-isolation.ts';
@@ -48,33 +45,29 @@ import { ReplicationModes } from './core/pd/replication-mode.ts';
 import { StalePeers } from './core/pd/stale-peers.ts';
 import { StoreHeartbeat } from './core/pd/store-heartbeat.ts';
 import { RaftMetrics } from './core/raft/raft-metrics.ts';
-import { registerRaftService } from './core/raft/raft-service.ts';
 import { type Replicated, replicate } from './core/raft/replicate.ts';
 import { DiskGuard } from './core/resources/disk-guard.ts';
 import { diskHealthMetrics, monitorDisk } from './core/resources/disk-monitor.ts';
 import { guardMemory, resolveMemoryBudget } from './core/resources/memory.ts';
 import { DirectService } from './core/rpc/direct-service.ts';
 import { drain } from './core/rpc/drain.ts';
-import { Forwarder } from './core/rpc/forwarder.ts';
-import { newGrpcServer } from './core/rpc/grpc-server.ts';
-import { Health } from './core/rpc/health.ts';
-import { openRangeDeleter } from './core/rpc/open-range-deleter.ts';
-import { openSlowLog } from './core/rpc/open-slow-log.ts';
+import { openRpc, type Rpc } from './core/rpc/open-rpc.ts';
 import { registerRegionService } from './core/rpc/region-service.ts';
-import type { ServiceContext } from './core/rpc/service-context.ts';
-import { openStorages } from './core/rpc/storages.ts';
-import { registerTikvService } from './core/rpc/tikv-service.ts';
-import type { StoreContext } from './core/store-context.ts';
+import type { ServiceHost } from './core/service-host.ts';
+import type { BootOptions, StoreContext } from './core/store-context.ts';
+import { openBackup } from './services/backup/open-backup.ts';
 import { openRangeBalance } from './services/balance/range-balance.ts';
 import { openBuckets } from './services/buckets/open.ts';
-import { BusyKeys } from './services/busy-keys/busy-keys.ts';
-import { registerInspection } from './services/debug/inspection.ts';
+import { type BusyKeys, openBusyKeys } from './services/busy-keys/busy-keys.ts';
+import { openDebug } from './services/debug/open-debug.ts';
 import type { ChangeFeed } from './services/feed/change-feed.ts';
 import { openChangeFeed } from './services/feed/open-change-feed.ts';
-import { openBulk } from './services/import/open-bulk.ts';
+import { ImportFiles } from './services/import/import-files.ts';
+import { openImport } from './services/import/open-import.ts';
 import { openLoadSplit } from './services/load-split/open.ts';
 import { openLogBackup } from './services/log-backup/open-log-backup.ts';
-import { registerRecovery } from './services/recovery/recover-data.ts';
+import { ResourceMetering } from './services/metering/resource-metering.ts';
+import { openRecovery } from './services/recovery/recover-data.ts';
 import { SelfRepair } from './services/repair/self-repair.ts';
 import { openResolvedTs } from './services/resolved-ts/resolved-ts.ts';
 import { openSpaceReclaimer } from './services/space-reclaimer/space-reclaimer.ts';
@@ -173,9 +166,14 @@ async function openStore(env: Env, given: StoreConfig, options: StoreOptions): P
   const stores = isPdDown ? [] : await registeredStores(bootOptions, pd);
   const isReplacing = await beginReplacement(storeContext);
   let replication: Replicated;
+  let imports: ImportFiles;
   try {
+    // Raftstore needs these files before any service starts, because it applies committed ingestions as it opens.
+    const importDirectory = `${config['storage.data-dir']}/import`;
+    imports = await ImportFiles.open(encryption.disk, importDirectory, log.child({ name: 'import' }));
+    parts.defer(async () => imports.close());
     const context = isReplacing ? { ...storeContext, ident: { ...known, engineUsed: false } } : storeContext;
-    replication = await replicate(context, isPdDown ? facts.stores : stores.map(knownStoreOf));
+    replication = await replicate(context, isPdDown ? facts.stores : stores.map(knownStoreOf), imports);
     if (isReplacing) await finishReplacement(storeContext, replication.store);
     await checkForOlderCopy(storeContext, replication.store, stores);
   } catch (error) {
@@ -194,7 +192,7 @@ async function openStore(env: Env, given: StoreConfig, options: StoreOptions): P
   const ident = { ...(await resolveApiVersion(replication, known, config, options)), engineUsed: true };
   if (!known.engineUsed || isReplacing || known.api !== ident.api)
     await writeIdent(env.disk, config['storage.data-dir'], ident);
-  const service = buildService(storeContext, replication);
+  const service = openServices(storeContext, replication, imports);
 
   const listener = await listenGrpc(env, config, certificates, (socket) => service.server.onSocket(socket));
   const serving = { clock: env.clock, ...service };
@@ -251,7 +249,7 @@ async function openStore(env: Env, given: StoreConfig, options: StoreOptions): P
     address,
     statusAddress,
     direct,
-    reclaimer: openSpaceReclaimer(storeContext, replication, space),
+    reclaimer: openSpaceReclaimer(service.host, space),
     stopped,
     evictLeaders: () => {
       replication.store.announceStop();
@@ -262,82 +260,28 @@ async function openStore(env: Env, given: StoreConfig, options: StoreOptions): P
   };
 }
 
-interface Service {
-  readonly server: GrpcServer;
-  readonly context: ServiceContext;
-  readonly peerStreams: PeerStreams;
+interface Service extends Rpc {
+  readonly host: ServiceHost;
+  readonly busyKeys: BusyKeys;
   readonly feed: ChangeFeed;
   readonly repair: SelfRepair;
 }
 
-function buildService(storeContext: StoreContext, replication: Replicated): Service {
-  const { env, online, ident, log, pd, credentials, users, parts } = storeContext;
-  const { clock, tasks } = env;
-  const config = online.current;
-  const forwarder = new Forwarder({
-    ...env,
-    log,
-    credentials,
-    connectionsMax: config['server.forward-max-connections-per-address'],
-    storeAddresses: async () => (await pd.getAllStores({ excludeTombstoneStores: true })).map((one) => one.address),
-  });
-  parts.defer(async () => forwarder.close());
-  const opened = openStorages(storeContext, replication, parts);
-  const storages = { ...opened, ranges: openRangeDeleter(storeContext, replication, opened) };
-  users?.stores.serveLocally(ident.storeId, storages.txn);
-  const server = newGrpcServer(env, config, log, users?.grpc);
-  const { clientOf } = replication;
-  const resolvedTs = openResolvedTs(storeContext, replication, { server, txn: storages.txn, clientOf }, parts);
-  const busyKeys = new BusyKeys(clock, new Prng(env.random.u32()));
-  const context: ServiceContext = {
-    clusterId: ident.clusterId,
-    storeId: ident.storeId,
-    ...storages,
-    metrics: new RequestMetrics(clock, openSlowLog(storeContext)),
-    health: new Health(ident.storeId, clock),
-    forwarder,
-    gate: users?.grpc,
-    clock,
-    tasks,
-    feedbackIntervalMs: config['server.health-feedback-interval'],
-    streams: new Set(),
-    safeTsOfRange: (start, end) => resolvedTs.safeTsOfRange(start, end),
-    busyKeys,
-    queried: openLoadSplit(storeContext, replication, busyKeys),
-  };
-  context.metrics.buckets = openBuckets(storeContext, replication);
-  context.health.register(server);
-  replication.store.diskFailover.onEvacuated((isEvacuated) => {
-    context.health.setEvacuated(isEvacuated);
-    // Commands that wait for a read from the disk would never get a response.
-    if (isEvacuated) for (const stream of context.streams) stream.abortPending?.('the disk of the store is stalled');
-  });
-  registerTikvService(server, context);
-  const feed = openChangeFeed(
-    storeContext,
-    replication,
-    { server, resolvedTs, storages, streams: context.streams },
-    parts,
-  );
-  const linkOptions = { ...env, log, credentials, pd, storeId: ident.storeId };
-  const peerStreams = new PeerStreams();
-  const deadlockLink = connectDeadlockDetection(server, storages.txn.detector, peerStreams, linkOptions);
-  parts.defer(async () => deadlockLink.close());
-  const snapshotsMax = config['server.concurrent-recv-snap-limit'];
-  registerRaftService(server, {
-    store: () => replication.store,
-    log: log.child({ name: 'raft-server' }),
-    snapshotsMax,
-    peerStreams,
-    background: storeContext.background,
-  });
-  if (storeContext.isRecovering) registerRecovery(storeContext, replication, server, peerStreams);
-  const logBackup = openLogBackup(storeContext, replication, { server, resolvedTs, peerStreams, storages });
-  openBulk(storeContext, replication, { server, peerStreams, storages, logBackup });
-  online.subscribe((changed) => {
-    context.feedbackIntervalMs = changed['server.health-feedback-interval'];
-  });
-  return { server, context, peerStreams, feed, repair: new SelfRepair(storeContext, replication.store, server) };
+/** Opens the request path of the core, and plugs the services into it. A service is given the services that it needs. */
+function openServices(storeContext: StoreContext, replication: Replicated, imports: ImportFiles): Service {
+  const rpc = openRpc(storeContext, replication);
+  const { server, peerStreams, storages, context } = rpc;
+  const host: ServiceHost = { ...storeContext, replication, server, peerStreams, storages, requests: context };
+  const resolvedTs = openResolvedTs(host);
+  const busyKeys = openBusyKeys(host);
+  openLoadSplit(host);
+  openBuckets(host);
+  const feed = openChangeFeed(host, resolvedTs);
+  if (storeContext.isRecovering) openRecovery(host);
+  openImport(host, imports, openLogBackup(host, resolvedTs));
+  openBackup(host);
+  new ResourceMetering(host).register(server);
+  return { ...rpc, host, busyKeys, feed, repair: new SelfRepair(host) };
 }
 
 /** Profiles contain only function names, so they are not encrypted and standard tools can open them. */
@@ -462,7 +406,7 @@ function startReporting(
     processMetrics: options.processMetrics ?? true,
   });
   parts.defer(async () => metrics.close());
-  registerInspection(storeContext, replication, service, () => metrics.text());
+  openDebug(service.host, () => metrics.text());
   followLogLevel(online, env.log, options.setLogLevel);
   online.subscribe((changed) => {
     heartbeat.intervalMs = changed['raftstore.pd-store-heartbeat-tick-interval'];
@@ -476,7 +420,7 @@ function startReporting(
     profiles: profiling.pages,
     repair: service.repair,
     slowLog: service.context.metrics.slowLog,
-    busyKeys: service.context.busyKeys,
+    busyKeys: service.busyKeys,
     resources: service.context.resources,
     config: online,
     configPath: options.configPath,

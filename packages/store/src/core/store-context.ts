@@ -1,10 +1,12 @@
 /** Internal to the package: the published declarations of `store.ts` do not reference this file. */
+
+import type { Logger } from '@tessera/base';
 import type { Encryption } from '@tessera/encryption';
-import type { DiskHealth, SpacePlaceholder } from '@tessera/env';
+import type { DiskHealth, Env, SpacePlaceholder } from '@tessera/env';
 import type { Credentials } from '@tessera/grpc';
 import type { PdClient } from '@tessera/pd-client';
+import type { StoreConfig } from '../config/items.ts';
 import type { OnlineConfig } from '../config/online-config.ts';
-import type { BootOptions } from './boot/boot.ts';
 import type { ClusterState } from './common/cluster-state.ts';
 import type { Observers } from './common/observers.ts';
 import type { StopTime } from './common/stop-time.ts';
@@ -13,6 +15,15 @@ import type { StoreOptions } from './common/store-options.ts';
 import type { BackgroundMetrics } from './metrics/background-metrics.ts';
 import type { MemoryBudget } from './resources/memory-budget.ts';
 import type { Users } from './users/users.ts';
+
+/** What a store has before it contacts PD. */
+export interface BootOptions {
+  readonly env: Env;
+  readonly config: StoreConfig;
+  /** Aborted when the store is closed while it starts. */
+  readonly signal: AbortSignal;
+  readonly log: Logger;
+}
 
 /** The state that the components of a store share while it is being assembled. */
 export interface StoreContext extends BootOptions {

@@ -3,8 +3,9 @@
  * fetch one timestamp, establish the identity, bootstrap the first region, PutStore. Each step can be repeated after a
  * crash, because nothing is reported to PD before it is durable on this store.
  */
-import { EMPTY_BYTES, type Logger } from '@tessera/base';
-import { type Disk, type Env, sleep } from '@tessera/env';
+
+import { EMPTY_BYTES } from '@tessera/base';
+import { type Disk, sleep } from '@tessera/env';
 import type { Credentials } from '@tessera/grpc';
 import { PdClient, type PdClientOptions, PdError } from '@tessera/pd-client';
 import * as metapb from '@tessera/proto/metapb';
@@ -12,16 +13,10 @@ import * as pdpb from '@tessera/proto/pdpb';
 import { DRAutoSyncState } from '@tessera/proto/replication_modepb';
 import type { StoreConfig } from '../../config/items.ts';
 import type { ClusterFacts } from '../common/cluster-state.ts';
+import { isPdUnreachable } from '../common/pd-errors.ts';
 import { readIdent, regionOf, StoreError, type StoreIdent, writeIdent } from '../common/store-ident.ts';
 import { gitHashForPd } from '../common/store-kinds.ts';
-
-export interface BootOptions {
-  readonly env: Env;
-  readonly config: StoreConfig;
-  /** Aborted when the store is closed while it starts. */
-  readonly signal: AbortSignal;
-  readonly log: Logger;
-}
+import type { BootOptions } from '../store-context.ts';
 
 /**
  * Retries `call` every `pd.retry-interval`, up to `pd.retry-max-count` times, while PD is unreachable. Any response
@@ -46,10 +41,6 @@ export async function retryWhilePdIsDown<T>(
       await sleep(env.clock, config['pd.retry-interval'], signal);
     }
   }
-}
-
-export function isPdUnreachable(error: unknown): boolean {
-  return error instanceof PdError && (error.kind === 'unavailable' || error.kind === 'deadline');
 }
 
 /** With two attempts, a store that can start without PD waits for about four seconds, which covers a PD election. */

@@ -11,7 +11,7 @@ import type { PdClient } from '@tessera/pd-client';
 import { Debug } from '@tessera/proto/debugpb';
 import { parseAddress } from '../../config/config.ts';
 import { StoreError, type StoreIdent } from '../common/store-ident.ts';
-import type { BootOptions } from './boot.ts';
+import type { BootOptions } from '../store-context.ts';
 import type { Trust } from './trust.ts';
 
 /** A stale address may belong to a machine that no longer exists. */

@@ -10,15 +10,8 @@ import { reportedVersion } from '../common/reported-version.ts';
 import { StoreError, type StoreIdent } from '../common/store-ident.ts';
 import { knownStoreOf } from '../common/store-kinds.ts';
 import { LOG_POSITION_KEY } from '../pd/store-heartbeat.ts';
-import type { StoreContext } from '../store-context.ts';
-import {
-  type BootOptions,
-  describeStore,
-  isSnapshotRecovering,
-  joinCluster,
-  registeredStores,
-  retryWhilePdIsDown,
-} from './boot.ts';
+import type { BootOptions, StoreContext } from '../store-context.ts';
+import { describeStore, isSnapshotRecovering, joinCluster, registeredStores, retryWhilePdIsDown } from './boot.ts';
 import { rejectDuplicateStore } from './duplicate-store.ts';
 
 /** Stores reconnect within a second, or within this time if an attempt to reach a machine that was down is pending. */

@@ -2,13 +2,15 @@
  * Sets up authentication between this store and other servers: certificates, the cluster token, users, and the
  * connection to PD, which stores the users.
  */
+
 import { readClusterToken } from '@tessera/access/cluster';
 import type { Credentials } from '@tessera/grpc';
 import type { PdClient } from '@tessera/pd-client';
 import { Certificates } from '../../tls.ts';
 import type { BackgroundMetrics } from '../metrics/background-metrics.ts';
+import type { BootOptions } from '../store-context.ts';
 import { Users } from '../users/users.ts';
-import { type BootOptions, connectPd } from './boot.ts';
+import { connectPd } from './boot.ts';
 
 export interface Trust {
   readonly certificates: Certificates | undefined;

@@ -7,7 +7,6 @@ import type { Clock, DiskHealth, Timer } from '@tessera/env';
 import { type PdClient, PdError } from '@tessera/pd-client';
 import * as pdpb from '@tessera/proto/pdpb';
 import { type RaftStore, type Recovery, type SentSnapshot, SlowTrend, type StoreReads } from '@tessera/raftstore';
-import type { SelfRepair } from '../../services/repair/self-repair.ts';
 import type { BackgroundMetrics } from '../metrics/background-metrics.ts';
 import type { DiskGuard } from '../resources/disk-guard.ts';
 import type { LoadReporter } from './load-reporter.ts';
@@ -26,7 +25,8 @@ export interface StoreHeartbeatOptions {
   readonly background: BackgroundMetrics;
   /** Undefined in an embedded database that serves no console. */
   readonly load: LoadReporter | undefined;
-  readonly repair: Pick<SelfRepair, 'stats'>;
+  /** Reports the corrupt files and quarantined replicas. */
+  readonly repair: { stats(): pdpb.StoreStatsInit };
   /** Returns the totals since startup. */
   written(): { readonly bytes: number; readonly keys: number };
   /** Returns the read statistics since the last call. */

@@ -1,10 +1,9 @@
 /** Sets up replication at startup: the transport to other stores, and the regions of this store. */
 import { endsWithin } from '@tessera/env';
 import type { GrpcClient } from '@tessera/grpc';
-import type { RaftStore } from '@tessera/raftstore';
-import { ImportFiles } from '../../services/import/import-files.ts';
-import { isPdUnreachable } from '../boot/boot.ts';
+import type { ImportedTables, RaftStore } from '@tessera/raftstore';
 import type { KnownStore } from '../common/cluster-state.ts';
+import { isPdUnreachable } from '../common/pd-errors.ts';
 import { knownStoreOf } from '../common/store-kinds.ts';
 import type { StoreContext } from '../store-context.ts';
 import { RaftTransport, type RaftTransportStats } from './raft-transport.ts';
@@ -13,7 +12,6 @@ import { openReplication, type Replication } from './replication.ts';
 export interface Replicated extends Replication {
   /** Returns a client of another store. */
   clientOf(storeId: number): Promise<GrpcClient>;
-  readonly imports: ImportFiles;
   /** Statistics of the messages sent to other stores. */
   readonly sent: RaftTransportStats;
 }
@@ -24,7 +22,11 @@ const LOOKUP_MS = 2000;
 const REFRESH_MS = 500;
 
 /** `stores` are the stores that are registered with PD, or were when this store last reached it. */
-export async function replicate(storeContext: StoreContext, stores: readonly KnownStore[]): Promise<Replicated> {
+export async function replicate(
+  storeContext: StoreContext,
+  stores: readonly KnownStore[],
+  imports: ImportedTables,
+): Promise<Replicated> {
   const { env, encryption, log, credentials, pd, options, parts } = storeContext;
   const { network, clock, tasks } = env;
   let raftstore: RaftStore | undefined;
@@ -55,12 +57,9 @@ export async function replicate(storeContext: StoreContext, stores: readonly Kno
   const parted = { ...storeContext, env: { ...env, disk: encryption.disk }, transport, engine: options.engine };
   const others = stores.filter(({ id }) => id !== storeContext.ident.storeId);
   const otherStores = new Map(others.map((store) => [store.id, store.kind]));
-  const directory = `${storeContext.config['storage.data-dir']}/import`;
-  const imports = await ImportFiles.open(encryption.disk, directory, log.child({ name: 'import' }));
-  parts.defer(async () => imports.close());
   const opened = await openReplication({ ...parted, imports, otherStores }, parts);
   raftstore = opened.store;
-  return { ...opened, imports, sent: transport.stats, clientOf: (storeId) => transport.clientOf(storeId) };
+  return { ...opened, sent: transport.stats, clientOf: (storeId) => transport.clientOf(storeId) };
 }
 
 function ignoreUnreachable(error: unknown): void {

@@ -1,15 +1,22 @@
 /** Divides the store's memory limit at startup, monitors the usage at runtime, and exports it as metrics. */
 
 import { formatSize, type Logger } from '@tessera/base';
-import { LsmEngine } from '@tessera/engine';
+import { type KvEngine, LsmEngine } from '@tessera/engine';
 import type { Env } from '@tessera/env';
 import { family, type Sample } from '@tessera/profiling/metrics';
-import { raftMemoryBytes } from '@tessera/raftstore';
+import type { RaftLog } from '@tessera/raft-log';
+import { type RaftStore, raftMemoryBytes } from '@tessera/raftstore';
 import type { StoreConfig } from '../../config/items.ts';
 import type { OnlineConfig } from '../../config/online-config.ts';
-import type { Replication } from '../raft/replication.ts';
 import { described, divideMemory, type MemoryBudget, type MemoryParts } from './memory-budget.ts';
 import { MemoryGuard } from './memory-guard.ts';
+
+/** The components whose memory the guard measures and limits. */
+interface Consumers {
+  readonly engine: KvEngine;
+  readonly raftLog: RaftLog;
+  readonly store: RaftStore;
+}
 
 export interface ResolvedMemory {
   /** The configuration with the sizes derived from the limit. */
@@ -34,7 +41,7 @@ export function guardMemory(
   { memory, clock }: Env,
   budget: MemoryBudget | undefined,
   online: OnlineConfig,
-  { engine, raftLog, store }: Replication,
+  { engine, raftLog, store }: Consumers,
   log: Logger,
 ): MemoryGuard | undefined {
   const setBlockCacheBytes = (bytes: number): void => {
@@ -70,7 +77,7 @@ export function guardMemory(
   return guard;
 }
 
-export function memoryMetrics(guard: MemoryGuard | undefined, { store, raftLog }: Replication): string {
+export function memoryMetrics(guard: MemoryGuard | undefined, { store, raftLog }: Consumers): string {
   const { pressure } = store;
   const always = [
     family('tikv_raft_entries_caches', 'gauge', 'Size of the raft entry cache in bytes', [['', raftLog.cache.bytes]]),

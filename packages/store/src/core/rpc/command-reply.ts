@@ -6,12 +6,11 @@ import { describeError } from '@tessera/base';
 import { Writer } from '@tessera/proto';
 import { Response as CoprocessorResponse } from '@tessera/proto/coprocessor';
 import { type Lane, type Reply, type RequestWork, unitsOf, WorkTimes } from '@tessera/storage';
-import type { RequestMeter } from '../../services/metering/usage-recorder.ts';
 import { COPROCESSOR, type RequestMetrics } from '../metrics/request-metrics.ts';
 import type { SlowSource } from '../metrics/slow-log.ts';
 import type { Command, ContextRequest } from './command.ts';
 import { writeExecDetails } from './exec-details.ts';
-import type { ServiceContext } from './service-context.ts';
+import type { RequestMeter, ServiceContext } from './service-context.ts';
 
 /** Buffer space for the execution details of a response. */
 const DETAILS_BYTES = 256;

@@ -1,15 +1,14 @@
 /** Sets up region buckets for a starting store. */
+
 import { Prng } from '@tessera/base';
 import { apiOf } from '../../config/storage-api.ts';
-import type { ReadListener } from '../../core/metrics/request-metrics.ts';
-import type { Replication } from '../../core/raft/replication.ts';
-import type { StoreContext } from '../../core/store-context.ts';
+import type { ServiceHost } from '../../core/service-host.ts';
 import { readRangeOf } from '../load-split/read-range.ts';
 import { BucketKeeper } from './bucket-keeper.ts';
 
-/** Returns the listener to which replies report their reads. */
-export function openBuckets(storeContext: StoreContext, { store }: Replication): ReadListener {
-  const { env, log, online, observers, parts, pd } = storeContext;
+export function openBuckets(host: ServiceHost): void {
+  const { env, log, online, observers, parts, pd } = host;
+  const { store } = host.replication;
   const random = new Prng(env.random.u32());
   const keeper = new BucketKeeper({
     clock: env.clock,
@@ -22,7 +21,7 @@ export function openBuckets(storeContext: StoreContext, { store }: Replication):
   parts.defer(async () => keeper.close());
   const rawEncoded = apiOf(online.current) === 'V2';
   const pick = (count: number): number => random.int(0, Math.max(0, count - 1));
-  return {
+  host.requests.metrics.buckets = {
     counts: (regionId) => keeper.counts(regionId),
     answered: (regionId, command, request) => {
       const range = request === undefined ? undefined : readRangeOf(command, request, rawEncoded, pick);

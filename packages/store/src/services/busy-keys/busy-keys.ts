@@ -3,10 +3,12 @@
  * of a whole region, so the console combines the samples of all stores to find the hot keys within it
  * (`packages/pd/src/console/busy-ranges.ts`).
  */
-import { type Prng, toHex } from '@tessera/base';
+
+import { Prng, toHex } from '@tessera/base';
 import type { Clock } from '@tessera/env';
 import { namesOf } from '../../core/metrics/slow-log.ts';
 import type { Command } from '../../core/rpc/command.ts';
+import type { ServiceHost } from '../../core/service-host.ts';
 
 /** The average sampling period. */
 const REQUESTS_PER_SAMPLE = 64;
@@ -66,4 +68,10 @@ export class BusyKeys {
     const samples = recent.map(({ key, regionId, reads }) => ({ key, regionId, reads }));
     return { requestsPerSecond: REQUESTS_PER_SAMPLE / seconds, samples };
   }
+}
+
+export function openBusyKeys({ env, requests }: ServiceHost): BusyKeys {
+  const busyKeys = new BusyKeys(env.clock, new Prng(env.random.u32()));
+  requests.listeners.push((command, request, regionId) => busyKeys.seen(command, request, regionId));
+  return busyKeys;
 }

@@ -1,11 +1,7 @@
 /** Assembles the log backup of a store. */
-import type { GrpcServerApi } from '@tessera/grpc';
+
 import { isolate } from '../../core/common/isolation.ts';
-import type { PeerStreams } from '../../core/common/peer-streams.ts';
-import type { Replicated } from '../../core/raft/replicate.ts';
-import type { RangeDeleter } from '../../core/range-deletion/range-deleter.ts';
-import type { OpenedStorages } from '../../core/rpc/storages.ts';
-import type { StoreContext } from '../../core/store-context.ts';
+import type { ServiceHost } from '../../core/service-host.ts';
 import type { ResolvedTs } from '../resolved-ts/resolved-ts.ts';
 import { Checkpoints } from './checkpoints.ts';
 import { LogBackup, type LogBackupConfig } from './log-backup.ts';
@@ -13,19 +9,10 @@ import { LogBackupMetrics } from './log-backup-metrics.ts';
 import { LogBackupService } from './log-backup-service.ts';
 import { LOG_TASKS_PREFIX, tasksOf } from './log-task.ts';
 
-export interface LogBackupParts {
-  readonly server: GrpcServerApi;
-  readonly resolvedTs: ResolvedTs;
-  readonly peerStreams: PeerStreams;
-  readonly storages: OpenedStorages & { readonly ranges: RangeDeleter };
-}
-
 /** Returns undefined if `log-backup.enable` is off. The log backup is closed with the store's parts. */
-export function openLogBackup(
-  { env, online, log: parent, pd, observers, parts, background }: StoreContext,
-  { store, kv, clientOf }: Replicated,
-  { server, resolvedTs, peerStreams, storages }: LogBackupParts,
-): LogBackup | undefined {
+export function openLogBackup(host: ServiceHost, resolvedTs: ResolvedTs): LogBackup | undefined {
+  const { env, online, log: parent, pd, observers, parts, background, server, peerStreams, storages } = host;
+  const { store, kv, clientOf } = host.replication;
   if (!online.current['log-backup.enable']) return undefined;
   const config: LogBackupConfig = {
     enable: true,

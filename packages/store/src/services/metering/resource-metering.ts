@@ -2,25 +2,29 @@
  * Serves resource_usage_agent.ResourceMeteringPubSub, the data source of TiDB's Top SQL. Nothing is measured and no
  * timer runs while there is no subscriber.
  */
-import type { Timer } from '@tessera/env';
+
+import type { Clock, Timer } from '@tessera/env';
 import { type GrpcServerApi, type ServerCall, Status, type StreamReceiver } from '@tessera/grpc';
 import { ResourceMeteringPubSub, ResourceUsageRecord } from '@tessera/proto/resource_usage_agent';
 import type { OnlineConfig } from '../../config/online-config.ts';
-import type { ServiceContext } from '../../core/rpc/service-context.ts';
+import type { RequestHooks } from '../../core/rpc/service-context.ts';
+import type { ServiceHost } from '../../core/service-host.ts';
 import { UsageRecorder } from './usage-recorder.ts';
 
 /** The same limit as in TiKV. */
 const SUBSCRIBERS_MAX = 10;
 
 export class ResourceMetering {
-  readonly #context: ServiceContext;
+  readonly #requests: RequestHooks;
+  readonly #clock: Clock;
   readonly #online: OnlineConfig;
   readonly #subscribers = new Set<ServerCall>();
   #timer: Timer | undefined;
   #reportedMs = 0;
 
-  constructor(context: ServiceContext, online: OnlineConfig) {
-    this.#context = context;
+  constructor({ env, requests, online }: ServiceHost) {
+    this.#requests = requests;
+    this.#clock = env.clock;
     this.#online = online;
   }
 
@@ -29,7 +33,7 @@ export class ResourceMetering {
   }
 
   #subscribe(call: ServerCall): StreamReceiver {
-    const { streams, clock } = this.#context;
+    const { streams } = this.#requests;
     const stream = {
       stop: (): void => {
         stream.cancelled();
@@ -48,10 +52,11 @@ export class ResourceMetering {
     }
     this.#subscribers.add(call);
     streams.add(stream);
-    if (this.#context.metering === undefined) {
-      this.#context.metering = new UsageRecorder(clock);
-      this.#reportedMs = clock.monotonicMs();
-      this.#openWindow(this.#context.metering);
+    if (this.#requests.metering === undefined) {
+      const recorder = new UsageRecorder(this.#clock);
+      this.#requests.metering = recorder;
+      this.#reportedMs = this.#clock.monotonicMs();
+      this.#openWindow(recorder);
     }
     return stream;
   }
@@ -59,25 +64,25 @@ export class ResourceMetering {
   #unsubscribe(call: ServerCall): void {
     if (!this.#subscribers.delete(call) || this.#subscribers.size > 0) return;
     this.#timer?.cancel();
-    this.#context.metering = undefined;
+    this.#requests.metering = undefined;
   }
 
   #openWindow(recorder: UsageRecorder): void {
-    const { clock } = this.#context;
     const config = this.#online.current;
-    const beganSeconds = Math.floor(clock.wallMs() / 1000);
+    const beganSeconds = Math.floor(this.#clock.wallMs() / 1000);
     recorder.countsBytes = config['resource-metering.enable-network-io-collection'];
-    this.#timer = clock.setTimer(config['resource-metering.precision'], () => {
+    this.#timer = this.#clock.setTimer(config['resource-metering.precision'], () => {
       recorder.closeWindow(beganSeconds, config['resource-metering.max-resource-groups']);
       // Sending may cancel the last subscriber, which must find the new timer.
       this.#openWindow(recorder);
-      const isDue = clock.monotonicMs() - this.#reportedMs >= config['resource-metering.report-receiver-interval'];
+      const isDue =
+        this.#clock.monotonicMs() - this.#reportedMs >= config['resource-metering.report-receiver-interval'];
       if (isDue || recorder.isFull) this.#report(recorder);
     });
   }
 
   #report(recorder: UsageRecorder): void {
-    this.#reportedMs = this.#context.clock.monotonicMs();
+    this.#reportedMs = this.#clock.monotonicMs();
     const records = recorder.takeReport();
     for (const subscriber of this.#subscribers) {
       // As in TiKV, a subscriber that has not consumed the previous report misses this one.

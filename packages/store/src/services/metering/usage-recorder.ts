@@ -4,12 +4,14 @@
  * TiKV samples the CPU time of its threads. A store has one event loop, so the time for which a request occupies that
  * loop is its CPU time. A request is counted in the window in which it completes.
  */
+
 import { fromLatin1, latin1 } from '@tessera/base';
 import type { Clock } from '@tessera/env';
 import type { ResponseInit as CoprocessorResponse } from '@tessera/proto/coprocessor';
 import type { ResourceUsageRecordInit } from '@tessera/proto/resource_usage_agent';
 import type { RequestWork } from '@tessera/storage';
 import type { Command, ContextRequest } from '../../core/rpc/command.ts';
+import type { RequestMeter } from '../../core/rpc/service-context.ts';
 import { Usage, UsageTable } from './usage-table.ts';
 
 /** TiDB's tags hold two digests and a keyspace name, about 100 bytes. Longer tags count as others. */
@@ -40,7 +42,7 @@ export class UsageRecorder {
     if (context === undefined || (context.resourceGroupTag.length === 0 && !this.countsBytes)) return undefined;
     const { resourceGroupTag, regionId } = context;
     const tag = resourceGroupTag.length > TAG_BYTES_MAX ? undefined : latin1(resourceGroupTag);
-    return new RequestMeter(this, command, request, (usage) => {
+    return new UsageMeter(this, command, request, (usage) => {
       if (tag !== '') this.#tags.add(tag, usage);
       if (this.countsBytes && regionId !== 0) this.#regions.add(regionId, usage);
     });
@@ -72,8 +74,7 @@ export class UsageRecorder {
   }
 }
 
-/** Measures one request. */
-export class RequestMeter {
+class UsageMeter implements RequestMeter {
   readonly #clock: Clock;
   readonly #record: (usage: Usage) => void;
   readonly #usage = new Usage();
@@ -102,7 +103,6 @@ export class RequestMeter {
     this.#beganMs = clock.monotonicMs();
   }
 
-  /** Called when the handler returns to the event loop. Later processing is measured by `RequestWork.times`. */
   suspend(): void {
     this.#firstRunMs = this.#clock.monotonicMs() - this.#beganMs;
   }
@@ -116,7 +116,6 @@ export class RequestMeter {
     }
   }
 
-  /** Adds counters that `finish` will not see: those of a streamed message or of a batched task. */
   addReads({ processedVersions, processedBytes }: Pick<RequestWork, 'processedVersions' | 'processedBytes'>): void {
     this.#usage.readKeys += processedVersions;
     if (this.#countsBytes) this.#usage.logicalReadBytes += processedBytes;

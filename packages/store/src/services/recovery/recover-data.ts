@@ -8,14 +8,13 @@
  *   WaitApply        waits until every replica has applied its whole log
  *   ResolveKvData    each store locally removes what was written after the timestamp that all volumes cover
  */
+
 import type { Logger } from '@tessera/base';
 import { type Clock, sleep } from '@tessera/env';
-import { GrpcError, type GrpcServerApi, type ServerCall, Status } from '@tessera/grpc';
+import { GrpcError, type ServerCall, Status } from '@tessera/grpc';
 import * as rd from '@tessera/proto/recover_data';
 import type { RaftStore } from '@tessera/raftstore';
-import type { PeerStreams } from '../../core/common/peer-streams.ts';
-import type { Replicated } from '../../core/raft/replicate.ts';
-import type { StoreContext } from '../../core/store-context.ts';
+import type { ServiceHost } from '../../core/service-host.ts';
 import { ClientStream } from '../import/client-stream.ts';
 import { removeNewer } from './remove-newer.ts';
 
@@ -30,12 +29,8 @@ const POLL_MS = 100;
  */
 const CAMPAIGN_MS = 500;
 
-export function registerRecovery(
-  { env, log: parent }: StoreContext,
-  { store, engine }: Replicated,
-  server: GrpcServerApi,
-  streams: PeerStreams,
-): void {
+export function openRecovery({ env, log: parent, replication, server, peerStreams: streams }: ServiceHost): void {
+  const { store, engine } = replication;
   const log = parent.child({ name: 'recovery' });
   log.warn?.(
     'PD is marked for snapshot recovery: this store serves no clients until the mark is removed and the store is restarted',

@@ -2,15 +2,16 @@
  * Connects the detection and repair of corrupt files to the store's interfaces: the FetchRange call of other stores,
  * the scrubber, the status port, the metrics and the store heartbeat.
  */
+
 import { describeError } from '@tessera/base';
 import type { EngineDamage } from '@tessera/engine';
 import type { FoundFile } from '@tessera/env';
-import { type GrpcServerApi, Status } from '@tessera/grpc';
+import { Status } from '@tessera/grpc';
 import { family } from '@tessera/profiling/metrics';
 import type { StoreStatsInit } from '@tessera/proto/pdpb';
 import { FetchRangeRequest, FetchRangeResponse, Repair } from '@tessera/proto/tesserapb';
 import { describeRange, type RaftStore } from '@tessera/raftstore';
-import type { StoreContext } from '../../core/store-context.ts';
+import type { ServiceHost } from '../../core/service-host.ts';
 import { Scrubber } from './scrubber.ts';
 
 export class SelfRepair {
@@ -20,7 +21,7 @@ export class SelfRepair {
   readonly #keptFiles: () => Promise<FoundFile[]>;
   readonly #damage: EngineDamage | undefined;
 
-  constructor({ env, log, online, parts }: StoreContext, store: RaftStore, server: GrpcServerApi) {
+  constructor({ env, log, online, parts, server, replication: { store } }: ServiceHost) {
     const { damage } = store.engine;
     const scrubber = damage && new Scrubber(env.clock, log.child({ name: 'scrub' }), damage);
     this.scrubber = scrubber;

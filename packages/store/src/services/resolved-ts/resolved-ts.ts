@@ -10,6 +10,7 @@
  * A round makes two calls to each store, regardless of the number of regions. It causes no raft traffic, so idle
  * regions remain hibernated.
  */
+
 import { compareBytes, describeError, type Logger } from '@tessera/base';
 import type { Clock, Timer } from '@tessera/env';
 import type { GrpcClient, GrpcServerApi } from '@tessera/grpc';
@@ -20,10 +21,9 @@ import * as pdpb from '@tessera/proto/pdpb';
 import { Tikv } from '@tessera/proto/tikvpb';
 import type { Observer, RaftStore, RegionKv } from '@tessera/raftstore';
 import { SafeTsTable, type TxnStorage } from '@tessera/storage';
-import type { OnlineConfig } from '../../config/online-config.ts';
 import { FailureLog, type Isolated } from '../../core/common/isolation.ts';
-import type { Observers } from '../../core/common/observers.ts';
 import type { BackgroundMetrics } from '../../core/metrics/background-metrics.ts';
+import type { ServiceHost } from '../../core/service-host.ts';
 
 const CALL_TIMEOUT_MS = 5000;
 
@@ -301,22 +301,11 @@ export class ResolvedTs implements Observer, Isolated {
   }
 }
 
-export interface ResolvedTsParts {
-  readonly background: BackgroundMetrics;
-  readonly env: { readonly clock: Clock };
-  readonly online: OnlineConfig;
-  readonly pd: PdClient;
-  readonly log: Logger;
-  readonly observers: Observers;
-}
-
-/** Provides the safe timestamps for stale reads. Disposing of `parts` stops the rounds. */
-export function openResolvedTs(
-  { env, online, pd, log, observers, background }: ResolvedTsParts,
-  { store, kv }: { readonly store: RaftStore; readonly kv: RegionKv },
-  { server, txn, clientOf }: { server: GrpcServerApi; txn: TxnStorage; clientOf(id: number): Promise<GrpcClient> },
-  parts: AsyncDisposableStack,
-): ResolvedTs {
+/** Provides the safe timestamps for stale reads. */
+export function openResolvedTs(host: ServiceHost): ResolvedTs {
+  const { env, online, pd, log, observers, background, server, parts } = host;
+  const { store, kv, clientOf } = host.replication;
+  const { txn } = host.storages;
   const config: ResolvedTsConfig = { enable: true, intervalMs: 0 };
   const { clock } = env;
   const made = new ResolvedTs({
@@ -333,6 +322,7 @@ export function openResolvedTs(
   made.register(server);
   observers.addIsolated(made);
   txn.safeTs = (regionId) => made.safeTs(regionId);
+  host.requests.safeTsOfRange = (start, end) => made.safeTsOfRange(start, end);
   online.subscribe((changed) => {
     config.enable = changed['resolved-ts.enable'];
     if (config.intervalMs === changed['resolved-ts.advance-ts-interval']) return;

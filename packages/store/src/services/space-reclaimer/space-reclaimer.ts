@@ -6,6 +6,7 @@
  * For L bytes of live data, it leaves at most 1.5 L + 3 MiB in the engine. The Raft log keeps 3 MiB plus a sixteenth of
  * the engine's size, and a preallocated segment of up to twice that.
  */
+
 import {
   decodeWriteRecord,
   type GcSafePoints,
@@ -21,7 +22,7 @@ import { CF, type EngineSnapshot, LsmEngine, runRead, type StoredSample } from '
 import { gcSafePoints } from '@tessera/pd-client';
 import type { Replication } from '../../core/raft/replication.ts';
 import type { DiskGuard } from '../../core/resources/disk-guard.ts';
-import type { StoreContext } from '../../core/store-context.ts';
+import type { ServiceHost } from '../../core/service-host.ts';
 
 const SLACK_BYTES = 3 * 1024 * 1024;
 const LOG_SHARE = 1 / 16;
@@ -46,13 +47,12 @@ export interface SpaceReclaimerParts extends Replication {
 }
 
 export function openSpaceReclaimer(
-  { pd, config }: StoreContext,
-  replication: Replication,
+  { pd, online, replication }: ServiceHost,
   space: DiskGuard,
 ): SpaceReclaimer | undefined {
   const { engine } = replication;
   if (!(engine instanceof LsmEngine)) return undefined;
-  const isApiV2 = config['storage.api-version'] === 2;
+  const isApiV2 = online.current['storage.api-version'] === 2;
   return new SpaceReclaimer({
     ...replication,
     engine,

@@ -1,41 +1,22 @@
-/** Sets up the import and backup services of a starting store. */
+/** Sets up the import service of a starting store. */
+
 import { Cancellation } from '@tessera/env';
-import type { GrpcServerApi } from '@tessera/grpc';
 import { family } from '@tessera/profiling/metrics';
 import { DiskUsage } from '@tessera/proto/disk_usage';
 import { engineKeyBytesMax } from '../../config/engine-options.ts';
 import { apiOf } from '../../config/storage-api.ts';
-import type { PeerStreams } from '../../core/common/peer-streams.ts';
-import type { Replicated } from '../../core/raft/replicate.ts';
-import type { OpenedStorages } from '../../core/rpc/storages.ts';
-import type { StoreContext } from '../../core/store-context.ts';
-import { BackupService, type LocalPeer } from '../backup/backup-service.ts';
-import { pauseMetrics, registerVolumePreparation } from '../backup/volume-preparation.ts';
+import type { ServiceHost } from '../../core/service-host.ts';
 import type { LogBackup } from '../log-backup/log-backup.ts';
 import { CleanUp } from './clean-up.ts';
 import { DiskSpaceNotEnough } from './import-error.ts';
+import type { ImportFiles } from './import-files.ts';
 import { ImportService } from './import-service.ts';
 import { SstBufferPool } from './sst-buffer-pool.ts';
 import { SstValidator } from './sst-validation.ts';
 
-export interface BulkParts {
-  readonly server: GrpcServerApi;
-  /** Calls that a stopping store does not wait for. */
-  readonly peerStreams: PeerStreams;
-  readonly storages: OpenedStorages;
-  readonly logBackup: LogBackup | undefined;
-}
-
-export function openBulk(storeContext: StoreContext, replicated: Replicated, parts: BulkParts): void {
-  openImports(storeContext, replicated, parts);
-  openBackups(storeContext, replicated, parts);
-}
-
-function openImports(
-  { env, encryption, online, log: parent, parts, background }: StoreContext,
-  { store, kv, engine, imports }: Replicated,
-  { server, peerStreams, storages, logBackup }: BulkParts,
-): void {
+export function openImport(host: ServiceHost, imports: ImportFiles, logBackup: LogBackup | undefined): void {
+  const { env, encryption, online, log: parent, parts, background, server, peerStreams, storages } = host;
+  const { store, kv, engine } = host.replication;
   const { clock, tasks, helpers, memory } = env;
   const cancellation = new Cancellation();
   const log = parent.child({ name: 'import' });
@@ -100,41 +81,4 @@ function openImports(
     service.mode.close();
     await cleanUp.close();
   });
-}
-
-function openBackups(
-  { env, online, ident, log, background, clusterState }: StoreContext,
-  { store, kv, engine }: Replicated,
-  { server, peerStreams, storages }: BulkParts,
-): void {
-  const api = apiOf(online.current);
-  const { txn, timestamp, resources } = storages;
-  const peers = (): LocalPeer[] =>
-    store.regions.peers.flatMap(({ region, peerId, isLeader }) => {
-      const peer = region.peers.find(({ id }) => id === peerId);
-      return peer === undefined ? [] : [{ region, peer, isLeader }];
-    });
-  new BackupService({
-    clock: env.clock,
-    tasks: env.tasks,
-    random: env.random,
-    disk: env.disk,
-    background,
-    resources,
-    kv,
-    engine,
-    txn,
-    api,
-    peers,
-    storeId: ident.storeId,
-    clusterId: ident.clusterId,
-    log: log.child({ name: 'backup' }),
-    fileBytes: () => online.current['backup.sst-max-size'],
-    flushCausalTs: async () => (api === 'V2' ? await timestamp() : undefined),
-    streams: peerStreams,
-  }).register(server);
-  // A store that is restored from the snapshot must learn from PD that it is in snapshot recovery.
-  const onPrepare = (): void => void clusterState.update({ needsPd: 'its data may be from a volume snapshot' });
-  registerVolumePreparation(server, { clock: env.clock, store, streams: peerStreams, onPrepare });
-  background.more.push(() => pauseMetrics(store.pause, env.clock.wallMs()));
 }
