@@ -5,13 +5,13 @@
 import { describeError, must } from '@tessera/base';
 import type { HttpResponse } from '@tessera/env';
 import { type MethodEntry, type ServerCall, Status } from '@tessera/grpc';
+import { Scope } from './common/scope.ts';
 import type { MemberContext } from './context.ts';
 import { createMemberApi } from './http/api.ts';
 import { rejectForeignPage } from './http/browser-check.ts';
-import type { Router, UserRequest } from './http/router.ts';
 import { type Leading, type MemberParts, startLeading } from './leading.ts';
 import type { Forwarding } from './members/forwarding.ts';
-import { Scope } from './scope.ts';
+import type { Router, UserRequest } from './port/router.ts';
 
 export class Leadership {
   readonly #parts: MemberParts;

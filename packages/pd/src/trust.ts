@@ -1,8 +1,8 @@
 /** The credentials with which members, stores and clients authenticate: certificates, the cluster token and users. */
 import { readClusterToken } from '@tessera/access/cluster';
 import type { Env } from '@tessera/env';
+import type { Scope } from './common/scope.ts';
 import type { PdConfig } from './config/items.ts';
-import type { Scope } from './scope.ts';
 import { TLS_REFRESH_MS, TlsFiles } from './tls.ts';
 import { Users } from './users/users.ts';
 

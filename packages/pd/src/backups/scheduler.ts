@@ -11,7 +11,7 @@ import {
   SCHEDULER_KEY,
   type ScheduleProgress,
 } from '@tessera/pd-client/backup-status';
-import type { Scope } from '../scope.ts';
+import type { Scope } from '../common/scope.ts';
 import type { PdStorage } from '../state/pd-storage.ts';
 import { backupStatus } from './status.ts';
 

@@ -14,6 +14,7 @@
  */
 import { latin1 } from '@tessera/base';
 import type { Clock } from '@tessera/env';
+import { type Keys, tidbKeys } from '../state/keys.ts';
 import { type PdStorage, readHex, type Write } from '../state/pd-storage.ts';
 import { Failure, unknown } from './failure.ts';
 import {
@@ -25,7 +26,6 @@ import {
   parseBarrier,
   readDecimal,
 } from './gc-records.ts';
-import { type Keys, tidbKeys } from './keys.ts';
 
 /** The scope of GC state: the whole cluster (`undefined`), or the ID of a keyspace with its own GC. */
 export type GcScope = number | undefined;

@@ -6,11 +6,11 @@
 import { fromUtf8 } from '@tessera/base';
 import type { Clock } from '@tessera/env';
 import type { PdConfig } from '../config/items.ts';
+import type { Keys } from '../state/keys.ts';
 import type { PdStorage } from '../state/pd-storage.ts';
 import type { Cluster } from './cluster.ts';
 import type { HotKind } from './flow.ts';
 import { type HotPeer, hotPeers } from './hot-peers.ts';
-import type { Keys } from './keys.ts';
 
 /** Maximum number of peers of each kind (read, write) per sample. */
 const MAX_PEERS = 32;

@@ -2,8 +2,9 @@
  * Allocates unique IDs for stores, regions, peers and operators from a persisted window. A restart skips the rest of
  * the window, so no ID is allocated twice.
  */
+
+import type { Keys } from '../state/keys.ts';
 import { type PdStorage, readU64, u64Bytes } from '../state/pd-storage.ts';
-import type { Keys } from './keys.ts';
 
 /** The window size, as in TiKV PD. Wasting IDs is cheaper than syncing often. */
 const WINDOW = 1000;

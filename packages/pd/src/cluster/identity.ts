@@ -4,9 +4,9 @@
  */
 import { crc32c, utf8 } from '@tessera/base';
 import type { Clock, Random } from '@tessera/env';
+import { CLUSTER_ID_KEY } from '../state/keys.ts';
 import type { MvccKv } from '../state/mvcc-kv.ts';
 import { type PdStorage, readU64, u64Bytes } from '../state/pd-storage.ts';
-import { CLUSTER_ID_KEY } from './keys.ts';
 
 /** Returns undefined if the cluster has never had a leader. */
 export function readClusterId(kv: MvccKv): bigint | undefined {

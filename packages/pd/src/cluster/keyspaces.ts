@@ -3,9 +3,9 @@ import { fromLatin1 } from '@tessera/base';
 import type { Clock } from '@tessera/env';
 import * as keyspacepb from '@tessera/proto/keyspacepb';
 import * as pdpb from '@tessera/proto/pdpb';
+import { type Keys, MAX_KEYSPACE_ID } from '../state/keys.ts';
 import type { PdStorage, Write } from '../state/pd-storage.ts';
 import { Failure, unknown } from './failure.ts';
-import { type Keys, MAX_KEYSPACE_ID } from './keys.ts';
 import { GROUP_KEY, MetaServiceGroups } from './meta-service-groups.ts';
 
 const DEFAULT_KEYSPACE = 'DEFAULT';

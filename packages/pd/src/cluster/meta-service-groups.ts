@@ -4,8 +4,8 @@
  * fewest keyspaces.
  */
 import { fromUtf8 } from '@tessera/base';
+import type { Keys } from '../state/keys.ts';
 import type { PdStorage, Write } from '../state/pd-storage.ts';
-import type { Keys } from './keys.ts';
 
 /** The key in a keyspace's config that names its group. */
 export const GROUP_KEY = 'meta_service_group_id';

@@ -4,8 +4,8 @@
  */
 import type { Clock } from '@tessera/env';
 import * as metapb from '@tessera/proto/metapb';
+import type { Keys } from '../state/keys.ts';
 import { type PdStorage, readHex } from '../state/pd-storage.ts';
-import type { Keys } from './keys.ts';
 import type { RegionTree } from './region-tree.ts';
 import type { StoreInfo, Stores } from './stores.ts';
 

@@ -1,6 +1,6 @@
 /** Aggregates the request keys that all stores have sampled into hot ranges, for the heat map page. */
 import type { Busy } from '@tessera/dashboard/api';
-import type { Router } from '../http/router.ts';
+import type { Router } from '../port/router.ts';
 import { busyRanges, type KeySample } from './busy-ranges.ts';
 import { API } from './request.ts';
 import { listOf } from './slow-page.ts';

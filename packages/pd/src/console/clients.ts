@@ -7,7 +7,7 @@ import { onBehalfOf } from '@tessera/access/cluster';
 import { must } from '@tessera/base';
 import type { Client, ClientEnv } from '@tessera/client';
 import type { PdContext } from '../context.ts';
-import { HttpError } from '../http/router.ts';
+import { HttpError } from '../port/router.ts';
 import type { StoreReach } from './store-reach.ts';
 
 /** The timeout is short because a user is waiting for the response. */

@@ -9,7 +9,7 @@ import type { ConsoleFile } from '@tessera/dashboard';
 import { CHANGE_HEADER } from '@tessera/dashboard/api';
 import type { HttpRequest, HttpResponse } from '@tessera/env';
 import type { PdContext } from '../context.ts';
-import { Router, type UserRequest } from '../http/router.ts';
+import { Router, type UserRequest } from '../port/router.ts';
 import { registerBusyRanges } from './busy-page.ts';
 import { ConsoleClients } from './clients.ts';
 import { registerFlamePage } from './flame-page.ts';

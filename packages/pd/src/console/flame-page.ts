@@ -5,7 +5,7 @@
 import { fromUtf8 } from '@tessera/base';
 import type { Flame, Frame } from '@tessera/dashboard/api';
 import type { PdContext } from '../context.ts';
-import type { RouteRequest, Router } from '../http/router.ts';
+import type { RouteRequest, Router } from '../port/router.ts';
 import { API, numberParam } from './request.ts';
 import { listOf } from './slow-page.ts';
 import type { StatusResponse, StoreReach } from './store-reach.ts';

@@ -3,7 +3,7 @@ import type { HttpUser } from '@tessera/access';
 import type { Client } from '@tessera/client';
 import { KEYSPACE_ID_MAX } from '@tessera/codec';
 import type { KeyChange } from '@tessera/dashboard/api';
-import { HttpError } from '../http/router.ts';
+import { HttpError } from '../port/router.ts';
 import type { ConsoleClients } from './clients.ts';
 import { bytesOf } from './request.ts';
 

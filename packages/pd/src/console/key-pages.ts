@@ -17,7 +17,7 @@ import {
 import { Op } from '@tessera/proto/kvrpcpb';
 import { keyspaceIdOf } from '../cluster/keyspaces.ts';
 import type { PdContext } from '../context.ts';
-import { HttpError, type RouteRequest, type Router } from '../http/router.ts';
+import { HttpError, type RouteRequest, type Router } from '../port/router.ts';
 import type { ConsoleClients } from './clients.ts';
 import { changeKey } from './key-change.ts';
 import { kindName, lockInfo } from './lock-page.ts';

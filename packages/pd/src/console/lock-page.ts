@@ -4,7 +4,7 @@ import type { InspectedLock } from '@tessera/client/inspector';
 import { keyspacePrefix, physicalMsOf } from '@tessera/codec';
 import type { LockInfo, Locks, SourceState } from '@tessera/dashboard/api';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
-import type { Router } from '../http/router.ts';
+import type { Router } from '../port/router.ts';
 import type { ConsoleClients } from './clients.ts';
 import { API, hexParam, keyspaceParam } from './request.ts';
 import type { StoreReach } from './store-reach.ts';

@@ -8,7 +8,7 @@ import { backupStatus } from '../backups/status.ts';
 import type { StoreInfo } from '../cluster/stores.ts';
 import type { PdContext } from '../context.ts';
 import { GC_OFF } from '../garbage/gc-status.ts';
-import type { Router } from '../http/router.ts';
+import type { Router } from '../port/router.ts';
 import type { Operator } from '../schedule/operator.ts';
 import { METRICS, type Metric } from '../traffic/key-columns.ts';
 import { type Findings, problemsOf, surveyRegions } from './problems.ts';

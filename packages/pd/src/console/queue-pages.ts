@@ -5,7 +5,7 @@ import type { QueueRecords, Reader } from '@tessera/client/kv-format';
 import { physicalMsOf } from '@tessera/codec';
 import type { JobChange, QueueJobs, QueueSummary, Queues } from '@tessera/dashboard/api';
 import type { PdContext } from '../context.ts';
-import { HttpError, type RouteRequest, type Router } from '../http/router.ts';
+import { HttpError, type RouteRequest, type Router } from '../port/router.ts';
 import type { ConsoleClients } from './clients.ts';
 import { API, keyspaceParam } from './request.ts';
 

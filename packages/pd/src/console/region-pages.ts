@@ -5,7 +5,7 @@ import type { RegionInfo } from '../cluster/region-info.ts';
 import { epochOf } from '../cluster/region-info.ts';
 import type { PdContext } from '../context.ts';
 import { idParam } from '../http/cluster-api.ts';
-import { HttpError, type RouteRequest, type Router } from '../http/router.ts';
+import { HttpError, type RouteRequest, type Router } from '../port/router.ts';
 import { isHealthy } from '../schedule/model.ts';
 import { KEYS_END, METRICS, type Metric } from '../traffic/key-columns.ts';
 import { operatorRow, regionRow } from './region-rows.ts';

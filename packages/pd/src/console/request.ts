@@ -1,7 +1,7 @@
 /** The paths and request parameter parsers that the console's routes share. */
 import { fromHex } from '@tessera/base';
 import { KEYSPACE_ID_MAX } from '@tessera/codec';
-import { HttpError, type RouteRequest } from '../http/router.ts';
+import { HttpError, type RouteRequest } from '../port/router.ts';
 
 export const CONSOLE = '/dashboard';
 export const API = `${CONSOLE}/api`;

@@ -2,7 +2,7 @@
 import type { Setting, StoreSettings } from '@tessera/dashboard/api';
 import { CONFIG } from '../config/config.ts';
 import type { PdContext } from '../context.ts';
-import { HttpError, type RouteRequest, type Router } from '../http/router.ts';
+import { HttpError, type RouteRequest, type Router } from '../port/router.ts';
 import { API } from './request.ts';
 import { listOf } from './slow-page.ts';
 import type { StoreReach } from './store-reach.ts';

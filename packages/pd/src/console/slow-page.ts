@@ -1,7 +1,7 @@
 /** The console's slow request API, which collects the slow logs of the stores. */
 import type { SlowRequest, SlowRequests } from '@tessera/dashboard/api';
 import type { PdContext } from '../context.ts';
-import type { Router } from '../http/router.ts';
+import type { Router } from '../port/router.ts';
 import { API, numberParam } from './request.ts';
 import { slowGroups } from './slow-groups.ts';
 import type { StoreReach } from './store-reach.ts';

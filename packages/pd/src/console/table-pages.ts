@@ -3,7 +3,7 @@ import { types } from 'node:util';
 import { toHex } from '@tessera/base';
 import type { TableInfo } from '@tessera/client';
 import type { SstSummary, TableRows } from '@tessera/dashboard/api';
-import { HttpError, type Router } from '../http/router.ts';
+import { HttpError, type Router } from '../port/router.ts';
 import type { ConsoleClients } from './clients.ts';
 import { API, keyspaceParam, numberParam } from './request.ts';
 

@@ -10,8 +10,8 @@
 import { describeError, type Logger } from '@tessera/base';
 import { physicalMsOf } from '@tessera/codec';
 import type { Clock } from '@tessera/env';
+import { isoTime } from '../common/iso-time.ts';
 import type { PdConfig } from '../config/items.ts';
-import { isoTime } from '../iso-time.ts';
 import { GC_OFF } from './gc-status.ts';
 
 /** The client methods that the collector needs. */

@@ -1,11 +1,11 @@
 /** Runs the garbage collector against the cluster while this member is the leader. */
 import type { Env } from '@tessera/env';
+import type { Scope } from '../common/scope.ts';
 import type { PdContext } from '../context.ts';
-import { connectToOwnCluster } from '../own-client.ts';
-import type { Scope } from '../scope.ts';
 import type { Trust } from '../trust.ts';
 import { GarbageCollector } from './garbage-collector.ts';
 import { hasTidb, isGcOff } from './gc-status.ts';
+import { connectToOwnCluster } from './own-client.ts';
 
 /** The interval at which the collector checks whether a run is due. */
 const TICK_MS = 10_000;

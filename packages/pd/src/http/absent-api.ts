@@ -3,8 +3,8 @@
  * of a TiKV PD without microservices.
  */
 import type { PdContext } from '../context.ts';
+import { HttpError, type Router, rawResponse } from '../port/router.ts';
 import { needCluster, V1, V2 } from './cluster-api.ts';
-import { HttpError, type Router, rawResponse } from './router.ts';
 
 const NO_METRICS = rawResponse({
   status: 502,

@@ -1,9 +1,9 @@
 /** HTTP routes for restore tools: advancing the timestamp oracle and marking the cluster as being restored. */
 import { LOGICAL_BITS } from '../cluster/tso.ts';
 import type { PdContext } from '../context.ts';
+import { HttpError, type Router } from '../port/router.ts';
 import { oneTimestamp } from '../services/tso-service.ts';
 import { V1 } from './cluster-api.ts';
-import { HttpError, type Router } from './router.ts';
 
 export function registerAdminApi(router: Router, pd: PdContext): void {
   router.on('POST', `${V1}/admin/reset-ts`, async (request) => {

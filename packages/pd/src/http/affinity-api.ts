@@ -6,9 +6,9 @@ import { latin1 } from '@tessera/base';
 import type { PdContext } from '../context.ts';
 import { affinityError, content, type KeyRange, notFound } from '../placement/affinity-groups.ts';
 import { Fields, RuleError } from '../placement/fields.ts';
+import { HttpError, type RouteHandler, type Router } from '../port/router.ts';
 import { liesRight } from '../schedule/checkers/affinity-checker.ts';
 import { needCluster, V2 } from './cluster-api.ts';
-import { HttpError, type RouteHandler, type Router } from './router.ts';
 
 const PATH = `${V2}/affinity-groups`;
 const ID = /^[-A-Za-z0-9_]{1,64}$/;

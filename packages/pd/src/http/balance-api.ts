@@ -5,8 +5,8 @@
 import { fromUtf8, utf8 } from '@tessera/base';
 import { BALANCE_GRANTS, parseBalanceGrant } from '@tessera/codec';
 import type { PdContext } from '../context.ts';
+import { HttpError, type Router } from '../port/router.ts';
 import { V1 } from './member-api.ts';
-import { HttpError, type Router } from './router.ts';
 
 const PATH = `${V1}/balance-grants`;
 const NAME = /^[\w.-]{1,64}$/;

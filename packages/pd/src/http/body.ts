@@ -1,7 +1,7 @@
 /** Typed access to the fields of a JSON request body. A missing or mistyped field causes a 400 error that names it. */
 import { fromHex, latin1 } from '@tessera/base';
 import type * as metapb from '@tessera/proto/metapb';
-import { HttpError } from './router.ts';
+import { HttpError } from '../port/router.ts';
 
 export class Body {
   readonly #fields: Readonly<Record<string, unknown>>;

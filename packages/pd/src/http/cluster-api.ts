@@ -5,14 +5,14 @@ import * as pdpb from '@tessera/proto/pdpb';
 import { Failure } from '../cluster/failure.ts';
 import { NULL_KEYSPACE } from '../cluster/gc.ts';
 import { FOREVER, GC_WORKER } from '../cluster/gc-records.ts';
-import { MAX_KEYSPACE_ID } from '../cluster/keys.ts';
-import { createKeyspace } from '../cluster/keyspace-creation.ts';
 import { keyspaceIdOf, stateName } from '../cluster/keyspaces.ts';
+import { isoTime } from '../common/iso-time.ts';
 import type { PdContext } from '../context.ts';
-import { isoTime } from '../iso-time.ts';
+import { HttpError, type RouteRequest, type Router } from '../port/router.ts';
+import { createKeyspace } from '../schedule/keyspace-creation.ts';
+import { MAX_KEYSPACE_ID } from '../state/keys.ts';
 import { labelsOf } from './body.ts';
 import { V1 } from './member-api.ts';
-import { HttpError, type RouteRequest, type Router } from './router.ts';
 
 export { V1 } from './member-api.ts';
 

@@ -3,10 +3,10 @@
 import { formatVersion } from '../cluster/version.ts';
 import { CONFIG, configJson, defaultPdConfig } from '../config/config.ts';
 import type { PdContext } from '../context.ts';
+import { HttpError, type RouteRequest, type Router } from '../port/router.ts';
 import type { LimitType } from '../schedule/store-limits.ts';
 import { Body } from './body.ts';
 import { V1 } from './cluster-api.ts';
-import { HttpError, type RouteRequest, type Router } from './router.ts';
 
 type Json = Readonly<Record<string, unknown>>;
 

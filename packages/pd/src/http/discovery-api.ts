@@ -1,6 +1,6 @@
 /** The HTTP route for Prometheus service discovery (`http_sd_configs`), which lists the stores as targets. */
 import type { PdContext } from '../context.ts';
-import { type Router, rawResponse } from './router.ts';
+import { type Router, rawResponse } from '../port/router.ts';
 
 export function registerDiscoveryApi(router: Router, pd: PdContext): void {
   router.on('GET', '/prometheus/targets', () => {

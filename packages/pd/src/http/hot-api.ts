@@ -6,11 +6,11 @@ import { fromLatin1, toHex } from '@tessera/base';
 import type { HotRecord } from '../cluster/hot-history.ts';
 import { type HotPeer, hotPeers } from '../cluster/hot-peers.ts';
 import { readQueries, writeQueries } from '../cluster/region-info.ts';
+import { isoTime } from '../common/iso-time.ts';
 import type { PdContext } from '../context.ts';
-import { isoTime } from '../iso-time.ts';
+import type { Router } from '../port/router.ts';
 import { Body } from './body.ts';
 import { needCluster, V1 } from './cluster-api.ts';
-import type { Router } from './router.ts';
 
 export function registerHotApi(router: Router, pd: PdContext): void {
   for (const kind of ['read', 'write'] as const) {

@@ -1,7 +1,8 @@
 /** HTTP routes about the members. Both the leader and followers serve them. */
+
+import { PD_GIT_HASH, PD_VERSION } from '../common/version.ts';
 import type { MemberContext } from '../context.ts';
-import { PD_GIT_HASH, PD_VERSION } from '../version.ts';
-import { HttpError, type Router, rawResponse } from './router.ts';
+import { HttpError, type Router, rawResponse } from '../port/router.ts';
 import { memberJson } from './shapes.ts';
 
 export const V1 = '/pd/api/v1';

@@ -1,8 +1,8 @@
 /** HTTP routes for removing members, setting leader priorities and transferring leadership. */
 import type { PdContext } from '../context.ts';
+import { HttpError, type RouteRequest, type Router } from '../port/router.ts';
 import type { Refusal } from '../state/refusal.ts';
 import { V1 } from './member-api.ts';
-import { HttpError, type RouteRequest, type Router } from './router.ts';
 
 export function registerMembershipApi(router: Router, pd: PdContext): void {
   const { group, membership } = pd;

@@ -4,8 +4,8 @@
  */
 import { GROUP_KEY } from '../cluster/meta-service-groups.ts';
 import type { PdContext } from '../context.ts';
+import { HttpError, type Router } from '../port/router.ts';
 import { needCluster, V2 } from './cluster-api.ts';
-import { HttpError, type Router } from './router.ts';
 
 const PATH = `${V2}/meta-service-groups`;
 

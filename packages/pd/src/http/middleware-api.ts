@@ -5,8 +5,8 @@
 import type { PdContext } from '../context.ts';
 import type { CallKind, CallLimit, Switch } from '../limits/call-limits.ts';
 import { ROUTE_LABELS } from '../limits/route-labels.ts';
+import { HttpError, type RouteRequest, type Router, rawResponse } from '../port/router.ts';
 import { V1 } from './cluster-api.ts';
-import { HttpError, type RouteRequest, type Router, rawResponse } from './router.ts';
 
 type Body = Readonly<Record<string, unknown>>;
 

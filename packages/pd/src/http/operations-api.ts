@@ -2,8 +2,8 @@
 import { fromUtf8 } from '@tessera/base';
 import { formatVersion, parseVersion } from '../cluster/version.ts';
 import type { PdContext } from '../context.ts';
+import { HttpError, type Router, rawResponse } from '../port/router.ts';
 import { V1, V2 } from './cluster-api.ts';
-import { HttpError, type Router, rawResponse } from './router.ts';
 
 const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'fatal'];
 const EMPTY = rawResponse({ status: 200, body: '' });

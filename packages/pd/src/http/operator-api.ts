@@ -2,9 +2,10 @@
 import { fromHex } from '@tessera/base';
 import * as pdpb from '@tessera/proto/pdpb';
 import type { RegionInfo } from '../cluster/region-info.ts';
-import { scatterRegions } from '../cluster/region-scatterer.ts';
+import { isoTime } from '../common/iso-time.ts';
 import type { PdContext } from '../context.ts';
-import { isoTime } from '../iso-time.ts';
+import { HttpError, type Router } from '../port/router.ts';
+import type { Query } from '../port/url.ts';
 import {
   orderAddPeer,
   orderMerge,
@@ -16,10 +17,9 @@ import {
 } from '../schedule/admin.ts';
 import type { Operator, OperatorSpec } from '../schedule/operator.ts';
 import { describeStep } from '../schedule/steps.ts';
+import { scatterRegions } from '../services/region-scatterer.ts';
 import { Body } from './body.ts';
 import { idParam, needCluster, V1 } from './cluster-api.ts';
-import { HttpError, type Router } from './router.ts';
-import type { Query } from './url.ts';
 
 /** The number of IDs reserved for the new peers of a manual operator. No region needs more. */
 const IDS_PER_OPERATOR = 16;

@@ -1,7 +1,7 @@
 /** HTTP routes for CPU and memory profiles of this process, which are also available under TiKV PD's paths. */
 import type { MemberContext } from '../context.ts';
+import { HttpError, type RouteRequest, type Router, rawResponse } from '../port/router.ts';
 import { V1 } from './member-api.ts';
-import { HttpError, type RouteRequest, type Router, rawResponse } from './router.ts';
 
 export function registerProfileApi(router: Router, member: MemberContext): void {
   const show = async (path: string, { query }: RouteRequest): Promise<unknown> => {

@@ -4,7 +4,7 @@
  * start.
  */
 import type { MemberContext } from '../context.ts';
-import { type Router, rawResponse } from './router.ts';
+import { type Router, rawResponse } from '../port/router.ts';
 
 const V2 = '/pd/api/v2';
 

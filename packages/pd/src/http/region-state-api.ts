@@ -3,17 +3,17 @@
  * state of a range.
  */
 import { fromHex } from '@tessera/base';
-import { REGION_CHECKS, regionCheckContext } from '../cluster/region-checks.ts';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import { epochOf } from '../cluster/region-info.ts';
-import { scatterRegions } from '../cluster/region-scatterer.ts';
 import { splitRegions } from '../cluster/region-splitter.ts';
 import type { PdContext } from '../context.ts';
+import { REGION_CHECKS, regionCheckContext } from '../placement/region-checks.ts';
+import { HttpError, type Router } from '../port/router.ts';
+import { scatterRegions } from '../services/region-scatterer.ts';
 import { Body } from './body.ts';
 import { needCluster, V1 } from './cluster-api.ts';
 import { scatterIds } from './operator-api.ts';
 import { keyFromHex, limitOf, take } from './region-api.ts';
-import { HttpError, type Router } from './router.ts';
 import { regionsJson } from './shapes.ts';
 
 /** The sort key of each `/regions/{name}` route. Results are in descending order. */

@@ -2,11 +2,11 @@
 
 import { keyspaceIdOf } from '../cluster/keyspaces.ts';
 import type { PdContext } from '../context.ts';
+import { HttpError, type Router } from '../port/router.ts';
+import type { Query } from '../port/url.ts';
 import { changeControllerConfig, controllerConfig } from '../resource/controller-config.ts';
 import { NULL_KEYSPACE, ResourceGroupError } from '../resource/resource-groups.ts';
 import { groupOfJson, jsonOfGroup } from './resource-json.ts';
-import { HttpError, type Router } from './router.ts';
-import type { Query } from './url.ts';
 
 const CONFIG = '/resource-manager/api/v1/config';
 const DONE = 'Success!';

@@ -3,7 +3,7 @@
  * may be strings. Unknown fields are ignored.
  */
 import * as resource from '@tessera/proto/resource_manager';
-import { HttpError } from './router.ts';
+import { HttpError } from '../port/router.ts';
 
 type Json = Readonly<Record<string, unknown>>;
 type Enumeration = { readonly enumeration: Readonly<Record<string, number>> };

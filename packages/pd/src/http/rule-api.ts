@@ -23,8 +23,8 @@ import {
 } from '../placement/rule.ts';
 import type { RuleSet } from '../placement/rule-set.ts';
 import type { RuleDraft } from '../placement/rule-store.ts';
+import { HttpError, type RouteHandler, type RouteRequest, type Router } from '../port/router.ts';
 import { needCluster, V1 } from './cluster-api.ts';
-import { HttpError, type RouteHandler, type RouteRequest, type Router } from './router.ts';
 import { peerJson } from './shapes.ts';
 
 const RULES = `${V1}/config/rules`;

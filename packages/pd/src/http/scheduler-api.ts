@@ -1,7 +1,9 @@
 /** HTTP routes to list, add, remove, pause, configure and diagnose schedulers, and to pause checkers. */
 import { parseDurationMs } from '@tessera/base';
+import { isoTime } from '../common/iso-time.ts';
 import type { PdContext } from '../context.ts';
-import { isoTime } from '../iso-time.ts';
+import { HttpError, type RouteRequest, type Router } from '../port/router.ts';
+import { unescapeBytes } from '../port/url.ts';
 import { Checkers } from '../schedule/checkers/checkers.ts';
 import { GRANT_HOT_REGION, SHUFFLE_HOT_REGION } from '../schedule/schedulers/grant-hot.ts';
 import { HOT_REGION } from '../schedule/schedulers/hot-region.ts';
@@ -19,8 +21,6 @@ import { SHUFFLE_REGION } from '../schedule/schedulers/shuffle.ts';
 import { EVICT_LEADER, GRANT_LEADER } from '../schedule/schedulers/store-leaders.ts';
 import { Body } from './body.ts';
 import { needCluster, V1 } from './cluster-api.ts';
-import { HttpError, type RouteRequest, type Router } from './router.ts';
-import { unescapeBytes } from './url.ts';
 
 /** A pause longer than a year is almost certainly in the wrong unit. */
 const MAX_PAUSE_SECONDS = 366 * 86_400;

@@ -6,9 +6,9 @@ import type * as pdpb from '@tessera/proto/pdpb';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import { epochOf } from '../cluster/region-info.ts';
 import type { StoreInfo } from '../cluster/stores.ts';
+import { isoTime } from '../common/iso-time.ts';
 import { goDuration } from '../config/config.ts';
 import type { PdContext } from '../context.ts';
-import { isoTime } from '../iso-time.ts';
 import type { View } from '../schedule/view.ts';
 
 type Json = Record<string, unknown>;

@@ -3,13 +3,13 @@ import * as metapb from '@tessera/proto/metapb';
 import type { Progress } from '../cluster/drain-progress.ts';
 import type { StoreInfo } from '../cluster/stores.ts';
 import type { PdContext } from '../context.ts';
+import { HttpError, type RouteRequest, type Router } from '../port/router.ts';
 import { whyNotDrainable } from '../schedule/drain-check.ts';
 import type { StoreStateName } from '../schedule/model.ts';
 import type { LimitType } from '../schedule/store-limits.ts';
 import { Body, labelsOf } from './body.ts';
 import { idParam, needCluster, orThrow, V1 } from './cluster-api.ts';
 import { ttlOf } from './config-api.ts';
-import { HttpError, type RouteRequest, type Router } from './router.ts';
 import { storeJson } from './shapes.ts';
 
 const STATES: readonly StoreStateName[] = ['Up', 'Offline', 'Tombstone', 'Disconnected', 'Down'];

@@ -1,8 +1,8 @@
 /** HTTP routes for users, their roles and their tokens. A token is shown only in the response that creates it. */
 import { TesseraError } from '@tessera/base';
 import type { PdContext } from '../context.ts';
+import { HttpError, type RouteRequest, type Router } from '../port/router.ts';
 import { V1 } from './member-api.ts';
-import { HttpError, type RouteRequest, type Router } from './router.ts';
 
 interface UserChange {
   readonly name?: unknown;

@@ -25,7 +25,7 @@ import {
 } from '@tessera/grpc';
 import type { MessageType, Method } from '@tessera/proto';
 import { Cluster } from '@tessera/proto/etcdserverpb';
-import type { UserRequest } from '../http/router.ts';
+import type { UserRequest } from '../port/router.ts';
 import { REFUSALS } from '../state/refusal.ts';
 import type { Trust } from '../trust.ts';
 import type { Group } from './group.ts';

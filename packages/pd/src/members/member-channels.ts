@@ -1,7 +1,7 @@
 /** Connections to other members, keyed by URL and opened on first use. */
 import type { Env } from '@tessera/env';
 import { type Credentials, GrpcClient } from '@tessera/grpc';
-import { addressOf } from '../client-port.ts';
+import { addressOf } from '../port/client-port.ts';
 import type { Trust } from '../trust.ts';
 
 export type ChannelEnv = Pick<Env, 'clock' | 'network' | 'tasks' | 'log'>;

@@ -5,9 +5,9 @@
 import { describeError } from '@tessera/base';
 import type { Env, Listener } from '@tessera/env';
 import { GrpcServer } from '@tessera/grpc';
-import { addressOf } from '../client-port.ts';
 import { checkUrl, splitUrls } from '../config/config.ts';
 import type { PdConfig } from '../config/items.ts';
+import { addressOf } from '../port/client-port.ts';
 import { rejectCommonName, type TlsFiles } from '../tls.ts';
 import type { Users } from '../users/users.ts';
 

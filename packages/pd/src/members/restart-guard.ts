@@ -19,7 +19,7 @@ import { type Clock, sleep } from '@tessera/env';
 import { type MembersResponse, Peer } from '@tessera/proto/pdpeer';
 import { type Message, MessageType, newMessage } from '@tessera/raft';
 import { readClusterId } from '../cluster/identity.ts';
-import { Keys } from '../cluster/keys.ts';
+import { Keys } from '../state/keys.ts';
 import { idOf, raftIdOf } from '../state/members.ts';
 import type { ReplicatedLog } from '../state/replicated-log.ts';
 import type { MemberChannels } from './member-channels.ts';

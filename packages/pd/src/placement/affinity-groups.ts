@@ -10,9 +10,9 @@
  */
 import { fromUtf8, type Logger } from '@tessera/base';
 import type { Clock } from '@tessera/env';
-import type { Keys } from '../cluster/keys.ts';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import { type Affinity, type AffinityGroup, isVoter, type StoreTrouble } from '../schedule/model.ts';
+import type { Keys } from '../state/keys.ts';
 import type { PdStorage, Write } from '../state/pd-storage.ts';
 import { Fields, RuleError } from './fields.ts';
 import type { LabelRule, RegionLabelStore } from './region-labels.ts';

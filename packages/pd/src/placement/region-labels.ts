@@ -5,8 +5,8 @@
  */
 import { fromUtf8, type Logger, parseDurationMs } from '@tessera/base';
 import type { Clock } from '@tessera/env';
-import type { Keys } from '../cluster/keys.ts';
 import type { RegionLabels } from '../schedule/model.ts';
+import type { Keys } from '../state/keys.ts';
 import type { PdStorage, Write } from '../state/pd-storage.ts';
 import { Fields, keyFromHex, RuleError } from './fields.ts';
 import { RangeList } from './range-list.ts';

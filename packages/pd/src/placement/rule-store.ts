@@ -5,10 +5,10 @@
  */
 import { fromUtf8, type Logger } from '@tessera/base';
 import type { Clock } from '@tessera/env';
-import type { Keys } from '../cluster/keys.ts';
 import { ConfigError } from '../config/config.ts';
 import type { PdConfig } from '../config/items.ts';
 import type { Settings } from '../config/settings.ts';
+import type { Keys } from '../state/keys.ts';
 import type { PdStorage, Write } from '../state/pd-storage.ts';
 import {
   DEFAULT_GROUP,

@@ -4,9 +4,9 @@ import { test } from 'node:test';
 import { utf8 } from '@tessera/base';
 import * as etcd from '@tessera/proto/etcdserverpb';
 import * as pdpb from '@tessera/proto/pdpb';
-import { Keys } from '../cluster/keys.ts';
 import { parsePdConfig } from '../config/config.ts';
 import type { PdConfig } from '../config/items.ts';
+import { Keys } from '../state/keys.ts';
 import { Trio } from '../testing/trio.ts';
 
 const ALONE = { 'initial-cluster': '' };

@@ -3,10 +3,10 @@ import type { Logger } from '@tessera/base';
 import type { Clock } from '@tessera/env';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { IdAllocator } from '../cluster/id-allocator.ts';
-import type { Keys } from '../cluster/keys.ts';
+import type { Scope } from '../common/scope.ts';
 import type { PdConfig } from '../config/items.ts';
 import type { RuleStore } from '../placement/rule-store.ts';
-import type { Scope } from '../scope.ts';
+import type { Keys } from '../state/keys.ts';
 import type { PdStorage } from '../state/pd-storage.ts';
 import { ReplicationModes } from './replication-modes.ts';
 

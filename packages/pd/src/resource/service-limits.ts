@@ -5,7 +5,7 @@
  */
 import { fromUtf8 } from '@tessera/base';
 import type { Clock } from '@tessera/env';
-import { isoTime } from '../iso-time.ts';
+import { isoTime } from '../common/iso-time.ts';
 import type { PdStorage } from '../state/pd-storage.ts';
 import type { Grant } from './token-bucket.ts';
 

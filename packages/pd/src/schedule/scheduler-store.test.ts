@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { silentLogger } from '@tessera/base';
-import { Keys } from '../cluster/keys.ts';
+import { Keys } from '../state/keys.ts';
 import type { PdStorage } from '../state/pd-storage.ts';
 import { ModelCluster } from '../testing/model-cluster.ts';
 import { SchedulerStore } from './scheduler-store.ts';

@@ -3,7 +3,7 @@
  * default scheduler. A change takes effect, and is acknowledged, only after it is durable.
  */
 import { fromUtf8, type Logger } from '@tessera/base';
-import type { Keys } from '../cluster/keys.ts';
+import type { Keys } from '../state/keys.ts';
 import type { PdStorage } from '../state/pd-storage.ts';
 import { type SchedulerConfig, SchedulerError } from './schedulers/scheduler.ts';
 import { DEFAULT_SCHEDULERS, type SchedulerRecord, type Schedulers } from './schedulers/schedulers.ts';

@@ -2,8 +2,8 @@
 import { fromLatin1, fromUtf8, latin1, prefixEnd, utf8 } from '@tessera/base';
 import { GrpcError, Status } from '@tessera/grpc';
 import * as pdpb from '@tessera/proto/pdpb';
-import { GLOBAL_CONFIG_PATH } from '../cluster/keys.ts';
 import type { PdContext } from '../context.ts';
+import { GLOBAL_CONFIG_PATH } from '../state/keys.ts';
 import type { Write } from '../state/pd-storage.ts';
 import { redacted } from '../state/secrets.ts';
 import { keyRange } from '../state/txn.ts';

@@ -5,7 +5,7 @@ import * as pdpb from '@tessera/proto/pdpb';
 import { Failure, unknown } from '../cluster/failure.ts';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import type { RegionTree } from '../cluster/region-tree.ts';
-import type { RegionQuery } from '../timed-metrics.ts';
+import type { RegionQuery } from '../metrics/timed-metrics.ts';
 import { CLUSTER_MISMATCH_STATUS, type Rpc } from './rpc.ts';
 
 const { PD } = pdpb;

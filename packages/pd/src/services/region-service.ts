@@ -4,13 +4,13 @@ import type * as metapb from '@tessera/proto/metapb';
 import * as pdpb from '@tessera/proto/pdpb';
 import { Failure, unknown } from '../cluster/failure.ts';
 import { QuietHeartbeat } from '../cluster/quiet-heartbeat.ts';
-import { scatterRegions } from '../cluster/region-scatterer.ts';
 import { splitRegions } from '../cluster/region-splitter.ts';
 import type { PdContext } from '../context.ts';
 import type { OperatorState } from '../schedule/operator.ts';
 import { HeartbeatQueue } from './heartbeat-queue.ts';
 import { RegionHeartbeatStream } from './region-heartbeat.ts';
 import { NOT_FOUND, registerRegionLookups } from './region-lookup.ts';
+import { scatterRegions } from './region-scatterer.ts';
 import { CLUSTER_MISMATCH_STATUS, type Rpc } from './rpc.ts';
 
 const { PD } = pdpb;

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { mock, test } from 'node:test';
 import { PD_ROUTES, PD_RULES } from '@tessera/access';
 import { MethodTable } from '@tessera/grpc';
-import { Router } from '../http/router.ts';
+import { Router } from '../port/router.ts';
 import { Fixture } from '../testing/fixture.ts';
 
 test('rules: each RPC and each HTTP route has a row in the tables of packages/access', async (t) => {

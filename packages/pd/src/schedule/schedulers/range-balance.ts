@@ -5,7 +5,7 @@
  */
 import { fromLatin1, toHex } from '@tessera/base';
 import type { RegionInfo } from '../../cluster/region-info.ts';
-import { isoTime } from '../../iso-time.ts';
+import { isoTime } from '../../common/iso-time.ts';
 import { isHealthy, isLearner, isVoter, peerOn, type StoreView } from '../model.ts';
 import { planMove } from '../move.ts';
 import { type OperatorSpec, Priority } from '../operator.ts';

@@ -3,14 +3,14 @@
  * stores, regions, limits and settings are computed on each scrape.
  */
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
-import type { Cluster } from './cluster/cluster.ts';
-import { REGION_CHECKS, regionCheckContext } from './cluster/region-checks.ts';
-import { CONFIG_KEYS } from './config/items.ts';
-import type { Settings } from './config/settings.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { CONFIG_KEYS } from '../config/items.ts';
+import type { Settings } from '../config/settings.ts';
+import { REGION_CHECKS, regionCheckContext } from '../placement/region-checks.ts';
+import type { RuleStore } from '../placement/rule-store.ts';
+import type { Coordinator } from '../schedule/coordinator.ts';
+import type { ScheduleEvents } from '../schedule/model.ts';
 import { MoveMetrics } from './move-metrics.ts';
-import type { RuleStore } from './placement/rule-store.ts';
-import type { Coordinator } from './schedule/coordinator.ts';
-import type { ScheduleEvents } from './schedule/model.ts';
 
 /** 10 ms to about three hours. */
 const OPERATOR_SECONDS = Array.from({ length: 21 }, (_, i) => 0.01 * 2 ** i);

@@ -6,19 +6,19 @@
 import { physicalMsOf } from '@tessera/codec';
 import type { Clock } from '@tessera/env';
 import { Counter, Gauge, type Registry } from 'prom-client';
-import { backupStatus } from './backups/status.ts';
-import type { Cluster } from './cluster/cluster.ts';
-import type { Flow } from './cluster/flow.ts';
-import { eachHotPeer } from './cluster/hot-peers.ts';
-import type { IdAllocator } from './cluster/id-allocator.ts';
-import type { RegionCache } from './cluster/region-cache.ts';
-import type { Tso } from './cluster/tso.ts';
-import type { Settings } from './config/settings.ts';
+import { backupStatus } from '../backups/status.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import type { Flow } from '../cluster/flow.ts';
+import { eachHotPeer } from '../cluster/hot-peers.ts';
+import type { IdAllocator } from '../cluster/id-allocator.ts';
+import type { RegionCache } from '../cluster/region-cache.ts';
+import type { Tso } from '../cluster/tso.ts';
+import type { Settings } from '../config/settings.ts';
+import type { RegionLabelStore } from '../placement/region-labels.ts';
+import type { RuleStore } from '../placement/rule-store.ts';
+import type { Coordinator } from '../schedule/coordinator.ts';
+import type { PdStorage } from '../state/pd-storage.ts';
 import { isolationOf } from './move-metrics.ts';
-import type { RegionLabelStore } from './placement/region-labels.ts';
-import type { RuleStore } from './placement/rule-store.ts';
-import type { Coordinator } from './schedule/coordinator.ts';
-import type { PdStorage } from './state/pd-storage.ts';
 
 export interface ClusterParts {
   readonly clusterId: bigint;

@@ -2,8 +2,8 @@
 import { must } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import type { Env } from '@tessera/env';
-import type { Group } from './members/group.ts';
-import type { Trust } from './trust.ts';
+import type { Group } from '../members/group.ts';
+import type { Trust } from '../trust.ts';
 
 export async function connectToOwnCluster(
   env: Env,

@@ -1,9 +1,9 @@
 /** The region states that `/pd/api/v1/regions/check/...` lists, each as a predicate on one region. */
 import * as metapb from '@tessera/proto/metapb';
+import type { RegionInfo } from '../cluster/region-info.ts';
+import type { Stores } from '../cluster/stores.ts';
 import type { PdConfig } from '../config/items.ts';
-import type { RuleSet } from '../placement/rule-set.ts';
-import type { RegionInfo } from './region-info.ts';
-import type { Stores } from './stores.ts';
+import type { RuleSet } from './rule-set.ts';
 
 export interface CheckContext {
   /** How many peers the region should have. */

@@ -3,12 +3,12 @@
  * operators start and finish, or computed on each scrape. Used by {@link ScheduleMetrics}.
  */
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
-import type { Cluster } from './cluster/cluster.ts';
-import type { RegionInfo } from './cluster/region-info.ts';
-import type { Coordinator } from './schedule/coordinator.ts';
-import type { OperatorFacts, StoreView } from './schedule/model.ts';
-import { BALANCE_REGION, tolerance } from './schedule/schedulers/balance-region.ts';
-import { EVICT_SLOW_STORE } from './schedule/schedulers/slow-store.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import type { RegionInfo } from '../cluster/region-info.ts';
+import type { Coordinator } from '../schedule/coordinator.ts';
+import type { OperatorFacts, StoreView } from '../schedule/model.ts';
+import { BALANCE_REGION, tolerance } from '../schedule/schedulers/balance-region.ts';
+import { EVICT_SLOW_STORE } from '../schedule/schedulers/slow-store.ts';
 
 /** Histogram buckets from 1 MiB to 1 TiB. */
 const MIB = Array.from({ length: 21 }, (_, i) => 2 ** i);

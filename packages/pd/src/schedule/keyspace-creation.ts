@@ -4,12 +4,12 @@
  */
 import { type Clock, sleep } from '@tessera/env';
 import * as keyspacepb from '@tessera/proto/keyspacepb';
+import type { Cluster } from '../cluster/cluster.ts';
+import { Failure } from '../cluster/failure.ts';
+import { type Keyspaces, keyspaceIdOf } from '../cluster/keyspaces.ts';
 import type { PdConfig } from '../config/items.ts';
-import type { Coordinator } from '../schedule/coordinator.ts';
-import { keyspaceBoundaries } from '../schedule/key-boundaries.ts';
-import type { Cluster } from './cluster.ts';
-import { Failure } from './failure.ts';
-import { type Keyspaces, keyspaceIdOf } from './keyspaces.ts';
+import type { Coordinator } from './coordinator.ts';
+import { keyspaceBoundaries } from './key-boundaries.ts';
 
 interface Context {
   readonly cluster: Cluster;

@@ -3,8 +3,8 @@
  * such a label hold no leaders.
  */
 import { fromUtf8 } from '@tessera/base';
-import { type Labelled, labelOf } from '../placement/rule.ts';
 import type { PdStorage } from '../state/pd-storage.ts';
+import { type Labelled, labelOf } from './rule.ts';
 
 const REJECT_LEADER = 'reject-leader';
 

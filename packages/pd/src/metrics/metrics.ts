@@ -3,16 +3,16 @@
  * histograms are updated as events occur. Gauges are computed on each scrape.
  */
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';
-import type { Gc } from './cluster/gc.ts';
-import type { TsoEvent } from './cluster/tso.ts';
+import type { Gc } from '../cluster/gc.ts';
+import type { TsoEvent } from '../cluster/tso.ts';
+import { PD_GIT_HASH, PD_VERSION } from '../common/version.ts';
+import type { ReplicationModes } from '../replication/replication-modes.ts';
+import type { StoreStateName } from '../schedule/model.ts';
+import type { ReplicatedLog } from '../state/replicated-log.ts';
 import { ClusterMetrics, type ClusterParts } from './cluster-metrics.ts';
-import type { ReplicationModes } from './replication/replication-modes.ts';
 import { replicationMetrics } from './replication-metrics.ts';
-import type { StoreStateName } from './schedule/model.ts';
 import { type ScheduledParts, ScheduleMetrics } from './schedule-metrics.ts';
-import type { ReplicatedLog } from './state/replicated-log.ts';
 import { TimedMetrics } from './timed-metrics.ts';
-import { PD_GIT_HASH, PD_VERSION } from './version.ts';
 
 /** 0.1 ms to about 3 s. */
 const SECONDS = [

@@ -3,10 +3,10 @@
  * once.
  */
 import { type Clock, sleep } from '@tessera/env';
-import type { Metrics } from '../metrics.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import type { IdAllocator } from '../cluster/id-allocator.ts';
+import type { Metrics } from '../metrics/metrics.ts';
 import type { Coordinator } from '../schedule/coordinator.ts';
-import type { Cluster } from './cluster.ts';
-import type { IdAllocator } from './id-allocator.ts';
 
 const PAUSE_MS = 200;
 /** As in TiKV PD, a region that has not been scattered after this many rounds fails. */

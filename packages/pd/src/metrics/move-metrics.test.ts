@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as metapb from '@tessera/proto/metapb';
 import { Registry } from 'prom-client';
-import { regionFromMeta } from './cluster/region-info.ts';
+import { regionFromMeta } from '../cluster/region-info.ts';
 import { isolationOf, MoveMetrics } from './move-metrics.ts';
 
 test('moves: successful operators are counted by source, target and purpose', async () => {

@@ -3,11 +3,11 @@ import { must } from '@tessera/base';
 import type { Env, HttpResponse } from '@tessera/env';
 import { DEFAULT_BUDGET, DEFAULT_LIMITS, GrpcServer, type MethodEntry } from '@tessera/grpc';
 import { PD } from '@tessera/proto/pdpb';
-import { checkUrl, splitUrls } from './config/config.ts';
-import type { PdConfig } from './config/items.ts';
-import type { UserRequest } from './http/router.ts';
-import { rejectCommonName, type TlsFiles } from './tls.ts';
-import type { Users } from './users/users.ts';
+import { checkUrl, splitUrls } from '../config/config.ts';
+import type { PdConfig } from '../config/items.ts';
+import { rejectCommonName, type TlsFiles } from '../tls.ts';
+import type { Users } from '../users/users.ts';
+import type { UserRequest } from './router.ts';
 
 /**
  * Flow-control window of a stream. Requests are small. A store that reports all its regions at once must not fill an

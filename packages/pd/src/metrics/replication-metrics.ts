@@ -1,6 +1,6 @@
 /** DR auto-sync metrics with TiKV PD's names. They are computed on each scrape. */
 import { family } from '@tessera/profiling/metrics';
-import type { ReplicationModes } from './replication/replication-modes.ts';
+import type { ReplicationModes } from '../replication/replication-modes.ts';
 
 /** TiKV PD's numbers for the states. 0 means majority mode. */
 const NUMBERS: Readonly<Record<string, number>> = { sync: 1, async_wait: 2, async: 3, sync_recover: 4 };
