@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { test } from 'node:test';
 import { createMemoryEnv } from '@tessera/env/memory';
 import { connect } from './client.ts';
-import { AbortedError, InvalidArgumentError, RegionUnavailableError } from './errors.ts';
+import { AbortedError, InvalidArgumentError, RegionUnavailableError } from './common/errors.ts';
 import { TestCluster } from './testing/test-cluster.ts';
 
 test('client: connects, reports the cluster ID and can be disposed', async () => {

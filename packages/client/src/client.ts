@@ -12,21 +12,27 @@ import { createNodeEnv, warnProgram } from '@tessera/env/node';
 import type { DirectStore, Metadata } from '@tessera/grpc';
 import type { PdClient } from '@tessera/pd-client';
 import { ClientContext } from './client-context.ts';
-import type { ClientCore } from './client-core.ts';
+import type { ClientCore } from './common/client-core.ts';
+import { copyArgument } from './common/copy-argument.ts';
+import type { DatabaseStamp } from './common/database-stamp.ts';
+import { InvalidArgumentError } from './common/errors.ts';
+import { type KeySpace, TXN_V1_KEYS, V1_KEYS, v2Keys } from './common/key-space.ts';
+import {
+  BEGIN_OPTIONS,
+  CALL_OPTIONS,
+  GC_OPTIONS,
+  RESOLVE_LOCKS_OPTIONS,
+  SNAPSHOT_OPTIONS,
+} from './common/known-options.ts';
+import { OptionCheck } from './common/option-check.ts';
 import { connectError, connectPd } from './connect-pd.ts';
-import { copyArgument } from './copy-argument.ts';
-import type { DatabaseStamp } from './database-stamp.ts';
-import { DirectConnection } from './direct-connection.ts';
-import { InvalidArgumentError } from './errors.ts';
 import type { Inspector } from './inspector.ts';
-import { type KeySpace, TXN_V1_KEYS, V1_KEYS, v2Keys } from './key-space.ts';
-import { BEGIN_OPTIONS, CALL_OPTIONS, GC_OPTIONS, RESOLVE_LOCKS_OPTIONS, SNAPSHOT_OPTIONS } from './known-options.ts';
-import { OptionCheck } from './option-check.ts';
-import { RawClient } from './raw-client.ts';
-import { type Bytes, rangeToDelete } from './raw-options.ts';
-import type { RequestTrace } from './request-trace.ts';
-import { type CallOptions, Router } from './router.ts';
-import { StoreConnection } from './store-connection.ts';
+import { RawClient } from './raw/raw-client.ts';
+import { DirectConnection } from './routing/direct-connection.ts';
+import { type Bytes, rangeToDelete } from './routing/key-arguments.ts';
+import type { RequestTrace } from './routing/request-trace.ts';
+import { type CallOptions, Router } from './routing/router.ts';
+import { StoreConnection } from './routing/store-connection.ts';
 import type { AnyDefinition, ColumnName, Columns, PrimaryKey, TableDefinition } from './table/definition.ts';
 import type { AnyTable, Table } from './table/table.ts';
 import type { TableInfo } from './table/table-info.ts';

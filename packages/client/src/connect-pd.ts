@@ -9,7 +9,7 @@ import {
   InvalidArgumentError,
   RefusedError,
   RegionUnavailableError,
-} from './errors.ts';
+} from './common/errors.ts';
 
 export interface ConnectPdOptions {
   /** The addresses of one or more PD members, as `host:port` or `http(s)://host:port`. */

@@ -1,10 +1,9 @@
 /** The TypeScript client of Tessera and TiKV. */
 export { Client, type ClientEnv, type ConnectOptions, connect } from './client.ts';
-export * from './errors.ts';
-export type { KvPair } from './kv-pair.ts';
-export type { AtomicBatch, AtomicResult } from './raw-atomic.ts';
-export type { RawClient } from './raw-client.ts';
-export type { Checksum, CompareAndSwapResult } from './raw-commands.ts';
+export * from './common/errors.ts';
+export type { AtomicBatch, AtomicResult } from './raw/raw-atomic.ts';
+export type { RawClient } from './raw/raw-client.ts';
+export type { Checksum, CompareAndSwapResult } from './raw/raw-commands.ts';
 export type {
   Bytes,
   PutOptions,
@@ -12,9 +11,10 @@ export type {
   RawOptions,
   ScanOptions,
   WriteOptions,
-} from './raw-options.ts';
-export type { RequestTrace } from './request-trace.ts';
-export type { CallOptions } from './router.ts';
+} from './routing/key-arguments.ts';
+export type { KvPair } from './routing/kv-pair.ts';
+export type { RequestTrace } from './routing/request-trace.ts';
+export type { CallOptions } from './routing/router.ts';
 export type { Condition } from './table/condition.ts';
 export {
   type AnyDefinition,

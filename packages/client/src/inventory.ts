@@ -13,7 +13,7 @@ import { concatBytes, EMPTY_BYTES, equalBytes, fromUtf8, prefixEnd, utf8 } from 
 import { findEncodedEnd, keyspacePrefix, TIMESTAMP_BYTES } from '@tessera/codec';
 import { type KeyspaceInfo, listKeyspaces } from '@tessera/pd-client';
 import type { Client } from './client.ts';
-import { RequestRejectedError } from './errors.ts';
+import { RequestRejectedError } from './common/errors.ts';
 
 /** A half-open range of store keys. An empty end is unbounded. */
 export interface KeyRange {

@@ -1,8 +1,8 @@
 /** Converts the `tls` option of `connect` to the form that the network takes. */
 import type { TlsOptions } from '@tessera/env';
-import { InvalidArgumentError } from './errors.ts';
-import { ANY, checkOptions, NAME, type Rules } from './option-check.ts';
-import { isByteArray } from './raw-options.ts';
+import { InvalidArgumentError } from './common/errors.ts';
+import { ANY, checkOptions, NAME, type Rules } from './common/option-check.ts';
+import { isByteArray } from './routing/key-arguments.ts';
 
 /** Fixed TLS certificates. Each is the content of a PEM file, not its path. */
 export interface TlsCertificates {

@@ -13,8 +13,8 @@
  * the next one, so there is no scheduler, and occurrences neither overlap nor pile up.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { InvalidArgumentError } from '../errors.ts';
-import { show } from '../option-check.ts';
+import { InvalidArgumentError } from '../common/errors.ts';
+import { show } from '../common/option-check.ts';
 import type { Transaction } from '../txn/transaction.ts';
 import type { JobRecord, QueueRecords, Reader, RepeatRecord } from './queue-records.ts';
 import { type Instant, nextOccurrence, type Recurrence } from './recurrence.ts';

@@ -7,8 +7,8 @@
 
 import { types } from 'node:util';
 import { fromHex, toHex, viewOf } from '@tessera/base';
-import { InvalidArgumentError } from '../errors.ts';
-import { show } from '../option-check.ts';
+import { InvalidArgumentError } from '../common/errors.ts';
+import { show } from '../common/option-check.ts';
 
 /** One part of a key. Parts of different types sort in this order: bytes, string, number, bigint, boolean, Date. */
 export type KeyPart = Uint8Array | string | number | bigint | boolean | Date;

@@ -7,8 +7,8 @@
  */
 
 import { concatBytes } from '@tessera/base';
-import { InvalidArgumentError } from '../errors.ts';
-import { show } from '../option-check.ts';
+import { InvalidArgumentError } from '../common/errors.ts';
+import { show } from '../common/option-check.ts';
 import type { Snapshot } from '../txn/snapshot.ts';
 import { decodeKey, encodeKey, type KeyPart } from './key-codec.ts';
 import { UnreadableEntryError } from './unreadable-entry.ts';

@@ -1,9 +1,9 @@
 // biome-ignore-all lint/style/noRestrictedGlobals: a Date is a value of the user here, not the clock
 /** Counts and lists the jobs of one queue. A stored counter would make all transactions of the queue conflict. */
 import { compareBytes } from '@tessera/base';
-import type { ClientCore } from '../client-core.ts';
-import { InvalidArgumentError } from '../errors.ts';
-import { show } from '../option-check.ts';
+import type { ClientCore } from '../common/client-core.ts';
+import { InvalidArgumentError } from '../common/errors.ts';
+import { show } from '../common/option-check.ts';
 import { cursorOf, parseCursor } from './key-codec.ts';
 import { after, type Range } from './layout.ts';
 import type { JobRecord, QueueRecords, Reader, RepeatRecord } from './queue-records.ts';

@@ -1,7 +1,7 @@
 // biome-ignore-all lint/style/noRestrictedGlobals: a Date is an argument of the cron library here, not the clock
 /** Computes when a repeating job is due. The cron library is loaded on first use. */
-import { InvalidArgumentError } from '../errors.ts';
-import { show } from '../option-check.ts';
+import { InvalidArgumentError } from '../common/errors.ts';
+import { show } from '../common/option-check.ts';
 
 export type Recurrence = { readonly cron: string; readonly timezone: string } | { readonly everyMs: number };
 

@@ -9,8 +9,8 @@
  */
 import { types } from 'node:util';
 import { copyBytes, viewOf } from '@tessera/base';
-import { InvalidArgumentError } from '../errors.ts';
-import { show } from '../option-check.ts';
+import { InvalidArgumentError } from '../common/errors.ts';
+import { show } from '../common/option-check.ts';
 import { UnreadableEntryError } from './unreadable-entry.ts';
 
 const JSON_TEXT = 0x01;

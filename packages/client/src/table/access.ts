@@ -11,7 +11,7 @@
  */
 import { compareBytes, concatBytes, prefixEnd, utf8 } from '@tessera/base';
 import { ByteSink, type Value, writeKeyDatum } from '@tessera/datum';
-import type { StoreRange } from '../fan-out.ts';
+import type { StoreRange } from '../routing/fan-out.ts';
 import type { Column } from './column.ts';
 import type { Term } from './condition.ts';
 import type { Index } from './index-entry.ts';

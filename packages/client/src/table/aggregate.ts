@@ -14,8 +14,8 @@ import {
   writeKeyDatum,
 } from '@tessera/datum';
 import * as tipb from '@tessera/proto/tipb';
-import { InvalidArgumentError } from '../errors.ts';
-import { show } from '../option-check.ts';
+import { InvalidArgumentError } from '../common/errors.ts';
+import { show } from '../common/option-check.ts';
 import { type Column, safeNumber } from './column.ts';
 import type { Term } from './condition.ts';
 import type { ColumnName, Columns, ValueOf } from './definition.ts';

@@ -3,7 +3,7 @@
  * before, so that every process of an application can run it at startup. Rows and index entries refer to ids, which a
  * migration neither changes nor reuses.
  */
-import { InvalidArgumentError } from '../errors.ts';
+import { InvalidArgumentError } from '../common/errors.ts';
 import { CONNECTIVES } from './condition.ts';
 import { findNamed, type StoredColumn, type StoredIndex, type StoredTable } from './stored-table.ts';
 

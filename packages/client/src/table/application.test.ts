@@ -4,7 +4,7 @@ import { type TestContext, test } from 'node:test';
 import { tablePrefix } from '@tessera/codec';
 import { sleep } from '@tessera/env';
 import type { Client } from '../client.ts';
-import { AbortedError, DeadlineExceededError, InvalidArgumentError } from '../errors.ts';
+import { AbortedError, DeadlineExceededError, InvalidArgumentError } from '../common/errors.ts';
 import { TestCluster } from '../testing/test-cluster.ts';
 import { Snapshot } from '../txn/snapshot.ts';
 import { jsonColumn } from './definition.ts';

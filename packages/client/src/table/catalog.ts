@@ -4,8 +4,8 @@
  */
 import { concatBytes, fromUtf8, utf8 } from '@tessera/base';
 import { tablePrefix } from '@tessera/codec';
-import type { StoreRange } from '../fan-out.ts';
-import type { CallOptions } from '../router.ts';
+import type { StoreRange } from '../routing/fan-out.ts';
+import type { CallOptions } from '../routing/router.ts';
 import type { Snapshot } from '../txn/snapshot.ts';
 import type { Transaction } from '../txn/transaction.ts';
 import { migrated } from './migration.ts';

@@ -16,9 +16,9 @@ import {
   textOfJson,
   type Value,
 } from '@tessera/datum';
-import { isPlain } from '../copy-argument.ts';
-import { InvalidArgumentError } from '../errors.ts';
-import { show } from '../option-check.ts';
+import { isPlain } from '../common/copy-argument.ts';
+import { InvalidArgumentError } from '../common/errors.ts';
+import { show } from '../common/option-check.ts';
 import { dateOfText, dateOfTime, MILLIS, timeOfDate } from './dates.ts';
 
 type Order = ReturnType<typeof orderOf>;

@@ -8,9 +8,9 @@
  */
 
 import type { Value } from '@tessera/datum';
-import { isPlain } from '../copy-argument.ts';
-import { InvalidArgumentError } from '../errors.ts';
-import { show } from '../option-check.ts';
+import { isPlain } from '../common/copy-argument.ts';
+import { InvalidArgumentError } from '../common/errors.ts';
+import { show } from '../common/option-check.ts';
 import type { Column } from './column.ts';
 import type { Columns, ValueOf } from './definition.ts';
 import type { Layout, Values } from './layout.ts';

@@ -8,7 +8,7 @@
  */
 import { concatBytes, crc32, utf8 } from '@tessera/base';
 import { readRow, type Value, writeRow } from '@tessera/datum';
-import { InvalidArgumentError } from '../errors.ts';
+import { InvalidArgumentError } from '../common/errors.ts';
 import type { Ordering } from './access.ts';
 import type { Term } from './condition.ts';
 import type { Layout, Values } from './layout.ts';

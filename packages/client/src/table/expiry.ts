@@ -4,8 +4,8 @@
  */
 
 import { physicalMsOf } from '@tessera/codec';
-import { RequestRejectedError } from '../errors.ts';
-import type { CallOptions } from '../router.ts';
+import { RequestRejectedError } from '../common/errors.ts';
+import type { CallOptions } from '../routing/router.ts';
 import type { Term } from './condition.ts';
 import { RowSource } from './row-source.ts';
 import { deleteIfExpired } from './row-writer.ts';

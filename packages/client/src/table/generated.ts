@@ -5,8 +5,8 @@
  */
 import { fromUtf8 } from '@tessera/base';
 import { orAborted } from '@tessera/env';
-import { AbortedError } from '../errors.ts';
-import type { CallOptions } from '../router.ts';
+import { AbortedError } from '../common/errors.ts';
+import type { CallOptions } from '../routing/router.ts';
 import type { TxnEnv } from '../txn/txn-context.ts';
 import type { Layout } from './layout.ts';
 import type { TableClient } from './table-client.ts';

@@ -4,8 +4,8 @@
  * it reads, so it is safe while other clients write, and busy writers cannot starve it.
  */
 import { concatBytes, equalBytes, latin1 } from '@tessera/base';
-import type { StoreRange } from '../fan-out.ts';
-import type { KvPair } from '../kv-pair.ts';
+import type { StoreRange } from '../routing/fan-out.ts';
+import type { KvPair } from '../routing/kv-pair.ts';
 import type { Snapshot } from '../txn/snapshot.ts';
 import { readExisting } from './catalog.ts';
 import type { Index, IndexEntry } from './index-entry.ts';

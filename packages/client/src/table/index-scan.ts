@@ -5,8 +5,8 @@
  * writes, a row may therefore be found twice or by an outdated entry, which the caller must detect.
  */
 import { compareBytes, concatBytes, equalBytes } from '@tessera/base';
-import type { StoreRange } from '../fan-out.ts';
-import type { KvPair } from '../kv-pair.ts';
+import type { StoreRange } from '../routing/fan-out.ts';
+import type { KvPair } from '../routing/kv-pair.ts';
 import type { Path } from './access.ts';
 import type { Index } from './index-entry.ts';
 import type { RowSource } from './row-source.ts';

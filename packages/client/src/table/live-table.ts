@@ -5,7 +5,7 @@
  */
 import { LOGICAL_BITS } from '@tessera/codec';
 import { sleep } from '@tessera/env';
-import type { CallOptions } from '../router.ts';
+import type { CallOptions } from '../routing/router.ts';
 import type { Snapshot } from '../txn/snapshot.ts';
 import type { TxnContext } from '../txn/txn-context.ts';
 import { TransactionAbortedError } from '../txn/txn-errors.ts';

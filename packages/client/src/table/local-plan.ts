@@ -1,6 +1,6 @@
 /** Runs a coprocessor plan in the client's process. */
 import { MemoryRows, openRequest } from '@tessera/coprocessor';
-import type { KvPair } from '../kv-pair.ts';
+import type { KvPair } from '../routing/kv-pair.ts';
 import { DAG_REQUEST } from '../txn/plan-ranges.ts';
 
 const TABLE = 0x74;

@@ -1,8 +1,8 @@
 /** Validates table definitions, and compares the application's definition with the stored one. */
 
-import { isPlain } from '../copy-argument.ts';
-import { InvalidArgumentError } from '../errors.ts';
-import { advise, checkArgument, checkChoice, LIST, NAME, OptionCheck, rule } from '../option-check.ts';
+import { isPlain } from '../common/copy-argument.ts';
+import { InvalidArgumentError } from '../common/errors.ts';
+import { advise, checkArgument, checkChoice, LIST, NAME, OptionCheck, rule } from '../common/option-check.ts';
 import { CONNECTIVES } from './condition.ts';
 import type { AnyDefinition } from './definition.ts';
 import { Layout } from './layout.ts';

@@ -2,7 +2,7 @@
  * One execution of a query: it binds the query to the table's current layout, and converts rows for the application.
  */
 import type { Value } from '@tessera/datum';
-import type { CallOptions } from '../router.ts';
+import type { CallOptions } from '../routing/router.ts';
 import type { Transaction } from '../txn/transaction.ts';
 import { RANGES_MAX } from './access.ts';
 import { nameOf } from './aggregate.ts';

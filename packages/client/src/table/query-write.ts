@@ -1,8 +1,8 @@
 /** Updates and deletions of the rows that a query selects. */
 import { equalBytes } from '@tessera/base';
 import { SelectResponse } from '@tessera/proto/tipb';
-import { InvalidArgumentError } from '../errors.ts';
-import type { CallOptions } from '../router.ts';
+import { InvalidArgumentError } from '../common/errors.ts';
+import type { CallOptions } from '../routing/router.ts';
 import type { Transaction } from '../txn/transaction.ts';
 import { isSimple, matches, type Term, termsOf } from './condition.ts';
 import type { Assignments, Layout, Values } from './layout.ts';

@@ -3,10 +3,10 @@
  * sort, limit and aggregate their own rows, and the client merges the partial results.
  */
 
-import { copyArgument, isPlain } from '../copy-argument.ts';
-import { InvalidArgumentError } from '../errors.ts';
-import { CALL_RULES, checkArity, checkCall, checkChoice, type Rules, show } from '../option-check.ts';
-import type { CallOptions } from '../router.ts';
+import { copyArgument, isPlain } from '../common/copy-argument.ts';
+import { InvalidArgumentError } from '../common/errors.ts';
+import { CALL_RULES, checkArity, checkCall, checkChoice, type Rules, show } from '../common/option-check.ts';
+import type { CallOptions } from '../routing/router.ts';
 import {
   type Aggregates,
   aggregate,

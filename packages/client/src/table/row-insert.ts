@@ -1,5 +1,5 @@
 /** Inserts and upserts, including the values that they generate. */
-import type { CallOptions } from '../router.ts';
+import type { CallOptions } from '../routing/router.ts';
 import type { Transaction } from '../txn/transaction.ts';
 import { AlreadyExistsError } from '../txn/txn-errors.ts';
 import type { Column } from './column.ts';

@@ -6,8 +6,8 @@
  * result are neither skipped nor returned twice.
  */
 import { compareBytes, equalBytes } from '@tessera/base';
-import type { StoreRange } from '../fan-out.ts';
-import type { KvPair } from '../kv-pair.ts';
+import type { StoreRange } from '../routing/fan-out.ts';
+import type { KvPair } from '../routing/kv-pair.ts';
 import { gatherPlan, walkPlan } from '../txn/plan-walk.ts';
 import type { Snapshot } from '../txn/snapshot.ts';
 import type { PendingWrite, ReadView } from '../txn/transaction.ts';

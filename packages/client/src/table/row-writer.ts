@@ -3,7 +3,7 @@
  * reads before it changes anything, so two writes of one transaction must not overlap (`Transaction.enqueue`).
  */
 import { equalBytes, fromLatin1, latin1 } from '@tessera/base';
-import type { CallOptions } from '../router.ts';
+import type { CallOptions } from '../routing/router.ts';
 import type { Transaction } from '../txn/transaction.ts';
 import type { Column } from './column.ts';
 import type { Index, IndexEntry } from './index-entry.ts';

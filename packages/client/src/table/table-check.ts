@@ -4,8 +4,8 @@
  * cause no false reports. A repair verifies each problem again under locks, and never changes a row.
  */
 import { latin1, toHex } from '@tessera/base';
-import { AbortedError, InvalidArgumentError } from '../errors.ts';
-import { CALL_RULES, OptionCheck } from '../option-check.ts';
+import { AbortedError, InvalidArgumentError } from '../common/errors.ts';
+import { CALL_RULES, OptionCheck } from '../common/option-check.ts';
 import { readExisting, readStored } from './catalog.ts';
 import { auditEntries, auditRows, batchesOf, correct, type Finding, type Reader } from './index-audit.ts';
 import { Layout, type Values } from './layout.ts';

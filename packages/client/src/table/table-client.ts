@@ -1,5 +1,5 @@
 /** The parts of the client that tables use. */
-import type { CallOptions } from '../router.ts';
+import type { CallOptions } from '../routing/router.ts';
 import type { RunOptions } from '../txn/run-transaction.ts';
 import type { Snapshot } from '../txn/snapshot.ts';
 import type { Transaction } from '../txn/transaction.ts';

@@ -1,5 +1,5 @@
 /** Errors that are specific to tables. */
-import { ClientError } from '../errors.ts';
+import { ClientError } from '../common/errors.ts';
 import { TransactionError } from '../txn/txn-errors.ts';
 
 /** A row with the same primary key, or the same values in a unique index, already exists. Nothing was written. */

@@ -4,7 +4,7 @@
  */
 import { concatBytes, prefixEnd, utf8 } from '@tessera/base';
 import { tablePrefix } from '@tessera/codec';
-import type { StoreRange } from '../fan-out.ts';
+import type { StoreRange } from '../routing/fan-out.ts';
 
 const SCRATCH = new DataView(new ArrayBuffer(8));
 const SCRATCH_BYTES = new Uint8Array(SCRATCH.buffer);

@@ -1,10 +1,10 @@
 /** The options of table calls. An unknown option is rejected, because it is usually a misplaced row or condition. */
 
 import type { Clock } from '@tessera/env';
-import { isPlain } from '../copy-argument.ts';
-import { AbortedError, DeadlineExceededError, InvalidArgumentError } from '../errors.ts';
-import { CALL_RULES, checkOptions, notOptions, type Rules } from '../option-check.ts';
-import type { CallOptions } from '../router.ts';
+import { isPlain } from '../common/copy-argument.ts';
+import { AbortedError, DeadlineExceededError, InvalidArgumentError } from '../common/errors.ts';
+import { CALL_RULES, checkOptions, notOptions, type Rules } from '../common/option-check.ts';
+import type { CallOptions } from '../routing/router.ts';
 import type { Column } from './column.ts';
 import type { ColumnName, Columns, Row } from './definition.ts';
 import type { Layout } from './layout.ts';

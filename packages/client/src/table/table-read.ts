@@ -6,8 +6,8 @@
 import { compareBytes, concatBytes, equalBytes, latin1 } from '@tessera/base';
 import { type FieldType, readRows, type Value } from '@tessera/datum';
 import * as tipb from '@tessera/proto/tipb';
-import { RefusedError } from '../errors.ts';
-import type { StoreRange } from '../fan-out.ts';
+import { RefusedError } from '../common/errors.ts';
+import type { StoreRange } from '../routing/fan-out.ts';
 import { type Access, chooseAccess, type Ordering, type Path } from './access.ts';
 import type { Column } from './column.ts';
 import { isSimple, matches, type Term } from './condition.ts';

@@ -1,5 +1,5 @@
 /** The state that all handles and queries of one open table share. */
-import type { CallOptions } from '../router.ts';
+import type { CallOptions } from '../routing/router.ts';
 import type { ReadView, Transaction } from '../txn/transaction.ts';
 import type { TxnContext } from '../txn/txn-context.ts';
 import type { IdGenerator } from './generated.ts';

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { concatBytes, latin1 } from '@tessera/base';
 import { encodeBytes } from '@tessera/codec';
 import type { Client } from '../client.ts';
-import { InvalidArgumentError } from '../errors.ts';
+import { InvalidArgumentError } from '../common/errors.ts';
 import { TestCluster } from '../testing/test-cluster.ts';
 import { DuplicateRowError, TableChangedError } from './table-errors.ts';
 import { orderedInt, rowPrefix } from './table-keys.ts';

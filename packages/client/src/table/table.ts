@@ -1,10 +1,10 @@
 /** A table: the methods that write rows and change the schema, on top of those that query them. */
 
 import { tablePrefix } from '@tessera/codec';
-import { isPlain } from '../copy-argument.ts';
-import { InvalidArgumentError } from '../errors.ts';
-import { CALL_RULES, checkArgument, checkArity, checkCall, LIST, NAME, show } from '../option-check.ts';
-import type { CallOptions } from '../router.ts';
+import { isPlain } from '../common/copy-argument.ts';
+import { InvalidArgumentError } from '../common/errors.ts';
+import { CALL_RULES, checkArgument, checkArity, checkCall, LIST, NAME, show } from '../common/option-check.ts';
+import type { CallOptions } from '../routing/router.ts';
 import { Snapshot } from '../txn/snapshot.ts';
 import type { Transaction } from '../txn/transaction.ts';
 import type { TxnContext } from '../txn/txn-context.ts';

@@ -4,8 +4,8 @@
  *
  * HOT
  */
-import { isPlain } from '../copy-argument.ts';
-import type { CallOptions } from '../router.ts';
+import { isPlain } from '../common/copy-argument.ts';
+import type { CallOptions } from '../routing/router.ts';
 import type { Column } from './column.ts';
 import type { Index } from './index-entry.ts';
 import type { Layout } from './layout.ts';

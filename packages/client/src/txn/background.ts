@@ -4,7 +4,7 @@
  * Beyond {@link MAX_TASKS} concurrent tasks, an operation waits for its own task.
  */
 import { describeError, type Logger } from '@tessera/base';
-import { ClosedError } from '../errors.ts';
+import { ClosedError } from '../common/errors.ts';
 
 const MAX_TASKS = 1024;
 

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { fromUtf8, latin1, Prng, utf8 } from '@tessera/base';
 import { encodeBytes } from '@tessera/codec';
 import type { Client } from '../client.ts';
-import { UndeterminedError } from '../errors.ts';
+import { UndeterminedError } from '../common/errors.ts';
 import { TestCluster } from '../testing/test-cluster.ts';
 import { TransactionError } from './txn-errors.ts';
 import type { BeginOptions } from './txn-options.ts';

@@ -11,8 +11,8 @@
  */
 import { equalBytes } from '@tessera/base';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
-import { type CallTarget, type ContextExtra, MOVED, type Moved } from '../call.ts';
-import { type ClientError, UndeterminedError } from '../errors.ts';
+import { type ClientError, UndeterminedError } from '../common/errors.ts';
+import { type CallTarget, type ContextExtra, MOVED, type Moved } from '../routing/call.ts';
 import {
   BATCH_BYTES,
   BATCH_KEYS,
@@ -25,7 +25,7 @@ import {
   type Route,
   runFirst,
   runPieces,
-} from '../fan-out.ts';
+} from '../routing/fan-out.ts';
 import type { Heartbeat } from './heartbeat.ts';
 import { type CommitTsTooSmall, type Lock, Locked } from './key-errors.ts';
 import { leavesLock, lockTtlMs, MUTATION, type Mutation, RENEWED_FROM_BYTES, SHORTEST_TTL_MS } from './mutations.ts';

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fromUtf8 } from '@tessera/base';
 import type { Client } from '../client.ts';
-import { UndeterminedError } from '../errors.ts';
+import { UndeterminedError } from '../common/errors.ts';
 import { TestCluster } from '../testing/test-cluster.ts';
 import type { BeginOptions } from './txn-options.ts';
 

@@ -6,12 +6,12 @@
  */
 
 import type { DirectScan, ScannedRows } from '@tessera/grpc';
-import type { CallTarget } from '../call.ts';
-import type { StoreRange } from '../fan-out.ts';
-import type { KeySpace } from '../key-space.ts';
-import type { KvPair, Page } from '../kv-pair.ts';
-import type { CallOptions, Router } from '../router.ts';
-import type { ValueSlab } from '../value-slab.ts';
+import type { KeySpace } from '../common/key-space.ts';
+import type { ValueSlab } from '../common/value-slab.ts';
+import type { CallTarget } from '../routing/call.ts';
+import type { StoreRange } from '../routing/fan-out.ts';
+import type { KvPair, Page } from '../routing/kv-pair.ts';
+import type { CallOptions, Router } from '../routing/router.ts';
 
 /** Larger pages and batches are read in the steps of the store's read pool. */
 const ROWS_MAX = 256;

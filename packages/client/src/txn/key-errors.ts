@@ -4,9 +4,9 @@
  */
 import { copyBytes } from '@tessera/base';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
-import { type ClientError, RefusedError } from '../errors.ts';
-import type { KeySpace } from '../key-space.ts';
-import { quoteKey } from '../quote-key.ts';
+import { type ClientError, RefusedError } from '../common/errors.ts';
+import type { KeySpace } from '../common/key-space.ts';
+import { quoteKey } from '../common/quote-key.ts';
 import {
   AlreadyExistsError,
   type Conflict,

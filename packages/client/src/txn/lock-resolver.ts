@@ -9,10 +9,10 @@
 import { latin1 } from '@tessera/base';
 import { physicalMsOf, TS_MAX } from '@tessera/codec';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
-import { RefusedError } from '../errors.ts';
-import { fanOutKeys, KEY, type Route } from '../fan-out.ts';
-import type { KeySpace } from '../key-space.ts';
-import type { CallOptions, Router } from '../router.ts';
+import { RefusedError } from '../common/errors.ts';
+import type { KeySpace } from '../common/key-space.ts';
+import { fanOutKeys, KEY, type Route } from '../routing/fan-out.ts';
+import type { CallOptions, Router } from '../routing/router.ts';
 import type { Background } from './background.ts';
 import { type Lock, Locked } from './key-errors.ts';
 import type { Operation } from './operation.ts';

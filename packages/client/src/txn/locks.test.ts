@@ -7,7 +7,7 @@ import { GrpcError, Status } from '@tessera/grpc';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import * as pdpb from '@tessera/proto/pdpb';
 import type { Client } from '../client.ts';
-import { InvalidArgumentError } from '../errors.ts';
+import { InvalidArgumentError } from '../common/errors.ts';
 import { TestCluster } from '../testing/test-cluster.ts';
 import type { Transaction } from './transaction.ts';
 import { KeyLockedError, SnapshotTooOldError, WriteConflictError } from './txn-errors.ts';

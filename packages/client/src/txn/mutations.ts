@@ -1,6 +1,6 @@
 /** The mutations that a transaction prewrites, and the TTLs of their locks. */
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
-import type { Measure } from '../fan-out.ts';
+import type { Measure } from '../routing/fan-out.ts';
 import type { BufferedWrite, WriteBuffer } from './write-buffer.ts';
 
 const { Op } = kvrpcpb;

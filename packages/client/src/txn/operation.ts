@@ -1,10 +1,10 @@
 /** One user operation on transactional data, with its deadline, retry budget and backoff. */
 import { type Env, sleep } from '@tessera/env';
-import { Budget } from '../budget.ts';
-import { AbortedError, type ClientError, DeadlineExceededError } from '../errors.ts';
-import type { OperationLimits } from '../fan-out.ts';
-import type { BackoffClass } from '../reaction.ts';
-import type { CallOptions, Router } from '../router.ts';
+import { AbortedError, type ClientError, DeadlineExceededError } from '../common/errors.ts';
+import { Budget } from '../routing/budget.ts';
+import type { OperationLimits } from '../routing/fan-out.ts';
+import type { BackoffClass } from '../routing/reaction.ts';
+import type { CallOptions, Router } from '../routing/router.ts';
 
 export class Operation {
   readonly name: string;

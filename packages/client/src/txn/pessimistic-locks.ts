@@ -10,10 +10,18 @@
 import { equalBytes, latin1 } from '@tessera/base';
 import { TS_MAX } from '@tessera/codec';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
-import type { CallTarget, ContextExtra, Moved } from '../call.ts';
-import { InvalidArgumentError, UndeterminedError } from '../errors.ts';
-import { fanOutKeys, KEY, keyedFanOut, type Measure, type OperationLimits, runFirst, runPieces } from '../fan-out.ts';
-import { quoteKey } from '../quote-key.ts';
+import { InvalidArgumentError, UndeterminedError } from '../common/errors.ts';
+import { quoteKey } from '../common/quote-key.ts';
+import type { CallTarget, ContextExtra, Moved } from '../routing/call.ts';
+import {
+  fanOutKeys,
+  KEY,
+  keyedFanOut,
+  type Measure,
+  type OperationLimits,
+  runFirst,
+  runPieces,
+} from '../routing/fan-out.ts';
 import type { Heartbeat } from './heartbeat.ts';
 import { type Lock, Locked } from './key-errors.ts';
 import { type HeldLock, MANAGED_TTL_MS } from './mutations.ts';

@@ -5,7 +5,7 @@ import { txnDataKey } from '@tessera/codec';
 import { CF, WriteBatch } from '@tessera/engine';
 import { PessimisticLockRequest } from '@tessera/proto/kvrpcpb';
 import type { Client } from '../client.ts';
-import { AbortedError } from '../errors.ts';
+import { AbortedError } from '../common/errors.ts';
 import { TestCluster } from '../testing/test-cluster.ts';
 import { DeadlockError, LockWaitTimeoutError, TransactionAbortedError, TransactionEndedError } from './txn-errors.ts';
 

@@ -1,6 +1,6 @@
 /** The ranges that a coprocessor plan still has to read. They are sorted and do not overlap. */
 import { compareBytes } from '@tessera/base';
-import type { StoreRange } from '../fan-out.ts';
+import type { StoreRange } from '../routing/fan-out.ts';
 
 /** The `tp` value of requests that carry a `tipb.DAGRequest`. */
 export const DAG_REQUEST = 103;

@@ -4,8 +4,8 @@
  * because each response reports the range that it covers.
  */
 import { EMPTY_BYTES } from '@tessera/base';
-import { cutAtRegions, type StoreRange } from '../fan-out.ts';
-import type { KeySpace } from '../key-space.ts';
+import type { KeySpace } from '../common/key-space.ts';
+import { cutAtRegions, type StoreRange } from '../routing/fan-out.ts';
 import { cutRanges } from './plan-ranges.ts';
 import type { Snapshot } from './snapshot.ts';
 import type { PlanPage } from './txn-commands.ts';

@@ -1,6 +1,6 @@
 /** What a serializable transaction has read from its snapshot. It holds store keys and no values. */
 import { latin1 } from '@tessera/base';
-import type { StoreRange } from '../fan-out.ts';
+import type { StoreRange } from '../routing/fan-out.ts';
 import { TxnTooLargeError } from './txn-errors.ts';
 
 export interface ScannedRange extends StoreRange {

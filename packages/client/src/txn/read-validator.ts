@@ -13,11 +13,11 @@
  */
 import { compareBytes, EMPTY_BYTES, equalBytes, fromLatin1 } from '@tessera/base';
 import { SelectResponse } from '@tessera/proto/tipb';
-import type { ContextExtra } from '../call.ts';
-import type { StoreRange } from '../fan-out.ts';
-import type { KvPair } from '../kv-pair.ts';
-import { PageEntries } from '../page-entries.ts';
-import type { CallOptions } from '../router.ts';
+import { PageEntries } from '../common/page-entries.ts';
+import type { ContextExtra } from '../routing/call.ts';
+import type { StoreRange } from '../routing/fan-out.ts';
+import type { KvPair } from '../routing/kv-pair.ts';
+import type { CallOptions } from '../routing/router.ts';
 import type { Lock } from './key-errors.ts';
 import type { ReadMarks } from './lock-resolver.ts';
 import type { Operation } from './operation.ts';

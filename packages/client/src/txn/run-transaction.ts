@@ -2,8 +2,8 @@
 
 import { sleep } from '@tessera/env';
 import { backoffMs } from '@tessera/pd-client';
-import { AbortedError, InvalidArgumentError } from '../errors.ts';
-import { checkArgument, FUNCTION } from '../option-check.ts';
+import { AbortedError, InvalidArgumentError } from '../common/errors.ts';
+import { checkArgument, FUNCTION } from '../common/option-check.ts';
 import type { Claim, Contender } from './conflict-queues.ts';
 import type { Transaction } from './transaction.ts';
 import type { TxnContext, TxnEnv } from './txn-context.ts';

@@ -7,7 +7,7 @@
 
 import type { Clock } from '@tessera/env';
 import { type PdClient, PdError } from '@tessera/pd-client';
-import type { DatabaseClock } from '../database-clock.ts';
+import type { DatabaseClock } from '../common/database-clock.ts';
 import { SnapshotTooOldError } from './txn-errors.ts';
 
 /** The refresh interval of the official clients. */

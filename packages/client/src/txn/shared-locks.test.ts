@@ -4,7 +4,7 @@ import { fromUtf8, utf8 } from '@tessera/base';
 import { encodeLockRecord, LOCK_DEFAULTS, SharedLocks, txnDataKey } from '@tessera/codec';
 import { CF, WriteBatch } from '@tessera/engine';
 import type { Client } from '../client.ts';
-import { InvalidArgumentError } from '../errors.ts';
+import { InvalidArgumentError } from '../common/errors.ts';
 import { TestCluster } from '../testing/test-cluster.ts';
 import { LockWaitTimeoutError } from './txn-errors.ts';
 

@@ -4,15 +4,22 @@
  */
 
 import { EMPTY_BYTES, must } from '@tessera/base';
-import type { CallTarget, Command, ContextExtra, RegionRequest, RegionResponse, ReplicaChoice } from '../call.ts';
-import type { ClientError } from '../errors.ts';
-import { fanOutKeys, KEY, type Route, type StoreRange } from '../fan-out.ts';
-import { CALL_OPTIONS, TXN_SCAN_OPTIONS } from '../known-options.ts';
-import type { KvPair, Page } from '../kv-pair.ts';
-import { checkArgument, LIST } from '../option-check.ts';
-import { PageEntries } from '../page-entries.ts';
-import { type Bytes, ownRange, toBytes } from '../raw-options.ts';
-import { type Step, scanPosition, walk, withStop } from '../scan.ts';
+import type { ClientError } from '../common/errors.ts';
+import { CALL_OPTIONS, TXN_SCAN_OPTIONS } from '../common/known-options.ts';
+import { checkArgument, LIST } from '../common/option-check.ts';
+import { PageEntries } from '../common/page-entries.ts';
+import type {
+  CallTarget,
+  Command,
+  ContextExtra,
+  RegionRequest,
+  RegionResponse,
+  ReplicaChoice,
+} from '../routing/call.ts';
+import { fanOutKeys, KEY, type Route, type StoreRange } from '../routing/fan-out.ts';
+import { type Bytes, ownRange, toBytes } from '../routing/key-arguments.ts';
+import type { KvPair, Page } from '../routing/kv-pair.ts';
+import { type Step, scanPosition, walk, withStop } from '../routing/scan.ts';
 import type { ImmediateReads } from './immediate-reads.ts';
 import { type Lock, Locked } from './key-errors.ts';
 import type { LockResolver, ReadMarks } from './lock-resolver.ts';

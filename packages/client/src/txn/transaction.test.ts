@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { fromUtf8 } from '@tessera/base';
 import { GrpcError, Status } from '@tessera/grpc';
 import type { Client } from '../client.ts';
-import { AbortedError, InvalidArgumentError } from '../errors.ts';
+import { AbortedError, InvalidArgumentError } from '../common/errors.ts';
 import { TestCluster } from '../testing/test-cluster.ts';
 import type { Transaction } from './transaction.ts';
 import { AlreadyExistsError, TransactionEndedError, TxnTooLargeError, WriteConflictError } from './txn-errors.ts';

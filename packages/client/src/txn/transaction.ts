@@ -9,14 +9,20 @@
  */
 
 import { copyBytes, latin1, prefixEnd } from '@tessera/base';
-import type { ContextExtra } from '../call.ts';
-import { InvalidArgumentError, UndeterminedError } from '../errors.ts';
-import type { StoreRange } from '../fan-out.ts';
-import { CALL_OPTIONS, LOCK_KEYS_OPTIONS, LOCK_OPTIONS, TXN_PUT_OPTIONS, TXN_SCAN_OPTIONS } from '../known-options.ts';
-import type { KvPair } from '../kv-pair.ts';
-import { checkArgument, checkCall, LIST } from '../option-check.ts';
-import { type Bytes, isByteArray, ownRange, toBytes } from '../raw-options.ts';
-import type { CallOptions } from '../router.ts';
+import { InvalidArgumentError, UndeterminedError } from '../common/errors.ts';
+import {
+  CALL_OPTIONS,
+  LOCK_KEYS_OPTIONS,
+  LOCK_OPTIONS,
+  TXN_PUT_OPTIONS,
+  TXN_SCAN_OPTIONS,
+} from '../common/known-options.ts';
+import { checkArgument, checkCall, LIST } from '../common/option-check.ts';
+import type { ContextExtra } from '../routing/call.ts';
+import type { StoreRange } from '../routing/fan-out.ts';
+import { type Bytes, isByteArray, ownRange, toBytes } from '../routing/key-arguments.ts';
+import type { KvPair } from '../routing/kv-pair.ts';
+import type { CallOptions } from '../routing/router.ts';
 import { Committer } from './committer.ts';
 import { Heartbeat } from './heartbeat.ts';
 import { type HeldLock, leavesLock, type Mutation, mutationsOf } from './mutations.ts';

@@ -2,14 +2,14 @@
 
 import type { Env } from '@tessera/env';
 import type { PdClient } from '@tessera/pd-client';
-import { ClientCore } from '../client-core.ts';
-import { DatabaseStamp } from '../database-stamp.ts';
-import { AbortedError } from '../errors.ts';
-import type { Route } from '../fan-out.ts';
-import type { KeySpace } from '../key-space.ts';
-import { fatalPdError } from '../locate.ts';
-import type { CallOptions, Router } from '../router.ts';
-import { ValueSlab } from '../value-slab.ts';
+import { ClientCore } from '../common/client-core.ts';
+import { DatabaseStamp } from '../common/database-stamp.ts';
+import { AbortedError } from '../common/errors.ts';
+import type { KeySpace } from '../common/key-space.ts';
+import { ValueSlab } from '../common/value-slab.ts';
+import type { Route } from '../routing/fan-out.ts';
+import { fatalPdError } from '../routing/locate.ts';
+import type { CallOptions, Router } from '../routing/router.ts';
 import { Background } from './background.ts';
 import { ConflictQueues } from './conflict-queues.ts';
 import { ImmediateReads } from './immediate-reads.ts';

@@ -1,13 +1,13 @@
 /** The options of transactions and snapshots, and their validation. */
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { CommandPri, IsolationLevel } from '@tessera/proto/kvrpcpb';
-import type { ContextExtra, ReplicaChoice } from '../call.ts';
-import { InvalidArgumentError } from '../errors.ts';
-import { checkChoice } from '../option-check.ts';
-import { type Bytes, pagingOf } from '../raw-options.ts';
-import type { CallOptions } from '../router.ts';
+import { InvalidArgumentError } from '../common/errors.ts';
+import { checkChoice } from '../common/option-check.ts';
+import type { ContextExtra, ReplicaChoice } from '../routing/call.ts';
+import { type Bytes, pagingOf } from '../routing/key-arguments.ts';
+import type { CallOptions } from '../routing/router.ts';
 
-export { rangeOf } from '../raw-options.ts';
+export { rangeOf } from '../routing/key-arguments.ts';
 
 /** Options of reads in a transaction or snapshot. */
 export type ReadOptions = CallOptions;

@@ -5,8 +5,8 @@
  * Keys are latin1 strings of store keys, which sort like bytes. They are sorted lazily, by a scan or by the commit.
  */
 import { latin1, lowerBound } from '@tessera/base';
-import type { StoreRange } from '../fan-out.ts';
-import type { KvPair } from '../kv-pair.ts';
+import type { StoreRange } from '../routing/fan-out.ts';
+import type { KvPair } from '../routing/kv-pair.ts';
 import { AlreadyExistsError, TxnTooLargeError } from './txn-errors.ts';
 
 /** client-go's limit. It leaves space for overhead within the maximum size of a Raft entry (8 MiB). */

@@ -5,8 +5,8 @@
  */
 import { type ClientStream, GrpcError, Status } from '@tessera/grpc';
 import * as cdcpb from '@tessera/proto/cdcpb';
-import { RefusedError } from '../errors.ts';
-import type { StoreTransport } from '../store-transport.ts';
+import { RefusedError } from '../common/errors.ts';
+import type { StoreTransport } from '../routing/store-transport.ts';
 import type { Span } from './span.ts';
 
 export interface FeedCallOwner {

@@ -2,11 +2,11 @@
 import { prefixEnd } from '@tessera/base';
 import { physicalMsOf } from '@tessera/codec';
 import type { Env } from '@tessera/env';
-import { AbortedError, InvalidArgumentError } from '../errors.ts';
-import type { KeySpace } from '../key-space.ts';
-import { WATCH_OPTIONS } from '../known-options.ts';
-import { toBytes } from '../raw-options.ts';
-import type { Router } from '../router.ts';
+import { AbortedError, InvalidArgumentError } from '../common/errors.ts';
+import type { KeySpace } from '../common/key-space.ts';
+import { WATCH_OPTIONS } from '../common/known-options.ts';
+import { toBytes } from '../routing/key-arguments.ts';
+import type { Router } from '../routing/router.ts';
 import { resolveLocks } from '../txn/gc.ts';
 import type { TxnContext } from '../txn/txn-context.ts';
 import type { Change, RawChange } from './change.ts';

@@ -3,8 +3,8 @@ import { test } from 'node:test';
 import { fromUtf8, latin1, utf8 } from '@tessera/base';
 import { encodeBytes } from '@tessera/codec';
 import * as cdcpb from '@tessera/proto/cdcpb';
-import { TXN_V1_KEYS } from '../key-space.ts';
-import { ValueSlab } from '../value-slab.ts';
+import { TXN_V1_KEYS } from '../common/key-space.ts';
+import { ValueSlab } from '../common/value-slab.ts';
 import type { Found } from './change.ts';
 import { Span, type SpanHost } from './span.ts';
 

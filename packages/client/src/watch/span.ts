@@ -9,8 +9,8 @@
  */
 import { compareBytes, EMPTY_BYTES, fromLatin1, latin1 } from '@tessera/base';
 import * as cdcpb from '@tessera/proto/cdcpb';
-import type { KeySpace } from '../key-space.ts';
-import type { ValueSlab } from '../value-slab.ts';
+import type { KeySpace } from '../common/key-space.ts';
+import type { ValueSlab } from '../common/value-slab.ts';
 import { CHANGE_BYTES, type Found, type RawChange } from './change.ts';
 
 const { UNKNOWN, PREWRITE, COMMIT, ROLLBACK, COMMITTED, INITIALIZED } = cdcpb.Event_LogType;

@@ -9,7 +9,7 @@
  */
 import { fromHex, fromLatin1, latin1, toHex } from '@tessera/base';
 import { composeTimestamp } from '@tessera/codec';
-import { InvalidArgumentError } from '../errors.ts';
+import { InvalidArgumentError } from '../common/errors.ts';
 
 export interface Place {
   readonly ts: bigint;

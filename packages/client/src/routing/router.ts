@@ -16,6 +16,14 @@ import { type DirectStore, type GrpcError, Status } from '@tessera/grpc';
 import type { Endpoint, PdClient } from '@tessera/pd-client';
 import type * as errorpb from '@tessera/proto/errorpb';
 import type * as metapb from '@tessera/proto/metapb';
+import {
+  AbortedError,
+  ClientError,
+  ClosedError,
+  InvalidArgumentError,
+  OverloadedError,
+  RefusedError,
+} from '../common/errors.ts';
 import { Budget } from './budget.ts';
 import {
   type AnyCall,
@@ -30,14 +38,6 @@ import {
   type RegionResponse,
 } from './call.ts';
 import { ClusterMap } from './cluster-map.ts';
-import {
-  AbortedError,
-  ClientError,
-  ClosedError,
-  InvalidArgumentError,
-  OverloadedError,
-  RefusedError,
-} from './errors.ts';
 import { fatalPdError, locate } from './locate.ts';
 import { MovedLeaders } from './moved-leaders.ts';
 import { outOfTime, undetermined } from './outcome.ts';

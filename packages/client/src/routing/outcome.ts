@@ -1,6 +1,7 @@
 /** Chooses the error for a call that finishes without a response. */
+
+import { type ClientError, DeadlineExceededError, UndeterminedError } from '../common/errors.ts';
 import type { AnyCall } from './call.ts';
-import { type ClientError, DeadlineExceededError, UndeterminedError } from './errors.ts';
 
 /**
  * `waiting` is true if the call was waiting for a store's response, and false if it was waiting for a backoff or PD.

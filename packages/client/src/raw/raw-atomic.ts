@@ -6,14 +6,14 @@ import { copyBytes } from '@tessera/base';
 import { GrpcError, Status } from '@tessera/grpc';
 import type * as tesserapb from '@tessera/proto/tesserapb';
 import { Tessera } from '@tessera/proto/tesserapb';
-import { Budget } from './budget.ts';
-import { type Command, MOVED, type RegionRequest } from './call.ts';
-import { InvalidArgumentError, KeysApartError, RefusedError } from './errors.ts';
-import type { KeySpace } from './key-space.ts';
-import { RAW_ATOMIC_OPTIONS, RAW_PUT_OPTIONS } from './known-options.ts';
-import { type Bytes, type PutOptions, type RawOptions, toBytes, ttlOf } from './raw-options.ts';
-import type { CachedRegion } from './region-cache.ts';
-import type { Router } from './router.ts';
+import { InvalidArgumentError, KeysApartError, RefusedError } from '../common/errors.ts';
+import type { KeySpace } from '../common/key-space.ts';
+import { RAW_ATOMIC_OPTIONS, RAW_PUT_OPTIONS } from '../common/known-options.ts';
+import { Budget } from '../routing/budget.ts';
+import { type Command, MOVED, type RegionRequest } from '../routing/call.ts';
+import { type Bytes, type PutOptions, type RawOptions, toBytes, ttlOf } from '../routing/key-arguments.ts';
+import type { CachedRegion } from '../routing/region-cache.ts';
+import type { Router } from '../routing/router.ts';
 
 /** The result of an {@link AtomicBatch}: whether it was applied, and otherwise which comparison failed. */
 export type AtomicResult =

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '@tessera/base';
+import { AlreadyExistsError } from '../txn/txn-errors.ts';
 import { quoteKey } from './quote-key.ts';
-import { AlreadyExistsError } from './txn/txn-errors.ts';
 
 test('errors: text keys are readable, and other bytes are escaped', () => {
   assert.equal(quoteKey(utf8('city/Malmö')), '"city/Malmö"');

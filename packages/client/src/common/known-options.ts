@@ -1,10 +1,17 @@
 /** The options of each kind of call, and the names from other databases that must not be silently ignored. */
+
+import type { PutOptions, RangeOptions, RawOptions, ScanOptions, WriteOptions } from '../routing/key-arguments.ts';
+import type { CallOptions } from '../routing/router.ts';
+import type { GcOptions, ResolveLocksOptions } from '../txn/gc.ts';
+import type {
+  BeginOptions,
+  LockKeysOptions,
+  LockOptions,
+  SnapshotOptions,
+  TxnScanOptions,
+} from '../txn/txn-options.ts';
+import type { WatchOptions } from '../watch/watch.ts';
 import { advise, CALL_RULES, OptionCheck, type Rule } from './option-check.ts';
-import type { PutOptions, RangeOptions, RawOptions, ScanOptions, WriteOptions } from './raw-options.ts';
-import type { CallOptions } from './router.ts';
-import type { GcOptions, ResolveLocksOptions } from './txn/gc.ts';
-import type { BeginOptions, LockKeysOptions, LockOptions, SnapshotOptions, TxnScanOptions } from './txn/txn-options.ts';
-import type { WatchOptions } from './watch/watch.ts';
 
 const CALL = CALL_RULES;
 const RAW = { ...CALL, cf: true } as const;

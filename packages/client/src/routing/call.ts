@@ -11,8 +11,8 @@ import type * as errorpb from '@tessera/proto/errorpb';
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import type * as metapb from '@tessera/proto/metapb';
 import type { BatchCommandsRequest_RequestInit } from '@tessera/proto/tikvpb';
+import type { ClientError } from '../common/errors.ts';
 import type { Budget } from './budget.ts';
-import type { ClientError } from './errors.ts';
 import type { CachedRegion } from './region-cache.ts';
 
 export type BatchKind = NonNullable<BatchCommandsRequest_RequestInit['cmd']>['kind'];

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { runInNewContext } from 'node:vm';
-import { InvalidArgumentError } from './errors.ts';
-import { type Bytes, toBytes } from './raw-options.ts';
-import { TestCluster } from './testing/test-cluster.ts';
+import { InvalidArgumentError } from '../common/errors.ts';
+import { TestCluster } from '../testing/test-cluster.ts';
+import { type Bytes, toBytes } from './key-arguments.ts';
 
 const NO_BYTES: readonly unknown[] = [
   5,

@@ -1,10 +1,10 @@
 /** The arguments and options of raw calls, and their validation. */
 
 import { compareBytes, prefixEnd } from '@tessera/base';
-import { InvalidArgumentError } from './errors.ts';
+import { InvalidArgumentError } from '../common/errors.ts';
+import type { KeySpace } from '../common/key-space.ts';
+import { show } from '../common/option-check.ts';
 import type { StoreRange } from './fan-out.ts';
-import type { KeySpace } from './key-space.ts';
-import { show } from './option-check.ts';
 import type { CallOptions } from './router.ts';
 
 /** A key or value. A string is encoded as UTF-8. */

@@ -6,11 +6,11 @@
  * from, and the scan continues exactly where the page ended.
  */
 import { compareBytes, copyBytes } from '@tessera/base';
+import type { KeySpace } from '../common/key-space.ts';
+import type { RawCommands } from '../raw/raw-commands.ts';
 import type { CallLimits } from './call.ts';
 import type { StoreRange } from './fan-out.ts';
-import type { KeySpace } from './key-space.ts';
 import type { KvPair, Page } from './kv-pair.ts';
-import type { RawCommands } from './raw-commands.ts';
 import type { Router } from './router.ts';
 
 export interface WalkPlan {

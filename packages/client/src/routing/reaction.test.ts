@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '@tessera/base';
 import * as errorpb from '@tessera/proto/errorpb';
+import { DeadlineExceededError, RegionUnavailableError, ServerBusyError } from '../common/errors.ts';
 import { Budget } from './budget.ts';
-import { DeadlineExceededError, RegionUnavailableError, ServerBusyError } from './errors.ts';
 import { reactTo } from './reaction.ts';
 
 /** Encodes and decodes the error, as if a store had sent it. */

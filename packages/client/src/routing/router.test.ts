@@ -11,8 +11,8 @@ import {
   RegionUnavailableError,
   ServerBusyError,
   UndeterminedError,
-} from './errors.ts';
-import { type Injection, TestCluster } from './testing/test-cluster.ts';
+} from '../common/errors.ts';
+import { type Injection, TestCluster } from '../testing/test-cluster.ts';
 
 const GET_REGION = pdpb.PD.GetRegion.path;
 

@@ -11,8 +11,19 @@
  */
 
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
-import type { Command, RegionRequest, RegionResponse } from './call.ts';
-import { InvalidArgumentError } from './errors.ts';
+import { InvalidArgumentError } from '../common/errors.ts';
+import type { KeySpace } from '../common/key-space.ts';
+import {
+  RAW_OPTIONS,
+  RAW_PUT_OPTIONS,
+  RAW_RANGE_OPTIONS,
+  RAW_SCAN_OPTIONS,
+  RAW_WRITE_OPTIONS,
+} from '../common/known-options.ts';
+import { checkArgument, checkCall, LIST } from '../common/option-check.ts';
+import { PageEntries } from '../common/page-entries.ts';
+import { ValueSlab } from '../common/value-slab.ts';
+import type { Command, RegionRequest, RegionResponse } from '../routing/call.ts';
 import {
   fanOutKeys,
   fanOutRange,
@@ -22,20 +33,7 @@ import {
   type Route,
   type StorePair,
   type StoreRange,
-} from './fan-out.ts';
-import type { KeySpace } from './key-space.ts';
-import {
-  RAW_OPTIONS,
-  RAW_PUT_OPTIONS,
-  RAW_RANGE_OPTIONS,
-  RAW_SCAN_OPTIONS,
-  RAW_WRITE_OPTIONS,
-} from './known-options.ts';
-import type { KvPair } from './kv-pair.ts';
-import { checkArgument, checkCall, LIST } from './option-check.ts';
-import { PageEntries } from './page-entries.ts';
-import { AtomicBatch } from './raw-atomic.ts';
-import { type Checksum, type CompareAndSwapResult, type RawCommands, rawCommands } from './raw-commands.ts';
+} from '../routing/fan-out.ts';
 import {
   type Bytes,
   type KeyRange,
@@ -51,13 +49,15 @@ import {
   toBytes,
   ttlOf,
   type WriteOptions,
-} from './raw-options.ts';
-import type { CallOptions, Router } from './router.ts';
-import { scanPages } from './scan.ts';
-import { ValueSlab } from './value-slab.ts';
-import type { RawChange } from './watch/change.ts';
-import { type WatchContext, watchRaw } from './watch/open-watch.ts';
-import type { Watch, WatchOptions } from './watch/watch.ts';
+} from '../routing/key-arguments.ts';
+import type { KvPair } from '../routing/kv-pair.ts';
+import type { CallOptions, Router } from '../routing/router.ts';
+import { scanPages } from '../routing/scan.ts';
+import type { RawChange } from '../watch/change.ts';
+import { type WatchContext, watchRaw } from '../watch/open-watch.ts';
+import type { Watch, WatchOptions } from '../watch/watch.ts';
+import { AtomicBatch } from './raw-atomic.ts';
+import { type Checksum, type CompareAndSwapResult, type RawCommands, rawCommands } from './raw-commands.ts';
 
 /** The number of requests that fit in one BatchCommands frame. */
 const SCANS_AT_A_TIME = 128;

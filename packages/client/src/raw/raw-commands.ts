@@ -4,12 +4,12 @@
  */
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import * as tikvpb from '@tessera/proto/tikvpb';
-import type { Command, RegionRequest } from './call.ts';
-import { type ClientError, RefusedError } from './errors.ts';
-import type { KeySpace } from './key-space.ts';
-import type { KvPair, Page } from './kv-pair.ts';
-import type { CachedRegion } from './region-cache.ts';
-import type { ValueSlab } from './value-slab.ts';
+import { type ClientError, RefusedError } from '../common/errors.ts';
+import type { KeySpace } from '../common/key-space.ts';
+import type { ValueSlab } from '../common/value-slab.ts';
+import type { Command, RegionRequest } from '../routing/call.ts';
+import type { KvPair, Page } from '../routing/kv-pair.ts';
+import type { CachedRegion } from '../routing/region-cache.ts';
 
 /** A request type of the generated code whose context the router fills in. */
 type Open<Init> = Omit<Init, 'context'> & RegionRequest;

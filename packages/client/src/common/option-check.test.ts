@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import process from 'node:process';
 import { test } from 'node:test';
 import { fromUtf8 } from '@tessera/base';
-import type { KvPair } from './kv-pair.ts';
-import { TestCluster } from './testing/test-cluster.ts';
+import type { KvPair } from '../routing/kv-pair.ts';
+import { TestCluster } from '../testing/test-cluster.ts';
 
 async function keysOf(pairs: AsyncIterable<KvPair> | Iterable<KvPair>): Promise<string> {
   const keys: string[] = [];

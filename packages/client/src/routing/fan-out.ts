@@ -6,6 +6,8 @@
  * operation rejects only when those in flight have finished, so that nothing happens after the error is reported.
  */
 
+import { ClientError, UndeterminedError } from '../common/errors.ts';
+import type { KeySpace } from '../common/key-space.ts';
 import { Budget } from './budget.ts';
 import {
   type CallLimits,
@@ -18,8 +20,6 @@ import {
   type RegionResponse,
   type ReplicaChoice,
 } from './call.ts';
-import { ClientError, UndeterminedError } from './errors.ts';
-import type { KeySpace } from './key-space.ts';
 import type { CachedRegion } from './region-cache.ts';
 import type { Router } from './router.ts';
 
