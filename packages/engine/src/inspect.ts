@@ -6,18 +6,18 @@ import { basename } from 'node:path';
 import { latin1 } from '@tessera/base';
 import type { Disk } from '@tessera/env';
 import { CF_NAMES, type ColumnFamily, EngineError } from './kv-engine.ts';
+import { compareRanges, corruption, KIND_BLOB, KIND_DELETE } from './lsm/common/coding.ts';
+import { numberOfName } from './lsm/common/files.ts';
+import { JobSource } from './lsm/compaction/table-writer.ts';
+import { RunIterator } from './lsm/read/run-iterator.ts';
 import {
   BLOB_HEADER_BYTES,
   blobRecordSize,
   checkBlobFile,
   decodeBlobIndex,
   readBlobRecord,
-} from './lsm/blob/blob-format.ts';
-import { numberOfName } from './lsm/files.ts';
-import { RunIterator } from './lsm/read/run-iterator.ts';
-import { compareRanges, corruption, KIND_BLOB, KIND_DELETE } from './lsm/table/coding.ts';
+} from './lsm/table/blob-format.ts';
 import { Table } from './lsm/table/table.ts';
-import { JobSource } from './lsm/table/table-writer.ts';
 import { wrongSizes } from './lsm/version/file-sizes.ts';
 import { lossError } from './lsm/version/lost-ranges.ts';
 import { endsBefore, LEVELS, type TableFile } from './lsm/version/version.ts';

@@ -13,7 +13,7 @@ import type { FoundFile, Job } from '@tessera/env';
 import type { ColumnFamily } from './column-family.ts';
 import { EngineError } from './engine-error.ts';
 import type { KeySpan } from './key-spans.ts';
-import type { SstSummary } from './lsm/table/table-summary.ts';
+import type { SstSummary } from './table-summary.ts';
 import type { WriteBatch } from './write-batch.ts';
 
 export * from './column-family.ts';

@@ -11,7 +11,7 @@
 import { assert, copyPart, LONG_COPY_BYTES, viewOf } from '@tessera/base';
 import type { ColumnFamily } from './column-family.ts';
 import { EngineError } from './engine-error.ts';
-import { copyRange } from './lsm/table/coding.ts';
+import { copyRange } from './lsm/common/coding.ts';
 
 export const BATCH_PUT = 0;
 export const BATCH_DELETE = 1;

@@ -14,23 +14,23 @@ import { inspectTable } from '../inspect.ts';
 import { CF, EngineError, runRead } from '../kv-engine.ts';
 import { BatchCursor, WriteBatch } from '../write-batch.ts';
 import { BlobFile } from './blob/blob-file.ts';
+import { ByteReader, writeU32 } from './common/coding.ts';
+import { externalTableBounds, readExternalTable } from './external-table.ts';
+import { readLog } from './log/record-log.ts';
+import { LsmEngine } from './lsm-engine.ts';
 import {
   BLOB_HEADER_BYTES,
   blobRecordSize,
   checkBlobFile,
   decodeBlobIndex,
   readBlobRecord,
-} from './blob/blob-format.ts';
-import { LsmEngine } from './lsm-engine.ts';
+} from './table/blob-format.ts';
 import { FILTER_NAME, mayContain } from './table/bloom.ts';
-import { ByteReader, writeU32 } from './table/coding.ts';
-import { externalTableBounds, readExternalTable } from './table/external-table.ts';
 import { BLOCK_TRAILER_BYTES, Checksum, checksumOf, openBlock, placeOf } from './table/sealed-block.ts';
 import { FOOTER_BYTES, readFooter } from './table/table-footer.ts';
 import { type BlockHandle, eachEntry, INDEX_BLOCK, readHandle, readIndex } from './table/table-format.ts';
 import { decodeEdit } from './version/manifest-edit.ts';
 import { Version } from './version/version.ts';
-import { readLog } from './write/record-log.ts';
 
 interface Samples {
   /** An SST file with every kind of block. `blocks` has their locations. */

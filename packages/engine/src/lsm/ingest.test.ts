@@ -4,9 +4,9 @@ import { fromUtf8, must, utf8 } from '@tessera/base';
 import type { DiskFile, OpenMode } from '@tessera/env';
 import { MemoryDisk, microtasks } from '@tessera/env/memory';
 import { CF, EngineError, runRead } from '../kv-engine.ts';
+import { ExternalTableWriter } from './external-table.ts';
 import { checkTable } from './ingest.ts';
 import { LsmEngine } from './lsm-engine.ts';
-import { ExternalTableWriter } from './table/external-table.ts';
 
 const ROWS = 20_000;
 const keyOf = (i: number): Uint8Array => utf8(`k${String(i).padStart(6, '0')}`);

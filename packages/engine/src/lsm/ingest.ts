@@ -7,12 +7,12 @@
 import { assert } from '@tessera/base';
 import type { Disk, Tasks } from '@tessera/env';
 import { type ColumnFamily, EngineError, type ExternalSst } from '../kv-engine.ts';
-import { syncDirectory, syncFile, tableName } from './files.ts';
-import type { Health } from './health.ts';
+import type { SstSummary } from '../table-summary.ts';
+import { syncDirectory, syncFile, tableName } from './common/files.ts';
+import type { Health } from './common/health.ts';
 import type { ResolvedOptions } from './options.ts';
 import { Table } from './table/table.ts';
 import { type EntryVisitor, TableCheck } from './table/table-check.ts';
-import type { SstSummary } from './table/table-summary.ts';
 import { filesOverlap, LEVELS, type TableFile, type Version, type VersionEdit } from './version/version.ts';
 
 export type { ExternalSst };

@@ -6,9 +6,9 @@ import { ManualClock, MemoryDisk, microtasks } from '@tessera/env/memory';
 import { policy } from '../../../../tests/support/gone-policy.ts';
 import { BlockMiss, CF, type EngineSnapshot, runRead } from '../kv-engine.ts';
 import { WriteBatch } from '../write-batch.ts';
+import { KIND_PUT } from './common/coding.ts';
 import { LsmEngine } from './lsm-engine.ts';
 import type { LsmOptions } from './options.ts';
-import { KIND_PUT } from './table/coding.ts';
 import { SstBuilder } from './table/table-builder.ts';
 
 const bytes = fromLatin1;

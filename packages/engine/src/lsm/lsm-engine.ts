@@ -22,14 +22,14 @@ import {
   type RangeStats,
 } from '../kv-engine.ts';
 import type { WriteBatch } from '../write-batch.ts';
+import { Health } from './common/health.ts';
 import { Compactor } from './compaction/compactor.ts';
 import { Flusher } from './compaction/flusher.ts';
 import { MergeRunner } from './compaction/merge-runner.ts';
 import { ObsoleteTables } from './compaction/obsolete-ssts.ts';
-import { rememberPolicy } from './compaction/policy.ts';
 import { type StoredSample, sampleStored, storedBytes } from './compaction/stored-samples.ts';
-import { Health } from './health.ts';
 import { type ExternalSst, Ingestion, type IngestionContext } from './ingest.ts';
+import { WriteAheadLog } from './log/write-ahead-log.ts';
 import type { Memtable } from './memtable/memtable.ts';
 import type { BlobSettings } from './options.ts';
 import { type LsmOptions, type ResolvedOptions, resolveOptions } from './options.ts';
@@ -48,11 +48,11 @@ import { KeptFiles } from './repair/kept-files.ts';
 import { type EngineStats, holdingsOf } from './statistics.ts';
 import { BlockBufferPool } from './table/block-buffer-pool.ts';
 import { BlockCache } from './table/block-cache.ts';
+import { rememberPolicy } from './table/policy.ts';
 import { checkpoint } from './version/checkpoint.ts';
 import { stillLost } from './version/lost-ranges.ts';
 import { removalWithin, type Version, type VersionEdit } from './version/version.ts';
 import { VersionSet } from './version/version-set.ts';
-import { WriteAheadLog } from './write/write-ahead-log.ts';
 import { WritePath } from './write/write-path.ts';
 
 /** Marks an edit that can make rows appear at sequence numbers that reads have already seen. */

@@ -2,12 +2,12 @@
 import type { Logger } from '@tessera/base';
 import { type Clock, type Disk, type Helpers, InlineHelpers, type Tasks } from '@tessera/env';
 import type { ColumnFamily, EngineError } from '../kv-engine.ts';
-import type { PolicyModule } from './compaction/policy.ts';
-import { DEFAULT_KEY_SCHEMA, type KeySchema } from './key-schema.ts';
+import { GAP_KEYS_MIN } from './common/gaps.ts';
+import { DEFAULT_KEY_SCHEMA, type KeySchema } from './common/key-schema.ts';
 import { Arenas } from './memtable/arenas.ts';
 import { Memtable } from './memtable/memtable.ts';
-import { GAP_KEYS_MIN } from './read/gaps.ts';
 import { FileCache } from './table/file-cache.ts';
+import type { PolicyModule } from './table/policy.ts';
 import type { Compression } from './table/sealed-block.ts';
 import type { TableOptions } from './table/table-builder.ts';
 import { LEVELS } from './version/version.ts';

@@ -5,11 +5,11 @@
 import { TransientMap } from '@tessera/base';
 import type { Disk } from '@tessera/env';
 import type { ColumnFamily } from '../../kv-engine.ts';
+import { corruption } from '../common/coding.ts';
+import { BLOB_FOOTER_BYTES, type BlobTotals, blobRecordSize, readBlobRecord } from '../table/blob-format.ts';
 import type { BlockBufferPool } from '../table/block-buffer-pool.ts';
 import { CacheEntry } from '../table/block-cache.ts';
-import { corruption } from '../table/coding.ts';
 import { LazyFile } from '../table/lazy-file.ts';
-import { BLOB_FOOTER_BYTES, type BlobTotals, blobRecordSize, readBlobRecord } from './blob-format.ts';
 
 /** A blob value that a read is missing. */
 export interface MissingBlob {

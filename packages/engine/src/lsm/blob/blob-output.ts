@@ -5,11 +5,8 @@
  */
 import type { DiskFile } from '@tessera/env';
 import type { ColumnFamily } from '../../kv-engine.ts';
-import type { SstWriter } from '../compaction/merge-output.ts';
-import { blobName, syncFile } from '../files.ts';
-import { ByteWriter, KIND_BLOB, KIND_PUT } from '../table/coding.ts';
-import type { Compression } from '../table/sealed-block.ts';
-import type { BlobSummary } from './blob-file.ts';
+import { ByteWriter, KIND_BLOB, KIND_PUT } from '../common/coding.ts';
+import { blobName, syncFile } from '../common/files.ts';
 import {
   appendBlobFooter,
   appendBlobHeader,
@@ -19,7 +16,10 @@ import {
   type BlobReference,
   decodeBlobIndex,
   encodeBlobIndex,
-} from './blob-format.ts';
+} from '../table/blob-format.ts';
+import type { SstWriter } from '../table/merge-output.ts';
+import type { Compression } from '../table/sealed-block.ts';
+import type { BlobSummary } from './blob-file.ts';
 
 /** Specifies, as plain data, what a merge does with large values. */
 export interface BlobRule {

@@ -8,7 +8,7 @@ import { WriteBatch } from '../../write-batch.ts';
 import { LsmEngine } from '../lsm-engine.ts';
 import type { BlobSettings, LsmOptions } from '../options.ts';
 import { blobStatsOf } from '../statistics.ts';
-import { checkBlobFile } from './blob-format.ts';
+import { checkBlobFile } from '../table/blob-format.ts';
 
 const BLOBS: Partial<BlobSettings> = { mode: 'normal', minBytes: 100, compression: 'none' };
 

@@ -2,12 +2,12 @@
 import { assert } from '@tessera/base';
 import { isNoSpace } from '@tessera/env';
 import { CF_NAMES, type ColumnFamily } from '../../kv-engine.ts';
-import { pickBlobGc } from '../blob/blob-settings.ts';
-import { syncDirectory } from '../files.ts';
-import type { Health } from '../health.ts';
+import { syncDirectory } from '../common/files.ts';
+import type { Health } from '../common/health.ts';
 import type { ResolvedOptions } from '../options.ts';
 import type { CompactionReason } from '../statistics.ts';
 import { LEVELS, overlaps, type TableFile, type Version, type VersionEdit } from '../version/version.ts';
+import { pickBlobGc } from './blob-settings.ts';
 import { areDisjoint, type Compaction, compactionOf, pickCompaction, pickIdleCompaction } from './compaction-picker.ts';
 import { coveredTables, hasRangeDeletions } from './covered-ssts.ts';
 import { OutOfSpaceCompactions } from './disk-space.ts';

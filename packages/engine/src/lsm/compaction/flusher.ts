@@ -3,8 +3,8 @@
  * holds a prefix of the writes that is consistent across column families.
  */
 import { COLUMN_FAMILIES } from '../../kv-engine.ts';
-import { syncDirectory } from '../files.ts';
-import type { Health } from '../health.ts';
+import { syncDirectory } from '../common/files.ts';
+import type { Health } from '../common/health.ts';
 import type { Memtable } from '../memtable/memtable.ts';
 import type { ResolvedOptions } from '../options.ts';
 import type { VersionEdit } from '../version/version.ts';

@@ -6,9 +6,9 @@
  */
 import type { ColumnFamily } from '../../kv-engine.ts';
 import { CF, COLUMN_FAMILIES } from '../../kv-engine.ts';
+import { SEQUENCE_MAX } from '../common/coding.ts';
 import type { ResolvedOptions } from '../options.ts';
 import { deletedKeysIn } from '../read/estimates.ts';
-import { SEQUENCE_MAX } from '../table/coding.ts';
 import { RangeTombstones } from '../table/range-tombstones.ts';
 import { filesOverlap, LEVELS, type TableFile, type Version } from '../version/version.ts';
 import { bytesWithBlobs, type Compaction, compactionOf } from './compaction-picker.ts';

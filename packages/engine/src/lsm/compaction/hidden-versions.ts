@@ -4,10 +4,10 @@
  * bloom filters of the older files, or looked up in their blocks if the filter includes timestamps.
  */
 import { EMPTY_BYTES } from '@tessera/base';
-import { VERSION_BYTES } from '../key-schema.ts';
+import { SEQUENCE_MAX, sameBytes } from '../common/coding.ts';
+import { VERSION_BYTES } from '../common/key-schema.ts';
 import { LookupKey } from '../read/lookup-key.ts';
 import { BlockCursor } from '../table/block-cursor.ts';
-import { SEQUENCE_MAX, sameBytes } from '../table/coding.ts';
 import type { DataBlock } from '../table/table.ts';
 import { fileAtOrAfter, filesOverlap, LEVELS, type TableFile, type Version } from '../version/version.ts';
 

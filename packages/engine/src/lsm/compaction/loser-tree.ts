@@ -8,7 +8,7 @@
  *
  * The merge only moves forward. A move that throws a miss can be retried.
  */
-import type { InternalIterator } from '../read/internal-iterator.ts';
+import type { InternalIterator } from '../common/internal-iterator.ts';
 
 /** One sorted input of a merge. */
 export interface MergeInput extends InternalIterator {

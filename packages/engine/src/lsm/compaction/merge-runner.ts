@@ -8,7 +8,6 @@ import { Cancellation, DiskError } from '@tessera/env';
 import { EngineError } from '../../kv-engine.ts';
 import { WriteBatch } from '../../write-batch.ts';
 import { BlobFile } from '../blob/blob-file.ts';
-import { blobRuleFor } from '../blob/blob-settings.ts';
 import type { Memtable } from '../memtable/memtable.ts';
 import { type ResolvedOptions, tableOptionsAt } from '../options.ts';
 import { runJob } from '../run-job.ts';
@@ -16,9 +15,8 @@ import { Statistics } from '../statistics.ts';
 import type { KeyBounds } from '../table/key-bounds.ts';
 import { RangeTombstones } from '../table/range-tombstones.ts';
 import { Table } from '../table/table.ts';
-import { removeOutputs } from '../table/table-writer.ts';
 import { LEVELS, overlaps, type TableFile, type Version } from '../version/version.ts';
-import { WriteRate } from '../write/write-rate.ts';
+import { blobRuleFor } from './blob-settings.ts';
 import {
   job,
   type MergeOutcome,
@@ -27,6 +25,8 @@ import {
   type TableReference,
   type Tombstone,
 } from './merge-task.ts';
+import { removeOutputs } from './table-writer.ts';
+import { WriteRate } from './write-rate.ts';
 
 /** The result of a merge. No version references its files yet. */
 export interface Merged extends Omit<MergeOutcome, 'tables' | 'blobs'> {

@@ -10,27 +10,27 @@ import { type ColumnFamily, EngineError } from '../../kv-engine.ts';
 import { WriteBatch } from '../../write-batch.ts';
 import { BlobFile } from '../blob/blob-file.ts';
 import { BlobOutput, type BlobRule, type OutputBlob } from '../blob/blob-output.ts';
+import { ByteWriter } from '../common/coding.ts';
 import { Memtable } from '../memtable/memtable.ts';
 import { MemtableIterator } from '../memtable/memtable-iterator.ts';
 import { RunIterator } from '../read/run-iterator.ts';
-import { ByteWriter } from '../table/coding.ts';
 import { FileCache } from '../table/file-cache.ts';
 import type { KeyBounds } from '../table/key-bounds.ts';
-import { RangeTombstones } from '../table/range-tombstones.ts';
-import { Table } from '../table/table.ts';
-import type { TableOptions } from '../table/table-builder.ts';
-import { JobSource, removeOutputs, writeTables } from '../table/table-writer.ts';
-import { overlaps } from '../version/version.ts';
-import { LoserTree } from './loser-tree.ts';
-import { MergeJob } from './merge-job.ts';
-import type { OutputTable } from './merge-output.ts';
+import type { OutputTable } from '../table/merge-output.ts';
 import {
   type CompactionFilter,
   createPolicy,
   type FilterJob,
   type MergePolicy,
   type PolicyReference,
-} from './policy.ts';
+} from '../table/policy.ts';
+import { RangeTombstones } from '../table/range-tombstones.ts';
+import { Table } from '../table/table.ts';
+import type { TableOptions } from '../table/table-builder.ts';
+import { overlaps } from '../version/version.ts';
+import { LoserTree } from './loser-tree.ts';
+import { MergeJob } from './merge-job.ts';
+import { JobSource, removeOutputs, writeTables } from './table-writer.ts';
 
 /** An input SST file. */
 export interface TableReference extends KeyBounds {

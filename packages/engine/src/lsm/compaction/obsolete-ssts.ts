@@ -1,6 +1,6 @@
 /** Evicts and deletes, one at a time, the SST and blob files that no version references any more. */
 import { BlobFile } from '../blob/blob-file.ts';
-import { COPY_SUFFIX } from '../files.ts';
+import { COPY_SUFFIX } from '../common/files.ts';
 import type { ResolvedOptions } from '../options.ts';
 import type { BlockCache } from '../table/block-cache.ts';
 import type { TableFile } from '../version/version.ts';

@@ -1,10 +1,10 @@
 /** Samples the entries of SST files in proportion to their disk space, from which an owner can estimate its garbage. */
 import { EMPTY_BYTES, fromLatin1 } from '@tessera/base';
 import { COLUMN_FAMILIES, type ColumnFamily } from '../../kv-engine.ts';
-import { decodeBlobIndex } from '../blob/blob-format.ts';
+import { KIND_BLOB, SEQUENCE_MAX, sameBytes } from '../common/coding.ts';
 import { LookupKey } from '../read/lookup-key.ts';
+import { decodeBlobIndex } from '../table/blob-format.ts';
 import { BlockCursor } from '../table/block-cursor.ts';
-import { KIND_BLOB, SEQUENCE_MAX, sameBytes } from '../table/coding.ts';
 import type { DataBlock } from '../table/table.ts';
 import type { TableFile, Version } from '../version/version.ts';
 import { bytesWithBlobs } from './compaction-picker.ts';

@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import { fromLatin1, latin1, Prng } from '@tessera/base';
 import { CF } from '../../kv-engine.ts';
 import { WriteBatch } from '../../write-batch.ts';
-import { SEQUENCE_MAX } from '../table/coding.ts';
+import { SEQUENCE_MAX } from '../common/coding.ts';
 import { Arenas } from './arenas.ts';
 import { Memtable } from './memtable.ts';
 import { MemtableIterator } from './memtable-iterator.ts';

@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import { fromLatin1, latin1, Prng } from '@tessera/base';
 import { CF } from '../../kv-engine.ts';
 import { WriteBatch } from '../../write-batch.ts';
-import { KIND_DELETE, KIND_PUT, SEQUENCE_MAX } from '../table/coding.ts';
+import { KIND_DELETE, KIND_PUT, SEQUENCE_MAX } from '../common/coding.ts';
 import { Memtable } from './memtable.ts';
 import { EXPRESS, headerOf } from './memtable-entries.ts';
 import { MemtableIterator } from './memtable-iterator.ts';

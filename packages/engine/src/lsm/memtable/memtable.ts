@@ -10,8 +10,8 @@
 import { assert, copyPart, LONG_COPY_BYTES, latin1, viewOf } from '@tessera/base';
 import { COLUMN_FAMILIES, type ColumnFamily, type RangeStats } from '../../kv-engine.ts';
 import { BATCH_DELETE, BATCH_DELETE_RANGE, BATCH_PUT, BatchCursor } from '../../write-batch.ts';
-import { NO_FAMILY } from '../key-schema.ts';
-import { compareRanges, copyRange, KIND_DELETE, KIND_PUT } from '../table/coding.ts';
+import { compareRanges, copyRange, KIND_DELETE, KIND_PUT } from '../common/coding.ts';
+import { NO_FAMILY } from '../common/key-schema.ts';
 import { RangeTombstones } from '../table/range-tombstones.ts';
 import type { Arenas } from './arenas.ts';
 import {

@@ -4,7 +4,7 @@
 import { TesseraError } from '@tessera/base';
 import type { Job } from '@tessera/env';
 import { type CfRange, EngineError, type EngineSnapshot, isCorruption, type SnapshotInput } from '../../kv-engine.ts';
-import type { Health } from '../health.ts';
+import type { Health } from '../common/health.ts';
 import type { Memtable } from '../memtable/memtable.ts';
 import type { ResolvedOptions } from '../options.ts';
 import { runJob } from '../run-job.ts';

@@ -4,12 +4,12 @@
  */
 import { fromLatin1, latin1 } from '@tessera/base';
 import { COLUMN_FAMILIES, type ColumnFamily, type EngineSignals, type RangeStats } from '../../kv-engine.ts';
+import type { SizeSample } from '../../table-summary.ts';
+import { SEQUENCE_MAX } from '../common/coding.ts';
 import { pendingCompactionBytes } from '../compaction/compaction-picker.ts';
 import type { Memtable } from '../memtable/memtable.ts';
 import type { ResolvedOptions } from '../options.ts';
-import { SEQUENCE_MAX } from '../table/coding.ts';
 import { RangeTombstones } from '../table/range-tombstones.ts';
-import type { SizeSample } from '../table/table-summary.ts';
 import { endsBefore, overlaps, type TableFile, type Version } from '../version/version.ts';
 import type { View } from './view.ts';
 

@@ -1,6 +1,6 @@
 /** During reverse iteration, holds the newest visible version of the current key after its run has moved past it. */
 import { EMPTY_BYTES } from '@tessera/base';
-import type { InternalIterator } from './internal-iterator.ts';
+import type { InternalIterator } from '../common/internal-iterator.ts';
 
 // HOT
 export class FoundVersion {

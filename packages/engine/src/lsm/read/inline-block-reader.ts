@@ -9,9 +9,9 @@
 import { viewOf, xxh3Scratch } from '@tessera/base';
 import { readCounts } from '../../read-counts.ts';
 import type { BlobFile, BlobValue } from '../blob/blob-file.ts';
+import { copyRange } from '../common/coding.ts';
 import { type BlockBufferPool, bytesOf } from '../table/block-buffer-pool.ts';
 import type { BlockCache, CacheEntry } from '../table/block-cache.ts';
-import { copyRange } from '../table/coding.ts';
 import type { DataBlock, Table } from '../table/table.ts';
 
 /**

@@ -2,11 +2,11 @@
  * Holds the engine's current view, and replaces it when a memtable is rotated or flushed or a new version is installed.
  */
 import { EngineError } from '../../kv-engine.ts';
+import { Gaps } from '../common/gaps.ts';
+import type { WriteAheadLog } from '../log/write-ahead-log.ts';
 import { Memtable } from '../memtable/memtable.ts';
 import type { ResolvedOptions } from '../options.ts';
 import type { VersionSet } from '../version/version-set.ts';
-import type { WriteAheadLog } from '../write/write-ahead-log.ts';
-import { Gaps } from './gaps.ts';
 import { View } from './view.ts';
 
 /**

@@ -3,8 +3,8 @@
  * compared with bounds as bytes, and hashed once for all filters.
  */
 import { EMPTY_BYTES, fromLatin1 } from '@tessera/base';
+import { compareRanges } from '../common/coding.ts';
 import { hashKey } from '../table/bloom.ts';
-import { compareRanges } from '../table/coding.ts';
 import { SortedKeys } from '../table/sorted-keys.ts';
 import type { HashedKey, Table } from '../table/table.ts';
 import type { TableFile } from '../version/version.ts';

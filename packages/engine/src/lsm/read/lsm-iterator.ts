@@ -9,13 +9,13 @@
 import { assert, copyBytes, fromLatin1, latin1 } from '@tessera/base';
 import type { ColumnFamily, EngineIterator, RowBatch } from '../../kv-engine.ts';
 import { readCounts } from '../../read-counts.ts';
-import { DeadKeys, type DeadKeysOwner, type DeadRange } from '../compaction/dead-keys.ts';
-import type { Deletions } from '../compaction/deletions.ts';
-import { KIND_BLOB, KIND_DELETE, KIND_PUT, SEQUENCE_MAX } from '../table/coding.ts';
+import { KIND_BLOB, KIND_DELETE, KIND_PUT, SEQUENCE_MAX } from '../common/coding.ts';
+import type { InternalIterator } from '../common/internal-iterator.ts';
+import { Rows } from '../common/rows.ts';
+import { DeadKeys, type DeadKeysOwner, type DeadRange } from './dead-keys.ts';
+import type { Deletions } from './deletions.ts';
 import { FoundVersion } from './found-version.ts';
-import type { InternalIterator } from './internal-iterator.ts';
 import type { MergingIterator } from './merging-iterator.ts';
-import { Rows } from './rows.ts';
 import { isBefore, KeyView, SavedKey, successor, topBefore } from './saved-key.ts';
 
 /** The parts of a snapshot that an iterator needs. */

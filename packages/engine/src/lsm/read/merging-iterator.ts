@@ -5,9 +5,9 @@
  * A move that throws a miss can be repeated, because either the top has not moved or the whole seek is redone.
  */
 import { BlockMiss } from '../../kv-engine.ts';
-import { compareRanges, KIND_DELETE, SEQUENCE_MAX } from '../table/coding.ts';
-import type { InternalIterator } from './internal-iterator.ts';
-import type { Rows } from './rows.ts';
+import { compareRanges, KIND_DELETE, SEQUENCE_MAX } from '../common/coding.ts';
+import type { InternalIterator } from '../common/internal-iterator.ts';
+import type { Rows } from '../common/rows.ts';
 import { orderOf, type SavedKey } from './saved-key.ts';
 
 /** A skip that was interrupted by a miss. */

@@ -7,11 +7,11 @@
  * is deleted, or the prefix may continue in the next file, the caller falls back to an iterator.
  */
 import type { ColumnFamily, NearRow } from '../../kv-engine.ts';
-import { VERSION_BYTES } from '../key-schema.ts';
+import { compareRanges, KIND_PUT, SEQUENCE_MAX } from '../common/coding.ts';
+import { VERSION_BYTES } from '../common/key-schema.ts';
 import type { Memtable } from '../memtable/memtable.ts';
 import { keyEndOf } from '../memtable/memtable-entries.ts';
 import { BlockCursor } from '../table/block-cursor.ts';
-import { compareRanges, KIND_PUT, SEQUENCE_MAX } from '../table/coding.ts';
 import type { DataBlock, MissingBlocks, Table, TableMeta } from '../table/table.ts';
 import type { TableFile } from '../version/version.ts';
 import { LookupKey } from './lookup-key.ts';

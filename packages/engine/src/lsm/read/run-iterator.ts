@@ -3,9 +3,9 @@
  * a {@link BlockSource}. A miss is thrown before any state changes, so the move can be repeated.
  */
 import { fromLatin1, latin1 } from '@tessera/base';
+import { SEQUENCE_MAX } from '../common/coding.ts';
 import type { MergeInput } from '../compaction/loser-tree.ts';
 import { BlockCursor } from '../table/block-cursor.ts';
-import { SEQUENCE_MAX } from '../table/coding.ts';
 import type { KeyBounds } from '../table/key-bounds.ts';
 import type { BlockSource, DataBlock, Table, TableMeta } from '../table/table.ts';
 import { endsBefore, fileAtOrAfter } from '../version/version.ts';

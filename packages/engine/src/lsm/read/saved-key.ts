@@ -1,7 +1,7 @@
 /** A copy of an iterator's key that stays valid after its run moves, and helpers for comparing keys. */
 import { EMPTY_BYTES, latin1, viewOf } from '@tessera/base';
-import { compareRanges, copyRange } from '../table/coding.ts';
-import type { InternalIterator } from './internal-iterator.ts';
+import { compareRanges, copyRange } from '../common/coding.ts';
+import type { InternalIterator } from '../common/internal-iterator.ts';
 
 const EMPTY_VIEW = viewOf(EMPTY_BYTES);
 

@@ -7,7 +7,7 @@ import { must } from '@tessera/base';
 import type { JobContext } from '@tessera/env';
 import type { BlockMiss, EngineSnapshot } from '../../kv-engine.ts';
 import { BlobFile } from '../blob/blob-file.ts';
-import { Health } from '../health.ts';
+import { Health } from '../common/health.ts';
 import { Memtable } from '../memtable/memtable.ts';
 import { BlockBufferPool } from '../table/block-buffer-pool.ts';
 import { BlockCache } from '../table/block-cache.ts';

@@ -17,10 +17,10 @@ import {
   type EngineIterator,
   type EngineSnapshot,
 } from '../../kv-engine.ts';
-import { PAUSE_EVERY } from '../compaction/dead-keys.ts';
+import type { Gaps } from '../common/gaps.ts';
 import type { Memtable } from '../memtable/memtable.ts';
 import { keyEndOf } from '../memtable/memtable-entries.ts';
-import type { Gaps } from './gaps.ts';
+import { PAUSE_EVERY } from './dead-keys.ts';
 import { PAUSE, type SnapshotOwner } from './lsm-snapshot.ts';
 import { SequentialSnapshot } from './sequential-snapshot.ts';
 import type { SnapshotList } from './snapshot-list.ts';

@@ -10,10 +10,10 @@
  */
 import { EMPTY_BYTES } from '@tessera/base';
 import type { ColumnFamily } from '../../kv-engine.ts';
-import type { Health } from '../health.ts';
+import { KIND_DELETE } from '../common/coding.ts';
+import type { Health } from '../common/health.ts';
 import { BlockCursor } from '../table/block-cursor.ts';
 import { buildFilter, hashKey, mayContain } from '../table/bloom.ts';
-import { KIND_DELETE } from '../table/coding.ts';
 import type { HashedKey, Table } from '../table/table.ts';
 import type { TableFile, Version } from '../version/version.ts';
 

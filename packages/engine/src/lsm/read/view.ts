@@ -4,11 +4,11 @@
  * create a new view, and snapshots keep the one they started with.
  */
 import type { ColumnFamily, LostRange } from '../../kv-engine.ts';
+import { Gaps } from '../common/gaps.ts';
 import type { Memtable } from '../memtable/memtable.ts';
 import type { RangeTombstones } from '../table/range-tombstones.ts';
 import { stillLost } from '../version/lost-ranges.ts';
 import type { Version } from '../version/version.ts';
-import { Gaps } from './gaps.ts';
 
 export class View {
   /** The memtables, newest first. The first one is the active memtable. */

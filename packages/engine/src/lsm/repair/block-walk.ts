@@ -3,7 +3,7 @@
  * 0 without a length, so the end of each one is inferred from its contents and confirmed by its checksum. This works
  * for uncompressed and zstd blocks, which are the kinds that Tessera writes.
  */
-import { readU32 } from '../table/coding.ts';
+import { readU32 } from '../common/coding.ts';
 import { BLOCK_TRAILER_BYTES, Checksum, checksumOf, placeOf } from '../table/sealed-block.ts';
 
 const ZSTD_MAGIC = 0xfd2fb528;

@@ -4,10 +4,10 @@ import { fromLatin1, latin1, must, Prng } from '@tessera/base';
 import { MemoryDisk, microtasks } from '@tessera/env/memory';
 import { CF, type EngineIterator, isCorruption, runRead } from '../../kv-engine.ts';
 import { WriteBatch } from '../../write-batch.ts';
-import { BLOB_HEADER_BYTES } from '../blob/blob-format.ts';
+import { ExternalTableWriter } from '../external-table.ts';
 import { LsmEngine } from '../lsm-engine.ts';
 import type { LsmOptions } from '../options.ts';
-import { ExternalTableWriter } from '../table/external-table.ts';
+import { BLOB_HEADER_BYTES } from '../table/blob-format.ts';
 
 const KEYS = Array.from({ length: 120 }, (_, i) => `k${String(i).padStart(3, '0')}`);
 const UNTHROTTLED = async (): Promise<void> => {};

@@ -23,8 +23,8 @@ import {
   type LostRange,
 } from '../../kv-engine.ts';
 import type { BlobFile } from '../blob/blob-file.ts';
-import type { Health } from '../health.ts';
-import { SEQUENCE_MAX } from '../table/coding.ts';
+import { SEQUENCE_MAX } from '../common/coding.ts';
+import type { Health } from '../common/health.ts';
 import { wrongSizes } from '../version/file-sizes.ts';
 import { lossDetails, sourcesOf, undeleted, withoutSpans, withRanges } from '../version/lost-ranges.ts';
 import type { TableFile, Version, VersionEdit } from '../version/version.ts';

@@ -8,7 +8,7 @@
  */
 import { describeError, utf8 } from '@tessera/base';
 import { LostAndFound, linkOrCopy } from '@tessera/env';
-import { numberOfName, originalName, syncDirectory } from '../files.ts';
+import { numberOfName, originalName, syncDirectory } from '../common/files.ts';
 import type { ResolvedOptions } from '../options.ts';
 import { wrongSizes } from '../version/file-sizes.ts';
 import { lossDetails, sourcesOf } from '../version/lost-ranges.ts';

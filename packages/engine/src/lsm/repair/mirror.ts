@@ -4,7 +4,7 @@
  * background after the edit, so a flush does not wait for them.
  */
 import { type ColumnFamily, EngineError } from '../../kv-engine.ts';
-import { COPY_SUFFIX, readWholeFile, syncDirectory, syncFile } from '../files.ts';
+import { COPY_SUFFIX, readWholeFile, syncDirectory, syncFile } from '../common/files.ts';
 import type { TableFile, Version } from '../version/version.ts';
 import { type ScanContext, TableScan } from './file-scan.ts';
 

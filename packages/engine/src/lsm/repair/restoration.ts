@@ -7,9 +7,9 @@
  */
 import { spansWithout } from '../../key-spans.ts';
 import { BlobFile } from '../blob/blob-file.ts';
+import { removeOutputs } from '../compaction/table-writer.ts';
 import type { ResolvedOptions } from '../options.ts';
 import type { View } from '../read/view.ts';
-import { removeOutputs } from '../table/table-writer.ts';
 import { rangesOf, sourcesOf, withoutSource } from '../version/lost-ranges.ts';
 import type { LostSource, TableFile, Version, VersionEdit } from '../version/version.ts';
 import type { ScanContext } from './file-scan.ts';

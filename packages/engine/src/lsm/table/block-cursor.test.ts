@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { compareBytes, Prng, viewOf } from '@tessera/base';
+import { ByteWriter, KIND_PUT, TRAILER_BYTES, trailerHigh, trailerLow } from '../common/coding.ts';
 import { BlockCursor, Found } from './block-cursor.ts';
-import { ByteWriter, KIND_PUT, TRAILER_BYTES, trailerHigh, trailerLow } from './coding.ts';
 import { DataBlock, type Table } from './table.ts';
 import { BlockBuilder } from './table-format.ts';
 

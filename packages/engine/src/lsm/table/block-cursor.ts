@@ -4,8 +4,6 @@
  * block's checksum is correct.
  */
 
-import { PassedEntries, type RowPosition } from '../compaction/passed-entries.ts';
-import type { Rows } from '../read/rows.ts';
 import {
   copyWords,
   corruption,
@@ -17,7 +15,9 @@ import {
   sameBytes,
   sequenceOf,
   TRAILER_BYTES,
-} from './coding.ts';
+} from '../common/coding.ts';
+import { PassedEntries, type RowPosition } from '../common/passed-entries.ts';
+import type { Rows } from '../common/rows.ts';
 import type { DataBlock } from './table.ts';
 
 export const Found = { yes: 1, no: 0, /** The key is after the whole block. */ beyond: -1 } as const;

@@ -6,7 +6,7 @@
  * The high bits of a key's hash select the line, and a remix of the hash selects the bits within it. At 10 bits per
  * key, the false positive rate is about 1%.
  */
-import { VERSION_BYTES } from '../key-schema.ts';
+import { VERSION_BYTES } from '../common/key-schema.ts';
 
 /**
  * The prefix marks the block as a filter, because sst_dump aborts on unknown meta blocks. RocksDB ignores a filter with

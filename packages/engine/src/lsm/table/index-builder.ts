@@ -2,7 +2,7 @@
  * Builds the index block of an SST file. A block's index entry is deferred until the next block's first key is known,
  * so that a short separator can be chosen.
  */
-import { ByteWriter } from './coding.ts';
+import { ByteWriter } from '../common/coding.ts';
 import { BlockBuilder, type BlockHandle, writeHandle } from './table-format.ts';
 
 // HOT: if values are as large as a block, this runs for every key, so it allocates nothing.

@@ -1,7 +1,7 @@
 /** An immutable engine file that is opened on its first read. */
 import { DiskError, type DiskFile, isUnreadable } from '@tessera/env';
 import { EngineError } from '../../kv-engine.ts';
-import { corruption } from './coding.ts';
+import { corruption } from '../common/coding.ts';
 
 type TableBytes = Pick<DiskFile, 'read' | 'readNow' | 'close'>;
 

@@ -3,7 +3,7 @@
  * errors.
  */
 import { fromUtf8, latin1 } from '@tessera/base';
-import { ByteReader, corruption, KIND_RANGE_DELETE, readSequence, TRAILER_BYTES } from './coding.ts';
+import { ByteReader, corruption, KIND_RANGE_DELETE, readSequence, TRAILER_BYTES } from '../common/coding.ts';
 import { RangeTombstones } from './range-tombstones.ts';
 import { BLOCK_TRAILER_BYTES } from './sealed-block.ts';
 import { type BlockHandle, eachEntry, readHandle } from './table-format.ts';

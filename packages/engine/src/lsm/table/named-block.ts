@@ -1,6 +1,6 @@
 /** Encodes the meta blocks of an SST file: metaindex, properties and range deletions. */
 import { fromLatin1, utf8 } from '@tessera/base';
-import { ByteWriter, KIND_RANGE_DELETE, TRAILER_BYTES, writeTrailer } from './coding.ts';
+import { ByteWriter, KIND_RANGE_DELETE, TRAILER_BYTES, writeTrailer } from '../common/coding.ts';
 import { BlockBuilder, type BlockHandle, writeHandle } from './table-format.ts';
 
 export function encodedHandle(handle: BlockHandle): Uint8Array {

@@ -3,7 +3,7 @@
  * that has already found a newer version of its key can skip the file, which is the common case for frequently written
  * keys. Tombstones are included, because skipping one could resurrect the key that it deletes.
  */
-import { VERSION_BYTES } from '../key-schema.ts';
+import { VERSION_BYTES } from '../common/key-schema.ts';
 
 /** The SST file property, which holds an eight-byte suffix. A file without it may contain any version. */
 export const NEWEST_VERSION = 'tessera.newest-version';

@@ -5,7 +5,7 @@
  *    | last drained | complete blocks | block under construction |
  *    +--------------+-----------------+--------------------------+
  */
-import type { ByteWriter } from './coding.ts';
+import type { ByteWriter } from '../common/coding.ts';
 import { BlockBuilder } from './table-format.ts';
 
 export class PendingBlocks {

@@ -2,7 +2,7 @@
  * Range deletions stored as disjoint fragments. `[bounds[i], bounds[i + 1])` is deleted at each sequence number in
  * `sequences[i]`, which is ascending and may be empty. A lookup is one binary search. Keys are latin1 strings.
  */
-import { SEQUENCE_MAX } from './coding.ts';
+import { SEQUENCE_MAX } from '../common/coding.ts';
 import type { KeyBounds } from './key-bounds.ts';
 
 export class RangeTombstones {

@@ -7,8 +7,8 @@
  * footer specifies the checksum type.
  */
 import { crc32c, xxh3Low } from '@tessera/base';
+import { ByteReader, type ByteWriter, corruption, maskCrc, readU32 } from '../common/coding.ts';
 import { type AllocateBuffer, bytesOf } from './block-buffer-pool.ts';
-import { ByteReader, type ByteWriter, corruption, maskCrc, readU32 } from './coding.ts';
 import { type Unpack, unpackDeflate, unpackLz4, unpackSnappy } from './decompress.ts';
 import { compressZstd, KEPT_STREAM_BYTES_MAX, unpackZstd } from './zstd.ts';
 

@@ -3,7 +3,7 @@
  * strings, it needs a fraction of the memory, and a binary search causes far fewer CPU cache misses.
  */
 import { latin1, writeLatin1 } from '@tessera/base';
-import { compareRanges } from './coding.ts';
+import { compareRanges } from '../common/coding.ts';
 
 // HOT
 export class SortedKeys {

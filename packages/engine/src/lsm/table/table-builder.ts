@@ -7,8 +7,7 @@
  */
 import { assert, copyInto, LastView, latin1, viewOf } from '@tessera/base';
 import type { ColumnFamily } from '../../kv-engine.ts';
-import { BlobUses } from '../blob/blob-uses.ts';
-import { FILTER_NAME, FilterBuilder, filteredBytes, VERSIONED_FILTER_NAME } from './bloom.ts';
+import type { SizeSample, SstSummary } from '../../table-summary.ts';
 import {
   ByteWriter,
   copyRange,
@@ -18,7 +17,9 @@ import {
   TRAILER_BYTES,
   trailerHigh,
   trailerLow,
-} from './coding.ts';
+} from '../common/coding.ts';
+import { BlobUses } from './blob-uses.ts';
+import { FILTER_NAME, FilterBuilder, filteredBytes, VERSIONED_FILTER_NAME } from './bloom.ts';
 import { IndexBuilder, shortenToSeparator } from './index-builder.ts';
 import { deletionBlock, encodedHandle, namedBlock, type RangeDeletion } from './named-block.ts';
 import { NEWEST_VERSION, NewestVersion } from './newest-version.ts';
@@ -33,7 +34,6 @@ import {
   RANGE_DELETION_BLOCK,
 } from './table-format.ts';
 import { tableProperties } from './table-properties.ts';
-import type { SizeSample, SstSummary } from './table-summary.ts';
 
 /**
  * Collects properties, such as MVCC statistics or expiry times, while one SST file is written. It sees every entry in

@@ -4,6 +4,7 @@
  */
 import { latin1, viewOf } from '@tessera/base';
 import { EngineError } from '../../kv-engine.ts';
+import type { SizeSample } from '../../table-summary.ts';
 import {
   copyWords,
   corruption,
@@ -12,10 +13,9 @@ import {
   KIND_PUT,
   KIND_SINGLE_DELETE,
   TRAILER_BYTES,
-} from './coding.ts';
+} from '../common/coding.ts';
 import type { SortedKeys } from './sorted-keys.ts';
 import type { DataBlock, Table } from './table.ts';
-import type { SizeSample } from './table-summary.ts';
 
 const SAMPLES = 16;
 

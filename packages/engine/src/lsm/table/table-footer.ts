@@ -10,7 +10,7 @@
  *    | 3e 00 7a 00 | footer checksum (with this field 0)   | checksum context | metaindex size | zeros up to 41 |
  *    +-------------+---------------------------------------+------------------+----------------+----------------+
  */
-import { ByteReader, type ByteWriter, corruption, readU32, writeU32 } from './coding.ts';
+import { ByteReader, type ByteWriter, corruption, readU32, writeU32 } from '../common/coding.ts';
 import { BLOCK_BYTES_MAX, BLOCK_TRAILER_BYTES, Checksum, checksumOf, placeOf } from './sealed-block.ts';
 import { type BlockHandle, readHandle, writeHandle } from './table-format.ts';
 

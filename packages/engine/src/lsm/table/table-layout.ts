@@ -4,8 +4,8 @@
  */
 import { fromUtf8 } from '@tessera/base';
 import { EngineError } from '../../kv-engine.ts';
-import { numberOfName, originalName } from '../files.ts';
-import { ByteReader, corruption } from './coding.ts';
+import { ByteReader, corruption } from '../common/coding.ts';
+import { numberOfName, originalName } from '../common/files.ts';
 import type { BlockHandle, IndexShape } from './table-format.ts';
 
 /** Small metadata that is read once and kept in memory. */

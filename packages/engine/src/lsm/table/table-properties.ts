@@ -1,7 +1,7 @@
 /** The standard properties of an SST file, under RocksDB's names. */
 import { utf8 } from '@tessera/base';
 import { CF_NAMES, type ColumnFamily } from '../../kv-engine.ts';
-import { ByteWriter } from './coding.ts';
+import { ByteWriter } from '../common/coding.ts';
 import type { Compression } from './sealed-block.ts';
 import { FORMAT_VERSION, POSITIONAL_FORMAT_VERSION } from './table-footer.ts';
 import { fixed32 } from './table-format.ts';

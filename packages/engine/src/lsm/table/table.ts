@@ -5,10 +5,10 @@
  */
 import { TransientMap, viewOf } from '@tessera/base';
 import { EngineError } from '../../kv-engine.ts';
+import { corruption } from '../common/coding.ts';
 import { type AllocateBuffer, type BlockBufferPool, bytesOf } from './block-buffer-pool.ts';
 import { CacheEntry } from './block-cache.ts';
 import { FILTER_NAME, filteredBytes, mayContain, VERSIONED_FILTER_NAME } from './bloom.ts';
-import { corruption } from './coding.ts';
 import { LazyFile, type TableFiles } from './lazy-file.ts';
 import { readMetaindex, readProperties, readTombstones } from './meta-blocks.ts';
 import { NEWEST_VERSION, NewestVersion } from './newest-version.ts';

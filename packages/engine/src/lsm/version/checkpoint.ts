@@ -1,7 +1,7 @@
 /** A checkpoint is a directory with its own manifest and hard links to the SST and blob files of a version. */
 import { type Disk, makeDurableDirectory } from '@tessera/env';
 import { EngineError } from '../../kv-engine.ts';
-import { blobName, syncDirectory, tableName } from '../files.ts';
+import { blobName, syncDirectory, tableName } from '../common/files.ts';
 import type { Version } from './version.ts';
 import type { VersionSet } from './version-set.ts';
 

@@ -5,11 +5,11 @@
 import { assert, fromLatin1, latin1 } from '@tessera/base';
 import type { Disk } from '@tessera/env';
 import type { ColumnFamily } from '../../kv-engine.ts';
+import type { BlobUse, SizeSample } from '../../table-summary.ts';
 import { BlobFile } from '../blob/blob-file.ts';
-import { blobName, originalName, tableName } from '../files.ts';
-import { ByteReader, ByteWriter, corruption } from '../table/coding.ts';
+import { ByteReader, ByteWriter, corruption } from '../common/coding.ts';
+import { blobName, originalName, tableName } from '../common/files.ts';
 import { Table } from '../table/table.ts';
-import type { BlobUse, SizeSample } from '../table/table-summary.ts';
 import { sourcesOf } from './lost-ranges.ts';
 import {
   LEVELS,

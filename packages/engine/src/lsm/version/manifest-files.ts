@@ -5,9 +5,9 @@
 import { equalBytes } from '@tessera/base';
 import type { Disk, DiskFile } from '@tessera/env';
 import { EngineError, isCorruption } from '../../kv-engine.ts';
-import { manifestCopyName, manifestName, readWholeFile } from '../files.ts';
-import { corruption } from '../table/coding.ts';
-import { type LogFile, readLog } from '../write/record-log.ts';
+import { corruption } from '../common/coding.ts';
+import { manifestCopyName, manifestName, readWholeFile } from '../common/files.ts';
+import { type LogFile, readLog } from '../log/record-log.ts';
 
 export function manifestPaths(directory: string, number: number): readonly [string, string] {
   return [`${directory}/${manifestName(number)}`, `${directory}/${manifestCopyName(number)}`];

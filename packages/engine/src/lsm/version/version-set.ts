@@ -11,6 +11,7 @@
 import { crc32c, fromUtf8, utf8 } from '@tessera/base';
 import { type Disk, LostAndFound } from '@tessera/env';
 import { EngineError } from '../../kv-engine.ts';
+import { corruption } from '../common/coding.ts';
 import {
   manifestName,
   numberOfName,
@@ -19,9 +20,8 @@ import {
   syncDirectory,
   syncFile,
   tableName,
-} from '../files.ts';
-import { corruption } from '../table/coding.ts';
-import { RecordLogWriter } from '../write/record-log.ts';
+} from '../common/files.ts';
+import { RecordLogWriter } from '../log/record-log.ts';
 import { wrongSizes } from './file-sizes.ts';
 import { decodeEdit, encodeEdit, type ManifestState, wholeVersion } from './manifest-edit.ts';
 import { createManifest, manifestPaths, readManifest } from './manifest-files.ts';

@@ -8,12 +8,12 @@
  */
 import { assert, EMPTY_BYTES } from '@tessera/base';
 import { COLUMN_FAMILIES, type ColumnFamily, type LostRange } from '../../kv-engine.ts';
+import type { SstSummary } from '../../table-summary.ts';
 import type { BlobFile } from '../blob/blob-file.ts';
-import { NO_FAMILY } from '../key-schema.ts';
+import { NO_FAMILY } from '../common/key-schema.ts';
 import type { KeyBounds } from '../table/key-bounds.ts';
 import { RangeTombstones } from '../table/range-tombstones.ts';
 import type { Table } from '../table/table.ts';
-import type { SstSummary } from '../table/table-summary.ts';
 
 /** Seven levels, as in RocksDB. With a size factor of ten, the last level is 100,000 times as large as level 1. */
 export const LEVELS = 7;

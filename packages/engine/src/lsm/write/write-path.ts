@@ -4,12 +4,12 @@
  */
 import { BATCH_DELETE_RANGE, BatchCursor, type WriteBatch } from '../../write-batch.ts';
 import type { Flusher } from '../compaction/flusher.ts';
+import type { LoggedBatch, WriteAheadLog } from '../log/write-ahead-log.ts';
 import type { Memtable } from '../memtable/memtable.ts';
 import type { LiveView } from '../read/live-view.ts';
 import type { SnapshotList } from '../read/snapshot-list.ts';
 import type { TombstoneScanner } from '../read/tombstone-scanner.ts';
 import { OlderKeyLookup } from './older-key-lookup.ts';
-import type { LoggedBatch, WriteAheadLog } from './write-ahead-log.ts';
 
 export interface WritePathParts {
   readonly view: LiveView;

@@ -6,9 +6,9 @@
  */
 import { must } from '@tessera/base';
 import type { ColumnFamily } from '../../kv-engine.ts';
+import type { BlobRule } from '../blob/blob-output.ts';
 import type { ResolvedOptions } from '../options.ts';
 import { LEVELS, type TableFile, type Version } from '../version/version.ts';
-import type { BlobRule } from './blob-output.ts';
 
 /** Maximum live bytes that one GC run moves, so that it does not delay other compactions. */
 const GC_BATCH_BYTES = 64 * 1024 * 1024;

@@ -1,6 +1,6 @@
 /** The interface of the iterators that are merged. */
 
-import type { RowPosition } from '../compaction/passed-entries.ts';
+import type { RowPosition } from './passed-entries.ts';
 import type { Rows } from './rows.ts';
 
 /**

@@ -5,7 +5,7 @@
  * start of each job.
  */
 import type { ColumnFamily } from '../../kv-engine.ts';
-import type { TableCollector } from '../table/table-builder.ts';
+import type { TableCollector } from './table-builder.ts';
 
 /**
  * Decides which live entries a compaction removes. It sees the newest remaining version of each key, in key order. It

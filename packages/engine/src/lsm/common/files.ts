@@ -1,7 +1,7 @@
 /** The engine's file names, and helpers that sync files and directories. */
 import { type Disk, type DiskFile, isUnreadable } from '@tessera/env';
-import { EngineError } from '../kv-engine.ts';
-import { corruption } from './table/coding.ts';
+import { EngineError } from '../../kv-engine.ts';
+import { corruption } from './coding.ts';
 
 /** Appended to the name of a mirrored SST file to name its copy. */
 export const COPY_SUFFIX = '.copy';

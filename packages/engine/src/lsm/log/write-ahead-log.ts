@@ -11,8 +11,8 @@
 import { assert } from '@tessera/base';
 import type { Disk, DiskFile } from '@tessera/env';
 import { BatchCursor } from '../../write-batch.ts';
-import { logName, numberOfName, readWholeFile, syncDirectory } from '../files.ts';
-import { ByteReader, ByteWriter, corruption } from '../table/coding.ts';
+import { ByteReader, ByteWriter, corruption } from '../common/coding.ts';
+import { logName, numberOfName, readWholeFile, syncDirectory } from '../common/files.ts';
 import { RecordLogWriter, readLog } from './record-log.ts';
 
 interface Segment {

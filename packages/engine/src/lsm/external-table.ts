@@ -5,16 +5,16 @@
  */
 import { crc32, crc32c, fromLatin1, latin1 } from '@tessera/base';
 import type { Disk, DiskFile } from '@tessera/env';
-import { type ColumnFamily, EngineError, type ExternalSst } from '../../kv-engine.ts';
-import { WriteBatch } from '../../write-batch.ts';
-import { wholeTable } from '../ingest.ts';
-import { RunIterator } from '../read/run-iterator.ts';
-import { corruption, KIND_DELETE, KIND_PUT } from './coding.ts';
-import type { Compression } from './sealed-block.ts';
-import { Table } from './table.ts';
-import { SstBuilder, type TableCollector } from './table-builder.ts';
-import type { SstSummary } from './table-summary.ts';
-import { JobSource } from './table-writer.ts';
+import { type ColumnFamily, EngineError, type ExternalSst } from '../kv-engine.ts';
+import type { SstSummary } from '../table-summary.ts';
+import { WriteBatch } from '../write-batch.ts';
+import { corruption, KIND_DELETE, KIND_PUT } from './common/coding.ts';
+import { JobSource } from './compaction/table-writer.ts';
+import { wholeTable } from './ingest.ts';
+import { RunIterator } from './read/run-iterator.ts';
+import type { Compression } from './table/sealed-block.ts';
+import { Table } from './table/table.ts';
+import { SstBuilder, type TableCollector } from './table/table-builder.ts';
 
 const BLOCK_BYTES = 16 * 1024;
 

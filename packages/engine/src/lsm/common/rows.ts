@@ -3,7 +3,7 @@
  * scratch buffer or a memtable's arena, and the value buffer is a block or the arena.
  */
 import type { RowBatch } from '../../kv-engine.ts';
-import { compareRanges } from '../table/coding.ts';
+import { compareRanges } from './coding.ts';
 
 /** About the number of rows in a 16 KiB block. Their keys fit in the L1 cache. */
 const ROWS_MAX = 128;

@@ -3,7 +3,7 @@
  * permanently and notifies the owner. Other corruption is passed to `repair/damage.ts`, and the engine continues.
  */
 import { describeError, type Logger, silentLogger } from '@tessera/base';
-import { EngineError, isCorruption } from '../kv-engine.ts';
+import { EngineError, isCorruption } from '../../kv-engine.ts';
 
 export class Health {
   closed = false;

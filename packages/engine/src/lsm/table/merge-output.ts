@@ -1,6 +1,6 @@
 /** The output interface of a merge, and the description of its output files. */
 import type { Disk } from '@tessera/env';
-import type { SstSummary } from '../table/table-summary.ts';
+import type { SstSummary } from '../../table-summary.ts';
 
 export interface SstWriter {
   readonly disk: Disk;

@@ -11,8 +11,8 @@
  */
 import { crc32c } from '@tessera/base';
 import type { DiskFile } from '@tessera/env';
-import { syncFile } from '../files.ts';
-import { ByteReader, ByteWriter, corruption, maskCrc, readU32, writeU32 } from '../table/coding.ts';
+import { ByteReader, ByteWriter, corruption, maskCrc, readU32, writeU32 } from '../common/coding.ts';
+import { syncFile } from '../common/files.ts';
 
 const MAGIC = Uint8Array.of(0x54, 0x53, 0x52, 0x4c, 0x4f, 0x47, 0x30, 0x31);
 const HEADER_BYTES = 20;

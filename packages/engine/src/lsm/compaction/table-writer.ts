@@ -5,13 +5,13 @@
 import { must } from '@tessera/base';
 import type { Disk, DiskFile } from '@tessera/env';
 import type { BlobFile } from '../blob/blob-file.ts';
-import { type BlobReference, readBlobRecord } from '../blob/blob-format.ts';
 import type { BlobOutput } from '../blob/blob-output.ts';
-import type { MergeJob } from '../compaction/merge-job.ts';
-import type { OutputTable, SstWriter } from '../compaction/merge-output.ts';
-import { syncFile, tableName } from '../files.ts';
-import { corruption } from './coding.ts';
-import type { BlockSource, DataBlock, MissingBlocks, Table, TableMeta } from './table.ts';
+import { corruption } from '../common/coding.ts';
+import { syncFile, tableName } from '../common/files.ts';
+import { type BlobReference, readBlobRecord } from '../table/blob-format.ts';
+import type { OutputTable, SstWriter } from '../table/merge-output.ts';
+import type { BlockSource, DataBlock, MissingBlocks, Table, TableMeta } from '../table/table.ts';
+import type { MergeJob } from './merge-job.ts';
 
 /** Entries processed between two yields, which takes about a millisecond. */
 const STEP_ENTRIES = 512;

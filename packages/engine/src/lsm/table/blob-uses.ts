@@ -1,5 +1,5 @@
 /** Sums up the blob references of one SST file. The manifest stores the totals, from which blob garbage is computed. */
-import type { BlobUse } from '../table/table-summary.ts';
+import type { BlobUse } from '../../table-summary.ts';
 import { decodeBlobIndex } from './blob-format.ts';
 
 export class BlobUses {

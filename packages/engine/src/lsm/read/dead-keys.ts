@@ -8,8 +8,8 @@
  */
 import { latin1 } from '@tessera/base';
 import type { ColumnFamily } from '../../kv-engine.ts';
-import type { Gap, Gaps } from '../read/gaps.ts';
-import { SEQUENCE_MAX } from '../table/coding.ts';
+import { SEQUENCE_MAX } from '../common/coding.ts';
+import type { Gap, Gaps } from '../common/gaps.ts';
 
 /** `[first, end)` contains no row, except for entries newer than `sequence`. */
 export interface DeadRange {

@@ -1,7 +1,7 @@
 /** The range deletions that an iterator sees, from all memtables and SST files. */
 import { compareBytes, fromLatin1, latin1 } from '@tessera/base';
-import type { InternalIterator } from '../read/internal-iterator.ts';
-import type { Rows } from '../read/rows.ts';
+import type { InternalIterator } from '../common/internal-iterator.ts';
+import type { Rows } from '../common/rows.ts';
 import type { RangeTombstones } from '../table/range-tombstones.ts';
 
 // HOT

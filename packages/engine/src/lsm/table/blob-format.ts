@@ -18,9 +18,9 @@
  */
 import { crc32 } from '@tessera/base';
 import type { ColumnFamily } from '../../kv-engine.ts';
-import { ByteReader, type ByteWriter, corruption, readU32, sameBytes, writeU32 } from '../table/coding.ts';
-import { type Compression, contextOf, placeOf } from '../table/sealed-block.ts';
-import { compressZstd, unpackZstd } from '../table/zstd.ts';
+import { ByteReader, type ByteWriter, corruption, readU32, sameBytes, writeU32 } from '../common/coding.ts';
+import { type Compression, contextOf, placeOf } from './sealed-block.ts';
+import { compressZstd, unpackZstd } from './zstd.ts';
 
 export const BLOB_HEADER_BYTES = 28;
 export const BLOB_FOOTER_BYTES = 36;

@@ -2,8 +2,9 @@
  * The entries of one restart interval, decoded forward so that they can be returned in reverse. Keys are copied, and
  * values are offsets into the block.
  */
-import type { Rows } from '../read/rows.ts';
-import { compareRanges, copyWords, KIND_BLOB, KIND_DELETE, KIND_PUT } from '../table/coding.ts';
+
+import { compareRanges, copyWords, KIND_BLOB, KIND_DELETE, KIND_PUT } from './coding.ts';
+import type { Rows } from './rows.ts';
 
 /**
  * Fields per entry: offset in the block, key start, key end, value start, value end, kind, and whether the key equals

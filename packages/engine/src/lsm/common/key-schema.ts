@@ -4,7 +4,7 @@
  * The schema is plain data rather than a callback, because it must reach helper threads and because a call per key
  * would slow down flushes, compactions and point reads.
  */
-import { CF, type ColumnFamily } from '../column-family.ts';
+import { CF, type ColumnFamily } from '../../column-family.ts';
 
 export interface KeySchema {
   /**
