@@ -17,13 +17,6 @@ import { copyArgument } from './common/copy-argument.ts';
 import type { DatabaseStamp } from './common/database-stamp.ts';
 import { InvalidArgumentError } from './common/errors.ts';
 import { type KeySpace, TXN_V1_KEYS, V1_KEYS, v2Keys } from './common/key-space.ts';
-import {
-  BEGIN_OPTIONS,
-  CALL_OPTIONS,
-  GC_OPTIONS,
-  RESOLVE_LOCKS_OPTIONS,
-  SNAPSHOT_OPTIONS,
-} from './common/known-options.ts';
 import { OptionCheck } from './common/option-check.ts';
 import { connectError, connectPd } from './connect-pd.ts';
 import type { Inspector } from './inspector.ts';
@@ -40,8 +33,10 @@ import { type TlsCertificates, tlsOptionsOf } from './tls-options.ts';
 import {
   collectGarbage,
   deleteRange,
+  GC_OPTIONS,
   type GcOptions,
   type GcResult,
+  RESOLVE_LOCKS_OPTIONS,
   type ResolveLocksOptions,
   resolveLocks,
 } from './txn/gc.ts';
@@ -49,7 +44,15 @@ import { type RunOptions, runTransaction } from './txn/run-transaction.ts';
 import { Snapshot } from './txn/snapshot.ts';
 import { Transaction } from './txn/transaction.ts';
 import { TxnContext } from './txn/txn-context.ts';
-import { type BeginOptions, extraOf, readingOf, type SnapshotOptions } from './txn/txn-options.ts';
+import {
+  BEGIN_OPTIONS,
+  type BeginOptions,
+  CALL_OPTIONS,
+  extraOf,
+  readingOf,
+  SNAPSHOT_OPTIONS,
+  type SnapshotOptions,
+} from './txn/txn-options.ts';
 import type { Change } from './watch/change.ts';
 import { type WatchContext, watchTxn } from './watch/open-watch.ts';
 import type { Watch, WatchOptions } from './watch/watch.ts';

@@ -4,14 +4,8 @@ export * from './common/errors.ts';
 export type { AtomicBatch, AtomicResult } from './raw/raw-atomic.ts';
 export type { RawClient } from './raw/raw-client.ts';
 export type { Checksum, CompareAndSwapResult } from './raw/raw-commands.ts';
-export type {
-  Bytes,
-  PutOptions,
-  RangeOptions,
-  RawOptions,
-  ScanOptions,
-  WriteOptions,
-} from './routing/key-arguments.ts';
+export type { PutOptions, RangeOptions, RawOptions, ScanOptions, WriteOptions } from './raw/raw-options.ts';
+export type { Bytes } from './routing/key-arguments.ts';
 export type { KvPair } from './routing/kv-pair.ts';
 export type { RequestTrace } from './routing/request-trace.ts';
 export type { CallOptions } from './routing/router.ts';

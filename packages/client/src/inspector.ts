@@ -7,7 +7,7 @@ import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { Tikv } from '@tessera/proto/tikvpb';
 import { RequestRejectedError } from './common/errors.ts';
 import type { Command, RegionRequest, RegionResponse } from './routing/call.ts';
-import { type KeyRange, rangeOf } from './routing/key-arguments.ts';
+import { type KeySelector, rangeOf } from './routing/key-arguments.ts';
 import type { KvPair, Page } from './routing/kv-pair.ts';
 import type { CachedRegion } from './routing/region-cache.ts';
 import type { CallOptions } from './routing/router.ts';
@@ -59,7 +59,7 @@ export class Inspector {
   }
 
   /** Returns the first `limit` keys of a range at the current timestamp. */
-  async scan(range: KeyRange, limit: number, options: CallOptions = {}): Promise<InspectedEntry[]> {
+  async scan(range: KeySelector, limit: number, options: CallOptions = {}): Promise<InspectedEntry[]> {
     const { keys, commands } = this.#world;
     const operation = this.#world.operation('scan', options);
     const version = await this.#world.timestamp(operation);

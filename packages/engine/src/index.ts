@@ -3,7 +3,7 @@ export { type InspectedEntry, inspectBlobs, inspectManifest, inspectTable } from
 export { type KeySpan, spansWithin, spansWithout, unionOfSpans } from './key-spans.ts';
 export * from './kv-engine.ts';
 export { LmdbEngine } from './lmdb/lmdb-engine.ts';
-export { compareRanges, copyRange, KIND_PUT } from './lsm/common/coding.ts';
+export { compareRanges, KIND_PUT } from './lsm/common/coding.ts';
 export type { KeySchema } from './lsm/common/key-schema.ts';
 export type { StoredSample } from './lsm/compaction/stored-samples.ts';
 export { ExternalTableWriter, externalTableBounds, readExternalTable } from './lsm/external-table.ts';

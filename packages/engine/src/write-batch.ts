@@ -8,10 +8,9 @@
  *    | 1 byte         | varint     | varint       |     |                 |
  *    +----------------+------------+--------------+-----+-----------------+
  */
-import { assert, copyPart, LONG_COPY_BYTES, viewOf } from '@tessera/base';
+import { assert, copyPart, copyRange, LONG_COPY_BYTES, viewOf } from '@tessera/base';
 import type { ColumnFamily } from './column-family.ts';
 import { EngineError } from './engine-error.ts';
-import { copyRange } from './lsm/common/coding.ts';
 
 export const BATCH_PUT = 0;
 export const BATCH_DELETE = 1;

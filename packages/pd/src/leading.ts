@@ -164,7 +164,7 @@ function build(
     affinity,
     labelProperties,
     config: current,
-    metrics,
+    metrics: metrics.schedule,
     log,
     onOrder: (storeId) => parts.observer?.ordered(term, storeId),
   });

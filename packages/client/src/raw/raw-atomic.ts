@@ -8,12 +8,12 @@ import type * as tesserapb from '@tessera/proto/tesserapb';
 import { Tessera } from '@tessera/proto/tesserapb';
 import { InvalidArgumentError, KeysApartError, RefusedError } from '../common/errors.ts';
 import type { KeySpace } from '../common/key-space.ts';
-import { RAW_ATOMIC_OPTIONS, RAW_PUT_OPTIONS } from '../common/known-options.ts';
 import { Budget } from '../routing/budget.ts';
 import { type Command, MOVED, type RegionRequest } from '../routing/call.ts';
-import { type Bytes, type PutOptions, type RawOptions, toBytes, ttlOf } from '../routing/key-arguments.ts';
+import { type Bytes, toBytes } from '../routing/key-arguments.ts';
 import type { CachedRegion } from '../routing/region-cache.ts';
 import type { Router } from '../routing/router.ts';
+import { type PutOptions, RAW_ATOMIC_OPTIONS, RAW_PUT_OPTIONS, type RawOptions, ttlOf } from './raw-options.ts';
 
 /** The result of an {@link AtomicBatch}: whether it was applied, and otherwise which comparison failed. */
 export type AtomicResult =

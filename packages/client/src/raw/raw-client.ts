@@ -13,13 +13,6 @@
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { InvalidArgumentError } from '../common/errors.ts';
 import type { KeySpace } from '../common/key-space.ts';
-import {
-  RAW_OPTIONS,
-  RAW_PUT_OPTIONS,
-  RAW_RANGE_OPTIONS,
-  RAW_SCAN_OPTIONS,
-  RAW_WRITE_OPTIONS,
-} from '../common/known-options.ts';
 import { checkArgument, checkCall, LIST } from '../common/option-check.ts';
 import { PageEntries } from '../common/page-entries.ts';
 import { ValueSlab } from '../common/value-slab.ts';
@@ -36,28 +29,35 @@ import {
 } from '../routing/fan-out.ts';
 import {
   type Bytes,
-  type KeyRange,
+  type KeySelector,
   MAX_PAGE_SIZE,
   ownRange,
-  type PutOptions,
   pagingOf,
-  type RangeOptions,
-  type RawOptions,
   rangeOf,
   rangeToDelete,
-  type ScanOptions,
   toBytes,
-  ttlOf,
-  type WriteOptions,
 } from '../routing/key-arguments.ts';
 import type { KvPair } from '../routing/kv-pair.ts';
 import type { CallOptions, Router } from '../routing/router.ts';
-import { scanPages } from '../routing/scan.ts';
 import type { RawChange } from '../watch/change.ts';
 import { type WatchContext, watchRaw } from '../watch/open-watch.ts';
 import type { Watch, WatchOptions } from '../watch/watch.ts';
 import { AtomicBatch } from './raw-atomic.ts';
 import { type Checksum, type CompareAndSwapResult, type RawCommands, rawCommands } from './raw-commands.ts';
+import {
+  type PutOptions,
+  RAW_OPTIONS,
+  RAW_PUT_OPTIONS,
+  RAW_RANGE_OPTIONS,
+  RAW_SCAN_OPTIONS,
+  RAW_WRITE_OPTIONS,
+  type RangeOptions,
+  type RawOptions,
+  type ScanOptions,
+  ttlOf,
+  type WriteOptions,
+} from './raw-options.ts';
+import { scanPages } from './raw-scan.ts';
 
 /** The number of requests that fit in one BatchCommands frame. */
 const SCANS_AT_A_TIME = 128;
@@ -260,9 +260,9 @@ export class RawClient {
 
   /** Returns the first `eachLimit` entries of each range, in the order of `ranges`. The requests are batched. */
   async batchScan(
-    ranges: Iterable<KeyRange>,
+    ranges: Iterable<KeySelector>,
     eachLimit: number,
-    options: Omit<ScanOptions, keyof KeyRange | 'limit'> = {},
+    options: Omit<ScanOptions, keyof KeySelector | 'limit'> = {},
   ): Promise<KvPair[][]> {
     checkArgument('raw.batchScan', 'the ranges', ranges, LIST);
     RAW_SCAN_OPTIONS.check('raw.batchScan', options);

@@ -1,54 +1,13 @@
-/** The arguments and options of raw calls, and their validation. */
+/** The keys, key ranges and page sizes that applications pass to calls, and their validation. */
 
 import { compareBytes, prefixEnd } from '@tessera/base';
 import { InvalidArgumentError } from '../common/errors.ts';
 import type { KeySpace } from '../common/key-space.ts';
 import { show } from '../common/option-check.ts';
 import type { StoreRange } from './fan-out.ts';
-import type { CallOptions } from './router.ts';
 
 /** A key or value. A string is encoded as UTF-8. */
 export type Bytes = string | Uint8Array;
-
-/** Options of every raw call. */
-export interface RawOptions extends CallOptions {
-  /** Column family: 'default' (also when empty), 'lock' or 'write'. */
-  readonly cf?: string;
-}
-
-/** Options of raw writes. */
-export interface WriteOptions extends RawOptions {
-  /** Serializes this write with `compareAndSwap`. It is required for every write to a key that is also swapped. */
-  readonly atomic?: boolean;
-}
-
-/** Options of raw writes that store a value. */
-export interface PutOptions extends WriteOptions {
-  /** The time to live (TTL) in seconds. It requires `storage.enable-ttl` or API V2. Default: the key never expires. */
-  readonly ttlSeconds?: number;
-}
-
-/** Selects the half-open key range `[start, end)`. */
-export interface RangeOptions extends RawOptions {
-  /** Only the keys that start with this prefix. With `start` or `end`, only those that are also in that range. */
-  readonly prefix?: Bytes;
-  /** The start of the range, inclusive. Default: the first key. */
-  readonly start?: Bytes;
-  /** The end of the range, exclusive. Default: unbounded. */
-  readonly end?: Bytes;
-}
-
-/** Options of raw scans. */
-export interface ScanOptions extends RangeOptions {
-  /** The maximum number of entries to return. Default: no limit. */
-  readonly limit?: number;
-  /** Scans in descending key order. */
-  readonly reverse?: boolean;
-  /** Returns only keys, with empty values. */
-  readonly keyOnly?: boolean;
-  /** The number of entries per request, from 1 to 10,240. `timeoutMs` applies to each page. Default: 256. */
-  readonly pageSize?: number;
-}
 
 /** The same limit as client-go's MaxRawKVScanLimit, because both the store and the client hold a page in memory. */
 export const MAX_PAGE_SIZE = 10_240;
@@ -72,10 +31,15 @@ export function isByteArray(value: unknown): value is Uint8Array {
   return ArrayBuffer.isView(value) && (value as Uint8Array).BYTES_PER_ELEMENT === 1;
 }
 
-export type KeyRange = Pick<RangeOptions, 'prefix' | 'start' | 'end'>;
+/** The options by which an application selects keys. */
+export interface KeySelector {
+  readonly prefix?: Bytes;
+  readonly start?: Bytes;
+  readonly end?: Bytes;
+}
 
 /** Converts a range of the application's keys to store keys. Throws InvalidArgumentError if it is reversed. */
-export function rangeOf(keys: KeySpace, { prefix, start, end }: KeyRange): StoreRange {
+export function rangeOf(keys: KeySpace, { prefix, start, end }: KeySelector): StoreRange {
   const last = end === undefined ? undefined : toBytes(end);
   const range = {
     start: start === undefined ? keys.start : keys.storeKey(toBytes(start)),
@@ -104,7 +68,7 @@ export function rangeToDelete(keys: KeySpace, start: Bytes, end: Bytes): StoreRa
 }
 
 /** Copies the options of a scan, which are not read until its first page is requested. */
-export function ownRange<O extends KeyRange>(options: O): O {
+export function ownRange<O extends KeySelector>(options: O): O {
   const { prefix, start, end } = options;
   if (!isByteArray(prefix) && !isByteArray(start) && !isByteArray(end)) return { ...options };
   return {
@@ -120,15 +84,8 @@ function notBytes(given: unknown): InvalidArgumentError {
   return new InvalidArgumentError(`keys and values must be strings or Uint8Arrays, not ${kind}`);
 }
 
-export function ttlOf({ ttlSeconds = 0 }: PutOptions): number {
-  if (!Number.isSafeInteger(ttlSeconds) || ttlSeconds < 0) {
-    throw new InvalidArgumentError(`ttlSeconds must be a non-negative integer, not ${ttlSeconds}`);
-  }
-  return ttlSeconds;
-}
-
 /** Validates and returns the total limit (Infinity if there is none) and the page size. */
-export function pagingOf(options: Pick<ScanOptions, 'limit' | 'pageSize'>): {
+export function pagingOf(options: { readonly limit?: number; readonly pageSize?: number }): {
   readonly limit: number;
   readonly pageSize: number;
 } {

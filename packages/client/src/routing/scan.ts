@@ -7,11 +7,9 @@
  */
 import { compareBytes, copyBytes } from '@tessera/base';
 import type { KeySpace } from '../common/key-space.ts';
-import type { RawCommands } from '../raw/raw-commands.ts';
 import type { CallLimits } from './call.ts';
 import type { StoreRange } from './fan-out.ts';
 import type { KvPair, Page } from './kv-pair.ts';
-import type { Router } from './router.ts';
 
 export interface WalkPlan {
   readonly range: StoreRange;
@@ -64,38 +62,6 @@ export async function* walk(
   } finally {
     if (next !== undefined) stop?.abort();
   }
-}
-
-export interface RawScanPlan extends WalkPlan {
-  readonly keyOnly: boolean;
-  readonly cf: string;
-  /** Returns the call limits for each page. */
-  readonly limits: () => CallLimits;
-}
-
-/** Scans raw keys. Pages are never empty. */
-export async function* scanPages(
-  router: Router,
-  commands: RawCommands,
-  keys: KeySpace,
-  plan: RawScanPlan,
-): AsyncGenerator<readonly KvPair[], void, undefined> {
-  const { keyOnly, reverse, cf } = plan;
-  const fetchPage: FetchPage = (range, limit, stop) => {
-    const { start, end } = range;
-    const bounds = reverse
-      ? { startKey: end.length === 0 ? BEYOND_KEYS : end, endKey: start }
-      : { startKey: start, endKey: end };
-    const request = { ...bounds, limit, keyOnly, reverse, cf };
-    // Only pinned calls settle with MOVED.
-    return router.run(
-      commands.scan,
-      request,
-      scanPosition(keys, reverse, range),
-      withStop(plan.limits(), stop),
-    ) as Promise<Page>;
-  };
-  for await (const { pairs } of walk(keys, plan, fetchPage)) if (pairs.length > 0) yield pairs;
 }
 
 /** Returns the location of the first region that a scan of `range` reads. */

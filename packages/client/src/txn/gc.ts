@@ -10,6 +10,7 @@ import { ifUnimplemented, PdError } from '@tessera/pd-client';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import * as pdpb from '@tessera/proto/pdpb';
 import { AbortedError, InvalidArgumentError, RefusedError } from '../common/errors.ts';
+import { advise, CALL_RULES, OptionCheck } from '../common/option-check.ts';
 import { cutAtRegions, type FanOut, fanOut, fanOutRange, type StoreRange } from '../routing/fan-out.ts';
 import { fatalPdError } from '../routing/locate.ts';
 import type { CallOptions } from '../routing/router.ts';
@@ -261,3 +262,12 @@ export async function deleteRange(world: TxnContext, range: StoreRange, options:
   const request = (part: StoreRange) => ({ startKey: part.start, endKey: part.end });
   await fanOutRange(world.route, world.commands.deleteRange, request, range, limits);
 }
+
+export const GC_OPTIONS = new OptionCheck<GcOptions>(
+  { ...CALL_RULES, safePoint: true, keepMs: true, keyspaceId: true },
+  advise(
+    'keep keepMs keepSeconds keepVersionsMs lifeTime lifeTimeMs safePoint olderThan before',
+    'use keepMs or safePoint',
+  ),
+);
+export const RESOLVE_LOCKS_OPTIONS = new OptionCheck<ResolveLocksOptions>({ ...CALL_RULES, allKeyspaces: true });

@@ -5,7 +5,6 @@
 
 import { EMPTY_BYTES, must } from '@tessera/base';
 import type { ClientError } from '../common/errors.ts';
-import { CALL_OPTIONS, TXN_SCAN_OPTIONS } from '../common/known-options.ts';
 import { checkArgument, LIST } from '../common/option-check.ts';
 import { PageEntries } from '../common/page-entries.ts';
 import type {
@@ -29,7 +28,14 @@ import type { ReadSet } from './read-set.ts';
 import type { PlanPage } from './txn-commands.ts';
 import type { TxnContext } from './txn-context.ts';
 import { KeyLockedError } from './txn-errors.ts';
-import { pageSizeOf, type ReadOptions, rangeOf, type TxnScanOptions } from './txn-options.ts';
+import {
+  CALL_OPTIONS,
+  pageSizeOf,
+  type ReadOptions,
+  rangeOf,
+  TXN_SCAN_OPTIONS,
+  type TxnScanOptions,
+} from './txn-options.ts';
 
 /** The limit of lock marks per request. Marks are only an optimization, so the oldest ones are dropped. */
 const MAX_MARKS = 256;

@@ -10,13 +10,6 @@
 
 import { copyBytes, latin1, prefixEnd } from '@tessera/base';
 import { InvalidArgumentError, UndeterminedError } from '../common/errors.ts';
-import {
-  CALL_OPTIONS,
-  LOCK_KEYS_OPTIONS,
-  LOCK_OPTIONS,
-  TXN_PUT_OPTIONS,
-  TXN_SCAN_OPTIONS,
-} from '../common/known-options.ts';
 import { checkArgument, checkCall, LIST } from '../common/option-check.ts';
 import type { ContextExtra } from '../routing/call.ts';
 import type { StoreRange } from '../routing/fan-out.ts';
@@ -34,11 +27,16 @@ import type { TxnContext } from './txn-context.ts';
 import { AlreadyExistsError, ReadConflictError, TransactionEndedError } from './txn-errors.ts';
 import {
   type BeginOptions,
+  CALL_OPTIONS,
+  LOCK_KEYS_OPTIONS,
+  LOCK_OPTIONS,
   type LockKeysOptions,
   type LockOptions,
   type ReadOptions,
   rangeOf,
   readingOf,
+  TXN_PUT_OPTIONS,
+  TXN_SCAN_OPTIONS,
   type TxnScanOptions,
   transactionExtraOf,
 } from './txn-options.ts';

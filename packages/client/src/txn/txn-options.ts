@@ -1,8 +1,10 @@
 /** The options of transactions and snapshots, and their validation. */
+
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { CommandPri, IsolationLevel } from '@tessera/proto/kvrpcpb';
 import { InvalidArgumentError } from '../common/errors.ts';
-import { checkChoice } from '../common/option-check.ts';
+import { CONDITION_NAMES, SCAN, SCAN_ADVICE, TTL_NAMES } from '../common/known-options.ts';
+import { advise, CALL_RULES, checkChoice, OptionCheck, type Rule } from '../common/option-check.ts';
 import type { ContextExtra, ReplicaChoice } from '../routing/call.ts';
 import { type Bytes, pagingOf } from '../routing/key-arguments.ts';
 import type { CallOptions } from '../routing/router.ts';
@@ -130,3 +132,29 @@ export function readingOf({
 export function pageSizeOf(options: TxnScanOptions): number {
   return pagingOf(options).pageSize;
 }
+
+const LOCK = { ...CALL_RULES, lockWaitMs: true } as const;
+const READ = { replicaRead: true, staleRead: true, priority: true, isolation: true, notFillCache: true } as const;
+const USE_ISOLATION: Rule = (value) => (value ? "written as isolation: 'serializable'" : undefined);
+export const CALL_OPTIONS = new OptionCheck<CallOptions>(CALL_RULES);
+export const TXN_SCAN_OPTIONS = new OptionCheck<TxnScanOptions>({ ...CALL_RULES, ...SCAN }, SCAN_ADVICE);
+export const LOCK_OPTIONS = new OptionCheck<LockOptions>(LOCK);
+export const LOCK_KEYS_OPTIONS = new OptionCheck<LockKeysOptions>({ ...LOCK, shared: true });
+export const TXN_PUT_OPTIONS = new OptionCheck<LockOptions>(LOCK, {
+  ...advise(TTL_NAMES, 'keys of transactions cannot expire; only client.raw.put has ttlSeconds'),
+  ...advise(CONDITION_NAMES, 'use insert, or read the key in the same transaction'),
+});
+export const SNAPSHOT_OPTIONS = new OptionCheck<SnapshotOptions & CallOptions>({ ...CALL_RULES, ...READ });
+export const BEGIN_OPTIONS = new OptionCheck<
+  BeginOptions & Omit<SnapshotOptions, 'isolation'> & { maxAttempts?: number; serializable?: never }
+>({
+  ...LOCK,
+  ...READ,
+  pessimistic: true,
+  asyncCommit: true,
+  onePc: true,
+  causalConsistency: true,
+  maxTxnBytes: true,
+  maxAttempts: true,
+  serializable: USE_ISOLATION,
+});

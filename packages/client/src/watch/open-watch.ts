@@ -1,10 +1,12 @@
 /** Validates the options of a watch and starts its watcher. */
+
 import { prefixEnd } from '@tessera/base';
 import { physicalMsOf } from '@tessera/codec';
 import type { Env } from '@tessera/env';
 import { AbortedError, InvalidArgumentError } from '../common/errors.ts';
 import type { KeySpace } from '../common/key-space.ts';
-import { WATCH_OPTIONS } from '../common/known-options.ts';
+import { BOUNDS, RANGE } from '../common/known-options.ts';
+import { advise, CALL_RULES, OptionCheck } from '../common/option-check.ts';
 import { toBytes } from '../routing/key-arguments.ts';
 import type { Router } from '../routing/router.ts';
 import { resolveLocks } from '../txn/gc.ts';
@@ -13,6 +15,11 @@ import type { Change, RawChange } from './change.ts';
 import { type Place, placeOf } from './token.ts';
 import { Watch, type WatchOptions, type WatchRange } from './watch.ts';
 import { Watcher, type WatcherOptions } from './watcher.ts';
+
+const WATCH_OPTIONS = new OptionCheck<WatchOptions>(
+  { ...RANGE, from: true, order: true, previous: true, maxBufferBytes: true, signal: CALL_RULES.signal },
+  { ...BOUNDS, ...advise('since startTs token revision', 'use from') },
+);
 
 /** A start time may be this far ahead of the cluster's clock, because applications take it from their own clock. */
 const CLOCK_SKEW_MS = 10_000;

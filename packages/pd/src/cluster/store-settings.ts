@@ -4,9 +4,9 @@
  */
 import { fromUtf8 } from '@tessera/base';
 import type { TemporarySettings } from '../config/temporary.ts';
-import type { LimitType, StoreRates } from '../schedule/store-limits.ts';
 import type { Keys } from '../state/keys.ts';
 import type { PdStorage } from '../state/pd-storage.ts';
+import type { LimitType, StoreRates } from './store-view.ts';
 
 export interface StoreWeights {
   readonly leader: number;

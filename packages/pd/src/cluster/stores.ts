@@ -7,12 +7,12 @@ import type { Clock } from '@tessera/env';
 import * as metapb from '@tessera/proto/metapb';
 import type * as pdpb from '@tessera/proto/pdpb';
 import type { TemporarySettings } from '../config/temporary.ts';
-import { DISCONNECTED_AFTER_MS, type StoreStateName, type StoreView } from '../schedule/model.ts';
-import type { StoreRates } from '../schedule/store-limits.ts';
 import type { Keys } from '../state/keys.ts';
 import type { PdStorage } from '../state/pd-storage.ts';
 import { Failure, STORE_TOMBSTONE, unknown } from './failure.ts';
 import { StoreSettings } from './store-settings.ts';
+import type { StoreRates } from './store-view.ts';
+import { DISCONNECTED_AFTER_MS, type StoreStateName, type StoreView } from './store-view.ts';
 import { compareVersions, formatVersion, isCompatible, parseVersion, type Version, ZERO_VERSION } from './version.ts';
 
 export interface StoreInfo {

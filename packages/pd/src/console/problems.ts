@@ -2,10 +2,10 @@
 import type { Problem, StoreRow } from '@tessera/dashboard/api';
 import { backupStatus } from '../backups/status.ts';
 import type { RegionInfo } from '../cluster/region-info.ts';
+import { isVoter } from '../cluster/region-peers.ts';
 import type { PdContext } from '../context.ts';
 import { GC_OFF, isGcOff, uncollectedKeyspaces } from '../garbage/gc-status.ts';
 import { labelOf } from '../placement/rule.ts';
-import { isVoter } from '../schedule/model.ts';
 import type { View } from '../schedule/view.ts';
 
 /** The result of one scan over all regions. */

@@ -3,8 +3,8 @@ import { toHex } from '@tessera/base';
 import type { OperatorRow, PeerCell, RegionRow } from '@tessera/dashboard/api';
 import type * as metapb from '@tessera/proto/metapb';
 import type { RegionInfo } from '../cluster/region-info.ts';
+import { downSeconds, isPending } from '../cluster/region-peers.ts';
 import type { PdContext } from '../context.ts';
-import { downSeconds, isPending } from '../schedule/model.ts';
 import type { Operator } from '../schedule/operator.ts';
 import { describeStep } from '../schedule/steps.ts';
 

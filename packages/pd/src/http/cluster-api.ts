@@ -8,7 +8,7 @@ import { FOREVER, GC_WORKER } from '../cluster/gc-records.ts';
 import { keyspaceIdOf, stateName } from '../cluster/keyspaces.ts';
 import { isoTime } from '../common/iso-time.ts';
 import type { PdContext } from '../context.ts';
-import { HttpError, type RouteRequest, type Router } from '../port/router.ts';
+import { HttpError, idParam, parseId, type RouteRequest, type Router } from '../port/router.ts';
 import { createKeyspace } from '../schedule/keyspace-creation.ts';
 import { MAX_KEYSPACE_ID } from '../state/keys.ts';
 import { labelsOf } from './body.ts';
@@ -22,17 +22,6 @@ export const V2 = '/pd/api/v2';
 export function needCluster(pd: PdContext): void {
   if (pd.cluster.bootstrapped) return;
   throw new HttpError(500, '[PD:cluster:ErrNotBootstrapped]TiKV cluster not bootstrapped, please start TiKV first');
-}
-
-export function idParam(request: RouteRequest, name = 'id'): number {
-  return parseId(request.params[name] ?? '', name);
-}
-
-function parseId(text: string, name: string): number {
-  const id = /^\d{1,16}$/.test(text) ? Number(text) : Number.NaN;
-  if (!Number.isSafeInteger(id))
-    throw new HttpError(400, `${name} must be a whole number, got ${JSON.stringify(text)}`);
-  return id;
 }
 
 /** Converts a {@link Failure} to an {@link HttpError} with a matching status code. */

@@ -1,10 +1,10 @@
 /** HTTP routes for reading settings and changing them online. */
 
+import type { LimitType } from '../cluster/store-view.ts';
 import { formatVersion } from '../cluster/version.ts';
 import { CONFIG, configJson, defaultPdConfig } from '../config/config.ts';
 import type { PdContext } from '../context.ts';
 import { HttpError, type RouteRequest, type Router } from '../port/router.ts';
-import type { LimitType } from '../schedule/store-limits.ts';
 import { Body } from './body.ts';
 import { V1 } from './cluster-api.ts';
 

@@ -4,7 +4,7 @@ import * as pdpb from '@tessera/proto/pdpb';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import { isoTime } from '../common/iso-time.ts';
 import type { PdContext } from '../context.ts';
-import { HttpError, type Router } from '../port/router.ts';
+import { HttpError, idParam, type Router } from '../port/router.ts';
 import type { Query } from '../port/url.ts';
 import {
   orderAddPeer,
@@ -19,7 +19,7 @@ import type { Operator, OperatorSpec } from '../schedule/operator.ts';
 import { describeStep } from '../schedule/steps.ts';
 import { scatterRegions } from '../services/region-scatterer.ts';
 import { Body } from './body.ts';
-import { idParam, needCluster, V1 } from './cluster-api.ts';
+import { needCluster, V1 } from './cluster-api.ts';
 
 /** The number of IDs reserved for the new peers of a manual operator. No region needs more. */
 const IDS_PER_OPERATOR = 16;

@@ -5,10 +5,10 @@
 import { fromHex, latin1 } from '@tessera/base';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import type { PdContext } from '../context.ts';
-import { HttpError, type RouteRequest, type Router } from '../port/router.ts';
+import { HttpError, idParam, type RouteRequest, type Router } from '../port/router.ts';
 import { unescapeBytes } from '../port/url.ts';
 import { keyspaceBoundaries } from '../schedule/key-boundaries.ts';
-import { idParam, needCluster, V1 } from './cluster-api.ts';
+import { needCluster, V1 } from './cluster-api.ts';
 import { NO_REGION, regionJson, regionsJson } from './shapes.ts';
 
 /** The default and maximum number of regions in a response. */

@@ -4,9 +4,9 @@ import { keyspaceIdOf } from '../cluster/keyspaces.ts';
 import type { PdContext } from '../context.ts';
 import { Fields } from '../placement/fields.ts';
 import { type LabelRule, labelRuleJson, readLabelRule } from '../placement/region-labels.ts';
-import { HttpError, type RouteRequest, type Router, rawResponse } from '../port/router.ts';
+import { HttpError, idParam, type RouteRequest, type Router, rawResponse } from '../port/router.ts';
 import { keyspaceBoundaries } from '../schedule/key-boundaries.ts';
-import { idParam, needCluster, V1 } from './cluster-api.ts';
+import { needCluster, V1 } from './cluster-api.ts';
 import { granted } from './rule-api.ts';
 
 const PATH = `${V1}/config/region-label`;

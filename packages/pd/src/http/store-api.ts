@@ -1,14 +1,13 @@
 /** HTTP routes for stores: their states, labels, weights and limits, and the progress of their removal. */
 import * as metapb from '@tessera/proto/metapb';
 import type { Progress } from '../cluster/drain-progress.ts';
+import type { LimitType, StoreStateName } from '../cluster/store-view.ts';
 import type { StoreInfo } from '../cluster/stores.ts';
 import type { PdContext } from '../context.ts';
-import { HttpError, type RouteRequest, type Router } from '../port/router.ts';
+import { HttpError, idParam, type RouteRequest, type Router } from '../port/router.ts';
 import { whyNotDrainable } from '../schedule/drain-check.ts';
-import type { StoreStateName } from '../schedule/model.ts';
-import type { LimitType } from '../schedule/store-limits.ts';
 import { Body, labelsOf } from './body.ts';
-import { idParam, needCluster, orThrow, V1 } from './cluster-api.ts';
+import { needCluster, orThrow, V1 } from './cluster-api.ts';
 import { ttlOf } from './config-api.ts';
 import { storeJson } from './shapes.ts';
 

@@ -4,10 +4,10 @@
  */
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';
 import type { Gc } from '../cluster/gc.ts';
+import type { StoreStateName } from '../cluster/store-view.ts';
 import type { TsoEvent } from '../cluster/tso.ts';
 import { PD_GIT_HASH, PD_VERSION } from '../common/version.ts';
 import type { ReplicationModes } from '../replication/replication-modes.ts';
-import type { StoreStateName } from '../schedule/model.ts';
 import type { ReplicatedLog } from '../state/replicated-log.ts';
 import { ClusterMetrics, type ClusterParts } from './cluster-metrics.ts';
 import { replicationMetrics } from './replication-metrics.ts';

@@ -5,8 +5,9 @@
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { RegionInfo } from '../cluster/region-info.ts';
+import type { StoreView } from '../cluster/store-view.ts';
 import type { Coordinator } from '../schedule/coordinator.ts';
-import type { OperatorFacts, StoreView } from '../schedule/model.ts';
+import type { OperatorFacts } from '../schedule/model.ts';
 import { BALANCE_REGION, tolerance } from '../schedule/schedulers/balance-region.ts';
 import { EVICT_SLOW_STORE } from '../schedule/schedulers/slow-store.ts';
 

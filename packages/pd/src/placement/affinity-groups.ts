@@ -11,11 +11,39 @@
 import { fromUtf8, type Logger } from '@tessera/base';
 import type { Clock } from '@tessera/env';
 import type { RegionInfo } from '../cluster/region-info.ts';
-import { type Affinity, type AffinityGroup, isVoter, type StoreTrouble } from '../schedule/model.ts';
+import { isVoter } from '../cluster/region-peers.ts';
 import type { Keys } from '../state/keys.ts';
 import type { PdStorage, Write } from '../state/pd-storage.ts';
 import { Fields, RuleError } from './fields.ts';
 import type { LabelRule, RegionLabelStore } from './region-labels.ts';
+
+/** Why a store cannot serve an affinity group, in TiKV PD's terms and in order of increasing severity. */
+export type StoreTrouble = 'leader-evicted' | 'busy' | 'disconnected' | 'low-space' | 'down' | 'removing' | 'removed';
+
+/** An affinity group as the checker and the schedulers see it. */
+export interface AffinityGroup {
+  readonly id: string;
+  /** The leader's store, or 0 while the group has no stores. */
+  readonly leaderStore: number;
+  /** The voters' stores, sorted. */
+  readonly voterStores: readonly number[];
+  /** Whether the group's regions should be moved to its stores. */
+  readonly gathers: boolean;
+  /** Whether the group's regions are balanced like any others. */
+  readonly isFree: boolean;
+}
+
+/** Groups of key ranges whose regions are co-located. */
+export interface Affinity {
+  readonly size: number;
+  of(region: Pick<RegionInfo, 'startKey' | 'endKey'>): AffinityGroup | undefined;
+  /** Re-evaluates the groups' availability. Call it when store states may have changed. */
+  look(troubleOf: (storeId: number) => StoreTrouble | undefined): void;
+  /** Offers a well-placed region. The group adopts its stores if it is allowed to choose new ones. */
+  learn(id: string, region: RegionInfo): void;
+  /** Reports that the group's stores no longer satisfy the placement rules. */
+  expire(id: string): void;
+}
 
 const LABEL = 'affinity_group';
 const DEGRADED_MS = 600_000;

@@ -3,7 +3,7 @@
  * PD. In addition, stores on the same host are always recognized as such, whether or not `host` is a location label.
  */
 import { PROCESS_LABEL } from '@tessera/base';
-import type { StoreView } from '../schedule/model.ts';
+import type { StoreView } from '../cluster/store-view.ts';
 import { labelOf } from './rule.ts';
 
 /** One level of labels outweighs all levels below it. */

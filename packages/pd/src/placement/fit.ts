@@ -4,7 +4,8 @@
  */
 import * as metapb from '@tessera/proto/metapb';
 import type { RegionInfo } from '../cluster/region-info.ts';
-import { downSeconds, isLearner, isPending, type StoreView } from '../schedule/model.ts';
+import { downSeconds, isLearner, isPending } from '../cluster/region-peers.ts';
+import type { StoreView } from '../cluster/store-view.ts';
 import { spread } from './distance.ts';
 import { mismatch, type Rule, type RuleRole } from './rule.ts';
 

@@ -3,14 +3,22 @@
  * `merge_option=deny` prevents merges. A label may have a TTL. Keyspace ranges are also displayed as labels, but they
  * are derived from the keyspace IDs and not stored.
  */
+
 import { fromUtf8, type Logger, parseDurationMs } from '@tessera/base';
 import type { Clock } from '@tessera/env';
-import type { RegionLabels } from '../schedule/model.ts';
+import type { RegionInfo } from '../cluster/region-info.ts';
 import type { Keys } from '../state/keys.ts';
 import type { PdStorage, Write } from '../state/pd-storage.ts';
 import { Fields, keyFromHex, RuleError } from './fields.ts';
 import { RangeList } from './range-list.ts';
 import { parseUnixDate, unixDate } from './unix-date.ts';
+
+export interface RegionLabels {
+  /** Returns the label's value from the matching rule with the highest index, or '' if no rule sets it. */
+  valueOf(region: Pick<RegionInfo, 'startKey' | 'endKey'>, key: string): string;
+  /** Returns the boundaries of labelled ranges that are inside a range. */
+  borders(range: Pick<RegionInfo, 'startKey' | 'endKey'>): readonly string[];
+}
 
 interface Range {
   /** Latin1; `endKey` undefined is the end of the key space. */

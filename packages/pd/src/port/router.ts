@@ -208,3 +208,14 @@ function toJson(value: unknown): string {
     2,
   );
 }
+
+export function idParam(request: RouteRequest, name = 'id'): number {
+  return parseId(request.params[name] ?? '', name);
+}
+
+export function parseId(text: string, name: string): number {
+  const id = /^\d{1,16}$/.test(text) ? Number(text) : Number.NaN;
+  if (!Number.isSafeInteger(id))
+    throw new HttpError(400, `${name} must be a whole number, got ${JSON.stringify(text)}`);
+  return id;
+}

@@ -16,10 +16,10 @@ import { describeError, fromUtf8, type Logger } from '@tessera/base';
 import type { Clock } from '@tessera/env';
 import * as pb from '@tessera/proto/replication_modepb';
 import type { RegionTree } from '../cluster/region-tree.ts';
+import type { StoreView } from '../cluster/store-view.ts';
 import { isoTime } from '../common/iso-time.ts';
 import type { PdConfig } from '../config/items.ts';
 import { labelOf, mismatch, type Rule } from '../placement/rule.ts';
-import type { StoreView } from '../schedule/model.ts';
 import type { PdStorage } from '../state/pd-storage.ts';
 
 const STATES = ['sync', 'async_wait', 'async', 'sync_recover'] as const;

@@ -1,8 +1,8 @@
 /** Builds the operators that administrators request. Each function returns a spec or an error message. */
 import type { RegionInfo } from '../cluster/region-info.ts';
 import { epochOf } from '../cluster/region-info.ts';
+import { isHealthy, isVoter, peerOn } from '../cluster/region-peers.ts';
 import { planMerge } from './merge.ts';
-import { isHealthy, isVoter, peerOn } from './model.ts';
 import { type OperatorSpec, Priority } from './operator.ts';
 import { planMembers, present, replaced, type Wanted, without } from './plan.ts';
 import type { Step } from './steps.ts';

@@ -4,18 +4,20 @@
  * the delay that the previous tick returned.
  */
 import { covers, type RegionInfo } from '../cluster/region-info.ts';
+import { isPending } from '../cluster/region-peers.ts';
+import { DISCONNECTED_AFTER_MS, type StoreRates } from '../cluster/store-view.ts';
 import { rejectsAffinitySplit, SETTLE_MS, troubleOf } from './checkers/affinity-checker.ts';
 import { Checkers } from './checkers/checkers.ts';
 import { silentStore, whyNotMerged } from './checkers/merge-checker.ts';
 import { lost } from './checkers/replica-checker.ts';
-import { DISCONNECTED_AFTER_MS, isPending, type SchedulePorts } from './model.ts';
+import type { SchedulePorts } from './model.ts';
 import { type Operator, type OperatorSpec, Priority } from './operator.ts';
 import { Operators } from './operators.ts';
 import { Patrol } from './patrol.ts';
 import { Scatterer } from './scatter.ts';
 import { type OperatorSink, Schedulers } from './schedulers/schedulers.ts';
 import { SplitMarks } from './split-marks.ts';
-import { type LimitClass, StoreLimits, type StoreRates } from './store-limits.ts';
+import { type LimitClass, StoreLimits } from './store-limits.ts';
 import { View } from './view.ts';
 
 /** Scheduling starts when this fraction of the regions has sent a heartbeat since PD started. */

@@ -1,7 +1,9 @@
 /** Decides whether a store can be removed: the remaining stores must be able to take all replicas that it holds. */
+
+import { peerOn } from '../cluster/region-peers.ts';
+import type { StoreView } from '../cluster/store-view.ts';
 import { differsAt } from '../placement/distance.ts';
 import type { Rule } from '../placement/rule.ts';
-import { peerOn, type StoreView } from './model.ts';
 import type { View } from './view.ts';
 
 /** Returns why the replicas on a store would have nowhere to go, or undefined if they can all move. */

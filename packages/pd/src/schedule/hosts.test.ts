@@ -6,10 +6,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '@tessera/base';
+import type { StoreView } from '../cluster/store-view.ts';
 import { labelOf, mismatch, type Rule, readRule } from '../placement/rule.ts';
 import { RuleSet } from '../placement/rule-set.ts';
 import { ModelCluster } from '../testing/model-cluster.ts';
-import type { StoreView } from './model.ts';
 import { votersOf } from './steps.ts';
 
 const FROM = Number(process.env['PD_FROM'] ?? 1);

@@ -1,7 +1,7 @@
 /** The effect that running operators will have on each store. Schedulers treat it as already applied. */
 import type { RegionInfo } from '../cluster/region-info.ts';
+import { peerOn } from '../cluster/region-peers.ts';
 import type { RegionTree } from '../cluster/region-tree.ts';
-import { peerOn } from './model.ts';
 import type { Operator } from './operator.ts';
 import type { Step } from './steps.ts';
 

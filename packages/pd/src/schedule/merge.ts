@@ -3,7 +3,7 @@
  * stores and requests the merge. The target's operator only keeps other operators off the target.
  */
 import type { RegionInfo } from '../cluster/region-info.ts';
-import { isJoint, isLearner, peerOn } from './model.ts';
+import { isJoint, isLearner, peerOn } from '../cluster/region-peers.ts';
 import type { OperatorSpec } from './operator.ts';
 import { planMembers } from './plan.ts';
 import type { Step } from './steps.ts';

@@ -3,7 +3,7 @@
  * satisfied.
  */
 import type { RegionInfo } from '../cluster/region-info.ts';
-import { isVoter } from './model.ts';
+import { isVoter } from '../cluster/region-peers.ts';
 import { planMembers, replaced } from './plan.ts';
 import type { Step } from './steps.ts';
 import type { View } from './view.ts';

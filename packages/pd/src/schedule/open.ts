@@ -2,14 +2,15 @@
  * Connects scheduling to the real cluster: implements the ports over stores, regions, streams and IDs, and starts the
  * timer.
  */
+
 import type { Logger } from '@tessera/base';
 import type { Clock, Random } from '@tessera/env';
 import type { Cluster } from '../cluster/cluster.ts';
 import { isHotRegion } from '../cluster/hot-peers.ts';
 import type { IdAllocator } from '../cluster/id-allocator.ts';
 import type { Keyspaces } from '../cluster/keyspaces.ts';
+import type { StoreRates } from '../cluster/store-view.ts';
 import type { PdConfig } from '../config/items.ts';
-import type { Metrics } from '../metrics/metrics.ts';
 import type { AffinityGroups } from '../placement/affinity-groups.ts';
 import type { LabelProperties } from '../placement/label-properties.ts';
 import type { RegionLabelStore } from '../placement/region-labels.ts';
@@ -18,8 +19,9 @@ import type { Keys } from '../state/keys.ts';
 import type { PdStorage } from '../state/pd-storage.ts';
 import { Coordinator } from './coordinator.ts';
 import { ScheduleDriver } from './driver.ts';
+import type { ScheduleEvents } from './model.ts';
 import { SchedulerStore } from './scheduler-store.ts';
-import { type StoreRates, UNLIMITED_RATE } from './store-limits.ts';
+import { UNLIMITED_RATE } from './store-limits.ts';
 
 export interface ScheduleParts {
   readonly cluster: Cluster;
@@ -35,7 +37,10 @@ export interface ScheduleParts {
   readonly labelProperties: LabelProperties;
   readonly recovery: { readonly isRunning: boolean };
   readonly config: () => PdConfig;
-  readonly metrics: Metrics;
+  readonly metrics: {
+    pushed(storeId: number, sent: boolean): void;
+    events(note: ScheduleEvents['note']): ScheduleEvents;
+  };
   readonly log: Logger;
   /** Called for each command that is sent to a store. */
   readonly onOrder: (storeId: number) => void;
@@ -83,11 +88,11 @@ export function openScheduling(parts: ScheduleParts): Scheduling {
       takeId: () => ids.take(),
       send: (storeId, order) => {
         const sent = streams.push(storeId, order);
-        metrics.schedule.pushed(storeId, sent);
+        metrics.pushed(storeId, sent);
         if (sent) parts.onOrder(storeId);
         return sent;
       },
-      events: metrics.schedule.events((message, details) => log.info?.(message, details)),
+      events: metrics.events((message, details) => log.info?.(message, details)),
     },
     rates,
     () => wake(),

@@ -4,7 +4,7 @@
  * it first transfers leadership to a voter that stays, or else to a newly promoted one.
  */
 import type { RegionInfo } from '../cluster/region-info.ts';
-import { downSeconds, isJoint, isLearner, isPending, isVoter, peerOn } from './model.ts';
+import { downSeconds, isJoint, isLearner, isPending, isVoter, peerOn } from '../cluster/region-peers.ts';
 import type { PeerRef, Step } from './steps.ts';
 
 export interface Wanted {

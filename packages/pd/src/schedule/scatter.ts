@@ -3,8 +3,9 @@
  * counting each group's assignments per store. Regions are handled one at a time, in request order.
  */
 import type { RegionInfo } from '../cluster/region-info.ts';
+import { isHealthy } from '../cluster/region-peers.ts';
+import type { StoreView } from '../cluster/store-view.ts';
 import type { Rule } from '../placement/rule.ts';
-import { isHealthy, type StoreView } from './model.ts';
 import { type OperatorSpec, Priority } from './operator.ts';
 import { planMembers } from './plan.ts';
 import type { View } from './view.ts';

@@ -1,8 +1,8 @@
 /** The load scores by which schedulers compare stores. The formulas are those of TiKV PD's `pkg/core/store.go`. */
 import type { StoreLoad } from '../cluster/store-index.ts';
+import type { StoreView } from '../cluster/store-view.ts';
 import type { PdConfig } from '../config/items.ts';
 import type { StoreInfluence } from './influence.ts';
-import type { StoreView } from './model.ts';
 
 const MIB = 2 ** 20;
 const GIB = 2 ** 30;

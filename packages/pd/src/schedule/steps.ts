@@ -14,7 +14,7 @@ import { ConfChangeType } from '@tessera/proto/eraftpb';
 import * as metapb from '@tessera/proto/metapb';
 import type * as pdpb from '@tessera/proto/pdpb';
 import { covers, epochOf, type RegionInfo, sameRange } from '../cluster/region-info.ts';
-import { downSeconds, isChanging, isJoint, isPending, isVoter, peerOn } from './model.ts';
+import { downSeconds, isChanging, isJoint, isPending, isVoter, peerOn } from '../cluster/region-peers.ts';
 
 export interface PeerRef {
   readonly storeId: number;

@@ -5,10 +5,8 @@
  * Repairs are limited only by other repairs, while balancing is charged for both. Repairs therefore always run at the
  * full rate, and balancing uses what remains.
  */
+import type { LimitType, StoreRates } from '../cluster/store-view.ts';
 import { describeStep, type Step } from './steps.ts';
-
-export type LimitType = 'add-peer' | 'remove-peer';
-export type StoreRates = Readonly<Record<LimitType, number>>;
 
 /** The cost of a full-sized region, which is the unit of the configured rates. */
 const REGION_COST = 1000;

@@ -11,11 +11,12 @@ import { Heat } from '../cluster/heat.ts';
 import { HotBuckets } from '../cluster/hot-buckets.ts';
 import { ownRegion, regionFromHeartbeat } from '../cluster/region-info.ts';
 import { RegionTree } from '../cluster/region-tree.ts';
+import type { StoreStateName, StoreView } from '../cluster/store-view.ts';
 import { defaultPdConfig } from '../config/config.ts';
 import type { PdConfig } from '../config/items.ts';
 import type { RuleSet } from '../placement/rule-set.ts';
 import { Coordinator } from '../schedule/coordinator.ts';
-import type { SchedulePorts, StoreStateName, StoreView } from '../schedule/model.ts';
+import type { SchedulePorts } from '../schedule/model.ts';
 import { noRules } from './no-rules.ts';
 import { storeView } from './store-view.ts';
 

@@ -1,4 +1,4 @@
-import type { StoreView } from '../schedule/model.ts';
+import type { StoreView } from '../cluster/store-view.ts';
 
 /** Returns an empty store that is up, with the overrides in `given`. */
 export function storeView(given: Pick<StoreView, 'id'> & Partial<StoreView>): StoreView {

@@ -5,7 +5,7 @@
  * A region's writes in one iteration share one entry. The entry is applied completely, or not at all if the region's
  * version no longer matches its header.
  */
-import { copyPart, EMPTY_BYTES, equalBytes, LastView, LONG_COPY_BYTES, viewOf } from '@tessera/base';
+import { copyPart, copyRange, EMPTY_BYTES, equalBytes, LastView, LONG_COPY_BYTES, viewOf } from '@tessera/base';
 import { DATA_END_KEY, DATA_PREFIX } from '@tessera/codec';
 import {
   BATCH_DELETE,
@@ -15,7 +15,6 @@ import {
   CF_NAMES,
   type ColumnFamily,
   columnFamilyByName,
-  copyRange,
   type SliceSource,
   type WriteBatch,
 } from '@tessera/engine';

@@ -112,33 +112,6 @@ export function copyWords(target: DataView, to: number, source: DataView, from: 
   for (let i = 0; i < length; i += 4) target.setInt32(to + i, source.getInt32(from + i, true), true);
 }
 
-/**
- * From this length on, creating views for `copyPart` pays off. A caller that already has arrays uses it much earlier.
- */
-const VIEWS_BYTES = 768;
-
-/** Copies exactly `length` bytes, eight at a time, with an overlapping final word. The ranges must not overlap. */
-export function copyRange(target: DataView, to: number, source: DataView, from: number, length: number): void {
-  if (length >= VIEWS_BYTES) {
-    const bytes = new Uint8Array(source.buffer, source.byteOffset + from, length);
-    copyPart(new Uint8Array(target.buffer, target.byteOffset + to, length), 0, bytes, 0, length);
-  } else if (length >= 8) {
-    const last = length - 8;
-    let i = 0;
-    // Unrolled, because the loop overhead exceeds the cost of one copy.
-    for (; i < last - 24; i += 32) {
-      target.setBigInt64(to + i, source.getBigInt64(from + i, true), true);
-      target.setBigInt64(to + i + 8, source.getBigInt64(from + i + 8, true), true);
-      target.setBigInt64(to + i + 16, source.getBigInt64(from + i + 16, true), true);
-      target.setBigInt64(to + i + 24, source.getBigInt64(from + i + 24, true), true);
-    }
-    for (; i < last; i += 8) target.setBigInt64(to + i, source.getBigInt64(from + i, true), true);
-    target.setBigInt64(to + last, source.getBigInt64(from + last, true), true);
-  } else {
-    for (let i = 0; i < length; i++) target.setUint8(to + i, source.getUint8(from + i));
-  }
-}
-
 /** A growing buffer. */
 export class ByteWriter {
   bytes: Uint8Array;

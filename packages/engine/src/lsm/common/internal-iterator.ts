@@ -66,3 +66,11 @@ export interface InternalIterator {
    */
   fillRowsBack(rows: Rows, first: RowPosition, snapshot: number, lower: Uint8Array | undefined): boolean;
 }
+
+/** One sorted input of a merge. */
+export interface MergeInput extends InternalIterator {
+  /** After `next`, the length of the prefix that the user key shares with the previous entry's. */
+  readonly common: number;
+  /** A view of `valueBytes`. */
+  readonly valueView: DataView;
+}

@@ -120,23 +120,3 @@ function cheapest(version: Version, cf: ColumnFamily, level: number): TableFile 
   }
   return best;
 }
-
-/** Bytes that compactions must rewrite until every level is within its target: an estimate for flow control. */
-export function pendingCompactionBytes(version: Version, options: ResolvedOptions, cf: ColumnFamily): number {
-  let pending = 0;
-  let arriving = 0;
-  if (version.level(cf, 0).length >= options.level0CompactionTrigger) {
-    arriving = version.bytesOf(cf, 0);
-    pending = arriving + version.bytesOf(cf, 1);
-  }
-  for (let level = 1; level < LEVELS - 1; level++) {
-    const bytes = version.bytesOf(cf, level) + arriving;
-    const excess = bytes - levelTargetBytes(options, level);
-    arriving = 0;
-    if (excess <= 0) continue;
-    // Each byte that moves down is merged with a proportional share of the next level.
-    pending += excess * (1 + version.bytesOf(cf, level + 1) / bytes);
-    arriving = excess;
-  }
-  return Math.round(pending);
-}

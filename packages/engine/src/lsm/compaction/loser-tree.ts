@@ -8,15 +8,7 @@
  *
  * The merge only moves forward. A move that throws a miss can be retried.
  */
-import type { InternalIterator } from '../common/internal-iterator.ts';
-
-/** One sorted input of a merge. */
-export interface MergeInput extends InternalIterator {
-  /** After `next`, the length of the prefix that the user key shares with the previous entry's. */
-  readonly common: number;
-  /** A view of `valueBytes`. */
-  readonly valueView: DataView;
-}
+import type { MergeInput } from '../common/internal-iterator.ts';
 
 // HOT
 export class LoserTree {

@@ -11,11 +11,12 @@ import { LastView, latin1 } from '@tessera/base';
 import type { ColumnFamily } from '../../kv-engine.ts';
 import type { BlobOutput } from '../blob/blob-output.ts';
 import { type ByteWriter, KIND_DELETE, KIND_PUT } from '../common/coding.ts';
+import type { MergeInput } from '../common/internal-iterator.ts';
 import type { KeyBounds } from '../table/key-bounds.ts';
 import type { CompactionFilter } from '../table/policy.ts';
 import type { RangeTombstones } from '../table/range-tombstones.ts';
 import { SstBuilder, type TableOptions } from '../table/table-builder.ts';
-import type { LoserTree, MergeInput } from './loser-tree.ts';
+import type { LoserTree } from './loser-tree.ts';
 
 export interface MergeJobOptions {
   readonly cf: ColumnFamily;

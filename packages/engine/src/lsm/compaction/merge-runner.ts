@@ -13,18 +13,11 @@ import { type ResolvedOptions, tableOptionsAt } from '../options.ts';
 import { runJob } from '../run-job.ts';
 import { Statistics } from '../statistics.ts';
 import type { KeyBounds } from '../table/key-bounds.ts';
-import { RangeTombstones } from '../table/range-tombstones.ts';
+import { RangeTombstones, type Tombstone } from '../table/range-tombstones.ts';
 import { Table } from '../table/table.ts';
 import { LEVELS, overlaps, type TableFile, type Version } from '../version/version.ts';
 import { blobRuleFor } from './blob-settings.ts';
-import {
-  job,
-  type MergeOutcome,
-  type MergeTask,
-  type Question,
-  type TableReference,
-  type Tombstone,
-} from './merge-task.ts';
+import { job, type MergeOutcome, type MergeTask, type Question, type TableReference } from './merge-task.ts';
 import { removeOutputs } from './table-writer.ts';
 import { WriteRate } from './write-rate.ts';
 

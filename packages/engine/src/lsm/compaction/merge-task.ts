@@ -4,6 +4,7 @@
  * until a manifest edit adds them. The job calls the main thread to get file numbers and write quota, and to apply a
  * filter's deletions.
  */
+
 import { borrowLongXxh3Scratch, latin1, returnLongXxh3Scratch } from '@tessera/base';
 import type { Job, JobContext } from '@tessera/env';
 import { type ColumnFamily, EngineError } from '../../kv-engine.ts';
@@ -24,6 +25,7 @@ import {
   type MergePolicy,
   type PolicyReference,
 } from '../table/policy.ts';
+import type { Tombstone } from '../table/range-tombstones.ts';
 import { RangeTombstones } from '../table/range-tombstones.ts';
 import { Table } from '../table/table.ts';
 import type { TableOptions } from '../table/table-builder.ts';
@@ -44,8 +46,6 @@ export interface TableReference extends KeyBounds {
 export interface MemtableReference {
   readonly buffer: SharedArrayBuffer;
 }
-
-export type Tombstone = readonly [start: string, end: string, sequence: number];
 
 /** The merge of one column family. */
 export interface MergeTask {

@@ -7,8 +7,8 @@
  */
 import type { ColumnFamily } from '../../kv-engine.ts';
 import { KIND_PUT } from '../common/coding.ts';
+import type { MergeInput } from '../common/internal-iterator.ts';
 import type { Rows } from '../common/rows.ts';
-import type { MergeInput } from '../compaction/loser-tree.ts';
 import type { Memtable } from './memtable.ts';
 import { headerOf, IS_VERSION, keyEndOf, NEWER, NEWEST, OLDER, VALUE_LENGTH } from './memtable-entries.ts';
 import { AGE_MAX, type MemtableTree } from './memtable-tree.ts';

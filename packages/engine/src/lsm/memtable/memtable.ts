@@ -7,10 +7,10 @@
  * the tree if its tombstone would hide nothing. Range deletions are rare and are stored outside the arena as
  * {@link RangeTombstones}.
  */
-import { assert, copyPart, LONG_COPY_BYTES, latin1, viewOf } from '@tessera/base';
+import { assert, copyPart, copyRange, LONG_COPY_BYTES, latin1, viewOf } from '@tessera/base';
 import { COLUMN_FAMILIES, type ColumnFamily, type RangeStats } from '../../kv-engine.ts';
 import { BATCH_DELETE, BATCH_DELETE_RANGE, BATCH_PUT, BatchCursor } from '../../write-batch.ts';
-import { compareRanges, copyRange, KIND_DELETE, KIND_PUT } from '../common/coding.ts';
+import { compareRanges, KIND_DELETE, KIND_PUT } from '../common/coding.ts';
 import { NO_FAMILY } from '../common/key-schema.ts';
 import { RangeTombstones } from '../table/range-tombstones.ts';
 import type { Arenas } from './arenas.ts';

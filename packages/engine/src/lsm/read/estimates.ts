@@ -2,15 +2,16 @@
  * Estimates range sizes, split keys and flow control signals. The estimates use memtable counters and the manifest's
  * bounds, counts and size samples, so they read no file.
  */
+
 import { fromLatin1, latin1 } from '@tessera/base';
 import { COLUMN_FAMILIES, type ColumnFamily, type EngineSignals, type RangeStats } from '../../kv-engine.ts';
 import type { SizeSample } from '../../table-summary.ts';
 import { SEQUENCE_MAX } from '../common/coding.ts';
-import { pendingCompactionBytes } from '../compaction/compaction-picker.ts';
 import type { Memtable } from '../memtable/memtable.ts';
 import type { ResolvedOptions } from '../options.ts';
+import { levelTargetBytes } from '../options.ts';
 import { RangeTombstones } from '../table/range-tombstones.ts';
-import { endsBefore, overlaps, type TableFile, type Version } from '../version/version.ts';
+import { endsBefore, LEVELS, overlaps, type TableFile, type Version } from '../version/version.ts';
 import type { View } from './view.ts';
 
 export function signalsOf(view: View, options: ResolvedOptions): EngineSignals {
@@ -210,4 +211,24 @@ function dataBytesOf(file: TableFile): number {
   let bytes = file.sizeBytes;
   for (const use of file.blobs) bytes += use.bytes;
   return bytes;
+}
+
+/** Bytes that compactions must rewrite until every level is within its target: an estimate for flow control. */
+function pendingCompactionBytes(version: Version, options: ResolvedOptions, cf: ColumnFamily): number {
+  let pending = 0;
+  let arriving = 0;
+  if (version.level(cf, 0).length >= options.level0CompactionTrigger) {
+    arriving = version.bytesOf(cf, 0);
+    pending = arriving + version.bytesOf(cf, 1);
+  }
+  for (let level = 1; level < LEVELS - 1; level++) {
+    const bytes = version.bytesOf(cf, level) + arriving;
+    const excess = bytes - levelTargetBytes(options, level);
+    arriving = 0;
+    if (excess <= 0) continue;
+    // Each byte that moves down is merged with a proportional share of the next level.
+    pending += excess * (1 + version.bytesOf(cf, level + 1) / bytes);
+    arriving = excess;
+  }
+  return Math.round(pending);
 }

@@ -6,10 +6,9 @@
  * is read twice in a row, and so is every eighth other block. Hot blocks are soon admitted, while most cold blocks
  * evict nothing.
  */
-import { viewOf, xxh3Scratch } from '@tessera/base';
+import { copyRange, viewOf, xxh3Scratch } from '@tessera/base';
 import { readCounts } from '../../read-counts.ts';
 import type { BlobFile, BlobValue } from '../blob/blob-file.ts';
-import { copyRange } from '../common/coding.ts';
 import { type BlockBufferPool, bytesOf } from '../table/block-buffer-pool.ts';
 import type { BlockCache, CacheEntry } from '../table/block-cache.ts';
 import type { DataBlock, Table } from '../table/table.ts';

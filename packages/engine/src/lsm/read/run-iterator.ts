@@ -4,7 +4,7 @@
  */
 import { fromLatin1, latin1 } from '@tessera/base';
 import { SEQUENCE_MAX } from '../common/coding.ts';
-import type { MergeInput } from '../compaction/loser-tree.ts';
+import type { MergeInput } from '../common/internal-iterator.ts';
 import { BlockCursor } from '../table/block-cursor.ts';
 import type { KeyBounds } from '../table/key-bounds.ts';
 import type { BlockSource, DataBlock, Table, TableMeta } from '../table/table.ts';

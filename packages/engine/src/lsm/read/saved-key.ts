@@ -1,6 +1,6 @@
 /** A copy of an iterator's key that stays valid after its run moves, and helpers for comparing keys. */
-import { EMPTY_BYTES, latin1, viewOf } from '@tessera/base';
-import { compareRanges, copyRange } from '../common/coding.ts';
+import { copyRange, EMPTY_BYTES, latin1, viewOf } from '@tessera/base';
+import { compareRanges } from '../common/coding.ts';
 import type { InternalIterator } from '../common/internal-iterator.ts';
 
 const EMPTY_VIEW = viewOf(EMPTY_BYTES);

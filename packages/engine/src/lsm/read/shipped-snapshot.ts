@@ -8,11 +8,10 @@ import { type CfRange, COLUMN_FAMILIES, type LostRange } from '../../kv-engine.t
 import { WriteBatch } from '../../write-batch.ts';
 import type { BlobSummary } from '../blob/blob-file.ts';
 import { KIND_PUT } from '../common/coding.ts';
-import type { Tombstone } from '../compaction/merge-task.ts';
 import { Memtable } from '../memtable/memtable.ts';
 import { MemtableIterator } from '../memtable/memtable-iterator.ts';
 import type { KeyBounds } from '../table/key-bounds.ts';
-import type { RangeTombstones } from '../table/range-tombstones.ts';
+import type { RangeTombstones, Tombstone } from '../table/range-tombstones.ts';
 import { overlaps, type TableFile } from '../version/version.ts';
 import { type LsmSnapshot, within } from './lsm-snapshot.ts';
 

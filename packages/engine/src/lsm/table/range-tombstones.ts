@@ -130,3 +130,5 @@ export class RangeTombstones {
     return at + 1;
   }
 }
+
+export type Tombstone = readonly [start: string, end: string, sequence: number];

@@ -5,12 +5,11 @@
  * All versions of a user key are stored in one data block. Separators are therefore user keys, and a point read
  * accesses one block.
  */
-import { assert, copyInto, LastView, latin1, viewOf } from '@tessera/base';
+import { assert, copyInto, copyRange, LastView, latin1, viewOf } from '@tessera/base';
 import type { ColumnFamily } from '../../kv-engine.ts';
 import type { SizeSample, SstSummary } from '../../table-summary.ts';
 import {
   ByteWriter,
-  copyRange,
   KIND_BLOB,
   KIND_DELETE,
   KIND_PUT,

@@ -4,8 +4,8 @@
  *
  * Every block is followed by a trailer (`sealed-block.ts`), and the file ends with a footer (`table-footer.ts`).
  */
-import { latin1, viewOf } from '@tessera/base';
-import { ByteReader, ByteWriter, copyRange, corruption, readU32, TRAILER_BYTES, writeU32 } from '../common/coding.ts';
+import { copyRange, latin1, viewOf } from '@tessera/base';
+import { ByteReader, ByteWriter, corruption, readU32, TRAILER_BYTES, writeU32 } from '../common/coding.ts';
 import { BLOCK_BYTES_MAX, BLOCK_TRAILER_BYTES } from './sealed-block.ts';
 import { SortedKeys } from './sorted-keys.ts';
 

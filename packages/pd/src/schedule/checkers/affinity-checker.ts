@@ -5,9 +5,10 @@
  */
 import * as metapb from '@tessera/proto/metapb';
 import type { RegionInfo } from '../../cluster/region-info.ts';
+import { isHealthy, isLearner, isVoter } from '../../cluster/region-peers.ts';
 import { KEYS_PER_MIB } from '../../config/config.ts';
+import type { AffinityGroup, StoreTrouble } from '../../placement/affinity-groups.ts';
 import { planMerge } from '../merge.ts';
-import { type AffinityGroup, isHealthy, isLearner, isVoter, type StoreTrouble } from '../model.ts';
 import { Priority } from '../operator.ts';
 import { planMembers, type Wanted } from '../plan.ts';
 import type { View } from '../view.ts';

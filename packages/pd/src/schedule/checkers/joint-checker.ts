@@ -1,6 +1,6 @@
 /** Moves regions out of a joint state that an unfinished operator has left behind. */
 import type { RegionInfo } from '../../cluster/region-info.ts';
-import { isChanging, isJoint, isPending } from '../model.ts';
+import { isChanging, isJoint, isPending } from '../../cluster/region-peers.ts';
 import { type OperatorSpec, Priority } from '../operator.ts';
 import { leaveJointOf, type Step, votersOf } from '../steps.ts';
 import type { View } from '../view.ts';

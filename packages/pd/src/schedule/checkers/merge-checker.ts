@@ -3,10 +3,11 @@
  * where it matters they must belong to the same table and keyspace. If both neighbours qualify, the smaller one wins.
  */
 import type { RegionInfo } from '../../cluster/region-info.ts';
+import { isHealthy, peerOn } from '../../cluster/region-peers.ts';
+import { DISCONNECTED_AFTER_MS, type StoreView } from '../../cluster/store-view.ts';
 import { maxMergeKeys } from '../../config/config.ts';
 import { keyspaceFrom, tableOf } from '../key-boundaries.ts';
 import { planMerge } from '../merge.ts';
-import { DISCONNECTED_AFTER_MS, isHealthy, peerOn, type StoreView } from '../model.ts';
 import { Priority } from '../operator.ts';
 import type { View } from '../view.ts';
 import { blocked, type Verdict } from './verdict.ts';

@@ -5,7 +5,8 @@
  */
 import type * as metapb from '@tessera/proto/metapb';
 import type { RegionInfo } from '../../cluster/region-info.ts';
-import { downSeconds, isHealthy, isLearner, isPending, type StoreView } from '../model.ts';
+import { downSeconds, isHealthy, isLearner, isPending } from '../../cluster/region-peers.ts';
+import type { StoreView } from '../../cluster/store-view.ts';
 import { type OperatorSpec, Priority } from '../operator.ts';
 import { planMembers, present, replaced, type Wanted, without } from '../plan.ts';
 import { votersOf } from '../steps.ts';

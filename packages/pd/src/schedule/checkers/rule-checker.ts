@@ -6,9 +6,10 @@
  */
 import type * as metapb from '@tessera/proto/metapb';
 import type { RegionInfo } from '../../cluster/region-info.ts';
+import { downSeconds, isHealthy, isLearner, isPending } from '../../cluster/region-peers.ts';
+import type { StoreView } from '../../cluster/store-view.ts';
 import type { RegionFit } from '../../placement/fit.ts';
 import type { Rule } from '../../placement/rule.ts';
-import { downSeconds, isHealthy, isLearner, isPending, type StoreView } from '../model.ts';
 import { type OperatorSpec, Priority } from '../operator.ts';
 import { planMembers, type Wanted } from '../plan.ts';
 import { votersOf } from '../steps.ts';

@@ -7,7 +7,8 @@
  * the forecast's error, and the scheduler has no effect at all while the error is large. It is not enabled by default.
  */
 import type { RegionInfo } from '../../cluster/region-info.ts';
-import { isHealthy, type StoreView } from '../model.ts';
+import { isHealthy } from '../../cluster/region-peers.ts';
+import type { StoreView } from '../../cluster/store-view.ts';
 import { Priority } from '../operator.ts';
 import { BALANCE_LEADER } from '../schedulers/balance-leader.ts';
 import {

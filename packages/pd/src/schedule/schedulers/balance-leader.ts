@@ -3,7 +3,7 @@
  * per run.
  */
 import type { RegionInfo } from '../../cluster/region-info.ts';
-import type { StoreView } from '../model.ts';
+import type { StoreView } from '../../cluster/store-view.ts';
 import { Priority } from '../operator.ts';
 import type { View } from '../view.ts';
 import {

@@ -3,8 +3,9 @@
  * peer of the region. A move never reduces the isolation of the replicas.
  */
 import type { RegionInfo } from '../../cluster/region-info.ts';
+import { isHealthy } from '../../cluster/region-peers.ts';
 import type { Standing } from '../../cluster/store-index.ts';
-import { isHealthy, type StoreView } from '../model.ts';
+import type { StoreView } from '../../cluster/store-view.ts';
 import { planMove } from '../move.ts';
 import { type OperatorSpec, Priority } from '../operator.ts';
 import type { View } from '../view.ts';

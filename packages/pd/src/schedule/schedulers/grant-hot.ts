@@ -4,7 +4,7 @@
  */
 import type { HeatEntry } from '../../cluster/heat.ts';
 import type { RegionInfo } from '../../cluster/region-info.ts';
-import { isHealthy } from '../model.ts';
+import { isHealthy } from '../../cluster/region-peers.ts';
 import { type OperatorSpec, Priority } from '../operator.ts';
 import { planMembers } from '../plan.ts';
 import {

@@ -5,8 +5,9 @@
  */
 import { fromLatin1, toHex } from '@tessera/base';
 import type { RegionInfo } from '../../cluster/region-info.ts';
+import { isHealthy, isLearner, isVoter, peerOn } from '../../cluster/region-peers.ts';
+import type { StoreView } from '../../cluster/store-view.ts';
 import { isoTime } from '../../common/iso-time.ts';
-import { isHealthy, isLearner, isVoter, peerOn, type StoreView } from '../model.ts';
 import { planMove } from '../move.ts';
 import { type OperatorSpec, Priority } from '../operator.ts';
 import type { View } from '../view.ts';

@@ -1,8 +1,9 @@
 /** The scheduler interface and shared helpers. A scheduler runs periodically and may start operators. */
 import type { Random } from '@tessera/env';
 import type { RegionInfo } from '../../cluster/region-info.ts';
+import { downSeconds, isJoint, isPending, isVoter } from '../../cluster/region-peers.ts';
 import type { Standing } from '../../cluster/store-index.ts';
-import { downSeconds, isJoint, isPending, isVoter, type StoreView } from '../model.ts';
+import type { StoreView } from '../../cluster/store-view.ts';
 import type { OperatorKind, OperatorSpec, Priority } from '../operator.ts';
 import type { View } from '../view.ts';
 

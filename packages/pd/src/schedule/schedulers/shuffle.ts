@@ -1,8 +1,8 @@
 /** Schedulers that move leaders, move peers and merge regions at random, for stress tests. */
 import type { RegionInfo } from '../../cluster/region-info.ts';
+import { isHealthy } from '../../cluster/region-peers.ts';
 import { rejectsAnyMerge } from '../checkers/merge-checker.ts';
 import { planMerge } from '../merge.ts';
-import { isHealthy } from '../model.ts';
 import { planMove } from '../move.ts';
 import { Priority } from '../operator.ts';
 import {

@@ -2,7 +2,7 @@
  * Evicts leaders from a single slow store until it has been healthy for a while. If several stores are slow, the cause
  * is the load or the network, and moving leaders would make things worse. See TiKV PD's `evict_slow_store.go`.
  */
-import type { StoreView } from '../model.ts';
+import type { StoreView } from '../../cluster/store-view.ts';
 import type { Run, Scheduler, SchedulerConfig } from './scheduler.ts';
 import { SchedulerError } from './scheduler.ts';
 import { evictLeaders } from './store-leaders.ts';

@@ -3,7 +3,7 @@
  * what the slow score misses: a disk that is not slow in absolute terms but still delays the whole cluster. See TiKV
  * PD's `evict_slow_trend.go`.
  */
-import type { StoreView } from '../model.ts';
+import type { StoreView } from '../../cluster/store-view.ts';
 import type { View } from '../view.ts';
 import type { Run, Scheduler, SchedulerConfig } from './scheduler.ts';
 import { SchedulerError } from './scheduler.ts';
