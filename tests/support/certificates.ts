@@ -8,6 +8,13 @@ import type { TlsMaterial } from '@tessera/env';
 const KEY_ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
 x509.cryptoProvider.set(webcrypto);
 
+interface IssueOptions {
+  /** Further subject alternative names. */
+  readonly altNames?: readonly x509.JsonGeneralName[];
+  readonly notBefore?: Date;
+  readonly notAfter?: Date;
+}
+
 export class TestAuthority {
   readonly certificate: x509.X509Certificate;
   readonly #keys: webcrypto.CryptoKeyPair;
@@ -32,13 +39,14 @@ export class TestAuthority {
   }
 
   /** PEM bytes of a leaf with this common name, valid for 127.0.0.1, ::1 and localhost. */
-  async issue(commonName: string): Promise<TlsMaterial> {
+  async issue(commonName: string, { altNames = [], ...period }: IssueOptions = {}): Promise<TlsMaterial> {
     const keys = await generateKeys();
     const certificate = await x509.X509CertificateGenerator.create({
       subject: `CN=${commonName}`,
       issuer: this.certificate.subject,
       serialNumber: (++this.#serial).toString(16).padStart(2, '0'),
       ...validity(),
+      ...period,
       publicKey: keys.publicKey,
       signingKey: this.#keys.privateKey,
       signingAlgorithm: KEY_ALGORITHM,
@@ -47,6 +55,7 @@ export class TestAuthority {
           { type: 'ip', value: '127.0.0.1' },
           { type: 'ip', value: '::1' },
           { type: 'dns', value: 'localhost' },
+          ...altNames,
         ]),
       ],
     });

@@ -26,6 +26,8 @@ class TestCluster {
   readonly engines = new Map<number, KvEngine>();
   /** What the posing stores report in place of their real configuration. */
   tikvSettings: Record<string, unknown> = TIKV_TIMING;
+  /** What the new stores report in addition to their real configuration. */
+  tesseraSettings: Record<string, unknown> = {};
   readonly #parts = new AsyncDisposableStack();
   readonly #config: Partial<StoreConfig>;
   #client: Client | undefined;
@@ -59,8 +61,9 @@ class TestCluster {
       connect: (options) => network.connect(options),
       request: async (url, init) => {
         const response = await network.request(url, init);
-        if (!url.includes(':20')) return response;
-        const settings = { ...JSON.parse(fromUtf8(response.body)), ...this.tikvSettings };
+        if (url.includes(PD)) return response;
+        const posed = url.includes(':20') ? this.tikvSettings : this.tesseraSettings;
+        const settings = { ...JSON.parse(fromUtf8(response.body)), ...posed };
         return { ...response, body: utf8(JSON.stringify(settings)) };
       },
     };
@@ -252,6 +255,10 @@ test('migrate check: reports settings that would corrupt, expose or stall data, 
       const findings = await cluster.command(options).check();
       return [...new Set(findings.filter(({ severity }) => severity === 'error').map(({ check }) => check))].sort();
     };
+    assert.deepEqual(await errors(), ['store-config']);
+    cluster.tesseraSettings = { 'security.cert-allowed-cn': ['prod-db'] };
+    assert.deepEqual(await errors(), ['authentication', 'store-config']);
+    cluster.tesseraSettings['security.cert-allowed-match'] = 'exact';
     assert.deepEqual(await errors(), ['store-config']);
     cluster.tikvSettings = {
       ...TIKV_TIMING,

@@ -2,7 +2,7 @@
 import type { Logger } from '@tessera/base';
 import type { Helpers } from './helpers.ts';
 import type { Machine } from './machine.ts';
-import type { Network } from './network.ts';
+import type { CertificateValidity, Network, TlsMaterial } from './network.ts';
 import type { Clock, Disk, Memory, Random, Tasks } from './ports.ts';
 import type { Profiler } from './profiler.ts';
 
@@ -22,5 +22,7 @@ export interface Env {
   readonly machine?: Machine | undefined;
   /** If absent, CPU and heap profiling are unavailable. */
   readonly profiler?: Profiler | undefined;
+  /** Throws if the material is malformed or the key does not match the certificate. If absent, neither is checked. */
+  readonly inspectTls?: ((material: TlsMaterial) => CertificateValidity) | undefined;
   readonly log: Logger;
 }

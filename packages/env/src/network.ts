@@ -12,6 +12,24 @@ export interface TlsMaterial {
 /** TLS material as PEM bytes or PEM strings. */
 export type TlsTexts = { readonly [Part in keyof TlsMaterial]: TlsMaterial[Part] | string };
 
+/** The periods in which a server's certificates are valid, in milliseconds since the Unix epoch. */
+export interface CertificateValidity {
+  /** The latest start of any certificate in the server's chain. */
+  readonly notBeforeMs: number;
+  /** The earliest expiry of any certificate in the server's chain. */
+  readonly notAfterMs: number;
+  /** The expiry of the CA that issued the chain, or of the CA that lasts longest if the issuer is not among them. */
+  readonly caNotAfterMs: number;
+}
+
+/** The names in the verified certificate of a peer. */
+export interface PeerNames {
+  /** The common name. Undefined without TLS or without a certificate. */
+  readonly peerCommonName: string | undefined;
+  /** The subject alternative names (DNS names, IP addresses, URIs and email addresses), without their type. */
+  readonly peerAltNames?: readonly string[] | undefined;
+}
+
 export interface TlsOptions {
   /** Read again for every new connection, so that replaced certificates take effect; may return a cached value. */
   readonly material: () => TlsTexts;
@@ -38,13 +56,11 @@ export interface SocketEvents {
 /** `cluster` is traffic between stores and PD members. */
 export type ConnectionRole = 'client' | 'cluster';
 
-export interface Socket {
+export interface Socket extends PeerNames {
   /** `host:port` of the peer. */
   readonly peerAddress: string;
   /** The negotiated ALPN protocol, `undefined` on plain TCP. */
   readonly alpnProtocol: string | undefined;
-  /** Common name of the verified peer certificate, `undefined` without TLS or without a certificate. */
-  readonly peerCommonName: string | undefined;
   /** Bytes passed to `write` that the kernel has not accepted yet. */
   readonly bufferedBytes: number;
   /** The receiver of the socket must call this once, synchronously. */
@@ -65,7 +81,7 @@ export interface Socket {
   destroy(): void;
 }
 
-export interface HttpRequest {
+export interface HttpRequest extends PeerNames {
   readonly method: string;
   /** Path with query, as sent. */
   readonly target: string;
@@ -73,8 +89,6 @@ export interface HttpRequest {
   readonly headers: Readonly<Record<string, string>>;
   readonly body: Uint8Array;
   readonly peerAddress: string;
-  /** See {@link Socket}. */
-  readonly peerCommonName: string | undefined;
 }
 
 export interface HttpResponse {

@@ -12,15 +12,6 @@ import { TestAuthority } from '../../../tests/support/certificates.ts';
 import { defaultPdConfig } from './config/config.ts';
 import { createPd } from './pd.ts';
 import { rejectsWith } from './testing/fixture.ts';
-import { rejectCommonName } from './tls.ts';
-
-test('common names: any entry of the list can match, and an empty list allows every client', () => {
-  const config = defaultPdConfig({ 'security.cert-allowed-cn': ['server', 'root'] });
-  assert.equal(rejectCommonName(defaultPdConfig()), undefined);
-  assert.equal(rejectCommonName(config, 'tikv-server-1'), undefined);
-  assert.equal(rejectCommonName(config, 'client'), 'common name client is not allowed');
-  assert.match(rejectCommonName(config) ?? '', /is not allowed/);
-});
 
 test('mutual TLS: the list of common names applies to gRPC and HTTP', async (t) => {
   const authority = await TestAuthority.create();

@@ -425,7 +425,7 @@ function startReporting(
     config: online,
     configPath: options.configPath,
     gate: storeContext.users?.http,
-    allowedCommonNames: config['security.cert-allowed-cn'],
+    allowedNames: storeContext.certificates?.allowedNames,
     peerOf: (regionId) => store.peers.get(regionId),
   });
   return { eviction: { clock, store, instruct }, heartbeat, space, status };

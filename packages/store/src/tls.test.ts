@@ -3,70 +3,17 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { fromUtf8, silentLogger, utf8 } from '@tessera/base';
+import { fromUtf8, silentLogger } from '@tessera/base';
 import type { TlsMaterial } from '@tessera/env';
-import { ManualClock, MemoryDisk } from '@tessera/env/memory';
 import { createNodeEnv } from '@tessera/env/node';
 import { GrpcClient, GrpcError, Status } from '@tessera/grpc';
 import * as health from '@tessera/proto/grpc.health.v1';
 import { Tikv } from '@tessera/proto/tikvpb';
 import { TestAuthority } from '../../../tests/support/certificates.ts';
 import { defaultStoreConfig } from './config/config.ts';
-import { replaceFile } from './config/config-file.ts';
 import { FORWARD_HEADER } from './core/rpc/forwarder.ts';
 import { createStore } from './store.ts';
-import { MemoryLog, settle } from './testing/test-cluster.ts';
 import { TestPd } from './testing/test-pd.ts';
-import { Certificates, rejectCommonName } from './tls.ts';
-
-test('common names: a substring match with any list entry is accepted, and an empty list allows all names', () => {
-  assert.equal(rejectCommonName([], undefined), undefined);
-  assert.equal(rejectCommonName(['server'], 'tikv-server-1'), undefined);
-  assert.equal(
-    rejectCommonName(['server', 'root'], 'client'),
-    'Common name check fail, reason: common name "client" is not allowed, cert_allowed_cn: server, root',
-  );
-  assert.match(rejectCommonName(['server'], undefined) ?? '', /no certificate/);
-});
-
-test('certificates: replaced files are reloaded, and invalid files leave the old certificates in use', async () => {
-  const clock = new ManualClock();
-  const disk = new MemoryDisk({ clock });
-  const log = new MemoryLog();
-  const paths = { 'security.ca-path': '/ca', 'security.cert-path': '/cert', 'security.key-path': '/key' } as const;
-  const write = async (version: string): Promise<void> => {
-    for (const path of ['/ca', '/key', '/cert']) {
-      const kind = path === '/key' ? 'PRIVATE KEY' : 'CERTIFICATE';
-      // The files have what editors may add: a byte-order mark and other line endings.
-      await replaceFile(
-        disk,
-        path,
-        utf8(`\ufeff-----BEGIN ${kind}-----\r\n${path}${version}\r\n-----END ${kind}-----\r\n`),
-      );
-    }
-  };
-  await write('1');
-  const certificates = await Certificates.load({ disk, clock, log }, defaultStoreConfig(paths));
-  const cert = (): string => fromUtf8(certificates?.material().cert ?? utf8('')).split('\n')[1] ?? '';
-  assert.equal(cert(), '/cert1');
-  clock.advance(100);
-  await write('2');
-  clock.advance(1000);
-  await settle();
-  assert.equal(cert(), '/cert2');
-  await write('3');
-  await disk.remove('/key');
-  clock.advance(1000);
-  await settle();
-  assert.equal(cert(), '/cert2');
-  assert.ok(log.lines.some((line) => line.startsWith('ERROR failed to reload the certificates')));
-  await write('4');
-  clock.advance(1000);
-  await settle();
-  assert.equal(cert(), '/cert4');
-  certificates?.close();
-  assert.equal(await Certificates.load({ disk, clock, log }, defaultStoreConfig()), undefined);
-});
 
 test('mutual TLS: from PD to clients, with a list of common names', async (t) => {
   const authority = await TestAuthority.create();

@@ -138,7 +138,7 @@ function checkStoreSettings(store: StoreInfo, config: Settings | undefined): Fin
   if (config === undefined) return [];
   const name = storeText(store);
   if (store.implementation === 'tessera') {
-    if (config.has(KEY_OF_FIRST_SAFE_RELEASE)) return [];
+    if (config.has(KEY_OF_FIRST_SAFE_RELEASE)) return checkNameMatching(name, config);
     return [error('feature', `${name} is older than 0.3.0 and can lose data under a TiKV leader: upgrade it`)];
   }
   const findings: Finding[] = [];
@@ -159,6 +159,14 @@ function checkStoreSettings(store: StoreInfo, config: Settings | undefined): Fin
     findings.push(error('raft-timing', text));
   }
   return findings;
+}
+
+/** Released versions of TiKV compare common names exactly, so the same list must not admit more clients in Tessera. */
+function checkNameMatching(name: string, config: Settings): Finding[] {
+  const isRestricted = String(config.get('security.cert-allowed-cn') ?? '') !== '';
+  if (!isRestricted || config.get('security.cert-allowed-match') === 'exact') return [];
+  const text = `${name} admits every common name that contains an entry of security.cert-allowed-cn, unlike TiKV`;
+  return [error('authentication', `${text}: set security.cert-allowed-match = "exact", which needs Tessera 0.4.0`)];
 }
 
 function compareSettings(configs: ReadonlyMap<StoreInfo, Settings>, to: Implementation): Finding[] {

@@ -7,7 +7,7 @@ import { describeError, type Logger } from '@tessera/base';
 import type { HttpHandler, HttpResponse } from '../network.ts';
 import { nodeHttp } from './http.ts';
 import { plainBytes } from './plain-bytes.ts';
-import { commonName, joinAddress } from './socket.ts';
+import { joinAddress, peerNames } from './socket.ts';
 
 /** Metrics scrapers return every 15 s. A shorter timeout would make them reconnect each time. */
 const KEEP_ALIVE_MS = 30_000;
@@ -49,7 +49,7 @@ async function serve(request: IncomingMessage, response: ServerResponse, options
   // The client may disconnect at any time. Without a listener, that would crash the process.
   response.on('error', () => {});
   // Read these now, while the socket is certain to be open.
-  const peerCommonName = commonName(request.socket);
+  const names = peerNames(request.socket);
   const { remoteAddress = '', remotePort = 0 } = request.socket;
   const body = await readBody(request, options.maxBodyBytes);
   if (body === 'gone') return;
@@ -69,7 +69,7 @@ async function serve(request: IncomingMessage, response: ServerResponse, options
       headers,
       body,
       peerAddress: joinAddress(remoteAddress, remotePort),
-      peerCommonName,
+      ...names,
     });
   } catch (error) {
     options.log.error?.('HTTP handler failed', { method: request.method, target: request.url, error });

@@ -8,6 +8,7 @@ import { nodeMachine } from './machine.ts';
 import { nodeMemory } from './memory.ts';
 import { createNodeNetwork, type NodeNetworkOptions } from './network.ts';
 import { NodeProfiler } from './profiler.ts';
+import { inspectTls } from './tls-material.ts';
 
 export { threadCpuSeconds } from './cpu.ts';
 export { descriptorsMax } from './descriptors.ts';
@@ -16,6 +17,7 @@ export { nodeMachine } from './machine.ts';
 export { nodeMemory } from './memory.ts';
 export type { NodeNetworkOptions } from './network.ts';
 export { HEAP_SAMPLE_BYTES } from './thread-profiler.ts';
+export { inspectTls } from './tls-material.ts';
 export { nodeVariables } from './variables.ts';
 export { warnProgram } from './warning.ts';
 
@@ -40,6 +42,7 @@ export function createNodeEnv({ log, network, loops = 1, profiles = false }: Nod
     memory: nodeMemory(loops),
     machine: nodeMachine,
     profiler: profiles ? new NodeProfiler(helpers) : undefined,
+    inspectTls,
     log,
   };
 }

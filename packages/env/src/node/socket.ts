@@ -2,11 +2,11 @@
  * The socket port over net.Socket or tls.TLSSocket. HOT: one `data` call per read event, one system call per
  * `write`. The stream is opened half-closable: without a handler for `ended`, our direction is closed with the peer's.
  */
-import type { Socket as NetSocket } from 'node:net';
+import { isIPv6, type Socket as NetSocket, SocketAddress } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { assert } from '@tessera/base';
 import { errnoOf, NetworkError } from '../faults.ts';
-import type { ConnectionRole, Socket, SocketEvents } from '../network.ts';
+import type { ConnectionRole, PeerNames, Socket, SocketEvents } from '../network.ts';
 import type { ConnectionSlot } from './connection-limit.ts';
 import { received } from './memory.ts';
 import { plainBytes } from './plain-bytes.ts';
@@ -17,19 +17,28 @@ export function joinAddress(host: string, port: number): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
-/** Returns the common name of the peer's verified certificate. The socket must not be destroyed yet. */
-export function commonName(socket: NetSocket): string | undefined {
-  if (!(socket instanceof TLSSocket) || !socket.authorized) return undefined;
+/** Returns the names in the peer's verified certificate. The socket must not be destroyed yet. */
+export function peerNames(socket: NetSocket): PeerNames {
+  if (!(socket instanceof TLSSocket) || !socket.authorized) return { peerCommonName: undefined };
   // The result is null on a closed socket, despite the declared type.
   const certificate = socket.getPeerCertificate() as ReturnType<TLSSocket['getPeerCertificate']> | null;
   const name: string | string[] | undefined = certificate?.subject?.CN;
-  return Array.isArray(name) ? name[0] : name;
+  // Node writes a value that contains special characters as a JSON string, in which commas are escaped.
+  const peerAltNames = (certificate?.subjectaltname?.split(', ') ?? []).flatMap((entry): string[] => {
+    const [, value] = /^(?:DNS|IP Address|URI|email):(.*)$/s.exec(entry) ?? [];
+    if (value === undefined) return [];
+    if (!entry.startsWith('IP')) return [value.startsWith('"') ? JSON.parse(value) : value];
+    // OpenSSL writes IPv6 addresses in full, whereas people write the short form of RFC 5952.
+    return isIPv6(value) ? [new SocketAddress({ address: value, family: 'ipv6' }).address] : [value];
+  });
+  return { peerCommonName: Array.isArray(name) ? name[0] : name, peerAltNames };
 }
 
 export class NodeSocket implements Socket {
   readonly peerAddress: string;
   readonly alpnProtocol: string | undefined;
   readonly peerCommonName: string | undefined;
+  readonly peerAltNames: readonly string[] | undefined;
   readonly #socket: NetSocket;
   readonly #slot: ConnectionSlot | undefined;
   #events: SocketEvents | undefined;
@@ -45,7 +54,9 @@ export class NodeSocket implements Socket {
   constructor(given: NetSocket, slot?: ConnectionSlot) {
     this.peerAddress = joinAddress(given.remoteAddress ?? '', given.remotePort ?? 0);
     this.alpnProtocol = (given instanceof TLSSocket && given.alpnProtocol) || undefined;
-    this.peerCommonName = commonName(given);
+    const names = peerNames(given);
+    this.peerCommonName = names.peerCommonName;
+    this.peerAltNames = names.peerAltNames;
     const socket = withDirectReads(given, (chunk) => this.#read(chunk)) ?? given;
     this.#socket = socket;
     this.#slot = slot;

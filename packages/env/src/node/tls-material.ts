@@ -1,8 +1,9 @@
 /** Certificates for node:tls: options from PEM, and a server context that follows replaced files. */
+import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import { createSecureContext, type SecureContextOptions, type Server as TlsServer } from 'node:tls';
-import { equalBytes, type Logger } from '@tessera/base';
-import type { TlsOptions, TlsTexts } from '../network.ts';
+import { equalBytes, fromUtf8, type Logger } from '@tessera/base';
+import type { CertificateValidity, TlsMaterial, TlsOptions, TlsTexts } from '../network.ts';
 
 type Pem = TlsTexts[keyof TlsTexts];
 
@@ -10,6 +11,30 @@ export function contextOptions(material: TlsTexts): SecureContextOptions {
   const pem = (text: Pem): Buffer | string | undefined =>
     text instanceof Uint8Array ? Buffer.from(text.buffer, text.byteOffset, text.length) : text;
   return { ca: pem(material.ca), cert: pem(material.cert), key: pem(material.key), minVersion: 'TLSv1.2' };
+}
+
+/** See `Env.inspectTls`. */
+export function inspectTls(material: TlsMaterial): CertificateValidity {
+  const chain = certificatesOf(material.cert);
+  const authorities = certificatesOf(material.ca);
+  // OpenSSL would accept a key of another algorithm than the certificate's, and fail only in the handshake.
+  if (chain[0]?.checkPrivateKey(createPrivateKey(Buffer.from(material.key ?? []))) !== true) {
+    throw new Error('the private key does not belong to the certificate');
+  }
+  createSecureContext(contextOptions(material));
+  const issuers = authorities.filter((ca) => chain.some((one) => one.checkIssued(ca) && one.verify(ca.publicKey)));
+  const expiryOf = ({ validTo }: X509Certificate): number => Date.parse(validTo);
+  return {
+    notBeforeMs: Math.max(...chain.map(({ validFrom }) => Date.parse(validFrom))),
+    notAfterMs: Math.min(...chain.map(expiryOf)),
+    caNotAfterMs: Math.max(...(issuers.length > 0 ? issuers : authorities).map(expiryOf)),
+  };
+}
+
+/** Throws if a certificate is malformed or incomplete, which OpenSSL would silently skip in a list of CAs. */
+function certificatesOf(pem: Uint8Array | undefined): X509Certificate[] {
+  const blocks = fromUtf8(pem ?? new Uint8Array()).split(/(?=-----BEGIN )/);
+  return blocks.filter((block) => /^-----BEGIN [\w ]*CERTIFICATE/.test(block)).map((one) => new X509Certificate(one));
 }
 
 /** What tls.connect and https.request need besides the address. */

@@ -2,8 +2,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ConfigError, configJson, defaultPdConfig, inertKeys, parsePdConfig, samplePdConfig } from './config.ts';
 
-test('config: the sample is a valid config with the default values and garbage collection', () => {
-  assert.deepEqual(parsePdConfig(samplePdConfig()), { ...defaultPdConfig(), 'gc.enable': true });
+test('config: the sample is a valid config with the default values, garbage collection and exact name matching', () => {
+  assert.deepEqual(parsePdConfig(samplePdConfig()), {
+    ...defaultPdConfig(),
+    'gc.enable': true,
+    'security.cert-allowed-match': 'exact',
+  });
 });
 
 test('config: values of every type are parsed from TOML', () => {

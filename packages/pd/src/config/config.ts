@@ -121,6 +121,9 @@ export function checkPdConfig(config: PdConfig): PdConfig {
   }
   const hasNames = config['security.cluster-cn'].length > 0;
   if (hasNames && !usesTls) throw new ConfigError('security.cluster-cn has no effect without certificates');
+  if (config['security.cert-allowed-san'].length > 0 && !usesTls) {
+    throw new ConfigError('security.cert-allowed-san has no effect without certificates');
+  }
   if (config['security.users'] && config['security.cluster-token-path'] === '' && !hasNames) {
     throw new ConfigError(
       'security.users needs cluster-token-path or cluster-cn, so that servers can authenticate to each other',
@@ -272,15 +275,18 @@ export function configJson(config: PdConfig, prefix = ''): Record<string, unknow
   return json;
 }
 
-/** Returns a config file with every key at its default, except that it enables garbage collection. */
+/** Returns a config file with every key at its default, except for garbage collection and exact name matching. */
 export function samplePdConfig(): string {
   const sample = CONFIG.sample(
-    'PD configuration with the default values, except for gc.enable.',
+    'PD configuration with the default values, except for gc.enable and security.cert-allowed-match.',
     ({ about = '', inert, online }) =>
       inert === true
         ? 'Accepted for compatibility; has no effect.'
         : `${about}${online === true ? ' Can be changed online.' : ''}`,
   );
   // Setting this key differs from leaving it at its default.
-  return sample.replace(/^max-replicas =/m, '# $&').replace(/^(\[gc\]\n(?:#.*\n)*enable = )false/m, '$1true');
+  return sample
+    .replace(/^max-replicas =/m, '# $&')
+    .replace(/^(\[gc\]\n(?:#.*\n)*enable = )false/m, '$1true')
+    .replace('cert-allowed-match = "substring"', 'cert-allowed-match = "exact"');
 }

@@ -125,7 +125,17 @@ export const ITEMS = {
   'security.cert-path': text('', { about: 'Path of the PEM file with the TLS certificate of this member.' }),
   'security.key-path': text('', { about: 'Path of the PEM file with the TLS private key of this member.' }),
   'security.cert-allowed-cn': list([], {
-    about: 'The common name of a client certificate must contain one of these strings. If empty, any name is accepted.',
+    about:
+      'Common names that are accepted in client certificates. If this list and cert-allowed-san are empty, any certificate signed by the CA is accepted.',
+  }),
+  'security.cert-allowed-san': list([], {
+    about:
+      'Subject alternative names (DNS names, IP addresses, URIs or email addresses) that are accepted in client certificates, compared exactly. A certificate must match this list or cert-allowed-cn.',
+  }),
+  'security.cert-allowed-match': text('substring', {
+    about:
+      'How cert-allowed-cn is compared. With "exact", the common name must equal an entry. With "substring", it must contain one, so prod-db also admits nonprod-db.',
+    oneOf: ['exact', 'substring'],
   }),
   'security.users': flag(false, {
     about:

@@ -7,10 +7,9 @@
  * - Regardless of that setting, it resolves expired transactions when the cluster's resolved timestamp has stalled for
  *   two minutes, because log backups, change feeds and stale reads wait for that timestamp.
  */
-import { describeError, type Logger } from '@tessera/base';
+import { describeError, isoTime, type Logger } from '@tessera/base';
 import { physicalMsOf } from '@tessera/codec';
 import type { Clock } from '@tessera/env';
-import { isoTime } from '../common/iso-time.ts';
 import type { PdConfig } from '../config/items.ts';
 import { GC_OFF } from './gc-status.ts';
 

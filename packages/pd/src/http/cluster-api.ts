@@ -1,12 +1,12 @@
 /** HTTP routes for the cluster, safe points, minimum resolved timestamps and keyspaces. */
 
+import { isoTime } from '@tessera/base';
 import * as keyspacepb from '@tessera/proto/keyspacepb';
 import * as pdpb from '@tessera/proto/pdpb';
 import { Failure } from '../cluster/failure.ts';
 import { NULL_KEYSPACE } from '../cluster/gc.ts';
 import { FOREVER, GC_WORKER } from '../cluster/gc-records.ts';
 import { keyspaceIdOf, stateName } from '../cluster/keyspaces.ts';
-import { isoTime } from '../common/iso-time.ts';
 import type { PdContext } from '../context.ts';
 import { HttpError, idParam, parseId, type RouteRequest, type Router } from '../port/router.ts';
 import { createKeyspace } from '../schedule/keyspace-creation.ts';

@@ -2,11 +2,10 @@
  * HTTP routes for hot spots. The flows of stores and peers come from their latest heartbeats. `hot_degree` is the
  * number of heartbeats for which a peer has been hot.
  */
-import { fromLatin1, toHex } from '@tessera/base';
+import { fromLatin1, isoTime, toHex } from '@tessera/base';
 import type { HotRecord } from '../cluster/hot-history.ts';
 import { type HotPeer, hotPeers } from '../cluster/hot-peers.ts';
 import { readQueries, writeQueries } from '../cluster/region-info.ts';
-import { isoTime } from '../common/iso-time.ts';
 import type { PdContext } from '../context.ts';
 import type { Router } from '../port/router.ts';
 import { Body } from './body.ts';

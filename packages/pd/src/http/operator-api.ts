@@ -1,8 +1,7 @@
 /** HTTP routes for operators: listing running and finished ones, creating them manually, and explaining a region. */
-import { fromHex } from '@tessera/base';
+import { fromHex, isoTime } from '@tessera/base';
 import * as pdpb from '@tessera/proto/pdpb';
 import type { RegionInfo } from '../cluster/region-info.ts';
-import { isoTime } from '../common/iso-time.ts';
 import type { PdContext } from '../context.ts';
 import { HttpError, idParam, type Router } from '../port/router.ts';
 import type { Query } from '../port/url.ts';

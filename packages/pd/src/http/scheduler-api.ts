@@ -1,6 +1,5 @@
 /** HTTP routes to list, add, remove, pause, configure and diagnose schedulers, and to pause checkers. */
-import { parseDurationMs } from '@tessera/base';
-import { isoTime } from '../common/iso-time.ts';
+import { isoTime, parseDurationMs } from '@tessera/base';
 import type { PdContext } from '../context.ts';
 import { HttpError, type RouteRequest, type Router } from '../port/router.ts';
 import { unescapeBytes } from '../port/url.ts';

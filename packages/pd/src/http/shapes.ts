@@ -1,12 +1,11 @@
 /** The JSON formats of TiKV PD (`server/api`): snake_case names, no empty fields, and human-readable sizes. */
 
-import { toHex } from '@tessera/base';
+import { isoTime, toHex } from '@tessera/base';
 import * as metapb from '@tessera/proto/metapb';
 import type * as pdpb from '@tessera/proto/pdpb';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import { epochOf } from '../cluster/region-info.ts';
 import type { StoreInfo } from '../cluster/stores.ts';
-import { isoTime } from '../common/iso-time.ts';
 import { goDuration } from '../config/config.ts';
 import type { PdContext } from '../context.ts';
 import type { View } from '../schedule/view.ts';

@@ -2,13 +2,14 @@
  * The port on which other members reach this one. A single member runs without it if the port is in use. Several
  * single-member clusters with the default peer URL can therefore share a machine, as long as no member joins them.
  */
+
+import type { ServerTls } from '@tessera/access/tls';
 import { describeError } from '@tessera/base';
 import type { Env, Listener } from '@tessera/env';
 import { GrpcServer } from '@tessera/grpc';
 import { checkUrl, splitUrls } from '../config/config.ts';
 import type { PdConfig } from '../config/items.ts';
-import { addressOf } from '../port/client-port.ts';
-import { rejectCommonName, type TlsFiles } from '../tls.ts';
+import { addressOf, listenerTls } from '../port/client-port.ts';
 import type { Users } from '../users/users.ts';
 
 /** Large enough for large transactions. Snapshots are sent in chunks. */
@@ -27,7 +28,7 @@ export async function openPeerPort(
   env: Env,
   config: PdConfig,
   options: {
-    readonly tls: TlsFiles | undefined;
+    readonly tls: ServerTls | undefined;
     readonly isOptional: boolean;
     readonly users: Users | undefined;
   },
@@ -39,14 +40,14 @@ export async function openPeerPort(
     log,
     limits: { receiveMessageBytes: MESSAGE_BYTES },
     admit: options.users?.grpc.admit,
-    authorize: ({ peerCommonName }) => rejectCommonName(config, peerCommonName),
+    authorize: (socket) => options.tls?.allowedNames.reject(socket),
   });
   const url = checkUrl('peer-urls', splitUrls(config['peer-urls'])[0] ?? '');
   let listener: Listener;
   try {
     listener = await env.network.listen({
       ...addressOf(url),
-      ...(options.tls === undefined ? {} : { tls: options.tls.options }),
+      ...(options.tls === undefined ? {} : { tls: listenerTls(options.tls) }),
       onSocket: (socket) => server.onSocket(socket),
     });
   } catch (error) {

@@ -1,4 +1,6 @@
 /** This member's replica of the Raft log, together with its peer port. */
+
+import type { ServerTls } from '@tessera/access/tls';
 import { type Logger, must, TesseraError } from '@tessera/base';
 import { type Env, SpacePlaceholder } from '@tessera/env';
 import type * as pdpb from '@tessera/proto/pdpb';
@@ -14,7 +16,6 @@ import type { LogStart } from '../state/log-start.ts';
 import { DISK_CHECK_MS } from '../state/member-disks.ts';
 import { idOf, raftIdOf } from '../state/members.ts';
 import { ReplicatedLog } from '../state/replicated-log.ts';
-import type { TlsFiles } from '../tls.ts';
 import type { Users } from '../users/users.ts';
 import { checkClusterOptions, checkJoinedCluster, foundingOf } from './founding.ts';
 import { JournalRepair } from './journal-repair.ts';
@@ -35,7 +36,7 @@ export interface ReplicaOptions {
   readonly directory: string;
   /** The disk for the journal, which is encrypted if encryption at rest is configured. */
   readonly journalDisk: Env['disk'];
-  readonly tls: TlsFiles | undefined;
+  readonly tls: ServerTls | undefined;
   readonly users: Users | undefined;
   readonly log: Logger;
   readonly channels: MemberChannels;

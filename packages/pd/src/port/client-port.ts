@@ -1,11 +1,12 @@
 /** The client port, which serves gRPC and the HTTP API on one listener, with or without TLS. */
+
+import type { ServerTls } from '@tessera/access/tls';
 import { must } from '@tessera/base';
-import type { Env, HttpResponse } from '@tessera/env';
+import type { Env, HttpResponse, TlsOptions } from '@tessera/env';
 import { DEFAULT_BUDGET, DEFAULT_LIMITS, GrpcServer, type MethodEntry } from '@tessera/grpc';
 import { PD } from '@tessera/proto/pdpb';
 import { checkUrl, splitUrls } from '../config/config.ts';
 import type { PdConfig } from '../config/items.ts';
-import { rejectCommonName, type TlsFiles } from '../tls.ts';
 import type { Users } from '../users/users.ts';
 import type { UserRequest } from './router.ts';
 
@@ -30,7 +31,7 @@ export interface ClientPort {
 export interface ClientPortOptions {
   readonly env: Env;
   readonly config: PdConfig;
-  readonly tls: TlsFiles | undefined;
+  readonly tls: ServerTls | undefined;
   readonly log: Env['log'];
   /** See `ServerOptions.route`. */
   readonly route: (path: string) => MethodEntry | undefined;
@@ -56,7 +57,7 @@ export async function openClientPort({
       receiveMessageBytes: config['max-request-bytes'],
       streamWindowBytes: Math.min(STREAM_WINDOW_BYTES, DEFAULT_LIMITS.streamWindowBytes),
     },
-    authorize: ({ peerCommonName }) => rejectCommonName(config, peerCommonName),
+    authorize: (socket) => tls?.allowedNames.reject(socket),
     budgetOf: (path) => (path === PD.StoreHeartbeat.path ? STORE_REPORT_BUDGET : undefined),
     admit: users?.grpc.admit,
     route,
@@ -64,10 +65,10 @@ export async function openClientPort({
   const url = must(splitUrls(config['client-urls']).map((text) => checkUrl('client-urls', text))[0], 'one client URL');
   const listener = await env.network.listen({
     ...addressOf(url),
-    ...(tls === undefined ? {} : { tls: tls.options }),
+    ...(tls === undefined ? {} : { tls: listenerTls(tls) }),
     onSocket: (socket) => server.onSocket(socket),
     onHttpRequest: async (request) => {
-      const refusal = rejectCommonName(config, request.peerCommonName);
+      const refusal = tls?.allowedNames.reject(request);
       if (refusal !== undefined) return { status: 403, body: refusal };
       const response = await http(
         users === undefined ? request : { ...request, user: await users.http.userOf(request) },
@@ -82,6 +83,11 @@ export async function openClientPort({
   });
   // Keep the configured host, but use the port that was actually bound.
   return { server, url: `${url.protocol}//${url.hostname}:${listener.port}`, close: () => listener.close() };
+}
+
+/** Both ports require a client certificate. */
+export function listenerTls({ material }: ServerTls): TlsOptions {
+  return { material, requireClientCertificate: true, alpn: ['h2', 'http/1.1'] };
 }
 
 /** Returns the host and port of a URL, for listening or connecting. */

@@ -12,9 +12,9 @@
  * in effect.
  */
 import type { Logger } from '@tessera/base';
+import { isoTime } from '@tessera/base';
 import { type RegionInit, StoreState } from '@tessera/proto/metapb';
 import type { RecoveryPlanInit, StoreReport } from '@tessera/proto/pdpb';
-import { isoTime } from '../common/iso-time.ts';
 import { demotions, emptyRegions, endLearners, forceLeaders, holesOf, overlapOf, type Plans } from './plans.ts';
 import { Survey } from './survey.ts';
 

@@ -12,12 +12,11 @@
  * Each state has an increasing ID. The state is persisted before any store receives it, so two PD leaders never use one
  * ID for different states. The behavior follows TiKV PD's `pkg/replication`.
  */
-import { describeError, fromUtf8, type Logger } from '@tessera/base';
+import { describeError, fromUtf8, isoTime, type Logger } from '@tessera/base';
 import type { Clock } from '@tessera/env';
 import * as pb from '@tessera/proto/replication_modepb';
 import type { RegionTree } from '../cluster/region-tree.ts';
 import type { StoreView } from '../cluster/store-view.ts';
-import { isoTime } from '../common/iso-time.ts';
 import type { PdConfig } from '../config/items.ts';
 import { labelOf, mismatch, type Rule } from '../placement/rule.ts';
 import type { PdStorage } from '../state/pd-storage.ts';

@@ -3,9 +3,8 @@
  * in TiKV PD's `service_limit.go`, up to five seconds of tokens accumulate, because clients acquire tokens for five
  * seconds at a time.
  */
-import { fromUtf8 } from '@tessera/base';
+import { fromUtf8, isoTime } from '@tessera/base';
 import type { Clock } from '@tessera/env';
-import { isoTime } from '../common/iso-time.ts';
 import type { PdStorage } from '../state/pd-storage.ts';
 import type { Grant } from './token-bucket.ts';
 

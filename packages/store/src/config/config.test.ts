@@ -25,9 +25,12 @@ function problem(toml: string, changes: Record<string, unknown> = {}): string {
   return assert.fail(`accepted: ${toml}`);
 }
 
-test('config: the sample file is complete and reads back as the defaults', () => {
+test('config: the sample file is complete and reads back as the defaults, with exact name matching', () => {
   const config = parseStoreConfig(sampleStoreConfig());
-  assert.deepEqual(config, defaultStoreConfig({ configuredKeys: [...CONFIG_KEYS].sort() }));
+  assert.deepEqual(
+    config,
+    defaultStoreConfig({ configuredKeys: [...CONFIG_KEYS].sort(), 'security.cert-allowed-match': 'exact' }),
+  );
   for (const key of CONFIG_KEYS) assert.match(sampleStoreConfig(), new RegExp(`^${key.split('.').pop()} = `, 'm'));
 });
 

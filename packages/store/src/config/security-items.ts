@@ -11,7 +11,16 @@ export const SECURITY_ITEMS = {
   'security.key-path': text('', 'PEM file of the private key of this store.'),
   'security.cert-allowed-cn': list(
     [],
-    'Common names that are accepted in client certificates. If empty, any certificate signed by the CA is accepted.',
+    'Common names that are accepted in client certificates. If this list and cert-allowed-san are empty, any certificate signed by the CA is accepted.',
+  ),
+  'security.cert-allowed-san': list(
+    [],
+    'Subject alternative names (DNS names, IP addresses, URIs or email addresses) that are accepted in client certificates, compared exactly. A certificate must match this list or cert-allowed-cn.',
+  ),
+  'security.cert-allowed-match': text(
+    'substring',
+    'How cert-allowed-cn is compared. With "exact", the common name must equal an entry. With "substring", it must contain one, so prod-db also admits nonprod-db.',
+    { oneOf: ['exact', 'substring'] },
   ),
   'security.users': flag(
     false,

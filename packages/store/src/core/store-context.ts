@@ -1,5 +1,6 @@
 /** Internal to the package: the published declarations of `store.ts` do not reference this file. */
 
+import type { ServerTls } from '@tessera/access/tls';
 import type { Logger } from '@tessera/base';
 import type { Encryption } from '@tessera/encryption';
 import type { DiskHealth, Env, SpacePlaceholder } from '@tessera/env';
@@ -34,6 +35,8 @@ export interface StoreContext extends BootOptions {
   readonly options: StoreOptions;
   readonly online: OnlineConfig;
   /** The credentials for connections to other stores. */
+  /** Undefined without TLS. */
+  readonly certificates: ServerTls | undefined;
   readonly credentials: Credentials;
   /** Undefined when `security.users` is off. */
   readonly users: Users | undefined;

@@ -3,11 +3,10 @@
  * a uniformly hot table. As in TiKV PD, there are two schedulers: scatter-range runs permanently, and balance-range
  * runs finite jobs.
  */
-import { fromLatin1, toHex } from '@tessera/base';
+import { fromLatin1, isoTime, toHex } from '@tessera/base';
 import type { RegionInfo } from '../../cluster/region-info.ts';
 import { isHealthy, isLearner, isVoter, peerOn } from '../../cluster/region-peers.ts';
 import type { StoreView } from '../../cluster/store-view.ts';
-import { isoTime } from '../../common/iso-time.ts';
 import { planMove } from '../move.ts';
 import { type OperatorSpec, Priority } from '../operator.ts';
 import type { View } from '../view.ts';

@@ -2,17 +2,18 @@
  * The two ports of a store: gRPC for clients and other stores, and HTTP for operators. Both use TLS if certificates are
  * configured.
  */
+
+import type { ServerTls } from '@tessera/access/tls';
 import type { Env, HttpHandler, Listener, Socket, TlsOptions } from '@tessera/env';
 import { parseAddress } from '../../config/config.ts';
 import type { StoreConfig } from '../../config/items.ts';
-import type { Certificates } from '../../tls.ts';
 import { StoreError } from '../common/store-ident.ts';
 
 /** With TLS, clients must present a certificate (mutual TLS). */
 export function listenGrpc(
   env: Env,
   config: StoreConfig,
-  certificates: Certificates | undefined,
+  certificates: ServerTls | undefined,
   onSocket: (socket: Socket) => void,
 ): Promise<Listener> {
   const tls = certificates && { material: certificates.material, requireClientCertificate: true, alpn: ['h2'] };
@@ -20,19 +21,19 @@ export function listenGrpc(
 }
 
 /**
- * Returns undefined if `server.status-addr` is empty. Client certificates are required only if their common names are
+ * Returns undefined if `server.status-addr` is empty. Client certificates are required only if their names are
  * checked.
  */
 export async function listenStatus(
   env: Env,
   config: StoreConfig,
-  certificates: Certificates | undefined,
+  certificates: ServerTls | undefined,
   onHttpRequest: HttpHandler,
 ): Promise<Listener | undefined> {
   const address = config['server.status-addr'];
   if (address === '') return undefined;
   const hasNames = config['security.users'] && config['security.cluster-token-path'] === '';
-  const requireClientCertificate = hasNames || config['security.cert-allowed-cn'].length > 0;
+  const requireClientCertificate = hasNames || certificates?.allowedNames.isRestricted === true;
   const tls = certificates && { material: certificates.material, requireClientCertificate };
   return await listen(env, 'server.status-addr', address, tls, { onHttpRequest });
 }

@@ -4,16 +4,16 @@
  */
 
 import { readClusterToken } from '@tessera/access/cluster';
+import { ServerTls, TLS_REFRESH_MS } from '@tessera/access/tls';
 import type { Credentials } from '@tessera/grpc';
 import type { PdClient } from '@tessera/pd-client';
-import { Certificates } from '../../tls.ts';
 import type { BackgroundMetrics } from '../metrics/background-metrics.ts';
 import type { BootOptions } from '../store-context.ts';
 import { Users } from '../users/users.ts';
 import { connectPd } from './boot.ts';
 
 export interface Trust {
-  readonly certificates: Certificates | undefined;
+  readonly certificates: ServerTls | undefined;
   /** The credentials for connections to other servers. */
   readonly credentials: Credentials;
   readonly pd: PdClient;
@@ -31,11 +31,10 @@ export async function openTrust(
   background: BackgroundMetrics,
   knownClusterId: bigint | undefined,
 ): Promise<Trust> {
-  const { env, config, log } = options;
-  const certificates = await Certificates.load({ ...env, log }, config);
-  parts.defer(async () => certificates?.close());
+  const { env, config } = options;
+  const certificates = await openTls(options, parts);
   const token = await readClusterToken(env.disk, config['security.cluster-token-path']);
-  const credentials = { tls: certificates && { material: certificates.material }, token };
+  const credentials = { tls: certificates?.clientOptions, token };
   const { pd, isPdDown } =
     given === undefined
       ? await connectPd(options, credentials, background.pdCall.bind(background), knownClusterId)
@@ -44,4 +43,17 @@ export async function openTrust(
   const users = await Users.open({ ...options, pd, credentials });
   parts.defer(async () => users?.close());
   return { certificates, credentials, pd, isPdDown, users };
+}
+
+async function openTls({ env, config, log }: BootOptions, parts: AsyncDisposableStack): Promise<ServerTls | undefined> {
+  const { 'security.ca-path': ca, 'security.cert-path': cert, 'security.key-path': key } = config;
+  const tls = await ServerTls.open({ ...env, log }, { ca, cert, key }, config);
+  if (tls === undefined) return undefined;
+  const refresh = (): void => {
+    timer = env.clock.setTimer(TLS_REFRESH_MS, refresh);
+    void tls.refresh();
+  };
+  let timer = env.clock.setTimer(TLS_REFRESH_MS, refresh);
+  parts.defer(async () => timer.cancel());
+  return tls;
 }

@@ -1,10 +1,10 @@
 /** Creates the store's gRPC server with the configured limits. */
 import type { GrpcGate } from '@tessera/access';
+import type { AllowedNames } from '@tessera/access/tls';
 import type { Logger } from '@tessera/base';
 import type { Env } from '@tessera/env';
 import { DEFAULT_LIMITS, GrpcServer } from '@tessera/grpc';
 import type { StoreConfig } from '../../config/items.ts';
-import { rejectCommonName } from '../../tls.ts';
 import { requestBudgets } from './request-budgets.ts';
 
 export function newGrpcServer(
@@ -12,9 +12,9 @@ export function newGrpcServer(
   config: StoreConfig,
   log: Logger,
   gate: GrpcGate | undefined,
+  allowedNames: AllowedNames | undefined,
 ): GrpcServer {
   const streamWindowBytes = config['server.grpc-stream-initial-window-size'];
-  const allowed = config['security.cert-allowed-cn'];
   return new GrpcServer({
     clock,
     tasks,
@@ -26,7 +26,12 @@ export function newGrpcServer(
     },
     budgetOf: requestBudgets(config['raftstore.raft-entry-max-size']),
     admit: gate?.admit,
-    authorize: (socket) => rejectCommonName(allowed, socket.peerCommonName),
+    authorize: (socket) => {
+      const reason = allowedNames?.reject(socket);
+      // The text follows TiKV's.
+      const allowed = config['security.cert-allowed-cn'].join(', ');
+      return reason && `Common name check fail, reason: ${reason}, cert_allowed_cn: ${allowed}`;
+    },
     ...(config['server.grpc-compression-type'] === 'gzip'
       ? { gzipFromBytes: config['server.grpc-min-message-size-to-compress'] }
       : {}),

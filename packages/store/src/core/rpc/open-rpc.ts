@@ -40,7 +40,7 @@ export function openRpc(storeContext: StoreContext, replication: Replicated): Rp
   const opened = openStorages(storeContext, replication, parts);
   const storages = { ...opened, ranges: openRangeDeleter(storeContext, replication, opened) };
   users?.stores.serveLocally(ident.storeId, storages.txn);
-  const server = newGrpcServer(env, config, log, users?.grpc);
+  const server = newGrpcServer(env, config, log, users?.grpc, storeContext.certificates?.allowedNames);
   const context: ServiceContext = {
     clusterId: ident.clusterId,
     storeId: ident.storeId,

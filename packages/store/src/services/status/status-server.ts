@@ -3,6 +3,7 @@
  * path: every response is built on request.
  */
 import type { HttpGate } from '@tessera/access';
+import type { AllowedNames } from '@tessera/access/tls';
 import { describeError, JsonLimitError, parseRequestJson } from '@tessera/base';
 import {
   type Clock,
@@ -19,7 +20,6 @@ import type { ResourceControl } from '@tessera/storage';
 import { CONFIG, ConfigError, configJson } from '../../config/config.ts';
 import type { OnlineConfig } from '../../config/online-config.ts';
 import type { SlowLog } from '../../core/metrics/slow-log.ts';
-import { rejectCommonName } from '../../tls.ts';
 import type { BusyKeys } from '../busy-keys/busy-keys.ts';
 import type { SelfRepair } from '../repair/self-repair.ts';
 import { regionStatus } from './region-status.ts';
@@ -41,8 +41,8 @@ export interface StatusParts {
   readonly configPath: string | undefined;
   /** Undefined if authorization is disabled. */
   readonly gate: HttpGate | undefined;
-  /** `security.cert-allowed-cn`. If it is empty, any name is allowed. */
-  readonly allowedCommonNames: readonly string[];
+  /** Undefined without TLS. */
+  readonly allowedNames: AllowedNames | undefined;
   peerOf(regionId: number): Parameters<typeof regionStatus>[0] | undefined;
 }
 
@@ -103,9 +103,9 @@ export class StatusServer {
 
   async #route(request: HttpRequest, path: string, query: URLSearchParams): Promise<HttpResponse> {
     const { method } = request;
-    const { gate, allowedCommonNames } = this.#parts;
+    const { gate, allowedNames } = this.#parts;
     const open = method === 'GET' && OPEN_PATHS.has(path);
-    if (!open && rejectCommonName(allowedCommonNames, request.peerCommonName) !== undefined) {
+    if (!open && allowedNames?.reject(request) !== undefined) {
       return text(403, 'certificate role error');
     }
     if (isForeignChange(request))
