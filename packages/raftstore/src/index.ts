@@ -9,6 +9,7 @@ export {
   takeStoreReads,
 } from './admin/region-stats.ts';
 export { batchSplit, fittingSplitKeys, type KeySpan, type SplitIds } from './admin/split-check.ts';
+export { moveLeaders } from './admin/successors.ts';
 export { listenTo, stopListening } from './apply/listeners.ts';
 export { DEFAULT_RAFTSTORE_CONFIG, type RaftstoreConfig } from './common/config.ts';
 export type { StoreKind } from './common/other-stores.ts';

@@ -5,7 +5,7 @@
  * A leader moves only to a store whose disk is several times faster, and only if a quorum is left that does not depend
  * on this disk. Leaders therefore stay when all disks are slow, and in regions with one or two voters.
  */
-import { type Peer as MetaPeer, PeerRole } from '@tessera/proto/metapb';
+
 import { notLeader } from '@tessera/storage';
 import type { SlowScore } from '../common/slow-score.ts';
 import type { Amnesia } from '../liveness/amnesia.ts';
@@ -14,6 +14,7 @@ import type { Peer } from '../peer/peer.ts';
 import type { RegionPause } from '../region/region-pause.ts';
 import { transferFlaw } from './admin-check.ts';
 import { beginTransfer, type TransferringStore } from './leader-transfer.ts';
+import { moveLeaders, type Successors, votersOf } from './successors.ts';
 
 /** Each transfer is an election, so this equals the rate of elections after a store has failed. */
 const TRANSFERS_PER_TICK = 256;
@@ -53,7 +54,12 @@ export class DiskFailover {
     if (diskHealth.condition === 'healthy') slowness.release();
     else if ([...regions.stores.keys()].some((storeId) => this.#isBetter(storeId))) {
       slowness.holdAtSlow();
-      this.#transferLeaders(isStalled);
+      moveLeaders(this.#store, {
+        limit: TRANSFERS_PER_TICK,
+        countsPending: false,
+        canTakeOver: (storeId) => this.#isBetter(storeId),
+        transfer: (peer, successors) => this.#transfer(peer, successors, isStalled),
+      });
     }
     if (isStalled) this.#failRequests();
     if (diskHealth.needsSample && this.#store.nowMs() - this.#sampledMs >= SAMPLE_MS) {
@@ -73,20 +79,9 @@ export class DiskFailover {
     return diskHealth.isWorseThan(delayMs) && hibernation.isAlive(storeId);
   }
 
-  #transferLeaders(isStalled: boolean): void {
-    const { hibernation, peers } = this.#store;
-    let left = TRANSFERS_PER_TICK;
-    // Regions that are in use go first.
-    for (const peer of new Set([...hibernation.awake, ...peers.values()])) {
-      if (!peer.isLeader || peer.forced || peer.installing || peer.destroyed || peer.raft.transferee !== 0) continue;
-      if (this.#transfer(peer, isStalled) && --left === 0) return;
-    }
-  }
-
-  #transfer(peer: Peer, isStalled: boolean): boolean {
+  #transfer(peer: Peer, successors: Successors, isStalled: boolean): boolean {
     const store = this.#store;
-    const successors = this.#successorsOf(peer);
-    if (successors[0] === undefined) return false;
+    if (2 * (successors.length + (store.diskHealth.isLogFast ? 1 : 0)) <= votersOf(peer.region).length) return false;
     const mayTransfer = !peer.merging && !peer.region.isInFlashback && !store.pause.active;
     const ready = mayTransfer ? successors.find((to) => transferFlaw(store, peer, to) === undefined) : undefined;
     if (ready === undefined && !isStalled) return false;
@@ -103,17 +98,6 @@ export class DiskFailover {
       peer.raft.transferLeader((ready ?? successors[0]).id);
     } else beginTransfer(store, peer, ready);
     return true;
-  }
-
-  /** Returns the voters that would lead the region better, starting with the longest log. */
-  #successorsOf({ region, raft }: Peer): MetaPeer[] {
-    const { diskHealth, env } = this.#store;
-    const voters = region.peers.filter(({ role }) => role === PeerRole.Voter || role === PeerRole.IncomingVoter);
-    const better = voters.filter(({ storeId }) => this.#isBetter(storeId));
-    if (2 * (better.length + (diskHealth.isLogFast ? 1 : 0)) <= voters.length || better.length === 0) return [];
-    // The rotation spreads the leaders over members with equal logs.
-    better.push(...better.splice(0, env.random.u32() % better.length));
-    return better.sort((a, b) => raft.matchOf(b.id) - raft.matchOf(a.id));
   }
 
   /** Fails the requests that wait at followers for entries that they cannot apply, so that clients try the leader. */

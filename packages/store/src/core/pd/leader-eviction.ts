@@ -1,8 +1,7 @@
 /** Moves leaders off this store without PD's help: before a shutdown, and while the store is cut off from PD. */
 import { type Clock, sleep } from '@tessera/env';
-import { PeerRole } from '@tessera/proto/metapb';
 import * as pdpb from '@tessera/proto/pdpb';
-import type { RaftStore } from '@tessera/raftstore';
+import { moveLeaders, type RaftStore } from '@tessera/raftstore';
 
 /** The maximum number of transfers in one round. Each transfer is an election. */
 const TRANSFERS_MAX = 512;
@@ -27,26 +26,17 @@ export function transferLeaders(
   { store, instruct }: EvictionOptions,
   canTakeOver: (storeId: number) => boolean,
 ): number {
-  const isTarget = (storeId: number): boolean =>
-    storeId !== store.storeId && canTakeOver(storeId) && store.hibernation.isAlive(storeId);
-  if (![...store.regions.stores.keys()].some(isTarget)) return 0;
-  let count = 0;
-  for (const peer of new Set([...store.hibernation.awake, ...store.peers.values()])) {
-    const { id, regionEpoch, peers } = peer.region;
-    if (!peer.isLeader) continue;
-    const targets = peers.filter(({ role, storeId }) => role === PeerRole.Voter && isTarget(storeId));
-    if (targets.length === 0) continue;
-    if (peer.raft.transferee === 0) {
-      // Writes pause until the target has caught up.
-      const current = targets.filter((target) => peer.raft.matchOf(target.id) >= peer.raft.committed);
-      const choices = current.length > 0 ? current : targets;
-      const transferLeader = { peer: choices[store.env.random.u32() % choices.length] };
-      const step = pdpb.RegionHeartbeatResponse.encode({ regionId: id, regionEpoch, transferLeader });
+  return moveLeaders(store, {
+    limit: TRANSFERS_MAX,
+    countsPending: true,
+    canTakeOver,
+    // Writes pause until the successor has caught up.
+    transfer: ({ region: { id: regionId, regionEpoch } }, [peer]) => {
+      const step = pdpb.RegionHeartbeatResponse.encode({ regionId, regionEpoch, transferLeader: { peer } });
       instruct(pdpb.RegionHeartbeatResponse.decode(step));
-    }
-    if (++count === TRANSFERS_MAX) break;
-  }
-  return count;
+      return true;
+    },
+  });
 }
 
 /**
