@@ -5,7 +5,7 @@
 import { copyBytes, type Prng } from '@tessera/base';
 import { RaftMessage } from '@tessera/proto/raft_serverpb';
 import { FetchRangeRequest, FetchRangeResponse } from '@tessera/proto/tesserapb';
-import { finishSnapshot, openSnapshot, receiveMessages, type Transport } from '@tessera/raftstore';
+import type { Transport } from '@tessera/raftstore';
 import type { Links } from './links.ts';
 import type { Scheduler } from './scheduler.ts';
 import type { SimStore } from './sim-store.ts';
@@ -92,7 +92,7 @@ export class SimNet {
         node?.process?.after(0, 'net', () => {
           if (node.store === undefined) return;
           this.counts.delivered++;
-          receiveMessages(node.store, [RaftMessage.decode(copyBytes(bytes))]);
+          node.store.commands.receiveMessages([RaftMessage.decode(copyBytes(bytes))]);
         });
       });
     }
@@ -105,7 +105,7 @@ export class SimNet {
     const reaches = (): boolean => node?.store === store && !isPaused(node) && this.#links.reaches(from, to);
     if (store === undefined || !reaches()) return false;
     const message = RaftMessage.decode(copyBytes(head));
-    const receiver = openSnapshot(store, message);
+    const receiver = store.commands.openSnapshot(message);
     if (receiver === undefined) return false;
     const broken = (): false => {
       void receiver.abandon();
@@ -130,7 +130,7 @@ export class SimNet {
         if (reaches() && !receiver.complete) void receiver.abandon();
       });
     }
-    if (!(await finishSnapshot(store, message, receiver))) return false;
+    if (!(await store.commands.finishSnapshot(message, receiver))) return false;
     this.counts.snapshots++;
     return true;
   }

@@ -20,7 +20,6 @@ import {
   RaftStore,
   type RaftstoreConfig,
   RegionKv,
-  receiveMessages,
 } from '@tessera/raftstore';
 
 const STORES = 3;
@@ -65,10 +64,7 @@ export class RaftCluster {
       send: (to: number, messages: readonly RaftMessage[]) => {
         const wire = messages.map((message) => RaftMessage.encode(message));
         setImmediate(() =>
-          receiveMessages(
-            this.#node(to).store,
-            wire.map((bytes) => RaftMessage.decode(bytes)),
-          ),
+          this.#node(to).store.commands.receiveMessages(wire.map((bytes) => RaftMessage.decode(bytes))),
         );
       },
       sendSnapshot: (_to: number, _head: RaftMessage, _chunks: unknown, done: (delivered: boolean) => void) =>

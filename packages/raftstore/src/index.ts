@@ -1,32 +1,24 @@
 /** The package's entry point: the raft-replicated regions of one store. */
 
-export {
-  countQuery,
-  type RegionFacts,
-  type StoreReads,
-  silentMs,
-  takeRegionFacts,
-  takeStoreReads,
-} from './admin/region-stats.ts';
+export type { RegionFacts, StoreReads } from './admin/region-stats.ts';
 export { batchSplit, fittingSplitKeys, type KeySpan, type SplitIds } from './admin/split-check.ts';
-export { moveLeaders } from './admin/successors.ts';
-export { listenTo, stopListening } from './apply/listeners.ts';
+export { type OpenedRaftStore, openRaftStore, type RaftStoreApi } from './api.ts';
 export { DEFAULT_RAFTSTORE_CONFIG, type RaftstoreConfig } from './common/config.ts';
 export type { StoreKind } from './common/other-stores.ts';
 export type { ChangeListener, ImportedTables, Observer, RaftStoreOptions, Transport } from './common/ports.ts';
 export { SlowTrend } from './common/slow-trend.ts';
-export { finishSnapshot, openSnapshot, receiveMessages, removeStalePeer } from './inbound/receive.ts';
 export { QUERY_KINDS, type QueryKind, type ReadTraffic, readQueriesOf } from './peer/peer-stats.ts';
+export type { Replica } from './peer/replica.ts';
+/** For the simulator and benchmarks. Packages use `openRaftStore`, which the linter enforces. */
 export { RaftStore } from './raftstore.ts';
 export type { ReadCounts } from './read-counts.ts';
-export { Recovery } from './recovery/recovery.ts';
 export { isOnlyVoter } from './region/amnesia-record.ts';
 export { withoutParting } from './region/key-groups.ts';
 export { newEpoch, newPeer, newRegion, sameEpoch } from './region/region.ts';
 export { RegionKv } from './region-kv.ts';
 export { describeRange } from './repair/repairs.ts';
+export type { Replicas } from './replicas.ts';
 export { RateLimiter } from './snapshot/rate-limiter.ts';
 export type { SnapshotReceiver } from './snapshot/snapshot-receiver.ts';
 export type { SentSnapshot } from './snapshot/snapshots.ts';
-export { raftMemoryBytes } from './store/memory-pressure.ts';
 export type { ReplicationMode } from './store/replication-mode.ts';

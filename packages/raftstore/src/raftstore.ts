@@ -13,6 +13,7 @@
  *   durable.
  * - Initialized peers, including those that are installing a snapshot, never overlap.
  */
+
 import type { FlushOptions, KvEngine } from '@tessera/engine';
 import { DiskHealth, type Env } from '@tessera/env';
 import type { Region } from '@tessera/proto/metapb';
@@ -46,6 +47,8 @@ import type { ApplyState, Tombstone } from './region/local-state.ts';
 import { confStateOf, peerOnStore } from './region/region.ts';
 import { RegionPause } from './region/region-pause.ts';
 import { Repairs } from './repair/repairs.ts';
+import { ReplicaCommands } from './replica-commands.ts';
+import { Replicas } from './replicas.ts';
 import { Snapshots } from './snapshot/snapshots.ts';
 import { ApplyContext } from './store/apply-context.ts';
 import { DiskSpace } from './store/disk-space.ts';
@@ -67,6 +70,8 @@ export class RaftStore {
   /** The peers by region id. */
   readonly peers = new Map<number, Peer>();
   readonly regions = new RegionIndex();
+  readonly replicas: Replicas = new Replicas(this);
+  readonly commands: ReplicaCommands = new ReplicaCommands(this);
   /** Regions whose local peer was removed or merged. */
   readonly tombstones = new Map<number, Tombstone>();
   /** Regions whose tombstone is not durable yet. No new peer may be created for them. */

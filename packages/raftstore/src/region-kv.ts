@@ -9,7 +9,6 @@ import { assert, must } from '@tessera/base';
 import type { WriteBatch } from '@tessera/engine';
 import type { SSTMeta } from '@tessera/proto/import_sstpb';
 import { type Context, DiskFullOpt } from '@tessera/proto/kvrpcpb';
-import type { Region } from '@tessera/proto/metapb';
 import {
   AdminCmdType,
   AdminRequest,
@@ -108,9 +107,10 @@ export class RegionKv implements RaftKv {
     return this.reads.local(this.#again(context, readTs));
   }
 
-  /** Returns a snapshot of the data that the peer has applied, whether or not it is the leader. */
-  localSnapshot(peer: Peer): RegionSnapshot | RegionRejection {
-    return this.#view(peer);
+  /** Returns a snapshot of the data that the region's replica has applied, whether or not it is the leader. */
+  localSnapshot(regionId: number): RegionSnapshot | RegionRejection {
+    const peer = this.#store.peers.get(regionId);
+    return peer === undefined ? { kind: 'refused', error: regionNotFound(regionId) } : this.#view(peer);
   }
 
   /** Validates the request again after the ReadIndex round, because the region may have changed. */
@@ -240,7 +240,7 @@ export class RegionKv implements RaftKv {
     if (this.#store.stopped) return storeIsClosing();
     const error = checkContext(context, this.#store.storeId, peer, isRead);
     if (error?.epochNotMatch !== undefined && peer !== undefined) {
-      return epochNotMatch(context.regionEpoch, peer.region, this.current(peer));
+      return epochNotMatch(context.regionEpoch, peer.region, this.#store.replicas.withSiblings(peer.region.id));
     }
     if (
       peer?.halted !== undefined &&
@@ -276,16 +276,6 @@ export class RegionKv implements RaftKv {
     // first to know when PrepareMerge commits.
     if (isRead) return peer.merge === undefined ? undefined : readIndexNotReady(regionId);
     return peer.merging ? proposalInMergingMode(regionId) : undefined;
-  }
-
-  /** Returns the region and those split from it, so that a client can update its cache in one step. */
-  current(peer: Peer): Region[] {
-    const regions = [peer.region];
-    for (const id of peer.siblings) {
-      const sibling = this.#store.peers.get(id);
-      if (sibling?.initialized === true) regions.push(sibling.region);
-    }
-    return regions;
   }
 
   #checkAdmin(context: Context, peer: Peer | undefined, request: AdminRequest): RegionError | undefined {

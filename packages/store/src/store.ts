@@ -6,7 +6,6 @@ import { describeError, must } from '@tessera/base';
 import { type Env, withDescriptorRetries } from '@tessera/env';
 import type { DirectStore } from '@tessera/grpc';
 import { openProfiling, type Profiling } from '@tessera/profiling';
-import { Recovery, takeStoreReads } from '@tessera/raftstore';
 import { checkStoreConfig } from './config/config.ts';
 import type { StoreConfig } from './config/items.ts';
 import { followLogLevel } from './config/log-level.ts';
@@ -240,7 +239,12 @@ async function openStore(env: Env, given: StoreConfig, options: StoreOptions): P
     service.context.health.serving = false;
     reporting.heartbeat.close();
   });
-  log.info?.('store is ready', { store: ident.storeId, address, statusAddress, regions: replication.store.peers.size });
+  log.info?.('store is ready', {
+    store: ident.storeId,
+    address,
+    statusAddress,
+    regions: replication.store.replicas.count,
+  });
   const direct = new DirectService(service.context, config['raftstore.raft-entry-max-size']);
   const all = parts.move();
   let closing: Promise<void> | undefined;
@@ -336,14 +340,14 @@ function startReporting(
     storeId: ident.storeId,
     startSeconds: Math.floor(clock.wallMs() / 1000),
     written: () => store.written,
-    takeReads: () => takeStoreReads(store),
-    regions: () => ({ count: store.peers.size, busy: store.busy }),
+    takeReads: () => store.commands.takeStoreReads(),
+    regions: () => ({ count: store.replicas.count, busy: store.busy }),
     slowScore: () => store.slowness.round(store.nowMs()),
     syncMs: () => store.slowness.meanSyncMs,
     snapshots: store.snapshots,
     repair: service.repair,
     cpuSeconds: options.cpuSeconds,
-    recovery: new Recovery(store),
+    recovery: replication.recovery,
     replication: new ReplicationModes(store, pd, log),
     amnesia: store.amnesia,
     diskHealth: store.diskHealth,
@@ -426,7 +430,7 @@ function startReporting(
     configPath: options.configPath,
     gate: storeContext.users?.http,
     allowedNames: storeContext.certificates?.allowedNames,
-    peerOf: (regionId) => store.peers.get(regionId),
+    peerOf: (regionId) => store.replicas.get(regionId),
   });
   return { eviction: { clock, store, instruct }, heartbeat, space, status };
 }

@@ -9,6 +9,7 @@
  * An on-demand check uses a ComputeHash entry with a context. It only marks a log index here: the store hashes and
  * compares the replicas, and does not stop on a mismatch.
  */
+
 import { crc32c, equalBytes, TesseraError, toHex } from '@tessera/base';
 import { dataEndKey, dataKey } from '@tessera/codec';
 import { type ColumnFamily, type EngineSnapshot, isCorruption, runRead } from '@tessera/engine';
@@ -16,6 +17,7 @@ import type { Region } from '@tessera/proto/metapb';
 import { AdminCmdType, type VerifyHashRequest } from '@tessera/proto/raft_cmdpb';
 import { PeerState, RegionLocalState } from '@tessera/proto/raft_serverpb';
 import type { Peer } from '../peer/peer.ts';
+import type { Replica } from '../peer/replica.ts';
 import { encodeAdmin } from '../region/command.ts';
 import { DATA_FAMILIES } from '../snapshot/snapshot.ts';
 import type { StoreCore } from '../store/store-core.ts';
@@ -39,7 +41,7 @@ export class ConsistencyCheck {
   /** The number of checks that passed on this store. */
   passed = 0;
   /** Called for a ComputeHash entry with a (borrowed) context, while the engine holds exactly the entries before it. */
-  onRequested: ((peer: Peer, index: number, context: Uint8Array) => void) | undefined;
+  onRequested: ((replica: Replica, index: number, context: Uint8Array) => void) | undefined;
 
   constructor(store: StoreCore) {
     this.#store = store;

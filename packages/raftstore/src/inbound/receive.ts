@@ -26,7 +26,7 @@ import type { Snapshots } from '../snapshot/snapshots.ts';
 import type { MemoryPressure } from '../store/memory-pressure.ts';
 import { classify } from './classify.ts';
 
-interface ReceivingStore extends TransferringStore {
+export interface ReceivingStore extends TransferringStore {
   readonly applies: ApplyQueue;
   readonly amnesia: Amnesia;
   readonly hibernation: Hibernation;

@@ -14,6 +14,7 @@
  * The peer owns its state. Other files read it through getters and change it through named transitions, which assert
  * the state that they start from. "Peer states" in DESIGN.md draws the state machines.
  */
+
 import { assert } from '@tessera/base';
 import { RAFT_INIT_LOG_INDEX } from '@tessera/codec';
 import type { WriteBatch } from '@tessera/engine';
@@ -40,6 +41,7 @@ import { PeerReads, type Replies } from './peer-reads.ts';
 import { PeerStats } from './peer-stats.ts';
 import type { PeerStorage } from './peer-storage.ts';
 import type { BatchingState } from './proposal-batcher.ts';
+import type { Replica } from './replica.ts';
 import { StoreLease } from './store-lease.ts';
 import { WriterCount } from './writer-count.ts';
 
@@ -85,7 +87,7 @@ const NO_MERGE: MergePhase = { kind: 'none' };
 const AWAKE: Activity = { kind: 'awake' };
 const HIBERNATED: Activity = { kind: 'hibernated' };
 
-export class Peer implements PeerState {
+export class Peer implements PeerState, Replica {
   readonly peerId: number;
   readonly storage: PeerStorage;
   readonly raft: Raft;
@@ -207,6 +209,16 @@ export class Peer implements PeerState {
 
   get applied(): number {
     return this.#apply.applied;
+  }
+
+  /** The index of the last entry in the raft log, including entries that are not durable yet. */
+  get lastIndex(): number {
+    return this.raft.lastIndex;
+  }
+
+  /** Whether a membership change has been proposed and not yet applied. */
+  get changingMembers(): boolean {
+    return this.raft.confChangePending;
   }
 
   /** Whether the region has no request, entry or snapshot in flight. */

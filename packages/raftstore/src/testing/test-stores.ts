@@ -23,6 +23,8 @@ import { RaftStore } from '../raftstore.ts';
 import { newEpoch, newPeer, newRegion } from '../region/region.ts';
 import { RegionKv } from '../region-kv.ts';
 
+export { ReplicaCommands } from '../replica-commands.ts';
+
 export interface TestStoresOptions {
   readonly count?: number;
   /** The number of regions. They cover the key space, have peers on all stores, and are numbered from 1. */

@@ -78,12 +78,8 @@ async function findObstacle(
   to: StorageApi,
   v1Only: Ranges,
 ): Promise<string | undefined> {
-  // Such writes are only in the Raft log, where the scans below do not find them. The first entry of a leader that was
-  // elected during this start is empty.
-  const lagging = [...store.peers.values()].find(({ applied, raft }) => {
-    const entries = raft.lastIndex - applied > 1 ? 'many' : raft.entries(applied + 1, raft.lastIndex + 1);
-    return typeof entries === 'string' || entries.some(({ data }) => data.length > 0);
-  })?.region;
+  // Such writes are only in the Raft log, where the scans below do not find them.
+  const lagging = [...store.replicas.regionIds()].find((id) => store.replicas.hasUnappliedWrites(id));
   const involvesV2 = from === 'V2' || to === 'V2';
   const v1Key = involvesV2 ? await firstKey(engine, v1Only) : undefined;
   if (from === 'V2' && v1Key !== undefined) {
@@ -91,7 +87,7 @@ async function findObstacle(
     return txnKey && `found a transactional key, which cannot be read with \`storage.enable-ttl\`: ${txnKey}`;
   }
   if (lagging !== undefined) {
-    return `region ${lagging.id} has writes to apply: start the store with its previous settings, and stop it cleanly`;
+    return `region ${lagging} has writes to apply: start the store with its previous settings, and stop it cleanly`;
   }
   if (!involvesV2) {
     const key = await firstKey(engine, ALL);

@@ -23,7 +23,8 @@ export async function beginFirstRegion(
 ): Promise<void> {
   if (joined.region === undefined || !joined.bootstrapped) return;
   const region = regionOf(joined.storeId, joined.region);
-  if (!store.peers.has(region.id) && !store.tombstones.has(region.id)) await store.bootstrap(region);
+  if (store.replicas.get(region.id) === undefined && !store.replicas.tombstones.has(region.id))
+    await store.bootstrap(region);
   await writeIdent(disk, config['storage.data-dir'], { ...joined, region: undefined });
 }
 
@@ -39,7 +40,7 @@ export async function untilLeadersKnown(
   { env, pd, log, signal }: FirstRegionContext,
   { store }: Replication,
 ): Promise<void> {
-  const own = [...store.peers.values()].find(({ region }) => region.peers.length === 1);
+  const own = [...store.replicas.all()].find(({ region }) => region.peers.length === 1);
   if (own === undefined) return;
   const endMs = env.clock.monotonicMs() + LEADER_WAIT_MS;
   for (let leftMs = LEADER_WAIT_MS; leftMs > 0; leftMs = endMs - env.clock.monotonicMs()) {

@@ -5,7 +5,7 @@
  */
 import { sleep } from '@tessera/env';
 import type * as metapb from '@tessera/proto/metapb';
-import { isOnlyVoter, type RaftStore } from '@tessera/raftstore';
+import { isOnlyVoter, type RaftStoreApi } from '@tessera/raftstore';
 import { reportedVersion } from '../common/reported-version.ts';
 import { StoreError, type StoreIdent } from '../common/store-ident.ts';
 import { knownStoreOf } from '../common/store-kinds.ts';
@@ -18,7 +18,7 @@ import { rejectDuplicateStore } from './duplicate-store.ts';
 const EVIDENCE_MS = 3000;
 
 export interface Registrant {
-  readonly store: RaftStore;
+  readonly store: RaftStoreApi;
   readonly ident: StoreIdent;
   readonly address: string;
   readonly statusAddress: string;
@@ -27,7 +27,7 @@ export interface Registrant {
 /** Compares the data directory with what PD knows of this store. Call it before the first heartbeat. */
 export async function checkForOlderCopy(
   context: StoreContext,
-  store: RaftStore,
+  store: RaftStoreApi,
   stores: readonly metapb.Store[],
 ): Promise<void> {
   const { pd, ident, clusterState } = context;
@@ -49,15 +49,15 @@ export async function checkForOlderCopy(
   await confirmOnlyVoters(context, store);
 }
 
-function regionsOfOnlyVoters({ peers, storeId }: RaftStore): metapb.Region[] {
-  return [...peers.values()].map(({ region }) => region).filter((region) => isOnlyVoter(region, storeId));
+function regionsOfOnlyVoters({ replicas, storeId }: RaftStoreApi): metapb.Region[] {
+  return [...replicas.all()].map(({ region }) => region).filter((region) => isOnlyVoter(region, storeId));
 }
 
 /**
  * Rejects if this store is an older copy from a time when it had the only voter for keys that have other voters now.
  * The regions are looked up by key, because they may have been split or merged since.
  */
-export async function confirmOnlyVoters(context: StoreContext, store: RaftStore): Promise<void> {
+export async function confirmOnlyVoters(context: StoreContext, store: RaftStoreApi): Promise<void> {
   for (const { id, startKey, endKey } of regionsOfOnlyVoters(store)) {
     const known = await retryWhilePdIsDown(context, 'regions', (abortable) =>
       context.pd.scanRegions(startKey, endKey, 0, abortable),
@@ -72,7 +72,7 @@ export async function confirmOnlyVoters(context: StoreContext, store: RaftStore)
 }
 
 /** In a start without PD, gives stores that the directory does not know the time to report that it is an older copy. */
-export async function awaitOtherStores({ env, signal }: StoreContext, store: RaftStore): Promise<void> {
+export async function awaitOtherStores({ env, signal }: StoreContext, store: RaftStoreApi): Promise<void> {
   if (regionsOfOnlyVoters(store).length > 0) await store.amnesia.awaitEvidence(sleep(env.clock, EVIDENCE_MS, signal));
 }
 

@@ -8,7 +8,7 @@
  */
 import { EMPTY_BYTES, TesseraError, utf8 } from '@tessera/base';
 import { type Disk, makeDurableDirectory } from '@tessera/env';
-import { isOnlyVoter, type RaftStore } from '@tessera/raftstore';
+import { isOnlyVoter, type RaftStoreApi } from '@tessera/raftstore';
 import { replaceFile } from '../../config/config-file.ts';
 import { StoreError, writeIdent } from '../common/store-ident.ts';
 import type { StoreContext } from '../store-context.ts';
@@ -62,7 +62,7 @@ export async function beginReplacement({ env, config, ident }: StoreContext): Pr
 }
 
 /** Call it before the store receives messages. */
-export async function finishReplacement({ env, config }: StoreContext, store: RaftStore): Promise<void> {
+export async function finishReplacement({ env, config }: StoreContext, store: RaftStoreApi): Promise<void> {
   if (!store.amnesia.suspectsAllIds) store.amnesia.onLoss('corrupt-log', 'the data of the store was replaced');
   await store.raftLog.flushed();
   await env.disk.remove(`${config['storage.data-dir']}/${MARKER}`);

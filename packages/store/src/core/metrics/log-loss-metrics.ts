@@ -1,8 +1,8 @@
 /** Metrics of the recovery from a corrupt raft log or an older copy of the data directory. */
 import { family } from '@tessera/profiling/metrics';
-import type { RaftStore } from '@tessera/raftstore';
+import type { RaftStoreApi } from '@tessera/raftstore';
 
-export function logLossMetrics({ counts, peerCount }: RaftStore['amnesia']): string {
+export function logLossMetrics({ counts, peerCount }: RaftStoreApi['amnesia']): string {
   const causes = ['corrupt-log', 'older-copy'] as const;
   return (
     family(

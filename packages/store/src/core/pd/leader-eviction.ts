@@ -1,7 +1,7 @@
 /** Moves leaders off this store without PD's help: before a shutdown, and while the store is cut off from PD. */
 import { type Clock, sleep } from '@tessera/env';
 import * as pdpb from '@tessera/proto/pdpb';
-import { moveLeaders, type RaftStore } from '@tessera/raftstore';
+import type { RaftStoreApi } from '@tessera/raftstore';
 
 /** The maximum number of transfers in one round. Each transfer is an election. */
 const TRANSFERS_MAX = 512;
@@ -13,7 +13,7 @@ const LINGER_MS = 300;
 
 export interface EvictionOptions {
   readonly clock: Clock;
-  readonly store: RaftStore;
+  readonly store: RaftStoreApi;
   /** Executes an operator step as if PD had sent it. */
   readonly instruct: (step: pdpb.RegionHeartbeatResponse) => void;
 }
@@ -26,16 +26,9 @@ export function transferLeaders(
   { store, instruct }: EvictionOptions,
   canTakeOver: (storeId: number) => boolean,
 ): number {
-  return moveLeaders(store, {
-    limit: TRANSFERS_MAX,
-    countsPending: true,
-    canTakeOver,
-    // Writes pause until the successor has caught up.
-    transfer: ({ region: { id: regionId, regionEpoch } }, [peer]) => {
-      const step = pdpb.RegionHeartbeatResponse.encode({ regionId, regionEpoch, transferLeader: { peer } });
-      instruct(pdpb.RegionHeartbeatResponse.decode(step));
-      return true;
-    },
+  return store.commands.evictLeaders(TRANSFERS_MAX, canTakeOver, ({ id: regionId, regionEpoch }, peer) => {
+    const step = pdpb.RegionHeartbeatResponse.encode({ regionId, regionEpoch, transferLeader: { peer } });
+    instruct(pdpb.RegionHeartbeatResponse.decode(step));
   });
 }
 
@@ -45,7 +38,7 @@ export function transferLeaders(
  */
 export async function evictLeaders(options: EvictionOptions, timeoutMs: number): Promise<void> {
   const { clock, store } = options;
-  if (store.regions.stores.size === 0) return;
+  if (!store.replicas.hasRemoteMembers) return;
   const canTakeOver = (storeId: number): boolean => {
     const { isStopping, condition } = store.others.statusOf(storeId);
     return !isStopping && condition !== 'stalled';
@@ -57,7 +50,7 @@ export async function evictLeaders(options: EvictionOptions, timeoutMs: number):
     const isDone = transferLeaders(options, canTakeOver) === 0;
     if (isDone && clock.monotonicMs() - movedMs >= LINGER_MS) return;
     await sleep(clock, ROUND_MS);
-    const leaders = [...store.peers.values()].filter(({ isLeader }) => isLeader).length;
+    const leaders = [...store.replicas.all()].filter(({ isLeader }) => isLeader).length;
     if (leaders < fewest || store.plannedStops.isNeeded) movedMs = clock.monotonicMs();
     fewest = Math.min(fewest, leaders);
   }

@@ -43,7 +43,7 @@ async function probeUntilAborted(options: PdIsolationOptions, signal: AbortSigna
   let succeeded = false;
   while (!store.stopped) {
     // Without other replicas, there is no store that could take over.
-    if (!isInFlight && store.regions.stores.size > 0) {
+    if (!isInFlight && store.replicas.hasRemoteMembers) {
       isInFlight = true;
       succeeded = false;
       // The call keeps its normal timeout. A shorter one would make the client drop its connection to a slow PD.
@@ -56,7 +56,7 @@ async function probeUntilAborted(options: PdIsolationOptions, signal: AbortSigna
         });
     }
     await sleep(clock, PROBE_MS, signal);
-    if (store.regions.stores.size === 0) continue;
+    if (!store.replicas.hasRemoteMembers) continue;
     successes = succeeded ? successes + 1 : 0;
     failures = succeeded ? 0 : failures + 1;
     if (failures < FAILURES_UNTIL_ISOLATED) {

@@ -9,11 +9,11 @@ import { Context, type ContextInit } from '@tessera/proto/kvrpcpb';
 import type { Region } from '@tessera/proto/metapb';
 import * as pdpb from '@tessera/proto/pdpb';
 import { AdminCmdType, AdminRequest, type AdminRequestInit } from '@tessera/proto/raft_cmdpb';
-import { batchSplit, fittingSplitKeys, type RaftStore, type RegionKv, withoutParting } from '@tessera/raftstore';
+import { batchSplit, fittingSplitKeys, type RaftStoreApi, type RegionKv, withoutParting } from '@tessera/raftstore';
 import type { RegionError } from '@tessera/storage';
 
 export interface RegionAdminOptions {
-  readonly store: RaftStore;
+  readonly store: RaftStoreApi;
   readonly kv: RegionKv;
   readonly pd: PdClient;
   readonly log: Logger;
@@ -64,7 +64,7 @@ export class RegionAdmin {
   }
 
   #contextOf({ regionId, regionEpoch, targetPeer }: pdpb.RegionHeartbeatResponse): Context | undefined {
-    const peer = this.#options.store.peers.get(regionId);
+    const peer = this.#options.store.replicas.get(regionId);
     // Another leader has been elected in the meantime. PD will learn of it and send the operator there.
     if (peer === undefined || !peer.isLeader || (targetPeer !== undefined && targetPeer.id !== peer.peerId)) return;
     return contextOf({ regionId, regionEpoch, peer: { id: peer.peerId, storeId: this.#options.store.storeId } });
@@ -87,10 +87,8 @@ export class RegionAdmin {
   /** Splits the region in the middle if `keys` is undefined. */
   async #splitForPd(context: Context, keys: readonly Uint8Array[] | undefined): Promise<void> {
     const { store, log } = this.#options;
-    const peer = store.peers.get(context.regionId);
-    if (peer === undefined) return;
     try {
-      const middle = keys === undefined ? await store.splits.halve(peer) : undefined;
+      const middle = keys === undefined ? await store.commands.findMiddleKey(context.regionId) : undefined;
       const wanted = keys ?? (middle === undefined ? [] : [middle]);
       await this.#splitQuietly(context, wanted);
     } catch (error) {
@@ -108,7 +106,7 @@ export class RegionAdmin {
   /** Called when the split check finds that a region is too large. */
   splitWanted(region: Region, keys: readonly Uint8Array[]): void {
     const { store } = this.#options;
-    const peer = store.peers.get(region.id);
+    const peer = store.replicas.get(region.id);
     if (peer === undefined) return;
     const { id: regionId, regionEpoch } = region;
     void this.#splitQuietly(
@@ -130,7 +128,7 @@ export class RegionAdmin {
     const { regionId } = context;
     const refusal = this.#options.kv.refusal(context);
     if (refusal !== undefined) return { error: refusal };
-    const peer = must(this.#options.store.peers.get(regionId), 'a context that passed has its peer');
+    const peer = must(this.#options.store.replicas.get(regionId), 'a context that passed has its peer');
     const flaw = keys.length === 0 ? 'no split key is specified.' : 'split key should not be empty';
     if (keys.every((key) => key.length === 0))
       return { error: { message: `[region ${regionId}] ${peer.peerId} ${flaw}` } };
@@ -174,7 +172,7 @@ export class RegionAdmin {
     });
     if (error !== undefined) return { error };
     const regions = [...ids.map(({ newRegionId }) => newRegionId), region.id]
-      .map((id) => store.peers.get(id)?.region)
+      .map((id) => store.replicas.get(id)?.region)
       .filter((found) => found !== undefined)
       .sort((a, b) => compareBytes(a.startKey, b.startKey));
     log.info?.('region split', { region: region.id, into: regions.map(({ id }) => id).join(', ') });

@@ -9,7 +9,7 @@
 import type { Clock, Tasks, Timer } from '@tessera/env';
 import type { PdClient, RegionHeartbeats } from '@tessera/pd-client';
 import type * as pdpb from '@tessera/proto/pdpb';
-import { type Observer, type RaftStore, takeRegionFacts } from '@tessera/raftstore';
+import type { Observer, RaftStoreApi } from '@tessera/raftstore';
 import type { BackgroundMetrics } from '../metrics/background-metrics.ts';
 import { queryStats } from './read-traffic.ts';
 
@@ -19,7 +19,7 @@ export interface RegionReporterOptions {
   readonly clock: Clock;
   readonly tasks: Tasks;
   readonly pd: PdClient;
-  readonly store: RaftStore;
+  readonly store: RaftStoreApi;
   readonly background: BackgroundMetrics;
   /** Called with each operator step from PD. */
   instruct(instruction: pdpb.RegionHeartbeatResponse): void;
@@ -48,7 +48,7 @@ export class RegionReporter implements Observer {
     this.#options = options;
     this.#stream = options.pd.regionHeartbeats({
       connected: () => {
-        for (const id of options.store.peers.keys()) this.#due.add(id);
+        for (const id of options.store.replicas.regionIds()) this.#due.add(id);
         this.#later();
       },
       response: (response) => options.instruct(response),
@@ -93,13 +93,13 @@ export class RegionReporter implements Observer {
   }
 
   #tick(): void {
-    const { peers } = this.#options.store;
+    const { replicas } = this.#options.store;
     for (const id of this.#unhealthy) this.#due.add(id);
-    this.#credit += Math.min(TICK_MS, this.intervalMs) * peers.size;
+    this.#credit += Math.min(TICK_MS, this.intervalMs) * replicas.count;
     const share = Math.floor(this.#credit / this.intervalMs);
     this.#credit -= share * this.intervalMs;
     for (let i = 0; i < share; i++) {
-      if (this.#round.length === 0) this.#round = [...peers.keys()];
+      if (this.#round.length === 0) this.#round = [...replicas.regionIds()];
       const id = this.#round.pop();
       if (id !== undefined) this.#due.add(id);
     }
@@ -107,10 +107,9 @@ export class RegionReporter implements Observer {
   }
 
   #send(regionId: number): void {
-    const peer = this.#options.store.peers.get(regionId);
     this.#unhealthy.delete(regionId);
-    if (peer === undefined || !this.#stream.connected) return;
-    const facts = takeRegionFacts(this.#options.store, peer);
+    if (!this.#stream.connected) return;
+    const facts = this.#options.store.commands.takeRegionFacts(regionId);
     if (facts === undefined) return;
     if (facts.pendingPeers.length > 0 || facts.downPeers.length > 0) this.#unhealthy.add(regionId);
     if (this.#options.store.replicating.isCatchingUp(regionId)) this.#unhealthy.add(regionId);

@@ -8,14 +8,14 @@ import {
   type ReplicationStatus,
   type StoreDRAutoSyncStatusInit,
 } from '@tessera/proto/replication_modepb';
-import type { RaftStore, ReplicationMode } from '@tessera/raftstore';
+import type { RaftStoreApi, ReplicationMode } from '@tessera/raftstore';
 
 export class ReplicationModes {
-  readonly #store: Pick<RaftStore, 'replicating'>;
+  readonly #store: Pick<RaftStoreApi, 'replicating'>;
   readonly #pd: Pick<PdClient, 'getAllStores'>;
   readonly #log: Logger;
 
-  constructor(store: Pick<RaftStore, 'replicating'>, pd: PdClient, log: Logger) {
+  constructor(store: Pick<RaftStoreApi, 'replicating'>, pd: PdClient, log: Logger) {
     this.#store = store;
     this.#pd = pd;
     this.#log = log;

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { silentLogger } from '@tessera/base';
 import type { PdClient } from '@tessera/pd-client';
-import { newEpoch, newPeer, newRegion, type RaftStore } from '@tessera/raftstore';
+import { newEpoch, newPeer, newRegion, type RaftStoreApi } from '@tessera/raftstore';
+import { ReplicaCommands } from '@tessera/raftstore/testing';
 import { BackgroundMetrics } from '../metrics/background-metrics.ts';
 import { StalePeers } from './stale-peers.ts';
 
@@ -13,12 +14,13 @@ async function removedWhen(answer: Awaited<ReturnType<PdClient['getRegionById']>
   const removed: number[] = [];
   const region = newRegion(1, NO_KEY, NO_KEY, newEpoch(5, 1), [newPeer(11, 1), newPeer(12, 2)]);
   const peer = { peerId: 11, region, installing: false };
-  const store = {
+  const raftstore = {
     stopped: false,
     peers: new Map([[1, peer]]),
     lifecycle: { destroy: (_: unknown, confVer: number) => void removed.push(confVer) },
     applies: { ingestion: { holds: () => false } },
-  } as unknown as RaftStore;
+  };
+  const store = { commands: new ReplicaCommands(raftstore as never) } as RaftStoreApi;
   const pd = {
     getRegionById: async () => {
       if (answer instanceof Error) throw answer;

@@ -6,14 +6,14 @@
 import { describeError, type Logger } from '@tessera/base';
 import type { PdClient } from '@tessera/pd-client';
 import type { Region } from '@tessera/proto/metapb';
-import { type Observer, type RaftStore, removeStalePeer } from '@tessera/raftstore';
+import type { Observer, RaftStoreApi } from '@tessera/raftstore';
 import type { BackgroundMetrics } from '../metrics/background-metrics.ts';
 
 /** The maximum number of concurrent PD requests. A peer that is skipped is checked again later. */
 const REQUESTS_MAX = 16;
 
 export interface StalePeersOptions {
-  readonly store: RaftStore;
+  readonly store: RaftStoreApi;
   readonly pd: Pick<PdClient, 'getRegionById'>;
   readonly log: Logger;
   readonly background: BackgroundMetrics;
@@ -40,7 +40,7 @@ export class StalePeers implements Observer {
       const known = await pd.getRegionById(regionId);
       // If PD does not know the region, it may simply not have received a heartbeat for it yet.
       if (known === undefined || known.region.peers.some(({ id }) => id === peerId)) return;
-      const removed = removeStalePeer(store, regionId, peerId, known.region.regionEpoch?.confVer ?? 0);
+      const removed = store.commands.removeStalePeer(regionId, peerId, known.region.regionEpoch?.confVer ?? 0);
       if (removed)
         log.info?.('removed a stale peer that is no longer a member according to PD', {
           region: regionId,

@@ -6,7 +6,13 @@ import { describeError, type Logger } from '@tessera/base';
 import type { Clock, DiskHealth, Timer } from '@tessera/env';
 import { type PdClient, PdError } from '@tessera/pd-client';
 import * as pdpb from '@tessera/proto/pdpb';
-import { type RaftStore, type Recovery, type SentSnapshot, SlowTrend, type StoreReads } from '@tessera/raftstore';
+import {
+  type OpenedRaftStore,
+  type RaftStoreApi,
+  type SentSnapshot,
+  SlowTrend,
+  type StoreReads,
+} from '@tessera/raftstore';
 import type { BackgroundMetrics } from '../metrics/background-metrics.ts';
 import type { DiskGuard } from '../resources/disk-guard.ts';
 import type { LoadReporter } from './load-reporter.ts';
@@ -46,11 +52,10 @@ export interface StoreHeartbeatOptions {
   slowScore(): number;
   /** Returns the mean sync latency in the period that {@link slowScore} last evaluated. */
   syncMs(): number | undefined;
-  /** Executes PD's recovery plans for regions that have lost their quorum. */
-  readonly recovery: Pick<Recovery, 'start'>;
+  readonly recovery: OpenedRaftStore['recovery'];
   readonly replication: Pick<ReplicationModes, 'status' | 'obey' | 'isAwaited'>;
   readonly amnesia: Pick<
-    RaftStore['amnesia'],
+    RaftStoreApi['amnesia'],
     'position' | 'peerCount' | 'counts' | 'suspectsAllIds' | 'boundSuspectIds'
   >;
   /** Called after each successful heartbeat. */

@@ -5,7 +5,7 @@
 
 import { readCounts } from '@tessera/engine';
 import { exponentialBuckets, family, HistogramFamily } from '@tessera/profiling/metrics';
-import type { Observer, RaftStore } from '@tessera/raftstore';
+import type { Observer, RaftStoreApi } from '@tessera/raftstore';
 import type { RaftTransportStats } from './raft-transport.ts';
 
 const SECONDS = exponentialBuckets(1e-5, 2, 26);
@@ -81,14 +81,14 @@ export class RaftMetrics implements Observer {
     this.#destroyed++;
   }
 
-  text(store: RaftStore, sent: RaftTransportStats, cpuSeconds: number | undefined): string {
+  text(store: RaftStoreApi, sent: RaftTransportStats, cpuSeconds: number | undefined): string {
     let leaderless = 0;
     let inFlashback = 0;
-    for (const { leader, region } of store.peers.values()) {
+    for (const { leader, region } of store.replicas.all()) {
       if (leader === undefined) leaderless++;
       if (region.isInFlashback) inFlashback++;
     }
-    const awake = store.hibernation.awake.size;
+    const awake = store.replicas.awakeCount;
     const { immutableMemtables, level0Files, pendingCompactionBytes } = store.engine.signals();
     const hits = readCounts.blocksUsed - readCounts.blockReads;
     const histograms = [
@@ -129,7 +129,7 @@ export class RaftMetrics implements Observer {
       ]),
       family('tikv_raftstore_hibernated_peer_state', 'gauge', 'Number of awake and hibernated peers', [
         ['state="awaken"', awake],
-        ['state="hibernated"', store.peers.size - awake],
+        ['state="hibernated"', store.replicas.count - awake],
       ]),
       family('tikv_raftstore_snapshot_pending_applies', 'gauge', 'Number of raft snapshots being applied', [
         ['', store.snapshots.applyingCount],

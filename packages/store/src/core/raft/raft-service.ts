@@ -6,14 +6,14 @@ import type { Logger } from '@tessera/base';
 import { type GrpcServerApi, type ServerCall, Status } from '@tessera/grpc';
 import { Done, RaftMessage } from '@tessera/proto/raft_serverpb';
 import { BatchRaftMessage, Tikv } from '@tessera/proto/tikvpb';
-import { type RaftStore, receiveMessages } from '@tessera/raftstore';
+import type { RaftStoreApi } from '@tessera/raftstore';
 import type { PeerStreams } from '../common/peer-streams.ts';
 import type { BackgroundMetrics } from '../metrics/background-metrics.ts';
 import { SnapshotCall } from './snapshot-call.ts';
 
 export interface RaftServiceOptions {
   /** Returns undefined until raftstore is open. Until then, calls fail with UNAVAILABLE. */
-  store(): RaftStore | undefined;
+  store(): RaftStoreApi | undefined;
   readonly log: Logger;
   /** `server.concurrent-recv-snap-limit`. */
   readonly snapshotsMax: number;
@@ -46,7 +46,7 @@ export function registerRaftService(server: GrpcServerApi, options: RaftServiceO
           throw error;
         }
         background.raftMessages += received.length;
-        receiveMessages(store, received);
+        store.commands.receiveMessages(received);
         const addressee = received[0]?.toPeer?.storeId ?? store.storeId;
         if (addressee === store.storeId) return;
         // The sender has an outdated address. Closing the stream makes it look up the address again.

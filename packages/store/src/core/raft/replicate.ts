@@ -1,7 +1,7 @@
 /** Sets up replication at startup: the transport to other stores, and the regions of this store. */
 import { endsWithin } from '@tessera/env';
 import type { GrpcClient } from '@tessera/grpc';
-import type { ImportedTables, RaftStore } from '@tessera/raftstore';
+import type { ImportedTables, RaftStoreApi } from '@tessera/raftstore';
 import type { KnownStore } from '../common/cluster-state.ts';
 import { isPdUnreachable } from '../common/pd-errors.ts';
 import { knownStoreOf } from '../common/store-kinds.ts';
@@ -29,7 +29,7 @@ export async function replicate(
 ): Promise<Replicated> {
   const { env, encryption, log, credentials, pd, options, parts } = storeContext;
   const { network, clock, tasks } = env;
-  let raftstore: RaftStore | undefined;
+  let raftstore: RaftStoreApi | undefined;
   const addresses = new Map(stores.map((store) => [store.id, store.address]));
   const lookUp = async (storeId: number): Promise<void> => {
     const { store } = await pd.getStore(storeId, { timeoutMs: LOOKUP_MS });

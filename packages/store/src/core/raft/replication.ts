@@ -11,9 +11,9 @@ import { StoreIdent as EngineIdent } from '@tessera/proto/raft_serverpb';
 import { RaftLog } from '@tessera/raft-log';
 import {
   type ImportedTables,
-  RaftStore,
+  type OpenedRaftStore,
+  openRaftStore,
   type RaftstoreConfig,
-  RegionKv,
   type StoreKind,
   type Transport,
 } from '@tessera/raftstore';
@@ -27,11 +27,9 @@ import { StoreError, type StoreIdent } from '../common/store-ident.ts';
 import { EngineFlush } from './engine-flush.ts';
 import { EngineGc } from './engine-gc.ts';
 
-export interface Replication {
+export interface Replication extends OpenedRaftStore {
   readonly engine: KvEngine;
   readonly raftLog: RaftLog;
-  readonly store: RaftStore;
-  readonly kv: RegionKv;
   /** Inactive if the caller supplied the engine. */
   readonly gc: EngineGc;
 }
@@ -66,7 +64,7 @@ export async function openReplication(options: ReplicationOptions, parts: AsyncD
   await checkEngineIdent(engine, ident, config['storage.data-dir']);
   const raftLog = await RaftLog.open({ ...env, log: log.child({ name: 'raft-log' }) }, raftLogOptions(config));
   parts.defer(() => raftLog.close());
-  const store = await RaftStore.open(
+  const { store, kv, recovery } = await openRaftStore(
     { ...env, log: log.child({ name: 'raftstore' }) },
     {
       storeId: ident.storeId,
@@ -96,7 +94,7 @@ export async function openReplication(options: ReplicationOptions, parts: AsyncD
     await flushAtEnd(engine, options);
     await store.finished();
   });
-  return { engine, raftLog, store, gc, kv: new RegionKv(store) };
+  return { engine, raftLog, store, gc, kv, recovery };
 }
 
 /** Flushes the memtables at shutdown, so that the next startup does not have to replay them from the raft log. */

@@ -2,14 +2,14 @@
 import { describeError, type Logger } from '@tessera/base';
 import { type ServerCall, Status, type StreamReceiver } from '@tessera/grpc';
 import { Done, RaftMessage, SnapshotChunk } from '@tessera/proto/raft_serverpb';
-import { finishSnapshot, openSnapshot, type RaftStore, type SnapshotReceiver } from '@tessera/raftstore';
+import type { RaftStoreApi, SnapshotReceiver } from '@tessera/raftstore';
 
 /** The maximum number of bytes waiting for the disk. A few chunks keep both the network and the disk busy. */
 const WAITING_BYTES_MAX = 4 * 1024 * 1024;
 
 export interface SnapshotCallOptions {
   /** Returns undefined until raftstore is open. */
-  store(): RaftStore | undefined;
+  store(): RaftStoreApi | undefined;
   readonly log: Logger;
 }
 
@@ -40,7 +40,7 @@ export class SnapshotCall implements StreamReceiver {
     else {
       // Copy the message, because it outlives the chunk in which it arrived.
       this.#head = RaftMessage.decode(RaftMessage.encode(message));
-      this.#receiver = openSnapshot(store, this.#head);
+      this.#receiver = store.commands.openSnapshot(this.#head);
       if (this.#receiver === undefined)
         this.#reject(Status.ABORTED, 'the snapshot is not needed, or cannot be accepted now');
     }
@@ -68,7 +68,7 @@ export class SnapshotCall implements StreamReceiver {
       this.#reject(Status.ABORTED, 'the snapshot is incomplete');
       return;
     }
-    finishSnapshot(store, head, receiver).then(
+    store.commands.finishSnapshot(head, receiver).then(
       (taken) => {
         if (this.#ended) return;
         if (!taken) {

@@ -19,7 +19,7 @@ import {
   usageOfSpace,
 } from '@tessera/env';
 import type { DiskReport } from '@tessera/profiling/load-report';
-import type { RaftStore } from '@tessera/raftstore';
+import type { RaftStoreApi } from '@tessera/raftstore';
 import type { ConfigKey, StoreConfig } from '../../config/items.ts';
 
 const DATA_FAMILIES = [CF.default, CF.lock, CF.write] as const;
@@ -49,7 +49,7 @@ export interface DiskGuardOptions {
   readonly log: Logger;
   readonly config: StoreConfig;
   readonly engine: KvEngine;
-  readonly store: RaftStore;
+  readonly store: RaftStoreApi;
   readonly placeholder: SpacePlaceholder;
 }
 

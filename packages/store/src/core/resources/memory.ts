@@ -5,7 +5,7 @@ import { type KvEngine, LsmEngine } from '@tessera/engine';
 import type { Env } from '@tessera/env';
 import { family, type Sample } from '@tessera/profiling/metrics';
 import type { RaftLog } from '@tessera/raft-log';
-import { type RaftStore, raftMemoryBytes } from '@tessera/raftstore';
+import type { RaftStoreApi } from '@tessera/raftstore';
 import type { StoreConfig } from '../../config/items.ts';
 import type { OnlineConfig } from '../../config/online-config.ts';
 import { described, divideMemory, type MemoryBudget, type MemoryParts } from './memory-budget.ts';
@@ -15,7 +15,7 @@ import { MemoryGuard } from './memory-guard.ts';
 interface Consumers {
   readonly engine: KvEngine;
   readonly raftLog: RaftLog;
-  readonly store: RaftStore;
+  readonly store: RaftStoreApi;
 }
 
 export interface ResolvedMemory {
@@ -58,7 +58,7 @@ export function guardMemory(
       rejectRatio: online.current['server.reject-messages-on-memory-ratio'],
       users: {
         raftCacheBytes: () => raftLog.cache.bytes,
-        raftBytes: () => raftMemoryBytes(store),
+        raftBytes: () => store.replicas.memoryBytes,
         evictRaftCache: () => raftLog.evictCache(),
         setBlockCacheBytes,
         dropFreeMemtables: () => {

@@ -1,6 +1,5 @@
 /** Assembles the request path: the storages, the gRPC server, and the methods that every store serves. */
 import type { GrpcServer } from '@tessera/grpc';
-import { countQuery } from '@tessera/raftstore';
 import { PeerStreams } from '../common/peer-streams.ts';
 import { connectDeadlockDetection } from '../deadlock/deadlock-detection.ts';
 import { RequestMetrics } from '../metrics/request-metrics.ts';
@@ -58,7 +57,7 @@ export function openRpc(storeContext: StoreContext, replication: Replicated): Rp
     queried: (command, request) => {
       const regionId = request.context?.regionId ?? 0;
       const count = command.readsKeys ? (request as unknown as { keys: readonly Uint8Array[] }).keys.length : 1;
-      countQuery(store, regionId, command.query, count);
+      store.commands.countQuery(regionId, command.query, count);
       for (const listener of context.listeners) listener(command, request, regionId);
     },
   };

@@ -107,7 +107,7 @@ export function openStorages(
   txn.openGc({ clock, tasks, log: log.child({ name: 'gc' }), safePoints, learned, destroyRange, config: gc }).start();
   observers.add(txn.observer);
   // Report the leaders that were elected before the observer was added.
-  for (const { region, peerId, isLeader, term } of store.peers.values()) {
+  for (const { region, peerId, isLeader, term } of store.replicas.all()) {
     if (isLeader) txn.observer.leaderChanged(region, peerId, peerId, term);
   }
   online.subscribe((changed) => {
@@ -123,7 +123,7 @@ export function openStorages(
     gc.maxWriteBytesPerSec = changed['gc.max-write-bytes-per-sec'];
     gc.compactionFilter = changed['gc.enable-compaction-filter'] && engine instanceof LsmEngine;
   });
-  const bucketsOf = (regionId: number) => store.peers.get(regionId)?.buckets;
+  const bucketsOf = (regionId: number) => store.replicas.get(regionId)?.buckets;
   const coprocessor = new PushDown({ ...env, limits: coprocessorLimits(online), bucketsOf });
   return { storage, txn, flow: kv, resources, coprocessor, timestamp, requestLog };
 }

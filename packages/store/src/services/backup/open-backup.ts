@@ -10,7 +10,7 @@ export function openBackup(host: ServiceHost): void {
   const api = apiOf(online.current);
   const { txn, timestamp, resources } = storages;
   const peers = (): LocalPeer[] =>
-    store.regions.peers.flatMap(({ region, peerId, isLeader }) => {
+    store.replicas.inKeyOrder().flatMap(({ region, peerId, isLeader }) => {
       const peer = region.peers.find(({ id }) => id === peerId);
       return peer === undefined ? [] : [{ region, peer, isLeader }];
     });

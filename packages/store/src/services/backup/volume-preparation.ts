@@ -14,7 +14,7 @@ import { family } from '@tessera/profiling/metrics';
 import * as pb from '@tessera/proto/backup';
 import type { ErrorInit } from '@tessera/proto/errorpb';
 import type { Region } from '@tessera/proto/metapb';
-import { type RaftStore, sameEpoch } from '@tessera/raftstore';
+import { type RaftStoreApi, type Replica, sameEpoch } from '@tessera/raftstore';
 import { regionNotFound } from '@tessera/storage';
 import type { PeerStreams } from '../../core/common/peer-streams.ts';
 
@@ -25,18 +25,16 @@ const { WaitApplyDone, UpdateLeaseResult } = pb.PrepareSnapshotBackupEventType;
 const POLL_MS = 20;
 const ABORTED = 'wait apply has been aborted, perhaps epoch not match or leadership changed';
 
-type Peer = NonNullable<ReturnType<RaftStore['peers']['get']>>;
-
 export interface PreparationContext {
   readonly clock: Clock;
-  readonly store: RaftStore;
+  readonly store: RaftStoreApi;
   readonly streams: Pick<PeerStreams, 'add' | 'delete'>;
   /** Called whenever a snapshot of the volume may follow. */
   readonly onPrepare?: () => void;
 }
 
 /** The metrics have TiKV's names. */
-export function pauseMetrics({ refused, remainingMs }: RaftStore['pause'], wallMs: number): string {
+export function pauseMetrics({ refused, remainingMs }: RaftStoreApi['pause'], wallMs: number): string {
   const until = remainingMs === 0 ? 0 : Math.ceil((wallMs + remainingMs) / 1000);
   return (
     family(
@@ -63,9 +61,9 @@ export function registerVolumePreparation(server: GrpcServerApi, world: Preparat
     return last;
   });
   server.stream(pb.Backup.CheckPendingAdminOp, (call) => {
-    for (const peer of world.store.peers.values()) {
+    for (const peer of world.store.replicas.all()) {
       if (!peer.isLeader) continue;
-      const hasPendingAdmin = peer.raft.confChangePending || peer.merging || peer.changingRange;
+      const hasPendingAdmin = peer.changingMembers || peer.merging || peer.changingRange;
       call.send(pb.CheckAdminResponse, { region: peer.region, hasPendingAdmin });
     }
     call.finish();
@@ -75,7 +73,7 @@ export function registerVolumePreparation(server: GrpcServerApi, world: Preparat
 
 interface Waiting {
   readonly region: Region;
-  readonly peer: Peer;
+  readonly peer: Replica;
   readonly term: number;
   /** The last index of the raft log when the request arrived. */
   readonly index: number;
@@ -137,10 +135,10 @@ class VolumePreparation implements StreamReceiver {
       this.#end(Status.FAILED_PRECONDITION, 'the lease has expired: send UpdateLease before WaitApply');
       return;
     }
-    const peer = store.peers.get(region.id);
+    const peer = store.replicas.get(region.id);
     if (peer === undefined) this.#done(region, regionNotFound(region.id));
     else if (!sameEpoch(peer.region.regionEpoch, region.regionEpoch)) this.#done(region, { message: ABORTED });
-    else this.#waiting.push({ region, peer, term: peer.term, index: peer.raft.lastIndex });
+    else this.#waiting.push({ region, peer, term: peer.term, index: peer.lastIndex });
   }
 
   #done(region: Region, error?: ErrorInit): void {
@@ -149,7 +147,7 @@ class VolumePreparation implements StreamReceiver {
 
   #poll(): void {
     this.#waiting = this.#waiting.filter(({ region, peer, term, index }) => {
-      const isHere = this.#world.store.peers.get(region.id) === peer;
+      const isHere = this.#world.store.replicas.get(region.id) === peer;
       if (isHere && peer.applied < index && peer.term === term) return true;
       // Entries that had not been committed when the term ended may never be.
       this.#done(region, isHere && peer.applied >= index ? undefined : { message: ABORTED });

@@ -9,7 +9,7 @@ import type { Clock } from '@tessera/env';
 import type { PdClient } from '@tessera/pd-client';
 import { PeerRole, type Region } from '@tessera/proto/metapb';
 import * as pdpb from '@tessera/proto/pdpb';
-import { type RaftStore, silentMs } from '@tessera/raftstore';
+import type { RaftStoreApi, Replica } from '@tessera/raftstore';
 import { chooseMove, type SharedRegion } from './choice.ts';
 
 const TICK_MS = 1000;
@@ -24,14 +24,12 @@ const SILENT_MS = 10_000;
 export interface RangeBalanceOptions {
   readonly clock: Clock;
   readonly pd: PdClient;
-  readonly store: RaftStore;
+  readonly store: RaftStoreApi;
   readonly log: Logger;
   /** Whether a stream to PD is open. */
   readonly hasContact: () => boolean;
   readonly instruct: (step: pdpb.RegionHeartbeatResponse) => void;
 }
-
-type Peer = RaftStore['peers'] extends ReadonlyMap<number, infer P> ? P : never;
 
 /** Runs until `parts` is disposed. */
 export function openRangeBalance(options: RangeBalanceOptions, parts: AsyncDisposableStack): void {
@@ -77,9 +75,9 @@ export function openRangeBalance(options: RangeBalanceOptions, parts: AsyncDispo
 }
 
 function moveOne({ store, log, instruct }: RangeBalanceOptions, grant: BalanceGrant): boolean {
-  const shared = [...store.peers.values()].flatMap((peer) => sharedOf(store, peer, grant));
+  const shared = [...store.replicas.all()].flatMap((peer) => sharedOf(store, peer, grant));
   const choice = chooseMove(store.storeId, shared);
-  const region = choice === undefined ? undefined : store.peers.get(choice.regionId)?.region;
+  const region = choice === undefined ? undefined : store.replicas.get(choice.regionId)?.region;
   const peer = region?.peers.find(({ storeId }) => storeId === choice?.to);
   if (region === undefined || peer === undefined) return false;
   log.info?.('PD is unavailable: transferring a leader to a store with fewer leaders', {
@@ -92,15 +90,13 @@ function moveOne({ store, log, instruct }: RangeBalanceOptions, grant: BalanceGr
 }
 
 /** Skips regions that are in a membership change or whose leader is unknown. */
-function sharedOf(store: RaftStore, peer: Peer, grant: BalanceGrant): SharedRegion[] {
-  const { region, leader, raft } = peer;
+function sharedOf(store: RaftStoreApi, peer: Replica, grant: BalanceGrant): SharedRegion[] {
+  const { region, leader } = peer;
   const voters = region.peers.filter(({ role }) => role === PeerRole.Voter);
   const isJoint = region.peers.some(({ role }) => role !== PeerRole.Voter && role !== PeerRole.Learner);
   if (leader === undefined || isJoint || !peer.initialized || !isWithin(region, grant)) return [];
   if (!voters.some(({ id }) => id === peer.peerId)) return [];
-  const heirs = peer.isLeader
-    ? voters.filter((one) => silentMs(store, peer, one) < SILENT_MS && raft.matchOf(one.id) === raft.lastIndex)
-    : [];
+  const heirs = voters.filter((one) => store.replicas.isUpToDate(region.id, one, SILENT_MS));
   const storesOf = (some: typeof voters): number[] => some.map(({ storeId }) => storeId);
   return [{ id: region.id, leader: leader.storeId, voters: storesOf(voters), heirs: storesOf(heirs) }];
 }

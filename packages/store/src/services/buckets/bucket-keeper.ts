@@ -5,7 +5,7 @@
  *  entry applied --> written keys --+
  *  response sent --> read range ----+--> RegionBuckets --tick--> PD: ReportBuckets
  *                                             |                  followers: MsgRefreshBuckets
- *                                             +--> Peer.buckets: for coprocessor responses
+ *                                             +--> Replica.buckets: for coprocessor responses
  *
  * An idle region keeps reporting until PD no longer considers any of its buckets hot.
  */
@@ -13,13 +13,11 @@ import { type Logger, toHex } from '@tessera/base';
 import { BatchCursor } from '@tessera/engine';
 import type { Clock, Timer } from '@tessera/env';
 import type { SSTMeta } from '@tessera/proto/import_sstpb';
-import type { BucketsInit, RegionEpoch } from '@tessera/proto/metapb';
-import { type ChangeListener, listenTo, type Observer, type RaftStore, stopListening } from '@tessera/raftstore';
+import type { BucketsInit, Region, RegionEpoch } from '@tessera/proto/metapb';
+import type { ChangeListener, Observer, RaftStoreApi, Replica } from '@tessera/raftstore';
 import type { StoreConfig } from '../../config/items.ts';
 import type { ReadRange } from '../load-split/split-key.ts';
 import { RegionBuckets } from './region-buckets.ts';
-
-type Peer = NonNullable<ReturnType<RaftStore['peers']['get']>>;
 
 /** PD lowers a bucket's hot degree by one for each idle report, from a maximum of 20. */
 const QUIET_REPORTS = 20;
@@ -30,7 +28,7 @@ const NO_BYTES = new Uint8Array(0);
 export interface BucketKeeperOptions {
   readonly clock: Clock;
   readonly log: Logger;
-  readonly store: RaftStore;
+  readonly store: RaftStoreApi;
   readonly config: () => StoreConfig;
   /** Sends a report to PD. Delivery is not guaranteed. */
   report(buckets: BucketsInit, regionEpoch: RegionEpoch | undefined): void;
@@ -38,9 +36,9 @@ export interface BucketKeeperOptions {
 
 /** The bucket state of one region that this store leads. */
 class Led implements ChangeListener {
-  readonly peer: Peer;
+  readonly peer: Replica;
   /** The region at the time its buckets were created. */
-  readonly region: Peer['region'];
+  readonly region: Region;
   readonly buckets: RegionBuckets;
   version = 0;
   quietReports = 0;
@@ -48,7 +46,7 @@ class Led implements ChangeListener {
   #bytesRead: number;
   #keysRead: number;
 
-  constructor(peer: Peer) {
+  constructor(peer: Replica) {
     this.peer = peer;
     this.region = peer.region;
     this.buckets = new RegionBuckets(peer.region);
@@ -111,7 +109,7 @@ export class BucketKeeper implements Observer {
     this.#led.get(regionId)?.answered(range);
   }
 
-  ingested({ id }: Peer['region'], tables: readonly SSTMeta[]): void {
+  ingested({ id }: Region, tables: readonly SSTMeta[]): void {
     const led = this.#led.get(id);
     if (led === undefined) return;
     led.quietReports = 0;
@@ -127,26 +125,27 @@ export class BucketKeeper implements Observer {
     this.#lastTickMs = nowMs;
     const isEnabled = config()['coprocessor.enable-region-bucket'];
     for (const [id, led] of this.#led) {
-      if (isEnabled && led.peer.isLeader && store.peers.get(id) === led.peer) continue;
+      if (isEnabled && led.peer.isLeader && store.replicas.get(id) === led.peer) continue;
       this.#leave(id, led, periodInMs);
     }
     if (!isEnabled) return;
-    for (const peer of store.peers.values()) {
+    for (const peer of store.replicas.all()) {
       if (peer.isLeader && !peer.installing && !peer.merging) store.guard(() => this.#visit(peer, periodInMs));
     }
   }
 
-  #visit(peer: Peer, periodInMs: number): void {
+  #visit(peer: Replica, periodInMs: number): void {
     const { id } = peer.region;
     let led = this.#led.get(id);
     const isNew = led === undefined || led.region.regionEpoch?.version !== peer.region.regionEpoch?.version;
     if (led === undefined || isNew) {
-      if (led !== undefined) stopListening(peer, led);
+      const { commands } = this.#options.store;
+      if (led !== undefined) commands.stopListening(id, led);
       const begun = new Led(peer);
       begun.version = Math.max(led?.version ?? 0, peer.buckets?.version ?? 0);
       led = begun;
       this.#led.set(id, led);
-      listenTo(peer, led);
+      commands.listenTo(id, led);
     } else {
       led.quietReports = led.buckets.isBusy ? 0 : led.quietReports + 1;
       if (led.quietReports > QUIET_REPORTS) return;
@@ -170,9 +169,7 @@ export class BucketKeeper implements Observer {
     const { peer, buckets } = led;
     const { keys } = buckets;
     led.version = Math.max(peer.term * VERSIONS_OF_TERM, led.version + 1);
-    peer.setBuckets({ version: led.version, keys });
-    store.outbox.broadcastBuckets(peer);
-    store.schedule();
+    store.commands.publishBuckets(peer.region.id, { version: led.version, keys });
     log.debug?.('region buckets changed', { region: peer.region.id, keys: keys.map(toHex).join(', ') });
   }
 
@@ -189,12 +186,13 @@ export class BucketKeeper implements Observer {
   #leave(id: number, led: Led, periodInMs: number): void {
     this.#led.delete(id);
     const { peer } = led;
-    stopListening(peer, led);
-    if (!peer.isLeader || this.#options.store.peers.get(id) !== peer) return;
+    const { replicas, commands } = this.#options.store;
+    commands.stopListening(id, led);
+    if (!peer.isLeader || replicas.get(id) !== peer) return;
     const whole = new Led(peer);
     whole.version = led.version;
     this.#renew(whole);
     this.#report(whole, periodInMs);
-    peer.setBuckets(undefined);
+    commands.forgetBuckets(id);
   }
 }

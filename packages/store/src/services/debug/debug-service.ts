@@ -13,7 +13,7 @@ import { Entry } from '@tessera/proto/eraftpb';
 import { APIVersion } from '@tessera/proto/kvrpcpb';
 import { RaftApplyState, RegionLocalState } from '@tessera/proto/raft_serverpb';
 import { GetChecksumsRequest, GetChecksumsResponse, Repair } from '@tessera/proto/tesserapb';
-import type { RaftStore } from '@tessera/raftstore';
+import type { RaftStoreApi, Replica } from '@tessera/raftstore';
 import type { TxnStorage } from '@tessera/storage';
 import type { OnlineConfig } from '../../config/online-config.ts';
 import { flashbackRegion } from './flashback-region.ts';
@@ -21,7 +21,7 @@ import type { RegionConsistency } from './region-consistency.ts';
 import { scanMvcc } from './scan-mvcc.ts';
 
 export interface DebugParts {
-  readonly store: RaftStore;
+  readonly store: RaftStoreApi;
   readonly clusterId: bigint;
   readonly online: OnlineConfig;
   readonly txn: TxnStorage;
@@ -29,8 +29,6 @@ export interface DebugParts {
   /** Returns the response body of GET /metrics. */
   readonly metrics: () => Promise<string>;
 }
-
-type Peer = NonNullable<ReturnType<RaftStore['peers']['get']>>;
 
 const notFound = (what: string): GrpcError => new GrpcError(Status.NOT_FOUND, `not found ${what}`);
 const invalid = (why: string): GrpcError => new GrpcError(Status.INVALID_ARGUMENT, `invalid argument: ${why}`);
@@ -132,7 +130,7 @@ export class DebugService {
       debugpb.GetAllRegionsInStoreRequest,
       debugpb.GetAllRegionsInStoreResponse,
       () => ({
-        regions: [...store.peers.keys()].sort((a, b) => a - b),
+        regions: [...store.replicas.regionIds()].sort((a, b) => a - b),
       }),
     );
     registerUnary(
@@ -141,7 +139,7 @@ export class DebugService {
       debugpb.GetRegionReadProgressRequest,
       debugpb.GetRegionReadProgressResponse,
       ({ regionId }) => {
-        const peer = store.peers.get(regionId);
+        const peer = store.replicas.get(regionId);
         if (peer === undefined) return { error: `region ${regionId} is not on this store` };
         const ts = txn.safeTs(regionId);
         return { safeTs: ts, resolvedTs: ts, appliedIndex: peer.applied, regionReadProgressExist: ts > 0n };
@@ -185,8 +183,8 @@ export class DebugService {
     });
   }
 
-  #peer(regionId: number): Peer {
-    const peer = this.#parts.store.peers.get(regionId);
+  #peer(regionId: number): Replica {
+    const peer = this.#parts.store.replicas.get(regionId);
     if (peer === undefined) throw notFound(`region ${regionId}`);
     return peer;
   }
@@ -223,8 +221,8 @@ export class DebugService {
       this.#read(CF.raft, applyStateKey(regionId)),
     ]);
     if (region === undefined && apply === undefined) throw notFound(`info for region ${regionId}`);
-    const peer = this.#parts.store.peers.get(regionId);
-    const raftLocalState = peer && { hardState: peer.storage.hardState, lastIndex: peer.storage.lastIndex() };
+    const log = this.#parts.store.replicas.logStateOf(regionId);
+    const raftLocalState = log && { hardState: log.hardState, lastIndex: log.storedIndex };
     return {
       ...(raftLocalState && { raftLocalState }),
       ...(apply && { raftApplyState: RaftApplyState.decode(apply) }),

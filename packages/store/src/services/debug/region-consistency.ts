@@ -15,10 +15,9 @@ import { sleep } from '@tessera/env';
 import { type GrpcClient, GrpcError, Status } from '@tessera/grpc';
 import { gcSafePoints, type PdClient } from '@tessera/pd-client';
 import { type GetChecksumsRequestInit, type GetChecksumsResponseInit, Repair } from '@tessera/proto/tesserapb';
-import type { RaftStore } from '@tessera/raftstore';
+import type { RaftStoreApi, Replica } from '@tessera/raftstore';
 import { checksumRetained, type GarbageHorizon, type RetainedChecksum } from '@tessera/storage';
 
-type Peer = NonNullable<ReturnType<RaftStore['peers']['get']>>;
 type Checksums = NonNullable<GetChecksumsResponseInit['families']>;
 
 /** The context is MARK | safe point (u64) | expiry horizon (u64), big-endian. Release 0.2.0 skips such entries. */
@@ -37,7 +36,7 @@ const RUNNING_MAX = 4;
 const RESULTS_MAX = 64;
 
 export interface RegionConsistencyParts {
-  readonly store: RaftStore;
+  readonly store: RaftStoreApi;
   readonly api: RawApi;
   readonly log: Logger;
   readonly pd: PdClient;
@@ -81,7 +80,7 @@ export class RegionConsistency {
     const context = Buffer.concat([MARK], CONTEXT_BYTES);
     context.writeBigUInt64BE(safePoint, MARK.length);
     context.writeBigUInt64BE(BigInt(this.#nowSeconds() + EXPIRY_MARGIN_SECONDS), MARK.length + 8);
-    const index = store.consistency.request(peer, context);
+    const index = store.commands.requestConsistencyCheck(regionId, context);
     if (index === undefined) throw notChecked(Status.UNAVAILABLE, regionId, 'its leader is busy; retry later');
     const results = await Promise.all(storeIds.map((storeId) => this.#fetch(storeId, { regionId, index })));
     const differences = FAMILIES.flatMap((cf, i) => {
@@ -106,17 +105,17 @@ export class RegionConsistency {
   }
 
   /** Returns the local peer if it may propose the check now. */
-  #leader(regionId: number): Peer {
-    const { peers, others, storeId: ownId } = this.#parts.store;
-    const peer = peers.get(regionId);
+  #leader(regionId: number): Replica {
+    const { replicas, others, storeId: ownId } = this.#parts.store;
+    const peer = replicas.get(regionId);
     if (peer?.initialized !== true) throw new GrpcError(Status.NOT_FOUND, `not found region ${regionId}`);
     if (!peer.isLeader) {
-      const leader = peer.region.peers.find(({ id }) => id === peer.raft.leader);
+      const { leader } = peer;
       const advice = leader === undefined ? 'retry when it has one' : `send the request to store ${leader.storeId}`;
       throw notChecked(Status.FAILED_PRECONDITION, regionId, `store ${ownId} is not its leader; ${advice}`);
     }
     // A pending membership change may add a TiKV peer, which would exit on this entry.
-    if (peer.merging || peer.raft.confChangePending) {
+    if (peer.merging || peer.changingMembers) {
       throw notChecked(Status.UNAVAILABLE, regionId, 'a merge or a membership change is in progress; retry later');
     }
     for (const { storeId } of peer.region.peers) {
@@ -164,7 +163,7 @@ export class RegionConsistency {
     const { store } = this.#parts;
     const name = `${regionId}/${index}`;
     for (let waitedMs = 0; !this.#results.has(name); waitedMs += POLL_MS) {
-      const peer = store.peers.get(regionId);
+      const peer = store.replicas.get(regionId);
       if (store.stopped || peer === undefined || peer.applied >= index || waitedMs >= APPLY_TIMEOUT_MS) {
         throw new GrpcError(
           Status.UNAVAILABLE,
@@ -182,7 +181,7 @@ export class RegionConsistency {
     return Math.floor(this.#parts.store.env.clock.wallMs() / 1000);
   }
 
-  #onEntry(peer: Peer, index: number, context: Uint8Array): void {
+  #onEntry(peer: Replica, index: number, context: Uint8Array): void {
     // Any other context selects a hash method of TiKV.
     if (context.length !== CONTEXT_BYTES || !equalBytes(context.subarray(0, MARK.length), MARK)) return;
     const view = new DataView(context.buffer, context.byteOffset + MARK.length);
@@ -197,7 +196,7 @@ export class RegionConsistency {
   }
 
   /** Takes the engine snapshot before it first yields. */
-  async #compute(peer: Peer, horizon: GarbageHorizon): Promise<Checksums> {
+  async #compute(peer: Replica, horizon: GarbageHorizon): Promise<Checksums> {
     const { store } = this.#parts;
     if (this.#computing >= RUNNING_MAX) throw new Error(`${RUNNING_MAX} checks are running; retry later`);
     const { startKey, endKey } = peer.region;
@@ -226,7 +225,7 @@ export class RegionConsistency {
   }
 
   /** Throws if data may be missing from the snapshot for a reason other than an inconsistency. */
-  #checkUsable(peer: Peer, { api, expirySeconds }: GarbageHorizon): void {
+  #checkUsable(peer: Replica, { api, expirySeconds }: GarbageHorizon): void {
     if (this.#parts.store.stopped || peer.destroyed || peer.installing) {
       throw new Error('the replica is being stopped, removed or replaced; retry later');
     }

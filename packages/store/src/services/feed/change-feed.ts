@@ -9,7 +9,7 @@
  * locate the region again, and continue from their last resolved timestamp. The errors and the order of the checks are
  * TiKV's (`endpoint.rs` of its cdc component).
  */
-import { compareBytes, type Logger, must } from '@tessera/base';
+import { compareBytes, type Logger } from '@tessera/base';
 import { dataEndKey, dataKey, type RawApi } from '@tessera/codec';
 import type { Clock } from '@tessera/env';
 import { type GrpcServerApi, type ServerCall, Status, type StreamReceiver } from '@tessera/grpc';
@@ -18,7 +18,7 @@ import * as cdcpb from '@tessera/proto/cdcpb';
 import type { SSTMeta } from '@tessera/proto/import_sstpb';
 import { ExtraOp } from '@tessera/proto/kvrpcpb';
 import type { Region } from '@tessera/proto/metapb';
-import { listenTo, type Observer, type RaftStore, type RegionKv, stopListening } from '@tessera/raftstore';
+import type { Observer, RaftStoreApi, RegionKv } from '@tessera/raftstore';
 import { epochNotMatch, notLeader, type RegionSnapshot, type TxnStorage } from '@tessera/storage';
 import { FailureLog, type Isolated, isolate } from '../../core/common/isolation.ts';
 import { overlapsRegion, type RangeDeleter } from '../../core/range-deletion/range-deleter.ts';
@@ -47,7 +47,7 @@ export interface ChangeFeedOptions {
   readonly log: Logger;
   readonly clusterId: bigint;
   readonly api: RawApi;
-  readonly store: RaftStore;
+  readonly store: RaftStoreApi;
   readonly kv: RegionKv;
   readonly txn: TxnStorage;
   readonly ranges: RangeDeleter;
@@ -199,7 +199,7 @@ export class ChangeFeed implements Observer, Isolated {
     } else if (kind === undefined) refuse({ compatibility: { requiredVersion: '6.2.0' } });
     else if (this.#scans.waiting + this.#scans.running >= config.pendingScansMax) {
       refuse({ serverIsBusy: { reason: 'too many pending incremental scans' } });
-    } else if (!store.peers.has(regionId)) refuse({ regionNotFound: { regionId } });
+    } else if (store.replicas.get(regionId) === undefined) refuse({ regionNotFound: { regionId } });
     else if (stream.subscriptions.has(FeedStream.key(requestId, regionId))) {
       refuse({ duplicateRequest: { regionId } });
     } else {
@@ -218,7 +218,7 @@ export class ChangeFeed implements Observer, Isolated {
     if (feed === undefined) {
       feed = this.#newFeed(region);
       this.#feeds.set(region.id, feed);
-      listenTo(must(this.#options.store.peers.get(region.id), 'a region with a snapshot has its peer'), feed);
+      this.#options.store.commands.listenTo(region.id, feed);
       void this.#learnLocks(feed, snapshot);
       this.#rounds.arm();
     }
@@ -263,13 +263,10 @@ export class ChangeFeed implements Observer, Isolated {
       defer: this.#requests.defer,
       told: this.#rounds.told,
       failed: (error) => this.#failures.report(regionId, 'the change feed of a region failed', error),
-      snapshot: () => {
-        const peer = store.peers.get(regionId);
-        return peer === undefined ? { kind: 'refused', error: { message: 'gone' } } : kv.localSnapshot(peer);
-      },
+      snapshot: () => kv.localSnapshot(regionId),
       ended: (feed) => {
         if (this.#feeds.get(regionId) === feed) this.#feeds.delete(regionId);
-        stopListening(store.peers.get(regionId), feed);
+        store.commands.stopListening(regionId, feed);
       },
     });
   }
@@ -304,9 +301,9 @@ export class ChangeFeed implements Observer, Isolated {
     const ts = await timestamp();
     for (const { regionId, term } of await resolvedTs.confirm(ts, this.#feeds.keys(), CONFIRM_TIMEOUT_MS)) {
       const feed = this.#feeds.get(regionId);
-      const peer = store.peers.get(regionId);
-      if (feed === undefined || peer === undefined || !peer.isLeader || peer.term !== term || peer.merging) continue;
-      const isQuiet = peer.waitingWrites === 0 && peer.raft.lastIndex === peer.applied && heldBytes() === 0;
+      const peer = store.replicas.establishedLeader(regionId);
+      if (feed === undefined || peer?.term !== term) continue;
+      const isQuiet = store.replicas.hasNoWritesInFlight(regionId) && heldBytes() === 0;
       const limit = ranges.limitResolvedTs(peer.region, ts);
       feed.settle(txn.settle(peer.region, limit), isQuiet ? limit : undefined);
     }
@@ -318,15 +315,14 @@ export class ChangeFeed implements Observer, Isolated {
   regionChanged(region: Region): void {
     const feed = this.#feeds.get(region.id);
     if (feed === undefined || feed.region.regionEpoch?.version === region.regionEpoch?.version) return;
-    const { store, kv } = this.#options;
+    const { store } = this.#options;
     if (feed.followsOnlyRaw && isWithin(region, feed.region)) {
       // The remaining keys are about to become new regions: see `split`.
       feed.region = region;
       return;
     }
     feed.end(() => {
-      const peer = store.peers.get(region.id);
-      return feedError(region.id, epochNotMatch(undefined, region, peer === undefined ? [] : kv.current(peer)));
+      return feedError(region.id, epochNotMatch(undefined, region, store.replicas.withSiblings(region.id)));
     });
   }
 
@@ -335,7 +331,7 @@ export class ChangeFeed implements Observer, Isolated {
     const parent = this.#feeds.get(derived.id);
     if (parent?.followsOnlyRaw !== true) return;
     for (const region of created) {
-      const peer = this.#options.store.peers.get(region.id);
+      const peer = this.#options.store.replicas.get(region.id);
       if (peer === undefined) {
         parent.end({ epochNotMatch: {} });
         return;
@@ -348,7 +344,7 @@ export class ChangeFeed implements Observer, Isolated {
         feed.subscriptions.add(subscription);
       }
       this.#feeds.set(region.id, feed);
-      listenTo(peer, feed);
+      this.#options.store.commands.listenTo(region.id, feed);
     }
   }
 

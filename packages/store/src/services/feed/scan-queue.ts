@@ -7,7 +7,7 @@ import { dataEndKey, dataKey, RAW_KEY_BYTE } from '@tessera/codec';
 import type { Clock } from '@tessera/env';
 import type { ErrorInit } from '@tessera/proto/cdcpb';
 import { Context } from '@tessera/proto/kvrpcpb';
-import { type RaftStore, RateLimiter, type RegionKv } from '@tessera/raftstore';
+import { type RaftStoreApi, RateLimiter, type RegionKv } from '@tessera/raftstore';
 import type { ReadGrant, RegionSnapshot } from '@tessera/storage';
 import { type FailureLog, isolate } from '../../core/common/isolation.ts';
 import type { FeedStream } from './feed-stream.ts';
@@ -24,7 +24,7 @@ export interface ScanConfig {
 export interface ScanQueueOptions {
   readonly clock: Clock;
   readonly failures: FailureLog;
-  readonly store: RaftStore;
+  readonly store: RaftStoreApi;
   readonly kv: RegionKv;
   readonly config: Readonly<ScanConfig>;
   defer(task: () => void): void;
@@ -108,7 +108,7 @@ export class ScanQueue {
   #begin(subscription: Subscription): Promise<RegionSnapshot | undefined> {
     const { kv, store } = this.#options;
     const { regionId, regionVersion } = subscription.options;
-    const peer = store.peers.get(regionId);
+    const peer = store.replicas.get(regionId);
     const context = new Context();
     context.regionId = regionId;
     const meta = peer?.region.peers.find(({ id }) => id === peer.peerId);

@@ -5,10 +5,11 @@
  * A file must outlive every raft entry that refers to it, including an entry that is applied again after a crash. So a
  * file is removed only after its region has applied its whole log, and a file that was ingested only after a flush.
  */
+
 import { describeError, type Logger } from '@tessera/base';
 import { type Clock, sleep, type Timer } from '@tessera/env';
 import type { SSTMeta } from '@tessera/proto/import_sstpb';
-import type { Region } from '@tessera/proto/metapb';
+import type { Replica } from '@tessera/raftstore';
 import type { ImportFiles, KeptTable } from './import-files.ts';
 import type { SstBufferPool } from './sst-buffer-pool.ts';
 
@@ -17,13 +18,6 @@ const ABANDONED_INTERVALS = 6;
 /** How long a region is given to apply its log. If it needs longer, the file is left for the next run. */
 const APPLY_POLL_MS = 50;
 const APPLY_POLLS = 20;
-
-/** The state of a region's replica on this store. */
-interface Replica {
-  readonly region: Region;
-  readonly applied: number;
-  readonly raft: { readonly lastIndex: number };
-}
 
 export interface CleanUpOptions {
   readonly clock: Clock;
@@ -89,7 +83,7 @@ export class CleanUp {
   /** Resolves to true once the region has applied every entry that is in its log now, or to false on a timeout. */
   async #awaitApplied(regionId: number): Promise<boolean> {
     const { clock, replicaOf } = this.#options;
-    const lastIndex = replicaOf(regionId)?.raft.lastIndex ?? 0;
+    const lastIndex = replicaOf(regionId)?.lastIndex ?? 0;
     for (let poll = 0; poll < APPLY_POLLS && !this.#closed; poll++) {
       if ((replicaOf(regionId)?.applied ?? lastIndex) >= lastIndex) return true;
       await sleep(clock, APPLY_POLL_MS);

@@ -21,7 +21,7 @@ export function openImport(host: ServiceHost, imports: ImportFiles, logBackup: L
   const cancellation = new Cancellation();
   const log = parent.child({ name: 'import' });
   const { disk } = encryption;
-  const replicaOf = (regionId: number) => store.peers.get(regionId);
+  const replicaOf = (regionId: number) => store.replicas.get(regionId);
   const isDiskFull = (): boolean => store.space.usage !== DiskUsage.Normal;
   const flush = (): Promise<void> => engine.flush({ inBackground: true });
   const buffers = new SstBufferPool(disk);

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { Prng, silentLogger } from '@tessera/base';
 import { createMemoryEnv } from '@tessera/env/memory';
 import type { Region } from '@tessera/proto/metapb';
-import { QUERY_KINDS, type RaftStore } from '@tessera/raftstore';
+import { QUERY_KINDS, type RaftStoreApi } from '@tessera/raftstore';
 import { defaultStoreConfig } from '../../config/config.ts';
 import { BackgroundMetrics } from '../../core/metrics/background-metrics.ts';
 import { LoadSplitter } from './load-splitter.ts';
@@ -23,7 +23,7 @@ function cuts(options: {
   const random = new Prng(7);
   const region = { id: 2 } as Region;
   const stats = { queries: QUERY_KINDS.map(() => 0), bytesRead: 0 };
-  const peers = new Map([[2, { isLeader: true, region, stats }]]) as unknown as RaftStore['peers'];
+  const replicas = { all: () => [{ isLeader: true, region, stats }] } as unknown as RaftStoreApi['replicas'];
   const found: string[] = [];
   let second = 0;
   const splitter = new LoadSplitter({
@@ -31,7 +31,7 @@ function cuts(options: {
     clock,
     random,
     log: silentLogger,
-    store: { peers },
+    store: { replicas },
     config: () => CONFIG,
     split: (_, keys) => found.push(`${Buffer.from(keys[0] as Uint8Array)} after ${second} s`),
   });

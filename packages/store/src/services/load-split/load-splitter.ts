@@ -10,7 +10,7 @@
 import { type Logger, type Prng, toHex } from '@tessera/base';
 import type { Clock, Timer } from '@tessera/env';
 import type { Region } from '@tessera/proto/metapb';
-import { type RaftStore, readQueriesOf } from '@tessera/raftstore';
+import { type RaftStoreApi, readQueriesOf } from '@tessera/raftstore';
 import type { StoreConfig } from '../../config/items.ts';
 import type { BackgroundMetrics } from '../../core/metrics/background-metrics.ts';
 import { chooseSplitKey, type ReadRange } from './split-key.ts';
@@ -37,7 +37,7 @@ export interface LoadSplitterOptions {
   readonly random: Prng;
   readonly log: Logger;
   readonly background: BackgroundMetrics;
-  readonly store: Pick<RaftStore, 'peers'>;
+  readonly store: Pick<RaftStoreApi, 'replicas'>;
   readonly config: () => StoreConfig;
   split(region: Region, keys: readonly Uint8Array[]): void;
 }
@@ -86,7 +86,7 @@ export class LoadSplitter {
   tick(): void {
     const config = this.#options.config();
     const totals = new Map<number, Totals>();
-    for (const peer of this.#options.store.peers.values()) {
+    for (const peer of this.#options.store.replicas.all()) {
       if (!peer.isLeader) continue;
       const { id } = peer.region;
       const now = { queries: readQueriesOf(peer.stats), bytes: peer.stats.bytesRead };

@@ -32,7 +32,7 @@ test('log backup: the checkpoint advances although every round has a new region 
     disk,
     log: silentLogger,
     config: { checkpointIntervalMs: INTERVAL_MS },
-    store: { storeId: HERE, peers: new Map([[1, { region: regions[0], isLeader: true }]]) },
+    store: { storeId: HERE, replicas: { all: () => [{ region: regions[0], isLeader: true }] } },
     backup: Object.assign(backup, {
       checkpointOf: (id: number) => checkpoints.get(id),
       writeDeletions: async (deletions: readonly RangeDeletion[]) => void copied.push(...deletions.map(({ ts }) => ts)),

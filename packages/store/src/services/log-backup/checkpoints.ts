@@ -23,7 +23,7 @@ import { StreamBackupTaskInfo } from '@tessera/proto/backup';
 import { LogBackup as Rpc } from '@tessera/proto/logbackup';
 import * as meta from '@tessera/proto/meta_storagepb';
 import type { Region } from '@tessera/proto/metapb';
-import type { RaftStore } from '@tessera/raftstore';
+import type { RaftStoreApi } from '@tessera/raftstore';
 import { FailureLog } from '../../core/common/isolation.ts';
 import { evenSteps, type KeyRange, leastStep, risen, type Step, stepsOf } from './covered.ts';
 import type { LogBackup } from './log-backup.ts';
@@ -42,7 +42,7 @@ export interface CheckpointsOptions {
   readonly log: Logger;
   readonly disk: Disk;
   readonly pd: PdClient;
-  readonly store: RaftStore;
+  readonly store: RaftStoreApi;
   readonly backup: LogBackup;
   readonly config: { readonly checkpointIntervalMs: number };
   /** Whether the store runs API V2. */
@@ -119,7 +119,7 @@ export class Checkpoints {
   }
 
   #isFirst(): boolean {
-    for (const { region, isLeader } of this.#options.store.peers.values()) {
+    for (const { region, isLeader } of this.#options.store.replicas.all()) {
       if (isLeader && region.startKey.length === 0 && region.peers.length > 0) return true;
     }
     return false;

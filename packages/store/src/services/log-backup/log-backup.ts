@@ -16,7 +16,7 @@ import { StreamBackupTaskInfo } from '@tessera/proto/backup';
 import type { SSTMeta } from '@tessera/proto/import_sstpb';
 import { Context } from '@tessera/proto/kvrpcpb';
 import type { Region } from '@tessera/proto/metapb';
-import { listenTo, type Observer, type RaftStore, RateLimiter, type RegionKv, stopListening } from '@tessera/raftstore';
+import { type Observer, type RaftStoreApi, RateLimiter, type RegionKv, type Replica } from '@tessera/raftstore';
 import { flashbackContext } from '@tessera/storage';
 import { FailureLog, type Isolated, isolate } from '../../core/common/isolation.ts';
 import { holdRegion } from '../../core/raft/region-read.ts';
@@ -47,7 +47,7 @@ export interface LogBackupOptions {
   /** The disk for a log storage that is a local directory. */
   readonly disk: Disk;
   readonly pd: PdClient;
-  readonly store: RaftStore;
+  readonly store: RaftStoreApi;
   readonly kv: RegionKv;
   readonly resolvedTs: ResolvedTs;
   readonly config: Readonly<LogBackupConfig>;
@@ -60,8 +60,6 @@ export interface FlushedRegion {
   readonly region: Region;
   readonly checkpoint: bigint;
 }
-
-type Peer = NonNullable<ReturnType<RaftStore['peers']['get']>>;
 
 const SCANS_AT_ONCE = 2;
 /**
@@ -115,7 +113,7 @@ export class LogBackup implements Observer, Isolated {
   /** Returns the reason why SST files cannot be ingested into the region now, because they could not be logged. */
   rejectionOfSsts(regionId: number): string | undefined {
     const { task } = this;
-    const region = this.#options.store.peers.get(regionId)?.region;
+    const region = this.#options.store.replicas.get(regionId)?.region;
     if (task === undefined || region === undefined || this.#files !== undefined || !isWanted(task, region)) return;
     const why = task.paused ? 'is paused: resume it first, or stop it' : 'cannot be written';
     return `cannot ingest SST files because the log backup "${task.name}" ${why}`;
@@ -124,7 +122,7 @@ export class LogBackup implements Observer, Isolated {
   /** Logs SST files that were ingested into a region led here. Resolves with an error message if that failed. */
   async takeTables(regionId: number, tables: readonly SSTMeta[]): Promise<string | undefined> {
     const { task } = this;
-    const peer = this.#options.store.peers.get(regionId);
+    const peer = this.#options.store.replicas.get(regionId);
     if (task === undefined || (peer !== undefined && !isWanted(task, peer.region))) return undefined;
     try {
       if (this.#files === undefined || peer === undefined)
@@ -146,11 +144,11 @@ export class LogBackup implements Observer, Isolated {
     const { store, clock } = this.#options;
     if (task === undefined) return 0n;
     const regionIds = (): number[] =>
-      [...store.peers.values()]
+      [...store.replicas.all()]
         .filter(({ region, initialized }) => initialized && overlapsRegion(range, region) && isWanted(task, region))
         .map(({ region }) => region.id);
     const isScanning = (id: number): boolean =>
-      store.peers.get(id)?.isLeader === true && this.#regions.get(id)?.isScanned !== true;
+      store.replicas.get(id)?.isLeader === true && this.#regions.get(id)?.isScanned !== true;
     if (this.#files !== undefined && regionIds().length > 0) {
       const waited = Promise.withResolvers<void>();
       let isLate = false;
@@ -220,7 +218,7 @@ export class LogBackup implements Observer, Isolated {
   // ---- regions
 
   #followAll(): void {
-    for (const { region, isLeader } of this.#options.store.peers.values()) if (isLeader) this.#follow(region.id);
+    for (const { region, isLeader } of this.#options.store.replicas.all()) if (isLeader) this.#follow(region.id);
   }
 
   #follow(regionId: number): void {
@@ -236,7 +234,7 @@ export class LogBackup implements Observer, Isolated {
     log.isOver = true;
     this.#regions.delete(regionId);
     this.#bytes -= log.sizeBytes;
-    stopListening(this.#options.store.peers.get(regionId), log);
+    this.#options.store.commands.stopListening(regionId, log);
   }
 
   #dropAll(): void {
@@ -249,7 +247,7 @@ export class LogBackup implements Observer, Isolated {
       const [regionId] = this.#waiting;
       if (regionId === undefined) return;
       this.#waiting.delete(regionId);
-      const peer = this.#options.store.peers.get(regionId);
+      const peer = this.#options.store.replicas.get(regionId);
       const { task } = this;
       if (peer?.isLeader !== true || task === undefined || !isWanted(task, peer.region)) continue;
       this.#scans++;
@@ -269,7 +267,7 @@ export class LogBackup implements Observer, Isolated {
     if (!this.#closed) void this.#reportError(error, regionId);
   }
 
-  async #begin(peer: Peer, task: LogTask): Promise<void> {
+  async #begin(peer: Replica, task: LogTask): Promise<void> {
     const { kv, clock, metrics, rawClock } = this.#options;
     const { region } = peer;
     const beganMs = clock.monotonicMs();
@@ -288,7 +286,7 @@ export class LogBackup implements Observer, Isolated {
     // The listener is attached together with the snapshot, so that no entry is missed.
     const joined = (): void => {
       this.#regions.set(region.id, log);
-      listenTo(peer, log);
+      this.#options.store.commands.listenTo(region.id, log);
     };
     const snapshot = await holdRegion(kv, flashbackContext(context), undefined, joined);
     if (snapshot.kind === 'refused') {
@@ -330,7 +328,7 @@ export class LogBackup implements Observer, Isolated {
     if (this.#closed || this.#retry !== undefined) return;
     this.#retry = this.#options.clock.setTimer(RETRY_MS, () => {
       this.#retry = undefined;
-      for (const { region, isLeader } of this.#options.store.peers.values()) {
+      for (const { region, isLeader } of this.#options.store.replicas.all()) {
         if (isLeader && !this.#regions.has(region.id)) this.#follow(region.id);
       }
     });
@@ -369,7 +367,7 @@ export class LogBackup implements Observer, Isolated {
       for (const [regionId, log] of this.#regions) {
         let checkpoint = settled.get(regionId);
         if (rawClock !== undefined && rawTs !== undefined && checkpoint !== undefined)
-          checkpoint = settledWithRaw(rawClock, store.peers.get(regionId), log, checkpoint, rawTs);
+          checkpoint = settledWithRaw(rawClock, store.replicas.hasNoWritesInFlight(regionId), log, checkpoint, rawTs);
         if (checkpoint !== undefined && scanned.has(log)) moved.push({ log, checkpoint });
         this.#bytes -= log.sizeBytes;
         changes.push(log.take());

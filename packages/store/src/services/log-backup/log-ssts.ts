@@ -8,7 +8,7 @@ import { DATA_END_KEY, txnDataKey } from '@tessera/codec';
 import type { Tasks } from '@tessera/env';
 import type { PdClient } from '@tessera/pd-client';
 import type { SSTMeta } from '@tessera/proto/import_sstpb';
-import type { RaftStore, RegionKv } from '@tessera/raftstore';
+import type { RegionKv, Replica } from '@tessera/raftstore';
 import { type KeyRange, laterEnd, rangeOfTable } from '../feed/loaded-ranges.ts';
 import type { LogFiles } from './log-files.ts';
 import type { RawClock } from './raw-clock.ts';
@@ -29,11 +29,11 @@ export interface TableContext {
 export async function logTables(
   { tasks, pd, kv, rawClock }: TableContext,
   files: LogFiles,
-  peer: NonNullable<ReturnType<RaftStore['peers']['get']>>,
+  peer: Replica,
   tables: readonly SSTMeta[],
   resolvedTs: bigint,
 ): Promise<undefined> {
-  const snapshot = kv.localSnapshot(peer);
+  const snapshot = kv.localSnapshot(peer.region.id);
   if (snapshot.kind === 'refused') throw new Error(snapshot.error.message);
   snapshot.retain();
   try {

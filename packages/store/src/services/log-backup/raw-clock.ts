@@ -1,8 +1,3 @@
-/**
- * Determines up to which timestamp a region's raw keys are in the log (API V2). A store allocates timestamps for raw
- * writes in advance, so a write in flight can be older than PD's current timestamp, and no lock reveals it.
- */
-import type { RaftStore } from '@tessera/raftstore';
 import type { RegionLog } from './region-log.ts';
 
 export interface RawClock {
@@ -18,13 +13,12 @@ export interface RawClock {
  */
 export function settledWithRaw(
   clock: RawClock,
-  peer: ReturnType<RaftStore['peers']['get']>,
+  hasNoWritesInFlight: boolean,
   log: RegionLog,
   settledTs: bigint,
   rawTs: bigint,
 ): bigint | undefined {
-  const isQuiet =
-    peer !== undefined && peer.waitingWrites === 0 && peer.raft.lastIndex === peer.applied && clock.heldBytes() === 0;
+  const isQuiet = hasNoWritesInFlight && clock.heldBytes() === 0;
   // The timestamps of a region's raw writes increase.
   const bound = isQuiet ? rawTs : log.newestRaw;
   if (bound === 0n) return undefined;

@@ -13,14 +13,12 @@ import type { Logger } from '@tessera/base';
 import { type Clock, sleep } from '@tessera/env';
 import { GrpcError, type ServerCall, Status } from '@tessera/grpc';
 import * as rd from '@tessera/proto/recover_data';
-import type { RaftStore } from '@tessera/raftstore';
+import type { RaftStoreApi } from '@tessera/raftstore';
 import type { ServiceHost } from '../../core/service-host.ts';
 import { ClientStream } from '../import/client-stream.ts';
 import { removeNewer } from './remove-newer.ts';
 
 const { RecoverData } = rd;
-
-type Peer = NonNullable<ReturnType<RaftStore['peers']['get']>>;
 
 const POLL_MS = 100;
 /**
@@ -82,43 +80,40 @@ export function openRecovery({ env, log: parent, replication, server, peerStream
 }
 
 class RegionRecovery {
-  readonly #store: RaftStore;
+  readonly #store: RaftStoreApi;
   readonly #clock: Clock;
   readonly #log: Logger;
 
-  constructor(store: RaftStore, clock: Clock, log: Logger) {
+  constructor(store: RaftStoreApi, clock: Clock, log: Logger) {
     this.#store = store;
     this.#clock = clock;
     this.#log = log;
   }
 
   regions(): rd.RegionMetaInit[] {
-    const { peers, tombstones } = this.#store;
-    const known = [...peers.values()].map(({ region, peerId, raft }): rd.RegionMetaInit => {
+    const { replicas } = this.#store;
+    const known = [...replicas.all()].map(({ region, peerId, lastIndex }): rd.RegionMetaInit => {
       const { id: regionId, startKey, endKey, regionEpoch } = region;
-      const { lastIndex, committed: commitIndex } = raft;
-      const lastLogTerm = raft.termAt(lastIndex) ?? 0;
+      const { lastTerm: lastLogTerm, committed: commitIndex } = replicas.logStateOf(regionId) ?? {};
       return { regionId, peerId, lastLogTerm, lastIndex, commitIndex, version: regionEpoch?.version, startKey, endKey };
     });
-    const gone = [...tombstones.entries()].flatMap(([regionId, { region }]): rd.RegionMetaInit[] =>
-      peers.has(regionId) ? [] : [{ regionId, version: region.regionEpoch?.version, tombstone: true }],
+    const gone = [...replicas.tombstones.entries()].flatMap(([regionId, { region }]): rd.RegionMetaInit[] =>
+      replicas.get(regionId) !== undefined ? [] : [{ regionId, version: region.regionEpoch?.version, tombstone: true }],
     );
     return [...known, ...gone];
   }
 
   /** Resolves when this store leads the regions and has applied their whole logs. */
   async lead(regionIds: readonly number[], call: ServerCall): Promise<void> {
-    const unknown = regionIds.find((id) => !this.#store.peers.has(id));
+    const { replicas, commands } = this.#store;
+    const unknown = regionIds.find((id) => replicas.get(id) === undefined);
     if (unknown !== undefined) throw new GrpcError(Status.NOT_FOUND, `region ${unknown} is not on this store`);
-    let waiting = regionIds.flatMap((id) => this.#store.peers.get(id) ?? []);
+    let waiting = regionIds;
     for (let sinceMs = CAMPAIGN_MS; waiting.length > 0 && !call.closed && !this.#store.stopped; sinceMs += POLL_MS) {
-      waiting = waiting.filter((peer) => !(peer.isLeader && isCaughtUp(peer)));
+      waiting = waiting.filter((id) => !(replicas.get(id)?.isLeader === true && replicas.isCaughtUp(id)));
       if (sinceMs >= CAMPAIGN_MS) {
         sinceMs = 0;
-        for (const peer of waiting) {
-          if (!peer.isLeader) peer.raft.campaign();
-          this.#store.activate(peer);
-        }
+        for (const id of waiting) commands.campaign(id);
       }
       if (waiting.length > 0) await sleep(this.#clock, POLL_MS);
     }
@@ -126,15 +121,9 @@ class RegionRecovery {
   }
 
   async untilApplied(call: ServerCall): Promise<void> {
-    const isBehind = (): boolean => {
-      for (const peer of this.#store.peers.values()) if (peer.initialized && !isCaughtUp(peer)) return true;
-      return false;
-    };
+    const { replicas } = this.#store;
+    const isBehind = (): boolean =>
+      [...replicas.all()].some(({ region, initialized }) => initialized && !replicas.isCaughtUp(region.id));
     while (isBehind() && !call.closed && !this.#store.stopped) await sleep(this.#clock, POLL_MS);
   }
-}
-
-/** The region must have a leader. The existing log is committed only by an entry of that leader's term. */
-function isCaughtUp(peer: Peer): boolean {
-  return peer.applied >= peer.raft.lastIndex && peer.appliedTerm === peer.term;
 }

@@ -10,14 +10,14 @@ import { Status } from '@tessera/grpc';
 import { family } from '@tessera/profiling/metrics';
 import type { StoreStatsInit } from '@tessera/proto/pdpb';
 import { FetchRangeRequest, FetchRangeResponse, Repair } from '@tessera/proto/tesserapb';
-import { describeRange, type RaftStore } from '@tessera/raftstore';
+import { describeRange, type RaftStoreApi } from '@tessera/raftstore';
 import type { ServiceHost } from '../../core/service-host.ts';
 import { Scrubber } from './scrubber.ts';
 
 export class SelfRepair {
   /** Undefined if the engine has no checksums. */
   readonly scrubber: Scrubber | undefined;
-  readonly #repairs: RaftStore['repairs'];
+  readonly #repairs: RaftStoreApi['repairs'];
   readonly #keptFiles: () => Promise<FoundFile[]>;
   readonly #damage: EngineDamage | undefined;
 

@@ -19,7 +19,7 @@ import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { PeerRole, type Region } from '@tessera/proto/metapb';
 import * as pdpb from '@tessera/proto/pdpb';
 import { Tikv } from '@tessera/proto/tikvpb';
-import type { Observer, RaftStore, RegionKv } from '@tessera/raftstore';
+import type { Observer, RaftStoreApi, RegionKv } from '@tessera/raftstore';
 import { SafeTsTable, type TxnStorage } from '@tessera/storage';
 import { FailureLog, type Isolated } from '../../core/common/isolation.ts';
 import type { BackgroundMetrics } from '../../core/metrics/background-metrics.ts';
@@ -32,7 +32,7 @@ export interface ResolvedTsOptions {
   readonly background: BackgroundMetrics;
   readonly log: Logger;
   readonly pd: PdClient;
-  readonly store: RaftStore;
+  readonly store: RaftStoreApi;
   readonly kv: RegionKv;
   readonly txn: TxnStorage;
   clientOf(storeId: number): Promise<GrpcClient>;
@@ -97,10 +97,10 @@ export class ResolvedTs implements Observer, Isolated {
 
   /** A resolved timestamp remains valid under the next leader of its range. */
   merged(merged: Region, source: Region): void {
-    const { peers } = this.#options.store;
+    const { replicas } = this.#options.store;
     // The source's safe timestamp is recorded for its version before PrepareMerge, which did not change its range.
     const settled = (source.regionEpoch?.version ?? 0) - 1;
-    const known = this.#table.safeTs(source.id, settled, peers.get(source.id)?.applied ?? 0);
+    const known = this.#table.safeTs(source.id, settled, replicas.get(source.id)?.applied ?? 0);
     this.#table.merged(merged, this.safeTs(merged.id), known);
   }
 
@@ -110,7 +110,7 @@ export class ResolvedTs implements Observer, Isolated {
 
   /** Returns 0 if no safe timestamp is known. */
   safeTs(regionId: number): bigint {
-    const peer = this.#options.store.peers.get(regionId);
+    const peer = this.#options.store.replicas.get(regionId);
     if (peer === undefined || !peer.initialized) return 0n;
     return this.#table.safeTs(regionId, peer.region.regionEpoch?.version ?? 0, peer.applied);
   }
@@ -118,7 +118,7 @@ export class ResolvedTs implements Observer, Isolated {
   /** Returns the minimum over the regions that overlap `[start, end)` of encoded keys. An empty bound is unbounded. */
   safeTsOfRange(start: Uint8Array, end: Uint8Array): bigint {
     let least: bigint | undefined;
-    for (const { region } of this.#options.store.peers.values()) {
+    for (const { region } of this.#options.store.replicas.all()) {
       if (end.length > 0 && region.startKey.length > 0 && compareBytes(region.startKey, end) >= 0) continue;
       if (region.endKey.length > 0 && compareBytes(region.endKey, start) <= 0) continue;
       const safe = this.safeTs(region.id);
@@ -129,12 +129,12 @@ export class ResolvedTs implements Observer, Isolated {
 
   /** Confirms another store's leadership as far as the local peers know it, and learns its resolved timestamps. */
   checkLeader({ regions, ts }: kvrpcpb.CheckLeaderRequest): kvrpcpb.CheckLeaderResponseInit {
+    const { replicas } = this.#options.store;
     const agreed: number[] = [];
     for (const { regionId, peerId, term, regionEpoch, readState } of regions) {
-      const peer = this.#options.store.peers.get(regionId);
       const version = regionEpoch?.version ?? 0;
-      if (peer === undefined || peer.term !== term || peer.raft.leader !== peerId) continue;
-      if (peer.region.regionEpoch?.version !== version) continue;
+      if (!replicas.followsLeader(regionId, peerId, term)) continue;
+      if (replicas.get(regionId)?.region.regionEpoch?.version !== version) continue;
       agreed.push(regionId);
       if (readState !== undefined && readState.safeTs > 0n) {
         this.#table.learn(regionId, version, readState.safeTs, readState.appliedIndex);
@@ -185,18 +185,10 @@ export class ResolvedTs implements Observer, Isolated {
   #led(regionIds: Iterable<number>): LeaderInfo[] {
     const led: LeaderInfo[] = [];
     for (const id of regionIds) {
-      const peer = this.#options.store.peers.get(id);
-      if (peer === undefined) continue;
-      // A leader does not know all locks until it has applied an entry of its own term. A region that is being merged
-      // away does not know when its range accepts writes elsewhere. This check follows the timestamp request, so a
-      // merge that starts later cannot affect that timestamp.
-      if (!peer.isLeader || peer.appliedTerm !== peer.term || peer.merging) continue;
-      led.push({
-        regionId: peer.region.id,
-        peerId: peer.peerId,
-        term: peer.term,
-        regionEpoch: peer.region.regionEpoch,
-      });
+      // This check follows the timestamp request, so a merge that starts later cannot affect that timestamp.
+      const leader = this.#options.store.replicas.establishedLeader(id);
+      if (leader === undefined) continue;
+      led.push({ regionId: id, peerId: leader.peerId, term: leader.term, regionEpoch: leader.region.regionEpoch });
     }
     return led;
   }
@@ -204,7 +196,7 @@ export class ResolvedTs implements Observer, Isolated {
   async #advance(): Promise<void> {
     const { pd, store } = this.#options;
     const ts = await pd.getTimestamp();
-    const led = this.#led(store.peers.keys());
+    const led = this.#led(store.replicas.regionIds());
     if (led.length === 0) return;
     const confirmed = await this.#confirm(led, ts, CALL_TIMEOUT_MS);
     const settled: LeaderInfo[] = [];
@@ -226,7 +218,7 @@ export class ResolvedTs implements Observer, Isolated {
     await this.#callAll(led, ts, timeoutMs, answered);
     const { store } = this.#options;
     return led.filter(({ regionId }) => {
-      const peers = store.peers.get(regionId)?.region.peers ?? [];
+      const peers = store.replicas.get(regionId)?.region.peers ?? [];
       const agrees = (id: number): boolean => id === store.storeId || votes.get(regionId)?.has(id) === true;
       return [INCOMING, OUTGOING].every((roles) => {
         const voters = peers.filter(({ role }) => roles.includes(role));
@@ -237,13 +229,13 @@ export class ResolvedTs implements Observer, Isolated {
 
   async #resolve(info: LeaderInfo, ts: bigint): Promise<kvrpcpb.ReadStateInit | undefined> {
     const { store, kv, txn } = this.#options;
-    const peer = store.peers.get(info.regionId);
-    if (peer === undefined || !peer.isLeader || peer.term !== info.term || peer.merging) return undefined;
+    const peer = store.replicas.establishedLeader(info.regionId);
+    if (peer === undefined || peer.term !== info.term) return undefined;
     if (peer.region.regionEpoch?.version !== info.regionEpoch?.version) return undefined;
     // The in-memory locks are checked before the snapshot is taken. A lock that leaves memory has been applied.
     const bound = txn.settle(peer.region, ts);
     const appliedIndex = peer.applied;
-    const snapshot = kv.localSnapshot(peer);
+    const snapshot = kv.localSnapshot(info.regionId);
     if (snapshot.kind === 'refused') return undefined;
     const safeTs = await txn.resolve(snapshot, bound);
     return safeTs === undefined ? undefined : { appliedIndex, safeTs };
@@ -267,7 +259,7 @@ export class ResolvedTs implements Observer, Isolated {
     const { store, clientOf, log, clock, background } = this.#options;
     const byStore = new Map<number, LeaderInfo[]>();
     for (const info of infos) {
-      for (const { storeId } of store.peers.get(info.regionId)?.region.peers ?? []) {
+      for (const { storeId } of store.replicas.get(info.regionId)?.region.peers ?? []) {
         if (storeId === store.storeId) continue;
         const list = byStore.get(storeId);
         if (list === undefined) byStore.set(storeId, [info]);
@@ -292,7 +284,7 @@ export class ResolvedTs implements Observer, Isolated {
   async #report(): Promise<void> {
     const { pd, store } = this.#options;
     let least: bigint | undefined;
-    for (const { region, isLeader } of store.peers.values()) {
+    for (const { region, isLeader } of store.replicas.all()) {
       const safe = isLeader ? this.safeTs(region.id) : undefined;
       if (safe !== undefined && (least === undefined || safe < least)) least = safe;
     }

@@ -141,12 +141,12 @@ export class StoreMetrics {
     this.#gauge('tikv_raftstore_region_count', 'Number of regions collected in region_collector', ['type'], (set) => {
       let leaders = 0;
       let buckets = 0;
-      for (const peer of store.peers.values()) {
+      for (const peer of store.replicas.all()) {
         if (!peer.isLeader) continue;
         leaders++;
         buckets += Math.max(0, (peer.buckets?.keys?.length ?? 0) - 1);
       }
-      set({ type: 'region' }, store.peers.size);
+      set({ type: 'region' }, store.replicas.count);
       set({ type: 'leader' }, leaders);
       set({ type: 'buckets' }, buckets);
     });
@@ -326,7 +326,7 @@ export class StoreMetrics {
     const parts = [
       `${await this.#registry.metrics()}\n${requests.text(this.#parts.pushDown.steps)}${txn.text()}`,
       readMetrics(replication.kv.reads, txn.earlyReads),
-      resolvedTsMetrics(replication.store.peers.values(), safeTs, clock.wallMs()),
+      resolvedTsMetrics(replication.store.replicas.all(), safeTs, clock.wallMs()),
       feedMetrics(feed, config.current['cdc.sink-memory-quota'], clock.wallMs()),
       engineMetrics(replication.engine),
       raft.text(replication.store, replication.sent, cpuSeconds?.()),
