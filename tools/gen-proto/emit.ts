@@ -2,7 +2,9 @@
  * Emits one TypeScript file for one .proto file: enums as const objects, messages as classes with straight-line
  * `merge` and `write`, services as tables of methods.
  */
+
 import protobuf from 'protobufjs';
+import { emitFastPaths } from './emit-fast-paths.ts';
 import { emitMerge, emitMergeTables } from './emit-merge.ts';
 import { elementType, type Property } from './emit-parts.ts';
 import { emitShape } from './emit-shape.ts';
@@ -147,6 +149,8 @@ function emitMessage(type: protobuf.Type, pkg: string, out: string[]): void {
   emitMerge(name, properties, pkg, out);
   emitWrite(name, properties, pkg, out);
   emitShape(properties, pkg, out);
+  const plans = properties.flatMap((property) => (property.kind === 'field' ? [property.plan] : []));
+  emitFastPaths(type, plans, pkg, out);
   out.push(
     '',
     `  static read(r: Reader): ${name} {`,

@@ -5,7 +5,7 @@
  * HOT: a million regions each send one per minute. Only the reader is allocated.
  */
 import { Reader } from '@tessera/proto';
-import type * as metapb from '@tessera/proto/metapb';
+import * as metapb from '@tessera/proto/metapb';
 import * as pdpb from '@tessera/proto/pdpb';
 import {
   epochOf,
@@ -17,28 +17,13 @@ import {
   writeQueries,
 } from './region-info.ts';
 
-/** The tags (field number and wire type) of `pdpb.RegionHeartbeatRequest` and its nested messages. */
-const HEADER = 10;
-const REGION = 18;
-const LEADER = 26;
-const BYTES_WRITTEN = 48;
-const BYTES_READ = 56;
-const KEYS_WRITTEN = 64;
-const KEYS_READ = 72;
-const SIZE = 80;
-const INTERVAL = 98;
-const KEYS = 104;
-const TERM = 112;
-const QUERIES = 130;
-const CPU = 136;
-const KV_SIZE = 144;
-const BUCKET_META = 162;
-const CPU_STATS = 170;
-const REGION_ID = 8;
-const REGION_START = 18;
-const REGION_END = 26;
-const REGION_EPOCH = 34;
-const REGION_PEER = 42;
+/** The tags (field number and wire type) of the request and its nested messages. */
+const REQUEST = pdpb.RegionHeartbeatRequest.tags;
+const HEADER = pdpb.RequestHeader.tags;
+const INTERVAL = pdpb.TimeInterval.tags;
+const REGION = metapb.Region.tags;
+const EPOCH = metapb.RegionEpoch.tags;
+const PEER = metapb.Peer.tags;
 
 type Amounts = { -readonly [K in keyof RegionStats]: number };
 
@@ -68,14 +53,14 @@ export class QuietHeartbeat {
     const reader = new Reader(bytes);
     while (reader.position < reader.limit) {
       const tag = reader.tag();
-      if (tag === HEADER) {
+      if (tag === REQUEST.header) {
         this.#header(reader);
-      } else if (tag === REGION) {
+      } else if (tag === REQUEST.region) {
         region = this.#region(reader);
         if (region === undefined) return undefined;
-      } else if (tag === LEADER) {
+      } else if (tag === REQUEST.leader) {
         leader = this.#leader(reader);
-      } else if (tag === TERM) {
+      } else if (tag === REQUEST.term) {
         term = reader.uint64();
       } else if (!this.#amount(tag, reader)) {
         return undefined;
@@ -90,7 +75,7 @@ export class QuietHeartbeat {
     const outer = reader.enter();
     while (reader.position < reader.limit) {
       const tag = reader.tag();
-      if (tag === 8) this.clusterId = reader.uint64Big();
+      if (tag === HEADER.clusterId) this.clusterId = reader.uint64Big();
       else reader.skip(tag);
     }
     reader.leave(outer);
@@ -105,14 +90,14 @@ export class QuietHeartbeat {
     this.#peers = 0;
     while (reader.position < reader.limit) {
       const tag = reader.tag();
-      if (tag === REGION_ID) {
+      if (tag === REGION.id) {
         known = this.#byId(reader.uint64());
-      } else if (tag === REGION_START || tag === REGION_END) {
+      } else if (tag === REGION.startKey || tag === REGION.endKey) {
         reader.skip(tag);
         continue;
-      } else if (tag === REGION_EPOCH) {
+      } else if (tag === REGION.regionEpoch) {
         if (known === undefined || !sameEpoch(reader, epochOf(known.meta))) return undefined;
-      } else if (tag !== REGION_PEER || !samePeer(reader, known?.meta.peers[this.#peers++])) {
+      } else if (tag !== REGION.peers || !samePeer(reader, known?.meta.peers[this.#peers++])) {
         return undefined;
       }
       if (known === undefined) return undefined;
@@ -127,8 +112,8 @@ export class QuietHeartbeat {
     let id = 0;
     while (reader.position < reader.limit) {
       const tag = reader.tag();
-      if (tag === 8) id = reader.uint64();
-      else if (tag === 16) this.leaderStore = reader.uint64();
+      if (tag === PEER.id) id = reader.uint64();
+      else if (tag === PEER.storeId) this.leaderStore = reader.uint64();
       else reader.skip(tag);
     }
     reader.leave(outer);
@@ -138,17 +123,17 @@ export class QuietHeartbeat {
   /** Reads a statistics field. Returns false if the tag is not one. */
   #amount(tag: number, reader: Reader): boolean {
     const said = this.said;
-    if (tag === BYTES_WRITTEN) said.writtenBytes = reader.uint64();
-    else if (tag === BYTES_READ) said.readBytes = reader.uint64();
-    else if (tag === KEYS_WRITTEN) said.writtenKeys = reader.uint64();
-    else if (tag === KEYS_READ) said.readKeys = reader.uint64();
-    else if (tag === SIZE) said.approximateSizeMib = toMib(reader.uint64());
-    else if (tag === KEYS) said.approximateKeys = reader.uint64();
-    else if (tag === KV_SIZE) said.approximateKvSizeMib = toMib(reader.uint64());
-    else if (tag === CPU) said.cpuUsage = reader.uint64();
-    else if (tag === INTERVAL) this.#interval(reader);
-    else if (tag === QUERIES) this.#queries(reader);
-    else if (tag === BUCKET_META || tag === CPU_STATS) reader.skip(tag);
+    if (tag === REQUEST.bytesWritten) said.writtenBytes = reader.uint64();
+    else if (tag === REQUEST.bytesRead) said.readBytes = reader.uint64();
+    else if (tag === REQUEST.keysWritten) said.writtenKeys = reader.uint64();
+    else if (tag === REQUEST.keysRead) said.readKeys = reader.uint64();
+    else if (tag === REQUEST.approximateSize) said.approximateSizeMib = toMib(reader.uint64());
+    else if (tag === REQUEST.approximateKeys) said.approximateKeys = reader.uint64();
+    else if (tag === REQUEST.approximateKvSize) said.approximateKvSizeMib = toMib(reader.uint64());
+    else if (tag === REQUEST.cpuUsage) said.cpuUsage = reader.uint64();
+    else if (tag === REQUEST.interval) this.#interval(reader);
+    else if (tag === REQUEST.queryStats) this.#queries(reader);
+    else if (tag === REQUEST.bucketMeta || tag === REQUEST.cpuStats) reader.skip(tag);
     else return false;
     return true;
   }
@@ -158,8 +143,8 @@ export class QuietHeartbeat {
     let start = 0;
     while (reader.position < reader.limit) {
       const tag = reader.tag();
-      if (tag === 8) start = reader.uint64();
-      else if (tag === 16) this.said.reportedSeconds = reader.uint64();
+      if (tag === INTERVAL.startTimestamp) start = reader.uint64();
+      else if (tag === INTERVAL.endTimestamp) this.said.reportedSeconds = reader.uint64();
       else reader.skip(tag);
     }
     this.said.seconds = Math.max(0, this.said.reportedSeconds - start);
@@ -201,8 +186,8 @@ function sameEpoch(reader: Reader, epoch: { readonly version: number; readonly c
   let [confVer, version] = [0, 0];
   while (reader.position < reader.limit) {
     const tag = reader.tag();
-    if (tag === 8) confVer = reader.uint64();
-    else if (tag === 16) version = reader.uint64();
+    if (tag === EPOCH.confVer) confVer = reader.uint64();
+    else if (tag === EPOCH.version) version = reader.uint64();
     else reader.skip(tag);
   }
   reader.leave(outer);
@@ -215,10 +200,10 @@ function samePeer(reader: Reader, known: metapb.Peer | undefined): boolean {
   let isWitness = false;
   while (reader.position < reader.limit) {
     const tag = reader.tag();
-    if (tag === 8) id = reader.uint64();
-    else if (tag === 16) storeId = reader.uint64();
-    else if (tag === 24) role = reader.int32();
-    else if (tag === 32) isWitness = reader.bool();
+    if (tag === PEER.id) id = reader.uint64();
+    else if (tag === PEER.storeId) storeId = reader.uint64();
+    else if (tag === PEER.role) role = reader.int32();
+    else if (tag === PEER.isWitness) isWitness = reader.bool();
     else return false;
   }
   reader.leave(outer);

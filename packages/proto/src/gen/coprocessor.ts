@@ -91,6 +91,8 @@ export class VersionedKeyRange {
     }
   }
 
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'range': return KeyRange; default: return undefined; } }
+
   static read(r: Reader): VersionedKeyRange {
     return VersionedKeyRange.merge(new VersionedKeyRange(), r);
   }
@@ -232,6 +234,8 @@ export class Request {
     }
   }
 
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return kvrpcpb.Context; case 'ranges': return KeyRange; default: return undefined; } }
+
   static read(r: Reader): Request {
     return Request.merge(new Request(), r);
   }
@@ -339,6 +343,8 @@ export class Response {
     }
   }
 
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'range': return KeyRange; default: return undefined; } }
+
   static read(r: Reader): Response {
     return Response.merge(new Response(), r);
   }
@@ -397,6 +403,8 @@ export class RegionInfo {
     }
   }
 
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'regionEpoch': return metapb.RegionEpoch; case 'ranges': return KeyRange; default: return undefined; } }
+
   static read(r: Reader): RegionInfo {
     return RegionInfo.merge(new RegionInfo(), r);
   }
@@ -453,6 +461,8 @@ export class ShardInfo {
       default: return undefined;
     }
   }
+
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'ranges': return KeyRange; default: return undefined; } }
 
   static read(r: Reader): ShardInfo {
     return ShardInfo.merge(new ShardInfo(), r);
@@ -588,6 +598,8 @@ export class TiCIEstimateCountRequest {
       default: return undefined;
     }
   }
+
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return kvrpcpb.Context; default: return undefined; } }
 
   static read(r: Reader): TiCIEstimateCountRequest {
     return TiCIEstimateCountRequest.merge(new TiCIEstimateCountRequest(), r);
@@ -788,6 +800,8 @@ export class BatchRequest {
     }
   }
 
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return kvrpcpb.Context; default: return undefined; } }
+
   static read(r: Reader): BatchRequest {
     return BatchRequest.merge(new BatchRequest(), r);
   }
@@ -937,6 +951,8 @@ export class StoreBatchTask {
     }
   }
 
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'regionEpoch': return metapb.RegionEpoch; case 'peer': return metapb.Peer; case 'ranges': return KeyRange; default: return undefined; } }
+
   static read(r: Reader): StoreBatchTask {
     return StoreBatchTask.merge(new StoreBatchTask(), r);
   }
@@ -1083,6 +1099,8 @@ export class DelegateRequest {
       default: return undefined;
     }
   }
+
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return kvrpcpb.Context; case 'ranges': return KeyRange; default: return undefined; } }
 
   static read(r: Reader): DelegateRequest {
     return DelegateRequest.merge(new DelegateRequest(), r);

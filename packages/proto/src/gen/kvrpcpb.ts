@@ -174,6 +174,8 @@ export class GetRequest {
     }
   }
 
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return Context; default: return undefined; } }
+
   static read(r: Reader): GetRequest {
     return GetRequest.merge(new GetRequest(), r);
   }
@@ -330,6 +332,8 @@ export class ScanRequest {
     }
   }
 
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return Context; default: return undefined; } }
+
   static read(r: Reader): ScanRequest {
     return ScanRequest.merge(new ScanRequest(), r);
   }
@@ -388,6 +392,8 @@ export class ScanResponse {
       default: return undefined;
     }
   }
+
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'pairs': return KvPair; default: return undefined; } }
 
   static read(r: Reader): ScanResponse {
     return ScanResponse.merge(new ScanResponse(), r);
@@ -536,6 +542,8 @@ export class PrewriteRequest {
       default: return undefined;
     }
   }
+
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return Context; case 'mutations': return Mutation; case 'forUpdateTsConstraints': return PrewriteRequest_ForUpdateTSConstraint; default: return undefined; } }
 
   static read(r: Reader): PrewriteRequest {
     return PrewriteRequest.merge(new PrewriteRequest(), r);
@@ -775,6 +783,8 @@ export class PessimisticLockRequest {
     }
   }
 
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return Context; case 'mutations': return Mutation; default: return undefined; } }
+
   static read(r: Reader): PessimisticLockRequest {
     return PessimisticLockRequest.merge(new PessimisticLockRequest(), r);
   }
@@ -1003,6 +1013,8 @@ export class PessimisticRollbackRequest {
     }
   }
 
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return Context; default: return undefined; } }
+
   static read(r: Reader): PessimisticRollbackRequest {
     return PessimisticRollbackRequest.merge(new PessimisticRollbackRequest(), r);
   }
@@ -1133,6 +1145,8 @@ export class TxnHeartBeatRequest {
       default: return undefined;
     }
   }
+
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return Context; default: return undefined; } }
 
   static read(r: Reader): TxnHeartBeatRequest {
     return TxnHeartBeatRequest.merge(new TxnHeartBeatRequest(), r);
@@ -1290,6 +1304,8 @@ export class CheckTxnStatusRequest {
     }
   }
 
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return Context; default: return undefined; } }
+
   static read(r: Reader): CheckTxnStatusRequest {
     return CheckTxnStatusRequest.merge(new CheckTxnStatusRequest(), r);
   }
@@ -1427,6 +1443,8 @@ export class CheckSecondaryLocksRequest {
       default: return undefined;
     }
   }
+
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return Context; default: return undefined; } }
 
   static read(r: Reader): CheckSecondaryLocksRequest {
     return CheckSecondaryLocksRequest.merge(new CheckSecondaryLocksRequest(), r);
@@ -1581,6 +1599,8 @@ export class CommitRequest {
     }
   }
 
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return Context; default: return undefined; } }
+
   static read(r: Reader): CommitRequest {
     return CommitRequest.merge(new CommitRequest(), r);
   }
@@ -1697,6 +1717,8 @@ export class ImportRequest {
     }
   }
 
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'mutations': return Mutation; default: return undefined; } }
+
   static read(r: Reader): ImportRequest {
     return ImportRequest.merge(new ImportRequest(), r);
   }
@@ -1810,6 +1832,8 @@ export class CleanupRequest {
       default: return undefined;
     }
   }
+
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return Context; default: return undefined; } }
 
   static read(r: Reader): CleanupRequest {
     return CleanupRequest.merge(new CleanupRequest(), r);
@@ -1932,6 +1956,8 @@ export class BatchGetRequest {
     }
   }
 
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return Context; default: return undefined; } }
+
   static read(r: Reader): BatchGetRequest {
     return BatchGetRequest.merge(new BatchGetRequest(), r);
   }
@@ -1997,6 +2023,8 @@ export class BatchGetResponse {
     }
   }
 
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'pairs': return KvPair; default: return undefined; } }
+
   static read(r: Reader): BatchGetResponse {
     return BatchGetResponse.merge(new BatchGetResponse(), r);
   }
@@ -2059,6 +2087,8 @@ export class BatchRollbackRequest {
       default: return undefined;
     }
   }
+
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return Context; default: return undefined; } }
 
   static read(r: Reader): BatchRollbackRequest {
     return BatchRollbackRequest.merge(new BatchRollbackRequest(), r);
@@ -2185,6 +2215,8 @@ export class ScanLockRequest {
       default: return undefined;
     }
   }
+
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return Context; default: return undefined; } }
 
   static read(r: Reader): ScanLockRequest {
     return ScanLockRequest.merge(new ScanLockRequest(), r);
@@ -2336,6 +2368,8 @@ export class ResolveLockRequest {
     }
   }
 
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return Context; case 'txnInfos': return TxnInfo; default: return undefined; } }
+
   static read(r: Reader): ResolveLockRequest {
     return ResolveLockRequest.merge(new ResolveLockRequest(), r);
   }
@@ -2446,6 +2480,8 @@ export class GCRequest {
       default: return undefined;
     }
   }
+
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return Context; default: return undefined; } }
 
   static read(r: Reader): GCRequest {
     return GCRequest.merge(new GCRequest(), r);
@@ -2561,6 +2597,8 @@ export class DeleteRangeRequest {
       default: return undefined;
     }
   }
+
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return Context; default: return undefined; } }
 
   static read(r: Reader): DeleteRangeRequest {
     return DeleteRangeRequest.merge(new DeleteRangeRequest(), r);
@@ -2680,6 +2718,8 @@ export class PrepareFlashbackToVersionRequest {
       default: return undefined;
     }
   }
+
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return Context; default: return undefined; } }
 
   static read(r: Reader): PrepareFlashbackToVersionRequest {
     return PrepareFlashbackToVersionRequest.merge(new PrepareFlashbackToVersionRequest(), r);
@@ -2805,6 +2845,8 @@ export class FlashbackToVersionRequest {
     }
   }
 
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return Context; default: return undefined; } }
+
   static read(r: Reader): FlashbackToVersionRequest {
     return FlashbackToVersionRequest.merge(new FlashbackToVersionRequest(), r);
   }
@@ -2913,6 +2955,8 @@ export class RawGetRequest {
       default: return undefined;
     }
   }
+
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return Context; default: return undefined; } }
 
   static read(r: Reader): RawGetRequest {
     return RawGetRequest.merge(new RawGetRequest(), r);
@@ -3034,6 +3078,8 @@ export class RawBatchGetRequest {
     }
   }
 
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return Context; default: return undefined; } }
+
   static read(r: Reader): RawBatchGetRequest {
     return RawBatchGetRequest.merge(new RawBatchGetRequest(), r);
   }
@@ -3086,6 +3132,8 @@ export class RawBatchGetResponse {
       default: return undefined;
     }
   }
+
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'pairs': return KvPair; default: return undefined; } }
 
   static read(r: Reader): RawBatchGetResponse {
     return RawBatchGetResponse.merge(new RawBatchGetResponse(), r);
@@ -3158,6 +3206,8 @@ export class RawPutRequest {
       default: return undefined;
     }
   }
+
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return Context; default: return undefined; } }
 
   static read(r: Reader): RawPutRequest {
     return RawPutRequest.merge(new RawPutRequest(), r);
@@ -3294,6 +3344,8 @@ export class RawBatchPutRequest {
     }
   }
 
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return Context; case 'pairs': return KvPair; default: return undefined; } }
+
   static read(r: Reader): RawBatchPutRequest {
     return RawBatchPutRequest.merge(new RawBatchPutRequest(), r);
   }
@@ -3407,6 +3459,8 @@ export class RawDeleteRequest {
       default: return undefined;
     }
   }
+
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return Context; default: return undefined; } }
 
   static read(r: Reader): RawDeleteRequest {
     return RawDeleteRequest.merge(new RawDeleteRequest(), r);
@@ -3522,6 +3576,8 @@ export class RawBatchDeleteRequest {
       default: return undefined;
     }
   }
+
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return Context; default: return undefined; } }
 
   static read(r: Reader): RawBatchDeleteRequest {
     return RawBatchDeleteRequest.merge(new RawBatchDeleteRequest(), r);
@@ -3652,6 +3708,8 @@ export class RawScanRequest {
     }
   }
 
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return Context; default: return undefined; } }
+
   static read(r: Reader): RawScanRequest {
     return RawScanRequest.merge(new RawScanRequest(), r);
   }
@@ -3704,6 +3762,8 @@ export class RawScanResponse {
       default: return undefined;
     }
   }
+
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'kvs': return KvPair; default: return undefined; } }
 
   static read(r: Reader): RawScanResponse {
     return RawScanResponse.merge(new RawScanResponse(), r);
@@ -3766,6 +3826,8 @@ export class RawDeleteRangeRequest {
       default: return undefined;
     }
   }
+
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return Context; default: return undefined; } }
 
   static read(r: Reader): RawDeleteRangeRequest {
     return RawDeleteRangeRequest.merge(new RawDeleteRangeRequest(), r);
@@ -3892,6 +3954,8 @@ export class RawBatchScanRequest {
     }
   }
 
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return Context; case 'ranges': return KeyRange; default: return undefined; } }
+
   static read(r: Reader): RawBatchScanRequest {
     return RawBatchScanRequest.merge(new RawBatchScanRequest(), r);
   }
@@ -3944,6 +4008,8 @@ export class RawBatchScanResponse {
       default: return undefined;
     }
   }
+
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'kvs': return KvPair; default: return undefined; } }
 
   static read(r: Reader): RawBatchScanResponse {
     return RawBatchScanResponse.merge(new RawBatchScanResponse(), r);
@@ -4001,6 +4067,8 @@ export class UnsafeDestroyRangeRequest {
       default: return undefined;
     }
   }
+
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return Context; default: return undefined; } }
 
   static read(r: Reader): UnsafeDestroyRangeRequest {
     return UnsafeDestroyRangeRequest.merge(new UnsafeDestroyRangeRequest(), r);
@@ -4106,6 +4174,8 @@ export class RegisterLockObserverRequest {
     }
   }
 
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return Context; default: return undefined; } }
+
   static read(r: Reader): RegisterLockObserverRequest {
     return RegisterLockObserverRequest.merge(new RegisterLockObserverRequest(), r);
   }
@@ -4199,6 +4269,8 @@ export class CheckLockObserverRequest {
       default: return undefined;
     }
   }
+
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return Context; default: return undefined; } }
 
   static read(r: Reader): CheckLockObserverRequest {
     return CheckLockObserverRequest.merge(new CheckLockObserverRequest(), r);
@@ -4309,6 +4381,8 @@ export class RemoveLockObserverRequest {
     }
   }
 
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return Context; default: return undefined; } }
+
   static read(r: Reader): RemoveLockObserverRequest {
     return RemoveLockObserverRequest.merge(new RemoveLockObserverRequest(), r);
   }
@@ -4412,6 +4486,8 @@ export class PhysicalScanLockRequest {
       default: return undefined;
     }
   }
+
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return Context; default: return undefined; } }
 
   static read(r: Reader): PhysicalScanLockRequest {
     return PhysicalScanLockRequest.merge(new PhysicalScanLockRequest(), r);
@@ -4528,6 +4604,8 @@ export class SplitRegionRequest {
       default: return undefined;
     }
   }
+
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return Context; default: return undefined; } }
 
   static read(r: Reader): SplitRegionRequest {
     return SplitRegionRequest.merge(new SplitRegionRequest(), r);
@@ -4660,6 +4738,8 @@ export class ReadIndexRequest {
     }
   }
 
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return Context; case 'ranges': return KeyRange; default: return undefined; } }
+
   static read(r: Reader): ReadIndexRequest {
     return ReadIndexRequest.merge(new ReadIndexRequest(), r);
   }
@@ -4770,6 +4850,8 @@ export class MvccGetByKeyRequest {
     }
   }
 
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return Context; default: return undefined; } }
+
   static read(r: Reader): MvccGetByKeyRequest {
     return MvccGetByKeyRequest.merge(new MvccGetByKeyRequest(), r);
   }
@@ -4879,6 +4961,8 @@ export class MvccGetByStartTsRequest {
       default: return undefined;
     }
   }
+
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return Context; default: return undefined; } }
 
   static read(r: Reader): MvccGetByStartTsRequest {
     return MvccGetByStartTsRequest.merge(new MvccGetByStartTsRequest(), r);
@@ -5184,6 +5268,8 @@ export class Context {
       default: return undefined;
     }
   }
+
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'regionEpoch': return metapb.RegionEpoch; case 'peer': return metapb.Peer; default: return undefined; } }
 
   static read(r: Reader): Context {
     return Context.merge(new Context(), r);
@@ -7261,6 +7347,15 @@ export class Mutation {
 
   static shapeOf(): FieldShape { return undefined; }
 
+  static from(init: MutationInit, bytes: (given: Uint8Array) => Uint8Array): Mutation {
+    const m = new Mutation();
+    if (init.op !== undefined) m.op = init.op;
+    if (init.key !== undefined) m.key = bytes(init.key);
+    if (init.value !== undefined) m.value = bytes(init.value);
+    if (init.assertion !== undefined) m.assertion = init.assertion;
+    return m;
+  }
+
   static read(r: Reader): Mutation {
     return Mutation.merge(new Mutation(), r);
   }
@@ -7727,6 +7822,8 @@ export class LeaderInfo {
     }
   }
 
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'regionEpoch': return metapb.RegionEpoch; default: return undefined; } }
+
   static read(r: Reader): LeaderInfo {
     return LeaderInfo.merge(new LeaderInfo(), r);
   }
@@ -7933,6 +8030,8 @@ export class StoreSafeTSRequest {
     }
   }
 
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'keyRange': return KeyRange; default: return undefined; } }
+
   static read(r: Reader): StoreSafeTSRequest {
     return StoreSafeTSRequest.merge(new StoreSafeTSRequest(), r);
   }
@@ -8031,6 +8130,8 @@ export class RawGetKeyTTLRequest {
       default: return undefined;
     }
   }
+
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return Context; default: return undefined; } }
 
   static read(r: Reader): RawGetKeyTTLRequest {
     return RawGetKeyTTLRequest.merge(new RawGetKeyTTLRequest(), r);
@@ -8176,6 +8277,8 @@ export class RawCASRequest {
     }
   }
 
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return Context; default: return undefined; } }
+
   static read(r: Reader): RawCASRequest {
     return RawCASRequest.merge(new RawCASRequest(), r);
   }
@@ -8290,6 +8393,8 @@ export class GetLockWaitInfoRequest {
     }
   }
 
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return Context; default: return undefined; } }
+
   static read(r: Reader): GetLockWaitInfoRequest {
     return GetLockWaitInfoRequest.merge(new GetLockWaitInfoRequest(), r);
   }
@@ -8394,6 +8499,8 @@ export class GetLockWaitHistoryRequest {
       default: return undefined;
     }
   }
+
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return Context; default: return undefined; } }
 
   static read(r: Reader): GetLockWaitHistoryRequest {
     return GetLockWaitHistoryRequest.merge(new GetLockWaitHistoryRequest(), r);
@@ -8521,6 +8628,8 @@ export class RawCoprocessorRequest {
     }
   }
 
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return Context; case 'ranges': return KeyRange; default: return undefined; } }
+
   static read(r: Reader): RawCoprocessorRequest {
     return RawCoprocessorRequest.merge(new RawCoprocessorRequest(), r);
   }
@@ -8635,6 +8744,8 @@ export class RawChecksumRequest {
       default: return undefined;
     }
   }
+
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return Context; case 'ranges': return KeyRange; default: return undefined; } }
 
   static read(r: Reader): RawChecksumRequest {
     return RawChecksumRequest.merge(new RawChecksumRequest(), r);
@@ -9195,6 +9306,8 @@ export class FlushRequest {
     }
   }
 
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return Context; case 'mutations': return Mutation; default: return undefined; } }
+
   static read(r: Reader): FlushRequest {
     return FlushRequest.merge(new FlushRequest(), r);
   }
@@ -9312,6 +9425,8 @@ export class BufferBatchGetRequest {
     }
   }
 
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return Context; default: return undefined; } }
+
   static read(r: Reader): BufferBatchGetRequest {
     return BufferBatchGetRequest.merge(new BufferBatchGetRequest(), r);
   }
@@ -9377,6 +9492,8 @@ export class BufferBatchGetResponse {
     }
   }
 
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'pairs': return KvPair; default: return undefined; } }
+
   static read(r: Reader): BufferBatchGetResponse {
     return BufferBatchGetResponse.merge(new BufferBatchGetResponse(), r);
   }
@@ -9423,6 +9540,8 @@ export class GetHealthFeedbackRequest {
       default: return undefined;
     }
   }
+
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return Context; default: return undefined; } }
 
   static read(r: Reader): GetHealthFeedbackRequest {
     return GetHealthFeedbackRequest.merge(new GetHealthFeedbackRequest(), r);
@@ -9581,6 +9700,8 @@ export class BroadcastTxnStatusRequest {
       default: return undefined;
     }
   }
+
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return Context; default: return undefined; } }
 
   static read(r: Reader): BroadcastTxnStatusRequest {
     return BroadcastTxnStatusRequest.merge(new BroadcastTxnStatusRequest(), r);

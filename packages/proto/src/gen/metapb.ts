@@ -264,6 +264,8 @@ export class RegionEpoch {
 
   static shapeOf(): FieldShape { return undefined; }
 
+  static readonly tags = { confVer: 8, version: 16 } as const;
+
   static read(r: Reader): RegionEpoch {
     return RegionEpoch.merge(new RegionEpoch(), r);
   }
@@ -593,6 +595,8 @@ export class Region {
     }
   }
 
+  static readonly tags = { id: 8, startKey: 18, endKey: 26, regionEpoch: 34, peers: 42, encryptionMeta: 50, isInFlashback: 56, flashbackStartTs: 64 } as const;
+
   static read(r: Reader): Region {
     return Region.merge(new Region(), r);
   }
@@ -649,6 +653,8 @@ export class Peer {
   }
 
   static shapeOf(): FieldShape { return undefined; }
+
+  static readonly tags = { id: 8, storeId: 16, role: 24, isWitness: 32 } as const;
 
   static read(r: Reader): Peer {
     return Peer.merge(new Peer(), r);

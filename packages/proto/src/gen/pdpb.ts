@@ -510,6 +510,8 @@ export class RequestHeader {
 
   static shapeOf(): FieldShape { return undefined; }
 
+  static readonly tags = { clusterId: 8, senderId: 16, callerId: 26, callerComponent: 34 } as const;
+
   static read(r: Reader): RequestHeader {
     return RequestHeader.merge(new RequestHeader(), r);
   }
@@ -3074,6 +3076,8 @@ export class RegionHeartbeatRequest {
     }
   }
 
+  static readonly tags = { header: 10, region: 18, leader: 26, downPeers: 34, pendingPeers: 42, bytesWritten: 48, bytesRead: 56, keysWritten: 64, keysRead: 72, approximateSize: 80, interval: 98, approximateKeys: 104, term: 112, replicationStatus: 122, queryStats: 130, cpuUsage: 136, cpuStats: 170, approximateKvSize: 144, approximateColumnarKvSize: 152, bucketMeta: 162 } as const;
+
   static read(r: Reader): RegionHeartbeatRequest {
     return RegionHeartbeatRequest.merge(new RegionHeartbeatRequest(), r);
   }
@@ -4114,6 +4118,8 @@ export class TimeInterval {
   }
 
   static shapeOf(): FieldShape { return undefined; }
+
+  static readonly tags = { startTimestamp: 8, endTimestamp: 16 } as const;
 
   static read(r: Reader): TimeInterval {
     return TimeInterval.merge(new TimeInterval(), r);

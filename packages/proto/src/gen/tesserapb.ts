@@ -507,6 +507,8 @@ export class RawAtomicRequest {
     }
   }
 
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return kvrpcpb.Context; case 'comparisons': return RawComparison; case 'writes': return RawWrite; default: return undefined; } }
+
   static read(r: Reader): RawAtomicRequest {
     return RawAtomicRequest.merge(new RawAtomicRequest(), r);
   }

@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '@tessera/base';
-import { GetRequest, KeyRange, PrewriteRequest, RawBatchGetRequest } from '@tessera/proto/kvrpcpb';
+import { Request } from '@tessera/proto/coprocessor';
+import { GetRequest, PrewriteRequest, RawBatchGetRequest, RawBatchScanRequest } from '@tessera/proto/kvrpcpb';
 import { MessageConverter } from './direct-messages.ts';
 
-const converter = new MessageConverter(KeyRange);
+const converter = new MessageConverter();
 
 test('direct messages: a converted request equals the decoded one', () => {
   const init = {
@@ -30,4 +31,12 @@ test('direct messages: values that the codec would change and requests near a bu
   ];
   for (const init of declined) assert.equal(converter.convert(GetRequest, init), undefined);
   assert.equal(converter.convert(RawBatchGetRequest, { keys: Array(200_000).fill(utf8('k')) }), undefined);
+});
+
+test('direct messages: fields of the same name get the class of their own message', () => {
+  const plan = { ranges: [{ start: utf8('a') }] };
+  assert.deepEqual(converter.convert(Request, plan), Request.decode(new Uint8Array(Request.encode(plan))));
+  const scan = { ranges: [{ startKey: utf8('a') }] };
+  const decoded = RawBatchScanRequest.decode(new Uint8Array(RawBatchScanRequest.encode(scan)));
+  assert.deepEqual(converter.convert(RawBatchScanRequest, scan), decoded);
 });

@@ -8,10 +8,8 @@
 import { concatBytes } from '@tessera/base';
 import { TS_MAX } from '@tessera/codec';
 import { type DirectReceiver, type DirectScan, type DirectStore, GrpcError, Status } from '@tessera/grpc';
-import * as coprocessor from '@tessera/proto/coprocessor';
-import * as kvrpcpb from '@tessera/proto/kvrpcpb';
+import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { schedulerIsBusy } from '@tessera/storage';
-import { COPROCESSOR } from '../metrics/request-metrics.ts';
 import type { Command, ContextRequest } from './command.ts';
 import { CommandReply } from './command-reply.ts';
 import { type CommandKind, failure } from './denial.ts';
@@ -38,17 +36,16 @@ export class DirectService implements DirectStore {
   readonly #context: ServiceContext;
   readonly #routes = new Map<object, Route>();
   readonly #calls = { inFlight: 0 };
-  readonly #converter = new MessageConverter(kvrpcpb.KeyRange);
+  readonly #converter = new MessageConverter();
   #isStopped = false;
 
   constructor(context: ServiceContext, entryBytesMax: number) {
     this.#context = context;
     this.entryBytesMax = entryBytesMax;
     const batched = Object.entries({ ...RAW_BATCH_COMMANDS, ...TXN_BATCH_COMMANDS });
-    const [ofKeys, ofPlans] = [this.#converter, new MessageConverter(coprocessor.KeyRange)];
     for (const command of [...RAW_COMMANDS, ...TXN_COMMANDS]) {
       const kind = batched.find(([, { method }]) => method === command.method)?.[0] as CommandKind | undefined;
-      this.#routes.set(command.method, { command, kind, converter: command.type === COPROCESSOR ? ofPlans : ofKeys });
+      this.#routes.set(command.method, { command, kind, converter: this.#converter });
     }
     context.streams.add(this);
   }
