@@ -131,8 +131,9 @@ export function fromUtf8(bytes: Uint8Array): string {
   return decoder.decode(bytes);
 }
 
-/** Upper-case hex, as TiKV and PD print keys. */
-export function toHex(bytes: Uint8Array): string {
+/** Upper-case hex of bytes or of a {@link latin1} string, as TiKV and PD print keys. */
+export function toHex(key: Uint8Array | string): string {
+  const bytes = typeof key === 'string' ? fromLatin1(key) : key;
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('hex').toUpperCase();
 }
 
@@ -140,6 +141,13 @@ export function toHex(bytes: Uint8Array): string {
 export function fromHex(text: string): Uint8Array | undefined {
   if (text.length % 2 !== 0 || !/^[0-9a-fA-F]*$/.test(text)) return undefined;
   return new Uint8Array(Buffer.from(text, 'hex'));
+}
+
+/** The smallest key after `key[0, length)`. */
+export function successor(key: Uint8Array, length = key.length): Uint8Array {
+  const next = new Uint8Array(length + 1);
+  next.set(length === key.length ? key : key.subarray(0, length));
+  return next;
 }
 
 /**

@@ -3,8 +3,8 @@
  * the snapshot of the time at which they were created.
  */
 
-import { compareBytes } from '@tessera/base';
-import { after, decodeValue, type Range, type Reader, type Section } from '@tessera/client/kv-format';
+import { compareBytes, successor } from '@tessera/base';
+import { decodeValue, type Range, type Reader, type Section } from '@tessera/client/kv-format';
 import { holdProcess } from '@tessera/env/application';
 import { type AbstractDatabaseOptions, AbstractIterator, AbstractLevel } from 'abstract-level';
 import { type Collection, type Database, scopeOf, writeBatch } from './database.ts';
@@ -62,8 +62,8 @@ class RangeReader {
     this.#snapshot = scope.reader();
     this.#snapshot.catch(() => {});
     const all = this.#data.range(prefix);
-    const start = gte ? this.#key(gte) : gt ? after(this.#key(gt)) : all.start;
-    const end = lte ? after(this.#key(lte)) : lt ? this.#key(lt) : all.end;
+    const start = gte ? this.#key(gte) : gt ? successor(this.#key(gt)) : all.start;
+    const end = lte ? successor(this.#key(lte)) : lt ? this.#key(lt) : all.end;
     this.#whole = { start, end };
     this.#rest = this.#whole;
   }
@@ -76,7 +76,7 @@ class RangeReader {
     const { start, end } = this.#whole;
     const key = this.#key(target);
     if (compareBytes(key, start) < 0 || compareBytes(key, end) >= 0) this.#rest = { start, end: start };
-    else this.#rest = this.#reverse ? { start, end: after(key) } : { start: key, end };
+    else this.#rest = this.#reverse ? { start, end: successor(key) } : { start: key, end };
   }
 
   /** Returns the next pairs, or none at the end of the range. */
@@ -87,7 +87,7 @@ class RangeReader {
     const { source } = await this.#snapshot;
     for await (const { key, value } of source.scan({ start, end, limit, reverse: this.#reverse })) {
       pairs.push([this.#data.parts(key).at(-1) as Uint8Array, decodeValue(key, value)]);
-      this.#rest = this.#reverse ? { start, end: key } : { start: after(key), end };
+      this.#rest = this.#reverse ? { start, end: key } : { start: successor(key), end };
     }
     return pairs;
   }

@@ -1,10 +1,9 @@
 // biome-ignore-all lint/style/noRestrictedGlobals: a Date is a value of the user here, not the clock
 /** Range reads with cursors. A cursor is the last key that was returned, so it stays valid while entries change. */
 
-import { compareBytes } from '@tessera/base';
+import { compareBytes, successor } from '@tessera/base';
 import { InvalidArgumentError } from '@tessera/client';
 import {
-  after,
   cursorOf,
   decodeValue,
   expiryOf,
@@ -90,7 +89,7 @@ export class Listing<T> implements AsyncIterable<Entry<T>> {
     // `URLSearchParams.get` returns null or an empty string for the first page.
     if (cursor !== undefined && cursor !== null && cursor !== '') {
       const last = data.key([...this.#prefix, ...parseCursor(scope.context.client.stamp.remove('cursor', cursor))]);
-      if (!reverse) start = max(start, after(last));
+      if (!reverse) start = max(start, successor(last));
       else if (compareBytes(last, end) < 0) end = last;
     }
     this.#scope = scope;
@@ -148,7 +147,7 @@ export class Listing<T> implements AsyncIterable<Entry<T>> {
           for await (const { key, value } of (frozen ?? first.source).scan({ start, end, reverse, limit: size })) {
             scanned++;
             if (reverse) end = key;
-            else start = after(key);
+            else start = successor(key);
             if (!isLive(value, first.nowMs)) continue;
             entries.push(entryOf(data.parts(key).slice(this.#base.length), key, value));
             if (--left === 0) break;

@@ -4,8 +4,8 @@
  * Every open database sweeps, without coordination. A batch is an ordinary transaction that deletes only the records
  * that have expired in its snapshot, so it conflicts with a concurrent write instead of deleting the new value.
  */
-import { compareBytes } from '@tessera/base';
-import { after, isLive } from '@tessera/client/kv-format';
+import { compareBytes, successor } from '@tessera/base';
+import { isLive } from '@tessera/client/kv-format';
 import type { Attempt, AutoScope } from './scope.ts';
 
 /** Small enough that a conflict with the application repeats little work. */
@@ -24,7 +24,7 @@ export async function sweep(scope: AutoScope): Promise<number> {
     const last = indexKeys.at(-1);
     if (last === undefined) break;
     removed += await scope.write({ operation: 'removeExpired' }, (attempt) => removeBatch(attempt, indexKeys));
-    start = after(last);
+    start = successor(last);
   }
   return removed;
 }

@@ -1,6 +1,7 @@
 /** Decodes the client's change feed into changes of entries. */
+import { successor } from '@tessera/base';
 import { type Change, InvalidArgumentError, type Watch } from '@tessera/client';
-import { after, decodeValue, isLive, type Key, type KeyPart, partsOf, type Section } from '@tessera/client/kv-format';
+import { decodeValue, isLive, type Key, type KeyPart, partsOf, type Section } from '@tessera/client/kv-format';
 import { physicalMsOf } from '@tessera/codec';
 import { holdProcess } from '@tessera/env/application';
 import { type Entry, entryOf } from './listing.ts';
@@ -46,7 +47,7 @@ export class KvWatch<T> implements AsyncIterableIterator<KvChange<T>, undefined>
       throw new InvalidArgumentError('watch: pass prefix or key, not both');
     const only = key === undefined ? undefined : layout.data.key([...base, ...partsOf(key)]);
     const range =
-      only === undefined ? layout.data.range([...base, ...(prefix ?? [])]) : { start: only, end: after(only) };
+      only === undefined ? layout.data.range([...base, ...(prefix ?? [])]) : { start: only, end: successor(only) };
     this.#watch = client.watch({ ...range, previous: true, ...given({ from, signal }) });
     this.#data = layout.data;
     this.#baseLength = base.length;

@@ -7,7 +7,7 @@
  * has arrived. If the target's safe point has passed the backup, all deletions are therefore applied a second time,
  * when every value is there.
  */
-import { concatBytes } from '@tessera/base';
+import { successor } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { storageOf } from '@tessera/external-storage';
 import { Status } from '@tessera/grpc';
@@ -178,7 +178,7 @@ class RestoreLog {
           const found = await this.#cluster.regionAt(from);
           if (found === undefined) throw new Retry('PD reports no leader for the region');
           const { region } = found;
-          const end = least(least(region.endKey, this.#end), concatBytes(endKey, new Uint8Array(1)));
+          const end = least(least(region.endKey, this.#end), successor(endKey));
           for (const piece of splitByDeletions({ startKey: from, endKey: end }, this.#destroyed)) {
             await this.#send(found, part, piece, method);
           }

@@ -9,7 +9,7 @@
  *
  * Locks, versions that are no longer visible, and the expiry times of raw keys are not compared.
  */
-import { compareBytes, concatBytes, equalBytes, toHex } from '@tessera/base';
+import { compareBytes, concatBytes, equalBytes, successor, toHex } from '@tessera/base';
 import { allRawKeys, isVersionedKey } from '@tessera/client/inventory';
 import { decodeBytes, findEncodedEnd, keyAtBoundary, type RawApi } from '@tessera/codec';
 import { sleep } from '@tessera/env';
@@ -229,10 +229,6 @@ class RegionComparer {
     if (response.regionError !== undefined) throw new Retry(`store ${peer.storeId}: ${response.regionError.message}`);
     return response;
   }
-}
-
-function successor(key: Uint8Array): Uint8Array {
-  return concatBytes(key, Uint8Array.of(0));
 }
 
 function sumsText({ crc, keys, bytes }: Sums): string {

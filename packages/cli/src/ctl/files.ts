@@ -124,7 +124,7 @@ async function tableJson(file: string, options: DumpOptions & { properties?: boo
     }),
   );
   for (const { start, end, sequence } of table.rangeDeletions) {
-    list.add({ start: toHex(fromLatin1(start)), end: toHex(fromLatin1(end)), sequence, kind: 'delete range' });
+    list.add({ start: toHex(start), end: toHex(end), sequence, kind: 'delete range' });
   }
   list.add({
     properties: Object.fromEntries([...table.properties].map(([name, value]) => [name, propertyText(name, value)])),
@@ -197,11 +197,10 @@ export function manifestCommand(): Command {
       const manifest = await reading(options, (disk) => inspectManifest(disk, directory, false));
       const { lastSequence, flushedSequence, tables, blobs } = manifest;
       if (wantsJson(self)) {
-        const hex = (key: string): string => toHex(fromLatin1(key));
         const shownTables = tables.map((each) => ({
           ...each,
-          smallest: hex(each.smallest),
-          largest: hex(each.largest),
+          smallest: toHex(each.smallest),
+          largest: toHex(each.largest),
         }));
         return print(json({ ...manifest, tables: shownTables }));
       }

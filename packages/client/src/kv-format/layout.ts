@@ -6,7 +6,7 @@
  * 0xf5 occurs in no UTF-8 text, and tables and TiDB use keys that start with 't' and 'm'.
  */
 
-import { concatBytes } from '@tessera/base';
+import { concatBytes, successor } from '@tessera/base';
 import { InvalidArgumentError } from '../common/errors.ts';
 import { show } from '../common/option-check.ts';
 import type { Snapshot } from '../txn/snapshot.ts';
@@ -21,11 +21,6 @@ const KEY_BYTES_MAX = 4096;
 export interface Range {
   readonly start: Uint8Array;
   readonly end: Uint8Array;
-}
-
-/** Returns the smallest possible key after `key`, which precedes every tuple that extends it. */
-export function after(key: Uint8Array): Uint8Array {
-  return concatBytes(key, Uint8Array.of(0));
 }
 
 /** Yields the namespaces that have data. */
@@ -66,7 +61,7 @@ export class Section {
   /** The keys that have more parts after `prefix`. */
   range(prefix: readonly KeyPart[]): Range {
     const key = this.key(prefix);
-    return { start: after(key), end: concatBytes(key, Uint8Array.of(0xff)) };
+    return { start: successor(key), end: concatBytes(key, Uint8Array.of(0xff)) };
   }
 
   /** Yields the distinct strings with which the keys of this section begin. */

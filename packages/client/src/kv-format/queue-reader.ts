@@ -1,11 +1,11 @@
 // biome-ignore-all lint/style/noRestrictedGlobals: a Date is a value of the user here, not the clock
 /** Counts and lists the jobs of one queue. A stored counter would make all transactions of the queue conflict. */
-import { compareBytes } from '@tessera/base';
+import { compareBytes, successor } from '@tessera/base';
 import type { ClientCore } from '../common/client-core.ts';
 import { InvalidArgumentError } from '../common/errors.ts';
 import { show } from '../common/option-check.ts';
 import { cursorOf, parseCursor } from './key-codec.ts';
-import { after, type Range } from './layout.ts';
+import type { Range } from './layout.ts';
 import type { JobRecord, QueueRecords, Reader, RepeatRecord } from './queue-records.ts';
 
 /**
@@ -150,7 +150,7 @@ export class QueueReader {
     const [kind, ...parts] = parseCursor(cursor);
     if (kind !== 'dead' && kind !== 'due')
       throw new InvalidArgumentError(`list: ${show(cursor)} is not a cursor of a queue`);
-    const start = after(this.#records.key(kind, ...parts));
+    const start = successor(this.#records.key(kind, ...parts));
     return compareBytes(start, range.start) > 0 ? { start, end: range.end } : range;
   }
 

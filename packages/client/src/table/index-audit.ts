@@ -3,7 +3,7 @@
  * both made of these steps. A step that corrects entries runs in a pessimistic transaction and locks everything that
  * it reads, so it is safe while other clients write, and busy writers cannot starve it.
  */
-import { concatBytes, equalBytes, latin1 } from '@tessera/base';
+import { equalBytes, latin1, successor } from '@tessera/base';
 import type { StoreRange } from '../routing/fan-out.ts';
 import type { KvPair } from '../routing/kv-pair.ts';
 import type { Snapshot } from '../txn/snapshot.ts';
@@ -51,7 +51,7 @@ export async function* batchesOf(client: TableClient, { start, end }: StoreRange
     for await (const pair of snapshot.scan({ start, end, limit })) pairs.push(pair);
     if (pairs.length > 0) yield { snapshot, pairs };
     if (pairs.length < limit) return;
-    start = concatBytes((pairs.at(-1) as KvPair).key, Uint8Array.of(0));
+    start = successor((pairs.at(-1) as KvPair).key);
   }
 }
 

@@ -4,7 +4,7 @@
  * overwrites the entries of the newest rows, and in its snapshot a unique entry can belong to another row. If there are
  * writes, a row may therefore be found twice or by an outdated entry, which the caller must detect.
  */
-import { compareBytes, concatBytes, equalBytes } from '@tessera/base';
+import { compareBytes, equalBytes, successor } from '@tessera/base';
 import type { StoreRange } from '../routing/fan-out.ts';
 import type { KvPair } from '../routing/kv-pair.ts';
 import type { Path } from './access.ts';
@@ -13,7 +13,6 @@ import type { RowSource } from './row-source.ts';
 
 /** The maximum number of ranges that are read concurrently. The client sends them to a store in one batch. */
 const CONCURRENT_RANGES_MAX = 256;
-const ZERO = Uint8Array.of(0);
 
 export interface FoundEntry {
   readonly key: Uint8Array;
@@ -65,7 +64,7 @@ export class IndexScan {
           continue;
         }
         const { key } = page.at(-1) as KvPair;
-        const boundary = reverse ? key : concatBytes(key, ZERO);
+        const boundary = reverse ? key : successor(key);
         const [low, high] = [
           { start, end: boundary },
           { start: boundary, end },

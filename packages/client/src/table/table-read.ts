@@ -3,7 +3,7 @@
  * rows of a batch are fetched together: a small batch with a plain batch get, whose rows the client filters, and a
  * large one by a plan, so that the stores filter it.
  */
-import { compareBytes, concatBytes, equalBytes, latin1 } from '@tessera/base';
+import { compareBytes, equalBytes, latin1, successor } from '@tessera/base';
 import { type FieldType, readRows, type Value } from '@tessera/datum';
 import * as tipb from '@tessera/proto/tipb';
 import { RefusedError } from '../common/errors.ts';
@@ -268,5 +268,5 @@ function pointOf(key: Uint8Array): StoreRange {
     end[i] = ((end[i] as number) + 1) & 0xff;
     if (end[i] !== 0) return { start: key, end };
   }
-  return { start: key, end: concatBytes(key, Uint8Array.of(0)) };
+  return { start: key, end: successor(key) };
 }

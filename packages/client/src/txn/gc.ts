@@ -4,7 +4,7 @@
  *
  * The safe point never passes a service safe point or GC barrier in PD, or a live transaction.
  */
-import { equalBytes, fromUtf8, prefixEnd, utf8 } from '@tessera/base';
+import { equalBytes, fromUtf8, prefixEnd, successor, utf8 } from '@tessera/base';
 import { composeTimestamp, physicalMsOf, TS_MAX } from '@tessera/codec';
 import { ifUnimplemented, PdError } from '@tessera/pd-client';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
@@ -159,12 +159,12 @@ async function scanLocks(
     let { locks } = answer;
     const last = limit > 0 && locks.length >= limit ? locks.at(-1) : undefined;
     if (last !== undefined && endsShared) {
-      const only = { start: last.key, end: Buffer.concat([last.key, Buffer.of(0)]) };
+      const only = { start: last.key, end: successor(last.key) };
       const whole = await scanLocks(world, only, maxVersion, operation, 0);
       locks = [...locks.filter(({ key }) => !equalBytes(key, last.key)), ...whole.locks];
     }
     if (last === undefined && region.end === '') return { locks, rest: undefined };
-    const start = last === undefined ? keys.endOf(region.end) : Buffer.concat([last.key, Buffer.of(0)]);
+    const start = last === undefined ? keys.endOf(region.end) : successor(last.key);
     const isDone = range.end.length > 0 && Buffer.compare(start, range.end) >= 0;
     return { locks, rest: isDone ? undefined : { start, end: range.end } };
   }

@@ -7,7 +7,7 @@
  *
  * Applications receive it with the stamp of the database (`database-stamp.ts`).
  */
-import { fromHex, fromLatin1, latin1, toHex } from '@tessera/base';
+import { fromHex, latin1, toHex } from '@tessera/base';
 import { composeTimestamp } from '@tessera/codec';
 import { InvalidArgumentError } from '../common/errors.ts';
 
@@ -18,7 +18,7 @@ export interface Place {
 }
 
 export function tokenOf({ ts, key }: Place): string {
-  return key === undefined ? `${ts}` : `${ts}/${toHex(fromLatin1(key))}`;
+  return key === undefined ? `${ts}` : `${ts}/${toHex(key)}`;
 }
 
 /** Converts a timestamp, a date or a token to a position. */

@@ -1,6 +1,6 @@
 /** Iterates over the key ranges of a request and tracks its progress. */
 
-import { concatBytes } from '@tessera/base';
+import { successor } from '@tessera/base';
 import type { Budget } from '@tessera/datum/budget';
 import type { ScanProgress } from './executor.ts';
 
@@ -46,7 +46,6 @@ export interface RowReader {
 const SEEK_UNITS = 512;
 /** A scan ends a batch early once its rows reach this size, which bounds the memory of the batch. */
 export const BATCH_BYTES_MAX = 4 * 2 ** 20;
-const ZERO = new Uint8Array(1);
 
 /** Returns whether a range denotes one key, which is the case if `end` is the prefix successor of `start`. */
 function isPoint({ start, end }: KeyRange): boolean {
@@ -172,7 +171,7 @@ export class RangeScanner implements ScanProgress {
     if (this.#isAtEnd && last !== undefined) return this.#backward ? last.start : last.end;
     if (!this.#isAtRow) return new Uint8Array(0);
     const { key } = this.#reader;
-    return this.#backward ? key : concatBytes(key, ZERO);
+    return this.#backward ? key : successor(key);
   }
 
   takeRange(): KeyRange {

@@ -1,6 +1,6 @@
 /** String lengths and encodings: hexadecimal, base64, quoting, character sets and letter case. */
 
-import { utf8 } from '@tessera/base';
+import { toHex, utf8 } from '@tessera/base';
 import { base64 } from '@tessera/datum/base64';
 import type { Budget, Work } from '@tessera/datum/budget';
 import { collationOf } from '@tessera/datum/collation';
@@ -110,9 +110,7 @@ export const textCodingFunctions: FunctionTable = {
   OctInt: integer((value) => value.toString(8)),
   HexIntArg: integer((value) => value.toString(16).toUpperCase()),
   OctString: define(['Bytes'], 'Bytes', (_, bytes) => octalOf(bytes)),
-  HexStrArg: define(['Bytes'], 'Bytes', ({ budget }, bytes) =>
-    mapChunks(bytes, budget, (chunk) => utf8(Buffer.from(chunk).toString('hex').toUpperCase())),
-  ),
+  HexStrArg: define(['Bytes'], 'Bytes', ({ budget }, bytes) => mapChunks(bytes, budget, (chunk) => utf8(toHex(chunk)))),
   UnHex: define(['Bytes'], 'Bytes', (_, bytes) => unhex(bytes)),
   ToBase64: define(['Bytes'], 'Bytes', ({ budget }, bytes) => toBase64(bytes, budget)),
   FromBase64: define(['Bytes'], 'Bytes', ({ budget }, bytes) => fromBase64(bytes, budget)),

@@ -3,7 +3,7 @@
  * `schedule.hot-regions-write-interval` and kept for `schedule.hot-regions-reserved-days`. It contains only the hottest
  * peers and takes about 10 KiB of PD's replicated state.
  */
-import { fromUtf8 } from '@tessera/base';
+import { fromUtf8, toHex } from '@tessera/base';
 import type { Clock } from '@tessera/env';
 import type { PdConfig } from '../config/items.ts';
 import type { Keys } from '../state/keys.ts';
@@ -80,8 +80,8 @@ export class HotHistory {
         hot_region_type: kind,
         hot_degree: heat.peer(kind, peer.storeId, meta.id)?.degree ?? 0,
         ...ratesOf(peer),
-        start_key: hexOf(startKey),
-        end_key: hexOf(endKey ?? ''),
+        start_key: toHex(startKey),
+        end_key: toHex(endKey ?? ''),
       };
     });
   }
@@ -98,8 +98,4 @@ export class HotHistory {
 
 function ratesOf({ bytes, keys, queries }: HotPeer): Pick<HotRecord, 'flow_bytes' | 'key_rate' | 'query_rate'> {
   return { flow_bytes: bytes, key_rate: keys, query_rate: queries };
-}
-
-function hexOf(key: string): string {
-  return Buffer.from(key, 'latin1').toString('hex').toUpperCase();
 }

@@ -1,5 +1,5 @@
 /** The console's region API: placement, checker explanations, operators and the heat map. */
-import { fromLatin1, latin1, toHex } from '@tessera/base';
+import { latin1, toHex } from '@tessera/base';
 import type { Heat, Operators, RegionDetail, RegionList } from '@tessera/dashboard/api';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import { epochOf } from '../cluster/region-info.ts';
@@ -102,7 +102,7 @@ function heat(pd: PdContext, request: RouteRequest): Heat {
   return {
     startsMs,
     endsMs,
-    keys: keys.map((key) => (key === KEYS_END ? '' : toHex(fromLatin1(key)))),
+    keys: keys.map((key) => (key === KEYS_END ? '' : toHex(key))),
     rates: amounts.map((column, i) => {
       const seconds = ((endsMs[i] ?? 0) - (startsMs[i] ?? 0)) / 1000;
       return column.map((amount) => Math.round((amount / seconds) * 10) / 10);

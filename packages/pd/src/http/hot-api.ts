@@ -2,7 +2,7 @@
  * HTTP routes for hot spots. The flows of stores and peers come from their latest heartbeats. `hot_degree` is the
  * number of heartbeats for which a peer has been hot.
  */
-import { fromLatin1, isoTime, toHex } from '@tessera/base';
+import { isoTime, toHex } from '@tessera/base';
 import type { HotRecord } from '../cluster/hot-history.ts';
 import { type HotPeer, hotPeers } from '../cluster/hot-peers.ts';
 import { readQueries, writeQueries } from '../cluster/region-info.ts';
@@ -68,8 +68,8 @@ function registerBuckets(router: Router, pd: PdContext): void {
     const shown = [...hot].map(([id, buckets]) => [
       id,
       buckets.map(({ startKey, endKey, ...bucket }) => ({
-        start_key: toHex(fromLatin1(startKey)),
-        end_key: toHex(fromLatin1(endKey)),
+        start_key: toHex(startKey),
+        end_key: toHex(endKey),
         hot_degree: bucket.degree,
         read_bytes: bucket.readBytes,
         read_keys: bucket.readKeys,

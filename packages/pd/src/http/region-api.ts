@@ -2,7 +2,7 @@
  * HTTP routes for regions by ID, key, range and store, and for region statistics and range holes. Keys are the raw
  * bytes of the URL, or hex.
  */
-import { fromHex, latin1 } from '@tessera/base';
+import { fromHex, latin1, toHex } from '@tessera/base';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import type { PdContext } from '../context.ts';
 import { HttpError, idParam, type RouteRequest, type Router } from '../port/router.ts';
@@ -51,7 +51,7 @@ export function registerRegionApi(router: Router, pd: PdContext): void {
   });
   router.on('GET', `${V1}/regions/range-holes`, () => {
     needCluster(pd);
-    return tree.holes().map(({ from, to }) => [hexOf(from), to === undefined ? '' : hexOf(to)]);
+    return tree.holes().map(({ from, to }) => [toHex(from), to === undefined ? '' : toHex(to)]);
   });
   router.on('GET', `${V1}/region/id/{id}`, (request) => {
     needCluster(pd);
@@ -106,10 +106,6 @@ export function keyFromHex(digits: string): string {
   const bytes = fromHex(digits);
   if (bytes === undefined) throw new HttpError(400, `not hex: ${JSON.stringify(digits)}`);
   return latin1(bytes);
-}
-
-function hexOf(key: string): string {
-  return Buffer.from(key, 'latin1').toString('hex').toUpperCase();
 }
 
 export function limitOf(request: RouteRequest): number {

@@ -4,7 +4,7 @@
  * are derived from the keyspace IDs and not stored.
  */
 
-import { fromUtf8, type Logger, parseDurationMs } from '@tessera/base';
+import { fromUtf8, type Logger, parseDurationMs, toHex } from '@tessera/base';
 import type { Clock } from '@tessera/env';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import type { Keys } from '../state/keys.ts';
@@ -94,10 +94,6 @@ export function readLabelRule(json: unknown, nowWallMs: number): LabelRule {
   return { id, index: fields.integer('index'), labels, ranges };
 }
 
-function hexOf(key = ''): string {
-  return Buffer.from(key, 'latin1').toString('hex');
-}
-
 export function labelRuleJson({ id, index, labels, ranges }: LabelRule): Record<string, unknown> {
   return {
     id,
@@ -108,7 +104,10 @@ export function labelRuleJson({ id, index, labels, ranges }: LabelRule): Record<
       ...(ttl === '' ? {} : { ttl, start_at: startAt }),
     })),
     rule_type: 'key-range',
-    data: ranges.map(({ startKey, endKey }) => ({ start_key: hexOf(startKey), end_key: hexOf(endKey) })),
+    data: ranges.map(({ startKey, endKey }) => ({
+      start_key: toHex(startKey).toLowerCase(),
+      end_key: toHex(endKey).toLowerCase(),
+    })),
   };
 }
 

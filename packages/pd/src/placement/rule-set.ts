@@ -42,7 +42,7 @@ export class RuleSet {
 
   #applying(index: number): readonly Rule[] {
     const { startKey, endKey } = this.#ranges.span(index);
-    const range = `range {${hex(startKey)}, ${hex(endKey ?? '')}}`;
+    const range = `range {${toHex(startKey)}, ${toHex(endKey ?? '')}}`;
     const rules = this.#ranges.items(index);
     if (rules.length === 0) throw refused(`no rule for ${range}`);
     const applied = withoutHidden(rules, this.#groups);
@@ -102,10 +102,6 @@ const NONE: readonly Rule[] = [];
 
 function refused(problem: string): RuleError {
   return new RuleError('PD:placement:ErrBuildRuleList', `build rule list failed, ${problem}`);
-}
-
-function hex(key: string): string {
-  return toHex(Buffer.from(key, 'latin1')).toUpperCase();
 }
 
 function sum(rules: readonly Rule[]): number {

@@ -209,10 +209,6 @@ export function readBundle(json: unknown, context: RuleContext): GroupBundle {
   };
 }
 
-function hexOf(key: string | undefined): string {
-  return toHex(fromLatin1(key ?? '')).toLowerCase();
-}
-
 export function ruleJson(rule: Rule): Record<string, unknown> {
   const { index, override, labelConstraints, locationLabels, isolationLevel, version, createdSeconds } = rule;
   return {
@@ -220,8 +216,8 @@ export function ruleJson(rule: Rule): Record<string, unknown> {
     id: rule.id,
     ...(index === 0 ? {} : { index }),
     ...(override ? { override } : {}),
-    start_key: hexOf(rule.startKey),
-    end_key: hexOf(rule.endKey),
+    start_key: toHex(rule.startKey).toLowerCase(),
+    end_key: toHex(rule.endKey).toLowerCase(),
     role: rule.role,
     is_witness: rule.isWitness,
     count: rule.count,

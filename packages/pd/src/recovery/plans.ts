@@ -2,7 +2,7 @@
  * Computes the next recovery step for each surviving store from the latest reports. A function returns undefined if its
  * kind of step is not needed.
  */
-import { fromLatin1 } from '@tessera/base';
+import { fromLatin1, toHex } from '@tessera/base';
 import { PeerRole, type RegionInit } from '@tessera/proto/metapb';
 import type { RecoveryPlanInit } from '@tessera/proto/pdpb';
 import { type KeySpan, type Survey, spanOf, spansMeet } from './survey.ts';
@@ -148,14 +148,13 @@ export function emptyRegions(
     const plan = byStore.get(storeId) ?? { creates: [] };
     plan.creates.push(region);
     byStore.set(storeId, plan);
-    described.set(storeId, [...(described.get(storeId) ?? []), `create region ${id}: ${hexOf(hole)}`]);
+    described.set(storeId, [...(described.get(storeId) ?? []), `create region ${id}: ${describeRange(hole)}`]);
   }
   return { byStore, regions, actions: actionsOf([...described]) };
 }
 
-function hexOf({ start, end }: KeySpan): string {
-  const hex = (text: string): string => Buffer.from(text, 'latin1').toString('hex').toUpperCase();
-  return `[${hex(start)}, ${end === undefined ? 'end' : hex(end)})`;
+function describeRange({ startKey, endKey }: KeyRange<string>): string {
+  return `[${toHex(startKey)}, ${toHex(endKey) || 'end'})`;
 }
 
 function actionsOf(described: readonly (readonly [storeId: number, texts: readonly string[]])[]): Plans['actions'] {

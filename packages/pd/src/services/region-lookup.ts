@@ -1,5 +1,5 @@
 /** pdpb.PD: region lookups. The leader serves them, and so does a synced follower if the client allows it. */
-import { latin1 } from '@tessera/base';
+import { latin1, toHex } from '@tessera/base';
 import type { Clock } from '@tessera/env';
 import * as pdpb from '@tessera/proto/pdpb';
 import { Failure, unknown } from '../cluster/failure.ts';
@@ -107,10 +107,9 @@ function batchScan(
 }
 
 function hole(key: string): Failure {
-  const where = Buffer.from(key, 'latin1').toString('hex').toUpperCase();
   return new Failure(
     pdpb.ErrorType.REGIONS_NOT_CONTAIN_ALL_KEY_RANGE,
-    `found a hole region in the key range at ${where === '' ? 'the start' : where}`,
+    `found a hole region in the key range at ${toHex(key) || 'the start'}`,
   );
 }
 

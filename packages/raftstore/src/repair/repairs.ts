@@ -364,6 +364,6 @@ function common(ranges: readonly LostRange[], others: readonly LostRange[]): Los
 
 /** `range` must be within a region. Its bounds are printed without the data prefix, as region boundaries are. */
 export function describeRange({ cf, start, end }: LostRange): string {
-  const [from, to] = [start, end].map((bound) => toHex(fromLatin1(bound.slice(1))) || '""');
+  const [from, to] = [start, end].map((bound) => toHex(bound.slice(1)) || '""');
   return `the keys from ${from} to ${to} (hex, column family ${CF_NAMES[cf]})`;
 }

@@ -4,7 +4,7 @@
  *
  * HOT: a KvGet whose data is in memory allocates no promise and no closure.
  */
-import { assert, concatBytes, describeError, EMPTY_BYTES } from '@tessera/base';
+import { assert, describeError, EMPTY_BYTES, successor } from '@tessera/base';
 import { encodeBytes, txnDataKey } from '@tessera/codec';
 import { BlockMiss, retryRead } from '@tessera/engine';
 import type { StorageApi } from '../common/api-check.ts';
@@ -325,10 +325,8 @@ export class TxnReads {
 
 const NO_RANGES: readonly kvrpcpb.KeyRangeInit[] = [];
 
-const NEXT = new Uint8Array(1);
-
 export function rangeOfKey(key: Uint8Array): kvrpcpb.KeyRangeInit {
-  return { startKey: key, endKey: concatBytes(key, NEXT) };
+  return { startKey: key, endKey: successor(key) };
 }
 
 function notReady(context: kvrpcpb.Context, safeTs: bigint): RegionRejection {

@@ -5,7 +5,7 @@
  * limit. `locksToResolve` finds keys, the caller latches them and takes a new snapshot, and `resolveKeys` fills one
  * write batch. The caller continues from `next` as long as it is set.
  */
-import { concatBytes } from '@tessera/base';
+import { successor } from '@tessera/base';
 import { type LockRecord, txnDataKey, userKeyOfDataKey } from '@tessera/codec';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { lockInfo } from '../mvcc/lock-info.ts';
@@ -187,7 +187,7 @@ export class KvScanLock {
       this.#locks.push(lockInfo(shown, userKeyOfDataKey(key)));
     }
     const last = passed ?? locks.at(-1)?.key;
-    if (last !== undefined) this.#lower = concatBytes(last, AFTER_KEY);
+    if (last !== undefined) this.#lower = successor(last);
     return !hasMore || (limit > 0 && this.#count >= limit);
   }
 
@@ -195,6 +195,3 @@ export class KvScanLock {
     return { locks: this.#locks };
   }
 }
-
-/** Appending this to a key gives the smallest key after it. */
-const AFTER_KEY = new Uint8Array(1);

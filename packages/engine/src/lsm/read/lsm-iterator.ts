@@ -6,7 +6,7 @@
  * the current key, whose value is saved separately. If a miss interrupts a move, `#walk` records how the repeated call
  * resumes.
  */
-import { assert, copyBytes, fromLatin1, latin1 } from '@tessera/base';
+import { assert, copyBytes, fromLatin1, latin1, successor } from '@tessera/base';
 import type { ColumnFamily, EngineIterator, RowBatch } from '../../kv-engine.ts';
 import { readCounts } from '../../read-counts.ts';
 import { KIND_BLOB, KIND_DELETE, KIND_PUT, SEQUENCE_MAX } from '../common/coding.ts';
@@ -16,7 +16,7 @@ import { DeadKeys, type DeadKeysOwner, type DeadRange } from './dead-keys.ts';
 import type { Deletions } from './deletions.ts';
 import { FoundVersion } from './found-version.ts';
 import type { MergingIterator } from './merging-iterator.ts';
-import { isBefore, KeyView, SavedKey, successor, topBefore } from './saved-key.ts';
+import { isBefore, KeyView, SavedKey, topBefore } from './saved-key.ts';
 
 /** The parts of a snapshot that an iterator needs. */
 export interface IteratedSnapshot extends DeadKeysOwner {

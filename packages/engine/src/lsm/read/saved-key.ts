@@ -1,5 +1,5 @@
 /** A copy of an iterator's key that stays valid after its run moves, and helpers for comparing keys. */
-import { copyRange, EMPTY_BYTES, latin1, viewOf } from '@tessera/base';
+import { copyRange, EMPTY_BYTES, latin1, successor, viewOf } from '@tessera/base';
 import { compareRanges } from '../common/coding.ts';
 import type { InternalIterator } from '../common/internal-iterator.ts';
 
@@ -88,11 +88,4 @@ export function isBefore(a: Uint8Array, b: Uint8Array): boolean {
 
 export function topBefore(top: InternalIterator, bound: Uint8Array): boolean {
   return compareRanges(top.keyBytes, top.keyStart, top.keyEnd, bound, 0, bound.length) < 0;
-}
-
-/** The smallest key after `key[0, length)`. */
-export function successor(key: Uint8Array, length = key.length): Uint8Array {
-  const next = new Uint8Array(length + 1);
-  next.set(key.subarray(0, length));
-  return next;
 }

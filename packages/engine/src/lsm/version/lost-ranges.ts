@@ -3,7 +3,7 @@
  * outdated or deleted, so every read of it fails. A version lists its lost ranges, sorted by start key and disjoint
  * within a column family. A newer range deletion makes the range known again, and so removes it from the list.
  */
-import { fromLatin1, toHex } from '@tessera/base';
+import { toHex } from '@tessera/base';
 import { byStart, type KeySpan, spansWithin, spansWithout } from '../../key-spans.ts';
 import { CF_NAMES, type ColumnFamily, EngineError, type LostRange } from '../../kv-engine.ts';
 import type { RangeTombstones } from '../table/range-tombstones.ts';
@@ -83,7 +83,7 @@ export function stillLost(
 
 /** The `details` of an error or log line about `range`. */
 export function lossDetails({ cf, start, end }: LostRange): { cf: string; startKey: string; endKey: string } {
-  return { cf: CF_NAMES[cf], startKey: toHex(fromLatin1(start)), endKey: toHex(fromLatin1(end)) };
+  return { cf: CF_NAMES[cf], startKey: toHex(start), endKey: toHex(end) };
 }
 
 export function lossError(range: LostRange): EngineError {

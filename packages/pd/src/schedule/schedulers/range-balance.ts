@@ -3,7 +3,7 @@
  * a uniformly hot table. As in TiKV PD, there are two schedulers: scatter-range runs permanently, and balance-range
  * runs finite jobs.
  */
-import { fromLatin1, isoTime, toHex } from '@tessera/base';
+import { isoTime, toHex } from '@tessera/base';
 import type { RegionInfo } from '../../cluster/region-info.ts';
 import { isHealthy, isLearner, isVoter, peerOn } from '../../cluster/region-peers.ts';
 import type { StoreView } from '../../cluster/store-view.ts';
@@ -196,14 +196,16 @@ export class BalanceRange implements Scheduler {
 
   /** The list of jobs in the form of TiKV PD's `balance_range.go`, which TiDB reads for `SHOW DISTRIBUTION JOBS`. */
   get shown(): unknown {
-    const hex = (key: string): string => toHex(fromLatin1(key)).toLowerCase();
     const time = (ms: number): string | undefined => (ms === 0 ? undefined : isoTime(ms));
     return this.#jobs.map((job) => ({
       'job-id': job['job-id'],
       rule: job.rule,
       engine: job.engine,
       timeout: Math.round(job.timeoutMs * 1e6),
-      ranges: job.ranges.map(({ startKey, endKey }) => ({ 'start-key': hex(startKey), 'end-key': hex(endKey) })),
+      ranges: job.ranges.map(({ startKey, endKey }) => ({
+        'start-key': toHex(startKey).toLowerCase(),
+        'end-key': toHex(endKey).toLowerCase(),
+      })),
       alias: job.alias,
       start: time(job.startedMs),
       finish: time(job.finishedMs),

@@ -4,7 +4,7 @@
  *
  * This is a cold path that runs only when a reader encounters a lock, so regions are looked up in PD and not cached.
  */
-import { compareBytes, concatBytes, EMPTY_BYTES, type Logger, must, prefixEnd } from '@tessera/base';
+import { compareBytes, concatBytes, EMPTY_BYTES, type Logger, must, prefixEnd, successor } from '@tessera/base';
 import { encodeBytes } from '@tessera/codec';
 import { type Env, sleep } from '@tessera/env';
 import { type Credentials, GrpcClient, GrpcError } from '@tessera/grpc';
@@ -22,7 +22,6 @@ const TIMEOUT_MS = 2000;
 const ATTEMPTS = 4;
 const RETRY_MS = 50;
 const LOCKS_PER_PAGE = 256;
-const AFTER_KEY = new Uint8Array(1);
 
 type LocalCommand = 'checkTxnStatus' | 'checkSecondaryLocks' | 'resolveLock' | 'pessimisticRollback' | 'scanLock';
 
@@ -185,7 +184,7 @@ export class StoreCalls {
       const last = locks.at(-1);
       if (last === undefined || page.length < limit) return;
       if (locks.length === 1) limit *= 2;
-      from = last.sharedLockInfos.length > 0 ? last.key : concatBytes(last.key, AFTER_KEY);
+      from = last.sharedLockInfos.length > 0 ? last.key : successor(last.key);
       await sleep(clock, 0);
     }
   }

@@ -2,7 +2,7 @@
  * Selects the rows of a transactional backup: for each key, the stored version that a read at `ts` sees. An incremental
  * backup includes that version only if it was committed after `after`, and also includes deletions.
  */
-import { concatBytes, EMPTY_BYTES } from '@tessera/base';
+import { EMPTY_BYTES, successor } from '@tessera/base';
 import {
   decodeLock,
   decodeWriteRecord,
@@ -29,7 +29,6 @@ const PAGE_BYTES = 128 * 1024;
 const STEPS_MAX = 64;
 const LOCKS_AT_ONCE = 4096;
 
-const ZERO = new Uint8Array(1);
 const PUT = 0x50;
 const DELETE = 0x44;
 
@@ -151,7 +150,7 @@ export class CommittedScanner {
         this.#isDecided = true;
       }
       const last = (end - 1) * 4;
-      this.next = concatBytes(keyBytes.subarray(places[last], places[last + 1]), ZERO);
+      this.next = successor(keyBytes.subarray(places[last], places[last + 1]));
       records.nextRows();
     }
     this.next = undefined;

@@ -2,7 +2,7 @@
  * Selects the rows of a raw backup: the live keys in their stored format, or converted to API V2 if the backup is meant
  * for such a cluster. See `KeyValueCodec` in TiKV's `components/backup/src/utils.rs`.
  */
-import { concatBytes, EMPTY_BYTES, equalBytes } from '@tessera/base';
+import { concatBytes, EMPTY_BYTES, equalBytes, successor } from '@tessera/base';
 import {
   decodeBytes,
   decodeRawValue,
@@ -20,7 +20,6 @@ import type { StorageApi } from '@tessera/storage';
 /** The size of one page. Reading it takes less than a millisecond, after which the backup yields to the event loop. */
 const PAGE_ROWS = 1024;
 const PAGE_BYTES = 128 * 1024;
-const ZERO = new Uint8Array(1);
 const VERSION_BYTES = 8;
 /** The version of keys that are converted from API V1. It is older than any other. */
 const FIRST_VERSION = 1n;
@@ -131,8 +130,8 @@ export class RawScanner {
 
   /** Returns the first data key after `key` and all its older versions. */
   #after(key: Uint8Array): Uint8Array {
-    if (this.#forms.from !== 'V2') return concatBytes(key, ZERO);
-    return txnDataKey(concatBytes(decodeBytes(key, 1), ZERO));
+    if (this.#forms.from !== 'V2') return successor(key);
+    return txnDataKey(successor(decodeBytes(key, 1)));
   }
 
   #give(key: Uint8Array, stored: Uint8Array, nowSeconds: number): void {

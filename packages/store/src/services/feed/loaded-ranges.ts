@@ -2,7 +2,7 @@
  * The ranges of recent SST ingestions. Every replica tracks them, so that a subscriber that was between two leaders at
  * the time receives a gap when it reconnects. `loaded-file.ts` persists them.
  */
-import { compareBytes, concatBytes, EMPTY_BYTES } from '@tessera/base';
+import { compareBytes, EMPTY_BYTES, successor } from '@tessera/base';
 import { CodecError, decodeBytes } from '@tessera/codec';
 import type { SSTMeta } from '@tessera/proto/import_sstpb';
 
@@ -35,7 +35,7 @@ export function rangeOfTable({ range }: SSTMeta): KeyRange {
       return key;
     }
   };
-  return { start: userKey(start), end: end.length === 0 ? end : concatBytes(userKey(end), new Uint8Array(1)) };
+  return { start: userKey(start), end: end.length === 0 ? end : successor(userKey(end)) };
 }
 
 export function laterEnd(a: Uint8Array, b: Uint8Array): Uint8Array {
