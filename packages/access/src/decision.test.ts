@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { EMPTY_BYTES, utf8 } from '@tessera/base';
-import { covers, decide, type Grant, type KeyRange, type Need, type Role } from './decision.ts';
+import { covers, decide, type Grant, type KeyOrRange, type Need, type Role } from './decision.ts';
 
 const grant = (role: Role, prefix = ''): Grant => ({ role, prefix: utf8(prefix) });
 const who = (...grants: readonly Grant[]) => ({ name: 'ann', grants, isCluster: false });
@@ -27,7 +27,7 @@ test('decision: a method without a rule is available only to servers', () => {
 });
 
 test('decision: every user may read certain PD keys', () => {
-  const rule = { need: 'admin', isKeyed: true, isOpen: (range: KeyRange) => covers(utf8('open/'), range) } as const;
+  const rule = { need: 'admin', isKeyed: true, isOpen: (range: KeyOrRange) => covers(utf8('open/'), range) } as const;
   const ask = (start: string, end?: string): string =>
     decide(who(), 'Range', rule, [{ start: utf8(start), end: end === undefined ? undefined : utf8(end) }]).kind;
   assert.equal(decide(who(), 'Range', rule).kind, 'depends on keys');
@@ -41,7 +41,7 @@ test('decision: every user may read certain PD keys', () => {
 test('decision: a prefix grant covers exactly the keys and ranges within the prefix', () => {
   const ann = who(grant('read', 'a/'), grant('write', 'b/'), grant('read', '\u00ff'));
   const ask = (need: 'read' | 'write', start: string, end?: string): string => {
-    const range: KeyRange = { start: utf8(start), end: end === undefined ? undefined : utf8(end) };
+    const range: KeyOrRange = { start: utf8(start), end: end === undefined ? undefined : utf8(end) };
     return decide(ann, 'X', { need, isKeyed: true }, [range]).kind;
   };
   assert.equal(decide(ann, 'X', { need: 'read', isKeyed: true }).kind, 'depends on keys');

@@ -15,7 +15,7 @@ export interface Grant {
 }
 
 /** The keys in `[start, end)`. An empty `end` means no upper bound, and an undefined `end` means only `start`. */
-export interface KeyRange {
+export interface KeyOrRange {
   readonly start: Uint8Array;
   readonly end: Uint8Array | undefined;
 }
@@ -36,7 +36,7 @@ export interface Rule {
   /** True if the request names its keys, so that a role for those keys is sufficient. */
   readonly isKeyed?: boolean;
   /** Whether every user may read this whole range of PD's keys, even though the method needs a role. */
-  readonly isOpen?: ((range: KeyRange) => boolean) | undefined;
+  readonly isOpen?: ((range: KeyOrRange) => boolean) | undefined;
 }
 
 export interface Who {
@@ -56,7 +56,7 @@ const YES: Decision = { kind: 'yes' };
 const DEPENDS: Decision = { kind: 'depends on keys' };
 
 /** `path` is the method or route, for the error message. Without a `rule`, only servers are allowed. */
-export function decide(who: Who, path: string, rule: Rule | undefined, keys?: Iterable<KeyRange>): Decision {
+export function decide(who: Who, path: string, rule: Rule | undefined, keys?: Iterable<KeyOrRange>): Decision {
   if (rule?.need === 'open' || who.isCluster) return YES;
   if (rule === undefined || rule.need === 'cluster') return no(path, 'is for members of the cluster only');
   const { need, isOpen } = rule;
@@ -98,7 +98,7 @@ export function isRestricted(who: Who): boolean {
 }
 
 /** Whether every key of the range begins with `prefix`. */
-export function covers(prefix: Uint8Array, { start, end }: KeyRange): boolean {
+export function covers(prefix: Uint8Array, { start, end }: KeyOrRange): boolean {
   if (!startsWith(start, prefix)) return false;
   if (end === undefined) return true;
   if (end.length === 0) return false;
@@ -106,7 +106,7 @@ export function covers(prefix: Uint8Array, { start, end }: KeyRange): boolean {
 }
 
 /** Formats a range for an error message. Keys are escaped and truncated, because they can be long and binary. */
-function textOf({ start, end }: KeyRange): string {
+function textOf({ start, end }: KeyOrRange): string {
   const text = (key: Uint8Array): string => JSON.stringify(latin1(key, 0, Math.min(key.length, 64)));
   if (end === undefined) return `key ${text(start)}`;
   return `keys from ${text(start)} to ${end.length === 0 ? 'the last key' : text(end)}`;

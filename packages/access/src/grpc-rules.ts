@@ -26,14 +26,14 @@ import { LogRestore } from '@tessera/proto/tesseraimport';
 import { type RawAtomicRequest, Repair, Tessera, UserList } from '@tessera/proto/tesserapb';
 import { Tikv } from '@tessera/proto/tikvpb';
 import { TraceRecordPubSub } from '@tessera/proto/tracepb';
-import { covers, type KeyRange, type Need, type Role, type Rule } from './decision.ts';
+import { covers, type KeyOrRange, type Need, type Role, type Rule } from './decision.ts';
 import { between, encodedBetween, mutations, ofParts, one, ranges, rawWrite, scanned, several } from './key-ranges.ts';
 import { plans } from './plan-keys.ts';
 
 /** Describes how to decode a request and extract its keys. */
 export interface KeyedRequest<Q = object> {
   readonly type: MessageType<Q, never>;
-  readonly keysOf: (request: Q) => readonly KeyRange[];
+  readonly keysOf: (request: Q) => readonly KeyOrRange[];
   readonly responseType: MessageType<object, object>;
 }
 
@@ -51,7 +51,7 @@ function rows(need: Need, ...methods: readonly AnyMethod[]): Row[] {
 function keyed<Q, QI, R, RI>(
   need: Role,
   method: Method<Q, QI, R, RI>,
-  keysOf: (request: Q) => readonly KeyRange[],
+  keysOf: (request: Q) => readonly KeyOrRange[],
   isOpen?: Rule['isOpen'],
 ): Row {
   const request = { type: method.request, keysOf, responseType: method.response };
@@ -84,7 +84,7 @@ const RAW: readonly Row[] = [
   ),
 ];
 
-const ANY_KEYS = (): readonly KeyRange[] => [];
+const ANY_KEYS = (): readonly KeyOrRange[] => [];
 
 /**
  * A reader must be able to resolve the locks of a crashed client, whose other keys may be outside the reader's
@@ -170,14 +170,14 @@ const DISCOVERY: readonly Row[] = [
 ];
 
 /** Returns the key or key range of an etcd request. */
-const ofEtcd = ({ key, rangeEnd }: { readonly key: Uint8Array; readonly rangeEnd: Uint8Array }): KeyRange[] => [
+const ofEtcd = ({ key, rangeEnd }: { readonly key: Uint8Array; readonly rangeEnd: Uint8Array }): KeyOrRange[] => [
   { start: key, end: rangeEnd.length === 0 ? undefined : rangeEnd },
 ];
 
 const SAFE_POINT_KEY = /^(\/keyspaces\/tidb\/\d+)?\/tidb\/store\/gcworker\/saved_safe_point$/;
 
 /** client-go reads the GC safe point from etcd. A range is open only if it can contain no other key. */
-function isSafePoint({ start, end }: KeyRange): boolean {
+function isSafePoint({ start, end }: KeyOrRange): boolean {
   const key = latin1(start);
   return SAFE_POINT_KEY.test(key) && (end === undefined || latin1(end) === `${key}\0`);
 }
@@ -185,7 +185,7 @@ function isSafePoint({ start, end }: KeyRange): boolean {
 const RESOURCE_GROUP_PREFIX = utf8('resource_group/');
 
 /** Clients read and watch the settings of resource groups. */
-function isResourceGroups(range: KeyRange): boolean {
+function isResourceGroups(range: KeyOrRange): boolean {
   return covers(RESOURCE_GROUP_PREFIX, range);
 }
 

@@ -1,17 +1,17 @@
 /** Extracts the keys that a request accesses, for the rule tables. There is one function for each request shape. */
 import { EMPTY_BYTES } from '@tessera/base';
 import { decodeBytes } from '@tessera/codec';
-import type { KeyRange } from './decision.ts';
+import type { KeyOrRange } from './decision.ts';
 
 type Bytes = Uint8Array;
 
-export const one = ({ key }: { readonly key: Bytes }): KeyRange[] => [{ start: key, end: undefined }];
+export const one = ({ key }: { readonly key: Bytes }): KeyOrRange[] => [{ start: key, end: undefined }];
 
-export const several = ({ keys }: { readonly keys: readonly Bytes[] }): KeyRange[] =>
+export const several = ({ keys }: { readonly keys: readonly Bytes[] }): KeyOrRange[] =>
   keys.map((key) => ({ start: key, end: undefined }));
 
 /** Returns the keys of a list of mutations, key-value pairs or writes. */
-export const ofParts = (parts: readonly { readonly key: Bytes }[]): KeyRange[] => parts.flatMap(one);
+export const ofParts = (parts: readonly { readonly key: Bytes }[]): KeyOrRange[] => parts.flatMap(one);
 
 interface Locking {
   readonly mutations: readonly { readonly key: Bytes }[];
@@ -24,7 +24,7 @@ interface Locking {
  * The keys that a request locks, and the keys that its locks refer to. Clients that resolve a lock act on its primary
  * and secondaries with their own rights, so a user must not be able to point a lock at keys that it may not write.
  */
-export const mutations = (request: Locking): KeyRange[] => {
+export const mutations = (request: Locking): KeyOrRange[] => {
   const named = [request.primaryLock ?? request.primaryKey ?? EMPTY_BYTES, ...(request.secondaries ?? [])];
   return [...ofParts(request.mutations), ...several({ keys: named.filter((key) => key.length > 0) })];
 };
@@ -34,8 +34,8 @@ export const mutations = (request: Locking): KeyRange[] => {
  * They therefore count as writes to all keys.
  */
 export function rawWrite<Q extends { readonly cf: string }>(
-  keysOf: (request: Q) => KeyRange[],
-): (request: Q) => KeyRange[] {
+  keysOf: (request: Q) => KeyOrRange[],
+): (request: Q) => KeyOrRange[] {
   return (request) =>
     request.cf === '' || request.cf === 'default' ? keysOf(request) : [{ start: EMPTY_BYTES, end: EMPTY_BYTES }];
 }
@@ -45,19 +45,19 @@ interface Bounds {
   readonly endKey: Bytes;
 }
 
-export const between = ({ startKey, endKey }: Bounds): KeyRange[] => [{ start: startKey, end: endKey }];
+export const between = ({ startKey, endKey }: Bounds): KeyOrRange[] => [{ start: startKey, end: endKey }];
 
 /** In a reverse scan, `startKey` is the upper bound. */
-export const scanned = (request: Bounds & { readonly reverse: boolean }): KeyRange[] =>
+export const scanned = (request: Bounds & { readonly reverse: boolean }): KeyOrRange[] =>
   request.reverse ? [{ start: request.endKey, end: request.startKey }] : between(request);
 
-export const ranges = (request: { readonly ranges: readonly Bounds[]; readonly reverse?: boolean }): KeyRange[] =>
+export const ranges = (request: { readonly ranges: readonly Bounds[]; readonly reverse?: boolean }): KeyOrRange[] =>
   request.ranges.flatMap((range) => scanned({ ...range, reverse: request.reverse === true }));
 
 /**
  * Decodes memcomparable region boundaries. If they are not validly encoded, the request counts as accessing all keys.
  */
-export const encodedBetween = ({ startKey, endKey }: Bounds): KeyRange[] => {
+export const encodedBetween = ({ startKey, endKey }: Bounds): KeyOrRange[] => {
   try {
     return [{ start: keyOf(startKey), end: keyOf(endKey) }];
   } catch {

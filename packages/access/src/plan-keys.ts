@@ -5,7 +5,7 @@ import { concatBytes, EMPTY_BYTES } from '@tessera/base';
 import { BudgetError, checkBudget, DecodeError } from '@tessera/proto';
 import type * as coprocessor from '@tessera/proto/coprocessor';
 import { DAGRequest } from '@tessera/proto/tipb';
-import type { KeyRange } from './decision.ts';
+import type { KeyOrRange } from './decision.ts';
 
 /** `Request.tp` of a plan. ANALYZE and checksum requests read only their ranges. */
 const DAG_REQUEST = 103;
@@ -15,7 +15,7 @@ const PLAN_ELEMENTS_MAX = 300_000;
 const TABLE_RANGES_MAX = 1024;
 const KEYSPACE_MARK = 0x78;
 const KEYSPACE_PREFIX_BYTES = 4;
-const ALL_KEYS: KeyRange = { start: EMPTY_BYTES, end: EMPTY_BYTES };
+const ALL_KEYS: KeyOrRange = { start: EMPTY_BYTES, end: EMPTY_BYTES };
 
 /** Returns the tables that a plan scans after its first executor, or undefined if it is too large to inspect. */
 function lookedUpTables(data: Uint8Array): number[] | undefined {
@@ -32,7 +32,7 @@ function lookedUpTables(data: Uint8Array): number[] | undefined {
 }
 
 /** Returns the key range of all rows of a table, from `t{id}_r` to `t{id}_s`. */
-function rowsOfTable(keyspace: Uint8Array, tableId: number): KeyRange {
+function rowsOfTable(keyspace: Uint8Array, tableId: number): KeyOrRange {
   const prefix = Buffer.from('t\0\0\0\0\0\0\0\0_r', 'latin1');
   prefix.writeBigUInt64BE(BigInt.asUintN(64, BigInt(tableId) + 2n ** 63n), 1);
   const start = concatBytes(keyspace, prefix);
@@ -40,10 +40,10 @@ function rowsOfTable(keyspace: Uint8Array, tableId: number): KeyRange {
 }
 
 /** Covers the request itself and its batched tasks, each of which runs the same plan. */
-export function plans({ tp, data, ranges, tasks }: coprocessor.Request): KeyRange[] {
+export function plans({ tp, data, ranges, tasks }: coprocessor.Request): KeyOrRange[] {
   const tables = tp === DAG_REQUEST ? lookedUpTables(data) : [];
   const parts = [ranges, ...tasks.map((task) => task.ranges)];
-  const keys: KeyRange[] = parts.flat().map(({ start, end }) => ({ start, end }));
+  const keys: KeyOrRange[] = parts.flat().map(({ start, end }) => ({ start, end }));
   // A task looks up rows in the keyspace of its first range.
   const keyspaces = new Map<string, Uint8Array>();
   for (const [first] of parts) {

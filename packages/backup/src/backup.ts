@@ -6,10 +6,11 @@
  * A backup of a whole cluster has all transactional keys at one timestamp, the metadata of PD in its manifest, and a
  * second backup with all raw keys in a folder. Any other backup has one kind of keys of one keyspace.
  */
+
+import { ALL_KEYS, type KeyRange, overlapOf } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import type { ClusterMetadata } from '@tessera/client/inventory';
 import {
-  ALL_KEYS,
   allRawKeys,
   type DataSet,
   DEFAULT_KEYSPACE_ID,
@@ -25,7 +26,7 @@ import { restoresSince } from '@tessera/pd-client';
 import type { BackupMeta, CipherInfoInit, File, StorageBackend } from '@tessera/proto/backup';
 import { BackupError } from './backup-error.ts';
 import { announceBackup } from './backup-marker.ts';
-import { BulkCluster, Retry, type UserRange } from './bulk-cluster.ts';
+import { BulkCluster, Retry } from './bulk-cluster.ts';
 import { Checkpoints } from './checkpoints.ts';
 import { rangesText, timestampText } from './describe.ts';
 import { findMissingFiles, type Progress, summarizeFlaws, type Totals, totalsOf } from './files.ts';
@@ -44,7 +45,7 @@ import {
 import { findOmittedKeys, type KeyKind, warnOfOmitted } from './omitted-keys.ts';
 import { RangeBackup, type RangeListener } from './range-backup.ts';
 import { checkNotDeletedAfter, rangesDeletedSince } from './range-deletions.ts';
-import { gapsOf, overlapOf, splitAt } from './ranges.ts';
+import { gapsOf, splitAt } from './ranges.ts';
 import { checkApiVersion } from './raw-api.ts';
 import { SafePoint } from './safe-point.ts';
 
@@ -66,7 +67,7 @@ export interface BackupOptions {
   readonly raw?: boolean | undefined;
   /** The API version that raw keys are written in. The default is that of the cluster. */
   readonly apiVersion?: number | undefined;
-  readonly range?: UserRange | undefined;
+  readonly range?: KeyRange | undefined;
   /** The snapshot timestamp. The default is the current time. */
   readonly ts?: bigint | undefined;
   /** Makes the backup incremental. This is the `endVersion` of the previous backup. */
@@ -136,7 +137,7 @@ class Backup {
   readonly #done: Checkpoints;
   #ts = 0n;
   /** The ranges that an incremental backup contains in full, because they were deleted after its start. */
-  #deletedRanges: readonly UserRange[] = [];
+  #deletedRanges: readonly KeyRange[] = [];
   /** The format of the keys in the files, as the stores report it. */
   #apiVersion: number;
 
@@ -256,7 +257,7 @@ class Backup {
     };
   }
 
-  #range(): UserRange {
+  #range(): KeyRange {
     const { range, raw = false } = this.#options;
     return range ?? this.#cluster.client.world.range(raw);
   }

@@ -2,9 +2,9 @@
  * Access to regions and stores for work that proceeds region by region. Regions are never cached: each lookup goes to
  * PD.
  */
-import { compareBytes, describeError } from '@tessera/base';
+import { ALL_KEYS, compareBytes, describeError, isBeforeEnd, type KeyRange } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { ALL_KEYS, hasCommitRecords } from '@tessera/client/inventory';
+import { hasCommitRecords } from '@tessera/client/inventory';
 import { encodeBytes, findEncodedEnd } from '@tessera/codec';
 import { type Clock, sleep } from '@tessera/env';
 import { GrpcClient, GrpcError, Status } from '@tessera/grpc';
@@ -18,12 +18,6 @@ const PAUSE_MIN_MS = 100;
 const PAUSE_MAX_MS = 3000;
 /** Leader changes, store restarts and splits finish within this time. Anything longer needs an operator. */
 const WAIT_LIMIT_MS = 180_000;
-
-export interface UserRange {
-  readonly startKey: Uint8Array;
-  /** An empty end key is unbounded. */
-  readonly endKey: Uint8Array;
-}
 
 export interface LedRegion {
   readonly region: Region;
@@ -110,12 +104,12 @@ export class BulkCluster {
   }
 
   /** Divides `range` at the current region boundaries. The parts cover it even if PD has not learned of a split yet. */
-  async partsOf(range: UserRange, isRaw: boolean): Promise<UserRange[]> {
-    const parts: UserRange[] = [];
+  async partsOf(range: KeyRange, isRaw: boolean): Promise<KeyRange[]> {
+    const parts: KeyRange[] = [];
     let { startKey } = range;
     for (const region of await this.regions(this.border(startKey, isRaw), this.border(range.endKey, isRaw))) {
       const endKey = this.client.world.keyOfBoundary(region.endKey, isRaw);
-      if (range.endKey.length > 0 && compareBytes(endKey, range.endKey) >= 0) break;
+      if (!isBeforeEnd(endKey, range.endKey)) break;
       // This is the last region, or a region of raw keys that has no room for a transactional key.
       if (compareBytes(endKey, startKey) <= 0) continue;
       parts.push({ startKey, endKey });

@@ -5,19 +5,20 @@
  *
  *   full (0, T1]    incremental (≤T1, T2]    incremental (≤T2, T3]    log (≤T3, ≥to]
  */
-import { prefixEnd } from '@tessera/base';
+
+import type { KeyRange } from '@tessera/base';
+import { overlapOf, prefixEnd } from '@tessera/base';
 import { encodeBytes } from '@tessera/codec';
 import type { ExternalStorage } from '@tessera/external-storage';
 import type { CipherInfoInit, StorageBackend } from '@tessera/proto/backup';
 import { BackupError } from './backup-error.ts';
-import type { UserRange } from './bulk-cluster.ts';
 import { coverageText, KEYSPACE_PREFIX_BYTES, rangesText, timestampText } from './describe.ts';
 import { checkFiles, type FileFlaw, findMissingFiles, type Progress } from './files.ts';
 import { checkLogParts } from './log/check-log.ts';
 import { isLog, type LogManifest, type LogSpan, partsWithin, spanWithin } from './log/log-manifest.ts';
 import { isLogManifest, type Manifest, readMeta } from './manifest.ts';
 import { planLogDeletions } from './range-deletions.ts';
-import { clip, gapsOf, overlapOf } from './ranges.ts';
+import { clip, gapsOf } from './ranges.ts';
 
 export interface Location {
   /** The location as the stores address it. */
@@ -70,7 +71,7 @@ export async function readBackup({ place, storage, cipher }: Location): Promise<
 }
 
 /** Returns the part of a backup that lies within `range`, as if only that range had been backed up. */
-export function narrowed(backup: ChainBackup, { startKey, endKey }: UserRange): ChainBackup {
+export function narrowed(backup: ChainBackup, { startKey, endKey }: KeyRange): ChainBackup {
   const { meta } = backup;
   const range = { startKey, endKey, cf: 'default' };
   const changes = {
@@ -165,7 +166,7 @@ function checkLogMatches(backup: ChainBackup, url: string, log: LogManifest): vo
  * A log from before 0.3.0 covers one keyspace without recording which. The only evidence is a logged region that
  * overlaps the raw or the transactional keys of the keyspace.
  */
-function hasRegionInKeyspace({ flushes }: LogManifest, { startKey }: UserRange): boolean {
+function hasRegionInKeyspace({ flushes }: LogManifest, { startKey }: KeyRange): boolean {
   if (startKey.length < KEYSPACE_PREFIX_BYTES) return true;
   const id = startKey.subarray(1, KEYSPACE_PREFIX_BYTES);
   const prefixes = ['r', 'x'].map((mode) => Uint8Array.of(mode.charCodeAt(0), ...id));

@@ -1,14 +1,14 @@
 /** Checks that a cluster has neither keys nor deletion records that would hide the restored keys. */
-import { equalBytes } from '@tessera/base';
+import { equalBytes, type KeyRange } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { isVersionedKey, scanEndOf } from '@tessera/client/inventory';
 import { BackupError } from './backup-error.ts';
-import { BulkCluster, type UserRange } from './bulk-cluster.ts';
+import { BulkCluster } from './bulk-cluster.ts';
 import { dryRun } from './range-backup.ts';
 import { deleteRanges } from './range-deletions.ts';
 
 /** Rejects with the reason if any of the ranges is not empty. */
-export async function checkEmpty(client: Client, isRaw: boolean, ranges: readonly UserRange[]): Promise<void> {
+export async function checkEmpty(client: Client, isRaw: boolean, ranges: readonly KeyRange[]): Promise<void> {
   for (const range of ranges) {
     if (await hasKeys(client, range, isRaw)) {
       const text = 'the target is not empty: it has keys in the range of the backup';
@@ -24,7 +24,7 @@ export async function checkEmpty(client: Client, isRaw: boolean, ranges: readonl
 }
 
 /** Whether the ranges show no trace of any write. */
-export async function isPristine(client: Client, isRaw: boolean, ranges: readonly UserRange[]): Promise<boolean> {
+export async function isPristine(client: Client, isRaw: boolean, ranges: readonly KeyRange[]): Promise<boolean> {
   for (const range of ranges) {
     if ((await hasKeys(client, range, isRaw)) || (await hasDeletions(client, range, isRaw))) return false;
   }
@@ -32,13 +32,13 @@ export async function isPristine(client: Client, isRaw: boolean, ranges: readonl
 }
 
 /** The range must have no live keys, so that everything an incremental backup finds in it is a deletion. */
-async function hasDeletions(client: Client, range: UserRange, raw: boolean): Promise<boolean> {
+async function hasDeletions(client: Client, range: KeyRange, raw: boolean): Promise<boolean> {
   // Deleting a raw key in API V1 leaves no record.
   if (raw && client.world.apiVersion !== 2) return false;
   return (await dryRun(client, range, { raw, since: 1n, ts: await client.pd.getTimestamp() })).length > 0;
 }
 
-async function hasKeys(client: Client, range: UserRange, isRaw: boolean): Promise<boolean> {
+async function hasKeys(client: Client, range: KeyRange, isRaw: boolean): Promise<boolean> {
   const bounds = { ...scanBoundsOf(client, range, isRaw), keyOnly: true };
   if (isRaw) {
     for await (const { key } of client.raw.scan(bounds))
@@ -52,7 +52,7 @@ async function hasKeys(client: Client, range: UserRange, isRaw: boolean): Promis
 /** Converts a range of stored keys into the bounds of a scan by `client`, which adds the keyspace prefix itself. */
 export function scanBoundsOf(
   client: Client,
-  { startKey, endKey }: UserRange,
+  { startKey, endKey }: KeyRange,
   isRaw: boolean,
 ): { readonly start: Uint8Array; readonly end?: Uint8Array } {
   const prefixBytes = client.world.prefix(isRaw).length;
@@ -65,7 +65,7 @@ export function scanBoundsOf(
 export async function clearRanges(
   client: Client,
   isRaw: boolean,
-  ranges: readonly UserRange[],
+  ranges: readonly KeyRange[],
   signal: AbortSignal | undefined,
 ): Promise<void> {
   if (!isRaw || client.world.apiVersion === 2) {

@@ -1,13 +1,14 @@
 /** The completed parts of a backup. They are saved periodically next to its files, so that the backup can resume. */
+
+import type { KeyRange } from '@tessera/base';
 import type { Clock, Random } from '@tessera/env';
 import type { ExternalStorage } from '@tessera/external-storage';
 import type { BackupMeta, BackupMetaInit, CipherInfoInit, File } from '@tessera/proto/backup';
-import type { UserRange } from './bulk-cluster.ts';
 import { checkpointName, writeMeta } from './manifest.ts';
 
 const SAVE_MS = 15_000;
 
-export interface Part extends UserRange {
+export interface Part extends KeyRange {
   readonly files: readonly File[];
 }
 

@@ -1,7 +1,8 @@
 /** How timestamps, key ranges and keyspaces appear in messages and listings. */
+
+import type { KeyRange } from '@tessera/base';
 import { equalBytes, prefixEnd, toHex } from '@tessera/base';
 import { physicalMsOf } from '@tessera/codec';
-import type { UserRange } from './bulk-cluster.ts';
 
 /** In API V2 a key starts with a mode byte and a keyspace id of three bytes. */
 export const KEYSPACE_PREFIX_BYTES = 4;
@@ -12,12 +13,12 @@ export function timestampText(ts: bigint): string {
 }
 
 /** Equal ranges give equal strings. */
-export function rangesText(ranges: readonly UserRange[]): string {
+export function rangesText(ranges: readonly KeyRange[]): string {
   return ranges.map(({ startKey, endKey }) => `[${toHex(startKey)}, ${toHex(endKey)})`).join(' ');
 }
 
 /** Describes the key ranges of a backup or log, for example "keyspace 2". */
-export function coverageText(apiVersion: number, ranges: readonly UserRange[]): string {
+export function coverageText(apiVersion: number, ranges: readonly KeyRange[]): string {
   const parts = ranges.map((range) => {
     const { startKey, endKey } = range;
     if (startKey.length === 0 && endKey.length === 0) return 'all keys';

@@ -9,6 +9,7 @@
  * The same call resumes an interrupted flashback. Until then, the prepared regions reject reads and writes.
  */
 
+import { earlierEnd, endsWithin, type KeyRange, overlapOf } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { type DataSet, readInventory } from '@tessera/client/inventory';
 import {
@@ -20,10 +21,10 @@ import {
 import { Tikv } from '@tessera/proto/tikvpb';
 import type { Progress } from './backup.ts';
 import { BackupError } from './backup-error.ts';
-import { BulkCluster, type LedRegion, Retry, type UserRange } from './bulk-cluster.ts';
+import { BulkCluster, type LedRegion, Retry } from './bulk-cluster.ts';
 import { findOmittedKeys, warnOfOmitted } from './omitted-keys.ts';
 import { checkNotDeletedAfter } from './range-deletions.ts';
-import { later, least, overlapOf } from './ranges.ts';
+import { later } from './ranges.ts';
 import { SafePoint } from './safe-point.ts';
 
 const REGIONS_AT_ONCE = 8;
@@ -33,7 +34,7 @@ const CALL_TIMEOUT_MS = 600_000;
 export interface FlashbackOptions {
   /** The timestamp to return to. */
   readonly version: bigint;
-  readonly range?: UserRange | undefined;
+  readonly range?: KeyRange | undefined;
   readonly signal?: AbortSignal | undefined;
   /** Reports progress in regions. Each region is counted twice: when it is prepared, and when it is finished. */
   readonly progress?: ((done: Progress) => void) | undefined;
@@ -65,7 +66,7 @@ export async function flashback(client: Client, options: FlashbackOptions): Prom
 }
 
 type Outcome = { readonly regionError: { readonly message: string } | undefined; readonly error: string };
-type Step = (found: LedRegion, range: UserRange) => Promise<Outcome>;
+type Step = (found: LedRegion, range: KeyRange) => Promise<Outcome>;
 
 /**
  * Several ranges map to one region if regions have merged since the ranges were computed. These ranges share one call,
@@ -88,7 +89,7 @@ function oncePerRegion(step: Step): Step {
 class Flashback {
   readonly #cluster: BulkCluster;
   readonly #options: FlashbackOptions;
-  readonly #range: UserRange;
+  readonly #range: KeyRange;
   #done = 0;
   #total = 0;
 
@@ -130,7 +131,7 @@ class Flashback {
     return { regions: ranges.length, commitTs };
   }
 
-  async #all(ranges: readonly UserRange[], step: Step): Promise<void> {
+  async #all(ranges: readonly KeyRange[], step: Step): Promise<void> {
     const once = oncePerRegion(step);
     const queue = ranges[Symbol.iterator]();
     const failed = new AbortController();
@@ -154,7 +155,7 @@ class Flashback {
    * Runs the step on every region that now overlaps the range. Each call covers the region's whole share of the
    * flashback, because the region resumes serving as soon as one call has finished.
    */
-  async #one({ startKey, endKey }: UserRange, step: Step): Promise<void> {
+  async #one({ startKey, endKey }: KeyRange, step: Step): Promise<void> {
     const { client } = this.#cluster;
     let at: Uint8Array | undefined = startKey;
     while (at !== undefined) {
@@ -165,12 +166,12 @@ class Flashback {
           const found = await this.#cluster.regionOf(from, false);
           if (found === undefined) throw new Retry('PD reports no leader for the region');
           const keyOf = (border: Uint8Array): Uint8Array => client.world.keyOfBoundary(border, false);
-          const end = least(keyOf(found.region.endKey), this.#range.endKey);
+          const end = earlierEnd(keyOf(found.region.endKey), this.#range.endKey);
           const start = later(keyOf(found.region.startKey), this.#range.startKey);
           const { regionError, error } = await step(found, { startKey: start, endKey: end });
           if (regionError !== undefined) throw new Retry(regionError.message);
           if (error !== '') throw new BackupError('Backup:Failed', `region ${found.region.id}: ${error}`);
-          const isLast = end.length === 0 || (endKey.length > 0 && Buffer.compare(end, endKey) >= 0);
+          const isLast = endsWithin(endKey, end);
           return isLast ? undefined : end;
         },
         this.#options.signal,
@@ -178,13 +179,13 @@ class Flashback {
     }
   }
 
-  #prepare(found: LedRegion, range: UserRange, startTs: bigint): Promise<PrepareFlashbackToVersionResponse> {
+  #prepare(found: LedRegion, range: KeyRange, startTs: bigint): Promise<PrepareFlashbackToVersionResponse> {
     const init = { context: this.#context(found), ...range, startTs, version: this.#options.version };
     const request = PrepareFlashbackToVersionRequest.decode(PrepareFlashbackToVersionRequest.encode(init));
     return this.#call(found, Tikv.KvPrepareFlashbackToVersion, request);
   }
 
-  #finish(found: LedRegion, range: UserRange, startTs: bigint, commitTs: bigint): Promise<FlashbackToVersionResponse> {
+  #finish(found: LedRegion, range: KeyRange, startTs: bigint, commitTs: bigint): Promise<FlashbackToVersionResponse> {
     const init = { context: this.#context(found), ...range, startTs, commitTs, version: this.#options.version };
     const request = FlashbackToVersionRequest.decode(FlashbackToVersionRequest.encode(init));
     return this.#call(found, Tikv.KvFlashbackToVersion, request);

@@ -1,8 +1,8 @@
 /** Backup, restore, log backup, flashback and bulk load, as a client of a cluster. */
+
 export { backup, type Progress } from './backup.ts';
 export { BackupError } from './backup-error.ts';
 export { openBackupStorage, type Place } from './backup-storage.ts';
-export type { UserRange } from './bulk-cluster.ts';
 export type { ChainOptions } from './chain.ts';
 export { compactStore } from './compact-store.ts';
 export { coverageText } from './describe.ts';

@@ -9,6 +9,7 @@
  * lists the completed parts.
  */
 import { createCipheriv, createDecipheriv, createHash } from 'node:crypto';
+import type { KeyRange } from '@tessera/base';
 import { concatBytes, equalBytes, utf8 } from '@tessera/base';
 import type { ClusterMetadata } from '@tessera/client/inventory';
 import type { Random } from '@tessera/env';
@@ -18,7 +19,6 @@ import { BackupMeta, type BackupMetaInit, type CipherInfoInit, type File, MetaFi
 import { EncryptionMethod } from '@tessera/proto/encryptionpb';
 import { ManifestChecksum, ManifestExtras } from '@tessera/proto/tesserapb';
 import { BackupError } from './backup-error.ts';
-import type { UserRange } from './bulk-cluster.ts';
 
 export const META_FILE = 'backupmeta';
 /** BR does not write to a destination that has this file. */
@@ -45,7 +45,7 @@ export interface Contents {
 interface Extras {
   readonly contents: Contents | undefined;
   readonly finishedTs: bigint;
-  readonly deletedRanges: readonly UserRange[];
+  readonly deletedRanges: readonly KeyRange[];
 }
 
 export type ManifestInit = BackupMetaInit & Partial<Extras>;

@@ -2,10 +2,11 @@
  * Every key of a keyspace starts with the keyspace id, and the id differs between clusters. A backup of one keyspace is
  * restored into the keyspace of the restoring client, with the prefix rewritten. The same applies to the ID of a table.
  */
+
+import type { KeyRange } from '@tessera/base';
 import { concatBytes, prefixEnd, startsWith } from '@tessera/base';
 import { encodeBytes } from '@tessera/codec';
 import type { BackupMeta } from '@tessera/proto/backup';
-import type { UserRange } from './bulk-cluster.ts';
 import { KEYSPACE_PREFIX_BYTES } from './describe.ts';
 
 export class PrefixMove {
@@ -20,7 +21,7 @@ export class PrefixMove {
 
   /** Returns undefined if the keys stay unchanged. That includes BR's backups of several keyspaces. */
   static of({ files, rawRanges }: Pick<BackupMeta, 'files' | 'rawRanges'>, to: Uint8Array): PrefixMove | undefined {
-    const ranges: readonly UserRange[] = files.length > 0 ? files : rawRanges;
+    const ranges: readonly KeyRange[] = files.length > 0 ? files : rawRanges;
     const [first] = ranges;
     if (first === undefined || to.length === 0) return undefined;
     const from = first.startKey.subarray(0, KEYSPACE_PREFIX_BYTES);
@@ -40,7 +41,7 @@ export class PrefixMove {
   }
 
   /** Clamps the range to the prefix and rewrites it. */
-  range({ startKey, endKey }: UserRange): UserRange {
+  range({ startKey, endKey }: KeyRange): KeyRange {
     const moved = (key: Uint8Array): Uint8Array | undefined =>
       startsWith(key, this.from) ? concatBytes(this.to, key.subarray(this.from.length)) : undefined;
     return { startKey: moved(startKey) ?? this.to, endKey: moved(endKey) ?? prefixEnd(this.to) };
@@ -48,6 +49,6 @@ export class PrefixMove {
 }
 
 /** A key range of the source that is restored with one rewrite rule. */
-export interface Slice extends UserRange {
+export interface Slice extends KeyRange {
   readonly move: PrefixMove | undefined;
 }

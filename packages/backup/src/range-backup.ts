@@ -3,7 +3,7 @@
  * accepted only if it starts where the previous one ended, so a region that splits, moves or has a lock is requested
  * again from the end of its last file.
  */
-import { describeError, equalBytes } from '@tessera/base';
+import { describeError, earlierEnd, equalBytes, type KeyRange, overlapOf } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { keyspaceIdAt } from '@tessera/codec';
 import { storageOf } from '@tessera/external-storage';
@@ -17,9 +17,9 @@ import {
 } from '@tessera/proto/backup';
 import type { LockInfo } from '@tessera/proto/kvrpcpb';
 import { BackupError } from './backup-error.ts';
-import { BulkCluster, Retry, type UserRange } from './bulk-cluster.ts';
+import { BulkCluster, Retry } from './bulk-cluster.ts';
 import type { Part } from './checkpoints.ts';
-import { least, overlapOf, splitAt } from './ranges.ts';
+import { splitAt } from './ranges.ts';
 import { runConcurrently } from './run-concurrently.ts';
 
 /** The number of regions that one store backs up concurrently. */
@@ -34,7 +34,7 @@ export interface RangeRequest {
   /** If not zero, only the changes after this timestamp are included, deletions too. */
   readonly since: bigint;
   /** Disjoint ranges that are backed up in full, regardless of `since`. */
-  readonly fullRanges?: readonly UserRange[] | undefined;
+  readonly fullRanges?: readonly KeyRange[] | undefined;
   /** The API version that raw keys are written in. The default is that of the cluster. */
   readonly apiVersion?: number | undefined;
   readonly cipher?: CipherInfoInit | undefined;
@@ -52,7 +52,7 @@ export interface RangeListener {
 }
 
 /** Runs a backup that stores nothing. The returned files carry the counts and checksums of what the range contains. */
-export async function dryRun(client: Client, range: UserRange, request: Omit<RangeRequest, 'place'>): Promise<File[]> {
+export async function dryRun(client: Client, range: KeyRange, request: Omit<RangeRequest, 'place'>): Promise<File[]> {
   const cluster = new BulkCluster(client);
   const files: File[] = [];
   try {
@@ -75,8 +75,8 @@ export class RangeBackup {
     this.#listener = listener;
   }
 
-  async run(ranges: readonly UserRange[]): Promise<void> {
-    const tasks: UserRange[] = [];
+  async run(ranges: readonly KeyRange[]): Promise<void> {
+    const tasks: KeyRange[] = [];
     const { fullRanges = [] } = this.#request;
     for (const range of ranges.flatMap((whole) => splitAt(whole, fullRanges))) {
       for (const task of await this.#cluster.partsOf(range, this.#request.raw)) tasks.push(task);
@@ -93,7 +93,7 @@ export class RangeBackup {
   }
 
   /** A task was one region when the backup started. It may span several regions by now. */
-  async #backUpTask(task: UserRange, concurrency: number): Promise<void> {
+  async #backUpTask(task: KeyRange, concurrency: number): Promise<void> {
     const { raw, signal } = this.#request;
     let startKey: Uint8Array | undefined = task.startKey;
     while (startKey !== undefined) {
@@ -104,7 +104,7 @@ export class RangeBackup {
           const found = await this.#cluster.regionOf(from, raw);
           if (found === undefined) throw new Retry('PD reports no leader for the region');
           const regionEnd = this.#cluster.client.world.keyOfBoundary(found.region.endKey, raw);
-          const range = { startKey: from, endKey: least(regionEnd, task.endKey) };
+          const range = { startKey: from, endKey: earlierEnd(regionEnd, task.endKey) };
           return await this.#accept(await this.#send(found.leader.storeId, range, concurrency), range, task);
         },
         signal,
@@ -112,7 +112,7 @@ export class RangeBackup {
     }
   }
 
-  async #send(storeId: number, range: UserRange, concurrency: number): Promise<BackupResponse[]> {
+  async #send(storeId: number, range: KeyRange, concurrency: number): Promise<BackupResponse[]> {
     const { place, raw, ts, since, cipher, compress = true, bytesPerSec = 0, apiVersion, signal } = this.#request;
     const { fullRanges = [] } = this.#request;
     const { client } = this.#cluster;
@@ -151,7 +151,7 @@ export class RangeBackup {
   }
 
   /** Returns the key at which the rest of `task` starts, or undefined if the task is complete. */
-  async #accept(responses: BackupResponse[], range: UserRange, task: UserRange): Promise<Uint8Array | undefined> {
+  async #accept(responses: BackupResponse[], range: KeyRange, task: KeyRange): Promise<Uint8Array | undefined> {
     let at = range.startKey;
     for (const { startKey, endKey, files, error, apiVersion } of responses) {
       if (error !== undefined) {

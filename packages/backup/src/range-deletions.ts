@@ -6,21 +6,21 @@
  *   incremental backup across it       the range is backed up in full, and the restore deletes it first
  *   log restore across it              the restore deletes the range, and skips the changes that it destroyed
  */
-import { compareBytes } from '@tessera/base';
+import { compareBytes, earlierEnd, type KeyRange, overlapOf } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { isSuperseded, type RangeDeletion, RangeDeletionJournal } from '@tessera/pd-client';
 import { Tikv } from '@tessera/proto/tikvpb';
 import { BackupError } from './backup-error.ts';
-import { type BulkCluster, Retry, type UserRange } from './bulk-cluster.ts';
+import { type BulkCluster, Retry } from './bulk-cluster.ts';
 import { timestampText } from './describe.ts';
-import { clip, gapsOf, least, overlapOf } from './ranges.ts';
+import { clip, gapsOf } from './ranges.ts';
 
 const DELETE_TIMEOUT_MS = 60_000;
 
 /** Rejects if a range deletion has destroyed versions that a read of `range` at `ts` would return. */
 export async function checkNotDeletedAfter(
   client: Client,
-  range: UserRange,
+  range: KeyRange,
   ts: bigint,
   { what, advice }: { readonly what: string; readonly advice: string },
 ): Promise<void> {
@@ -34,18 +34,18 @@ export async function checkNotDeletedAfter(
 }
 
 /** Returns the parts of `range` that may have been deleted after `since`, sorted and disjoint. */
-export async function rangesDeletedSince(client: Client, range: UserRange, since: bigint): Promise<UserRange[]> {
+export async function rangesDeletedSince(client: Client, range: KeyRange, since: bigint): Promise<KeyRange[]> {
   return union(clip(await new RangeDeletionJournal(client.pd).since(since), range));
 }
 
 /** A range in which the logged changes up to `ts` were destroyed. */
-export interface DestroyedChanges extends UserRange {
+export interface DestroyedChanges extends KeyRange {
   readonly ts: bigint;
 }
 
 export interface LogDeletionPlan {
   /** The ranges to delete from the restored backup before the log is applied. */
-  readonly toDelete: readonly UserRange[];
+  readonly toDelete: readonly KeyRange[];
   /** Disjoint ranges, each with the timestamp of its last deletion. */
   readonly destroyed: readonly DestroyedChanges[];
 }
@@ -56,7 +56,7 @@ export interface LogDeletionPlan {
  */
 export function planLogDeletions(
   logged: readonly RangeDeletion[],
-  range: UserRange,
+  range: KeyRange,
   from: bigint,
   to: bigint,
 ): LogDeletionPlan {
@@ -82,7 +82,7 @@ export function planLogDeletions(
 }
 
 /** Cuts `range` into parts, each with the timestamp up to which its changes must be skipped, or 0. */
-export function splitByDeletions(range: UserRange, destroyed: readonly DestroyedChanges[]): DestroyedChanges[] {
+export function splitByDeletions(range: KeyRange, destroyed: readonly DestroyedChanges[]): DestroyedChanges[] {
   const inside = clip(destroyed, range);
   return [...inside, ...gapsOf(range, inside).map((part) => ({ ...part, ts: 0n }))];
 }
@@ -90,14 +90,14 @@ export function splitByDeletions(range: UserRange, destroyed: readonly Destroyed
 /** Deletes all versions in ranges of store keys, region by region. Raw keys must be those of API V2. */
 export async function deleteRanges(
   cluster: BulkCluster,
-  ranges: readonly UserRange[],
+  ranges: readonly KeyRange[],
   isRaw: boolean,
   signal: AbortSignal | undefined,
 ): Promise<void> {
   for (const range of ranges) {
     let startKey: Uint8Array | undefined = range.startKey;
     while (startKey !== undefined) {
-      const rest: UserRange = { startKey, endKey: range.endKey };
+      const rest: KeyRange = { startKey, endKey: range.endKey };
       const attempt = (): Promise<Uint8Array> => deleteInFirstRegion(cluster, rest, isRaw);
       const endKey: Uint8Array = await cluster.retrying('failed to apply a range deletion', attempt, signal);
       startKey = compareBytes(endKey, range.endKey) === 0 ? undefined : endKey;
@@ -106,12 +106,12 @@ export async function deleteRanges(
 }
 
 /** Returns the key up to which the range was deleted. */
-async function deleteInFirstRegion(cluster: BulkCluster, range: UserRange, isRaw: boolean): Promise<Uint8Array> {
+async function deleteInFirstRegion(cluster: BulkCluster, range: KeyRange, isRaw: boolean): Promise<Uint8Array> {
   const { world } = cluster.client;
   const found = await cluster.regionOf(range.startKey, isRaw);
   if (found === undefined) throw new Retry('PD reports no leader for the region');
   const { region, leader } = found;
-  const endKey = least(world.keyOfBoundary(region.endKey, isRaw), range.endKey);
+  const endKey = earlierEnd(world.keyOfBoundary(region.endKey, isRaw), range.endKey);
   const context = { regionId: region.id, regionEpoch: region.regionEpoch, peer: leader, apiVersion: world.apiVersion };
   const request = { context, startKey: range.startKey, endKey };
   const options = { timeoutMs: DELETE_TIMEOUT_MS };
@@ -130,7 +130,7 @@ async function deleteInFirstRegion(cluster: BulkCluster, range: UserRange, isRaw
   return endKey;
 }
 
-function union(ranges: readonly UserRange[]): UserRange[] {
+function union(ranges: readonly KeyRange[]): KeyRange[] {
   const everything = { startKey: new Uint8Array(0), endKey: new Uint8Array(0) };
   return gapsOf(everything, gapsOf(everything, ranges));
 }

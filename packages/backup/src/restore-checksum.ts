@@ -1,10 +1,11 @@
 /** Compares the contents of a cluster with the full backup that has just been restored into it. */
+
+import type { KeyRange } from '@tessera/base';
 import { equalBytes, toHex } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { decodeBytes, decodeRawValue, physicalMsOf } from '@tessera/codec';
 import type { File } from '@tessera/proto/backup';
 import { BackupError } from './backup-error.ts';
-import type { UserRange } from './bulk-cluster.ts';
 import type { ChainBackup } from './chain.ts';
 import { scanBoundsOf } from './check-empty.ts';
 import { dryRun } from './range-backup.ts';
@@ -26,7 +27,7 @@ interface Sums {
 export async function checkRestored(
   client: Client,
   backup: ChainBackup,
-  ranges: readonly UserRange[],
+  ranges: readonly KeyRange[],
   isMoved: boolean,
 ): Promise<void> {
   const { isRawKv, apiVersion, files } = backup.meta;
@@ -42,7 +43,7 @@ export async function checkRestored(
 }
 
 /** Reads at the backup timestamp, which excludes concurrent writes, unless GC has already passed that timestamp. */
-async function readBack(client: Client, { meta }: ChainBackup, ranges: readonly UserRange[]): Promise<File[]> {
+async function readBack(client: Client, { meta }: ChainBackup, ranges: readonly KeyRange[]): Promise<File[]> {
   const { isRawKv: raw, apiVersion } = meta;
   let ts = meta.endVersion;
   const hold = (): Promise<SafePoint> => SafePoint.hold(client, ts, { id: `checksum-${ts}` });
@@ -73,7 +74,7 @@ function sumsOf(files: readonly File[]): Sums {
 }
 
 /** Compares key by key. The cluster must have exactly the keys of the backup, except for those that have expired. */
-async function compareRawKeys(client: Client, backup: ChainBackup, ranges: readonly UserRange[]): Promise<void> {
+async function compareRawKeys(client: Client, backup: ChainBackup, ranges: readonly KeyRange[]): Promise<void> {
   const { meta } = backup;
   const api = meta.apiVersion === 2 ? 'V2' : 'V1ttl';
   const prefixBytes = client.world.prefix(true).length;

@@ -3,7 +3,7 @@
  * downloads its files and the leader ingests them (`ImportSST`). A checkpoint next to the backup lists the files that
  * are complete, so that a resumed restore skips them. Ingesting a file twice changes nothing.
  */
-import { EMPTY_BYTES, equalBytes, fromUtf8, toHex, utf8 } from '@tessera/base';
+import { EMPTY_BYTES, equalBytes, fromUtf8, type KeyRange, overlapOf, toHex, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { keyAtBoundary } from '@tessera/codec';
 import { ifDenied } from '@tessera/external-storage';
@@ -17,13 +17,12 @@ import {
   type SSTMetaInit,
 } from '@tessera/proto/import_sstpb';
 import type { Region } from '@tessera/proto/metapb';
-import { BulkCluster, type UserRange } from './bulk-cluster.ts';
+import { BulkCluster } from './bulk-cluster.ts';
 import { type ChainBackup, type CheckOptions, narrowed } from './chain.ts';
 import { totalsOf } from './files.ts';
 import { importErrorOf } from './import-error.ts';
 import { PrefixMove, type Slice } from './prefix-move.ts';
 import { deleteRanges } from './range-deletions.ts';
-import { overlapOf } from './ranges.ts';
 import { checkRestored } from './restore-checksum.ts';
 import { runConcurrently } from './run-concurrently.ts';
 import { metaOf, SstLoader } from './sst-loader.ts';
@@ -40,7 +39,7 @@ const FINISHED = utf8('finished');
 
 export interface RestoreOptions extends CheckOptions {
   /** Restore only this part of the backups. */
-  readonly range?: UserRange | undefined;
+  readonly range?: KeyRange | undefined;
   /** Skips the checks of the target's contents. For a transactional key, the newer version wins. */
   readonly allowNonEmpty?: boolean | undefined;
   /** The download limit of each store. */
@@ -48,7 +47,7 @@ export interface RestoreOptions extends CheckOptions {
 }
 
 /** The files of one key range, which are ingested together. The range is in terms of the target's keys. */
-interface Group extends UserRange {
+interface Group extends KeyRange {
   readonly files: File[];
 }
 
@@ -85,7 +84,7 @@ export class BackupRestore {
   }
 
   /** The key ranges of the target that this restore fills. */
-  get ranges(): UserRange[] {
+  get ranges(): KeyRange[] {
     const { rawRanges, isRawKv } = this.#backup.meta;
     const { range: wanted } = this.#options;
     const [first, last] = [this.#groups[0], this.#groups.at(-1)];
@@ -131,7 +130,7 @@ export class BackupRestore {
     await deleteRanges(this.#cluster, limited, isRawKv, signal);
   }
 
-  #inTarget(range: UserRange): UserRange {
+  #inTarget(range: KeyRange): KeyRange {
     return this.#move?.range(range) ?? range;
   }
 

@@ -2,16 +2,17 @@
  * Keeps garbage collection (GC) from passing a timestamp that is still being read: with a service safe point for the
  * cluster, and a GC barrier for each keyspace in the range that has its own safe point.
  */
-import { fromUtf8, prefixEnd, utf8 } from '@tessera/base';
+
+import type { KeyRange } from '@tessera/base';
+import { fromUtf8, overlapOf, prefixEnd, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { keyspacePrefix } from '@tessera/codec';
 import type { Timer } from '@tessera/env';
 import { keyspaceGcStates } from '@tessera/pd-client';
 import { type DeleteGCBarrierRequestInit, PD } from '@tessera/proto/pdpb';
 import { BackupError } from './backup-error.ts';
-import type { UserRange } from './bulk-cluster.ts';
 import { timestampText } from './describe.ts';
-import { laterTs, overlapOf } from './ranges.ts';
+import { laterTs } from './ranges.ts';
 
 /** An interrupted backup can be resumed for this long. */
 const TTL_SECONDS = 3600n;
@@ -24,7 +25,7 @@ export interface SafePointOptions {
   readonly subject?: string;
   readonly advice?: string;
   /** The transactional keys that are read. The default is all keys of the client. */
-  readonly range?: UserRange | undefined;
+  readonly range?: KeyRange | undefined;
 }
 
 export class SafePoint implements AsyncDisposable {

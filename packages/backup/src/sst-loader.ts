@@ -2,13 +2,14 @@
  * Delivers SST files to every replica of a region and has its leader ingest them. A restore and a bulk load share this
  * procedure, and differ only in where the files come from.
  */
+import { endsWithin, type KeyRange } from '@tessera/base';
 import type { GrpcClient } from '@tessera/grpc';
 import { ImportSST, type IngestResponse, SSTMeta, type SSTMetaInit, SwitchMode } from '@tessera/proto/import_sstpb';
 import { SplitRegionRequest, type SplitRegionResponse } from '@tessera/proto/kvrpcpb';
 import type { Region } from '@tessera/proto/metapb';
 import { Tikv } from '@tessera/proto/tikvpb';
 import { BackupError } from './backup-error.ts';
-import { type BulkCluster, type LedRegion, Retry, type UserRange } from './bulk-cluster.ts';
+import { type BulkCluster, type LedRegion, Retry } from './bulk-cluster.ts';
 
 const UUID_BYTES = 16;
 /** Import mode is renewed at this interval, because it expires after ten minutes. */
@@ -80,12 +81,12 @@ export class SstLoader {
   }
 
   /** Loads every region of the range in turn, and retries when a region changes. */
-  async load<T>(range: UserRange, source: TableSource<T>, signal?: AbortSignal): Promise<void> {
+  async load<T>(range: KeyRange, source: TableSource<T>, signal?: AbortSignal): Promise<void> {
     const end = this.#cluster.border(range.endKey, this.#isRaw);
     let at: Uint8Array | undefined = this.#cluster.border(range.startKey, this.#isRaw);
     while (at !== undefined) {
       const region: Region = await this.#loadRegion(at, source, signal);
-      const isLast = region.endKey.length === 0 || (end.length > 0 && Buffer.compare(region.endKey, end) >= 0);
+      const isLast = endsWithin(end, region.endKey);
       at = isLast ? undefined : region.endKey;
     }
   }

@@ -2,7 +2,7 @@
  * Restores tables into a database that has tables of its own. Every database numbers its tables from the same ID, so
  * the restored tables get new IDs, and their definitions are added to the target's catalog after their rows.
  */
-import { concatBytes, copyBytes, fromUtf8, prefixEnd, startsWith } from '@tessera/base';
+import { concatBytes, copyBytes, fromUtf8, overlapOf, prefixEnd, startsWith } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import {
   allocateTableIds,
@@ -19,7 +19,7 @@ import { BackupError } from './backup-error.ts';
 import type { Chain } from './chain.ts';
 import { partsWithin } from './log/log-manifest.ts';
 import { PrefixMove, type Slice } from './prefix-move.ts';
-import { clip, gapsOf, overlapOf } from './ranges.ts';
+import { clip, gapsOf } from './ranges.ts';
 import { readSst } from './read-sst.ts';
 
 type TableIds = Readonly<Record<number, number>>;

@@ -7,6 +7,7 @@ export * from './errors.ts';
 export * from './heap.ts';
 export { isoTime } from './iso-time.ts';
 export { keepCompiled } from './keep-compiled.ts';
+export * from './key-range.ts';
 export * from './labels.ts';
 export * from './logger.ts';
 export * from './nearest.ts';

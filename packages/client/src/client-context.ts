@@ -1,5 +1,5 @@
 /** The client's environment and key layout, for packages that work on whole ranges: backup, restore and bulk load. */
-import { concatBytes, EMPTY_BYTES, prefixEnd } from '@tessera/base';
+import { concatBytes, EMPTY_BYTES, type KeyRange, prefixRange } from '@tessera/base';
 import { keyAtBoundary, keyspacePrefix } from '@tessera/codec';
 import type { Env } from '@tessera/env';
 import type { Credentials } from '@tessera/grpc';
@@ -27,10 +27,9 @@ export class ClientContext {
     return this.keyspaceId === undefined ? EMPTY_BYTES : keyspacePrefix(isRaw ? 'raw' : 'txn', this.keyspaceId);
   }
 
-  /** Returns the range of store keys that belongs to this client. An empty end means unbounded. */
-  range(isRaw: boolean): { readonly startKey: Uint8Array; readonly endKey: Uint8Array } {
-    const startKey = this.prefix(isRaw);
-    return { startKey, endKey: startKey.length === 0 ? startKey : prefixEnd(startKey) };
+  /** Returns the range of store keys that belongs to this client. */
+  range(isRaw: boolean): KeyRange {
+    return prefixRange(this.prefix(isRaw));
   }
 
   withPrefix(key: Uint8Array, isRaw: boolean): Uint8Array {

@@ -9,17 +9,20 @@
  * Tables are transactional keys: each transactional data set has its own catalog (`table/catalog.ts`). All transactional
  * keys lie in {@link ALL_KEYS}, where requests of API V1 reach their locks in either version. GC relies on that.
  */
-import { concatBytes, EMPTY_BYTES, equalBytes, fromUtf8, prefixEnd, utf8 } from '@tessera/base';
+import {
+  ALL_KEYS,
+  concatBytes,
+  equalBytes,
+  fromUtf8,
+  type KeyRange,
+  prefixEnd,
+  prefixRange,
+  utf8,
+} from '@tessera/base';
 import { findEncodedEnd, keyspacePrefix, TIMESTAMP_BYTES } from '@tessera/codec';
 import { type KeyspaceInfo, listKeyspaces } from '@tessera/pd-client';
 import type { Client } from './client.ts';
 import { RequestRejectedError } from './common/errors.ts';
-
-/** A half-open range of store keys. An empty end is unbounded. */
-export interface KeyRange {
-  readonly startKey: Uint8Array;
-  readonly endKey: Uint8Array;
-}
 
 /** The keys that one kind of client reaches. `client.inKeyspace(keyspace?.id)` is such a client. */
 export interface DataSet extends KeyRange {
@@ -47,7 +50,6 @@ export interface PlacementGroup {
 }
 
 export const DEFAULT_KEYSPACE_ID = 0;
-export const ALL_KEYS: KeyRange = { startKey: EMPTY_BYTES, endKey: EMPTY_BYTES };
 const V1_PREFIXES_IN_V2 = ['m', 't'];
 const WRONG_API_VERSION = /api version in request does not match|ApiVersionNotMatched/i;
 const PAGE_KEYS = 4096;
@@ -78,18 +80,18 @@ export async function readInventory(client: Client): Promise<Inventory> {
 export function dataSetsOf({ apiVersion, keyspaces }: Inventory): DataSet[] {
   if (apiVersion === 1) return [false, true].map((isRaw) => ({ ...ALL_KEYS, isRaw, keyspace: undefined }));
   const ofKeyspaces = (isRaw: boolean): DataSet[] =>
-    keyspaces.map((keyspace) => ({ ...rangeOf(keyspacePrefix(isRaw ? 'raw' : 'txn', keyspace.id)), isRaw, keyspace }));
-  const ofV1 = V1_PREFIXES_IN_V2.map((prefix) => ({ ...rangeOf(utf8(prefix)), isRaw: false, keyspace: undefined }));
+    keyspaces.map((keyspace) => ({
+      ...prefixRange(keyspacePrefix(isRaw ? 'raw' : 'txn', keyspace.id)),
+      isRaw,
+      keyspace,
+    }));
+  const ofV1 = V1_PREFIXES_IN_V2.map((prefix) => ({ ...prefixRange(utf8(prefix)), isRaw: false, keyspace: undefined }));
   return [...ofKeyspaces(false), ...ofV1, ...ofKeyspaces(true)];
 }
 
 /** Returns the range that contains the raw keys of all present and future keyspaces. */
 export function allRawKeys(apiVersion: 1 | 2): KeyRange {
-  return apiVersion === 1 ? ALL_KEYS : rangeOf(utf8('r'));
-}
-
-function rangeOf(prefix: Uint8Array): KeyRange {
-  return { startKey: prefix, endKey: prefixEnd(prefix) };
+  return apiVersion === 1 ? ALL_KEYS : prefixRange(utf8('r'));
 }
 
 export function describeDataSet({ isRaw, keyspace, startKey }: DataSet): string {

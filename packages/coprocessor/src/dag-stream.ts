@@ -5,9 +5,9 @@
 import { sliced, type Work } from '@tessera/datum/budget';
 import { ByteSink } from '@tessera/datum/byte-sink';
 import { EvaluationError, QueryError } from '@tessera/datum/eval-error';
+import type { KeyRange } from '@tessera/proto/coprocessor';
 import * as tipb from '@tessera/proto/tipb';
 import { type DagOptions, openDag, shownWarnings } from './dag.ts';
-import type { KeyRange } from './executors/range-scanner.ts';
 
 /** TiKV's `server.end-point-stream-batch-row-limit`. */
 const MESSAGE_ROWS = 128;

@@ -5,10 +5,11 @@ import { ByteSink } from '@tessera/datum/byte-sink';
 import { configOf, type EvalConfig, EvalContext } from '@tessera/datum/context';
 import { ErrorNumber, EvaluationError, QueryError } from '@tessera/datum/eval-error';
 import { LimitError } from '@tessera/datum/limits';
+import type { KeyRange } from '@tessera/proto/coprocessor';
 import * as tipb from '@tessera/proto/tipb';
 import { checkPlan, decodeMessage } from './check-plan.ts';
 import { buildPlan, nameOf, type Plan } from './executors/plan.ts';
-import type { KeyRange, RowReader } from './executors/range-scanner.ts';
+import type { RowReader } from './executors/range-scanner.ts';
 import { type LeftEntries, leftEntries } from './left-entries.ts';
 
 /** The memory of one expression node, both decoded and built. */

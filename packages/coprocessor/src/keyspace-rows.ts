@@ -4,7 +4,8 @@
  */
 import { concatBytes, startsWith, toHex } from '@tessera/base';
 import { QueryError } from '@tessera/datum/eval-error';
-import type { KeyRange, RowBlock, RowReader } from './executors/range-scanner.ts';
+import type { KeyRange } from '@tessera/proto/coprocessor';
+import type { RowBlock, RowReader } from './executors/range-scanner.ts';
 
 const KEYSPACE = 0x78;
 const PREFIX_BYTES = 4;

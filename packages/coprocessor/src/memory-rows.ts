@@ -1,5 +1,7 @@
 /** A sorted, immutable set of rows in memory, which acts like a snapshot of a store. */
-import type { KeyRange, RowBlock, RowReader } from './executors/range-scanner.ts';
+
+import type { KeyRange } from '@tessera/proto/coprocessor';
+import type { RowBlock, RowReader } from './executors/range-scanner.ts';
 
 export interface MemoryRow {
   readonly key: Uint8Array;

@@ -1,9 +1,10 @@
 /** Tests ANALYZE and checksums with a reader that throws cache misses. `plans.test.ts` does the same for plans. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { KeyRange } from '@tessera/proto/coprocessor';
 import * as tipb from '@tessera/proto/tipb';
 import fc from 'fast-check';
-import type { KeyRange, RowReader } from './executors/range-scanner.ts';
+import type { RowReader } from './executors/range-scanner.ts';
 import { openRequest } from './request.ts';
 import {
   INDEX_RANGE,

@@ -5,13 +5,14 @@ import { Budget, sliced } from '@tessera/datum/budget';
 import { EvalContext } from '@tessera/datum/context';
 import { QueryError } from '@tessera/datum/eval-error';
 import { TimeZone } from '@tessera/datum/time-zone';
+import type { KeyRange } from '@tessera/proto/coprocessor';
 import * as tipb from '@tessera/proto/tipb';
 import { analyze, type Step } from './analyze/index.ts';
 import { decodeMessage } from './check-plan.ts';
 import { Checksum } from './checksum.ts';
 import { type DagOptions, DagRun } from './dag.ts';
 import { DagStream, type StreamStep } from './dag-stream.ts';
-import { type KeyRange, RangeScanner } from './executors/range-scanner.ts';
+import { RangeScanner } from './executors/range-scanner.ts';
 import { KeyspaceRows, keyspaceOf, withKeyspace, withoutKeyspace } from './keyspace-rows.ts';
 import { stepRows } from './row-task.ts';
 

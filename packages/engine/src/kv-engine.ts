@@ -184,11 +184,14 @@ export interface EngineSignals {
   readonly pendingCompactionBytes: readonly number[];
 }
 
-/** A half-open key range in one column family. */
-export interface CfRange {
-  readonly cf: ColumnFamily;
+/** The engine's keys in `[lower, upper)`. Unlike a `KeyRange`, it is always bounded. */
+export interface DataRange {
   readonly lower: Uint8Array;
   readonly upper: Uint8Array;
+}
+
+export interface CfRange extends DataRange {
+  readonly cf: ColumnFamily;
 }
 
 /** The input of a background read job. */

@@ -11,8 +11,9 @@
  *
  * Records are ordered by `endTs`, so that listing recent records and pruning old ones are both range operations.
  */
+
 import { createHash } from 'node:crypto';
-import { compareBytes, prefixEnd, utf8 } from '@tessera/base';
+import { compareBytes, endsWithin, laterEnd, prefixEnd, utf8 } from '@tessera/base';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import * as tesserapb from '@tessera/proto/tesserapb';
 import type { PdCallOptions } from './options.ts';
@@ -106,7 +107,7 @@ export function isSuperseded(deletion: RangeDeletion, others: readonly RangeDele
   let covered = deletion.startKey;
   for (const { startKey, endKey } of later.sort((a, b) => compareBytes(a.startKey, b.startKey))) {
     if (compareBytes(startKey, covered) > 0) return false;
-    if (endKey.length === 0 || (deletion.endKey.length > 0 && compareBytes(endKey, deletion.endKey) >= 0)) return true;
+    if (endsWithin(deletion.endKey, endKey)) return true;
     if (compareBytes(endKey, covered) > 0) covered = endKey;
   }
   return false;
@@ -123,8 +124,7 @@ function merge(group: readonly RangeDeletion[], endTs: bigint): RangeDeletion {
   return group.reduce(
     (a, b) => ({
       startKey: a.startKey,
-      endKey:
-        a.endKey.length === 0 || (b.endKey.length > 0 && compareBytes(a.endKey, b.endKey) > 0) ? a.endKey : b.endKey,
+      endKey: laterEnd(a.endKey, b.endKey),
       // The latest timestamp, because readers ask whether any of the deletions came after a given time.
       ts: maxTs(a.ts, b.ts),
       endTs,

@@ -1,7 +1,7 @@
 /** The package's entry point: the raft-replicated regions of one store. */
 
 export type { RegionFacts, StoreReads } from './admin/region-stats.ts';
-export { batchSplit, fittingSplitKeys, type KeySpan, type SplitIds } from './admin/split-check.ts';
+export { batchSplit, fittingSplitKeys, type SplitIds } from './admin/split-check.ts';
 export { type OpenedRaftStore, openRaftStore, type RaftStoreApi } from './api.ts';
 export { DEFAULT_RAFTSTORE_CONFIG, type RaftstoreConfig } from './common/config.ts';
 export type { StoreKind } from './common/other-stores.ts';

@@ -2,8 +2,9 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { brotliDecompressSync } from 'node:zlib';
-import { type DagOptions, type KeyRange, openRequest, openStream, QueryError } from '@tessera/coprocessor';
+import { type DagOptions, openRequest, openStream, QueryError } from '@tessera/coprocessor';
 import { chunkRows, MemoryRows } from '@tessera/coprocessor/testing';
+import type { KeyRange } from '@tessera/proto/coprocessor';
 import * as tipb from '@tessera/proto/tipb';
 
 const FOLDER = join(import.meta.dirname, 'recordings');

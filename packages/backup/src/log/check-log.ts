@@ -1,6 +1,8 @@
 /** Reads the data files of a log backup and checks that they are intact and that every commit has its value. */
+
 import { hash } from 'node:crypto';
-import { describeError, toHex } from '@tessera/base';
+import type { KeyRange } from '@tessera/base';
+import { describeError, rangeContains, toHex } from '@tessera/base';
 import {
   decodeBytes,
   decodeWriteRecord,
@@ -11,7 +13,6 @@ import {
 } from '@tessera/codec';
 import { type ExternalStorage, readLogPart, StorageError } from '@tessera/external-storage';
 import { type CipherInfoInit, FileType } from '@tessera/proto/backup';
-import type { UserRange } from '../bulk-cluster.ts';
 import type { FileFlaw, Progress } from '../files.ts';
 import { runConcurrently } from '../run-concurrently.ts';
 import type { LogFilePart, LogManifest } from './log-manifest.ts';
@@ -22,7 +23,7 @@ const PARTS_AT_ONCE = 8;
 interface CommitScope {
   readonly from: bigint;
   readonly to: bigint;
-  readonly ranges: readonly UserRange[];
+  readonly ranges: readonly KeyRange[];
 }
 
 /** Checks a whole log, and returns the files that are missing or corrupt. */
@@ -84,9 +85,7 @@ function findCommitWithoutValue(cursor: LogEventCursor, values: KeySet, scope: C
     if (kind !== 'put' || shortValue !== undefined) continue;
     if (values.has(versionedKey(cursor.key.subarray(0, -TIMESTAMP_BYTES), startTs))) continue;
     const key = decodeBytes(cursor.key);
-    const contains = ({ startKey, endKey }: UserRange): boolean =>
-      Buffer.compare(startKey, key) <= 0 && (endKey.length === 0 || Buffer.compare(key, endKey) < 0);
-    if (scope.ranges.length > 0 && !scope.ranges.some(contains)) continue;
+    if (scope.ranges.length > 0 && !scope.ranges.some((range) => rangeContains(range, key))) continue;
     const text = `the value of key ${toHex(key)} (hex), committed at ${commitTs}, is missing from the log`;
     return `${text}. Restore to an earlier timestamp, or from a later backup`;
   }

@@ -3,6 +3,7 @@
  * a lost file is detected like a corrupt one. TiKV's logs have no such links, and a lost metadata file goes unnoticed.
  */
 import { createHash } from 'node:crypto';
+import type { KeyRange } from '@tessera/base';
 import { equalBytes, fromUtf8 } from '@tessera/base';
 import { encodeBytes } from '@tessera/codec';
 import type { ExternalStorage, LogPart, StoredFile } from '@tessera/external-storage';
@@ -10,7 +11,6 @@ import type { KeyspaceInfo, RangeDeletion } from '@tessera/pd-client';
 import { type DataFileInfo, FileType, Metadata } from '@tessera/proto/backup';
 import { LogChain, LogRangeDeletions, LogTables } from '@tessera/proto/tesserapb';
 import { BackupError } from '../backup-error.ts';
-import type { UserRange } from '../bulk-cluster.ts';
 import { timestampText } from '../describe.ts';
 import { type FileFlaw, summarizeFlaws } from '../files.ts';
 import { isLogManifest, readMeta } from '../manifest.ts';
@@ -47,7 +47,7 @@ export interface LogManifest {
   readonly clusterId: bigint;
   readonly apiVersion: number;
   /** The keys that the log covers. Logs of BR and of Tessera before 0.3.0 record neither these nor the API version. */
-  readonly ranges: readonly UserRange[];
+  readonly ranges: readonly KeyRange[];
   /** The log has every change after `startTs`, up to and including `checkpoint`. */
   readonly startTs: bigint;
   readonly checkpoint: bigint;
@@ -109,7 +109,7 @@ export async function readLogKeyspaces(storage: ExternalStorage): Promise<(Keysp
 }
 
 /** Returns the parts that may have keys in a range of store keys. */
-export function partsWithin(parts: readonly LogFilePart[], { startKey, endKey }: UserRange): LogFilePart[] {
+export function partsWithin(parts: readonly LogFilePart[], { startKey, endKey }: KeyRange): LogFilePart[] {
   const [start, end] = [encodeBytes(startKey), encodeBytes(endKey)];
   return parts.filter(
     ({ info }) =>

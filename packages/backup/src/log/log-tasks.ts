@@ -2,9 +2,9 @@
  * Starts, stops and reports log backups. A task is a few keys in PD, in the layout of BR (`br/pkg/streamhelper`). The
  * stores watch these keys and do the work (`packages/store/src/services/log-backup`).
  */
-import { EMPTY_BYTES, fromLatin1, latin1, prefixEnd, utf8 } from '@tessera/base';
+import { ALL_KEYS, EMPTY_BYTES, fromLatin1, latin1, prefixEnd, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { ALL_KEYS, type DataSet, readInventory } from '@tessera/client/inventory';
+import { type DataSet, readInventory } from '@tessera/client/inventory';
 import { encodeBytes, highestSafePoint, physicalMsOf } from '@tessera/codec';
 import { sleep } from '@tessera/env';
 import { type ExternalStorage, secretsOf } from '@tessera/external-storage';

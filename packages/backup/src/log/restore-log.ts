@@ -7,7 +7,7 @@
  * has arrived. If the target's safe point has passed the backup, all deletions are therefore applied a second time,
  * when every value is there.
  */
-import { successor } from '@tessera/base';
+import { earlierEnd, isBeforeEnd, type KeyRange, successor } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { storageOf } from '@tessera/external-storage';
 import { Status } from '@tessera/grpc';
@@ -15,13 +15,13 @@ import { ApplyRequest, type ApplyResponse, ImportSST, type KVMetaInit } from '@t
 import { LogRestore } from '@tessera/proto/tesseraimport';
 import { awaitClock } from '../await-clock.ts';
 import { BackupError } from '../backup-error.ts';
-import { BulkCluster, type LedRegion, Retry, type UserRange } from '../bulk-cluster.ts';
+import { BulkCluster, type LedRegion, Retry } from '../bulk-cluster.ts';
 import type { Location } from '../chain.ts';
 import type { Progress } from '../files.ts';
 import { importErrorOf } from '../import-error.ts';
 import type { PrefixMove, Slice } from '../prefix-move.ts';
 import { type DestroyedChanges, deleteRanges, planLogDeletions, splitByDeletions } from '../range-deletions.ts';
-import { later, least } from '../ranges.ts';
+import { later } from '../ranges.ts';
 import { runConcurrently } from '../run-concurrently.ts';
 import { SafePoint } from '../safe-point.ts';
 import { type LogFilePart, type LogSpan, partsWithin, readLog, spanWithin } from './log-manifest.ts';
@@ -155,7 +155,7 @@ class RestoreLog {
     const { move } = this.#slice;
     const cluster = this.#cluster;
     const { toDelete, destroyed } = planLogDeletions(this.#span.deletions, this.#slice, from, to);
-    const inTarget = (range: UserRange): UserRange => move?.range(range) ?? range;
+    const inTarget = (range: KeyRange): KeyRange => move?.range(range) ?? range;
     this.#destroyed = destroyed.map((range) => {
       const { startKey, endKey } = inTarget(range);
       return { startKey: cluster.border(startKey, raw), endKey: cluster.border(endKey, raw), ts: range.ts };
@@ -169,7 +169,7 @@ class RestoreLog {
     const { endKey } = range;
     let at: Uint8Array | undefined = later(range.startKey, this.#start);
     // The part has only keys of another kind or keyspace.
-    if (Buffer.compare(at, endKey) > 0 || (this.#end.length > 0 && Buffer.compare(at, this.#end) >= 0)) return;
+    if (Buffer.compare(at, endKey) > 0 || !isBeforeEnd(at, this.#end)) return;
     while (at !== undefined) {
       const from: Uint8Array = at;
       at = await this.#cluster.retrying(
@@ -178,12 +178,12 @@ class RestoreLog {
           const found = await this.#cluster.regionAt(from);
           if (found === undefined) throw new Retry('PD reports no leader for the region');
           const { region } = found;
-          const end = least(least(region.endKey, this.#end), successor(endKey));
+          const end = earlierEnd(earlierEnd(region.endKey, this.#end), successor(endKey));
           for (const piece of splitByDeletions({ startKey: from, endKey: end }, this.#destroyed)) {
             await this.#send(found, part, piece, method);
           }
           const next = region.endKey;
-          const isBeyond = this.#end.length > 0 && Buffer.compare(next, this.#end) >= 0;
+          const isBeyond = !isBeforeEnd(next, this.#end);
           return next.length === 0 || isBeyond || Buffer.compare(next, endKey) > 0 ? undefined : next;
         },
         this.#options.signal,

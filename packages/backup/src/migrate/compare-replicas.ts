@@ -9,7 +9,7 @@
  *
  * Locks, versions that are no longer visible, and the expiry times of raw keys are not compared.
  */
-import { compareBytes, concatBytes, equalBytes, successor, toHex } from '@tessera/base';
+import { compareBytes, concatBytes, equalBytes, type KeyRange, successor, toHex } from '@tessera/base';
 import { allRawKeys, isVersionedKey } from '@tessera/client/inventory';
 import { decodeBytes, findEncodedEnd, keyAtBoundary, type RawApi } from '@tessera/codec';
 import { sleep } from '@tessera/env';
@@ -19,7 +19,7 @@ import { CommandPri, type ContextInit, IsolationLevel } from '@tessera/proto/kvr
 import type { Peer, Region } from '@tessera/proto/metapb';
 import { Tikv } from '@tessera/proto/tikvpb';
 import { ChecksumRequest, ChecksumResponse } from '@tessera/proto/tipb';
-import { type BulkCluster, Retry, type UserRange } from '../bulk-cluster.ts';
+import { type BulkCluster, Retry } from '../bulk-cluster.ts';
 
 const COPROCESSOR_CHECKSUM = 105;
 /** Both stores stop a coprocessor request after a minute. */
@@ -30,7 +30,7 @@ const PAUSES_MS = [0, 100, 200, 400, 800, 1600];
 const NO_KEY = new Uint8Array(0);
 /** TiKV's coprocessor has no unbounded ranges. This key follows all keys of the default maximum size. */
 const AFTER_ALL_KEYS = new Uint8Array(8193).fill(0xff);
-const V2_RAW_KEYS: UserRange = allRawKeys(2);
+const V2_RAW_KEYS: KeyRange = allRawKeys(2);
 
 interface Sums {
   readonly crc: bigint;
@@ -88,7 +88,7 @@ class RegionComparer {
   }
 
   /** Returns undefined if the region has no transactional data. */
-  async #txnRange(): Promise<UserRange | undefined> {
+  async #txnRange(): Promise<KeyRange | undefined> {
     if (this.#api === 'V1ttl') return undefined;
     const region = this.#region;
     const isEncoded = findEncodedEnd(region.endKey) === region.endKey.length;
@@ -105,7 +105,7 @@ class RegionComparer {
     return compareBytes(startKey, endKey) < 0 ? { startKey, endKey } : undefined;
   }
 
-  #rawRange(): UserRange | undefined {
+  #rawRange(): KeyRange | undefined {
     const region = this.#region;
     if (this.#api !== 'V2') return region;
     const first = keyAtBoundary(region.startKey);
@@ -115,7 +115,7 @@ class RegionComparer {
     return compareBytes(startKey, endKey) < 0 ? { startKey, endKey } : undefined;
   }
 
-  async #compareTransactional(range: UserRange): Promise<void> {
+  async #compareTransactional(range: KeyRange): Promise<void> {
     const ts = await this.#cluster.client.pd.getTimestamp();
     const outcome = await this.#settle(`transactional data at timestamp ${ts}`, (peer) =>
       this.#txnSums(peer, range, ts),
@@ -124,7 +124,7 @@ class RegionComparer {
     this.result.keys += outcome.keys;
   }
 
-  async #compareRaw(range: UserRange, skipsVersioned: boolean): Promise<void> {
+  async #compareRaw(range: KeyRange, skipsVersioned: boolean): Promise<void> {
     if (!skipsVersioned) {
       const sums = await this.#onAll((peer) => this.#rawSums(peer, range));
       this.result.keys += sums[0]?.keys ?? 0;
@@ -183,7 +183,7 @@ class RegionComparer {
     return Promise.all(this.#peers.map(read));
   }
 
-  async #txnSums(peer: Peer, { startKey: start, endKey: end }: UserRange, startTs: bigint): Promise<Sums> {
+  async #txnSums(peer: Peer, { startKey: start, endKey: end }: KeyRange, startTs: bigint): Promise<Sums> {
     const request = { tp: COPROCESSOR_CHECKSUM, data: ChecksumRequest.encode({}), startTs, ranges: [{ start, end }] };
     const { data, otherError, locked } = await this.#read(peer, (store, context) =>
       store.unary(Tikv.Coprocessor, { ...request, context: { ...context, isolationLevel: IsolationLevel.RC } }, CALL),
@@ -193,7 +193,7 @@ class RegionComparer {
     return { crc: checksum, keys: totalKvs, bytes: totalBytes };
   }
 
-  async #rawSums(peer: Peer, { startKey, endKey }: UserRange): Promise<Sums> {
+  async #rawSums(peer: Peer, { startKey, endKey }: KeyRange): Promise<Sums> {
     const { error, checksum, totalKvs, totalBytes } = await this.#read(peer, (store, context) =>
       store.unary(Tikv.RawChecksum, { context, ranges: [{ startKey, endKey }] }, CALL),
     );
@@ -201,7 +201,7 @@ class RegionComparer {
     return { crc: checksum, keys: totalKvs, bytes: totalBytes };
   }
 
-  async #scanKeys(peer: Peer, range: UserRange, limit: number, cf = '', reverse = false): Promise<Uint8Array[]> {
+  async #scanKeys(peer: Peer, range: KeyRange, limit: number, cf = '', reverse = false): Promise<Uint8Array[]> {
     const [startKey, endKey] = reverse ? [range.endKey, range.startKey] : [range.startKey, range.endKey];
     const { kvs } = await this.#read(peer, (store, context) =>
       store.unary(Tikv.RawScan, { context, startKey, endKey, limit, cf, reverse, keyOnly: true }, CALL),

@@ -11,7 +11,7 @@
  * Every step is idempotent and derives from the stores that PD lists, so resuming and reversing are the same loop. The
  * record (`record.ts`) is saved before the change that it allows to be undone.
  */
-import { compareBytes } from '@tessera/base';
+import { compareBytes, isBeforeEnd } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { sleep } from '@tessera/env';
 import { type Peer, PeerRole, type Region } from '@tessera/proto/metapb';
@@ -341,7 +341,7 @@ export class Migration implements Disposable {
         for (let key = startKey; differences.length < DIFFERENCES_MAX; ) {
           const from = key;
           key = await cluster.retrying(`failed to compare the replicas of region ${id}`, () => compareAt(from), signal);
-          if (key.length === 0 || (endKey.length > 0 && compareBytes(key, endKey) >= 0)) break;
+          if (key.length === 0 || !isBeforeEnd(key, endKey)) break;
         }
         this.#emit({ kind: 'progress', task, done: ++done, total: selected.length });
       });

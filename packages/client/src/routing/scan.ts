@@ -5,7 +5,7 @@
  * Every key is returned once, even during splits and merges: each page records the region and epoch that it was read
  * from, and the scan continues exactly where the page ended.
  */
-import { compareBytes, copyBytes, successor } from '@tessera/base';
+import { copyBytes, isBeforeEnd, successor } from '@tessera/base';
 import type { KeySpace } from '../common/key-space.ts';
 import type { CallLimits } from './call.ts';
 import type { StoreRange } from './fan-out.ts';
@@ -102,5 +102,5 @@ function covered(reverse: boolean, range: StoreRange, rest: StoreRange | undefin
 }
 
 function isEmpty({ start, end }: StoreRange): boolean {
-  return end.length > 0 && compareBytes(start, end) >= 0;
+  return !isBeforeEnd(start, end);
 }

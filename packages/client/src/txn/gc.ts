@@ -4,7 +4,7 @@
  *
  * The safe point never passes a service safe point or GC barrier in PD, or a live transaction.
  */
-import { equalBytes, fromUtf8, prefixEnd, successor, utf8 } from '@tessera/base';
+import { equalBytes, fromUtf8, isBeforeEnd, prefixEnd, successor, utf8 } from '@tessera/base';
 import { composeTimestamp, physicalMsOf, TS_MAX } from '@tessera/codec';
 import { ifUnimplemented, PdError } from '@tessera/pd-client';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
@@ -165,7 +165,7 @@ async function scanLocks(
     }
     if (last === undefined && region.end === '') return { locks, rest: undefined };
     const start = last === undefined ? keys.endOf(region.end) : successor(last.key);
-    const isDone = range.end.length > 0 && Buffer.compare(start, range.end) >= 0;
+    const isDone = !isBeforeEnd(start, range.end);
     return { locks, rest: isDone ? undefined : { start, end: range.end } };
   }
 }

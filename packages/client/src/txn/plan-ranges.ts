@@ -1,5 +1,5 @@
 /** The ranges that a coprocessor plan still has to read. They are sorted and do not overlap. */
-import { compareBytes } from '@tessera/base';
+import { compareBytes, endsWithin, isBeforeEnd } from '@tessera/base';
 import type { StoreRange } from '../routing/fan-out.ts';
 
 /** The `tp` value of requests that carry a `tipb.DAGRequest`. */
@@ -19,9 +19,9 @@ export function cutRanges(ranges: readonly StoreRange[], { start, end }: StoreRa
   const parts: StoreRange[] = [];
   for (const range of ranges) {
     const from = compareBytes(range.start, start) < 0 ? start : range.start;
-    const isOver = end.length > 0 && (range.end.length === 0 || compareBytes(range.end, end) > 0);
+    const isOver = !endsWithin(range.end, end);
     const to = isOver ? end : range.end;
-    if (to.length === 0 || compareBytes(from, to) < 0) parts.push({ start: from, end: to });
+    if (isBeforeEnd(from, to)) parts.push({ start: from, end: to });
   }
   return parts;
 }

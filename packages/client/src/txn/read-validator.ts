@@ -11,7 +11,7 @@
  * only the older one waits and the younger one aborts (wait-die). Every wait is also short, because the lock's owner
  * may be blocked by this transaction in its prewrite.
  */
-import { compareBytes, EMPTY_BYTES, equalBytes, fromLatin1 } from '@tessera/base';
+import { compareBytes, EMPTY_BYTES, equalBytes, fromLatin1, isBeforeEnd } from '@tessera/base';
 import { SelectResponse } from '@tessera/proto/tipb';
 import { PageEntries } from '../common/page-entries.ts';
 import type { ContextExtra } from '../routing/call.ts';
@@ -150,7 +150,7 @@ export class ReadValidator {
   #conflict(key: Uint8Array, otherTs = 0n): ReadConflictError {
     const { reads, startTs } = this.#validation;
     const range = [...reads.ranges, ...reads.plans.flatMap(({ ranges }) => ranges)].find(
-      ({ start, end }) => compareBytes(start, key) <= 0 && (end.length === 0 || compareBytes(key, end) < 0),
+      ({ start, end }) => compareBytes(start, key) <= 0 && isBeforeEnd(key, end),
     );
     return new ReadConflictError(this.#world.keys.userKey(key), startTs, otherTs, range?.start ?? key);
   }

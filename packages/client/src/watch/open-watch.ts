@@ -1,6 +1,6 @@
 /** Validates the options of a watch and starts its watcher. */
 
-import { prefixEnd } from '@tessera/base';
+import { isBeforeEnd, prefixEnd } from '@tessera/base';
 import { physicalMsOf } from '@tessera/codec';
 import type { Env } from '@tessera/env';
 import { AbortedError, InvalidArgumentError } from '../common/errors.ts';
@@ -127,7 +127,7 @@ function rangeOf(keys: KeySpace, { prefix, start, end }: WatchRange): { readonly
   const to = prefix === undefined ? toBytes(end ?? '') : prefixEnd(toBytes(prefix));
   const first = from === undefined ? keys.start : keys.storeKey(toBytes(from));
   const last = to.length === 0 ? keys.end : keys.storeKey(to);
-  if (last.length > 0 && Buffer.compare(first, last) >= 0) {
+  if (!isBeforeEnd(first, last)) {
     throw new InvalidArgumentError('the range of a watch must not be empty');
   }
   return {

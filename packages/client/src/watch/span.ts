@@ -7,7 +7,7 @@
  *
  * When the subscription is lost, the next one starts at the last resolved timestamp and receives later changes again.
  */
-import { compareBytes, EMPTY_BYTES, fromLatin1, latin1 } from '@tessera/base';
+import { EMPTY_BYTES, fromLatin1, isBeforeEnd, latin1 } from '@tessera/base';
 import * as cdcpb from '@tessera/proto/cdcpb';
 import type { KeySpace } from '../common/key-space.ts';
 import type { ValueSlab } from '../common/value-slab.ts';
@@ -160,7 +160,7 @@ export class Span {
       const isBeyond = end.length === 0 || (this.end !== '' && keys.regionKey(end) > this.end);
       const last = isBeyond ? keys.endOf(this.end) : end;
       // The gap belongs to a neighbour, because spans can be split while gaps wait.
-      if (last.length > 0 && compareBytes(first, last) >= 0) continue;
+      if (!isBeforeEnd(first, last)) continue;
       const change = { kind: 'gap', start: keys.userKey(first), end: keys.userKey(last) } as const;
       // A range deletion keeps its own timestamp, so that a watch that resumes from an earlier token receives it again.
       const commitTs = ts > resolvedBefore ? ts : this.resolvedTs;

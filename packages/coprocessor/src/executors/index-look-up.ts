@@ -8,10 +8,11 @@ import { ByteSink } from '@tessera/datum/byte-sink';
 import type { EvalContext } from '@tessera/datum/context';
 import { QueryError } from '@tessera/datum/eval-error';
 import { FieldType } from '@tessera/datum/field-type';
+import type { KeyRange } from '@tessera/proto/coprocessor';
 import type * as tipb from '@tessera/proto/tipb';
 import { Batch } from '../expression/batch.ts';
 import type { Executor } from './executor.ts';
-import { type KeyRange, RangeScanner, type RowReader } from './range-scanner.ts';
+import { RangeScanner, type RowReader } from './range-scanner.ts';
 import { rowsOfTable } from './table-keys.ts';
 import { TableScan } from './table-scan.ts';
 

@@ -3,6 +3,7 @@
 import type { Work } from '@tessera/datum/budget';
 import type { EvalContext } from '@tessera/datum/context';
 import { QueryError } from '@tessera/datum/eval-error';
+import type { KeyRange } from '@tessera/proto/coprocessor';
 import * as tipb from '@tessera/proto/tipb';
 import type { Batch } from '../expression/batch.ts';
 import { Aggregation } from './aggregation.ts';
@@ -12,7 +13,7 @@ import { IndexLookUp } from './index-look-up.ts';
 import { IndexScan } from './index-scan.ts';
 import { Limit, RankLimit } from './limit.ts';
 import { Projection } from './projection.ts';
-import { type KeyRange, RangeScanner, type RowReader } from './range-scanner.ts';
+import { RangeScanner, type RowReader } from './range-scanner.ts';
 import { Selection } from './selection.ts';
 import { checkRanges } from './table-keys.ts';
 import { TableScan } from './table-scan.ts';

@@ -2,12 +2,8 @@
 
 import { successor } from '@tessera/base';
 import type { Budget } from '@tessera/datum/budget';
+import type { KeyRange } from '@tessera/proto/coprocessor';
 import type { ScanProgress } from './executor.ts';
-
-export interface KeyRange {
-  readonly start: Uint8Array;
-  readonly end: Uint8Array;
-}
 
 /**
  * A block of rows, as offsets into two buffers. The key of row `i` is `keyBytes[places[4 * i], places[4 * i + 1])`, and

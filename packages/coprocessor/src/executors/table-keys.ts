@@ -9,7 +9,7 @@
 import { toHex } from '@tessera/base';
 import { ByteSource } from '@tessera/datum/byte-source';
 import { invalidData } from '@tessera/datum/eval-error';
-import type { KeyRange } from './range-scanner.ts';
+import type { KeyRange } from '@tessera/proto/coprocessor';
 
 const TABLE = 0x74;
 const PREFIX_BYTES = 11;

@@ -3,10 +3,10 @@
 import { ByteSource } from '@tessera/datum/byte-source';
 import { configOf, EvalContext } from '@tessera/datum/context';
 import type { FieldType } from '@tessera/datum/field-type';
+import type { KeyRange } from '@tessera/proto/coprocessor';
 import type * as tipb from '@tessera/proto/tipb';
 import { readChunkColumn } from '../data/chunk-column.ts';
 import { buildPlan } from '../executors/plan.ts';
-import type { KeyRange } from '../executors/range-scanner.ts';
 import { MemoryRows } from '../memory-rows.ts';
 
 /** The bytes of a value, or undefined for NULL. */

@@ -1,8 +1,9 @@
 /** Generates random tables with key ranges, and provides a reader that throws cache misses. */
 
 import { ByteSink, writeKeyDatum, writeRow } from '@tessera/datum/index';
+import type { KeyRange } from '@tessera/proto/coprocessor';
 import fc from 'fast-check';
-import type { KeyRange, RowReader } from '../executors/range-scanner.ts';
+import type { RowReader } from '../executors/range-scanner.ts';
 import { type MemoryRow, MemoryRows } from '../memory-rows.ts';
 import { type Columns, type PlainRow, TYPES } from './plan-steps.ts';
 

@@ -4,8 +4,10 @@
  * with each cold one, and a new bucket inherits the degree of the buckets that it overlaps. Only regions with a nonzero
  * degree are kept.
  */
+
 import { latin1 } from '@tessera/base';
 import type { Buckets } from '@tessera/proto/metapb';
+import { overlap } from './region-info.ts';
 
 const DEGREE_MAX = 20;
 /** The rates per second above which a bucket is hot. */
@@ -78,9 +80,3 @@ export class HotBuckets {
 }
 
 const NO_KEY = new Uint8Array(0);
-
-type Range = Pick<HotBucket, 'startKey' | 'endKey'>;
-
-function overlap(a: Range, b: Range): boolean {
-  return (b.endKey === '' || a.startKey < b.endKey) && (a.endKey === '' || b.startKey < a.endKey);
-}

@@ -81,7 +81,7 @@ export class HotHistory {
         hot_degree: heat.peer(kind, peer.storeId, meta.id)?.degree ?? 0,
         ...ratesOf(peer),
         start_key: toHex(startKey),
-        end_key: toHex(endKey ?? ''),
+        end_key: toHex(endKey),
       };
     });
   }

@@ -3,15 +3,12 @@
  * regions, so they share objects where possible: boundary keys with their neighbours, epochs with each other, and the
  * leader with the peer list.
  */
-import { fromLatin1, latin1 } from '@tessera/base';
+import { fromLatin1, type KeyRange, latin1 } from '@tessera/base';
 import * as metapb from '@tessera/proto/metapb';
 import type * as pdpb from '@tessera/proto/pdpb';
 
-export interface RegionInfo {
+export interface RegionInfo extends KeyRange<string> {
   readonly meta: metapb.Region;
-  /** Latin1; `endKey` undefined is the end of the key space. */
-  readonly startKey: string;
-  readonly endKey: string | undefined;
   /** Undefined until a heartbeat reports the leader. */
   readonly leader: metapb.Peer | undefined;
   /** The Raft term of the reporting leader, or 0 if it is unknown. */
@@ -70,10 +67,14 @@ export function sameRange(a: RegionInfo, b: RegionInfo): boolean {
   return a.startKey === b.startKey && a.endKey === b.endKey;
 }
 
+export function overlap(a: KeyRange<string>, b: KeyRange<string>): boolean {
+  return (b.endKey === '' || a.startKey < b.endKey) && (a.endKey === '' || b.startKey < a.endKey);
+}
+
 /** Returns whether the range of `outer` contains the range of `inner`. */
 export function covers(outer: RegionInfo, inner: RegionInfo): boolean {
   if (outer.startKey > inner.startKey) return false;
-  return outer.endKey === undefined || (inner.endKey !== undefined && inner.endKey <= outer.endKey);
+  return outer.endKey === '' || (inner.endKey !== '' && inner.endKey <= outer.endKey);
 }
 
 /** A compact peer for the common case of a plain voter. The constant fields are getters and take no memory. */
@@ -165,7 +166,7 @@ export function regionFromMeta(meta: metapb.Region, leader = 0): RegionInfo {
   return {
     meta,
     startKey: start,
-    endKey: end === '' ? undefined : end,
+    endKey: end,
     leader: peerOf(meta, leader),
     term: 0,
     downPeers: NO_DOWN_PEERS,

@@ -16,7 +16,7 @@ import { readRegion } from './stored-region.ts';
 
 export interface StoredRegion {
   readonly meta: metapb.Region;
-  readonly endKey: string | undefined;
+  readonly endKey: string;
   readonly leader: metapb.Peer | undefined;
 }
 
@@ -251,7 +251,7 @@ export class RegionStorage {
         let next: string | undefined;
         for (const region of regions.scan(from)) {
           frame.region(region);
-          next = region.endKey;
+          next = region.endKey || undefined;
           if (++count === FRAME_REGIONS) break;
         }
         from = count < FRAME_REGIONS ? undefined : next;

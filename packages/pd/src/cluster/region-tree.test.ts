@@ -97,18 +97,20 @@ test('region tree: a region replaces the older ones that it overlaps and returns
   const result = tree.put(region({ id: 3, start: 'f', end: 'q', version: 2 }));
   assert.deepEqual(result.kind === 'put' && result.removed.map((r) => r.meta.id), [1, 2]);
   assert.deepEqual(tree.holes(), [
-    { from: '', to: 'f' },
-    { from: 'q', to: undefined },
+    { startKey: '', endKey: 'f' },
+    { startKey: 'q', endKey: '' },
   ]);
 });
 
-test('region tree: holes are limited to the requested range', () => {
+test('region tree: holes are the ranges before and between regions', () => {
   const tree = new RegionTree();
-  assert.deepEqual(tree.holes(), [{ from: '', to: undefined }]);
+  assert.deepEqual(tree.holes(), [{ startKey: '', endKey: '' }]);
   tree.put(region({ id: 1, start: 'c', end: 'e', version: 1 }));
   tree.put(region({ id: 2, start: 'g', end: '', version: 1 }));
-  assert.deepEqual(tree.holes('d', 'h'), [{ from: 'e', to: 'g' }]);
-  assert.deepEqual(tree.holes('c', 'e'), []);
+  assert.deepEqual(tree.holes(), [
+    { startKey: '', endKey: 'c' },
+    { startKey: 'e', endKey: 'g' },
+  ]);
 });
 
 interface Life {
@@ -179,7 +181,7 @@ test('region tree: late, duplicate and reordered reports of splits and merges co
         const known = [...tree.scan('')];
         for (const [i, { endKey }] of known.entries()) {
           const next = known[i + 1];
-          if (next !== undefined) assert.ok(endKey !== undefined && endKey <= next.startKey, 'two regions overlap');
+          if (next !== undefined) assert.ok(endKey !== '' && endKey <= next.startKey, 'two regions overlap');
         }
       }
       for (const shape of last) tree.put(region(shape));

@@ -2,6 +2,7 @@
  * The regions that PD knows, indexed by ID and by start key. Regions never overlap: inserting a region removes those
  * that it overlaps, unless one of them is newer, in which case the inserted region is rejected as stale.
  */
+import type { KeyRange } from '@tessera/base';
 import { OrderedMap } from '../state/ordered-map.ts';
 import { epochOf, type RegionInfo, sameRange } from './region-info.ts';
 import { StoreIndex } from './store-index.ts';
@@ -55,7 +56,7 @@ export class RegionTree {
   /** The region that contains `key`. */
   byKey(key: string): RegionInfo | undefined {
     const region = this.#byStart.floor(key)?.value;
-    return region !== undefined && (region.endKey === undefined || key < region.endKey) ? region : undefined;
+    return region !== undefined && (region.endKey === '' || key < region.endKey) ? region : undefined;
   }
 
   /** The region that ends where the region of `key` starts. */
@@ -68,16 +69,16 @@ export class RegionTree {
 
   /** The region that starts where `region` ends. */
   after(region: RegionInfo): RegionInfo | undefined {
-    const next = region.endKey === undefined ? undefined : this.byKey(region.endKey);
+    const next = region.endKey === '' ? undefined : this.byKey(region.endKey);
     return next?.startKey === region.endKey ? next : undefined;
   }
 
-  /** Regions that intersect [from, to), in order. */
-  *scan(from: string, to?: string): Generator<RegionInfo, void, undefined> {
-    if (to !== undefined && to <= from) return;
+  /** Regions that intersect [from, to), in order. An empty `to` is unbounded. */
+  *scan(from: string, to = ''): Generator<RegionInfo, void, undefined> {
+    if (to !== '' && to <= from) return;
     const first = this.byKey(from);
     if (first !== undefined && first.startKey < from) yield first;
-    for (const { value } of this.#byStart.entries(from, to)) yield value;
+    for (const { value } of this.#byStart.entries(from, to || undefined)) yield value;
   }
 
   all(): Iterable<RegionInfo> {
@@ -125,7 +126,7 @@ export class RegionTree {
   /** Returns whether the region comes after all known ones, which is the case when regions are loaded in order. */
   #isAfterAll(region: RegionInfo): boolean {
     const { last } = this.#byStart;
-    return last?.endKey !== undefined && region.startKey >= last.endKey;
+    return last !== undefined && last.endKey !== '' && region.startKey >= last.endKey;
   }
 
   #replace(previous: RegionInfo | undefined, region: RegionInfo): void {
@@ -149,17 +150,16 @@ export class RegionTree {
     return region;
   }
 
-  /** Ranges of [from, to) that no region covers. */
-  holes(from = '', to?: string): { from: string; to: string | undefined }[] {
-    const holes: { from: string; to: string | undefined }[] = [];
-    let covered: string | undefined = from;
-    for (const region of this.scan(from, to)) {
-      if (covered !== undefined && region.startKey > covered) holes.push({ from: covered, to: region.startKey });
-      covered = region.endKey;
-      if (covered === undefined) return holes;
+  /** Returns the key ranges that no region covers. */
+  holes(): KeyRange<string>[] {
+    const holes: KeyRange<string>[] = [];
+    let covered = '';
+    for (const { startKey, endKey } of this.scan('')) {
+      if (startKey > covered) holes.push({ startKey: covered, endKey: startKey });
+      if (endKey === '') return holes;
+      covered = endKey;
     }
-    if (covered !== undefined && (to === undefined || covered < to)) holes.push({ from: covered, to });
-    return holes;
+    return [...holes, { startKey: covered, endKey: '' }];
   }
 }
 

@@ -1,6 +1,7 @@
 /** The console's key API: paged scans, the versions and lock of one key, and writes. */
+
 import { type HttpUser, readablePrefixes } from '@tessera/access';
-import { EMPTY_BYTES, latin1, prefixEnd, startsWith, toHex } from '@tessera/base';
+import { EMPTY_BYTES, earlierEnd, isBeforeEnd, latin1, prefixEnd, startsWith, toHex } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import type { InspectedEntry } from '@tessera/client/inspector';
 import { encodeBytes, physicalMsOf } from '@tessera/codec';
@@ -32,13 +33,13 @@ const SHOWN_BYTES = 2 ** 18;
 const SEARCHED_KEYSPACES_MAX = 8;
 const SEARCH_MS = 1000;
 
-interface KeyRange {
+interface ScanBounds {
   readonly start: Uint8Array;
   /** Exclusive. Empty means unbounded. */
   readonly end: Uint8Array;
 }
 
-interface Scan extends KeyRange {
+interface Scan extends ScanBounds {
   readonly mode: KeyMode;
   readonly limit: number;
   readonly signal?: AbortSignal;
@@ -137,22 +138,22 @@ async function scan(client: Client, user: HttpUser | undefined, wanted: Scan): P
  * Returns the parts of a range that the user may read, in key order. Stores reject a scan that goes outside the user's
  * prefixes, which include the prefix of the keyspace.
  */
-function readableParts(user: HttpUser | undefined, keyspace: Uint8Array, { start, end }: KeyRange): KeyRange[] {
+function readableParts(user: HttpUser | undefined, keyspace: Uint8Array, { start, end }: ScanBounds): ScanBounds[] {
   const granted = user === undefined ? undefined : readablePrefixes(user);
   // If the user may read nothing, let the store return the permission error.
   const isUnfiltered = !granted?.length || granted.some((prefix) => startsWith(keyspace, prefix));
   const prefixes = isUnfiltered
     ? [EMPTY_BYTES]
     : granted.filter((prefix) => startsWith(prefix, keyspace)).map((prefix) => prefix.subarray(keyspace.length));
-  const parts: KeyRange[] = [];
+  const parts: ScanBounds[] = [];
   let from = start;
   for (const prefix of prefixes.sort(Buffer.compare)) {
     const after = prefixEnd(prefix);
     const part = {
       start: Buffer.compare(prefix, from) > 0 ? prefix : from,
-      end: end.length > 0 && (after.length === 0 || Buffer.compare(end, after) < 0) ? end : after,
+      end: earlierEnd(after, end),
     };
-    if (part.end.length > 0 && Buffer.compare(part.start, part.end) >= 0) continue;
+    if (!isBeforeEnd(part.start, part.end)) continue;
     parts.push(part);
     from = part.end;
     if (from.length === 0) break;

@@ -1,5 +1,5 @@
 /** The console's region API: placement, checker explanations, operators and the heat map. */
-import { latin1, toHex } from '@tessera/base';
+import { EMPTY_BYTES, latin1, toHex } from '@tessera/base';
 import type { Heat, Operators, RegionDetail, RegionList } from '@tessera/dashboard/api';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import { epochOf } from '../cluster/region-info.ts';
@@ -78,7 +78,7 @@ function listRegions(pd: PdContext, request: RouteRequest): RegionList {
   const to = hexParam(request, 'to');
   const view = onlyTroubled ? pd.scheduling.view(true) : undefined;
   const matching: RegionInfo[] = [];
-  for (const region of tree.scan(from, to === undefined ? undefined : latin1(to))) {
+  for (const region of tree.scan(from, latin1(to ?? EMPTY_BYTES))) {
     if (storeId > 0 && !region.meta.peers.some((peer) => peer.storeId === storeId)) continue;
     if (view !== undefined && isHealthy(region) && view.isReplicated(region)) continue;
     matching.push(region);
@@ -96,7 +96,7 @@ function heat(pd: PdContext, request: RouteRequest): Heat {
   const { startsMs, endsMs, keys, amounts } = pd.cluster.traffic.picture(pd.clock.wallMs(), {
     metric: metric as Metric,
     startKey: latin1(hexParam(request, 'from') ?? new Uint8Array(0)),
-    endKey: to === undefined ? undefined : latin1(to),
+    endKey: latin1(to ?? EMPTY_BYTES),
     rows: Math.max(1, numberParam(request, 'rows', 200, ROWS_MAX)),
   });
   return {

@@ -2,9 +2,9 @@
  * HTTP routes for affinity groups. Paths and responses follow TiKV PD (`server/apiv2/handlers/affinity.go`). Keys are
  * Base64, which is how Go encodes bytes in JSON.
  */
-import { latin1 } from '@tessera/base';
+import { type KeyRange, latin1 } from '@tessera/base';
 import type { PdContext } from '../context.ts';
-import { affinityError, content, type KeyRange, notFound } from '../placement/affinity-groups.ts';
+import { affinityError, content, notFound } from '../placement/affinity-groups.ts';
 import { Fields, RuleError } from '../placement/fields.ts';
 import { HttpError, type RouteHandler, type Router } from '../port/router.ts';
 import { liesRight } from '../schedule/checkers/affinity-checker.ts';
@@ -27,23 +27,23 @@ function keyOf(fields: Fields, name: string): string {
   return latin1(bytes);
 }
 
-function rangesOf(fields: Fields, missing: string): KeyRange[] {
-  const ranges = fields.list('ranges').map((json): KeyRange => {
+function rangesOf(fields: Fields, missing: string): KeyRange<string>[] {
+  const ranges = fields.list('ranges').map((json): KeyRange<string> => {
     const range = new Fields(json, 'a key range');
     const [startKey, endKey] = [keyOf(range, 'start_key'), keyOf(range, 'end_key')];
     if ((startKey === '') !== (endKey === '')) {
       throw content('key range must have both start_key and end_key, or both empty for entire key space');
     }
     if (endKey !== '' && startKey >= endKey) throw content('start_key must be less than end_key');
-    return { startKey, endKey: endKey === '' ? undefined : endKey };
+    return { startKey, endKey };
   });
   if (ranges.length === 0) throw content(missing);
   return ranges;
 }
 
 /** Collects the ranges by group. A group may appear several times. */
-function changesOf(body: Fields, name: string): Map<string, KeyRange[]> {
-  const changes = new Map<string, KeyRange[]>();
+function changesOf(body: Fields, name: string): Map<string, KeyRange<string>[]> {
+  const changes = new Map<string, KeyRange<string>[]>();
   for (const json of body.list(name)) {
     const fields = new Fields(json, 'a change');
     const id = checkedId(fields.text('id'));
@@ -66,7 +66,7 @@ function stateOf({ affinity, cluster }: PdContext, id: string): Record<string, u
   let [regions, right] = [0, 0];
   for (const { startKey, endKey } of ranges) {
     for (const region of cluster.regions.tree.scan(startKey)) {
-      if (endKey !== undefined && (region.endKey === undefined || region.endKey > endKey)) break;
+      if (endKey !== '' && (region.endKey === '' || region.endKey > endKey)) break;
       if (region.startKey < startKey) continue;
       regions++;
       if (group.gathers && liesRight(region, group)) right++;
@@ -132,7 +132,7 @@ export function registerAffinityApi(router: Router, pd: PdContext): void {
     }
     const groups = body.entries('affinity_groups');
     if (groups.length === 0) throw content('no affinity groups provided');
-    const wanted = groups.map(([id, json]): [string, KeyRange[]] => [
+    const wanted = groups.map(([id, json]): [string, KeyRange<string>[]] => [
       checkedId(id),
       rangesOf(new Fields(json, 'an affinity group'), `no key ranges provided for group ${id}`),
     ]);

@@ -183,6 +183,6 @@ export function scatterIds(pd: PdContext, body: Body): readonly number[] {
   if (body.has('regions_id')) return body.ids('regions_id');
   if (!body.has('start_key')) throw new HttpError(400, 'either region_ids or start_key and end_key are required');
   const end = body.hexKey('end_key');
-  const regions = pd.cluster.regions.tree.scan(body.hexKey('start_key'), end === '' ? undefined : end);
+  const regions = pd.cluster.regions.tree.scan(body.hexKey('start_key'), end);
   return Array.from(regions, ({ meta }) => meta.id);
 }

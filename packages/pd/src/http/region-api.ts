@@ -29,7 +29,7 @@ export function registerRegionApi(router: Router, pd: PdContext): void {
     needCluster(pd);
     const from = keyOf(request, 'key');
     const end = keyOf(request, 'end_key');
-    return regionsJson(take(tree.scan(from, end === '' ? undefined : end), limitOf(request)));
+    return regionsJson(take(tree.scan(from, end), limitOf(request)));
   });
   router.on('GET', `${V1}/regions/store/{id}`, (request) => {
     needCluster(pd);
@@ -46,12 +46,12 @@ export function registerRegionApi(router: Router, pd: PdContext): void {
     needCluster(pd);
     const region = tree.byId(idParam(request));
     if (region === undefined) throw new HttpError(404, `region ${request.params['id']} not found`);
-    const next = region.endKey === undefined ? undefined : tree.byKey(region.endKey);
+    const next = region.endKey === '' ? undefined : tree.byKey(region.endKey);
     return regionsJson([tree.previousOf(region.startKey), next].filter((sibling) => sibling !== undefined));
   });
   router.on('GET', `${V1}/regions/range-holes`, () => {
     needCluster(pd);
-    return tree.holes().map(({ from, to }) => [toHex(from), to === undefined ? '' : toHex(to)]);
+    return tree.holes().map(({ startKey, endKey }) => [toHex(startKey), toHex(endKey)]);
   });
   router.on('GET', `${V1}/region/id/{id}`, (request) => {
     needCluster(pd);
@@ -78,7 +78,7 @@ export function registerRegionApi(router: Router, pd: PdContext): void {
     needCluster(pd);
     const from = keyOf(request, 'start_key');
     const to = keyOf(request, 'end_key');
-    return statistics(tree.scan(from, to === '' ? undefined : to), request.query.has('count'));
+    return statistics(tree.scan(from, to), request.query.has('count'));
   });
 }
 

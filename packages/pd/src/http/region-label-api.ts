@@ -14,7 +14,7 @@ const KEYSPACE_RULE = 'keyspaces/';
 
 /** TiKV PD stores the ranges of a keyspace as a label rule. Here the rule is derived from the keyspace ID. */
 function keyspaceRule(id: number): LabelRule {
-  const [rawStart = '', rawEnd, txnStart = '', txnEnd] = keyspaceBoundaries(id);
+  const [rawStart = '', rawEnd = '', txnStart = '', txnEnd = ''] = keyspaceBoundaries(id);
   const label = { key: 'id', value: String(id), ttl: '', startAt: '', untilWallMs: Number.POSITIVE_INFINITY };
   const ranges = [
     { startKey: rawStart, endKey: rawEnd },

@@ -59,7 +59,7 @@ function registerQueries(router: Router, pd: PdContext): void {
     const to = keyFromHex(request.query.bytes('endKey'));
     const view = pd.scheduling.view(true);
     let state = 'REPLICATED';
-    for (const region of tree.scan(from, to === '' ? undefined : to)) {
+    for (const region of tree.scan(from, to)) {
       if (view.isComplete(region)) continue;
       if (pd.scheduling.operators.of(region.meta.id) === undefined) return 'PENDING';
       state = 'INPROGRESS';
@@ -112,7 +112,7 @@ function registerActions(router: Router, pd: PdContext): void {
   });
   const accelerate = (body: Body): void => {
     const end = body.hexKey('end_key');
-    const range = pd.cluster.regions.tree.scan(body.hexKey('start_key'), end === '' ? undefined : end);
+    const range = pd.cluster.regions.tree.scan(body.hexKey('start_key'), end);
     for (const { meta } of range) pd.scheduling.suspect(meta.id);
   };
   router.on('POST', `${V1}/regions/accelerate-schedule`, (request) => {

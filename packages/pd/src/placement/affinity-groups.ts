@@ -8,7 +8,7 @@
  * After ten minutes in that state, or if a store is down or removed, the group is *expired*: its regions are balanced
  * like any others until the group has new stores.
  */
-import { fromUtf8, type Logger } from '@tessera/base';
+import { fromUtf8, type KeyRange, type Logger } from '@tessera/base';
 import type { Clock } from '@tessera/env';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import { isVoter } from '../cluster/region-peers.ts';
@@ -36,7 +36,7 @@ export interface AffinityGroup {
 /** Groups of key ranges whose regions are co-located. */
 export interface Affinity {
   readonly size: number;
-  of(region: Pick<RegionInfo, 'startKey' | 'endKey'>): AffinityGroup | undefined;
+  of(region: KeyRange<string>): AffinityGroup | undefined;
   /** Re-evaluates the groups' availability. Call it when store states may have changed. */
   look(troubleOf: (storeId: number) => StoreTrouble | undefined): void;
   /** Offers a well-placed region. The group adopts its stores if it is allowed to choose new ones. */
@@ -47,12 +47,6 @@ export interface Affinity {
 
 const LABEL = 'affinity_group';
 const DEGRADED_MS = 600_000;
-
-export interface KeyRange {
-  /** Latin1; `endKey` undefined is the end of the key space. */
-  readonly startKey: string;
-  readonly endKey: string | undefined;
-}
 
 const PERMANENT_TROUBLES: readonly StoreTrouble[] = ['down', 'removing', 'removed'];
 const LEADER_TROUBLES: readonly StoreTrouble[] = ['leader-evicted', 'busy'];
@@ -78,7 +72,7 @@ const exists = (id: string): RuleError => affinityError('ErrAffinityGroupExist',
 
 const ruleId = (id: string): string => `${LABEL}/${id}`;
 
-function ruleOf(id: string, ranges: readonly KeyRange[]): LabelRule {
+function ruleOf(id: string, ranges: readonly KeyRange<string>[]): LabelRule {
   const label = { key: LABEL, value: id, ttl: '', startAt: '', untilWallMs: Number.POSITIVE_INFINITY };
   return { id: ruleId(id), index: 0, labels: [label], ranges };
 }
@@ -141,11 +135,11 @@ export class AffinityGroups implements Affinity {
   }
 
   /** HOT: called for every region that is checked. Most clusters have no groups. */
-  of(region: Pick<RegionInfo, 'startKey' | 'endKey'>): AffinityGroup | undefined {
+  of(region: KeyRange<string>): AffinityGroup | undefined {
     return this.#groups.size === 0 ? undefined : this.get(this.#labels.valueOf(region, LABEL));
   }
 
-  rangesOf(id: string): readonly KeyRange[] {
+  rangesOf(id: string): readonly KeyRange<string>[] {
     return this.#labels.get(ruleId(id))?.ranges ?? [];
   }
 
@@ -240,7 +234,7 @@ export class AffinityGroups implements Affinity {
     return this.#keys.affinityGroupPrefix + id;
   }
 
-  async create(wanted: ReadonlyMap<string, readonly KeyRange[]>, skipsExisting: boolean): Promise<void> {
+  async create(wanted: ReadonlyMap<string, readonly KeyRange<string>[]>, skipsExisting: boolean): Promise<void> {
     await this.#labels.change(() => {
       const known = [...wanted.keys()].find((id) => this.#groups.has(id));
       if (known !== undefined && !skipsExisting) throw exists(known);
@@ -280,8 +274,8 @@ export class AffinityGroups implements Affinity {
 
   /** Adds ranges to some groups and removes ranges from others. */
   async changeRanges(
-    add: ReadonlyMap<string, readonly KeyRange[]>,
-    remove: ReadonlyMap<string, readonly KeyRange[]>,
+    add: ReadonlyMap<string, readonly KeyRange<string>[]>,
+    remove: ReadonlyMap<string, readonly KeyRange<string>[]>,
   ): Promise<void> {
     await this.#labels.change(() => {
       const missing = [...add.keys(), ...remove.keys()].find((id) => !this.#groups.has(id));
@@ -296,13 +290,13 @@ export class AffinityGroups implements Affinity {
     });
   }
 
-  #rejectOverlap(added: ReadonlyMap<string, readonly KeyRange[]>): void {
+  #rejectOverlap(added: ReadonlyMap<string, readonly KeyRange<string>[]>): void {
     const all = [...[...this.#groups.keys()].map((id) => [id, this.rangesOf(id)] as const), ...added]
       .flatMap(([id, ranges]) => ranges.map((range) => ({ id, ...range })))
       .sort((a, b) => (a.startKey < b.startKey ? -1 : Number(a.startKey > b.startKey)));
     for (const [i, range] of all.entries()) {
       const next = all[i + 1];
-      if (next === undefined || (range.endKey !== undefined && range.endKey <= next.startKey)) continue;
+      if (next === undefined || (range.endKey !== '' && range.endKey <= next.startKey)) continue;
       throw content(
         range.id === next.id
           ? `key ranges overlap within group ${range.id}`
@@ -312,8 +306,12 @@ export class AffinityGroups implements Affinity {
   }
 }
 
-function without(id: string, ranges: readonly KeyRange[], gone: readonly KeyRange[]): readonly KeyRange[] {
-  const isIn = (some: readonly KeyRange[], { startKey, endKey }: KeyRange): boolean =>
+function without(
+  id: string,
+  ranges: readonly KeyRange<string>[],
+  gone: readonly KeyRange<string>[],
+): readonly KeyRange<string>[] {
+  const isIn = (some: readonly KeyRange<string>[], { startKey, endKey }: KeyRange<string>): boolean =>
     some.some((one) => one.startKey === startKey && one.endKey === endKey);
   if (gone.some((range) => !isIn(ranges, range))) throw notFound(id);
   return ranges.filter((range) => !isIn(gone, range));

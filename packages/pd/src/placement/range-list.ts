@@ -2,29 +2,24 @@
  * An immutable partition of the key space into segments at the boundaries of given ranges, with the items that cover
  * each segment.
  */
-
-interface Span {
-  /** Latin1; `endKey` undefined is the end of the key space. */
-  readonly startKey: string;
-  readonly endKey: string | undefined;
-}
+import type { KeyRange } from '@tessera/base';
 
 export class RangeList<T> {
   /** The sorted start keys of the segments, beginning with the empty key. A segment extends to the next start key. */
   readonly #starts: readonly string[];
   readonly #items: readonly (readonly T[])[];
 
-  constructor(entries: readonly (readonly [Span, T])[]) {
+  constructor(entries: readonly (readonly [KeyRange<string>, T])[]) {
     const borders = new Set(['']);
     for (const [{ startKey, endKey }] of entries) {
       borders.add(startKey);
-      if (endKey !== undefined) borders.add(endKey);
+      borders.add(endKey);
     }
     this.#starts = [...borders].sort((a, b) => (a < b ? -1 : 1));
     const at = new Map(this.#starts.map((start, i) => [start, i]));
     const items: T[][] = this.#starts.map(() => []);
     for (const [{ startKey, endKey }, item] of entries) {
-      const end = endKey === undefined ? items.length : (at.get(endKey) ?? 0);
+      const end = endKey === '' ? items.length : (at.get(endKey) ?? 0);
       for (let i = at.get(startKey) ?? 0; i < end; i++) items[i]?.push(item);
     }
     this.#items = items;
@@ -47,27 +42,27 @@ export class RangeList<T> {
   }
 
   /** Returns the index of the segment that contains the whole range, or undefined if the range spans a boundary. */
-  holding({ startKey, endKey }: Span): number | undefined {
+  holding({ startKey, endKey }: KeyRange<string>): number | undefined {
     const index = this.indexOf(startKey);
     const next = this.#starts[index + 1];
-    return next === undefined || (endKey !== undefined && endKey <= next) ? index : undefined;
+    return next === undefined || (endKey !== '' && endKey <= next) ? index : undefined;
   }
 
   items(index: number): readonly T[] {
     return this.#items[index] ?? [];
   }
 
-  span(index: number): Span {
-    return { startKey: this.#starts[index] ?? '', endKey: this.#starts[index + 1] };
+  span(index: number): KeyRange<string> {
+    return { startKey: this.#starts[index] ?? '', endKey: this.#starts[index + 1] ?? '' };
   }
 
   /** Returns the boundaries that are strictly inside a range, in order. */
-  borders({ startKey, endKey }: Span): readonly string[] {
+  borders({ startKey, endKey }: KeyRange<string>): readonly string[] {
     if (this.#starts.length === 1) return NONE;
     const found: string[] = [];
     for (let i = this.indexOf(startKey) + 1; i < this.#starts.length; i++) {
       const border = this.#starts[i] as string;
-      if (endKey !== undefined && border >= endKey) break;
+      if (endKey !== '' && border >= endKey) break;
       found.push(border);
     }
     return found;

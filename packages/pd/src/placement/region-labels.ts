@@ -4,9 +4,8 @@
  * are derived from the keyspace IDs and not stored.
  */
 
-import { fromUtf8, type Logger, parseDurationMs, toHex } from '@tessera/base';
+import { fromUtf8, type KeyRange, type Logger, parseDurationMs, toHex } from '@tessera/base';
 import type { Clock } from '@tessera/env';
-import type { RegionInfo } from '../cluster/region-info.ts';
 import type { Keys } from '../state/keys.ts';
 import type { PdStorage, Write } from '../state/pd-storage.ts';
 import { Fields, keyFromHex, RuleError } from './fields.ts';
@@ -15,15 +14,9 @@ import { parseUnixDate, unixDate } from './unix-date.ts';
 
 export interface RegionLabels {
   /** Returns the label's value from the matching rule with the highest index, or '' if no rule sets it. */
-  valueOf(region: Pick<RegionInfo, 'startKey' | 'endKey'>, key: string): string;
+  valueOf(region: KeyRange<string>, key: string): string;
   /** Returns the boundaries of labelled ranges that are inside a range. */
-  borders(range: Pick<RegionInfo, 'startKey' | 'endKey'>): readonly string[];
-}
-
-interface Range {
-  /** Latin1; `endKey` undefined is the end of the key space. */
-  readonly startKey: string;
-  readonly endKey: string | undefined;
+  borders(range: KeyRange<string>): readonly string[];
 }
 
 interface RegionLabel {
@@ -48,7 +41,7 @@ export interface LabelRule {
   readonly id: string;
   readonly index: number;
   readonly labels: readonly RegionLabel[];
-  readonly ranges: readonly Range[];
+  readonly ranges: readonly KeyRange<string>[];
 }
 
 function content(problem: string): RuleError {
@@ -70,12 +63,12 @@ function readLabel(json: unknown, nowWallMs: number): RegionLabel {
   return { key, value, ttl, startAt: given || unixDate(startMs), untilWallMs: startMs + durationMs };
 }
 
-function readRange(json: unknown): Range {
+function readRange(json: unknown): KeyRange<string> {
   const fields = new Fields(json, 'a key range');
   const startKey = keyFromHex(fields.text('start_key'));
   const endKey = keyFromHex(fields.text('end_key'));
   if (endKey !== '' && endKey <= startKey) throw content('endKey should be greater than startKey');
-  return { startKey, endKey: endKey === '' ? undefined : endKey };
+  return { startKey, endKey };
 }
 
 /** Parses a label rule. Throws {@link RuleError} with TiKV PD's messages. */
@@ -198,7 +191,7 @@ export class RegionLabelStore implements RegionLabels {
   }
 
   /** Returns a region's labels. For each key, the rule with the highest index wins. */
-  labelsOf(region: Range): ReadonlyMap<string, string> {
+  labelsOf(region: KeyRange<string>): ReadonlyMap<string, string> {
     this.#expire();
     const index = this.#ranges.holding(region);
     const rules = index === undefined ? [] : this.#ranges.items(index);
@@ -206,11 +199,11 @@ export class RegionLabelStore implements RegionLabels {
   }
 
   /** HOT: called for every region that a scheduler considers. Most clusters have no labels. */
-  valueOf(region: Range, key: string): string {
+  valueOf(region: KeyRange<string>, key: string): string {
     return this.#rules.size === 0 ? '' : (this.labelsOf(region).get(key) ?? '');
   }
 
-  borders(range: Range): readonly string[] {
+  borders(range: KeyRange<string>): readonly string[] {
     this.#expire();
     return this.#ranges.borders(range);
   }

@@ -8,7 +8,7 @@ type Json = Record<string, unknown>;
 const rule = (group: string, id: string, more: Json = {}) =>
   readRule({ group_id: group, id, role: 'voter', count: 3, ...more }, { keyType: 'raw' });
 
-const whole = { startKey: '', endKey: undefined };
+const whole = { startKey: '', endKey: '' };
 
 function applied(rules: readonly ReturnType<typeof rule>[], groups: readonly RuleGroup[] = [], range = whole): string {
   return new RuleSet(rules, groups)
@@ -33,7 +33,7 @@ test('rules: apply to their range; a region that spans a boundary has none and i
   assert.deepEqual(set.borders({ startKey: 'b', endKey: 'd' }), []);
   assert.equal(set.applied(whole).length, 0);
   assert.equal(set.applied({ startKey: 'b', endKey: 'c' }).length, 2);
-  assert.equal(set.applied({ startKey: 'd', endKey: undefined }).length, 1);
+  assert.equal(set.applied({ startKey: 'd', endKey: '' }).length, 1);
   assert.equal(set.ofKey('cc').length, 2);
 });
 

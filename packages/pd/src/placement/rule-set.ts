@@ -3,7 +3,7 @@
  * and then of their indexes. A rule with `override` hides the earlier rules of its group, and a group with `override`
  * hides the earlier groups.
  */
-import { toHex } from '@tessera/base';
+import { type KeyRange, toHex } from '@tessera/base';
 import { RuleError } from './fields.ts';
 import { RangeList } from './range-list.ts';
 import type { GroupBundle, Rule, RuleGroup } from './rule.ts';
@@ -42,7 +42,7 @@ export class RuleSet {
 
   #applying(index: number): readonly Rule[] {
     const { startKey, endKey } = this.#ranges.span(index);
-    const range = `range {${toHex(startKey)}, ${toHex(endKey ?? '')}}`;
+    const range = `range {${toHex(startKey)}, ${toHex(endKey)}}`;
     const rules = this.#ranges.items(index);
     if (rules.length === 0) throw refused(`no rule for ${range}`);
     const applied = withoutHidden(rules, this.#groups);
@@ -88,12 +88,12 @@ export class RuleSet {
    * HOT: called for every region that is checked. Returns no rules for a region that spans a boundary and must be split
    * first.
    */
-  applied(region: { readonly startKey: string; readonly endKey: string | undefined }): readonly Rule[] {
+  applied(region: KeyRange<string>): readonly Rule[] {
     const index = this.#ranges.holding(region);
     return index === undefined ? NONE : (this.#applied[index] ?? NONE);
   }
 
-  borders(range: { readonly startKey: string; readonly endKey: string | undefined }): readonly string[] {
+  borders(range: KeyRange<string>): readonly string[] {
     return this.#ranges.borders(range);
   }
 }

@@ -172,7 +172,7 @@ export class RuleStore {
     if (!isKept || !after['replication.enable-placement-rules'] || textOf(next) === textOf(defaultRule(before)))
       return [];
     const rule = this.current.get(DEFAULT_GROUP, DEFAULT_RULE);
-    if (rule === undefined || rule.startKey !== '' || rule.endKey !== undefined) {
+    if (rule === undefined || rule.startKey !== '' || rule.endKey !== '') {
       throw new ConfigError(
         'cannot update MaxReplicas, LocationLabels or IsolationLevel when placement rules feature is enabled and not only default rule exists, please update rule instead',
       );
@@ -208,6 +208,6 @@ function agrees(rule: Rule, config: PdConfig): boolean {
 
 function follow(rule: Rule, config: PdConfig): boolean {
   const isDefault = rule.groupId === DEFAULT_GROUP && rule.id === DEFAULT_RULE && rule.role === 'voter';
-  const isWhole = rule.startKey === '' && rule.endKey === undefined && rule.labelConstraints.length === 0;
+  const isWhole = rule.startKey === '' && rule.endKey === '' && rule.labelConstraints.length === 0;
   return isDefault && isWhole && agrees(rule, config);
 }

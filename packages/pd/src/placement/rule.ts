@@ -3,7 +3,7 @@
  * isolation. The formats, names and errors are those of TiKV PD's `pkg/schedule/placement`, so that rules written for
  * it work unchanged.
  */
-import { fromLatin1, toHex } from '@tessera/base';
+import { fromLatin1, type KeyRange, toHex } from '@tessera/base';
 import { encodedBytesEnd } from '@tessera/codec';
 import { isolationLevelProblem } from '../config/config.ts';
 import type { PdConfig } from '../config/items.ts';
@@ -24,16 +24,13 @@ export interface LabelConstraint {
   readonly values: readonly string[];
 }
 
-export interface Rule {
+export interface Rule extends KeyRange<string> {
   readonly groupId: string;
   readonly id: string;
   /** Rules of a group apply in the order of their indexes. */
   readonly index: number;
   /** Whether this rule hides the earlier rules of its group within its range. */
   readonly override: boolean;
-  /** Latin1; `endKey` undefined is the end of the key space. */
-  readonly startKey: string;
-  readonly endKey: string | undefined;
   readonly role: RuleRole;
   /** Stored for compatibility only. Tessera has no witnesses, so every peer stores data. */
   readonly isWitness: boolean;
@@ -57,7 +54,7 @@ export function defaultRule(config: PdConfig): Rule {
     index: 0,
     override: false,
     startKey: '',
-    endKey: undefined,
+    endKey: '',
     role: 'voter',
     isWitness: false,
     count: config['replication.max-replicas'],
@@ -165,7 +162,7 @@ export function readRule(json: unknown, { keyType, groupId, onInvalidIsolation }
     index: fields.integer('index'),
     override: fields.flag('override'),
     startKey,
-    endKey: endKey === '' ? undefined : endKey,
+    endKey,
     role,
     isWitness: fields.flag('is_witness'),
     count,

@@ -1,9 +1,10 @@
 /** Connects unsafe recovery to the cluster state. */
+
 import { type Logger, latin1 } from '@tessera/base';
 import type { Clock } from '@tessera/env';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { IdAllocator } from '../cluster/id-allocator.ts';
-import { spansMeet } from './survey.ts';
+import { overlap } from '../cluster/region-info.ts';
 import { UnsafeRecovery } from './unsafe-recovery.ts';
 
 export interface RecoveryParts {
@@ -33,9 +34,9 @@ export function openRecovery({ cluster, clock, ids, log }: RecoveryParts): Unsaf
     takeId: () => ids.take(),
     // Drop the overlapping regions. Their epochs are newer, so the tree would reject the new region.
     created: ({ startKey = new Uint8Array(0), endKey = new Uint8Array(0) }) => {
-      const span = { start: latin1(startKey), end: endKey.length === 0 ? undefined : latin1(endKey) };
+      const span = { startKey: latin1(startKey), endKey: latin1(endKey) };
       for (const old of [...regions.tree.all()]) {
-        if (spansMeet({ start: old.startKey, end: old.endKey }, span)) regions.drop(old.meta.id);
+        if (overlap(old, span)) regions.drop(old.meta.id);
       }
     },
   });

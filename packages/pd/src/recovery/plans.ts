@@ -2,10 +2,11 @@
  * Computes the next recovery step for each surviving store from the latest reports. A function returns undefined if its
  * kind of step is not needed.
  */
-import { fromLatin1, toHex } from '@tessera/base';
+import { fromLatin1, type KeyRange, toHex } from '@tessera/base';
 import { PeerRole, type RegionInit } from '@tessera/proto/metapb';
 import type { RecoveryPlanInit } from '@tessera/proto/pdpb';
-import { type KeySpan, type Survey, spanOf, spansMeet } from './survey.ts';
+import { overlap } from '../cluster/region-info.ts';
+import { type Survey, spanOf } from './survey.ts';
 
 export interface Plans {
   readonly byStore: ReadonlyMap<number, RecoveryPlanInit>;
@@ -93,27 +94,28 @@ export function demotions(survey: Survey): Plans | undefined {
 }
 
 /** Returns the key ranges that no surviving region covers. */
-export function holesOf(survey: Survey): (KeySpan & { readonly storeId: number })[] {
-  const holes: (KeySpan & { storeId: number })[] = [];
+export function holesOf(survey: Survey): (KeyRange<string> & { readonly storeId: number })[] {
+  const holes: (KeyRange<string> & { storeId: number })[] = [];
   let end: string | undefined = '';
   let storeId = 0;
   for (const survivor of survey.newest) {
     const span = spanOf(survivor.region);
-    if (end !== undefined && span.start !== end) holes.push({ start: end, end: span.start, storeId: survivor.storeId });
-    end = span.end;
+    if (end !== undefined && span.startKey !== end)
+      holes.push({ startKey: end, endKey: span.startKey, storeId: survivor.storeId });
+    end = span.endKey || undefined;
     storeId = survivor.storeId;
   }
-  if (end !== undefined) holes.push({ start: end, end: undefined, storeId });
+  if (end !== undefined) holes.push({ startKey: end, endKey: '', storeId });
   return holes;
 }
 
 /** Returns an error message if a surviving peer has keys in one of the holes. */
-export function overlapOf(survey: Survey, holes: readonly KeySpan[]): string | undefined {
+export function overlapOf(survey: Survey, holes: readonly KeyRange<string>[]): string | undefined {
   for (const [id, peers] of survey.peers) {
     for (const { region, storeId } of peers) {
       if (region.peers.length === 0) continue;
       const span = spanOf(region);
-      if (holes.some((hole) => spansMeet(hole, span))) {
+      if (holes.some((hole) => overlap(hole, span))) {
         return `the peer of region ${id} on store ${storeId} has keys in the range of a new empty region`;
       }
     }
@@ -126,7 +128,7 @@ export function overlapOf(survey: Survey, holes: readonly KeySpan[]): string | u
  * returns a new ID, or undefined if none is available yet.
  */
 export function emptyRegions(
-  holes: readonly (KeySpan & { readonly storeId: number })[],
+  holes: readonly (KeyRange<string> & { readonly storeId: number })[],
   stores: readonly number[],
   takeId: () => number | undefined,
 ): (Plans & { readonly regions: readonly RegionInit[] }) | 'no ids yet' {
@@ -139,8 +141,8 @@ export function emptyRegions(
     const storeId = stores.includes(hole.storeId) ? hole.storeId : (stores[i % stores.length] as number);
     const region: RegionInit = {
       id,
-      startKey: fromLatin1(hole.start),
-      endKey: fromLatin1(hole.end ?? ''),
+      startKey: fromLatin1(hole.startKey),
+      endKey: fromLatin1(hole.endKey),
       regionEpoch: { confVer: 1, version: 1 },
       peers: [{ id: peerId, storeId, role: PeerRole.Voter }],
     };

@@ -1,9 +1,9 @@
 /** Summarizes the replicas on the surviving stores after other stores were permanently lost. */
-import { latin1 } from '@tessera/base';
+import { type KeyRange, latin1 } from '@tessera/base';
 import { type Peer, PeerRole, type Region } from '@tessera/proto/metapb';
 import type { PeerReport, StoreReport } from '@tessera/proto/pdpb';
 import { hasQuorumWithout } from '@tessera/raft';
-import { epochOf } from '../cluster/region-info.ts';
+import { epochOf, overlap } from '../cluster/region-info.ts';
 
 /** A surviving peer and its report. */
 export interface Survivor {
@@ -12,18 +12,8 @@ export interface Survivor {
   readonly region: Region;
 }
 
-/** A range of latin1 keys. An undefined `end` is the end of the key space. */
-export interface KeySpan {
-  readonly start: string;
-  readonly end: string | undefined;
-}
-
-export function spanOf({ startKey, endKey }: Region): KeySpan {
-  return { start: latin1(startKey), end: endKey.length === 0 ? undefined : latin1(endKey) };
-}
-
-export function spansMeet(a: KeySpan, b: KeySpan): boolean {
-  return (a.end === undefined || b.start < a.end) && (b.end === undefined || a.start < b.end);
+export function spanOf({ startKey, endKey }: Region): KeyRange<string> {
+  return { startKey: latin1(startKey), endKey: latin1(endKey) };
 }
 
 export class Survey {
@@ -79,17 +69,17 @@ function newestOf(regions: readonly (readonly Survivor[])[]): Survivor[] {
     // A peer that is waiting for its first snapshot has no region metadata.
     .filter(({ region }) => region.peers.length > 0)
     .sort((a, b) => byEpoch(b.region, a.region) || a.region.id - b.region.id);
-  const taken: { readonly span: KeySpan; readonly survivor: Survivor }[] = [];
+  const taken: { readonly span: KeyRange<string>; readonly survivor: Survivor }[] = [];
   for (const survivor of candidates) {
     const span = spanOf(survivor.region);
     let at = taken.length;
     for (let low = 0; low < at; ) {
       const middle = (low + at) >> 1;
-      if ((taken[middle] as { span: KeySpan }).span.start > span.start) at = middle;
+      if ((taken[middle] as { span: KeyRange<string> }).span.startKey > span.startKey) at = middle;
       else low = middle + 1;
     }
     const neighbours = [taken[at - 1], taken[at]];
-    if (neighbours.some((other) => other !== undefined && spansMeet(other.span, span))) continue;
+    if (neighbours.some((other) => other !== undefined && overlap(other.span, span))) continue;
     taken.splice(at, 0, { span, survivor });
   }
   return taken.map(({ survivor }) => survivor);

@@ -257,7 +257,7 @@ export class ReplicationModes {
     let drHasVoter = false;
     for (const rule of this.#ports.rules()) {
       // Skip learner rules and rules that cover only part of the key space.
-      if (rule.startKey !== '' || rule.endKey !== undefined || rule.role === 'learner') continue;
+      if (rule.startKey !== '' || rule.endKey !== '' || rule.role === 'learner') continue;
       voters += rule.count;
       const inPrimary = minVotersUp(rule, primary, isUp);
       const inDr = minVotersUp(rule, dr, isUp);

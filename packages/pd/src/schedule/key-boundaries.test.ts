@@ -36,8 +36,8 @@ test('keyspaces: the boundaries inside a region match an exhaustive search', () 
   let found = 0;
   for (let i = 0; i < 2000; i++) {
     const [a = '', b = ''] = [ends[random.int(0, ends.length)], ends[random.int(0, ends.length)]].sort();
-    const endKey = a === b || random.chance(0.25) ? undefined : b;
-    const wanted = all.filter((key) => key > a && (endKey === undefined || key < endKey));
+    const endKey = a === b || random.chance(0.25) ? '' : b;
+    const wanted = all.filter((key) => key > a && (endKey === '' || key < endKey));
     assert.deepEqual(keyspaceBoundariesIn({ startKey: a, endKey }, next).map(hex), wanted.map(hex));
     found += wanted.length;
   }

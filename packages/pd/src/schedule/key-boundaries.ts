@@ -3,6 +3,7 @@
  * encoding: groups of eight bytes, each followed by 0xff, except that the last marker is 0xff minus the number of
  * padding zeros.
  */
+import type { KeyRange } from '@tessera/base';
 
 const GROUP = 8;
 /** A keyspace prefix is a mode byte and a three-byte ID. A table prefix is `t` and an eight-byte ID. */
@@ -66,22 +67,19 @@ export function keyspaceBoundaries(id: number): string[] {
  * HOT: almost always returns an empty list without a keyspace lookup. Returns the keyspace boundaries inside a region,
  * in order. `next` returns the first existing keyspace at or after an ID.
  */
-export function keyspaceBoundariesIn(
-  region: { readonly startKey: string; readonly endKey: string | undefined },
-  next: (fromId: number) => number | undefined,
-): string[] {
+export function keyspaceBoundariesIn(region: KeyRange<string>, next: (fromId: number) => number | undefined): string[] {
   const { startKey, endKey } = region;
   const borders: string[] = [];
   for (const mode of MODES) {
     let id = firstBoundaryAfter(startKey, mode);
     while (id <= LAST_KEYSPACE && borders.length < BOUNDARIES_MAX) {
-      if (endKey !== undefined && boundaryOf(mode, id) >= endKey) break;
+      if (endKey !== '' && boundaryOf(mode, id) >= endKey) break;
       const keyspace = next(Math.max(0, id - 1));
       if (keyspace === undefined) break;
       // Either the previous keyspace ends here, or this or a later keyspace starts.
       id = Math.max(id, keyspace);
       const border = boundaryOf(mode, id);
-      if (endKey !== undefined && border >= endKey) break;
+      if (endKey !== '' && border >= endKey) break;
       borders.push(border);
       id++;
     }

@@ -10,7 +10,7 @@ import type { Step } from './steps.ts';
 import type { View } from './view.ts';
 
 function areNeighbours(a: RegionInfo, b: RegionInfo): boolean {
-  return (a.endKey !== undefined && a.endKey === b.startKey) || (b.endKey !== undefined && b.endKey === a.startKey);
+  return (a.endKey !== '' && a.endKey === b.startKey) || (b.endKey !== '' && b.endKey === a.startKey);
 }
 
 /** Returns the source's operator with the target's as its partner, or the reason why the merge is impossible. */

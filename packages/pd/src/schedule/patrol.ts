@@ -82,7 +82,7 @@ export class Patrol {
       if (slice.length === SLICE) break;
     }
     for (const region of slice) if (check(region)) this.#attention++;
-    this.#cursor = slice.length < SLICE ? undefined : slice.at(-1)?.endKey;
+    this.#cursor = slice.length < SLICE ? undefined : slice.at(-1)?.endKey || undefined;
     if (this.#cursor !== undefined) {
       this.#nextMs = nowMs + intervalMs;
       return;

@@ -44,7 +44,7 @@ export function registerRegionLookups(rpc: Rpc, known: KnownRegions): void {
   rpc.pd(PD.GetPrevRegion, ({ regionKey, needBuckets }) => respond(tree.previousOf(latin1(regionKey)), needBuckets));
   rpc.pd(PD.GetRegionByID, ({ regionId, needBuckets }) => respond(tree.byId(regionId), needBuckets));
   rpc.pd(PD.ScanRegions, ({ startKey, endKey, limit }) => {
-    const regions = take(tree.scan(latin1(startKey), endOf(endKey)), limit);
+    const regions = take(tree.scan(latin1(startKey), latin1(endKey)), limit);
     const refused = known.missing ?? (regions.length === 0 ? known.none : undefined);
     if (refused !== undefined) return refused;
     return {
@@ -66,10 +66,6 @@ export function registerRegionLookups(rpc: Rpc, known: KnownRegions): void {
   }));
 }
 
-function endOf(endKey: Uint8Array): string | undefined {
-  return endKey.length === 0 ? undefined : latin1(endKey);
-}
-
 /** A `limit` of 0 or less returns all regions. */
 function take(regions: Iterable<RegionInfo>, limit: number): RegionInfo[] {
   const taken: RegionInfo[] = [];
@@ -88,19 +84,19 @@ function batchScan(
   let position = '';
   for (const [i, range] of request.ranges.entries()) {
     const from = latin1(range.startKey);
-    const to = endOf(range.endKey);
-    if (to !== undefined && to <= from) return unknown(`invalid key range ${i}: start is not before end`);
+    const to = latin1(range.endKey);
+    if (to !== '' && to <= from) return unknown(`invalid key range ${i}: start is not before end`);
     if (i > 0 && from < position) return unknown(`invalid key range ${i}: ranges overlap or are not in order`);
-    position = to ?? '\uffff';
+    position = to || '\uffff';
     let next: string | undefined = from;
     for (const region of tree.scan(from, to)) {
       if (request.limit > 0 && regions.length >= request.limit) return { regions };
       if (request.containAllKeyRange && next !== undefined && region.startKey > next) return hole(next);
-      next = region.endKey;
+      next = region.endKey || undefined;
       // A region that spans two ranges is returned only once.
       if (regions.at(-1)?.region?.id !== region.meta.id) regions.push(describe(region, request.needBuckets));
     }
-    const reached = next === undefined || (to !== undefined && next >= to);
+    const reached = next === undefined || (to !== '' && next >= to);
     if (request.containAllKeyRange && !reached) return hole(next ?? '');
   }
   return regions.length === 0 && none !== undefined ? none : { regions };

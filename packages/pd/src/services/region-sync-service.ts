@@ -118,7 +118,7 @@ class SyncStream implements StreamReceiver {
       regions.push(region);
       if (regions.length === BATCH) break;
     }
-    this.#cursor = regions.length === BATCH ? regions.at(-1)?.endKey : undefined;
+    this.#cursor = regions.length === BATCH ? regions.at(-1)?.endKey || undefined : undefined;
     if (regions.length > 0) this.#send(this.#sentRegions, regions);
     this.#sentRegions += regions.length;
   }

@@ -12,7 +12,7 @@ const amounts = fc.array(fc.nat(1000), { minLength: METRICS.length, maxLength: M
 const traffic: fc.Arbitrary<RegionTraffic> = fc
   .tuple(key, fc.option(key), fc.nat(400), amounts)
   .map(([startKey, end, seconds, counted]) => {
-    const endKey = end === null || end <= startKey ? undefined : end;
+    const endKey = end === null || end <= startKey ? '' : end;
     return { startKey, endKey, seconds, amounts: counted };
   });
 
@@ -47,7 +47,7 @@ test('heat map: sums are kept through splits, merges, grouping and ageing', () =
         assert.ok(startMs < endMs);
       }
       for (const [i, metric] of METRICS.entries()) {
-        const picture = map.picture(nowMs, { metric, startKey: '', endKey: undefined, rows: 5 });
+        const picture = map.picture(nowMs, { metric, startKey: '', endKey: '', rows: 5 });
         assert.ok(picture.keys.length <= 6);
         assert.equal(
           picture.amounts.flat().reduce((sum, amount) => sum + amount, 0),
@@ -85,7 +85,7 @@ test('heat map: the number of groups does not exceed the limit', () => {
 
 test('heat map: a heartbeat is spread over the minutes that it covers, and six hours are kept', () => {
   const map = new HeatMap();
-  const region = { startKey: '', endKey: undefined, seconds: 60, amounts: [600, 0, 0, 0] };
+  const region = { startKey: '', endKey: '', seconds: 60, amounts: [600, 0, 0, 0] };
   const startMs = Math.floor(START_MS / MINUTE_MS) * MINUTE_MS;
   map.add(startMs + 30_000, region);
   assert.deepEqual(

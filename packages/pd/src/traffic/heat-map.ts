@@ -8,6 +8,7 @@
  * five minutes are merged into one column. The map therefore takes a few megabytes, regardless of the number of
  * regions.
  */
+import type { KeyRange } from '@tessera/base';
 import { type Column, combine, KEYS_END, METRICS, type Metric, Pieces, quietGroups } from './key-columns.ts';
 import { OpenRanges } from './open-ranges.ts';
 
@@ -28,20 +29,15 @@ const OPEN_RANGES_MAX = 1024;
 /** Keys are truncated to this length. Longer keys would defeat the memory bound. */
 const KEY_BYTES = 128;
 
-export interface RegionTraffic {
-  readonly startKey: string;
-  /** Undefined means the end of the key space. */
-  readonly endKey: string | undefined;
+export interface RegionTraffic extends KeyRange<string> {
   /** The length of the interval that the amounts cover. */
   readonly seconds: number;
   /** Integers, in the order of {@link METRICS}. */
   readonly amounts: readonly number[];
 }
 
-export interface HeatQuery {
+export interface HeatQuery extends KeyRange<string> {
   readonly metric: Metric;
-  readonly startKey: string;
-  readonly endKey: string | undefined;
   readonly rows: number;
 }
 
@@ -80,7 +76,7 @@ export class HeatMap {
     }
     if (sum === 0) return;
     const start = region.startKey.slice(0, KEY_BYTES);
-    const cut = region.endKey?.slice(0, KEY_BYTES) ?? KEYS_END;
+    const cut = region.endKey.slice(0, KEY_BYTES) || KEYS_END;
     // Truncated keys may be equal. In that case, use the successor of `start`: `start` plus a zero byte.
     const end = cut > start ? cut : `${start}\0`;
     const last = this.#open.length - 1;
@@ -153,7 +149,7 @@ export class HeatMap {
   picture(nowMs: number, query: HeatQuery): HeatPicture {
     const columns = this.columns(nowMs);
     const metric = METRICS.indexOf(query.metric);
-    const [from, to] = [query.startKey, query.endKey ?? KEYS_END];
+    const [from, to] = [query.startKey, query.endKey || KEYS_END];
     const pieces = new Pieces(columns, ['', from, to, KEYS_END]);
     const [first, end] = [pieces.indexOf(from), pieces.indexOf(to)];
     const positions = columns.map((column) => pieces.positionsOf(column));

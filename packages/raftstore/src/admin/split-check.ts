@@ -6,7 +6,7 @@
  * Split keys come from SST metadata. If that yields none, because most of the region is still in memtables, the region
  * is scanned in pages that yield to the event loop.
  */
-import { compareBytes, copyBytes } from '@tessera/base';
+import { compareBytes, copyBytes, type KeyRange } from '@tessera/base';
 import { DATA_PREFIX, dataEndKey, dataKey, findEncodedEnd, TIMESTAMP_BYTES } from '@tessera/codec';
 import { CF, type ColumnFamily, type EngineSnapshot, isCorruption, runRead } from '@tessera/engine';
 import type { Region } from '@tessera/proto/metapb';
@@ -15,9 +15,6 @@ import { keyInRegion } from '@tessera/storage';
 import type { Peer } from '../peer/peer.ts';
 import { DATA_FAMILIES } from '../snapshot/snapshot.ts';
 import type { StoreCore } from '../store/store-core.ts';
-
-/** The key range of a region, or of part of one. */
-export type KeySpan = Pick<Region, 'startKey' | 'endKey'>;
 
 /** The number of keys to scan before yielding. This takes about a millisecond. */
 const PAGE_ROWS = 4096;
@@ -81,7 +78,7 @@ export class SplitCheck {
    * Returns the size of a key range and keys that divide it into parts of `pieceBytes`. The keys come from SST
    * metadata, so data in memtables is not divided.
    */
-  partOf(part: KeySpan, pieceBytes: number): { readonly sizeBytes: number; readonly keys: readonly Uint8Array[] } {
+  partOf(part: KeyRange, pieceBytes: number): { readonly sizeBytes: number; readonly keys: readonly Uint8Array[] } {
     const [cf] = this.#largestFamily(part);
     const sizeBytes = DATA_FAMILIES.reduce<number>((sum, one) => sum + this.#statsOf(part, one).sizeBytes, 0);
     if (sizeBytes < 2 * pieceBytes) return { sizeBytes, keys: [] };
@@ -132,11 +129,11 @@ export class SplitCheck {
     return keys.length > 0;
   }
 
-  #statsOf(region: KeySpan, cf: ColumnFamily): { readonly sizeBytes: number; readonly keys: number } {
+  #statsOf(region: KeyRange, cf: ColumnFamily): { readonly sizeBytes: number; readonly keys: number } {
     return this.#store.engine.approximateStats(cf, dataKey(region.startKey), dataEndKey(region.endKey));
   }
 
-  #largestFamily(region: KeySpan): readonly [ColumnFamily, number] {
+  #largestFamily(region: KeyRange): readonly [ColumnFamily, number] {
     let found: readonly [ColumnFamily, number] = [DATA_FAMILIES[0] as ColumnFamily, 0];
     for (const cf of DATA_FAMILIES) {
       const { sizeBytes } = this.#statsOf(region, cf);
@@ -228,7 +225,7 @@ function withoutVersion(key: Uint8Array): Uint8Array {
 }
 
 /** Returns the valid split keys among `keys`, without timestamps and in ascending order. */
-export function fittingSplitKeys(region: KeySpan, keys: readonly Uint8Array[]): Uint8Array[] {
+export function fittingSplitKeys(region: KeyRange, keys: readonly Uint8Array[]): Uint8Array[] {
   const rows = keys.map(withoutVersion).filter((key) => key.length > 0 && keyInRegion(key, region));
   rows.sort(compareBytes);
   let previous = region.startKey;

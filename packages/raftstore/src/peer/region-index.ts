@@ -5,10 +5,9 @@
  * Invariant: the ranges of the peers are disjoint. Only the peer with the greatest start key at or before a key can
  * contain that key.
  */
-import { assert, compareBytes } from '@tessera/base';
+import { assert, compareBytes, rangesOverlap } from '@tessera/base';
 import type { Region } from '@tessera/proto/metapb';
 import { keyInRegion } from '@tessera/storage';
-import { overlaps } from '../region/region.ts';
 import type { Peer } from './peer.ts';
 
 export class RegionIndex {
@@ -73,12 +72,12 @@ export class RegionIndex {
     const found: Region[] = [];
     for (let at = Math.max(0, this.#after(region.startKey) - 1); at < this.#peers.length; at++) {
       const other = (this.#peers[at] as Peer).region;
-      if (overlaps(other, region)) {
+      if (rangesOverlap(other, region)) {
         if (other.id !== region.id) found.push(other);
       } else if (compareBytes(other.startKey, region.startKey) > 0) break;
     }
     for (const other of this.#expected.values())
-      if (other.id !== region.id && overlaps(other, region)) found.push(other);
+      if (other.id !== region.id && rangesOverlap(other, region)) found.push(other);
     return found;
   }
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { utf8 } from '@tessera/base';
+import { rangesOverlap, utf8 } from '@tessera/base';
 import { ConfChangeType } from '@tessera/proto/eraftpb';
 import { PeerRole, type Region } from '@tessera/proto/metapb';
 import { BatchSplitRequest, ChangePeerRequest, SplitRequest } from '@tessera/proto/raft_cmdpb';
@@ -14,7 +14,6 @@ import {
   newEpoch,
   newPeer,
   newRegion,
-  overlaps,
   prepareMerge,
   rollbackMerge,
   sameEpoch,
@@ -128,10 +127,10 @@ test('split: keys that do not split the region are rejected', () => {
 });
 
 test('overlap: ranges are half open, an empty end is the end of the space', () => {
-  assert.equal(overlaps(region('a', 'c'), region('c', 'd')), false);
-  assert.equal(overlaps(region('a', ''), region('x', 'y')), true);
-  assert.equal(overlaps(region('', ''), region('', '')), true);
-  assert.equal(overlaps(region('x', ''), region('a', 'x')), false);
+  assert.equal(rangesOverlap(region('a', 'c'), region('c', 'd')), false);
+  assert.equal(rangesOverlap(region('a', ''), region('x', 'y')), true);
+  assert.equal(rangesOverlap(region('', ''), region('', '')), true);
+  assert.equal(rangesOverlap(region('x', ''), region('a', 'x')), false);
 });
 
 test('region: a merge joins adjacent regions on the same stores, with a version above both', () => {

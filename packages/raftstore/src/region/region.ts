@@ -6,7 +6,7 @@
  * increases version by n. PrepareMerge increments both, RollbackMerge increments version, and a merged region's version
  * exceeds those of both inputs.
  */
-import { assert, compareBytes, copyBytes, equalBytes, must } from '@tessera/base';
+import { assert, compareBytes, copyBytes, equalBytes, isBeforeEnd, must } from '@tessera/base';
 import { Peer, PeerRole, Region, RegionEpoch } from '@tessera/proto/metapb';
 import type { BatchSplitRequest, ChangePeerRequest, RaftRequestHeader } from '@tessera/proto/raft_cmdpb';
 import { ConfChangeSingle, ConfChangeTransition, ConfChangeType, ConfChangeV2, ConfState } from '@tessera/raft';
@@ -76,14 +76,6 @@ export function isNewerEpoch(a: RegionEpoch | undefined, b: RegionEpoch | undefi
 
 export function isJointRegion(region: Region): boolean {
   return region.peers.some(({ role }) => role === PeerRole.IncomingVoter || role === PeerRole.DemotingVoter);
-}
-
-/** Whether the regions have a key in common. End keys are exclusive, and an empty end key is unbounded. */
-export function overlaps(a: Region, b: Region): boolean {
-  return (
-    (a.endKey.length === 0 || compareBytes(b.startKey, a.endKey) < 0) &&
-    (b.endKey.length === 0 || compareBytes(a.startKey, b.endKey) < 0)
-  );
 }
 
 /** Whether the regions are adjacent. */
@@ -286,8 +278,7 @@ export function splitRegion(region: Region, split: BatchSplitRequest): SplitResu
   for (const { splitKey, newPeerIds, newRegionId } of requests) {
     if (splitKey.length === 0 || compareBytes(splitKey, previous) <= 0)
       return 'split keys must increase within the region';
-    if (region.endKey.length > 0 && compareBytes(splitKey, region.endKey) >= 0)
-      return 'split key is outside the region';
+    if (!isBeforeEnd(splitKey, region.endKey)) return 'split key is outside the region';
     if (newPeerIds.length !== region.peers.length || newPeerIds.includes(0) || newRegionId === 0)
       return 'a split needs a new region id and one new peer id for each peer';
     previous = splitKey;

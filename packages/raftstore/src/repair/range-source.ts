@@ -2,7 +2,9 @@
  * Serves FetchRange: gives another replica one chunk of a key range, as of this replica's applied index. Any replica
  * can be the source, even a quarantined one, for the ranges that it has not lost.
  */
+
 import { copyBytes, fromLatin1, latin1 } from '@tessera/base';
+import type { DataRange } from '@tessera/engine';
 import {
   type ColumnFamily,
   type EngineSnapshot,
@@ -45,8 +47,6 @@ interface Row {
   readonly key: Uint8Array;
   readonly value: Uint8Array;
 }
-
-type Bounds = { readonly lower: Uint8Array; readonly upper: Uint8Array };
 
 interface Page {
   readonly rows: readonly Row[];
@@ -124,7 +124,7 @@ export class RangeSource {
     for (const cf of families) {
       let bytes = 0;
       for (let from: string | undefined = span.start; from !== undefined; ) {
-        const bounds: Bounds = { lower: fromLatin1(from), upper: fromLatin1(end) };
+        const bounds: DataRange = { lower: fromLatin1(from), upper: fromLatin1(end) };
         const page: Page = await runRead(engine, snapshot, () =>
           readPage(snapshot, cf, bounds, config.repairChunkBytes),
         );
@@ -144,7 +144,7 @@ export class RangeSource {
   }
 }
 
-function readPage(snapshot: EngineSnapshot, cf: ColumnFamily, bounds: Bounds, chunkBytes: number): Page {
+function readPage(snapshot: EngineSnapshot, cf: ColumnFamily, bounds: DataRange, chunkBytes: number): Page {
   const rows: Row[] = [];
   let bytes = 0;
   using iterator = snapshot.iterator(cf, bounds);

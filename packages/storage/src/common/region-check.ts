@@ -2,7 +2,7 @@
  * Decides whether a command may run on this peer. The checks run in TiKV's order, and the first failure is returned.
  * Clients depend on the order: StoreNotMatch and MismatchPeerId before NotLeader, and NotLeader before EpochNotMatch.
  */
-import { compareBytes } from '@tessera/base';
+import { compareBytes, type KeyRange, rangeContains } from '@tessera/base';
 import { DATA_END_KEY, DATA_PREFIX } from '@tessera/codec';
 import { BATCH_DELETE_RANGE, compareRanges, type WriteBatch } from '@tessera/engine';
 import type { kvrpcpb, metapb } from './messages.ts';
@@ -86,12 +86,8 @@ export function flashbackRejection(
 }
 
 /** Returns whether `key`, without the data prefix, is in the region's [start, end). */
-export function keyInRegion(key: Uint8Array, region: Pick<metapb.Region, 'startKey' | 'endKey'>): boolean {
-  const { startKey, endKey } = region;
-  return (
-    (startKey.length === 0 || compareBytes(key, startKey) >= 0) &&
-    (endKey.length === 0 || compareBytes(key, endKey) < 0)
-  );
+export function keyInRegion(key: Uint8Array, region: KeyRange): boolean {
+  return rangeContains(region, key);
 }
 
 /** Like {@link keyInRegion}, but a scan may also start at the end key. */

@@ -2,15 +2,10 @@
  * How raw key-value pairs are stored in the engine. V1 and V1TTL store one row per key, without encoding it. V2 stores
  * one row per version (`versioned-layout.ts`). The commands are the same for all layouts.
  */
-import { dataKey, encodeRawValue } from '@tessera/codec';
-import type { ColumnFamily, EngineIterator, EngineSnapshot, RowBatch, WriteBatch } from '@tessera/engine';
-import { KeyScratch } from './key-scratch.ts';
 
-/** A half-open range of data keys. */
-export interface Range {
-  readonly lower: Uint8Array;
-  readonly upper: Uint8Array;
-}
+import { dataKey, encodeRawValue } from '@tessera/codec';
+import type { ColumnFamily, DataRange, EngineIterator, EngineSnapshot, RowBatch, WriteBatch } from '@tessera/engine';
+import { KeyScratch } from './key-scratch.ts';
 
 /** Iterates over the keys of a range. Any call may throw BlockMiss and can then be retried. */
 export interface RawRows extends Disposable {
@@ -41,7 +36,7 @@ export interface RawLayout {
     keys: readonly Uint8Array[],
   ): readonly (Uint8Array | undefined)[];
   /** With `keysOnly`, values need not be read. */
-  rows(snapshot: EngineSnapshot, cf: ColumnFamily, range: Range, reverse: boolean, keysOnly: boolean): RawRows;
+  rows(snapshot: EngineSnapshot, cf: ColumnFamily, range: DataRange, reverse: boolean, keysOnly: boolean): RawRows;
   /**
    * `stamp` is the version timestamp as eight bytes in descending encoding, and is unused in V1. An `expirySeconds` of
    * 0 means no expiry.
@@ -87,7 +82,7 @@ export class PlainLayout implements RawLayout {
     );
   }
 
-  rows(snapshot: EngineSnapshot, cf: ColumnFamily, range: Range, reverse: boolean, keysOnly: boolean): RawRows {
+  rows(snapshot: EngineSnapshot, cf: ColumnFamily, range: DataRange, reverse: boolean, keysOnly: boolean): RawRows {
     return new PlainRows(snapshot.iterator(cf, range), reverse, keysOnly);
   }
 

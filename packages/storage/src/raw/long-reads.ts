@@ -3,6 +3,7 @@
  * writes its results directly into the encoded response, without an object per row.
  */
 import { Crc64Xor, liveValueLength } from '@tessera/codec';
+import type { DataRange } from '@tessera/engine';
 import { CF, type ColumnFamily } from '@tessera/engine';
 import type { Writer } from '@tessera/proto';
 import type { kvrpcpb } from '../common/messages.ts';
@@ -10,7 +11,7 @@ import { PairWriter } from '../common/pair-writer.ts';
 import type { RegionSnapshot } from '../common/raft-kv.ts';
 import type { Reply } from '../common/reply.ts';
 import type { LongTask } from '../read-pool/long-tasks.ts';
-import type { Range, RawRows } from './layout.ts';
+import type { RawRows } from './layout.ts';
 import { keyOutside, type RawRequest } from './point-reads.ts';
 import {
   checkKeysApi,
@@ -119,7 +120,7 @@ interface ScanOptions {
 }
 
 class ScanTask implements LongTask<kvrpcpb.RawScanResponseInit> {
-  readonly #ranges: readonly Range[];
+  readonly #ranges: readonly DataRange[];
   readonly #options: ScanOptions;
   readonly #region: RegionSnapshot;
   readonly #env: RawEnv;
@@ -128,7 +129,7 @@ class ScanTask implements LongTask<kvrpcpb.RawScanResponseInit> {
   #rowsOfRange = 0;
   #cursor: RawRows | undefined;
 
-  constructor(ranges: readonly Range[], options: ScanOptions, region: RegionSnapshot, env: RawEnv, arena: Writer) {
+  constructor(ranges: readonly DataRange[], options: ScanOptions, region: RegionSnapshot, env: RawEnv, arena: Writer) {
     this.#ranges = ranges;
     this.#options = options;
     this.#region = region;
@@ -147,7 +148,7 @@ class ScanTask implements LongTask<kvrpcpb.RawScanResponseInit> {
       this.#cursor ??= this.#env.layout.rows(
         this.#region.data,
         cf,
-        this.#ranges[this.#range] as Range,
+        this.#ranges[this.#range] as DataRange,
         reverse,
         keyOnly && api === 'V1',
       );
@@ -208,14 +209,14 @@ export const rawBatchScan: LongRead<kvrpcpb.RawBatchScanRequest, kvrpcpb.RawBatc
 };
 
 class ChecksumTask implements LongTask<kvrpcpb.RawChecksumResponseInit> {
-  readonly #ranges: readonly Range[];
+  readonly #ranges: readonly DataRange[];
   readonly #region: RegionSnapshot;
   readonly #env: RawEnv;
   readonly #sum = new Crc64Xor();
   #range = 0;
   #cursor: RawRows | undefined;
 
-  constructor(ranges: readonly Range[], region: RegionSnapshot, env: RawEnv) {
+  constructor(ranges: readonly DataRange[], region: RegionSnapshot, env: RawEnv) {
     this.#ranges = ranges;
     this.#region = region;
     this.#env = env;
@@ -229,7 +230,7 @@ class ChecksumTask implements LongTask<kvrpcpb.RawChecksumResponseInit> {
       this.#cursor ??= this.#env.layout.rows(
         this.#region.data,
         CF.default,
-        this.#ranges[this.#range] as Range,
+        this.#ranges[this.#range] as DataRange,
         false,
         false,
       );
@@ -263,7 +264,7 @@ export const rawChecksum: LongRead<kvrpcpb.RawChecksumRequest, kvrpcpb.RawChecks
   },
   fail: (error) => ({ error }),
   open(request, region, env) {
-    const ranges: Range[] = [];
+    const ranges: DataRange[] = [];
     for (const { startKey, endKey } of request.ranges) {
       const range = openRange(env.layout, startKey, endKey, false, region.region);
       if ('regionError' in range) return range;

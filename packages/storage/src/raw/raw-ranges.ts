@@ -5,10 +5,11 @@
  */
 import { compareBytes } from '@tessera/base';
 import { dataEndKey, dataKey } from '@tessera/codec';
+import type { DataRange } from '@tessera/engine';
 import type { kvrpcpb, metapb } from '../common/messages.ts';
 import { scanStartInRegion } from '../common/region-check.ts';
 import { keyNotInRegion } from '../common/region-errors.ts';
-import type { Range, RawLayout } from './layout.ts';
+import type { RawLayout } from './layout.ts';
 import type { RegionFailure } from './raw-command.ts';
 
 function smaller(a: Uint8Array, b: Uint8Array): Uint8Array {
@@ -26,7 +27,7 @@ export function openRange(
   end: Uint8Array,
   reverse: boolean,
   region: metapb.Region,
-): Range | RegionFailure {
+): DataRange | RegionFailure {
   const [startKey, endKey] = [layout.bound(start), layout.bound(end)];
   if (!scanStartInRegion(startKey, region)) return { regionError: keyNotInRegion(startKey, region) };
   const first = dataKey(region.startKey);
@@ -44,8 +45,8 @@ export function resolveRanges(
   ranges: readonly kvrpcpb.KeyRange[],
   reverse: boolean,
   region: metapb.Region,
-): Range[] | string | RegionFailure {
-  const out: Range[] = [];
+): DataRange[] | string | RegionFailure {
+  const out: DataRange[] = [];
   for (const [i, { startKey, endKey: given }] of ranges.entries()) {
     const endKey = given.length === 0 ? (ranges[i + 1]?.startKey ?? given) : given;
     const order = compareBytes(startKey, endKey);

@@ -19,6 +19,7 @@ import {
   V2_TOMBSTONE,
   writeEncodedBytes,
 } from '@tessera/codec';
+import type { DataRange } from '@tessera/engine';
 import {
   BlockMiss,
   type ColumnFamily,
@@ -26,7 +27,7 @@ import {
   type EngineSnapshot,
   type WriteBatch,
 } from '@tessera/engine';
-import type { Range, RawLayout, RawRows } from './layout.ts';
+import type { RawLayout, RawRows } from './layout.ts';
 
 /** Longer keys get a buffer of their own. */
 const SHORT_KEY_BYTES = 256;
@@ -119,7 +120,7 @@ export class VersionedLayout implements RawLayout {
     return found;
   }
 
-  rows(snapshot: EngineSnapshot, cf: ColumnFamily, range: Range, reverse: boolean): RawRows {
+  rows(snapshot: EngineSnapshot, cf: ColumnFamily, range: DataRange, reverse: boolean): RawRows {
     const iterator = snapshot.iterator(cf, range);
     return reverse ? new RowsBackwards(iterator) : new RowsForwards(iterator);
   }

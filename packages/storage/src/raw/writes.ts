@@ -4,7 +4,7 @@
  *
  * The checks run in TiKV's order, also for the atomic forms (`for_cas`).
  */
-import { compareBytes } from '@tessera/base';
+import { isBeforeEnd } from '@tessera/base';
 import { dataEndKey, dataKey } from '@tessera/codec';
 import type { ColumnFamily, WriteBatch } from '@tessera/engine';
 import type { kvrpcpb } from '../common/messages.ts';
@@ -160,7 +160,7 @@ export const rawDeleteRange: RawWrite<kvrpcpb.RawDeleteRangeRequest> = {
       checkRangeApi('raw_delete_range', request.context, env, startKey, endKey) ??
       checkCf(request.cf, env);
     if (text !== undefined) return { error: text };
-    if (endKey.length === 0 || compareBytes(startKey, endKey) < 0) return undefined;
+    if (isBeforeEnd(startKey, endKey)) return undefined;
     const bounds = `start_key: [${startKey.join(', ')}], end_key: [${endKey.join(', ')}]`;
     return { regionError: { message: `invalid delete range command, ${bounds}` } };
   },

@@ -7,8 +7,9 @@
  *
  * Either command can be retried after partial progress, even on another leader or with newer timestamps.
  */
-import { describeError } from '@tessera/base';
+import { describeError, type KeyRange } from '@tessera/base';
 import { txnDataKey } from '@tessera/codec';
+import type { DataRange } from '@tessera/engine';
 import type { StorageApi } from '../common/api-check.ts';
 import { EMPTY_CONTEXT } from '../common/empty-context.ts';
 import type { kvrpcpb } from '../common/messages.ts';
@@ -30,7 +31,6 @@ import {
 import { resolveKeys } from '../txn/resolve-lock.ts';
 import { RegionScanner } from './region-scanner.ts';
 import { apiRejection } from './txn-command.ts';
-import type { TxnRange } from './txn-range.ts';
 import type { StepOutcome, TxnScheduler } from './txn-scheduler.ts';
 
 /** The number of keys per step. */
@@ -152,14 +152,9 @@ async function rollBack(walk: RegionScanner, locks: readonly LockedKey<LockOfOne
 
 type LockOfOne = ReturnType<typeof locksOfTransactions>[number]['lock'];
 
-interface Range {
-  readonly startKey: Uint8Array;
-  readonly endKey: Uint8Array;
-}
-
 async function firstChanged(
   walk: RegionScanner,
-  request: Range & { readonly version: bigint },
+  request: KeyRange & { readonly version: bigint },
 ): Promise<Uint8Array | undefined> {
   for (let from: Uint8Array | undefined; ; ) {
     const start: Uint8Array | undefined = from;
@@ -175,8 +170,8 @@ async function firstChanged(
 /** Reads the intersection of the region and the request's range. */
 async function read<T>(
   walk: RegionScanner,
-  { startKey, endKey }: Range,
-  operation: (reader: MvccReader, range: TxnRange) => T,
+  { startKey, endKey }: KeyRange,
+  operation: (reader: MvccReader, range: DataRange) => T,
 ): Promise<T> {
   const answered = await walk.read((reader, { lower, upper }) => {
     const [from, to] = [txnDataKey(startKey), txnDataKey(endKey)];

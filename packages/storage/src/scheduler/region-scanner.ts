@@ -3,7 +3,7 @@
  */
 import { compareBytes, EMPTY_BYTES, prefixEnd } from '@tessera/base';
 import { txnDataKey, userKeyOfDataKey } from '@tessera/codec';
-import { runRead } from '@tessera/engine';
+import { type DataRange, runRead } from '@tessera/engine';
 import { EMPTY_CONTEXT } from '../common/empty-context.ts';
 import type { kvrpcpb } from '../common/messages.ts';
 import type { RegionRejection, RegionSnapshot } from '../common/raft-kv.ts';
@@ -13,7 +13,7 @@ import { isLate } from '../read-pool/driver.ts';
 import type { MvccTxn } from '../txn/mvcc-txn.ts';
 import { StepJob } from './command-job.ts';
 import type { TxnCommandKind } from './txn-command.ts';
-import { rangeOfRegion, type TxnRange } from './txn-range.ts';
+import { rangeOfRegion } from './txn-range.ts';
 import type { StepOutcome, TxnScheduler } from './txn-scheduler.ts';
 
 export class RegionScanner {
@@ -47,7 +47,7 @@ export class RegionScanner {
 
   /** Reads without latches. Returns `failure` if the region rejects the read or the read fails. */
   async read<T>(
-    operation: (reader: MvccReader, range: TxnRange) => T,
+    operation: (reader: MvccReader, range: DataRange) => T,
   ): Promise<{ readonly found: T } | { readonly failure: StepOutcome }> {
     const { clock, kv } = this.#scheduler.options;
     if (isLate(this.#context, this.#receivedMs, clock)) return { failure: { regionError: deadlineExceeded() } };
@@ -96,7 +96,7 @@ export class RegionScanner {
 }
 
 /** Returns the part of the range whose keys start with `prefix`. */
-function within({ lower, upper }: TxnRange, prefix: Uint8Array): TxnRange {
+function within({ lower, upper }: DataRange, prefix: Uint8Array): DataRange {
   if (prefix.length === 0) return { lower, upper };
   const first = txnDataKey(prefix);
   const end = prefixEnd(prefix);

@@ -1,18 +1,14 @@
 /**
  * Checks the user keys and ranges of transactional requests against their region, whose boundaries are encoded keys.
  */
+
 import { compareBytes, toHex } from '@tessera/base';
 import { compareEncoded, dataEndKey, dataKey, encodeBytes, keyAtBoundary, txnDataKey } from '@tessera/codec';
+import type { DataRange } from '@tessera/engine';
 import type { KeyErrorInit } from '@tessera/proto/kvrpcpb';
 import type { kvrpcpb, metapb } from '../common/messages.ts';
 import type { RegionError } from '../common/raft-kv.ts';
 import { keyNotInRegion } from '../common/region-errors.ts';
-
-/** A half-open range of data keys. */
-export interface TxnRange {
-  readonly lower: Uint8Array;
-  readonly upper: Uint8Array;
-}
 
 // HOT
 export function checkKeyInRegion(key: Uint8Array, region: metapb.Region): RegionError | undefined {
@@ -31,7 +27,7 @@ export function checkKeysInRegion(keys: readonly Uint8Array[], region: metapb.Re
 }
 
 /** Returns the whole range of a region. */
-export function rangeOfRegion(region: metapb.Region): TxnRange {
+export function rangeOfRegion(region: metapb.Region): DataRange {
   return { lower: dataKey(region.startKey), upper: dataEndKey(region.endKey) };
 }
 
@@ -66,7 +62,7 @@ export function rangeInRegion(
   end: Uint8Array | undefined,
   reverse: boolean,
   region: metapb.Region,
-): TxnRange | { readonly regionError: RegionError } {
+): DataRange | { readonly regionError: RegionError } {
   const all = rangeOfRegion(region);
   const from = start === undefined ? undefined : encodeBytes(start);
   if (start !== undefined && from !== undefined) {

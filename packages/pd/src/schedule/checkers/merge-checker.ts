@@ -150,14 +150,14 @@ export function rejectsBoundary(
   target: RegionInfo,
   respectsLabels = true,
 ): string | undefined {
-  const seam = region.endKey === target.startKey ? target.startKey : region.startKey;
+  const isLeft = region.endKey !== '' && region.endKey === target.startKey;
+  const seam = isLeft ? target.startKey : region.startKey;
   const keyspace = keyspaceFrom(seam);
   if (keyspace !== undefined) {
     const borders = view.keyspaceExists(keyspace) || (keyspace > 0 && view.keyspaceExists(keyspace - 1));
     if (borders) return 'is across a keyspace boundary';
   }
-  const [startKey, endKey] =
-    region.endKey === target.startKey ? [region.startKey, target.endKey] : [target.startKey, region.endKey];
+  const [startKey, endKey] = isLeft ? [region.startKey, target.endKey] : [target.startKey, region.endKey];
   if ((view.rules?.borders({ startKey, endKey }) ?? []).length > 0) return 'is across a placement rule boundary';
   if (view.regionLabels.borders({ startKey, endKey }).length > 0) return 'is across a region label boundary';
   if (!respectsLabels) return undefined;

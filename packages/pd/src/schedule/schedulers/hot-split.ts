@@ -40,7 +40,7 @@ export function cutOff(
   for (const bucket of buckets) {
     const key = bucket.startKey;
     const cut = { key, share: Math.min(left, total - left) / total };
-    const isInside = key > startKey && (endKey === undefined || key < endKey);
+    const isInside = key > startKey && (endKey === '' || key < endKey);
     const isCloser = best === undefined || Math.abs(cut.share - share) < Math.abs(best.share - share);
     if (isInside && cut.share > 0 && isCloser) best = cut;
     left += load(bucket);

@@ -3,7 +3,7 @@
  * a uniformly hot table. As in TiKV PD, there are two schedulers: scatter-range runs permanently, and balance-range
  * runs finite jobs.
  */
-import { isoTime, toHex } from '@tessera/base';
+import { isoTime, type KeyRange, toHex } from '@tessera/base';
 import type { RegionInfo } from '../../cluster/region-info.ts';
 import { isHealthy, isLearner, isVoter, peerOn } from '../../cluster/region-peers.ts';
 import type { StoreView } from '../../cluster/store-view.ts';
@@ -29,12 +29,6 @@ const MAX_REGIONS = 10_000;
  */
 const BATCH = 16;
 
-interface KeyRange {
-  /** The keys are latin1 strings. An empty end key means the end of the key space. */
-  readonly startKey: string;
-  readonly endKey: string;
-}
-
 type What = 'leader' | 'peer' | 'learner';
 
 interface Outcome {
@@ -44,12 +38,12 @@ interface Outcome {
   readonly summary: string;
 }
 
-function spread(run: Run, ranges: readonly KeyRange[], what: What, desc: string): Outcome {
+function spread(run: Run, ranges: readonly KeyRange<string>[], what: What, desc: string): Outcome {
   const { view } = run;
   // A region that overlaps several ranges counts once.
   const found = new Set<RegionInfo>();
   for (const { startKey, endKey } of ranges) {
-    for (const region of view.tree.scan(startKey, endKey === '' ? undefined : endKey)) {
+    for (const region of view.tree.scan(startKey, endKey)) {
       if (found.size === MAX_REGIONS) break;
       found.add(region);
     }
@@ -133,7 +127,7 @@ export class ScatterRange implements Scheduler {
   readonly name: string;
   readonly kind = 'region';
   readonly minIntervalMs = 1000;
-  #range: KeyRange = { startKey: '', endKey: '' };
+  #range: KeyRange<string> = { startKey: '', endKey: '' };
 
   constructor(name: string) {
     this.name = name;
@@ -154,7 +148,7 @@ export class ScatterRange implements Scheduler {
   }
 }
 
-function rangeOf(startKey: unknown, endKey: unknown): KeyRange {
+function rangeOf(startKey: unknown, endKey: unknown): KeyRange<string> {
   if (typeof startKey !== 'string' || typeof endKey !== 'string' || (endKey !== '' && endKey <= startKey)) {
     throw new SchedulerError('the end key of the range must be greater than its start key');
   }
@@ -167,7 +161,7 @@ interface Job {
   readonly rule: string;
   readonly alias: string;
   readonly timeoutMs: number;
-  readonly ranges: readonly KeyRange[];
+  readonly ranges: readonly KeyRange<string>[];
   readonly status: 'pending' | 'running' | 'finished' | 'cancelled';
   /** Unix milliseconds; 0 until it happens. Release 0.2.0 saved no creation time, and monotonic times for the rest. */
   readonly createdMs?: number;

@@ -37,11 +37,10 @@ export class SplitBucket implements Scheduler {
     for (const [id, buckets] of view.hotBuckets(Math.max(1, this.#degree))) {
       const region = view.tree.byId(id);
       if (region === undefined || region.stats.approximateSizeMib <= movableMib || !run.free(region)) continue;
-      const isInside = (key: string): boolean =>
-        key > region.startKey && (region.endKey === undefined || key < region.endKey);
+      const isInside = (key: string): boolean => key > region.startKey && (region.endKey === '' || key < region.endKey);
       for (const { startKey, endKey, degree } of buckets) {
         // A bucket that extends beyond the region was reported before a split.
-        if (startKey < region.startKey || !(isInside(endKey) || endKey === (region.endKey ?? ''))) continue;
+        if (startKey < region.startKey || !(isInside(endKey) || endKey === region.endKey)) continue;
         const keys = [startKey, endKey].filter(isInside);
         if (keys.length > 0 && degree > (best?.degree ?? 0)) best = { region, keys, degree };
       }

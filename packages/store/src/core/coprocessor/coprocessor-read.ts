@@ -8,7 +8,6 @@ import { encodeBytes, txnDataKey } from '@tessera/codec';
 import {
   type CoprocessorResult,
   type CoprocessorRun,
-  type KeyRange,
   LimitError,
   openRequest,
   openStream,
@@ -18,6 +17,7 @@ import {
 } from '@tessera/coprocessor';
 import type { Clock, Random, Tasks } from '@tessera/env';
 import type * as coprocessor from '@tessera/proto/coprocessor';
+import type { KeyRange } from '@tessera/proto/coprocessor';
 import type { KeyErrorInit } from '@tessera/proto/kvrpcpb';
 import type { BucketMetaInit } from '@tessera/proto/metapb';
 import {

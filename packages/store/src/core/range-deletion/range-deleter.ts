@@ -11,8 +11,9 @@
  * Nothing is deleted unless the intent is durable. The raft entry is an ordinary range deletion, so that followers of
  * any release can apply it. Raw keys of API V1 have no versions to back up or to watch from, and need no record.
  */
-import { compareBytes, describeError, type Logger } from '@tessera/base';
+import { compareBytes, describeError, isBeforeEnd, type Logger } from '@tessera/base';
 import { DATA_END_KEY, dataEndKey, dataKey, lowestSafePoint, txnDataKey } from '@tessera/codec';
+import type { DataRange } from '@tessera/engine';
 import { BATCH_PUT, compareRanges, type WriteBatch } from '@tessera/engine';
 import {
   gcSafePoints,
@@ -45,12 +46,6 @@ export interface RangeDeleterOptions {
   maxKeySizeBytes(): number;
   /** Returns a timestamp above all that this store has written, and below all raw writes that follow. */
   timestamp(): Promise<bigint>;
-}
-
-/** A half-open range of data keys. */
-export interface DataRange {
-  readonly lower: Uint8Array;
-  readonly upper: Uint8Array;
 }
 
 /** A deletion that has taken effect on this store, or may have. */
@@ -131,7 +126,7 @@ export class RangeDeleter {
     const { context, startKey, endKey } = request;
     const { kv, maxKeySizeBytes } = this.#options;
     const isInvalid =
-      (endKey.length > 0 && compareBytes(startKey, endKey) >= 0) ||
+      !isBeforeEnd(startKey, endKey) ||
       (isReplicated && (context === undefined || Math.max(startKey.length, endKey.length) > maxKeySizeBytes()));
     const regionError = isReplicated && context !== undefined ? kv.check(context) : undefined;
     // The storage layer rejects invalid requests with the errors that clients expect from TiKV.

@@ -4,7 +4,7 @@
  *
  * Like a client, this rolls back a transaction whose TTL has expired. It never changes a live transaction.
  */
-import { compareBytes, equalBytes } from '@tessera/base';
+import { compareBytes, equalBytes, isBeforeEnd } from '@tessera/base';
 import { encodeBytes, physicalMsOf } from '@tessera/codec';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { Tikv } from '@tessera/proto/tikvpb';
@@ -106,7 +106,7 @@ export class TxnOutcomes {
         encodeBytes(first),
         this.#context,
         async (context, { endKey }) => {
-          const keys = rest.filter((key) => endKey.length === 0 || compareBytes(encodeBytes(key), endKey) < 0);
+          const keys = rest.filter((key) => isBeforeEnd(encodeBytes(key), endKey));
           const request = { context, keys, startVersion };
           return { count: keys.length, response: await this.#stores.send(Tikv.KvCheckSecondaryLocks, request) };
         },

@@ -3,7 +3,15 @@
  * storage, and streams back each completed part of the range with its files. A failed part is reported with its error,
  * and the client requests it again from the current leader.
  */
-import { compareBytes, describeError, EMPTY_BYTES, type Logger, PieceMemory } from '@tessera/base';
+import {
+  compareBytes,
+  describeError,
+  EMPTY_BYTES,
+  isBeforeEnd,
+  type KeyRange,
+  type Logger,
+  PieceMemory,
+} from '@tessera/base';
 import { keyAtBoundary } from '@tessera/codec';
 import { columnFamilyByName } from '@tessera/engine';
 import type { Clock, Disk, Random } from '@tessera/env';
@@ -43,11 +51,6 @@ export interface BackupServiceOptions extends RegionBackupContext {
   /** Makes the timestamps of later raw writes greater than all timestamps issued so far. */
   flushCausalTs(): Promise<unknown>;
   readonly streams: { add(call: ServerCall): void; delete(call: ServerCall): void };
-}
-
-interface UserRange {
-  readonly startKey: Uint8Array;
-  readonly endKey: Uint8Array;
 }
 
 export class BackupService {
@@ -132,12 +135,12 @@ export class BackupService {
   }
 
   /** The parts of the range that this store leads, or has a replica of if replica reads are allowed. */
-  #partsOf(range: UserRange, { versions, raw, replicaRead }: BackupPlan): (LocalPeer & { range: UserRange })[] {
+  #partsOf(range: KeyRange, { versions, raw, replicaRead }: BackupPlan): (LocalPeer & { range: KeyRange })[] {
     const userKey = (border: Uint8Array): Uint8Array => {
       if (border.length === 0) return EMPTY_BYTES;
       return versions === undefined ? rawKeyOfBoundary(border, raw.from) : keyAtBoundary(border);
     };
-    const parts: (LocalPeer & { range: UserRange })[] = [];
+    const parts: (LocalPeer & { range: KeyRange })[] = [];
     for (const one of this.#options.peers()) {
       if (!one.isLeader && !replicaRead) continue;
       const startKey = later(range.startKey, userKey(one.region.startKey));
@@ -145,13 +148,13 @@ export class BackupService {
       // The region ends before the first key of this kind.
       if (regionEnd.length === 0 && one.region.endKey.length > 0) continue;
       const endKey = earlier(range.endKey, regionEnd);
-      if (endKey.length > 0 && compareBytes(startKey, endKey) >= 0) continue;
+      if (!isBeforeEnd(startKey, endKey)) continue;
       parts.push({ ...one, range: { startKey, endKey } });
     }
     return parts;
   }
 
-  async #backUpPart(call: ServerCall, plan: BackupPlan, part: LocalPeer & { range: UserRange }): Promise<void> {
+  async #backUpPart(call: ServerCall, plan: BackupPlan, part: LocalPeer & { range: KeyRange }): Promise<void> {
     const apiVersion = APIS.indexOf(plan.raw.to);
     const replicaRead = plan.replicaRead && !part.isLeader;
     const { clock, background } = this.#options;

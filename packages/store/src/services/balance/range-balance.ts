@@ -3,7 +3,7 @@
  * lease starts at this store's last contact with PD. Balancing stops as soon as PD is reachable again. Membership
  * changes are always left to PD.
  */
-import { compareBytes, describeError, fromUtf8, type Logger } from '@tessera/base';
+import { compareBytes, describeError, endsWithin, fromUtf8, type Logger } from '@tessera/base';
 import { BALANCE_GRANTS, type BalanceGrant, parseBalanceGrant } from '@tessera/codec';
 import type { Clock } from '@tessera/env';
 import type { PdClient } from '@tessera/pd-client';
@@ -103,5 +103,5 @@ function sharedOf(store: RaftStoreApi, peer: Replica, grant: BalanceGrant): Shar
 
 function isWithin({ startKey, endKey }: Region, grant: BalanceGrant): boolean {
   if (compareBytes(startKey, grant.startKey) < 0) return false;
-  return grant.endKey.length === 0 || (endKey.length > 0 && compareBytes(endKey, grant.endKey) <= 0);
+  return endsWithin(endKey, grant.endKey);
 }

@@ -9,9 +9,8 @@
  * A bucket is split when it may have reached twice the target size, and is merged into its left neighbor when it is
  * small (see TiKV's `BucketStatsInfo`).
  */
-import { compareBytes } from '@tessera/base';
+import { compareBytes, type KeyRange } from '@tessera/base';
 import type { BucketStats } from '@tessera/proto/metapb';
-import type { KeySpan } from '@tessera/raftstore';
 
 export interface BucketSizes {
   /** The target size of a bucket. */
@@ -22,7 +21,7 @@ export interface BucketSizes {
 
 /** Returns the size of a part of the region, and the keys that split it into chunks of `pieceBytes`. */
 export type Measure = (
-  part: KeySpan,
+  part: KeyRange,
   pieceBytes: number,
 ) => { readonly sizeBytes: number; readonly keys: readonly Uint8Array[] };
 
@@ -46,7 +45,7 @@ export class RegionBuckets {
   readonly #endKey: Uint8Array;
   #buckets: Bucket[];
 
-  constructor({ startKey, endKey }: KeySpan) {
+  constructor({ startKey, endKey }: KeyRange) {
     this.#endKey = endKey;
     this.#buckets = [emptyBucket(startKey, Number.POSITIVE_INFINITY)];
   }

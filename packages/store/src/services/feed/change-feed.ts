@@ -9,7 +9,7 @@
  * locate the region again, and continue from their last resolved timestamp. The errors and the order of the checks are
  * TiKV's (`endpoint.rs` of its cdc component).
  */
-import { compareBytes, type Logger } from '@tessera/base';
+import { compareBytes, endsWithin, type Logger } from '@tessera/base';
 import { dataEndKey, dataKey, type RawApi } from '@tessera/codec';
 import type { Clock } from '@tessera/env';
 import { type GrpcServerApi, type ServerCall, Status, type StreamReceiver } from '@tessera/grpc';
@@ -232,7 +232,9 @@ export class ChangeFeed implements Observer, Isolated {
     const { kind, checkpointTs, output } = subscription.options;
     if (kind === 'live-raw') return;
     const loaded = this.#loaded.since(Number(checkpointTs >> LOGICAL_BITS));
-    const rows = loaded.map(({ start, end }) => gapRow(start, end)).filter((row) => subscription.wants(row));
+    const rows = loaded
+      .map(({ startKey, endKey }) => gapRow(startKey, endKey))
+      .filter((row) => subscription.wants(row));
     if (rows.length > 0) output.rows(subscription, 0, rows);
   }
 
@@ -355,7 +357,7 @@ export class ChangeFeed implements Observer, Isolated {
     const ranges = tables.map(rangeOfTable);
     this.#loaded.add(this.#options.clock.wallMs(), ranges);
     this.#options.loadedFile.write(this.#loaded.all);
-    for (const { start, end } of ranges) this.#feeds.get(id)?.missed(start, end);
+    for (const { startKey, endKey } of ranges) this.#feeds.get(id)?.missed(startKey, endKey);
   }
 
   leaderChanged(region: Region, peerId: number, leader: number): void {
@@ -377,10 +379,7 @@ export class ChangeFeed implements Observer, Isolated {
 }
 
 function isWithin(inner: Region, outer: Region): boolean {
-  const startsWithin = compareBytes(inner.startKey, outer.startKey) >= 0;
-  const endsWithin =
-    outer.endKey.length === 0 || (inner.endKey.length > 0 && compareBytes(inner.endKey, outer.endKey) <= 0);
-  return startsWithin && endsWithin;
+  return compareBytes(inner.startKey, outer.startKey) >= 0 && endsWithin(inner.endKey, outer.endKey);
 }
 
 /** Returns undefined for a kind of feed that the store does not support. TiKV rejects the same requests. */

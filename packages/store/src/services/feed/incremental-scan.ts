@@ -4,6 +4,7 @@
  *
  * A page is restarted when it has to read from disk, so the position advances only when a page is complete.
  */
+
 import { compareBytes, copyBytes, must } from '@tessera/base';
 import {
   decodeLock,
@@ -15,6 +16,7 @@ import {
   userKeyOfDataKey,
   writeU64Desc,
 } from '@tessera/codec';
+import type { DataRange } from '@tessera/engine';
 import { CF, runRead } from '@tessera/engine';
 import { mvcc, type RegionSnapshot } from '@tessera/storage';
 import { ChangeRow, COMMITTED, DELETE, PREWRITE, PUT } from './change-row.ts';
@@ -25,12 +27,6 @@ import { LockTable, lockedSince } from './txn-changes.ts';
 const PAGE_BYTES = 128 * 1024;
 const PAGE_VERSIONS = 4096;
 
-export interface ScanRange {
-  /** The range is half open and consists of data keys. */
-  readonly lower: Uint8Array;
-  readonly upper: Uint8Array;
-}
-
 interface Page {
   readonly rows: readonly ChangeRow[];
   /** The key at which the next page starts, or undefined after the last page. */
@@ -38,7 +34,7 @@ interface Page {
 }
 
 /** Returns the locks in the range that will write data. */
-export async function scanLocks(region: RegionSnapshot, { lower, upper }: ScanRange): Promise<LockTable> {
+export async function scanLocks(region: RegionSnapshot, { lower, upper }: DataRange): Promise<LockTable> {
   const table = new LockTable();
   for (let from: Uint8Array | undefined = lower; from !== undefined; ) {
     const start: Uint8Array = from;
@@ -62,7 +58,7 @@ export async function scanLocks(region: RegionSnapshot, { lower, upper }: ScanRa
   return table;
 }
 
-export interface ScanOptions extends ScanRange {
+export interface ScanOptions extends DataRange {
   readonly since: bigint;
   readonly oldValues: boolean;
   /** Scan the versions of raw keys (API V2) instead of transactions. */

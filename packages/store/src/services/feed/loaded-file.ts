@@ -31,7 +31,7 @@ export class LoadedFile {
       const lines = JSON.parse(fromUtf8(await this.#disk.readFile(this.#path))) as readonly Line[];
       return lines.flatMap(({ ms, start, end }) => {
         const [from, to] = [fromHex(start), fromHex(end)];
-        return from === undefined || to === undefined ? [] : [{ ms, start: from, end: to }];
+        return from === undefined || to === undefined ? [] : [{ ms, startKey: from, endKey: to }];
       });
     } catch (error) {
       this.#log.warn?.('failed to read the ranges of earlier SST ingestions', { error: describeError(error) });
@@ -55,7 +55,9 @@ export class LoadedFile {
   async #write(): Promise<void> {
     for (let ranges = this.#next; ranges !== undefined; ranges = this.#next) {
       this.#next = undefined;
-      const lines = ranges.map(({ ms, start, end }): Line => ({ ms, start: toHex(start), end: toHex(end) }));
+      const lines = ranges.map(
+        ({ ms, startKey, endKey }): Line => ({ ms, start: toHex(startKey), end: toHex(endKey) }),
+      );
       try {
         await replaceFile(this.#disk, this.#path, utf8(JSON.stringify(lines)));
       } catch (error) {

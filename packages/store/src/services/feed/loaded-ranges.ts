@@ -2,7 +2,7 @@
  * The ranges of recent SST ingestions. Every replica tracks them, so that a subscriber that was between two leaders at
  * the time receives a gap when it reconnects. `loaded-file.ts` persists them.
  */
-import { compareBytes, EMPTY_BYTES, successor } from '@tessera/base';
+import { compareBytes, EMPTY_BYTES, type KeyRange, laterEnd, successor } from '@tessera/base';
 import { CodecError, decodeBytes } from '@tessera/codec';
 import type { SSTMeta } from '@tessera/proto/import_sstpb';
 
@@ -12,12 +12,6 @@ const KEPT_MS = 600_000;
 const RANGES_MAX = 1000;
 /** The allowance for clock skew between stores and PD. */
 const CLOCKS_MS = 5000;
-
-/** A half-open range of user keys. An empty end is unbounded. */
-export interface KeyRange {
-  readonly start: Uint8Array;
-  readonly end: Uint8Array;
-}
 
 export interface Loaded extends KeyRange {
   readonly ms: number;
@@ -35,11 +29,7 @@ export function rangeOfTable({ range }: SSTMeta): KeyRange {
       return key;
     }
   };
-  return { start: userKey(start), end: end.length === 0 ? end : successor(userKey(end)) };
-}
-
-export function laterEnd(a: Uint8Array, b: Uint8Array): Uint8Array {
-  return a.length === 0 || (b.length > 0 && compareBytes(a, b) > 0) ? a : b;
+  return { startKey: userKey(start), endKey: end.length === 0 ? end : successor(userKey(end)) };
 }
 
 export class LoadedRanges {
@@ -56,12 +46,12 @@ export class LoadedRanges {
 
   add(nowMs: number, ranges: readonly KeyRange[]): void {
     this.#ranges = this.#ranges.filter(({ ms }) => nowMs - ms < KEPT_MS);
-    for (const { start, end } of ranges) {
-      this.#ranges.push({ start, end, ms: nowMs });
+    for (const { startKey, endKey } of ranges) {
+      this.#ranges.push({ startKey, endKey, ms: nowMs });
       if (this.#ranges.length <= RANGES_MAX) continue;
       const [a, b] = this.#ranges.splice(0, 2) as [Loaded, Loaded];
-      const first = compareBytes(a.start, b.start) < 0 ? a.start : b.start;
-      this.#ranges.unshift({ start: first, end: laterEnd(a.end, b.end), ms: b.ms });
+      const first = compareBytes(a.startKey, b.startKey) < 0 ? a.startKey : b.startKey;
+      this.#ranges.unshift({ startKey: first, endKey: laterEnd(a.endKey, b.endKey), ms: b.ms });
     }
   }
 

@@ -18,13 +18,14 @@
  */
 import { must } from '@tessera/base';
 import type { RawApi } from '@tessera/codec';
+import type { DataRange } from '@tessera/engine';
 import { runRead } from '@tessera/engine';
 import type { ErrorInit } from '@tessera/proto/cdcpb';
 import type { Region } from '@tessera/proto/metapb';
 import type { ChangeListener } from '@tessera/raftstore';
 import { mvcc, type RegionRejection, type RegionSnapshot } from '@tessera/storage';
 import { isolate } from '../../core/common/isolation.ts';
-import type { DataRange, DeletedRange } from '../../core/range-deletion/range-deleter.ts';
+import type { DeletedRange } from '../../core/range-deletion/range-deleter.ts';
 import { type ChangeRow, gapRow } from './change-row.ts';
 import { readRawChanges } from './raw-changes.ts';
 import type { Subscription } from './subscription.ts';

@@ -1,5 +1,5 @@
 /** One subscriber's subscription to one region: which rows it wants, and how far it has advanced. */
-import { compareBytes, EMPTY_BYTES } from '@tessera/base';
+import { compareBytes, EMPTY_BYTES, endsWithin, isBeforeEnd } from '@tessera/base';
 import { CodecError, decodeBytes } from '@tessera/codec';
 import type { ErrorInit } from '@tessera/proto/cdcpb';
 import type { Region } from '@tessera/proto/metapb';
@@ -70,7 +70,7 @@ export class Subscription {
     const { startKey, endKey } = this.options;
     this.state = 'scanning';
     this.fromIndex = fromIndex;
-    const coversEnd = endKey.length === 0 || (region.endKey.length > 0 && compareBytes(region.endKey, endKey) <= 0);
+    const coversEnd = endsWithin(region.endKey, endKey);
     this.#isWhole = compareBytes(startKey, region.startKey) <= 0 && coversEnd;
   }
 
@@ -80,7 +80,7 @@ export class Subscription {
     const isRange = row.type === GAP || (row.opType === 0 && this.options.kind === 'live-raw');
     if (isRange) return this.#meets(row.key, row.value ?? EMPTY_BYTES);
     if (this.#isWhole) return true;
-    return compareBytes(row.key, this.#start) >= 0 && (this.#end.length === 0 || compareBytes(row.key, this.#end) < 0);
+    return compareBytes(row.key, this.#start) >= 0 && isBeforeEnd(row.key, this.#end);
   }
 
   /** Reports a range deletion as a gap, after all changes up to `ts`, so that no destroyed version can follow it. */
@@ -107,10 +107,7 @@ export class Subscription {
   }
 
   #meets(start: Uint8Array, end: Uint8Array): boolean {
-    return (
-      (this.#end.length === 0 || compareBytes(start, this.#end) < 0) &&
-      (end.length === 0 || compareBytes(end, this.#start) > 0)
-    );
+    return isBeforeEnd(start, this.#end) && isBeforeEnd(this.#start, end);
   }
 
   /** Releases the subscription, and sends `error` to the subscriber if there is one. */

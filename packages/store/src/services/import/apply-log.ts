@@ -2,7 +2,7 @@
  * ImportSST/Apply writes the changes of a log backup to one region, through raft like any other write (`do_apply` in
  * TiKV's `sst_service.rs`). Versions keep their timestamps, so applying a file twice has no further effect.
  */
-import { compareBytes, concatBytes, EMPTY_BYTES } from '@tessera/base';
+import { compareBytes, concatBytes, EMPTY_BYTES, isBeforeEnd } from '@tessera/base';
 import {
   dataKey,
   decodeWriteRecord,
@@ -98,7 +98,7 @@ class LogWriter {
       if (key === undefined) continue;
       const ts = timestampOfKey(key);
       if (ts < startTs || ts > restoreTs || compareBytes(key, startKey) < 0) continue;
-      if (endKey.length > 0 && compareBytes(key, endKey) >= 0) continue;
+      if (!isBeforeEnd(key, endKey)) continue;
       const value = cf === CF.write && !isDelete ? imported(cursor.value) : cursor.value;
       if (value === undefined || (value.length === 0 && !isDelete)) continue;
       const stored = dataKey(key);

@@ -3,7 +3,7 @@
  * few of the read ranges contain (see TiKV's `split_controller.rs`). There is no such key if all reads are for a single
  * key.
  */
-import { compareBytes, type Prng } from '@tessera/base';
+import { compareBytes, isBeforeEnd, type Prng } from '@tessera/base';
 
 /**
  * The range of one read, in region key encoding. An empty end is unbounded. For a point read, both bounds are the key.
@@ -55,7 +55,7 @@ function rate(key: Uint8Array, reads: readonly ReadRange[]): { readonly balance:
   let right = 0;
   for (const { start, end } of reads) {
     if (compareBytes(key, start) <= 0) right++;
-    else if (end.length > 0 && compareBytes(key, end) >= 0) left++;
+    else if (!isBeforeEnd(key, end)) left++;
   }
   if (left + right === 0) return { balance: 1, contained: 1 };
   return { balance: Math.abs(left - right) / (left + right), contained: 1 - (left + right) / reads.length };

@@ -6,7 +6,16 @@
  *
  * TiDB's checkpoint advancer does the same. Both only ever move the checkpoint forward.
  */
-import { compareBytes, describeError, EMPTY_BYTES, equalBytes, type Logger, utf8 } from '@tessera/base';
+import {
+  compareBytes,
+  describeError,
+  EMPTY_BYTES,
+  endsWithin,
+  equalBytes,
+  type KeyRange,
+  type Logger,
+  utf8,
+} from '@tessera/base';
 import type { Clock, Disk, Timer } from '@tessera/env';
 import { openStorage, StorageError } from '@tessera/external-storage';
 import type { GrpcClient } from '@tessera/grpc';
@@ -25,7 +34,7 @@ import * as meta from '@tessera/proto/meta_storagepb';
 import type { Region } from '@tessera/proto/metapb';
 import type { RaftStoreApi } from '@tessera/raftstore';
 import { FailureLog } from '../../core/common/isolation.ts';
-import { evenSteps, type KeyRange, leastStep, risen, type Step, stepsOf } from './covered.ts';
+import { evenSteps, leastStep, risen, type Step, stepsOf } from './covered.ts';
 import type { LogBackup } from './log-backup.ts';
 import { checkpointKey, type LogTask, reportLogError, u64 } from './log-task.ts';
 
@@ -199,7 +208,7 @@ export class Checkpoints {
       }
       told.push(...(await Promise.all([...byStore].map((asked) => this.#ask(...asked)))).flat());
       const last = page.at(-1)?.region.endKey ?? EMPTY_BYTES;
-      const isEnd = last.length === 0 || (endKey.length > 0 && compareBytes(last, endKey) >= 0);
+      const isEnd = endsWithin(endKey, last);
       from = isEnd || page.length < PAGE ? undefined : last;
     }
     return told;

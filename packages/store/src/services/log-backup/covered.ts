@@ -3,13 +3,7 @@
  * regardless of later leader changes, splits and merges. The steps therefore only rise, and a region that has just
  * changed does not block the checkpoint. A large cluster always has such a region.
  */
-import { compareBytes, EMPTY_BYTES } from '@tessera/base';
-
-export interface KeyRange {
-  readonly startKey: Uint8Array;
-  /** An empty end is unbounded. */
-  readonly endKey: Uint8Array;
-}
+import { compareBytes, EMPTY_BYTES, isBeforeEnd, type KeyRange } from '@tessera/base';
 
 /** A step extends from its key to the next step. The first step of a list starts at the empty key. */
 export interface Step {
@@ -31,7 +25,7 @@ export function stepsOf(regions: readonly (KeyRange & { readonly checkpoint: big
   /** Undefined once the end of the key space is reached. */
   let reached: Uint8Array | undefined = EMPTY_BYTES;
   for (const { startKey, endKey, checkpoint } of regions) {
-    if (reached === undefined || (endKey.length > 0 && compareBytes(endKey, reached) <= 0)) continue;
+    if (reached === undefined || !isBeforeEnd(reached, endKey)) continue;
     const isGap = compareBytes(reached, startKey) < 0;
     if (isGap) steps.push({ startKey: reached, checkpoint: 0n });
     steps.push({ startKey: isGap ? startKey : reached, checkpoint });
@@ -65,9 +59,7 @@ export function leastStep(steps: readonly Step[], ranges: readonly KeyRange[]): 
     if (least !== undefined && checkpoint >= least) continue;
     const next = steps[i + 1]?.startKey;
     const isAsked = ranges.some(
-      (range) =>
-        (next === undefined || compareBytes(range.startKey, next) < 0) &&
-        (range.endKey.length === 0 || compareBytes(startKey, range.endKey) < 0),
+      (range) => (next === undefined || compareBytes(range.startKey, next) < 0) && isBeforeEnd(startKey, range.endKey),
     );
     if (isAsked) least = checkpoint;
   }

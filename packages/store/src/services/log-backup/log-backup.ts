@@ -10,6 +10,7 @@
  * (checkpoints.ts).
  */
 import { describeError, equalBytes, type Logger } from '@tessera/base';
+import type { DataRange } from '@tessera/engine';
 import { type Clock, type Disk, type Random, sleep, type Tasks, type Timer } from '@tessera/env';
 import type { PdClient, RangeDeletion } from '@tessera/pd-client';
 import { StreamBackupTaskInfo } from '@tessera/proto/backup';
@@ -20,7 +21,7 @@ import { type Observer, type RaftStoreApi, RateLimiter, type RegionKv, type Repl
 import { flashbackContext } from '@tessera/storage';
 import { FailureLog, type Isolated, isolate } from '../../core/common/isolation.ts';
 import { holdRegion } from '../../core/raft/region-read.ts';
-import { type DataRange, overlapsRegion } from '../../core/range-deletion/range-deleter.ts';
+import { overlapsRegion } from '../../core/range-deletion/range-deleter.ts';
 import type { ResolvedTs } from '../resolved-ts/resolved-ts.ts';
 import type { LogBackupMetrics, LogBackupState } from './log-backup-metrics.ts';
 import { greatestTs, type LogFiles, leastTs, openLogFiles } from './log-files.ts';

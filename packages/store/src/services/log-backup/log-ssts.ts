@@ -3,13 +3,13 @@
  * leader reads the files' range from the region, with versions of any age, and writes it as a unit that carries the
  * ingestion timestamp. The ingestion is acknowledged only after that, so a crash can lose only unacknowledged files.
  */
-import { compareBytes } from '@tessera/base';
+import { compareBytes, type KeyRange, laterEnd } from '@tessera/base';
 import { DATA_END_KEY, txnDataKey } from '@tessera/codec';
 import type { Tasks } from '@tessera/env';
 import type { PdClient } from '@tessera/pd-client';
 import type { SSTMeta } from '@tessera/proto/import_sstpb';
 import type { RegionKv, Replica } from '@tessera/raftstore';
-import { type KeyRange, laterEnd, rangeOfTable } from '../feed/loaded-ranges.ts';
+import { rangeOfTable } from '../feed/loaded-ranges.ts';
 import type { LogFiles } from './log-files.ts';
 import type { RawClock } from './raw-clock.ts';
 import { RegionLog } from './region-log.ts';
@@ -41,8 +41,8 @@ export async function logTables(
     const log = new RegionLog(peer.region, { hasRawVersions: rawClock !== undefined });
     const write = (): Promise<void> =>
       files.write({ changes: [log.take()], flushTs: ingestedTs, resolvedTs, ingestedTs });
-    for (const { start, end } of joined(tables.map(rangeOfTable))) {
-      const range = { lower: txnDataKey(start), upper: end.length === 0 ? DATA_END_KEY : txnDataKey(end) };
+    for (const { startKey, endKey } of joined(tables.map(rangeOfTable))) {
+      const range = { lower: txnDataKey(startKey), upper: endKey.length === 0 ? DATA_END_KEY : txnDataKey(endKey) };
       for await (const _ of scanRegion(snapshot, log, { since: 0n, raw: rawClock !== undefined, range })) {
         if (log.sizeBytes >= FLUSH_BYTES) await write();
         await new Promise<void>((resolve) => tasks.defer(resolve));
@@ -57,11 +57,11 @@ export async function logTables(
 /** Merges overlapping ranges. The files of different column families have the same range. */
 function joined(ranges: readonly KeyRange[]): KeyRange[] {
   const all: KeyRange[] = [];
-  for (const range of ranges.toSorted((a, b) => compareBytes(a.start, b.start))) {
+  for (const range of ranges.toSorted((a, b) => compareBytes(a.startKey, b.startKey))) {
     const last = all.at(-1);
-    const isApart = last === undefined || (last.end.length > 0 && compareBytes(range.start, last.end) > 0);
+    const isApart = last === undefined || (last.endKey.length > 0 && compareBytes(range.startKey, last.endKey) > 0);
     if (isApart) all.push(range);
-    else all[all.length - 1] = { start: last.start, end: laterEnd(last.end, range.end) };
+    else all[all.length - 1] = { startKey: last.startKey, endKey: laterEnd(last.endKey, range.endKey) };
   }
   return all;
 }

@@ -8,7 +8,7 @@
  *   /tidb/br-stream/checkpoint/TASK/central_global   u64, big-endian: the log is complete up to this timestamp
  *   /tidb/br-stream/last-error/TASK/STORE            backup.StreamBackupError
  */
-import { fromLatin1, latin1, utf8 } from '@tessera/base';
+import { fromLatin1, latin1, rangesOverlap, utf8 } from '@tessera/base';
 import type { PdClient } from '@tessera/pd-client';
 import { StreamBackupError, StreamBackupTaskInfo } from '@tessera/proto/backup';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
@@ -72,11 +72,7 @@ export function u64(value: bigint, littleEndian = false): Uint8Array {
 
 /** Whether a range of the task overlaps the region. */
 export function isWanted({ ranges }: LogTask, region: Region): boolean {
-  return ranges.some(
-    ({ startKey, endKey }) =>
-      (region.endKey.length === 0 || Buffer.compare(startKey, region.endKey) < 0) &&
-      (endKey.length === 0 || region.startKey.length === 0 || Buffer.compare(region.startKey, endKey) < 0),
-  );
+  return ranges.some((range) => rangesOverlap(range, region));
 }
 
 /** Stores an error in PD, where BR and `backup log status` read it. Never rejects. */

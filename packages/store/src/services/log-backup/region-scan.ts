@@ -1,9 +1,9 @@
 /** Adds a region's earlier changes to its log, one page at a time, so that the caller can yield between pages. */
 import { copyBytes } from '@tessera/base';
 import { dataEndKey, dataKey, RAW_KEY_BYTE, timestampOfKey } from '@tessera/codec';
-import { CF, runRead } from '@tessera/engine';
+import { CF, type DataRange, runRead } from '@tessera/engine';
 import type { RegionSnapshot } from '@tessera/storage';
-import { IncrementalScan, type ScanRange } from '../feed/incremental-scan.ts';
+import { IncrementalScan } from '../feed/incremental-scan.ts';
 import type { RegionLog } from './region-log.ts';
 
 const PAGE_BYTES = 128 * 1024;
@@ -18,7 +18,7 @@ export interface RegionScan {
   /** Also scan raw keys, which have versions only in API V2. */
   readonly raw: boolean;
   /** The default is the whole region. */
-  readonly range?: ScanRange;
+  readonly range?: DataRange;
 }
 
 /** Yields after each page, and returns early if the region's log has been dropped. */
@@ -62,7 +62,7 @@ export async function* scanRegion(
   }
 }
 
-function within(outer: ScanRange, range: ScanRange = outer): ScanRange {
+function within(outer: DataRange, range: DataRange = outer): DataRange {
   return {
     lower: Buffer.compare(range.lower, outer.lower) > 0 ? range.lower : outer.lower,
     upper: Buffer.compare(range.upper, outer.upper) < 0 ? range.upper : outer.upper,

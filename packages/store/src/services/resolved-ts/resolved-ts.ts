@@ -11,7 +11,7 @@
  * regions remain hibernated.
  */
 
-import { compareBytes, describeError, type Logger } from '@tessera/base';
+import { compareBytes, describeError, isBeforeEnd, type Logger } from '@tessera/base';
 import type { Clock, Timer } from '@tessera/env';
 import type { GrpcClient, GrpcServerApi } from '@tessera/grpc';
 import type { PdClient } from '@tessera/pd-client';
@@ -120,7 +120,7 @@ export class ResolvedTs implements Observer, Isolated {
     let least: bigint | undefined;
     for (const { region } of this.#options.store.replicas.all()) {
       if (end.length > 0 && region.startKey.length > 0 && compareBytes(region.startKey, end) >= 0) continue;
-      if (region.endKey.length > 0 && compareBytes(region.endKey, start) <= 0) continue;
+      if (!isBeforeEnd(start, region.endKey)) continue;
       const safe = this.safeTs(region.id);
       if (least === undefined || safe < least) least = safe;
     }
