@@ -42,6 +42,17 @@ const FORBIDDEN: readonly { readonly pattern: RegExp; readonly why: string; read
     pattern: /(\/\*\*|\|) (Of|And|Or) /,
     why: 'a description must be understandable on its own',
   },
+  {
+    pattern: /\b(interface KeyRange|function (successor|hexOf))\b/,
+    why: 'use KeyRange, successor or toHex of @tessera/base',
+    // The console's code in the browser imports no package.
+    except: /^packages\/(base|proto|dashboard\/app)\/|\/testing\/|^tools\/tidy/,
+  },
+  {
+    pattern: /\bendKey\??: (string|Uint8Array) \| undefined/,
+    why: 'an unbounded end key is empty, not undefined',
+    except: /^packages\/(engine|proto)\//,
+  },
   { pattern: /@ts-(ignore|nocheck)/, why: 'fix the type, or say @ts-expect-error with the reason' },
   {
     pattern: /\b([Ff]acts|[Ff]eatures|(DESIGN|STYLE)\.md),? (sections? )?\d/,

@@ -5,10 +5,11 @@
  * The setting is read from a store's configuration. It must not be probed with RawGetKeyTTL, because a TiKV without TTL
  * panics on that request.
  */
-import { fromUtf8 } from '@tessera/base';
+
 import { type Client, DeadlineExceededError, RegionUnavailableError } from '@tessera/client';
 import { detectApiVersion } from '@tessera/client/inventory';
 import type { RawApi } from '@tessera/codec';
+import { requestHttp } from '@tessera/pd-client/http';
 import { Debug, type GetStoreInfoResponse } from '@tessera/proto/debugpb';
 import type { Store } from '@tessera/proto/metapb';
 import { BackupError } from './backup-error.ts';
@@ -44,11 +45,10 @@ export async function readRawApi(cluster: BulkCluster): Promise<RawApi> {
 /** Returns undefined if the store has no status port, or if that port is not reachable from here. */
 async function fromConfig({ world }: Client, store: Store): Promise<RawApi | undefined> {
   if (store.statusAddress === '') return undefined;
-  const { tls } = world.credentials;
-  const url = `${tls === undefined ? 'http' : 'https'}://${store.statusAddress}/config?full=true`;
+  const options = { tls: world.credentials.tls, timeoutMs: TIMEOUT_MS };
   try {
-    const { body } = await world.env.network.request(url, { timeoutMs: TIMEOUT_MS, ...(tls && { tls }) });
-    const { server, storage }: StoreConfig = JSON.parse(fromUtf8(body));
+    const { text } = await requestHttp(world.env.network, store.statusAddress, '/config?full=true', options);
+    const { server, storage }: StoreConfig = JSON.parse(text);
     // The default status address is a loopback address, at which another store may be listening on this machine.
     if ((server?.['advertise-addr'] || server?.addr || store.address) !== store.address) return undefined;
     if (storage?.['enable-ttl'] === undefined) return undefined;

@@ -9,6 +9,7 @@
  * Tables are transactional keys: each transactional data set has its own catalog (`table/catalog.ts`). All transactional
  * keys lie in {@link ALL_KEYS}, where requests of API V1 reach their locks in either version. GC relies on that.
  */
+
 import {
   ALL_KEYS,
   concatBytes,
@@ -21,6 +22,7 @@ import {
 } from '@tessera/base';
 import { findEncodedEnd, keyspacePrefix, TIMESTAMP_BYTES } from '@tessera/codec';
 import { type KeyspaceInfo, listKeyspaces } from '@tessera/pd-client';
+import { type HttpResult, requestHttp } from '@tessera/pd-client/http';
 import type { Client } from './client.ts';
 import { RequestRejectedError } from './common/errors.ts';
 
@@ -168,19 +170,14 @@ export async function requestPd(
   method: string,
   path: string,
   body?: unknown,
-): Promise<{ readonly status: number; readonly text: string }> {
-  const { tls, token } = world.credentials;
+  timeoutMs = HTTP_TIMEOUT_MS,
+): Promise<HttpResult> {
   // This call waits for a leader.
   await pd.getMembers();
-  const response = await world.env.network.request(
-    `${tls === undefined ? 'http' : 'https'}://${pd.leaderAddress}${path}`,
-    {
-      method,
-      timeoutMs: HTTP_TIMEOUT_MS,
-      headers: token === undefined ? {} : { authorization: `Bearer ${token}` },
-      ...(tls && { tls }),
-      ...(body !== undefined && { body: JSON.stringify(body) }),
-    },
-  );
-  return { status: response.status, text: fromUtf8(response.body).trim() };
+  return requestHttp(world.env.network, pd.leaderAddress ?? '', path, {
+    ...world.credentials,
+    method,
+    body,
+    timeoutMs,
+  });
 }

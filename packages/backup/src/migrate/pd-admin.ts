@@ -1,5 +1,8 @@
 /** The part of PD's HTTP API that a migration uses. TiKV's PD and Tessera's PD both serve it. */
-import { fromUtf8, parseSize } from '@tessera/base';
+
+import { parseSize } from '@tessera/base';
+import { requestPd } from '@tessera/client/inventory';
+import { requestHttp } from '@tessera/pd-client/http';
 import { type BulkCluster, Retry } from '../bulk-cluster.ts';
 import { MigrationError } from './migration-error.ts';
 
@@ -131,7 +134,9 @@ export class PdAdmin {
   /** Reads the configuration from the status port of a store. Rejects if that is not possible. */
   async settingsOf({ address, statusAddress }: StoreInfo): Promise<Settings> {
     if (statusAddress === '') throw new Error('it has no status port');
-    const { status, text } = await this.#send(statusAddress, 'GET', '/config?full=true');
+    const { env, credentials } = this.#cluster.client.world;
+    const options = { ...credentials, timeoutMs: TIMEOUT_MS };
+    const { status, text } = await requestHttp(env.network, statusAddress, '/config?full=true', options);
     if (status !== 200) throw new Error(`${statusAddress} returned HTTP ${status}`);
     const settings = new Map(flatten(JSON.parse(text)));
     // The default status address is a loopback address, at which another store may be listening on this machine.
@@ -142,31 +147,20 @@ export class PdAdmin {
 
   /** Sends an idempotent request to the PD leader, and repeats it while PD is unavailable. */
   #request<T>(method: string, path: string, body?: unknown): Promise<T> {
-    const { pd } = this.#cluster.client;
     const what = `${method} /pd/api/v1${path}`;
     const attempt = async (): Promise<T> => {
-      const { status, text } = await pd
-        .getMembers()
-        .then(() => this.#send(pd.leaderAddress ?? '', method, `/pd/api/v1${path}`, body))
-        .catch((error: unknown) => Promise.reject(new Retry(error)));
+      const { status, text } = await requestPd(
+        this.#cluster.client,
+        method,
+        `/pd/api/v1${path}`,
+        body,
+        TIMEOUT_MS,
+      ).catch((error: unknown) => Promise.reject(new Retry(error)));
       if (status >= 200 && status < 300) return JSON.parse(text) as T;
-      if (status > 500 || (status === 500 && NOT_READY.test(text))) throw new Retry(`HTTP ${status}: ${text.trim()}`);
-      throw new MigrationError('Migration:Refused', `PD rejected ${what} with HTTP ${status}: ${text.trim()}`);
+      if (status > 500 || (status === 500 && NOT_READY.test(text))) throw new Retry(`HTTP ${status}: ${text}`);
+      throw new MigrationError('Migration:Refused', `PD rejected ${what} with HTTP ${status}: ${text}`);
     };
     return this.#cluster.retrying(`PD did not respond to ${what}`, attempt, this.#signal);
-  }
-
-  async #send(address: string, method: string, path: string, body?: unknown) {
-    const { env, credentials } = this.#cluster.client.world;
-    const { tls, token } = credentials;
-    const response = await env.network.request(`${tls === undefined ? 'http' : 'https'}://${address}${path}`, {
-      method,
-      timeoutMs: TIMEOUT_MS,
-      headers: token === undefined ? {} : { authorization: `Bearer ${token}` },
-      ...(tls && { tls }),
-      ...(body !== undefined && { body: JSON.stringify(body) }),
-    });
-    return { status: response.status, text: fromUtf8(response.body) };
   }
 }
 

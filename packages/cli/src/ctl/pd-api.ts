@@ -1,6 +1,8 @@
 /** A JSON client for PD's HTTP API, used by the administration commands. */
-import { fromUtf8, TesseraError } from '@tessera/base';
+
+import { TesseraError } from '@tessera/base';
 import type { Network } from '@tessera/env';
+import { type HttpOptions, type HttpResult, requestHttp } from '@tessera/pd-client/http';
 import type { Command } from 'commander';
 import { parseEndpoints } from '../options.ts';
 import { json, print } from '../terminal.ts';
@@ -12,7 +14,7 @@ import {
   type Target,
   timeoutOf,
   tlsOptions,
-  tokenHeader,
+  tokenOf,
 } from './session.ts';
 
 const V1 = '/pd/api/v1';
@@ -30,13 +32,12 @@ class RefusedError extends TesseraError {
 
 export class PdApi {
   readonly #options: CtlOptions;
-  /** The network on which PD and the stores are reachable. */
-  readonly network: Network;
+  readonly #network: Network;
   /** The member that responded last. It is tried first, so an unreachable member delays a command only once. */
   #lastEndpoint: string | undefined;
 
   constructor({ options, env }: Target) {
-    this.network = env.network;
+    this.#network = env.network;
     this.#options = options;
   }
 
@@ -58,19 +59,22 @@ export class PdApi {
   /** Reads `storage.api-version` from the status port of a store. Returns undefined if that is not possible. */
   async apiVersionOfStores(): Promise<1 | 2 | undefined> {
     type Stores = { stores: readonly { store: { status_address?: string; state_name: string } }[] };
-    const tls = tlsOptions(this.#options);
+    const options = { ...this.#httpOptions(), timeoutMs: STATUS_TIMEOUT_MS };
     try {
       const { stores } = await this.get<Stores>('/stores');
       const found = stores.find(({ store }) => store.state_name === 'Up' && store.status_address);
-      if (found === undefined) return undefined;
-      const url = `${tls === undefined ? 'http' : 'https'}://${found.store.status_address}/config`;
-      const headers = tokenHeader(this.#options);
-      const { body } = await this.network.request(url, { timeoutMs: STATUS_TIMEOUT_MS, headers, ...(tls && { tls }) });
-      const version = (JSON.parse(fromUtf8(body)) as { storage?: Record<string, unknown> }).storage?.['api-version'];
+      if (found?.store.status_address === undefined) return undefined;
+      const { text } = await requestHttp(this.#network, found.store.status_address, '/config', options);
+      const version = (JSON.parse(text) as { storage?: Record<string, unknown> }).storage?.['api-version'];
       return version === 1 || version === 2 ? version : undefined;
     } catch {
       return undefined;
     }
+  }
+
+  /** Sends a request to the status port of a store. */
+  requestStore(address: string, method: string, path: string): Promise<HttpResult> {
+    return requestHttp(this.#network, address, path, { ...this.#httpOptions(), method });
   }
 
   get<T>(path: string): Promise<T> {
@@ -91,36 +95,30 @@ export class PdApi {
 
   /** Tries the endpoints in order until one responds. That response is final, even if it is an error. */
   async #request<T>(method: string, path: string, body?: unknown): Promise<T> {
-    const tls = tlsOptions(this.#options);
-    const timeoutMs = timeoutOf(this.#options);
+    const options = { ...this.#httpOptions(), method, body };
+    const target = path.startsWith('/pd/') ? path : V1 + path;
     let failure: unknown;
     const endpoints = new Set([
       ...(this.#lastEndpoint === undefined ? [] : [this.#lastEndpoint]),
       ...parseEndpoints(this.#options.pd),
     ]);
     for (const endpoint of endpoints) {
-      const base = /^https?:\/\//.test(endpoint) ? endpoint : `${tls === undefined ? 'http' : 'https'}://${endpoint}`;
-      const response = await this.network
-        .request(`${base}${path.startsWith('/pd/') ? '' : V1}${path}`, {
-          method,
-          timeoutMs,
-          headers: tokenHeader(this.#options),
-          ...(tls === undefined ? {} : { tls }),
-          ...(body === undefined ? {} : { body: JSON.stringify(body) }),
-        })
-        .catch((error: unknown) => {
-          failure ??= error;
-          return undefined;
-        });
+      const response = await requestHttp(this.#network, endpoint, target, options).catch((error: unknown) => {
+        failure ??= error;
+        return undefined;
+      });
       if (response === undefined) continue;
       this.#lastEndpoint = endpoint;
-      return this.#read<T>(path, response.status, response.body);
+      return this.#read<T>(path, response);
     }
     throw failure;
   }
 
-  #read<T>(path: string, status: number, body: Uint8Array): T {
-    const text = fromUtf8(body);
+  #httpOptions(): HttpOptions {
+    return { tls: tlsOptions(this.#options), token: tokenOf(this.#options), timeoutMs: timeoutOf(this.#options) };
+  }
+
+  #read<T>(path: string, { status, text }: HttpResult): T {
     let value: unknown;
     try {
       value = text === '' ? undefined : JSON.parse(text, keepExact as Parameters<typeof JSON.parse>[1]);

@@ -61,12 +61,6 @@ export function tokenOf({ tokenFile }: Pick<CtlOptions, 'tokenFile'>): string | 
   return text?.trim() || undefined;
 }
 
-/** Returns the HTTP header that carries the authentication token, if there is one. */
-export function tokenHeader(options: Pick<CtlOptions, 'tokenFile'>): Record<string, string> {
-  const token = tokenOf(options);
-  return token === undefined ? {} : { authorization: `Bearer ${token}` };
-}
-
 export function tlsOptions({
   caPath,
   certPath,

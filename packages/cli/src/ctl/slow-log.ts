@@ -1,11 +1,11 @@
 /** `ctl slow-log`: merges the slow logs of all stores. */
-import { fromUtf8, TesseraError } from '@tessera/base';
+import { TesseraError } from '@tessera/base';
 import { Command } from 'commander';
 import { parsePositive } from '../options.ts';
 import { json, print, terminal } from '../terminal.ts';
 import { table } from './listing.ts';
 import { withPd } from './pd-api.ts';
-import { isJson, timeoutOf, tlsOptions, tokenHeader } from './session.ts';
+import { isJson } from './session.ts';
 
 /** An entry in a store's response to `GET /slow-log`. */
 interface SlowJson {
@@ -31,21 +31,14 @@ export function slowLogCommand(): Command {
       withPd(command, async (api, options) => {
         const since = Date.now() - parsePositive('--minutes', minutes) * 60_000;
         const most = parsePositive('--limit', limit);
-        const { network } = api;
-        const tls = tlsOptions(options);
         const { stores } = await api.get<StoresJson>('/stores');
         let failed = 0;
         const asked = stores.map(async ({ store: { id, status_address: address = '' } }) => {
           if (address === '') return [];
-          const url = `${tls === undefined ? 'http' : 'https'}://${address}/slow-log?since=${since}&limit=${most}`;
           try {
-            const { status, body } = await network.request(url, {
-              timeoutMs: timeoutOf(options),
-              headers: tokenHeader(options),
-              ...(tls && { tls }),
-            });
-            if (status !== 200) throw new Error(fromUtf8(body) || `status ${status}`);
-            return (JSON.parse(fromUtf8(body)) as SlowJson[]).map((request) => ({ store: id, ...request }));
+            const { status, text } = await api.requestStore(address, 'GET', `/slow-log?since=${since}&limit=${most}`);
+            if (status !== 200) throw new Error(text || `status ${status}`);
+            return (JSON.parse(text) as SlowJson[]).map((request) => ({ store: id, ...request }));
           } catch (error) {
             terminal.err(`store ${id}: ${error instanceof Error ? error.message : String(error)}\n`);
             failed++;

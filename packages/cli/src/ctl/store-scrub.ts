@@ -1,12 +1,12 @@
 /** `ctl store scrub` and `ctl store accept-loss`, which use the `/repair` routes of a store's status port. */
-import { describeError, formatSize, fromUtf8, silentLogger, TesseraError } from '@tessera/base';
+import { describeError, formatSize, silentLogger, TesseraError } from '@tessera/base';
 import { sleep } from '@tessera/env';
 import { createNodeEnv } from '@tessera/env/node';
 import { Command } from 'commander';
 import { parseId } from '../options.ts';
 import { json, print, terminal } from '../terminal.ts';
 import { withPd } from './pd-api.ts';
-import { isJson, timeoutOf, tlsOptions, tokenHeader } from './session.ts';
+import { isJson } from './session.ts';
 
 const POLL_MS = 250;
 const PROGRESS_MS = 2000;
@@ -53,8 +53,6 @@ function withStores(
   work: (stores: readonly StatusPort[], asJson: boolean) => Promise<void>,
 ): Promise<void> {
   return withPd(command, async (api, options) => {
-    const { network } = api;
-    const tls = tlsOptions(options);
     const known = (await api.get<StoresJson>('/stores')).stores.map(({ store }) => store).sort((a, b) => a.id - b.id);
     const chosen = known.filter(({ id }) => named === undefined || id === named);
     if (named !== undefined && chosen.length === 0) {
@@ -68,13 +66,12 @@ function withStores(
           throw new TesseraError('CLI:NoAnswer', `store ${id}: ${why}`);
         };
         if (address === '') fail('it has no status port; set server.status-addr');
-        const url = `${tls === undefined ? 'http' : 'https'}://${address}${path}`;
-        const { status, body } = await network
-          .request(url, { method, timeoutMs: timeoutOf(options), headers: tokenHeader(options), ...(tls && { tls }) })
+        const { status, text } = await api
+          .requestStore(address, method, path)
           .catch((error: unknown) => fail(describeError(error)));
         if (status === 404) fail('it does not support this command, which requires Tessera 0.3.0 or later');
-        if (status !== 200) fail(fromUtf8(body) || `status ${status}`);
-        return JSON.parse(fromUtf8(body)) as T;
+        if (status !== 200) fail(text || `status ${status}`);
+        return JSON.parse(text) as T;
       },
     }));
     await work(ports, isJson(options));
