@@ -73,6 +73,8 @@ export async function commandChecker(): Promise<(command: CommandLine) => Promis
       await program.parseAsync([...args], { from: 'user' });
       return undefined;
     } catch (error) {
+      // The profile is read after the line has been parsed.
+      if (String(error).includes('cannot read the profile')) return undefined;
       if (!(error instanceof CommanderError)) throw error;
       const isName = isMention && ['commander.missingArgument', 'commander.help'].includes(error.code);
       // An uppercase word such as `N` is a placeholder for the reader to fill in.

@@ -11,8 +11,8 @@ import { TesseraError } from '@tessera/base';
 import { kindOfStore } from '@tessera/store/kinds';
 import { Command, Option } from 'commander';
 import { type DatabaseOptions, withDatabase } from './bulk/database.ts';
+import { addConnectionOptions } from './connection-options.ts';
 import { table } from './ctl/listing.ts';
-import { TOKEN_FILE_HELP } from './ctl/session.ts';
 import { parseWord } from './options.ts';
 import { json, print, terminal, visible } from './terminal.ts';
 
@@ -46,13 +46,9 @@ export function migrateCommand(): Command {
   const add = (name: string, description: string, options: readonly Option[], action: Action): void => {
     const subcommand = command.command(name).description(description);
     for (const option of options) subcommand.addOption(option);
-    subcommand
-      .option('--pd <endpoints>', 'comma-separated placement driver (PD) endpoints', '127.0.0.1:2379')
-      .option('--ca-path <file>', 'CA certificate of the cluster (PEM); enables TLS')
-      .option('--cert-path <file>', 'client certificate for mutual TLS (PEM)')
-      .option('--key-path <file>', 'private key of the client certificate (PEM)')
-      .option('--token-file <file>', TOKEN_FILE_HELP)
-      .action((flags: Flags) => withMigration(flags, action, name === 'run' || name === 'reverse'));
+    addConnectionOptions(subcommand).action((flags: Flags) =>
+      withMigration(flags, action, name === 'run' || name === 'reverse'),
+    );
   };
   add('check', 'check versions, settings and capacity without changing anything', [to(), ignore(), asJson()], check);
   add(

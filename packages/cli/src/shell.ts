@@ -6,18 +6,18 @@ import { inspect } from 'node:util';
 import { TesseraError } from '@tessera/base';
 import type { Database } from '@tessera/kv';
 import { Command } from 'commander';
-import { TOKEN_FILE_HELP, tlsOptions, tokenOf } from './ctl/session.ts';
+import { addCredentialOptions, applyProfile, type CredentialFlags } from './connection-options.ts';
+import { tlsOptions, tokenOf } from './ctl/session.ts';
 import { UsageError } from './failure.ts';
 import { print, terminal } from './terminal.ts';
 
-interface ShellOptions {
+interface ShellOptions extends CredentialFlags {
   readonly namespace?: string;
   readonly keyspace?: string;
   readonly create?: boolean;
-  readonly caPath?: string;
-  readonly certPath?: string;
-  readonly keyPath?: string;
-  readonly tokenFile?: string;
+  /** Only a profile sets these two. */
+  readonly pd?: string;
+  readonly apiVersion?: string;
 }
 
 const DEPTH = 6;
@@ -28,26 +28,28 @@ Press Tab to complete a name, and Ctrl-D to exit.
 `;
 
 export function shellCommand(): Command {
-  return new Command('shell')
+  return addCredentialOptions(new Command('shell'))
     .description(
       'Open a JavaScript REPL with a database as `db`. Top-level await is supported. Piped input runs as one script.',
     )
     .argument(
       '[location]',
-      'the directory of an embedded database, :memory:, or a cluster URL',
-      'tessera://127.0.0.1:2379',
+      'the directory of an embedded database, :memory:, or a cluster URL (default: the cluster of the profile, or tessera://127.0.0.1:2379)',
     )
     .option('--namespace <name>', 'namespace of the entries, locks and queues (default: "default")')
     .option('--keyspace <name>', 'keyspace, which selects API V2')
     .option('--create', 'create the embedded database if the directory contains none')
-    .option('--ca-path <file>', 'CA certificate of the cluster (PEM); enables TLS')
-    .option('--cert-path <file>', 'client certificate for mutual TLS (PEM)')
-    .option('--key-path <file>', 'private key of the client certificate (PEM)')
-    .option('--token-file <file>', TOKEN_FILE_HELP)
     .action(runShell);
 }
 
-async function runShell(location: string, options: ShellOptions): Promise<void> {
+async function runShell(given: string | undefined, flags: ShellOptions, command: Command): Promise<void> {
+  const hosts = /^(?!file:)\w{2,}:\/\/([^/?]*)/.exec(given ?? '')?.[1];
+  if (given === undefined || hosts !== undefined) await applyProfile(command, hosts?.split(','));
+  else if (flags.profile !== undefined) {
+    throw new UsageError(`--profile applies to a cluster and cannot be used with ${given}`);
+  }
+  const options = command.opts<ShellOptions>();
+  const location = given ?? urlOf(options.pd ?? '127.0.0.1:2379');
   // A misspelled directory would otherwise look like an empty database.
   if (options.create !== true && !/^(?!file:)\w{2,}:\/\/|^:memory:$/.test(location)) {
     const marker = location.startsWith('file:') ? new URL(`${location}/store`) : join(location, 'store');
@@ -58,7 +60,10 @@ async function runShell(location: string, options: ShellOptions): Promise<void> 
     }
   }
   const { open } = await import('@tessera/kv');
-  const { namespace, keyspace } = options;
+  const { namespace } = options;
+  const inherited = options.keyspace ?? (options.apiVersion === '2' ? 'DEFAULT' : undefined);
+  const keyspace =
+    /[?&]keyspace=/.test(location) && command.getOptionValueSource('keyspace') !== 'cli' ? undefined : inherited;
   // Inspecting a database must not remove old versions that its application has chosen to keep.
   const keepVersionsMs = Infinity;
   await using db = await open(location, {
@@ -69,6 +74,10 @@ async function runShell(location: string, options: ShellOptions): Promise<void> 
     token: tokenOf(options),
   });
   await (process.stdin.isTTY ? interact(db) : runScript(db));
+}
+
+function urlOf(endpoints: string): string {
+  return `${endpoints.startsWith('https:') ? 'https' : 'tessera'}://${endpoints.replace(/https?:\/\/|\//g, '')}`;
 }
 
 function interact(db: Database): Promise<void> {

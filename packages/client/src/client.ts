@@ -20,6 +20,7 @@ import { type KeySpace, TXN_V1_KEYS, V1_KEYS, v2Keys } from './common/key-space.
 import { OptionCheck } from './common/option-check.ts';
 import { connectError, connectPd } from './connect-pd.ts';
 import type { Inspector } from './inspector.ts';
+import { applyProfile } from './profile.ts';
 import { RawClient } from './raw/raw-client.ts';
 import { DirectConnection } from './routing/direct-connection.ts';
 import { type Bytes, rangeToDelete } from './routing/key-arguments.ts';
@@ -57,10 +58,12 @@ import type { Change } from './watch/change.ts';
 import { type WatchContext, watchTxn } from './watch/open-watch.ts';
 import type { Watch, WatchOptions } from './watch/watch.ts';
 
-/** Options of {@link connect}. Only `pdEndpoints` is required. */
+/** Options of {@link connect}. Only `pdEndpoints` is required, unless a profile supplies it. */
 export interface ConnectOptions {
   /** The addresses of one or more placement driver (PD) members, as `host:port` or `http(s)://host:port`. */
   readonly pdEndpoints: readonly string[];
+  /** The path of a connection profile. Its endpoints, credentials and keyspace are defaults for the other options. */
+  readonly profile?: string;
   /** Enables TLS for every connection, with fixed certificates or with a `material` function that returns them. */
   readonly tls?: TlsOptions | TlsCertificates;
   /**
@@ -124,6 +127,7 @@ const DEFAULT_TIMEOUT_MS = 20_000;
 const DEFAULT_KEYSPACE = 'DEFAULT';
 const CONNECT_OPTIONS = new OptionCheck<ConnectOptions>({
   pdEndpoints: true,
+  profile: true,
   tls: true,
   token: true,
   apiVersion: true,
@@ -141,8 +145,15 @@ const CONNECT_OPTIONS = new OptionCheck<ConnectOptions>({
   env: true,
 });
 
-/** Connects to a cluster. Waits up to `timeoutMs` for a PD leader, and rejects with {@link ClientError}. */
-export async function connect(options: ConnectOptions): Promise<Client> {
+/**
+ * Connects to a cluster. Without `pdEndpoints` and `profile`, it uses the profile that the environment variable
+ * `TESSERA_PROFILE` names. Waits up to `timeoutMs` for a PD leader, and rejects with {@link ClientError}.
+ */
+export async function connect(given: Partial<ConnectOptions> = {}): Promise<Client> {
+  const isObject = typeof given === 'object' && given !== null && !Array.isArray(given);
+  // An application that sets `pdEndpoints` to undefined by mistake must not reach the variable's cluster.
+  const usesProfile = isObject && (given.profile !== undefined || !('pdEndpoints' in given));
+  const options = usesProfile ? await applyProfile(given) : (given as ConnectOptions);
   if (typeof options?.pdEndpoints !== 'object' || options.pdEndpoints === null) {
     throw new InvalidArgumentError("connect needs a list of PD endpoints, as in { pdEndpoints: ['127.0.0.1:2379'] }");
   }

@@ -1,6 +1,7 @@
 /** The TypeScript client of Tessera and TiKV. */
 export { Client, type ClientEnv, type ConnectOptions, connect } from './client.ts';
 export * from './common/errors.ts';
+export { loadProfile, type ProfileOptions } from './profile.ts';
 export type { AtomicBatch, AtomicResult } from './raw/raw-atomic.ts';
 export type { RawClient } from './raw/raw-client.ts';
 export type { Checksum, CompareAndSwapResult } from './raw/raw-commands.ts';

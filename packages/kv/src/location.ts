@@ -1,14 +1,28 @@
 /** Parses the first argument of `open`. */
 import { fileURLToPath } from 'node:url';
 import { InvalidArgumentError } from '@tessera/client';
+import { defaultProfilePath } from '@tessera/client/profile';
 import { show } from './options.ts';
 
 export type Location =
   | { readonly kind: 'memory' }
   | { readonly kind: 'directory'; readonly path: string }
-  | { readonly kind: 'cluster'; readonly endpoints: string[]; readonly keyspace?: string; readonly namespace?: string };
+  /** Without `endpoints`, a connection profile names the cluster. */
+  | {
+      readonly kind: 'cluster';
+      readonly endpoints?: string[];
+      readonly keyspace?: string;
+      readonly namespace?: string;
+    };
 
 const EXPECTED = "expected a directory, ':memory:', or a URL such as tessera://127.0.0.1:2379";
+
+export function profileLocation(profile = defaultProfilePath()): Location {
+  if (profile !== undefined) return { kind: 'cluster' };
+  throw new InvalidArgumentError(
+    `open: ${EXPECTED}, or a connection profile in the option profile or the environment variable TESSERA_PROFILE`,
+  );
+}
 
 export function parseLocation(location: string | URL): Location {
   const text: unknown = location instanceof URL ? location.href : location;

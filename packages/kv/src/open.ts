@@ -8,7 +8,7 @@ import { type Env, InlineHelpers } from '@tessera/env';
 import { createApplicationEnv, holdProcess } from '@tessera/env/application';
 import { warnProgram } from '@tessera/env/node';
 import { Database } from './database.ts';
-import { type Location, parseLocation } from './location.ts';
+import { type Location, parseLocation, profileLocation } from './location.ts';
 import { ANY, checkOptions, DURATION, FUNCTION, given, NAME, type Rules, SIGNAL } from './options.ts';
 import { AutoScope } from './scope.ts';
 import { sweep } from './sweeper.ts';
@@ -34,6 +34,11 @@ export interface OpenOptions {
   readonly keepVersionsMs?: number | undefined;
   /** Rejects every other attempt to open the directory, instead of sharing the database with it. Default: false. */
   readonly exclusive?: boolean | undefined;
+  /**
+   * The path of a connection profile, which supplies the endpoints, credentials and keyspace of a cluster. A URL and the
+   * other options override its values. It cannot be combined with a directory.
+   */
+  readonly profile?: string | undefined;
   /** Enables TLS for the connections to a cluster. */
   readonly tls?: ConnectOptions['tls'] | undefined;
   /** The authentication token for a cluster. */
@@ -62,6 +67,7 @@ const OPEN: Rules<OpenOptions> = {
   keepVersionsMs: (value) =>
     typeof value === 'number' && value >= KEEP_MS ? undefined : `at least ${KEEP_MS} (10 minutes)`,
   exclusive: (value) => (typeof value === 'boolean' ? undefined : 'true or false'),
+  profile: NAME,
   tls: ANY,
   token: NAME,
   storeConfig: ANY,
@@ -81,9 +87,19 @@ const KEEP_MS = 10 * 60_000;
  * An idle database does not keep the process alive, and no acknowledged write is lost if the process exits without
  * calling `close`.
  */
-export async function open(location: string | URL, options: OpenOptions = {}): Promise<Database> {
+export function open(location: string | URL, options?: OpenOptions): Promise<Database>;
+/** Opens the cluster of a connection profile: `options.profile`, or else the environment variable `TESSERA_PROFILE`. */
+export function open(options?: OpenOptions): Promise<Database>;
+export async function open(...args: readonly unknown[]): Promise<Database> {
+  // `open(undefined)` is usually an unset variable. It is an error, and does not select the profile.
+  const hasLocation = args.length > 0 && Object.prototype.toString.call(args[0]) !== '[object Object]';
+  if (!hasLocation && args.length > 1) parseLocation(args[0] as string);
+  const [options = {}] = args.slice(hasLocation ? 1 : 0) as OpenOptions[];
   checkOptions('open', options, OPEN);
-  const target = parseLocation(location);
+  const target = hasLocation ? parseLocation(args[0] as string | URL) : profileLocation(options.profile);
+  if (options.profile !== undefined && target.kind !== 'cluster') {
+    throw new InvalidArgumentError('open: a profile describes a cluster, so it cannot be used with a local database');
+  }
   const namespace = setting('namespace', target, options) ?? 'default';
   const layout = new Layout(namespace);
   const env = options.env ?? createApplicationEnv(target.kind !== 'cluster');
@@ -124,8 +140,10 @@ async function openClient(
   const { timeoutMs, signal, tls, token, storeConfig, keepVersionsMs = KEEP_MS, exclusive = false } = options;
   const keyspace = setting('keyspace', target, options);
   const common = given({ timeoutMs, signal, keyspace, apiVersion: keyspace === undefined ? undefined : (2 as const) });
-  if (target.kind === 'cluster')
-    return await connect({ pdEndpoints: target.endpoints, env, ...common, ...given({ tls, token }) });
+  if (target.kind === 'cluster') {
+    const { endpoints: pdEndpoints } = target;
+    return await connect({ env, ...common, ...given({ pdEndpoints, profile: options.profile, tls, token }) });
+  }
   const { openEmbedded } = await import('@tessera/embedded');
   const embedded = {
     ...common,

@@ -7,7 +7,8 @@ import type { Client } from '@tessera/client';
 import { createNodeEnv } from '@tessera/env/node';
 import { type Command, Option } from 'commander';
 import { connectDetecting, type KeyKind } from '../connect-detecting.ts';
-import { TOKEN_FILE_HELP, tlsOptions, tokenOf } from '../ctl/session.ts';
+import { addConnectionOptions } from '../connection-options.ts';
+import { tlsOptions, tokenOf } from '../ctl/session.ts';
 import { UsageError } from '../failure.ts';
 import { openDirectory } from '../open-directory.ts';
 import { KEYSPACE_HELP, keysOf, parseEndpoints } from '../options.ts';
@@ -37,8 +38,7 @@ export interface DatabaseOptions {
 }
 
 export function withDatabaseOptions(command: Command): Command {
-  return command
-    .option('--pd <endpoints>', 'comma-separated placement driver (PD) endpoints', '127.0.0.1:2379')
+  return addConnectionOptions(command)
     .option('--embedded <directory>', 'use an embedded database instead of a cluster')
     .addOption(
       new Option(
@@ -46,11 +46,7 @@ export function withDatabaseOptions(command: Command): Command {
         'API version (default: detected, but 1 for a transactional import into a cluster)',
       ).choices(['1', '2']),
     )
-    .option('--keyspace <name>', KEYSPACE_HELP)
-    .option('--ca-path <file>', 'CA certificate of the cluster (PEM); enables TLS')
-    .option('--cert-path <file>', 'client certificate for mutual TLS (PEM)')
-    .option('--key-path <file>', 'private key of the client certificate (PEM)')
-    .option('--token-file <file>', TOKEN_FILE_HELP);
+    .option('--keyspace <name>', KEYSPACE_HELP);
 }
 
 /**

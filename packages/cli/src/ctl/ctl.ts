@@ -1,9 +1,9 @@
 /** `tessera ctl`: administers a running cluster and reads and writes raw keys, using the public client. */
 import { Command, Option } from 'commander';
+import { addConnectionOptions } from '../connection-options.ts';
 import { apiVersionOption, KEYSPACE_HELP } from '../options.ts';
 import { addSubcommands, type Subcommands } from '../subcommands.ts';
-import { checkGlobalOptions } from './global-options.ts';
-import { TOKEN_FILE_HELP } from './session.ts';
+import { checkGlobalOptions, isOffline } from './global-options.ts';
 
 const SUBCOMMANDS: Subcommands = {
   member: async () => (await import('./member.ts')).memberCommand(),
@@ -35,19 +35,14 @@ const SUBCOMMANDS: Subcommands = {
 
 /** `argv` holds the arguments after `ctl`. */
 export function ctlCommand(argv: readonly string[]): Promise<Command> {
-  const ctl = new Command('ctl')
+  const ctl = addConnectionOptions(new Command('ctl'), (command) => !isOffline(command))
     .description('administer a cluster, read and write raw keys, and inspect the data files of a store')
-    .option('--pd <endpoints>', 'comma-separated placement driver (PD) endpoints', '127.0.0.1:2379')
     .option('--embedded <directory>', 'use an embedded database instead of a cluster')
     .addOption(new Option('--format <format>', 'output format').choices(['table', 'json']).default('table'))
     .option('--json', 'short for --format json')
     .option('--timeout <seconds>', 'request timeout in seconds', '10')
     .addOption(apiVersionOption())
     .option('--keyspace <name>', KEYSPACE_HELP)
-    .option('--ca-path <file>', 'CA certificate of the cluster (PEM); enables TLS')
-    .option('--cert-path <file>', 'client certificate for mutual TLS (PEM)')
-    .option('--key-path <file>', 'private key of the client certificate (PEM)')
-    .option('--token-file <file>', TOKEN_FILE_HELP)
     .hook('preAction', checkGlobalOptions);
   return addSubcommands(ctl, SUBCOMMANDS, argv);
 }

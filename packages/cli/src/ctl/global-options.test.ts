@@ -90,6 +90,7 @@ test('ctl table check: applies every global option to a cluster, and rejects con
     // Tables of API V1 are outside all keyspaces.
     '--api-version': ['1', /There are no tables/],
     '--keyspace': ['missing', /keyspace/i],
+    '--profile': ['missing.toml', /missing\.toml/],
     '--ca-path': ['missing.pem', /missing\.pem/],
     '--cert-path': ['missing.pem', /must be used together/],
     '--key-path': ['missing.pem', /must be used together/],

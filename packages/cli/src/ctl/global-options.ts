@@ -23,20 +23,31 @@ const OFFLINE_COMMANDS = ['sst', 'blob', 'manifest', 'raft-log', 'encryption-met
 const CLUSTER_OPTIONS = ['pd', 'caPath', 'certPath', 'keyPath', 'tokenFile'];
 const OUTPUT_OPTIONS = ['format', 'json'];
 
+/** Returns the words after `ctl` that name `command`. */
+function pathOf(command: Command): string {
+  const { parent } = command;
+  return parent === null || parent.name() === 'ctl' ? command.name() : `${pathOf(parent)} ${command.name()}`;
+}
+
+export function isOffline(command: Command): boolean {
+  return OFFLINE_COMMANDS.includes(pathOf(command).split(' ')[0] ?? '');
+}
+
 /** Runs before the action of every subcommand of `ctl`. */
 export function checkGlobalOptions(ctl: Command, command: Command): void {
-  const names: string[] = [];
-  for (let each: Command | null = command; each !== null && each !== ctl; each = each.parent)
-    names.unshift(each.name());
-  const path = names.join(' ');
+  const path = pathOf(command);
   const isAmong = (commands: readonly string[]): boolean => commands.some((name) => `${path} `.startsWith(`${name} `));
   const given = ctl.options.filter((option) => ctl.getOptionValueSource(option.attributeName()) === 'cli');
   const { keyspace, apiVersion } = ctl.opts<{ keyspace?: string; apiVersion: string }>();
   if (keyspace !== undefined && !isAmong(KEYSPACE_COMMANDS)) {
-    throw new UsageError(
-      `ctl ${path} does not support --keyspace, so nothing was done: remove the option (it applies to ` +
-        `${KEYSPACE_COMMANDS.join(', ')})`,
-    );
+    // A profile's keyspace is a default for the commands that have keys.
+    if (ctl.getOptionValueSource('keyspace') === 'cli')
+      throw new UsageError(
+        `ctl ${path} does not support --keyspace, so nothing was done: remove the option (it applies to ` +
+          `${KEYSPACE_COMMANDS.join(', ')})`,
+      );
+    for (let each: Command | null = command; each !== null; each = each.parent)
+      each.setOptionValue('keyspace', undefined);
   }
   if (keyspace !== undefined && apiVersion === '1' && given.some(({ long }) => long === '--api-version')) {
     throw new UsageError(`--keyspace ${keyspace} contradicts --api-version 1: only API version 2 has keyspaces`);
@@ -47,7 +58,7 @@ export function checkGlobalOptions(ctl: Command, command: Command): void {
   }
   // Wrapper scripts pass the connection options to every command, and they cannot change what a file contains.
   const unused = given.filter((option) => !OUTPUT_OPTIONS.includes(option.attributeName()));
-  if (isAmong(OFFLINE_COMMANDS) && unused.length > 0) {
+  if (isOffline(command) && unused.length > 0) {
     terminal.err(
       `tessera: ctl ${path} reads local files and does not use ${unused.map(({ long }) => long).join(', ')}\n`,
     );

@@ -4,6 +4,7 @@ import type { Client, ClientEnv, ConnectOptions } from '@tessera/client';
 import type { TlsOptions } from '@tessera/env';
 import type { Command } from 'commander';
 import { connectDetecting, type KeyKind } from '../connect-detecting.ts';
+import type { CredentialFlags } from '../connection-options.ts';
 import { UsageError } from '../failure.ts';
 import { commandLine } from '../hint.ts';
 import { readInput } from '../input.ts';
@@ -12,7 +13,7 @@ import { keysOf, parseEndpoints } from '../options.ts';
 /** The client for PD's gRPC services. */
 export type PdClient = Client['pd'];
 
-export interface CtlOptions {
+export interface CtlOptions extends CredentialFlags {
   readonly pd: string;
   readonly embedded?: string;
   readonly format: 'table' | 'json';
@@ -20,10 +21,6 @@ export interface CtlOptions {
   readonly timeout: string;
   readonly apiVersion: string;
   readonly keyspace?: string;
-  readonly caPath?: string;
-  readonly certPath?: string;
-  readonly keyPath?: string;
-  readonly tokenFile?: string;
 }
 
 export function isJson({ format, json: wanted }: CtlOptions): boolean {
@@ -32,14 +29,17 @@ export function isJson({ format, json: wanted }: CtlOptions): boolean {
 
 /** Returns a ready-to-run `ctl` command line for the same cluster. */
 export function ctlLine(options: CtlOptions, ...words: readonly string[]): string {
-  const { pd, embedded, caPath, certPath, keyPath, tokenFile, keyspace } = options;
-  const apiVersion = options.apiVersion === '1' ? undefined : options.apiVersion;
+  const own = Object.entries(options).filter(([name]) => !options.fromProfile?.includes(name));
+  const flags: Partial<CtlOptions> = Object.fromEntries(own);
+  const { pd, embedded, profile, caPath, certPath, keyPath, tokenFile, keyspace } = flags;
+  const target = embedded === undefined ? { '--profile': profile, '--pd': pd } : { '--embedded': embedded };
+  const apiVersion = flags.apiVersion === '1' ? undefined : flags.apiVersion;
   const keys = { '--api-version': apiVersion, '--keyspace': keyspace };
   const files = { '--ca-path': caPath, '--cert-path': certPath, '--key-path': keyPath, '--token-file': tokenFile };
-  const more = Object.entries({ ...keys, ...files }).flatMap(([flag, path]) =>
+  const more = Object.entries({ ...target, ...keys, ...files }).flatMap(([flag, path]) =>
     path === undefined ? [] : [flag, path],
   );
-  return commandLine(['ctl', ...(embedded === undefined ? ['--pd', pd] : ['--embedded', embedded]), ...more, ...words]);
+  return commandLine(['ctl', ...more, ...words]);
 }
 
 /** Returns `--timeout` in milliseconds. */
@@ -48,9 +48,6 @@ export function timeoutOf({ timeout }: CtlOptions): number {
   if (timeoutMs > 0) return timeoutMs;
   throw new UsageError(`--timeout must be a positive number of seconds, got "${timeout}"`);
 }
-
-export const TOKEN_FILE_HELP =
-  'file with the authentication token, for clusters with security.users enabled (default: $TESSERA_TOKEN)';
 
 /**
  * Returns the authentication token, or undefined if there is none. It is read from a file or the environment, never
