@@ -21,15 +21,15 @@ export function onPeers(change: (peer: Peer, store: RaftStore) => void): () => v
 /** Makes a leader use this lease even if its voters report a shorter election timeout. */
 export function leaseOf(leaseMs: number): (peer: Peer) => void {
   return (peer) => {
-    const keepTime = peer.keepTime.bind(peer);
-    peer.keepTime = (others) => {
-      const lying = Object.create(others, {
+    const updateTimeouts = peer.updateTimeouts.bind(peer);
+    peer.updateTimeouts = (remoteStores) => {
+      const lying = Object.create(remoteStores, {
         leaseMs: { value: () => leaseMs },
-        electionMs: { value: others.electionMs.bind(others) },
-        graceMs: { value: others.graceMs.bind(others) },
-        kindOf: { value: others.kindOf.bind(others) },
+        electionMs: { value: remoteStores.electionMs.bind(remoteStores) },
+        graceMs: { value: remoteStores.graceMs.bind(remoteStores) },
+        kindOf: { value: remoteStores.kindOf.bind(remoteStores) },
       });
-      keepTime(lying);
+      updateTimeouts(lying);
     };
   };
 }

@@ -35,16 +35,16 @@ export const MUTANTS: readonly Mutant[] = [
     scenario: 'paces',
     // Leaders shorten their leases and voters lengthen their timeouts. Each safeguard hides the loss of the other.
     apply: () =>
-      onPeers((_, { others }) => {
-        others.leaseMs = (_region, own) => own;
-        others.electionMs = (_region, own) => own;
+      onPeers((_, { remoteStores }) => {
+        remoteStores.leaseMs = (_region, own) => own;
+        remoteStores.electionMs = (_region, own) => own;
       }),
   },
   {
     name: 'tikv-is-ours',
     what: 'a store takes one of TiKV for one of its own kind',
     scenario: 'guests',
-    apply: () => onPeers((_, { others }) => void (others.kindOf = () => 'current')),
+    apply: () => onPeers((_, { remoteStores }) => void (remoteStores.kindOf = () => 'current')),
   },
   {
     name: 'lease-for-ever',

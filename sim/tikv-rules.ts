@@ -66,7 +66,7 @@ function asBatchFromTikv(msgs: readonly RaftMessage[]): readonly RaftMessage[] {
 }
 
 function flawOf({ regionId, regionEpoch, extraMsg, message }: RaftMessage): string | undefined {
-  if (regionId === 0) return 'a greeting';
+  if (regionId === 0) return 'a liveness heartbeat';
   if (regionEpoch === undefined) return 'a message without an epoch, which is dropped';
   if (extraMsg?.type === ExtraMessageType.MsgRejectRaftLogCausedByMemoryUsage) return 'a message that ends its process';
   if (message === undefined) return undefined;

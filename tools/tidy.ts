@@ -30,6 +30,11 @@ const FORBIDDEN: readonly { readonly pattern: RegExp; readonly why: string; read
     why: 'ambient things come through the ports',
     except: /^(tools|tests|bench|examples)\/|\.test\.ts$/,
   },
+  {
+    pattern: /\bRaftStore\b/,
+    why: 'this class exposes its peers; use openRaftStore and RaftStoreApi',
+    except: /^(?!packages\/)|^packages\/raftstore\//,
+  },
   { pattern: PARAPHRASES, why: USE_STANDARD_TERM },
   {
     pattern: /\b([d]earer|[m]end(s|ed)?)\b/i,

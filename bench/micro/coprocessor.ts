@@ -209,7 +209,7 @@ export async function run(wanted: readonly string[]): Promise<Row[]> {
           ranges: [{ start: keyOf(0), end: keyOf(ROWS + 1) }],
           reader: rows,
           pagingSize: 0,
-          world: { nowMs: () => 0, randomU32: () => 0, monotonicMs: () => 0 },
+          ports: { nowMs: () => 0, randomU32: () => 0, monotonicMs: () => 0 },
         });
         while (request.step() === undefined);
         rows.pause();

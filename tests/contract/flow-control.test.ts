@@ -3,10 +3,10 @@ import { test } from 'node:test';
 import { VirtualWorld } from '../support/virtual-database.ts';
 
 test('flow control: a whole store with slow flushes accepts writes in every second', () =>
-  VirtualWorld.run(async (world) => {
+  VirtualWorld.run(async (fixture) => {
     const storeConfig = { 'rocksdb.rate-bytes-per-sec': '512KiB', 'rocksdb.defaultcf.write-buffer-size': '1MiB' };
-    const db = await world.open('db', { storeConfig });
-    const { clock, random } = world.env;
+    const db = await fixture.open('db', { storeConfig });
+    const { clock, random } = fixture.env;
     const startMs = clock.monotonicMs();
     const second = () => Math.floor((clock.monotonicMs() - startMs) / 1000);
     const puts = new Array(15).fill(0);
@@ -17,7 +17,7 @@ test('flow control: a whole store with slow flushes accepts writes in every seco
         random.fill(value);
         await db.raw.put(`k${count++}`, value, { timeoutMs: 60_000 });
         if (second() < puts.length) puts[second()]++;
-        await world.sleep(10);
+        await fixture.sleep(10);
       }
     };
     await Promise.all(Array.from({ length: 32 }, writer));

@@ -77,7 +77,7 @@ function optionsOf({ rows = ROWS, ranges = ALL, quotaBytes = 8 * MIB }: Options)
     reader: rows.reader(),
     pagingSize: 0,
     reserve,
-    world: { nowMs: () => 0, randomU32: () => 0, monotonicMs: () => 0 },
+    ports: { nowMs: () => 0, randomU32: () => 0, monotonicMs: () => 0 },
   };
 }
 

@@ -37,7 +37,7 @@ export interface DagOptions {
   readonly holds?: ((key: Uint8Array) => boolean) | undefined;
   /** Reserves the memory that the request uses. If it is absent, memory is unlimited. */
   readonly reserve?: Reserve | undefined;
-  readonly world: Pick<EvalConfig, 'nowMs' | 'randomU32'> & { readonly monotonicMs: () => number } & {
+  readonly ports: Pick<EvalConfig, 'nowMs' | 'randomU32'> & { readonly monotonicMs: () => number } & {
     /** Called with the name of each executor of a plan that is opened. */
     readonly runs?: ((step: string) => void) | undefined;
   };
@@ -58,10 +58,10 @@ interface OpenDag {
 }
 
 /** Throws {@link QueryError} if the request is invalid. */
-export function openDag(data: Uint8Array, { ranges, reader, world, pagingSize, holds, reserve }: DagOptions): OpenDag {
+export function openDag(data: Uint8Array, { ranges, reader, ports, pagingSize, holds, reserve }: DagOptions): OpenDag {
   const request = decodeMessage(tipb.DAGRequest, data);
   const nodes = checkPlan(request);
-  const config = configOf(request, world, reserve);
+  const config = configOf(request, ports, reserve);
   // A plan is built in a single slice. Optional work, such as compiling patterns, is deferred once that is used up.
   config.budget.beginSlice();
   config.budget.hold(nodes * NODE_BYTES);
@@ -70,12 +70,12 @@ export function openDag(data: Uint8Array, { ranges, reader, world, pagingSize, h
     ranges,
     reader,
     context,
-    nowMs: world.monotonicMs,
+    nowMs: ports.monotonicMs,
     pagingSize,
     holds,
     outputOffsets: request.outputOffsets,
   });
-  if (world.runs !== undefined) for (const executor of request.executors) world.runs(nameOf(executor));
+  if (ports.runs !== undefined) for (const executor of request.executors) ports.runs(nameOf(executor));
   const { schema } = plan.root;
   for (const offset of request.outputOffsets) {
     if (offset < schema.length) continue;

@@ -54,8 +54,8 @@ function answerOf(type: number, data: Uint8Array, ranges: readonly KeyRange[], r
     seed = (Math.imul(seed, 1_664_525) + 1_013_904_223) >>> 0;
     return seed;
   };
-  const world = { nowMs: () => 0, randomU32, monotonicMs: () => 0 };
-  const run = openRequest(type, data, { ranges, reader, pagingSize: 0, world });
+  const ports = { nowMs: () => 0, randomU32, monotonicMs: () => 0 };
+  const run = openRequest(type, data, { ranges, reader, pagingSize: 0, ports });
   for (;;) {
     const answer = persistently(() => run.step());
     if (answer !== undefined) return answer.data;

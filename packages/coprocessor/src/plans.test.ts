@@ -28,7 +28,7 @@ import {
 } from './testing/random-table.ts';
 
 const DAG = 103;
-const WORLD = { nowMs: () => 0, randomU32: () => 0, monotonicMs: () => 0 };
+const PORTS = { nowMs: () => 0, randomU32: () => 0, monotonicMs: () => 0 };
 const ANY_STEPS = fc.array(choices('selection', 'projection', 'aggregation', 'topN', 'partitionTopN', 'limit'), {
   maxLength: 4,
 });
@@ -77,7 +77,7 @@ function planOf({
 
 function ask(asked: Asked): { response: tipb.SelectResponse; range: KeyRange | undefined } {
   const { ranges, reader, pagingSize = 0 } = asked;
-  const run = openRequest(DAG, planOf(asked), { ranges, reader, pagingSize, world: WORLD });
+  const run = openRequest(DAG, planOf(asked), { ranges, reader, pagingSize, ports: PORTS });
   for (;;) {
     const answer = persistently(() => run.step());
     if (answer === undefined) continue;
@@ -162,7 +162,7 @@ test('plans: the batch size does not change the result', () => {
       const steps = stepsOf(TABLE_COLUMNS, chosen);
       const asked = { steps, ranges: rangesOf(table.spans), reader: table.stored.reader() };
       const request = tipb.DAGRequest.decode(planOf(asked));
-      const context = new EvalContext(configOf(request, WORLD));
+      const context = new EvalContext(configOf(request, PORTS));
       const { root } = buildPlan(request.executors, { ...asked, context, nowMs: () => 0, pagingSize: 0 });
       const sink = new ByteSink();
       for (let isLast = false; !isLast; ) {

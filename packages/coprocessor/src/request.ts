@@ -92,7 +92,7 @@ export function openStream(type: number, data: Uint8Array, options: DagOptions):
 }
 
 function open(type: number, data: Uint8Array, options: DagOptions): CoprocessorRun {
-  const { ranges, reader, world, reserve } = options;
+  const { ranges, reader, ports, reserve } = options;
   switch (type) {
     case RequestType.dag: {
       const run = new DagRun(data, options);
@@ -107,7 +107,7 @@ function open(type: number, data: Uint8Array, options: DagOptions): CoprocessorR
     case RequestType.analyze: {
       const config = { flags: 0, sqlMode: 0, timeZone: TimeZone.utc, warningsMax: 0, divPrecisionIncrement: 4 };
       return stepped(
-        analyze(data, ranges, reader, new EvalContext({ ...config, ...world, budget: new Budget(reserve) })),
+        analyze(data, ranges, reader, new EvalContext({ ...config, ...ports, budget: new Budget(reserve) })),
       );
     }
     case RequestType.checksum: {

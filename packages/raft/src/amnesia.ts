@@ -239,7 +239,7 @@ export class Amnesia {
     return this.#floor !== undefined && !isBehind({ term, index }, this.#floor) && index >= this.#committed;
   }
 
-  heard(from: number): void {
+  recordContact(from: number): void {
     if (from !== NONE && this.#contacts.size < CONTACTS_MAX) this.#contacts.add(from);
   }
 

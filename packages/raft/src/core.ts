@@ -37,7 +37,7 @@ interface AmnesiaState {
   readonly awaited: readonly number[];
   isCoveredBy(index: number, term: number): boolean;
   continuationOf(index: number, term: number): readonly Entry[];
-  heard(from: number): void;
+  recordContact(from: number): void;
   onResponse(response: Message): void;
   tick(): void;
 }

@@ -27,13 +27,13 @@ export function step(core: RaftCore, message: Message): StepResult {
   if (msgType === MessageType.MsgPropose) return stepPropose(core, message);
   if (msgType === MessageType.MsgReadIndex) return stepReadIndex(core, message);
   if (isPoll(message)) {
-    core.amnesia?.heard(message.from);
+    core.amnesia?.recordContact(message.from);
     acceptOffer(core, message);
     answerPoll(core, message);
     return 'ok';
   }
   if (core.amnesia !== undefined) {
-    core.amnesia.heard(message.from);
+    core.amnesia.recordContact(message.from);
     if (msgType === MessageType.MsgRequestPreVoteResponse) {
       core.amnesia.onResponse(message);
       return 'ok';
@@ -88,7 +88,7 @@ function rejectHeartbeat(core: RaftCore, { from, commit }: Message): StepResult 
   const text =
     'raft: a heartbeat commits entries that the log lacks; this replica does not vote until it has caught up';
   core.config.logger.error?.(text, { id: core.id, from, commit, lastIndex: core.log.lastIndex });
-  beginAmnesia(core, { committed: 0, fragments: [] }).heard(from);
+  beginAmnesia(core, { committed: 0, fragments: [] }).recordContact(from);
   return 'entries-lost';
 }
 

@@ -12,7 +12,7 @@ type Part<Name extends keyof RaftStore, Members extends keyof RaftStore[Name]> =
 
 export interface RaftStoreApi
   extends Pick<RaftStore, 'storeId' | 'env' | 'engine' | 'raftLog' | 'config' | 'nowMs' | 'replicas' | 'commands'>,
-    Pick<RaftStore, 'others' | 'slowness' | 'diskHealth' | 'pressure' | 'pause'>,
+    Pick<RaftStore, 'remoteStores' | 'slowness' | 'diskHealth' | 'pressure' | 'pause'>,
     Readonly<Pick<RaftStore, 'written' | 'electionsWon' | 'busy' | 'stopped' | 'isStopping' | 'beforeWrite'>>,
     Pick<RaftStore, 'bootstrap' | 'announceStop' | 'guard' | 'fail' | 'close' | 'finished'> {
   readonly amnesia: Part<
@@ -33,7 +33,7 @@ export interface RaftStoreApi
   readonly merging: Part<'merging', 'applied'>;
   readonly plannedStops: Part<'plannedStops', 'isNeeded'>;
   readonly repairs: Part<'repairs', 'serve' | 'status' | 'counts' | 'acceptableLoss' | 'acceptLoss'>;
-  readonly replicating: Part<'replicating', 'mode' | 'switchTo' | 'isCatchingUp'>;
+  readonly replicationMode: Part<'replicationMode', 'mode' | 'switchTo' | 'isCatchingUp'>;
   readonly snapshots: Part<'snapshots', 'sendingCount' | 'receivingCount' | 'applyingCount' | 'takeSent'>;
   readonly space: Part<'space', 'usage' | 'isTight' | 'measured' | 'timeoutsDropped' | 'writesRejected'>;
   readonly splits: Part<'splits', 'partOf'>;

@@ -4,12 +4,12 @@ export type { RegionFacts, StoreReads } from './admin/region-stats.ts';
 export { batchSplit, fittingSplitKeys, type SplitIds } from './admin/split-check.ts';
 export { type OpenedRaftStore, openRaftStore, type RaftStoreApi } from './api.ts';
 export { DEFAULT_RAFTSTORE_CONFIG, type RaftstoreConfig } from './common/config.ts';
-export type { StoreKind } from './common/other-stores.ts';
 export type { ChangeListener, ImportedTables, Observer, RaftStoreOptions, Transport } from './common/ports.ts';
+export type { StoreKind } from './common/remote-stores.ts';
 export { SlowTrend } from './common/slow-trend.ts';
 export { QUERY_KINDS, type QueryKind, type ReadTraffic, readQueriesOf } from './peer/peer-stats.ts';
 export type { Replica } from './peer/replica.ts';
-/** For the simulator and benchmarks. Packages use `openRaftStore`, which the linter enforces. */
+/** For the simulator and benchmarks. Packages use `openRaftStore`, which `tools/tidy.ts` enforces. */
 export { RaftStore } from './raftstore.ts';
 export type { ReadCounts } from './read-counts.ts';
 export { isOnlyVoter } from './region/amnesia-record.ts';

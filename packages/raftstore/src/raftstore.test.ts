@@ -224,9 +224,9 @@ test('raftstore: an uninitialized successor of a removed peer keeps its vote acr
   const askedBy = async (candidate: MetaPeer | undefined): Promise<number | undefined> => {
     const { store } = stores.node(storeId);
     const request = voteRequest(1, must(candidate, 'a candidate'), { id: 900, storeId });
-    // A restarted store ignores another store until it has been greeted.
-    const greeting = Object.assign(new RaftMessage(), { fromPeer: request.fromPeer, toPeer: request.toPeer });
-    receiveMessages(store, [greeting, request]);
+    // A restarted store ignores another store until it has received its liveness heartbeat.
+    const heartbeat = Object.assign(new RaftMessage(), { fromPeer: request.fromPeer, toPeer: request.toPeer });
+    receiveMessages(store, [heartbeat, request]);
     await stores.settle();
     return store.peers.get(1)?.storage.hardState.vote;
   };

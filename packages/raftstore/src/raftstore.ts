@@ -1,6 +1,6 @@
 /**
  * Runs all regions of one store on one event loop. Messages, proposals and ticks mark peers dirty. One iteration of the
- * ready loop (`#turn`) then processes all dirty peers:
+ * ready loop (`#runIteration`) then processes all dirty peers:
  *
  *   each peer's Ready -> send messages -> one raft log append for all peers, one sync off the event loop
  *                     -> committed entries of all peers into one engine batch -> responses
@@ -29,8 +29,8 @@ import { ConsistencyCheck } from './apply/consistency.ts';
 import { LogGc } from './apply/log-gc.ts';
 import { DEFAULT_RAFTSTORE_CONFIG, type RaftstoreConfig } from './common/config.ts';
 import { undetermined } from './common/errors.ts';
-import { OtherStores } from './common/other-stores.ts';
 import type { Observer, RaftStoreOptions } from './common/ports.ts';
+import { RemoteStores } from './common/remote-stores.ts';
 import { SlowScore } from './common/slow-score.ts';
 import { PeerLifecycle } from './lifecycle/peer-lifecycle.ts';
 import { bootstrapRegion, restart } from './lifecycle/restart.ts';
@@ -53,7 +53,7 @@ import { Snapshots } from './snapshot/snapshots.ts';
 import { ApplyContext } from './store/apply-context.ts';
 import { DiskSpace } from './store/disk-space.ts';
 import { MemoryPressure } from './store/memory-pressure.ts';
-import { Replicating } from './store/replication-mode.ts';
+import { ReplicationModeState } from './store/replication-mode.ts';
 import { Ticker } from './ticker.ts';
 
 type PendingAppend = { readonly peer: Peer; readonly append: StorageAppend };
@@ -88,10 +88,10 @@ export class RaftStore {
   readonly merging: Merging;
   readonly hibernation: Hibernation;
   readonly amnesia: Amnesia;
-  readonly others: OtherStores;
+  readonly remoteStores: RemoteStores;
   readonly consistency: ConsistencyCheck;
   readonly repairs: Repairs;
-  readonly replicating = new Replicating(this);
+  readonly replicationMode = new ReplicationModeState(this);
   readonly slowness = new SlowScore();
   readonly diskHealth: DiskHealth;
   readonly diskFailover = new DiskFailover(this);
@@ -100,7 +100,7 @@ export class RaftStore {
   readonly space = new DiskSpace(this);
   readonly pause = new RegionPause(() => this.nowMs());
   #dirty: Peer[] = [];
-  #turnDue = false;
+  #isIterationDue = false;
   /** The number of raft log syncs in flight. */
   #syncs = 0;
   readonly #batcher: ProposalBatcher<Peer>;
@@ -110,9 +110,9 @@ export class RaftStore {
   #stopped = false;
   /** Called before each engine write, so that `RegionKv` can release the snapshot that reads share. */
   beforeWrite: () => void = () => {};
-  readonly #runTurn = (): void => {
-    this.#turnDue = false;
-    this.guard(() => this.#turn());
+  readonly #onIterationDue = (): void => {
+    this.#isIterationDue = false;
+    this.guard(() => this.#runIteration());
   };
 
   private constructor(env: Env, options: RaftStoreOptions) {
@@ -131,11 +131,11 @@ export class RaftStore {
       config: this.config,
       transport: options.transport,
       directory: options.snapshotDirectory,
-      formatOf: (storeId) => (this.others.kindOf(storeId) === 'release1' ? 'release1' : 'tikv'),
+      formatOf: (storeId) => (this.remoteStores.kindOf(storeId) === 'release1' ? 'release1' : 'tikv'),
     });
-    this.others = new OtherStores((storeId) => {
+    this.remoteStores = new RemoteStores((storeId) => {
       for (const peer of this.peers.values()) {
-        if (peerOnStore(peer.region, storeId) !== undefined) peer.keepTime(this.others);
+        if (peerOnStore(peer.region, storeId) !== undefined) peer.updateTimeouts(this.remoteStores);
       }
     });
     this.applyContext = new ApplyContext(options.engine, () => this.beforeWrite());
@@ -171,7 +171,7 @@ export class RaftStore {
   /** Opens the store from the state in the engine and the raft log. Rejects if either cannot be read. */
   static async open(env: Env, options: RaftStoreOptions): Promise<RaftStore> {
     const store = new RaftStore(env, options);
-    for (const [storeId, kind] of options.otherStores ?? []) store.others.described(storeId, kind);
+    for (const [storeId, kind] of options.otherStores ?? []) store.remoteStores.described(storeId, kind);
     await restart(store);
     store.#ticker.arm();
     return store;
@@ -201,8 +201,8 @@ export class RaftStore {
     const options = { peerId, region, apply, storage, restarted: known, incarnation };
     const peer: Peer = new Peer(options, this.config, random);
     this.peers.set(region.id, peer);
-    peer.keepTime(this.others);
-    this.replicating.tell(peer);
+    peer.updateTimeouts(this.remoteStores);
+    this.replicationMode.assignCommitGroups(peer);
     this.amnesia.onPeerCreated(peer);
     if (peer.initialized) this.regions.add(peer);
     this.hibernation.awake.add(peer);
@@ -225,7 +225,7 @@ export class RaftStore {
   }
 
   #announceStatus(): void {
-    for (const storeId of this.regions.stores.keys()) this.outbox.greet(storeId);
+    for (const storeId of this.regions.stores.keys()) this.outbox.sendLivenessHeartbeat(storeId);
     this.schedule();
   }
 
@@ -255,12 +255,12 @@ export class RaftStore {
   }
 
   schedule(): void {
-    if (this.#turnDue || this.#stopped) return;
-    this.#turnDue = true;
-    this.env.tasks.defer(this.#runTurn);
+    if (this.#isIterationDue || this.#stopped) return;
+    this.#isIterationDue = true;
+    this.env.tasks.defer(this.#onIterationDue);
   }
 
-  #turn(): void {
+  #runIteration(): void {
     const dirty = this.#dirty;
     this.#dirty = [];
     const appends: PendingAppend[] = [];
@@ -319,8 +319,8 @@ export class RaftStore {
     peer.onLeaderChange();
     // A former leader must be ticked, to release its followers.
     if (peer.asleep) this.hibernation.wake(peer);
-    peer.keepTime(this.others);
-    this.replicating.newLeader(peer);
+    peer.updateTimeouts(this.remoteStores);
+    this.replicationMode.newLeader(peer);
     const { raft, region, peerId } = peer;
     if (raft.isLeader) {
       this.electionsWon++;

@@ -60,7 +60,7 @@ export class RegionKv implements RaftKv {
   readonly #store: RaftStore;
   #shared: SharedData | undefined;
   #dropDeferred = false;
-  readonly #endTurn = (): void => {
+  readonly #endIteration = (): void => {
     this.#dropDeferred = false;
     this.#drop();
   };
@@ -312,7 +312,7 @@ export class RegionKv implements RaftKv {
       case AdminCmdType.FinishFlashback:
         if (!sameEpoch(sent, region.regionEpoch)) return epochNotMatch(sent, region, [region]);
         return refusal(
-          this.#store.others.has(region, 'release1')
+          this.#store.remoteStores.has(region, 'release1')
             ? 'a peer of the region is on a store running release 0.1.0, which does not support flashback; upgrade that store'
             : undefined,
         );
@@ -333,7 +333,7 @@ export class RegionKv implements RaftKv {
     }
     if (!this.#dropDeferred) {
       this.#dropDeferred = true;
-      this.#store.env.tasks.defer(this.#endTurn);
+      this.#store.env.tasks.defer(this.#endIteration);
     }
     return new RegionView(this.#store.engine, peer, this.#shared);
   }

@@ -8,7 +8,7 @@ interface Owner {
   readonly storeId: number;
   readonly stopped: boolean;
   readonly slowness: { ticked(nowMs: number, tickMs: number): void };
-  readonly others: { runsLate(storeId: number, graceMs: number): void };
+  readonly remoteStores: { runsLate(storeId: number, graceMs: number): void };
   guard(work: () => void): void;
 }
 
@@ -43,10 +43,10 @@ export class Ticker {
   }
 
   #tick(): void {
-    const { env, config, slowness, others, storeId } = this.#owner;
+    const { env, config, slowness, remoteStores, storeId } = this.#owner;
     const nowMs = env.clock.monotonicMs();
     slowness.ticked(nowMs, config.tickMs);
-    if (this.#lag.ticked(nowMs, config.tickMs)) others.runsLate(storeId, this.#lag.graceMs);
+    if (this.#lag.ticked(nowMs, config.tickMs)) remoteStores.runsLate(storeId, this.#lag.graceMs);
     for (const part of this.#parts) part.tick();
   }
 

@@ -14,7 +14,7 @@ import { apiOf } from './config/storage-api.ts';
 import { resolveApiVersion } from './core/boot/api-version.ts';
 import { establishIdent, identForStartWithoutPd, registeredStores } from './core/boot/boot.ts';
 import { takeDirectory } from './core/boot/data-directory.ts';
-import { refuseTwinAt, rejectDuplicateStore } from './core/boot/duplicate-store.ts';
+import { rejectDuplicateStore, rejectDuplicateStoreAt } from './core/boot/duplicate-store.ts';
 import { beginFirstRegion, untilLeadersKnown } from './core/boot/first-region.ts';
 import { listenGrpc, listenStatus, statusAddressOf, withPort } from './core/boot/listeners.ts';
 import {
@@ -143,7 +143,7 @@ async function openStore(env: Env, given: StoreConfig, options: StoreOptions): P
   const { ident: known, isRecovering } = isPdDown
     ? { ident: must(saved, 'a store that starts without PD has an identity'), isRecovering: false }
     : await establishIdent(bootOptions, pd, env.disk);
-  if (isPdDown) await refuseTwinAt(bootOptions, trust, known, facts.address);
+  if (isPdDown) await rejectDuplicateStoreAt(bootOptions, trust, known, facts.address);
   else await rejectDuplicateStore(bootOptions, trust, known);
   const storeContext: StoreContext = {
     ...bootOptions,
@@ -186,7 +186,7 @@ async function openStore(env: Env, given: StoreConfig, options: StoreOptions): P
   }
   if (isPdDown && facts.replication !== undefined) {
     const groups = new Map(facts.replication.groups);
-    replication.store.replicating.switchTo({ ...facts.replication, groups, availableStores: new Set() });
+    replication.store.replicationMode.switchTo({ ...facts.replication, groups, availableStores: new Set() });
   }
   const ident = { ...(await resolveApiVersion(replication, known, config, options)), engineUsed: true };
   if (!known.engineUsed || isReplacing || known.api !== ident.api)
@@ -359,7 +359,7 @@ function startReporting(
         throw error;
       }),
     onResponse: () => {
-      const { mode } = store.replicating;
+      const { mode } = store.replicationMode;
       void clusterState.update({
         replication: mode && { state: mode.state, stateId: mode.stateId, groups: [...mode.groups] },
         ...(!store.pause.active && !storeContext.isRecovering && { needsPd: undefined }),

@@ -118,7 +118,7 @@ function optionsOf(recording: Recording, rows: MemoryRows): DagOptions {
     ranges: rangesOf(recording),
     reader: rows.reader(),
     pagingSize: Number(recording.request?.['paging_size'] ?? 0),
-    world: { nowMs: () => clockOf(recording), randomU32: () => 4, monotonicMs: () => 0 },
+    ports: { nowMs: () => clockOf(recording), randomU32: () => 4, monotonicMs: () => 0 },
   };
 }
 

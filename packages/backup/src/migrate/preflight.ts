@@ -56,7 +56,7 @@ export interface PreflightOptions {
 const TIKV_VERSION_MIN = 601;
 /** The TiKV version that the interoperability suite has been run with. */
 const TIKV_VERSION_TESTED = '9.0.0-beta.2';
-/** TiKV does not announce its raft timing, so Tessera stores assume its defaults (`other-stores.ts` in raftstore). */
+/** TiKV does not announce its raft timing, so Tessera stores assume its defaults (`remote-stores.ts` in raftstore). */
 const TIKV_LEASE_MS_MAX = 9000;
 const TIKV_ELECTION_MS_MIN = 10_000;
 /**

@@ -59,7 +59,7 @@ for (const primaryKey of ['id', ['name', 'id']] as const) {
           ranges: [{ ...rangeOfPrefix(prefix), start: concatBytes(prefix, new Uint8Array(1)) }],
           reader: new MemoryRows(entries).reader(),
           pagingSize: 0,
-          world: { nowMs: () => 0, randomU32: () => 0, monotonicMs: () => 0 },
+          ports: { nowMs: () => 0, randomU32: () => 0, monotonicMs: () => 0 },
         }).step();
         const { chunks, error } = tipb.SelectResponse.decode(answer?.data ?? new Uint8Array());
         assert.equal(error, undefined);

@@ -14,7 +14,7 @@ export function runPlan(data: Uint8Array, rows: readonly KvPair[]): Uint8Array {
     reader: new MemoryRows(rows).reader(),
     pagingSize: 0,
     // Table plans use neither the clock nor randomness.
-    world: { nowMs: () => 0, randomU32: () => 0, monotonicMs: () => 0 },
+    ports: { nowMs: () => 0, randomU32: () => 0, monotonicMs: () => 0 },
   });
   for (;;) {
     const answer = run.step();

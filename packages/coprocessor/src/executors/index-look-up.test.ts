@@ -59,7 +59,7 @@ function answer(
     reader: missingReader(table.stored.reader(), misses),
     pagingSize: 0,
     holds,
-    world: { nowMs: () => 0, randomU32: () => 0, monotonicMs: () => 0 },
+    ports: { nowMs: () => 0, randomU32: () => 0, monotonicMs: () => 0 },
   });
   for (;;) {
     const found = persistently(() => run.step());

@@ -18,13 +18,13 @@ export function chunkRows(
   ranges: readonly KeyRange[],
   chunks: readonly tipb.Chunk[],
 ): Cell[][] {
-  const world = { nowMs: () => 0, randomU32: () => 0 };
+  const ports = { nowMs: () => 0, randomU32: () => 0 };
   const { schema } = buildPlan(request.executors, {
     ranges,
     reader: new MemoryRows([]).reader(),
     nowMs: () => 0,
     pagingSize: 0,
-    context: new EvalContext(configOf(request, world)),
+    context: new EvalContext(configOf(request, ports)),
   }).root;
   return chunks.flatMap(({ rowsData = new Uint8Array() }) => {
     const source = new ByteSource(rowsData);

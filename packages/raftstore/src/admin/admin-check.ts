@@ -27,10 +27,10 @@ export function transferFlaw(store: CheckingStore, peer: Peer, to: MetaPeer | un
   if (store.space.usage === DiskUsage.Normal && store.space.usageOf(target.storeId) !== DiskUsage.Normal) {
     return `the disk of store ${target.storeId} is full`;
   }
-  if (store.others.ownPdLink === 'connected' && store.others.pdLinkOf(target.storeId) === 'isolated') {
+  if (store.remoteStores.ownPdLink === 'connected' && store.remoteStores.pdLinkOf(target.storeId) === 'isolated') {
     return `store ${target.storeId} cannot reach PD`;
   }
-  const { isStopping, condition } = store.others.statusOf(target.storeId);
+  const { isStopping, condition } = store.remoteStores.statusOf(target.storeId);
   if (isStopping) return `store ${target.storeId} is stopping`;
   // A slow disk is no worse than this one if this one is slow too, or is about to stop.
   const isFit = store.diskHealth.condition === 'healthy' && !store.isStopping;
@@ -55,7 +55,7 @@ export function transferFlaw(store: CheckingStore, peer: Peer, to: MetaPeer | un
 
 /** Returns the rules that all members of the region implement. */
 export function memberRules(store: CheckingStore, peer: Peer): MemberRules {
-  return store.others.has(peer.region, 'release1') ? 'release1' : 'tikv';
+  return store.remoteStores.has(peer.region, 'release1') ? 'release1' : 'tikv';
 }
 
 /** Encodes a membership change. TiKV removes a peer only if all its fields match, so they are taken from the region. */

@@ -73,8 +73,8 @@ export class DiskFailover {
   }
 
   #isBetter(storeId: number): boolean {
-    const { diskHealth, hibernation, others } = this.#store;
-    const { delayMs, condition, isStopping } = others.statusOf(storeId);
+    const { diskHealth, hibernation, remoteStores } = this.#store;
+    const { delayMs, condition, isStopping } = remoteStores.statusOf(storeId);
     if (storeId === this.#store.storeId || isStopping || condition === 'stalled') return false;
     return diskHealth.isWorseThan(delayMs) && hibernation.isAlive(storeId);
   }
@@ -94,7 +94,7 @@ export class DiskFailover {
     if (isStalled) this.#attempted.add(peer);
     // A change that blocks a regular transfer is never applied on a stalled disk. In-memory locks are then lost, as in
     // any failover. TiKV's handshake is skipped too, because it repeats those checks.
-    if (ready === undefined || store.others.kindOf(ready.storeId) === 'tikv') {
+    if (ready === undefined || store.remoteStores.kindOf(ready.storeId) === 'tikv') {
       peer.raft.transferLeader((ready ?? successors[0]).id);
     } else beginTransfer(store, peer, ready);
     return true;

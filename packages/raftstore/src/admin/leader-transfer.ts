@@ -34,7 +34,7 @@ const IGNORE_RESULT: WriteListener = { written: () => {} };
 
 /** Starts to transfer the leadership of `peer` to `target`, which has passed {@link transferFlaw}. */
 export function beginTransfer(store: TransferringStore, peer: Peer, target: MetaPeer): void {
-  if (store.others.kindOf(target.storeId) !== 'tikv') {
+  if (store.remoteStores.kindOf(target.storeId) !== 'tikv') {
     transfer(store, peer, target.id);
     return;
   }

@@ -42,7 +42,7 @@ export function prepareFlaw(store: StoreCore, peer: Peer, { target }: PrepareMer
   if (!areOnSameStores(peer.region, here.region)) return 'regions that are merged must be on the same stores';
   // TiKV uses different rules to decide that a merge has failed. A TiKV leader does not start a merge either, because
   // Tessera's responses do not include the commit index.
-  if (store.others.has(peer.region, 'tikv')) return 'a member of the region is on TiKV';
+  if (store.remoteStores.has(peer.region, 'tikv')) return 'a member of the region is on TiKV';
   if (peer.appliedTerm !== peer.term) return 'the leader has not applied an entry of its term';
   if (peer.raft.transferee !== 0) return 'a leader transfer is in progress';
   return peer.raft.confChangePending ? 'a membership change is in progress' : undefined;

@@ -14,7 +14,7 @@
  *   merged   The local target is about to apply CommitMerge, or another store has the tombstone (`mergedInto`).
  *
  * If a snapshot took the target past the epoch, the store knows neither. The source then queries the other stores, and
- * one that knows the outcome responds. If no member was merged, the merge has failed (`onDoubt`).
+ * one that knows the outcome responds. If no member was merged, the merge has failed (`onNotMerged`).
  *
  * A source that was merged on other stores is destroyed in the same write in which its target applies CommitMerge or
  * installs a snapshot. It is destroyed alone only if no local target can need it. DESIGN.md has the safety argument.
@@ -116,7 +116,7 @@ export class Merging {
     if (source.mergedInto !== undefined) this.#settle(source, source.mergedInto);
     else if (source.merge === undefined) return;
     else if (this.#learn(source)) this.#rollBack(source, source.merge.commit);
-    else if (this.#fate(source) === 'unknown') this.#doubt(source, source.merge.commit);
+    else if (this.#fate(source) === 'unknown') this.#askForOutcome(source, source.merge.commit);
     else this.#proposeCommit(source);
   }
 
@@ -125,12 +125,12 @@ export class Merging {
     this.#store.activate(source);
   }
 
-  #doubt(source: Peer, commit: number): void {
+  #askForOutcome(source: Peer, commit: number): void {
     // State that a crash could undo proves nothing.
     const targetId = source.merge?.target?.id ?? 0;
     const isCertain = this.#store.peers.get(targetId)?.installing !== true && !this.#store.ending.has(targetId);
     this.#ask(source, isCertain ? commit : 0);
-    if (isCertain) this.onDoubt(source, source.peerId, commit);
+    if (isCertain) this.onNotMerged(source, source.peerId, commit);
   }
 
   /**
@@ -138,9 +138,9 @@ export class Merging {
    * epoch. That member will never be merged. The first store to apply a CommitMerge has a member, and that member can
    * never report this.
    */
-  onDoubt(source: Peer, peerId: number, commit: number): void {
+  onNotMerged(source: Peer, peerId: number, commit: number): void {
     if (!source.isLeader || source.merge?.commit !== commit || source.mergedInto !== undefined) return;
-    if (!source.doubtMerge(peerId)) return;
+    if (!source.recordNotMerged(peerId)) return;
     this.#store.applyContext.afterWrite(() => this.check(source));
     this.#store.schedule();
   }

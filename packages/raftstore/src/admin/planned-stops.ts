@@ -1,7 +1,7 @@
 /**
  * Keeps a stopping store in its quorums until other replicas can replace it. In a rolling restart, the previous store
  * may still be catching up, and commits would wait for it. Only leaders know that, so their stores tell the stopping
- * store in their greetings.
+ * store in their liveness heartbeats.
  */
 import { PeerRole } from '@tessera/proto/metapb';
 import type { Hibernation } from '../liveness/hibernation.ts';
@@ -28,25 +28,25 @@ export class PlannedStops {
 
   /** Whether this store should delay its own stop. */
   get isNeeded(): boolean {
-    const { regions, others, hibernation } = this.#store;
-    return [...regions.stores.keys()].some((id) => others.statusOf(id).needsReceiver && hibernation.isAlive(id));
+    const { regions, remoteStores, hibernation } = this.#store;
+    return [...regions.stores.keys()].some((id) => remoteStores.statusOf(id).needsReceiver && hibernation.isAlive(id));
   }
 
   /** Whether the store is stopping, and a leader on this store would have no up-to-date quorum without it. */
   needs(storeId: number): boolean {
-    const { others, hibernation, peers } = this.#store;
-    if (!others.statusOf(storeId).isStopping || !hibernation.isAlive(storeId)) return false;
+    const { remoteStores, hibernation, peers } = this.#store;
+    if (!remoteStores.statusOf(storeId).isStopping || !hibernation.isAlive(storeId)) return false;
     const isNeeded = this.#needed.get(storeId) ?? [...peers.values()].some((peer) => this.#reliesOn(peer, storeId));
     this.#needed.set(storeId, isNeeded);
     return isNeeded;
   }
 
   #reliesOn({ isLeader, region, raft }: Peer, stoppingId: number): boolean {
-    const { others, hibernation, isStopping } = this.#store;
+    const { remoteStores, hibernation, isStopping } = this.#store;
     if (!isLeader || isStopping || !region.peers.some(({ storeId }) => storeId === stoppingId)) return false;
     const voters = region.peers.filter(({ role }) => role !== PeerRole.Learner);
     const staying = voters.filter(
-      ({ storeId }) => hibernation.isAlive(storeId) && !others.statusOf(storeId).isStopping,
+      ({ storeId }) => hibernation.isAlive(storeId) && !remoteStores.statusOf(storeId).isStopping,
     );
     const current = staying.filter(({ id }) => raft.matchOf(id) >= Math.max(1, raft.committed - LAG_MAX));
     // Waiting is futile if the other voters are too few anyway.

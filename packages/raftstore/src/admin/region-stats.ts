@@ -70,7 +70,7 @@ export function takeRegionFacts(store: ReportingStore, peer: Peer): RegionFacts 
     pendingPeers: pendingPeers(peer),
     approximateSizeBytes: stats.sizeBytes ?? 0,
     approximateKeys: stats.keys ?? 0,
-    replicationStatus: store.replicating.statusOf(peer),
+    replicationStatus: store.replicationMode.statusOf(peer),
     interval: { startTimestamp: Math.floor(stats.takenWallMs / 1000), endTimestamp: Math.floor(wallMs / 1000) },
   };
   stats.clear(wallMs);
@@ -128,7 +128,7 @@ function pendingPeers({ region, peerId, raft, apply, stats }: Peer): MetaPeer[] 
 
 // HOT: every message to a leader passes here.
 /** Records a message from member `from`. Returns true if it was reported to PD as pending and has now caught up. */
-export function heard({ stats, raft, apply }: Peer, from: number, nowMs: number): boolean {
+export function recordContact({ stats, raft, apply }: Peer, from: number, nowMs: number): boolean {
   stats.lastContactMs.set(from, nowMs);
   if (stats.pending.size === 0 || !stats.pending.has(from) || raft.matchOf(from) < apply.truncatedIndex) return false;
   return stats.pending.delete(from);

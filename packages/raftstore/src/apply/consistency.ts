@@ -55,7 +55,7 @@ export class ConsistencyCheck {
       const peer = peers.get(this.#round.shift() ?? 0);
       if (peer?.isLeader !== true || peer.installing || peer.merging) continue;
       // TiKV hashes different bytes and exits on a mismatch. A pending membership change may add a TiKV peer.
-      if (this.#store.others.has(peer.region, 'tikv') || peer.raft.confChangePending) continue;
+      if (this.#store.remoteStores.has(peer.region, 'tikv') || peer.raft.confChangePending) continue;
       this.#propose(peer, { cmdType: AdminCmdType.ComputeHash, computeHash: {} });
       return;
     }

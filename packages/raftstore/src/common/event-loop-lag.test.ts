@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { newEpoch, newPeer, newRegion } from '../region/region.ts';
 import { TestStores } from '../testing/test-stores.ts';
 import { EventLoopLag } from './event-loop-lag.ts';
-import { encodeGreeting, OtherStores } from './other-stores.ts';
+import { encodeLivenessHeartbeat, RemoteStores } from './remote-stores.ts';
 
 test('event-loop lag: repeated late ticks start a grace period that expires automatically', () => {
   const lag = new EventLoopLag();
@@ -28,18 +28,21 @@ test('event-loop lag: repeated late ticks start a grace period that expires auto
 test('event-loop lag: stores honor an announced grace period without extending any lease', () => {
   const peers = [1, 2, 3].map((storeId) => newPeer(10 + storeId, storeId));
   const region = newRegion(1, new Uint8Array(0), new Uint8Array(0), newEpoch(1, 1), peers);
-  const others = new OtherStores(() => {});
+  const remoteStores = new RemoteStores(() => {});
   const times = (): readonly number[] => [
-    others.leaseMs(region, 5000),
-    others.electionMs(region, 1000),
-    others.graceMs(region),
+    remoteStores.leaseMs(region, 5000),
+    remoteStores.electionMs(region, 1000),
+    remoteStores.graceMs(region),
   ];
-  others.greeted(2, encodeGreeting({ electionMs: 1000, tickMs: 100 }));
+  remoteStores.onLivenessHeartbeat(2, encodeLivenessHeartbeat({ electionMs: 1000, tickMs: 100 }));
   assert.deepEqual(times(), [810, 1000, 0]);
-  others.greeted(2, encodeGreeting({ electionMs: 1000, tickMs: 100, graceMs: 4096 }));
+  remoteStores.onLivenessHeartbeat(2, encodeLivenessHeartbeat({ electionMs: 1000, tickMs: 100, graceMs: 4096 }));
   assert.deepEqual(times(), [810, 1000, 4096]);
-  // The greeting of a store that does not support grace periods.
-  others.greeted(2, encodeGreeting({ electionMs: 1000, tickMs: 100, graceMs: 4096 }).subarray(0, 9));
+  // The liveness heartbeat of a store that does not support grace periods.
+  remoteStores.onLivenessHeartbeat(
+    2,
+    encodeLivenessHeartbeat({ electionMs: 1000, tickMs: 100, graceMs: 4096 }).subarray(0, 9),
+  );
   assert.deepEqual(times(), [810, 1000, 0]);
 });
 
@@ -51,9 +54,9 @@ test('event-loop lag: a leader on a lagging store gets its grace period and is r
       const leader = stores.leader(1) ?? assert.fail('no leader');
       const { storeId } = stores.nodeOf(leader).store;
       const others = [...stores.nodes.values()].map(({ store }) => store).filter((store) => store.storeId !== storeId);
-      const greeting = encodeGreeting({ electionMs: 1000, tickMs: 100, graceMs: 4096 });
+      const heartbeat = encodeLivenessHeartbeat({ electionMs: 1000, tickMs: 100, graceMs: 4096 });
       stores.cut.add(storeId);
-      for (const store of others) store.others.greeted(storeId, greeting);
+      for (const store of others) store.remoteStores.onLivenessHeartbeat(storeId, heartbeat);
       const { term } = leader;
       await stores.advance(4500);
       assert.deepEqual(

@@ -11,8 +11,8 @@ import type { FetchRangeRequestInit, FetchRangeResponse } from '@tessera/proto/t
 import type { Entry } from '@tessera/raft';
 import type { RaftLog } from '@tessera/raft-log';
 import type { RaftstoreConfig } from './config.ts';
-import type { StoreKind } from './other-stores.ts';
 import type { Proposal } from './proposals.ts';
+import type { StoreKind } from './remote-stores.ts';
 
 export interface RaftStoreOptions {
   readonly storeId: number;
@@ -23,7 +23,8 @@ export interface RaftStoreOptions {
   /** The directory for snapshots in transit, exclusive to this store. It is created if it is missing. */
   readonly snapshotDirectory: string;
   /**
-   * The stores that PD reports as running TiKV or release 0.1.0. More can be added later through `RaftStore.others`.
+   * The stores that PD reports as running TiKV or release 0.1.0. More can be added later through
+   * `RaftStore.remoteStores`.
    */
   readonly otherStores?: ReadonlyMap<number, StoreKind>;
   /** Pass it if other files are monitored too. By default, the store judges its disk by the raft log's syncs alone. */

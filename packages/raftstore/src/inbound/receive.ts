@@ -10,7 +10,7 @@ import { ExtraMessageType, type RaftMessage, RaftSnapshotData } from '@tessera/p
 import { type Message, MessageType } from '@tessera/raft';
 import { stepTransferHandshake, type TransferringStore } from '../admin/leader-transfer.ts';
 import type { Merging } from '../admin/merging.ts';
-import { heard } from '../admin/region-stats.ts';
+import { recordContact } from '../admin/region-stats.ts';
 import type { ApplyQueue } from '../apply/apply-queue.ts';
 import type { PeerLifecycle } from '../lifecycle/peer-lifecycle.ts';
 import type { Amnesia } from '../liveness/amnesia.ts';
@@ -59,14 +59,14 @@ export function receiveMessages(store: ReceivingStore, messages: readonly RaftMe
 function receive(store: ReceivingStore, message: RaftMessage): void {
   const { regionId, fromPeer, toPeer } = message;
   if (fromPeer === undefined || toPeer?.storeId !== store.storeId) return;
-  if (regionId === 0) store.others.greeted(fromPeer.storeId, message.extraCtx);
-  else store.others.heard(fromPeer.storeId);
-  store.hibernation.heard(fromPeer.storeId);
-  store.space.heard(fromPeer.storeId, message.diskUsage);
+  if (regionId === 0) store.remoteStores.onLivenessHeartbeat(fromPeer.storeId, message.extraCtx);
+  else store.remoteStores.recordContact(fromPeer.storeId);
+  store.hibernation.recordContact(fromPeer.storeId);
+  store.space.recordContact(fromPeer.storeId, message.diskUsage);
   if (regionId === 0) store.hibernation.onStoreMessage(message);
   if (regionId === 0) {
     const isResponse = message.extraMsg?.type === ExtraMessageType.MsgHibernateResponse;
-    store.amnesia.onGreeting(fromPeer.storeId, message, isResponse);
+    store.amnesia.onLivenessHeartbeat(fromPeer.storeId, message, isResponse);
   }
   if (regionId === 0 || store.ending.has(regionId) || !store.amnesia.admits(fromPeer.storeId)) return;
   if (message.mergeTarget !== undefined) {
@@ -111,7 +111,7 @@ function step(store: ReceivingStore, peer: Peer, envelope: RaftMessage): void {
     if (!isMember || extraMsg === undefined) return;
     const { type, index } = extraMsg;
     if (type === ExtraMessageType.MsgWantRollbackMerge) store.merging.onWantRollback(peer, index);
-    else if (type === ExtraMessageType.MsgCheckStalePeer) store.merging.onDoubt(peer, fromPeer.id, index);
+    else if (type === ExtraMessageType.MsgCheckStalePeer) store.merging.onNotMerged(peer, fromPeer.id, index);
     else if (type === ExtraMessageType.MsgRejectRaftLogCausedByMemoryUsage) {
       // The appends in flight are lost. Probe with one append per heartbeat until the follower accepts them again.
       if (peer.isLeader) peer.raft.reportUnreachable(fromPeer.id);
@@ -128,7 +128,7 @@ function step(store: ReceivingStore, peer: Peer, envelope: RaftMessage): void {
   if (store.pressure.rejectAppends && message.msgType === MessageType.MsgAppend) {
     store.pressure.appendsRejected++;
     // TiKV panics on the rejection message (`unimplemented!`). Its leader detects the gap with its next append instead.
-    if (store.others.isOurs(fromPeer.storeId)) store.outbox.rejectAppend(peer, fromPeer);
+    if (store.remoteStores.isOurs(fromPeer.storeId)) store.outbox.rejectAppend(peer, fromPeer);
     return;
   }
   // The entries and their acknowledgements would accumulate in memory. The leader sends them again.
@@ -146,7 +146,7 @@ function step(store: ReceivingStore, peer: Peer, envelope: RaftMessage): void {
   if (message.msgType === MessageType.MsgReadIndex && !checkLocks(store, peer, message)) return;
   if (peer.raft.step(message) === 'entries-lost') store.amnesia.onEntriesLost(peer);
   if (message.msgType === MessageType.MsgRequestPreVote) store.hibernation.onCandidate(peer, message.from);
-  if (isMember && peer.isLeader && heard(peer, message.from, store.nowMs())) {
+  if (isMember && peer.isLeader && recordContact(peer, message.from, store.nowMs())) {
     store.observer.heartbeatDue?.(peer.region.id);
   }
   store.markDirty(peer);

@@ -67,8 +67,8 @@ test('merge: a region with a TiKV member is not prepared, and Tessera responses 
   await stores.until(() => stores.leader(2) !== undefined);
   const source = must(stores.leader(1), 'a source');
   const target = must(stores.nodeOf(source).store.peers.get(2), 'a target');
-  const { others } = stores.nodeOf(source).store;
-  others.kindOf = (storeId) => (storeId === source.region.peers[2]?.storeId ? 'tikv' : 'current');
+  const { remoteStores } = stores.nodeOf(source).store;
+  remoteStores.kindOf = (storeId) => (storeId === source.region.peers[2]?.storeId ? 'tikv' : 'current');
   const order = AdminRequest.encode({ cmdType: AdminCmdType.PrepareMerge, prepareMerge: { target: target.region } });
   const error = await stores.admin(source, AdminRequest.decode(order));
   assert.match(error?.message ?? '', /TiKV/);
@@ -114,7 +114,7 @@ test('transfer: a TiKV peer is told to campaign only after it has applied the la
   const { store } = stores.nodeOf(leader);
   const storeId = (store.storeId % 3) + 1;
   const target = must(stores.node(storeId).store.peers.get(1), 'a follower');
-  store.others.kindOf = (id) => (id === storeId ? 'tikv' : 'current');
+  store.remoteStores.kindOf = (id) => (id === storeId ? 'tikv' : 'current');
   const transferLeader = { peer: newPeer(target.peerId, storeId) };
   const order = AdminRequest.decode(AdminRequest.encode({ cmdType: AdminCmdType.TransferLeader, transferLeader }));
 

@@ -73,8 +73,8 @@ export class PeerLifecycle implements ApplyTarget {
     const { regions } = this.#store;
     if (isInitialized(before)) regions.remove(peer, before);
     regions.add(peer);
-    peer.keepTime(this.#store.others);
-    this.#store.replicating.tell(peer);
+    peer.updateTimeouts(this.#store.remoteStores);
+    this.#store.replicationMode.assignCommitGroups(peer);
     if (before.startKey !== peer.region.startKey || before.endKey !== peer.region.endKey) peer.stats.resized();
     this.#store.merging.moved(peer.region.id);
     this.#store.observer.regionChanged?.(peer.region);

@@ -198,25 +198,28 @@ export class Amnesia {
     observer.logLost?.(cause, evidence);
   }
 
-  // ---- greetings
+  // ---- liveness heartbeats
 
-  greetingFor(storeId: number): Uint8Array {
+  positionsFor(storeId: number): Uint8Array {
     return this.#positions.encode(storeId, this.#store.hibernation.incarnation, this.position);
   }
 
-  /** The announcement is in `startKey`, which earlier releases ignore in a greeting. */
-  onGreeting(from: number, { startKey }: RaftMessage, isResponse: boolean): void {
+  /** The announcement is in `startKey`, which earlier releases ignore in a liveness heartbeat. */
+  onLivenessHeartbeat(from: number, { startKey }: RaftMessage, isResponse: boolean): void {
     const announcement = this.#positions.decode(from, startKey, this.#store.hibernation.incarnation);
     if (announcement === undefined) return;
     this.checkPosition(announcement.seenBefore, `store ${from}`);
     const news = this.#positions.learn(from, announcement);
     if (news === 'run') this.sync();
     else if (news === 'position') this.#unsaved = 'pending';
-    if (announcement.wantsResponse && !isResponse) this.#store.outbox.greet(from, true);
+    if (announcement.wantsResponse && !isResponse) this.#store.outbox.sendLivenessHeartbeat(from, true);
   }
 
   // HOT
-  /** Whether raft messages from the store may be processed. Its greeting must first show that it knows of no loss. */
+  /**
+   * Whether raft messages from the store may be processed. Its liveness heartbeat must first show that it knows of no
+   * loss.
+   */
   admits(storeId: number): boolean {
     return this.#positions.hasContact(storeId);
   }

@@ -210,14 +210,14 @@ test('store leases: restarted followers do not vote while the lease lasts, and a
   assert.ok(!cluster.sent.some(({ message }) => message?.msgType === MessageType.MsgRequestVoteResponse));
 });
 
-test('store leases: a delayed greeting from an earlier run does not end support early', async () => {
+test('store leases: a delayed liveness heartbeat from an earlier run does not end support early', async () => {
   await using cluster = await Cluster.open();
   const { stores, leader } = cluster;
   await stores.advance(200);
-  const greetings = cluster.sent.filter(({ fromPeer }) => fromPeer?.storeId === cluster.storeOf(leader));
-  for (const greeting of greetings) {
-    const stale = RaftMessage.decode(RaftMessage.encode(greeting));
-    must(stale.extraMsg, 'a greeting').index++;
+  const heartbeats = cluster.sent.filter(({ fromPeer }) => fromPeer?.storeId === cluster.storeOf(leader));
+  for (const heartbeat of heartbeats) {
+    const stale = RaftMessage.decode(RaftMessage.encode(heartbeat));
+    must(stale.extraMsg, 'a liveness heartbeat').index++;
     receiveMessages(stores.node(stale.toPeer?.storeId ?? 0).store, [stale]);
   }
   for (let ms = 0; ms < 4000; ms += 20) {

@@ -10,8 +10,8 @@
  *     |  <-----------------------------  Query  |  if it waits for a commit index, or another member campaigns
  *     |  Release  --------------------------->  |  if the peer no longer leads
  *
- * These notices are batched per store and travel in greetings. Any of them may be lost. The side that is waiting stays
- * awake and repeats its notice.
+ * These notices are batched per store and travel in liveness heartbeats. Any of them may be lost. The side that is
+ * waiting stays awake and repeats its notice.
  */
 import type { Peer as MetaPeer, Region } from '@tessera/proto/metapb';
 import type { Outbox } from '../outbound/outbox.ts';
@@ -70,7 +70,7 @@ export class Fortification {
   readonly #isEnabled: boolean;
   /** An entry is outdated if its peer has moved on to a later term. */
   readonly #followers = new Map<Peer, BoundTo>();
-  /** The stores whose latest greeting did not request support. */
+  /** The stores whose latest liveness heartbeat did not request support. */
   readonly #withoutLeases = new Set<number>();
   /** The leaders whose commit index has advanced since their last Commit notice. */
   #committed = new Set<Peer>();
@@ -137,7 +137,7 @@ export class Fortification {
   }
 
   #lacksLeases(storeId: number): boolean {
-    return this.#withoutLeases.has(storeId) || this.#store.others.kindOf(storeId) !== 'current';
+    return this.#withoutLeases.has(storeId) || this.#store.remoteStores.kindOf(storeId) !== 'current';
   }
 
   /** Ticks a peer that is not the leader. A former leader releases its followers until it knows of a successor. */
@@ -231,31 +231,33 @@ export class Fortification {
     this.#store.schedule();
   }
 
-  /** Queues a greeting for each store with pending notices. */
+  /** Queues a liveness heartbeat for each store with pending notices. */
   flush(): void {
     if (!this.#isDue) return;
     this.#isDue = false;
-    for (const storeId of [...this.#notices.keys()]) this.#store.outbox.greet(storeId, true);
+    for (const storeId of [...this.#notices.keys()]) this.#store.outbox.sendLivenessHeartbeat(storeId, true);
     this.#notices.clear();
   }
 
-  /** Adds the support fields and the pending notices to a greeting for `storeId`. */
-  extendGreeting(storeId: number, greeting: Uint8Array): Uint8Array {
-    if (!this.#isEnabled) return greeting;
+  /** Adds the support fields and the pending notices to a liveness heartbeat for `storeId`. */
+  extendLivenessHeartbeat(storeId: number, heartbeat: Uint8Array): Uint8Array {
+    if (!this.#isEnabled) return heartbeat;
     const notices = this.#notices.get(storeId) ?? [];
     this.#notices.delete(storeId);
-    return appendLeaseMessage(greeting, this.support.fieldsFor(storeId, this.#store.nowMs()), notices);
+    return appendLeaseMessage(heartbeat, this.support.fieldsFor(storeId, this.#store.nowMs()), notices);
   }
 
   // ---- receiving
 
-  /** Handles the part of a greeting that `extendGreeting` added. `run` is the sender's incarnation. */
-  greeted(storeId: number, run: number, bytes: Uint8Array): void {
+  /**
+   * Handles the part of a liveness heartbeat that `extendLivenessHeartbeat` added. `run` is the sender's incarnation.
+   */
+  onLivenessHeartbeat(storeId: number, run: number, bytes: Uint8Array): void {
     if (!this.#isEnabled) return;
     const message = decodeLeaseMessage(bytes);
     if (message === undefined) this.#withoutLeases.add(storeId);
     else this.#withoutLeases.delete(storeId);
-    this.support.greeted(storeId, run, message, this.#store.nowMs());
+    this.support.onLivenessHeartbeat(storeId, run, message, this.#store.nowMs());
     for (const notice of message?.notices ?? []) this.#onNotice(storeId, notice);
   }
 

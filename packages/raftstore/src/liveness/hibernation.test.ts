@@ -241,7 +241,7 @@ test('hibernation: after a restart, regions wake in batches, or immediately on a
     await stores.until(() => allAsleep(stores));
   }));
 
-test('hibernation: stores that no longer share a region stop exchanging greetings', () =>
+test('hibernation: stores that no longer share a region stop exchanging liveness heartbeats', () =>
   withStores({}, async (stores) => {
     const leader = leaderOf(stores);
     const { store } = stores.nodeOf(leader);
@@ -251,13 +251,13 @@ test('hibernation: stores that no longer share a region stop exchanging greeting
     const bytes = AdminRequest.encode({ cmdType: AdminCmdType.ChangePeerV2, changePeerV2 });
     await stores.admin(leader, AdminRequest.decode(bytes));
     await stores.until(() => stores.node(gone).store.peers.size === 0);
-    // A greeting that was in flight when the last shared region was removed.
-    store.outbox.greet(gone);
+    // A liveness heartbeat that was in flight when the last shared region was removed.
+    store.outbox.sendLivenessHeartbeat(gone);
     store.schedule();
     await stores.advance(100);
     const before = stores.messages;
     await stores.advance(2000);
-    // The two remaining stores each send five greetings per second.
+    // The two remaining stores each send five liveness heartbeats per second.
     assert.ok(stores.messages - before <= 60, `${stores.messages - before} messages`);
   }));
 

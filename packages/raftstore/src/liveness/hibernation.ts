@@ -22,7 +22,7 @@
 import type { Peer as MetaPeer, Region } from '@tessera/proto/metapb';
 import { PeerRole } from '@tessera/proto/metapb';
 import { type ExtraMessage, ExtraMessageType, type RaftMessage } from '@tessera/proto/raft_serverpb';
-import { greetingExtension } from '../common/other-stores.ts';
+import { heartbeatExtension } from '../common/remote-stores.ts';
 import { decodeStatus } from '../common/store-status.ts';
 import type { Peer } from '../peer/peer.ts';
 import { Fortification, type SendingStore } from './fortification.ts';
@@ -56,7 +56,7 @@ export class Hibernation {
   readonly fortification: Fortification;
   /** A leader does not stay awake for a member that cannot acknowledge entries. */
   readonly #acknowledges = (storeId: number): boolean =>
-    this.#liveness.isAlive(storeId) && !this.#store.others.statusOf(storeId).isLogStalled;
+    this.#liveness.isAlive(storeId) && !this.#store.remoteStores.statusOf(storeId).isLogStalled;
   /** The peers that are ticked. */
   readonly awake = new Set<Peer>();
   readonly #questions = new Map<Peer, Question>();
@@ -84,8 +84,8 @@ export class Hibernation {
     this.incarnation = 1 + random.u32() + (random.u32() % 0x10_0000) * 0x1_0000_0000;
     const { electionTicks, tickMs } = store.config;
     const silentAfterTicks = (storeId: number): number =>
-      Math.max(electionTicks, Math.ceil(store.others.electionMsOf(storeId) / tickMs)) +
-      Math.ceil(store.others.graceMsOf(storeId) / tickMs);
+      Math.max(electionTicks, Math.ceil(store.remoteStores.electionMsOf(storeId) / tickMs)) +
+      Math.ceil(store.remoteStores.graceMsOf(storeId) / tickMs);
     this.#liveness = new StoreLiveness(silentAfterTicks, {
       silent: (storeId) => this.#onSilent(storeId),
       back: (storeId) => this.#onBack(storeId),
@@ -146,9 +146,9 @@ export class Hibernation {
       if (peer.destroyed) this.end(peer);
       else if (!peer.installing) this.#tickPeer(peer);
     }
-    // This comes last, so that the greetings carry the notices of this tick.
+    // This comes last, so that the liveness heartbeats carry the notices of this tick.
     if (this.#ticks++ % config.heartbeatTicks === 0) {
-      for (const storeId of regions.stores.keys()) outbox.greet(storeId);
+      for (const storeId of regions.stores.keys()) outbox.sendLivenessHeartbeat(storeId);
       this.#store.schedule();
     }
   }
@@ -260,7 +260,7 @@ export class Hibernation {
   #mayLeaderSleep(peer: Peer): boolean {
     if (!peer.isLeader || !peer.settled || peer.appliedTerm !== peer.term) return false;
     // A TiKV peer's response does not specify the index that it agrees to.
-    if (this.#store.others.has(peer.region, 'tikv')) return false;
+    if (this.#store.remoteStores.has(peer.region, 'tikv')) return false;
     for (const { id, storeId, role } of peer.region.peers) {
       if (role !== PeerRole.Voter && role !== PeerRole.Learner) return false;
       if (id !== peer.peerId && this.#acknowledges(storeId) && !peer.raft.caughtUp(id)) return false;
@@ -354,9 +354,9 @@ export class Hibernation {
   // ---- incoming messages
 
   /** Called for every message from another store. */
-  heard(storeId: number): void {
-    this.#liveness.heard(storeId, this.#store.nowMs());
-    this.fortification.support.heard(storeId);
+  recordContact(storeId: number): void {
+    this.#liveness.recordContact(storeId, this.#store.nowMs());
+    this.fortification.support.recordContact(storeId);
   }
 
   /** Called after a pre-vote request from `peerId`. That member is not fortified, and it may know of a failure. */
@@ -366,21 +366,21 @@ export class Hibernation {
   }
 
   /**
-   * Handles a store-level heartbeat. A store that shares no region with this one sends it when it is about to create a
+   * Handles a liveness heartbeat. A store that shares no region with this one sends it when it is about to create a
    * peer here. It needs a response, or its leader would consider this store down and hibernate.
    * A response is never responded to. Otherwise two stores that no longer share a region would exchange messages
    * forever.
    */
   onStoreMessage({ fromPeer, extraMsg, extraCtx, endKey }: RaftMessage): void {
     const storeId = fromPeer?.storeId ?? 0;
-    const { others } = this.#store;
+    const { remoteStores } = this.#store;
     const status = decodeStatus(endKey);
-    if (others.statusOf(storeId).isLogStalled && !status.isLogStalled) this.#onBack(storeId);
-    others.setStatus(storeId, status);
-    this.fortification.greeted(storeId, extraMsg?.index ?? 0, greetingExtension(extraCtx));
+    if (remoteStores.statusOf(storeId).isLogStalled && !status.isLogStalled) this.#onBack(storeId);
+    remoteStores.setStatus(storeId, status);
+    this.fortification.onLivenessHeartbeat(storeId, extraMsg?.index ?? 0, heartbeatExtension(extraCtx));
     if (this.#store.regions.stores.has(storeId)) this.#liveness.named(storeId, extraMsg?.index ?? 0);
     else if (this.#store.config.hibernateTicks > 0 && extraMsg?.type === ExtraMessageType.MsgHibernateRequest) {
-      this.#store.outbox.greet(storeId, true);
+      this.#store.outbox.sendLivenessHeartbeat(storeId, true);
       this.#store.schedule();
     }
   }

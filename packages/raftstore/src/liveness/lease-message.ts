@@ -1,6 +1,6 @@
 /**
- * The part of a greeting that carries store leases. It follows the fields of `other-stores.ts`, where stores without
- * store leases ignore it. All numbers are little-endian float64, except for the notice kinds.
+ * The part of a liveness heartbeat that carries store leases. It follows the fields of `remote-stores.ts`, where stores
+ * without store leases ignore it. All numbers are little-endian float64, except for the notice kinds.
  *
  *   sentMs | epoch | supportedRun | supportedMs | durationMs | count | count x notice
  *   notice: kind (1) | regionId | peerId | term | value
@@ -29,7 +29,7 @@ export interface Notice {
 }
 
 export interface SupportFields {
-  /** The sender's monotonic time. Every greeting is a request for support, which this time identifies. */
+  /** The sender's monotonic time. Every liveness heartbeat is a request for support, which this time identifies. */
   readonly sentMs: number;
   /** The epoch in which the sender supports the receiver, or 0 if it does not. */
   readonly epoch: number;
@@ -43,15 +43,15 @@ export interface SupportFields {
 const HEADER_BYTES = 48;
 const NOTICE_BYTES = 33;
 
-/** Returns `greeting` followed by the fields and the notices. */
+/** Returns `heartbeat` followed by the fields and the notices. */
 export function appendLeaseMessage(
-  greeting: Uint8Array,
+  heartbeat: Uint8Array,
   fields: SupportFields,
   notices: readonly Notice[],
 ): Uint8Array {
-  const bytes = new Uint8Array(greeting.length + HEADER_BYTES + notices.length * NOTICE_BYTES);
-  bytes.set(greeting);
-  const view = new DataView(bytes.buffer, greeting.length);
+  const bytes = new Uint8Array(heartbeat.length + HEADER_BYTES + notices.length * NOTICE_BYTES);
+  bytes.set(heartbeat);
+  const view = new DataView(bytes.buffer, heartbeat.length);
   view.setFloat64(0, fields.sentMs, true);
   view.setFloat64(8, fields.epoch, true);
   view.setFloat64(16, fields.supportedRun, true);

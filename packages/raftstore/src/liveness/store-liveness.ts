@@ -1,5 +1,5 @@
 /**
- * Tracks which other stores are alive. Each store sends a store-level heartbeat every few ticks, so idle regions need
+ * Tracks which other stores are alive. Each store sends a liveness heartbeat every few ticks, so idle regions need
  * no heartbeats of their own.
  *
  * A store is unreachable (`silent`) when it has sent nothing for an election timeout. The timeout is counted in local
@@ -45,7 +45,7 @@ export class StoreLiveness {
   }
 
   // HOT: every message passes here.
-  heard(storeId: number, nowMs: number): void {
+  recordContact(storeId: number, nowMs: number): void {
     const known = this.#of(storeId);
     known.lastContactMs = nowMs;
     if (known.silentTicks === 0) return;
@@ -55,7 +55,7 @@ export class StoreLiveness {
     this.#events.back(storeId);
   }
 
-  /** Records the incarnation from a store-level heartbeat, and reports a restart if it has changed. */
+  /** Records the incarnation from a liveness heartbeat, and reports a restart if it has changed. */
   named(storeId: number, incarnation: number): void {
     const known = this.#of(storeId);
     const before = known.incarnation;

@@ -1,18 +1,19 @@
 /**
  * Lets stores detect that one of them was started on an older copy of its directory.
  *
- * A store's position grows with each durable batch of its raft log. Greetings announce it, and the other stores
- * remember it in their own logs. A greeting also returns the highest position that the receiver announced before its
- * current run. If that exceeds the position with which the run began, the receiver has lost batches.
+ * A store's position grows with each durable batch of its raft log. Liveness heartbeats announce it, and the other
+ * stores remember it in their own logs. A liveness heartbeat also returns the highest position that the receiver
+ * announced before its current run. If that exceeds the position with which the run began, the receiver has lost
+ * batches.
  *
- * The part of a greeting that this file owns is a list of little-endian doubles:
+ * The part of a liveness heartbeat that this file owns is a list of little-endian doubles:
  *
  *   own incarnation | own position | 1 to request a response | receiver's position
  *   and for each of the receiver's latest runs: incarnation | position before that run
  */
 import type { KnownPosition } from '../region/amnesia-record.ts';
 
-/** Delayed greetings of earlier runs must not look like a new run. */
+/** Delayed liveness heartbeats of earlier runs must not look like a new run. */
 const RUNS_KEPT = 4;
 /** More than the stores that share regions with one store. The store that was known first is forgotten. */
 const STORES_MAX = 1024;
@@ -28,7 +29,7 @@ export interface Announcement {
 
 export class StorePositions {
   readonly #known: Map<number, KnownPosition>;
-  /** The stores that may have evidence against this one, and have not greeted it since it started. */
+  /** The stores that may have evidence against this one, and have sent it no liveness heartbeat since it started. */
   readonly #unheard: Set<number>;
 
   constructor(stored: readonly (readonly [number, KnownPosition])[]) {
@@ -55,7 +56,7 @@ export class StorePositions {
     return new Uint8Array(view.buffer);
   }
 
-  /** Returns undefined for the greeting of an earlier release, or an invalid one. */
+  /** Returns undefined for the liveness heartbeat of an earlier release, or an invalid one. */
   decode(from: number, bytes: Uint8Array, ownIncarnation: number): Announcement | undefined {
     this.#unheard.delete(from);
     const length = Math.min(bytes.length >> 3, FIXED_FIELDS + 2 * RUNS_KEPT);

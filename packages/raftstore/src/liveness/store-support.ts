@@ -1,13 +1,13 @@
 /**
- * Support between stores, after CockroachDB's store liveness. Every greeting requests support from its receiver, and
- * reports the support that the sender gives in return.
+ * Support between stores, after CockroachDB's store liveness. Every liveness heartbeat requests support from its
+ * receiver, and reports the support that the sender gives in return.
  *
  * A store gives support in *epochs*. An epoch belongs to one run of the supported store, and ends only when that run
  * has sent nothing for an election timeout, counted in the supporter's ticks. No message can end it early, so a delayed
- * or duplicated greeting is harmless. The supported store knows the send time of a request that arrived during the
- * epoch, and therefore a time on its own clock before which the epoch cannot end.
+ * or duplicated liveness heartbeat is harmless. The supported store knows the send time of a request that arrived
+ * during the epoch, and therefore a time on its own clock before which the epoch cannot end.
  */
-import { LEASE_SHARE_MAX } from '../common/other-stores.ts';
+import { LEASE_SHARE_MAX } from '../common/remote-stores.ts';
 import type { Support } from '../peer/store-lease.ts';
 import type { SupportFields } from './lease-message.ts';
 
@@ -29,7 +29,10 @@ interface Given {
   readonly run: number;
   requestMs: number;
   silentTicks: number;
-  /** Set when a greeting came from another run, or without a request. Messages then no longer extend the epoch. */
+  /**
+   * Set when a liveness heartbeat came from another run, or without a request. Messages then no longer extend the
+   * epoch.
+   */
   isExpiring: boolean;
 }
 
@@ -63,7 +66,7 @@ export class StoreSupport {
   }
 
   // HOT: every message passes here.
-  heard(storeId: number): void {
+  recordContact(storeId: number): void {
     const given = this.#given.get(storeId);
     if (given !== undefined && !given.isExpiring) given.silentTicks = 0;
   }
@@ -89,8 +92,10 @@ export class StoreSupport {
     };
   }
 
-  /** Handles a greeting from run `run` of the store. `fields` is undefined if that run has no store leases. */
-  greeted(storeId: number, run: number, fields: SupportFields | undefined, nowMs: number): void {
+  /**
+   * Handles a liveness heartbeat from run `run` of the store. `fields` is undefined if that run has no store leases.
+   */
+  onLivenessHeartbeat(storeId: number, run: number, fields: SupportFields | undefined, nowMs: number): void {
     this.#onRequest(storeId, run, fields?.sentMs);
     if (fields !== undefined) this.#onSupport(storeId, fields, nowMs);
   }

@@ -7,13 +7,13 @@ import type { Peer as MetaPeer, Region } from '@tessera/proto/metapb';
 import { ExtraMessage, ExtraMessageType, RaftMessage, RefreshBuckets } from '@tessera/proto/raft_serverpb';
 import { type Message, MessageType } from '@tessera/raft';
 import { electionMsOf, type RaftstoreConfig } from '../common/config.ts';
-import { encodeGreeting, type OtherStores } from '../common/other-stores.ts';
 import type { Transport } from '../common/ports.ts';
+import { encodeLivenessHeartbeat, type RemoteStores } from '../common/remote-stores.ts';
 import { encodeStatus } from '../common/store-status.ts';
 import type { Peer } from '../peer/peer.ts';
 import { newEpoch, newPeer, peerById } from '../region/region.ts';
 import type { Snapshots } from '../snapshot/snapshots.ts';
-import type { Replicating } from '../store/replication-mode.ts';
+import type { ReplicationModeState } from '../store/replication-mode.ts';
 import { DeferredAppends } from './deferred-appends.ts';
 
 /** The parts of the store that the outbox uses. */
@@ -21,12 +21,12 @@ interface Sender {
   readonly storeId: number;
   readonly config: RaftstoreConfig;
   readonly snapshots: Snapshots;
-  readonly others: OtherStores;
-  readonly replicating: Replicating;
-  readonly amnesia: { greetingFor(storeId: number): Uint8Array };
+  readonly remoteStores: RemoteStores;
+  readonly replicationMode: ReplicationModeState;
+  readonly amnesia: { positionsFor(storeId: number): Uint8Array };
   readonly hibernation: {
     readonly incarnation: number;
-    readonly fortification: { extendGreeting(storeId: number, greeting: Uint8Array): Uint8Array };
+    readonly fortification: { extendLivenessHeartbeat(storeId: number, heartbeat: Uint8Array): Uint8Array };
   };
   readonly diskHealth: DiskHealth;
   readonly isStopping: boolean;
@@ -43,8 +43,8 @@ export class Outbox {
   readonly #byStore = new Map<number, RaftMessage[]>();
   readonly #late = new Map<number, DeferredAppends>();
   #isDue = false;
-  /** The stores that have been greeted since this store started. */
-  readonly #greeted = new Set<number>();
+  /** The stores that have been sent a liveness heartbeat since this store started. */
+  readonly #contacted = new Set<number>();
 
   constructor(store: Sender, transport: Transport) {
     this.#store = store;
@@ -97,7 +97,7 @@ export class Outbox {
   }
 
   #sendSnapshot(peer: Peer, to: MetaPeer, head: RaftMessage): void {
-    if (!this.#store.replicating.mayTalkTo(to.storeId)) {
+    if (!this.#store.replicationMode.mayTalkTo(to.storeId)) {
       peer.raft.reportSnapshot(to.id, false);
       return;
     }
@@ -124,16 +124,17 @@ export class Outbox {
   }
 
   /**
-   * Asks all other members whether the peer is stale. Those that know that it is respond with a tombstone. `doubt` is
-   * the index of a PrepareMerge whose outcome this store cannot determine by applying entries (`merging.ts`).
+   * Asks all other members whether the peer is stale. Those that know that it is respond with a tombstone.
+   * `undecidedIndex` is the index of a PrepareMerge whose outcome this store cannot determine by applying entries
+   * (`merging.ts`).
    */
-  askMembership(peer: Peer, doubt = 0): void {
+  askMembership(peer: Peer, undecidedIndex = 0): void {
     for (const other of peer.region.peers) {
       if (other.id === peer.peerId) continue;
       const out = this.#envelope(peer.region, peer.peerId, other);
       out.extraMsg = new ExtraMessage();
       out.extraMsg.type = ExtraMessageType.MsgCheckStalePeer;
-      out.extraMsg.index = doubt;
+      out.extraMsg.index = undecidedIndex;
       this.#push(other.storeId, out);
     }
   }
@@ -179,12 +180,12 @@ export class Outbox {
   }
 
   /**
-   * Queues a greeting: a message with region id 0 that announces the store's liveness, incarnation and timeouts. A
-   * greeting marked as a response is not responded to. TiKV stores are not greeted.
+   * Queues a liveness heartbeat: a message with region id 0 that announces the store's liveness, incarnation and
+   * timeouts. A liveness heartbeat marked as a response is not responded to. TiKV stores receive none.
    */
-  greet(storeId: number, isAnswer = false): void {
-    const { others, hibernation, config } = this.#store;
-    if (others.kindOf(storeId) === 'tikv') return;
+  sendLivenessHeartbeat(storeId: number, isAnswer = false): void {
+    const { remoteStores, hibernation, config } = this.#store;
+    if (remoteStores.kindOf(storeId) === 'tikv') return;
     const out = new RaftMessage();
     out.fromPeer = newPeer(0, this.#store.storeId);
     out.toPeer = newPeer(0, storeId);
@@ -193,14 +194,17 @@ export class Outbox {
     out.extraMsg.index = hibernation.incarnation;
     // A store that validates messages as TiKV does would drop a message without an epoch and log an error.
     out.regionEpoch = newEpoch(0, 0);
-    const times = { electionMs: electionMsOf(config), tickMs: config.tickMs, graceMs: others.ownGraceMs };
-    out.extraCtx = hibernation.fortification.extendGreeting(storeId, encodeGreeting(times, others.ownPdLink));
+    const times = { electionMs: electionMsOf(config), tickMs: config.tickMs, graceMs: remoteStores.ownGraceMs };
+    out.extraCtx = hibernation.fortification.extendLivenessHeartbeat(
+      storeId,
+      encodeLivenessHeartbeat(times, remoteStores.ownPdLink),
+    );
     out.diskUsage = this.#store.space.usage;
-    out.startKey = this.#store.amnesia.greetingFor(storeId);
+    out.startKey = this.#store.amnesia.positionsFor(storeId);
     const { condition, isLogStalled, delayMs } = this.#store.diskHealth;
     const needsReceiver = this.#store.plannedStops.needs(storeId);
     out.endKey = encodeStatus({ condition, isLogStalled, delayMs, needsReceiver, isStopping: this.#store.isStopping });
-    this.#greeted.add(storeId);
+    this.#contacted.add(storeId);
     this.#push(storeId, out);
   }
 
@@ -215,10 +219,11 @@ export class Outbox {
   }
 
   #push(storeId: number, message: RaftMessage): void {
-    // The greeting goes first, because the receiver cannot base a lease on this store until it knows its timeouts.
-    if (!this.#greeted.has(storeId)) {
-      this.#greeted.add(storeId);
-      this.greet(storeId);
+    // The liveness heartbeat goes first, because the receiver cannot base a lease on this store until it knows its
+    // timeouts.
+    if (!this.#contacted.has(storeId)) {
+      this.#contacted.add(storeId);
+      this.sendLivenessHeartbeat(storeId);
     }
     this.#release(storeId);
     this.#isDue = true;
@@ -234,7 +239,7 @@ export class Outbox {
       if (messages.length === 0) continue;
       // Replace the list instead of clearing the map. `TransientMap` explains why.
       this.#byStore.set(storeId, []);
-      if (this.#store.replicating.mayTalkTo(storeId)) this.#transport.send(storeId, messages);
+      if (this.#store.replicationMode.mayTalkTo(storeId)) this.#transport.send(storeId, messages);
     }
   }
 }

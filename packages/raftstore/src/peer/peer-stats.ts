@@ -45,11 +45,11 @@ class TrafficMark {
 
   /** Returns the traffic since the last call. */
   take({ bytesRead, keysRead, queries }: PeerStats): ReadTraffic {
-    const told = this.#queries;
+    const reported = this.#queries;
     const traffic = {
       bytesRead: bytesRead - this.#bytesRead,
       keysRead: keysRead - this.#keysRead,
-      queries: queries.map((count, kind) => count - (told[kind] as number)),
+      queries: queries.map((count, kind) => count - (reported[kind] as number)),
     };
     this.#bytesRead = bytesRead;
     this.#keysRead = keysRead;

@@ -40,9 +40,12 @@ test('peer: a merge fails when all members doubt it, and a rollback forgets thei
   withPeers((source) => {
     assert.throws(() => source.failMerge(), /only a prepared merge can fail/);
     source.prepareMerge(new MergeState());
-    assert.deepEqual([source.doubtMerge(101), source.doubtMerge(102)], [false, false]);
+    assert.deepEqual([source.recordNotMerged(101), source.recordNotMerged(102)], [false, false]);
     source.rollBackMerge();
     source.prepareMerge(new MergeState());
-    assert.deepEqual([source.doubtMerge(103), source.doubtMerge(101), source.mergeFailed], [false, false, false]);
-    assert.deepEqual([source.doubtMerge(102), source.mergeFailed], [true, true]);
+    assert.deepEqual(
+      [source.recordNotMerged(103), source.recordNotMerged(101), source.mergeFailed],
+      [false, false, false],
+    );
+    assert.deepEqual([source.recordNotMerged(102), source.mergeFailed], [true, true]);
   }));

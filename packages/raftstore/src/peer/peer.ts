@@ -31,9 +31,9 @@ import {
 } from '@tessera/storage';
 import { electionConfig, electionMsOf, electionTicksOf, type RaftstoreConfig } from '../common/config.ts';
 import { peerHalted, proposalRefused, raftstoreIsBusy, undetermined } from '../common/errors.ts';
-import type { OtherStores } from '../common/other-stores.ts';
 import type { ChangeListener } from '../common/ports.ts';
 import { Proposal, Proposals } from '../common/proposals.ts';
+import type { RemoteStores } from '../common/remote-stores.ts';
 import { CommandBuilder } from '../region/command.ts';
 import type { ApplyState } from '../region/local-state.ts';
 import { isInitialized, peerById } from '../region/region.ts';
@@ -60,8 +60,8 @@ type Lifecycle =
 /** The peer's role as a merge source (`merging.ts`). */
 type MergePhase =
   | { readonly kind: 'none' }
-  /** `doubts` holds, on a leader, the members whose stores have not merged the region and never will. */
-  | { readonly kind: 'prepared'; readonly state: MergeState; readonly doubts: Set<number> }
+  /** `notMerged` holds, on a leader, the members whose stores have not merged the region and never will. */
+  | { readonly kind: 'prepared'; readonly state: MergeState; readonly notMerged: Set<number> }
   /** The merge is known to have failed, but RollbackMerge has not been applied yet. */
   | { readonly kind: 'failed'; readonly state: MergeState };
 
@@ -270,15 +270,15 @@ export class Peer implements PeerState, Replica {
   }
 
   /** Recomputes the timeouts and the lease duration. Call it when the region, its leader or its stores change. */
-  keepTime(others: OtherStores): void {
+  updateTimeouts(remoteStores: RemoteStores): void {
     const { ticks, min, max } = electionTicksOf(
       this.#config,
-      others.electionMs(this.#region, electionMsOf(this.#config)),
+      remoteStores.electionMs(this.#region, electionMsOf(this.#config)),
     );
     this.raft.setElectionTicks(ticks, min, max);
-    this.raft.setGraceTicks(Math.ceil(others.graceMs(this.#region) / this.#config.tickMs));
-    this.#leaseMs = others.leaseMs(this.#region, this.#config.leaseMs);
-    this.reads.asksRelease1 = this.leader !== undefined && others.kindOf(this.leader.storeId) === 'release1';
+    this.raft.setGraceTicks(Math.ceil(remoteStores.graceMs(this.#region) / this.#config.tickMs));
+    this.#leaseMs = remoteStores.leaseMs(this.#region, this.#config.leaseMs);
+    this.reads.asksRelease1 = this.leader !== undefined && remoteStores.kindOf(this.leader.storeId) === 'release1';
   }
 
   // ---- lifecycle
@@ -441,7 +441,7 @@ export class Peer implements PeerState, Replica {
   /** Called when PrepareMerge is applied, and at startup for a region that is stored as Merging. */
   prepareMerge(state: MergeState): void {
     assert(this.#merge.kind === 'none', 'a region is the source of one merge at a time');
-    this.#merge = { kind: 'prepared', state, doubts: new Set() };
+    this.#merge = { kind: 'prepared', state, notMerged: new Set() };
   }
 
   /** Records a proof that the prepared merge has failed. A repeated proof changes nothing. */
@@ -454,11 +454,11 @@ export class Peer implements PeerState, Replica {
    * Records that member `peerId` was not merged and never will be. The merge fails once this holds for all members.
    * Returns true if this call made it fail.
    */
-  doubtMerge(peerId: number): boolean {
+  recordNotMerged(peerId: number): boolean {
     if (this.#merge.kind !== 'prepared') return false;
-    const { doubts } = this.#merge;
-    doubts.add(peerId);
-    if (!this.#region.peers.every(({ id }) => doubts.has(id))) return false;
+    const { notMerged } = this.#merge;
+    notMerged.add(peerId);
+    if (!this.#region.peers.every(({ id }) => notMerged.has(id))) return false;
     this.failMerge();
     return true;
   }

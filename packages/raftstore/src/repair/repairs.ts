@@ -311,7 +311,7 @@ export class Repairs {
     const store = this.#store;
     const { region } = peer;
     const transport = this.#transport;
-    if (store.others.kindOf(storeId) !== 'current') return 'needs-snapshot';
+    if (store.remoteStores.kindOf(storeId) !== 'current') return 'needs-snapshot';
     for (const group of [LOCKS, VALUES]) {
       for (const { start: first, end } of damagedSpans(this.#lostRanges(), region, group)) {
         for (let start = first; start < end; ) {

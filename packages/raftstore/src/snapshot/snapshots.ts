@@ -205,13 +205,13 @@ export class Snapshots {
       if (this.#outgoing.get(to) === outgoing) this.#outgoing.delete(to);
       done(delivered);
     };
-    const tell = (delivered: boolean): void => env.tasks.defer(() => ended(delivered));
+    const reportOutcome = (delivered: boolean): void => env.tasks.defer(() => ended(delivered));
     const format = this.#options.formatOf(storeId);
     const generated = this.#generate(outgoing, name, format);
     this.underWay.add(generated);
     generated.then(
       (files) => {
-        if (files === undefined || this.#closed) return tell(false);
+        if (files === undefined || this.#closed) return reportOutcome(false);
         const generatedMs = env.clock.monotonicMs();
         const seconds = Math.floor((generatedMs - started) / 1000);
         must(head.message?.snapshot, 'a message of a snapshot').data = encodeSnapshotData(
@@ -235,7 +235,7 @@ export class Snapshots {
       (error) => {
         const why = { region: outgoing.region.id, error: describeError(error) };
         env.log.warn?.('failed to generate a snapshot', why);
-        tell(false);
+        reportOutcome(false);
       },
     );
   }

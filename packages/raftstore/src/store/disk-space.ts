@@ -85,7 +85,7 @@ export class DiskSpace {
   }
 
   // HOT: every message passes here.
-  heard(storeId: number, usage: DiskUsage): void {
+  recordContact(storeId: number, usage: DiskUsage): void {
     if (usage === DiskUsage.Normal) {
       if (this.#others.size > 0) this.#others.delete(storeId);
     } else this.#others.set(storeId, usage);

@@ -29,7 +29,7 @@ class TwoCentres {
       groups: GROUPS,
       availableStores: new Set(available),
     };
-    for (const { store } of this.stores.nodes.values()) store.replicating.switchTo(mode);
+    for (const { store } of this.stores.nodes.values()) store.replicationMode.switchTo(mode);
   }
 
   /** A leader in the first data centre. */
@@ -60,7 +60,7 @@ class TwoCentres {
 
   async state(): Promise<RegionReplicationState | undefined> {
     const leader = await this.leader();
-    return this.stores.nodeOf(leader).store.replicating.statusOf(leader)?.state;
+    return this.stores.nodeOf(leader).store.replicationMode.statusOf(leader)?.state;
   }
 }
 
@@ -102,7 +102,7 @@ test('replication mode: a write waits for the second data center, except in the 
   assert.equal(await centres.state(), RegionReplicationState.INTEGRITY_OVER_LABEL);
   stores.cut.add(3);
   assert.equal(await centres.writes(), false, 'PD was informed that both have it, so both must');
-  for (const { store } of stores.nodes.values()) store.replicating.switchTo(undefined);
+  for (const { store } of stores.nodes.values()) store.replicationMode.switchTo(undefined);
   assert.ok(await centres.writes());
   await stores.close();
 });

@@ -37,7 +37,7 @@ interface Store {
   guard(work: () => void): void;
 }
 
-export class Replicating {
+export class ReplicationModeState {
   /** Undefined in majority mode. */
   #mode: ReplicationMode | undefined;
   readonly #store: Store;
@@ -59,7 +59,7 @@ export class Replicating {
       if (mode?.stateId !== this.#mode?.stateId || mode?.state !== this.#mode?.state) this.#synced.clear();
       this.#mode = mode;
       for (const peer of peers.values()) {
-        this.tell(peer);
+        this.assignCommitGroups(peer);
         this.#store.markDirty(peer);
         if (peer.isLeader) observer.heartbeatDue?.(peer.region.id);
       }
@@ -67,7 +67,7 @@ export class Replicating {
   }
 
   /** Configures the commit groups of a peer that is new or whose region has changed. */
-  tell({ raft, region }: Peer): void {
+  assignCommitGroups({ raft, region }: Peer): void {
     const mode = this.#mode;
     if (mode === undefined || mode.state === DRAutoSyncState.ASYNC) raft.setCommitGroups(NO_GROUPS, false);
     else {
@@ -94,7 +94,7 @@ export class Replicating {
     const isSynced = groupLag !== undefined && groupLag < this.#store.config.logGcThreshold;
     if (!isSynced) return { state: RegionReplicationState.SIMPLE_MAJORITY, stateId };
     this.#synced.add(peer.region.id);
-    this.tell(peer);
+    this.assignCommitGroups(peer);
     return { state: RegionReplicationState.INTEGRITY_OVER_LABEL, stateId };
   }
 
@@ -106,7 +106,7 @@ export class Replicating {
   /** After a leader change, the region must be checked again for whether its members have caught up. */
   newLeader(peer: Peer): void {
     this.#synced.delete(peer.region.id);
-    this.tell(peer);
+    this.assignCommitGroups(peer);
   }
 }
 

@@ -6,13 +6,13 @@ import type { FlushOptions, KvEngine } from '@tessera/engine';
 import type { DiskHealth, Env } from '@tessera/env';
 import type { RaftLog } from '@tessera/raft-log';
 import type { RaftstoreConfig } from '../common/config.ts';
-import type { OtherStores } from '../common/other-stores.ts';
 import type { Observer } from '../common/ports.ts';
+import type { RemoteStores } from '../common/remote-stores.ts';
 import type { Peer } from '../peer/peer.ts';
 import type { RegionIndex } from '../peer/region-index.ts';
 import type { Tombstone } from '../region/local-state.ts';
 import type { ApplyContext } from './apply-context.ts';
-import type { Replicating } from './replication-mode.ts';
+import type { ReplicationModeState } from './replication-mode.ts';
 
 export interface StoreCore {
   readonly storeId: number;
@@ -24,8 +24,8 @@ export interface StoreCore {
   /** The peers by region id. */
   readonly peers: Map<number, Peer>;
   readonly regions: RegionIndex;
-  readonly others: OtherStores;
-  readonly replicating: Replicating;
+  readonly remoteStores: RemoteStores;
+  readonly replicationMode: ReplicationModeState;
   /** Regions whose local peer was removed or merged. */
   readonly tombstones: Map<number, Tombstone>;
   /** Regions whose tombstone is not durable yet. No new peer may be created for them. */

@@ -106,7 +106,7 @@ test('flow controller: when disabled, it only measures', () => {
   assert.ok(Math.abs(controller.flow - 10 * MIB) < MIB);
 });
 
-interface World {
+interface Fixture {
   readonly clock: ManualClock;
   readonly kv: FlowControlledKv;
   readonly written: number[];
@@ -115,7 +115,7 @@ interface World {
   write(bytes: number, limitMs?: number): void;
 }
 
-function world(): World {
+function fixture(): Fixture {
   const clock = new ManualClock();
   const written: number[] = [];
   const inner: RaftKv = {
@@ -133,7 +133,7 @@ function world(): World {
     },
   };
   const batch = new WriteBatch();
-  const made: World = {
+  const made: Fixture = {
     clock,
     written,
     answers: [],
@@ -150,7 +150,7 @@ function world(): World {
 }
 
 test('flow-controlled kv: queued writes are copied and proposed in order at the limited rate', () => {
-  const made = world();
+  const made = fixture();
   made.write(1);
   made.now = signals({ files: 30 });
   made.clock.advance(100);
@@ -165,7 +165,7 @@ test('flow-controlled kv: queued writes are copied and proposed in order at the 
 });
 
 test('flow-controlled kv: queued writes proceed sooner when the limit rises, and immediately when it is lifted', () => {
-  const made = world();
+  const made = fixture();
   made.now = signals({ files: 39 });
   for (let i = 0; i < 100; i++) made.write(10 * 1024);
   const pass = (ms: number): number => {
@@ -183,7 +183,7 @@ test('flow-controlled kv: queued writes proceed sooner when the limit rises, and
 });
 
 test('flow-controlled kv: rejections are ServerIsBusy with TiKV’s reason, and direct writes pass', () => {
-  const made = world();
+  const made = fixture();
   made.now = signals({ memtables: 10 });
   made.write(10);
   assert.equal(made.answers[0]?.serverIsBusy?.reason, 'scheduler is busy');
@@ -193,7 +193,7 @@ test('flow-controlled kv: rejections are ServerIsBusy with TiKV’s reason, and 
 });
 
 test('flow-controlled kv: a write past its deadline is dropped, and closing fails all queued writes', () => {
-  const made = world();
+  const made = fixture();
   made.now = signals({ files: 38 });
   made.write(100 * 1024);
   made.write(1000, 5);

@@ -34,7 +34,7 @@ export class Waiter implements WheelEntry {
   readonly keyHash: bigint;
   readonly sinceMs: number;
   /** The waiter is not blocked by a lock: the key is free, but reserved for an earlier waiter. */
-  isBehindTurn = false;
+  isBehindReservation = false;
   /** Transactions that hold the lock. */
   waitFor: readonly bigint[] = [];
   /** This wait has been reported to the deadlock detector. */
@@ -79,7 +79,7 @@ export class LockQueue {
   /** The timestamps of the last lock release. */
   release = { startTs: 0n, commitTs: 0n };
   /** The transactions that were woken last. The key is reserved for them until they lock it or the timer fires. */
-  turns: readonly bigint[] = [];
+  reservedFor: readonly bigint[] = [];
   timer: Timer | undefined;
   readonly #waiters: Waiter[] = [];
 

@@ -82,8 +82,8 @@ export class LockWaits {
     if (this.#queues.size === 0 || !this.#mayWait(request)) return undefined;
     for (let i = 0; i < userKeys.length; i++) {
       const key = txnDataKey(userKeys[i] as Uint8Array);
-      const turns = this.#queues.get(latin1(key))?.turns ?? [];
-      if (turns.length > 0 && !turns.includes(request.startTs)) return key;
+      const reservedFor = this.#queues.get(latin1(key))?.reservedFor ?? [];
+      if (reservedFor.length > 0 && !reservedFor.includes(request.startTs)) return key;
     }
     return undefined;
   }
@@ -92,8 +92,8 @@ export class LockWaits {
    * Queues a request on the key that {@link keptKey} returned. This adds no wait-for edge, because a reservation
    * expires.
    */
-  parkBehindTurn(request: WaitingRequest, dataKey: Uint8Array): void {
-    this.#add(request, this.#queueOf(dataKey), dataKey).isBehindTurn = true;
+  parkBehindReservation(request: WaitingRequest, dataKey: Uint8Array): void {
+    this.#add(request, this.#queueOf(dataKey), dataKey).isBehindReservation = true;
   }
 
   /** Called with the length of a key's queue, including the waiter that was just added. */
@@ -163,13 +163,13 @@ export class LockWaits {
   }
 
   #dropIdle(queue: LockQueue): void {
-    if (queue.size === 0 && queue.turns.length === 0) this.#queues.delete(queue.id);
+    if (queue.size === 0 && queue.reservedFor.length === 0) this.#queues.delete(queue.id);
   }
 
   #timedOut(waiter: Waiter): void {
     const { updatedMs, queue } = waiter;
     // The key is free, so there is no lock to report to the client.
-    if (queue.turns.length > 0 && !this.#closed) {
+    if (queue.reservedFor.length > 0 && !this.#closed) {
       this.#wake(waiter);
       return;
     }
@@ -228,22 +228,22 @@ export class LockWaits {
    */
   #wakeNext(queue: LockQueue): void {
     const [oldest, ...others] = queue.waiters();
-    this.#endTurns(queue);
+    this.#endReservation(queue);
     if (oldest === undefined) return;
     const woken = [oldest];
     if (oldest.request.shared) {
       for (let i = 0; others[i]?.request.shared === true; i++) woken.push(others[i] as Waiter);
     }
     for (const waiter of others) this.#forget(waiter);
-    queue.turns = woken.map(({ request }) => request.startTs);
+    queue.reservedFor = woken.map(({ request }) => request.startTs);
     queue.timer = this.#options.clock.setTimer(this.#options.pessimistic.wakeUpDelayMs, () => this.#wakeNext(queue));
     for (const waiter of woken) this.#wake(waiter);
   }
 
-  #endTurns(queue: LockQueue): void {
+  #endReservation(queue: LockQueue): void {
     queue.timer?.cancel();
     queue.timer = undefined;
-    queue.turns = [];
+    queue.reservedFor = [];
     this.#dropIdle(queue);
   }
 
@@ -251,7 +251,7 @@ export class LockWaits {
     const { request, queue, userKey } = waiter;
     this.counts.wake_up++;
     this.#remove(waiter);
-    if (request.resumable || waiter.isBehindTurn) {
+    if (request.resumable || waiter.isBehindReservation) {
       request.resume();
       return;
     }
@@ -269,12 +269,12 @@ export class LockWaits {
     for (const { key, lock } of locks) {
       const queue = this.#queues.get(latin1(key));
       if (queue === undefined) continue;
-      this.#endTurns(queue);
+      this.#endReservation(queue);
       if (queue.size === 0) continue;
       queue.lock = ownedLock(lockInfo(lock, userKeyOfDataKey(key)));
       for (const waiter of queue.waiters()) {
         waiter.updatedMs = nowMs;
-        waiter.isBehindTurn = false;
+        waiter.isBehindReservation = false;
         if (waiter.left || sameItems(waiter.waitFor, holdersOf(queue.lock))) continue;
         this.#forget(waiter);
         this.#detect(waiter);
@@ -324,7 +324,7 @@ export class LockWaits {
     this.#closed = true;
     for (const [, queue] of [...this.#queues]) {
       for (const waiter of queue.waiters()) this.#timedOut(waiter);
-      this.#endTurns(queue);
+      this.#endReservation(queue);
     }
     this.#wheel.close();
   }

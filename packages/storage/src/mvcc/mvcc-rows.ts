@@ -30,8 +30,8 @@ export class BlockedRead extends Error {
 export interface RowsOptions {
   /** Returns empty values and does not load long ones. */
   readonly keyOnly?: boolean;
-  /** Returns a blocked row with its `failure` and continues, instead of throwing. */
-  readonly goesOn?: boolean;
+  /** With `report`, a blocked row is returned with its `failure` and the scan continues. The default is to throw. */
+  readonly onBlockedRow?: 'throw' | 'report';
   /** See {@link ScanOptions.expectedRows}. */
   readonly expectedRows?: number;
   /** The block that `nextRows` fills. Callers that consume each block immediately can share one. */
@@ -42,7 +42,7 @@ export class MvccRows {
   /** Borrowed until the next row. */
   value: Uint8Array = EMPTY_BYTES;
   commitTs = 0n;
-  /** The failure of the current row, with the `goesOn` option. */
+  /** The failure of the current row, if `onBlockedRow` is `report`. */
   failure: MvccFailure | undefined;
   readonly stats: MvccStats = newMvccStats();
   readonly #data: EngineSnapshot;
@@ -179,7 +179,7 @@ export class MvccRows {
   }
 
   #blocked(failure: MvccFailure): void {
-    if (this.#options.goesOn !== true) throw new BlockedRead(failure);
+    if (this.#options.onBlockedRow !== 'report') throw new BlockedRead(failure);
     this.failure = failure;
   }
 

@@ -140,10 +140,10 @@ export class StepQueue {
   #wake(): void {
     if (this.#deferred) return;
     this.#deferred = true;
-    this.#tasks.defer(() => this.#turn());
+    this.#tasks.defer(() => this.#runSlice());
   }
 
-  #turn(): void {
+  #runSlice(): void {
     this.#deferred = false;
     // Queued reads are skipped for at most one slice, so that new reads cannot starve them.
     if (!this.#hasTime && !this.#passed) this.#passed = true;

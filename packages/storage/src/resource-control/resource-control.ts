@@ -13,7 +13,7 @@ import { BackgroundTime } from './background-time.ts';
 import { type Admissible, type GroupSettings, Groups, type Lane, type ResourceContext, UNITS_A_MS } from './lanes.ts';
 
 /** The time budget for requests per event-loop iteration, which is also the interval between scheduling decisions. */
-const TURN_MS = 1;
+const SLICE_MS = 1;
 /** Bounds an iteration when the clock does not advance during it, as in simulations. */
 const REQUESTS_PER_ITERATION = 256;
 /** Every Nth pick ignores priorities, so that no priority starves. */
@@ -67,7 +67,7 @@ export class ResourceControl {
   /** Runs `request` now or queues it. */
   admit(lane: Lane, request: Admissible): void {
     this.groups.joins(lane.group);
-    const isFree = this.#waitingCount === 0 && this.#spentMs < TURN_MS && this.#ran < REQUESTS_PER_ITERATION;
+    const isFree = this.#waitingCount === 0 && this.#spentMs < SLICE_MS && this.#ran < REQUESTS_PER_ITERATION;
     if (isFree && (!lane.isBackground || this.background.waitMs() === 0)) {
       this.#run(lane, request, false);
     } else if (this.#waitingCount >= WAITING_MAX) {
@@ -118,14 +118,14 @@ export class ResourceControl {
   #wake(): void {
     if (this.#deferred) return;
     this.#deferred = true;
-    this.#tasks.defer(() => this.#turn());
+    this.#tasks.defer(() => this.#runSlice());
   }
 
-  #turn(): void {
+  #runSlice(): void {
     this.#deferred = false;
     this.#spentMs = 0;
     this.#ran = 0;
-    while (this.#waitingCount > 0 && this.#spentMs < TURN_MS && this.#ran < REQUESTS_PER_ITERATION) {
+    while (this.#waitingCount > 0 && this.#spentMs < SLICE_MS && this.#ran < REQUESTS_PER_ITERATION) {
       const lane = this.#pick();
       if (lane === undefined) {
         this.#timer ??= this.#clock.setTimer(this.background.waitMs(), () => {

@@ -8,14 +8,14 @@ import { notLeader } from '../common/region-errors.ts';
 import { TestRegion } from '../testing/test-region.ts';
 import { settle, TxnRig } from './testing/txn-rig.ts';
 
-interface World extends TxnRig {
+interface Fixture extends TxnRig {
   safePoint: bigint | undefined;
 }
 
 const CONFIG = { batchKeys: 512, maxWriteBytesPerSec: 0, compactionFilter: false, isPaused: false };
 
-async function world(region?: TestRegion, config = CONFIG): Promise<World> {
-  const made: World = Object.assign(new TxnRig(region), { safePoint: 0n as bigint | undefined });
+async function fixture(region?: TestRegion, config = CONFIG): Promise<Fixture> {
+  const made: Fixture = Object.assign(new TxnRig(region), { safePoint: 0n as bigint | undefined });
   made.storage.openGc({
     clock: made.clock,
     tasks: { defer: (task) => queueMicrotask(task) },
@@ -42,7 +42,7 @@ function rows(r: TxnRig, cf: 0 | 1 | 2): number {
 }
 
 test('gc: deletes the versions and values that no read at the safe point sees, and keeps the rest', async () => {
-  const r = await world();
+  const r = await fixture();
   const long = 'x'.repeat(300);
   for (let i = 1n; i <= 5n; i++) r.write(i * 10n, i * 10n + 1n, { a: long, b: `${i}`, gone: i < 4n ? 'x' : undefined });
   r.prewrite(60n, 'a', { a: 'new' });
@@ -57,7 +57,7 @@ test('gc: deletes the versions and values that no read at the safe point sees, a
 
 test('gc: no version is deleted while GC is paused, and the round continues afterwards', async () => {
   const config = { ...CONFIG, isPaused: true };
-  const r = await world(undefined, config);
+  const r = await fixture(undefined, config);
   r.write(10n, 11n, { a: '1' });
   r.write(20n, 21n, { a: '2' });
   const round = r.storage.gc?.collect({ safePoint: 30n });
@@ -70,7 +70,7 @@ test('gc: no version is deleted while GC is paused, and the round continues afte
 });
 
 test('gc: many keys and many versions, step by step', async () => {
-  const r = await world();
+  const r = await fixture();
   const keys = Array.from({ length: 1500 }, (_, i) => `k${i}`);
   for (let i = 1n; i <= 3n; i++) r.write(i * 10n, i * 10n + 1n, Object.fromEntries(keys.map((key) => [key, `${i}`])));
   for (let i = 10n; i < 3000n; i++) r.write(i * 10n, i * 10n + 1n, { hot: `${i}` });
@@ -80,7 +80,7 @@ test('gc: many keys and many versions, step by step', async () => {
 });
 
 test('gc: follows the safe point of PD, which may be unreachable', async () => {
-  const r = await world();
+  const r = await fixture();
   r.write(10n, 11n, { a: '1' });
   r.write(20n, 21n, { a: '2' });
   r.safePoint = undefined;
@@ -100,7 +100,7 @@ test('gc: follows the safe point of PD, which may be unreachable', async () => {
 });
 
 test('gc: skips a region that another store leads', async () => {
-  const r = await world(new TestRegion(utf8(''), encodeBytes(utf8('m'))));
+  const r = await fixture(new TestRegion(utf8(''), encodeBytes(utf8('m'))));
   r.write(10n, 11n, { a: '1' });
   r.write(20n, 21n, { a: '2' });
   r.region.refusal = notLeader(2, undefined);
@@ -110,7 +110,7 @@ test('gc: skips a region that another store leads', async () => {
 });
 
 test('unsafe destroy range: deletes from all column families, regardless of regions', async () => {
-  const r = await world();
+  const r = await fixture();
   r.write(10n, 20n, { a: '1', b: 'x'.repeat(300), c: '3' });
   const destroy = (startKey: string, endKey: string) => {
     const [Q, R] = [kvrpcpb.UnsafeDestroyRangeRequest, kvrpcpb.UnsafeDestroyRangeResponse];

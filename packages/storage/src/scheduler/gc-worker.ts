@@ -182,7 +182,7 @@ export class GcWorker {
       }
       if (read.found.next === undefined) return undefined;
       from = read.found.next;
-      await this.#turn();
+      await this.#yield();
     }
     return 'the store is closing';
   }
@@ -217,7 +217,7 @@ export class GcWorker {
   }
 
   /** Yields to other work on the event loop. */
-  #turn(): Promise<void> {
+  #yield(): Promise<void> {
     return new Promise((resolve) => this.#options.tasks.defer(resolve));
   }
 

@@ -47,15 +47,16 @@ export class ImmediateReads {
 
   /** `context` must describe a plain read at the leader. The value is borrowed until the next call of the store. */
   get(context: kvrpcpb.Context, key: Uint8Array, ts: bigint): Uint8Array | undefined | 'declined' {
-    const { api, world } = this.#options;
-    if (checkGetApi(context, api, key) !== undefined || world.env.concurrency.doubts(ts)) return 'declined';
-    if (prepareGet(key, ts, context, world.env) !== undefined) return 'declined';
+    const { api, dependencies } = this.#options;
+    if (checkGetApi(context, api, key) !== undefined || dependencies.env.concurrency.exceedsLimit(ts))
+      return 'declined';
+    if (prepareGet(key, ts, context, dependencies.env) !== undefined) return 'declined';
     const region = this.#snapshot(context, ts);
     if (region === undefined || checkKeyInRegion(key, region.region) !== undefined) return 'declined';
     const reader = this.#iterationReader.of(region.data);
     try {
       const found = pointGet(reader, txnDataKey(key), readViewOf(context, ts));
-      world.count(reader, region);
+      dependencies.count(reader, region);
       return found instanceof MvccFailure ? 'declined' : found?.value;
     } catch {
       this.#iterationReader.drop();
@@ -65,11 +66,12 @@ export class ImmediateReads {
 
   /** Returns 'more' if the scan stopped before the end of the range or region. After 'declined', discard the rows. */
   scan(context: kvrpcpb.Context, scan: ImmediateScan, ts: bigint): 'complete' | 'more' | 'declined' {
-    const { api, world } = this.#options;
-    const { concurrency } = world.env;
+    const { api, dependencies } = this.#options;
+    const { concurrency } = dependencies.env;
     const { start, limit, keyOnly } = scan;
     const end = scan.end.length === 0 ? undefined : scan.end;
-    if (checkRangeApi('scan', context, api, start, end) !== undefined || concurrency.doubts(ts)) return 'declined';
+    if (checkRangeApi('scan', context, api, start, end) !== undefined || concurrency.exceedsLimit(ts))
+      return 'declined';
     const view = readViewOf(context, ts);
     concurrency.updateMaxTs(ts);
     const region = this.#snapshot(context, ts);
@@ -79,7 +81,7 @@ export class ImmediateReads {
     if ('regionError' in range || concurrency.checkRange(range.lower, range.upper, view) !== undefined)
       return 'declined';
     const block = this.#block;
-    const rows = new MvccRows(region.data, view, { keyOnly, goesOn: true, expectedRows: limit, block });
+    const rows = new MvccRows(region.data, view, { keyOnly, onBlockedRow: 'report', expectedRows: limit, block });
     try {
       rows.seekData(range.lower, range.upper, false);
       for (let left = limit; left > 0 && rows.stats.processedBytes < SCAN_BYTES_MAX; left -= block.count) {
@@ -91,7 +93,7 @@ export class ImmediateReads {
     } catch {
       return 'declined';
     } finally {
-      world.count(rows, region);
+      dependencies.count(rows, region);
       block.clear();
       rows.pause();
     }

@@ -13,7 +13,7 @@ export class IterationReader {
   readonly #tasks: Tasks;
   #reader: MvccReader | undefined;
   #dropDue = false;
-  readonly #endTurn = (): void => {
+  readonly #endIteration = (): void => {
     this.#dropDue = false;
     this.drop();
   };
@@ -31,7 +31,7 @@ export class IterationReader {
     this.#reader = reader;
     if (!this.#dropDue) {
       this.#dropDue = true;
-      this.#tasks.defer(this.#endTurn);
+      this.#tasks.defer(this.#endIteration);
     }
     return reader;
   }

@@ -15,7 +15,7 @@ type LockAnswer = Answer<kvrpcpb.PessimisticLockResponse>;
 
 async function rig(changes: ConstructorParameters<typeof TxnRig>[1] = {}): Promise<TxnRig> {
   const r = await new TxnRig(new TestRegion(utf8(''), utf8('')), changes).lead();
-  r.turns();
+  r.runDeferred();
   return r;
 }
 
@@ -269,12 +269,12 @@ test('region events: waiters are rejected when the leader of their region change
   const context = { regionId: 2 };
   const waiter = r.lock(11n, 11n, ['a'], { ...waits, context });
   r.storage.observer.regionChanged(r.region.region);
-  r.turns();
+  r.runDeferred();
   assert.equal(stateOf(waiter), '-', 'its context still fits');
   r.region.refusal = notLeader(2, undefined);
   r.storage.observer.leaderChanged(r.region.region, 1, 3, 7);
   assert.equal(stateOf(waiter), '-', 'not inside the turn of the regions');
-  r.turns();
+  r.runDeferred();
   assert.equal(waiter.now.regionError?.notLeader?.regionId, 2);
 });
 
@@ -428,7 +428,7 @@ test('locks in memory: move to the new region in a split if this store leads it'
     regionEpoch: epoch(2),
   });
   r.storage.observer.split(left, [right]);
-  r.turns();
+  r.runDeferred();
   const before = r.storage.memoryLockBytes;
   assert.ok(before > 0);
   // The new region is campaigning and has no leader yet.

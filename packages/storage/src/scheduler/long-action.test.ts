@@ -11,41 +11,41 @@ const changes = (value: string) => Object.fromEntries(keys.map((key) => [key, va
 
 test('a command of thousands of keys: other requests run between its steps, and those for its keys wait', async () => {
   const r = await new TxnRig(new TestRegion(utf8(''), utf8(''))).lead();
-  r.turns();
+  r.runDeferred();
   r.write(5n, 6n, { other: '0' });
   const prewrite = r.prewrite(10n, keys[0] as string, changes('1'));
   const rival = r.prewrite(12n, keys[7] as string, { [keys[7] as string]: '2' });
-  let turns = 0;
+  let runDeferred = 0;
   for (let task = r.deferred.shift(); prewrite.value === undefined; task = r.deferred.shift()) {
     assert.ok(task !== undefined, 'the action continues automatically');
     task();
-    turns++;
+    runDeferred++;
     if (prewrite.value === undefined) assert.equal(rival.value, undefined);
     assert.equal(r.read('other', 20n), '0');
   }
-  assert.ok(turns > 3, `${turns} turns`);
+  assert.ok(runDeferred > 3, `${runDeferred} runDeferred`);
   assert.deepEqual(prewrite.now.errors, []);
   assert.equal(rival.now.errors[0]?.locked?.lockVersion, 10n);
   const commit = r.commit(10n, 30n, keys);
   assert.equal(commit.value, undefined);
-  r.turns();
+  r.runDeferred();
   assert.equal(commit.now.commitVersion, 30n);
   assert.deepEqual([r.read(keys[0] as string, 40n), r.read(keys[KEYS - 1] as string, 40n)], ['1', '1']);
 });
 
 test('a command of thousands of keys: writes nothing if it fails halfway', async () => {
   const r = await new TxnRig(new TestRegion(utf8(''), utf8(''))).lead();
-  r.turns();
+  r.runDeferred();
   r.write(50n, 60n, { [keys[1500] as string]: 'newer' });
   const prewrite = r.prewrite(10n, keys[0] as string, changes('1'));
-  r.turns();
+  r.runDeferred();
   assert.equal(prewrite.now.errors[0]?.conflict?.conflictCommitTs, 60n);
   assert.deepEqual(r.scanLock(100n).now.locks, []);
 });
 
 test('resolve lock of a region: skips thousands of unrelated locks over several event-loop iterations', async () => {
   const r = await new TxnRig(new TestRegion(utf8(''), utf8(''))).lead();
-  r.turns();
+  r.runDeferred();
   for (let at = 0; at < 5000; at += 500) {
     r.prewrite(10n, 'a00000', Object.fromEntries(Array.from({ length: 500 }, (_, i) => [`a${at + i}`, '1'])));
   }
@@ -57,12 +57,12 @@ test('resolve lock of a region: skips thousands of unrelated locks over several 
     (s, q, a) => s.resolveLock(q, a),
     init,
   );
-  let turns = 0;
-  for (; resolve.value === undefined; turns++) {
-    assert.ok(turns < 100, 'it makes progress');
-    r.turns();
+  let runDeferred = 0;
+  for (; resolve.value === undefined; runDeferred++) {
+    assert.ok(runDeferred < 100, 'it makes progress');
+    r.runDeferred();
     await settle();
   }
-  assert.ok(turns >= 2, `${turns} turns`);
+  assert.ok(runDeferred >= 2, `${runDeferred} runDeferred`);
   assert.equal(r.read('z', 20n), '1');
 });

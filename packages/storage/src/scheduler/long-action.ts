@@ -29,7 +29,7 @@ export interface LongJob {
   readonly priority: number;
   readonly work: RequestWork | undefined;
   /** Returns false if the job has ended, for example because its reads are no longer valid. */
-  goesOn(): boolean;
+  isActive(): boolean;
   /** Starts or restarts the action from scratch. Returns undefined if no key needs processing. */
   open(reader: MvccReader): KeySteps<object> | undefined;
   /** `response` is the result of the steps, and `reader` has the statistics for all of them. */
@@ -65,7 +65,7 @@ export class LongAction {
 
   #step(): void {
     const { txn, work } = this.#job;
-    if (!this.#job.goesOn()) {
+    if (!this.#job.isActive()) {
       this.#end();
       return;
     }

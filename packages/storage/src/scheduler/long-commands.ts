@@ -29,7 +29,7 @@ import { type ReadDependencies, rangeOfKey, type TxnLongRead } from './txn-reads
  */
 class Steps<Response> implements LongTask<Response> {
   readonly #region: RegionSnapshot;
-  readonly #world: ReadDependencies;
+  readonly #dependencies: ReadDependencies;
   readonly #operation: (reader: MvccReader) => boolean;
   readonly #response: () => Response;
   readonly #work: RequestWork | undefined;
@@ -37,7 +37,7 @@ class Steps<Response> implements LongTask<Response> {
 
   constructor(
     region: RegionSnapshot,
-    world: ReadDependencies,
+    dependencies: ReadDependencies,
     operation: (reader: MvccReader) => boolean,
     response: () => Response,
     work: RequestWork | undefined,
@@ -45,7 +45,7 @@ class Steps<Response> implements LongTask<Response> {
   ) {
     this.#work = work;
     this.#region = region;
-    this.#world = world;
+    this.#dependencies = dependencies;
     this.#operation = operation;
     this.#response = response;
     this.#memoryLocks = memoryLocks;
@@ -53,9 +53,9 @@ class Steps<Response> implements LongTask<Response> {
 
   step(): boolean {
     const { data } = this.#region;
-    using reader = this.#memoryLocks ? this.#world.readerOf(this.#region) : new MvccReader(data, newMvccStats());
+    using reader = this.#memoryLocks ? this.#dependencies.readerOf(this.#region) : new MvccReader(data, newMvccStats());
     const atEnd = this.#operation(reader);
-    this.#world.count(reader, this.#region, this.#work);
+    this.#dependencies.count(reader, this.#region, this.#work);
     return atEnd;
   }
 
@@ -81,11 +81,11 @@ class PairsTask implements LongTask<PairsResponse> {
   constructor(
     open: (out: PairWriter) => PairsRead,
     region: RegionSnapshot,
-    world: ReadDependencies,
+    dependencies: ReadDependencies,
     work: RequestWork | undefined,
   ) {
     this.#read = open(this.#out);
-    this.#count = () => world.count(this.#read.rows, region, work);
+    this.#count = () => dependencies.count(this.#read.rows, region, work);
   }
 
   step(): boolean {
@@ -123,11 +123,11 @@ export const kvBatchGet: TxnLongRead<kvrpcpb.BatchGetRequest, kvrpcpb.BatchGetRe
   readTs: (request) => request.version,
   ranges: (request) => request.keys.map(rangeOfKey),
   failed: failedPairs,
-  open(request, region, world, work) {
+  open(request, region, dependencies, work) {
     const regionError = checkKeysInRegion(request.keys, region.region);
     if (regionError !== undefined) return { regionError };
     if (work !== undefined) work.keysRequested = request.keys.length;
-    return new PairsTask((out) => new KvBatchGet(request, region.data, out), region, world, work);
+    return new PairsTask((out) => new KvBatchGet(request, region.data, out), region, dependencies, work);
   },
 };
 
@@ -146,12 +146,12 @@ export const kvScan: TxnLongRead<kvrpcpb.ScanRequest, kvrpcpb.ScanResponseInit> 
     return request.reverse ? prepareScan(end, start, request, env) : prepareScan(start, end, request, env);
   },
   failed: failedPairs,
-  open(request, region, world, work) {
+  open(request, region, dependencies, work) {
     const range = rangeInRegion(request.startKey, openBound(request.endKey), request.reverse, region.region);
     if ('regionError' in range) return range;
     const error = endBeyondRegion(request, region.region);
     if (error !== undefined) return this.failed(error);
-    return new PairsTask((out) => new KvScan(request, range, region.data, out), region, world, work);
+    return new PairsTask((out) => new KvScan(request, range, region.data, out), region, dependencies, work);
   },
 };
 
@@ -166,13 +166,13 @@ export const kvScanLock: TxnLongRead<kvrpcpb.ScanLockRequest, kvrpcpb.ScanLockRe
     return prepareScanLock(maxVersion, lower, upper, env);
   },
   failed: (error) => ({ error }),
-  open(request, region, world, work) {
+  open(request, region, dependencies, work) {
     const range = rangeInRegion(openBound(request.startKey), openBound(request.endKey), false, region.region);
     if ('regionError' in range) return range;
     const scan = new KvScanLock(request, range.lower, range.upper);
     return new Steps(
       region,
-      world,
+      dependencies,
       (reader) => scan.step(reader),
       () => scan.response(),
       work,
@@ -188,14 +188,14 @@ export const kvBufferBatchGet: TxnLongRead<kvrpcpb.BufferBatchGetRequest, kvrpcp
   ranges: () => [],
   prepare: () => undefined,
   failed: (error) => ({ error }),
-  open(request, region, world, work) {
+  open(request, region, dependencies, work) {
     const regionError = checkKeysInRegion(request.keys, region.region);
     if (regionError !== undefined) return { regionError };
     if (work !== undefined) work.keysRequested = request.keys.length;
     const read = new KvBufferBatchGet(request);
     return new Steps(
       region,
-      world,
+      dependencies,
       (reader) => read.step(reader),
       () => read.response(),
       work,
@@ -219,7 +219,7 @@ export const mvccGetByKey: TxnLongRead<kvrpcpb.MvccGetByKeyRequest, kvrpcpb.Mvcc
   ranges: () => [],
   prepare: () => undefined,
   failed: failedText,
-  open(request, region, world, work) {
+  open(request, region, dependencies, work) {
     const regionError = checkKeysInRegion([request.key], region.region);
     if (regionError !== undefined) return { regionError };
     let info: kvrpcpb.MvccInfoInit | undefined;
@@ -227,7 +227,7 @@ export const mvccGetByKey: TxnLongRead<kvrpcpb.MvccGetByKeyRequest, kvrpcpb.Mvcc
       info = mvccInfo(reader, txnDataKey(request.key));
       return true;
     };
-    return new Steps(region, world, run, () => ({ info }), work, true);
+    return new Steps(region, dependencies, run, () => ({ info }), work, true);
   },
 };
 
@@ -238,7 +238,7 @@ export const mvccGetByStartTs: TxnLongRead<kvrpcpb.MvccGetByStartTsRequest, kvrp
   ranges: () => [],
   prepare: () => undefined,
   failed: failedText,
-  open(request, region, world, work) {
+  open(request, region, dependencies, work) {
     const { lower, upper } = rangeOfRegion(region.region);
     let response: kvrpcpb.MvccGetByStartTsResponseInit = { info: {} };
     const search = new KeyByStartTs(request.startTs, lower, upper);
@@ -248,6 +248,6 @@ export const mvccGetByStartTs: TxnLongRead<kvrpcpb.MvccGetByStartTsRequest, kvrp
       if (key !== undefined) response = { key: userKeyOfDataKey(key), info: mvccInfo(reader, key) };
       return true;
     };
-    return new Steps(region, world, run, () => response, work, true);
+    return new Steps(region, dependencies, run, () => response, work, true);
   },
 };

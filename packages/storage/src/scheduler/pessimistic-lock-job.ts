@@ -109,7 +109,7 @@ export class PessimisticLockJob extends TxnJob implements WaitingRequest {
     const { waits, options } = this.scheduler;
     this.#parkedMs = options.clock.monotonicMs();
     if (this.#keptKey !== undefined) {
-      waits.parkBehindTurn(this, this.#keptKey);
+      waits.parkBehindReservation(this, this.#keptKey);
       return;
     }
     const outcome = this.#outcome as PessimisticLockOutcome;

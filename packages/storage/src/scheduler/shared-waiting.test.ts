@@ -15,7 +15,7 @@ const fair = { ...waits, wakeUpMode: kvrpcpb.PessimisticLockWakeUpMode.WakeUpMod
 
 async function rig(): Promise<TxnRig> {
   const r = await new TxnRig(new TestRegion(utf8(''), utf8(''))).lead();
-  r.turns();
+  r.runDeferred();
   return r;
 }
 
@@ -185,7 +185,7 @@ test('shared locks: survive a split or merge, and do not delay stale reads', asy
     Object.assign(Object.create(Object.getPrototypeOf(region)), region, changes);
   const border = encodeBytes(utf8('k'));
   observer.split(part({ endKey: border }), [part({ id: 3, startKey: border })]);
-  r.turns();
+  r.runDeferred();
   assert.equal(observer.beforeTransfer(3), undefined, 'nothing to write in the new region');
 
   assert.equal(observer.beforeMerge(2), undefined, 'nor before a merge');

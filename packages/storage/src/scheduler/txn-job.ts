@@ -179,7 +179,7 @@ export abstract class TxnJob implements LatchJob, WriteListener {
       txn,
       priority: this.context.priority,
       work: this.work,
-      goesOn: () => {
+      isActive: () => {
         if (!this.#knowsLocks()) this.#end(staleCommand());
         else if (isLate(this.context, this.receivedMs, clock)) this.#end(deadlineExceeded());
         return !this.#ended;

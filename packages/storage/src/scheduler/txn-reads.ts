@@ -45,7 +45,7 @@ export interface TxnLongRead<Request extends TxnRequest, Response extends object
   open(
     request: Request,
     region: RegionSnapshot,
-    world: ReadDependencies,
+    dependencies: ReadDependencies,
     work: RequestWork | undefined,
   ): LongTask<Response> | Response | RegionErrorResponse;
   failed(error: kvrpcpb.KeyErrorInit): Response;
@@ -64,13 +64,13 @@ export interface ReadDependencies {
 
 export interface TxnReadOptions extends DriverOptions {
   readonly api: StorageApi;
-  readonly world: ReadDependencies;
+  readonly dependencies: ReadDependencies;
   readonly stats: TxnStats;
   /** Returns the region's safe timestamp on this store, or 0 if it is unknown. */
   safeTs(regionId: number): bigint;
   /** Whether this store leads the region. */
   leads(regionId: number): boolean;
-  readonly doubted: UndeterminedRequests;
+  readonly undetermined: UndeterminedRequests;
 }
 
 export class TxnReads {
@@ -100,7 +100,7 @@ export class TxnReads {
       checkGetApi(context, api, request.key) ??
       this.#gcAbove(request.version)?.rejectionOf(request.version, request.key);
     if (error !== undefined) reply.done({ error });
-    else if (this.#doubts(request.version, context)) this.#getLater(request, reply);
+    else if (this.#exceedsLimit(request.version, context)) this.#getLater(request, reply);
     else this.#get(request, reply);
   }
 
@@ -112,17 +112,17 @@ export class TxnReads {
 
   // Closures are kept in separate methods, because capturing a parameter slows down every call of the enclosing method.
   #getLater(request: kvrpcpb.GetRequest, reply: Reply<kvrpcpb.GetResponseInit>): void {
-    this.#options.doubted.hold(request.version, reply, () => this.#get(request, reply));
+    this.#options.undetermined.hold(request.version, reply, () => this.#get(request, reply));
   }
 
   #get(request: kvrpcpb.GetRequest, reply: Reply<kvrpcpb.GetResponseInit>): void {
     const { context } = request;
-    const { clock, world } = this.#options;
+    const { clock, dependencies } = this.#options;
     if (isLate(context, reply.receivedMs, clock)) {
       reply.done({ regionError: deadlineExceeded() });
       return;
     }
-    const blocked = prepareGet(request.key, request.version, context, world.env);
+    const blocked = prepareGet(request.key, request.version, context, dependencies.env);
     if (blocked !== undefined) {
       reply.done({ error: blocked });
       return;
@@ -168,15 +168,15 @@ export class TxnReads {
    * accepted.
    */
   #askAsLeader(context: kvrpcpb.Context, readTs: bigint): ReadGrant | undefined {
-    const { kv, leads, world } = this.#options;
-    if (!leads(context.regionId) || world.env.concurrency.doubts(readTs)) return undefined;
-    world.env.concurrency.updateMaxTs(readTs);
+    const { kv, leads, dependencies } = this.#options;
+    if (!leads(context.regionId) || dependencies.env.concurrency.exceedsLimit(readTs)) return undefined;
+    dependencies.env.concurrency.updateMaxTs(readTs);
     return kv.read({ ...context, staleRead: false, replicaRead: false }, undefined, readTs);
   }
 
   /** A stale read does not raise maxTs on arrival, so it needs no check. */
-  #doubts(ts: bigint, context: kvrpcpb.Context | undefined): boolean {
-    return context?.staleRead !== true && this.#options.world.env.concurrency.doubts(ts);
+  #exceedsLimit(ts: bigint, context: kvrpcpb.Context | undefined): boolean {
+    return context?.staleRead !== true && this.#options.dependencies.env.concurrency.exceedsLimit(ts);
   }
 
   #runGet(request: kvrpcpb.GetRequest, region: RegionSnapshot, reply: Reply<kvrpcpb.GetResponseInit>): void {
@@ -190,7 +190,7 @@ export class TxnReads {
     let response: kvrpcpb.GetResponseInit;
     try {
       response = get(request, reader, key);
-      this.#options.world.count(reader, region, reply.work);
+      this.#options.dependencies.count(reader, region, reply.work);
     } catch (thrown) {
       this.#iterationReader.drop();
       if (thrown instanceof BlockMiss) {
@@ -222,7 +222,7 @@ export class TxnReads {
       markReads();
       using reader = new MvccReader(region.data, newMvccStats());
       const found = get(request, reader, key);
-      this.#options.world.count(reader, region, reply.work);
+      this.#options.dependencies.count(reader, region, reply.work);
       return found;
     };
     try {
@@ -241,7 +241,7 @@ export class TxnReads {
     reply: Reply<R | RegionErrorResponse>,
   ): void {
     const { context } = request;
-    const { api, doubted, stats } = this.#options;
+    const { api, undetermined, stats } = this.#options;
     stats.arrived(command.kind, context?.priority ?? 0);
     const readTs = command.readTs(request) ?? 0n;
     // The keys of one request belong to one keyspace.
@@ -250,7 +250,8 @@ export class TxnReads {
       this.#gcAbove(readTs)?.rejectionOf(readTs, command.ranges(request)[0]?.startKey ?? EMPTY_BYTES);
     const raised = command.raises?.(request) ?? readTs;
     if (error !== undefined) reply.done(command.failed(error));
-    else if (this.#doubts(raised, context)) doubted.hold(raised, reply, () => this.#long(command, request, reply));
+    else if (this.#exceedsLimit(raised, context))
+      undetermined.hold(raised, reply, () => this.#long(command, request, reply));
     else this.#long(command, request, reply);
   }
 
@@ -260,7 +261,7 @@ export class TxnReads {
     reply: Reply<R | RegionErrorResponse>,
   ): void {
     const { context } = request;
-    const { clock, world } = this.#options;
+    const { clock, dependencies } = this.#options;
     if (isLate(context, reply.receivedMs, clock)) {
       reply.done({ regionError: deadlineExceeded() });
       return;
@@ -270,7 +271,7 @@ export class TxnReads {
       reply.done({ regionError });
       return;
     }
-    const blocked = command.prepare(request, world.env);
+    const blocked = command.prepare(request, dependencies.env);
     if (blocked !== undefined) {
       reply.done(command.failed(blocked));
       return;
@@ -301,7 +302,9 @@ export class TxnReads {
     let task: LongTask<R> | R | RegionErrorResponse;
     try {
       task =
-        regionError === undefined ? command.open(request, region, this.#options.world, reply.work) : { regionError };
+        regionError === undefined
+          ? command.open(request, region, this.#options.dependencies, reply.work)
+          : { regionError };
     } catch (thrown) {
       task = fail(thrown);
     }

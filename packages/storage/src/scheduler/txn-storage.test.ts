@@ -239,7 +239,7 @@ test('resolve lock: handles a whole region in steps, several transactions, and g
   const r = await rig();
   const many = Object.fromEntries(Array.from({ length: 700 }, (_, i) => [`k${String(i).padStart(3, '0')}`, 'v']));
   r.prewrite(10n, 'k000', many);
-  r.turns();
+  r.runDeferred();
   r.prewrite(11n, 'x', { x: '1' });
   r.prewrite(12n, 'y', { y: '1' });
   const resolve = (init: kvrpcpb.ResolveLockRequestInit) =>

@@ -65,7 +65,7 @@ export class TxnStorage {
    */
   safeTs: (regionId: number) => bigint = () => 0n;
   readonly waits: LockWaits;
-  readonly #doubted = new UndeterminedRequests(this.concurrency);
+  readonly #undetermined = new UndeterminedRequests(this.concurrency);
   readonly #api: StorageApi;
   readonly #options: TxnSchedulerOptions;
   readonly #regions: RegionTxns;
@@ -99,18 +99,18 @@ export class TxnStorage {
     });
     const scheduler = new TxnScheduler(this.#options, this.#regions, this.waits);
     this.#scheduler = scheduler;
-    const world = {
+    const dependencies = {
       env: { concurrency, maxTsSynced: false, isKnownCommitted },
       readerOf: scheduler.readerOf.bind(scheduler),
       count: scheduler.count.bind(scheduler),
     };
     const readOptions: TxnReadOptions = {
       ...options,
-      world,
+      dependencies,
       stats: scheduler.stats,
       safeTs: (regionId) => this.safeTs(regionId),
       leads: (regionId) => this.#regions.of(regionId).term !== 0,
-      doubted: this.#doubted,
+      undetermined: this.#undetermined,
     };
     this.#reads = new TxnReads(readOptions, () => this.gc);
     this.immediate = new ImmediateReads(readOptions);
@@ -381,8 +381,8 @@ export class TxnStorage {
 
   /** `raised` is the value to which the job may raise maxTs. */
   #submit(job: TxnJob, raised: bigint, reply: Reply<RegionErrorResponse>, mayBeRejected = true): void {
-    if (this.concurrency.doubts(raised)) {
-      this.#doubted.hold(raised, reply, () => this.#submit(job, 0n, reply, mayBeRejected));
+    if (this.concurrency.exceedsLimit(raised)) {
+      this.#undetermined.hold(raised, reply, () => this.#submit(job, 0n, reply, mayBeRejected));
     } else if (!this.#scheduler.submit(job, mayBeRejected)) {
       reply.done({ regionError: schedulerIsBusy() });
     }

@@ -19,7 +19,8 @@ export class UndeterminedRequests {
   }
 
   /**
-   * Runs the request, or rejects it if the TSO shows that `ts` is invalid. Call only after `concurrency.doubts(ts)`.
+   * Runs the request, or rejects it if the TSO shows that `ts` is invalid. Call only after
+   * `concurrency.exceedsLimit(ts)`.
    */
   hold(ts: bigint, reply: Reply<RegionErrorResponse>, run: () => void): void {
     if (this.#waiting >= WAITING_MAX) {
@@ -27,7 +28,7 @@ export class UndeterminedRequests {
       return;
     }
     this.#waiting++;
-    void this.#concurrency.limit?.judge(ts).then((regionError) => {
+    void this.#concurrency.limit?.validateWithTso(ts).then((regionError) => {
       this.#waiting--;
       if (regionError === undefined) continueRequest(reply, run);
       else reply.done({ regionError });

@@ -49,8 +49,8 @@ export class ConcurrencyManager {
   /**
    * Returns whether `limit` must validate `ts` before a request may raise maxTs to it. Check this before anything else.
    */
-  doubts(ts: bigint): boolean {
-    return this.limit?.doubts(ts) === true;
+  exceedsLimit(ts: bigint): boolean {
+    return this.limit?.exceedsLimit(ts) === true;
   }
 
   /**
@@ -59,7 +59,7 @@ export class ConcurrencyManager {
    * invisible.
    */
   async refusalOf(ts: bigint): Promise<RegionError | undefined> {
-    return this.doubts(ts) ? await this.limit?.judge(ts) : undefined;
+    return this.exceedsLimit(ts) ? await this.limit?.validateWithTso(ts) : undefined;
   }
 
   /** The maximum timestamp means "latest" and is ignored. */

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { Prng } from '@tessera/base';
 import { FixtureApi } from './testing/fixture-api.ts';
 import { COMMITS, judge, KEYS, MODES, play } from './testing/history.ts';
-import { type Mode, runTransaction, World } from './testing/history-client.ts';
+import { Fixture, type Mode, runTransaction } from './testing/history-client.ts';
 import { TxnFixture } from './testing/txn-fixture.ts';
 
 function judgeSeeds(seeds: number, modes: readonly Mode[], faults: boolean): void {
@@ -31,15 +31,15 @@ test('histories: the same transactions one after another end in the same state, 
     COMMITS.map((commitMode) => {
       const store = new TxnFixture();
       const api = new FixtureApi(store);
-      const world = new World(new Prng(7), KEYS, store, api);
+      const fixture = new Fixture(new Prng(7), KEYS, store, api);
       const choices = new Prng(11);
       for (let i = 0; i < 40; i++) {
         const keys = [choices.pick(KEYS)];
-        const single = new World(new Prng(i), keys, store, api);
-        Object.assign(single, { tso: () => world.tso() });
+        const single = new Fixture(new Prng(i), keys, store, api);
+        Object.assign(single, { tso: () => fixture.tso() });
         for (const _ of runTransaction(single, mode, commitMode));
       }
-      return world.store.scan(world.tso());
+      return fixture.store.scan(fixture.tso());
     }),
   );
   assert.ok((ends[0]?.length ?? 0) > 2);

@@ -32,7 +32,12 @@ export class KvScan {
     const { context, version, keyOnly, reverse, limit } = request;
     this.#request = request;
     this.#out = out;
-    this.rows = new MvccRows(data, readViewOf(context, version), { keyOnly, goesOn: true, expectedRows: limit, block });
+    this.rows = new MvccRows(data, readViewOf(context, version), {
+      keyOnly,
+      onBlockedRow: 'report',
+      expectedRows: limit,
+      block,
+    });
     this.rows.seekData(lower, upper, reverse);
   }
 

@@ -28,13 +28,13 @@ class Oracle {
 test('max ts limit: is the last TSO timestamp plus the elapsed time and the drift', async () => {
   const oracle = new Oracle();
   const { limit, clock } = oracle;
-  assert.equal(limit.doubts(1n << 62n), false, 'nothing is known yet');
+  assert.equal(limit.exceedsLimit(1n << 62n), false, 'nothing is known yet');
   limit.start();
   await settle();
   assert.equal(limit.limit, 1060n * SECOND);
-  assert.deepEqual([limit.doubts(1060n * SECOND), limit.doubts(TS_MAX)], [false, false]);
-  assert.equal(limit.doubts(1060n * SECOND + 1n), true);
-  const { message } = (await limit.judge(1060n * SECOND + 1n)) ?? assert.fail();
+  assert.deepEqual([limit.exceedsLimit(1060n * SECOND), limit.exceedsLimit(TS_MAX)], [false, false]);
+  assert.equal(limit.exceedsLimit(1060n * SECOND + 1n), true);
+  const { message } = (await limit.validateWithTso(1060n * SECOND + 1n)) ?? assert.fail();
   assert.equal(message, `invalid max_ts update: ${1060n * SECOND + 1n} exceeds the limit ${1060n * SECOND}`);
   clock.advance(5000);
   assert.equal(limit.limit, 1065n * SECOND);
@@ -46,7 +46,7 @@ test('max ts limit: is the last TSO timestamp plus the elapsed time and the drif
   assert.equal(limit.limit, 1165n * SECOND);
   oracle.now = now;
   oracle.config.refuses = false;
-  assert.equal(await limit.judge(2000n * SECOND), undefined);
+  assert.equal(await limit.validateWithTso(2000n * SECOND), undefined);
   assert.equal(limit.invalid, 2);
   limit.close();
 });

@@ -66,16 +66,16 @@ export class MaxTsLimit {
 
   // HOT: every transactional read passes here.
   /**
-   * Returns whether {@link judge} must validate `ts` before it raises maxTs. The maximum timestamp means "latest" and
-   * is exempt.
+   * Returns whether {@link validateWithTso} must validate `ts` before it raises maxTs. The maximum timestamp means
+   * "latest" and is exempt.
    */
-  doubts(ts: bigint): boolean {
+  exceedsLimit(ts: bigint): boolean {
     // Nearly all timestamps are in the past, so that is tested first.
     return ts > this.#known && this.#known !== 0n && ts !== TS_MAX && ts > this.limit;
   }
 
   /** Queries the TSO and returns an error if `ts` must not raise maxTs. Never rejects. */
-  async judge(ts: bigint): Promise<RegionError | undefined> {
+  async validateWithTso(ts: bigint): Promise<RegionError | undefined> {
     const isAnswered = await (this.#asking ??= this.#ask());
     const { limit } = this;
     if (ts <= limit) return undefined;

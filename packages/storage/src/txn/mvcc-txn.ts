@@ -100,8 +100,8 @@ export class MvccTxn {
   /** A counter that grows with every collected change. */
   get changes(): number {
     const { batch, released, newLocks, givenUp, memoryLocks, pessimisticLocks, committed } = this;
-    const told = released.length + newLocks.length + givenUp.length + committed.length;
-    return batch.count + told + memoryLocks.length + pessimisticLocks.length + this.#sharedChanges;
+    const notifications = released.length + newLocks.length + givenUp.length + committed.length;
+    return batch.count + notifications + memoryLocks.length + pessimisticLocks.length + this.#sharedChanges;
   }
 
   /** The size of the keys and values so far, which long commands use to split their work. */

@@ -117,7 +117,7 @@ export class KvBatchGet {
   ) {
     this.#keys = keys;
     this.#out = out;
-    this.rows = new MvccRows(data, readViewOf(context, version), { goesOn: true });
+    this.rows = new MvccRows(data, readViewOf(context, version), { onBlockedRow: 'report' });
     if (needCommitTs) this.rows.needCommitTs();
   }
 

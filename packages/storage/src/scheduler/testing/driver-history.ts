@@ -20,7 +20,7 @@ import type {
 } from '../../common/raft-kv.ts';
 import { notLeader, staleCommand } from '../../common/region-errors.ts';
 import { client, KEYS } from '../../txn/testing/history.ts';
-import { type Mode, type Pending, type StoreApi, World } from '../../txn/testing/history-client.ts';
+import { Fixture, type Mode, type Pending, type StoreApi } from '../../txn/testing/history-client.ts';
 import { MissingSnapshot } from '../../txn/testing/missing-snapshot.ts';
 import { type Changes, mutationsOf, TxnFixture } from '../../txn/testing/txn-fixture.ts';
 import { settle, TxnRig } from './txn-rig.ts';
@@ -206,35 +206,40 @@ class DriverApi implements StoreApi {
 }
 
 /** Plays the seed's history and then resolves every lock. With `inSteps`, commands yield after each key. */
-export async function playDriver(prng: Prng, modes: readonly Mode[], faults: boolean, inSteps = false): Promise<World> {
+export async function playDriver(
+  prng: Prng,
+  modes: readonly Mode[],
+  faults: boolean,
+  inSteps = false,
+): Promise<Fixture> {
   const engine = new MemoryEngine();
   const region = new FaultyRegion(engine, prng, prng.chance(0.3));
   const rig = new TxnRig(region, { longKeys: inSteps ? 1 : undefined });
   const store = new TxnFixture(engine);
-  const world = new World(prng, KEYS.slice(0, prng.int(1, KEYS.length + 1)), store, new DriverApi(rig));
-  world.waits = true;
-  const game = new Game(world, rig, region, faults, inSteps);
+  const fixture = new Fixture(prng, KEYS.slice(0, prng.int(1, KEYS.length + 1)), store, new DriverApi(rig));
+  fixture.waits = true;
+  const game = new Game(fixture, rig, region, faults, inSteps);
   await game.lead();
-  const clients = Array.from({ length: prng.int(2, 6) }, () => client(world, modes));
+  const clients = Array.from({ length: prng.int(2, 6) }, () => client(fixture, modes));
   for (let step = 0; step < 600; step++) {
     const i = prng.int(0, clients.length);
-    if (faults && prng.chance(0.01)) clients[i] = client(world, modes);
+    if (faults && prng.chance(0.01)) clients[i] = client(fixture, modes);
     else clients[i]?.next();
     await game.step();
   }
   await game.settle();
-  return world;
+  return fixture;
 }
 
 class Game {
-  readonly #world: World;
+  readonly #fixture: Fixture;
   readonly #rig: TxnRig<FaultyRegion>;
   readonly #region: FaultyRegion;
   readonly #faults: boolean;
   readonly #inSteps: boolean;
 
-  constructor(world: World, rig: TxnRig<FaultyRegion>, region: FaultyRegion, faults: boolean, inSteps: boolean) {
-    this.#world = world;
+  constructor(fixture: Fixture, rig: TxnRig<FaultyRegion>, region: FaultyRegion, faults: boolean, inSteps: boolean) {
+    this.#fixture = fixture;
     this.#rig = rig;
     this.#region = region;
     this.#faults = faults;
@@ -244,23 +249,23 @@ class Game {
   async lead(): Promise<void> {
     this.#region.term++;
     this.#region.leads = true;
-    this.#rig.oracle = this.#world.tso();
+    this.#rig.oracle = this.#fixture.tso();
     this.#rig.storage.observer.leaderChanged(this.#region.region, 1, 1, this.#region.term);
     await settle();
   }
 
   /** Advances the simulation by one step. */
   async step(): Promise<void> {
-    const { prng } = this.#world;
+    const { prng } = this.#fixture;
     const region = this.#region;
     if (region.reads.length > 0 && prng.chance(0.5)) region.reads.splice(prng.int(0, region.reads.length), 1)[0]?.();
     if (prng.chance(0.5)) region.applyOne();
     if (this.#inSteps) for (let i = prng.int(0, 5); i > 0; i--) this.#rig.deferred.shift()?.();
-    else if (prng.chance(0.3)) this.#rig.turns();
+    else if (prng.chance(0.3)) this.#rig.runDeferred();
     if (prng.chance(0.2)) this.#rig.clock.advance(prng.int(1, 60));
     if (this.#faults) {
-      if (prng.chance(0.02)) this.#world.passTime();
-      if (prng.chance(0.03)) this.#world.redeliver();
+      if (prng.chance(0.02)) this.#fixture.passTime();
+      if (prng.chance(0.03)) this.#fixture.redeliver();
       if (prng.chance(0.01) && region.leads) {
         region.loseLeader();
         this.#rig.storage.observer.leaderChanged(region.region, 1, 2, region.term + 1);
@@ -273,18 +278,18 @@ class Game {
 
   /** Resolves every lock that is left, as a reader that comes much later would. */
   async settle(): Promise<void> {
-    const world = this.#world;
+    const fixture = this.#fixture;
     if (!this.#region.leads) await this.lead();
     await this.#drain();
-    world.passTime();
+    fixture.passTime();
     for (let round = 0; ; round++) {
-      const answer = this.#rig.scanLock(world.tso());
+      const answer = this.#rig.scanLock(fixture.tso());
       await this.#drain();
       const { locks, error } = answer.now;
       assert.equal(error, undefined);
       if (locks.length === 0) return;
       assert.ok(round < 100, 'locks can be resolved');
-      for (const lock of locks) for (const _ of world.resolve(lock, 0n, [])) await this.#drain();
+      for (const lock of locks) for (const _ of fixture.resolve(lock, 0n, [])) await this.#drain();
     }
   }
 
@@ -294,7 +299,7 @@ class Game {
     for (let i = 0; i < 50; i++) {
       for (const go of region.reads.splice(0)) go();
       while (region.proposals.length > 0) region.applyOne();
-      this.#rig.turns();
+      this.#rig.runDeferred();
       this.#rig.clock.advance(100);
       await settle();
     }

@@ -66,7 +66,7 @@ export class TxnRig<R extends TestedRegion = TestRegion> {
   }
 
   /** Runs the deferred tasks. */
-  turns(): void {
+  runDeferred(): void {
     for (let task = this.deferred.shift(); task !== undefined; task = this.deferred.shift()) task();
   }
 
@@ -106,7 +106,7 @@ export class TxnRig<R extends TestedRegion = TestRegion> {
 
   /** Commands with many keys need several event-loop iterations. */
   #whole<R extends object>(answer: Answer<R>): R {
-    if (answer.value === undefined) this.turns();
+    if (answer.value === undefined) this.runDeferred();
     return answer.now;
   }
 

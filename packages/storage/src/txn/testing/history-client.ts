@@ -90,7 +90,7 @@ export function successor(value: string | undefined): string | undefined {
   return next === 3 ? '3'.padEnd(300, '.') : String(next);
 }
 
-export class World {
+export class Fixture {
   /** The store that holds the final state. */
   readonly store: TxnFixture;
   readonly api: StoreApi;
@@ -193,29 +193,36 @@ export class World {
 
 export type Steps<T> = Generator<undefined, T>;
 
-export function* runTransaction(world: World, mode: Mode, commitMode: CommitMode): Steps<void> {
-  const log: TxnLog = { startTs: world.tso(), mode, outcome: 'running', commitTs: 0n, changes: {}, shared: new Map() };
-  world.txns.push(log);
-  yield* new Client(world, log, commitMode).run();
+export function* runTransaction(fixture: Fixture, mode: Mode, commitMode: CommitMode): Steps<void> {
+  const log: TxnLog = {
+    startTs: fixture.tso(),
+    mode,
+    outcome: 'running',
+    commitTs: 0n,
+    changes: {},
+    shared: new Map(),
+  };
+  fixture.txns.push(log);
+  yield* new Client(fixture, log, commitMode).run();
 }
 
 class Client {
-  readonly #world: World;
+  readonly #fixture: Fixture;
   readonly #log: TxnLog;
   #commitMode: CommitMode;
   readonly #startTs: bigint;
   #forUpdateTs = 0n;
   readonly #lockedAt: bigint[] = [];
 
-  constructor(world: World, log: TxnLog, commitMode: CommitMode) {
-    this.#world = world;
+  constructor(fixture: Fixture, log: TxnLog, commitMode: CommitMode) {
+    this.#fixture = fixture;
     this.#log = log;
     this.#commitMode = commitMode;
     this.#startTs = log.startTs;
   }
 
   *run(): Steps<void> {
-    const { prng, keys } = this.#world;
+    const { prng, keys } = this.#fixture;
     const chosen = [...new Set([prng.pick(keys), prng.pick(keys), prng.pick(keys)])];
     const { mode, shared } = this.#log;
     const pessimistic = mode === 'pessimistic' || mode === 'fair' || mode === 'shared';
@@ -249,15 +256,15 @@ class Client {
   *#read(key: string): Steps<string | undefined | typeof GAVE_UP> {
     const bypass: bigint[] = [];
     for (let i = 0; i < TRIES; i++) {
-      const { error, notFound, value } = yield* this.#world.send((api) => api.get(key, this.#startTs, bypass), false);
+      const { error, notFound, value } = yield* this.#fixture.send((api) => api.get(key, this.#startTs, bypass), false);
       if (error === undefined) {
         const found = notFound === true ? undefined : fromUtf8(value ?? new Uint8Array());
-        this.#world.reads.push({ key, ts: this.#startTs, value: found });
+        this.#fixture.reads.push({ key, ts: this.#startTs, value: found });
         return found;
       }
       assert.ok(error.locked !== undefined);
       yield;
-      yield* this.#world.resolve(error.locked, this.#startTs, bypass);
+      yield* this.#fixture.resolve(error.locked, this.#startTs, bypass);
       yield;
     }
     return GAVE_UP;
@@ -268,10 +275,10 @@ class Client {
     const share = this.#log.mode === 'shared' && key !== primary;
     const mutations = [{ op: share ? kvrpcpb.Op.SharedPessimisticLock : kvrpcpb.Op.PessimisticLock, key: utf8(key) }];
     for (let i = 0; i < TRIES; i++) {
-      const forUpdateTs = this.#world.tso();
-      const waitTimeout = this.#world.waits && this.#world.prng.chance(0.5) ? 0 : -1;
+      const forUpdateTs = this.#fixture.tso();
+      const waitTimeout = this.#fixture.waits && this.#fixture.prng.chance(0.5) ? 0 : -1;
       const more = { returnValues: true, lockTtl: TTL_MS, waitTimeout, wakeUpMode: fair ? 1 : 0, mutations };
-      const response = yield* this.#world.send((api) => api.lock(this.#startTs, forUpdateTs, primary, [key], more));
+      const response = yield* this.#fixture.send((api) => api.lock(this.#startTs, forUpdateTs, primary, [key], more));
       const { errors, results, values, notFounds } = response;
       const error = errors?.[0];
       if (error === undefined) {
@@ -283,7 +290,7 @@ class Client {
         return exists ? fromUtf8(result?.value ?? values?.[0] ?? new Uint8Array()) : undefined;
       }
       yield;
-      if (error.locked !== undefined) yield* this.#world.resolve(error.locked, 0n, []);
+      if (error.locked !== undefined) yield* this.#fixture.resolve(error.locked, 0n, []);
       else if (error.conflict === undefined) return GAVE_UP;
       yield;
     }
@@ -291,7 +298,7 @@ class Client {
   }
 
   *#prewrite(keys: readonly string[], changes: Changes, pessimistic: boolean): Steps<bigint | typeof GAVE_UP> {
-    const { prng } = this.#world;
+    const { prng } = this.#fixture;
     const requestMin = this.#commitMode !== 'twoPhase' || prng.chance(0.5) ? this.#startTs + 1n : 0n;
     const together = this.#commitMode === 'onePc' || prng.chance(0.5);
     const batches = together ? [keys] : keys.map((key) => [key]);
@@ -312,7 +319,7 @@ class Client {
     this.#log.outcome = 'committed';
     this.#log.commitTs = minCommitTs;
     yield;
-    yield* this.#world.send((api) => api.commit(this.#startTs, minCommitTs, keys));
+    yield* this.#fixture.send((api) => api.commit(this.#startTs, minCommitTs, keys));
     return minCommitTs;
   }
 
@@ -336,7 +343,7 @@ class Client {
       ),
       lockTtl: TTL_MS,
       minCommitTs,
-      maxCommitTs: this.#world.prng.chance(0.2) ? this.#startTs + (20n << 18n) : 0n,
+      maxCommitTs: this.#fixture.prng.chance(0.2) ? this.#startTs + (20n << 18n) : 0n,
       useAsyncCommit: this.#commitMode === 'async',
       secondaries: batch.includes(primary) ? keys.slice(1).map(utf8) : [],
       tryOnePc: this.#commitMode === 'onePc',
@@ -346,19 +353,19 @@ class Client {
     };
     for (let i = 0; i < TRIES; i++) {
       const request = (api: StoreApi) => api.prewrite(this.#startTs, primary, more);
-      let response: kvrpcpb.PrewriteResponseInit = yield* this.#world.send(request);
-      if (this.#world.prng.chance(0.1)) {
+      let response: kvrpcpb.PrewriteResponseInit = yield* this.#fixture.send(request);
+      if (this.#fixture.prng.chance(0.1)) {
         // The response was lost, and another client may finish the transaction before the retry arrives.
         yield;
         yield;
-        response = yield* this.#world.send(request, false);
+        response = yield* this.#fixture.send(request, false);
       }
       const { errors = [] } = response;
       if (errors.length === 0) return response;
       for (const { locked } of errors) {
         if (locked === undefined) return GAVE_UP;
         yield;
-        yield* this.#world.resolve(locked, 0n, []);
+        yield* this.#fixture.resolve(locked, 0n, []);
       }
       yield;
     }
@@ -375,13 +382,13 @@ class Client {
       for (let i = 0; ; i++) {
         if (i === TRIES) return GAVE_UP;
         yield;
-        const { errors = [] } = yield* this.#world.send((api) =>
+        const { errors = [] } = yield* this.#fixture.send((api) =>
           api.flush(this.#startTs, generation, keys[0] as string, values, { lockTtl: TTL_MS }),
         );
         if (errors.length === 0) break;
         const { locked } = errors[0] as kvrpcpb.KeyErrorInit;
         if (locked === undefined) return GAVE_UP;
-        yield* this.#world.resolve(locked, 0n, []);
+        yield* this.#fixture.resolve(locked, 0n, []);
       }
     }
     return 0n;
@@ -392,14 +399,14 @@ class Client {
     const [primary] = keys as [string];
     for (let i = 0; i < TRIES; i++) {
       yield;
-      const commitTs = this.#world.tso();
+      const commitTs = this.#fixture.tso();
       // Readers may push the lock between the two.
       yield;
-      const { error } = yield* this.#world.send((api) => api.commit(this.#startTs, commitTs, [primary]));
+      const { error } = yield* this.#fixture.send((api) => api.commit(this.#startTs, commitTs, [primary]));
       if (error === undefined) {
         this.#committed(commitTs);
         yield;
-        yield* this.#world.send((api) => api.commit(this.#startTs, commitTs, keys.slice(1)));
+        yield* this.#fixture.send((api) => api.commit(this.#startTs, commitTs, keys.slice(1)));
         return;
       }
       if (error.commitTsExpired === undefined) {
@@ -417,7 +424,7 @@ class Client {
 
   /** Rolls back, unless another client has already committed the transaction. */
   *#giveUp(keys: readonly string[]): Steps<void> {
-    const { error } = yield* this.#world.send((api) => api.rollback(this.#startTs, keys));
+    const { error } = yield* this.#fixture.send((api) => api.rollback(this.#startTs, keys));
     this.#log.outcome = error === undefined ? 'aborted' : 'unknown';
   }
 }

@@ -8,7 +8,7 @@ import { fromUtf8, latin1, Prng } from '@tessera/base';
 import { decodeWriteRecord, timestampOfKey, userKeyOfDataKey, versionedKey, type WriteRecord } from '@tessera/codec';
 import { CF } from '@tessera/engine';
 import { FixtureApi } from './fixture-api.ts';
-import { type CommitMode, type Mode, runTransaction, successor, World } from './history-client.ts';
+import { type CommitMode, Fixture, type Mode, runTransaction, successor } from './history-client.ts';
 import { TxnFixture } from './txn-fixture.ts';
 
 export const MODES: readonly Mode[] = ['optimistic', 'pessimistic', 'shared', 'fair', 'pipelined'];
@@ -23,54 +23,54 @@ interface Committed {
 }
 
 /** Plays the seed's history to its end; every lock is resolved then. */
-export function play(seed: number, modes: readonly Mode[], faults: boolean): World {
+export function play(seed: number, modes: readonly Mode[], faults: boolean): Fixture {
   const prng = new Prng(seed);
   const store = new TxnFixture();
-  const world = new World(prng, KEYS.slice(0, prng.int(1, KEYS.length + 1)), store, new FixtureApi(store));
-  world.store.twice = prng.chance(0.3);
-  world.store.holdBack = prng.chance(0.5);
-  if (prng.chance(0.3)) world.store.misses = new Prng(seed);
-  const clients = Array.from({ length: prng.int(2, 6) }, () => client(world, modes));
+  const fixture = new Fixture(prng, KEYS.slice(0, prng.int(1, KEYS.length + 1)), store, new FixtureApi(store));
+  fixture.store.twice = prng.chance(0.3);
+  fixture.store.holdBack = prng.chance(0.5);
+  if (prng.chance(0.3)) fixture.store.misses = new Prng(seed);
+  const clients = Array.from({ length: prng.int(2, 6) }, () => client(fixture, modes));
   for (let step = 0; step < 400; step++) {
     const i = prng.int(0, clients.length);
     const dies = faults && prng.chance(0.01);
-    if (dies) clients[i] = client(world, modes);
+    if (dies) clients[i] = client(fixture, modes);
     else clients[i]?.next();
     if (!faults) continue;
-    if (prng.chance(0.02)) world.passTime();
-    if (prng.chance(0.03)) world.redeliver();
-    if (prng.chance(0.01)) losePessimisticLock(world);
+    if (prng.chance(0.02)) fixture.passTime();
+    if (prng.chance(0.03)) fixture.redeliver();
+    if (prng.chance(0.01)) losePessimisticLock(fixture);
   }
-  settle(world);
-  return world;
+  settle(fixture);
+  return fixture;
 }
 
 /** A leader died: a lock that was in its memory only is gone. */
-function losePessimisticLock({ store, prng }: World): void {
+function losePessimisticLock({ store, prng }: Fixture): void {
   const held = Object.entries(store.locks()).filter(([, lock]) => lock.kind === 'pessimistic');
   if (held.length === 0) return;
   const [key, lock] = prng.pick(held);
   store.pessimisticRollback(lock.startTs, 2n ** 63n, [key.split('@')[0] as string]);
 }
 
-export function* client(world: World, modes: readonly Mode[]): Generator<undefined> {
-  for (;;) yield* runTransaction(world, world.prng.pick(modes), world.prng.pick(COMMITS));
+export function* client(fixture: Fixture, modes: readonly Mode[]): Generator<undefined> {
+  for (;;) yield* runTransaction(fixture, fixture.prng.pick(modes), fixture.prng.pick(COMMITS));
 }
 
 /** Resolves every lock that is left, as a reader that comes much later would. */
-function settle(world: World): void {
-  world.passTime();
-  world.store.applyInFlight();
+function settle(fixture: Fixture): void {
+  fixture.passTime();
+  fixture.store.applyInFlight();
   for (let round = 0; ; round++) {
-    const { locks = [] } = world.store.scanLock(world.tso());
+    const { locks = [] } = fixture.store.scanLock(fixture.tso());
     if (locks.length === 0) return;
     assert.ok(round < 100, 'locks can be resolved');
-    for (const lock of locks) for (const _ of world.resolve(lock, 0n, []));
+    for (const lock of locks) for (const _ of fixture.resolve(lock, 0n, []));
   }
 }
 
 /** Returns all committed data, oldest first. Also checks that each record has its value and each value its record. */
-function committedData({ store }: World): Committed[] {
+function committedData({ store }: Fixture): Committed[] {
   using snapshot = store.engine.snapshot();
   using cursor = snapshot.iterator(CF.write);
   const found: Committed[] = [];
@@ -107,9 +107,9 @@ function stateAt(history: readonly Committed[], ts: bigint): Map<string, string>
 }
 
 /** Throws if the history is invalid. Returns the number of committed transactions. */
-export function judge(world: World): number {
-  assert.deepEqual(world.store.locks(), {}, 'no lock is left');
-  const history = committedData(world);
+export function judge(fixture: Fixture): number {
+  assert.deepEqual(fixture.store.locks(), {}, 'no lock is left');
+  const history = committedData(fixture);
   const byTxn = new Map<bigint, Committed[]>();
   const newest = new Map<string, string | undefined>();
   for (const record of history) {
@@ -118,7 +118,7 @@ export function judge(world: World): number {
     assert.equal(record.value, successor(newest.get(record.key)), `no update of ${record.key} is lost`);
     newest.set(record.key, record.value);
   }
-  for (const { startTs, outcome, commitTs, changes, shared } of world.txns) {
+  for (const { startTs, outcome, commitTs, changes, shared } of fixture.txns) {
     const records = (byTxn.get(startTs) ?? []).filter(({ write }) => write.kind !== 'lock');
     if (outcome === 'committed') assert.ok(records.length > 0, `${startTs} was committed`);
     if (outcome === 'aborted') assert.equal(records.length, 0, `${startTs} was aborted`);
@@ -134,24 +134,24 @@ export function judge(world: World): number {
       assert.equal(committed.get(key), value, `${key} changed under the shared lock of ${startTs}`);
     }
   }
-  for (const { key, ts, value } of world.reads) {
+  for (const { key, ts, value } of fixture.reads) {
     assert.equal(value, stateAt(history, ts).get(key), `${key}@${ts}`);
   }
   for (const ts of new Set(history.flatMap(({ commitTs }) => [commitTs - 1n, commitTs]))) {
     const expected = [...stateAt(history, ts)].sort(([a], [b]) => (a < b ? -1 : 1));
-    assert.deepEqual(world.store.scan(ts), expected);
+    assert.deepEqual(fixture.store.scan(ts), expected);
   }
-  checkGc(world, history);
+  checkGc(fixture, history);
   return byTxn.size;
 }
 
 /** Collecting garbage changes no read at or after the safe point. */
-function checkGc(world: World, history: readonly Committed[]): void {
+function checkGc(fixture: Fixture, history: readonly Committed[]): void {
   const safePoint = history[Math.floor(history.length / 2)]?.commitTs ?? 0n;
-  const { store } = world;
+  const { store } = fixture;
   store.twice = false;
-  for (const key of world.keys) while (store.gc(key, safePoint) > 0);
-  for (const ts of [safePoint, world.tso()]) {
+  for (const key of fixture.keys) while (store.gc(key, safePoint) > 0);
+  for (const ts of [safePoint, fixture.tso()]) {
     const expected = [...stateAt(history, ts)].sort(([a], [b]) => (a < b ? -1 : 1));
     assert.deepEqual(store.scan(ts), expected);
     assert.deepEqual(store.scan(ts, { reverse: true }), expected.toReversed());

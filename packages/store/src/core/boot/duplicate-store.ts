@@ -26,11 +26,11 @@ export async function rejectDuplicateStore(
   const text = await knownAddress(trust.pd, ident.storeId, signal);
   // If another process listens on our own address, binding the port fails anyway.
   if (text !== (config['server.advertise-addr'] || config['server.addr']))
-    await refuseTwinAt(options, trust, ident, text);
+    await rejectDuplicateStoreAt(options, trust, ident, text);
 }
 
 /** If `text` can be this store's own address, call it before the store listens, so that it cannot detect itself. */
-export async function refuseTwinAt(
+export async function rejectDuplicateStoreAt(
   { env, config, log, signal }: BootOptions,
   { credentials }: Pick<Trust, 'credentials'>,
   ident: StoreIdent,

@@ -1,7 +1,7 @@
 /**
  * Determines from PD's metadata which implementation a store runs. The stores of a region must know this about each
  * other, because implementations differ in their formats and in how long they honor a leader's lease (see
- * `other-stores.ts` in raftstore).
+ * `remote-stores.ts` in raftstore).
  */
 import type { Store } from '@tessera/proto/metapb';
 import type { StoreKind } from '@tessera/raftstore';

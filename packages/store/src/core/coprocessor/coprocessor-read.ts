@@ -173,7 +173,7 @@ class RowsTask implements LongTask<Response> {
       ranges: rangesOf(request),
       reader: this.#rows,
       pagingSize: sink === undefined ? request.pagingSize : 0,
-      world: {
+      ports: {
         nowMs: () => clock.wallMs(),
         randomU32: () => random.u32(),
         monotonicMs: () => clock.monotonicMs(),
@@ -239,7 +239,7 @@ function prepareRanges(
 
 /** With a `sink`, the returned command serves one streaming request. */
 export function coprocessorRead(
-  world: CoprocessorContext,
+  dependencies: CoprocessorContext,
   sink?: StreamSink,
 ): TxnLongRead<coprocessor.Request, Response> {
   return {
@@ -258,7 +258,7 @@ export function coprocessorRead(
         if (outside !== undefined) return { regionError: keyNotInRegion(outside, region.region) };
       }
       const { appliedIndex } = region;
-      const buckets = world.bucketsOf(region.region.id);
+      const buckets = dependencies.bucketsOf(region.region.id);
       const known = request.context?.bucketsVersion ?? 0;
       // The client split its request at bucket boundaries that have changed since.
       if (known !== 0 && (buckets?.version ?? 0) > known) {
@@ -272,10 +272,17 @@ export function coprocessorRead(
       if (sink === undefined && request.isCacheEnabled && request.cacheIfMatchVersion === appliedIndex) {
         return { isCacheHit: true, cacheLastVersion: appliedIndex };
       }
-      const memory = world.limits.memory.open();
+      const memory = dependencies.limits.memory.open();
       if (!memory.set(requestBytes(request))) return quotaExceeded();
       try {
-        const task = new RowsTask(request, region, world, memory, (rows) => reads.count(rows, region, work), sink);
+        const task = new RowsTask(
+          request,
+          region,
+          dependencies,
+          memory,
+          (rows) => reads.count(rows, region, work),
+          sink,
+        );
         // This check is as valid as the one in `prepare`, because nothing has run since the snapshot was taken.
         const blocked = task.alsoReads.length > 0 && prepareRanges(task.alsoReads, request, reads.env);
         if (!blocked) return task;

@@ -15,26 +15,26 @@ export const loadPushDown = (): Promise<Loaded> => import('./coprocessor-read.ts
 export class PushDown {
   /** The number of executors that have run, by name. */
   readonly steps = new Map<string, number>();
-  readonly #world: CoprocessorContext;
+  readonly #dependencies: CoprocessorContext;
   #read: ReturnType<Loaded['coprocessorRead']> | undefined;
   #loaded: Loaded | undefined;
   #loading: Promise<Loaded> | undefined;
 
-  constructor(world: CoprocessorContext) {
-    this.#world = { ...world, runs: (step) => this.steps.set(step, (this.steps.get(step) ?? 0) + 1) };
+  constructor(dependencies: CoprocessorContext) {
+    this.#dependencies = { ...dependencies, runs: (step) => this.steps.set(step, (this.steps.get(step) ?? 0) + 1) };
   }
 
   run(txn: TxnStorage, request: coprocessor.Request, reply: Answer): void {
     this.#withCode(reply, ({ coprocessorRead }) => {
-      this.#read ??= coprocessorRead(this.#world);
+      this.#read ??= coprocessorRead(this.#dependencies);
       const read = this.#read;
-      runWithTasks((one, answer) => txn.read(read, one, answer), this.#world, request, reply);
+      runWithTasks((one, answer) => txn.read(read, one, answer), this.#dependencies, request, reply);
     });
   }
 
   /** Sends messages to `sink`. `reply` receives the final response, which is either an error or empty. */
   stream(txn: TxnStorage, request: coprocessor.Request, sink: StreamSink, reply: Answer): void {
-    this.#withCode(reply, ({ coprocessorRead }) => txn.read(coprocessorRead(this.#world, sink), request, reply));
+    this.#withCode(reply, ({ coprocessorRead }) => txn.read(coprocessorRead(this.#dependencies, sink), request, reply));
   }
 
   #withCode(reply: Answer, use: (loaded: Loaded) => void): void {

@@ -58,7 +58,7 @@ export class CoprocessorMetrics {
   }
 
   /** Records a response of `bytes` bytes that is being sent. */
-  told({ regionError, locked, otherError }: Failures, bytes: number): void {
+  recordResponse({ regionError, locked, otherError }: Failures, bytes: number): void {
     this.#answerBytes += bytes;
     const reason =
       regionError !== undefined

@@ -8,7 +8,9 @@ const TRANSFERS_MAX = 512;
 const ROUND_MS = 50;
 /** A shutdown continues if no leader has moved for this long. A transfer that has timed out gets a second attempt. */
 const STALL_MS = 2500;
-/** The time for transfers to this store that were already in flight, and for the new leaders' next greeting. */
+/**
+ * The time for transfers to this store that were already in flight, and for the new leaders' next liveness heartbeat.
+ */
 const LINGER_MS = 300;
 
 export interface EvictionOptions {
@@ -40,7 +42,7 @@ export async function evictLeaders(options: EvictionOptions, timeoutMs: number):
   const { clock, store } = options;
   if (!store.replicas.hasRemoteMembers) return;
   const canTakeOver = (storeId: number): boolean => {
-    const { isStopping, condition } = store.others.statusOf(storeId);
+    const { isStopping, condition } = store.remoteStores.statusOf(storeId);
     return !isStopping && condition !== 'stalled';
   };
   const startMs = clock.monotonicMs();

@@ -2,8 +2,8 @@
  * Moves leaders off a store that cannot reach PD while other stores can.
  *
  * A leader needs timestamps from PD for async commit, 1PC and resolved timestamps, and PD must learn of it before
- * clients can find it. Each store therefore probes PD and announces the result in its greeting to other stores. A store
- * that is isolated transfers its leaders to stores that are connected.
+ * clients can find it. Each store therefore probes PD and announces the result in its liveness heartbeat to other
+ * stores. A store that is isolated transfers its leaders to stores that are connected.
  *
  * Both states require several consecutive probes with the same result. When PD itself fails or recovers, all stores
  * pass through `unknown` at about the same time, so no store is isolated while another is connected, and no leader
@@ -60,12 +60,12 @@ async function probeUntilAborted(options: PdIsolationOptions, signal: AbortSigna
     successes = succeeded ? successes + 1 : 0;
     failures = succeeded ? 0 : failures + 1;
     if (failures < FAILURES_UNTIL_ISOLATED) {
-      store.others.ownPdLink = successes >= SUCCESSES_UNTIL_CONNECTED ? 'connected' : 'unknown';
+      store.remoteStores.ownPdLink = successes >= SUCCESSES_UNTIL_CONNECTED ? 'connected' : 'unknown';
       hasWarned = false;
       continue;
     }
-    store.others.ownPdLink = 'isolated';
-    const isConnected = (storeId: number): boolean => store.others.pdLinkOf(storeId) === 'connected';
+    store.remoteStores.ownPdLink = 'isolated';
+    const isConnected = (storeId: number): boolean => store.remoteStores.pdLinkOf(storeId) === 'connected';
     if (transferLeaders(options, isConnected) === 0 || hasWarned) continue;
     log.warn?.('this store cannot reach PD although other stores can; it transfers its leaders to them');
     hasWarned = true;

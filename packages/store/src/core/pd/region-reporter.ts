@@ -112,7 +112,7 @@ export class RegionReporter implements Observer {
     const facts = this.#options.store.commands.takeRegionFacts(regionId);
     if (facts === undefined) return;
     if (facts.pendingPeers.length > 0 || facts.downPeers.length > 0) this.#unhealthy.add(regionId);
-    if (this.#options.store.replicating.isCatchingUp(regionId)) this.#unhealthy.add(regionId);
+    if (this.#options.store.replicationMode.isCatchingUp(regionId)) this.#unhealthy.add(regionId);
     const { approximateSizeBytes, reads, ...same } = facts;
     // PD treats 0 as an unknown size.
     const approximateSize = Math.max(1, approximateSizeBytes);

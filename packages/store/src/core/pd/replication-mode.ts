@@ -11,11 +11,11 @@ import {
 import type { RaftStoreApi, ReplicationMode } from '@tessera/raftstore';
 
 export class ReplicationModes {
-  readonly #store: Pick<RaftStoreApi, 'replicating'>;
+  readonly #store: Pick<RaftStoreApi, 'replicationMode'>;
   readonly #pd: Pick<PdClient, 'getAllStores'>;
   readonly #log: Logger;
 
-  constructor(store: Pick<RaftStoreApi, 'replicating'>, pd: PdClient, log: Logger) {
+  constructor(store: Pick<RaftStoreApi, 'replicationMode'>, pd: PdClient, log: Logger) {
     this.#store = store;
     this.#pd = pd;
     this.#log = log;
@@ -23,19 +23,19 @@ export class ReplicationModes {
 
   /** The status for the next store heartbeat. PD waits until all stores have applied the mode. */
   get status(): StoreDRAutoSyncStatusInit | undefined {
-    const { mode } = this.#store.replicating;
+    const { mode } = this.#store.replicationMode;
     return mode && { state: mode.state, stateId: mode.stateId };
   }
 
   /** Whether writes are blocked until all stores have reported to PD, so that the next heartbeat is urgent. */
   get isAwaited(): boolean {
-    return this.#store.replicating.mode?.state === DRAutoSyncState.ASYNC_WAIT;
+    return this.#store.replicationMode.mode?.state === DRAutoSyncState.ASYNC_WAIT;
   }
 
   /** Never rejects. If the store list cannot be fetched, the previous mode remains, and the next heartbeat retries. */
-  async obey(status: ReplicationStatus | undefined): Promise<void> {
+  async applyStatus(status: ReplicationStatus | undefined): Promise<void> {
     const order = status?.mode === Mode.DR_AUTO_SYNC ? status.drAutoSync : undefined;
-    const { mode } = this.#store.replicating;
+    const { mode } = this.#store.replicationMode;
     if (order === undefined) {
       if (mode !== undefined && status !== undefined) this.#switchTo(undefined);
       return;
@@ -54,7 +54,7 @@ export class ReplicationModes {
 
   #switchTo(mode: ReplicationMode | undefined): void {
     this.#log.info?.('replication mode', { mode: mode === undefined ? 'majority' : 'dr-auto-sync', ...this.status });
-    this.#store.replicating.switchTo(mode);
+    this.#store.replicationMode.switchTo(mode);
   }
 }
 

@@ -53,7 +53,7 @@ export interface StoreHeartbeatOptions {
   /** Returns the mean sync latency in the period that {@link slowScore} last evaluated. */
   syncMs(): number | undefined;
   readonly recovery: OpenedRaftStore['recovery'];
-  readonly replication: Pick<ReplicationModes, 'status' | 'obey' | 'isAwaited'>;
+  readonly replication: Pick<ReplicationModes, 'status' | 'applyStatus' | 'isAwaited'>;
   readonly amnesia: Pick<
     RaftStoreApi['amnesia'],
     'position' | 'peerCount' | 'counts' | 'suspectsAllIds' | 'boundSuspectIds'
@@ -141,7 +141,7 @@ export class StoreHeartbeat {
       this.sent++;
       if (this.#report === storeReport) this.#report = undefined;
       if (recoveryPlan !== undefined) this.#executePlan(recoveryPlan);
-      await replication.obey(replicationStatus);
+      await replication.applyStatus(replicationStatus);
       this.#options.onResponse();
       const { amnesia, pd } = this.#options;
       if (amnesia.suspectsAllIds) {

@@ -34,7 +34,7 @@ export async function replicate(
   const lookUp = async (storeId: number): Promise<void> => {
     const { store } = await pd.getStore(storeId, { timeoutMs: LOOKUP_MS });
     const known = knownStoreOf(store);
-    raftstore?.others.described(storeId, known.kind);
+    raftstore?.remoteStores.described(storeId, known.kind);
     addresses.set(storeId, known.address);
     storeContext.clusterState.learnStore(known);
   };

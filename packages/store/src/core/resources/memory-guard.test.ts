@@ -13,7 +13,7 @@ const { budget } = divideMemory(parseStoreConfig('memory-usage-limit = "1GB"'), 
 });
 const HIGH = budget.highWaterBytes;
 
-class World {
+class Fixture {
   readonly clock = new ManualClock();
   used = 100 * MIB;
   /** The part of the used memory that a garbage collection frees. */
@@ -67,86 +67,86 @@ class World {
 }
 
 test('memory guard: below nine tenths of the high-water mark nothing is touched', () => {
-  const world = new World();
-  world.used = HIGH * 0.89;
-  world.raftCache = HIGH / 2;
-  world.raftProposed = HIGH;
-  world.later();
-  assert.deepEqual([world.raftCache, world.arenasDropped, world.held], [HIGH / 2, 0, [false, false]]);
-  assert.equal(world.guard.usedBytes, world.used);
+  const fixture = new Fixture();
+  fixture.used = HIGH * 0.89;
+  fixture.raftCache = HIGH / 2;
+  fixture.raftProposed = HIGH;
+  fixture.later();
+  assert.deepEqual([fixture.raftCache, fixture.arenasDropped, fixture.held], [HIGH / 2, 0, [false, false]]);
+  assert.equal(fixture.guard.usedBytes, fixture.used);
 });
 
 test('memory guard: near the mark a large entry cache is emptied, a small one is not', () => {
-  const world = new World();
-  world.used = HIGH * 0.95;
-  world.raftCache = world.used * 0.09;
-  world.later();
-  assert.ok(world.raftCache > 0);
-  world.raftCache = world.used * 0.11;
-  world.later();
-  assert.equal(world.raftCache, 0);
-  assert.ok(world.guard.evictedBytes > 0);
-  assert.deepEqual(world.held, [false, false]);
+  const fixture = new Fixture();
+  fixture.used = HIGH * 0.95;
+  fixture.raftCache = fixture.used * 0.09;
+  fixture.later();
+  assert.ok(fixture.raftCache > 0);
+  fixture.raftCache = fixture.used * 0.11;
+  fixture.later();
+  assert.equal(fixture.raftCache, 0);
+  assert.ok(fixture.guard.evictedBytes > 0);
+  assert.deepEqual(fixture.held, [false, false]);
 });
 
 test('memory guard: above the mark the block cache shrinks gradually and GC runs periodically, and both revert afterwards', () => {
-  const world = new World();
-  const full = world.cacheBytes;
-  world.used = HIGH + MIB;
+  const fixture = new Fixture();
+  const full = fixture.cacheBytes;
+  fixture.used = HIGH + MIB;
   let last = full;
   for (let i = 0; i < 5; i++) {
-    world.later();
-    assert.ok(world.cacheBytes < last);
-    last = world.cacheBytes;
+    fixture.later();
+    assert.ok(fixture.cacheBytes < last);
+    last = fixture.cacheBytes;
   }
-  assert.equal(world.guard.collections, 1, 'once in five seconds');
-  for (let i = 0; i < 60; i++) world.later();
-  assert.equal(world.cacheBytes, Math.floor(full / 8));
-  assert.equal(world.guard.collections, 3);
-  assert.ok(world.arenasDropped > 60);
-  assert.deepEqual(world.held, [false, false], 'rejecting requests would not relieve this memory pressure');
-  world.garbage = HIGH / 2;
-  world.later(5000);
-  assert.ok(world.used < HIGH);
-  world.later();
-  assert.equal(world.cacheBytes, full);
-  assert.ok(world.guard.peakBytes > HIGH);
+  assert.equal(fixture.guard.collections, 1, 'once in five seconds');
+  for (let i = 0; i < 60; i++) fixture.later();
+  assert.equal(fixture.cacheBytes, Math.floor(full / 8));
+  assert.equal(fixture.guard.collections, 3);
+  assert.ok(fixture.arenasDropped > 60);
+  assert.deepEqual(fixture.held, [false, false], 'rejecting requests would not relieve this memory pressure');
+  fixture.garbage = HIGH / 2;
+  fixture.later(5000);
+  assert.ok(fixture.used < HIGH);
+  fixture.later();
+  assert.equal(fixture.cacheBytes, full);
+  assert.ok(fixture.guard.peakBytes > HIGH);
 });
 
 test('memory guard: backpressure applies while raft entries fill the memory', () => {
-  const world = new World();
-  world.raftProposed = HIGH * 0.15;
-  world.used = HIGH + MIB;
-  world.later();
-  assert.deepEqual(world.held, [false, true], 'writes above their part');
-  world.raftProposed = HIGH * 0.25;
-  world.later();
-  assert.deepEqual(world.held, [true, true]);
-  world.raftProposed = 0;
-  world.later();
-  assert.deepEqual(world.held, [false, false]);
-  world.raftProposed = HIGH * 0.25;
-  world.later();
-  world.used = HIGH / 2;
-  world.later();
-  assert.deepEqual(world.held, [false, false]);
+  const fixture = new Fixture();
+  fixture.raftProposed = HIGH * 0.15;
+  fixture.used = HIGH + MIB;
+  fixture.later();
+  assert.deepEqual(fixture.held, [false, true], 'writes above their part');
+  fixture.raftProposed = HIGH * 0.25;
+  fixture.later();
+  assert.deepEqual(fixture.held, [true, true]);
+  fixture.raftProposed = 0;
+  fixture.later();
+  assert.deepEqual(fixture.held, [false, false]);
+  fixture.raftProposed = HIGH * 0.25;
+  fixture.later();
+  fixture.used = HIGH / 2;
+  fixture.later();
+  assert.deepEqual(fixture.held, [false, false]);
 });
 
 test('memory guard: a ratio of 0 rejects no append, a closed guard stops sampling, and a changed capacity is restored', () => {
-  const world = new World(0);
-  world.used = HIGH + MIB;
-  world.raftProposed = HIGH;
-  world.later();
-  assert.equal(world.held[0], false);
-  world.guard.setCacheBytes(50 * MIB);
-  assert.equal(world.cacheBytes, 50 * MIB);
-  world.later();
-  assert.ok(world.cacheBytes < 50 * MIB);
-  world.used = 0;
-  world.later();
-  assert.equal(world.cacheBytes, 50 * MIB);
-  world.guard.close();
-  world.used = HIGH * 2;
-  world.later(10_000);
-  assert.equal(world.guard.usedBytes, 0);
+  const fixture = new Fixture(0);
+  fixture.used = HIGH + MIB;
+  fixture.raftProposed = HIGH;
+  fixture.later();
+  assert.equal(fixture.held[0], false);
+  fixture.guard.setCacheBytes(50 * MIB);
+  assert.equal(fixture.cacheBytes, 50 * MIB);
+  fixture.later();
+  assert.ok(fixture.cacheBytes < 50 * MIB);
+  fixture.used = 0;
+  fixture.later();
+  assert.equal(fixture.cacheBytes, 50 * MIB);
+  fixture.guard.close();
+  fixture.used = HIGH * 2;
+  fixture.later(10_000);
+  assert.equal(fixture.guard.usedBytes, 0);
 });

@@ -146,6 +146,6 @@ export abstract class CommandReply implements Reply<object>, RequestWork, SlowSo
     const isRefused = (response as { regionError?: unknown }).regionError !== undefined;
     writeExecDetails(writer, details, this, this.receivedMs, this.metrics, isRefused);
     this.isReported = true;
-    if (type === COPROCESSOR) this.metrics.coprocessor.told(response, writer.position - from);
+    if (type === COPROCESSOR) this.metrics.coprocessor.recordResponse(response, writer.position - from);
   }
 }

@@ -1,3 +1,11 @@
+/**
+ * Converts the messages of direct calls. A sender builds a message with only the fields that it needs (the generated
+ * `Init` types), while a receiver expects every field, as decoding produces them. This file fills in the defaults
+ * without encoding anything. Bytes are shared with the original message.
+ *
+ * It handles only what decoding would leave unchanged and what is far within the request budgets. For anything else it
+ * returns undefined, and the caller uses the codec, so that unusual messages behave exactly as they do on a socket.
+ */
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 
 type Fields = Record<string, unknown>;

@@ -59,7 +59,7 @@ export interface BackedUp {
 
 /** `range` has user keys within the region. A {@link BackupError} tells the client how to proceed. */
 export async function backUpRegion(
-  world: RegionBackupContext,
+  dependencies: RegionBackupContext,
   plan: BackupPlan,
   region: Region,
   peer: Peer,
@@ -76,11 +76,11 @@ export async function backUpRegion(
       : [bound(range.startKey), bound(range.endKey)];
   const keyRanges = [{ startKey: start, endKey: end }];
   if (versions !== undefined && !plan.replicaRead) {
-    const lock = world.txn.checkMemoryLocks(keyRanges, versions.ts);
+    const lock = dependencies.txn.checkMemoryLocks(keyRanges, versions.ts);
     if (lock !== undefined) throw new BackupError({ kind: 'kvError', value: { locked: lock } });
   }
   const check = plan.replicaRead && versions !== undefined ? { startTs: versions.ts, keyRanges } : undefined;
-  const held = await holdRegion(world.kv, context, check);
+  const held = await holdRegion(dependencies.kv, context, check);
   if (held.kind === 'refused') {
     const { locked, error } = held;
     throw new BackupError(
@@ -90,8 +90,8 @@ export async function backUpRegion(
   try {
     const lower = dataKey(start);
     const upper = dataEndKey(end);
-    if (versions !== undefined) await checkLocks(world, held, lower, upper, versions, context);
-    await new RegionBackup(world, plan, region, held, range, done).run(lower, upper);
+    if (versions !== undefined) await checkLocks(dependencies, held, lower, upper, versions, context);
+    await new RegionBackup(dependencies, plan, region, held, range, done).run(lower, upper);
   } finally {
     held.release();
   }
@@ -115,7 +115,7 @@ async function checkLocks(
 }
 
 class RegionBackup {
-  readonly #world: RegionBackupContext;
+  readonly #dependencies: RegionBackupContext;
   readonly #plan: BackupPlan;
   readonly #region: Region;
   readonly #snapshot: RegionSnapshot;
@@ -123,14 +123,14 @@ class RegionBackup {
   readonly #done: (part: BackedUp) => void;
 
   constructor(
-    world: RegionBackupContext,
+    dependencies: RegionBackupContext,
     plan: BackupPlan,
     region: Region,
     snapshot: RegionSnapshot,
     range: { readonly startKey: Uint8Array; readonly endKey: Uint8Array },
     done: (part: BackedUp) => void,
   ) {
-    this.#world = world;
+    this.#dependencies = dependencies;
     this.#plan = plan;
     this.#region = region;
     this.#snapshot = snapshot;
@@ -139,7 +139,7 @@ class RegionBackup {
   }
 
   async run(lower: Uint8Array, upper: Uint8Array): Promise<void> {
-    const { clock, background } = this.#world;
+    const { clock, background } = this.#dependencies;
     const { memory, cancelled, pace } = this.#plan;
     let { startKey } = this.#range;
     for (let from: Uint8Array | undefined = lower; from !== undefined && !cancelled(); ) {
@@ -159,7 +159,7 @@ class RegionBackup {
 
   /** Builds the files in a helper thread if the engine has threads, and otherwise on the event loop, page by page. */
   async #tables(lower: Uint8Array, upper: Uint8Array, name: string): Promise<RangeTables> {
-    const { engine, tasks, clock } = this.#world;
+    const { engine, tasks, clock } = this.#dependencies;
     const { versions, raw, fileBytes, compression, cipher, random, memory, storage } = this.#plan;
     const { data } = this.#snapshot;
     const iv = (): Uint8Array => random.fill(new Uint8Array(IV_BYTES));
@@ -215,7 +215,7 @@ class RegionBackup {
 
   /** The name has TiKV's format: STORE/REGION_VERSION_HASH-OF-START-KEY_TIME. */
   #nameOf(startKey: Uint8Array): string {
-    const { storeId, clock } = this.#world;
+    const { storeId, clock } = this.#dependencies;
     const { id, regionEpoch } = this.#region;
     const hash = toHex(createHash('sha256').update(startKey).digest()).toLowerCase();
     return `${storeId}/${id}_${regionEpoch?.version ?? 0}_${hash}_${Math.floor(clock.wallMs())}`;

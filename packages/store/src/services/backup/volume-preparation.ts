@@ -52,16 +52,16 @@ export function pauseMetrics({ refused, remainingMs }: RaftStoreApi['pause'], wa
   );
 }
 
-export function registerVolumePreparation(server: GrpcServerApi, world: PreparationContext): void {
+export function registerVolumePreparation(server: GrpcServerApi, dependencies: PreparationContext): void {
   let last: VolumePreparation | undefined;
   server.stream(pb.Backup.PrepareSnapshotBackup, (call) => {
     // A new client replaces the previous one.
     last?.abort();
-    last = new VolumePreparation(call, world);
+    last = new VolumePreparation(call, dependencies);
     return last;
   });
   server.stream(pb.Backup.CheckPendingAdminOp, (call) => {
-    for (const peer of world.store.replicas.all()) {
+    for (const peer of dependencies.store.replicas.all()) {
       if (!peer.isLeader) continue;
       const hasPendingAdmin = peer.changingMembers || peer.merging || peer.changingRange;
       call.send(pb.CheckAdminResponse, { region: peer.region, hasPendingAdmin });
@@ -81,21 +81,21 @@ interface Waiting {
 
 class VolumePreparation implements StreamReceiver {
   readonly #call: ServerCall;
-  readonly #world: PreparationContext;
+  readonly #dependencies: PreparationContext;
   #waiting: Waiting[] = [];
   #timer: Timer | undefined;
 
-  constructor(call: ServerCall, world: PreparationContext) {
+  constructor(call: ServerCall, dependencies: PreparationContext) {
     this.#call = call;
-    this.#world = world;
-    world.streams.add(call);
+    this.#dependencies = dependencies;
+    dependencies.streams.add(call);
   }
 
   message(bytes: Uint8Array): void {
-    const { pause } = this.#world.store;
+    const { pause } = this.#dependencies.store;
     const { ty, leaseInSeconds, regions } = pb.PrepareSnapshotBackupRequest.decode(bytes.slice());
     if (ty === UpdateLease) {
-      this.#world.onPrepare?.();
+      this.#dependencies.onPrepare?.();
       this.#send({ ty: UpdateLeaseResult, lastLeaseIsValid: pause.extend(leaseInSeconds * 1000) });
     } else if (ty === WaitApply) {
       for (const region of regions) this.#wait(region);
@@ -125,12 +125,12 @@ class VolumePreparation implements StreamReceiver {
   #end(status?: Status, message = ''): void {
     this.#timer?.cancel();
     this.#waiting = [];
-    this.#world.streams.delete(this.#call);
+    this.#dependencies.streams.delete(this.#call);
     if (status !== undefined && !this.#call.closed) this.#call.finish(status, message);
   }
 
   #wait(region: Region): void {
-    const { store } = this.#world;
+    const { store } = this.#dependencies;
     if (!store.pause.active) {
       this.#end(Status.FAILED_PRECONDITION, 'the lease has expired: send UpdateLease before WaitApply');
       return;
@@ -147,13 +147,13 @@ class VolumePreparation implements StreamReceiver {
 
   #poll(): void {
     this.#waiting = this.#waiting.filter(({ region, peer, term, index }) => {
-      const isHere = this.#world.store.replicas.get(region.id) === peer;
+      const isHere = this.#dependencies.store.replicas.get(region.id) === peer;
       if (isHere && peer.applied < index && peer.term === term) return true;
       // Entries that had not been committed when the term ended may never be.
       this.#done(region, isHere && peer.applied >= index ? undefined : { message: ABORTED });
       return false;
     });
     this.#timer?.cancel();
-    if (this.#waiting.length > 0) this.#timer = this.#world.clock.setTimer(POLL_MS, () => this.#poll());
+    if (this.#waiting.length > 0) this.#timer = this.#dependencies.clock.setTimer(POLL_MS, () => this.#poll());
   }
 }

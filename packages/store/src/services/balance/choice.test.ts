@@ -19,7 +19,7 @@ function draw(prng: Prng, stores: number): Model[] {
 }
 
 const sharedBy = (self: number, regions: readonly Model[]): SharedRegion[] =>
-  regions.filter(({ voters }) => voters.includes(self)).map((region) => ({ ...region, heirs: region.voters }));
+  regions.filter(({ voters }) => voters.includes(self)).map((region) => ({ ...region, successors: region.voters }));
 
 test('balance without PD: concurrent decisions converge, and no leader returns to a store that it left', () => {
   for (let seed = 1; seed <= 300; seed++) {
@@ -53,12 +53,12 @@ test('balance without PD: concurrent decisions converge, and no leader returns t
 });
 
 test('balance without PD: a store that cannot lead receives no leader', () => {
-  const region = (id: number): SharedRegion => ({ id, leader: 1, voters: [1, 2, 3], heirs: [3] });
+  const region = (id: number): SharedRegion => ({ id, leader: 1, voters: [1, 2, 3], successors: [3] });
   assert.deepEqual(chooseMove(1, [region(7), region(8)]), { regionId: 7, to: 3 });
   assert.equal(
     chooseMove(1, [
-      { ...region(7), heirs: [] },
-      { ...region(8), heirs: [] },
+      { ...region(7), successors: [] },
+      { ...region(8), successors: [] },
     ]),
     undefined,
   );

@@ -14,7 +14,7 @@ export interface SharedRegion {
   /** The stores that have a voter. */
   readonly voters: readonly number[];
   /** The stores that could become the leader now. Required only for regions that this store leads. */
-  readonly heirs: readonly number[];
+  readonly successors: readonly number[];
 }
 
 export interface Choice {
@@ -46,7 +46,7 @@ function chooseOf(self: number, group: readonly SharedRegion[]): Choice | undefi
   if (most?.[0] !== self) return undefined;
   for (const [to, count] of fewer.reverse()) {
     if (most[1] - count < 2) return undefined;
-    const region = group.find(({ leader, heirs }) => leader === self && heirs.includes(to));
+    const region = group.find(({ leader, successors }) => leader === self && successors.includes(to));
     if (region !== undefined) return { regionId: region.id, to };
   }
   return undefined;

@@ -96,9 +96,9 @@ function sharedOf(store: RaftStoreApi, peer: Replica, grant: BalanceGrant): Shar
   const isJoint = region.peers.some(({ role }) => role !== PeerRole.Voter && role !== PeerRole.Learner);
   if (leader === undefined || isJoint || !peer.initialized || !isWithin(region, grant)) return [];
   if (!voters.some(({ id }) => id === peer.peerId)) return [];
-  const heirs = voters.filter((one) => store.replicas.isUpToDate(region.id, one, SILENT_MS));
+  const successors = voters.filter((one) => store.replicas.isUpToDate(region.id, one, SILENT_MS));
   const storesOf = (some: typeof voters): number[] => some.map(({ storeId }) => storeId);
-  return [{ id: region.id, leader: leader.storeId, voters: storesOf(voters), heirs: storesOf(heirs) }];
+  return [{ id: region.id, leader: leader.storeId, voters: storesOf(voters), successors: storesOf(successors) }];
 }
 
 function isWithin({ startKey, endKey }: Region, grant: BalanceGrant): boolean {

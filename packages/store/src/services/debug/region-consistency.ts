@@ -106,7 +106,7 @@ export class RegionConsistency {
 
   /** Returns the local peer if it may propose the check now. */
   #leader(regionId: number): Replica {
-    const { replicas, others, storeId: ownId } = this.#parts.store;
+    const { replicas, remoteStores, storeId: ownId } = this.#parts.store;
     const peer = replicas.get(regionId);
     if (peer?.initialized !== true) throw new GrpcError(Status.NOT_FOUND, `not found region ${regionId}`);
     if (!peer.isLeader) {
@@ -120,8 +120,8 @@ export class RegionConsistency {
     }
     for (const { storeId } of peer.region.peers) {
       if (storeId === ownId) continue;
-      if (others.kindOf(storeId) !== 'current') throw unsupported(regionId, storeId);
-      if (!others.isOurs(storeId)) {
+      if (remoteStores.kindOf(storeId) !== 'current') throw unsupported(regionId, storeId);
+      if (!remoteStores.isOurs(storeId)) {
         throw notChecked(
           Status.UNAVAILABLE,
           regionId,

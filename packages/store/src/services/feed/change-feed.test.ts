@@ -241,8 +241,8 @@ test('feed: a split ends the subscription with both regions, from which it can r
   assert.equal(regionError, undefined);
   await settle();
   const [error] = feed.errors.splice(0);
-  const told = error?.epochNotMatch?.currentRegions.map(({ id }) => id).sort();
-  assert.deepEqual(told, regions.map(({ id }) => id).sort());
+  const changesDelivered = error?.epochNotMatch?.currentRegions.map(({ id }) => id).sort();
+  assert.deepEqual(changesDelivered, regions.map(({ id }) => id).sort());
   await feed.send(before);
   assert.ok(feed.errors.pop()?.epochNotMatch !== undefined);
   const right = regions.find(({ startKey }) => startKey.length > 0) ?? assert.fail();
@@ -274,8 +274,8 @@ test('feed: a raw subscription of API V1 extends to all regions of a split', asy
     await own.advance(3000);
     for (const key of ['c', 'h', 'n']) await put(key);
     await settle();
-    const told = ['b', 'c', 'h', 'n'].map((key) => `committed put ${key}=1@0`);
-    assert.deepEqual([feed.errors, feed.take()], [[], ['initialized  =@0', ...told]]);
+    const changesDelivered = ['b', 'c', 'h', 'n'].map((key) => `committed put ${key}=1@0`);
+    assert.deepEqual([feed.errors, feed.take()], [[], ['initialized  =@0', ...changesDelivered]]);
     feed.stream.cancel();
   } finally {
     await own.close();

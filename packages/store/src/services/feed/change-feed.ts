@@ -263,7 +263,7 @@ export class ChangeFeed implements Observer, Isolated {
       api,
       queueBytesMax: config.bufferBytesMax / 4,
       defer: this.#requests.defer,
-      told: this.#rounds.told,
+      changesDelivered: this.#rounds.changesDelivered,
       failed: (error) => this.#failures.report(regionId, 'the change feed of a region failed', error),
       snapshot: () => kv.localSnapshot(regionId),
       ended: (feed) => {

@@ -40,7 +40,7 @@ export interface RegionFeedOptions {
   /** Returns a snapshot of the region's current data. */
   snapshot(): RegionSnapshot | RegionRejection;
   /** Called when subscribers have received changes and are waiting for a resolved timestamp. */
-  told(): void;
+  changesDelivered(): void;
   /** Called when the feed has no subscribers or cannot continue. It must receive no further entries. */
   ended(feed: RegionFeed): void;
   /** Called with the exception that ends the feed. */
@@ -136,7 +136,7 @@ export class RegionFeed implements ChangeListener {
       else if (!isReplicated) subscription.rangeDeleted(lower.subarray(1), upper.subarray(1), ts);
     }
     if (!isReplicated && !this.#ended) this.#add({ kind: 'destroyed', range });
-    this.options.told();
+    this.options.changesDelivered();
   }
 
   /** Subscribers register again from their last resolved timestamp, and the scan finds whatever was missed here. */
@@ -163,10 +163,10 @@ export class RegionFeed implements ChangeListener {
     this.#queueBytes = 0;
     this.options.ended(this);
     this.options.defer(() => {
-      const told = typeof error === 'function' ? error() : error;
+      const ownError = typeof error === 'function' ? error() : error;
       // Subscriptions that were inherited in a split know the region by another id.
       const moved = { epochNotMatch: {} };
-      for (const one of [...this.subscriptions]) one.end(one.options.regionId === this.regionId ? told : moved);
+      for (const one of [...this.subscriptions]) one.end(one.options.regionId === this.regionId ? ownError : moved);
     });
   }
 
@@ -291,7 +291,7 @@ export class RegionFeed implements ChangeListener {
   }
 
   #deliver(index: number, txnRows: readonly ChangeRow[], rawRows: readonly ChangeRow[]): void {
-    this.options.told();
+    this.options.changesDelivered();
     for (const subscription of [...this.subscriptions]) {
       const { state, fromIndex, options } = subscription;
       if (state === 'ended') this.remove(subscription);

@@ -26,11 +26,11 @@ test('feed: rounds run every interval, and sooner after changes unless there are
   settling.arm();
   await roundsIn(1000);
   assert.equal(await roundsIn(5000), 5);
-  settling.told();
-  settling.told();
+  settling.changesDelivered();
+  settling.changesDelivered();
   assert.equal(await roundsIn(250), 1, 'one round after the changes');
   regions = 10_000;
-  settling.told();
+  settling.changesDelivered();
   assert.equal(await roundsIn(250), 0, 'a round of 10,000 regions comes every 500 ms at most');
   assert.equal(await roundsIn(250), 1);
   settling.close();

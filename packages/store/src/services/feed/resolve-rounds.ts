@@ -44,7 +44,7 @@ export class ResolveRounds {
   }
 
   // HOT: called for every delivered entry.
-  readonly told = (): void => {
+  readonly changesDelivered = (): void => {
     if (this.#hasNews) return;
     this.#hasNews = true;
     this.#timer?.cancel();

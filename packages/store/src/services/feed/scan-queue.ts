@@ -36,7 +36,7 @@ export interface ScanQueueOptions {
 }
 
 /** Scans yield to other requests after running this long. */
-const TURN_MS = 2;
+const SLICE_MS = 2;
 /** The range of raw keys in API V2. */
 const RAW_FROM = Uint8Array.of(RAW_KEY_BYTE);
 const RAW_TO = Uint8Array.of(0x73);
@@ -171,7 +171,7 @@ export class ScanQueue {
     }
     if (bytes > 0) await this.#limiter.take(bytes);
     const { clock, defer } = this.#options;
-    if (clock.monotonicMs() - this.#restedMs < TURN_MS) return;
+    if (clock.monotonicMs() - this.#restedMs < SLICE_MS) return;
     await new Promise<void>((resolve) => defer(resolve));
     this.#restedMs = clock.monotonicMs();
   }

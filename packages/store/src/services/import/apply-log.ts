@@ -51,21 +51,21 @@ export class RegionRefused extends Error {
 
 /** Returns the first and last key that were written, or undefined if there are none. */
 export async function applyLog(
-  world: ApplyLogContext,
+  dependencies: ApplyLogContext,
   request: ApplyRequest,
   onlyDeletions: boolean,
 ): Promise<RangeInit | undefined> {
   const { metas, rewriteRules, meta, rewriteRule, storageBackend, cipherInfo, context } = request;
-  const { background, clock } = world;
+  const { background, clock } = dependencies;
   const asked = background.storageAsked.bind(background);
-  const storage = openStorage({ disk: world.outside, clock, asked }, storageBackend);
+  const storage = openStorage({ disk: dependencies.outside, clock, asked }, storageBackend);
   const files = metas.map((one, i) => [one, rewriteRules[i]] as const);
   // Older clients send one file a request.
   if (meta !== undefined) files.push([meta, rewriteRule]);
-  const writer = new LogWriter(world, context ?? EMPTY_CONTEXT, onlyDeletions);
+  const writer = new LogWriter(dependencies, context ?? EMPTY_CONTEXT, onlyDeletions);
   for (const [file, rule] of files) {
     const beganMs = clock.monotonicMs();
-    await world.throttle(file.rangeLength || file.length);
+    await dependencies.throttle(file.rangeLength || file.length);
     const readMs = clock.monotonicMs();
     const events = await readLogPart(storage, file, cipherInfo);
     background.imports.logRead(readMs - beganMs, clock.monotonicMs() - readMs);
@@ -75,23 +75,23 @@ export async function applyLog(
 }
 
 class LogWriter {
-  readonly #world: ApplyLogContext;
+  readonly #dependencies: ApplyLogContext;
   readonly #context: Context;
   readonly #onlyDeletions: boolean;
   readonly #batch = new WriteBatch();
   #first: Uint8Array | undefined;
   #last: Uint8Array = EMPTY_BYTES;
 
-  constructor(world: ApplyLogContext, context: Context, onlyDeletions: boolean) {
+  constructor(dependencies: ApplyLogContext, context: Context, onlyDeletions: boolean) {
     this.#onlyDeletions = onlyDeletions;
-    this.#world = world;
+    this.#dependencies = dependencies;
     this.#context = context;
   }
 
   async add(events: Uint8Array, file: KVMeta, rule: RewriteRule | undefined): Promise<void> {
     const { startTs, restoreTs, startKey, endKey, isDelete } = file;
     const cf = file.cf === 'write' ? CF.write : CF.default;
-    const validate = recordValidator(this.#world.rules, cf);
+    const validate = recordValidator(this.#dependencies.rules, cf);
     const cursor = new LogEventCursor(events);
     while (cursor.next()) {
       const key = moved(cursor.key, rule);
@@ -114,7 +114,7 @@ class LogWriter {
 
   #hidesKey(isWriteRecord: boolean, key: Uint8Array, value: Uint8Array): boolean {
     if (isWriteRecord) return decodeWriteRecord(value).kind === 'delete';
-    const { rules, clock } = this.#world;
+    const { rules, clock } = this.#dependencies;
     const nowSeconds = Math.ceil(clock.wallMs() / 1000) + CLOCK_SKEW_SECONDS;
     return rules.api === 'V2' && key[0] === RAW_KEY_BYTE && liveValueLength('V2', value, nowSeconds) < 0;
   }
@@ -125,7 +125,7 @@ class LogWriter {
   }
 
   #write(): Promise<void> {
-    const { kv, clock, background } = this.#world;
+    const { kv, clock, background } = this.#dependencies;
     const { sizeBytes } = this.#batch;
     const beganMs = clock.monotonicMs();
     return new Promise((resolve, reject) => {

@@ -18,7 +18,7 @@ export interface BatchDownloaded {
 
 /** Returns undefined if no key of the files belongs to the region. */
 export async function batchDownload(
-  world: DownloadContext,
+  dependencies: DownloadContext,
   request: DownloadRequest,
   latest: boolean,
 ): Promise<BatchDownloaded | undefined> {
@@ -28,15 +28,15 @@ export async function batchDownload(
   const tables: NewTable[] = [];
   const fetched: (ExternalSst & { readonly name: string })[] = [];
   try {
-    for (const output of outputs) tables.push(await world.files.create(output, { replace: true }));
+    for (const output of outputs) tables.push(await dependencies.files.create(output, { replace: true }));
     for (const [name, source] of request.ssts) {
       const path = `${tables[0]?.path}.${fetched.length}.fetched`;
       fetched.push({ cf: columnFamilyOf(source), path, name });
-      await fetchTable(world, request, name, source, path).catch((error) => {
+      await fetchTable(dependencies, request, name, source, path).catch((error) => {
         throw downloadError(name, error);
       });
     }
-    const rewritten = await rewriteTables(world, copy(request, { sst: meta }), {
+    const rewritten = await rewriteTables(dependencies, copy(request, { sst: meta }), {
       way: latest ? 'latest' : 'all',
       tables: fetched,
       outputs: tables.map(({ path }, i) => ({ path, cf: columnFamilyOf(outputs[i] as SSTMeta) })),
@@ -45,14 +45,14 @@ export async function batchDownload(
     const ssts: SSTMeta[] = [];
     for (const [i, table] of tables.slice(0, rewritten.tables).entries()) {
       const output = outputs[i] as SSTMeta;
-      const validated = await world.validator.validateFile(table.path, columnFamilyOf(output));
+      const validated = await dependencies.validator.validateFile(table.path, columnFamilyOf(output));
       await table.keep(validated);
       ssts.push(copy(output, { length: validated.summary.sizeBytes }));
     }
     return { range: rewritten.range, ssts };
   } finally {
     for (const table of tables) await table.discard();
-    for (const { path } of fetched) await world.disk.remove(path).catch(() => {});
+    for (const { path } of fetched) await dependencies.disk.remove(path).catch(() => {});
   }
 }
 

@@ -16,7 +16,7 @@ async function fetched(bytes: Uint8Array, length: number): Promise<Uint8Array> {
   const file = await disk.open('/place/1.sst', 'create');
   await file.write(createCipheriv('aes-256-ctr', KEY, IV).update(bytes), 0);
   await file.close();
-  const world = {
+  const dependencies = {
     disk,
     outside: disk,
     clock: { monotonicMs: () => 0 },
@@ -28,7 +28,7 @@ async function fetched(bytes: Uint8Array, length: number): Promise<Uint8Array> {
     storageBackend: { backend: { kind: 'local', value: { path: '/place' } } },
     cipherInfo: { cipherType: EncryptionMethod.AES256_CTR, cipherKey: KEY },
   });
-  await fetchTable(world, request, '1.sst', Object.assign(new SSTMeta(), { length, cipherIv: IV }), '/here');
+  await fetchTable(dependencies, request, '1.sst', Object.assign(new SSTMeta(), { length, cipherIv: IV }), '/here');
   return await disk.readFile('/here');
 }
 

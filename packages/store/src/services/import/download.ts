@@ -37,24 +37,27 @@ export interface DownloadContext {
 }
 
 /** Returns the first and last key that were stored, without the data prefix, or undefined if there are none. */
-export async function download(world: DownloadContext, request: DownloadRequest): Promise<RangeInit | undefined> {
+export async function download(
+  dependencies: DownloadContext,
+  request: DownloadRequest,
+): Promise<RangeInit | undefined> {
   const { sst: meta, name } = request;
   if (meta === undefined) throw new ImportError('invalid Download request: the `sst` field is missing');
-  const table = await world.files.create(meta, { replace: true });
+  const table = await dependencies.files.create(meta, { replace: true });
   const fetched: ExternalSst = { cf: columnFamilyOf(meta), path: `${table.path}.fetched` };
   try {
-    await fetchTable(world, request, name, meta, fetched.path);
-    const fetchedMs = world.clock.monotonicMs();
-    const range = await fit(world, request, fetched, table.path);
-    world.background.imports.rewritten(world.clock.monotonicMs() - fetchedMs);
+    await fetchTable(dependencies, request, name, meta, fetched.path);
+    const fetchedMs = dependencies.clock.monotonicMs();
+    const range = await fit(dependencies, request, fetched, table.path);
+    dependencies.background.imports.rewritten(dependencies.clock.monotonicMs() - fetchedMs);
     if (range === undefined) await table.discard();
-    else await table.keep(await world.validator.validateFile(table.path, fetched.cf));
+    else await table.keep(await dependencies.validator.validateFile(table.path, fetched.cf));
     return range;
   } catch (error) {
     await table.discard();
     throw downloadError(name, error);
   } finally {
-    await world.disk.remove(fetched.path).catch(() => {});
+    await dependencies.disk.remove(fetched.path).catch(() => {});
   }
 }
 
@@ -69,19 +72,19 @@ export function downloadError(name: string, error: unknown): unknown {
 
 /** Moves the fetched file to `path`, and rewrites it if necessary. */
 async function fit(
-  world: DownloadContext,
+  dependencies: DownloadContext,
   request: DownloadRequest,
   fetched: ExternalSst,
   path: string,
 ): Promise<RangeInit | undefined> {
-  const { smallest, largest } = await externalTableBounds(world.disk, fetched);
+  const { smallest, largest } = await externalTableBounds(dependencies.disk, fetched);
   const [start, end] = [smallest.subarray(1), largest.subarray(1)];
   if (new Rewrite(request).leaves(start, end)) {
-    await world.disk.rename(fetched.path, path);
+    await dependencies.disk.rename(fetched.path, path);
     return { start, end };
   }
   const outputs = [{ cf: fetched.cf, path }];
-  return (await rewriteTables(world, request, { way: 'one', tables: [fetched], outputs }))?.range;
+  return (await rewriteTables(dependencies, request, { way: 'one', tables: [fetched], outputs }))?.range;
 }
 
 /** Returns undefined if no key belongs to the region. */

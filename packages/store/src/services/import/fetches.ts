@@ -29,7 +29,7 @@ export function registerFetches(server: GrpcServerApi, options: FetchOptions): v
     options.ended(call, isOk);
   };
   const attempts = new DownloadAttempts(options.removeReplaced);
-  const begin = async <T>(call: ServerCall, work: (world: FetchContext) => Promise<T>): Promise<T> => {
+  const begin = async <T>(call: ServerCall, work: (dependencies: FetchContext) => Promise<T>): Promise<T> => {
     options.background.imports.began(call.path);
     options.checkSpace();
     return await work({ ...options, throttle: options.throttle() });
@@ -37,10 +37,10 @@ export function registerFetches(server: GrpcServerApi, options: FetchOptions): v
   server.unary(ImportSST.Download, (call, bytes) => {
     const request = sst.DownloadRequest.decode(bytes.slice());
     const stored = request.sst === undefined ? [] : [request.sst];
-    begin(call, (world) =>
+    begin(call, (dependencies) =>
       attempts.run(
         request,
-        () => download(world, request),
+        () => download(dependencies, request),
         () => stored,
       ),
     ).then(
@@ -54,10 +54,10 @@ export function registerFetches(server: GrpcServerApi, options: FetchOptions): v
   ] as const) {
     server.unary(method, (call, bytes) => {
       const request = sst.DownloadRequest.decode(bytes.slice());
-      begin(call, (world) =>
+      begin(call, (dependencies) =>
         attempts.run(
           request,
-          () => batchDownload(world, request, latest),
+          () => batchDownload(dependencies, request, latest),
           (found) => found?.ssts ?? [],
         ),
       ).then(
@@ -71,8 +71,8 @@ export function registerFetches(server: GrpcServerApi, options: FetchOptions): v
   }
   const apply = (call: ServerCall, bytes: Uint8Array, onlyDeletions: boolean): void => {
     const request = sst.ApplyRequest.decode(bytes.slice());
-    begin(call, async (world) => {
-      const range = await applyLog(world, request, onlyDeletions);
+    begin(call, async (dependencies) => {
+      const range = await applyLog(dependencies, request, onlyDeletions);
       await options.applied?.();
       return range;
     }).then(

@@ -189,29 +189,29 @@ export class Checkpoints {
       this.#copied = new Set();
       this.#savedKeyspaces = '';
     }
-    const told: ReportedFrames[] = [];
-    for (const range of ranges) told.push(...(await this.#askAll(range)));
-    told.sort((a, b) => compareBytes(a.startKey, b.startKey));
-    const steps = risen(risen(before, evenSteps(checkpoint)), stepsOf(told));
+    const reported: ReportedFrames[] = [];
+    for (const range of ranges) reported.push(...(await this.#askAll(range)));
+    reported.sort((a, b) => compareBytes(a.startKey, b.startKey));
+    const steps = risen(risen(before, evenSteps(checkpoint)), stepsOf(reported));
     this.#covered = { info, steps };
     return leastStep(steps, ranges);
   }
 
   /** Queries the leaders of all regions in a range for their checkpoints. */
   async #askAll({ startKey, endKey }: KeyRange): Promise<readonly ReportedFrames[]> {
-    const told: ReportedFrames[] = [];
+    const reported: ReportedFrames[] = [];
     for (let from: Uint8Array | undefined = startKey; from !== undefined; ) {
       const page = await this.#options.pd.scanRegions(from, endKey, PAGE);
       const byStore = new Map<number, Region[]>();
       for (const { region, leader } of page) {
         if (leader !== undefined) byStore.set(leader.storeId, [...(byStore.get(leader.storeId) ?? []), region]);
       }
-      told.push(...(await Promise.all([...byStore].map((asked) => this.#ask(...asked)))).flat());
+      reported.push(...(await Promise.all([...byStore].map((asked) => this.#ask(...asked)))).flat());
       const last = page.at(-1)?.region.endKey ?? EMPTY_BYTES;
       const isEnd = endsWithin(endKey, last);
       from = isEnd || page.length < PAGE ? undefined : last;
     }
-    return told;
+    return reported;
   }
 
   /**

@@ -381,13 +381,13 @@ export class LogBackup implements Observer, Isolated {
         changes.reduce((sum, { writes, values }) => sum + writes.length + values.length, 0),
       );
       this.#failures.clear(0);
-      const told: FlushedRegion[] = [];
+      const flushedRegions: FlushedRegion[] = [];
       for (const { log, checkpoint } of moved) {
         if (log.isOver || checkpoint <= log.checkpoint) continue;
         log.checkpoint = checkpoint;
-        told.push({ region: log.region, checkpoint });
+        flushedRegions.push({ region: log.region, checkpoint });
       }
-      this.flushed(told);
+      this.flushed(flushedRegions);
       return undefined;
     } catch (error) {
       // The buffers that were taken are lost, but a new scan finds their changes in the regions.

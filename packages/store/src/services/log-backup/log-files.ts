@@ -105,15 +105,15 @@ export function openLogFiles(
 }
 
 export class LogFiles {
-  readonly #world: LogFilesContext;
+  readonly #dependencies: LogFilesContext;
   readonly #place: LogPlace;
   /** The name of this store's last metadata file, or undefined if it has not been looked up yet. */
   #last: string | undefined;
   #lastFlushTs = 0n;
   #writing: Promise<unknown> = Promise.resolve();
 
-  constructor(world: LogFilesContext, place: LogPlace) {
-    this.#world = world;
+  constructor(dependencies: LogFilesContext, place: LogPlace) {
+    this.#dependencies = dependencies;
     this.#place = place;
   }
 
@@ -139,7 +139,7 @@ export class LogFiles {
     const { storage } = this.#place;
     const fileGroups = parts.length === 0 ? [] : [await this.#writeParts(parts, resolvedTs, ingestedTs)];
     this.#last ??= await this.#lastWritten();
-    const { storeId } = this.#world;
+    const { storeId } = this.#dependencies;
     const deletedTs = deletions.map(({ ts }) => ts);
     const minTs = leastTs([...fileGroups.map((group) => group.minTs ?? 0n), ...deletedTs]);
     const maxTs = greatestTs([...fileGroups.map((group) => group.maxTs ?? 0n), ...deletions.map(({ endTs }) => endTs)]);
@@ -159,14 +159,14 @@ export class LogFiles {
 
   /** Finds the last metadata file that an earlier process of this store wrote. Returns '' if there is none. */
   async #lastWritten(): Promise<string> {
-    const id = hex(this.#world.storeId);
+    const id = hex(this.#dependencies.storeId);
     const found = await this.#place.storage.list('v1/backupmeta/');
     return found.findLast(({ name }) => name.slice(-1 - name.length).includes(`${id}-d`))?.name ?? '';
   }
 
   async #writeParts(parts: readonly Part[], resolvedTs: bigint, ingestedTs: bigint): Promise<DataFileGroupInit> {
     const { storage, cipher, compressionType } = this.#place;
-    const { random, storeId } = this.#world;
+    const { random, storeId } = this.#dependencies;
     const infos: DataFileInfoInit[] = [];
     const packed: Uint8Array[] = [];
     let length = 0;
@@ -215,7 +215,7 @@ export class LogFiles {
   }
 
   #letOthersRun(): Promise<void> {
-    return new Promise((resolve) => this.#world.tasks.defer(resolve));
+    return new Promise((resolve) => this.#dependencies.tasks.defer(resolve));
   }
 }
 

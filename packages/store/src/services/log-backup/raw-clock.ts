@@ -1,3 +1,7 @@
+/**
+ * Determines up to which timestamp a region's raw keys are in the log (API V2). A store allocates timestamps for raw
+ * writes in advance, so a write in flight can be older than PD's current timestamp, and no lock reveals it.
+ */
 import type { RegionLog } from './region-log.ts';
 
 export interface RawClock {

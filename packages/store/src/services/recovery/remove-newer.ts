@@ -34,7 +34,7 @@ export interface RemoveContext {
  * keys and their highest commit timestamp.
  */
 export async function removeNewer(
-  world: RemoveContext,
+  dependencies: RemoveContext,
   ts: bigint,
   removed: (keys: number, commitTs: bigint) => void,
 ): Promise<void> {
@@ -42,21 +42,21 @@ export async function removeNewer(
     for (let from: Uint8Array | undefined = DATA_START; from !== undefined; ) {
       const start: Uint8Array = from;
       const batch = new WriteBatch();
-      using snapshot = world.engine.snapshot();
-      const { next, keys, newest } = await runRead(world.engine, snapshot, () => {
+      using snapshot = dependencies.engine.snapshot();
+      const { next, keys, newest } = await runRead(dependencies.engine, snapshot, () => {
         batch.clear();
         return step(snapshot, start, ts, batch);
       });
       if (batch.count > 0) {
-        world.beforeWrite();
-        world.engine.write(batch);
+        dependencies.beforeWrite();
+        dependencies.engine.write(batch);
         removed(keys, newest);
       }
       from = next;
-      await new Promise<void>((resolve) => world.tasks.defer(resolve));
+      await new Promise<void>((resolve) => dependencies.tasks.defer(resolve));
     }
   }
-  await world.engine.flush();
+  await dependencies.engine.flush();
 }
 
 interface Step {

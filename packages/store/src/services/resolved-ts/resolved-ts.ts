@@ -205,7 +205,7 @@ export class ResolvedTs implements Observer, Isolated {
       if (readState !== undefined) settled.push({ ...info, readState });
     }
     this.#options.background.notAdvanced += led.length - settled.length;
-    await this.#tell(settled, ts);
+    await this.#publish(settled, ts);
     await this.#report();
   }
 
@@ -241,7 +241,7 @@ export class ResolvedTs implements Observer, Isolated {
     return safeTs === undefined ? undefined : { appliedIndex, safeTs };
   }
 
-  async #tell(settled: readonly LeaderInfo[], ts: bigint): Promise<void> {
+  async #publish(settled: readonly LeaderInfo[], ts: bigint): Promise<void> {
     for (const { regionId, regionEpoch, readState } of settled) {
       const { safeTs = 0n, appliedIndex = 0 } = readState ?? {};
       this.#table.learn(regionId, regionEpoch?.version ?? 0, safeTs, appliedIndex);

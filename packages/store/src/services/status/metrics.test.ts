@@ -108,9 +108,9 @@ test('request sources: one request in 61 is sampled and weighted, and the number
 
 test('coprocessor metrics: errors are counted by reason, and executors by type', () => {
   const metrics = new CoprocessorMetrics();
-  metrics.told({ regionError: { message: 'no', notLeader: {} } }, 10);
-  metrics.told({ locked: {} }, 10);
-  metrics.told({ otherError: '' }, 100);
+  metrics.recordResponse({ regionError: { message: 'no', notLeader: {} } }, 10);
+  metrics.recordResponse({ locked: {} }, 10);
+  metrics.recordResponse({ otherError: '' }, 100);
   const text = metrics.text(new Map([['TypeTableScan', 3]]));
   for (const line of [
     'tikv_coprocessor_request_error{reason="not_leader"} 1',

@@ -4,47 +4,47 @@ import { must, utf8 } from '@tessera/base';
 import type { RaftMessage } from '@tessera/proto/raft_serverpb';
 import { newEpoch, newPeer, newRegion } from '../region/region.ts';
 import { TestStores } from '../testing/test-stores.ts';
-import { OtherStores } from './other-stores.ts';
+import { RemoteStores } from './remote-stores.ts';
 
 const region = newRegion(1, utf8(''), utf8(''), newEpoch(1, 1), [newPeer(11, 1), newPeer(12, 2), newPeer(13, 3)]);
 
 /** The lease duration and the election timeout of a peer on store 1, in milliseconds. */
-function times(others: OtherStores): readonly number[] {
-  return [others.leaseMs(region, 800), others.electionMs(region, 1000)];
+function times(remoteStores: RemoteStores): readonly number[] {
+  return [remoteStores.leaseMs(region, 800), remoteStores.electionMs(region, 1000)];
 }
 
 test('other stores: a peer extends its election timeout for the lease of a TiKV store, but not its own lease', () => {
-  const others = new OtherStores(() => {});
-  assert.deepEqual(times(others), [800, 1000]);
-  others.described(2, 'tikv');
-  assert.deepEqual(times(others), [800, 10_000]);
-  // A store's own greeting takes precedence.
-  others.greeted(2, new Uint8Array(0));
-  assert.deepEqual([others.kindOf(2), ...times(others)], ['release1', 800, 1000]);
+  const remoteStores = new RemoteStores(() => {});
+  assert.deepEqual(times(remoteStores), [800, 1000]);
+  remoteStores.described(2, 'tikv');
+  assert.deepEqual(times(remoteStores), [800, 10_000]);
+  // A store's own liveness heartbeat takes precedence.
+  remoteStores.onLivenessHeartbeat(2, new Uint8Array(0));
+  assert.deepEqual([remoteStores.kindOf(2), ...times(remoteStores)], ['release1', 800, 1000]);
 });
 
 test('other stores: no lease relies on a voter that has not announced its timeouts', () => {
   const changed: number[] = [];
-  const others = new OtherStores((storeId) => changed.push(storeId));
-  others.heard(3);
-  others.heard(3);
-  assert.deepEqual([changed, ...times(others)], [[3], 0, 1000]);
-  others.described(3, 'tikv');
-  assert.deepEqual(times(others), [800, 10_000]);
+  const remoteStores = new RemoteStores((storeId) => changed.push(storeId));
+  remoteStores.recordContact(3);
+  remoteStores.recordContact(3);
+  assert.deepEqual([changed, ...times(remoteStores)], [[3], 0, 1000]);
+  remoteStores.described(3, 'tikv');
+  assert.deepEqual(times(remoteStores), [800, 10_000]);
 });
 
 test('other stores: leases and election timeouts stay compatible between stores with different ticks', async () => {
-  const greetings: RaftMessage[] = [];
+  const heartbeats: RaftMessage[] = [];
   const stores = await TestStores.open({
     count: 3,
     configOf: (id) => (id === 2 ? { tickMs: 500, leaseMs: 4000 } : {}),
-    onSend: (messages) => greetings.push(...messages.filter(({ regionId }) => regionId === 0)),
+    onSend: (messages) => heartbeats.push(...messages.filter(({ regionId }) => regionId === 0)),
   });
   await stores.advance(2000);
   const [one, two] = [1, 2].map((id) => must(stores.node(id).store.peers.get(1), 'a member'));
   // 5 s in ticks of 100 ms, and of its own.
   assert.deepEqual([one?.raft.electionTicks, two?.raft.electionTicks], [50, 10]);
-  assert.ok(greetings.every(({ regionEpoch }) => regionEpoch !== undefined));
+  assert.ok(heartbeats.every(({ regionEpoch }) => regionEpoch !== undefined));
   // Partition the leader. Its voters may elect another after 5 s, but announced a timeout of 1 s.
   const leader = must(two, 'a member');
   if (!leader.isLeader) {

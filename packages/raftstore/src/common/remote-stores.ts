@@ -1,6 +1,6 @@
 /**
- * Tracks the protocol and the timeouts of the stores that share regions with this one. A store sends a greeting (a
- * store-level heartbeat with region id 0) before any other message and then every few ticks. TiKV and release 0.1.0 do
+ * Tracks the protocol and the timeouts of the stores that share regions with this one. A store sends a liveness
+ * heartbeat (a message with region id 0) before any other message and then every few ticks. TiKV and release 0.1.0 do
  * not announce this information, so PD reports which stores run them.
  *
  * A leader may serve reads locally only while the voters that confirmed it reject other candidates. So, for every
@@ -24,7 +24,7 @@ export type StoreKind = 'current' | 'release1' | 'tikv';
 /** Whether a store has been able to reach PD for the last few seconds. Stores before 0.3.0 do not announce it. */
 export type PdLink = 'unknown' | 'connected' | 'isolated';
 
-/** In the order of their codes in a greeting. */
+/** In the order of their codes in a liveness heartbeat. */
 const PD_LINKS: readonly PdLink[] = ['unknown', 'connected', 'isolated'];
 
 export interface StoreTimes {
@@ -52,46 +52,46 @@ const SILENT: OtherStore = { kind: 'current', times: undefined };
 
 /** The maximum lease as a fraction of the election timeout. The remainder allows for clock drift. */
 export const LEASE_SHARE_MAX = 0.9;
-const GREETING_BYTES = 9;
-const GREETING_BYTES_PATIENT = 13;
-const GREETING_VERSION = 1;
+const HEARTBEAT_BYTES_MIN = 9;
+const HEARTBEAT_BYTES_WITH_GRACE = 13;
+const HEARTBEAT_VERSION = 1;
 
 /**
  * version (1) | electionMs (u32) | tickMs (u32) | graceMs (u32) | PD link (1), little-endian.
  * The last two fields may be missing, and more may follow.
  */
-export function encodeGreeting(
+export function encodeLivenessHeartbeat(
   { electionMs, tickMs, graceMs = 0 }: StoreTimes,
   pdLink: PdLink = 'unknown',
 ): Uint8Array {
-  const bytes = new Uint8Array(GREETING_BYTES_PATIENT + 1);
+  const bytes = new Uint8Array(HEARTBEAT_BYTES_WITH_GRACE + 1);
   const view = new DataView(bytes.buffer);
-  bytes[0] = GREETING_VERSION;
+  bytes[0] = HEARTBEAT_VERSION;
   view.setUint32(1, electionMs, true);
   view.setUint32(5, tickMs, true);
   view.setUint32(9, graceMs, true);
-  bytes[GREETING_BYTES_PATIENT] = PD_LINKS.indexOf(pdLink);
+  bytes[HEARTBEAT_BYTES_WITH_GRACE] = PD_LINKS.indexOf(pdLink);
   return bytes;
 }
 
-/** Returns what follows the fields of `encodeGreeting` (`lease-message.ts`). */
-export function greetingExtension(bytes: Uint8Array): Uint8Array {
-  return bytes.subarray(GREETING_BYTES_PATIENT + 1);
+/** Returns what follows the fields of `encodeLivenessHeartbeat` (`lease-message.ts`). */
+export function heartbeatExtension(bytes: Uint8Array): Uint8Array {
+  return bytes.subarray(HEARTBEAT_BYTES_WITH_GRACE + 1);
 }
 
-function decodeGreeting(bytes: Uint8Array): StoreTimes | undefined {
-  if (bytes.length < GREETING_BYTES || bytes[0] === 0) return undefined;
+function decodeLivenessHeartbeat(bytes: Uint8Array): StoreTimes | undefined {
+  if (bytes.length < HEARTBEAT_BYTES_MIN || bytes[0] === 0) return undefined;
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-  const graceMs = bytes.length < GREETING_BYTES_PATIENT ? 0 : Math.min(GRACE_MS_MAX, view.getUint32(9, true));
+  const graceMs = bytes.length < HEARTBEAT_BYTES_WITH_GRACE ? 0 : Math.min(GRACE_MS_MAX, view.getUint32(9, true));
   return { electionMs: view.getUint32(1, true), tickMs: view.getUint32(5, true), graceMs };
 }
 
-export class OtherStores {
+export class RemoteStores {
   readonly #known = new Map<number, OtherStore>();
   readonly #changed: (storeId: number) => void;
   /** This store's own grace period (`event-loop-lag.ts`). */
   ownGraceMs = 0;
-  /** What this store announces in its greetings. */
+  /** What this store announces in its liveness heartbeats. */
   ownPdLink: PdLink = 'unknown';
   readonly #pdLinks = new Map<number, PdLink>();
   readonly #statuses = new Map<number, StoreStatus>();
@@ -125,26 +125,26 @@ export class OtherStores {
 
   // HOT: every message passes here.
   /** Records that the store has sent a message. */
-  heard(storeId: number): void {
+  recordContact(storeId: number): void {
     if (!this.#known.has(storeId)) this.#learn(storeId, SILENT);
   }
 
-  /** Records a greeting from the store. */
-  greeted(storeId: number, greeting: Uint8Array): void {
-    this.#pdLinks.set(storeId, PD_LINKS[greeting[GREETING_BYTES_PATIENT] ?? 0] ?? 'unknown');
-    const times = decodeGreeting(greeting);
+  /** Records a liveness heartbeat from the store. */
+  onLivenessHeartbeat(storeId: number, heartbeat: Uint8Array): void {
+    this.#pdLinks.set(storeId, PD_LINKS[heartbeat[HEARTBEAT_BYTES_WITH_GRACE] ?? 0] ?? 'unknown');
+    const times = decodeLivenessHeartbeat(heartbeat);
     const known = this.#known.get(storeId);
     if (times === undefined) {
       if (known?.kind !== 'release1') this.#learn(storeId, RELEASE1);
       return;
     }
-    const said = known?.times;
-    const isNews = said?.electionMs !== times.electionMs || said.tickMs !== times.tickMs;
-    if (isNews || said.graceMs !== times.graceMs || known?.kind !== 'current')
+    const announced = known?.times;
+    const isNews = announced?.electionMs !== times.electionMs || announced.tickMs !== times.tickMs;
+    if (isNews || announced.graceMs !== times.graceMs || known?.kind !== 'current')
       this.#learn(storeId, { kind: 'current', times });
   }
 
-  /** Records the store's kind as PD reports it. The store's own greeting takes precedence. */
+  /** Records the store's kind as PD reports it. The store's own liveness heartbeat takes precedence. */
   described(storeId: number, kind: StoreKind): void {
     const known = this.#known.get(storeId);
     if (known !== undefined && known !== SILENT) return;
@@ -166,7 +166,7 @@ export class OtherStores {
     return this.#known.get(storeId)?.times?.electionMs ?? 0;
   }
 
-  /** Sets this store's grace period. Local peers use it immediately, and the next greeting announces it. */
+  /** Sets this store's grace period. Local peers use it immediately, and the next liveness heartbeat announces it. */
   runsLate(ownStoreId: number, graceMs: number): void {
     this.ownGraceMs = graceMs;
     this.#changed(ownStoreId);
