@@ -18,7 +18,7 @@ import {
   ProductStore,
   pdEndpoints,
   pdMachines,
-  Worlds,
+  StoreRegistry,
 } from './product-nodes.ts';
 import { Scheduler } from './scheduler.ts';
 import { MachineClock, SimClock } from './sim-clock.ts';
@@ -82,8 +82,8 @@ export class CalmCluster {
   static async start(options: CalmOptions): Promise<CalmCluster> {
     const cluster = new CalmCluster(options);
     await cluster.pdComesBack();
-    const worlds = new Worlds();
-    for (const store of cluster.#stores.slice(0, options.started)) await cluster.wait(store.start(worlds));
+    const registry = new StoreRegistry();
+    for (const store of cluster.#stores.slice(0, options.started)) await cluster.wait(store.start(registry));
     const clock = new SimClock(new MachineClock(cluster.scheduler, 1, 0), cluster.#process);
     const tasks = { defer: (task: () => void): void => cluster.#process.after(0, 'task', task) };
     const env = { clock, tasks, network: cluster.#network, random: cluster.prng, log: silentLogger };

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { must } from '@tessera/base';
 import type { CalmCluster } from './calm-cluster.ts';
-import { PD_ID, PD_PORT, Worlds } from './product-nodes.ts';
+import { PD_ID, PD_PORT, StoreRegistry } from './product-nodes.ts';
 import {
   durationMs,
   except,
@@ -79,7 +79,7 @@ test('disk failover: a read that hangs in the thread pool is served by another r
   const { id, leader } = await regionOf(cluster);
   // The restart flushes the key and empties the block cache.
   await cluster.wait(cluster.store(machine).stopGracefully());
-  await cluster.wait(cluster.store(machine).start(new Worlds()));
+  await cluster.wait(cluster.store(machine).start(new StoreRegistry()));
   await cluster.pass(3000);
   await cluster.http('/operators', { name: 'transfer-leader', region_id: id, to_store_id: leader.store_id });
   await cluster.pass(3000);

@@ -5,7 +5,7 @@ import { fromUtf8 } from '@tessera/base';
 import type { StoreConfig, StoreOptions } from '@tessera/store';
 import { CalmCluster } from './calm-cluster.ts';
 import { readFiles, writeFiles } from './log-faults.ts';
-import { type ProductStore, Worlds } from './product-nodes.ts';
+import { type ProductStore, StoreRegistry } from './product-nodes.ts';
 
 const SMALL = { 'storage.reserve-space': 0 } as const;
 
@@ -26,7 +26,7 @@ async function threeReplicas(): Promise<{ cluster: CalmCluster; stores: [Product
 }
 
 function start(cluster: CalmCluster, store: ProductStore, options: StoreOptions = {}): Promise<void> {
-  return cluster.wait(store.start(new Worlds(), options));
+  return cluster.wait(store.start(new StoreRegistry(), options));
 }
 
 function put(cluster: CalmCluster, value: string): Promise<void> {

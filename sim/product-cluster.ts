@@ -27,7 +27,7 @@ import {
   ProductStore,
   pdEndpoints,
   pdMachines,
-  Worlds,
+  StoreRegistry,
 } from './product-nodes.ts';
 import type { LoadName, Scenario } from './scenario.ts';
 import { SCENARIOS } from './scenarios.ts';
@@ -58,7 +58,7 @@ export class ProductCluster extends Simulation<ProductStore> {
   protected override readonly slowness = slownessOf(wiresOf(this.options.seed, this.scenario));
   protected override readonly pds: readonly ProductPd[];
   readonly #internet: SimInternet;
-  readonly #worlds = new Worlds();
+  readonly #registry = new StoreRegistry();
   readonly #place: SharedPlace | undefined;
   readonly #settings: Settings;
   readonly #clientEnv: ClientEnv;
@@ -131,7 +131,7 @@ export class ProductCluster extends Simulation<ProductStore> {
   }
 
   override async run(): Promise<string> {
-    const stop = this.#worlds.watch();
+    const stop = this.#registry.watch();
     const restoreWires = useWires(wiresOf(this.options.seed, this.scenario));
     try {
       return await super.run();
@@ -200,7 +200,7 @@ export class ProductCluster extends Simulation<ProductStore> {
   protected override startMachine(machine: SimMachine): Promise<void> {
     const pd = this.pds.find((one) => one === machine);
     if (pd !== undefined) return pd.start();
-    return must(this.stores.get(machine.id), 'a store of this cluster').start(this.#worlds);
+    return must(this.stores.get(machine.id), 'a store of this cluster').start(this.#registry);
   }
 
   protected override order(order: Order, prng: Prng): string | undefined {

@@ -160,10 +160,10 @@ export class ProductStore extends ProductNode {
     return this.#product !== undefined && this.store?.stopped === false;
   }
 
-  async start(worlds: Worlds, options: StoreOptions = {}): Promise<void> {
+  async start(registry: StoreRegistry, options: StoreOptions = {}): Promise<void> {
     const { process, env } = this.boot((one) => this.options.internet.networkOf(this.id, one));
     const { disk } = this;
-    worlds.set(env.clock, env.tasks, this);
+    registry.set(env.clock, env.tasks, this);
     const config = defaultStoreConfig({
       'server.addr': `${hostOf(this.id)}:${STORE_PORT}`,
       'server.status-addr': '',
@@ -172,8 +172,8 @@ export class ProductStore extends ProductNode {
       ...this.#changes,
     });
     try {
-      const world = { ...env, disk: this.#place?.seenBy(env.disk, process) ?? env.disk };
-      const product = await createStore(world, config, { ...options, processMetrics: false });
+      const nodeEnv = { ...env, disk: this.#place?.seenBy(env.disk, process) ?? env.disk };
+      const product = await createStore(nodeEnv, config, { ...options, processMetrics: false });
       if (!process.alive || this.process !== process) return;
       this.#product = product;
       void product.stopped.then((error) => {
@@ -207,7 +207,7 @@ export class ProductStore extends ProductNode {
 }
 
 /** Maps ports to their stores, in order to find and shrink the components that `createStore` opens internally. */
-export class Worlds {
+export class StoreRegistry {
   readonly #stores = new Map<Clock | Tasks, ProductStore>();
 
   set(clock: Clock, tasks: Tasks, store: ProductStore): void {

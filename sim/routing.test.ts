@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { must } from '@tessera/base';
 import { CalmCluster, CLIENT_ID } from './calm-cluster.ts';
 import { readFiles, writeFiles } from './log-faults.ts';
-import { Worlds } from './product-nodes.ts';
+import { StoreRegistry } from './product-nodes.ts';
 import {
   durationMs,
   except,
@@ -16,7 +16,8 @@ import {
   untilVoters,
 } from './replicated-cluster.ts';
 
-const start = (cluster: CalmCluster, machine: number) => cluster.wait(cluster.store(machine).start(new Worlds()));
+const start = (cluster: CalmCluster, machine: number) =>
+  cluster.wait(cluster.store(machine).start(new StoreRegistry()));
 const UNBALANCED = { 'schedule.leader-schedule-limit': 0, 'schedule.region-schedule-limit': 0 };
 
 for (const seed of [1, 2, 3, 4]) {

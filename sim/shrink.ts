@@ -43,12 +43,12 @@ export async function shrink(options: RunOptions, failed: RunResult, runsMax: nu
 async function reduce(
   given: readonly PlanItem[],
   fails: (items: readonly PlanItem[]) => Promise<boolean>,
-  mayGoOn: () => boolean,
+  hasTimeLeft: () => boolean,
 ): Promise<PlanItem[]> {
   let items = [...given];
   for (let size = items.length; size >= 1; size = Math.floor(size / 2)) {
     for (let at = 0; at < items.length; ) {
-      if (!mayGoOn()) return items;
+      if (!hasTimeLeft()) return items;
       const rest = [...items.slice(0, at), ...items.slice(at + size)];
       if (await fails(rest)) items = rest;
       else at += size;

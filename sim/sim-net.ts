@@ -48,9 +48,11 @@ export class SimNet {
       },
       sendSnapshot: (to, head, chunks, done) => {
         const sender = this.#stores.get(from)?.process;
-        const tell = (delivered: boolean): void =>
+        const reportDelivery = (delivered: boolean): void =>
           sender?.after(this.#links.delayMs(to, from), 'net', () => done(delivered));
-        void this.#sendSnapshot(from, to, RaftMessage.encode(head), chunks).then(tell, () => tell(false));
+        void this.#sendSnapshot(from, to, RaftMessage.encode(head), chunks).then(reportDelivery, () =>
+          reportDelivery(false),
+        );
       },
       fetchRange: (to, request) => this.#fetchRange(from, to, FetchRangeRequest.encode(request)),
     };

@@ -217,10 +217,10 @@ export class SimSocket implements Socket {
   #taken(bytes: number): void {
     const full = this.bufferedBytes > 0;
     this.#inFlightBytes -= bytes;
-    if (full && this.bufferedBytes === 0) this.#later(() => this.#tellDrained());
+    if (full && this.bufferedBytes === 0) this.#later(() => this.#notifyDrained());
   }
 
-  #tellDrained(): void {
+  #notifyDrained(): void {
     if (!this.#closed && this.bufferedBytes === 0) this.#events?.drained?.();
   }
 

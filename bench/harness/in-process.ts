@@ -19,10 +19,10 @@ export interface Windows {
 const DEFAULT_WINDOWS: Windows = { count: 15, ms: 100 };
 
 /** Returns the results in the order of `contenders`. */
-export function measureInTurns(contenders: readonly Contender[], windows: Windows = DEFAULT_WINDOWS): Figures[] {
+export function measureInterleaved(contenders: readonly Contender[], windows: Windows = DEFAULT_WINDOWS): Figures[] {
   for (const contender of contenders) measureWindow(contender, windows.ms * 3);
   const taken: Figures[][] = contenders.map(() => []);
-  for (let turn = 0; turn < windows.count; turn++) {
+  for (let round = 0; round < windows.count; round++) {
     contenders.forEach((contender, i) => {
       taken[i]?.push(measureWindow(contender, windows.ms));
     });

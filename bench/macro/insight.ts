@@ -19,7 +19,7 @@ import { exactCpuUsOf, type Pair, pairedChange } from '../harness/paired.ts';
 import { type Change, type Figures, median, type Row, round, row, summary } from '../harness/row.ts';
 import { type Contender, Loader, ONE_REGION, startOurs } from './kv-load/contenders.ts';
 import type { Kind } from './kv-load/load.ts';
-import { type Measured, PROFILES_TIMES, TURN_MS, type Turns } from './kv-load/toggles.ts';
+import { type Measured, PROFILES_TIMES, ROUND_MS, type Rounds } from './kv-load/toggles.ts';
 
 const SHAPE = { connections: 4, inFlight: 16, valueBytes: 100 };
 const TOGGLES = join(import.meta.dirname, 'kv-load/toggles-preload.ts');
@@ -74,8 +74,8 @@ async function group(measured: Measured, cases: readonly Case[]): Promise<Row[]>
   parts.defer(() => rmSync(directory, { recursive: true, force: true }));
   const loader = new Loader();
   parts.defer(() => loader.stop());
-  const turnsFile = join(directory, 'turns.json');
-  const within = ['env', `NODE_OPTIONS=--import=${TOGGLES}`, `BENCH_TOGGLE=${measured}`, `BENCH_TURNS=${turnsFile}`];
+  const roundsFile = join(directory, 'turns.json');
+  const within = ['env', `NODE_OPTIONS=--import=${TOGGLES}`, `BENCH_TOGGLE=${measured}`, `BENCH_TURNS=${roundsFile}`];
   // Disables the built-in continuous profiling.
   const pdConfig = '[profiling]\nsize-limit = 0\n';
   const storeConfig = ONE_REGION + pdConfig;
@@ -93,7 +93,7 @@ async function group(measured: Measured, cases: readonly Case[]): Promise<Row[]>
     const leader = pids.filter((_, i) => used[i] === Math.max(...used));
     await using toggle = new Toggle(measured === 'details' ? leader : (ours.pids ?? []));
     const pairs = Number(process.env['BENCH_PAIRS'] ?? PAIRS[measured]);
-    if (measured === 'details') rows.push(await measureDetails(one, pairs, loader, ours, toggle, turnsFile));
+    if (measured === 'details') rows.push(await measureDetails(one, pairs, loader, ours, toggle, roundsFile));
     else rows.push(await measureProfiles(one, pairs, loader, ours, toggle));
   }
   return rows;
@@ -106,19 +106,19 @@ async function measureDetails(
   loader: Loader,
   ours: Contender,
   toggle: Toggle,
-  turnsFile: string,
+  roundsFile: string,
 ): Promise<Row> {
   await toggle.set(true);
   const [leaderUs, clusterUs] = [toggle.cpuUs(), ours.cpuUs()];
-  const window = await loader.window(ours, kind, SHAPE, 2 * pairs * TURN_MS);
+  const window = await loader.window(ours, kind, SHAPE, 2 * pairs * ROUND_MS);
   const share = (toggle.cpuUs() - leaderUs) / (ours.cpuUs() - clusterUs);
   await toggle.set(false);
-  while (!existsSync(turnsFile)) await new Promise((resolve) => setTimeout(resolve, 10));
-  const turns = JSON.parse(readFileSync(turnsFile, 'utf8')) as Turns;
-  rmSync(turnsFile);
-  const paired = turns.without.slice(0, pairs).map((without, i): Pair => [turns.with[i] ?? 0, without]);
+  while (!existsSync(roundsFile)) await new Promise((resolve) => setTimeout(resolve, 10));
+  const rounds = JSON.parse(readFileSync(roundsFile, 'utf8')) as Rounds;
+  rmSync(roundsFile);
+  const paired = rounds.without.slice(0, pairs).map((without, i): Pair => [rounds.with[i] ?? 0, without]);
   const figures = (of: readonly number[]): Figures => ({ ...window, cpuUsPerOp: round(median(of), 4) });
-  const rows = row(name, summary([figures(turns.with)]), 'without details', summary([figures(turns.without)]));
+  const rows = row(name, summary([figures(rounds.with)]), 'without details', summary([figures(rounds.without)]));
   return { ...rows, cost: scaled(pairedChange(paired), share) };
 }
 

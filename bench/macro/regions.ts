@@ -39,7 +39,7 @@ export async function run(): Promise<Row[]> {
       rows.push(row(`idle-${count}`, idle, 'kept awake', count === 1000 ? awake : NONE));
       const ours: Figures[] = [];
       const peer: Figures[] = [];
-      for (let turn = 0; turn < WINDOWS; turn++) {
+      for (let window = 0; window < WINDOWS; window++) {
         ours.push(await writeCost(cluster, regions));
         peer.push(await writeCost(one, [1]));
       }

@@ -58,9 +58,9 @@ class Load {
   }
 
   async #run(client: Client, name: number): Promise<void> {
-    for (let turn = 0; !this.#ended; turn++) {
+    for (let round = 0; !this.#ended; round++) {
       const key = `${keyOf(Math.floor(Math.random() * REGIONS))}/${name}`;
-      const wanted = `${turn}`;
+      const wanted = `${round}`;
       try {
         await this.#timed(client.raw.put(key, wanted));
         const found = await this.#timed(client.raw.get(key));

@@ -88,15 +88,15 @@ async function compare(stores: number): Promise<Row[]> {
     }
     const [alone = [], ours = [], peer = []] = windows;
     rows.push(row(`${verb}-${stores}`, summary(ours), `${stores} processes`, summary(peer)));
-    tell(`${verb}, ${stores} threads`, stores, alone, ours);
-    tell(`${verb}, ${stores} processes`, stores, alone, peer);
+    printScaling(`${verb}, ${stores} threads`, stores, alone, ours);
+    printScaling(`${verb}, ${stores} processes`, stores, alone, peer);
     for (const host of hosts) console.log(`${verb}, ${host.name}: ${host.parts()}`);
   }
   return rows;
 }
 
 /** Compares adjacent windows, which other load on the machine affects equally. */
-function tell(name: string, stores: number, one: readonly Figures[], all: readonly Figures[]): void {
+function printScaling(name: string, stores: number, one: readonly Figures[], all: readonly Figures[]): void {
   const costRatios = all.map(({ cpuUsPerOp }, i) => cpuUsPerOp / must(one[i], 'a window of each round').cpuUsPerOp);
   const speedup = (cores: number, quarter: number): string => {
     const shared = Math.max(0, (quantile(costRatios, quarter) - 1) / (stores - 1));

@@ -12,7 +12,7 @@ import { Writer } from '@tessera/proto';
 import { BatchCommandsRequest, BatchCommandsResponse } from '@tessera/proto/tikvpb';
 import type protobuf from 'protobufjs';
 import { loadProtos } from '../../tools/gen-proto/main.ts';
-import { type Contender, measureInTurns } from '../harness/in-process.ts';
+import { type Contender, measureInterleaved } from '../harness/in-process.ts';
 import { type Row, row } from '../harness/row.ts';
 
 const PEER = 'protobufjs static';
@@ -80,7 +80,7 @@ function compare(name: string, count: number, ours: () => unknown, theirs: () =>
       for (let i = 0; i < repeats; i++) work();
     },
   });
-  const [our, their] = measureInTurns([contender('ours', ours), contender(PEER, theirs)]);
+  const [our, their] = measureInterleaved([contender('ours', ours), contender(PEER, theirs)]);
   return row(name, must(our), PEER, must(their));
 }
 

@@ -15,7 +15,7 @@ import { WriteBatch } from '@tessera/engine';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import * as tipb from '@tessera/proto/tipb';
 import { mvcc, TxnStorage } from '@tessera/storage';
-import { type Contender, measureInTurns } from '../harness/in-process.ts';
+import { type Contender, measureInterleaved } from '../harness/in-process.ts';
 import { OneReplica, TERM } from '../harness/one-replica.ts';
 import { type Row, row } from '../harness/row.ts';
 import { openStoreEngine, settle } from '../harness/store-engine.ts';
@@ -225,7 +225,7 @@ export async function run(wanted: readonly string[]): Promise<Row[]> {
     };
     const columns = scanAll(txn);
     const loops: Contender = { name: 'plain loops', operations: ROWS, run: () => evaluate(columns.a, columns.b) };
-    const [first, second, third] = measureInTurns([ours, peer, loops], { count: 7, ms: 300 });
+    const [first, second, third] = measureInterleaved([ours, peer, loops], { count: 7, ms: 300 });
     console.log(`${name}: plain loops take ${third?.cpuUsPerOp} us a row`);
     return row(name, first as Row['ours'], 'KvScan and plain code', second as Row['ours']);
   });

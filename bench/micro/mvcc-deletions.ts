@@ -21,7 +21,7 @@ const VALUE = new Uint8Array(100);
 
 const keyOf = (i: number): Uint8Array => Buffer.from(`user${String(i).padStart(12, '0')}`);
 
-class World {
+class Fixture {
   safePoint = 0n;
   readonly engine: LsmEngine;
   readonly #kv: OneReplica;
@@ -36,9 +36,9 @@ class World {
     this.#txn.observer.leaderChanged(this.#kv.region, 1, 1, TERM);
   }
 
-  static async open(): Promise<World> {
+  static async open(): Promise<Fixture> {
     const { disk, tasks, clock, helpers } = createNodeEnv({ log: silentLogger });
-    const settings = (): object => ({ safePoint: world.safePoint, api: 'V1', nowSeconds: 0 });
+    const settings = (): object => ({ safePoint: fixture.safePoint, api: 'V1', nowSeconds: 0 });
     const engine = await LsmEngine.open({
       directory: temporaryDirectory(),
       disk,
@@ -48,8 +48,8 @@ class World {
       versionedFamilies: [CF.write, CF.default],
       policy: { module: mvccPolicy, settings },
     });
-    const world = new World(engine);
-    return world;
+    const fixture = new Fixture(engine);
+    return fixture;
   }
 
   /** Writes the records that single-key commits produce. */
@@ -92,20 +92,20 @@ class World {
 }
 
 export async function run(): Promise<Row[]> {
-  const world = await World.open();
-  await world.commit(0, KEYS + ROWS, 'put', 100n);
-  await world.engine.flush();
-  await world.engine.settle();
-  await world.scans(SCANS);
-  const nothing = await world.scans(SCANS);
-  await world.commit(0, KEYS, 'delete', 200n);
-  const rows = [row('first', await world.scans(1), 'nothing deleted', nothing)];
-  rows.push(row('next', await world.scans(SCANS), 'nothing deleted', nothing));
-  world.safePoint = 500n;
-  await world.engine.flush();
-  await world.engine.collectGarbage();
-  await world.engine.settle();
-  rows.push(row('collected', await world.scans(SCANS), 'nothing deleted', nothing));
-  await world.engine.close();
+  const fixture = await Fixture.open();
+  await fixture.commit(0, KEYS + ROWS, 'put', 100n);
+  await fixture.engine.flush();
+  await fixture.engine.settle();
+  await fixture.scans(SCANS);
+  const nothing = await fixture.scans(SCANS);
+  await fixture.commit(0, KEYS, 'delete', 200n);
+  const rows = [row('first', await fixture.scans(1), 'nothing deleted', nothing)];
+  rows.push(row('next', await fixture.scans(SCANS), 'nothing deleted', nothing));
+  fixture.safePoint = 500n;
+  await fixture.engine.flush();
+  await fixture.engine.collectGarbage();
+  await fixture.engine.settle();
+  rows.push(row('collected', await fixture.scans(SCANS), 'nothing deleted', nothing));
+  await fixture.engine.close();
   return rows;
 }

@@ -42,7 +42,7 @@ class Sink implements Reply<object> {
   }
 }
 
-interface World {
+interface Fixture {
   readonly txn: TxnStorage;
   readonly raw: RawStorage;
   readonly engines: readonly KvEngine[];
@@ -63,7 +63,7 @@ async function openEngine(): Promise<KvEngine> {
   return engine;
 }
 
-async function world(): Promise<World> {
+async function fixture(): Promise<Fixture> {
   const [kv, rawKv] = [new OneReplica(await openEngine()), new OneReplica(await openEngine())];
   // The clock is frozen, so that no read yields to the event loop.
   const clock = { wallMs: () => Date.now(), monotonicMs: () => 0, setTimer: () => ({ cancel() {} }) };
@@ -80,7 +80,7 @@ function decode<Init, Q>(type: { encode(init: Init): Uint8Array; decode(bytes: U
   return type.decode(Uint8Array.from(type.encode(init)));
 }
 
-function put(w: World, keys: readonly Uint8Array[]): void {
+function put(w: Fixture, keys: readonly Uint8Array[]): void {
   const startVersion = (w.ts += 10n);
   const mutations = keys.map((key) => ({ op: kvrpcpb.Op.Put, key, value: VALUE }));
   w.txn.prewrite(
@@ -90,7 +90,7 @@ function put(w: World, keys: readonly Uint8Array[]): void {
   w.txn.commit(decode(kvrpcpb.CommitRequest, { startVersion, commitVersion: startVersion + 1n, keys }), w.sink);
 }
 
-async function fill(w: World, count: number, versions: number): Promise<void> {
+async function fill(w: Fixture, count: number, versions: number): Promise<void> {
   for (let version = 0; version < versions; version++) {
     for (let i = 0; i < count; i += 500)
       put(
@@ -137,7 +137,7 @@ function measure(name: string, peerName: string, ours: Side, peer: Side): Row {
   const [oursWindows, peerWindows]: [Figures[], Figures[]] = [[], []];
   window(ours);
   window(peer);
-  for (let turn = 0; turn < WINDOWS; turn++) {
+  for (let round = 0; round < WINDOWS; round++) {
     oursWindows.push(window(ours));
     peerWindows.push(window(peer));
   }
@@ -145,7 +145,7 @@ function measure(name: string, peerName: string, ours: Side, peer: Side): Row {
 }
 
 async function getRow(): Promise<Row> {
-  const w = await world();
+  const w = await fixture();
   await fill(w, KEYS, 1);
   const version = w.ts + 100n;
   const gets = Array.from({ length: KEYS }, (_, i) => decode(kvrpcpb.GetRequest, { key: keyOf(i), version }));
@@ -159,7 +159,7 @@ async function getRow(): Promise<Row> {
 }
 
 async function scanRow(versions: number): Promise<Row> {
-  const w = await world();
+  const w = await fixture();
   await fill(w, SCAN_ROWS, versions);
   const scan = decode(kvrpcpb.ScanRequest, { startKey: keyOf(0), limit: SCAN_ROWS, version: w.ts + 100n });
   const raw = decode(kvrpcpb.RawScanRequest, { startKey: keyOf(0), limit: SCAN_ROWS });
@@ -171,8 +171,8 @@ async function scanRow(versions: number): Promise<Row> {
   );
 }
 
-async function writeRow(name: string, one: (w: World, i: number) => void): Promise<Row> {
-  const w = await world();
+async function writeRow(name: string, one: (w: Fixture, i: number) => void): Promise<Row> {
+  const w = await fixture();
   const raws = Array.from({ length: KEYS }, (_, i) => decode(kvrpcpb.RawPutRequest, { key: keyOf(i), value: VALUE }));
   return measure(
     name,
@@ -182,7 +182,7 @@ async function writeRow(name: string, one: (w: World, i: number) => void): Promi
   );
 }
 
-function onePhase(w: World, i: number): void {
+function onePhase(w: Fixture, i: number): void {
   const startVersion = (w.ts += 10n);
   const key = keyOf(i % KEYS);
   const mutations = [Object.assign(new kvrpcpb.Mutation(), { op: kvrpcpb.Op.Put, key, value: VALUE })];
@@ -190,7 +190,7 @@ function onePhase(w: World, i: number): void {
   w.txn.prewrite(Object.assign(request, { lockTtl: 3000, tryOnePc: true, minCommitTs: startVersion + 1n }), w.sink);
 }
 
-function lockAndRollBack(w: World, i: number): void {
+function lockAndRollBack(w: Fixture, i: number): void {
   const startVersion = (w.ts += 10n);
   const key = keyOf(i % KEYS);
   const mutations = [Object.assign(new kvrpcpb.Mutation(), { op: kvrpcpb.Op.PessimisticLock, key })];

@@ -49,7 +49,7 @@ async function measure(name: string, batchBytes: number, directory: string): Pro
   for (let bytes = 0; bytes < WARM_UP_BYTES && batchBytes > 64 << 10; bytes += batchBytes) await ours.append();
   await window(ours);
   await window(peer);
-  for (let turn = 0; turn < WINDOWS; turn++) {
+  for (let round = 0; round < WINDOWS; round++) {
     oursWindows.push(await window(ours));
     peerWindows.push(await window(peer));
   }

@@ -12,7 +12,15 @@ import { PD } from '@tessera/proto/pdpb';
 // Stores import this module on demand. Loading a file takes real time, which would let virtual time run ahead.
 import '@tessera/store/txn-screen';
 import { Links } from '../links.ts';
-import { type NodeOptions, PD_ID, PD_PORT, ProductPd, ProductStore, pdEndpoints, Worlds } from '../product-nodes.ts';
+import {
+  type NodeOptions,
+  PD_ID,
+  PD_PORT,
+  ProductPd,
+  ProductStore,
+  pdEndpoints,
+  StoreRegistry,
+} from '../product-nodes.ts';
 import { Scheduler } from '../scheduler.ts';
 import { MachineClock, SimClock } from '../sim-clock.ts';
 import { SimInternet } from '../sim-internet.ts';
@@ -81,8 +89,8 @@ export class SecuredCluster {
       Object.entries(users).map(([name, grants]) => ({ name, grants, commonNames: [], tokens })),
     );
     await this.pdChannel().unary(KV.Put, { key: utf8('/tessera/users'), value });
-    const worlds = new Worlds();
-    for (const store of this.#stores) await store.start(worlds);
+    const registry = new StoreRegistry();
+    for (const store of this.#stores) await store.start(registry);
     this.#client = await connect({ pdEndpoints: pdEndpoints(), env: this.env, token: CLUSTER_TOKEN });
     const { pd } = this.#client;
     for (const { id, address } of await pd.getAllStores()) this.#addresses.set(id, address);

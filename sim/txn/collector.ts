@@ -243,8 +243,8 @@ function flawOfRead(
   ts: bigint,
   value: string | undefined,
 ): string | undefined {
-  const told = writers.filter(({ fate, commitTs }) => fate === 'committed' && commitTs <= ts);
-  const last = told.reduce<TxnRecord | undefined>(
+  const committed = writers.filter(({ fate, commitTs }) => fate === 'committed' && commitTs <= ts);
+  const last = committed.reduce<TxnRecord | undefined>(
     (a, b) => (a === undefined || b.commitTs > a.commitTs ? b : a),
     undefined,
   );

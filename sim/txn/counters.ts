@@ -29,7 +29,7 @@ export class Counters extends TxnLoad {
 
   async #raise(prng: Prng, client: number, style: Style, keys: readonly string[], thinkMs: number): Promise<void> {
     let record: TxnRecord | undefined;
-    let told = false;
+    let isAcknowledged = false;
     try {
       await this.transact(prng, client, style, async (txn, { env }) => {
         record = txn.record;
@@ -40,7 +40,7 @@ export class Counters extends TxnLoad {
         if (thinkMs > 0) await sleep(env.clock, thinkMs);
         for (const key of keys) this.#release(key, txn.record);
       });
-      told = true;
+      isAcknowledged = true;
     } catch (error) {
       if (
         error instanceof TxnAborted &&
@@ -55,7 +55,7 @@ export class Counters extends TxnLoad {
       for (const key of keys) {
         if (record !== undefined) this.#release(key, record);
         const raises = this.#raises.get(key);
-        if (raises !== undefined && told) raises.acknowledged++;
+        if (raises !== undefined && isAcknowledged) raises.acknowledged++;
         else if (raises !== undefined && record?.fate === 'unknown') raises.unknown++;
       }
     }

@@ -160,9 +160,9 @@ function flawOf({ order, seen }: Follower, commits: readonly Seen[]): string | u
 
 function difference(seen: readonly Seen[], commits: readonly Seen[]): string | undefined {
   for (let i = 0; i < Math.max(seen.length, commits.length); i++) {
-    const [told, real] = [seen[i], commits[i]];
-    if (told !== undefined && real !== undefined && text(told) === text(real)) continue;
-    return `change ${i} was delivered as ${text(told)} but is ${text(real)}`;
+    const [delivered, real] = [seen[i], commits[i]];
+    if (delivered !== undefined && real !== undefined && text(delivered) === text(real)) continue;
+    return `change ${i} was delivered as ${text(delivered)} but is ${text(real)}`;
   }
   return undefined;
 }

@@ -48,7 +48,7 @@ export class Modes extends TxnLoad {
     if (way === undefined) return;
     way.busy = true;
     try {
-      await this.#goOn(prng, client, way.style, way.prefix);
+      await this.#continueWork(prng, client, way.style, way.prefix);
     } finally {
       way.busy = false;
     }
@@ -58,7 +58,7 @@ export class Modes extends TxnLoad {
    * Runs the next transaction according to the stored step, because an earlier attempt may have committed
    * unacknowledged.
    */
-  async #goOn(prng: Prng, client: number, style: Style, prefix: string): Promise<void> {
+  async #continueWork(prng: Prng, client: number, style: Style, prefix: string): Promise<void> {
     await this.transact(prng, client, style, async (txn) => {
       const step = Number((await txn.getForUpdate(prefix + STEP)) ?? 0) + 1;
       for (const change of this.#changes(step)) await apply(txn, prefix, change);
@@ -80,7 +80,7 @@ export class Modes extends TxnLoad {
   override lastCalls(prng: Prng): (() => Promise<boolean>)[] {
     const [check] = this.lastWork(() => this.#check(prng));
     const ends = this.#ways.map(
-      ({ style, prefix }) => this.lastWork((client) => this.#goOn(prng, client, style, prefix))[0],
+      ({ style, prefix }) => this.lastWork((client) => this.#continueWork(prng, client, style, prefix))[0],
     );
     return [...super.lastCalls(prng), ...ends, check].filter((call) => call !== undefined);
   }

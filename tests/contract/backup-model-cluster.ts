@@ -168,7 +168,7 @@ export class ModelCluster {
 
   /** Returns another client, which is closed with the cluster. */
   async connect(keys: Pick<ConnectOptions, 'apiVersion' | 'keyspace'>): Promise<Client> {
-    const client = await connect({ pdEndpoints: [PD], env: this.client().world.env, ...keys });
+    const client = await connect({ pdEndpoints: [PD], env: this.client().context.env, ...keys });
     this.#clients.push(client);
     return client;
   }
@@ -204,7 +204,7 @@ export class ModelCluster {
   /** Posts to PD's HTTP API, and returns whether PD accepted the request. */
   async post(path: string, body: object): Promise<boolean> {
     const request = { method: 'POST', body: utf8(JSON.stringify(body)), timeoutMs: 60_000 };
-    const response = await this.client().world.env.network.request(`http://${PD}/pd/api/v1/${path}`, request);
+    const response = await this.client().context.env.network.request(`http://${PD}/pd/api/v1/${path}`, request);
     return response.status === 200;
   }
 

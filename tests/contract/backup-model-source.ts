@@ -278,8 +278,8 @@ export class ModelSource {
 
   async #split(): Promise<void> {
     const scope = this.#scope();
-    const { world, pd } = this.#client(scope);
-    const key = world.withPrefix(utf8(this.#key()), scope.isRaw);
+    const { context, pd } = this.#client(scope);
+    const key = context.withPrefix(utf8(this.#key()), scope.isRaw);
     const isEncoded = !scope.isRaw || this.#options.cluster.api === 'V2';
     await pd.call(PD.SplitRegions, { splitKeys: [isEncoded ? encodeBytes(key) : key], retryLimit: 1 });
     this.#options.record('split');

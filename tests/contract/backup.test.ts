@@ -300,7 +300,7 @@ test('backup: a future timestamp is rejected and does not push commit timestamps
     /is after its backup timestamp/,
   );
 
-  const store = new GrpcClient({ ...db.world.env, host: '127.0.0.1', port: 20160 });
+  const store = new GrpcClient({ ...db.context.env, host: '127.0.0.1', port: 20160 });
   const answers: BackupResponse[] = [];
   await new Promise<void>((resolve) => {
     const message = (answer: BackupResponse): void => void answers.push(answer);
@@ -342,7 +342,7 @@ test('backup: a rate limit that makes files take minutes causes no timeout, and 
   const { checked } = await inTime(restore(target, slow));
   assert.equal(checked, true);
   // Recreate the state that a killed restore leaves.
-  const store = new GrpcClient({ ...target.world.env, host: '127.0.0.1', port: 20160 });
+  const store = new GrpcClient({ ...target.context.env, host: '127.0.0.1', port: 20160 });
   await inTime(store.unary(ImportSST.SetDownloadSpeedLimit, { speedLimit: 1 }));
   store.close();
   const startedMs = clock.monotonicMs();

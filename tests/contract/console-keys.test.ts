@@ -35,7 +35,7 @@ test('console: lists raw and transactional keys across all regions of a keyspace
       const listed: string[] = [];
       for (let from: string | undefined = ''; from !== undefined; ) {
         const url = `${URL_OF_KEYS}?mode=${mode}&keyspace=0&from=${from}`;
-        const answer = await db.world.env.network.request(url, { timeoutMs: 60_000 });
+        const answer = await db.context.env.network.request(url, { timeoutMs: 60_000 });
         // A region is being split.
         if (answer.status === 503) continue;
         assert.equal(answer.status, 200, fromUtf8(answer.body));

@@ -37,7 +37,7 @@ test('tables are separated by tableNamespace, and cursors of another database ar
   simulate(async ({ clock }, open) => {
     const connect = async (cluster: Awaited<ReturnType<typeof open>>, tableNamespace?: string) =>
       await openKv('tessera://127.0.0.1:2379', {
-        env: { ...createMemoryEnv({ clock }), ...cluster.client().world.env },
+        env: { ...createMemoryEnv({ clock }), ...cluster.client().context.env },
         tableNamespace,
       });
     const cluster = await open('V1', {}, 1);

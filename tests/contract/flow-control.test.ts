@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { VirtualWorld } from '../support/virtual-database.ts';
+import { VirtualHost } from '../support/virtual-database.ts';
 
 test('flow control: a whole store with slow flushes accepts writes in every second', () =>
-  VirtualWorld.run(async (fixture) => {
+  VirtualHost.run(async (fixture) => {
     const storeConfig = { 'rocksdb.rate-bytes-per-sec': '512KiB', 'rocksdb.defaultcf.write-buffer-size': '1MiB' };
     const db = await fixture.open('db', { storeConfig });
     const { clock, random } = fixture.env;

@@ -25,9 +25,9 @@ async function halfCommitted(
   keys: readonly [string, ...string[]],
   { lockTtl = 1, isCommitted = true } = {},
 ): Promise<void> {
-  const { world, pd } = client;
-  const store = new GrpcClient({ ...world.env, host: '127.0.0.1', port: 20160 });
-  const storeKeys = keys.map((key) => world.withPrefix(utf8(key), false)) as [Uint8Array, ...Uint8Array[]];
+  const { context: clientContext, pd } = client;
+  const store = new GrpcClient({ ...clientContext.env, host: '127.0.0.1', port: 20160 });
+  const storeKeys = keys.map((key) => clientContext.withPrefix(utf8(key), false)) as [Uint8Array, ...Uint8Array[]];
   const [primaryLock] = storeKeys;
   /** Retries if the region was split concurrently. */
   const run = async <T extends { readonly regionError: unknown }>(
@@ -37,10 +37,10 @@ async function halfCommitted(
     for (;;) {
       const found = await pd.getRegion(encodeBytes(key));
       const { region, leader } = must(found, 'every key has a region');
-      const { apiVersion } = world;
+      const { apiVersion } = clientContext;
       const answer = await send({ regionId: region.id, regionEpoch: region.regionEpoch, peer: leader, apiVersion });
       if (answer.regionError === undefined) return answer;
-      await sleep(world.env.clock, 20);
+      await sleep(clientContext.env.clock, 20);
     }
   };
   try {
@@ -61,7 +61,7 @@ async function halfCommitted(
 
 test('garbage: transactions of other keyspaces stay atomic after garbage collection', async () => {
   await using db = await openEmbedded(join(ROOT, 'keyspaces'), { apiVersion: 2 });
-  const { env } = db.world;
+  const { env } = db.context;
   const body = utf8(JSON.stringify({ name: 'other' }));
   const made = await env.network.request(`http://${PD}/pd/api/v2/keyspaces`, {
     method: 'POST',

@@ -267,7 +267,7 @@ export class History {
   async #writeMeanwhile(): Promise<{ ops: Op[]; end: number }[]> {
     const writes: { ops: Op[]; end: number }[] = [];
     for (let i = this.#random.int(0, 5); i > 0; i--) {
-      for (let turns = this.#random.int(0, 60); turns > 0; turns--) await Promise.resolve();
+      for (let microtasks = this.#random.int(0, 60); microtasks > 0; microtasks--) await Promise.resolve();
       const ops = randomOps(this.#random, this.#random.int(1, 30));
       writes.push({ ops, end: this.#engine.write(batchOf(...ops)) });
     }

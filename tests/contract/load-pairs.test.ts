@@ -55,13 +55,13 @@ test('bulk load: a watch reports the loaded range after earlier commits', async 
   await db.transaction(async (txn) => await txn.put('key-000001', 'before'));
   const loader = new PairLoader(db);
   await loader.load(pairs);
-  const told: string[] = [];
+  const delivered: string[] = [];
   for await (const change of watch) {
-    told.push(change.kind === 'gap' ? `${Buffer.from(change.start)}..` : `${Buffer.from(change.key)}`);
+    delivered.push(change.kind === 'gap' ? `${Buffer.from(change.start)}..` : `${Buffer.from(change.key)}`);
     if (change.kind === 'gap') break;
   }
   // If the watch reaches the store only after the load, the entries themselves arrive between these two events.
-  assert.deepEqual([told[0], told.at(-1)], ['key-000001', 'key-000000..']);
+  assert.deepEqual([delivered[0], delivered.at(-1)], ['key-000001', 'key-000000..']);
   loader.close();
 });
 

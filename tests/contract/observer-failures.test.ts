@@ -9,7 +9,7 @@ import { type ExternalStorage, readLogPart } from '@tessera/external-storage';
 import { PD } from '@tessera/proto/pdpb';
 import { SafeTsTable } from '@tessera/storage';
 import { LockTable } from '@tessera/store/feed';
-import { nextChanges, VirtualWorld } from '../support/virtual-database.ts';
+import { nextChanges, VirtualHost } from '../support/virtual-database.ts';
 
 const put = (db: Client, key: string, value = 'v'): Promise<unknown> => db.transaction((txn) => txn.put(key, value));
 
@@ -28,10 +28,10 @@ async function loggedKeys(storage: ExternalStorage): Promise<string[]> {
 }
 
 test('observers: raw keys of API V1 in any column family disturb none of them, before or after a restart', () =>
-  VirtualWorld.run(async (world) => {
+  VirtualHost.run(async (host) => {
     const random = new Prng(3);
-    let db = await world.open('db');
-    const log = world.storage('log');
+    let db = await host.open('db');
+    const log = host.storage('log');
     const { startTs } = await startLog(db, { ...log, name: 'all' });
     await flushLog(db);
     const watch = db.watch();
@@ -48,24 +48,24 @@ test('observers: raw keys of API V1 in any column family disturb none of them, b
     await put(db, 'b');
     assert.deepEqual(await nextChanges(watch, 1), ['b=v']);
     await db.close();
-    db = await world.open('db');
+    db = await host.open('db');
     await put(db, 'c');
     assert.deepEqual(await nextChanges(db.watch({ from: startTs }), 3), ['a=v', 'b=v', 'c=v']);
     await flushLog(db);
     assert.deepEqual(await loggedKeys(log.storage), ['a', 'b', 'c']);
-    assert.deepEqual(world.failures, []);
+    assert.deepEqual(host.failures, []);
   }));
 
 test('observers: an exception is logged once, and the observer recovers without losing a change', (t) =>
-  VirtualWorld.run(async (world) => {
-    const db = await world.open('db');
-    const log = world.storage('log');
+  VirtualHost.run(async (host) => {
+    const db = await host.open('db');
+    const log = host.storage('log');
     await startLog(db, { ...log, name: 'all' });
     await flushLog(db);
     const watch = db.watch();
     await put(db, 'a');
     assert.deepEqual(await nextChanges(watch, 1), ['a=v']);
-    world.warnings.length = 0;
+    host.warnings.length = 0;
     t.mock.method(LogEvents.prototype, 'add', fail, { times: 1 });
     t.mock.method(LockTable.prototype, 'get', fail, { times: 1 });
     t.mock.method(SafeTsTable.prototype, 'split', fail, { times: 1 });
@@ -76,21 +76,21 @@ test('observers: an exception is logged once, and the observer recovers without 
     await db.pd.call(PD.SplitRegions, { splitKeys: [encodeBytes(utf8('m'))], retryLimit: 3 });
     await put(db, 'z');
     assert.deepEqual(await nextChanges(watch, 1), ['z=v']);
-    assert.deepEqual(world.warnings.toSorted(), [
+    assert.deepEqual(host.warnings.toSorted(), [
       'resolved timestamp tracking failed and was reset',
       'the change feed of a region failed',
       'the log backup failed and will be retried from its checkpoint',
     ]);
-    assert.deepEqual(world.failures, []);
+    assert.deepEqual(host.failures, []);
   }));
 
 test('observers: a version that cannot be read fails the watch and holds the log checkpoint until it is repaired', () =>
-  VirtualWorld.run(async (world) => {
-    const db = await world.open('db');
-    const log = world.storage('log');
+  VirtualHost.run(async (host) => {
+    const db = await host.open('db');
+    const log = host.storage('log');
     const { startTs } = await startLog(db, { ...log, name: 'all' });
     await pauseLog(db);
-    await world.sleep(500);
+    await host.sleep(500);
     const txn = await db.begin();
     const long = 'x'.repeat(1000);
     await txn.put('long', long);
@@ -98,16 +98,16 @@ test('observers: a version that cannot be read fails the watch and holds the log
     // In API V1, a raw request can reach the value of a transaction.
     const valueKey = versionedKey(txnDataKey(utf8('long')), txn.startTs).subarray(1);
     await db.raw.delete(valueKey);
-    world.warnings.length = 0;
+    host.warnings.length = 0;
     await resumeLog(db);
     await assert.rejects(db.watch({ from: startTs }).next(), /watch: malformed data in region \d+/);
-    await world.sleep(12_000);
+    await host.sleep(12_000);
     const { checkpoint, errors } = must((await logTasks(db))[0], 'the task');
     assert.equal(checkpoint, startTs);
     assert.match(errors[0]?.message ?? '', /^region \d+: /);
-    assert.equal(world.warnings.length, 2, world.warnings.join('\n'));
+    assert.equal(host.warnings.length, 2, host.warnings.join('\n'));
     await db.raw.put(valueKey, long);
     await flushLog(db);
     assert.deepEqual(await loggedKeys(log.storage), ['long']);
-    assert.deepEqual(world.failures, []);
+    assert.deepEqual(host.failures, []);
   }));

@@ -9,7 +9,7 @@ import { RangeDeletionJournal } from '@tessera/pd-client';
 import { PD } from '@tessera/proto/pdpb';
 import { pairsAt } from '../support/history.ts';
 import { makeKeyspace } from '../support/keyspaces.ts';
-import { nextChanges, VirtualWorld } from '../support/virtual-database.ts';
+import { nextChanges, VirtualHost } from '../support/virtual-database.ts';
 
 const LONG = 'x'.repeat(300);
 
@@ -18,14 +18,17 @@ function put(db: Client, ...keys: string[]): Promise<unknown> {
 }
 
 async function split(db: Client, key: string): Promise<void> {
-  await db.pd.call(PD.SplitRegions, { splitKeys: [encodeBytes(db.world.withPrefix(utf8(key), false))], retryLimit: 3 });
+  await db.pd.call(PD.SplitRegions, {
+    splitKeys: [encodeBytes(db.context.withPrefix(utf8(key), false))],
+    retryLimit: 3,
+  });
 }
 
 for (const apiVersion of [1, 2] as const) {
   test(`range deletion: incremental backups, the log and watches carry it in API V${apiVersion}`, () =>
-    VirtualWorld.run(async (world) => {
-      let db = await world.open('source', { apiVersion });
-      const [log, full, increment] = [world.storage('log'), world.storage('full'), world.storage('increment')];
+    VirtualHost.run(async (host) => {
+      let db = await host.open('source', { apiVersion });
+      const [log, full, increment] = [host.storage('log'), host.storage('full'), host.storage('increment')];
       await put(db, 'a', 'user/1', 'user/7!', 'z');
       await split(db, 'user/5');
       await startLog(db, { ...log, name: 'all' });
@@ -40,12 +43,12 @@ for (const apiVersion of [1, 2] as const) {
       const expected = ['gap user/5..user0', 'user/9=v'];
       assert.deepEqual(await nextChanges(watch, 2), expected);
       await db.close();
-      db = await world.open('source', { apiVersion });
+      db = await host.open('source', { apiVersion });
       assert.deepEqual(await nextChanges(db.watch({ from: token, start: 'user/5' }), 2), expected);
 
       const named = /range deletion of \["[^"]*user\/5?", "[^"]*user(\/5|0)"\) at .* destroyed all earlier versions/;
       await assert.rejects(flashback(db, { version: before.ts }), named);
-      await assert.rejects(backup(db, { ...world.storage('past'), ts: before.ts }), named);
+      await assert.rejects(backup(db, { ...host.storage('past'), ts: before.ts }), named);
       const after = await pairsAt(db);
       assert.equal(after.length, 5);
       await backup(db, { ...increment, since });
@@ -53,14 +56,14 @@ for (const apiVersion of [1, 2] as const) {
       await truncateLog(log.storage, since);
 
       // In API V2, each chain is restored into another keyspace of one cluster.
-      const shared = apiVersion === 2 ? await world.open('target', { apiVersion }) : undefined;
+      const shared = apiVersion === 2 ? await host.open('target', { apiVersion }) : undefined;
       const chains = [
         { chain: { backups: [full, increment] }, pairs: after },
         { chain: { backups: [full], log }, pairs: after },
         { chain: { backups: [full], log, to: before.ts }, pairs: before.pairs },
       ];
       for (const [i, { chain, pairs }] of chains.entries()) {
-        await using target = await (shared ? makeKeyspace(shared, `copy${i}`) : world.open(`target${i}`));
+        await using target = await (shared ? makeKeyspace(shared, `copy${i}`) : host.open(`target${i}`));
         await restoreChain(target, chain);
         assert.deepEqual(await pairsAt(target), pairs, `chain ${i}`);
       }
@@ -68,9 +71,9 @@ for (const apiVersion of [1, 2] as const) {
 }
 
 test('range deletion: raw keys of API V2 stay deleted in a log restore, and a watch reports the gap', () =>
-  VirtualWorld.run(async (world) => {
-    const db = await world.open('source', { apiVersion: 2 });
-    const [log, full] = [world.storage('log'), world.storage('full')];
+  VirtualHost.run(async (host) => {
+    const db = await host.open('source', { apiVersion: 2 });
+    const [log, full] = [host.storage('log'), host.storage('full')];
     await startLog(db, { ...log, name: 'all' });
     for (const key of ['a1', 'b1', 'c1']) await db.raw.put(key, 'v');
     await db.raw.deleteRange('a', 'b');
@@ -82,7 +85,7 @@ test('range deletion: raw keys of API V2 stay deleted in a log restore, and a wa
     await db.raw.put('b3', 'v');
     assert.deepEqual(await nextChanges(watch, 3), ['b2=v', 'gap b..c', 'b3=v']);
     await flushLog(db);
-    const target = await world.open('target', { apiVersion: 2 });
+    const target = await host.open('target', { apiVersion: 2 });
     await restoreChain(target, { backups: [full], log });
     const keys: string[] = [];
     for await (const { key } of target.raw.scan({})) keys.push(fromUtf8(key));
@@ -90,14 +93,14 @@ test('range deletion: raw keys of API V2 stay deleted in a log restore, and a wa
   }));
 
 test('range deletion: a log restore fails before it writes if changes were lost or the outcome is unknown', () =>
-  VirtualWorld.run(async (world) => {
-    const [db, target] = [await world.open('source'), await world.open('target')];
-    const [log, full] = [world.storage('log'), world.storage('full')];
+  VirtualHost.run(async (host) => {
+    const [db, target] = [await host.open('source'), await host.open('target')];
+    const [log, full] = [host.storage('log'), host.storage('full')];
     await put(db, 'a', 'm1', 'x1');
     await startLog(db, { ...log, name: 'all' });
     await backup(db, full);
     await pauseLog(db);
-    await world.sleep(500);
+    await host.sleep(500);
     await put(db, 'm2');
     const unlogged = await db.pd.getTimestamp();
     await db.deleteRange('m', 'n');
@@ -106,7 +109,7 @@ test('range deletion: a log restore fails before it writes if changes were lost 
     const ts = await db.pd.getTimestamp();
     const intent = { startKey: utf8('x'), endKey: utf8('y'), ts, endTs: ts + 9n, loggedTs: ts, completed: false };
     await new RangeDeletionJournal(db.pd).put(intent);
-    await world.sleep(500);
+    await host.sleep(500);
     await flushLog(db);
     const chain = { backups: [full], log };
     await assert.rejects(restoreChain(target, { ...chain, to: unlogged }), /\["m", "n"\).*had not stored yet/);
@@ -119,9 +122,9 @@ test('range deletion: a log restore fails before it writes if changes were lost 
   }));
 
 test('range deletion: with concurrent writers, the log restores exactly the versions that survived', () =>
-  VirtualWorld.run(async (world) => {
-    const db = await world.open('source');
-    const [log, full] = [world.storage('log'), world.storage('full')];
+  VirtualHost.run(async (host) => {
+    const db = await host.open('source');
+    const [log, full] = [host.storage('log'), host.storage('full')];
     await startLog(db, { ...log, name: 'all' });
     await backup(db, full);
     await flushLog(db);
@@ -139,7 +142,7 @@ test('range deletion: with concurrent writers, the log restores exactly the vers
     isDeleting = false;
     await Promise.all(writers);
     await flushLog(db);
-    const target = await world.open('target');
+    const target = await host.open('target');
     await restoreChain(target, { backups: [full], log });
     assert.deepEqual(await pairsAt(target), await pairsAt(db));
   }));

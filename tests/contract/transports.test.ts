@@ -18,7 +18,7 @@ import {
 import { encodeBytes } from '@tessera/codec';
 import type { EmbeddedOptions } from '@tessera/embedded';
 import { PD } from '@tessera/proto/pdpb';
-import { VirtualWorld } from '../support/virtual-database.ts';
+import { VirtualHost } from '../support/virtual-database.ts';
 import { collect, recordHistory } from './transport-history.ts';
 
 const TRANSPORTS = ['direct', 'grpc'] as const;
@@ -42,10 +42,10 @@ for (const transport of TRANSPORTS) {
   const contract = (
     title: string,
     options: EmbeddedOptions,
-    check: (db: Client, world: VirtualWorld) => Promise<void>,
+    check: (db: Client, host: VirtualHost) => Promise<void>,
   ): void => {
     test(`${transport} transport: ${title}`, () =>
-      VirtualWorld.run(async (world) => check(await world.open('db', { transport, ...options }), world)));
+      VirtualHost.run(async (host) => check(await host.open('db', { transport, ...options }), host)));
   };
 
   contract('arguments and results belong to the application', {}, async (db) => {
@@ -152,7 +152,7 @@ for (const transport of TRANSPORTS) {
     assert.equal((await (await db.snapshot(ts + 2n ** 64n)).get(keyOf(0)))?.length, 1000);
   });
 
-  contract('aborting and closing settle pending calls', { maxInFlight: 4 }, async (db, world) => {
+  contract('aborting and closing settle pending calls', { maxInFlight: 4 }, async (db, host) => {
     await db.raw.put('a', 'acknowledged');
     await assert.rejects(db.raw.get('a', { signal: AbortSignal.abort() }), AbortedError);
     await assert.rejects(db.snapshot(undefined, { signal: AbortSignal.abort() }), AbortedError);
@@ -165,7 +165,7 @@ for (const transport of TRANSPORTS) {
     assert.deepEqual(await Promise.all(puts), [...Array(4).fill(UndeterminedError), OverloadedError]);
     await assert.rejects(db.raw.get('a'), ClosedError);
     await assert.rejects(db.begin(), ClosedError);
-    const reopened = await world.open('db', { transport });
+    const reopened = await host.open('db', { transport });
     assert.equal(fromUtf8(must(await reopened.raw.get('a'), 'a value')), 'acknowledged');
   });
 
@@ -180,13 +180,13 @@ for (const transport of TRANSPORTS) {
     assert.equal(db.inFlight, 0);
   });
 
-  contract('timestamps increase, also after reopening', {}, async (db, world) => {
+  contract('timestamps increase, also after reopening', {}, async (db, host) => {
     const timestamps = await Promise.all(Array.from({ length: 1100 }, () => db.pd.getTimestamp()));
     // The persisted window of the oracle ends, so the next timestamp has to wait for a write.
-    await world.sleep(10_000);
+    await host.sleep(10_000);
     timestamps.push((await db.snapshot()).ts);
     await db.close();
-    timestamps.push((await (await world.open('db', { transport })).snapshot()).ts);
+    timestamps.push((await (await host.open('db', { transport })).snapshot()).ts);
     assert.ok(timestamps.every((ts, i) => i === 0 || ts > must(timestamps[i - 1], 'a timestamp')));
   });
 }
@@ -195,10 +195,10 @@ describe('transports: random histories give the same results', () => {
   const [first = 1, last = first] = (process.env['TRANSPORT_SEEDS'] ?? '1-2').split('-').map(Number);
   for (let seed = first; seed <= last; seed++) {
     test(`seed ${seed}`, () =>
-      VirtualWorld.run(async (world) => {
+      VirtualHost.run(async (host) => {
         const records: string[][] = [];
         for (const transport of TRANSPORTS) {
-          const db = await world.open(transport, { transport, apiVersion: seed % 2 === 0 ? 2 : 1 });
+          const db = await host.open(transport, { transport, apiVersion: seed % 2 === 0 ? 2 : 1 });
           records.push(await recordHistory(db, seed, 150));
           if (seed % 2 === 1) await split(db, 'u/150');
           records.push(await recordHistory(db, seed + 1e6, 100));

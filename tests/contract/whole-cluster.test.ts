@@ -37,11 +37,11 @@ async function collect(client: Client, keyspaceId?: number): Promise<bigint> {
   return (await client.gc({ safePoint, ...(keyspaceId !== undefined && { keyspaceId }) })).safePoint;
 }
 
-async function countVersions({ pd, world }: Client, userKey: string): Promise<number | undefined> {
-  const key = world.withPrefix(utf8(userKey), false);
+async function countVersions({ pd, context: clientContext }: Client, userKey: string): Promise<number | undefined> {
+  const key = clientContext.withPrefix(utf8(userKey), false);
   const { region, leader } = (await pd.getRegion(encodeBytes(key))) ?? {};
   const context = { regionId: region?.id, regionEpoch: region?.regionEpoch, peer: leader, apiVersion: 2 };
-  const store = new GrpcClient({ ...world.env, host: '127.0.0.1', port: 20160 });
+  const store = new GrpcClient({ ...clientContext.env, host: '127.0.0.1', port: 20160 });
   return (await store.unary(Tikv.MvccGetByKey, { context, key }).finally(() => store.close())).info?.writes.length;
 }
 
@@ -73,7 +73,7 @@ for (const hasFilter of [true, false]) {
       for (const client of all) await put(client, 'k', 'new');
       const versions = (): Promise<unknown> =>
         cluster.compact().then(() => Promise.all(all.map((one) => countVersions(one, 'k'))));
-      await collect(fast, fast.world.keyspaceId);
+      await collect(fast, fast.context.keyspaceId);
       assert.deepEqual(await versions(), [2, 1, 2]);
       await assert.rejects(get(fast, 'k', ts), SnapshotTooOldError);
       await assert.rejects(backup(cluster.plainClient, { ...simulation.newLocation('b'), ts }), /too old/);
@@ -86,7 +86,7 @@ for (const hasFilter of [true, false]) {
       await requestPd(shared, 'PATCH', '/pd/api/v2/keyspaces/shop/config', { config: OWN_GC });
       await assert.rejects(get(shared, 'k', ts), SnapshotTooOldError);
       const { startTs } = await startLog(cluster.plainClient, { ...simulation.newLocation('log'), name: 'log' });
-      assert.equal(await collect(fast, fast.world.keyspaceId), startTs);
+      assert.equal(await collect(fast, fast.context.keyspaceId), startTs);
     }));
 }
 
@@ -109,7 +109,7 @@ test('gc: a PD without GC states rejects the GC of one keyspace, and its safe po
   simulate(async (_, open) => {
     using _methods = withoutMethods(MISSING_METHODS['8.5']);
     const own = await createKeyspace(await open('V2'), 'own', OWN_GC);
-    await assert.rejects(collect(own, own.world.keyspaceId), /PD lacks the method GetGCState/);
+    await assert.rejects(collect(own, own.context.keyspaceId), /PD lacks the method GetGCState/);
     assert.equal(await own.pd.getGcSafePoint(), 0n);
   }));
 
@@ -118,7 +118,7 @@ test('UnsafeDestroyRange: a deletion that cannot be recorded fails in the field 
     const client = (await open('V1')).client();
     await put(client, 'k', 'stays');
     using _methods = withoutMethods('/Put');
-    const store = new GrpcClient({ ...client.world.env, host: '127.0.0.1', port: 20160 });
+    const store = new GrpcClient({ ...client.context.env, host: '127.0.0.1', port: 20160 });
     const { error } = await store
       .unary(Tikv.UnsafeDestroyRange, { startKey: utf8('a'), endKey: utf8('z') })
       .finally(() => store.close());

@@ -13,7 +13,7 @@ import { expectContents, expectNoStray, heldOf, SCENARIOS, type Scenario, Subjec
 
 type Code = 'ENOSPC' | 'EIO' | 'EMFILE' | 'EROFS';
 const CODES: readonly Code[] = ['ENOSPC', 'EMFILE', 'EROFS', 'EIO'];
-const codeAt = (turn: number): Code => CODES[turn % CODES.length] as Code;
+const codeAt = (round: number): Code => CODES[round % CODES.length] as Code;
 
 /** With `TESSERA_CRASH_SEEDS=4`, every operation is tried with every error. */
 const SEEDS = Number(process.env['TESSERA_CRASH_SEEDS'] ?? 1);

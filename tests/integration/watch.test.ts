@@ -18,7 +18,7 @@ test('watch: no change is missed or duplicated across a store crash, or when res
   const cluster = await Cluster.start({ directory, stores: 3 });
   await cluster.replicated(3, 60_000);
   await using client = await connect({ pdEndpoints: [cluster.pd.address], timeoutMs: 60_000 });
-  const told: string[] = [];
+  const delivered: string[] = [];
   let token: string | undefined;
   const follow = async (count: number): Promise<void> => {
     const watch = client.watch({ prefix: 'n/', ...(token === undefined ? {} : { from: token }) });
@@ -26,9 +26,9 @@ test('watch: no change is missed or duplicated across a store crash, or when res
     begun.resolve();
     for await (const change of watch) {
       assert.ok(change.kind !== 'gap');
-      told.push(Buffer.from(change.key).toString());
+      delivered.push(Buffer.from(change.key).toString());
       token = watch.token;
-      if (told.length === count) break;
+      if (delivered.length === count) break;
     }
   };
   let begun = Promise.withResolvers<void>();
@@ -45,7 +45,7 @@ test('watch: no change is missed or duplicated across a store crash, or when res
   await first;
   begun = Promise.withResolvers<void>();
   await follow(60);
-  assert.deepEqual(told, keys);
+  assert.deepEqual(delivered, keys);
   const line = ['ctl', '--pd', cluster.pd.address, '--json', 'watch', '--prefix', 'n/5', '--from', '1', '--count', '1'];
   const { code, out, err } = await run(line);
   assert.equal(code, 0, err);

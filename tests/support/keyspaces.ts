@@ -7,7 +7,7 @@ import { type Client, connect } from '@tessera/client';
 const PD = '127.0.0.1:2379';
 
 export async function makeKeyspace(db: Client, name: string): Promise<Client> {
-  const { env } = db.world;
+  const { env } = db.context;
   const body = utf8(JSON.stringify({ name }));
   const url = `http://${PD}/pd/api/v2/keyspaces`;
   const made = await env.network.request(url, { method: 'POST', body, timeoutMs: 60_000 });

@@ -11,26 +11,26 @@ import { Tikv } from '@tessera/proto/tikvpb';
 const ATTEMPTS_MAX = 200;
 
 async function atLeader<R extends { readonly regionError: unknown }>(
-  { pd, world }: Client,
+  { pd, context: clientContext }: Client,
   userKey: string,
   send: (store: GrpcClient, context: ContextInit, key: Uint8Array) => Promise<R>,
 ): Promise<R> {
-  const key = world.withPrefix(utf8(userKey), false);
+  const key = clientContext.withPrefix(utf8(userKey), false);
   for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
     const { region, leader } = (await pd.getRegion(encodeBytes(key))) ?? {};
     if (leader !== undefined) {
       const port = Number((await pd.getStore(leader.storeId)).store.address.split(':')[1]);
-      const store = new GrpcClient({ ...world.env, host: '127.0.0.1', port });
+      const store = new GrpcClient({ ...clientContext.env, host: '127.0.0.1', port });
       const context = {
         regionId: region?.id,
         regionEpoch: region?.regionEpoch,
         peer: leader,
-        apiVersion: world.apiVersion,
+        apiVersion: clientContext.apiVersion,
       };
       const response = await send(store, context, key).finally(() => store.close());
       if (response.regionError === undefined) return response;
     }
-    await sleep(world.env.clock, 100);
+    await sleep(clientContext.env.clock, 100);
   }
   assert.fail(`the region of ${userKey} is unavailable`);
 }
@@ -44,7 +44,7 @@ export async function prewrite(
   value: string,
   lockTtl: number,
 ): Promise<boolean> {
-  const primaryLock = client.world.withPrefix(utf8(primary), false);
+  const primaryLock = client.context.withPrefix(utf8(primary), false);
   const { errors } = await atLeader(client, userKey, (store, context, key) =>
     store.unary(Tikv.KvPrewrite, {
       context,

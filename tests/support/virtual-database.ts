@@ -6,7 +6,7 @@ import { sleep } from '@tessera/env';
 import { createMemoryEnv, ManualClock, withTime } from '@tessera/env/memory';
 import { openStorage, storageOf } from '@tessera/external-storage';
 
-export class VirtualWorld {
+export class VirtualHost {
   /** The messages of all warnings and errors. */
   readonly warnings: string[] = [];
   /** The errors with which stores have stopped. */
@@ -21,10 +21,10 @@ export class VirtualWorld {
   readonly #open: Client[] = [];
 
   /** Runs `work` while time passes, and then closes all databases. */
-  static run(work: (world: VirtualWorld) => Promise<void>): Promise<void> {
-    const world = new VirtualWorld();
-    const closeAll = (): Promise<unknown> => Promise.all(world.#open.map((db) => db.close()));
-    return withTime(world.#clock, work(world).finally(closeAll), 100);
+  static run(work: (host: VirtualHost) => Promise<void>): Promise<void> {
+    const host = new VirtualHost();
+    const closeAll = (): Promise<unknown> => Promise.all(host.#open.map((db) => db.close()));
+    return withTime(host.#clock, work(host).finally(closeAll), 100);
   }
 
   async open(name: string, options: EmbeddedOptions = {}): Promise<Client> {

@@ -153,10 +153,10 @@ async function bun(): Promise<void> {
   passes([executable], 'embedded.mjs');
   // Each runtime excludes the other, and takes over after the other is killed.
   const directory = emptyDirectory();
-  const turns = [executable, process.execPath, executable];
-  for (const [turn, holder] of turns.entries()) {
+  const holders = [executable, process.execPath, executable];
+  for (const [position, holder] of holders.entries()) {
     await using held = await start(holder, ['holder.mjs', directory], /^holding (\d+)$/m, 'SIGKILL');
-    assert.equal(held.match, String(turn + 1));
+    assert.equal(held.match, String(position + 1));
     const other = holder === executable ? process.execPath : executable;
     assert.equal(run([other, 'holder.mjs', directory]), 'Embedded:Locked');
   }

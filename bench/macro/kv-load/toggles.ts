@@ -22,12 +22,12 @@ export const PROFILES_TIMES = 60;
  * Short enough that a slowdown of the machine affects adjacent intervals alike, and long enough for hundreds of
  * operations.
  */
-export const TURN_MS = 20;
+export const ROUND_MS = 20;
 /** An interval is extended until it has this many operations, which matters on a busy machine. */
-const TURN_OPERATIONS_MIN = 100;
+const ROUND_OPERATIONS_MIN = 100;
 
 /** CPU microseconds per operation in each interval. They are finally written to the file that `BENCH_TURNS` names. */
-export interface Turns {
+export interface Rounds {
   readonly with: number[];
   readonly without: number[];
 }
@@ -43,7 +43,7 @@ type End = () => Promise<void>;
  * Switches execution details in responses on and off from inside the store, because no external process could switch
  * this often. It uses the store's own command tables.
  */
-async function detailsByTurns(): Promise<End> {
+async function detailsByRound(): Promise<End> {
   const file = join(ROOT, 'packages/store/src/core/rpc/txn-commands.ts');
   const { TXN_COMMANDS = {}, TXN_BATCH_COMMANDS = {} } = (await import(file)) as Tables;
   const commands = [...Object.values(TXN_COMMANDS), ...Object.values(TXN_BATCH_COMMANDS)];
@@ -56,26 +56,26 @@ async function detailsByTurns(): Promise<End> {
       run(...parts);
     };
   }
-  const turns: Turns = { with: [], without: [] };
-  let turn = 0;
+  const rounds: Rounds = { with: [], without: [] };
+  let round = 0;
   let beganUs = exactCpuUsOf(process.pid);
   const timer = setInterval(() => {
-    if (operations < TURN_OPERATIONS_MIN) return;
+    if (operations < ROUND_OPERATIONS_MIN) return;
     const usedUs = exactCpuUsOf(process.pid) - beganUs;
     // The machine may be warmer or colder for the first interval, so the order is: with, without, without, with.
-    const wasWith = turn % 4 === 0 || turn % 4 === 3;
-    turns[wasWith ? 'with' : 'without'].push(usedUs / operations);
-    turn++;
-    const isWith = turn % 4 === 0 || turn % 4 === 3;
+    const wasWith = round % 4 === 0 || round % 4 === 3;
+    rounds[wasWith ? 'with' : 'without'].push(usedUs / operations);
+    round++;
+    const isWith = round % 4 === 0 || round % 4 === 3;
     for (const [i, command] of commands.entries()) command.details = isWith ? usual[i]?.details : undefined;
     operations = 0;
     beganUs = exactCpuUsOf(process.pid);
-  }, TURN_MS);
+  }, ROUND_MS);
   return async () => {
     clearInterval(timer);
     for (const [i, command] of commands.entries()) Object.assign(command, usual[i]);
     const path = process.env['BENCH_TURNS'] ?? '';
-    writeFileSync(`${path}.new`, JSON.stringify(turns));
+    writeFileSync(`${path}.new`, JSON.stringify(rounds));
     renameSync(`${path}.new`, path);
   };
 }
@@ -120,7 +120,7 @@ async function withProfiles(): Promise<End> {
 }
 
 const BEGIN: Readonly<Record<Measured, () => Promise<End>>> = {
-  details: detailsByTurns,
+  details: detailsByRound,
   profiles: withProfiles,
 };
 

@@ -27,7 +27,7 @@ export interface FilledOurs {
   readonly peakRssMib: number;
 }
 
-const TURN_BATCHES = 20;
+const ROUND_BATCHES = 20;
 const PROGRESS_STEPS = 10;
 const WARM_UP_KEYS = 1_000_000;
 /** Small, so that each helper thread has flushed and compacted several times. */
@@ -94,7 +94,7 @@ async function fill(engine: LsmEngine, keys: number): Promise<number[]> {
     const start = performance.now();
     engine.write(batch);
     batchMs.push(performance.now() - start);
-    if ((i / FILL_BATCH) % TURN_BATCHES === 0) {
+    if ((i / FILL_BATCH) % ROUND_BATCHES === 0) {
       await new Promise((resolve) => setImmediate(resolve));
       while (engine.signals().immutableMemtables > 4) await setTimeout(1);
     }

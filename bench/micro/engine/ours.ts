@@ -6,7 +6,7 @@ import { createNodeEnv } from '@tessera/env/node';
 import { keyOf, type Shape } from './shape.ts';
 import type { Subject, SubjectOptions } from './subject.ts';
 
-const GETS_A_TURN = 32;
+const GETS_PER_ROUND = 32;
 
 export class Ours implements Subject {
   readonly #batch = new WriteBatch(64 * 1024);
@@ -58,7 +58,7 @@ export class Ours implements Subject {
 
   get(number: number, last?: number): boolean | Promise<boolean> {
     // As in a store, the reads of one event-loop iteration share a snapshot.
-    if (++this.#gets % GETS_A_TURN === 0) this.#drop();
+    if (++this.#gets % GETS_PER_ROUND === 0) this.#drop();
     const snapshot = this.#read();
     return runRead(this.#engine, snapshot, () => snapshot.get(CF.default, keyOf(number, last)) !== undefined);
   }

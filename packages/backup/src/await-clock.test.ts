@@ -8,7 +8,7 @@ import { awaitClock } from './await-clock.ts';
 test('cluster clock: waits for a backup that is seconds ahead, and rejects one that is far ahead', async () => {
   const clock = new ManualClock(1_000_000);
   const pd = { getTimestamp: async () => composeTimestamp(clock.wallMs(), 0) };
-  const client = { pd, world: { env: { clock } } } as unknown as Client;
+  const client = { pd, context: { env: { clock } } } as unknown as Client;
   let done = false;
   const waiting = awaitClock(client, composeTimestamp(clock.wallMs() + 3000, 7)).then(() => (done = true));
   for (let i = 0; i < 30; i++) await undefined;

@@ -17,6 +17,6 @@ export async function awaitClock(client: Client, ts: bigint): Promise<void> {
       const text = `the cluster's clock is ${Math.round(behindMs / 1000)} s behind the backup: advance it with "tessera ctl reset-ts ${ts}"`;
       throw new BackupError('Backup:Refused', text);
     }
-    await sleep(client.world.env.clock, behindMs + 1);
+    await sleep(client.context.env.clock, behindMs + 1);
   }
 }

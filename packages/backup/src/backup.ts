@@ -97,7 +97,7 @@ type Scope = 'cluster' | 'nested' | 'partial';
 
 export async function backup(client: Client, options: BackupOptions): Promise<BackupResult> {
   const apiVersion = await checkApiVersion(client);
-  const { keyspaceId = DEFAULT_KEYSPACE_ID } = client.world;
+  const { keyspaceId = DEFAULT_KEYSPACE_ID } = client.context;
   if (options.raw === undefined && options.range === undefined && keyspaceId === DEFAULT_KEYSPACE_ID) {
     return await run(client.inKeyspace(undefined), { ...options, apiVersion: apiVersion === 2 ? 2 : 0 }, 'cluster');
   }
@@ -145,7 +145,7 @@ class Backup {
     this.#scope = scope;
     this.#cluster = cluster;
     this.#options = options;
-    this.#apiVersion = options.apiVersion ?? cluster.client.world.apiVersion;
+    this.#apiVersion = options.apiVersion ?? cluster.client.context.apiVersion;
     this.#done = new Checkpoints(options, cluster.clock, () => this.#meta());
   }
 
@@ -224,7 +224,7 @@ class Backup {
     const inventory = await readInventory(client);
     const { metadata, failure } = await readMetadata(client, signal);
     if (this.#scope === 'partial') {
-      const { keyspaceId } = client.world;
+      const { keyspaceId } = client.context;
       const isOwn = (set: DataSet): boolean => set.keyspace?.id === keyspaceId;
       const sets = await findOmittedKeys(client, inventory, (set) => isOwn(set) && set.isRaw === raw, signal);
       return {
@@ -259,7 +259,7 @@ class Backup {
 
   #range(): KeyRange {
     const { range, raw = false } = this.#options;
-    return range ?? this.#cluster.client.world.range(raw);
+    return range ?? this.#cluster.client.context.range(raw);
   }
 
   /** Chooses the timestamp. Returns true if the destination holds an interrupted backup that is resumed. */

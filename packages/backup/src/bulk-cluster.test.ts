@@ -6,7 +6,7 @@ import { GrpcError, Status } from '@tessera/grpc';
 import { BulkCluster, Retry } from './bulk-cluster.ts';
 
 test('bulk operations: fail on the first response from a store that is too old or that rejects the user', async () => {
-  const cluster = new BulkCluster({ world: { env: { clock: new ManualClock(0) } } } as unknown as Client);
+  const cluster = new BulkCluster({ context: { env: { clock: new ManualClock(0) } } } as unknown as Client);
   const answers = [
     [new GrpcError(Status.UNIMPLEMENTED, 'unknown service'), /not saved: a store runs a release .* upgrade it first/],
     [new GrpcError(Status.PERMISSION_DENIED, 'no role'), /not saved: no role/],

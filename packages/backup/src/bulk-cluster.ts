@@ -32,13 +32,13 @@ export class BulkCluster {
 
   constructor(client: Client, waitLimitMs = WAIT_LIMIT_MS) {
     this.client = client;
-    this.clock = client.world.env.clock;
+    this.clock = client.context.env.clock;
     this.#waitLimitMs = waitLimitMs;
   }
 
   /** Converts a key to the form of a region boundary. Boundaries are encoded keys, except for raw keys in API V1. */
   border(key: Uint8Array, isRaw: boolean): Uint8Array {
-    return key.length === 0 || (isRaw && this.client.world.apiVersion !== 2) ? key : encodeBytes(key);
+    return key.length === 0 || (isRaw && this.client.context.apiVersion !== 2) ? key : encodeBytes(key);
   }
 
   store(storeId: number): Promise<GrpcClient> {
@@ -51,7 +51,7 @@ export class BulkCluster {
   }
 
   async #open(storeId: number): Promise<GrpcClient> {
-    const { env, credentials } = this.client.world;
+    const { env, credentials } = this.client.context;
     const { store } = await this.client.pd.getStore(storeId);
     const endpoint = parseEndpoint(store.address);
     if (endpoint === undefined)
@@ -62,7 +62,7 @@ export class BulkCluster {
   }
 
   /** Drops the connection to a store that did not respond, because its address may have changed. */
-  doubt(storeId: number): void {
+  suspect(storeId: number): void {
     const known = this.#stores.get(storeId);
     this.#stores.delete(storeId);
     void known?.then((client) => client.close()).catch(() => {});
@@ -108,7 +108,7 @@ export class BulkCluster {
     const parts: KeyRange[] = [];
     let { startKey } = range;
     for (const region of await this.regions(this.border(startKey, isRaw), this.border(range.endKey, isRaw))) {
-      const endKey = this.client.world.keyOfBoundary(region.endKey, isRaw);
+      const endKey = this.client.context.keyOfBoundary(region.endKey, isRaw);
       if (!isBeforeEnd(endKey, range.endKey)) break;
       // This is the last region, or a region of raw keys that has no room for a transactional key.
       if (compareBytes(endKey, startKey) <= 0) continue;

@@ -34,7 +34,7 @@ export async function isPristine(client: Client, isRaw: boolean, ranges: readonl
 /** The range must have no live keys, so that everything an incremental backup finds in it is a deletion. */
 async function hasDeletions(client: Client, range: KeyRange, raw: boolean): Promise<boolean> {
   // Deleting a raw key in API V1 leaves no record.
-  if (raw && client.world.apiVersion !== 2) return false;
+  if (raw && client.context.apiVersion !== 2) return false;
   return (await dryRun(client, range, { raw, since: 1n, ts: await client.pd.getTimestamp() })).length > 0;
 }
 
@@ -42,7 +42,7 @@ async function hasKeys(client: Client, range: KeyRange, isRaw: boolean): Promise
   const bounds = { ...scanBoundsOf(client, range, isRaw), keyOnly: true };
   if (isRaw) {
     for await (const { key } of client.raw.scan(bounds))
-      if (client.world.apiVersion === 2 || !isVersionedKey(key)) return true;
+      if (client.context.apiVersion === 2 || !isVersionedKey(key)) return true;
     return false;
   }
   for await (const _ of (await client.snapshot()).scan({ ...bounds, limit: 1 })) return true;
@@ -55,9 +55,9 @@ export function scanBoundsOf(
   { startKey, endKey }: KeyRange,
   isRaw: boolean,
 ): { readonly start: Uint8Array; readonly end?: Uint8Array } {
-  const prefixBytes = client.world.prefix(isRaw).length;
+  const prefixBytes = client.context.prefix(isRaw).length;
   const start = startKey.subarray(prefixBytes);
-  const isOpen = endKey.length === 0 || equalBytes(endKey, client.world.range(isRaw).endKey);
+  const isOpen = endKey.length === 0 || equalBytes(endKey, client.context.range(isRaw).endKey);
   return isOpen ? { start } : { start, end: scanEndOf({ startKey, endKey }).subarray(prefixBytes) };
 }
 
@@ -68,7 +68,7 @@ export async function clearRanges(
   ranges: readonly KeyRange[],
   signal: AbortSignal | undefined,
 ): Promise<void> {
-  if (!isRaw || client.world.apiVersion === 2) {
+  if (!isRaw || client.context.apiVersion === 2) {
     const cluster = new BulkCluster(client);
     return await deleteRanges(cluster, ranges, isRaw, signal).finally(() => cluster.close());
   }

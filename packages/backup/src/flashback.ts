@@ -54,7 +54,8 @@ export async function flashback(client: Client, options: FlashbackOptions): Prom
     const result = await new Flashback(cluster, options).run();
     if (options.range !== undefined) return result;
     // The regions of an interrupted flashback reject reads, so the other keys can be listed only now.
-    const isCovered = (set: DataSet): boolean => !set.isRaw && overlapOf(set, client.world.range(false)) !== undefined;
+    const isCovered = (set: DataSet): boolean =>
+      !set.isRaw && overlapOf(set, client.context.range(false)) !== undefined;
     const warnings = warnOfOmitted(
       'were not reverted',
       await findOmittedKeys(client, await readInventory(client), isCovered),
@@ -96,7 +97,7 @@ class Flashback {
   constructor(cluster: BulkCluster, options: FlashbackOptions) {
     this.#cluster = cluster;
     this.#options = options;
-    this.#range = options.range ?? cluster.client.world.range(false);
+    this.#range = options.range ?? cluster.client.context.range(false);
   }
 
   async run(): Promise<FlashbackResult> {
@@ -165,7 +166,7 @@ class Flashback {
         async () => {
           const found = await this.#cluster.regionOf(from, false);
           if (found === undefined) throw new Retry('PD reports no leader for the region');
-          const keyOf = (border: Uint8Array): Uint8Array => client.world.keyOfBoundary(border, false);
+          const keyOf = (border: Uint8Array): Uint8Array => client.context.keyOfBoundary(border, false);
           const end = earlierEnd(keyOf(found.region.endKey), this.#range.endKey);
           const start = later(keyOf(found.region.startKey), this.#range.startKey);
           const { regionError, error } = await step(found, { startKey: start, endKey: end });
@@ -192,7 +193,7 @@ class Flashback {
   }
 
   #context({ region, leader }: LedRegion) {
-    const { apiVersion } = this.#cluster.client.world;
+    const { apiVersion } = this.#cluster.client.context;
     return { regionId: region.id, regionEpoch: region.regionEpoch, peer: leader, apiVersion };
   }
 
@@ -202,7 +203,7 @@ class Flashback {
       return (await store.unary(method as never, request as never, { timeoutMs: CALL_TIMEOUT_MS })) as R;
     } catch (error) {
       if (error instanceof BackupError) throw error;
-      this.#cluster.doubt(leader.storeId);
+      this.#cluster.suspect(leader.storeId);
       throw new Retry(error);
     }
   }

@@ -54,9 +54,9 @@ export class PairLoader {
     const { client } = this.#cluster;
     const isRaw = this.#options.raw === true;
     const own = sortedPairs(pairs);
-    const isPrefixed = client.world.prefix(isRaw).length > 0;
+    const isPrefixed = client.context.prefix(isRaw).length > 0;
     const sorted = isPrefixed
-      ? own.map(({ key, value }) => ({ key: client.world.withPrefix(key, isRaw), value }))
+      ? own.map(({ key, value }) => ({ key: client.context.withPrefix(key, isRaw), value }))
       : own;
     const [first, last] = [sorted[0], sorted.at(-1)];
     if (first === undefined || last === undefined) return;
@@ -99,19 +99,19 @@ export class PairLoader {
   /** Builds the SST files for the part of `sorted` that belongs to the region. */
   async #build(region: Region, uuid: Uint8Array, sorted: readonly Pair[], form: PairForm): Promise<BuiltTable[]> {
     const isRaw = form.kind === 'raw';
-    const { world } = this.#cluster.client;
-    const from = lowerBound(sorted, world.keyOfBoundary(region.startKey, isRaw));
+    const { context } = this.#cluster.client;
+    const from = lowerBound(sorted, context.keyOfBoundary(region.startKey, isRaw));
     const to =
-      region.endKey.length === 0 ? sorted.length : lowerBound(sorted, world.keyOfBoundary(region.endKey, isRaw));
+      region.endKey.length === 0 ? sorted.length : lowerBound(sorted, context.keyOfBoundary(region.endKey, isRaw));
     if (from >= to) return [];
     const bound = (at: number): Uint8Array => this.#cluster.border((sorted[at] as Pair).key, isRaw);
     const range = { start: bound(from), end: bound(to - 1) };
-    const apiVersion = isRaw ? API_VERSIONS[form.api] : world.apiVersion;
+    const apiVersion = isRaw ? API_VERSIONS[form.api] : context.apiVersion;
     this.#memory.free(this.#pieces);
-    const tables = await tablesOf(sorted, from, to, form, this.#memory, world.env.tasks);
+    const tables = await tablesOf(sorted, from, to, form, this.#memory, context.env.tasks);
     this.#pieces = tables.flatMap(({ pieces }) => pieces);
     return tables.map(({ pieces, cfName, crc32, sizeBytes, pairs, pairBytes }, i) => {
-      const own = i === 0 ? uuid : world.env.random.fill(new Uint8Array(uuid.length));
+      const own = i === 0 ? uuid : context.env.random.fill(new Uint8Array(uuid.length));
       const sums = { cfName, crc32, length: sizeBytes, totalKvs: pairs, totalBytes: pairBytes };
       return { pieces, meta: metaOf(region, own, { range, apiVersion, ...sums }) };
     });

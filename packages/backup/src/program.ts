@@ -185,7 +185,7 @@ export async function flashback(
   const { prefix = '', signal, onProgress: progress } = options;
   const version = timestampOf(to);
   return await withClient(db, (client) => {
-    const startKey = client.world.withPrefix(typeof prefix === 'string' ? utf8(prefix) : prefix, false);
+    const startKey = client.context.withPrefix(typeof prefix === 'string' ? utf8(prefix) : prefix, false);
     const range = prefix.length === 0 ? undefined : { startKey, endKey: prefixEnd(startKey) };
     return runFlashback(client, { version, range, signal, progress }).catch(rethrow);
   });

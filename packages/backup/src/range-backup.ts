@@ -103,7 +103,7 @@ export class RangeBackup {
         async () => {
           const found = await this.#cluster.regionOf(from, raw);
           if (found === undefined) throw new Retry('PD reports no leader for the region');
-          const regionEnd = this.#cluster.client.world.keyOfBoundary(found.region.endKey, raw);
+          const regionEnd = this.#cluster.client.context.keyOfBoundary(found.region.endKey, raw);
           const range = { startKey: from, endKey: earlierEnd(regionEnd, task.endKey) };
           return await this.#accept(await this.#send(found.leader.storeId, range, concurrency), range, task);
         },
@@ -140,11 +140,11 @@ export class RangeBackup {
         cipherInfo: cipher,
         compressionType: compress ? CompressionType.ZSTD : CompressionType.UNKNOWN,
         rateLimit: bytesPerSec === 0 ? 0 : Math.max(1, Math.floor(bytesPerSec / concurrency)),
-        dstApiVersion: apiVersion ?? client.world.apiVersion,
+        dstApiVersion: apiVersion ?? client.context.apiVersion,
       });
       stream.halfClose();
     }).catch((error) => {
-      this.#cluster.doubt(storeId);
+      this.#cluster.suspect(storeId);
       if (responses.length === 0) throw error;
     });
     return responses;
@@ -155,7 +155,7 @@ export class RangeBackup {
     let at = range.startKey;
     for (const { startKey, endKey, files, error, apiVersion } of responses) {
       if (error !== undefined) {
-        await this.#handle(error, this.#request.apiVersion ?? this.#cluster.client.world.apiVersion);
+        await this.#handle(error, this.#request.apiVersion ?? this.#cluster.client.context.apiVersion);
         break;
       }
       // The store may have continued after a part that failed.
@@ -186,7 +186,7 @@ export class RangeBackup {
     const keyspaceId = apiVersion === 2 ? keyspaceIdAt(key, 0) : -1;
     const client = this.#cluster.client.inKeyspace(keyspaceId < 0 ? undefined : keyspaceId);
     const snapshot = await client.snapshot(this.#request.ts);
-    await snapshot.get(client.world.withoutPrefix(key)).catch((error) => {
+    await snapshot.get(client.context.withoutPrefix(key)).catch((error) => {
       throw new Retry(`a lock blocks the backup: ${describeError(error)}`);
     });
   }

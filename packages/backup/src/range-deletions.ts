@@ -107,12 +107,17 @@ export async function deleteRanges(
 
 /** Returns the key up to which the range was deleted. */
 async function deleteInFirstRegion(cluster: BulkCluster, range: KeyRange, isRaw: boolean): Promise<Uint8Array> {
-  const { world } = cluster.client;
+  const { context: clientContext } = cluster.client;
   const found = await cluster.regionOf(range.startKey, isRaw);
   if (found === undefined) throw new Retry('PD reports no leader for the region');
   const { region, leader } = found;
-  const endKey = earlierEnd(world.keyOfBoundary(region.endKey, isRaw), range.endKey);
-  const context = { regionId: region.id, regionEpoch: region.regionEpoch, peer: leader, apiVersion: world.apiVersion };
+  const endKey = earlierEnd(clientContext.keyOfBoundary(region.endKey, isRaw), range.endKey);
+  const context = {
+    regionId: region.id,
+    regionEpoch: region.regionEpoch,
+    peer: leader,
+    apiVersion: clientContext.apiVersion,
+  };
   const request = { context, startKey: range.startKey, endKey };
   const options = { timeoutMs: DELETE_TIMEOUT_MS };
   const send = async () => {
@@ -122,7 +127,7 @@ async function deleteInFirstRegion(cluster: BulkCluster, range: KeyRange, isRaw:
       : store.unary(Tikv.KvDeleteRange, request, options));
   };
   const { regionError, error } = await send().catch((cause: unknown) => {
-    cluster.doubt(leader.storeId);
+    cluster.suspect(leader.storeId);
     throw new Retry(cause);
   });
   if (regionError !== undefined) throw new Retry(regionError.message);

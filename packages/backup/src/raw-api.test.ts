@@ -19,7 +19,7 @@ async function detect(config: object | undefined, recordedVersion: number): Prom
   };
   const cluster = {
     client: {
-      world: { apiVersion: 0, credentials: {}, env: { network: { request } } },
+      context: { apiVersion: 0, credentials: {}, env: { network: { request } } },
       pd: { getStore: async () => ({ store: { address: 'tikv:20160', statusAddress: 'tikv:20180' } }) },
     },
     regionAt: async () => ({ leader: { storeId: 4 } }),

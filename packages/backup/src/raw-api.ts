@@ -32,7 +32,7 @@ async function rawApiOf(client: Client): Promise<RawApi> {
 
 /** Like {@link rawApiOf}, with the connections of an existing `cluster`. */
 export async function readRawApi(cluster: BulkCluster): Promise<RawApi> {
-  if (cluster.client.world.apiVersion === 2) return 'V2';
+  if (cluster.client.context.apiVersion === 2) return 'V2';
   return await cluster.retrying('failed to read the storage.enable-ttl setting of the stores', async () => {
     // A store that leads a region is running, and is not a TiFlash node.
     const storeId = (await cluster.regionAt(new Uint8Array(0)))?.leader.storeId;
@@ -43,11 +43,11 @@ export async function readRawApi(cluster: BulkCluster): Promise<RawApi> {
 }
 
 /** Returns undefined if the store has no status port, or if that port is not reachable from here. */
-async function fromConfig({ world }: Client, store: Store): Promise<RawApi | undefined> {
+async function fromConfig({ context }: Client, store: Store): Promise<RawApi | undefined> {
   if (store.statusAddress === '') return undefined;
-  const options = { tls: world.credentials.tls, timeoutMs: TIMEOUT_MS };
+  const options = { tls: context.credentials.tls, timeoutMs: TIMEOUT_MS };
   try {
-    const { text } = await requestHttp(world.env.network, store.statusAddress, '/config?full=true', options);
+    const { text } = await requestHttp(context.env.network, store.statusAddress, '/config?full=true', options);
     const { server, storage }: StoreConfig = JSON.parse(text);
     // The default status address is a loopback address, at which another store may be listening on this machine.
     if ((server?.['advertise-addr'] || server?.addr || store.address) !== store.address) return undefined;
@@ -69,7 +69,7 @@ async function fromStoreInfo(cluster: BulkCluster, storeId: number): Promise<Raw
       throw new Error(`store ${storeId} did not report its API version`);
     return api;
   } catch (error) {
-    cluster.doubt(storeId);
+    cluster.suspect(storeId);
     throw new Retry(error);
   }
 }
@@ -100,7 +100,7 @@ export async function checkApiVersion(client: Client): Promise<1 | 2> {
   };
   const detect = (): Promise<1 | 2> => detectApiVersion(client).catch(retryIfUnavailable);
   const apiVersion = await cluster.retrying('failed to detect the API version of the stores', detect);
-  if (apiVersion === 2 || client.world.apiVersion !== 2) return apiVersion;
+  if (apiVersion === 2 || client.context.apiVersion !== 2) return apiVersion;
   throw new BackupError(
     'Backup:Refused',
     'the stores use API V1, which has no keyspaces: omit the API version and the keyspace',

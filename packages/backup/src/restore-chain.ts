@@ -62,10 +62,10 @@ export class ChainRestore {
   /** `client` belongs to the data set in the target. */
   constructor(client: Client, { chain, set, isEmpty }: PlanPart, options: RestoreOptions, role: ChainRole) {
     const { isRawKv, rawRanges } = chain.first.meta;
-    const prefix = client.world.prefix(isRawKv);
+    const prefix = client.context.prefix(isRawKv);
     const move = PrefixMove.of(chain.last.meta, prefix);
     const { startKey, endKey } =
-      set ?? (move ? { startKey: move.from, endKey: prefixEnd(move.from) } : client.world.range(isRawKv));
+      set ?? (move ? { startKey: move.from, endKey: prefixEnd(move.from) } : client.context.range(isRawKv));
     this.#client = client;
     this.#chain = chain;
     this.#options = options;
@@ -204,9 +204,9 @@ export class ChainRestore {
     if (this.#role.hasBase) return true;
     if (!this.#isPartial || !record.isFinished || this.#options.allowNonEmpty === true) return false;
     if (this.#chain.first.meta.isRawKv) return record.rawChecksum === (await this.#rawChecksum());
-    if (this.#client.world.apiVersion !== 2) return false;
+    if (this.#client.context.apiVersion !== 2) return false;
     const changes = { raw: false, since: record.newestTs, ts: await this.#client.pd.getTimestamp() };
-    return (await dryRun(this.#client, this.#client.world.range(false), changes)).length === 0;
+    return (await dryRun(this.#client, this.#client.context.range(false), changes)).length === 0;
   }
 
   #isSameSource(record: RestoreRecord): boolean {

@@ -77,7 +77,7 @@ function sumsOf(files: readonly File[]): Sums {
 async function compareRawKeys(client: Client, backup: ChainBackup, ranges: readonly KeyRange[]): Promise<void> {
   const { meta } = backup;
   const api = meta.apiVersion === 2 ? 'V2' : 'V1ttl';
-  const prefixBytes = client.world.prefix(true).length;
+  const prefixBytes = client.context.prefix(true).length;
   const mismatch = (key: Uint8Array, how: string): BackupError =>
     new BackupError('Backup:Failed', `checksum mismatch after the restore: key ${toHex(key)} (hex) ${how}. ${ADVICE}`);
   const scan = (async function* () {

@@ -48,7 +48,7 @@ export function restore(client: Client, options: Location & RestoreOptions): Pro
 export async function restoreChain(client: Client, options: ClusterRestoreOptions): Promise<RestoreResult> {
   await checkApiVersion(client);
   const target = await readInventory(client);
-  const own = target.keyspaces.find(({ id }) => id === client.world.keyspaceId);
+  const own = target.keyspaces.find(({ id }) => id === client.context.keyspaceId);
   const into = options.intoKeyspace === true || own?.id !== DEFAULT_KEYSPACE_ID ? own : undefined;
   const plan = await readPlan(options, into?.name);
   const { chain, set } = plan.parts[0];
@@ -157,7 +157,7 @@ class ClusterRestore {
     }
     // A backup from before 0.4.0 does not name its keyspace.
     const isUnnamed = set === undefined && this.#plan.apiVersion === 2;
-    return client.inKeyspace(isUnnamed ? (client.world.keyspaceId ?? DEFAULT_KEYSPACE_ID) : undefined);
+    return client.inKeyspace(isUnnamed ? (client.context.keyspaceId ?? DEFAULT_KEYSPACE_ID) : undefined);
   }
 
   async #check(part: PlanPart): Promise<void> {

@@ -67,14 +67,14 @@ export class BackupRestore {
   constructor(client: Client, whole: ChainBackup, options: RestoreOptions, slice?: Slice) {
     const backup = slice === undefined ? whole : narrowed(whole, slice);
     const { meta } = backup;
-    const prefixes = [client.world.prefix(meta.isRawKv), slice?.startKey ?? EMPTY_BYTES].filter(
+    const prefixes = [client.context.prefix(meta.isRawKv), slice?.startKey ?? EMPTY_BYTES].filter(
       ({ length }) => length > 0,
     );
     this.#checkpointName = [`restore/${client.clusterId}`, ...prefixes.map((prefix) => toHex(prefix))].join('-');
     this.#cluster = new BulkCluster(client);
     this.#backup = backup;
     this.#options = options;
-    this.#move = slice ? slice.move : PrefixMove.of(meta, client.world.prefix(meta.isRawKv));
+    this.#move = slice ? slice.move : PrefixMove.of(meta, client.context.prefix(meta.isRawKv));
     this.#loader = new SstLoader(this.#cluster, meta.isRawKv);
     this.#groups = this.#groupFiles();
   }
@@ -91,7 +91,7 @@ export class BackupRestore {
     let ranges = rawRanges.map((range) => this.#inTarget(range));
     // BR records no ranges for transactional keys.
     if (ranges.length === 0) {
-      const whole = this.#cluster.client.world.range(isRawKv);
+      const whole = this.#cluster.client.context.range(isRawKv);
       ranges = [first && last ? { startKey: first.startKey, endKey: last.endKey } : whole];
     }
     return wanted === undefined ? ranges : ranges.flatMap((range) => overlapOf(range, wanted) ?? []);

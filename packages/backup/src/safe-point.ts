@@ -68,12 +68,12 @@ export class SafePoint implements AsyncDisposable {
     // PD ignores a service safe point below the current minimum. If that is exactly `ts`, hold it there.
     if (announced === ts) announced = await update(ts);
     const collected = await pd.getGcSafePoint();
-    const { world } = this.#client;
+    const { context } = this.#client;
     const states = await keyspaceGcStates(pd);
-    let safePoint = states.has(world.keyspaceId ?? -1) ? 0n : laterTs(announced, collected);
+    let safePoint = states.has(context.keyspaceId ?? -1) ? 0n : laterTs(announced, collected);
     for (const [id, { txnSafePoint }] of states) {
       const startKey = keyspacePrefix('txn', id);
-      if (!overlapOf({ startKey, endKey: prefixEnd(startKey) }, this.#options.range ?? world.range(false))) continue;
+      if (!overlapOf({ startKey, endKey: prefixEnd(startKey) }, this.#options.range ?? context.range(false))) continue;
       safePoint = laterTs(safePoint, txnSafePoint);
       if (safePoint > ts) break;
       this.#keyspaces.add(id);
@@ -94,7 +94,7 @@ export class SafePoint implements AsyncDisposable {
 
   #arm(): void {
     if (this.#isOver) return;
-    this.#timer = this.#client.world.env.clock.setTimer(RENEW_MS, () => {
+    this.#timer = this.#client.context.env.clock.setTimer(RENEW_MS, () => {
       this.renew().then(
         () => this.#arm(),
         (error) => {

@@ -24,7 +24,7 @@ function clusterOf(leads: readonly number[], versions: readonly number[]) {
   let lookups = 0;
   let leader = 0;
   const cluster = {
-    client: { world: { env: createMemoryEnv({ clock: new ManualClock(0) }) } },
+    client: { context: { env: createMemoryEnv({ clock: new ManualClock(0) }) } },
     border: (key: Uint8Array) => key,
     async regionAt(): Promise<LedRegion> {
       leader = leads[lookups] as number;

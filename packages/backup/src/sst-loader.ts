@@ -75,7 +75,7 @@ export class SstLoader {
       if (error instanceof BackupError) throw error;
       if (String(error).includes('DiskSpaceNotEnough')) throw diskFull([storeId], 'DiskSpaceNotEnough');
       if (error instanceof Retry) throw error;
-      this.#cluster.doubt(storeId);
+      this.#cluster.suspect(storeId);
       throw new Retry(error);
     }
   }
@@ -101,7 +101,7 @@ export class SstLoader {
       const { region, leader } = found;
       if (delivery === undefined || !isSameRegion(delivery.region, region)) {
         delivery = undefined;
-        const uuid = this.#cluster.client.world.env.random.fill(new Uint8Array(UUID_BYTES));
+        const uuid = this.#cluster.client.context.env.random.fill(new Uint8Array(UUID_BYTES));
         delivery = { region, prepared: await source.prepare(region, uuid), received: new Map() };
       }
       const { prepared, received } = delivery;

@@ -51,7 +51,7 @@ export class TableMerge {
     ids: TableIds | undefined,
     isRelated: boolean,
   ): Promise<TableMerge | undefined> {
-    const prefix = source.move?.from ?? client.world.prefix(false);
+    const prefix = source.move?.from ?? client.context.prefix(false);
     if (!overlapOf(source, tableKeysAfter(prefix)) || !(await hasCatalog(await client.snapshot()))) return undefined;
     const definitions = await readDefinitions(chain, concatBytes(prefix, DEFINITION_PREFIX));
     const existing = await storedTables(client, {});
@@ -87,7 +87,7 @@ export class TableMerge {
   /** The keys outside of tables, and the keys of each table. The catalog itself is not among them. */
   get slices(): Slice[] {
     const { move } = this.#source;
-    const to = this.#client.world.prefix(false);
+    const to = this.#client.context.prefix(false);
     const from = move?.from ?? to;
     const tables = Object.entries(this.#ids).map(([sourceId, targetId]) => {
       const startKey = concatBytes(from, tablePrefix(Number(sourceId)));

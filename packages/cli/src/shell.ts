@@ -21,7 +21,7 @@ interface ShellOptions extends CredentialFlags {
 }
 
 const DEPTH = 6;
-const GREETING = `The database is \`db\`. For example:
+const BANNER = `The database is \`db\`. For example:
   await db.set(['users', 'ada'], { born: 1815 })
   await db.list({ prefix: ['users'], limit: 20 }).toArray()
 Press Tab to complete a name, and Ctrl-D to exit.
@@ -81,7 +81,7 @@ function urlOf(endpoints: string): string {
 }
 
 function interact(db: Database): Promise<void> {
-  terminal.err(GREETING);
+  terminal.err(BANNER);
   const repl = start({ prompt: 'tessera> ', useGlobal: true });
   Object.defineProperty(repl.context, 'db', { value: db, enumerable: true });
   writer.options.depth = DEPTH;

@@ -31,10 +31,10 @@ test('connect: a missing or mistyped list of endpoints is rejected with an error
 });
 
 test('client: a keyspace with API V1 causes a warning', async () => {
-  const told = once(process, 'warning');
+  const warned = once(process, 'warning');
   const cluster = await TestCluster.start();
   const client = await cluster.client({ keyspace: 'shop' });
-  const [warning] = await told;
+  const [warning] = await warned;
   assert.match(warning.message, /keyspace "shop" needs apiVersion: 2/);
   await client.close();
   await cluster.stop();

@@ -216,7 +216,7 @@ export class Client {
   /** The PD client, for operations that this class has no method for. It is closed together with this client. */
   readonly pd: PdClient;
   /** @internal The environment and key layout, for other Tessera packages. */
-  readonly world: ClientContext;
+  readonly context: ClientContext;
   /** @internal The services that the key-value API shares with tables. */
   readonly core: ClientCore;
   readonly #router: Router;
@@ -248,7 +248,7 @@ export class Client {
     const { raw, txn, keyspaceId } = keySpaces;
     const credentials = { tls: tlsOptionsOf(options.tls), token: options.token, metadata: options.storeMetadata };
     this.pd = pd;
-    this.world = new ClientContext(env, credentials, keyspaceId);
+    this.context = new ClientContext(env, credentials, keyspaceId);
     this.#onClose = options.onClose ?? (async () => {});
     const { onTrace, resourceGroup, directStore } = options;
     const grouped = resourceGroup && { resourceControlContext: { resourceGroupName: resourceGroup } };
@@ -286,7 +286,12 @@ export class Client {
    * latter finds the locks of all keys in either API version. It shares this client's connections: do not close it.
    */
   inKeyspace(keyspaceId: number | undefined): Client {
-    return keyspaceId === this.world.keyspaceId ? this : this.#derive(keySpacesOf(keyspaceId));
+    return keyspaceId === this.context.keyspaceId ? this : this.#derive(keySpacesOf(keyspaceId));
+  }
+
+  /** @internal @deprecated The name of `context` up to 0.3.0. */
+  get world(): ClientContext {
+    return this.context;
   }
 
   /** @internal Marks cursors as belonging to this database. */
@@ -309,9 +314,9 @@ export class Client {
   /** Begins a transaction at the current timestamp. Finish it with `commit` or `rollback`, or use `await using`. */
   async begin(options: BeginOptions = {}): Promise<Transaction> {
     BEGIN_OPTIONS.check('transaction', options);
-    const world = this.#txn;
-    const startTs = world.tryTimestamp(options) ?? (await world.timestamp(world.operation('begin', options)));
-    return new Transaction(world, startTs, options);
+    const context = this.#txn;
+    const startTs = context.tryTimestamp(options) ?? (await context.timestamp(context.operation('begin', options)));
+    return new Transaction(context, startTs, options);
   }
 
   /**
@@ -331,9 +336,10 @@ export class Client {
       );
     }
     SNAPSHOT_OPTIONS.check('snapshot', options);
-    const world = this.#txn;
-    const readTs = ts ?? world.tryTimestamp(options) ?? (await world.timestamp(world.operation('snapshot', options)));
-    return new Snapshot(world, readTs, extraOf(options), readingOf(options));
+    const context = this.#txn;
+    const readTs =
+      ts ?? context.tryTimestamp(options) ?? (await context.timestamp(context.operation('snapshot', options)));
+    return new Snapshot(context, readTs, extraOf(options), readingOf(options));
   }
 
   /** Opens an existing table with its stored definition, for migrations and tools. Opening it writes nothing. */
@@ -386,9 +392,9 @@ export class Client {
   async resolveLocks(options: ResolveLocksOptions = {}): Promise<number> {
     RESOLVE_LOCKS_OPTIONS.check('resolveLocks', options);
     const operation = this.#txn.operation('resolveLocks', options);
-    const world = options.allKeyspaces ? this.inKeyspace(undefined).#txn : this.#txn;
+    const context = options.allKeyspaces ? this.inKeyspace(undefined).#txn : this.#txn;
     const now = await this.#txn.timestamp(operation);
-    const { resolvedLocks } = await resolveLocks(world, world.keys, now, operation);
+    const { resolvedLocks } = await resolveLocks(context, context.keys, now, operation);
     return resolvedLocks;
   }
 

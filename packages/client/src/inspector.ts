@@ -52,17 +52,17 @@ interface LockPage {
 type Open<Init> = Omit<Init, 'context'> & RegionRequest;
 
 export class Inspector {
-  readonly #world: TxnContext;
+  readonly #context: TxnContext;
 
-  constructor(world: TxnContext) {
-    this.#world = world;
+  constructor(context: TxnContext) {
+    this.#context = context;
   }
 
   /** Returns the first `limit` keys of a range at the current timestamp. */
   async scan(range: KeySelector, limit: number, options: CallOptions = {}): Promise<InspectedEntry[]> {
-    const { keys, commands } = this.#world;
-    const operation = this.#world.operation('scan', options);
-    const version = await this.#world.timestamp(operation);
+    const { keys, commands } = this.#context;
+    const operation = this.#context.operation('scan', options);
+    const version = await this.#context.timestamp(operation);
     const command: Command<ScanRequest, kvrpcpb.ScanResponse, Page | 'blocked'> = {
       ...commands.scan,
       output: ({ error, pairs }, { region, request }) => {
@@ -99,8 +99,8 @@ export class Inspector {
       output: ({ error, info }) =>
         error === '' ? this.#historyOf(key, info) : new RequestRejectedError(`MvccGetByKey: ${error}`),
     };
-    const storeKey = this.#world.keys.storeKey(key);
-    return this.#run(command, { key: storeKey }, storeKey, this.#world.operation('history', options));
+    const storeKey = this.#context.keys.storeKey(key);
+    return this.#run(command, { key: storeKey }, storeKey, this.#context.operation('history', options));
   }
 
   /** Returns the locks from the key `start` on. `isComplete` is false if the scan stopped at one of its limits. */
@@ -109,9 +109,9 @@ export class Inspector {
     limits: { readonly locks: number; readonly regions: number },
     options: CallOptions = {},
   ): Promise<{ readonly locks: readonly InspectedLock[]; readonly isComplete: boolean }> {
-    const { keys, commands } = this.#world;
-    const operation = this.#world.operation('locks', options);
-    const maxVersion = await this.#world.timestamp(operation);
+    const { keys, commands } = this.#context;
+    const operation = this.#context.operation('locks', options);
+    const maxVersion = await this.#context.timestamp(operation);
     const command: Command<Open<kvrpcpb.ScanLockRequestInit>, kvrpcpb.ScanLockResponse, LockPage> = {
       ...commands.scanLock,
       output: ({ error, locks }, { region }) => {
@@ -138,13 +138,13 @@ export class Inspector {
     storeKey: Uint8Array,
     { limits }: Operation,
   ): Promise<Output> {
-    const { router, keys } = this.#world;
+    const { router, keys } = this.#context;
     // Only pinned calls settle with MOVED.
     return router.run(command, request, { key: keys.regionKey(storeKey) }, limits) as Promise<Output>;
   }
 
   #userKey(storeKey: Uint8Array): Uint8Array {
-    return copyBytes(this.#world.keys.userKey(storeKey));
+    return copyBytes(this.#context.keys.userKey(storeKey));
   }
 
   #entryOf({ key, value, error }: kvrpcpb.KvPair): InspectedEntry {

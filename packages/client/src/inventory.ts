@@ -61,7 +61,7 @@ const HTTP_TIMEOUT_MS = 60_000;
 /** Returns the API version of the stores, whichever version the client was opened with. */
 export async function detectApiVersion(client: Client): Promise<1 | 2> {
   try {
-    await client.inKeyspace(client.world.keyspaceId ?? DEFAULT_KEYSPACE_ID).raw.get('api-version');
+    await client.inKeyspace(client.context.keyspaceId ?? DEFAULT_KEYSPACE_ID).raw.get('api-version');
     return 2;
   } catch (error) {
     if (isWrongApiVersion(error)) return 1;
@@ -166,7 +166,7 @@ export async function readClusterMetadata(client: Client): Promise<ClusterMetada
 
 /** Sends one request to the HTTP API of the PD leader. */
 export async function requestPd(
-  { pd, world }: Client,
+  { pd, context }: Client,
   method: string,
   path: string,
   body?: unknown,
@@ -174,8 +174,8 @@ export async function requestPd(
 ): Promise<HttpResult> {
   // This call waits for a leader.
   await pd.getMembers();
-  return requestHttp(world.env.network, pd.leaderAddress ?? '', path, {
-    ...world.credentials,
+  return requestHttp(context.env.network, pd.leaderAddress ?? '', path, {
+    ...context.credentials,
     method,
     body,
     timeoutMs,

@@ -97,9 +97,9 @@ function upTo64(bytes: Uint8Array): bigint {
 function fold32(bytes: Uint8Array, at: number, a: bigint, b: bigint): [bigint, bigint] {
   const last = word64(bytes, at + 24);
   const start = wrap(a + word64(bytes, at));
-  const turned = rotateRight(wrap(b + start + last), 21n);
+  const rotated = rotateRight(wrap(b + start + last), 21n);
   const sum = wrap(start + word64(bytes, at + 8) + word64(bytes, at + 16));
-  return [wrap(sum + last), wrap(turned + rotateRight(sum, 44n) + start)];
+  return [wrap(sum + last), wrap(rotated + rotateRight(sum, 44n) + start)];
 }
 
 function longer(bytes: Uint8Array): bigint {

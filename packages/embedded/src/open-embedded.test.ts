@@ -93,7 +93,7 @@ test('embedded: a failed open reports its cause and leaves nothing running', asy
 test('embedded: an aborted open stops promptly at any stage and releases the directory', async () => {
   const directory = join(ROOT, 'aborted');
   let opened = false;
-  for (let turns = 0; !opened; turns = turns * 2 + 1) {
+  for (let iterations = 0; !opened; iterations = iterations * 2 + 1) {
     const stop = new AbortController();
     const opening = openEmbedded(directory, { signal: stop.signal }).then(
       (db) => {
@@ -102,11 +102,12 @@ test('embedded: an aborted open stops promptly at any stage and releases the dir
       },
       (error: unknown) => assert.ok(error instanceof EmbeddedError, String(error)),
     );
-    for (let turn = 0; turn < turns && !opened; turn++) await new Promise((resolve) => setImmediate(resolve));
+    for (let iteration = 0; iteration < iterations && !opened; iteration++)
+      await new Promise((resolve) => setImmediate(resolve));
     stop.abort(new Error('changed my mind'));
     const abortedMs = performance.now();
     await opening;
-    assert.ok(performance.now() - abortedMs < 5000, `after ${turns} turns`);
+    assert.ok(performance.now() - abortedMs < 5000, `after ${iterations} turns`);
   }
 });
 

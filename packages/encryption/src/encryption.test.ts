@@ -34,7 +34,7 @@ async function putFile(disk: MemoryDisk, path: string, bytes: Uint8Array): Promi
   await file.close();
 }
 
-async function world(): Promise<MemoryEnv> {
+async function setUp(): Promise<MemoryEnv> {
   const clock = new ManualClock();
   const env = createMemoryEnv({ clock, disk: new MemoryDisk({ clock }) });
   await env.disk.makeDirectory('/data');
@@ -89,7 +89,7 @@ test('data key: the counter is correct at offsets beyond 64 GiB', () => {
 });
 
 test('encryption: nothing of a name, key or value is on disk; it reads back after a restart', async () => {
-  const env = await world();
+  const env = await setUp();
   const first = await Encryption.open(env, '/data', configOf());
   await write(first, '/data/a', 'a secret value'.repeat(1000));
   await first.close();
@@ -103,7 +103,7 @@ test('encryption: nothing of a name, key or value is on disk; it reads back afte
 });
 
 test('encryption: a wrong, missing or malformed master key prevents startup', async () => {
-  const env = await world();
+  const env = await setUp();
   await (await Encryption.open(env, '/data', configOf())).close();
   const before = await env.disk.readFile('/data/key.dict');
   const attempts: [Partial<EncryptionConfig>, string, RegExp][] = [
@@ -128,7 +128,7 @@ test('encryption: a wrong, missing or malformed master key prevents startup', as
 });
 
 test('encryption: a master key file may have surrounding whitespace, and a binary key is reported but not quoted', async () => {
-  const env = await world();
+  const env = await setUp();
   await (await Encryption.open(env, '/data', configOf())).close();
   const digits = fromUtf8(await env.disk.readFile('/keys/first')).trim();
   for (const text of [digits, `\ufeff${digits}\r\n`, `${digits} \n\n`, digits.toUpperCase()]) {
@@ -142,7 +142,7 @@ test('encryption: a master key file may have surrounding whitespace, and a binar
 });
 
 test('encryption: enabling it without a master key fails', async () => {
-  const env = await world();
+  const env = await setUp();
   await assert.rejects(Encryption.open(env, '/data', configOf({ masterKey: PLAIN })), {
     message: /configure the master key/,
   });
@@ -150,7 +150,7 @@ test('encryption: enabling it without a master key fails', async () => {
 });
 
 test('master key: rotated through previous-master-key, then the old one opens nothing', async () => {
-  const env = await world();
+  const env = await setUp();
   const first = await Encryption.open(env, '/data', configOf());
   await write(first, '/data/a', 'kept');
   await first.close();
@@ -165,7 +165,7 @@ test('master key: rotated through previous-master-key, then the old one opens no
 });
 
 test('data key: rotated when it is old or the method changes; old files stay readable', async () => {
-  const env = await world();
+  const env = await setUp();
   let encryption = await Encryption.open(env, '/data', configOf({ dataKeyRotationPeriodMs: DAY }));
   await write(encryption, '/data/1', 'one');
   env.clock.advance(DAY + 600_000);
@@ -197,7 +197,7 @@ test('data key: rotated when it is old or the method changes; old files stay rea
 });
 
 test('encrypted files are counted recursively as they are created and removed, and plaintext files are not', async () => {
-  const env = await world();
+  const env = await setUp();
   await putFile(env.disk, '/data/before', new Uint8Array(10_000));
   let encryption = await Encryption.open(env, '/data', configOf());
   assert.deepEqual(encryption.takeDictionaryTimes(), [{ operation: 'write', ms: 0 }]);
@@ -226,7 +226,7 @@ test('encrypted files are counted recursively as they are created and removed, a
 });
 
 test('data key: another thread reads and writes with the keys of a message', async () => {
-  const env = await world();
+  const env = await setUp();
   const encryption = await Encryption.open(env, '/data', configOf());
   await write(encryption, '/data/a', 'from the loop');
   const disk = new EncryptedDisk(env.disk, KeyRing.from(structuredClone(encryption.keys)), env.random, silentLogger);
@@ -238,7 +238,7 @@ test('data key: another thread reads and writes with the keys of a message', asy
 });
 
 test('memory: the buffers of the underlying disk are exposed, so that durable writes are not copied', async () => {
-  const env = await world();
+  const env = await setUp();
   const memory = (bytes: number): Uint8Array => new Uint8Array(bytes);
   const below = Object.assign(Object.create(env.disk), { memory });
   const disk = new EncryptedDisk(below, new KeyRing(), env.random, silentLogger);
@@ -246,7 +246,7 @@ test('memory: the buffers of the underlying disk are exposed, so that durable wr
 });
 
 test('create: a file whose header cannot be written is not left behind', async () => {
-  const whole = await world();
+  const whole = await setUp();
   let full = false;
   const disk = new MemoryDisk({
     before: (operation, path) => {
@@ -266,7 +266,7 @@ test('create: a file whose header cannot be written is not left behind', async (
 });
 
 test('reuse: a recycled file shares no key stream with what it held', async () => {
-  const env = await world();
+  const env = await setUp();
   const encryption = await Encryption.open(env, '/data', configOf());
   const zeros = new Uint8Array(8192);
   const first = await encryption.disk.open('/data/a', 'create');
@@ -292,7 +292,7 @@ test('reuse: a recycled file shares no key stream with what it held', async () =
 });
 
 test('file header: one corrupt copy is tolerated; with two, the file is unreadable but never written in plaintext', async () => {
-  const env = await world();
+  const env = await setUp();
   const encryption = await Encryption.open(env, '/data', configOf());
   await write(encryption, '/data/a', 'still here');
   const good = await env.disk.readFile('/data/a');
@@ -315,7 +315,7 @@ test('file header: one corrupt copy is tolerated; with two, the file is unreadab
 });
 
 test('file header: a missing data key is reported', async () => {
-  const env = await world();
+  const env = await setUp();
   const encryption = await Encryption.open(env, '/data', configOf());
   await write(encryption, '/data/a', 'lost');
   await encryption.close();
@@ -326,7 +326,7 @@ test('file header: a missing data key is reported', async () => {
 });
 
 test('key dictionary: any flipped bit is reported as corruption, not as a wrong key, and random bytes are rejected', async () => {
-  const env = await world();
+  const env = await setUp();
   await (await Encryption.open(env, '/data', configOf())).close();
   const good = await env.disk.readFile('/data/key.dict');
   assert.equal((await readKeyDictionary(env, '/data', FIRST))?.keys.length, 1);
@@ -366,7 +366,7 @@ test('rotation: a new data key is durable before its first use, without another 
       during ??= write(first, '/data/db/meanwhile', 'meanwhile');
     },
   });
-  const env = { ...(await world()), clock, disk };
+  const env = { ...(await setUp()), clock, disk };
   for (const directory of ['/data', '/data/db', '/keys']) await disk.makeDirectory(directory);
   await putFile(disk, '/keys/first', utf8(`${'1'.repeat(64)}\n`));
   for (const directory of ['/', '/data', '/keys']) await disk.syncDirectory(directory);
@@ -396,7 +396,7 @@ test('rotation: a power loss before any operation leaves a dictionary that opens
         if (--left < 0) throw new Error('power');
       },
     });
-    const env = { ...(await world()), clock, disk };
+    const env = { ...(await setUp()), clock, disk };
     await disk.makeDirectory('/data');
     await disk.makeDirectory('/keys');
     await putFile(disk, '/keys/first', utf8(`${'1'.repeat(64)}\n`));

@@ -51,9 +51,9 @@ test('placeholder: grows with the data, up to a fifth of the reserve', () => {
 test('placeholder: each start on a full disk gets half of what is left', async () => {
   const quota = { totalBytes: 10 * MIB };
   const disk = new MemoryDisk({ quota });
-  const world = { disk, random: new Prng(1) };
+  const ports = { disk, random: new Prng(1) };
   const sizeOf = async (): Promise<number> => (await disk.stat(`/${SPACE_PLACEHOLDER_FILE}`))?.sizeBytes ?? 0;
-  const { placeholder } = await SpacePlaceholder.open(world, '/');
+  const { placeholder } = await SpacePlaceholder.open(ports, '/');
   await placeholder.settle(4 * MIB);
   assert.equal(await sizeOf(), 4 * MIB);
   await placeholder.settle(4.5 * MIB);
@@ -61,14 +61,14 @@ test('placeholder: each start on a full disk gets half of what is left', async (
   await placeholder.settle(11 * MIB);
   assert.equal(await sizeOf(), 4 * MIB, 'never at the price of a full disk');
 
-  assert.equal((await SpacePlaceholder.open(world, '/')).gaveBytes, 0);
+  assert.equal((await SpacePlaceholder.open(ports, '/')).gaveBytes, 0);
   for (const left of [2, 1, 0.5]) {
     quota.totalBytes = await sizeOf();
-    assert.equal((await SpacePlaceholder.open(world, '/')).gaveBytes, left * MIB);
+    assert.equal((await SpacePlaceholder.open(ports, '/')).gaveBytes, left * MIB);
     assert.equal(await sizeOf(), left * MIB);
   }
   quota.totalBytes = 10 * MIB;
-  const { placeholder: again } = await SpacePlaceholder.open(world, '/');
+  const { placeholder: again } = await SpacePlaceholder.open(ports, '/');
   await again.settle(4 * MIB);
   assert.equal(await sizeOf(), 4 * MIB);
   await again.settle(0);

@@ -264,7 +264,7 @@ function flood(victim: Victim, peer: RawPeer, one: (i: number) => Uint8Array, co
   const parts: Uint8Array[] = [];
   for (let i = 0; i < count; i++) parts.push(one(i));
   peer.send(...parts);
-  victim.turn();
+  victim.runDeferred();
 }
 
 test('bad input: floods of control frames', () => {
@@ -320,7 +320,7 @@ test('bad input: calls over the concurrency limit get a retryable REFUSED_STREAM
   victim.checkAnswer(peer, 'RST_STREAM 21 7');
   victim.calls[0]?.finish();
   peer.send(peer.request(23, UNARY), dataFrame(23, hello, Flag.END_STREAM));
-  victim.turn();
+  victim.runDeferred();
   victim.checkAnswer(peer, 'HEADERS 23 end grpc-status=0');
 });
 
@@ -420,7 +420,7 @@ test('bad input: partial frames, partial prefaces and idle connections time out'
   victim.clock.advance(80_000);
   assert.equal(preface.socket.destroyed, true);
   assert.deepEqual(half.lines(), [], 'the probe leaves at the end of the turn');
-  victim.turn();
+  victim.runDeferred();
   assert.deepEqual(half.lines(), ['PING 0 ask']);
   victim.bystander.send(frame(FrameType.PING, 1, 0, new Uint8Array(8)));
   victim.clock.advance(80_000);

@@ -219,7 +219,7 @@ export abstract class ClientCallStream extends Stream {
       return;
     }
     // The server may cancel an expired call one tick before the local timer fires.
-    if (code === ErrorCode.CANCEL && this.connection.turnMs >= (this.deadlineMs ?? Number.POSITIVE_INFINITY)) {
+    if (code === ErrorCode.CANCEL && this.connection.lastReadMs >= (this.deadlineMs ?? Number.POSITIVE_INFINITY)) {
       this.expired();
       return;
     }

@@ -119,7 +119,7 @@ export class ClientConnection extends Connection {
     this.#client.leaving(this);
   }
 
-  protected onTurnEnd(): void {
+  protected afterFlush(): void {
     if (this.#leaving && this.streams.size === 0) this.close();
   }
 
@@ -169,16 +169,16 @@ export class ClientConnection extends Connection {
   #checkAlive(nowMs: number): void {
     if (this.dead || this.streams.size === 0) return;
     const { keepaliveMs, keepaliveTimeoutMs } = this.#client;
-    if (this.#pingedMs > this.turnMs) {
+    if (this.#pingedMs > this.lastReadMs) {
       const waitedMs = nowMs - this.#pingedMs;
       if (waitedMs < keepaliveTimeoutMs) this.#watch(keepaliveTimeoutMs - waitedMs);
       else this.destroy(new GrpcError(Status.UNAVAILABLE, 'the server did not respond to a keepalive ping'));
-    } else if (nowMs - this.turnMs >= keepaliveMs * (1 - KEEPALIVE_SLACK)) {
+    } else if (nowMs - this.lastReadMs >= keepaliveMs * (1 - KEEPALIVE_SLACK)) {
       this.#pingedMs = nowMs;
       this.writePing(KEEPALIVE_PING);
       this.#watch(keepaliveTimeoutMs);
     } else {
-      this.#watch(keepaliveMs - (nowMs - this.turnMs));
+      this.#watch(keepaliveMs - (nowMs - this.lastReadMs));
     }
   }
 }

@@ -14,7 +14,7 @@ import type { ClientOptions, ClientReceiver, ClientStream, ServerCall } from './
 
 const PORT = 20_160;
 
-interface World {
+interface Fixture {
   readonly env: MemoryEnv;
   readonly server: GrpcServer;
   readonly client: GrpcClient;
@@ -23,7 +23,7 @@ interface World {
 }
 
 /** `unary` echoes, `both` echoes and ends with the client, `missing` waits for the test. */
-async function world(options: Partial<ClientOptions> = {}, env = createMemoryEnv()): Promise<World> {
+async function fixture(options: Partial<ClientOptions> = {}, env = createMemoryEnv()): Promise<Fixture> {
   const server = new GrpcServer(env);
   const calls: ServerCall[] = [];
   server.unary(TEST.unary, (call, bytes) => call.reply(BYTES, bytes));
@@ -72,7 +72,7 @@ class Recording implements ClientReceiver<Uint8Array> {
 }
 
 test('client: unary calls share one connection, connected by the first', async () => {
-  const { client, server } = await world();
+  const { client, server } = await fixture();
   assert.equal(client.state, 'idle');
   const answers = await Promise.all(['a', 'b', 'c'].map((text) => client.unary(TEST.unary, utf8(text))));
   assert.deepEqual(answers.map(fromUtf8), ['a', 'b', 'c']);
@@ -81,13 +81,13 @@ test('client: unary calls share one connection, connected by the first', async (
 });
 
 test('client: large messages pass both ways', async () => {
-  const { client } = await world();
+  const { client } = await fixture();
   const body = Uint8Array.from({ length: 20_000_000 }, (_, i) => (i * 7) & 0xff);
   assert.equal(Buffer.compare(await client.unary(TEST.unary, body), body), 0);
 });
 
 test('client: a status, its message and its trailers reach the caller', async () => {
-  const { client, calls } = await world();
+  const { client, calls } = await fixture();
   const failed = client.unary(TEST.missing, utf8('x'), { metadata: new Map([['store_id', '7']]) });
   await settle();
   assert.equal(calls[0]?.metadata.get('store_id'), '7');
@@ -101,12 +101,12 @@ test('client: a status, its message and its trailers reach the caller', async ()
 });
 
 test('client: an unknown method is UNIMPLEMENTED', async () => {
-  const { client } = await world();
+  const { client } = await fixture();
   await assert.rejects(client.unary(TEST.download, utf8('x')), withStatus(Status.UNIMPLEMENTED, /unknown service/));
 });
 
 test('client: a stream: headers, messages, half close, end', async () => {
-  const { client } = await world();
+  const { client } = await fixture();
   const receiver = new Recording();
   const stream = client.stream(TEST.both, receiver);
   stream.send(utf8('before the connection'));
@@ -121,7 +121,7 @@ test('client: a stream: headers, messages, half close, end', async () => {
 });
 
 test('client: the deadline is sent, and ends the call on both sides', async () => {
-  const { client, calls, env, server } = await world();
+  const { client, calls, env, server } = await fixture();
   const late = client.unary(TEST.missing, utf8('x'), { timeoutMs: 300 });
   late.catch(() => {});
   await settle();
@@ -134,7 +134,7 @@ test('client: the deadline is sent, and ends the call on both sides', async () =
 });
 
 test('client: a deadline that has passed, and one that passes before there is a connection', async () => {
-  const { client } = await world();
+  const { client } = await fixture();
   await assert.rejects(client.unary(TEST.unary, utf8('x'), { timeoutMs: 0 }), withStatus(Status.DEADLINE_EXCEEDED));
   const env = createMemoryEnv();
   const stuck = { connect: () => new Promise<Socket>(() => {}) } as unknown as Network;
@@ -146,7 +146,7 @@ test('client: a deadline that has passed, and one that passes before there is a 
 });
 
 test('client: cancelling or aborting ends the call on both sides', async () => {
-  const { client, calls, server } = await world();
+  const { client, calls, server } = await fixture();
   const controller = new AbortController();
   const aborted = client.unary(TEST.missing, utf8('x'), { signal: controller.signal });
   let cancelled: GrpcError | undefined;
@@ -169,13 +169,13 @@ test('client: cancelling or aborting ends the call on both sides', async () => {
 });
 
 test('client: compressed requests, when configured', async () => {
-  const { client } = await world({ gzipFromBytes: 100 });
+  const { client } = await fixture({ gzipFromBytes: 100 });
   const body = utf8('abc'.repeat(1000));
   assert.deepEqual(Buffer.from(await client.unary(TEST.unary, body)), Buffer.from(body));
 });
 
 test('client: invalid metadata is rejected when the call is made', async () => {
-  const { client } = await world();
+  const { client } = await fixture();
   const call = client.unary(TEST.unary, utf8('x'), { metadata: new Map([['grpc-status', '0']]) });
   await assert.rejects(call, TesseraError);
 });
@@ -192,7 +192,7 @@ test('client: without a listener, calls fail with UNAVAILABLE and back off expon
     env.clock.advance(backoffMs);
     assert.equal(client.state, 'idle');
   }
-  const { server } = await world({}, env);
+  const { server } = await fixture({}, env);
   assert.equal(fromUtf8((await attempt()) as Uint8Array), 'x');
   assert.equal(server.stats().calls, 1);
 });
@@ -214,7 +214,7 @@ test('client: a rejected stream ends only after it has been returned to the call
 });
 
 test('client: a lost connection ends its calls; the next call connects again', async () => {
-  const { client, calls, server } = await world();
+  const { client, calls, server } = await fixture();
   const lost = client.unary(TEST.missing, utf8('x'));
   lost.catch(() => {});
   await settle();
@@ -230,7 +230,7 @@ test('client: a lost connection ends its calls; the next call connects again', a
 
 test('client: a draining server finishes what it has, and the client goes elsewhere', async () => {
   const env = createMemoryEnv();
-  const first = await world({}, env);
+  const first = await fixture({}, env);
   const open = first.client.unary(TEST.missing, utf8('x'));
   await settle();
   const drained = first.server.drain(10_000);
@@ -242,7 +242,7 @@ test('client: a draining server finishes what it has, and the client goes elsewh
 });
 
 test('client: closing fails open calls with CANCELLED and rejects later ones', async () => {
-  const { client, server } = await world();
+  const { client, server } = await fixture();
   const open = client.unary(TEST.missing, utf8('x'));
   open.catch(() => {});
   await settle();
@@ -254,7 +254,7 @@ test('client: closing fails open calls with CANCELLED and rejects later ones', a
 });
 
 test('client: backpressure reaches a stream that sends too fast', async () => {
-  const { client, calls } = await world();
+  const { client, calls } = await fixture();
   let drained = 0;
   const receiver: ClientReceiver<Uint8Array> = { message: () => {}, end: () => {}, drained: () => drained++ };
   const stream = client.stream(TEST.both, receiver);
@@ -275,7 +275,7 @@ test('client: backpressure reaches a stream that sends too fast', async () => {
 });
 
 test('client: a stream that filled up before connecting is notified when it is writable', async () => {
-  const { client, server } = await world();
+  const { client, server } = await fixture();
   let drained = 0;
   const receiver: ClientReceiver<Uint8Array> = { message: () => {}, end: () => {}, drained: () => drained++ };
   const stream = client.stream(TEST.both, receiver);

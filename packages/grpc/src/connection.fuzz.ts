@@ -150,7 +150,7 @@ function fuzzServer(fuzzer: Fuzzer): void {
   else peer.send(PREFACE, fuzzer.below(10) === 0 ? fuzzer.bytes(20) : settingsFrame());
   for (const chunk of fuzzer.conversation(peer)) {
     peer.send(chunk);
-    if (fuzzer.below(5) === 0) fixture.turn();
+    if (fuzzer.below(5) === 0) fixture.runDeferred();
     if (fuzzer.below(10) === 0) fixture.clock.advance(10);
     assert.ok(fixture.server.memory.usedBytes <= LIMIT_BYTES);
   }
@@ -158,7 +158,7 @@ function fuzzServer(fuzzer: Fuzzer): void {
   other.send(other.request(1, TEST.unary.path), dataFrame(1, message(Uint8Array.of(1)), Flag.END_STREAM));
   assert.equal(other.lines().at(-1), 'HEADERS 1 end grpc-status=0');
   peer.socket.events?.closed(undefined);
-  fixture.turn();
+  fixture.runDeferred();
   assert.equal(fixture.server.memory.usedBytes, 0);
   assert.equal(fixture.server.stats().openCalls, 0);
   assert.deepEqual(

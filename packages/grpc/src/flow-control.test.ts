@@ -60,7 +60,7 @@ test('flow control: a large message is split at the peer frame size and arrives 
   const body = bytesOf(50_000, 1);
   call.send(BYTES, body);
   call.finish();
-  server.turn();
+  server.runDeferred();
   const frames = peer.take();
   assert.deepEqual(sizes(frames), [16_384, 16_384, 16_384, 853]);
   assert.deepEqual(ofData(frames, 1), message(body));
@@ -75,7 +75,7 @@ test('flow control: a peer that takes larger frames gets them, up to a size that
   ]);
   peer.send(windowUpdate(0, 1_000_000));
   server.open(peer, 1).send(BYTES, bytesOf(100_000, 1));
-  server.turn();
+  server.runDeferred();
   assert.deepEqual(sizes(peer.take()), [65_536, 34_469]);
 });
 
@@ -89,7 +89,7 @@ test('flow control: nothing leaves beyond the stream window or the connection wi
     call.send(BYTES, body);
     call.finish(Status.OK);
   }
-  server.turn();
+  server.runDeferred();
   const frames = peer.take();
   // The connection grants 65,535 in all, each stream 40,000.
   assert.equal(
@@ -117,12 +117,12 @@ test('flow control: a smaller initial window makes stream windows negative until
   const peer = server.connect([[Setting.INITIAL_WINDOW_SIZE, 10_000]]);
   const call = server.open(peer, 1);
   call.send(BYTES, bytesOf(9_000, 1));
-  server.turn();
+  server.runDeferred();
   assert.deepEqual(sizes(peer.take()), [9005]);
   peer.send(settingsFrame([[Setting.INITIAL_WINDOW_SIZE, 0]]));
   call.send(BYTES, bytesOf(100, 1));
   peer.send(windowUpdate(1, 9_005));
-  server.turn();
+  server.runDeferred();
   assert.deepEqual(sizes(peer.take()), [], 'the window is 0');
   peer.send(windowUpdate(1, 1));
   assert.deepEqual(sizes(peer.take()), [1]);
@@ -132,7 +132,7 @@ test('flow control: blocked streams send one frame each in round-robin order', (
   const server = new Pushing();
   const peer = server.connect([[Setting.INITIAL_WINDOW_SIZE, 1_000_000]]);
   for (const id of [1, 3, 5]) server.open(peer, id).send(BYTES, bytesOf(60_000, id));
-  server.turn();
+  server.runDeferred();
   peer.take();
   peer.send(windowUpdate(0, 5 * 16_384));
   const order = peer.take().filter(({ type }) => type === 'DATA');
@@ -153,7 +153,7 @@ test('flow control: small messages behind a closed window share frames when it o
     wanted.push(message(body));
     call.send(BYTES, body);
   }
-  server.turn();
+  server.runDeferred();
   peer.take();
   peer.send(windowUpdate(1, 1_000_000));
   const frames = peer.take();
@@ -178,7 +178,7 @@ test('flow control: whatever windows the client grants, it gets the same bytes',
       call.finish();
       for (const [connection, count] of updates) peer.send(windowUpdate(connection ? 0 : 1, count));
       peer.send(windowUpdate(0, 1_000_000), windowUpdate(1, 1_000_000));
-      server.turn();
+      server.runDeferred();
       frames.push(...peer.take());
       assert.deepEqual(ofData(frames, 1), concatBytes(...bodies.map((length, i) => message(bytesOf(length, i)))));
       assert.equal(frames.filter(({ headers }) => headers['grpc-status'] === '0').length, 1);
@@ -195,10 +195,10 @@ test('flow control: a streaming handler is notified when it is writable again', 
   assert.equal(call.writable, true);
   while (call.writable) call.send(BYTES, bytesOf(1000, 1));
   assert.equal(call.bufferedBytes >= 10_000, true);
-  server.turn();
+  server.runDeferred();
   assert.deepEqual(server.drained, []);
   peer.send(windowUpdate(1, 1_000_000));
-  server.turn();
+  server.runDeferred();
   assert.deepEqual(server.drained, [call]);
   assert.equal(call.writable, true);
 });
@@ -209,11 +209,11 @@ test('flow control: a slow socket makes handlers wait as a small window does', (
   const call = server.open(peer, 1);
   peer.socket.stuck = true;
   while (call.writable) call.send(BYTES, bytesOf(1000, 1));
-  server.turn();
+  server.runDeferred();
   assert.equal(call.writable, false);
   assert.deepEqual(server.drained, []);
   peer.socket.release();
-  server.turn();
+  server.runDeferred();
   assert.deepEqual(server.drained, [call]);
 });
 
@@ -269,7 +269,7 @@ test('flow control: a paused call grants nothing until it is resumed', () => {
   assert.deepEqual(peer.lines(), []);
   assert.equal(server.received.length, 10, 'messages in flight arrive');
   call.resume();
-  server.turn();
+  server.runDeferred();
   assert.deepEqual(peer.lines(), ['WINDOW_UPDATE 1 100000']);
 });
 

@@ -5,8 +5,8 @@ import { DEFAULT_LIMITS, MemoryBudget } from './limits.ts';
 import type { Limits } from './types.ts';
 
 /** A connection with work to do at the end of the event-loop iteration. */
-export interface Turning {
-  runTurn(): void;
+export interface DeferredWork {
+  runDeferred(): void;
 }
 
 /** The state that the connections of one server or client share. */
@@ -16,8 +16,8 @@ export interface ConnectionHost {
   readonly limits: Limits;
   readonly memory: MemoryBudget;
   readonly wheel: DeadlineWheel;
-  /** Calls `runTurn` at the end of this event-loop iteration. */
-  runLater(connection: Turning): void;
+  /** Calls `runDeferred` at the end of this event-loop iteration. */
+  runLater(connection: DeferredWork): void;
 }
 
 export class Host implements ConnectionHost {
@@ -27,11 +27,11 @@ export class Host implements ConnectionHost {
   readonly memory: MemoryBudget;
   readonly wheel: DeadlineWheel;
   readonly #tasks: Tasks;
-  #due: Turning[] = [];
+  #due: DeferredWork[] = [];
   readonly #runDue = (): void => {
     const due = this.#due;
     this.#due = [];
-    for (const connection of due) connection.runTurn();
+    for (const connection of due) connection.runDeferred();
   };
 
   constructor(options: { clock: Clock; tasks: Tasks; log: Logger; limits?: Partial<Limits> | undefined }) {
@@ -43,7 +43,7 @@ export class Host implements ConnectionHost {
     this.wheel = new DeadlineWheel(options.clock);
   }
 
-  runLater(connection: Turning): void {
+  runLater(connection: DeferredWork): void {
     if (this.#due.push(connection) === 1) this.#tasks.defer(this.#runDue);
   }
 }

@@ -69,10 +69,10 @@ function streamServer(paused: boolean) {
 test('request budget: a paused call decompresses nothing, and keeps the order of its messages', () => {
   const { fixture, peer, events, call } = streamServer(true);
   peer.send(dataFrame(1, gzipped('a')), dataFrame(1, message(utf8('b')), Flag.END_STREAM));
-  fixture.turn();
+  fixture.runDeferred();
   assert.deepEqual(events, []);
   call.resume();
-  fixture.turn();
+  fixture.runDeferred();
   assert.deepEqual(events, ['a', 'b', 'end']);
 });
 
@@ -80,7 +80,7 @@ test('request budget: a call that is rejected while it is paused releases its me
   const { fixture, peer, call } = streamServer(true);
   peer.send(dataFrame(1, message(utf8('not gzip'), 1)));
   call.finish(Status.UNAUTHENTICATED, 'wrong token');
-  fixture.turn();
+  fixture.runDeferred();
   assert.match(trailersOf(peer), /grpc-status=16/);
   assert.equal(fixture.server.memory.usedBytes, 0);
 });
@@ -89,9 +89,9 @@ test('request budget: large compressed messages are spread over event-loop itera
   const { fixture, peer, events } = streamServer(false);
   peer.send(...['a', 'b', 'c'].map((letter) => dataFrame(1, gzipped(letter.repeat(4 << 20)))));
   assert.deepEqual(events, ['a']);
-  fixture.singleTurn();
+  fixture.runDeferredOnce();
   assert.deepEqual(events, ['a', 'b']);
-  fixture.turn();
+  fixture.runDeferred();
   assert.deepEqual(events, ['a', 'b', 'c']);
 });
 

@@ -52,8 +52,8 @@ export class ServerConnection extends Connection {
     this.#admission = admission;
     this.#resets = new RateLimit(host.limits.resetsPerSecond, host.clock);
     this.#heads = new HeadMemo(this.decoder, host.limits.headerListBytes);
-    this.#openedMs = this.turnMs;
-    this.#movedMs = this.turnMs;
+    this.#openedMs = this.lastReadMs;
+    this.#movedMs = this.lastReadMs;
     this.start(undefined, [
       [Setting.MAX_CONCURRENT_STREAMS, host.limits.concurrentStreams],
       [Setting.INITIAL_WINDOW_SIZE, host.limits.streamWindowBytes],
@@ -133,7 +133,7 @@ export class ServerConnection extends Connection {
   }
 
   #open(streamId: number, ended: boolean, head: HeaderList, entry: MethodEntry): void {
-    const call = new ServerStream(this.server, entry, head, this.turnMs);
+    const call = new ServerStream(this.server, entry, head, this.lastReadMs);
     if (head.acceptsGzip) call.gzipFromBytes = this.server.gzipFromBytes;
     this.addStream(call, streamId);
     if (head.contentLength >= 0) call.bodyLeft = head.contentLength;
@@ -210,7 +210,7 @@ export class ServerConnection extends Connection {
     if (this.#drain === 'final' && this.streams.size === 0) this.wrote();
   }
 
-  protected onTurnEnd(): void {
+  protected afterFlush(): void {
     if (this.#drain === 'final') this.#closeIfIdle();
   }
 
@@ -229,7 +229,7 @@ export class ServerConnection extends Connection {
 
   /** Closes the connection if it is stalled. Called several times per `stallMs`. */
   sweep(nowMs: number): void {
-    const { socket, turnMs } = this;
+    const { socket, lastReadMs } = this;
     const { stallMs } = this.host.limits;
     const takenBytes = this.output.writtenBytes - socket.bufferedBytes;
     if (socket.bufferedBytes === 0 || takenBytes !== this.#takenBytes) this.#movedMs = nowMs;
@@ -237,10 +237,13 @@ export class ServerConnection extends Connection {
     const slow = nowMs - this.#movedMs > stallMs;
     if (this.dead) {
       // The server has closed its side, and the client has not.
-      if (slow || nowMs - turnMs > stallMs) socket.destroy();
+      if (slow || nowMs - lastReadMs > stallMs) socket.destroy();
     } else if (slow) {
       this.destroy(new GrpcError(Status.UNAVAILABLE, 'the client stopped reading'));
-    } else if (nowMs - turnMs > stallMs || (this.#prefaceHave < PREFACE.length && nowMs - this.#openedMs > stallMs)) {
+    } else if (
+      nowMs - lastReadMs > stallMs ||
+      (this.#prefaceHave < PREFACE.length && nowMs - this.#openedMs > stallMs)
+    ) {
       this.#probe(nowMs, stallMs);
     }
   }
@@ -248,7 +251,7 @@ export class ServerConnection extends Connection {
   #probe(nowMs: number, stallMs: number): void {
     if (this.#prefaceHave < PREFACE.length) {
       this.destroy(new GrpcError(Status.UNAVAILABLE, 'no preface'));
-    } else if (this.#probedMs <= this.turnMs) {
+    } else if (this.#probedMs <= this.lastReadMs) {
       this.#probedMs = nowMs;
       this.writePing(PROBE_PING);
     } else if (nowMs - this.#probedMs > stallMs) {

@@ -70,7 +70,7 @@ test('server: deferred responses are sent in one write at the end of the event-l
   const before = peer.socket.writes.length;
   for (const call of calls) call.reply(BYTES, utf8('late'));
   assert.equal(peer.socket.writes.length, before);
-  fixture.turn();
+  fixture.runDeferred();
   assert.equal(peer.socket.writes.length, before + 1);
   assert.equal(peer.lines().length, 30);
 });
@@ -199,7 +199,7 @@ test('server: cancellation reaches the stream handler once, and nothing is sent 
   assert.equal(call?.cancelled, true);
   call?.sendBytes(utf8('x'));
   call?.finish();
-  fixture.turn();
+  fixture.runDeferred();
   assert.deepEqual(peer.lines(), []);
 });
 
@@ -228,10 +228,10 @@ test('server: deadlines end calls, waiting unary ones too', () => {
   peer.send(peer.request(1, UNARY, timeout), dataFrame(1, hello, Flag.END_STREAM));
   peer.send(peer.request(3, TEST.both.path, timeout));
   fixture.clock.advance(99);
-  fixture.turn();
+  fixture.runDeferred();
   assert.deepEqual(peer.lines(), []);
   fixture.clock.advance(20);
-  fixture.turn();
+  fixture.runDeferred();
   const status = 'grpc-status=4 grpc-message=deadline exceeded';
   assert.deepEqual(peer.lines().sort(), [
     `HEADERS 1 end :status=200 ${status}`,
@@ -333,7 +333,7 @@ test('server: draining sends GOAWAY, accepts calls in flight, and closes after t
   const idle = fixture.connect();
   peer.send(peer.request(1, UNARY), dataFrame(1, hello, Flag.END_STREAM));
   const drained = fixture.server.drain(5000);
-  fixture.turn();
+  fixture.runDeferred();
   assert.deepEqual(peer.lines(), ['GOAWAY 0 2147483647 0 shutting down', 'PING 0 ask']);
   // A call that was sent before the client received GOAWAY, followed by its acknowledgement of the PING.
   peer.send(
@@ -341,18 +341,18 @@ test('server: draining sends GOAWAY, accepts calls in flight, and closes after t
     dataFrame(3, hello, Flag.END_STREAM),
     frame(6, Flag.ACK, 0, Buffer.from('0000000064726169', 'hex')),
   );
-  fixture.turn();
+  fixture.runDeferred();
   assert.deepEqual(peer.lines(), ['GOAWAY 0 3 0 shutting down']);
   peer.send(peer.request(5, UNARY), dataFrame(5, hello, Flag.END_STREAM));
   assert.equal(calls.length, 2, 'later calls are not taken');
   peer.lines();
   for (const call of calls) call.reply(BYTES, utf8('last'));
-  fixture.turn();
+  fixture.runDeferred();
   assert.equal(peer.lines().filter((line) => line.endsWith('grpc-status=0')).length, 2);
   assert.equal(peer.socket.ended, true);
   assert.equal(idle.socket.ended, false, 'the idle client has a second to answer');
   fixture.clock.advance(1000);
-  fixture.turn();
+  fixture.runDeferred();
   assert.equal(idle.socket.ended, true);
   peer.socket.events?.closed(undefined);
   idle.socket.events?.closed(undefined);

@@ -332,7 +332,7 @@ export abstract class Stream implements OpenStream<Connection>, WheelEntry {
   #enqueued(count: number): void {
     this.queuedBytes += count;
     this.connection.backlog.enqueued(this, count);
-    this.connection.scheduleTurn();
+    this.connection.scheduleFlush();
   }
 
   /** Sends one DATA frame of the queue if the windows allow it. */

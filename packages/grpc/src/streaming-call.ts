@@ -103,7 +103,7 @@ export class StreamingCall<Q, QI, R, RI> extends ClientCallStream implements Cli
       }
     };
     // Defer the callback: the caller does not have the stream yet, and could not identify which stream ended.
-    if (this.#beginning) this.owner.host.runLater({ runTurn: end });
+    if (this.#beginning) this.owner.host.runLater({ runDeferred: end });
     else end();
   }
 

@@ -27,7 +27,7 @@ export abstract class Transport implements Outlet {
   /** True once the socket is closed or closing. Nothing more is processed. */
   dead = false;
   /** Time of the current or last read event. */
-  turnMs: number;
+  lastReadMs: number;
   /** The connection-level send window. */
   sendWindow = DEFAULT_WINDOW_BYTES;
   /** The socket's buffered bytes at the last flush. */
@@ -42,7 +42,7 @@ export abstract class Transport implements Outlet {
   constructor(host: ConnectionHost, socket: Socket) {
     this.host = host;
     this.socket = socket;
-    this.turnMs = host.clock.monotonicMs();
+    this.lastReadMs = host.clock.monotonicMs();
     this.backlog = new Backlog(host.memory);
   }
 
@@ -67,7 +67,7 @@ export abstract class Transport implements Outlet {
   /** Replenishes the flow control window that a read event has used. */
   protected abstract grantWindow(): void;
   /** Called after the flush at the end of a read event or event-loop iteration. */
-  protected abstract onTurnEnd(): void;
+  protected abstract afterFlush(): void;
   protected abstract onRemoteEnd(): void;
   protected abstract onSocketClosed(): void;
   /** Called when the connection can no longer start calls. */
@@ -81,7 +81,7 @@ export abstract class Transport implements Outlet {
 
   #onData(chunk: Uint8Array): void {
     if (this.dead) return;
-    this.turnMs = this.host.clock.monotonicMs();
+    this.lastReadMs = this.host.clock.monotonicMs();
     this.#reading = true;
     try {
       this.feed(chunk);
@@ -98,20 +98,20 @@ export abstract class Transport implements Outlet {
     this.grantWindow();
     this.#pump();
     this.flush();
-    this.onTurnEnd();
+    this.afterFlush();
   }
 
   /** Schedules new output to be sent at the end of the read event or event-loop iteration. */
   wrote(): void {
     if (this.output.full) this.flush();
-    this.scheduleTurn();
+    this.scheduleFlush();
   }
 
   /**
    * Schedules a flush of the output and the queues for the end of the read event or event-loop iteration. Code that
    * adds to either must call this, because the peer may never cause another read event.
    */
-  scheduleTurn(): void {
+  scheduleFlush(): void {
     if (!this.#reading) this.#later();
   }
 
@@ -121,13 +121,13 @@ export abstract class Transport implements Outlet {
     this.host.runLater(this);
   }
 
-  runTurn(): void {
+  runDeferred(): void {
     this.#runQueued = false;
     if (this.dead) return;
     this.#pump();
     this.backlog.notifyWritable(this.host.limits.streamBufferBytes);
     this.flush();
-    this.onTurnEnd();
+    this.afterFlush();
   }
 
   protected flush(): void {
@@ -152,7 +152,7 @@ export abstract class Transport implements Outlet {
       this.#socketPaused = false;
       this.socket.resume();
     }
-    this.runTurn();
+    this.runDeferred();
   }
 
   /** Records that a message reached its call. */

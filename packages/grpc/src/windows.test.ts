@@ -31,7 +31,7 @@ interface Side {
   /** A unary call whose large message is `body`: sent in the read event of its request if there is one, or after it. */
   unary(body: Uint8Array, inReadEvent: boolean): number;
   open(): Talk;
-  turn(): void;
+  runDeferred(): void;
 }
 
 class ServerSide implements Side {
@@ -77,8 +77,8 @@ class ServerSide implements Side {
     return { id: this.#nextId - 2, send: (body) => call.send(BYTES, body), end: () => call.finish() };
   }
 
-  turn(): void {
-    this.#fixture.turn();
+  runDeferred(): void {
+    this.#fixture.runDeferred();
   }
 }
 
@@ -102,7 +102,7 @@ class ClientSide implements Side {
     // What follows the preface is frames.
     peer.socket.writes[0] = (peer.socket.writes[0] as Uint8Array).slice(PREFACE.length);
     peer.take();
-    side.turn();
+    side.runDeferred();
     return side;
   }
 
@@ -125,7 +125,7 @@ class ClientSide implements Side {
     return { id: this.#id(), send: (body) => stream.send(body), end: () => stream.halfClose() };
   }
 
-  turn(): void {
+  runDeferred(): void {
     while (this.#deferred.length > 0) for (const task of this.#deferred.splice(0)) task();
   }
 }
@@ -188,7 +188,7 @@ class Run {
         peer.send(this.#accounts.initialWindow(step.bytes));
         break;
       case 'turn':
-        this.#side.turn();
+        this.#side.runDeferred();
         break;
       case 'stick':
         peer.socket.stuck = true;
@@ -208,7 +208,7 @@ class Run {
     accounts.read();
     for (let before = Number.POSITIVE_INFINITY; accounts.unsentBytes < before; ) {
       before = accounts.unsentBytes;
-      this.#side.turn();
+      this.#side.runDeferred();
       accounts.read();
     }
     accounts.checkNothingWaits();
@@ -244,7 +244,7 @@ class Run {
     const { peer } = this.#side;
     for (const talk of this.#talks) this.#end(talk);
     peer.socket.release();
-    this.#side.turn();
+    this.#side.runDeferred();
     this.#accounts.read();
     peer.send(...this.#accounts.grantAll());
     this.#checkNothingWaits();

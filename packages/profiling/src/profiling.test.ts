@@ -10,7 +10,7 @@ import { openProfiling, type ProfilingOptions } from './profiling.ts';
 
 const OPTIONS: ProfilingOptions = { directory: '/profiles', sizeMax: 1 << 20, drawn: true, secondsDefault: 10 };
 
-function told(thread: string, self: number, sampleMs: number): ThreadProfile {
+function profileOf(thread: string, self: number, sampleMs: number): ThreadProfile {
   const leaf = { name: 'work', file: '/work.ts', line: 3, self, children: [] };
   return { thread, sampleMs, root: { name: '(root)', file: '', line: 0, self: 0, children: [leaf] } };
 }
@@ -29,7 +29,7 @@ class CountingProfiler implements Profiler {
   sampleLoop(): LoopSampler {
     this.open++;
     return {
-      take: async () => told('event-loop', ++this.taken, 500),
+      take: async () => profileOf('event-loop', ++this.taken, 500),
       close: async () => {
         this.open--;
       },
@@ -43,7 +43,7 @@ class CountingProfiler implements Profiler {
     return {
       end: async () => {
         this.open--;
-        return [told('helper-1', samples, 10)];
+        return [profileOf('helper-1', samples, 10)];
       },
     };
   }
@@ -51,11 +51,11 @@ class CountingProfiler implements Profiler {
   async heap(): Promise<ThreadProfile[]> {
     this.heaps++;
     this.standStill();
-    return [told('event-loop', 4096, 0)];
+    return [profileOf('event-loop', 4096, 0)];
   }
 }
 
-function world(options: Partial<ProfilingOptions> = {}, disk = createMemoryEnv().disk) {
+function setUp(options: Partial<ProfilingOptions> = {}, disk = createMemoryEnv().disk) {
   const profiler = new CountingProfiler();
   const env = { ...createMemoryEnv({ disk }), profiler };
   const settle = async (): Promise<void> => {
@@ -73,7 +73,7 @@ function world(options: Partial<ProfilingOptions> = {}, disk = createMemoryEnv()
 const query = (text = ''): URLSearchParams => new URLSearchParams(text);
 
 test('continuous profiles: one is saved per minute and served by ID in every format', async () => {
-  const { start, minutes, profiler } = world();
+  const { start, minutes, profiler } = setUp();
   const { pages, close } = await start();
   await minutes(5);
   const list = JSON.parse(String((await pages.get('/profiles', query()))?.body)) as ProfileEntry[];
@@ -99,7 +99,7 @@ test('continuous profiles: one is saved per minute and served by ID in every for
 });
 
 test('continuous profiles: heap samples are spaced by their cost, and skipped if the pause would be long', async () => {
-  const { start, minutes, profiler, env } = world();
+  const { start, minutes, profiler, env } = setUp();
   profiler.standStill = () => env.clock.advance(30);
   const { close } = await start();
   await minutes(4);
@@ -120,11 +120,11 @@ test('continuous profiles: heap samples are spaced by their cost, and skipped if
 });
 
 test('continuous profiles: survive a restart, and the oldest are deleted at the size limit', async () => {
-  const first = world({ sizeMax: 2000 });
+  const first = setUp({ sizeMax: 2000 });
   const one = await first.start();
   await first.minutes(2);
   await one.close();
-  const again = world({ sizeMax: 2000 }, first.env.disk);
+  const again = setUp({ sizeMax: 2000 }, first.env.disk);
   again.env.clock.advance(600_000);
   const { pages, close } = await again.start();
   const list = async () => JSON.parse(String((await pages.get('/profiles', query()))?.body)) as ProfileEntry[];
@@ -145,7 +145,7 @@ test('continuous profiles: survive a restart, and the oldest are deleted at the 
 });
 
 test('on-demand profiles: responses match TiKV, and only one recording runs at a time', async () => {
-  const { start, env, settle, profiler } = world({ sizeMax: 0 });
+  const { start, env, settle, profiler } = setUp({ sizeMax: 0 });
   const { pages, close } = await start();
   const running = pages.get('/debug/pprof/profile', query('seconds=5&frequency=99'), 'application/protobuf');
   await settle();

@@ -46,9 +46,9 @@ export class Nemesis {
   /** Resolves when the time is up or `signal` aborts, and all faults are healed. */
   async run(ms: number, signal?: AbortSignal): Promise<void> {
     const startMs = performance.now();
-    const goesOn = (): boolean => performance.now() < startMs + ms && signal?.aborted !== true;
-    const transfers = this.#transferLeaders(goesOn);
-    while (goesOn()) {
+    const isRunning = (): boolean => performance.now() < startMs + ms && signal?.aborted !== true;
+    const transfers = this.#transferLeaders(isRunning);
+    while (isRunning()) {
       const fault = this.#choose();
       const holdMs = this.#between(HOLD_MS_MIN, HOLD_MS_MAX);
       this.story.push(`${Math.round(performance.now() - startMs)} ${fault.name} for ${holdMs}`);
@@ -138,8 +138,8 @@ export class Nemesis {
   }
 
   /** Repeatedly transfers the leader of a random region to another voter. PD may be unavailable. */
-  async #transferLeaders(goesOn: () => boolean): Promise<void> {
-    while (goesOn()) {
+  async #transferLeaders(isRunning: () => boolean): Promise<void> {
+    while (isRunning()) {
       await pause(TRANSFER_PAUSE_MS);
       try {
         const regions = await this.#cluster.regions();

@@ -121,22 +121,22 @@ export async function startLog(
   if ((await storage.exists(META_FILE)) || (await storage.exists(LOCK_FILE))) {
     throw new BackupError('Backup:Refused', `${storage.url} already contains a backup: choose another destination`);
   }
-  const { world } = client;
+  const { context } = client;
   const isV2 = (await checkApiVersion(client)) === 2;
-  const isWhole = options.allKeyspaces === true || world.keyspaceId === undefined;
+  const isWhole = options.allKeyspaces === true || context.keyspaceId === undefined;
   // Raw keys have versions only in API V2.
   const isCovered = ({ isRaw, keyspace }: DataSet): boolean =>
-    isV2 ? isWhole || keyspace?.id === world.keyspaceId : !isRaw;
+    isV2 ? isWhole || keyspace?.id === context.keyspaceId : !isRaw;
   const omitted = await findOmittedKeys(client, await readInventory(client), isCovered);
   const startTs = await client.pd.getTimestamp();
   await client.pd.updateServiceGcSafePoint(utf8(safePointId(name)), SAFE_POINT_SECONDS, startTs - 1n);
   const apiVersion = isV2 ? 2 : 0;
   if (isV2) await holdAllKeyspaces(client.pd, safePointId(name), SAFE_POINT_SECONDS, startTs);
-  const ranges = isWhole ? [ALL_KEYS] : [world.range(true), world.range(false)];
+  const ranges = isWhole ? [ALL_KEYS] : [context.range(true), context.range(false)];
   const meta = { clusterId: client.clusterId, clusterVersion: '"8.5.0"', apiVersion, startVersion: startTs };
   await storage.write(LOCK_FILE, LOCK_TEXT);
   // As in BR, the manifest of a log is never encrypted. It describes the log and contains no user data.
-  await writeMeta(storage, META_FILE, { ...meta, rawRanges: ranges }, undefined, world.env.random);
+  await writeMeta(storage, META_FILE, { ...meta, rawRanges: ranges }, undefined, context.env.random);
   const keys = new Keys(client);
   // A start that was interrupted may have left other ranges behind.
   await keys.remove(`ranges/${name}/`);
@@ -220,7 +220,7 @@ async function flushStores(client: Client, cluster: BulkCluster): Promise<void> 
   await Promise.allSettled(
     stores.map(async ({ id }) => {
       const store = await cluster.store(id);
-      await store.unary(LogBackup.FlushNow, {}, { timeoutMs: FLUSH_TIMEOUT_MS }).catch(() => cluster.doubt(id));
+      await store.unary(LogBackup.FlushNow, {}, { timeoutMs: FLUSH_TIMEOUT_MS }).catch(() => cluster.suspect(id));
     }),
   );
 }

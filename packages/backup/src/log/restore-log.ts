@@ -59,7 +59,7 @@ export async function checkNoLogRunning(client: Client): Promise<void> {
  */
 export async function holdGcForLog(client: Client, from: bigint): Promise<SafePoint | undefined> {
   try {
-    return await SafePoint.hold(client, from, { id: `restore-${from}-${client.world.keyspaceId ?? 'v1'}` });
+    return await SafePoint.hold(client, from, { id: `restore-${from}-${client.context.keyspaceId ?? 'v1'}` });
   } catch (error) {
     if (!(error instanceof BackupError)) throw error;
   }
@@ -124,7 +124,7 @@ class RestoreLog {
     this.#options = options;
     this.#span = span;
     const isRaw = options.raw === true;
-    const slice = options.slice ?? { ...cluster.client.world.range(isRaw), move: undefined };
+    const slice = options.slice ?? { ...cluster.client.context.range(isRaw), move: undefined };
     this.#slice = slice;
     this.#move = slice.move?.encoded();
     const { startKey, endKey } = slice.move?.range(slice) ?? slice;
@@ -224,7 +224,7 @@ class RestoreLog {
       });
     } catch (error) {
       if (error instanceof BackupError) throw error;
-      this.#cluster.doubt(leader.storeId);
+      this.#cluster.suspect(leader.storeId);
       throw new Retry(error);
     }
     if (response.error !== undefined) throw importErrorOf(response.error, region.id);

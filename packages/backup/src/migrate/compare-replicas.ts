@@ -223,7 +223,7 @@ class RegionComparer {
     try {
       response = await call(await this.#cluster.store(peer.storeId), context);
     } catch (error) {
-      this.#cluster.doubt(peer.storeId);
+      this.#cluster.suspect(peer.storeId);
       throw new Retry(error);
     }
     if (response.regionError !== undefined) throw new Retry(`store ${peer.storeId}: ${response.regionError.message}`);

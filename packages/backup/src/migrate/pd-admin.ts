@@ -134,7 +134,7 @@ export class PdAdmin {
   /** Reads the configuration from the status port of a store. Rejects if that is not possible. */
   async settingsOf({ address, statusAddress }: StoreInfo): Promise<Settings> {
     if (statusAddress === '') throw new Error('it has no status port');
-    const { env, credentials } = this.#cluster.client.world;
+    const { env, credentials } = this.#cluster.client.context;
     const options = { ...credentials, timeoutMs: TIMEOUT_MS };
     const { status, text } = await requestHttp(env.network, statusAddress, '/config?full=true', options);
     if (status !== 200) throw new Error(`${statusAddress} returned HTTP ${status}`);

@@ -14,11 +14,11 @@ const UNUSED_KEY = utf8('/tessera/migration-probe');
 const USES_ETCD = "Tessera uses PD's etcd API instead, with the same results";
 
 /** Returns a sentence for each missing method, with its consequence. */
-export async function describeMissingPdMethods({ client: { pd, world } }: BulkCluster): Promise<string[]> {
+export async function describeMissingPdMethods({ client: { pd, context } }: BulkCluster): Promise<string[]> {
   await pd.getMembers();
   const { host, port } = must(parseEndpoint(pd.leaderAddress ?? ''), 'the leader has just responded');
   // `pd.call` would hide the methods for which it has a fallback.
-  const leader = new GrpcClient({ ...world.env, host, port, ...world.credentials });
+  const leader = new GrpcClient({ ...context.env, host, port, ...context.credentials });
   const request = { header: { clusterId: pd.clusterId }, key: UNUSED_KEY, limit: 1 };
   const probes: readonly (readonly [name: string, response: Promise<unknown>, consequence: string])[] = [
     [

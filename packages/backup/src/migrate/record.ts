@@ -73,14 +73,19 @@ export class RecordStore {
   }
 
   #call<T>(request: (pd: GrpcClient) => Promise<T>): Promise<T> {
-    const { pd, world } = this.#cluster.client;
+    const { pd, context } = this.#cluster.client;
     const attempt = async (): Promise<T> => {
       let connection: GrpcClient | undefined;
       try {
         await pd.getMembers();
         const endpoint = parseEndpoint(pd.leaderAddress ?? '');
         if (endpoint === undefined) throw new Error('PD has no leader');
-        connection = new GrpcClient({ ...world.env, host: endpoint.host, port: endpoint.port, ...world.credentials });
+        connection = new GrpcClient({
+          ...context.env,
+          host: endpoint.host,
+          port: endpoint.port,
+          ...context.credentials,
+        });
         return await request(connection);
       } catch (error) {
         throw new Retry(error);

@@ -24,14 +24,14 @@ for (const [code, triesAfterMinutes] of [
       },
       close: () => {},
     };
-    const told: string[] = [];
-    const writer = new PairWriter(db, { slower: (why) => void told.push(why) }, loader);
+    const reasons: string[] = [];
+    const writer = new PairWriter(db, { slower: (why) => void reasons.push(why) }, loader);
     for (const value of ['one', 'two']) writer.add({ key: utf8('k'), value: utf8(value) });
     await inTime(writer.load());
     assert.equal(fromUtf8((await inTime((await inTime(db.snapshot())).get('k'))) ?? NOTHING), 'two');
     writer.add({ key: utf8('l'), value: utf8('three') });
     await inTime(writer.load());
-    assert.deepEqual([tries, told], [1, ['a store is away']]);
+    assert.deepEqual([tries, reasons], [1, ['a store is away']]);
     clock.advance(3 * 60_000);
     writer.add({ key: utf8('m'), value: utf8('four') });
     await inTime(writer.finish());

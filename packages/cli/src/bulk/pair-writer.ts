@@ -38,7 +38,7 @@ export class PairWriter {
     this.#client = client;
     this.#options = options;
     this.#loader = loader;
-    this.#clock = client.world.env.clock;
+    this.#clock = client.context.env.clock;
   }
 
   static async open(client: Client, options: PairWriterOptions): Promise<PairWriter> {

@@ -44,7 +44,7 @@ export function flashbackCommand(): Command {
         void stopSignal().then(() => stop.abort(new UsageError(text)));
         const bar = progressBar('flashback');
         await checkKeysExist(client, prefix, false, version);
-        const startKey = client.world.withPrefix(prefix, false);
+        const startKey = client.context.withPrefix(prefix, false);
         const { regions, commitTs, warnings } = await flashback(client, {
           version,
           signal: stop.signal,

@@ -111,8 +111,8 @@ export async function openTarget(command: Command): Promise<Target> {
   const isSpecified = command.getOptionValueSourceWithGlobals('apiVersion') === 'cli' || options.keyspace !== undefined;
   const advice = 'check the path given to --embedded';
   const client = await openDirectory(options.embedded, { ...(isSpecified && keysOf(options)), timeoutMs, advice });
-  const apiVersion = client.world.apiVersion === 2 ? '2' : '1';
-  return { options: { ...options, apiVersion }, env: client.world.env, [Symbol.asyncDispose]: () => client.close() };
+  const apiVersion = client.context.apiVersion === 2 ? '2' : '1';
+  return { options: { ...options, apiVersion }, env: client.context.env, [Symbol.asyncDispose]: () => client.close() };
 }
 
 /** Connects, runs `action`, and closes the client even if `action` fails. */
@@ -143,7 +143,7 @@ const V2_MODES: ReadonlySet<number | undefined> = new Set([0x72, 0x78]);
  */
 export async function checkKeysExist(client: Client, prefix: Uint8Array, isRaw: boolean, ts?: bigint): Promise<void> {
   const isWhole = V2_MODES.has(prefix[0]) && (prefix[1] ?? 0) === 0;
-  if (client.world.apiVersion === 2 || prefix.length === 0 || isWhole) return;
+  if (client.context.apiVersion === 2 || prefix.length === 0 || isWhole) return;
   if (isRaw) await client.raw.get(prefix);
   else await (await client.snapshot(ts)).get(prefix);
 }
@@ -174,7 +174,8 @@ export function withRawClient(command: Command, action: Parameters<typeof withCl
       await action(client, options);
     } catch (error) {
       const { DEFAULT_KEYSPACE_ID, isWrongApiVersion } = await import('@tessera/client/inventory');
-      const isGiven = command.getOptionValueSourceWithGlobals('apiVersion') === 'cli' || client.world.apiVersion === 2;
+      const isGiven =
+        command.getOptionValueSourceWithGlobals('apiVersion') === 'cli' || client.context.apiVersion === 2;
       if (isGiven || !isWrongApiVersion(error)) throw error;
       await action(client.inKeyspace(DEFAULT_KEYSPACE_ID), options);
     }

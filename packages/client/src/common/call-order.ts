@@ -47,26 +47,26 @@ export class CallOrder {
   async run<T>(kind: Call['kind'], keys: CallKeys, work: () => Promise<T>, signal?: AbortSignal): Promise<T> {
     const call: Call = { kind, keys, names: NONE, done: undefined };
     const earlier = this.#enter(call);
-    let turn = earlier.length === 0 ? undefined : Promise.all(earlier);
+    let predecessors = earlier.length === 0 ? undefined : Promise.all(earlier);
     let isUnavailable = false;
     try {
-      if (turn !== undefined) await this.#wait(turn, signal);
-      turn = undefined;
+      if (predecessors !== undefined) await this.#wait(predecessors, signal);
+      predecessors = undefined;
       return await work();
     } catch (error) {
       isUnavailable = error instanceof DeadlineExceededError || error instanceof UndeterminedError;
       throw error;
     } finally {
-      if (turn === undefined) this.#leave(call, isUnavailable);
+      if (predecessors === undefined) this.#leave(call, isUnavailable);
       // An aborted call keeps its position, so that later calls do not overtake the earlier ones.
-      else void turn.then((failures) => this.#leave(call, failures.includes(true)));
+      else void predecessors.then((failures) => this.#leave(call, failures.includes(true)));
     }
   }
 
   /** During an outage, queued calls fail together instead of waiting for one timeout each. */
-  async #wait(turn: Promise<boolean[]>, signal: AbortSignal | undefined): Promise<void> {
+  async #wait(predecessors: Promise<boolean[]>, signal: AbortSignal | undefined): Promise<void> {
     const sinceMs = this.#clock.monotonicMs();
-    const failures = await orAborted(turn, signal).catch((cause: unknown) => {
+    const failures = await orAborted(predecessors, signal).catch((cause: unknown) => {
       throw new AbortedError('the call was aborted while it waited for an earlier call on the same key', { cause });
     });
     if (failures.includes(true) && this.#clock.monotonicMs() - sinceMs >= this.#timeoutMs) {

@@ -21,7 +21,7 @@ export class ClusterMap {
   readonly #nowMs: () => number;
   /** Maps a store ID to the time until which the store is avoided. */
   readonly #avoided = new Map<number, number>();
-  #turn = 0;
+  #roundRobin = 0;
   readonly stores: StoreCache;
 
   constructor(
@@ -45,9 +45,9 @@ export class ClusterMap {
   replica(region: CachedRegion, choice: ReplicaChoice['replica']): metapb.Peer {
     if (choice === 'leader') return region.leader;
     const { peers, leader } = region;
-    this.#turn = (this.#turn + 1) % 0x4000_0000;
+    this.#roundRobin = (this.#roundRobin + 1) % 0x4000_0000;
     for (let i = 0; i < peers.length; i++) {
-      const peer = peers[(this.#turn + i) % peers.length] as metapb.Peer;
+      const peer = peers[(this.#roundRobin + i) % peers.length] as metapb.Peer;
       if ((choice === 'any' || peer !== leader) && !this.#isAvoided(peer.storeId)) return peer;
     }
     return leader;

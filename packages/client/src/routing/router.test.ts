@@ -407,8 +407,8 @@ test('router: an in-flight call outlives a change of address of its store', asyn
   await other.start();
   cluster.pd.stores.set(1, { id: 1, address: other.address });
   cluster.inject = ({ key }) => (key === 'k' ? { storeNotMatch: {} } : undefined);
-  const doubtful = client.raw.get('k', { timeoutMs: 100 });
-  await assert.rejects(cluster.until(doubtful), RegionUnavailableError);
+  const pending = client.raw.get('k', { timeoutMs: 100 });
+  await assert.rejects(cluster.until(pending), RegionUnavailableError);
   cluster.inject = () => undefined;
   assert.equal(await cluster.until(client.raw.get('k')), undefined);
   assert.equal(client.inFlight, 1, 'the slow one still waits on the old connection');

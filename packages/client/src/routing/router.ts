@@ -235,7 +235,7 @@ export class Router implements CallOwner, CallSink {
         this.#tryNextPeer(call);
         if (peer !== undefined) {
           if (call.reading !== undefined) this.map.avoid(peer.storeId);
-          this.map.stores.doubt(peer.storeId);
+          this.map.stores.suspect(peer.storeId);
         }
         this.#retry(call, 'tikvRpc', `store unreachable (${error.message})`, error);
       }
@@ -338,7 +338,7 @@ export class Router implements CallOwner, CallSink {
     const { region, peer } = call;
     if (region !== undefined && peer !== undefined) {
       this.map.apply(region, peer, reaction.region);
-      if (reaction.resolveStore === true) this.map.stores.doubt(peer.storeId);
+      if (reaction.resolveStore === true) this.map.stores.suspect(peer.storeId);
     }
     if (reaction.maybeApplied === true) call.maybeApplied = true;
     const reason = error.message === '' ? reaction.reason : `${reaction.reason} (${error.message})`;

@@ -41,7 +41,7 @@ export class StoreCache {
   }
 
   /** Refreshes the store's address in the background, because it may have changed. */
-  doubt(storeId: number): void {
+  suspect(storeId: number): void {
     // A failure leaves the cache unchanged. The next call that needs the store triggers another refresh.
     if (this.#entries.has(storeId)) this.resolve(storeId).catch(() => {});
   }

@@ -9,9 +9,9 @@ import type { CallOptions } from '../routing/router.ts';
 import type { Term } from './condition.ts';
 import { RowSource } from './row-source.ts';
 import { deleteIfExpired } from './row-writer.ts';
+import type { TableContext } from './table-context.ts';
 import { TableChangedError } from './table-errors.ts';
 import { openReader } from './table-read.ts';
-import type { TableContext } from './table-world.ts';
 
 const BATCH_ROWS = 256;
 /** The first sweep comes early, so that short-lived processes reclaim space too. */
@@ -63,19 +63,19 @@ export async function deleteExpired(
 }
 
 /** Sweeps a table periodically until the client closes, the table is dropped, or it no longer has a TTL. */
-export function startSweeper(world: TableContext): void {
+export function startSweeper(context: TableContext): void {
   const run = async (): Promise<boolean> => {
     try {
-      await deleteExpired(world, {}, false);
+      await deleteExpired(context, {}, false);
     } catch (error) {
       if (error instanceof TableChangedError) return false;
       // A user who may only read the table leaves the sweep to the clients that write it.
       if (!(error instanceof RequestRejectedError)) throw error;
     }
-    return world.live.cachedLayout.ttl !== undefined;
+    return context.live.cachedLayout.ttl !== undefined;
   };
-  const name = `table ${world.live.cachedLayout.id}`;
-  world.txn.core.sweeper.schedule(name, {
+  const name = `table ${context.live.cachedLayout.id}`;
+  context.txn.core.sweeper.schedule(name, {
     run,
     delayMs: FIRST_SWEEP_MS,
     intervalMs: SWEEP_INTERVAL_MS,

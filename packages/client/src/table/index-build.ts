@@ -18,9 +18,9 @@ import { Layout, type Values } from './layout.ts';
 import { deleteIfExpired, duplicate } from './row-writer.ts';
 import { findNamed, type StoredIndex, type StoredTable } from './stored-table.ts';
 import type { TableClient } from './table-client.ts';
+import type { TableContext } from './table-context.ts';
 import { DuplicateRowError } from './table-errors.ts';
 import { metadataKey, rangeOfPrefix } from './table-keys.ts';
-import type { TableContext } from './table-world.ts';
 
 /** A checkpoint costs one small transaction, and an interrupted build repeats at most this many rows. */
 const CHECKPOINT_ROWS = 1000;
@@ -41,7 +41,7 @@ export interface IndexBuild {
 
 /** Starts to build those of the indexes `names` that are not public yet. Returns undefined if there are none. */
 export function buildIndexes(
-  world: TableContext,
+  context: TableContext,
   table: StoredTable,
   names: readonly string[],
 ): IndexBuild | undefined {
@@ -58,7 +58,7 @@ export function buildIndexes(
       return done;
     },
   };
-  const done = run(world, table, new Set(pending.map(({ id }) => id)), (rows) => {
+  const done = run(context, table, new Set(pending.map(({ id }) => id)), (rows) => {
     build.rows += rows;
   });
   // An application that does not await the build must not crash, but must learn that its constraint is not enforced.
@@ -115,12 +115,12 @@ function needsBuild({ state, isDropped }: StoredIndex): boolean {
 }
 
 async function run(
-  world: TableContext,
+  context: TableContext,
   opened: StoredTable,
   ids: ReadonlySet<number>,
   onRows: (rows: number) => void,
 ): Promise<void> {
-  const { client, live } = world;
+  const { client, live } = context;
   const failures = new Map<number, DuplicateRowError>();
   for (let table = opened; ; ) {
     const pending = table.indexes.filter((index) => ids.has(index.id) && needsBuild(index) && !failures.has(index.id));
@@ -131,7 +131,7 @@ async function run(
       table = await changeIndexStates(client, table, deleting, 'writing');
       continue;
     }
-    await backfill(world, table, pending, failures, onRows);
+    await backfill(context, table, pending, failures, onRows);
     const complete = pending.filter(({ id }) => !failures.has(id));
     table = await changeIndexStates(client, table, complete, 'public');
     await writeCheckpoints(client, table.id, pending);
@@ -142,14 +142,14 @@ async function run(
 
 /** Adds the entries of all existing rows. A unique index with duplicates returns to `deleting` and is skipped. */
 async function backfill(
-  world: TableContext,
+  context: TableContext,
   table: StoredTable,
   pending: readonly StoredIndex[],
   failures: Map<number, DuplicateRowError>,
   onRows: (rows: number) => void,
 ): Promise<void> {
   const layout = new Layout({ ...table, indexes: pending });
-  const { client } = world;
+  const { client } = context;
   const { start, end } = rangeOfPrefix(layout.rowPrefix);
   const checkpoint = await readCheckpoint(client, table.id, pending);
   let sinceCheckpoint = 0;
@@ -161,7 +161,7 @@ async function backfill(
     );
     if (indexes.length === 0) return;
     const keys = pairs.map(({ key }) => key);
-    for (const { index, rows } of await fillBatch(world, layout, indexes, keys)) {
+    for (const { index, rows } of await fillBatch(context, layout, indexes, keys)) {
       if (failures.has(index.id)) continue;
       const failure = duplicate(layout, index.columns, rows[0] as Values);
       failures.set(index.id, failure);
@@ -183,12 +183,12 @@ async function backfill(
 
 /** Adds the entries of one batch, and returns its duplicates. A duplicate that has expired is deleted instead. */
 async function fillBatch(
-  world: TableContext,
+  context: TableContext,
   layout: Layout,
   indexes: readonly Index[],
   keys: readonly Uint8Array[],
 ): Promise<Finding[]> {
-  const { client, live, txn } = world;
+  const { client, live, txn } = context;
   for (;;) {
     const findings = await correct(client, layout, (read) => auditRows(read, layout, indexes, keys));
     const duplicates = findings.filter(({ kind }) => kind === 'duplicate');

@@ -10,12 +10,12 @@ import type { Column } from './column.ts';
 import { type Term, termsOf } from './condition.ts';
 import type { Values } from './layout.ts';
 import type { RowSource } from './row-source.ts';
+import { openSource, type TableContext } from './table-context.ts';
 import { columnsNamed } from './table-options.ts';
 import { openReader, type RowQuery, readAll } from './table-read.ts';
-import { openSource, type TableContext } from './table-world.ts';
 
 export interface QueryParts {
-  readonly world: TableContext;
+  readonly context: TableContext;
   readonly txn: Transaction | undefined;
   readonly conditions: readonly unknown[];
   readonly order: readonly (readonly [column: string, isDescending: boolean])[];
@@ -60,7 +60,7 @@ export class QueryRun {
     options: CallOptions,
     sibling?: RowSource,
   ): Promise<QueryRun> {
-    const source = await openSource(parts.world, txn, options, sibling);
+    const source = await openSource(parts.context, txn, options, sibling);
     if (parts.relations.length === 0) return new QueryRun(parts, source);
     const related = parts.relations.map((relation) => QueryRun.#capture(relation.parts, txn, options, source));
     return new QueryRun(parts, source, await Promise.all(related));

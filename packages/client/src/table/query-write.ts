@@ -9,9 +9,9 @@ import type { Assignments, Layout, Values } from './layout.ts';
 import { TablePlan } from './plan.ts';
 import { type QueryParts, QueryRun } from './query-run.ts';
 import { type RowChange, SKIP, type WriteResult, writeRows } from './row-writer.ts';
+import { openSource, timeOf } from './table-context.ts';
 import { columnsNamed } from './table-options.ts';
 import { openReader, readAll } from './table-read.ts';
-import { openSource, timeOf } from './table-world.ts';
 
 /** Returns the change of one row. Without `assignments`, it deletes the row. */
 export function changeOf(handle: Uint8Array, assignments: Assignments | undefined): RowChange {
@@ -40,8 +40,8 @@ export async function writeSelected(
   assignments: Assignments | undefined,
   options: CallOptions,
 ): Promise<WriteResult> {
-  const { world, conditions } = parts;
-  const { source, query } = new QueryRun(parts, await openSource(world, txn, options));
+  const { context, conditions } = parts;
+  const { source, query } = new QueryRun(parts, await openSource(context, txn, options));
   const rows = await readAll(openReader(source, { ...query, columns: source.layout.primary }));
   let changes = rows.map((row) => changeOf(source.layout.handleOf(row), assignments));
   if (txn.isPessimistic) {
@@ -64,5 +64,5 @@ export async function writeSelected(
       after: (layout, before) => (before !== undefined && holds(layout, before) ? after(layout, before) : SKIP),
     }));
   }
-  return await writeRows(txn, world.live, changes, timeOf(world, txn), options);
+  return await writeRows(txn, context.live, changes, timeOf(context, txn), options);
 }

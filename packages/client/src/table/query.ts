@@ -22,6 +22,7 @@ import type { Changes, ColumnName, Columns, Row } from './definition.ts';
 import type { Assignments, PlainRow, Values } from './layout.ts';
 import { type QueryParts, QueryRun } from './query-run.ts';
 import { changedRows, writeSelected } from './query-write.ts';
+import { runWrite } from './table-context.ts';
 import {
   limited,
   optionsOf,
@@ -32,7 +33,6 @@ import {
   WRITE_RULES,
 } from './table-options.ts';
 import { accessOf, openReader, readAll } from './table-read.ts';
-import { runWrite } from './table-world.ts';
 import { isUniqueLookup, lookUpUnique } from './unique-lookup.ts';
 
 export type Direction = 'ascending' | 'descending' | 'asc' | 'desc';
@@ -153,10 +153,10 @@ export class Query<C extends Columns, R = Row<C>> {
       );
     }
     const parts = related.#parts;
-    if (parts.world.client !== own.world.client || (parts.txn !== undefined && parts.txn !== own.txn)) {
+    if (parts.context.client !== own.context.client || (parts.txn !== undefined && parts.txn !== own.txn)) {
       throw new InvalidArgumentError(`include: the table of "${name}" belongs to another client or transaction`);
     }
-    const taken = [...own.world.live.cachedLayout.shown, ...own.relations];
+    const taken = [...own.context.live.cachedLayout.shown, ...own.relations];
     if (taken.some((one) => one.name === name)) {
       throw new InvalidArgumentError(`include: the rows already have a property "${name}"; choose another name`);
     }
@@ -226,7 +226,7 @@ export class Query<C extends Columns, R = Row<C>> {
       const run = await QueryRun.open(this.#parts, limits);
       const { layout } = run.source;
       const ordering = totalOrder(layout, run.query.ordering);
-      const { stamp } = this.#parts.world.txn;
+      const { stamp } = this.#parts.context.txn;
       const after = cursor === '' ? undefined : decodeCursor(layout, ordering, stamp.remove('cursor', cursor));
       // One more row shows whether another page follows.
       const rows = await readAll(openReader(run.source, { ...run.query, ordering, after, limit: limit + 1 }));
@@ -259,7 +259,7 @@ export class Query<C extends Columns, R = Row<C>> {
     known: Rules<CallOptions>,
     call: (options: CallOptions) => Promise<T>,
   ): Promise<T> {
-    return limited(this.#parts.world.txn.env.clock, method, optionsOf(method, options, known, USE_WHERE), call);
+    return limited(this.#parts.context.txn.env.clock, method, optionsOf(method, options, known, USE_WHERE), call);
   }
 
   // Aggregates
@@ -267,7 +267,7 @@ export class Query<C extends Columns, R = Row<C>> {
   /** Returns the number of rows. */
   async count(options?: CallOptions): Promise<number> {
     // As in SQL, counting `*` or a column without nulls counts the rows.
-    const { columns } = this.#parts.world.live.cachedLayout;
+    const { columns } = this.#parts.context.live.cachedLayout;
     const countsRows =
       arguments[0] === '*' || columns.some(({ name, isNullable }) => name === arguments[0] && !isNullable);
     if (!countsRows) checkCall('count', arguments, 0, USE_WHERE);
@@ -349,7 +349,7 @@ export class Selection<C extends Columns, R = Row<C>> extends Query<C, R> {
     options?: TableWriteOptions<T>,
   ): Promise<T extends false ? number : Returned<C, T>[]> {
     checkArity('update', arguments, 2);
-    const assignments = this.#parts.world.live.cachedLayout.parseChanges(changes as PlainRow);
+    const assignments = this.#parts.context.live.cachedLayout.parseChanges(changes as PlainRow);
     return (await this.#write('update', assignments, options)) as never;
   }
 
@@ -366,16 +366,16 @@ export class Selection<C extends Columns, R = Row<C>> extends Query<C, R> {
     assignments: Assignments | undefined,
     given: TableWriteOptions<unknown> | undefined,
   ): Promise<number | object[]> {
-    const { world, txn } = this.#parts;
+    const { context, txn } = this.#parts;
     // A key in this position must not be ignored, because the call would change all selected rows.
     if (given !== undefined && !isPlain(given)) {
       throw new InvalidArgumentError(`${method}() of a query takes no key; ${USE_WHERE}`);
     }
     const options = optionsOf<TableWriteOptions<unknown>>(method, given, WRITE_RULES, USE_WHERE);
-    const names = returnedNames(world.live.cachedLayout, options.returning);
-    if (txn === undefined) world.txn.core.noteStandaloneWrite(`a write to the table ${world.live.name}`);
-    const result = await limited(world.txn.env.clock, method, options, (limits) =>
-      runWrite(world, txn, limits, (own) => writeSelected(own, this.#parts, assignments, limits)),
+    const names = returnedNames(context.live.cachedLayout, options.returning);
+    if (txn === undefined) context.txn.core.noteStandaloneWrite(`a write to the table ${context.live.name}`);
+    const result = await limited(context.txn.env.clock, method, options, (limits) =>
+      runWrite(context, txn, limits, (own) => writeSelected(own, this.#parts, assignments, limits)),
     );
     return names === false
       ? result.outcomes.filter(({ before }) => before !== undefined).length

@@ -5,14 +5,14 @@ import { AlreadyExistsError } from '../txn/txn-errors.ts';
 import type { Column } from './column.ts';
 import type { Assignments, PlainRow } from './layout.ts';
 import { duplicate, type RowChange, type WriteResult, writeRows } from './row-writer.ts';
-import { runWrite, type TableContext, timeOf } from './table-world.ts';
+import { runWrite, type TableContext, timeOf } from './table-context.ts';
 
 /** Thrown inside a write if a row with a generated id exists, because another client chose that id explicitly. */
 const ID_TAKEN = new Error('a generated id is taken');
 
 /** The rows of one call. They are converted when it is made, and keep their ids if its transaction is retried. */
 export class NewRows {
-  readonly #world: TableContext;
+  readonly #context: TableContext;
   readonly #rows: readonly Assignments[];
   readonly #mustBeNew: boolean;
   /** The rows whose primary key comes from the sequence. */
@@ -20,18 +20,18 @@ export class NewRows {
   #hasIds = false;
 
   /** Throws InvalidArgumentError. */
-  constructor(world: TableContext, rows: readonly PlainRow[], mustBeNew: boolean) {
-    const layout = world.live.cachedLayout;
-    this.#world = world;
+  constructor(context: TableContext, rows: readonly PlainRow[], mustBeNew: boolean) {
+    const layout = context.live.cachedLayout;
+    this.#context = context;
     this.#mustBeNew = mustBeNew;
     this.#rows = Array.from(rows, (row) => layout.parseRow(row));
     for (const [column, generator] of layout.generators) {
       for (const row of this.#rows) {
         const value = row.values[column.place];
         if (generator === 'uuid')
-          row.values[column.place] = value === undefined ? column.toStored(world.txn.core.newUuid()) : value;
+          row.values[column.place] = value === undefined ? column.toStored(context.txn.core.newUuid()) : value;
         else if (value === undefined) this.#numbered.add(row);
-        else world.ids.observe(value as bigint);
+        else context.ids.observe(value as bigint);
       }
     }
   }
@@ -44,22 +44,22 @@ export class NewRows {
 
   /** Writes the rows in `txn`, or else in a transaction of their own. */
   async write(txn: Transaction | undefined, options: CallOptions): Promise<WriteResult> {
-    const world = this.#world;
+    const context = this.#context;
     if (txn === undefined && this.#mustBeNew) {
       try {
-        return await world.client.transaction((own) => this.#writeUnread(own, options), options);
+        return await context.client.transaction((own) => this.#writeUnread(own, options), options);
       } catch (error) {
         // The key may belong to an expired row or have a generated id. Otherwise the second attempt names the
         // duplicate.
         if (!(error instanceof AlreadyExistsError)) throw error;
       }
     }
-    return await runWrite(world, txn, options, (own) => this.#readAndWrite(own, options));
+    return await runWrite(context, txn, options, (own) => this.#readAndWrite(own, options));
   }
 
   /** Inserts the rows without reading anything. The stores check in the commit that their unique keys are new. */
   async #writeUnread(txn: Transaction, options: CallOptions): Promise<WriteResult> {
-    const { live } = this.#world;
+    const { live } = this.#context;
     if (this.#numbered.size > 0 && !this.#hasIds) await this.#number(options);
     const layout = await live.layout(options);
     const indexes = layout.indexes.filter(({ state }) => state !== 'deleting');
@@ -78,27 +78,27 @@ export class NewRows {
   }
 
   async #readAndWrite(txn: Transaction, options: CallOptions): Promise<WriteResult> {
-    const world = this.#world;
+    const context = this.#context;
     for (;;) {
       if (this.#numbered.size > 0 && !this.#hasIds) await this.#number(options);
       try {
         return await writeRows(
           txn,
-          world.live,
+          context.live,
           this.#rows.map((row) => this.#changeOf(row)),
-          timeOf(world, txn),
+          timeOf(context, txn),
           options,
         );
       } catch (error) {
         if (error !== ID_TAKEN) throw error;
         this.#hasIds = false;
-        world.ids.discard();
+        context.ids.discard();
       }
     }
   }
 
   async #number(options: CallOptions): Promise<void> {
-    const { ids, live } = this.#world;
+    const { ids, live } = this.#context;
     let id = await ids.take(await live.layout(options), this.#numbered.size, options);
     for (const { layout, values } of this.#numbered) {
       const column = layout.primary[0] as Column;

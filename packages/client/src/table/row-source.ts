@@ -35,15 +35,21 @@ export class RowSource {
   /** The indexes that are complete in the snapshot. */
   readonly indexes: readonly Index[];
   readonly layout: Layout;
-  readonly #world: TxnContext;
+  readonly #context: TxnContext;
   readonly #view: ReadView;
   readonly #nowMs: number | undefined;
 
   /** Rows expire as of `nowMs`. Without it, expired rows are read too. */
-  constructor(world: TxnContext, layout: Layout, indexes: readonly Index[], view: ReadView, nowMs: number | undefined) {
+  constructor(
+    context: TxnContext,
+    layout: Layout,
+    indexes: readonly Index[],
+    view: ReadView,
+    nowMs: number | undefined,
+  ) {
     this.indexes = indexes;
     this.layout = layout;
-    this.#world = world;
+    this.#context = context;
     this.#view = view;
     this.#nowMs = nowMs;
   }
@@ -53,7 +59,7 @@ export class RowSource {
   }
 
   batchSize(preferred: number): number {
-    return this.#world.core.batchSize(preferred);
+    return this.#context.core.batchSize(preferred);
   }
 
   /** Whether the transaction has written to the table. */
@@ -82,7 +88,7 @@ export class RowSource {
   /** Reads the first `limit` pairs of a range from the snapshot, without the transaction's writes. */
   async scanStored({ start, end }: StoreRange, limit: number, reverse: boolean): Promise<readonly KvPair[]> {
     const { snapshot, options } = this.#view;
-    const { keys } = this.#world;
+    const { keys } = this.#context;
     const range = { start: keys.storeKey(start), end: keys.storeKey(end) };
     let found: readonly KvPair[] = [];
     for await (const { pairs } of snapshot.steps(range, { ...options, reverse, pageSize: limit }, limit)) {
@@ -105,11 +111,11 @@ export class RowSource {
 
   async *#runInStores({ ranges, ...rest }: SourcePlan): AsyncGenerator<Uint8Array> {
     const { snapshot, options } = this.#view;
-    const { keys } = this.#world;
+    const { keys } = this.#context;
     const inStore = ranges.map(({ start, end }) => ({ start: keys.storeKey(start), end: keys.storeKey(end) }));
     const plan = { ...rest, ranges: inStore };
     if (plan.isPaged) yield* walkPlan(snapshot, keys, plan, PAGES, options);
-    else yield* await gatherPlan(this.#world, snapshot, plan, options);
+    else yield* await gatherPlan(this.#context, snapshot, plan, options);
   }
 
   async *#runLocally({ data, ranges, reverse, arePoints }: SourcePlan): AsyncGenerator<Uint8Array> {

@@ -25,6 +25,7 @@ import { writeRows } from './row-writer.ts';
 import type { StoredTable } from './stored-table.ts';
 import { checkTable, type TableCheck, type TableCheckOptions } from './table-check.ts';
 import type { TableClient } from './table-client.ts';
+import { runWrite, type TableContext, timeOf } from './table-context.ts';
 import { TableChangedError } from './table-errors.ts';
 import { infoOf, type TableInfo } from './table-info.ts';
 import { rangeOfPrefix } from './table-keys.ts';
@@ -38,7 +39,6 @@ import {
   WRITE_RULES,
 } from './table-options.ts';
 import { TableWatch, type TableWatchOptions } from './table-watch.ts';
-import { runWrite, type TableContext, timeOf } from './table-world.ts';
 
 const NO_OPTIONS: CallOptions = {};
 const USE_WITHIN = 'use within(txn) for a transaction';
@@ -57,15 +57,15 @@ export type AnyTable = Table<Columns, PrimaryKey<Columns>, string>;
  * Use {@link Table.within} to combine calls in one transaction. Arguments are copied before a method returns.
  */
 export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnName<C> = never> extends Query<C> {
-  readonly #world: TableContext;
+  readonly #context: TableContext;
   readonly #txn: Transaction | undefined;
   /** The online index build that started when this table was opened, or undefined if all its indexes were complete. */
   readonly indexBuild: IndexBuild | undefined;
 
   /** Use `client.table`. */
-  constructor(world: TableContext, indexBuild?: IndexBuild, txn?: Transaction) {
+  constructor(context: TableContext, indexBuild?: IndexBuild, txn?: Transaction) {
     super({
-      world,
+      context,
       txn,
       conditions: [],
       order: [],
@@ -73,7 +73,7 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
       selected: undefined,
       relations: [],
     });
-    this.#world = world;
+    this.#context = context;
     this.#txn = txn;
     this.indexBuild = indexBuild;
   }
@@ -87,7 +87,7 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
     if (txn !== undefined && typeof txn?.readView !== 'function') {
       throw new InvalidArgumentError(`within: expected a transaction of the table's client, not ${show(txn)}`);
     }
-    return new Table(this.#world, this.indexBuild, txn);
+    return new Table(this.#context, this.indexBuild, txn);
   }
 
   // Reads by primary key
@@ -98,11 +98,12 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
     const handle = this.#handleOf(key);
     // HOT: the common call avoids the closures and promises of the general path.
     // It takes its timestamp at once, so no later write can overtake it.
-    const { live, txn: context } = this.#world;
+    const { live, txn: txnContext } = this.#context;
     const layout = options === undefined && this.#txn === undefined ? live.leasedLayout : undefined;
-    const ts = layout === undefined || context.core.order.hasWrites ? undefined : context.tryTimestamp(NO_OPTIONS);
+    const ts =
+      layout === undefined || txnContext.core.order.hasWrites ? undefined : txnContext.tryTimestamp(NO_OPTIONS);
     if (layout !== undefined && ts !== undefined) {
-      const snapshot = new Snapshot(context, ts, undefined, undefined);
+      const snapshot = new Snapshot(txnContext, ts, undefined, undefined);
       const rowKey = layout.rowKey(handle);
       return this.#rowOf(snapshot, layout, rowKey, await snapshot.get(rowKey));
     }
@@ -130,7 +131,7 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
     options: CallOptions | undefined,
     read: (from: Reader, layout: Layout, options: CallOptions) => Promise<T>,
   ): Promise<T> {
-    const { client, live } = this.#world;
+    const { client, live } = this.#context;
     const txn = this.#txn;
     return this.#call(method, optionsOf(method, options, CALL_RULES, USE_WITHIN), async (limits) => {
       if (txn === undefined) {
@@ -158,7 +159,7 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
     call: () => Promise<T>,
   ): Promise<T> {
     if (this.#txn !== undefined) return call();
-    const { live, txn } = this.#world;
+    const { live, txn } = this.#context;
     if (kind === 'write') txn.core.noteStandaloneWrite(`a write to the table ${live.name}`);
     return txn.core.order.run(kind, () => handles().map((handle) => live.cachedLayout.rowKey(handle)), call, signal);
   }
@@ -167,8 +168,8 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
     if (value === undefined) return undefined;
     const values = layout.readRow(key, value);
     if (layout.ttl !== undefined) {
-      const world = this.#world;
-      const nowMs = from instanceof Snapshot ? world.txn.core.clock.calendarMs(from.ts) : timeOf(world, from);
+      const context = this.#context;
+      const nowMs = from instanceof Snapshot ? context.txn.core.clock.calendarMs(from.ts) : timeOf(context, from);
       if (layout.isExpired(values, nowMs)) return undefined;
     }
     return layout.rowOf(values) as Row<C>;
@@ -217,11 +218,11 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
     given: object,
     unchecked: TableWriteOptions<unknown> | undefined,
   ): Promise<unknown> {
-    const world = this.#world;
+    const context = this.#context;
     const options = optionsOf(method, unchecked, WRITE_RULES, USE_ARRAY);
-    const names = returnedNames(world.live.cachedLayout, options.returning);
+    const names = returnedNames(context.live.cachedLayout, options.returning);
     const isList = Array.isArray(given);
-    const rows = new NewRows(world, isList ? given : [given as PlainRow], method === 'insert');
+    const rows = new NewRows(context, isList ? given : [given as PlainRow], method === 'insert');
     const result = await this.#call(method, options, (limits) =>
       this.#inOrder(
         'write',
@@ -244,7 +245,7 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
     options?: TableWriteOptions<R>,
   ): Promise<R extends false ? boolean : Returned<C, R> | undefined> {
     checkCall('update', arguments, 2);
-    const assignments = this.#world.live.cachedLayout.parseChanges(changes as PlainRow);
+    const assignments = this.#context.live.cachedLayout.parseChanges(changes as PlainRow);
     return (await this.#change('update', key, assignments, options)) as never;
   }
 
@@ -263,9 +264,9 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
     assignments: Assignments | undefined,
     unchecked: TableWriteOptions<unknown> | undefined,
   ): Promise<unknown> {
-    const world = this.#world;
+    const context = this.#context;
     const options = optionsOf(method, unchecked, WRITE_RULES, USE_WITHIN);
-    const names = returnedNames(world.live.cachedLayout, options.returning);
+    const names = returnedNames(context.live.cachedLayout, options.returning);
     const handle = this.#handleOf(key);
     const changes = [changeOf(handle, assignments)];
     const result = await this.#call(method, options, (limits) =>
@@ -274,7 +275,9 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
         () => [handle],
         limits,
         () =>
-          runWrite(world, this.#txn, limits, (txn) => writeRows(txn, world.live, changes, timeOf(world, txn), limits)),
+          runWrite(context, this.#txn, limits, (txn) =>
+            writeRows(txn, context.live, changes, timeOf(context, txn), limits),
+          ),
       ),
     );
     return names === false ? result.outcomes[0]?.before !== undefined : changedRows(result, names)[0];
@@ -287,7 +290,7 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
   async deleteExpired(options?: CallOptions): Promise<number> {
     checkCall('deleteExpired', arguments, 0);
     const checked = optionsOf('deleteExpired', options, CALL_RULES, USE_LIMITS);
-    return await this.#call('deleteExpired', checked, (limits) => deleteExpired(this.#world, limits));
+    return await this.#call('deleteExpired', checked, (limits) => deleteExpired(this.#context, limits));
   }
 
   /**
@@ -296,7 +299,7 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
    */
   watch(options?: TableWatchOptions): TableWatch<Row<C>> {
     checkCall('watch', arguments, 0);
-    const { client, live } = this.#world;
+    const { client, live } = this.#context;
     const checked = optionsOf('watch', options, WATCH_RULES, `its options are ${Object.keys(WATCH_RULES).join(', ')}`);
     return new TableWatch(client.watch({ ...checked, prefix: live.cachedLayout.rowPrefix, previous: true }), live);
   }
@@ -306,7 +309,7 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
   /** Returns the stored definition and the state of each index. */
   async describe(options?: CallOptions): Promise<TableInfo> {
     checkCall('describe', arguments, 0);
-    const { live } = this.#world;
+    const { live } = this.#context;
     await this.#call('describe', optionsOf('describe', options, CALL_RULES, USE_LIMITS), (limits) =>
       live.refresh(limits),
     );
@@ -319,7 +322,7 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
    */
   async check(options: TableCheckOptions = {}): Promise<TableCheck> {
     checkCall('check', arguments, 0);
-    return checkTable(this.#world.client, this.#world.live.name, options);
+    return checkTable(this.#context.client, this.#context.live.name, options);
   }
 
   /** Renames a column. Definitions with the former name keep working. Returns false if it was already renamed. */
@@ -362,7 +365,7 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
   }
 
   async #alter(change: (table: StoredTable) => StoredTable): Promise<boolean> {
-    const { client, live } = this.#world;
+    const { client, live } = this.#context;
     let isChanged = false;
     await changeTable(client, await live.refresh(), (before) => {
       const after = change(before);
@@ -384,7 +387,7 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
   async dropIndex(name: string): Promise<boolean> {
     checkArity('dropIndex', arguments, 1);
     checkArgument('dropIndex', 'name', name, NAME);
-    return dropIndex(this.#world.client, this.#world.live, name);
+    return dropIndex(this.#context.client, this.#context.live, name);
   }
 
   /** Deletes the table with its rows and indexes. It waits a few seconds, until no other client can write to it. */
@@ -392,7 +395,7 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
     // A test hook passes its context, but a name or a row means that the caller wants to delete less than the table.
     if (typeof arguments[0] !== 'object' || isPlain(arguments[0]) || Array.isArray(arguments[0]))
       checkArity('drop', arguments, 0, 'it deletes the whole table; see dropColumn, dropIndex and delete');
-    const { client, live } = this.#world;
+    const { client, live } = this.#context;
     const { id } = await forgetStored(client, live.name);
     await live.awaitLeases();
     const { start, end } = rangeOfPrefix(tablePrefix(id));
@@ -400,11 +403,11 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
   }
 
   #handleOf(key: unknown): Uint8Array {
-    return this.#world.live.cachedLayout.handleOfKey(Array.isArray(key) ? key : [key]);
+    return this.#context.live.cachedLayout.handleOfKey(Array.isArray(key) ? key : [key]);
   }
 
   #call<T>(method: string, options: CallOptions, call: (options: CallOptions) => Promise<T>): Promise<T> {
-    return limited(this.#world.txn.env.clock, method, options, call);
+    return limited(this.#context.txn.env.clock, method, options, call);
   }
 }
 
@@ -429,12 +432,12 @@ export async function openTable(
     const stored = await openStored(client, wanted, limits);
     const live = new LiveTable(client, txn, stored, { table: wanted, defaults: definition.defaults });
     await live.refresh(limits);
-    const world = { client, txn, ids, live };
-    if (stored.ttl !== undefined) startSweeper(world);
+    const context = { client, txn, ids, live };
+    if (stored.ttl !== undefined) startSweeper(context);
     return new Table(
-      world,
+      context,
       buildIndexes(
-        world,
+        context,
         stored,
         wanted.indexes.map(({ name }) => name),
       ),

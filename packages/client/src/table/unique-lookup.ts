@@ -13,7 +13,7 @@ import type { QueryParts } from './query-run.ts';
 
 /** Returns the rows of the query, or undefined if the fast path does not apply to it. */
 export async function lookUpUnique(parts: QueryParts, options: CallOptions): Promise<object[] | undefined> {
-  const { client, live, txn } = parts.world;
+  const { client, live, txn } = parts.context;
   const layout = live.layout(options);
   if (layout instanceof Promise) return await layout.then(() => undefined);
   const condition = parts.conditions[0] as Readonly<Record<string, unknown>>;
@@ -36,10 +36,10 @@ export async function lookUpUnique(parts: QueryParts, options: CallOptions): Pro
 }
 
 /** Whether {@link lookUpUnique} is likely to apply. */
-export function isUniqueLookup({ world, txn, conditions, order, limit, selected, relations }: QueryParts): boolean {
+export function isUniqueLookup({ context, txn, conditions, order, limit, selected, relations }: QueryParts): boolean {
   const isBare = txn === undefined && order.length === 0 && selected === undefined && relations.length === 0;
   return (
-    isBare && limit > 0 && conditions.length === 1 && indexOf(world.live.cachedLayout, conditions[0]) !== undefined
+    isBare && limit > 0 && conditions.length === 1 && indexOf(context.live.cachedLayout, conditions[0]) !== undefined
   );
 }
 

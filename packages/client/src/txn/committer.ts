@@ -59,7 +59,7 @@ export interface CommitPlan {
 }
 
 export class Committer {
-  readonly #world: TxnContext;
+  readonly #context: TxnContext;
   readonly #route: Route;
   readonly #plan: CommitPlan;
   readonly #operation: Operation;
@@ -71,11 +71,11 @@ export class Committer {
   /** Whether a request may have been sent that commits the transaction without further requests. */
   #mayBeCommitted: boolean;
 
-  constructor(world: TxnContext, plan: CommitPlan, operation: Operation) {
-    this.#world = world;
+  constructor(context: TxnContext, plan: CommitPlan, operation: Operation) {
+    this.#context = context;
     this.#plan = plan;
     this.#operation = operation;
-    this.#route = plan.extra === undefined ? world.route : { ...world.route, extra: plan.extra };
+    this.#route = plan.extra === undefined ? context.route : { ...context.route, extra: plan.extra };
     const { mutations, startTs, forUpdateTs } = plan;
     let keyBytes = 0;
     let valueBytes = 0;
@@ -108,7 +108,7 @@ export class Committer {
       const commitTs = inDoubt ? await this.#findOut(error as ClientError) : 0n;
       if (commitTs > 0n) return commitTs;
       if (inDoubt || !this.#onePc || this.#plan.forUpdateTs > 0n) {
-        await rollBack(this.#world, this.#plan.startTs, this.#lockedKeys());
+        await rollBack(this.#context, this.#plan.startTs, this.#lockedKeys());
       }
       throw isLost ? error.cause : error;
     }
@@ -118,7 +118,8 @@ export class Committer {
     const { startTs, causalConsistency, commitLimit } = this.#plan;
     if (commitLimit !== undefined) this.#maxCommitTs = await commitLimit();
     if ((this.#asyncCommit || this.#onePc) && !causalConsistency) {
-      const now = this.#world.tryTimestamp(this.#operation.limits) ?? (await this.#world.timestamp(this.#operation));
+      const now =
+        this.#context.tryTimestamp(this.#operation.limits) ?? (await this.#context.timestamp(this.#operation));
       if (now >= this.#minCommitTs) this.#minCommitTs = now + 1n;
     }
     const answers = await this.#prewrite();
@@ -132,7 +133,7 @@ export class Committer {
       return commitTs;
     }
     this.#asyncCommit = false;
-    const commitTs = await this.#world.timestamp(this.#operation);
+    const commitTs = await this.#context.timestamp(this.#operation);
     if (commitTs <= startTs)
       throw new TransactionAbortedError(
         `commit timestamp ${commitTs} from PD is not after the start timestamp ${startTs}`,
@@ -192,7 +193,7 @@ export class Committer {
 
   /** Returns the location of a single request for all mutations, if one cached region has them and they fit. */
   #placeOfWhole(): CallTarget | undefined {
-    const { router, keys } = this.#world;
+    const { router, keys } = this.#context;
     const { mutations, primary, extra } = this.#plan;
     const sizeBytes = this.#sizeBytes;
     if (sizeBytes > BATCH_BYTES || mutations.length > BATCH_KEYS) {
@@ -212,7 +213,7 @@ export class Committer {
     place: CallTarget,
     limits: OperationLimits,
   ): Promise<Prewritten | Moved> {
-    const { router, commands, resolver, keys } = this.#world;
+    const { router, commands, resolver, keys } = this.#context;
     for (;;) {
       const output = await router.run(commands.prewrite, this.#prewriteRequest(items), place, limits);
       if (!(output instanceof Locked)) return output;
@@ -233,7 +234,7 @@ export class Committer {
       mutations: items,
       primaryLock: primary,
       startVersion: startTs,
-      lockTtl: lockTtlMs(this.#world.core.clock.ageMs(startTs), this.#sizeBytes),
+      lockTtl: lockTtlMs(this.#context.core.clock.ageMs(startTs), this.#sizeBytes),
       txnSize: mutations.length,
       forUpdateTs,
       minCommitTs: this.#minCommitTs,
@@ -274,7 +275,7 @@ export class Committer {
       }
       // A reader has pushed the minimum commit timestamp, so retry with a newer one.
       pieces.splice(0, pieces.length, ...all);
-      commitTs = await this.#world.timestamp(this.#operation);
+      commitTs = await this.#context.timestamp(this.#operation);
       if (commitTs < output.minCommitTs) commitTs = output.minCommitTs;
       await this.#admit(commitTs);
     }
@@ -291,15 +292,15 @@ export class Committer {
     pieces: Piece<Uint8Array>[] | undefined,
   ): Promise<void> {
     if (pieces?.length === 0) return;
-    const { background } = this.#world;
-    const { limits } = this.#world.operation('commit', {});
+    const { background } = this.#context;
+    const { limits } = this.#context.operation('commit', {});
     await background.run('commit', async () => {
       await runPieces(operation, pieces ?? (await operation.cut(this.#lockedKeys(), limits)), limits);
     });
   }
 
   #commitOperation(commitTs: () => bigint): FanOut<Uint8Array, bigint | CommitTsTooSmall> {
-    const { router, commands } = this.#world;
+    const { router, commands } = this.#context;
     const { startTs } = this.#plan;
     return keyedFanOut(this.#route, 'commit', KEY, (keys, place, limits) => {
       const request = { keys, startVersion: startTs, commitVersion: commitTs() };
@@ -319,7 +320,7 @@ export class Committer {
   async #findOut(error: ClientError): Promise<bigint> {
     const { startTs, primary } = this.#plan;
     try {
-      const { commitTs } = await this.#world.resolver.conclude(startTs, primary, this.#operation);
+      const { commitTs } = await this.#context.resolver.conclude(startTs, primary, this.#operation);
       if (commitTs > 0n) await this.#finish(commitTs);
       return commitTs;
     } catch {
@@ -336,9 +337,9 @@ function largest(timestamps: readonly bigint[]): bigint {
 }
 
 /** Rolls back both prewrite locks and pessimistic locks, in the background. */
-async function rollBack(world: TxnContext, startTs: bigint, keys: readonly Uint8Array[]): Promise<void> {
-  const { route, commands } = world;
-  const { limits } = world.operation('rollback', {});
+async function rollBack(context: TxnContext, startTs: bigint, keys: readonly Uint8Array[]): Promise<void> {
+  const { route, commands } = context;
+  const { limits } = context.operation('rollback', {});
   const request = (part: readonly Uint8Array[]) => ({ keys: part, startVersion: startTs });
-  await world.background.run('rollback', () => fanOutKeys(route, commands.batchRollback, KEY, request, keys, limits));
+  await context.background.run('rollback', () => fanOutKeys(route, commands.batchRollback, KEY, request, keys, limits));
 }

@@ -17,7 +17,7 @@ test('conflict queues: transactions that lost on a key retry one at a time, olde
   const order: number[] = [];
   const ask = (at: number, key = 'k'): void => {
     const contender = contenders[at] as Contender;
-    void contender.turn(contender.lose(utf8(key)), undefined).then(() => order.push(at));
+    void contender.waitForSlice(contender.lose(utf8(key)), undefined).then(() => order.push(at));
   };
   for (const at of [2, 3, 1]) ask(at);
   await settle();
@@ -45,10 +45,10 @@ test('conflict queues: an aborted waiter leaves the queue', async () => {
   const queues = new ConflictQueues(new ManualClock(0));
   const [first, second, third] = [queues.contender(), queues.contender(), queues.contender()];
   const claim = { key: utf8('k'), isPrefix: false };
-  await first.turn(claim, undefined);
+  await first.waitForSlice(claim, undefined);
   const aborting = new AbortController();
-  const waiting = second.turn(claim, aborting.signal);
-  const last = third.turn(claim, undefined);
+  const waiting = second.waitForSlice(claim, aborting.signal);
+  const last = third.waitForSlice(claim, undefined);
   aborting.abort(new Error('enough'));
   await assert.rejects(waiting, /enough/);
   second.end();
@@ -90,16 +90,16 @@ test('conflict queues: a transaction that lost on several keys queues on their c
   assert.deepEqual(unlucky.lose(utf8('job/18')), { key: utf8('job/18'), isPrefix: false });
   const range = unlucky.lose(utf8('job/19'));
   assert.deepEqual(range, { key: utf8('job/1'), isPrefix: true });
-  await unlucky.turn(range, undefined);
+  await unlucky.waitForSlice(range, undefined);
   assert.deepEqual(queues.contended([{ key: utf8('job/10') }]), range);
-  let isTurn = false;
-  const turn = other.turn(other.lose(utf8('job/12')), undefined).then(() => {
-    isTurn = true;
+  let isRunning = false;
+  const waitForSlice = other.waitForSlice(other.lose(utf8('job/12')), undefined).then(() => {
+    isRunning = true;
   });
   await settle();
-  assert.equal(isTurn, false);
+  assert.equal(isRunning, false);
   unlucky.end();
-  await turn;
+  await waitForSlice;
   other.end();
   assert.equal(queues.isEmpty, true);
 });

@@ -19,8 +19,8 @@ import { equalBytes, latin1 } from '@tessera/base';
 import type { Clock, Timer } from '@tessera/env';
 
 /** The minimum time slice. It is longer than a transaction of a few calls takes. */
-const TURN_MS = 50;
-const TURN_MS_MAX = 2000;
+const SLICE_MS = 50;
+const SLICE_MS_MAX = 2000;
 /** Fewer conflicts than this may be chance, and do not justify queueing on a whole prefix. */
 const LOSSES_OF_RANGE = 3;
 /** Bounds the cost of queueing a large transaction. */
@@ -47,9 +47,9 @@ export class Contender {
   /** Ends the time slice of a running contender. */
   timer: Timer | undefined;
   /** How many times this contender has reached the head of a queue. */
-  turns = 0;
-  turnMs = TURN_MS;
-  /** The backoff at the start of its next turn, which does not count against the time slice. */
+  slices = 0;
+  sliceMs = SLICE_MS;
+  /** The backoff at the start of its next time slice, which does not count against the slice. */
   backoffMs = 0;
   #losses = 0;
   /** The common prefix of all keys on which it lost. */
@@ -65,7 +65,7 @@ export class Contender {
 
   /** Adapts the time slice to the duration of an attempt. */
   measure(attemptMs: number): void {
-    this.turnMs = Math.min(Math.max(TURN_MS, attemptMs * 2), TURN_MS_MAX);
+    this.sliceMs = Math.min(Math.max(SLICE_MS, attemptMs * 2), SLICE_MS_MAX);
   }
 
   /** Records a conflict on the store key `key`. Returns what to queue on. */
@@ -86,7 +86,7 @@ export class Contender {
    * Resolves when the contender is first in the queues of `claim` and of the store keys that it has `written`. Rejects
    * with the signal's reason if `signal` aborts.
    */
-  async turn(claim: Claim, signal: AbortSignal | undefined, written: Iterable<Written> = []): Promise<void> {
+  async waitForSlice(claim: Claim, signal: AbortSignal | undefined, written: Iterable<Written> = []): Promise<void> {
     signal?.throwIfAborted();
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     const onAbort = (): void => reject(signal?.reason);
@@ -96,7 +96,7 @@ export class Contender {
     this.#queues.enter(this, claims, resolve);
     try {
       await promise;
-      this.turns++;
+      this.slices++;
     } finally {
       signal?.removeEventListener('abort', onAbort);
     }
@@ -206,7 +206,7 @@ export class ConflictQueues {
   #start(contender: Contender): void {
     const { queues, go } = contender;
     for (const { waiting, running } of queues) running.add(waiting.shift() as Contender);
-    contender.timer = this.#clock.setTimer(contender.backoffMs + contender.turnMs, () => {
+    contender.timer = this.#clock.setTimer(contender.backoffMs + contender.sliceMs, () => {
       contender.timer = undefined;
       this.#advance(queues);
     });

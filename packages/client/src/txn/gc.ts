@@ -54,16 +54,20 @@ const NULL_KEYSPACE_ID = 0xffff_ffff;
  * `collected` must reach every key that the safe point applies to. Once a primary's commit record is collected, any
  * remaining secondary lock would appear to be uncommitted.
  */
-export async function collectGarbage(world: TxnContext, collected: TxnContext, options: GcOptions): Promise<GcResult> {
+export async function collectGarbage(
+  context: TxnContext,
+  collected: TxnContext,
+  options: GcOptions,
+): Promise<GcResult> {
   const { keepMs = DEFAULT_KEEP_MS, keyspaceId } = options;
   if (!(keepMs >= 0)) throw new InvalidArgumentError(`keepMs must not be negative, not ${keepMs}`);
-  const operation = world.operation('gc', { timeoutMs: DEFAULT_TIMEOUT_MS, ...options });
-  const now = await world.timestamp(operation);
+  const operation = context.operation('gc', { timeoutMs: DEFAULT_TIMEOUT_MS, ...options });
+  const now = await context.timestamp(operation);
   const wanted = options.safePoint ?? composeTimestamp(Math.max(0, physicalMsOf(now) - Math.ceil(keepMs)), 0);
   if (wanted > now)
     throw new InvalidArgumentError(`the safe point ${wanted} must not be in the future (the cluster is at ${now})`);
   try {
-    const pd = new GcPd(world, keyspaceId, operation);
+    const pd = new GcPd(context, keyspaceId, operation);
     await pd.checkScope();
     // Locks are resolved even where a service still needs the versions, because a log backup waits for these
     // transactions to finish. Later commits are above `wanted`, because the lock scan raises the stores' max timestamp
@@ -73,7 +77,7 @@ export async function collectGarbage(world: TxnContext, collected: TxnContext, o
     const target = oldestAlive <= wanted ? oldestAlive - 1n : wanted;
     const allowed = await pd.announce(target);
     const safePoint = await pd.advance(allowed < target ? allowed : target);
-    if (await pd.appliesTo(world.keyspaceId)) world.safePoints.learn(safePoint);
+    if (await pd.appliesTo(context.keyspaceId)) context.safePoints.learn(safePoint);
     return { safePoint, resolvedLocks };
   } catch (error) {
     // Without this check, an abort would be reported as a closed client.
@@ -94,15 +98,15 @@ interface Resolved {
 
 /** Resolves the locks in the range that started at or before `upTo`, except those of live transactions. */
 export async function resolveLocks(
-  world: TxnContext,
+  context: TxnContext,
   range: StoreRange,
   upTo: bigint,
   operation: Operation,
 ): Promise<Resolved> {
-  const { router, keys } = world;
+  const { router, keys } = context;
   const byRegion: FanOut<StoreRange, Resolved> = {
     cut: (ranges, limits) => cutAtRegions(router, keys, 'KvScanLock', ranges, limits),
-    send: ({ items }) => resolveRange(world, items[0] as StoreRange, upTo, operation),
+    send: ({ items }) => resolveRange(context, items[0] as StoreRange, upTo, operation),
   };
   const parts = await fanOut(byRegion, [range], operation.limits);
   let [oldestAlive, resolvedLocks] = [TS_MAX, 0];
@@ -115,7 +119,7 @@ export async function resolveLocks(
 
 /** Resolves the locks in the range of one region, which may have split since the range was computed. */
 async function resolveRange(
-  world: TxnContext,
+  context: TxnContext,
   range: StoreRange,
   upTo: bigint,
   operation: Operation,
@@ -123,8 +127,8 @@ async function resolveRange(
   let oldestAlive = TS_MAX;
   let resolvedLocks = 0;
   for (let rest: StoreRange | undefined = range; rest !== undefined; ) {
-    const page = await scanLocks(world, rest, upTo, operation);
-    const alive = await world.resolver.end(page.locks, operation);
+    const page = await scanLocks(context, rest, upTo, operation);
+    const alive = await context.resolver.end(page.locks, operation);
     resolvedLocks += page.locks.length - alive.length;
     for (const { startTs } of alive) if (startTs < oldestAlive) oldestAlive = startTs;
     rest = page.rest;
@@ -138,13 +142,13 @@ interface LockPage {
 }
 
 async function scanLocks(
-  world: TxnContext,
+  context: TxnContext,
   range: StoreRange,
   maxVersion: bigint,
   operation: Operation,
   limit: number = LOCKS_A_PAGE,
 ): Promise<LockPage> {
-  const { router, keys, commands, resolver } = world;
+  const { router, keys, commands, resolver } = context;
   for (;;) {
     const request = { maxVersion, startKey: range.start, endKey: range.end, limit };
     const place = { key: keys.regionKey(range.start) };
@@ -160,7 +164,7 @@ async function scanLocks(
     const last = limit > 0 && locks.length >= limit ? locks.at(-1) : undefined;
     if (last !== undefined && endsShared) {
       const only = { start: last.key, end: successor(last.key) };
-      const whole = await scanLocks(world, only, maxVersion, operation, 0);
+      const whole = await scanLocks(context, only, maxVersion, operation, 0);
       locks = [...locks.filter(({ key }) => !equalBytes(key, last.key)), ...whole.locks];
     }
     if (last === undefined && region.end === '') return { locks, rest: undefined };
@@ -172,13 +176,13 @@ async function scanLocks(
 
 /** Wraps PD's two safe point APIs: the newer one with GC barriers, and the older one with service safe points. */
 class GcPd {
-  readonly #world: TxnContext;
+  readonly #context: TxnContext;
   readonly #keyspaceId: number | undefined;
   readonly #operation: Operation;
   #isOld = false;
 
-  constructor(world: TxnContext, keyspaceId: number | undefined, operation: Operation) {
-    this.#world = world;
+  constructor(context: TxnContext, keyspaceId: number | undefined, operation: Operation) {
+    this.#context = context;
     this.#keyspaceId = keyspaceId;
     this.#operation = operation;
   }
@@ -187,7 +191,7 @@ class GcPd {
   async checkScope(): Promise<void> {
     const id = this.#keyspaceId;
     if (id === undefined) return;
-    const state = await this.#world.pd.getGcState(id, this.#limits).catch(ifUnimplemented);
+    const state = await this.#context.pd.getGcState(id, this.#limits).catch(ifUnimplemented);
     if (state?.isKeyspaceLevelGc === true) return;
     const reason =
       state === undefined ? 'PD lacks the method GetGCState' : 'its gc_management_type is not keyspace_level';
@@ -199,12 +203,12 @@ class GcPd {
   /** Whether the advanced safe point is the one that readers of this keyspace obey. */
   async appliesTo(keyspaceId: number | undefined): Promise<boolean> {
     if (this.#keyspaceId !== undefined || keyspaceId === undefined) return keyspaceId === this.#keyspaceId;
-    return this.#isOld || !(await this.#world.pd.getGcState(keyspaceId, this.#limits)).isKeyspaceLevelGc;
+    return this.#isOld || !(await this.#context.pd.getGcState(keyspaceId, this.#limits)).isKeyspaceLevelGc;
   }
 
   /** Announces that no new read may start below `target`. Returns the highest safe point that other services allow. */
   async announce(target: bigint): Promise<bigint> {
-    const { pd } = this.#world;
+    const { pd } = this.#context;
     try {
       // Safe points only increase, and PD rejects a lower one.
       const { txnSafePoint } = await pd.getGcState(this.#keyspaceId, this.#limits);
@@ -222,7 +226,7 @@ class GcPd {
 
   /** Takes the steps of AdvanceTxnSafePoint one by one. */
   async #announceAsService(target: bigint): Promise<bigint> {
-    const { pd } = this.#world;
+    const { pd } = this.#context;
     const read = async (key: Uint8Array): Promise<bigint[]> => {
       const { kvs } = await pd.call(MetaStorage.Get, { key, rangeEnd: prefixEnd(key) }, this.#limits);
       return kvs.map(({ value }) => BigInt(fromUtf8(value)));
@@ -239,7 +243,7 @@ class GcPd {
 
   /** Advances the GC safe point, below which stores may collect. Returns the safe point now in effect. */
   async advance(target: bigint): Promise<bigint> {
-    const { pd } = this.#world;
+    const { pd } = this.#context;
     if (this.#isOld) return await pd.updateGcSafePoint(target, this.#limits);
     const { gcSafePoint } = await pd.getGcState(this.#keyspaceId, this.#limits);
     if (target <= gcSafePoint) return gcSafePoint;
@@ -257,10 +261,10 @@ class GcPd {
 }
 
 /** Destroys all versions in `[start, end)` without a transaction. They cannot be read or recovered afterwards. */
-export async function deleteRange(world: TxnContext, range: StoreRange, options: CallOptions): Promise<void> {
-  const { limits } = world.operation('deleteRange', options);
+export async function deleteRange(context: TxnContext, range: StoreRange, options: CallOptions): Promise<void> {
+  const { limits } = context.operation('deleteRange', options);
   const request = (part: StoreRange) => ({ startKey: part.start, endKey: part.end });
-  await fanOutRange(world.route, world.commands.deleteRange, request, range, limits);
+  await fanOutRange(context.route, context.commands.deleteRange, request, range, limits);
 }
 
 export const GC_OPTIONS = new OptionCheck<GcOptions>(

@@ -7,14 +7,14 @@ import type { TxnContext } from './txn-context.ts';
 const MAX_AGE_MS = 60 * 60_000;
 
 export class Heartbeat {
-  readonly #world: TxnContext;
+  readonly #context: TxnContext;
   readonly #startTs: bigint;
   #primary: Uint8Array | undefined;
   #ttlMs = MANAGED_TTL_MS;
   #timer: Timer | undefined;
 
-  constructor(world: TxnContext, startTs: bigint) {
-    this.#world = world;
+  constructor(context: TxnContext, startTs: bigint) {
+    this.#context = context;
     this.#startTs = startTs;
   }
 
@@ -34,18 +34,18 @@ export class Heartbeat {
 
   /** The interval is half of the TTL, so that one heartbeat may be lost. */
   #arm(): void {
-    this.#timer = this.#world.env.clock.setTimer(this.#ttlMs / 2, () => {
+    this.#timer = this.#context.env.clock.setTimer(this.#ttlMs / 2, () => {
       this.#timer = undefined;
-      void this.#world.background.run('heartbeat', () => this.#beat());
+      void this.#context.background.run('heartbeat', () => this.#beat());
     });
   }
 
   async #beat(): Promise<void> {
-    const { router, keys, commands, core } = this.#world;
+    const { router, keys, commands, core } = this.#context;
     const primary = this.#primary;
     const ageMs = core.clock.ageMs(this.#startTs);
     if (primary === undefined || ageMs > MAX_AGE_MS) return;
-    const operation = this.#world.operation('heartbeat', { timeoutMs: this.#ttlMs / 2 });
+    const operation = this.#context.operation('heartbeat', { timeoutMs: this.#ttlMs / 2 });
     const request = {
       primaryLock: primary,
       startVersion: this.#startTs,

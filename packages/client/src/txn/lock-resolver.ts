@@ -53,11 +53,11 @@ interface LockContext {
 }
 
 export class LockResolver {
-  readonly #world: LockContext;
+  readonly #context: LockContext;
   readonly #ended = new Map<string, TxnStatus & { kind: 'ended' }>();
 
-  constructor(world: LockContext) {
-    this.#world = world;
+  constructor(context: LockContext) {
+    this.#context = context;
   }
 
   /** Resolves locks for a writer. Returns the longest remaining TTL of the live ones, or 0 if none is left. */
@@ -107,8 +107,8 @@ export class LockResolver {
       }
       if (status.commitTs > 0n && status.commitTs <= readTs) marks.committed(lock.startTs);
       else marks.resolved(lock.startTs);
-      const own = this.#world.operation('resolve lock', {});
-      await this.#world.background.run('resolve lock', () => this.#clear(group, status, own));
+      const own = this.#context.operation('resolve lock', {});
+      await this.#context.background.run('resolve lock', () => this.#clear(group, status, own));
     }
     return waitMs;
   }
@@ -141,8 +141,8 @@ export class LockResolver {
   ): Promise<{ status: TxnStatus; leftMs: number }> {
     const known = this.#ended.get(txnId(lock));
     if (known !== undefined) return { status: known, leftMs: 0 };
-    const isOver = lock.ttlMs === 0 || lock.startTs < this.#world.aloneSince;
-    const now = isOver ? TS_MAX : await this.#world.timestamp(operation);
+    const isOver = lock.ttlMs === 0 || lock.startTs < this.#context.aloneSince;
+    const now = isOver ? TS_MAX : await this.#context.timestamp(operation);
     const status = await this.status(lock, callerTs, now, operation, awaitsPrimary);
     const ttlMs = status.kind === 'alive' ? status.ttlMs : 0;
     return { status, leftMs: physicalMsOf(lock.startTs) + ttlMs - physicalMsOf(now) };
@@ -171,7 +171,7 @@ export class LockResolver {
         if (isExpired(lock, lock.ttlMs, currentTs)) rollbackIfNotExist = true;
         else if (lock.isPessimistic || !awaitsPrimary) return { kind: 'alive', ttlMs: lock.ttlMs, pushed: false };
         else await operation.pause('txnNotFound', 'the primary lock was not found');
-        currentTs = now === TS_MAX ? now : await this.#world.timestamp(operation);
+        currentTs = now === TS_MAX ? now : await this.#context.timestamp(operation);
         continue;
       }
       const { primary, ttlMs } = answer;
@@ -195,7 +195,7 @@ export class LockResolver {
     forceSyncCommit: boolean,
     operation: Operation,
   ): Promise<CheckedStatus | typeof TXN_NOT_FOUND | typeof PRIMARY_MISMATCH> {
-    const { router, keys, commands } = this.#world;
+    const { router, keys, commands } = this.#context;
     const request = {
       primaryKey: lock.primary,
       lockTs: lock.startTs,
@@ -224,7 +224,7 @@ export class LockResolver {
    * be. Returns undefined if the transaction fell back to two-phase commit.
    */
   async #decideAsyncCommit(primary: Lock, operation: Operation): Promise<TxnStatus | undefined> {
-    const { route, commands } = this.#world;
+    const { route, commands } = this.#context;
     const startVersion = primary.startTs;
     const allKeys = [primary.primary, ...primary.secondaries];
     let commitTs = primary.minCommitTs;
@@ -258,7 +258,7 @@ export class LockResolver {
     operation: Operation,
     mayResolveRegion = true,
   ): Promise<void> {
-    const { route, router, keys, commands } = this.#world;
+    const { route, router, keys, commands } = this.#context;
     const startVersion = (locks[0] as Lock).startTs;
     const pessimistic = locks.filter(({ isPessimistic }) => isPessimistic);
     if (pessimistic.length > 0) {

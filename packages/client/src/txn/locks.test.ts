@@ -208,13 +208,13 @@ test('async commit: the client falls back to two-phase commit if a store does', 
   assert.deepEqual(cluster.txn.locks(), []);
   // The commit is not acknowledged before the primary key is committed.
   cluster.inject = ({ kind }) => (kind === 'commit' ? 'silent' : undefined);
-  let told = false;
+  let isSettled = false;
   put(client, { a: '2', c: '4' }, { onePc: false }).then(
-    () => (told = true),
+    () => (isSettled = true),
     () => {},
   );
   await cluster.settle();
-  assert.equal(told, false);
+  assert.equal(isSettled, false);
   await cluster.stop();
 });
 

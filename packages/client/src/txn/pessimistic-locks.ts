@@ -56,7 +56,7 @@ const RESPONSE_TIMEOUT_MS = 20;
 const QUICK_MS = 10;
 
 export class PessimisticLocks {
-  readonly #world: TxnContext;
+  readonly #context: TxnContext;
   readonly #startTs: bigint;
   readonly #extra: ContextExtra | undefined;
   readonly #heartbeat: Heartbeat;
@@ -73,8 +73,8 @@ export class PessimisticLocks {
   /** The pending call for each key. */
   readonly #locking = new Map<string, Promise<unknown>>();
 
-  constructor(world: TxnContext, startTs: bigint, extra: ContextExtra | undefined, heartbeat: Heartbeat) {
-    this.#world = world;
+  constructor(context: TxnContext, startTs: bigint, extra: ContextExtra | undefined, heartbeat: Heartbeat) {
+    this.#context = context;
     this.#startTs = startTs;
     this.#extra = extra;
     this.#heartbeat = heartbeat;
@@ -138,7 +138,7 @@ export class PessimisticLocks {
     }
     const shared = isShared ? undefined : requests.find(({ key }) => this.#isShared(key));
     if (shared === undefined) return;
-    const key = quoteKey(this.#world.keys.userKey(shared.key));
+    const key = quoteKey(this.#context.keys.userKey(shared.key));
     throw new InvalidArgumentError(
       `key ${key} is locked in share mode by this transaction, and the lock cannot be upgraded; use getForUpdate for keys that you write`,
     );
@@ -169,7 +169,7 @@ export class PessimisticLocks {
 
   async #lockNewest(requests: readonly LockRequest[], wish: LockWish, operation: Operation): Promise<Values> {
     for (;;) {
-      const forUpdateTs = await this.#world.timestamp(operation);
+      const forUpdateTs = await this.#context.timestamp(operation);
       this.#requestedTs = largest(this.#requestedTs, forUpdateTs);
       try {
         const values = await this.#attempt(requests, forUpdateTs, wish, operation);
@@ -212,7 +212,7 @@ export class PessimisticLocks {
   ): Promise<Values> {
     const values: Values = new Map();
     const fanOut = keyedFanOut<LockRequest, undefined>(
-      { ...this.#world.route, extra: this.#extra },
+      { ...this.#context.route, extra: this.#extra },
       'lock',
       REQUEST,
       (items, place, limits) => this.#lockPiece(items, place, limits, forUpdateTs, wish, operation, values),
@@ -237,7 +237,7 @@ export class PessimisticLocks {
     operation: Operation,
     values: Values,
   ): Promise<undefined | Moved> {
-    const { router, commands, resolver, env } = this.#world;
+    const { router, commands, resolver, env } = this.#context;
     const startedMs = env.clock.monotonicMs();
     const limitMs = Math.min(wish.lockWaitMs ?? Number.POSITIVE_INFINITY, operation.leftMs - RESPONSE_TIMEOUT_MS);
     for (;;) {
@@ -271,7 +271,7 @@ export class PessimisticLocks {
   #timedOut(locks: readonly Lock[], { lockWaitMs }: LockWish, waitedMs: number): LockWaitTimeoutError {
     const { key, startTs } = locks[0] as Lock;
     const reportedMs = lockWaitMs === 0 ? 0 : Math.max(1, Math.round(waitedMs));
-    return new LockWaitTimeoutError(this.#world.keys.userKey(key), startTs, reportedMs);
+    return new LockWaitTimeoutError(this.#context.keys.userKey(key), startTs, reportedMs);
   }
 
   #request(items: readonly LockRequest[], forUpdateTs: bigint, wish: LockWish, leftMs: number) {
@@ -291,7 +291,7 @@ export class PessimisticLocks {
       })),
       primaryLock: this.primary as Uint8Array,
       startVersion: this.#startTs,
-      lockTtl: this.#world.core.clock.ageMs(this.#startTs) + MANAGED_TTL_MS,
+      lockTtl: this.#context.core.clock.ageMs(this.#startTs) + MANAGED_TTL_MS,
       forUpdateTs,
       isFirstLock: this.held.size === 0,
       waitTimeout: wish.lockWaitMs === 0 ? -1 : Math.max(1, Math.floor(Math.min(leftMs, 0x7fff_ffff))),
@@ -305,8 +305,8 @@ export class PessimisticLocks {
   /** Releases locks in the background. */
   async release(locks: readonly { readonly key: Uint8Array }[]): Promise<void> {
     if (locks.length === 0) return;
-    const { route, commands, background } = this.#world;
-    const { limits } = this.#world.operation('unlock', {});
+    const { route, commands, background } = this.#context;
+    const { limits } = this.#context.operation('unlock', {});
     const keys = locks.map(({ key }) => key);
     const request = (part: readonly Uint8Array[]) => ({
       keys: part,

@@ -64,13 +64,13 @@ export async function* walkPlan(
 
 /** Like {@link walkPlan}, but queries many regions concurrently and without paging. The results are unordered. */
 export async function gatherPlan(
-  world: TxnContext,
+  context: TxnContext,
   snapshot: Snapshot,
   plan: WalkedPlan,
   options: ReadOptions,
 ): Promise<Uint8Array[]> {
-  const { router, keys } = world;
-  const pieces = await cutAtRegions(router, keys, 'query', plan.ranges, world.operation('query', options).limits);
+  const { router, keys } = context;
+  const pieces = await cutAtRegions(router, keys, 'query', plan.ranges, context.operation('query', options).limits);
   const parts = [...Map.groupBy(pieces, ({ region }) => region).values()];
   const answers: Uint8Array[] = [];
   const work = async (): Promise<void> => {

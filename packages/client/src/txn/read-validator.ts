@@ -43,19 +43,19 @@ export interface Validation {
 }
 
 export class ReadValidator {
-  readonly #world: TxnContext;
+  readonly #context: TxnContext;
   readonly #validation: Validation;
   readonly #before: Snapshot;
   readonly #after: Snapshot;
   /** For each blocking transaction, the monotonic time until which this one waits for it. */
   readonly #waitUntilMs = new Map<bigint, number>();
 
-  constructor(world: TxnContext, validation: Validation) {
+  constructor(context: TxnContext, validation: Validation) {
     const { startTs, commitTs, extra } = validation;
-    this.#world = world;
+    this.#context = context;
     this.#validation = validation;
-    this.#before = new Snapshot(world, startTs, extra, undefined, { resolver: this });
-    this.#after = new Snapshot(world, commitTs, extra, undefined, { resolver: this });
+    this.#before = new Snapshot(context, startTs, extra, undefined, { resolver: this });
+    this.#after = new Snapshot(context, commitTs, extra, undefined, { resolver: this });
     this.#before.resolved(startTs);
     this.#after.resolved(startTs);
   }
@@ -73,7 +73,7 @@ export class ReadValidator {
   *#checks(): Generator<Promise<void>> {
     const { reads, checked } = this.#validation;
     const keys = [...reads.keys].filter((name) => !checked.has(name)).map((name) => fromLatin1(name));
-    const size = this.#world.core.batchSize(BATCH_KEYS);
+    const size = this.#context.core.batchSize(BATCH_KEYS);
     for (let i = 0; i < keys.length; i += size) yield this.#checkKeys(keys.slice(i, i + size));
     for (const range of reads.ranges) yield this.#checkRange(range, range.keyOnly);
     for (const plan of reads.plans) yield this.#checkPlan(plan);
@@ -81,10 +81,10 @@ export class ReadValidator {
 
   async #checkKeys(keys: readonly Uint8Array[]): Promise<void> {
     const read = (snapshot: Snapshot): Promise<Map<string, Uint8Array>> =>
-      snapshot.getStoreKeys(keys, this.#world.operation('commit', this.#validation.options));
+      snapshot.getStoreKeys(keys, this.#context.operation('commit', this.#validation.options));
     const [before, after] = await Promise.all([read(this.#before), read(this.#after)]);
     for (const key of keys) {
-      const name = this.#world.keys.regionKey(key);
+      const name = this.#context.keys.regionKey(key);
       const [a, b] = [before.get(name), after.get(name)];
       if (a === undefined || b === undefined ? a !== b : !equalBytes(a, b)) throw this.#conflict(key);
     }
@@ -104,7 +104,7 @@ export class ReadValidator {
       const [a, b] = pairs.sort((x, y) => compareBytes(x.key, y.key));
       if (a === undefined) return;
       if (b === undefined || !equalBytes(a.key, b.key) || !equalBytes(a.value, b.value)) {
-        throw this.#conflict(this.#world.keys.storeKey(a.key));
+        throw this.#conflict(this.#context.keys.storeKey(a.key));
       }
     }
   }
@@ -120,7 +120,13 @@ export class ReadValidator {
   /** Returns the encoded rows, or undefined if their evaluation failed. */
   async #rowsOf(snapshot: Snapshot, plan: PlanRead): Promise<Uint8Array | undefined> {
     const rows: Uint8Array[] = [];
-    for await (const response of walkPlan(snapshot, this.#world.keys, plan, WHOLE_REGIONS, this.#validation.options)) {
+    for await (const response of walkPlan(
+      snapshot,
+      this.#context.keys,
+      plan,
+      WHOLE_REGIONS,
+      this.#validation.options,
+    )) {
       const { error, chunks } = SelectResponse.decode(response);
       if (error !== undefined) return undefined;
       for (const { rowsData } of chunks) rows.push(rowsData ?? EMPTY_BYTES);
@@ -130,7 +136,7 @@ export class ReadValidator {
 
   /** Handles the locks that the two snapshots encounter, in place of `LockResolver.makeWay`. */
   async makeWay(locks: readonly Lock[], readTs: bigint, marks: ReadMarks, operation: Operation): Promise<number> {
-    const { resolver, env } = this.#world;
+    const { resolver, env } = this.#context;
     const ownTs = this.#validation.startTs;
     let waitMs = 0;
     for (const [startTs, group] of Map.groupBy(locks, (lock) => lock.startTs)) {
@@ -152,6 +158,6 @@ export class ReadValidator {
     const range = [...reads.ranges, ...reads.plans.flatMap(({ ranges }) => ranges)].find(
       ({ start, end }) => compareBytes(start, key) <= 0 && isBeforeEnd(key, end),
     );
-    return new ReadConflictError(this.#world.keys.userKey(key), startTs, otherTs, range?.start ?? key);
+    return new ReadConflictError(this.#context.keys.userKey(key), startTs, otherTs, range?.start ?? key);
   }
 }

@@ -21,25 +21,25 @@ const DEFAULT_ATTEMPTS = 10;
 const PAUSE = { baseMs: 2, capMs: 500, jitter: 'equal' } as const;
 
 export async function runTransaction<T>(
-  world: TxnContext,
+  context: TxnContext,
   begin: () => Promise<Transaction>,
   work: (txn: Transaction) => Promise<T>,
   { maxAttempts = DEFAULT_ATTEMPTS, signal }: RunOptions,
 ): Promise<T> {
   checkArgument('transaction', 'the first argument', work, FUNCTION);
   if (!(maxAttempts >= 1)) throw new InvalidArgumentError(`maxAttempts must be at least 1, not ${maxAttempts}`);
-  const contender = world.conflicts.contender();
+  const contender = context.conflicts.contender();
   try {
     for (let attempt = 1; ; attempt++) {
       const txn = await begin();
-      const beganMs = world.env.clock.monotonicMs();
+      const beganMs = context.env.clock.monotonicMs();
       /** The key on which this attempt lost a conflict, or on which other transactions are queued. */
       let lost: Claim | undefined;
       try {
         const result = await work(txn);
         // A transaction yields to the queue only on its first attempt.
         const mayGiveWay = attempt === 1 && maxAttempts > 1 && txn.state === 'active' && !txn.isPessimistic;
-        if (mayGiveWay && !world.conflicts.isEmpty) lost = world.conflicts.contended(txn.bufferedWrites());
+        if (mayGiveWay && !context.conflicts.isEmpty) lost = context.conflicts.contended(txn.bufferedWrites());
         if (lost === undefined) {
           if (txn.state === 'active') await txn.commit();
           return result;
@@ -50,10 +50,10 @@ export async function runTransaction<T>(
         const isRetryable = error instanceof TransactionError && error.retryable;
         if (!isRetryable || attempt >= maxAttempts) throw error;
         if (error instanceof ReadConflictError) lost = contender.lose(error.queueKey);
-        else if (error instanceof WriteConflictError) lost = contender.lose(world.keys.storeKey(error.conflict.key));
+        else if (error instanceof WriteConflictError) lost = contender.lose(context.keys.storeKey(error.conflict.key));
       }
-      contender.measure(world.env.clock.monotonicMs() - beganMs);
-      await pause(world.env, contender, txn, lost, attempt, signal);
+      contender.measure(context.env.clock.monotonicMs() - beganMs);
+      await pause(context.env, contender, txn, lost, attempt, signal);
     }
   } finally {
     contender.end();
@@ -70,10 +70,10 @@ async function pause(
 ): Promise<void> {
   try {
     // A transaction that lost although it was first in the queue is competing with other clients, so it backs off.
-    const lostTurns = lost === undefined ? attempt : contender.turns;
-    contender.backoffMs = lostTurns > 0 ? backoffMs(PAUSE, lostTurns - 1, random) : 0;
-    if (lost !== undefined) await contender.turn(lost, signal, txn.bufferedWrites());
-    if (lostTurns > 0) await sleep(clock, contender.backoffMs, signal);
+    const lostSlices = lost === undefined ? attempt : contender.slices;
+    contender.backoffMs = lostSlices > 0 ? backoffMs(PAUSE, lostSlices - 1, random) : 0;
+    if (lost !== undefined) await contender.waitForSlice(lost, signal, txn.bufferedWrites());
+    if (lostSlices > 0) await sleep(clock, contender.backoffMs, signal);
   } catch (error) {
     throw new AbortedError('transaction was aborted', { cause: error });
   }

@@ -55,7 +55,7 @@ interface SnapshotHooks {
 export class Snapshot implements ReadMarks {
   /** The snapshot sees all commits up to and including this timestamp. */
   readonly ts: bigint;
-  readonly #world: TxnContext;
+  readonly #context: TxnContext;
   readonly #base: ContextExtra | undefined;
   readonly #reading: ReplicaChoice | undefined;
   readonly #hooks: SnapshotHooks | undefined;
@@ -63,14 +63,14 @@ export class Snapshot implements ReadMarks {
   #extra: ContextExtra | undefined;
 
   constructor(
-    world: TxnContext,
+    context: TxnContext,
     ts: bigint,
     extra: ContextExtra | undefined,
     reading: ReplicaChoice | undefined,
     hooks?: SnapshotHooks,
   ) {
     this.#hooks = hooks;
-    this.#world = world;
+    this.#context = context;
     this.ts = ts;
     this.#base = extra;
     this.#extra = extra;
@@ -80,19 +80,19 @@ export class Snapshot implements ReadMarks {
   /** Returns the value of `key`, or undefined if it does not exist. */
   get(key: Bytes, options: ReadOptions = {}): Promise<Uint8Array | undefined> {
     CALL_OPTIONS.check('snapshot.get', options);
-    return this.getStoreKey(this.#world.keys.storeKey(toBytes(key)), options);
+    return this.getStoreKey(this.#context.keys.storeKey(toBytes(key)), options);
   }
 
   /** Returns the values in the order of `keys`, with undefined for each key that does not exist. */
   async batchGet(keys: Iterable<Bytes>, options: ReadOptions = {}): Promise<(Uint8Array | undefined)[]> {
     checkArgument('snapshot.batchGet', 'the keys', keys, LIST);
     CALL_OPTIONS.check('snapshot.batchGet', options);
-    const storeKeys = Array.from(keys, (key) => this.#world.keys.storeKey(toBytes(key)));
+    const storeKeys = Array.from(keys, (key) => this.#context.keys.storeKey(toBytes(key)));
     this.#hooks?.reads?.addKeys(storeKeys);
     const values = this.#immediate()?.getAll(storeKeys, this.ts, options);
     if (values !== undefined) return values;
-    const found = await this.getStoreKeys(storeKeys, this.#world.operation('batchGet', options));
-    return storeKeys.map((key) => found.get(this.#world.keys.regionKey(key)));
+    const found = await this.getStoreKeys(storeKeys, this.#context.operation('batchGet', options));
+    return storeKeys.map((key) => found.get(this.#context.keys.regionKey(key)));
   }
 
   /** Iterates over a range in key order. Leaving the loop stops the scan. */
@@ -100,18 +100,18 @@ export class Snapshot implements ReadMarks {
     TXN_SCAN_OPTIONS.check('snapshot.scan', options);
     const own = ownRange(options);
     const { limit = Number.POSITIVE_INFINITY } = own;
-    return new PageEntries(() => this.steps(rangeOf(this.#world.keys, own), own, limit), pairsOf);
+    return new PageEntries(() => this.steps(rangeOf(this.#context.keys, own), own, limit), pairsOf);
   }
 
   /** For internal use. Reads a value by its store key. */
   async getStoreKey(key: Uint8Array, options: ReadOptions): Promise<Uint8Array | undefined> {
-    const { keys, commands } = this.#world;
+    const { keys, commands } = this.#context;
     this.#hooks?.reads?.addKeys([key]);
     const place = { key: keys.regionKey(key) };
     const immediate = this.#immediate();
     const value = immediate === undefined ? 'declined' : immediate.get(key, place, this.ts, options);
     if (value !== 'declined') return value;
-    return await this.#ask(commands.get, { key, version: this.ts }, place, this.#world.operation('get', options));
+    return await this.#ask(commands.get, { key, version: this.ts }, place, this.#context.operation('get', options));
   }
 
   /** For internal use. Runs a coprocessor plan on the first region of `ranges`, or in reverse on the last. */
@@ -121,13 +121,13 @@ export class Snapshot implements ReadMarks {
     options: ReadOptions,
     stop: AbortSignal,
   ): Promise<PlanPage> {
-    const { keys, commands } = this.#world;
-    const operation = this.#world.operation('query', options);
+    const { keys, commands } = this.#context;
+    const operation = this.#context.operation('query', options);
     const request = {
       tp: DAG_REQUEST,
       startTs: this.ts,
       data,
-      pagingSize: this.#world.core.batchSize(pagingSize),
+      pagingSize: this.#context.core.batchSize(pagingSize),
       wanted: ranges,
       ranges: [],
     };
@@ -152,7 +152,7 @@ export class Snapshot implements ReadMarks {
     place: CallTarget,
     operation: Operation,
   ): Promise<Output> {
-    const { router, safePoints } = this.#world;
+    const { router, safePoints } = this.#context;
     if (safePoints.needsCheck(this.ts)) await safePoints.check(this.ts);
     for (;;) {
       // Only pinned calls settle with MOVED.
@@ -166,7 +166,7 @@ export class Snapshot implements ReadMarks {
 
   /** For internal use. Reads values by store key, and returns them indexed by region key. */
   async getStoreKeys(storeKeys: readonly Uint8Array[], operation: Operation): Promise<Map<string, Uint8Array>> {
-    const { keys, commands, safePoints } = this.#world;
+    const { keys, commands, safePoints } = this.#context;
     if (safePoints.needsCheck(this.ts)) await safePoints.check(this.ts);
     this.#hooks?.reads?.addKeys(storeKeys);
     const found = new Map<string, Uint8Array>();
@@ -192,11 +192,11 @@ export class Snapshot implements ReadMarks {
   /** For internal use. Yields pages with user keys, each with the part of the range that it covers. */
   steps(range: StoreRange, options: TxnScanOptions, limit: number): AsyncGenerator<Step, void, undefined> {
     const { reverse = false, keyOnly = false } = options;
-    const pageSize = Math.min(this.#world.core.batchSize(pageSizeOf(options)), limit);
-    const steps = walk(this.#world.keys, { range, reverse, limit, pageSize }, async (part, most, stop) => {
+    const pageSize = Math.min(this.#context.core.batchSize(pageSizeOf(options)), limit);
+    const steps = walk(this.#context.keys, { range, reverse, limit, pageSize }, async (part, most, stop) => {
       const page = reverse ? undefined : this.#immediate()?.page(part, most, keyOnly, this.ts, options);
       if (page !== undefined) return page;
-      const operation = this.#world.operation('scan', options);
+      const operation = this.#context.operation('scan', options);
       return await this.#page(part, most, reverse, keyOnly, operation.with(withStop(operation.limits, stop)));
     });
     return this.#hooks?.reads === undefined ? steps : recorded(steps, this.#hooks.reads, keyOnly);
@@ -209,7 +209,7 @@ export class Snapshot implements ReadMarks {
     keyOnly: boolean,
     operation: Operation,
   ): Promise<Page> {
-    const { router, keys, commands, safePoints } = this.#world;
+    const { router, keys, commands, safePoints } = this.#context;
     const { start, end } = range;
     if (safePoints.needsCheck(this.ts)) await safePoints.check(this.ts);
     for (;;) {
@@ -242,7 +242,7 @@ export class Snapshot implements ReadMarks {
 
   /** Converts scan entries to key-value pairs with user keys. `values` has those of the keys that were locked. */
   #fill(entries: readonly (KvPair | Lock)[], values: Map<string, Uint8Array> | undefined, keyOnly: boolean): KvPair[] {
-    const { keys } = this.#world;
+    const { keys } = this.#context;
     const pairs: KvPair[] = [];
     for (const entry of entries) {
       const value = isLock(entry) ? values?.get(keys.regionKey(entry.key)) : entry.value;
@@ -255,14 +255,14 @@ export class Snapshot implements ReadMarks {
   async #wait(locks: readonly Lock[], waitMs: number, operation: Operation): Promise<void> {
     const [lock] = locks as [Lock];
     const late = (): ClientError =>
-      new KeyLockedError(operation.name, this.#world.keys.userKey(lock.key), lock.startTs);
+      new KeyLockedError(operation.name, this.#context.keys.userKey(lock.key), lock.startTs);
     if (waitMs > 0) await operation.pause('txnLockFast', 'a key is locked', late, waitMs);
     else await operation.pause('txnLockGone', 'blocked by a lock', late);
   }
 
   /** Returns the reads that need no call, if the store is in this process and this snapshot has no special needs. */
   #immediate(): ImmediateReads | undefined {
-    const { immediate, safePoints } = this.#world;
+    const { immediate, safePoints } = this.#context;
     if (immediate === undefined || this.#extra !== undefined || this.#reading !== undefined) return undefined;
     return safePoints.needsCheck(this.ts) ? undefined : immediate;
   }
@@ -274,11 +274,11 @@ export class Snapshot implements ReadMarks {
   }
 
   get #resolver(): Pick<LockResolver, 'makeWay'> {
-    return this.#hooks?.resolver ?? this.#world.resolver;
+    return this.#hooks?.resolver ?? this.#context.resolver;
   }
 
   get #route(): Route {
-    return { ...this.#world.route, extra: this.#extra, reading: this.#reading };
+    return { ...this.#context.route, extra: this.#extra, reading: this.#reading };
   }
 
   // Results of lock resolution

@@ -79,7 +79,7 @@ export class Transaction {
   readonly startTs: bigint;
   /** If true, writes lock their keys immediately and wait for other locks. Otherwise `commit` detects conflicts. */
   readonly isPessimistic: boolean;
-  readonly #world: TxnContext;
+  readonly #context: TxnContext;
   readonly #options: BeginOptions;
   readonly #limits: CallOptions | undefined;
   readonly #extra: ContextExtra | undefined;
@@ -97,8 +97,8 @@ export class Transaction {
   #state: TransactionState = 'active';
 
   /** Use `client.begin`. */
-  constructor(world: TxnContext, startTs: bigint, options: BeginOptions) {
-    this.#world = world;
+  constructor(context: TxnContext, startTs: bigint, options: BeginOptions) {
+    this.#context = context;
     this.startTs = startTs;
     this.isPessimistic = options.pessimistic ?? false;
     this.#options = options;
@@ -109,10 +109,10 @@ export class Transaction {
     const maxBytes = options.maxTxnBytes ?? DEFAULT_MAX_BYTES;
     const reads = options.isolation === 'serializable' ? new ReadSet(maxBytes) : undefined;
     this.#reads = reads;
-    this.#snapshot = new Snapshot(world, startTs, this.#extra, readingOf(options), reads && { reads });
+    this.#snapshot = new Snapshot(context, startTs, this.#extra, readingOf(options), reads && { reads });
     this.#buffer = new WriteBuffer(maxBytes);
-    this.#heartbeat = new Heartbeat(world, startTs);
-    this.#locks = new PessimisticLocks(world, startTs, this.#extra, this.#heartbeat);
+    this.#heartbeat = new Heartbeat(context, startTs);
+    this.#locks = new PessimisticLocks(context, startTs, this.#extra, this.#heartbeat);
   }
 
   /** The current state. Unless it is 'active', reads, writes and `commit` reject with {@link TransactionEndedError}. */
@@ -151,7 +151,7 @@ export class Transaction {
     const written = this.#ownWrites(storeKeys);
     const unknown = storeKeys.filter((_, i) => written[i] === undefined);
     const found = await this.#snapshot.getStoreKeys(unknown, this.#operation('batchGet', options));
-    return storeKeys.map((key, i) => newest(written[i], found.get(this.#world.keys.regionKey(key))));
+    return storeKeys.map((key, i) => newest(written[i], found.get(this.#context.keys.regionKey(key))));
   }
 
   /**
@@ -171,7 +171,7 @@ export class Transaction {
 
   async *#scan(options: TxnScanOptions, shared?: Checkpoint): AsyncGenerator<KvPair, void, undefined> {
     this.#check();
-    const { keys } = this.#world;
+    const { keys } = this.#context;
     const { limit = Number.POSITIVE_INFINITY, reverse = false, keyOnly = false } = options;
     const range = rangeOf(keys, options);
     // Keys deleted in this transaction still count toward the store's limit, so the limit cannot be pushed down.
@@ -193,7 +193,7 @@ export class Transaction {
   /** @internal `range` and the keys of the result are the application's keys, without a keyspace prefix. */
   readView(range: StoreRange): ReadView {
     this.#check();
-    const { keys } = this.#world;
+    const { keys } = this.#context;
     const writes = this.#buffer
       .within(rangeOf(keys, range))
       .map(({ key, value }) => ({ key: keys.userKey(key), value }));
@@ -237,7 +237,7 @@ export class Transaction {
    */
   putOwned(key: Uint8Array, value: Uint8Array, mustBeNew: boolean): void {
     this.#check();
-    const storeKey = this.#world.keys.storeKey(key);
+    const storeKey = this.#context.keys.storeKey(key);
     if (mustBeNew) this.#buffer.insert(storeKey, value, key, false);
     else this.#buffer.put(storeKey, value);
   }
@@ -270,7 +270,7 @@ export class Transaction {
     const bytes = own(value);
     const isBuffered = this.#buffer.get(storeKey) !== undefined;
     const asks = this.isPessimistic && !isBuffered;
-    const insert = (): void => this.#buffer.insert(storeKey, bytes, this.#world.keys.userKey(storeKey), asks);
+    const insert = (): void => this.#buffer.insert(storeKey, bytes, this.#context.keys.userKey(storeKey), asks);
     if (!asks) {
       // If the key is deleted again, the commit checks its absence but does not lock it.
       if (!isBuffered) this.#reads?.addKeys([storeKey]);
@@ -347,7 +347,7 @@ export class Transaction {
     if (!this.isPessimistic) {
       const name = isShared ? 'batchGetForShare' : 'batchGetForUpdate';
       const found = await this.#snapshot.getStoreKeys(storeKeys, this.#operation(name, options));
-      return storeKeys.map((key, i) => newest(written[i], found.get(this.#world.keys.regionKey(key))));
+      return storeKeys.map((key, i) => newest(written[i], found.get(this.#context.keys.regionKey(key))));
     }
     return storeKeys.map((key, i) => newest(written[i], values.get(latin1(key))));
   }
@@ -392,7 +392,7 @@ export class Transaction {
       heartbeat: this.#heartbeat,
     };
     try {
-      const commitTs = await new Committer(this.#world, plan, this.#operation('commit', options)).run();
+      const commitTs = await new Committer(this.#context, plan, this.#operation('commit', options)).run();
       this.#end('committed');
       return commitTs === 0n ? this.startTs : commitTs;
     } catch (error) {
@@ -419,7 +419,7 @@ export class Transaction {
       extra: this.#extra,
       options: this.#limited(options),
     };
-    await new ReadValidator(this.#world, validation).run();
+    await new ReadValidator(this.#context, validation).run();
   }
 
   /**
@@ -454,7 +454,7 @@ export class Transaction {
   }
 
   #operation(name: string, options: CallOptions): Operation {
-    return this.#world.operation(name, this.#limited(options));
+    return this.#context.operation(name, this.#limited(options));
   }
 
   /** Applies the transaction's timeout and signal to a call that does not specify its own. */
@@ -475,7 +475,7 @@ export class Transaction {
   #start(key: Bytes): Uint8Array {
     this.#check();
     if (key?.length === 0) throw new InvalidArgumentError('a key must not be empty');
-    return this.#world.keys.storeKey(own(key));
+    return this.#context.keys.storeKey(own(key));
   }
 
   /** A read takes these before it waits for the store, so that its result excludes later writes. */

@@ -38,24 +38,24 @@ export interface WatchContext {
 }
 
 /** Watches transactional keys. */
-export function watchTxn(world: WatchContext, options: WatchOptions): Watch<Change> {
-  const { txn } = world;
+export function watchTxn(context: WatchContext, options: WatchOptions): Watch<Change> {
+  const { txn } = context;
   const resolve: WatcherOptions['resolveLocks'] = async ({ start, end }, ts) => {
     const range = { start: txn.keys.startOf(start), end: txn.keys.endOf(end) };
     await txn.background.run('resolve locks for a watch', () =>
       resolveLocks(txn, range, ts, txn.operation('watch', {})),
     );
   };
-  return open(world, txn.keys, 'txn', resolve, options);
+  return open(context, txn.keys, 'txn', resolve, options);
 }
 
 /** Watches raw keys. */
-export function watchRaw(world: WatchContext, keys: KeySpace, options: WatchOptions): Watch<RawChange> {
+export function watchRaw(context: WatchContext, keys: KeySpace, options: WatchOptions): Watch<RawChange> {
   const kind = keys.apiVersion === 0 ? 'live-raw' : 'raw';
   if (kind === 'live-raw' && options.from !== undefined) {
     throw new InvalidArgumentError('raw keys of API V1 have no history: omit "from" to watch from now on');
   }
-  return open(world, keys, kind, async () => {}, options);
+  return open(context, keys, kind, async () => {}, options);
 }
 
 function open<C extends RawChange>(

@@ -85,7 +85,7 @@ export class Watcher implements FeedCallOwner, SpanHost {
   /** The stores that support only `EventFeed`. */
   readonly #oldStores = new Set<number>();
   /** Every change up to this timestamp has been queued. */
-  #told: bigint;
+  #reportedTs: bigint;
   #from: Place;
   #releaseDue = false;
   #paused = false;
@@ -103,10 +103,10 @@ export class Watcher implements FeedCallOwner, SpanHost {
     this.covered.catch(() => {});
     // The initial scan finds the changes that precede a subscription, except for raw keys of API V1.
     if (options.kind !== 'live-raw') this.#covers.resolve();
-    this.#told = from.key === undefined ? from.ts : from.ts - 1n;
+    this.#reportedTs = from.key === undefined ? from.ts : from.ts - 1n;
     this.queue = new ChangeQueue(from, !this.atOnce, () => this.#flow());
     const { start, end } = options;
-    const all = new Span(this, start, end, this.#told);
+    const all = new Span(this, start, end, this.#reportedTs);
     this.#spans = [all];
     this.#follow(all);
     void this.#place(all);
@@ -291,7 +291,7 @@ export class Watcher implements FeedCallOwner, SpanHost {
         return;
       }
       this.#oldStores.add(call.storeId);
-    } else router.map.stores.doubt(call.storeId);
+    } else router.map.stores.suspect(call.storeId);
     for (const span of spans) {
       const { region, peer } = this.#followers.get(span) ?? {};
       span.reset();
@@ -339,8 +339,8 @@ export class Watcher implements FeedCallOwner, SpanHost {
   #release(): void {
     let least: bigint | undefined;
     for (const { resolvedTs } of this.#spans) if (least === undefined || resolvedTs < least) least = resolvedTs;
-    if (least === undefined || least <= this.#told) return;
-    this.#told = least;
+    if (least === undefined || least <= this.#reportedTs) return;
+    this.#reportedTs = least;
     if (!this.atOnce) {
       const upTo = least;
       const { ts, key } = this.#from;

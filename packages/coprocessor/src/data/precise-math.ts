@@ -174,10 +174,10 @@ function reducedInBits(x: number): Reduced {
 
 /** Returns the sine of the angle plus `further` quarter turns. */
 function sine({ rest, quarters }: Reduced, further: 0 | 1): Pair {
-  const turn = (quarters + further) & 3;
+  const quadrant = (quarters + further) & 3;
   const square = multiply(rest, rest);
-  const [high, low] = turn % 2 === 0 ? multiply(rest, series(SINE_SERIES, square)) : series(COSINE_SERIES, square);
-  return turn < 2 ? [high, low] : [-high, -low];
+  const [high, low] = quadrant % 2 === 0 ? multiply(rest, series(SINE_SERIES, square)) : series(COSINE_SERIES, square);
+  return quadrant < 2 ? [high, low] : [-high, -low];
 }
 
 function sineAndCosine(x: number): readonly [sine: Pair, cosine: Pair] {

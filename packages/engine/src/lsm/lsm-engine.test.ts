@@ -428,7 +428,7 @@ it('memory: the total memtable limit flushes the active memtable before it is fu
   for (let i = 0; i < 2000; i++) {
     put(engine, `k${i}`, 'v'.repeat(100));
     most = Math.max(most, engine.signals().memtableBytes);
-    if (i % 10 === 0) for (let turn = 0; turn < 50; turn++) await undefined;
+    if (i % 10 === 0) for (let microtask = 0; microtask < 50; microtask++) await undefined;
   }
   const { flushes } = engine.stats();
   assert.ok(flushes >= 5 && flushes <= 40, `${flushes} flushes`);
@@ -594,7 +594,7 @@ it('close: leaves no file open when a compaction finishes at the same time', asy
 });
 
 it('close: leaves no file open when a load with several reads is in progress', async () => {
-  for (let turns = 0; turns < 60; turns++) {
+  for (let microtasks = 0; microtasks < 60; microtasks++) {
     const disk = new MemoryDisk();
     const open = openFilesOf(disk);
     const engine = await openOn(disk);
@@ -604,11 +604,11 @@ it('close: leaves no file open when a load with several reads is in progress', a
     const again = await openOn(disk);
     const snapshot = again.snapshot();
     const read = (async () => await runRead(again, snapshot, () => snapshot.get(CF.default, bytes('k42'))))();
-    for (let turn = 0; turn < turns; turn++) await undefined;
+    for (let microtask = 0; microtask < microtasks; microtask++) await undefined;
     const closed = again.close();
     await read.catch(() => {});
     await closed;
-    assert.equal(open.size, 0, `${turns} turns`);
+    assert.equal(open.size, 0, `${microtasks} microtasks`);
   }
 });
 

@@ -65,7 +65,7 @@ pool.on('message', hear);
 
 function hear(message: ToHelper): void {
   if (message.kind === 'profile') {
-    send({ kind: 'profile', profile: profiler.obey(message.order, isIdle) });
+    send({ kind: 'profile', profile: profiler.execute(message.order, isIdle) });
     return;
   }
   if (message.kind === 'run') {

@@ -101,10 +101,10 @@ class Helper {
    * Resolves with undefined if there is no profile or the thread exits first. A busy thread responds at its next pause.
    */
   profile(order: ProfileOrder): Promise<ThreadProfile | undefined> {
-    const told = Promise.withResolvers<ThreadProfile | undefined>();
-    this.#profiles.push(told.resolve);
+    const response = Promise.withResolvers<ThreadProfile | undefined>();
+    this.#profiles.push(response.resolve);
     this.#send({ kind: 'profile', order });
-    return told.promise;
+    return response.promise;
   }
 
   #heard(message: FromHelper): void {
@@ -152,7 +152,7 @@ class Helper {
   }
 
   #retire(cause: unknown, failure: Error): void {
-    for (const told of this.#profiles.splice(0)) told(undefined);
+    for (const resolve of this.#profiles.splice(0)) resolve(undefined);
     const job = this.#job;
     this.#job = undefined;
     this.#gone(this);

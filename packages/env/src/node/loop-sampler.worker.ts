@@ -23,9 +23,9 @@ const STACK = `(() => {
   const frames = new Error().stack;
   Error.prepareStackTrace = prepareStackTrace;
   Error.stackTraceLimit = stackTraceLimit;
-  const told = (frame) =>
+  const describe = (frame) =>
     [frame.getFunctionName(), frame.getFileName(), frame.getEnclosingLineNumber(), frame.getEnclosingColumnNumber()];
-  return JSON.stringify(frames.slice(2).map(told));
+  return JSON.stringify(frames.slice(2).map(describe));
 })()`;
 const QUESTION = { method: 'Runtime.evaluate', params: { expression: STACK, silent: true } } as const;
 
@@ -135,8 +135,8 @@ const ask = threadId === 0 ? askMain : await throughMain();
 for (let intervals = 1; ; ) {
   // The jitter avoids sampling in step with the loop's own timers.
   await sleep(intervals * intervalMs * (0.5 + Math.random()));
-  const told = await ask();
-  const frames = typeof told === 'string' ? (JSON.parse(told) as ReportedFrames) : [];
+  const reported = await ask();
+  const frames = typeof reported === 'string' ? (JSON.parse(reported) as ReportedFrames) : [];
   if (frames.length > 0) add(frames, intervals);
   intervals = frames.length > 0 ? 1 : Math.min(2 * intervals, INTERVALS_MAX);
 }

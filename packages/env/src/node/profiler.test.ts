@@ -72,7 +72,7 @@ test('profiler: samples the event loop of a worker thread', async () => {
     import { parentPort } from 'node:worker_threads';
     const sampler = new NodeLoopSampler(200);
     function threadWork() { for (const until = performance.now() + 50; performance.now() < until; ); }
-    for (let told; !JSON.stringify(told ?? '').includes('threadWork'); told = await sampler.take()) threadWork();
+    for (let profile; !JSON.stringify(profile ?? '').includes('threadWork'); profile = await sampler.take()) threadWork();
     await sampler.close();
     parentPort.postMessage('seen');
     parentPort.close();`;

@@ -41,7 +41,7 @@ export class NodeProfiler implements Profiler {
 
   async #order(order: ProfileOrder, threads: 'all' | 'helpers'): Promise<readonly ThreadProfile[]> {
     const others = this.#helpers.profile(order);
-    const profiles = [threads === 'all' ? this.#loop.obey(order) : undefined, ...(await others)];
+    const profiles = [threads === 'all' ? this.#loop.execute(order) : undefined, ...(await others)];
     return profiles.filter((profile) => profile !== undefined);
   }
 }

@@ -62,7 +62,7 @@ export class ThreadProfiler {
   }
 
   /** Executes a command. Returns undefined if it produces no profile. */
-  obey(order: ProfileOrder, isIdle = false): ThreadProfile | undefined {
+  execute(order: ProfileOrder, isIdle = false): ThreadProfile | undefined {
     const heapSession = this.sampleHeap();
     if (order.kind === 'heap') return this.#heap(heapSession);
     if (order.kind === 'end') return this.#end(order.title);
@@ -93,10 +93,10 @@ export class ThreadProfiler {
     let profile: CpuProfile | undefined;
     session?.post('Profiler.stop', (_, result) => (profile = result?.profile));
     session?.disconnect();
-    return profile === undefined ? undefined : this.#told(profile);
+    return profile === undefined ? undefined : this.#summarize(profile);
   }
 
-  #told(profile: CpuProfile): ThreadProfile | undefined {
+  #summarize(profile: CpuProfile): ThreadProfile | undefined {
     const byId = new Map(profile.nodes.map((node) => [node.id, node]));
     const treeOf = (id: number): CallNode => {
       const node = byId.get(id);

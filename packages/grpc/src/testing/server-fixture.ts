@@ -29,7 +29,7 @@ export class ServerFixture {
   /** Returns a connected client. All deferred tasks have run, so none of them can hide a missing flush. */
   connect(settings: readonly (readonly [number, number])[] = []): RawPeer {
     const peer = RawPeer.client((socket) => this.server.onSocket(socket), settings);
-    this.turn();
+    this.runDeferred();
     return peer;
   }
 
@@ -40,12 +40,12 @@ export class ServerFixture {
   }
 
   /** Runs deferred tasks until none remain. */
-  turn(): void {
-    while (this.#deferred.length > 0) this.singleTurn();
+  runDeferred(): void {
+    while (this.#deferred.length > 0) this.runDeferredOnce();
   }
 
   /** Runs one event-loop iteration: only the tasks that are already deferred. */
-  singleTurn(): void {
+  runDeferredOnce(): void {
     const due = this.#deferred;
     this.#deferred = [];
     for (const task of due) task();

@@ -63,10 +63,10 @@ export class Gc {
     const gcSafePoint = readHex(this.#storage.get(`${this.#keys.gcRoot(scope)}/safe_point`));
     const saved = readHex(this.#storage.get(`${this.#keys.gcRoot(scope)}/txn_safe_point`));
     // TiDB versions that predate the new API advance this key without calling PD, and clients enforce it.
-    const told = readDecimal(this.#storage.get(tidbKeys(scope).savedSafePoint)) ?? 0n;
+    const published = readDecimal(this.#storage.get(tidbKeys(scope).savedSafePoint)) ?? 0n;
     return {
       gcSafePoint,
-      txnSafePoint: max(max(saved, told), gcSafePoint),
+      txnSafePoint: max(max(saved, published), gcSafePoint),
       barriers: this.#barriers(this.#barrierPrefix(scope)),
     };
   }

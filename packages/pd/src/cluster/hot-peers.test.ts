@@ -13,12 +13,12 @@ const META = ownRegion({
 });
 const QUIET = regionFromMeta(META);
 
-function told(stats: Partial<RegionStats>) {
+function regionWith(stats: Partial<RegionStats>) {
   return { ...QUIET, stats: { ...QUIET.stats, seconds: 60, ...stats } };
 }
 
 test('hot: a region is hot by the read and write rates that its leader reports', () => {
-  const hot = (stats: Partial<RegionStats>) => isHotRegion(told(stats), () => undefined);
+  const hot = (stats: Partial<RegionStats>) => isHotRegion(regionWith(stats), () => undefined);
   assert.equal(hot({}), false);
   assert.equal(hot({ writtenBytes: 60 * 1024 - 1, writtenKeys: 60 * 31, writeQueries: 60 * 31 }), false);
   assert.equal(hot({ writtenBytes: 60 * 1024 }), true);

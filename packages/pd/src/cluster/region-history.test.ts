@@ -68,7 +68,7 @@ test('region history: a lagging member receives all new changes across leader ch
       }
       for (const i of [0, 1, 2]) catchUp(i);
       for (const { seen } of members) {
-        for (const [id, told] of at(leader).seen) assert.equal(seen.get(id), told);
+        for (const [id, reported] of at(leader).seen) assert.equal(seen.get(id), reported);
       }
     }),
     { numRuns: 500 },

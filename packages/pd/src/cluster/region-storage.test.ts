@@ -102,7 +102,7 @@ test('region storage: a write to a full disk is retried and blocks nothing', asy
   assert.equal(await cache.flush(), false);
   quota.totalBytes += 1 << 20;
   clock.advance(20_000);
-  for (let turn = 0; turn < 50; turn++) await new Promise<void>((resolve) => tasks.defer(resolve));
+  for (let iteration = 0; iteration < 50; iteration++) await new Promise<void>((resolve) => tasks.defer(resolve));
   const again = await open(disk.afterCrash());
   assert.equal(again.tree.size, 100);
   await again.close();
@@ -123,9 +123,9 @@ test('region storage: peers of every role and the leader survive a restart', asy
   await cache.close();
   cache = await open(disk);
   const region = cache.tree.byId(1);
-  const told = region?.meta.peers.map(({ id, storeId, role, isWitness }) => ({ id, storeId, role, isWitness }));
+  const reported = region?.meta.peers.map(({ id, storeId, role, isWitness }) => ({ id, storeId, role, isWitness }));
   assert.deepEqual(
-    told,
+    reported,
     peers.map((peer) => ({ role: metapb.PeerRole.Voter, isWitness: false, ...peer })),
   );
   assert.equal(region?.leader?.id, 12);

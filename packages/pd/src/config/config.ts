@@ -193,10 +193,10 @@ export function sharesUrl(some: readonly string[], others: readonly string[]): b
 function checkInitialUrls(config: PdConfig, members: ReturnType<typeof initialMembers>): void {
   const advertised = splitUrls(config['advertise-peer-urls'] || config['peer-urls']);
   for (const [i, { name, peerUrls }] of members.entries()) {
-    const twin = members.slice(i + 1).find((other) => sharesUrl(other.peerUrls, peerUrls));
-    if (twin !== undefined) {
+    const duplicate = members.slice(i + 1).find((other) => sharesUrl(other.peerUrls, peerUrls));
+    if (duplicate !== undefined) {
       throw new ConfigError(
-        `initial-cluster gives ${name} and ${twin.name} the same URL (${peerUrls.join(', ')}): each member needs its own`,
+        `initial-cluster gives ${name} and ${duplicate.name} the same URL (${peerUrls.join(', ')}): each member needs its own`,
       );
     }
     if (name === config.name && peerUrls.length > 1 && !peerUrls.every((url) => sharesUrl([url], advertised))) {

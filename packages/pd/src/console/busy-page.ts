@@ -15,8 +15,8 @@ export function registerBusyRanges(router: Router, reach: StoreReach): void {
   router.on('GET', `${API}/busy`, async (): Promise<Busy> => {
     const answers = await reach.everyStatus('/busy-keys');
     const samples = answers.flatMap(({ json }) => {
-      const { requestsPerSecond = 0, samples: told } = (json ?? {}) as StoreResponse;
-      return listOf<Omit<KeySample, 'rate'>>(told).map((sample) => ({ ...sample, rate: requestsPerSecond }));
+      const { requestsPerSecond = 0, samples: sampled } = (json ?? {}) as StoreResponse;
+      return listOf<Omit<KeySample, 'rate'>>(sampled).map((sample) => ({ ...sample, rate: requestsPerSecond }));
     });
     return { ranges: busyRanges(samples), sources: answers.map(({ source }) => source) };
   });

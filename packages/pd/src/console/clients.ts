@@ -100,7 +100,7 @@ export class ConsoleClients {
   /** Returns the seconds until a raw key expires, or 0 if it never does. */
   async rawTtlSeconds(client: Client, key: Uint8Array): Promise<number> {
     // `RawGetKeyTTL` crashes a TiKV store that runs without TTL.
-    const hasTtl = client.world.keyspaceId !== undefined || (await this.storageApi()) === 'V1ttl';
+    const hasTtl = client.context.keyspaceId !== undefined || (await this.storageApi()) === 'V1ttl';
     return hasTtl ? ((await client.raw.getTtl(key)) ?? 0) : 0;
   }
 }

@@ -125,7 +125,7 @@ async function scan(client: Client, user: HttpUser | undefined, wanted: Scan): P
   const { mode, signal } = wanted;
   const options = signal === undefined ? {} : { signal };
   const entries: InspectedEntry[] = [];
-  for (const range of readableParts(user, client.world.prefix(mode === 'raw'), wanted)) {
+  for (const range of readableParts(user, client.context.prefix(mode === 'raw'), wanted)) {
     const limit = wanted.limit - entries.length;
     if (limit === 0) break;
     if (mode === 'txn') entries.push(...(await (await client.inspector()).scan(range, limit, options)));
@@ -170,9 +170,9 @@ function pairOf({ key, value, lock }: InspectedEntry): Pair {
 }
 
 /** Returns 0 if the region has not sent a heartbeat since it was split or merged. */
-function regionIdOf(pd: PdContext, { world }: Client, mode: KeyMode, key: Uint8Array): number {
-  const storeKey = world.withPrefix(key, mode === 'raw');
-  const isEncoded = mode === 'txn' || world.keyspaceId !== undefined;
+function regionIdOf(pd: PdContext, { context }: Client, mode: KeyMode, key: Uint8Array): number {
+  const storeKey = context.withPrefix(key, mode === 'raw');
+  const isEncoded = mode === 'txn' || context.keyspaceId !== undefined;
   return pd.cluster.regions.tree.byKey(latin1(isEncoded ? encodeBytes(storeKey) : storeKey))?.meta.id ?? 0;
 }
 

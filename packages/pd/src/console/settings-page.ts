@@ -38,10 +38,10 @@ function changesOf(request: RouteRequest): Record<string, unknown> {
 
 async function ofStores(reach: StoreReach): Promise<StoreSettings> {
   const answers = await reach.everyStatus('/config/online');
-  const told = answers
+  const reported = answers
     .filter(({ source }) => source.state === 'ok')
     .map(({ source, json }) => ({ storeId: source.storeId, settings: listOf<Setting>(json) }));
-  const [first, ...rest] = told;
+  const [first, ...rest] = reported;
   const settings = (first?.settings ?? []).map((setting): Setting => {
     const others = rest.flatMap(({ storeId, settings: theirs }) => {
       const value = theirs.find(({ key }) => key === setting.key)?.value;

@@ -103,19 +103,19 @@ export class RegionSync {
   }
 
   #copy(
-    told: metapb.Region,
+    reported: metapb.Region,
     lists: Omit<pdpb.SyncRegionResponse, 'header' | 'regions' | 'startIndex'>,
     i: number,
   ): void {
     const { regions } = this.#options;
-    if (told.peers.length === 0) {
-      regions.copyRemoval(told.id);
+    if (reported.peers.length === 0) {
+      regions.copyRemoval(reported.id);
       return;
     }
-    const meta = regions.own(told);
+    const meta = regions.own(reported);
     const base = regionFromMeta(meta, lists.regionLeaders[i]?.id);
     const [stats, buckets] = [lists.regionStats[i], lists.buckets[i]];
-    const known = regions.tree.byId(told.id);
+    const known = regions.tree.byId(reported.id);
     const region: RegionInfo = {
       ...base,
       downPeers: lists.downPeers[i]?.peers ?? base.downPeers,

@@ -49,7 +49,7 @@ class Model {
     }
   }
 
-  obey(storeId: number, { forceLeader, demotes = [], creates = [], tombstones = [] }: RecoveryPlanInit): void {
+  execute(storeId: number, { forceLeader, demotes = [], creates = [], tombstones = [] }: RecoveryPlanInit): void {
     const peers = must(this.peers.get(storeId), 'a store');
     for (const id of forceLeader?.enterForceLeaders ?? []) peers.set(id, { ...peers.get(id), isForceLeader: true });
     for (const { regionId = 0, failedVoters = [] } of demotes) {
@@ -81,7 +81,7 @@ class Model {
         const plan = this.recovery.heartbeat(id, owed.get(id));
         owed.delete(id);
         if (plan === undefined) continue;
-        this.obey(id, plan);
+        this.execute(id, plan);
         const peerReports = [...must(this.peers.get(id), 'a store').values()];
         owed.set(id, StoreReport.decode(StoreReport.encode({ step: plan.step, peerReports })));
       }

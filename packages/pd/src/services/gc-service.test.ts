@@ -172,9 +172,9 @@ test('gc: V2 safe points can be read, advanced, blocked by services, listed and 
     all.gcSafePoints.map((each) => [each.keyspace?.value, each.gcSafePoint]),
     [[1, 60n]],
   );
-  const told = await watch.next();
+  const reported = await watch.next();
   assert.deepEqual(
-    told.events.map((each) => [each.keyspace?.value, each.safePoint]),
+    reported.events.map((each) => [each.keyspace?.value, each.safePoint]),
     [[1, 50n]],
   );
   const missing = await f.call(PD.GetGCSafePointV2, { keyspace: { kind: 'keyspaceId', value: 9 } });

@@ -5,10 +5,10 @@ import type { ServerCall } from '@tessera/grpc';
 import { HeartbeatQueue } from './heartbeat-queue.ts';
 
 test('heartbeats: a few are processed immediately, a burst in ordered slices, and a flooding stream is paused', () => {
-  const turns: (() => void)[] = [];
+  const iterations: (() => void)[] = [];
   let nowMs = 0;
   const clock = {
-    setTimer: (_: number, turn: () => void) => turns.push(turn),
+    setTimer: (_: number, iteration: () => void) => iterations.push(iteration),
     monotonicMs: () => nowMs,
   } as unknown as Clock;
   const queue = new HeartbeatQueue(clock);
@@ -31,8 +31,8 @@ test('heartbeats: a few are processed immediately, a burst in ordered slices, an
   assert.ok(first > 0 && first < 1000, `${first} before the loop is free again`);
   assert.deepEqual(said, ['pause']);
   let slices = 0;
-  for (let turn = turns.shift(); turn !== undefined; turn = turns.shift()) {
-    turn();
+  for (let iteration = iterations.shift(); iteration !== undefined; iteration = iterations.shift()) {
+    iteration();
     slices++;
   }
   assert.ok(slices > 20);

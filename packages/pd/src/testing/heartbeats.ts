@@ -17,9 +17,9 @@ export interface HeartbeatSink {
 /** Uses the clock and tasks of `env`. */
 export async function openHeartbeats(env: Env): Promise<HeartbeatSink> {
   const { disk, network } = createMemoryEnv();
-  const world = { ...env, disk, network };
-  const pd = await createPd(world, defaultPdConfig({ 'data-dir': 'pd', 'client-urls': 'http://127.0.0.1:2379' }));
-  const client = new GrpcClient({ ...world, host: '127.0.0.1', port: 2379 });
+  const nodeEnv = { ...env, disk, network };
+  const pd = await createPd(nodeEnv, defaultPdConfig({ 'data-dir': 'pd', 'client-urls': 'http://127.0.0.1:2379' }));
+  const client = new GrpcClient({ ...nodeEnv, host: '127.0.0.1', port: 2379 });
   const header = { clusterId: pd.clusterId };
   await client.unary(pdpb.PD.Bootstrap, { header, store: STORE, region: REGION });
   // Capture the receiver of a real stream, because only that one is fully initialized.

@@ -14,7 +14,7 @@ export class Machine {
   readonly #listeners = new Set<Listener>();
 
   /** Returns the environment for the member. After {@link kill}, its timers and tasks no longer run. */
-  world(env: Env): Env {
+  wrapEnv(env: Env): Env {
     const clock: Clock = {
       wallMs: () => env.clock.wallMs() + this.wallOffsetMs,
       monotonicMs: () => env.clock.monotonicMs(),

@@ -15,7 +15,7 @@ import { Machine } from './machine.ts';
 const { tasks } = createNodeEnv({ log: silentLogger });
 const STEP_MS = 20;
 /** The event-loop iterations per step: enough for message round trips, disk writes and their consequences. */
-const TURNS = 12;
+const ITERATIONS = 12;
 
 export class Trio {
   readonly clock = new ManualClock();
@@ -44,7 +44,7 @@ export class Trio {
       random: new Prng(i + 1),
       log,
     });
-    return machine.world(env);
+    return machine.wrapEnv(env);
   }
 
   config(i: number, changes: Partial<PdConfig> = {}): PdConfig {
@@ -62,7 +62,8 @@ export class Trio {
   async pass(durationMs: number): Promise<void> {
     for (let passedMs = 0; passedMs < durationMs; passedMs += STEP_MS) {
       this.clock.advance(STEP_MS);
-      for (let turn = 0; turn < TURNS; turn++) await new Promise<void>((resolve) => tasks.defer(resolve));
+      for (let iteration = 0; iteration < ITERATIONS; iteration++)
+        await new Promise<void>((resolve) => tasks.defer(resolve));
     }
   }
 

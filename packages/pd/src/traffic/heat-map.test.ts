@@ -32,15 +32,15 @@ test('heat map: sums are kept through splits, merges, grouping and ageing', () =
   fc.assert(
     fc.property(fc.array(step, { maxLength: 100 }), (steps) => {
       const map = new HeatMap();
-      const told = METRICS.map(() => 0);
+      const reported = METRICS.map(() => 0);
       let nowMs = START_MS;
       for (const { afterMs, region } of steps) {
         nowMs += afterMs;
         map.add(nowMs, region);
-        for (const [i, amount] of region.amounts.entries()) told[i] = (told[i] ?? 0) + amount;
+        for (const [i, amount] of region.amounts.entries()) reported[i] = (reported[i] ?? 0) + amount;
       }
       const columns = map.columns(nowMs);
-      assert.deepEqual(sumOf(columns), told);
+      assert.deepEqual(sumOf(columns), reported);
       for (const [i, { starts, ends, startMs, endMs }] of columns.entries()) {
         assert.ok(starts.every((start, at) => start < (ends[at] ?? '') && (ends[at - 1] ?? '') <= start));
         assert.ok(i === 0 || startMs === columns[i - 1]?.endMs);
@@ -51,7 +51,7 @@ test('heat map: sums are kept through splits, merges, grouping and ageing', () =
         assert.ok(picture.keys.length <= 6);
         assert.equal(
           picture.amounts.flat().reduce((sum, amount) => sum + amount, 0),
-          told[i],
+          reported[i],
         );
       }
     }),

@@ -64,9 +64,9 @@ export class Compactor {
       return await this.#compactOnce();
     };
     this.exclusively(work).then(
-      (goesOn) => {
+      (shouldContinue) => {
         this.#running = false;
-        if (goesOn) this.schedule();
+        if (shouldContinue) this.schedule();
       },
       (error) => {
         // The next flush triggers a retry.

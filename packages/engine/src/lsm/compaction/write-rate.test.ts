@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import { ManualClock } from '@tessera/env/memory';
 import { WriteRate } from './write-rate.ts';
 
-const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+const nextIteration = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 it('write rate: enforces the limit, prefers flushes, and applies a new limit immediately', async () => {
   const clock = new ManualClock();
@@ -19,7 +19,7 @@ it('write rate: enforces the limit, prefers flushes, and applies a new limit imm
   take('flush', 200_000, true);
   take('c', 100_000);
   for (let ms = 0; ms < 2000; ms += 50) {
-    await turn();
+    await nextIteration();
     clock.advance(50);
   }
   // The first 100 ms are covered by the burst.
@@ -28,9 +28,9 @@ it('write rate: enforces the limit, prefers flushes, and applies a new limit imm
   order.length = 0;
   take('big', 10_000_000);
   take('d', 1);
-  await turn();
+  await nextIteration();
   rate.set(0);
-  await turn();
+  await nextIteration();
   assert.deepEqual(
     order.map((line) => line.split(' ')[0]),
     ['big', 'd'],
@@ -46,19 +46,19 @@ it('write rate: a flush that requests wait for is not limited, but concurrent co
     void Promise.resolve(rate.take(100_000, urgent)).then(() => order.push(name));
   };
   for (const urgent of [true, true, false]) take(urgent ? 'flush' : 'compaction', urgent);
-  await turn();
+  await nextIteration();
   assert.deepEqual(order, ['flush']);
   const work = Promise.withResolvers<void>();
   const hurried = rate.hurry(work.promise);
   take('flush', true);
-  await turn();
+  await nextIteration();
   assert.deepEqual(order, ['flush', 'flush', 'flush']);
   work.resolve();
   await hurried;
   take('late', true);
-  await turn();
+  await nextIteration();
   assert.equal(order.length, 3);
   rate.close();
-  await turn();
+  await nextIteration();
   assert.equal(order.length, 5);
 });

@@ -59,10 +59,10 @@ async function filled(
 }
 
 /** Reads in rounds of one snapshot each, and checks the values at the end of each round. Returns their buffers. */
-async function readInTurns(engine: LsmEngine, sizeOf: (i: number) => number, turns: number): Promise<Set<unknown>> {
+async function readInRounds(engine: LsmEngine, sizeOf: (i: number) => number, rounds: number): Promise<Set<unknown>> {
   const random = new Prng(1);
   const buffers = new Set<unknown>();
-  for (let turn = 0; turn < turns; turn++) {
+  for (let round = 0; round < rounds; round++) {
     using snapshot = engine.snapshot();
     const found: (readonly [number, Uint8Array | undefined])[] = [];
     for (let read = 0; read < 10; read++) {
@@ -70,7 +70,7 @@ async function readInTurns(engine: LsmEngine, sizeOf: (i: number) => number, tur
       found.push([i, await runRead(engine, snapshot, () => snapshot.get(CF.default, keyOf(i)))]);
     }
     for (const [i, value] of found) {
-      assert.ok(value !== undefined && Buffer.alloc(sizeOf(i), i).equals(value), `turn ${turn}, key ${i}`);
+      assert.ok(value !== undefined && Buffer.alloc(sizeOf(i), i).equals(value), `turn ${round}, key ${i}`);
       buffers.add(value.buffer);
     }
   }
@@ -90,7 +90,7 @@ for (const [place, options] of Object.entries(PLACES)) {
   it(`inline reads: large values in ${place} reuse the buffers of earlier ones`, async () => {
     const sizeOf = (i: number): number => 100 * KIB + i * 50;
     await using engine = await filled(new CachingDisk(new MemoryDisk()), sizeOf, options);
-    const { size } = await readInTurns(engine, sizeOf, 50);
+    const { size } = await readInRounds(engine, sizeOf, 50);
     assert.ok(size < 40, `500 values lay in ${size} pieces of memory`);
   });
 
@@ -98,7 +98,7 @@ for (const [place, options] of Object.entries(PLACES)) {
     const disk = new CachingDisk(new MemoryDisk());
     const sizeOf = (i: number): number => (i % 10 === 0 ? 600 * KIB : 20 * KIB);
     await using engine = await filled(disk, sizeOf, { ...options, blockBytes: KIB });
-    await readInTurns(engine, sizeOf, 5);
+    await readInRounds(engine, sizeOf, 5);
     assert.ok(disk.bytesAtOnceMax > 0 && disk.bytesAtOnceMax < 600 * KIB, `${disk.bytesAtOnceMax} bytes at once`);
   });
 }
@@ -111,7 +111,7 @@ for (const [place, options] of Object.entries({ tables: {}, 'packed tables': PAC
     it(`reads ${way}: blocks of ${place} reuse the buffers of earlier ones`, async () => {
       const sizeOf = (i: number): number => 20 * KIB + i;
       await using engine = await filled(diskOf(), sizeOf, options);
-      const { size } = await readInTurns(engine, sizeOf, 50);
+      const { size } = await readInRounds(engine, sizeOf, 50);
       assert.ok(size < 40, `500 values lay in ${size} pieces of memory`);
     });
   }
@@ -138,7 +138,7 @@ for (const [place, options] of Object.entries({ tables: {}, 'packed tables': PAC
     await Promise.all(loads);
     engine.cache.resize(2 * KEYS * sizeOf(0));
     second[Symbol.dispose]();
-    await readInTurns(engine, sizeOf, 20);
+    await readInRounds(engine, sizeOf, 20);
   });
 }
 
@@ -147,8 +147,8 @@ for (const [place, options] of Object.entries({ ...PLACES, ...PACKED })) {
     const disk = new CachingDisk(new MemoryDisk());
     const sizeOf = (i: number): number => ([20, 2, 16, 70, 17][i % 5] as number) * KIB + i;
     await using engine = await filled(disk, sizeOf, options);
-    await readInTurns(engine, sizeOf, 50);
+    await readInRounds(engine, sizeOf, 50);
     disk.damages = true;
-    await readInTurns(engine, sizeOf, 10);
+    await readInRounds(engine, sizeOf, 10);
   });
 }

@@ -124,9 +124,9 @@ export class SequentialSnapshot extends LsmSnapshot {
       return block;
     }
     const last = reads[0];
-    const goesOn = ordinal === 0 || (last !== undefined && last.first + last.blocks.length === ordinal);
+    const isSequential = ordinal === 0 || (last !== undefined && last.first + last.blocks.length === ordinal);
     const buffer = freeBuffers.pop() ?? new Uint8Array(READ_BYTES);
-    const found = table.runNow(ordinal, goesOn ? READ_BYTES : FIRST_READ_BYTES, buffer);
+    const found = table.runNow(ordinal, isSequential ? READ_BYTES : FIRST_READ_BYTES, buffer);
     if (found?.buffer !== buffer) freeBuffers.push(buffer);
     // Each load costs event-loop iterations, so a sequential scan requests as much as one load can return.
     if (found === undefined) return super.block(table, ordinal, ahead > 1 ? table.blockCount : ahead);

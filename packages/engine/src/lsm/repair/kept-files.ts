@@ -80,7 +80,7 @@ export class KeptFiles {
   }
 
   clearLeftovers(isDamaged: boolean): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#serialized(async () => {
       if (!this.hasLeftovers) return;
       // A file with such a name was involved in an earlier loss, and an operator may have put it back too late.
       const involved = new Set((await this.lostAndFound.paths()).map(originalName));
@@ -100,7 +100,7 @@ export class KeptFiles {
 
   /** Must precede the edit that records a loss of `source`. */
   keepSource(source: LostSource): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#serialized(async () => {
       for (const path of pathsOf(source)) {
         const isNew = !this.#sources.has(path) && (await this.#options.disk.stat(path)) !== undefined;
         if (isNew) await this.lostAndFound.keep(path, 'it holds data of an unreadable key range');
@@ -111,7 +111,7 @@ export class KeptFiles {
 
   /** Called when nothing is lost any more. */
   discardSources(): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#serialized(async () => {
       for (const path of this.#sources) {
         const name = originalName(path);
         const isAccepted = (await this.lostAndFound.find(`${name}.accepted`)).length > 0;
@@ -123,7 +123,7 @@ export class KeptFiles {
 
   /** Writes `NAME.accepted` for each file of the ranges, which lists them and protects the file from deletion. */
   recordAcceptance(ranges: readonly RecordedLoss[]): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#serialized(async () => {
       this.#sources.clear();
       const note = utf8(ranges.map((range) => `${JSON.stringify(lossDetails(range))}\n`).join(''));
       for (const path of new Set([...ranges.map(({ file }) => file), ...sourcesOf(ranges).flatMap(pathsOf)])) {
@@ -136,7 +136,7 @@ export class KeptFiles {
     await this.#queue;
   }
 
-  #inTurn(work: () => Promise<void>): Promise<void> {
+  #serialized(work: () => Promise<void>): Promise<void> {
     const run = this.#queue.then(work);
     this.#queue = run.catch(() => {});
     return run;

@@ -33,7 +33,7 @@ export class Mirror {
     for (const file of files) this.#copied.add(file);
     version.retain();
     try {
-      await this.#inTurn(async () => {
+      await this.#serialized(async () => {
         for (const { table } of files) await this.#copy(table.path, table.path + COPY_SUFFIX);
       });
     } catch (error) {
@@ -49,7 +49,7 @@ export class Mirror {
    * Rejects with KV:Engine:MetadataLost if both are corrupt. The caller must retain a version with the file.
    */
   check(file: TableFile): Promise<EngineError | undefined> {
-    return this.#inTurn(async () => {
+    return this.#serialized(async () => {
       const { path } = file.table;
       const copy = path + COPY_SUFFIX;
       const { error } = await new TableScan(this.#context, file).run();
@@ -78,7 +78,7 @@ export class Mirror {
     await this.#queue;
   }
 
-  #inTurn<T>(work: () => Promise<T>): Promise<T> {
+  #serialized<T>(work: () => Promise<T>): Promise<T> {
     const run = this.#queue.then(work);
     this.#queue = run.catch(() => {});
     return run;

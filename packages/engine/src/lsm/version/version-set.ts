@@ -50,7 +50,7 @@ export class VersionSet {
   #snapshotBytes = 0;
   #queue: Promise<unknown> = Promise.resolve();
   /** Versions whose edit failed to write and may or may not be in the current manifest. */
-  #doubtful: Version[] = [];
+  #maybeDurable: Version[] = [];
 
   private constructor(disk: Disk, directory: string, onObsolete: OnObsolete) {
     this.#disk = disk;
@@ -120,7 +120,7 @@ export class VersionSet {
       // It is unknown what reached the file. Never append to it again, and keep the edit's files until a new manifest
       // is in place.
       await this.#dropWriter();
-      this.#doubtful.push(next);
+      this.#maybeDurable.push(next);
       if (cause instanceof EngineError) throw cause;
       throw new EngineError('KV:Engine:Io', `cannot write the manifest in ${this.#directory}`, { cause });
     }
@@ -184,7 +184,7 @@ export class VersionSet {
     await this.#dropWriter();
     this.#writer = writer;
     this.#manifestNumber = number;
-    for (const doubtful of this.#doubtful.splice(0)) doubtful.release();
+    for (const maybeDurable of this.#maybeDurable.splice(0)) maybeDurable.release();
     // If this fails, the old manifest is removed at the next startup.
     if (old === 0) return;
     for (const path of manifestPaths(this.#directory, old)) await this.#disk.remove(path).catch(() => {});

@@ -20,8 +20,8 @@ const NO_WRITES: ReadView['writes'] = [];
 const TRANSACTION_TIMES = new WeakMap<Transaction, number>();
 
 /** The time as of which rows expire in a transaction. It is fixed, so that the transaction's reads are repeatable. */
-export function timeOf(world: TableContext, txn: Transaction): number {
-  const nowMs = TRANSACTION_TIMES.get(txn) ?? world.txn.core.clock.calendarMs(txn.startTs);
+export function timeOf(context: TableContext, txn: Transaction): number {
+  const nowMs = TRANSACTION_TIMES.get(txn) ?? context.txn.core.clock.calendarMs(txn.startTs);
   TRANSACTION_TIMES.set(txn, nowMs);
   return nowMs;
 }
@@ -31,18 +31,18 @@ export function timeOf(world: TableContext, txn: Transaction): number {
  * source reads the snapshot of `sibling`, or a new one.
  */
 export async function openSource(
-  world: TableContext,
+  context: TableContext,
   txn: Transaction | undefined,
   options: CallOptions,
   sibling?: RowSource,
 ): Promise<RowSource> {
   // Awaiting only what is not cached saves turns of the microtask queue on a hot path.
-  const leased = world.live.layout(options);
+  const leased = context.live.layout(options);
   const layout: Layout = leased instanceof Promise ? await leased : leased;
   let view: ReadView;
   if (txn === undefined) {
     view = {
-      snapshot: sibling?.snapshot ?? (await world.client.snapshot(undefined, options)),
+      snapshot: sibling?.snapshot ?? (await context.client.snapshot(undefined, options)),
       writes: NO_WRITES,
       options,
     };
@@ -50,19 +50,19 @@ export async function openSource(
     const own = txn.readView(rangeOfPrefix(layout.prefix));
     view = { ...own, options: { ...own.options, ...options } };
   }
-  const complete = world.live.completeIndexes(layout, view.snapshot, view.options);
+  const complete = context.live.completeIndexes(layout, view.snapshot, view.options);
   const indexes = complete instanceof Promise ? await complete : complete;
   const nowMs =
-    layout.ttl && (txn === undefined ? world.txn.core.clock.calendarMs(view.snapshot.ts) : timeOf(world, txn));
-  return new RowSource(world.txn, layout, indexes, view, nowMs);
+    layout.ttl && (txn === undefined ? context.txn.core.clock.calendarMs(view.snapshot.ts) : timeOf(context, txn));
+  return new RowSource(context.txn, layout, indexes, view, nowMs);
 }
 
 /** Runs a write in `txn` after its earlier calls, or else in a transaction of its own, which is retried. */
 export function runWrite<T>(
-  world: TableContext,
+  context: TableContext,
   txn: Transaction | undefined,
   options: CallOptions,
   write: (txn: Transaction) => Promise<T>,
 ): Promise<T> {
-  return txn === undefined ? world.client.transaction(write, options) : txn.enqueue(() => write(txn));
+  return txn === undefined ? context.client.transaction(write, options) : txn.enqueue(() => write(txn));
 }

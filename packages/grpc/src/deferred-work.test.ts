@@ -24,13 +24,13 @@ class Later extends ServerFixture {
   }
 }
 
-test('later turns: a response larger than the window starts without further input from the client', () => {
+test('deferred work: a response larger than the window starts without further input from the client', () => {
   const server = new Later();
   const peer = server.connect([[Setting.INITIAL_WINDOW_SIZE, 20_000]]);
   peer.send(peer.request(1, TEST.unary.path), dataFrame(1, message(Uint8Array.of(1)), Flag.END_STREAM));
   peer.take();
   server.calls[0]?.reply(BYTES, new Uint8Array(30_000));
-  server.turn();
+  server.runDeferred();
   assert.deepEqual(sizes(peer.take()), [16_384, 3616]);
   peer.send(windowUpdate(1, 20_000));
   const rest = peer.take();
@@ -38,7 +38,7 @@ test('later turns: a response larger than the window starts without further inpu
   assert.equal(rest.at(-1)?.headers['grpc-status'], '0');
 });
 
-test('later turns: large responses are sent over several event-loop iterations', () => {
+test('deferred work: large responses are sent over several event-loop iterations', () => {
   const server = new Later();
   const peer = server.connect([[Setting.INITIAL_WINDOW_SIZE, 10_000_000]]);
   peer.send(windowUpdate(0, 20_000_000));
@@ -52,19 +52,19 @@ test('later turns: large responses are sent over several event-loop iterations',
   first?.finish();
   second?.reply(BYTES, new Uint8Array(300_000));
   const came: Uint8Array[] = [];
-  let turns = 0;
-  for (; server.server.memory.usedBytes > 0; turns++) {
-    server.singleTurn();
+  let iterations = 0;
+  for (; server.server.memory.usedBytes > 0; iterations++) {
+    server.runDeferredOnce();
     const frames = peer.take();
     const bytes = sizes(frames).reduce((sum, size) => sum + size, 0);
     assert.ok(bytes < 600_000, `${bytes} bytes in one turn`);
     came.push(...frames.filter(({ type, streamId }) => type === 'DATA' && streamId === 1).map((one) => one.payload));
   }
-  assert.ok(turns > 3);
+  assert.ok(iterations > 3);
   assert.equal(Buffer.compare(Buffer.concat(came), message(Buffer.concat(pieces))), 0);
 });
 
-test('later turns: a response queued after much other output is sent too', () => {
+test('deferred work: a response queued after much other output is sent too', () => {
   const server = new Later();
   const peer = server.connect([[Setting.INITIAL_WINDOW_SIZE, 400_000]]);
   peer.send(windowUpdate(0, 1_000_000));
@@ -75,7 +75,7 @@ test('later turns: a response queued after much other output is sent too', () =>
   const [first, second] = server.calls;
   first?.reply(BYTES, new Uint8Array(300_000));
   second?.reply(BYTES, new Uint8Array(500_000));
-  server.turn();
+  server.runDeferred();
   assert.equal(
     sizes(peer.take()).reduce((sum, size) => sum + size, 0),
     700_005,
