@@ -1,6 +1,7 @@
-/** Executes one run and returns its result. An unhandled rejection in a store fails the run. */
+/** Executes one run and returns its result. An unhandled rejection or a failed assertion fails the run. */
 // biome-ignore lint/style/noRestrictedImports: promises that nobody waits for are told of here only
 import process from 'node:process';
+import { AssertionError } from '@tessera/base';
 import { forgetTimeouts } from '@tessera/grpc';
 import { CheckFailure } from './check-failure.ts';
 import { Cluster } from './cluster.ts';
@@ -27,6 +28,7 @@ export async function runOnce(options: RunOptions): Promise<RunResult> {
   const cluster = product ? new ProductCluster(options) : new Cluster(options);
   const onStray = (error: unknown): void => cluster.fail(error);
   process.on('unhandledRejection', onStray);
+  const stopWatching = watchAssertions(onStray);
   let failure: unknown;
   let summary = '';
   try {
@@ -34,10 +36,29 @@ export async function runOnce(options: RunOptions): Promise<RunResult> {
   } catch (error) {
     failure = error;
   } finally {
+    stopWatching();
     process.off('unhandledRejection', onStray);
   }
   const { trace, plan, scheduler } = cluster;
   return { failure, summary, trace: trace.lines, plan, virtualMs: scheduler.nowMs };
+}
+
+/**
+ * Calls `onFailure` for every assertion that fails, until the returned function is called. The product catches some: one
+ * in a request handler fails only that request, and one in a change feed only that feed.
+ */
+export function watchAssertions(onFailure: (error: Error) => void): () => void {
+  // A constructor looks up its parent each time that it runs.
+  Object.setPrototypeOf(
+    AssertionError,
+    class extends Error {
+      constructor(message: string) {
+        super(message);
+        onFailure(this);
+      }
+    },
+  );
+  return () => Object.setPrototypeOf(AssertionError, Error);
 }
 
 /** Identifies a failure by its violated guarantee, or by its message without numbers. */

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { describeError, TesseraError } from './errors.ts';
+import { describeError, ignoreFault, reportUnexpected, TesseraError } from './errors.ts';
+import { silentLogger } from './logger.ts';
 
 test('TesseraError: carries code, cause and details', () => {
   const cause = new Error('reset');
@@ -42,4 +43,19 @@ test('describeError: reports a system error only once', () => {
     'open /x: no such file (ENOENT)',
   );
   assert.equal(describeError(new Error('no key', { cause: root })), `no key: ${root.message}`);
+});
+
+test('ignoreFault, reportUnexpected: an expected error passes silently, and a bug does not', () => {
+  const fault = new TesseraError('KV:Disk:Io', 'the disk has failed');
+  const bug = new TypeError('x is not a function');
+  assert.equal(ignoreFault(fault), undefined);
+  assert.throws(() => ignoreFault(bug), bug);
+  const logged: unknown[] = [];
+  const log = {
+    ...silentLogger,
+    error: (_: string, fields?: Record<string, unknown>) => void logged.push(fields?.['error']),
+  };
+  reportUnexpected(log, fault, RangeError, TesseraError);
+  reportUnexpected(log, bug, RangeError, TesseraError);
+  assert.deepEqual(logged, ['x is not a function']);
 });

@@ -5,6 +5,7 @@
  * Outcomes that the protocol defines (NotLeader, KeyIsLocked and so on) are values, never errors. Codes follow TiKV's
  * form `KV:<Class>:<Name>` (`etc/error_code.toml`) or PD's `PD:<class>:Err<Name>` (`errors.toml`).
  */
+import type { Logger } from './logger.ts';
 
 export type ErrorDetails = Readonly<Record<string, string | number | bigint | boolean | undefined>>;
 
@@ -39,4 +40,25 @@ export function describeError(error: unknown): string {
     current = current instanceof Error ? current.cause : undefined;
   }
   return parts.join(': ');
+}
+
+/**
+ * A rejection handler for best-effort work, such as removing a temporary file. It ignores a fault of the environment and
+ * rethrows anything else, which is a bug.
+ */
+export function ignoreFault(error: unknown): undefined {
+  if (!(error instanceof TesseraError)) throw error;
+}
+
+/** For a `catch` that must continue whatever has failed. Logs `error` as a bug unless it is of an `expected` class. */
+export function reportUnexpected(
+  log: Logger,
+  error: unknown,
+  ...expected: readonly (abstract new (
+    ...args: never[]
+  ) => unknown)[]
+): undefined {
+  if (expected.some((type) => error instanceof type)) return;
+  const stack = error instanceof Error ? error.stack : undefined;
+  log.error?.('unexpected error', { error: describeError(error), stack });
 }

@@ -11,7 +11,7 @@
  * to the persist records of "Protocol-Aware Recovery for Consensus-Based Storage" (FAST 2018). No write waits for it,
  * and a missing or unreadable file only weakens the check.
  */
-import { crc32, describeError, type Logger } from '@tessera/base';
+import { crc32, describeError, type Logger, reportUnexpected, TesseraError } from '@tessera/base';
 import { type Clock, type Disk, DiskError, type Timer, unlessUnreadable } from '@tessera/env';
 import { ALIGNMENT } from './format.ts';
 
@@ -76,6 +76,7 @@ export class ExtentWriter {
     this.#writing = this.#writing
       .then(() => this.#overwrite())
       .catch((error: unknown) => {
+        reportUnexpected(this.#ports.log, error, TesseraError);
         // The segments are on the same disk and report its faults.
         this.#ports.log.debug?.('raft log: failed to record the extent', { error: describeError(error) });
       });

@@ -346,6 +346,8 @@ export class RaftLog {
     if (this.#files.active.writeOffset + length > this.#files.active.sizeBytes) await this.#files.rotate(length);
     const segment = this.#files.active;
     const sequence = this.#nextSequence++;
+    assert(sequence === this.#syncedSequence + 1, 'raft log: a batch is written only after the previous one is synced');
+    assert(segment.writeOffset + length <= segment.sizeBytes, 'raft log: a batch fits into its preallocated segment');
     const block = payload.block(length);
     sealBatch(block, { nonce: segment.nonce, sequence, payloadBytes: payload.payloadBytes, items: payload.items });
     place.segment = segment.id;
@@ -395,6 +397,7 @@ export class RaftLog {
       if (data === undefined) {
         // A rewrite may move the slot during the read, but the original batch still contains its bytes.
         const { place, position } = slot;
+        assert(place.segment !== 0, 'raft log: an entry stays in memory until its batch is written');
         if (batch?.place !== place) batch = { place, bytes: await this.#files.readBatch(place) };
         data = copyBytes(batch.bytes.subarray(position, position + slot.length));
       }

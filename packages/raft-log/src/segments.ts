@@ -4,7 +4,7 @@
  * A file is zero-filled (or recycled) and synced before its first batch, so that appending never changes file metadata.
  * Syncing a growing file costs 1.6 times as much, and ten times as much if its pages are new to the page cache.
  */
-import { assert, describeError, type Logger, must } from '@tessera/base';
+import { assert, describeError, ignoreFault, type Logger, must } from '@tessera/base';
 import {
   type Clock,
   type Disk,
@@ -176,6 +176,7 @@ export class SegmentFiles {
     if (this.waitsForSpace)
       this.#options.log.info?.('raft log: disk space is available again, resuming writes', { file: next.file.path });
     this.#waiting = undefined;
+    assert(next.id > this.active.id, 'raft log: segment ids increase');
     this.segments.push(next);
   }
 
@@ -232,7 +233,7 @@ export class SegmentFiles {
     const { disk, directory, segmentBytes } = this.#options;
     const before = this.segments.at(-1) === this.#restartAfter ? 0 : this.active.sizeBytes;
     // Without this statistic, a full disk shows when the segment is filled.
-    const { freeBytes } = await disk.space(directory).catch(() => ({ freeBytes: Number.POSITIVE_INFINITY }));
+    const freeBytes = (await disk.space(directory).catch(ignoreFault))?.freeBytes ?? Number.POSITIVE_INFINITY;
     const affordable = Math.max(SHORTEST_SEGMENT_BYTES, alignUp(freeBytes * FREE_SPACE_SHARE));
     const usual = Math.min(segmentBytes, affordable, Math.max(FIRST_SEGMENT_BYTES, 2 * before));
     return Math.max(usual, alignUp(neededBytes));
@@ -245,7 +246,7 @@ export class SegmentFiles {
     } catch (error) {
       // Segment ids must be consecutive, so reuse the id. Delete the partial file to free its space.
       this.#nextId = id;
-      await this.#options.disk.remove(this.#path(id)).catch(() => {});
+      await this.#options.disk.remove(this.#path(id)).catch(ignoreFault);
       throw error;
     }
   }
@@ -277,7 +278,7 @@ export class SegmentFiles {
       await disk.syncDirectory(directory);
       return { id, nonce, file, sizeBytes, writeOffset: HEADER_BYTES, reads: new Set() };
     } catch (error) {
-      await file.close().catch(() => {});
+      await file.close().catch(ignoreFault);
       throw error;
     }
   }
@@ -323,7 +324,7 @@ export class SegmentFiles {
   }
 
   async close(): Promise<void> {
-    const next = await this.#next?.catch(() => undefined);
+    const next = await this.#next?.catch(ignoreFault);
     await next?.file.close();
     for (const segment of this.segments) await segment.file.close();
   }

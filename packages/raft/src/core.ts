@@ -204,6 +204,7 @@ export class RaftCore {
   }
 
   #reset(term: number): void {
+    assert(term >= this.term, 'the term never decreases');
     if (this.term !== term) {
       this.term = term;
       this.vote = NONE;
@@ -267,6 +268,7 @@ export class RaftCore {
    * leaves a joint configuration must not be rejected.
    */
   appendEntries(entries: readonly Entry[]): boolean {
+    assert(this.role === 'leader', 'only a leader creates entries');
     let payload = 0;
     for (const entry of entries) payload += entry.data.length;
     const { maxUncommittedBytes } = this.config;

@@ -1,6 +1,6 @@
 /** The leader role: accepts proposals, tracks follower progress, confirms reads and transfers leadership. */
 
-import { EMPTY_BYTES } from '@tessera/base';
+import { assert, EMPTY_BYTES } from '@tessera/base';
 import { decodeConfChange } from './conf-change-codec.ts';
 import { applyChange, type Configuration, isMember } from './confchange.ts';
 import type { RaftCore } from './core.ts';
@@ -202,6 +202,7 @@ export function handleReadIndex(core: RaftCore, from: number, context: Uint8Arra
 }
 
 function confirmRead(core: RaftCore, from: number, context: Uint8Array): void {
+  assert(core.committedInTerm, 'a read is confirmed only after an entry of this term is committed');
   const alone = core.tracker.isSingleton && core.tracker.configuration.voters[0] === core.id;
   if (alone || (core.config.readOnly === 'lease' && leaseValid(core))) {
     answerRead(core, from, context, core.log.committed);

@@ -3,7 +3,7 @@
  *
  * Invariant: each piece of work is returned exactly once, and completions arrive in the same order.
  */
-import { must } from '@tessera/base';
+import { assert, must } from '@tessera/base';
 import { fromConfState } from './confchange.ts';
 import type { RaftCore } from './core.ts';
 import { appliedTo } from './leader.ts';
@@ -11,6 +11,7 @@ import { broadcastHeartbeat, flushBroadcast } from './replication.ts';
 import { step } from './step.ts';
 import {
   HardState,
+  NONE,
   type Ready,
   type SoftState,
   type StorageAppend,
@@ -79,8 +80,14 @@ export class Outbox {
     let hardState: HardState | undefined;
     let mustSync = entries.length > 0 || snapshot !== undefined;
     if (!this.#hardStateIsReported()) {
+      const last = this.#hardState;
       hardState = this.#currentHardState();
-      mustSync ||= hardState.term !== this.#hardState.term || hardState.vote !== this.#hardState.vote;
+      assert(hardState.commit >= last.commit, 'the commit index never decreases');
+      assert(
+        hardState.term > last.term || last.vote === NONE || hardState.vote === last.vote,
+        'a node votes at most once in a term',
+      );
+      mustSync ||= hardState.term !== last.term || hardState.vote !== last.vote;
       this.#hardState = hardState;
     }
     const responses = core.afterAppend;

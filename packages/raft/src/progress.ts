@@ -106,6 +106,7 @@ export class Progress {
 
   /** Records that an append with `count` entries starting at `next` was sent. */
   sentEntries(count: number, bytes: number): void {
+    assert(this.match < this.next, 'an append starts after the matched index');
     if (this.state === 'replicate') {
       if (count > 0) {
         this.next += count;

@@ -173,6 +173,10 @@ export class RaftLog {
     let payloadBytes = 0;
     for (const entry of entries) payloadBytes += entry.data.length;
     const lastIndex = this.#applying + entries.length;
+    assert(
+      entries.at(-1)?.index === lastIndex && lastIndex <= this.committed,
+      'only committed entries are applied, without gaps',
+    );
     this.#applying = lastIndex;
     this.#applyingBytes += bytes;
     // If the slice was cut short, the next entry does not fit until some entries have been applied.

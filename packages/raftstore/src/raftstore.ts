@@ -14,6 +14,7 @@
  * - Initialized peers, including those that are installing a snapshot, never overlap.
  */
 
+import { assert } from '@tessera/base';
 import type { FlushOptions, KvEngine } from '@tessera/engine';
 import { DiskHealth, type Env } from '@tessera/env';
 import type { Region } from '@tessera/proto/metapb';
@@ -331,6 +332,7 @@ export class RaftStore {
   }
 
   #append(peer: Peer, append: StorageAppend, appends: PendingAppend[]): void {
+    assert(!peer.installing && !peer.destroyed, 'a peer writes to the raft log only while its region is durable');
     peer.storage.append(append);
     if (append.mustSync || peer.appending) {
       peer.beginAppend();

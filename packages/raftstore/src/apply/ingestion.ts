@@ -7,7 +7,7 @@
  * same files, so they are kept until the applied index is durable too. A member with a missing or corrupt file halts
  * before the entry (`Peer.halted`) and requests a snapshot from its leader.
  */
-import { assert, describeError, toHex } from '@tessera/base';
+import { assert, describeError, reportUnexpected, TesseraError, toHex } from '@tessera/base';
 import { DATA_PREFIX } from '@tessera/codec';
 import {
   EngineError,
@@ -178,6 +178,7 @@ export class Ingestion {
       try {
         found.push({ job, tables: await this.#locate(job.peer.region, job.metas) });
       } catch (error) {
+        reportUnexpected(this.#store.env.log, error, TesseraError);
         job.outcome = { failure: describeError(error) };
       }
     }

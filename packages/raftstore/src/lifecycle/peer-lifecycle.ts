@@ -307,6 +307,7 @@ export class PeerLifecycle implements ApplyTarget {
     this.context.afterWrite(() => {
       peer.end(error ?? regionNotFound(id));
       this.#store.flushEngine(() => {
+        assert(!this.#store.peers.has(id), 'a region is not recreated before its old log is removed');
         this.#store.raftLog.remove(id);
         this.#store.ending.delete(id);
       });

@@ -159,9 +159,10 @@ function beginLog(store: InstallingStore, peer: Peer, append: StorageAppend): vo
   const { truncatedIndex, truncatedTerm } = peer.apply;
   peer.storage.reset(truncatedIndex, truncatedTerm);
   peer.storage.append(append);
+  // `flush` calls back immediately if it has nothing to write.
+  peer.beginAppend();
   store.raftLog.flush((error) => {
     peer.finishInstall();
     store.onAppended(error, [{ peer, append }]);
   });
-  peer.beginAppend();
 }

@@ -164,6 +164,7 @@ export class PeerStorage implements RaftStorage {
 
   /** Call this only when the engine has persisted everything up to `index`. */
   dropCompacted(index: number): void {
+    assert(index <= this.#truncatedIndex, 'only truncated entries are dropped from the raft log');
     this.#log.compact(this.regionId, index + 1);
   }
 

@@ -36,7 +36,7 @@ import { Proposal, Proposals } from '../common/proposals.ts';
 import type { RemoteStores } from '../common/remote-stores.ts';
 import { CommandBuilder } from '../region/command.ts';
 import type { ApplyState } from '../region/local-state.ts';
-import { isInitialized, peerById } from '../region/region.ts';
+import { confVer, isInitialized, peerById, version } from '../region/region.ts';
 import { PeerReads, type Replies } from './peer-reads.ts';
 import { PeerStats } from './peer-stats.ts';
 import type { PeerStorage } from './peer-storage.ts';
@@ -548,6 +548,7 @@ export class Peer implements PeerState, Replica {
   }
 
   finishAppend(): void {
+    assert(this.#appendsInFlight > 0, 'an append finishes once');
     this.#appendsInFlight--;
   }
 
@@ -572,12 +573,20 @@ export class Peer implements PeerState, Replica {
   }
 
   advanceApplied(index: number, term: number): void {
+    assert(index <= this.raft.committed, 'only committed entries are applied');
+    assert(term >= this.#appliedTerm, 'the terms of applied entries never decrease');
     this.#apply = { ...this.#apply, applied: index, appliedTerm: term };
     this.#appliedTerm = term;
   }
 
   /** Applies a change of the region. Buckets are valid for one version only. */
   setRegion(region: Region): void {
+    assert(
+      region.id === this.#region.id &&
+        version(region) >= version(this.#region) &&
+        confVer(region) >= confVer(this.#region),
+      'the epoch of a region never decreases',
+    );
     if (this.#region.regionEpoch?.version !== region.regionEpoch?.version) this.#buckets = undefined;
     this.#region = region;
   }
@@ -594,6 +603,7 @@ export class Peer implements PeerState, Replica {
 
   /** Applies CompactLog. The entries stay in the raft log until the engine has persisted their effects. */
   truncateLog(index: number, term: number): void {
+    assert(index > this.#apply.truncatedIndex && index <= this.applied, 'only applied entries are truncated');
     this.#apply = { ...this.#apply, truncatedIndex: index, truncatedTerm: term };
     this.storage.truncate(index, term);
   }
@@ -705,6 +715,7 @@ export class Peer implements PeerState, Replica {
   /** Proposes the batched writes as one entry. */
   flush(nowMs: number): void {
     if (this.#builder.empty) return;
+    assert(this.#prepareIndex === 0, 'no write follows PrepareMerge');
     const listeners = this.#building;
     this.#building = [];
     this.writers.proposed(listeners.length, this.proposals.writes);

@@ -32,10 +32,9 @@ export class RegionIndex {
 
   add(peer: Peer): void {
     const at = this.#after(peer.region.startKey);
-    assert(
-      at === 0 || compareBytes(this.#starts[at - 1] as Uint8Array, peer.region.startKey) < 0,
-      'two regions overlap',
-    );
+    for (const neighbor of [this.#peers[at - 1], this.#peers[at]]) {
+      assert(neighbor === undefined || !rangesOverlap(neighbor.region, peer.region), 'two regions overlap');
+    }
     this.#starts.splice(at, 0, peer.region.startKey);
     this.#peers.splice(at, 0, peer);
     this.#count(peer, peer.region, 1);

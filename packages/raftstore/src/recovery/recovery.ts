@@ -10,8 +10,10 @@
  *
  * A plan advances by one step per tick. PD resends it until it has received the report.
  */
+
 import type { Logger } from '@tessera/base';
 import type { Timer } from '@tessera/env';
+import { DecodeError } from '@tessera/proto';
 import { ConfChangeType } from '@tessera/proto/eraftpb';
 import { type Peer as MetaPeer, PeerRole, type Region } from '@tessera/proto/metapb';
 import type * as pdpb from '@tessera/proto/pdpb';
@@ -266,7 +268,8 @@ function isCommitMerge(data: Uint8Array): boolean {
   if (data.length === 0) return false;
   try {
     return RaftCmdRequest.decode(data).adminRequest?.cmdType === AdminCmdType.CommitMerge;
-  } catch {
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
     // No replica can apply an entry that cannot be decoded.
     return false;
   }

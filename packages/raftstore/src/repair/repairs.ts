@@ -4,7 +4,7 @@
  * The lost ranges are the only durable state. Each tick derives the quarantined peers from them, so splits, merges and
  * restarts need no handling. Safety does not depend on the tick, because the engine fails every read of a lost range.
  */
-import { describeError, fromLatin1, toHex } from '@tessera/base';
+import { describeError, fromLatin1, reportUnexpected, TesseraError, toHex } from '@tessera/base';
 import { DATA_PREFIX } from '@tessera/codec';
 import { CF_NAMES, EngineError, type KeySpan, type LostRange, spansWithin, spansWithout } from '@tessera/engine';
 import { ConfChangeType } from '@tessera/proto/eraftpb';
@@ -318,6 +318,7 @@ export class Repairs {
           if (store.stopped || peer.region !== region) return 'retry';
           const repair = new ChunkRepair(store, peer, group);
           const result = await repair.run(transport, storeId, { start, end }).catch((error): ChunkResult => {
+            reportUnexpected(store.env.log, error, TesseraError);
             const facts = { region: region.id, from: storeId, error: describeError(error) };
             store.env.log.debug?.('failed to fetch a key range for a repair', facts);
             return { kind: 'retry' };

@@ -5,7 +5,7 @@
  *   file = (key value)* 0      each field: length (zig-zag varint), then bytes; the final 0 is an empty key
  */
 
-import { compareBytes, crc32 } from '@tessera/base';
+import { compareBytes, crc32, ignoreFault } from '@tessera/base';
 import { type ColumnFamily, EngineError, ExternalTableWriter } from '@tessera/engine';
 import type { Disk, DiskFile } from '@tessera/env';
 import { Writer } from '@tessera/proto';
@@ -137,7 +137,7 @@ export async function plainRowsToTable(disk: Disk, path: string, sizeBytes: numb
     await disk.rename(table, path);
     return writer.sizeBytes;
   } catch (error) {
-    await disk.remove(table).catch(() => {});
+    await disk.remove(table).catch(ignoreFault);
     throw error;
   }
 }

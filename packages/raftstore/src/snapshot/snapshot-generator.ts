@@ -2,6 +2,7 @@
  * Writes a region from an engine snapshot to SST files, and reads the files back for sending. It works in pages, yields
  * to the event loop between them, and is rate-limited by `throttle`.
  */
+import { ignoreFault } from '@tessera/base';
 import { dataEndKey, dataKey } from '@tessera/codec';
 import {
   BatchCursor,
@@ -148,7 +149,7 @@ class Generation {
     const { disk, stopped } = this.#context;
     const writer = this.#writer;
     this.#writer = undefined;
-    await writer?.close().catch(() => {});
+    await writer?.close().catch(ignoreFault);
     // After the store has stopped, another store may be using the directory.
     const paths = this.files.map(({ path }) => path);
     if (!stopped()) await removeFiles(disk, writer === undefined ? paths : [...paths, writer.path]);

@@ -2,7 +2,7 @@
  * Writes an incoming snapshot stream to files, and verifies their sizes and checksums. The snapshot is usable only
  * after `finish` resolves. After any earlier failure, the sender generates a new one.
  */
-import { assert, compareBytes, crc32, crc32c } from '@tessera/base';
+import { assert, compareBytes, crc32, crc32c, ignoreFault } from '@tessera/base';
 import { dataEndKey, dataKey } from '@tessera/codec';
 import { CF, EngineError, externalTableBounds, readExternalTable, WriteBatch } from '@tessera/engine';
 import { type Disk, DiskError, type DiskFile } from '@tessera/env';
@@ -67,6 +67,7 @@ export class SnapshotReceiver {
     this.files = options.files;
     this.#sizeBytes = options.files.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
     this.#tail = this.#needsSpace();
+    // The next step, or `finish`, reports the failure.
     this.#tail.catch(() => {});
     options.underWay(this.#tail);
   }
@@ -97,6 +98,7 @@ export class SnapshotReceiver {
       this.#mustReceive();
       await work().catch((error) => this.#failed(error));
     });
+    // The caller reports the failure.
     next.catch(() => {});
     this.#tail = next;
     this.#options.underWay(next);
@@ -221,7 +223,7 @@ export class SnapshotReceiver {
   async #clean(): Promise<void> {
     const file = this.#file;
     this.#file = undefined;
-    await file?.close().catch(() => {});
+    await file?.close().catch(ignoreFault);
     await this.remove();
   }
 

@@ -14,7 +14,7 @@
  * The `.meta` file is written last, so its presence means that all SST files are durable. `n` distinguishes snapshots
  * of the same state. At startup, all files are removed except those of interrupted installations.
  */
-import { concatBytes, crc32c, TesseraError } from '@tessera/base';
+import { concatBytes, crc32c, ignoreFault, TesseraError } from '@tessera/base';
 import { CF, CF_NAMES, type ColumnFamily } from '@tessera/engine';
 import type { Disk } from '@tessera/env';
 import type { Region } from '@tessera/proto/metapb';
@@ -151,5 +151,5 @@ export async function readSnapshotMeta(disk: Disk, path: string): Promise<RaftSn
 
 /** Removes files and ignores errors. The next startup removes any that remain. */
 export async function removeFiles(disk: Disk, paths: readonly string[]): Promise<void> {
-  for (const path of paths) await disk.remove(path).catch(() => {});
+  for (const path of paths) await disk.remove(path).catch(ignoreFault);
 }

@@ -2,6 +2,7 @@
  * Holds what one iteration of the ready loop has applied but not published: the engine batch, and the replies that must
  * wait until it is written. A client never learns of a write that a read could still miss.
  */
+import { assert } from '@tessera/base';
 import { type KvEngine, WriteBatch } from '@tessera/engine';
 import type { RegionError } from '@tessera/storage';
 import type { Answer, Replies } from '../peer/peer-reads.ts';
@@ -37,6 +38,7 @@ export class ApplyContext implements Replies {
   reply(failure?: RegionError): void {
     const replies = this.#replies;
     if (replies.length === 0) return;
+    assert(failure !== undefined || this.batch.count === 0, 'replies are sent only after the engine batch is written');
     this.#replies = [];
     for (const reply of replies) reply(failure);
   }

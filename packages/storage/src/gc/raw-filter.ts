@@ -8,6 +8,7 @@
  * API V1TTL: a key is dropped when it has expired.
  */
 import {
+  CodecError,
   DATA_PREFIX,
   type GcSafePoints,
   liveValueLength,
@@ -74,7 +75,8 @@ export class RawFilter implements CompactionFilter {
   #isLive(bytes: Uint8Array, start: number, end: number): boolean {
     try {
       return liveValueLength('V2', bytes.subarray(start, end), this.#nowSeconds) >= 0;
-    } catch {
+    } catch (error) {
+      if (!(error instanceof CodecError)) throw error;
       this.#errors++;
       return true;
     }

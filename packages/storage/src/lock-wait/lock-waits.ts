@@ -8,7 +8,7 @@
  *
  * A wait ends with a lock release, a timeout, a deadlock or a region change. Each waiter is completed exactly once.
  */
-import { copyBytes, latin1, TransientMap } from '@tessera/base';
+import { assert, copyBytes, latin1, TransientMap } from '@tessera/base';
 import { fingerprint64, txnDataKey, userKeyOfDataKey } from '@tessera/codec';
 import { type Clock, DeadlineWheel } from '@tessera/env';
 import * as deadlock from '@tessera/proto/deadlock';
@@ -152,6 +152,7 @@ export class LockWaits {
 
   /** Removes the waiter from all data structures. The caller must complete its request. */
   #remove(waiter: Waiter): void {
+    assert(!waiter.left, 'a waiter is completed once');
     const { queue } = waiter;
     waiter.left = true;
     queue.remove(waiter);

@@ -128,6 +128,7 @@ export class GcWorker {
         if (!this.#stop.signal.aborted)
           log.warn?.('failed to update the GC safe point', { error: describeError(error) });
       }
+      // `sleep` rejects only when it is aborted.
       await sleep(clock, POLL_MS, this.#stop.signal).catch(() => {});
     }
   }
@@ -211,6 +212,7 @@ export class GcWorker {
     if (failure === undefined) this.stats.deletedVersions += deleted;
     const { maxWriteBytesPerSec } = this.#options.config;
     if (maxWriteBytesPerSec > 0) {
+      // `sleep` rejects only when it is aborted.
       await sleep(this.#options.clock, (1000 * bytes) / maxWriteBytesPerSec, this.#stop.signal).catch(() => {});
     }
     return { done, failure };
@@ -241,6 +243,7 @@ export class GcWorker {
       this.stats.destroyedRanges++;
     };
     const ended = this.#destroyed.then(run).finally(() => this.#destroying--);
+    // The caller reports the failure.
     this.#destroyed = ended.catch(() => {});
     return ended;
   }

@@ -8,7 +8,10 @@
  *
  * HOT
  */
+
+import { reportUnexpected, TesseraError } from '@tessera/base';
 import { txnDataKey } from '@tessera/codec';
+import { BlockMiss } from '@tessera/engine';
 import type { kvrpcpb } from '../common/messages.ts';
 import type { RegionSnapshot } from '../common/raft-kv.ts';
 import { readViewOf } from '../mvcc/lock-info.ts';
@@ -58,7 +61,8 @@ export class ImmediateReads {
       const found = pointGet(reader, txnDataKey(key), readViewOf(context, ts));
       dependencies.count(reader, region);
       return found instanceof MvccFailure ? 'declined' : found?.value;
-    } catch {
+    } catch (thrown) {
+      this.#onThrown(thrown);
       this.#iterationReader.drop();
       return 'declined';
     }
@@ -90,13 +94,19 @@ export class ImmediateReads {
         scan.add(block);
       }
       return 'more';
-    } catch {
+    } catch (thrown) {
+      this.#onThrown(thrown);
       return 'declined';
     } finally {
       dependencies.count(rows, region);
       block.clear();
       rows.pause();
     }
+  }
+
+  /** The ordinary path waits for missing blocks, and reports engine errors and corrupt records. Anything else is a bug. */
+  #onThrown(thrown: unknown): void {
+    reportUnexpected(this.#options.log, thrown, BlockMiss, TesseraError);
   }
 
   #snapshot(context: kvrpcpb.Context, ts: bigint): RegionSnapshot | undefined {

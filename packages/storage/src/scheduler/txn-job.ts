@@ -257,6 +257,14 @@ export abstract class TxnJob implements LatchJob, WriteListener {
       return;
     }
     const { concurrency } = txn.env;
+    assert(this.latched?.blockedBy === 0, 'a job writes only while it holds its latches');
+    assert(
+      txn.memoryLocks.length === 0 || txn.batch === scheduler.batch,
+      'a one-phase or async commit never runs in steps',
+    );
+    for (const { lock } of txn.memoryLocks) {
+      assert(lock.minCommitTs > concurrency.maxTs, 'a prewrite commits above every earlier read');
+    }
     if (txn.memoryLocks.length > 0) concurrency.publish(txn.memoryLocks);
     if (this.#borrows) {
       region.retain();
@@ -309,6 +317,7 @@ export abstract class TxnJob implements LatchJob, WriteListener {
   written(error: RegionError | undefined, stages?: WriteStages): void {
     assert(!this.#ended, 'a write ends once');
     this.scheduler.writingBytes -= this.#writtenBytes;
+    assert(this.scheduler.writingBytes >= 0, 'the size of a write is released once');
     const { work } = this;
     if (work?.times !== undefined && !this.#answered) noteWrite(work.times, this.#handedMs, stages);
     this.#end(error);
@@ -329,6 +338,7 @@ export abstract class TxnJob implements LatchJob, WriteListener {
   }
 
   #end(error: RegionError | undefined): void {
+    assert(!this.#ended, 'a job ends once');
     this.#ended = true;
     const { stats, options } = this.scheduler;
     if (stats.times !== undefined) {

@@ -89,6 +89,7 @@ export class MaxTsLimit {
     const { clock, config } = this.#options;
     while (!this.#stop.signal.aborted) {
       await (this.#asking ??= this.#ask());
+      // `sleep` rejects only when it is aborted.
       await sleep(clock, config.syncIntervalMs, this.#stop.signal).catch(() => {});
     }
   }

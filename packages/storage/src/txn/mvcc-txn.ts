@@ -6,7 +6,7 @@
  * Keys are data keys without timestamps, and the batch copies them. A write to the lock CF replaces any in-memory
  * pessimistic lock on that key, which the caller drops once the batch is applied.
  */
-import { copyBytes, latin1 } from '@tessera/base';
+import { assert, copyBytes, latin1 } from '@tessera/base';
 import {
   type AnyLock,
   encodeLockRecord,
@@ -196,6 +196,7 @@ export class MvccTxn {
   }
 
   putWrite(key: Uint8Array, commitTs: bigint, write: WriteRecord): void {
+    assert(commitTs >= write.startTs, 'a write record is not older than its transaction');
     const value = encodeWriteRecord(write);
     this.batch.put(CF.write, versioned.of(key, commitTs), value);
     this.#sizeBytes += key.length + TIMESTAMP_BYTES + value.length;

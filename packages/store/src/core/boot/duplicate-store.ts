@@ -6,7 +6,8 @@
  * If PD was copied too, there are two separate clusters. The copied PD has received no heartbeat from the store since
  * it started, so the check passes.
  */
-import { GrpcClient } from '@tessera/grpc';
+import { ignoreFault, reportUnexpected } from '@tessera/base';
+import { GrpcClient, GrpcError } from '@tessera/grpc';
 import type { PdClient } from '@tessera/pd-client';
 import { Debug } from '@tessera/proto/debugpb';
 import { parseAddress } from '../../config/config.ts';
@@ -44,7 +45,7 @@ export async function rejectDuplicateStoreAt(
   const found = await Promise.all([
     client.unary(Debug.GetClusterInfo, {}, options),
     client.unary(Debug.GetStoreInfo, {}, options),
-  ]).catch(() => undefined);
+  ]).catch((error: unknown) => reportUnexpected(log, error, GrpcError));
   client.close();
   if (found?.[0].clusterId !== ident.clusterId || found[1].storeId !== ident.storeId) return;
   throw new StoreError(
@@ -56,7 +57,7 @@ export async function rejectDuplicateStoreAt(
 
 /** Returns an empty string if PD does not know the store or has received no heartbeat from it. */
 async function knownAddress(pd: PdClient, storeId: number, signal: AbortSignal): Promise<string> {
-  const known = await pd.getStore(storeId, { signal, timeoutMs: TIMEOUT_MS }).catch(() => undefined);
+  const known = await pd.getStore(storeId, { signal, timeoutMs: TIMEOUT_MS }).catch(ignoreFault);
   // Before the first heartbeat, Tessera's PD returns no statistics, and TiKV's PD returns empty ones.
   return known?.stats?.storeId === storeId ? known.store.address : '';
 }

@@ -1,7 +1,7 @@
 /** Creates the cluster's first region if this store bootstrapped it, and waits for single-replica leaders. */
-import type { Logger } from '@tessera/base';
+import { type Logger, reportUnexpected } from '@tessera/base';
 import { type Clock, type Disk, sleep } from '@tessera/env';
-import type { PdClient } from '@tessera/pd-client';
+import { type PdClient, PdError } from '@tessera/pd-client';
 import type { StoreConfig } from '../../config/items.ts';
 import { regionOf, type StoreIdent, writeIdent } from '../common/store-ident.ts';
 import type { Replication } from '../raft/replication.ts';
@@ -45,7 +45,9 @@ export async function untilLeadersKnown(
   const endMs = env.clock.monotonicMs() + LEADER_WAIT_MS;
   for (let leftMs = LEADER_WAIT_MS; leftMs > 0; leftMs = endMs - env.clock.monotonicMs()) {
     // PD may have become unreachable in the meantime.
-    const known = await pd.getRegionById(own.region.id, { signal, timeoutMs: leftMs }).catch(() => undefined);
+    const known = await pd
+      .getRegionById(own.region.id, { signal, timeoutMs: leftMs })
+      .catch((error: unknown) => reportUnexpected(log, error, PdError));
     if (known?.leader !== undefined || store.stopped || own.destroyed) return;
     await sleep(env.clock, LEADER_POLL_MS, signal);
   }

@@ -97,9 +97,12 @@ export class ClusterState {
 
 function parseFacts(text: string): ClusterFacts | undefined {
   try {
-    const { format, facts, checksum } = JSON.parse(text);
-    return format === FORMAT && checksum === crc32c(utf8(JSON.stringify(facts))) ? facts : undefined;
-  } catch {
+    const { format, facts, checksum } = JSON.parse(text) ?? {};
+    return format === FORMAT && facts !== undefined && checksum === crc32c(utf8(JSON.stringify(facts)))
+      ? facts
+      : undefined;
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error;
     return undefined;
   }
 }

@@ -80,7 +80,8 @@ function parseIdent(text: string): StoreIdent | undefined {
   let json: unknown;
   try {
     json = JSON.parse(text);
-  } catch {
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error;
     return undefined;
   }
   if (typeof json !== 'object' || json === null) return undefined;

@@ -1,4 +1,5 @@
 /** The memory that all coprocessor requests share: their plans, intermediate values, and responses. */
+import { assert } from '@tessera/base';
 import type * as coprocessor from '@tessera/proto/coprocessor';
 import { serverIsBusy } from '@tessera/storage';
 
@@ -24,6 +25,7 @@ export class MemoryQuota {
     return new MemoryShare((changeBytes) => {
       if (changeBytes > 0 && this.#usedBytes + changeBytes > this.limitBytes()) return false;
       this.#usedBytes += changeBytes;
+      assert(this.#usedBytes >= 0, 'a request releases no more memory than it has reserved');
       return true;
     });
   }

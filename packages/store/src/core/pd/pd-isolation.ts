@@ -9,9 +9,9 @@
  * pass through `unknown` at about the same time, so no store is isolated while another is connected, and no leader
  * moves.
  */
-import type { Logger } from '@tessera/base';
+import { type Logger, reportUnexpected } from '@tessera/base';
 import { sleep } from '@tessera/env';
-import type { PdClient } from '@tessera/pd-client';
+import { type PdClient, PdError } from '@tessera/pd-client';
 import { type EvictionOptions, transferLeaders } from './leader-eviction.ts';
 
 /** The interval between two probes. An interval in which PD has not responded counts as a failure. */
@@ -49,7 +49,7 @@ async function probeUntilAborted(options: PdIsolationOptions, signal: AbortSigna
       // The call keeps its normal timeout. A shorter one would make the client drop its connection to a slow PD.
       void pd
         .isBootstrapped({ signal })
-        .catch(() => false)
+        .catch((error: unknown) => reportUnexpected(log, error, PdError) ?? false)
         .then((result) => {
           isInFlight = false;
           succeeded = result;

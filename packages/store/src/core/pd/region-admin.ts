@@ -3,8 +3,8 @@
  * split check. Each becomes one admin command at the region's leader. If the region has changed in the meantime, the
  * command is rejected because of its stale epoch, and PD or the client retries.
  */
-import { compareBytes, describeError, type Logger, must } from '@tessera/base';
-import type { PdClient } from '@tessera/pd-client';
+import { compareBytes, describeError, type Logger, must, reportUnexpected, TesseraError } from '@tessera/base';
+import { type PdClient, PdError } from '@tessera/pd-client';
 import { Context, type ContextInit } from '@tessera/proto/kvrpcpb';
 import type { Region } from '@tessera/proto/metapb';
 import * as pdpb from '@tessera/proto/pdpb';
@@ -142,6 +142,7 @@ export class RegionAdmin {
     try {
       return await this.#split(context, region, splitKeys, reason);
     } catch (error) {
+      reportUnexpected(this.#options.log, error, TesseraError);
       // PD rejects the split during a merge, or is unreachable. ServerIsBusy makes clients back off; with only a
       // message, they would immediately retry on every replica.
       const reason = `split of region ${regionId}: ${describeError(error)}`;
@@ -176,7 +177,7 @@ export class RegionAdmin {
       .filter((found) => found !== undefined)
       .sort((a, b) => compareBytes(a.startKey, b.startKey));
     log.info?.('region split', { region: region.id, into: regions.map(({ id }) => id).join(', ') });
-    void pd.reportBatchSplit(regions).catch(() => {});
+    void pd.reportBatchSplit(regions).catch((error: unknown) => reportUnexpected(log, error, PdError));
     return { regions };
   }
 }

@@ -3,8 +3,8 @@
  * no other peer left to notify it. The store therefore queries PD, and destroys the peer if PD has a newer membership
  * that does not include it.
  */
-import { describeError, type Logger } from '@tessera/base';
-import type { PdClient } from '@tessera/pd-client';
+import { describeError, type Logger, reportUnexpected } from '@tessera/base';
+import { type PdClient, PdError } from '@tessera/pd-client';
 import type { Region } from '@tessera/proto/metapb';
 import type { Observer, RaftStoreApi } from '@tessera/raftstore';
 import type { BackgroundMetrics } from '../metrics/background-metrics.ts';
@@ -47,6 +47,7 @@ export class StalePeers implements Observer {
           peer: peerId,
         });
     } catch (error) {
+      reportUnexpected(log, error, PdError);
       log.debug?.('failed to check a stale peer with PD', { region: regionId, error: describeError(error) });
     }
   }

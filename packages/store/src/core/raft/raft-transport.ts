@@ -7,7 +7,7 @@
  *   stream closed         -> the next message looks up the address again, because the store may have moved
  *   peer reads too slowly -> messages are dropped until it has caught up
  */
-import { describeError, type Logger, TesseraError } from '@tessera/base';
+import { describeError, type Logger, reportUnexpected, TesseraError } from '@tessera/base';
 import type { Clock, Network, Tasks } from '@tessera/env';
 import { type ClientReceiver, type ClientStream, type Credentials, GrpcClient, GrpcError, Status } from '@tessera/grpc';
 import { exponentialBuckets, HistogramFamily } from '@tessera/profiling/metrics';
@@ -249,6 +249,7 @@ class Link {
       this.#waiting = [];
       if (messages.length > 0) this.send(messages);
     } catch (error) {
+      reportUnexpected(this.#options.log, error, TesseraError);
       this.#ended(error);
     }
   }

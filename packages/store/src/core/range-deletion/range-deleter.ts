@@ -11,7 +11,7 @@
  * Nothing is deleted unless the intent is durable. The raft entry is an ordinary range deletion, so that followers of
  * any release can apply it. Raw keys of API V1 have no versions to back up or to watch from, and need no record.
  */
-import { compareBytes, describeError, isBeforeEnd, type Logger } from '@tessera/base';
+import { assert, compareBytes, describeError, isBeforeEnd, type Logger } from '@tessera/base';
 import { DATA_END_KEY, dataEndKey, dataKey, lowestSafePoint, txnDataKey } from '@tessera/codec';
 import type { DataRange } from '@tessera/engine';
 import { BATCH_PUT, compareRanges, type WriteBatch } from '@tessera/engine';
@@ -181,6 +181,7 @@ export class RangeDeleter {
 
   /** Takes a timestamp, and makes later one-phase and async commits on this store exceed it. */
   async #timestamp(): Promise<bigint> {
+    assert(this.#options.kv.fence !== undefined, 'the timestamps of a range deletion are taken behind its fence');
     const ts = await this.#options.timestamp();
     this.#options.txn.concurrency.updateMaxTs(ts);
     return ts;

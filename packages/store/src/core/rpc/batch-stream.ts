@@ -9,7 +9,9 @@
  *
  * HOT: this file allocates one object per command.
  */
+
 import type { Guard, Verdict } from '@tessera/access';
+import { assert } from '@tessera/base';
 import { type ServerCall, Status, type StreamReceiver } from '@tessera/grpc';
 import { type DecodeError, Writer } from '@tessera/proto';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
@@ -282,6 +284,7 @@ export class BatchStream implements StreamReceiver {
 
   /** Called when the response to `id` has been written. Returns its latency; see `RequestMetrics.done`. */
   answered(id: number, type: number | undefined, receivedMs: number, isReported = false): number {
+    assert(this.#inFlight > 0, 'a command of a batch gets one response');
     this.#inFlight--;
     this.#ids.push(id);
     const elapsedMs = type === undefined ? 0 : this.#context.metrics.done(type, receivedMs, isReported);

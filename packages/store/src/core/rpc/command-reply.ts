@@ -2,7 +2,7 @@
  * The response to a command, whether it came as a unary call, in BatchCommands or on a coprocessor stream. It encodes the
  * response with the execution details that TiKV reports, and turns an exception of the command into an error response.
  */
-import { describeError } from '@tessera/base';
+import { assert, describeError } from '@tessera/base';
 import { Writer } from '@tessera/proto';
 import { Response as CoprocessorResponse } from '@tessera/proto/coprocessor';
 import { type Lane, type Reply, type RequestWork, unitsOf, WorkTimes } from '@tessera/storage';
@@ -122,6 +122,7 @@ export abstract class CommandReply implements Reply<object>, RequestWork, SlowSo
 
   /** Called when the response is being sent, `elapsedMs` after the request arrived. */
   protected answered(elapsedMs: number): void {
+    assert(!this.#isAnswered, 'a command gets one response');
     this.#isAnswered = true;
     const { slowLog, traces, coprocessor, buckets, sources } = this.metrics;
     if (this.source !== undefined) sources.answered(this.source, elapsedMs);

@@ -4,7 +4,16 @@
  *
  * This is a cold path that runs only when a reader encounters a lock, so regions are looked up in PD and not cached.
  */
-import { compareBytes, concatBytes, EMPTY_BYTES, type Logger, must, prefixEnd, successor } from '@tessera/base';
+import {
+  compareBytes,
+  concatBytes,
+  EMPTY_BYTES,
+  type Logger,
+  must,
+  prefixEnd,
+  successor,
+  TesseraError,
+} from '@tessera/base';
 import { encodeBytes } from '@tessera/codec';
 import { type Env, sleep } from '@tessera/env';
 import { type Credentials, GrpcClient, GrpcError } from '@tessera/grpc';
@@ -53,7 +62,7 @@ export class RegionRejection extends Error {
 
 /** The reason reaches the client in a ServerIsBusy error. */
 export function unverifiable(reason: string, cause?: unknown): Error {
-  return new Error(reason, { cause });
+  return new TesseraError('KV:Store:Unverifiable', reason, { cause });
 }
 
 interface StoreCallsOptions {

@@ -11,7 +11,7 @@
  * This module is loaded only when `security.users` is enabled.
  */
 import { mayWrite, type Screen, type Verdict, type Who } from '@tessera/access';
-import { describeError } from '@tessera/base';
+import { describeError, TesseraError } from '@tessera/base';
 import { TS_MAX } from '@tessera/codec';
 import type { Clock } from '@tessera/env';
 import type { PdClient } from '@tessera/pd-client';
@@ -144,7 +144,10 @@ export class TxnScreen implements Screen {
       const now = await this.#now();
       return await serve(new LockRequest({ stores: this.#stores, clock: this.#clock, who, context, now, search }));
     } catch (error) {
-      return error instanceof RegionRejection ? { response: { regionError: error.regionError } } : retryLater(error);
+      if (error instanceof RegionRejection) return { response: { regionError: error.regionError } };
+      // Any other exception fails the request, which logs it.
+      if (!(error instanceof TesseraError)) throw error;
+      return retryLater(error);
     } finally {
       if (--work.requests === 0) this.#work.delete(who.name);
     }

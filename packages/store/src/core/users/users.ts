@@ -3,7 +3,7 @@
  * stops working soon. While PD is unreachable, the last list remains in effect.
  */
 import type { Access, GrpcGate, HttpGate } from '@tessera/access';
-import { describeError, type Logger } from '@tessera/base';
+import { describeError, type Logger, reportUnexpected } from '@tessera/base';
 import type { Clock, Env, Timer } from '@tessera/env';
 import type { Credentials } from '@tessera/grpc';
 import { type PdClient, PdError } from '@tessera/pd-client';
@@ -46,7 +46,7 @@ export class Users {
     const clusterNames = config['security.cluster-cn'];
     const refreshUsers = async (): Promise<void> => {
       // If PD does not respond, the current list decides.
-      await users.#fetch({ timeoutMs: LOOK_MS }).catch(() => undefined);
+      await users.#fetch({ timeoutMs: LOOK_MS }).catch((error: unknown) => reportUnexpected(log, error, PdError));
     };
     const access = new Access({ ...env, log, clusterToken: credentials.token, clusterNames, refreshUsers });
     const stores = new StoreCalls({ env, log, pd, credentials });

@@ -16,7 +16,7 @@
  * preserves the order of entries and resolved timestamps. If it exceeds `queueBytesMax`, the feed ends as congested and
  * the subscribers register again.
  */
-import { must } from '@tessera/base';
+import { assert, must } from '@tessera/base';
 import type { RawApi } from '@tessera/codec';
 import type { DataRange } from '@tessera/engine';
 import { runRead } from '@tessera/engine';
@@ -68,6 +68,7 @@ export class RegionFeed implements ChangeListener {
   #changes: TxnChanges | undefined;
   #queue: Item[] = [];
   #queueBytes = 0;
+  #lastIndex = 0;
   #due = false;
   #reading = false;
   #ended = false;
@@ -102,6 +103,8 @@ export class RegionFeed implements ChangeListener {
   // HOT: every entry of the region passes here.
   applied(index: number, operations: Uint8Array): void {
     if (this.#ended) return;
+    assert(index > this.#lastIndex, 'a feed receives entries in log order, each once');
+    this.#lastIndex = index;
     this.#queueBytes += operations.length + ITEM_BYTES;
     if (this.#queueBytes > this.options.queueBytesMax) {
       this.end({ congested: { regionId: this.regionId } });
@@ -205,6 +208,7 @@ export class RegionFeed implements ChangeListener {
         this.#deliver(Number.POSITIVE_INFINITY, rows, rows);
       } else {
         this.#queueBytes -= item.operations.length + ITEM_BYTES;
+        assert(this.#queueBytes >= 0, 'a queued entry is released once');
         if (!this.#entry(item.index, item.operations, this.#changes)) break;
       }
     }
@@ -305,7 +309,8 @@ export class RegionFeed implements ChangeListener {
   }
 
   #settled(ts: bigint, rawTs: bigint): void {
-    const oldest = this.#changes?.locks.oldest();
+    assert(this.#changes !== undefined && !this.#reading, 'a resolved timestamp waits for all earlier changes');
+    const oldest = this.#changes.locks.oldest();
     const txnTs = oldest !== undefined && oldest < ts ? oldest : ts;
     for (const subscription of this.subscriptions) {
       if (subscription.state === 'ended') this.remove(subscription);

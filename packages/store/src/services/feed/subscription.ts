@@ -1,5 +1,5 @@
 /** One subscriber's subscription to one region: which rows it wants, and how far it has advanced. */
-import { compareBytes, EMPTY_BYTES, endsWithin, isBeforeEnd } from '@tessera/base';
+import { assert, compareBytes, EMPTY_BYTES, endsWithin, isBeforeEnd } from '@tessera/base';
 import { CodecError, decodeBytes } from '@tessera/codec';
 import type { ErrorInit } from '@tessera/proto/cdcpb';
 import type { Region } from '@tessera/proto/metapb';
@@ -68,6 +68,7 @@ export class Subscription {
 
   begin(region: Region, fromIndex: number): void {
     const { startKey, endKey } = this.options;
+    assert(this.state === 'waiting', 'a subscription begins once');
     this.state = 'scanning';
     this.fromIndex = fromIndex;
     const coversEnd = endsWithin(region.endKey, endKey);
@@ -93,6 +94,7 @@ export class Subscription {
 
   /** Sends the resolved timestamp, after the range deletions that it passes. */
   resolve(ts: bigint): void {
+    assert(this.state === 'live', 'a subscription is resolved only after its initial scan');
     const { output, regionId } = this.options;
     if (ts > this.resolvedTs) this.resolvedTs = ts;
     if (this.#deletions.length > 0) {

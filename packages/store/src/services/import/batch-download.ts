@@ -3,7 +3,7 @@
  * BatchDownloadLatestMVCC keeps only the newest version of each key, so that the history in a compacted log backup is
  * not loaded. These correspond to `download_files_ext_*` in TiKV's importer.
  */
-import { compareBytes, EMPTY_BYTES } from '@tessera/base';
+import { compareBytes, EMPTY_BYTES, ignoreFault } from '@tessera/base';
 import type { ExternalSst } from '@tessera/engine';
 import { type DownloadRequest, DownloadRequestType, type RangeInit, SSTMeta } from '@tessera/proto/import_sstpb';
 import { type DownloadContext, downloadError, fetchTable, rewriteTables } from './download.ts';
@@ -52,7 +52,7 @@ export async function batchDownload(
     return { range: rewritten.range, ssts };
   } finally {
     for (const table of tables) await table.discard();
-    for (const { path } of fetched) await dependencies.disk.remove(path).catch(() => {});
+    for (const { path } of fetched) await dependencies.disk.remove(path).catch(ignoreFault);
   }
 }
 

@@ -79,6 +79,7 @@ export class ClientStream implements StreamReceiver {
         this.#waitingSteps--;
       } catch (error) {
         this.#over = true;
+        // The call ends with the first error, whatever happens during the cleanup.
         await this.#work.abandon().catch(() => {});
         this.#onEnd(false);
         if (!this.#call.closed) {

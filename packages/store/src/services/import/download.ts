@@ -3,7 +3,9 @@
  * the client requests another key prefix or timestamp, or if only part of it belongs to the region. This corresponds to
  * `do_download_ext` in TiKV's `components/sst_importer/src/sst_importer.rs`.
  */
+
 import { createDecipheriv } from 'node:crypto';
+import { ignoreFault } from '@tessera/base';
 import { EngineError, type ExternalSst, externalTableBounds } from '@tessera/engine';
 import type { Cancellation, Clock, Disk, Helpers, Memory } from '@tessera/env';
 import { openStorage } from '@tessera/external-storage';
@@ -57,7 +59,7 @@ export async function download(
     await table.discard();
     throw downloadError(name, error);
   } finally {
-    await dependencies.disk.remove(fetched.path).catch(() => {});
+    await dependencies.disk.remove(fetched.path).catch(ignoreFault);
   }
 }
 

@@ -8,7 +8,7 @@
  *
  * A file is read again before it is used, because it may have been corrupted on disk since it was validated.
  */
-import { type Logger, toHex } from '@tessera/base';
+import { assert, type Logger, reportUnexpected, TesseraError, toHex } from '@tessera/base';
 import { type ColumnFamily, columnFamilyByName, type ExternalSst, type SstSummary } from '@tessera/engine';
 import { type Disk, makeDurableDirectory } from '@tessera/env';
 import { SSTMeta } from '@tessera/proto/import_sstpb';
@@ -117,6 +117,7 @@ export class ImportFiles implements ImportedTables {
     return {
       path,
       keep: async (validated) => {
+        assert(isOpen && this.#writing.has(name), 'an uploaded file is kept once, and not after it was discarded');
         // The file that is being replaced may have come into use meanwhile.
         if (this.#pinned.has(name) || this.#ingested.has(name)) {
           throw new ImportError(`File "${kept}" exists, cannot create SST upload cache`);
@@ -207,7 +208,8 @@ export class ImportFiles implements ImportedTables {
   }
 
   release(metas: readonly SSTMeta[]): void {
-    for (const meta of metas) void this.#remove(meta).catch(() => {});
+    for (const meta of metas)
+      void this.#remove(meta).catch((error: unknown) => reportUnexpected(this.#log, error, TesseraError));
   }
 
   async list(): Promise<KeptTable[]> {

@@ -3,7 +3,7 @@
  * pair becomes a record in the write CF, with a long value in the default CF. A raw pair is encoded for the store's API
  * version. This corresponds to TiKV's `components/sst_importer/src/sst_writer.rs`.
  */
-import { compareBytes, EMPTY_BYTES } from '@tessera/base';
+import { compareBytes, EMPTY_BYTES, ignoreFault } from '@tessera/base';
 import {
   dataKey,
   encodeRawValue,
@@ -96,7 +96,7 @@ class CfSst {
   }
 
   async discard(): Promise<void> {
-    await this.#writer?.close().catch(() => {});
+    await this.#writer?.close().catch(ignoreFault);
     await this.#table?.discard();
   }
 }

@@ -3,7 +3,7 @@
  * is buffered in memory, validated there, and written with direct I/O. Any other file is streamed to disk and read
  * back.
  */
-import { crc32 } from '@tessera/base';
+import { crc32, ignoreFault } from '@tessera/base';
 import type { ColumnFamily, SstSummary } from '@tessera/engine';
 import type { Disk, DiskFile } from '@tessera/env';
 import type { ServerCall } from '@tessera/grpc';
@@ -109,7 +109,7 @@ export class Upload implements StreamWork {
 
   async abandon(): Promise<void> {
     this.#release();
-    await this.#file?.close().catch(() => {});
+    await this.#file?.close().catch(ignoreFault);
     await this.#table?.discard();
   }
 }

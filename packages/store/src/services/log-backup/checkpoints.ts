@@ -7,6 +7,7 @@
  * TiDB's checkpoint advancer does the same. Both only ever move the checkpoint forward.
  */
 import {
+  assert,
   compareBytes,
   describeError,
   EMPTY_BYTES,
@@ -138,6 +139,7 @@ export class Checkpoints {
     const { pd, store, disk, clock } = this.#options;
     const flushedTs = (task.paused ? undefined : await this.#least(task)) ?? 0n;
     const least = flushedTs > task.checkpoint ? await this.#copyDeletions(task, flushedTs) : 0n;
+    assert(least <= flushedTs, 'the checkpoint never passes what all regions have flushed');
     const isNews = least > task.checkpoint;
     await this.#holdGarbage(task.name, isNews ? least : task.checkpoint);
     if (!isNews) return;

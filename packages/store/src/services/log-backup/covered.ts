@@ -3,7 +3,7 @@
  * regardless of later leader changes, splits and merges. The steps therefore only rise, and a region that has just
  * changed does not block the checkpoint. A large cluster always has such a region.
  */
-import { compareBytes, EMPTY_BYTES, isBeforeEnd, type KeyRange } from '@tessera/base';
+import { assert, compareBytes, EMPTY_BYTES, isBeforeEnd, type KeyRange } from '@tessera/base';
 
 /** A step extends from its key to the next step. The first step of a list starts at the empty key. */
 export interface Step {
@@ -45,6 +45,10 @@ export function risen(a: readonly Step[], b: readonly Step[]): readonly Step[] {
     if (order <= 0) i++;
     if (order >= 0) j++;
     const { startKey } = (order <= 0 ? nextA : nextB) as Step;
+    assert(
+      steps.length === 0 ? startKey.length === 0 : compareBytes((steps.at(-1) as Step).startKey, startKey) < 0,
+      'steps cover all keys in ascending order',
+    );
     const [ofA, ofB] = [a[i - 1]?.checkpoint ?? 0n, b[j - 1]?.checkpoint ?? 0n];
     const checkpoint = ofA > ofB ? ofA : ofB;
     if (steps.at(-1)?.checkpoint !== checkpoint) steps.push({ startKey, checkpoint });

@@ -9,7 +9,7 @@
  * are after the task's checkpoint, so the next leader's scan finds them. GC does not pass the checkpoint
  * (checkpoints.ts).
  */
-import { describeError, equalBytes, type Logger } from '@tessera/base';
+import { assert, describeError, equalBytes, type Logger } from '@tessera/base';
 import type { DataRange } from '@tessera/engine';
 import { type Clock, type Disk, type Random, sleep, type Tasks, type Timer } from '@tessera/env';
 import type { PdClient, RangeDeletion } from '@tessera/pd-client';
@@ -371,6 +371,7 @@ export class LogBackup implements Observer, Isolated {
           checkpoint = settledWithRaw(rawClock, store.replicas.hasNoWritesInFlight(regionId), log, checkpoint, rawTs);
         if (checkpoint !== undefined && scanned.has(log)) moved.push({ log, checkpoint });
         this.#bytes -= log.sizeBytes;
+        assert(this.#bytes >= 0, 'every buffered change was counted');
         changes.push(log.take());
       }
       const least = leastTs([flushTs, ...moved.map(({ checkpoint }) => checkpoint)]);
@@ -384,6 +385,7 @@ export class LogBackup implements Observer, Isolated {
       const flushedRegions: FlushedRegion[] = [];
       for (const { log, checkpoint } of moved) {
         if (log.isOver || checkpoint <= log.checkpoint) continue;
+        assert(log.isScanned, 'a checkpoint advances only after the scan of its region');
         log.checkpoint = checkpoint;
         flushedRegions.push({ region: log.region, checkpoint });
       }

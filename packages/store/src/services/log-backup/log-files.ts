@@ -120,6 +120,7 @@ export class LogFiles {
   /** The flush is durable when this resolves. Flushes are serialized, because each names its predecessor. */
   write(flush: LogFlush): Promise<void> {
     const written = this.#writing.then(() => this.#write(flush));
+    // The caller reports the failure.
     this.#writing = written.catch(() => {});
     return written;
   }

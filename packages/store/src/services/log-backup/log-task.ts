@@ -8,7 +8,7 @@
  *   /tidb/br-stream/checkpoint/TASK/central_global   u64, big-endian: the log is complete up to this timestamp
  *   /tidb/br-stream/last-error/TASK/STORE            backup.StreamBackupError
  */
-import { fromLatin1, latin1, rangesOverlap, utf8 } from '@tessera/base';
+import { fromLatin1, ignoreFault, latin1, rangesOverlap, utf8 } from '@tessera/base';
 import type { PdClient } from '@tessera/pd-client';
 import { StreamBackupError, StreamBackupTaskInfo } from '@tessera/proto/backup';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
@@ -85,5 +85,5 @@ export async function reportLogError(
 ): Promise<void> {
   const happenAt = Math.floor(wallMs);
   const value = StreamBackupError.encode({ happenAt, errorCode: 'KV:LogBackup:Io', errorMessage, storeId });
-  await pd.call(MetaStorage.Put, { key: utf8(errorKey(task, storeId)), value }).catch(() => {});
+  await pd.call(MetaStorage.Put, { key: utf8(errorKey(task, storeId)), value }).catch(ignoreFault);
 }

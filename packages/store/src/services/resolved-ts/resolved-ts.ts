@@ -11,7 +11,16 @@
  * regions remain hibernated.
  */
 
-import { compareBytes, describeError, isBeforeEnd, type Logger } from '@tessera/base';
+import {
+  assert,
+  compareBytes,
+  describeError,
+  ignoreFault,
+  isBeforeEnd,
+  type Logger,
+  reportUnexpected,
+  TesseraError,
+} from '@tessera/base';
 import type { Clock, Timer } from '@tessera/env';
 import type { GrpcClient, GrpcServerApi } from '@tessera/grpc';
 import type { PdClient } from '@tessera/pd-client';
@@ -238,6 +247,10 @@ export class ResolvedTs implements Observer, Isolated {
     const snapshot = kv.localSnapshot(info.regionId);
     if (snapshot.kind === 'refused') return undefined;
     const safeTs = await txn.resolve(snapshot, bound);
+    assert(
+      safeTs === undefined || safeTs <= ts,
+      'a resolved timestamp never passes the one that a quorum has confirmed',
+    );
     return safeTs === undefined ? undefined : { appliedIndex, safeTs };
   }
 
@@ -275,6 +288,7 @@ export class ResolvedTs implements Observer, Isolated {
           const sizeBytes = regions.length * kvrpcpb.LeaderInfo.encode(regions[0] ?? {}).length;
           background.leadersChecked(regions.length, sizeBytes, clock.monotonicMs() - startMs);
         } catch (error) {
+          reportUnexpected(log, error, TesseraError);
           log.debug?.('a CheckLeader request failed', { store: storeId, error: describeError(error) });
         }
       }),
@@ -289,7 +303,7 @@ export class ResolvedTs implements Observer, Isolated {
       if (safe !== undefined && (least === undefined || safe < least)) least = safe;
     }
     if (least === undefined || least === 0n) return;
-    await pd.call(pdpb.PD.ReportMinResolvedTS, { storeId: store.storeId, minResolvedTs: least }).catch(() => {});
+    await pd.call(pdpb.PD.ReportMinResolvedTS, { storeId: store.storeId, minResolvedTs: least }).catch(ignoreFault);
   }
 }
 

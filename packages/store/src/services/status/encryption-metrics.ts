@@ -1,5 +1,6 @@
 /** Metrics of encryption at rest, under TiKV's names. They are collected at scrape time. */
 
+import { ignoreFault } from '@tessera/base';
 import type { Encryption } from '@tessera/encryption';
 import { exponentialBuckets, family, HistogramFamily } from '@tessera/profiling/metrics';
 
@@ -20,7 +21,7 @@ export class EncryptionMetrics {
       this.#dictionaryTimes.observe(OPERATIONS.indexOf(operation), ms / 1000);
     }
     // A disk error must not hide all other metrics.
-    const files = await encryption.countFiles().catch(() => undefined);
+    const files = await encryption.countFiles().catch(ignoreFault);
     return [
       family('tikv_encryption_is_initialized', 'gauge', 'Whether new files are encrypted', [['', enabled ? 1 : 0]]),
       family('tikv_encryption_data_key_storage_total', 'gauge', 'Data keys in the dictionary', [['', dataKeys]]),
