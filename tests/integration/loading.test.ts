@@ -32,7 +32,7 @@ test('loading: a ctl command loads no server, no logger and no unused Node modul
   assert.match(raw, /loads .*packages\/client\//);
   assert.doesNotMatch(
     raw,
-    /loads .*(?:packages\/(?:pd|store|engine|raftstore|storage)\/(?!src\/version\.ts)|node_modules\/pino\/)/,
+    /loads .*(?:packages\/(?:pd|store|engine|raftstore|storage)\/(?!src\/core\/common\/version\.ts)|node_modules\/pino\/)/,
   );
   assert.doesNotMatch(raw, /builtin .*undici/);
   const tso = loads('ctl', '--pd', '127.0.0.1:1', '--timeout', '0.1', 'tso');

@@ -1,7 +1,12 @@
 /** Certificates for node:tls: options from PEM, and a server context that follows replaced files. */
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
-import { createSecureContext, type SecureContextOptions, type Server as TlsServer } from 'node:tls';
+import {
+  type ConnectionOptions,
+  createSecureContext,
+  type SecureContextOptions,
+  type Server as TlsServer,
+} from 'node:tls';
 import { equalBytes, fromUtf8, type Logger } from '@tessera/base';
 import type { CertificateValidity, TlsMaterial, TlsOptions, TlsTexts } from '../network.ts';
 
@@ -38,7 +43,7 @@ function certificatesOf(pem: Uint8Array | undefined): X509Certificate[] {
 }
 
 /** What tls.connect and https.request need besides the address. */
-export function clientTlsOptions(tls: TlsOptions, host: string) {
+export function clientTlsOptions(tls: TlsOptions, host: string): ConnectionOptions {
   return {
     ...contextOptions(tls.material()),
     // SNI carries only host names. An IP address is still verified against the certificate.

@@ -109,3 +109,19 @@ test('replication modes: switches to async when all primary stores confirm, and 
     await fixture.close();
   }
 });
+
+test('replication modes: the status shows majority mode as soon as the change is acknowledged', async () => {
+  const centres = await TwoCentres.start();
+  const { fixture } = centres;
+  try {
+    const wanted = { 'replication-mode': 'dr-auto-sync', 'dr-auto-sync': { 'label-key': 'dc', primary: 'a', dr: 'b' } };
+    await fixture.http(PATH, 'POST', wanted);
+    await centres.pass(100);
+    assert.equal(centres.state, DRAutoSyncState.SYNC);
+    await fixture.http(PATH, 'POST', { 'replication-mode': 'majority' });
+    const status = await fixture.http('/pd/api/v1/replication_mode/status');
+    assert.partialDeepStrictEqual(status.json, { mode: 'majority' });
+  } finally {
+    await fixture.close();
+  }
+});

@@ -119,7 +119,8 @@ export class ReplicationModes {
   /** Returns the response of `GET /replication_mode/status`. */
   json(): Record<string, unknown> {
     const saved = this.#saved;
-    if (saved === undefined) {
+    // After a change to majority mode, the state remains until the next tick.
+    if (saved === undefined || !this.#wantsDr) {
       return { mode: 'majority', [DR_MODE]: { label_key: '', state: '', acid_consistent: false } };
     }
     const isRecovering = saved.state === 'sync_recover';
