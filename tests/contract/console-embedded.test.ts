@@ -237,7 +237,8 @@ consoleTest('counts the requests and errors of the application', async (browser)
   assert.deepEqual([total('failures'), total('conflicts')], [5, 1]);
   const { version, isEmbedded, stores, problems } = await browser.get<Overview>('overview');
   assert.deepEqual([version, stores[0]?.version, isEmbedded], [VERSION, VERSION, true]);
-  assert.doesNotMatch(JSON.stringify(problems), /replica|tessera ctl/);
+  assert.doesNotMatch(JSON.stringify(problems), /replica|tessera (ctl|backup)/);
+  assert.deepEqual(await browser.get('events'), []);
 });
 
 consoleTest('a database without the option opens no port and reports no load', async (browser) => {

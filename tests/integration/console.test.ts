@@ -15,7 +15,20 @@ import { chromiumPath, openBrowser } from '../support/browser.ts';
 import { MadeCluster } from '../support/made-cluster.ts';
 import { killAll, Program } from './program.ts';
 
-const PAGES = ['', 'heat', 'regions', 'moves', 'keys', 'tables', 'queues', 'locks', 'slow', 'profiles', 'settings'];
+const PAGES = [
+  '',
+  'events',
+  'heat',
+  'regions',
+  'moves',
+  'keys',
+  'tables',
+  'queues',
+  'locks',
+  'slow',
+  'profiles',
+  'settings',
+];
 const path = chromiumPath();
 const options = path === undefined ? { skip: 'no Chromium on the PATH, nor in TESSERA_CHROMIUM' } : {};
 

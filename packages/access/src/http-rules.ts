@@ -174,6 +174,7 @@ export const PD_ROUTES: HttpRules = table({
     GET /dashboard/api/slow
   `,
   admin: `
+    GET /dashboard/api/events
     GET /dashboard/api/flame
     POST /dashboard/api/settings
     POST /dashboard/api/settings/stores

@@ -7,7 +7,7 @@
  * second backup with all raw keys in a folder. Any other backup has one kind of keys of one keyspace.
  */
 
-import { ALL_KEYS, type KeyRange, overlapOf } from '@tessera/base';
+import { ALL_KEYS, type KeyRange, overlapOf, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import type { ClusterMetadata } from '@tessera/client/inventory';
 import {
@@ -20,10 +20,13 @@ import {
   readClusterMetadata,
   readInventory,
 } from '@tessera/client/inventory';
+import { physicalMsOf } from '@tessera/codec';
 import type { Random } from '@tessera/env';
 import { type ExternalStorage, subfolder } from '@tessera/external-storage';
 import { restoresSince } from '@tessera/pd-client';
+import { LAST_BACKUP_KEY } from '@tessera/pd-client/backup-status';
 import type { BackupMeta, CipherInfoInit, File, StorageBackend } from '@tessera/proto/backup';
+import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import { BackupError } from './backup-error.ts';
 import { announceBackup } from './backup-marker.ts';
 import { BulkCluster, Retry } from './bulk-cluster.ts';
@@ -107,10 +110,20 @@ export async function backup(client: Client, options: BackupOptions): Promise<Ba
 async function run(client: Client, options: BackupOptions, scope: Scope): Promise<BackupResult> {
   const cluster = new BulkCluster(client);
   try {
-    return await new Backup(cluster, options, scope).run();
+    const result = await new Backup(cluster, options, scope).run();
+    if (scope !== 'nested' && options.range === undefined) await recordBackup(client);
+    return result;
   } finally {
     cluster.close();
   }
+}
+
+/** Lets the console report how old the last backup is. The backup is complete even if this fails. */
+async function recordBackup({ pd }: Client): Promise<void> {
+  try {
+    const value = utf8(String(physicalMsOf(await pd.getTimestamp())));
+    await pd.call(MetaStorage.Put, { key: utf8(LAST_BACKUP_KEY), value });
+  } catch {}
 }
 
 /** The keys are worth keeping even if PD's HTTP API cannot be reached, so that is reported as `failure`. */

@@ -10,6 +10,7 @@ import { terminal, visible } from './terminal.ts';
 /** Returns the loaders of the top-level commands. `argv` begins with the name of the command. */
 const subcommands = (argv: readonly string[]): Subcommands => ({
   playground: async () => (await import('./playground.ts')).playgroundCommand(),
+  init: async () => (await import('./init/init.ts')).initCommand(),
   pd: async () => (await import('./pd.ts')).pdCommand(),
   store: async () => (await import('./store.ts')).storeCommand(),
   ctl: async () => (await import('./ctl/ctl.ts')).ctlCommand(argv.slice(1)),

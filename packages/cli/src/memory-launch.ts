@@ -36,19 +36,33 @@ export function memoryLaunch(limitBytes: number): MemoryLaunch | undefined {
   };
 }
 
-/** Re-executes the process with `launch`. Returns if that is not needed or the user has chosen other settings. */
+/** Returns the settings of `launch` that the process was started without. Each setting that it has keeps its value. */
+export function missingSettings(
+  launch: MemoryLaunch,
+  env: Readonly<Record<string, string | undefined>>,
+  execArgv: readonly string[],
+): MemoryLaunch | undefined {
+  const given = [env['NODE_OPTIONS'] ?? '', ...execArgv].join(' ').replaceAll('_', '-');
+  const flags = launch.flags.filter((flag) => !given.includes(flag.replace(/=.*/, '')));
+  const variables = Object.entries(launch.env).filter(([name]) => env[name] === undefined);
+  return flags.length + variables.length === 0 ? undefined : { flags, env: Object.fromEntries(variables) };
+}
+
+/** Re-executes the process with the settings of `launch` that it lacks. Returns if there are none. */
 export function relaunch(launch: MemoryLaunch | undefined): void {
   // On Windows, `process.execve` exists but throws.
   if (process.platform === 'win32') return;
-  // `MALLOC_ARENA_MAX` indicates that the settings were already chosen. An IPC channel would not survive `execve`.
-  if (launch === undefined || process.env['MALLOC_ARENA_MAX'] !== undefined || process.channel != null) return;
-  const env = { ...launch.env, ...definedEnv() };
+  // An IPC channel would not survive `execve`.
+  if (launch === undefined || process.channel != null) return;
+  const missing = missingSettings(launch, process.env, process.execArgv);
+  if (missing === undefined) return;
+  const env = { ...definedEnv(), ...missing.env };
   if (isSea()) {
     // The single executable passes all arguments to the application, so V8 flags go into `NODE_OPTIONS`.
-    const options = [env['NODE_OPTIONS'] ?? '', ...launch.flags].join(' ').trim();
+    const options = [env['NODE_OPTIONS'] ?? '', ...missing.flags].join(' ').trim();
     process.execve?.(process.execPath, process.argv.slice(1), { ...env, NODE_OPTIONS: options });
   } else {
-    const args = [process.execPath, ...launch.flags, ...process.execArgv, ...process.argv.slice(1)];
+    const args = [process.execPath, ...missing.flags, ...process.execArgv, ...process.argv.slice(1)];
     process.execve?.(process.execPath, args, env);
   }
 }

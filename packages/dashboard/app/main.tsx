@@ -2,6 +2,7 @@
 
 import { type ComponentType, type JSX, render } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
+import { EventsPage } from './events-page.tsx';
 import { HeatPage } from './heat-page.tsx';
 import { KeysPage } from './keys-page.tsx';
 import { LocksPage } from './locks-page.tsx';
@@ -25,6 +26,7 @@ interface Page {
 
 const PAGES: readonly [Page, ...Page[]] = [
   { name: '', title: 'Overview', Content: OverviewPage },
+  { name: 'events', title: 'Events', Content: EventsPage },
   { name: 'heat', title: 'Heat map', Content: HeatPage },
   { name: 'regions', title: 'Regions', Content: RegionsPage },
   { name: 'moves', title: 'Operators', Content: MovesPage },

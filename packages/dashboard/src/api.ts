@@ -58,6 +58,16 @@ export interface Problem {
   readonly link?: string;
 }
 
+export interface ClusterEvent {
+  /** Increases by one with each event. */
+  readonly id: number;
+  readonly atMs: number;
+  readonly kind: 'failover' | 'repair' | 'membership' | 'setting' | 'user';
+  readonly what: string;
+  /** The user who made the change. It is absent for automatic events, and without `security.users`. */
+  readonly user?: string;
+}
+
 export interface StoreRow {
   readonly id: number;
   readonly address: string;

@@ -13,6 +13,8 @@ export interface Machine {
   load(): Promise<readonly MachineItem[]>;
   /** Returns the number of cores that the process may use. A cgroup limit can make it a fraction. */
   cpuQuota(): number;
+  /** Returns the number of files that the process may open, or undefined if it is unknown or unlimited. */
+  descriptorsMax?(): number | undefined;
   /** Returns kernel settings. */
   system(): Promise<readonly MachineItem[]>;
   /** Returns a number that is equal for all paths on one file system of one machine, or undefined if it is unknown. */

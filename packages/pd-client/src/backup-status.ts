@@ -15,6 +15,8 @@ export const LOG_PREFIX = '/tidb/br-stream/';
 export const SCHEDULE_KEY = '/tessera/backup/schedule';
 export const SCHEDULER_KEY = '/tessera/backup/scheduler';
 export const PROGRESS_KEY = '/tessera/backup/schedule-progress';
+/** The Unix time in milliseconds, as a decimal string, at which the last backup finished. */
+export const LAST_BACKUP_KEY = '/tessera/backup/last';
 /** The prefixes of all keys that {@link backupStatusOf} reads. */
 export const BACKUP_PREFIXES = [LOG_PREFIX, '/tessera/backup/'] as const;
 /** The name of the log backup that belongs to the schedule. */

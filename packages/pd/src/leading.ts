@@ -23,6 +23,8 @@ import { compactionRetention } from './config/config.ts';
 import type { PdConfig } from './config/items.ts';
 import { Settings } from './config/settings.ts';
 import { TemporarySettings } from './config/temporary.ts';
+import { watchCluster } from './console/cluster-events.ts';
+import { EventLog } from './console/event-log.ts';
 import { StoreReach } from './console/store-reach.ts';
 import type { PdContext } from './context.ts';
 import { openGarbageCollector } from './garbage/open.ts';
@@ -80,6 +82,7 @@ export interface MemberParts extends Trust {
   readonly profiles: ProfilePages;
   readonly log: Env['log'];
   readonly startedMs: number;
+  readonly isEmbedded: boolean;
   readonly runBackupSchedule: RunBackupSchedule | undefined;
   readonly observer: PdObserver | undefined;
 }
@@ -105,10 +108,14 @@ export async function startLeading(parts: MemberParts, term: number, scope: Scop
   pd.every(MEMORY_MS, () => pd.schedulers.keepMemories());
   pd.every(HISTORY_MS, () => pd.hotHistory.tick());
   await pd.keyspaces.ensure(config['keyspace.pre-alloc']);
+  await pd.users.seed(env.disk, config['security.initial-users-path']);
   const methods = new MethodTable();
   const rpc = new Rpc({ server: methods, clock: env.clock, log, clusterId, observer: metrics, limits: pd.limits });
   registerLeaderServices(rpc, pd);
-  const http = createHttpApi(pd, rpc.names, new StoreReach(env, pd.cluster.stores, parts), log);
+  const events = new EventLog(storage, env.clock);
+  // The servers of an embedded database restart with their application, and never fail over.
+  if (!parts.isEmbedded) watchCluster(pd, events);
+  const http = createHttpApi(pd, rpc.names, new StoreReach(env, pd.cluster.stores, parts), events, log);
   // There is no need to wait for this write, because the log orders later writes after it.
   storage.writeThen([{ key: pd.keys.leader, value: pdpb.Member.encode(group.self) }], () => undefined);
   publishControllerConfig(storage);

@@ -164,6 +164,7 @@ async function openPd(env: Env, config: PdConfig, options: PdOptions): Promise<P
     profiles,
     log,
     startedMs,
+    isEmbedded,
     ...trust,
     observer,
     runBackupSchedule: options.runBackupSchedule,

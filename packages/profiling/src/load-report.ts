@@ -34,6 +34,9 @@ export interface LoadReport extends RequestCounts {
   readonly cpuMs: number | undefined;
   /** The resident set size, or undefined if it is not measured. */
   readonly memoryBytes: number | undefined;
+  /** The memory and the number of open files that the system allows the store, if they are known. */
+  readonly memoryTotalBytes?: number | undefined;
+  readonly descriptorsMax?: number | undefined;
   readonly disk: DiskReport | undefined;
   /** The Tessera release. The version in a store's metadata is that of the TiKV protocol. */
   readonly release: string;
@@ -59,6 +62,8 @@ export function encodeLoadReport(report: LoadReport): Entry[] {
     'load-cpu-ms': report.cpuMs,
     'load-memory-bytes': report.memoryBytes,
     ...Object.fromEntries(report.latencies.map((count, bucket) => [`load-latency-${bucket}`, count || undefined])),
+    'limit-memory-bytes': report.memoryTotalBytes,
+    'limit-descriptors': report.descriptorsMax,
     'disk-id': report.disk?.id,
     'disk-total-bytes': report.disk?.totalBytes,
     'disk-free-bytes': report.disk?.freeBytes,
@@ -87,6 +92,8 @@ export function decodeLoadReport(entries: readonly Entry[] = []): LoadReport | u
     latencies: Array.from({ length: LATENCY_BOUNDS.length + 1 }, (_, bucket) => count(`load-latency-${bucket}`)),
     cpuMs: values.get('load-cpu-ms'),
     memoryBytes: values.get('load-memory-bytes'),
+    memoryTotalBytes: values.get('limit-memory-bytes'),
+    descriptorsMax: values.get('limit-descriptors'),
     disk:
       id === undefined ? undefined : { id, totalBytes: count('disk-total-bytes'), freeBytes: count('disk-free-bytes') },
     release: release.slice(RELEASE.length, RELEASE.length + RELEASE_LENGTH_MAX),

@@ -329,7 +329,8 @@ function startReporting(
   const reportsLoad = !isEmbedded || options.embedded?.hasConsole === true;
   const machine = reportsLoad ? env.machine : undefined;
   const space = new DiskGuard({ ...storeContext, clock, disk: env.disk, machine, engine, store });
-  const loadParts = { clock, memory: env.memory, requests: service.context.metrics, space, isEmbedded };
+  const descriptorsMax = env.machine?.descriptorsMax?.();
+  const loadParts = { clock, descriptorsMax, memory: env.memory, requests: service.context.metrics, space, isEmbedded };
   const heartbeat = new StoreHeartbeat({
     clock,
     log,

@@ -6,6 +6,8 @@ import { addSubcommands, type Subcommands } from '../subcommands.ts';
 import { checkGlobalOptions, isOffline } from './global-options.ts';
 
 const SUBCOMMANDS: Subcommands = {
+  doctor: async () => (await import('./doctor.ts')).doctorCommand(),
+  events: async () => (await import('./doctor.ts')).eventsCommand(),
   member: async () => (await import('./member.ts')).memberCommand(),
   store: async () => (await import('./store.ts')).storeCommand(),
   region: async () => (await import('./region.ts')).regionCommand(),
@@ -21,6 +23,7 @@ const SUBCOMMANDS: Subcommands = {
   unsafe: async () => (await import('./unsafe.ts')).unsafeCommand(),
   flashback: async () => (await import('./flashback.ts')).flashbackCommand(),
   'reset-ts': async () => (await import('./flashback.ts')).resetTsCommand(),
+  keyspace: async () => (await import('./keyspace.ts')).keyspaceCommand(),
   user: async () => (await import('./user.ts')).userCommand(),
   'hold-regions': async () => (await import('./flashback.ts')).holdRegionsCommand(),
   'recover-volumes': async () => (await import('./flashback.ts')).recoverVolumesCommand(),

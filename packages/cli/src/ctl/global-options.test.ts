@@ -51,6 +51,8 @@ const ARGUMENTS: Readonly<Record<string, string>> = {
   'region key': 'k',
   'region split': 'k',
   'config placement-rules place': 'g --prefix k --labels zone=a',
+  'user add': 'u --write',
+  'user change': 'u --write',
 };
 
 test('ctl: every command rejects --keyspace, or fails because the keyspace does not exist', async () => {

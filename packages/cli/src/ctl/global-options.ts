@@ -16,6 +16,8 @@ const KEYSPACE_COMMANDS = [
   'region key',
   'region split',
   'config placement-rules place',
+  'user add',
+  'user change',
 ];
 
 /** The commands that read files and connect to no cluster. */

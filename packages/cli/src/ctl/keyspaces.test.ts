@@ -92,3 +92,48 @@ test('ctl watch: --from accepts the token of a watch that has read no change', a
   );
   assert.match(out, /resumed/);
 });
+
+test('ctl: grants and placement rules take the names of keyspaces, namespaces and tables', async () => {
+  const run = async (line: string): Promise<string> => {
+    assert.equal(await ctl(...line.split(' ')), 0, err);
+    return out;
+  };
+  await run('keyspace create shop');
+  assert.match(await run('keyspace list'), /^1 +shop +ENABLED$/m);
+  await using client = await connect({ pdEndpoints: [cluster.pdUrl], apiVersion: 2, keyspace: 'shop' });
+  await client.table({ name: 'orders', columns: { id: 'int' }, primaryKey: 'id' });
+
+  await run('--keyspace shop user add tenant --write');
+  await run('--keyspace shop user add app --read-namespace carts --write-table orders');
+  const users = await run('user list');
+  assert.match(users, /tenant +write \* in shop, write raw \* in shop/);
+  assert.match(users, /app +read namespace carts in shop, write table \d+ in shop, read definition of orders in shop/);
+  assert.match(await run('user list --hex'), /tenant +write 78000001\*, write 72000001\*/);
+  assert.equal(await ctl('--api-version', '2', 'user', 'add', 'other', '--write-table', 'orders'), 2);
+  assert.match(err, /there is no table "orders"/);
+
+  await run('store label 1 zone=eu');
+  const starts = async (selection: string): Promise<string> => {
+    await run(`--keyspace shop config placement-rules place eu --replicas 1 --labels zone=eu${selection}`);
+    const rules = JSON.parse(await run('config placement-rules show --group eu')) as { start_key: string }[];
+    return rules.map((rule) => rule.start_key).join(' ');
+  };
+  assert.match(await starts(''), /^78000001\w+ 72000001\w+$/);
+  assert.match(await starts(' --table orders'), /^7800000174800001\w+$/);
+  assert.match(await starts(' --namespace carts'), /^78000001f5\w+$/);
+});
+
+test('ctl doctor: prints problems with an exit code, and ctl events lists the changes', async () => {
+  assert.equal(await ctl('doctor'), 1);
+  assert.match(out, /^warning: Garbage collection is off.*\n {2}.*gc\.enable true/m);
+  assert.match(out, /^warning: No backup/m);
+  assert.equal(await ctl('config', 'set', 'gc.enable', 'true'), 0, err);
+  const exitCode = await ctl('--json', 'doctor', '--ignore-warnings');
+  const { problems } = JSON.parse(out) as { problems: { level: string; problem: string }[] };
+  assert.equal(exitCode, problems.some(({ level }) => level === 'critical') ? 1 : 0);
+  assert.ok(!problems.some(({ problem }) => problem.startsWith('Garbage collection is off')));
+  // PD writes events in the background, and in order with this change.
+  assert.equal(await ctl('config', 'set', 'gc.enable', 'false'), 0, err);
+  assert.equal(await ctl('events'), 0, err);
+  assert.match(out, /Z +setting +Set gc\.enable = "?true/);
+});

@@ -31,14 +31,16 @@ class RefusedError extends TesseraError {
 }
 
 export class PdApi {
+  readonly target: Pick<Target, 'options' | 'env'>;
   readonly #options: CtlOptions;
   readonly #network: Network;
   /** The member that responded last. It is tried first, so an unreachable member delays a command only once. */
   #lastEndpoint: string | undefined;
 
-  constructor({ options, env }: Target) {
-    this.#network = env.network;
-    this.#options = options;
+  constructor(target: Pick<Target, 'options' | 'env'>) {
+    this.target = target;
+    this.#network = target.env.network;
+    this.#options = target.options;
   }
 
   /** Returns a ready-to-run `ctl` command line for the same cluster. */
@@ -96,7 +98,7 @@ export class PdApi {
   /** Tries the endpoints in order until one responds. That response is final, even if it is an error. */
   async #request<T>(method: string, path: string, body?: unknown): Promise<T> {
     const options = { ...this.#httpOptions(), method, body };
-    const target = path.startsWith('/pd/') ? path : V1 + path;
+    const target = /^\/(pd|dashboard)\//.test(path) ? path : V1 + path;
     let failure: unknown;
     const endpoints = new Set([
       ...(this.#lastEndpoint === undefined ? [] : [this.#lastEndpoint]),

@@ -7,6 +7,7 @@ import { UsageError } from '../failure.ts';
 import { keysOf, parseId, parseLabels, parsePositive } from '../options.ts';
 import { json, print } from '../terminal.ts';
 import { type KeyForm, readKey, withKeyForm } from './key-text.ts';
+import { namespaceKeys, tableKeys } from './named-keys.ts';
 import { type PdApi, segment, withPd } from './pd-api.ts';
 import { checkApiVersion, keyspacePrefixOf } from './region-key.ts';
 import type { CtlOptions } from './session.ts';
@@ -217,19 +218,23 @@ async function readJson(path: string): Promise<unknown> {
 
 interface Placing extends KeyForm {
   readonly prefix?: string;
-  readonly table?: number;
+  readonly namespace?: string;
+  readonly table?: string;
   readonly labels: Readonly<Record<string, string>>;
   readonly replicas: number;
 }
 
 function placeCommand(): Command {
   return withKeyForm(
-    new Command('place').description('place a key prefix or a TiDB table on the stores that have the given labels'),
+    new Command('place').description(
+      'place a keyspace, namespace, table or key prefix on the stores that have the given labels',
+    ),
     'the prefix',
   )
     .argument('<name>', 'name of the rule group to create; `rule-bundle delete NAME` removes it')
     .option('--prefix <prefix>', 'key prefix to place')
-    .option('--table <id>', 'ID of the TiDB table whose rows and indexes to place', (text) => parseId('table', text))
+    .option('--namespace <name>', 'namespace of open() whose entries, locks and queues to place')
+    .option('--table <table>', 'name of the table, or ID of the TiDB table, whose rows and indexes to place')
     .requiredOption('--labels <labels>', 'labels that the stores must have, such as zone=eu', parseLabels)
     .option('--replicas <count>', 'number of replicas', (text) => parsePositive('--replicas', text), 3)
     .action((name: string, placing: Placing, command: Command) =>
@@ -267,20 +272,29 @@ interface RuleRange {
 }
 
 /** Returns the ranges in region keys. A keyspace has separate ranges for its transactional and its raw keys. */
-async function rangesOf(api: PdApi, options: CtlOptions, { prefix, table, ...form }: Placing): Promise<RuleRange[]> {
-  if ((prefix === undefined) === (table === undefined)) throw new UsageError('specify either --prefix or --table');
-  const key = table === undefined ? await readKey(prefix ?? '', form) : tablePrefix(table);
+async function rangesOf(api: PdApi, options: CtlOptions, placing: Placing): Promise<RuleRange[]> {
+  const { prefix, namespace, table, ...form } = placing;
+  const count = [prefix, namespace, table].filter((choice) => choice !== undefined).length;
+  if (count > 1 || (count === 0 && options.keyspace === undefined)) {
+    throw new UsageError('specify one of --prefix, --namespace and --table, or only --keyspace');
+  }
+  const tableId = table !== undefined && /^\d+$/.test(table) ? parseId('table', table) : undefined;
+  // TiDB's tables may be outside any keyspace, and a prefix in hex may include the bytes of its keyspace.
+  if (keysOf(options).apiVersion === 2 || (tableId === undefined && form.hex !== true))
+    await checkApiVersion(api, options);
+  const isTxnOnly = (namespace ?? table) !== undefined;
+  let key: Uint8Array;
+  if (tableId !== undefined) key = tablePrefix(tableId);
+  else if (table !== undefined) key = (await tableKeys(api, table)).data;
+  else key = await (namespace === undefined ? readKey(prefix ?? '', form) : namespaceKeys(namespace));
   const encoded = (id: string, start: Uint8Array): RuleRange => ({
     id,
     start: encodeBytes(start),
     end: encodeBytes(prefixEnd(start)),
   });
-  // TiDB's tables may be outside any keyspace, and a prefix in hex may include the bytes of its keyspace.
-  if (keysOf(options).apiVersion === 2 || (table === undefined && form.hex !== true))
-    await checkApiVersion(api, options);
   if (keysOf(options).apiVersion === 2) {
     const txn = encoded('place', concatBytes(await keyspacePrefixOf(api, options, true), key));
-    if (table !== undefined) return [txn];
+    if (isTxnOnly) return [txn];
     return [txn, encoded('place-raw', concatBytes(await keyspacePrefixOf(api, options, false), key))];
   }
   if (key.length === 0 || prefixEnd(key).length === 0) {
@@ -289,6 +303,6 @@ async function rangesOf(api: PdApi, options: CtlOptions, { prefix, table, ...for
     );
   }
   const { 'key-type': keyType } = await api.get<Readonly<Record<string, string>>>('/config/pd-server');
-  const isRaw = keyType === 'raw' && table === undefined;
+  const isRaw = keyType === 'raw' && !isTxnOnly;
   return [isRaw ? { id: 'place', start: key, end: prefixEnd(key) } : encoded('place', key)];
 }

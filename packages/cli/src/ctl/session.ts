@@ -115,6 +115,11 @@ export async function openTarget(command: Command): Promise<Target> {
   return { options: { ...options, apiVersion }, env: client.context.env, [Symbol.asyncDispose]: () => client.close() };
 }
 
+/** Connects in the API version and keyspace of the options. The caller must close the client. */
+export function connectTo({ options, env }: Pick<Target, 'options' | 'env'>): Promise<Client> {
+  return connectDetecting({ ...clientSettings(options), ...keysOf(options), env }, undefined);
+}
+
 /** Connects, runs `action`, and closes the client even if `action` fails. */
 export async function withClient(
   command: Command,

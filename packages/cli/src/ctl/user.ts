@@ -1,18 +1,12 @@
 /** `ctl user`: manages users, permissions and tokens. Changes take effect on all servers within seconds. */
-import { fromHex, toHex } from '@tessera/base';
-import { Command, Option } from 'commander';
+import { Command } from 'commander';
 import { UsageError } from '../failure.ts';
 import { json, print } from '../terminal.ts';
-import { type KeyForm, readKey, shownKey, withKeyForm } from './key-text.ts';
+import { describeGrants, type GrantFlags, type GrantJson, grantsOf, withGrantOptions } from './grants.ts';
+import { type KeyForm, withKeyForm } from './key-text.ts';
 import { table } from './listing.ts';
 import { segment, withPd } from './pd-api.ts';
 import { isJson } from './session.ts';
-
-interface GrantJson {
-  readonly role: string;
-  /** The key prefix in hex. */
-  readonly prefix: string;
-}
 
 interface UserJson {
   readonly name: string;
@@ -21,12 +15,9 @@ interface UserJson {
   readonly tokens: readonly { readonly id: string; readonly created_ms: number }[];
 }
 
-interface Rights extends KeyForm {
-  readonly read?: readonly string[];
-  readonly write?: readonly string[];
-  readonly admin?: boolean;
+type Rights = GrantFlags & {
   readonly commonName?: readonly string[];
-}
+};
 
 export function userCommand(): Command {
   return new Command('user')
@@ -38,45 +29,11 @@ export function userCommand(): Command {
     .addCommand(tokenCommand());
 }
 
-/** Builds a repeatable option that collects key prefixes. Without a value, the option applies to all keys. */
-function prefixes(flags: string, about: string): Option {
-  return new Option(flags, about)
-    .preset('')
-    .argParser((prefix: string, before: readonly string[] | undefined) => [...(before ?? []), prefix]);
-}
-
 function withRights(command: Command): Command {
-  return withKeyForm(
-    command
-      .addOption(
-        prefixes(
-          '--read [prefix]',
-          'grant read access to the keys with this prefix, or to all keys if it is omitted; repeatable',
-        ),
-      )
-      .addOption(
-        prefixes(
-          '--write [prefix]',
-          'grant read and write access to the keys with this prefix, or to all keys if it is omitted; repeatable',
-        ),
-      )
-      .option('--admin', 'grant the admin role, which allows all operations')
-      .option(
-        '--common-name <name...>',
-        'common names (CN) of client certificates that authenticate as this user without a token',
-      ),
-    'prefixes',
+  return withGrantOptions(command).option(
+    '--common-name <name...>',
+    'common names (CN) of client certificates that authenticate as this user without a token',
   );
-}
-
-async function grantsOf(rights: Rights): Promise<GrantJson[]> {
-  const grants: GrantJson[] = rights.admin === true ? [{ role: 'admin', prefix: '' }] : [];
-  for (const role of ['read', 'write'] as const) {
-    for (const text of rights[role] ?? []) {
-      grants.push({ role, prefix: toHex(await readKey(text, rights)) });
-    }
-  }
-  return grants;
 }
 
 function listCommand(): Command {
@@ -88,9 +45,11 @@ function listCommand(): Command {
       const users = await api.get<UserJson[]>('/users');
       if (isJson(options)) return print(json(users));
       if (users.length === 0) return print('there are no users');
-      const rows = users.map(({ name, grants, common_names: names, tokens }) => [
+      const rights: string[] = [];
+      for (const { grants } of users) rights.push((await describeGrants(api, grants, form)).join(', '));
+      const rows = users.map(({ name, common_names: names, tokens }, at) => [
         name,
-        grants.map((grant) => shownGrant(grant, form)).join(', '),
+        rights[at] ?? '',
         names.join(', '),
         tokens
           .map(({ id, created_ms: createdMs }) => `${id} (${new Date(createdMs).toISOString().slice(0, 10)})`)
@@ -101,10 +60,6 @@ function listCommand(): Command {
   );
 }
 
-function shownGrant({ role, prefix }: GrantJson, form: KeyForm): string {
-  return prefix === '' ? role : `${role} ${shownKey(fromHex(prefix) ?? new Uint8Array(), form)}*`;
-}
-
 function addCommand(): Command {
   return withRights(
     new Command('add')
@@ -112,7 +67,7 @@ function addCommand(): Command {
       .argument('<name>', 'user name'),
   ).action((name: string, rights: Rights, command: Command) =>
     withPd(command, async (api, options) => {
-      const grants = await grantsOf(rights);
+      const grants = await grantsOf(api, rights);
       if (grants.length === 0) throw new UsageError("specify the user's permissions with --read, --write or --admin");
       const body = { name, grants, common_names: rights.commonName ?? [] };
       const made = await api.post<{ id: string; token: string }>('/users', body);
@@ -128,7 +83,7 @@ function changeCommand(): Command {
       .argument('<name>', 'user name'),
   ).action((name: string, rights: Rights, command: Command) =>
     withPd(command, async (api) => {
-      const grants = await grantsOf(rights);
+      const grants = await grantsOf(api, rights);
       if (grants.length === 0 && rights.commonName === undefined) {
         throw new UsageError('specify what to change with --read, --write, --admin or --common-name');
       }

@@ -6,7 +6,7 @@
  * 0xf5 occurs in no UTF-8 text, and tables and TiDB use keys that start with 't' and 'm'.
  */
 
-import { concatBytes, successor } from '@tessera/base';
+import { concatBytes, equalBytes, successor } from '@tessera/base';
 import { InvalidArgumentError } from '../common/errors.ts';
 import { show } from '../common/option-check.ts';
 import type { Snapshot } from '../txn/snapshot.ts';
@@ -21,6 +21,17 @@ const KEY_BYTES_MAX = 4096;
 export interface Range {
   readonly start: Uint8Array;
   readonly end: Uint8Array;
+}
+
+/** Returns the prefix of all stored keys of a namespace. */
+export function namespacePrefix(namespace: string): Uint8Array {
+  return encodeKey(MAGIC, [namespace]);
+}
+
+/** The inverse of {@link namespacePrefix}. Returns undefined for any other key. */
+export function namespaceOfPrefix(prefix: Uint8Array): string | undefined {
+  const [name] = decodeKey(prefix, MAGIC.length, 1) ?? [];
+  return typeof name === 'string' && equalBytes(namespacePrefix(name), prefix) ? name : undefined;
 }
 
 /** Yields the namespaces that have data. */
@@ -87,7 +98,7 @@ export class Layout {
   readonly #expiryHeadBytes: number;
 
   constructor(namespace: string) {
-    this.#namespace = encodeKey(MAGIC, [namespace]);
+    this.#namespace = namespacePrefix(namespace);
     this.data = new Section(this.#namespace, 'd');
     this.#expiry = new Section(this.#namespace, 'e');
     this.fences = new Section(this.#namespace, 'f');

@@ -8,6 +8,7 @@ import { arch, cpus, freemem, hostname, loadavg, networkInterfaces, totalmem } f
 import { setTimeout as wait } from 'node:timers/promises';
 import type { Machine, MachineItem } from '../machine.ts';
 import { cpuQuota } from './cpu-quota.ts';
+import { descriptorsMax } from './descriptors.ts';
 import { statistic } from './statistic.ts';
 
 const LOAD_MS = 1000;
@@ -124,4 +125,4 @@ async function fileSystemId(path: string): Promise<number | undefined> {
   return found && createHash('sha256').update(`${machine}/${found.dev}`).digest().readUIntBE(0, 6);
 }
 
-export const nodeMachine: Machine = { hardware, cpuQuota, load, system, fileSystemId };
+export const nodeMachine: Machine = { hardware, cpuQuota, descriptorsMax, load, system, fileSystemId };

@@ -141,6 +141,9 @@ export const ITEMS = {
     about:
       'Require clients to authenticate with a token or a known certificate. See docs/operations/authentication.md.',
   }),
+  'security.initial-users-path': text('', {
+    about: 'Path of a user list, as written by tessera init, that PD stores if the cluster has never had users.',
+  }),
   'security.cluster-token-path': text('', {
     about: 'Path of the file with the token that PD members and stores use to authenticate to each other.',
   }),

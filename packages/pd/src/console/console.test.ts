@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { utf8 } from '@tessera/base';
 import type {
   Busy,
   Flame,
@@ -12,7 +13,9 @@ import type {
   StoreSettings,
 } from '@tessera/dashboard/api';
 import type { HttpResponse } from '@tessera/env';
+import { LAST_BACKUP_KEY } from '@tessera/pd-client/backup-status';
 import { encodeLoadReport } from '@tessera/profiling/load-report';
+import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import * as pdpb from '@tessera/proto/pdpb';
 import { Fixture, REGION, STORE } from '../testing/fixture.ts';
 import { slowGroups } from './slow-groups.ts';
@@ -87,8 +90,11 @@ test('console: a page of another origin can neither write nor read', async () =>
 
 test('console: describes problems and their remedies', async () => {
   const f = await Fixture.start({ 'replication.max-replicas': 1 });
+  let ignored: string | undefined;
   const problems = async (): Promise<string[]> =>
-    (await api<Overview>(f, 'overview')).problems.map(({ level, what, todo }) => `${level}: ${what} ${todo}`);
+    (await api<Overview>(f, 'overview')).problems
+      .map(({ level, what, todo }) => `${level}: ${what} ${todo}`)
+      .filter((text) => text !== ignored);
   assert.deepEqual(await problems(), [
     'info: The cluster has no store yet. Start a store: tessera store --pd 127.0.0.1:2379',
   ]);
@@ -97,9 +103,34 @@ test('console: describes problems and their remedies', async () => {
   const stream = f.stream(PD.RegionHeartbeat);
   stream.send({ header: f.header, region: REGION, leader: { id: 3, storeId: 1 }, term: 6 });
   await f.pass(1000);
-  assert.match((await problems()).join(), /^warn: Garbage collection is off.*config set gc.enable true$/);
+  const [single, backup, gc, ...rest] = await problems();
+  assert.match(single ?? '', /^warn: 1 region has a single copy/);
+  assert.match(backup ?? '', /^warn: No backup of the cluster has been recorded.*backup schedule set/);
+  assert.match(gc ?? '', /^warn: Garbage collection is off.*config set gc.enable true$/);
+  assert.deepEqual(rest, []);
   await f.http('/pd/api/v1/config', 'POST', { 'gc.enable': true });
+  const backedUp = (daysAgo: number): Promise<unknown> =>
+    f.call(MetaStorage.Put, {
+      key: utf8(LAST_BACKUP_KEY),
+      value: utf8(String(f.env.clock.wallMs() - daysAgo * 86_400_000)),
+    });
+  await backedUp(3);
+  assert.match((await problems()).join(), /The last backup is 3 days old/);
+  await backedUp(1);
+  assert.deepEqual(await problems(), [single]);
+  ignored = single;
+
+  const at = (seconds: number) => ({ interval: { endTimestamp: Math.floor(f.env.clock.wallMs() / 1000) + seconds } });
+  await beat(f, at(-2));
   assert.deepEqual(await problems(), []);
+  await beat(f, at(600));
+  assert.match(
+    (await problems()).join(),
+    /^warn: The clock of Store 1 .* is 10 minutes ahead of that of the PD leader/,
+  );
+  const limits = { 'load-interval-ms': 1, 'limit-descriptors': 1024, 'limit-memory-bytes': 2 ** 29 };
+  await beat(f, { opLatencies: Object.entries(limits).map(([key, value]) => ({ key, value })) });
+  assert.match((await problems()).join(), /^warn: .* may open only 1024 files.*,warn: .* has only 512 MiB of memory/);
 
   await beat(f, { available: 50, slowScore: 90 });
   assert.deepEqual(await problems(), [

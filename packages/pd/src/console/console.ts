@@ -12,6 +12,7 @@ import type { PdContext } from '../context.ts';
 import { Router, type UserRequest } from '../port/router.ts';
 import { registerBusyRanges } from './busy-page.ts';
 import { ConsoleClients } from './clients.ts';
+import type { EventLog } from './event-log.ts';
 import { registerFlamePage } from './flame-page.ts';
 import { registerKeyPages } from './key-pages.ts';
 import { registerLockPage } from './lock-page.ts';
@@ -47,9 +48,14 @@ export function isForConsole({ target }: HttpRequest): boolean {
   return target === CONSOLE || target.startsWith(`${CONSOLE}/`) || target.startsWith(`${CONSOLE}?`);
 }
 
-export function createConsole(pd: PdContext, reach: StoreReach): (request: UserRequest) => Promise<HttpResponse> {
+export function createConsole(
+  pd: PdContext,
+  reach: StoreReach,
+  events: EventLog,
+): (request: UserRequest) => Promise<HttpResponse> {
   const router = new Router(pd.gate);
   registerOverview(router, pd);
+  router.on('GET', `${API}/events`, () => events.all());
   registerRegionPages(router, pd);
   const clients = new ConsoleClients(pd, reach);
   registerKeyPages(router, pd, clients);

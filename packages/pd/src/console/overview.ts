@@ -11,7 +11,7 @@ import { GC_OFF } from '../garbage/gc-status.ts';
 import type { Router } from '../port/router.ts';
 import type { Operator } from '../schedule/operator.ts';
 import { METRICS, type Metric } from '../traffic/key-columns.ts';
-import { type Findings, problemsOf, surveyRegions } from './problems.ts';
+import { BACKUP_REMEDY, type Findings, problemsOf, SINGLE_COPY_REMEDY, surveyRegions } from './problems.ts';
 import { API, numberParam } from './request.ts';
 
 /** Maximum number of regions to explain for a store that is being removed. Each explanation runs the checkers. */
@@ -65,9 +65,10 @@ function backups(pd: PdContext): Overview['backups'] {
   return log && { logUpToMs: physicalMsOf(log.checkpoint), restorableFromMs: restorable?.fromMs };
 }
 
-/** An embedded database has one replica by design, and its application decides about garbage collection. */
+/** An embedded database has one replica by design, and its application decides about backups and GC. */
 function forEmbedded(problem: Problem): Problem[] {
   if (problem.what.includes('but each region should have')) return [];
+  if (problem.todo === SINGLE_COPY_REMEDY || problem.todo === BACKUP_REMEDY) return [];
   if (problem.what !== GC_OFF.what) return [problem];
   const todo = 'open() collects them while the application runs. With openEmbedded, set keepVersionsMs.';
   return [{ level: 'info', what: 'Old MVCC versions have not been garbage-collected in the last day.', todo }];

@@ -1,5 +1,10 @@
 /** Describes the cluster's current problems and their remedies. Each problem is listed once, most severe first. */
+
+import { EMPTY_BYTES, fromUtf8 } from '@tessera/base';
+import { physicalMsOf } from '@tessera/codec';
 import type { Problem, StoreRow } from '@tessera/dashboard/api';
+import { LAST_BACKUP_KEY } from '@tessera/pd-client/backup-status';
+import { decodeLoadReport } from '@tessera/profiling/load-report';
 import { backupStatus } from '../backups/status.ts';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import { isVoter } from '../cluster/region-peers.ts';
@@ -26,6 +31,17 @@ const LEVELS = ['bad', 'warn', 'info'] as const;
 const SLOW_SCORE = 80;
 /** A GC barrier that is older than a day is rarely intended. */
 const OLD_BARRIER_MS = 86_400_000;
+/** A daily backup may be late once. */
+const OLD_BACKUP_MS = 2 * 86_400_000;
+/** A heartbeat that is delayed looks like a clock that is behind, so smaller differences are not reported. */
+const CLOCK_SKEW_MS_MAX = 5000;
+/** The usual limits of a login shell, 1,024 and 4,096, allow only a few hundred to a thousand connections. */
+const DESCRIPTORS_MIN = 16_384;
+/** A machine with 1 GiB reports somewhat less. */
+const MEMORY_BYTES_MIN = 900 * 2 ** 20;
+
+export const BACKUP_REMEDY = 'To take backups regularly, run: tessera backup schedule set STORAGE_URL';
+export const SINGLE_COPY_REMEDY = 'Run at least three stores, and set replication.max-replicas to 3.';
 
 export function surveyRegions(pd: PdContext): Findings {
   const view = pd.scheduling.view(true);
@@ -79,6 +95,7 @@ export function problemsOf(pd: PdContext, stores: readonly StoreRow[], found: Fi
       todo: 'Recent changes may not be restorable. For details, run: tessera backup status',
     });
   }
+  problems.push(...missingBackupProblems(pd));
   if (isGcOff(pd)) problems.push({ level: 'warn', ...GC_OFF, link: '#/settings?find=gc.enable' });
   return problems.sort((a, b) => LEVELS.indexOf(a.level) - LEVELS.indexOf(b.level));
 }
@@ -122,8 +139,52 @@ function storeProblems(pd: PdContext, store: StoreRow): Problem[] {
       link: `#/slow?store=${store.id}`,
     });
   }
-  if (!away) problems.push(...logLossProblems(pd, store.id, name));
+  if (!away) problems.push(...logLossProblems(pd, store.id, name), ...hostProblems(pd, store.id, name));
   return problems;
+}
+
+/** Reports a clock that differs from the PD leader's, and limits that are too low for a store. */
+function hostProblems(pd: PdContext, storeId: number, name: string): Problem[] {
+  const { stats, lastHeartbeatMs = 0 } = pd.cluster.stores.get(storeId) ?? {};
+  const { descriptorsMax = Infinity, memoryTotalBytes = Infinity } = decodeLoadReport(stats?.opLatencies) ?? {};
+  const problems: Problem[] = [];
+  const sentSeconds = stats?.interval?.endTimestamp ?? 0;
+  // The store rounds its time down to a second.
+  const aheadMs = sentSeconds * 1000 + 500 - lastHeartbeatMs;
+  if (sentSeconds > 0 && Math.abs(aheadMs) > CLOCK_SKEW_MS_MAX) {
+    problems.push({
+      level: 'warn',
+      what: `The clock of ${name} is ${span(Math.abs(aheadMs))} ${aheadMs > 0 ? 'ahead of' : 'behind'} that of the PD leader.`,
+      todo: 'Synchronize all hosts with NTP. The expiry of raw keys and certificates depends on their clocks.',
+    });
+  }
+  if (descriptorsMax < DESCRIPTORS_MIN) {
+    problems.push({
+      level: 'warn',
+      what: `${name} may open only ${descriptorsMax} files, which limits its connections and open SST files.`,
+      todo: 'Raise ulimit -n, or LimitNOFILE in its systemd unit, to 100000 or more, and restart it.',
+    });
+  }
+  if (memoryTotalBytes < MEMORY_BYTES_MIN) {
+    problems.push({
+      level: 'warn',
+      what: `${name} has only ${Math.round(memoryTotalBytes / 2 ** 20)} MiB of memory, which leaves little for caches.`,
+      todo: 'Give each store at least 1 GiB.',
+    });
+  }
+  return problems;
+}
+
+/** A schedule reports its own failures. A log backup is restorable only with a backup that was taken after its start. */
+function missingBackupProblems(pd: PdContext): Problem[] {
+  const { schedule, log } = backupStatus(pd);
+  const lastMs = Number(fromUtf8(pd.storage.get(LAST_BACKUP_KEY) ?? EMPTY_BYTES)) || undefined;
+  if (schedule !== undefined) return [];
+  if (lastMs === undefined)
+    return [{ level: 'warn', what: 'No backup of the cluster has been recorded.', todo: BACKUP_REMEDY }];
+  const ageMs = pd.clock.wallMs() - lastMs;
+  if (ageMs < OLD_BACKUP_MS || (log !== undefined && lastMs >= physicalMsOf(log.startTs))) return [];
+  return [{ level: 'warn', what: `The last backup is ${span(ageMs)} old.`, todo: BACKUP_REMEDY }];
 }
 
 const DISK_REMEDY = 'Check the disk. Leaders move to servers with faster disks, and return when it has recovered.';
@@ -251,6 +312,8 @@ function placementProblems(pd: PdContext, { singleCopy, hostQuorums }: Findings)
       `${have(singleCopy)} a single copy, because all stores run in one process. A disk failure loses data.`,
       'Start a store on another host, or set replication.max-replicas explicitly to replicate within the process.',
     );
+  } else if (view.maxReplicas === 1 && singleCopy > 0) {
+    add(`${have(singleCopy)} a single copy. A disk failure loses data.`, SINGLE_COPY_REMEDY);
   }
   for (const [host, regions] of hostQuorums) {
     add(

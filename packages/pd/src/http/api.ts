@@ -2,6 +2,8 @@
 import type { Logger } from '@tessera/base';
 import type { HttpResponse } from '@tessera/env';
 import { createConsole, isForConsole } from '../console/console.ts';
+import type { EventLog } from '../console/event-log.ts';
+import { recordingChange } from '../console/request-events.ts';
 import type { StoreReach } from '../console/store-reach.ts';
 import type { MemberContext, PdContext } from '../context.ts';
 import { Router, rawResponse, type UserRequest } from '../port/router.ts';
@@ -52,6 +54,7 @@ export function createHttpApi(
   pd: PdContext,
   grpcNames: ReadonlySet<string>,
   reach: StoreReach,
+  events: EventLog,
   log: Logger,
 ): (request: UserRequest) => Promise<HttpResponse> {
   const router = new Router(pd.gate, pd.limits);
@@ -81,14 +84,14 @@ export function createHttpApi(
   registerOperationsApi(router, pd);
   registerAbsentApi(router, pd);
   registerMiddlewareApi(router, pd, grpcNames);
-  const console = createConsole(pd, reach);
+  const console = createConsole(pd, reach, events);
   return async (request) => {
     const rejection = rejectForeignPage(request, pd.group, pd.settings.current['dashboard.allowed-hosts']);
     if (rejection !== undefined) return rejection;
-    if (isForConsole(request)) return console(request);
+    if (isForConsole(request)) return recordingChange(pd, events, request, () => console(request));
     // The request that disables the audit log is still logged.
     const isAudited = pd.limits.enabled.audit;
-    const response = await router.handle(request);
+    const response = await recordingChange(pd, events, request, () => router.handle(request));
     if (isAudited) audit(log, request, response);
     return response;
   };

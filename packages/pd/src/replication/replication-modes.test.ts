@@ -69,8 +69,10 @@ test('replication modes: switches to async when all primary stores confirm, and 
     const first = centres.order?.drAutoSync?.stateId ?? 0;
 
     centres.up.delete(3);
-    await centres.pass(60);
+    // The last response is 55 s after the store's last heartbeat, and `wait-store-timeout` is 60 s.
+    await centres.pass(55);
     assert.equal(centres.state, DRAutoSyncState.SYNC, 'it may come back yet');
+    await centres.pass(5);
     centres.up.delete(2);
     await centres.pass(5);
     centres.up.add(2);

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { type Logger, silentLogger } from '@tessera/base';
 import { createMemoryEnv, type MemoryDisk, type MemoryEnv } from '@tessera/env/memory';
+import { createNodeEnv } from '@tessera/env/node';
 import { type CallOptions, GrpcClient, GrpcError, type Status } from '@tessera/grpc';
 import type { Method } from '@tessera/proto';
 import type * as metapb from '@tessera/proto/metapb';
@@ -18,6 +19,8 @@ export const REGION: metapb.RegionInit = {
 };
 
 const PASS_STEP_MS = 10_000;
+/** All in-memory work completes between two tasks of the real event loop. */
+const eventLoop = createNodeEnv({ log: silentLogger }).tasks;
 
 export class Fixture {
   env: MemoryEnv;
@@ -84,6 +87,8 @@ export class Fixture {
     for (let left = durationMs; left > 0; left -= PASS_STEP_MS) {
       this.env.clock.advance(Math.min(left, PASS_STEP_MS));
       await this.raw(pdpb.PD.GetMembers, {});
+      // A background write that is still in flight at the next step would look like a stalled disk.
+      await new Promise<void>((resolve) => eventLoop.defer(resolve));
     }
   }
 

@@ -130,7 +130,7 @@ export class Trio {
 
   async http(i: number, path: string, method = 'GET', body?: unknown): Promise<{ status: number; json: unknown }> {
     const init = body === undefined ? { method } : { method, body: JSON.stringify(body) };
-    const url = `http://127.0.0.1:${2379 + 10 * i}/pd/api/v1${path}`;
+    const url = `http://127.0.0.1:${2379 + 10 * i}${path.startsWith('/dashboard/') ? '' : '/pd/api/v1'}${path}`;
     const response = await this.during(this.network.request(url, init));
     const text = Buffer.from(response.body).toString();
     return { status: response.status, json: text === '' ? undefined : JSON.parse(text) };

@@ -3,7 +3,9 @@
  * before authentication is enabled.
  */
 import type { Grant, User } from '@tessera/access';
-import type { Clock, Random } from '@tessera/env';
+import { describeError } from '@tessera/base';
+import type { Clock, Disk, Random } from '@tessera/env';
+import { ConfigError } from '../config/config.ts';
 import type { PdStorage } from '../state/pd-storage.ts';
 import { USERS_KEY } from '../state/secrets.ts';
 
@@ -32,6 +34,20 @@ export class UserStore {
 
   #read(code: Code): readonly User[] {
     return code.decodeUsers(this.#storage.get(USERS_KEY));
+  }
+
+  /** Stores the user list in the file at `path`, unless the cluster has ever had users. Removed users stay removed. */
+  async seed(disk: Pick<Disk, 'readFile'>, path: string): Promise<void> {
+    if (path === '' || this.#storage.get(USERS_KEY) !== undefined) return;
+    await this.#change(async (code) => {
+      let users: readonly User[];
+      try {
+        users = code.decodeUsers(await disk.readFile(path)).reduce(code.withUser, []);
+      } catch (error) {
+        throw new ConfigError(`security.initial-users-path: cannot use ${path}: ${describeError(error)}`);
+      }
+      await this.#write(code, users);
+    });
   }
 
   add(name: string, grants: readonly Grant[], commonNames: readonly string[]): Promise<NewToken> {

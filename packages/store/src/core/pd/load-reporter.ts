@@ -5,6 +5,7 @@ import { type DiskReport, encodeLoadReport, type RequestCounts } from '@tessera/
 import type { RecordPairInit } from '@tessera/proto/pdpb';
 
 export interface LoadReporterParts extends Pick<Env, 'clock' | 'memory'> {
+  readonly descriptorsMax?: number | undefined;
   readonly requests: { totals(): RequestCounts };
   readonly space: { readonly fileSystem: DiskReport | undefined };
   readonly cpuSeconds: (() => number) | undefined;
@@ -27,7 +28,7 @@ export class LoadReporter {
 
   /** Returns the load since the previous call. */
   take(): RecordPairInit[] {
-    const { memory, space, cpuSeconds, isEmbedded } = this.#parts;
+    const { memory, space, cpuSeconds, isEmbedded, descriptorsMax } = this.#parts;
     const [last, now] = [this.#last, this.#read()];
     this.#last = now;
     return encodeLoadReport({
@@ -39,6 +40,8 @@ export class LoadReporter {
       latencies: now.latencies.map((count, bucket) => count - (last.latencies[bucket] ?? 0)),
       cpuMs: cpuSeconds === undefined ? undefined : now.cpuMs - last.cpuMs,
       memoryBytes: memory?.usedBytes(),
+      // The limits of an embedded database are those of its application, which may be small by design.
+      ...(!isEmbedded && { memoryTotalBytes: memory?.totalBytes, descriptorsMax }),
       disk: space.fileSystem,
       release: VERSION,
       isEmbedded,

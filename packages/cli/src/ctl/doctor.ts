@@ -1,0 +1,56 @@
+/** `ctl doctor` and `ctl events`: the console's lists of problems and of recent events, for terminals and scripts. */
+import { TesseraError } from '@tessera/base';
+import type { ClusterEvent, Overview } from '@tessera/dashboard/api';
+import { Command } from 'commander';
+import { json, print, visible } from '../terminal.ts';
+import { table } from './listing.ts';
+import { withPd } from './pd-api.ts';
+import { isJson } from './session.ts';
+
+const LEVELS = { bad: 'critical', warn: 'warning', info: 'info' } as const;
+
+export function doctorCommand(): Command {
+  return new Command('doctor')
+    .description(
+      'list the problems of the cluster and their remedies; the exit code is 1 if any is critical or a warning',
+    )
+    .option('--ignore-warnings', 'exit with code 1 only for critical problems')
+    .action(({ ignoreWarnings }: { readonly ignoreWarnings?: boolean }, command: Command) =>
+      withPd(command, async (api, options) => {
+        const { problems, stores } = await api.get<Overview>('/dashboard/api/overview');
+        // The console merely notes that a new cluster has no store yet, but such a cluster must not pass a check.
+        const found = problems.map(({ level, what, todo }) => ({
+          level: LEVELS[stores.length === 0 ? 'bad' : level],
+          problem: what,
+          remedy: todo,
+        }));
+        if (isJson(options)) print(json({ problems: found }));
+        else if (found.length === 0) print('no problems found');
+        else
+          for (const { level, problem, remedy } of found) print(`${level}: ${visible(problem)}\n  ${visible(remedy)}`);
+        const { length } = found.filter(
+          ({ level }) => level === 'critical' || (level === 'warning' && !ignoreWarnings),
+        );
+        if (length > 0)
+          throw new TesseraError('CLI:Unhealthy', `found ${length} ${length === 1 ? 'problem' : 'problems'}`);
+      }),
+    );
+}
+
+export function eventsCommand(): Command {
+  return new Command('events')
+    .description('list recent failovers, repairs, and changes of members, settings and users, the oldest first')
+    .action((_, command: Command) =>
+      withPd(command, async (api, options) => {
+        const events = (await api.get<ClusterEvent[]>('/dashboard/api/events')).reverse();
+        if (isJson(options)) return print(json(events));
+        const rows = events.map(({ atMs, kind, user = '', what }) => [
+          new Date(atMs).toISOString().replace(/\.\d+/, ''),
+          kind,
+          user,
+          visible(what),
+        ]);
+        print(rows.length === 0 ? 'there are no events' : table(['TIME', 'KIND', 'USER', 'EVENT'], rows));
+      }),
+    );
+}

@@ -1,0 +1,145 @@
+/**
+ * Machines for tests of deployment instructions. Each is a set of Linux namespaces with its own address, processes,
+ * `/etc`, `/var/lib` and `/usr/local`, on a private network. Nothing that runs in them changes the real machine.
+ *
+ * Scripts stand in for ssh, scp, sudo, npm and systemctl. The last one starts a unit's command with its user,
+ * environment and state directory, and makes the files read-only as `ProtectSystem=strict` does.
+ */
+import { type ChildProcess, execFile, spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+/** The directory of an installed `tessera-kv` can replace the checkout, to test a packed build. */
+const PACKAGE = process.env['TESSERA_TEST_PACKAGE'];
+const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
+const WORKSTATION = '10.0.0.100';
+
+const STAND_INS: Readonly<Record<string, string>> = {
+  sudo: 'exec "$@"',
+  ssh: `host=$1; shift
+exec nsenter -t "$(cat "$MACHINES/$host/pid")" -n -m -p sh -c "cd $MACHINES/$host/home && $*"`,
+  scp: `for target; do :; done
+while [ $# -gt 1 ]; do [ "$1" = -r ] || cp -r "$1" "$MACHINES/\${target%:}/home/" || exit; shift; done`,
+  npm: `[ "$1" != root ] || exec echo /usr/local/lib/node_modules
+[ "$1 $2" = "install --global" ] && [ -f "$3" ] || exit 1
+mkdir -p /usr/local/lib/node_modules
+ln -sfT /usr/local/source${PACKAGE === undefined ? '' : '/tessera-kv'} /usr/local/lib/node_modules/tessera-kv
+ln -sf ../lib/node_modules/tessera-kv/${PACKAGE === undefined ? 'packages/cli/' : ''}bin/tessera.js /usr/local/bin/tessera`,
+  systemctl: `[ "$1" != daemon-reload ] || exit 0
+[ "$1 $2" = "enable --now" ] || exit 1
+shift 2
+for unit; do
+  [ ! -e "/var/lib/$unit.log" ] || continue
+  value() { sed -n "s/^$1=//p" "/etc/systemd/system/$unit.service"; }
+  state=/var/lib/$(value StateDirectory)
+  install -d -m 755 "$(dirname "$state")" && install -d -o "$(value User)" -m "$(value StateDirectoryMode)" "$state" || exit
+  setsid unshare -m sh -ec "
+    for path in $state $(value ReadWritePaths); do mount --bind \\$path \\$path; done
+    for path in /etc /var/lib /usr/local; do mount -o remount,bind,ro \\$path; done
+    cd /
+    exec setpriv --reuid $(value User) --regid $(value User) --init-groups --no-new-privs \\
+      env -i PATH=${PATH} $(value Environment) $(value ExecStart)" </dev/null >"/var/lib/$unit.log" 2>&1 &
+done`,
+};
+
+const BOOT = `set -e
+own=$MACHINES/$1
+for path in /etc /usr/local; do
+  mkdir -p "$own/upper$path" "$own/work$path"
+  mount -t overlay overlay -o "lowerdir=$path,upperdir=$own/upper$path,workdir=$own/work$path" $path
+done
+mkdir -p "$own/var" /usr/local/source /etc/systemd/system
+mount --bind -o ro "$2" /usr/local/source
+rm -f /usr/local/bin/node /usr/local/bin/tessera && touch /usr/local/bin/node && mount --bind -o ro "$3" /usr/local/bin/node
+mount --bind "$own/var" /var/lib
+cp --remove-destination "$MACHINES"/bin/* /usr/local/bin/
+ip link set lo up
+echo up
+read -r _ || :`;
+
+/** Returns why machines cannot be created here, or false. */
+export function machinesUnavailable(): string | false {
+  if (process.platform !== 'linux' || process.getuid?.() !== 0) return 'needs root on Linux';
+  const probe =
+    'which nsenter setpriv runuser useradd && ip link add name lan type bridge && grep overlay /proc/filesystems';
+  const { status } = spawnSync('unshare', ['-n', '-m', 'sh', '-c', probe], { env: { PATH } });
+  return status !== 0 && 'needs namespaces, bridges, overlayfs, util-linux and useradd';
+}
+
+export class Machines implements AsyncDisposable {
+  readonly #root = mkdtempSync(join(tmpdir(), 'tessera-machines-'));
+  readonly #env = { PATH, MACHINES: this.#root };
+  readonly #running = new Map<string, ChildProcess>();
+
+  /** Starts a workstation, whose directory has a package file, and a machine for each address in 10.0.0.0/24. */
+  static async start(addresses: readonly string[]): Promise<Machines> {
+    const machines = new Machines();
+    mkdirSync(join(machines.#root, 'bin'));
+    for (const [name, script] of Object.entries(STAND_INS)) {
+      writeFileSync(join(machines.#root, 'bin', name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+    }
+    try {
+      await machines.#boot(WORKSTATION, false);
+      await machines.run(`touch tessera-kv-0.0.0.tgz
+        ip link add name lan type bridge; ip address add ${WORKSTATION}/24 dev lan; ip link set lan up`);
+      for (const [at, address] of addresses.entries()) {
+        await machines.run(`ip link add name port${at} type veth peer name eth0 netns ${await machines.#boot(address, true)}
+          ip link set port${at} master lan up
+          ssh ${address} 'ip address add ${address}/24 dev eth0 && ip link set eth0 up'`);
+      }
+    } catch (error) {
+      await machines[Symbol.asyncDispose]();
+      throw error;
+    }
+    return machines;
+  }
+
+  /** Returns the ID of the machine's first process, which exits when its standard input closes. */
+  async #boot(address: string, hasOwnProcesses: boolean): Promise<number> {
+    mkdirSync(join(this.#root, address, 'home'), { recursive: true });
+    const source = PACKAGE === undefined ? join(import.meta.dirname, '../..') : join(PACKAGE, '..');
+    const namespaces = ['-n', '-m', ...(hasOwnProcesses ? ['-p', '--fork', '--mount-proc'] : [])];
+    const args = [...namespaces, 'sh', '-c', BOOT, 'boot', address, source, process.execPath];
+    const child = spawn('unshare', args, { env: this.#env, stdio: ['pipe', 'pipe', 'inherit'] });
+    this.#running.set(address, child);
+    await Promise.race([once(child.stdout, 'data'), once(child, 'exit')]);
+    if (child.exitCode !== null) throw new Error(`the machine ${address} did not start`);
+    const pid = Number(
+      hasOwnProcesses ? readFileSync(`/proc/${child.pid}/task/${child.pid}/children`, 'utf8') : child.pid,
+    );
+    writeFileSync(join(this.#root, address, 'pid'), String(pid));
+    return pid;
+  }
+
+  /** Runs a shell script on a machine, and returns its output. It rejects at the first command that fails. */
+  run(script: string, address = WORKSTATION): Promise<string> {
+    const pid = readFileSync(join(this.#root, address, 'pid'), 'utf8');
+    const namespaces = ['-t', pid, '-n', '-m', ...(address === WORKSTATION ? [] : ['-p'])];
+    const args = [...namespaces, 'sh', '-ec', `cd ${join(this.#root, address, 'home')}\n${script}`];
+    return new Promise((resolve, reject) => {
+      execFile('nsenter', args, { env: this.#env, timeout: 300_000 }, (error, out, err) => {
+        if (error === null) resolve(out);
+        else reject(new Error(`${script}\n${out}${err}\n${this.#logs()}`));
+      });
+    });
+  }
+
+  #logs(): string {
+    const tails = [...this.#running.keys()].flatMap((address) => {
+      const folder = join(this.#root, address, 'var');
+      const logs = readdirSync(folder).filter((name) => name.endsWith('.log'));
+      return logs.map((name) => `--- ${address} ${name}\n${readFileSync(join(folder, name), 'utf8').slice(-600)}`);
+    });
+    return tails.join('\n');
+  }
+
+  /** The kernel kills all processes of a machine when its first one exits. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    const alive = [...this.#running.values()].filter(({ exitCode }) => exitCode === null);
+    for (const child of alive) child.stdin?.end();
+    await Promise.all(alive.map((child) => once(child, 'exit')));
+    rmSync(this.#root, { recursive: true, force: true });
+  }
+}
