@@ -138,7 +138,7 @@ test('profile: commands use it, also nested ones, and a keyspace applies only to
 
 test('profile: TESSERA_TOKEN overrides the token of TESSERA_PROFILE, but not that of --profile', async () => {
   process.env['TESSERA_PROFILE'] = admin;
-  process.env['TESSERA_TOKEN'] = (await loadProfile(shop)).token;
+  process.env['TESSERA_TOKEN'] = (await loadProfile(shop)).token?.();
   assert.match((await tessera('ctl', 'user', 'list')).err, /admin/);
   await succeeds('ctl', '--profile', admin, 'user', 'list');
 });
@@ -154,6 +154,17 @@ test('profile: a renewed certificate is used only together with its key', async 
   await assert.rejects(loadProfile(join(directory, 'r.toml')), /r\.key is not the private key of/);
   file('r.key', next.key);
   assert.deepEqual(tls.material().cert, next.cert);
+});
+
+test('profile: a replaced token is used, and the previous one while the file is empty or missing', async () => {
+  const tokenFile = file('rotated.token', 'first\n');
+  const { token } = await loadProfile(profile('rotated', 'token-file = "../rotated.token"'));
+  file('rotated.token', '');
+  assert.equal(token?.(), 'first');
+  file('rotated.token', 'second\n');
+  assert.equal(token?.(), 'second');
+  rmSync(tokenFile);
+  assert.equal(token?.(), 'second');
 });
 
 test('profile: an invalid file is rejected with the cause', async () => {

@@ -5,6 +5,7 @@ import { createMemoryEnv, ManualClock } from '@tessera/env/memory';
 import { Access, Refusal } from './access.ts';
 import { Attempts } from './attempts.ts';
 import { Caller } from './caller.ts';
+import { ClusterTokens } from './cluster.ts';
 import { hashSecret, isSecretOf, newToken, parseToken, tokenText } from './token.ts';
 import { decodeUsers, encodeUsers, grantsOf, type User, withUser } from './user.ts';
 
@@ -25,7 +26,13 @@ async function userWithToken(
 }
 
 function open(): Access {
-  return new Access({ clock, random, log, clusterToken: CLUSTER_TOKEN, clusterNames: ['store-1'] });
+  return new Access({
+    clock,
+    random,
+    log,
+    clusterTokens: { accepted: [CLUSTER_TOKEN], onChange: () => undefined },
+    clusterNames: ['store-1'],
+  });
 }
 
 const from = (authorization: string, commonName?: string, peerAddress = '10.0.0.1:4000') => ({
@@ -81,7 +88,7 @@ test('access: an unknown token refreshes the user list before it is rejected, bu
     clock,
     random,
     log,
-    clusterToken: CLUSTER_TOKEN,
+    clusterTokens: { accepted: [CLUSTER_TOKEN], onChange: () => undefined },
     clusterNames: [],
     refreshUsers: async () => {
       looks++;
@@ -160,4 +167,30 @@ test('users: invalid users and a list with a newer format version are rejected',
   assert.throws(() => grantsOf([{ role: 'root', prefix: '' }]), /one of read, write, admin/);
   assert.throws(() => grantsOf([{ role: 'read', prefix: 'xyz' }]), /must be in hex/);
   assert.throws(() => grantsOf([]), /must have 1 to 100 grants/);
+});
+
+test('cluster token: every line of the file is accepted, the first is sent, and an invalid file changes nothing', async () => {
+  const env = createMemoryEnv({ clock });
+  const write = async (text: string): Promise<void> => {
+    const file = await env.disk.open('token', 'open-or-create');
+    await file.truncate(0);
+    await file.write(utf8(text), 0);
+    await file.close();
+  };
+  const next = 'n'.repeat(32);
+  await write(`${CLUSTER_TOKEN}\r\n${next}\r\n`);
+  const clusterTokens = (await ClusterTokens.open(env, 'token')) ?? assert.fail();
+  const access = new Access({ clock, random, log, clusterTokens, clusterNames: [] });
+  const [before, after] = [access.identify(from(CLUSTER_TOKEN)), access.identify(from(next))];
+  assert.ok(before instanceof Caller && after instanceof Caller);
+  assert.equal(clusterTokens.current(), CLUSTER_TOKEN);
+
+  await write('short');
+  await clusterTokens.refresh();
+  assert.deepEqual(clusterTokens.accepted, [CLUSTER_TOKEN, next]);
+
+  await write(next);
+  await clusterTokens.refresh();
+  assert.deepEqual([clusterTokens.current(), before.isCurrent, after.isCurrent], [next, false, true]);
+  assert.ok((await access.identify(from(CLUSTER_TOKEN))) instanceof Refusal);
 });

@@ -9,6 +9,7 @@ import type { Logger } from '@tessera/base';
 import type { Clock, Random } from '@tessera/env';
 import { Attempts } from './attempts.ts';
 import { Caller } from './caller.ts';
+import type { ClusterTokens } from './cluster.ts';
 import { NOBODY } from './cluster.ts';
 import { isSecretOf, parseToken, type TokenParts } from './token.ts';
 import { decodeUsers, type User } from './user.ts';
@@ -28,8 +29,8 @@ export interface AccessOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
-  /** The token with which stores and PD members authenticate to each other. If undefined, they use certificates. */
-  readonly clusterToken: string | undefined;
+  /** The tokens with which stores and PD members authenticate to each other. If undefined, they use certificates. */
+  readonly clusterTokens: Pick<ClusterTokens, 'accepted' | 'onChange'> | undefined;
   /** The common names of the certificates of stores and PD members. */
   readonly clusterNames: readonly string[];
   /** Fetches the latest user list. Called for an unknown token, which may have just been created. Never rejects. */
@@ -60,7 +61,9 @@ export class Access {
   readonly #options: AccessOptions;
   readonly #attempts = new Attempts();
   readonly #digestKey: Uint8Array;
-  readonly #clusterDigest: string | undefined;
+  /** The servers that authenticate with a cluster token, by its digest. */
+  readonly #clusterByDigest = new Map<string, Caller>();
+  /** The servers that authenticate with a certificate. */
   readonly #cluster = new Caller('cluster', [], true);
   #users: ReadonlyMap<string, User> = new Map();
   /** Verified tokens by digest. It has at most one entry per existing token. */
@@ -76,7 +79,21 @@ export class Access {
   constructor(options: AccessOptions) {
     this.#options = options;
     this.#digestKey = options.random.fill(new Uint8Array(32));
-    this.#clusterDigest = options.clusterToken === undefined ? undefined : this.#digest(options.clusterToken);
+    if (options.clusterTokens !== undefined) options.clusterTokens.onChange = () => this.#updateClusterTokens();
+    this.#updateClusterTokens();
+  }
+
+  #updateClusterTokens(): void {
+    const digests = (this.#options.clusterTokens?.accepted ?? []).map((token) => this.#digest(token));
+    for (const [digest, caller] of this.#clusterByDigest) {
+      if (digests.includes(digest)) continue;
+      this.#clusterByDigest.delete(digest);
+      renew(caller, undefined);
+    }
+    for (const digest of digests) {
+      if (!this.#clusterByDigest.has(digest)) this.#clusterByDigest.set(digest, new Caller('cluster', [], true));
+    }
+    for (const listener of this.#listeners) listener();
   }
 
   get users(): readonly User[] {
@@ -87,7 +104,7 @@ export class Access {
     return this.#options.clock.wallMs();
   }
 
-  /** Registers a listener that is called after each update of the user list. */
+  /** Registers a listener that is called after each update of the user list or of the cluster tokens. */
   onChange(listener: () => void): void {
     this.#listeners.push(listener);
   }
@@ -135,7 +152,8 @@ export class Access {
     const token = /^(?:Bearer +)?(\S+)$/i.exec(authorization)?.[1];
     if (token === undefined) return new Refusal('the authorization header must have the form "Bearer TOKEN"');
     const digest = this.#digest(token);
-    if (digest === this.#clusterDigest) return this.#cluster;
+    const server = this.#clusterByDigest.get(digest);
+    if (server !== undefined) return server;
     const known = this.#known.get(digest);
     if (known !== undefined) return known.caller;
     if (this.#wrong.has(digest)) return WRONG;

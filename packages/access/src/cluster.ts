@@ -2,19 +2,68 @@
  * Authentication between servers: the cluster token, and the header that names the user of a forwarded request. This is
  * a separate entry point because servers load it even when users are disabled.
  */
-import { fromUtf8, TesseraError } from '@tessera/base';
-import type { Disk } from '@tessera/env';
+import { describeError, fromUtf8, must, TesseraError } from '@tessera/base';
+import type { Disk, Env } from '@tessera/env';
 
 const LENGTH_MIN = 32;
 
 /**
- * Reads the cluster token, or returns undefined if `path` is empty. Rejects if the file is unreadable or the token is
- * invalid. Errors never include the file's content.
+ * The cluster token file. A server sends the token on the first line, and accepts the token on any line, so that an
+ * operator can rotate it one server at a time. The owner calls {@link ClusterTokens.refresh} periodically.
  */
-export async function readClusterToken(disk: Pick<Disk, 'readFile'>, path: string): Promise<string | undefined> {
-  if (path === '') return undefined;
-  const token = fromUtf8(await disk.readFile(path)).trim();
-  if (token.length >= LENGTH_MIN && /^[\x21-\x7e]+$/.test(token)) return token;
+export class ClusterTokens {
+  /** Called after the accepted tokens have changed. */
+  onChange: () => void = () => undefined;
+  readonly #env: Pick<Env, 'disk' | 'log'>;
+  readonly #path: string;
+  #accepted: readonly string[];
+  #hasFailed = false;
+  #isRefreshing = false;
+
+  private constructor(env: Pick<Env, 'disk' | 'log'>, path: string, accepted: readonly string[]) {
+    this.#env = env;
+    this.#path = path;
+    this.#accepted = accepted;
+  }
+
+  /** Returns undefined if `path` is empty. Rejects if the file is unreadable or a token is invalid. */
+  static async open(env: Pick<Env, 'disk' | 'log'>, path: string): Promise<ClusterTokens | undefined> {
+    return path === '' ? undefined : new ClusterTokens(env, path, await readTokens(env.disk, path));
+  }
+
+  /** Returns the token that this server sends. */
+  readonly current = (): string => must(this.#accepted[0], 'the file has a token');
+
+  get accepted(): readonly string[] {
+    return this.#accepted;
+  }
+
+  /** Adopts the file if it has changed and is valid. Never rejects. */
+  async refresh(): Promise<void> {
+    if (this.#isRefreshing) return;
+    this.#isRefreshing = true;
+    const { disk, log } = this.#env;
+    const tokens = await readTokens(disk, this.#path).catch((thrown: unknown) => {
+      const error = describeError(thrown);
+      if (!this.#hasFailed)
+        log.error?.('failed to reload the cluster token; the previous one remains in use', { error });
+      return undefined;
+    });
+    this.#isRefreshing = false;
+    this.#hasFailed = tokens === undefined;
+    if (tokens === undefined || tokens.join('\n') === this.#accepted.join('\n')) return;
+    this.#accepted = tokens;
+    log.info?.('cluster token reloaded', { accepted: tokens.length });
+    this.onChange();
+  }
+}
+
+/** Errors never include the file's content. */
+async function readTokens(disk: Pick<Disk, 'readFile'>, path: string): Promise<string[]> {
+  const tokens = fromUtf8(await disk.readFile(path))
+    .trim()
+    .split(/\s*\n\s*/);
+  if (tokens.every((token) => token.length >= LENGTH_MIN && /^[\x21-\x7e]+$/.test(token))) return tokens;
   throw new TesseraError(
     'Access:ClusterToken',
     `${path} must contain a token of at least ${LENGTH_MIN} printable ASCII characters without spaces: generate one with openssl rand -hex 32`,

@@ -152,6 +152,8 @@ export function storeRules(hasPlainRawKeys: boolean): GrpcRules {
 /** The methods that clients need to locate data, get timestamps and learn the GC safe point. */
 const DISCOVERY: readonly Row[] = [
   ...rows('user', PD.GetMembers, PD.GetClusterInfo, PD.IsBootstrapped, PD.GetClusterConfig, PD.IsSnapshotRecovering),
+  // client-go uses this every 30 s to update the endpoints from which it reads the GC safe point.
+  ...rows('user', Cluster.MemberList),
   ...rows('user', PD.Tso, PD.GetMinTS, PD.GetStore, PD.GetAllStores),
   ...rows(
     'user',
@@ -182,6 +184,13 @@ function isSafePoint({ start, end }: KeyOrRange): boolean {
   return SAFE_POINT_KEY.test(key) && (end === undefined || latin1(end) === `${key}\0`);
 }
 
+const JAVA_CLIENT_PREFIXES = [utf8('/client/url-mapping/'), utf8('/tiflash/table/sync')];
+
+/** client-java looks up its host mapping in etcd, and polls the progress of TiFlash replicas there. */
+function isReadByJavaClient(range: KeyOrRange): boolean {
+  return JAVA_CLIENT_PREFIXES.some((prefix) => covers(prefix, range));
+}
+
 const RESOURCE_GROUP_PREFIX = utf8('resource_group/');
 
 /** Clients read and watch the settings of resource groups. */
@@ -198,9 +207,10 @@ const ADMINISTRATION: readonly Row[] = [
   ...rows('admin', ResourceManager.AddResourceGroup, ResourceManager.ModifyResourceGroup),
   ...rows('admin', ResourceManager.DeleteResourceGroup, ...Object.values(Diagnostics)),
   // The etcd API exposes PD's own metadata, including the user list.
-  ...rows('admin', ...Object.values(KV), ...Object.values(Lease), ...Object.values(Watch), ...Object.values(Cluster)),
+  ...rows('admin', ...Object.values(KV), ...Object.values(Lease), ...Object.values(Watch)),
+  ...rows('admin', ...Object.values(Cluster).filter((method) => method !== Cluster.MemberList)),
   ...rows('admin', ...Object.values(Maintenance), ...Object.values(MetaStorage)),
-  keyed('admin', KV.Range, ofEtcd, isSafePoint),
+  keyed('admin', KV.Range, ofEtcd, (range) => isSafePoint(range) || isReadByJavaClient(range)),
   keyed('admin', MetaStorage.Get, ofEtcd, isResourceGroups),
   keyed('admin', MetaStorage.Watch, ofEtcd, isResourceGroups),
 ];

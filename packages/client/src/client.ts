@@ -69,8 +69,10 @@ export interface ConnectOptions {
   /**
    * Authentication token for a cluster with `security.users` enabled. An invalid token fails immediately with
    * {@link RequestRejectedError} and is not retried.
+   *
+   * To rotate the token without reconnecting, pass a fast function that returns the current one.
    */
-  readonly token?: string;
+  readonly token?: string | (() => string);
   /** The API version of the stores (`storage.api-version`). Use 1 also for V1 with `enable-ttl`. Default: 1. */
   readonly apiVersion?: 1 | 2;
   /** The keyspace of all keys in API V2. Default: 'DEFAULT'. */

@@ -1,6 +1,7 @@
 /** Connects to PD, the first step of `connect`. Importing only this module loads a third of the client's code. */
 import { describeError } from '@tessera/base';
 import type { Env, TlsOptions } from '@tessera/env';
+import { currentToken, type Token } from '@tessera/grpc';
 import { PdClient, type PdClientOptions, PdError, parseEndpoint } from '@tessera/pd-client';
 import {
   AbortedError,
@@ -16,7 +17,7 @@ export interface ConnectPdOptions {
   readonly pdEndpoints: readonly string[];
   /** Enables TLS for every connection. */
   readonly tls?: TlsOptions | undefined;
-  readonly token?: string | undefined;
+  readonly token?: Token | undefined;
   readonly timeoutMs: number;
   /** The client name in PD's statistics. */
   readonly name: string;
@@ -39,7 +40,7 @@ export async function connectPd(
       throw new InvalidArgumentError(`PD endpoint "${endpoint}" uses https and needs the option tls`);
     }
   }
-  if (token !== undefined && !/^[\x21-\x7e]+$/.test(token)) {
+  if (token !== undefined && !/^[\x21-\x7e]+$/.test(currentToken(token) ?? '')) {
     throw new InvalidArgumentError('token must consist of printable ASCII characters without spaces');
   }
   try {

@@ -32,7 +32,7 @@ export interface Profile {
 export interface ProfileOptions {
   readonly pdEndpoints: readonly string[];
   readonly tls?: TlsOptions;
-  readonly token?: string;
+  readonly token?: () => string;
   readonly apiVersion?: 1 | 2;
   readonly keyspace?: string;
 }
@@ -100,14 +100,13 @@ export async function readProfile(path: string): Promise<Profile> {
 
 /**
  * Reads a connection profile and the files that it names, and returns the options for {@link connect}. Certificates
- * are read again for each new connection, so renewing them needs no restart. Rejects with
+ * are read again for each new connection and the token for each new call, so replacing them needs no restart. Rejects with
  * {@link InvalidArgumentError} if a file is missing or invalid.
  */
 export async function loadProfile(path: string): Promise<ProfileOptions> {
   const profile = await readProfile(path);
   const { pd, caPath, certPath, tokenFile, apiVersion, keyspace } = profile;
-  const token = tokenFile === undefined ? undefined : read('token', tokenFile, decodeTextFile).trim();
-  if (token === '') throw new InvalidArgumentError(`the token file ${tokenFile} of the profile ${path} is empty`);
+  const token = tokenFile === undefined ? undefined : followToken(tokenFile, path);
   const tls = (caPath ?? certPath) === undefined ? undefined : followFiles(profile);
   return { pdEndpoints: pd, ...withoutUndefined({ tls, token, apiVersion, keyspace }) };
 }
@@ -129,6 +128,23 @@ export async function applyProfile<
   const implied = options.keyspace === undefined ? {} : { apiVersion: 2 as const };
   const inherited = options.apiVersion === 1 ? {} : withoutUndefined({ keyspace });
   return { ...loaded, ...inherited, ...implied, ...withoutUndefined(options) } as O & ProfileOptions;
+}
+
+/** While the file is being replaced, it may be missing or empty. The last token is used until then. */
+function followToken(tokenFile: string, profilePath: string): () => string {
+  const load = (): string => read('token', tokenFile, decodeTextFile).trim();
+  let current = load();
+  if (current === '') {
+    throw new InvalidArgumentError(`the token file ${tokenFile} of the profile ${profilePath} is empty`);
+  }
+  return () => {
+    try {
+      current = load() || current;
+    } catch {
+      // The server decides whether the last token is still valid.
+    }
+    return current;
+  };
 }
 
 /** While the files are being replaced, they may be missing or may not match. The last valid set is used until then. */

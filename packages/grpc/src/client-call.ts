@@ -22,7 +22,7 @@ export interface CallOwner {
   readonly host: ConnectionHost;
   readonly gzipFromBytes: number;
   readonly authority: ConstantField;
-  /** Metadata that is sent with every call. */
+  /** Metadata that is sent with every call. It is another array after the token has changed. */
   readonly fields: readonly ConstantField[];
   readonly secure: boolean;
   /** Sends the call as soon as a connection has a free stream. */
@@ -68,6 +68,7 @@ export abstract class ClientCallStream extends Stream {
   waited = false;
   /** True once the client has half-closed the stream. */
   protected localEnded = false;
+  #sentFields: readonly ConstantField[] | undefined = undefined;
   #finished = false;
   #headersSeen = false;
   #trailers: HeaderList | undefined = undefined;
@@ -121,7 +122,8 @@ export abstract class ClientCallStream extends Stream {
     encoder.constant(writer, USER_AGENT);
     encoder.constant(writer, ACCEPT_ENCODING);
     if (this.gzipFromBytes !== Number.POSITIVE_INFINITY) encoder.constant(writer, ENCODING_GZIP);
-    for (const field of this.owner.fields) encoder.constant(writer, field);
+    this.#sentFields = this.owner.fields;
+    for (const field of this.#sentFields) encoder.constant(writer, field);
     if (this.deadlineMs !== undefined) {
       const leftMs = this.waited ? this.deadlineMs - this.connection.host.clock.monotonicMs() : (this.#timeoutMs ?? 0);
       const text = formatTimeout(leftMs);
@@ -199,7 +201,9 @@ export abstract class ClientCallStream extends Stream {
       this.finish(new GrpcError(this.#headersSeen ? Status.UNKNOWN : httpStatus(list.status), text), list.metadata);
       return;
     }
-    const status = parseStatus(list.grpcStatus);
+    let status = parseStatus(list.grpcStatus);
+    // A server closes the streams of a revoked token. If the client has a new token, a retry will succeed.
+    if (status === Status.UNAUTHENTICATED && this.#sentFields !== this.owner.fields) status = Status.UNAVAILABLE;
     const message = decodeMessage(list.grpcMessage);
     const error = status === Status.OK ? undefined : new GrpcError(status, message, { metadata: list.metadata });
     this.finish(error, list.metadata);

@@ -532,3 +532,30 @@ test('client: a callback that throws is logged and hurts no other call', async (
   assert.equal(fromUtf8(await other), 'b');
   assert.deepEqual(logged, ['callback of a call failed']);
 });
+
+test('client: a token function is read for each call, and a call whose token was replaced may be retried', async () => {
+  let token: string | undefined = 'first';
+  const { client, calls } = await fixture({ token: () => token ?? assert.fail('the file is missing') });
+  const start = async (): Promise<{ readonly result: Promise<unknown>; readonly call: ServerCall }> => {
+    const result = client.unary(TEST.missing, utf8('a'));
+    await settle();
+    return { result, call: calls.at(-1) ?? assert.fail() };
+  };
+  const old = await start();
+  token = 'second';
+  const current = await start();
+  token = undefined;
+  const last = await start();
+  assert.deepEqual(
+    calls.map(({ metadata }) => metadata.get('authorization')),
+    ['Bearer first', 'Bearer second', 'Bearer second'],
+  );
+  for (const [{ call, result }, status] of [
+    [old, Status.UNAVAILABLE],
+    [current, Status.UNAUTHENTICATED],
+    [last, Status.UNAUTHENTICATED],
+  ] as const) {
+    call.finish(Status.UNAUTHENTICATED, 'revoked');
+    await assert.rejects(result, withStatus(status));
+  }
+});

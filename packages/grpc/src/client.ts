@@ -12,6 +12,7 @@ import { ConstantField } from './hpack-encoder.ts';
 import { encodeMetadata } from './metadata.ts';
 import { EMPTY_METADATA, GrpcError, Status } from './status.ts';
 import { StreamingCall } from './streaming-call.ts';
+import { currentToken } from './token.ts';
 import type {
   CallOptions,
   ClientCall,
@@ -28,7 +29,7 @@ import { UnaryCall } from './unary-call.ts';
 const MAX_WAITING = 65_536;
 
 /** Throws if the metadata is invalid. */
-function fieldsOf({ token, metadata = EMPTY_METADATA }: ClientOptions): ConstantField[] {
+function fieldsOf(token: string | undefined, metadata = EMPTY_METADATA): ConstantField[] {
   const all = token === undefined ? metadata : new Map([...metadata, ['authorization', `Bearer ${token}`]]);
   const pairs = encodeMetadata(all);
   return pairs.flatMap((name, i) => (i % 2 === 0 ? [new ConstantField(name, pairs[i + 1] ?? '')] : []));
@@ -37,7 +38,6 @@ function fieldsOf({ token, metadata = EMPTY_METADATA }: ClientOptions): Constant
 export class GrpcClient extends Host implements GrpcClientApi, CallOwner, ClientHost {
   readonly host = this;
   readonly authority: ConstantField;
-  readonly fields: readonly ConstantField[];
   readonly secure: boolean;
   readonly gzipFromBytes: number;
   readonly keepaliveMs: number;
@@ -46,6 +46,8 @@ export class GrpcClient extends Host implements GrpcClientApi, CallOwner, Client
   readonly #options: ClientOptions;
   readonly #address: string;
 
+  #token: string | undefined;
+  #fields: readonly ConstantField[];
   #connection: ClientConnection | undefined = undefined;
   /** Draining connections, which accept no new calls but still have open ones. */
   readonly #old = new Set<ClientConnection>();
@@ -63,11 +65,27 @@ export class GrpcClient extends Host implements GrpcClientApi, CallOwner, Client
     this.#network = options.network;
     this.#address = `${options.host.includes(':') ? `[${options.host}]` : options.host}:${options.port}`;
     this.authority = new ConstantField(':authority', this.#address);
-    this.fields = fieldsOf(options);
+    this.#token = currentToken(options.token);
+    this.#fields = fieldsOf(this.#token, options.metadata);
     this.secure = options.tls !== undefined;
     this.gzipFromBytes = options.gzipFromBytes ?? Number.POSITIVE_INFINITY;
     this.keepaliveMs = options.keepaliveMs ?? 10_000;
     this.keepaliveTimeoutMs = options.keepaliveTimeoutMs ?? 3000;
+  }
+
+  get fields(): readonly ConstantField[] {
+    const { token: source, metadata } = this.#options;
+    if (typeof source !== 'function') return this.#fields;
+    try {
+      const token = source();
+      if (token !== this.#token && token !== '') {
+        this.#fields = fieldsOf(token, metadata);
+        this.#token = token;
+      }
+    } catch {
+      // The token's file may be in the middle of its replacement. The server decides whether the last one is still valid.
+    }
+    return this.#fields;
   }
 
   get state(): ClientState {

@@ -7,4 +7,5 @@ export { MethodTable } from './method-table.ts';
 export { PushedStream } from './pushed-stream.ts';
 export { GrpcServer } from './server.ts';
 export * from './status.ts';
+export * from './token.ts';
 export type * from './types.ts';

@@ -10,6 +10,7 @@ import type { Logger } from '@tessera/base';
 import type { Clock, Network, Socket, Tasks, TlsOptions } from '@tessera/env';
 import type { MessageType, Method } from '@tessera/proto';
 import type { GrpcError, Metadata, Status } from './status.ts';
+import type { Token } from './token.ts';
 
 /** The part of a {@link MessageType} that encodes a message. */
 export type Encoder<I> = Pick<MessageType<unknown, I>, 'write'>;
@@ -250,7 +251,7 @@ export interface ClientOptions {
   /** Metadata that is sent with every call, in addition to the call's own. */
   readonly metadata?: Metadata | undefined;
   /** A token that is sent with every call as `authorization: Bearer`. */
-  readonly token?: string | undefined;
+  readonly token?: Token | undefined;
   /** Compress requests of this size or more. Absent: never. */
   readonly gzipFromBytes?: number;
 }

@@ -9,7 +9,7 @@ import { createApplicationEnv, holdProcess } from '@tessera/env/application';
 import { warnProgram } from '@tessera/env/node';
 import { Database } from './database.ts';
 import { type Location, parseLocation, profileLocation } from './location.ts';
-import { ANY, checkOptions, DURATION, FUNCTION, given, NAME, type Rules, SIGNAL } from './options.ts';
+import { ANY, checkOptions, DURATION, FUNCTION, given, NAME, type Rules, rule, SIGNAL } from './options.ts';
 import { AutoScope } from './scope.ts';
 import { sweep } from './sweeper.ts';
 
@@ -41,8 +41,8 @@ export interface OpenOptions {
   readonly profile?: string | undefined;
   /** Enables TLS for the connections to a cluster. */
   readonly tls?: ConnectOptions['tls'] | undefined;
-  /** The authentication token for a cluster. */
-  readonly token?: string | undefined;
+  /** The authentication token for a cluster, or a fast function that returns the current one. */
+  readonly token?: string | (() => string) | undefined;
   /** Keys of the store's configuration file for an embedded database, such as `storage.block-cache.capacity`. */
   readonly storeConfig?: Readonly<Record<string, unknown>> | undefined;
   /**
@@ -69,7 +69,10 @@ const OPEN: Rules<OpenOptions> = {
   exclusive: (value) => (typeof value === 'boolean' ? undefined : 'true or false'),
   profile: NAME,
   tls: ANY,
-  token: NAME,
+  token: rule(
+    (value) => typeof value === 'function' || (typeof value === 'string' && value !== ''),
+    'a string that is not empty, or a function',
+  ),
   storeConfig: ANY,
   console: ANY,
   onError: FUNCTION,

@@ -1,7 +1,7 @@
 /** The client of the JSON APIs that PD's client port and the status ports of stores serve. It does not retry. */
 import { fromUtf8 } from '@tessera/base';
 import type { Network } from '@tessera/env';
-import type { Credentials } from '@tessera/grpc';
+import { type Credentials, tokenHeaders } from '@tessera/grpc';
 
 export interface HttpOptions extends Pick<Credentials, 'tls' | 'token'> {
   readonly timeoutMs: number;
@@ -27,7 +27,7 @@ export async function requestHttp(
   const response = await network.request(origin + path, {
     method,
     timeoutMs,
-    headers: token === undefined ? {} : { authorization: `Bearer ${token}` },
+    headers: tokenHeaders(token),
     ...(tls && { tls }),
     ...(body !== undefined && { body: JSON.stringify(body) }),
   });

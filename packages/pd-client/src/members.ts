@@ -7,11 +7,18 @@
  * - A channel is closed when its address is neither a member nor a configured endpoint.
  */
 import { must } from '@tessera/base';
+import type { Timer } from '@tessera/env';
 import { GrpcClient, GrpcError, Status } from '@tessera/grpc';
 import * as pdpb from '@tessera/proto/pdpb';
 import { type Endpoint, parseEndpoint } from './endpoint.ts';
 import { PdError } from './errors.ts';
 import { DEFAULT_ATTEMPT_TIMEOUT_MS, type PdClientOptions, type PdEnv } from './options.ts';
+
+/**
+ * The interval at which the list of members is updated even though the leader has not changed. Otherwise a client would
+ * know only removed members when it next needs to find a leader. client-go uses 30 s for etcd and a minute for PD.
+ */
+const MEMBERS_REFRESH_MS = 30_000;
 
 export class Members {
   readonly #env: PdEnv;
@@ -24,6 +31,7 @@ export class Members {
   #refreshing: Promise<void> | undefined;
   /** The number of leader discoveries, in total and by outcome. */
   readonly searches = { try_connect: 0, success: 0, no_need: 0, failure: 0 };
+  #timer: Timer | undefined;
   #closed = false;
 
   constructor(env: PdEnv, options: PdClientOptions) {
@@ -72,6 +80,7 @@ export class Members {
 
   close(): void {
     this.#closed = true;
+    this.#timer?.cancel();
     this.#leader = undefined;
     for (const channel of this.#channels.values()) channel.close();
     this.#channels.clear();
@@ -155,11 +164,21 @@ export class Members {
     if (this.#leader?.address !== leader.address) this.#env.log.info?.('PD leader', { address: leader.address });
     this.#leader = leader;
     this.#known = [...known.values()];
+    // A PD in the same process has no other members.
+    if (this.#timer === undefined && this.#options.directTso === undefined) this.#refreshLater();
     for (const [address, channel] of this.#channels) {
       if (known.has(address)) continue;
       channel.close();
       this.#channels.delete(address);
     }
+  }
+
+  #refreshLater(): void {
+    this.#timer = this.#env.clock.setTimer(MEMBERS_REFRESH_MS, () => {
+      this.#refreshLater();
+      // The next call that needs PD reports the failure.
+      this.refresh().catch(() => undefined);
+    });
   }
 
   #channel(endpoint: Endpoint): GrpcClient {

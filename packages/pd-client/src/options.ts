@@ -1,5 +1,6 @@
 /** Options of the PD client and of individual calls. */
 import type { Env, TlsOptions } from '@tessera/env';
+import type { Token } from '@tessera/grpc';
 
 /** The ports this package needs. */
 export type PdEnv = Pick<Env, 'clock' | 'random' | 'network' | 'tasks' | 'log'>;
@@ -12,7 +13,7 @@ export interface PdClientOptions {
   readonly endpoints: readonly string[];
   readonly tls?: TlsOptions | undefined;
   /** The authentication token, for a cluster with `security.users` enabled. */
-  readonly token?: string | undefined;
+  readonly token?: Token | undefined;
   /** The timeout of a call, including all its retries. The default is 10 s. */
   readonly timeoutMs?: number | undefined;
   /** The timeout of one attempt, after which the client rediscovers the leader. The default is 3 s. */

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '@tessera/base';
+import { sleep } from '@tessera/env';
 import { createMemoryEnv, type MemoryEnv } from '@tessera/env/memory';
 import { GrpcError, Status } from '@tessera/grpc';
 import * as pdpb from '@tessera/proto/pdpb';
@@ -90,6 +91,19 @@ test('pd client: a change of leader is followed within a call', async () => {
   pd.leader = 0;
   assert.ok((await until(env, client.allocId())) > 0);
   assert.equal(client.leaderAddress, '127.0.0.1:2379');
+  await stop(pd, client);
+});
+
+test('pd client: an idle client learns of new members before the old ones disappear', async () => {
+  const env = createMemoryEnv();
+  const pd = await TestPd.start(env, { members: 2 });
+  const added = pd.members.pop() ?? assert.fail();
+  const client = await PdClient.connect(env, { endpoints: pd.endpoints });
+  pd.members.push(added);
+  await until(env, sleep(env.clock, 31_000));
+  await pd.members.shift()?.stop();
+  assert.ok((await until(env, client.allocId())) > 0);
+  assert.equal(client.leaderAddress, '127.0.0.1:2380');
   await stop(pd, client);
 });
 

@@ -5,7 +5,7 @@
 import { describeError, fromUtf8 } from '@tessera/base';
 import type { SourceState } from '@tessera/dashboard/api';
 import type { Env, HttpClientRequest } from '@tessera/env';
-import { type Credentials, GrpcClient } from '@tessera/grpc';
+import { type Credentials, GrpcClient, tokenHeaders } from '@tessera/grpc';
 import type { WaitForEntry } from '@tessera/proto/deadlock';
 import { Tikv } from '@tessera/proto/tikvpb';
 import type { StoreInfo, Stores } from '../cluster/stores.ts';
@@ -46,7 +46,7 @@ export class StoreReach {
   ): Promise<StatusResponse> {
     if (meta.statusAddress === '') return { state: 'unreachable', why: 'the store has no status port' };
     const { tls, token } = this.credentials;
-    const headers = token === undefined ? {} : { headers: { authorization: `Bearer ${token}` } };
+    const headers = { headers: tokenHeaders(token) };
     const url = `${tls === undefined ? 'http' : 'https'}://${meta.statusAddress}${path}`;
     try {
       const { status, body } = await this.env.network.request(url, {

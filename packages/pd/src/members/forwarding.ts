@@ -21,6 +21,7 @@ import {
   type ServerCall,
   Status,
   type StreamReceiver,
+  tokenHeaders,
   type UnaryHandler,
 } from '@tessera/grpc';
 import type { MessageType, Method } from '@tessera/proto';
@@ -105,7 +106,7 @@ export class Forwarding {
     const { clusterToken } = this.#options.trust;
     return {
       ...others,
-      ...(clusterToken === undefined ? {} : { authorization: `Bearer ${clusterToken}` }),
+      ...tokenHeaders(clusterToken),
       ...onBehalfOf(user),
     };
   }

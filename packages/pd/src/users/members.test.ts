@@ -71,7 +71,12 @@ test('users: every member authenticates the same users and forwards the identity
     assert.equal(await failure(client(i, root).unary(KV.Range, { key })), Status.OK);
     const safePoint = { key: utf8('/tidb/store/gcworker/saved_safe_point') };
     assert.equal(await failure(client(i, reader).unary(KV.Range, safePoint)), Status.OK, 'client-go reads it');
-    assert.equal(await failure(client(i, reader).unary(Cluster.MemberList, {})), Status.PERMISSION_DENIED);
+    assert.equal(await failure(client(i, reader).unary(Cluster.MemberList, {})), Status.OK, 'client-go polls it');
+    assert.equal(await failure(client(i, reader).unary(Cluster.MemberRemove, {})), Status.PERMISSION_DENIED);
+    const mapping = { key: utf8('/client/url-mapping/store-1') };
+    assert.equal(await failure(client(i, reader).unary(KV.Range, mapping)), Status.OK, 'client-java reads it');
+    const beyond = { ...mapping, rangeEnd: utf8('\0') };
+    assert.equal(await failure(client(i, reader).unary(KV.Range, beyond)), Status.PERMISSION_DENIED);
     const forwarded = { metadata: new Map([['pd-forwarded-host', leader?.clientUrls[0] ?? '']]) };
     const header = { clusterId };
     assert.equal(await failure(client(i, reader).unary(pdpb.PD.GetMinTS, { header }, forwarded)), Status.OK);

@@ -3,6 +3,7 @@
  * check callers without the leader.
  */
 import type { Access, GrpcGate, HttpGate } from '@tessera/access';
+import type { ClusterTokens } from '@tessera/access/cluster';
 import type { Env } from '@tessera/env';
 import type { PdConfig } from '../config/items.ts';
 import type { MvccKv } from '../state/mvcc-kv.ts';
@@ -18,12 +19,12 @@ export class Users {
   static async open(
     { clock, random, log }: Env,
     config: PdConfig,
-    clusterToken: string | undefined,
+    clusterTokens: ClusterTokens | undefined,
   ): Promise<Users | undefined> {
     if (!config['security.users']) return undefined;
     const { Access, GrpcGate, HttpGate, PD_ROUTES, PD_RULES } = await import('@tessera/access');
     const clusterNames = config['security.cluster-cn'];
-    const access = new Access({ clock, random, log, clusterToken, clusterNames });
+    const access = new Access({ clock, random, log, clusterTokens, clusterNames });
     return new Users(access, new GrpcGate(access, PD_RULES), new HttpGate(access, PD_ROUTES));
   }
 

@@ -3,7 +3,7 @@
  * connection to PD, which stores the users.
  */
 
-import { readClusterToken } from '@tessera/access/cluster';
+import { ClusterTokens } from '@tessera/access/cluster';
 import { ServerTls, TLS_REFRESH_MS } from '@tessera/access/tls';
 import type { Credentials } from '@tessera/grpc';
 import type { PdClient } from '@tessera/pd-client';
@@ -31,29 +31,34 @@ export async function openTrust(
   background: BackgroundMetrics,
   knownClusterId: bigint | undefined,
 ): Promise<Trust> {
-  const { env, config } = options;
-  const certificates = await openTls(options, parts);
-  const token = await readClusterToken(env.disk, config['security.cluster-token-path']);
-  const credentials = { tls: certificates?.clientOptions, token };
+  const { certificates, clusterTokens } = await openCredentialFiles(options, parts);
+  const credentials = { tls: certificates?.clientOptions, token: clusterTokens?.current };
   const { pd, isPdDown } =
     given === undefined
       ? await connectPd(options, credentials, background.pdCall.bind(background), knownClusterId)
       : { pd: given, isPdDown: false };
   if (given === undefined) parts.defer(async () => pd.close());
-  const users = await Users.open({ ...options, pd, credentials });
+  const users = await Users.open({ ...options, pd, credentials, clusterTokens });
   parts.defer(async () => users?.close());
   return { certificates, credentials, pd, isPdDown, users };
 }
 
-async function openTls({ env, config, log }: BootOptions, parts: AsyncDisposableStack): Promise<ServerTls | undefined> {
+/** Reads the certificates and the cluster token, and reloads them until `parts` is disposed. */
+async function openCredentialFiles(
+  { env, config, log }: BootOptions,
+  parts: AsyncDisposableStack,
+): Promise<{ certificates: ServerTls | undefined; clusterTokens: ClusterTokens | undefined }> {
   const { 'security.ca-path': ca, 'security.cert-path': cert, 'security.key-path': key } = config;
-  const tls = await ServerTls.open({ ...env, log }, { ca, cert, key }, config);
-  if (tls === undefined) return undefined;
-  const refresh = (): void => {
-    timer = env.clock.setTimer(TLS_REFRESH_MS, refresh);
-    void tls.refresh();
-  };
-  let timer = env.clock.setTimer(TLS_REFRESH_MS, refresh);
-  parts.defer(async () => timer.cancel());
-  return tls;
+  const certificates = await ServerTls.open({ ...env, log }, { ca, cert, key }, config);
+  const clusterTokens = await ClusterTokens.open({ ...env, log }, config['security.cluster-token-path']);
+  if (certificates !== undefined || clusterTokens !== undefined) {
+    const refresh = (): void => {
+      timer = env.clock.setTimer(TLS_REFRESH_MS, refresh);
+      void certificates?.refresh();
+      void clusterTokens?.refresh();
+    };
+    let timer = env.clock.setTimer(TLS_REFRESH_MS, refresh);
+    parts.defer(async () => timer.cancel());
+  }
+  return { certificates, clusterTokens };
 }

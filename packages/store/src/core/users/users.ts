@@ -3,6 +3,7 @@
  * stops working soon. While PD is unreachable, the last list remains in effect.
  */
 import type { Access, GrpcGate, HttpGate } from '@tessera/access';
+import type { ClusterTokens } from '@tessera/access/cluster';
 import { describeError, type Logger, reportUnexpected } from '@tessera/base';
 import type { Clock, Env, Timer } from '@tessera/env';
 import type { Credentials } from '@tessera/grpc';
@@ -22,6 +23,7 @@ interface UsersOptions {
   readonly log: Logger;
   readonly pd: PdClient;
   readonly credentials: Credentials;
+  readonly clusterTokens: ClusterTokens | undefined;
   readonly signal: AbortSignal;
 }
 
@@ -39,7 +41,15 @@ export class Users {
   #closed = false;
 
   /** Resolves once the user list has been fetched, or with undefined if `security.users` is off. */
-  static async open({ env, config, log, pd, credentials, signal }: UsersOptions): Promise<Users | undefined> {
+  static async open({
+    env,
+    config,
+    log,
+    pd,
+    credentials,
+    clusterTokens,
+    signal,
+  }: UsersOptions): Promise<Users | undefined> {
     if (!config['security.users']) return undefined;
     const { Access, GrpcGate, HttpGate, STORE_ROUTES, storeRules } = await import('@tessera/access');
     const { StoreCalls, TxnScreen } = await import('./txn-screen.ts');
@@ -48,7 +58,7 @@ export class Users {
       // If PD does not respond, the current list decides.
       await users.#fetch({ timeoutMs: LOOK_MS }).catch((error: unknown) => reportUnexpected(log, error, PdError));
     };
-    const access = new Access({ ...env, log, clusterToken: credentials.token, clusterNames, refreshUsers });
+    const access = new Access({ ...env, log, clusterTokens, clusterNames, refreshUsers });
     const stores = new StoreCalls({ env, log, pd, credentials });
     const screen = new TxnScreen(stores, pd, env.clock);
     const grpc = new GrpcGate(access, storeRules(config['storage.api-version'] === 1), screen);
