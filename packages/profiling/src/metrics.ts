@@ -106,6 +106,11 @@ export class GrowingHistogram {
     one.observe(0, value);
   }
 
+  /** Drops the series whose labels `isWanted` rejects. */
+  retain(isWanted: (labels: string) => boolean): void {
+    for (const labels of this.#families.keys()) if (!isWanted(labels)) this.#families.delete(labels);
+  }
+
   text(): string {
     const [first = new HistogramFamily(this.#name, this.#help, this.#bounds), ...others] = this.#families.values();
     return first.text() + others.map((one) => one.text().replace(/^#.*\n/gm, '')).join('');

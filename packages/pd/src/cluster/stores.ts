@@ -1,6 +1,6 @@
 /**
- * The stores of the cluster: their durable metadata and their heartbeat state. The latter is only in memory, so after a
- * PD restart a store is Disconnected until it reports.
+ * The stores of the cluster: their durable metadata and their heartbeat state. The latter is only in memory, so a new
+ * leader schedules nothing on a store until it reports.
  */
 import { PROCESS_LABEL } from '@tessera/base';
 import type { Clock } from '@tessera/env';
@@ -51,6 +51,8 @@ export class Stores {
   readonly #clock: Clock;
   readonly #rules: () => StoreRules;
   readonly #stores = new Map<number, StoreInfo>();
+  /** The IDs of the stores that had registered before this member became the leader. */
+  readonly #inherited: ReadonlySet<number>;
   readonly settings: StoreSettings;
   /** Called when a heartbeat changes a store's state to Up. */
   onUp: () => void = () => undefined;
@@ -62,6 +64,7 @@ export class Stores {
     this.#rules = rules;
     this.settings = new StoreSettings(storage, keys, () => rules().storeLimits, temporary);
     for (const { value } of storage.list(keys.storePrefix)) this.#remember(metapb.Store.decode(value));
+    this.#inherited = new Set(this.#stores.keys());
   }
 
   #remember(meta: metapb.Store): void {
@@ -133,6 +136,15 @@ export class Stores {
     if (store.meta.state === metapb.StoreState.Offline) return 'Offline';
     if (this.#clock.monotonicMs() - store.seenMs > this.#rules().maxStoreDownTimeMs) return 'Down';
     return this.mayLive(store) && store.lastHeartbeatMs !== 0 ? 'Up' : 'Disconnected';
+  }
+
+  /**
+   * The state that operators and metrics see. A new leader has not heard from any store yet, which is no reason to
+   * report a problem before a store has really missed its heartbeats.
+   */
+  reportedState(store: StoreInfo): StoreStateName {
+    const state = this.stateName(store);
+    return state === 'Disconnected' && this.#inherited.has(store.meta.id) && this.mayLive(store) ? 'Up' : state;
   }
 
   /**

@@ -102,7 +102,7 @@ function releaseOf({ meta, stats }: StoreInfo): string {
 function storeRow(pd: PdContext, store: StoreInfo): StoreRow {
   const { meta, stats } = store;
   const seconds = (stats?.interval?.endTimestamp ?? 0) - (stats?.interval?.startTimestamp ?? 0);
-  const seen = pd.cluster.stores.view(store);
+  const seen = { ...pd.cluster.stores.view(store), state: pd.cluster.stores.reportedState(store) };
   // The last rates of a store that has stopped sending heartbeats are stale.
   const isSilent = seen.state === 'Disconnected' || seen.state === 'Down';
   const rate = (amount = 0): number => (isSilent || seconds <= 0 ? 0 : amount / seconds);
@@ -164,7 +164,7 @@ function moving(pd: PdContext, { steps }: Operator): string {
   const target = steps.find((step) => step.kind === 'add-learner')?.storeId;
   const store = target === undefined ? undefined : pd.cluster.stores.get(target);
   if (store === undefined) return 'being moved';
-  const state = pd.cluster.stores.stateName(store);
+  const state = pd.cluster.stores.reportedState(store);
   return state === 'Up' ? `being moved to store ${target}` : `waiting for store ${target}, which is ${state}`;
 }
 

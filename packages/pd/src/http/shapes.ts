@@ -123,7 +123,7 @@ export function storeJson(pd: PdContext, store: StoreInfo, view: View): Json {
       }),
       ...(store.lastHeartbeatMs === 0 ? {} : { last_heartbeat: nanoseconds(store.lastHeartbeatMs) }),
       node_state_name: NODE_STATES[meta.nodeState],
-      state_name: pd.cluster.stores.stateName(store),
+      state_name: pd.cluster.stores.reportedState(store),
     },
     status: statusJson(pd, store, view),
   };

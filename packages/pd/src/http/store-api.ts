@@ -37,7 +37,7 @@ function registerStores(router: Router, pd: PdContext): void {
   router.on('GET', `${V1}/stores`, ({ query }) => {
     needCluster(pd);
     const wanted = query.getAll('state').flatMap((text) => text.split(','));
-    if (wanted.length === 0) return list(stores.all().filter((store) => stores.stateName(store) !== 'Tombstone'));
+    if (wanted.length === 0) return list(stores.all().filter((store) => stores.reportedState(store) !== 'Tombstone'));
     const states = wanted.map((text) => {
       if (!/^[012]$/.test(text)) throw new HttpError(400, `unknown StoreState: ${text}`);
       return Number(text);
@@ -49,7 +49,7 @@ function registerStores(router: Router, pd: PdContext): void {
     const wanted = (query.get('state') ?? '').toLowerCase();
     if (!STATES.some((state) => state.toLowerCase() === wanted))
       throw new HttpError(400, `unknown StoreState: ${wanted}`);
-    return list(stores.all().filter((store) => stores.stateName(store).toLowerCase() === wanted));
+    return list(stores.all().filter((store) => stores.reportedState(store).toLowerCase() === wanted));
   });
   const find = (request: RouteRequest): StoreInfo => findStore(pd, request);
   router.on('GET', `${V1}/store/{id}`, (request) => storeJson(pd, find(request), pd.scheduling.view()));

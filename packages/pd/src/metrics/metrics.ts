@@ -189,7 +189,9 @@ export class Metrics {
     if (pd === undefined) {
       for (const gauge of [this.#clusterStatus, this.#tso, this.#safePoint]) gauge.reset();
       this.#cluster.reset();
+      this.schedule.reset();
     } else this.#renderLeader(pd);
+    await this.#retainStores(new Set(pd?.cluster.stores.views().map(({ id }) => String(id))));
     this.#dbSize.set(log.state.kv.sizeBytes);
     this.#etcdState.set({ type: 'appliedIndex' }, log.appliedIndex);
     this.#etcdState.set({ type: 'committedIndex' }, log.raft.committed);
@@ -197,6 +199,19 @@ export class Metrics {
     this.#etcdState.set({ type: 'journalRecovering' }, log.raft.hasAmnesia ? 1 : 0);
     const replication = pd === undefined ? '' : replicationMetrics(pd.replication);
     return `${await this.#registry.metrics()}\n${this.times.text()}${replication}`;
+  }
+
+  /** Drops the series of removed stores. A follower does not track stores, so it drops those of all stores. */
+  async #retainStores(ids: ReadonlySet<string>): Promise<void> {
+    this.times.retainStores(ids);
+    for (const { name } of this.#registry.getMetricsAsArray()) {
+      const metric = this.#registry.getSingleMetric(name);
+      if (!(metric instanceof Counter || metric instanceof Gauge)) continue;
+      for (const { labels } of (await metric.get()).values) {
+        const store = String(labels['store']);
+        if (/^\d+$/.test(store) && !ids.has(store)) metric.remove(labels);
+      }
+    }
   }
 
   #renderLeader(pd: MeasuredParts): void {
@@ -216,7 +231,7 @@ export class Metrics {
     let capacity = 0;
     let used = 0;
     for (const store of stores.all()) {
-      const name = stores.stateName(store);
+      const name = stores.reportedState(store);
       counts.set(name, (counts.get(name) ?? 0) + 1);
       if (name === 'Tombstone' || store.stats === undefined) continue;
       capacity += store.stats.capacity;

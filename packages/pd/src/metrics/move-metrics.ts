@@ -102,8 +102,12 @@ export class MoveMetrics {
     this.#limits.inc({ type, name });
   }
 
+  reset(): void {
+    for (const metric of [this.#scattered, this.#influence, this.#tolerance, this.#slow]) metric.reset();
+  }
+
   refresh({ scheduling, cluster }: { readonly scheduling: Coordinator; readonly cluster: Cluster }): void {
-    for (const metric of [this.#scattered, this.#influence, this.#slow]) metric.reset();
+    this.reset();
     const { peers, leaders } = scheduling.scatterer.given;
     for (const [store, count] of peers) this.#scattered.inc({ store, is_leader: 'false', engine: 'tikv' }, count);
     for (const [store, count] of leaders) this.#scattered.inc({ store, is_leader: 'true', engine: 'tikv' }, count);

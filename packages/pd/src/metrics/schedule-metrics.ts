@@ -25,6 +25,7 @@ export interface ScheduledParts {
 
 export class ScheduleMetrics {
   readonly #registry: Registry;
+  readonly #gauges: Gauge[] = [];
   readonly #operators: Counter;
   readonly #operatorSeconds: Histogram;
   readonly #stepSeconds: Histogram;
@@ -132,7 +133,15 @@ export class ScheduleMetrics {
   }
 
   #gauge(name: string, help: string, labelNames: string[]): Gauge {
-    return new Gauge({ name, help, labelNames, registers: [this.#registry] });
+    const gauge = new Gauge({ name, help, labelNames, registers: [this.#registry] });
+    this.#gauges.push(gauge);
+    return gauge;
+  }
+
+  /** Clears the gauges, which a former leader would otherwise report with their last values. */
+  reset(): void {
+    for (const gauge of this.#gauges) gauge.reset();
+    this.#moves.reset();
   }
 
   #durations(name: string, help: string): Histogram {

@@ -62,6 +62,13 @@ export class TimedMetrics {
     this.#tso.observe(0, durationMs / 1000);
   }
 
+  /** Drops the series of all stores other than these. */
+  retainStores(ids: ReadonlySet<string>): void {
+    for (const histogram of [this.#heartbeats, this.#buckets]) {
+      histogram.retain((labels) => ids.has(/store="(\d+)"/.exec(labels)?.[1] ?? ''));
+    }
+  }
+
   heartbeat(storeId: number, durationMs: number): void {
     this.#heartbeats.observe(`address="",store="${storeId}"`, durationMs / 1000);
   }
