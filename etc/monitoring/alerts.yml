@@ -116,3 +116,11 @@ groups:
         expr: increase(tikv_critical_error_total[5m]) > 0
         labels: { severity: critical }
         annotations: { summary: "{{ $labels.instance }} is shutting down after a critical error." }
+      - alert: CertificateExpiring
+        expr: tessera_certificate_renewal_timestamp_seconds < time()
+        labels: { severity: warning }
+        annotations: { summary: "The {{ $labels.type }} certificate of {{ $labels.instance }} is due for renewal." }
+      - alert: CertificateExpired
+        expr: last_over_time(tessera_certificate_expiry_timestamp_seconds[1h]) < time()
+        labels: { severity: critical }
+        annotations: { summary: "The {{ $labels.type }} certificate of {{ $labels.instance }} has expired." }

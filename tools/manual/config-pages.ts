@@ -1,5 +1,12 @@
 /** Generates the configuration reference from the same key definitions that the servers use to parse config files. */
-import type { ConfigItem, ConfigItems, ConfigTable } from '@tessera/base/config';
+import {
+  type ConfigItem,
+  type ConfigItems,
+  type ConfigTable,
+  type IgnoredKeyGroup,
+  ignoredKeysOf,
+  type ServerKind,
+} from '@tessera/base/config';
 import { CONFIG as PD } from '@tessera/pd';
 import { CONFIG as STORE } from '@tessera/store';
 import { code, table } from './markdown.ts';
@@ -14,7 +21,12 @@ function valuesOf({ kind, oneOf, min, max }: ConfigItem<unknown>, shown: (value:
   return from === undefined ? kind : `${kind}, minimum ${from}`;
 }
 
-function configPage<Items extends ConfigItems>(title: string, intro: string, config: ConfigTable<Items>): string {
+function configPage<Items extends ConfigItems>(
+  title: string,
+  intro: string,
+  config: ConfigTable<Items>,
+  server: ServerKind,
+): string {
   const sections = new Map<string, string[][]>();
   for (const key of config.keys) {
     const item = config.item(key);
@@ -32,12 +44,31 @@ function configPage<Items extends ConfigItems>(title: string, intro: string, con
   }
   const head = ['Key', 'Default', 'Values', 'Online', 'Description'];
   const parts = [...sections].map(([name, rows]) => `## ${name || 'Top-level keys'}\n\n${table(head, rows)}\n`);
-  const inert = config.keys.filter((key) => config.item(key).inert === true).map(code);
-  const end =
-    inert.length === 0
-      ? ''
-      : `\n## Ignored keys\n\nThese keys have no effect. They are accepted so that config files written for TiKV's PD can be loaded:\n\n${inert.map((key) => `- ${key}\n`).join('')}`;
-  return `# ${title}\n\n${intro}\n\n${parts.join('\n')}${end}`;
+  return `# ${title}\n\n${intro}\n\n${parts.join('\n')}\n${ignoredSection(server)}`;
+}
+
+const KINDS: Readonly<Record<Exclude<IgnoredKeyGroup['kind'], 'promise'>, string>> = {
+  'always-safe': 'Safety switches',
+  absent: 'Absent features',
+  tuning: 'Tuning keys',
+};
+
+function ignoredSection(server: ServerKind): string {
+  const groups = [...Map.groupBy(ignoredKeysOf(server), ([, group]) => group)].map(([{ kind, reason }, entries]) => ({
+    kind,
+    reason,
+    keys: entries.map(([key]) => code(key)).join(', '),
+  }));
+  const promises = groups.filter(({ kind }) => kind === 'promise').map(({ keys, reason }) => [keys, reason]);
+  return [
+    '## Ignored keys',
+    'These keys have no effect. They are [accepted](../operations/configuration.md#settings-without-effect) so that existing files can be loaded.',
+    '### Settings that are not enforced',
+    table(['Keys', 'Reason'], promises),
+    ...groups.flatMap(({ kind, reason, keys }) => (kind === 'promise' ? [] : [`### ${KINDS[kind]}`, reason, keys])),
+  ]
+    .join('\n\n')
+    .concat('\n');
 }
 
 const ONLINE =
@@ -49,11 +80,13 @@ export function configPages(): Readonly<Record<string, string>> {
       'Store configuration reference',
       `Set these keys in the TOML file that you pass to \`tessera store --config FILE\`. Other TiKV keys are accepted but have no\neffect; \`--config-check\` lists them.\n${ONLINE}`,
       STORE,
+      'store',
     ),
     'pd-config.md': configPage(
       'Placement driver (PD) configuration reference',
       `Set these keys in the TOML file that you pass to \`tessera pd --config FILE\`.\n${ONLINE}`,
       PD,
+      'pd',
     ),
   };
 }

@@ -13,6 +13,7 @@ export * from './logger.ts';
 export * from './nearest.ts';
 export { PieceMemory } from './pieces.ts';
 export * from './prng.ts';
+export { redactingLogger } from './redacting-log.ts';
 export * from './request-json.ts';
 export * from './search.ts';
 export * from './text-file.ts';

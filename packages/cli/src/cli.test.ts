@@ -133,7 +133,10 @@ test('cli: --config-check names file and line, and lists the keys without effect
     assert.equal(await check('store', '[raftstore]\nmessages-per-tick = 1\n'), 0);
     assert.equal(out, 'config check successful\nwithout effect here: 1 key\n  raftstore.messages-per-tick\n');
     assert.equal(await check('pd', 'lease = 9\n[label-property]\na = 1\n'), 0);
-    assert.equal(out, 'config check successful\nwithout effect here: 2 keys\n  label-property.a\n  lease\n');
+    assert.match(
+      out,
+      /^config check successful\nWARNING: label-property.a is not enforced.*\nwithout effect here: 1 key\n {2}lease\n$/,
+    );
   } finally {
     rmSync(directory, { recursive: true });
   }

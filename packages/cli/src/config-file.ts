@@ -1,5 +1,8 @@
 /** Reads the config file of a command, and prints the result of `--config-check`. */
-import { decodePemFile, decodeTextFile } from '@tessera/base';
+import { type CertificateExpiry, expiriesOf, type Notices } from '@tessera/access/notices';
+import { decodePemFile, decodeTextFile, describeError, isoTime } from '@tessera/base';
+import { inspectTls } from '@tessera/env/node';
+import { UsageError } from './failure.ts';
 import { readInput } from './input.ts';
 import { print } from './terminal.ts';
 
@@ -11,28 +14,43 @@ export function readConfigFile(path: string | undefined): string {
   return path === undefined ? '' : decodeTextFile(readInput('config file', path, CONFIG_BYTES_MAX), path);
 }
 
-const PEM_KEYS = ['security.ca-path', 'security.cacert-path', 'security.cert-path', 'security.key-path'];
-
-/** Throws a usage error that names the key of an unreadable certificate. `config` belongs to a store or to PD. */
-export function checkCertificates(config: object): void {
+/**
+ * Returns the expiry of the certificates. Throws a usage error if a file is unreadable or the key does not belong to the
+ * certificate. `config` belongs to a store or to PD.
+ */
+export function checkCertificates(config: object): CertificateExpiry[] {
   const values = config as Readonly<Record<string, unknown>>;
-  for (const key of PEM_KEYS) {
-    const path = values[key];
-    if (typeof path !== 'string' || path === '') continue;
-    decodePemFile(
-      readInput(`file of ${key},`, path),
-      path,
-      key === 'security.key-path' ? 'PRIVATE KEY' : 'CERTIFICATE',
-    );
+  if (values['security.cert-path'] === '') return [];
+  const read = (key: string, kind: 'CERTIFICATE' | 'PRIVATE KEY'): Uint8Array => {
+    const path = String(values[key]);
+    return decodePemFile(readInput(`file of ${key},`, path), path, kind);
+  };
+  const material = {
+    ca: read('security.ca-path' in values ? 'security.ca-path' : 'security.cacert-path', 'CERTIFICATE'),
+    cert: read('security.cert-path', 'CERTIFICATE'),
+    key: read('security.key-path', 'PRIVATE KEY'),
+  };
+  try {
+    return expiriesOf(inspectTls(material));
+  } catch (error) {
+    const files = `${values['security.cert-path']} with the key ${values['security.key-path']}`;
+    throw new UsageError(`cannot use the certificate ${files}: ${describeError(error)}`);
   }
 }
 
 /** Prints the result of `--config-check`, including the keys that the file sets but that have no effect. */
-export function printConfigCheck(ignored: readonly string[]): void {
+export function printConfigCheck(ignored: readonly string[], { expiries, unkept }: Notices): void {
   print('config check successful');
-  if (ignored.length === 0) return;
-  print(`without effect here: ${ignored.length} ${ignored.length === 1 ? 'key' : 'keys'}`);
-  for (const key of ignored.toSorted()) print(`  ${key}`);
+  for (const { key, reason } of unkept) print(`WARNING: ${key} is not enforced. ${reason}`);
+  for (const { type, expiresMs, renewMs } of expiries) {
+    const subject = type === 'ca' ? 'the CA certificate' : 'the certificate';
+    const verb = Date.now() >= expiresMs ? 'expired' : 'expires';
+    print(`${Date.now() >= renewMs ? 'WARNING: ' : ''}${subject} ${verb} at ${isoTime(expiresMs)}`);
+  }
+  const others = ignored.filter((path) => !unkept.some(({ key }) => key === path));
+  if (others.length === 0) return;
+  print(`without effect here: ${others.length} ${others.length === 1 ? 'key' : 'keys'}`);
+  for (const key of others.toSorted()) print(`  ${key}`);
 }
 
 /** Returns the entries whose value is not undefined. */

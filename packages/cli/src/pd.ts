@@ -1,5 +1,5 @@
 /** `tessera pd`: runs one PD member in this process. It accepts the flags and config file of TiKV's PD. */
-import { createPd, inertKeys, type PdConfig, parsePdConfig, samplePdConfig } from '@tessera/pd';
+import { createPd, ignoredKeys, type PdConfig, parsePdConfig, samplePdConfig, unkeptPromisesOf } from '@tessera/pd';
 import { Command } from 'commander';
 import { checkCertificates, given, printConfigCheck, readConfigFile } from './config-file.ts';
 import { runBackupSchedule } from './run-backup-schedule.ts';
@@ -57,7 +57,7 @@ export function pdCommand(): Command {
     .action(runPd);
 }
 
-function pdConfig(flags: PdFlags, onIgnored: (key: string) => void): PdConfig {
+function pdConfig(flags: PdFlags): PdConfig {
   const changes = given({
     name: flags.name,
     'data-dir': flags.dataDir,
@@ -75,19 +75,16 @@ function pdConfig(flags: PdFlags, onIgnored: (key: string) => void): PdConfig {
     'security.cert-path': flags.cert,
     'security.key-path': flags.key,
   });
-  return parsePdConfig(readConfigFile(flags.config), changes, { file: flags.config, onIgnored });
+  return parsePdConfig(readConfigFile(flags.config), changes, { file: flags.config });
 }
 
 async function runPd(flags: PdFlags): Promise<void> {
   if (flags.printSampleConfig === true) return print(samplePdConfig());
-  const ignored: string[] = [];
-  const config = pdConfig(flags, (key) => ignored.push(key));
-  checkCertificates(config);
-  if (flags.configCheck === true) return printConfigCheck([...ignored, ...inertKeys(config)]);
-  const log = { level: config['log.level'], format: config['log.format'], file: config['log.file.filename'] };
-  await serve('pd', log, async (env, signal) => {
-    if (ignored.length > 0)
-      env.log.warn?.('ignoring TiKV PD config keys that have no effect in Tessera', { keys: ignored.join(', ') });
+  const config = pdConfig(flags);
+  const expiries = checkCertificates(config);
+  if (flags.configCheck === true)
+    return printConfigCheck(ignoredKeys(config), { expiries, unkept: unkeptPromisesOf(config) });
+  await serve('pd', config, async (env, signal) => {
     const pd = await createPd(env, config, { signal, runBackupSchedule });
     print(`ready: pd ${pd.clientUrl}, cluster ${pd.clusterId}`);
     return pd;

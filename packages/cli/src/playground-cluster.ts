@@ -1,5 +1,5 @@
 /** Starts the servers of a playground: first PD, then the stores, each in a child process. */
-import { writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Client, connect } from '@tessera/client';
 import { sleep } from '@tessera/env';
@@ -105,12 +105,13 @@ function startStore({ flags, dataDir, isNamed, signal }: Playground, pd: string,
       flags.logLevel,
     ];
     if (flags.logFile !== undefined) args.push('--log-file', `${flags.logFile}.store-${index + 1}`);
-    if (flags.enableTtl === true || flags.apiVersion === '2') {
-      const config = join(directory, 'store.toml');
-      // API V2 always has TTL enabled.
-      writeFileSync(config, `[storage]\napi-version = ${flags.apiVersion}\nenable-ttl = true\n`);
-      args.push('--config', config);
-    }
+    // The store saves online changes in this file, so it is replaced only if the flags have changed.
+    const config = join(directory, `store-${index + 1}.toml`);
+    // API V2 always has TTL enabled.
+    const hasTtl = flags.enableTtl === true || flags.apiVersion === '2';
+    const storage = `[storage]\napi-version = ${flags.apiVersion}\nenable-ttl = ${hasTtl}\n`;
+    if (!existsSync(config) || !readFileSync(config, 'utf8').includes(storage)) writeFileSync(config, storage);
+    args.push('--config', config);
     return await StoreProcess.start(args, signal);
   });
 }

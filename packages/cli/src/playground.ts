@@ -66,7 +66,8 @@ async function runPlayground(given: PlaygroundFlags, command: Command): Promise<
   const { startCluster, logLevelOf } = await import('./playground-cluster.ts');
   const flags = { ...given, logLevel: logLevelOf(given.logLevel) };
   const dataDir = named ?? mkdtempSync(join(tmpdir(), 'tessera-playground-'));
-  const log = { level: flags.logLevel, format: 'text', file: flags.logFile ?? '' };
+  const { defaultPdConfig } = await import('@tessera/pd');
+  const log = defaultPdConfig({ 'log.level': flags.logLevel, 'log.file.filename': flags.logFile ?? '' });
   const isNamed = (option: string): boolean => command.getOptionValueSource(option) !== 'default';
   try {
     const start = (env: Env, signal: AbortSignal): Promise<Server> =>

@@ -1,37 +1,16 @@
 /** Runs a server until Ctrl-C or SIGTERM: creates the logger, starts the server and shuts it down gracefully. */
+import type { Logger } from '@tessera/base';
 import { VERSION } from '@tessera/base/version';
 import type { Env } from '@tessera/env';
-import { createNodeEnv, createNodeLogger, type LogLevel, type NodeLogger } from '@tessera/env/node';
-import type { StoreConfig } from '@tessera/store';
-import { endAtOnce, STOP_MESSAGE, stopSignal } from './signals.ts';
-
-export interface LogSettings {
-  readonly level: string;
-  readonly format: string;
-  /** The log file. An empty string selects stderr. */
-  readonly file: string;
-}
+import { createNodeEnv } from '@tessera/env/node';
+import { type LogConfig, ServerLog } from './server-log.ts';
+import { endAtOnce, onReopenSignal, STOP_MESSAGE, stopSignal } from './signals.ts';
 
 export interface Server {
   /** Resolves with the fatal error if the server stops on its own. */
   readonly stopped?: Promise<Error | undefined>;
   evictLeaders?(): Promise<void>;
   close(): Promise<void>;
-}
-
-/** Creates a logger. TiKV's and PD's level and format names are mapped to the smaller set that we support. */
-export function createLogger({ level, format, file }: LogSettings): NodeLogger {
-  return createNodeLogger({
-    level: (level === 'fatal' ? 'error' : level) as LogLevel,
-    format: format === 'json' ? 'json' : 'text',
-    ...(file === '' ? {} : { destination: file }),
-  });
-}
-
-/** Returns the `createStore` option that writes the slow log to a separate file, if one is configured. */
-export function slowLogOf(config: StoreConfig): { readonly slowLog?: NodeLogger } {
-  const file = config['slow-log-file'];
-  return file === '' ? {} : { slowLog: createLogger({ level: 'info', format: config['log.format'], file }) };
 }
 
 /** TiKV's `server.graceful-shutdown-timeout`. */
@@ -43,12 +22,15 @@ const STOP_LIMIT_MS = 20_000;
  */
 export async function serve(
   name: string,
-  settings: LogSettings,
-  start: (env: Env, signal: AbortSignal) => Promise<Server>,
+  config: LogConfig,
+  start: (env: Env, signal: AbortSignal, logs: ServerLog) => Promise<Server>,
   stopLimitMs = STOP_LIMIT_MS,
 ): Promise<void> {
   const stop = Promise.race([stopSignal(), stopMessage()]);
-  const log = createLogger(settings);
+  const logs = await ServerLog.open(config);
+  const log = logs.own;
+  // A server that logs to a terminal still ends with that terminal.
+  if (logs.hasFiles || !process.stderr.isTTY) onReopenSignal(() => logs.reopen());
   endWithParent();
   log.info?.(`welcome to Tessera`, { component: name, version: VERSION, pid: process.pid });
   const stopping = new AbortController();
@@ -59,7 +41,7 @@ export async function serve(
   });
   let server: Server;
   try {
-    server = await start(createNodeEnv({ log, profiles: true }), stopping.signal);
+    server = await start(createNodeEnv({ log: logs.root, profiles: true }), stopping.signal, logs);
   } catch (error) {
     if (!stopping.signal.aborted) throw error;
     log.info?.('stopped while starting', { component: name });
@@ -93,11 +75,11 @@ function endWithParent(): void {
 }
 
 class StopLimit implements Disposable {
-  readonly #log: NodeLogger;
+  readonly #log: Logger;
   readonly #limitMs: number;
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(log: NodeLogger, limitMs: number) {
+  constructor(log: Logger, limitMs: number) {
     this.#log = log;
     this.#limitMs = limitMs;
   }

@@ -30,3 +30,8 @@ export function stopSignal(): Promise<NodeJS.Signals> {
     for (const signal of STOP_SIGNALS) process.on(signal, onSignal);
   });
 }
+
+/** Calls `reopen` on SIGHUP, which logrotate sends after it has renamed a log file. Windows has no such signal. */
+export function onReopenSignal(reopen: () => void): void {
+  if (!IS_WINDOWS) process.on('SIGHUP', reopen);
+}

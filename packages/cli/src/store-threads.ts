@@ -12,9 +12,11 @@ import { Worker } from 'node:worker_threads';
 import { PROCESS_LABEL, TesseraError } from '@tessera/base';
 import type { StoreConfig } from '@tessera/store';
 import { UsageError } from './failure.ts';
+import type { ServerLog } from './server-log.ts';
 
 export type FromStoreThread =
   | { readonly kind: 'ready'; readonly id: number; readonly address: string; readonly statusAddress: string }
+  | { readonly kind: 'log'; readonly path: string; readonly line: string }
   | { readonly kind: 'stopped' }
   | { readonly kind: 'failed'; readonly text: string };
 
@@ -95,10 +97,11 @@ export class StoreThreads {
   }
 
   /** Resolves when all stores are ready. If one fails to start, stops the other stores and rejects with its error. */
-  static async start(config: StoreConfig, count: number, signal: AbortSignal): Promise<StoreThreads> {
+  static async start(config: StoreConfig, count: number, signal: AbortSignal, logs: ServerLog): Promise<StoreThreads> {
     const threads = Array.from(
       { length: count },
-      (_, i) => new StoreThread({ config: threadConfig(config, i, count), stores: count, processMetrics: i === 0 }),
+      (_, i) =>
+        new StoreThread({ config: threadConfig(config, i, count), stores: count, processMetrics: i === 0 }, logs),
     );
     const stop = (): void => threads.forEach((thread) => void thread.stop());
     signal.addEventListener('abort', stop, { once: true });
@@ -123,7 +126,7 @@ class StoreThread {
   readonly #worker: Worker;
   readonly #ended: Promise<void>;
 
-  constructor(workerData: StoreThreadData) {
+  constructor(workerData: StoreThreadData, logs: ServerLog) {
     const ready = Promise.withResolvers<Ready>();
     const fault = Promise.withResolvers<Error>();
     this.ready = ready.promise;
@@ -136,6 +139,7 @@ class StoreThread {
     };
     this.#worker.on('message', (message: FromStoreThread) => {
       if (message.kind === 'ready') ready.resolve(message);
+      else if (message.kind === 'log') logs.writerOf(message.path)?.write(message.line);
       else if (message.kind === 'failed') failed(new TesseraError('CLI:StoreEnded', message.text));
     });
     this.#worker.once('error', failed);

@@ -15,7 +15,8 @@ import { Command } from 'commander';
 import { checkCertificates, given, printConfigCheck, readConfigFile } from './config-file.ts';
 import { memoryLaunch, relaunch } from './memory-launch.ts';
 import { parseCount, parseEndpoints, parseLabels } from './options.ts';
-import { serve, slowLogOf } from './serve.ts';
+import { serve } from './serve.ts';
+import { slowLogOf } from './server-log.ts';
 import { StoreThreads, widenDiskPool } from './store-threads.ts';
 import { json, print } from './terminal.ts';
 
@@ -69,22 +70,26 @@ export function storeCommand(): Command {
     .action(runStore);
 }
 
+/** Returns the settings for which flags override the file. */
+function overridesOf(flags: StoreFlags): Readonly<Record<string, unknown>> {
+  return given({
+    'server.addr': flags.addr,
+    'server.advertise-addr': flags.advertiseAddr,
+    'server.status-addr': flags.statusAddr,
+    'server.advertise-status-addr': flags.advertiseStatusAddr,
+    'storage.data-dir': flags.dataDir,
+    'pd.endpoints': flags.pd,
+    'server.labels': flags.labels,
+    'log.level': flags.logLevel,
+    'log.file.filename': flags.logFile,
+  });
+}
+
 function storeConfig(flags: StoreFlags): StoreConfig {
-  return parseStoreConfig(
-    readConfigFile(flags.config),
-    given({
-      'server.addr': flags.addr,
-      'server.advertise-addr': flags.advertiseAddr,
-      'server.status-addr': flags.statusAddr,
-      'server.advertise-status-addr': flags.advertiseStatusAddr,
-      'storage.data-dir': flags.dataDir,
-      'pd.endpoints': flags.pd,
-      'server.labels': flags.labels,
-      'log.level': flags.logLevel,
-      'log.file.filename': flags.logFile,
-    }),
-    { file: flags.config, memoryBytes: nodeMemory(1).totalBytes },
-  );
+  return parseStoreConfig(readConfigFile(flags.config), overridesOf(flags), {
+    file: flags.config,
+    memoryBytes: nodeMemory(1).totalBytes,
+  });
 }
 
 /** Caps `rocksdb.max-open-files` at half the descriptor limit. The rest is for sockets and files being written. */
@@ -104,8 +109,9 @@ function withinDescriptors(config: StoreConfig, log: Logger): StoreConfig {
 async function runStore(flags: StoreFlags): Promise<void> {
   if (flags.printSampleConfig === true) return print(sampleStoreConfig());
   const wanted = storeConfig(flags);
-  checkCertificates(wanted);
-  if (flags.configCheck === true) return printConfigCheck(wanted.ignoredKeys);
+  const expiries = checkCertificates(wanted);
+  if (flags.configCheck === true)
+    return printConfigCheck(wanted.ignoredKeys, { expiries, unkept: wanted.unkeptPromises });
   if (flags.configInfo === true) return print(json(wanted));
   if (flags.replace === true && flags.threads > 1) {
     throw new ConfigError(
@@ -114,14 +120,13 @@ async function runStore(flags: StoreFlags): Promise<void> {
   }
   relaunch(memoryLaunch(memoryLimit(wanted, nodeMemory(1).totalBytes)));
   if (flags.threads > 1) widenDiskPool(flags.threads);
-  const log = { level: wanted['log.level'], format: wanted['log.format'], file: wanted['log.file.filename'] };
   await serve(
     'store',
-    log,
-    async (env, signal) => {
+    wanted,
+    async (env, signal, logs) => {
       const config = withinDescriptors(wanted, env.log);
       if (flags.threads > 1) {
-        const threads = await StoreThreads.start(config, flags.threads, signal);
+        const threads = await StoreThreads.start(config, flags.threads, signal, logs);
         for (const { id, address, statusAddress } of threads.stores) {
           print(`ready: store ${id} ${address}, status ${statusAddress}`);
         }
@@ -132,7 +137,8 @@ async function runStore(flags: StoreFlags): Promise<void> {
         replace: flags.replace === true,
         cpuSeconds: threadCpuSeconds,
         ...given({ configPath: flags.config }),
-        ...slowLogOf(config),
+        overriddenKeys: Object.keys(overridesOf(flags)),
+        ...slowLogOf(config, logs.writerOf),
       });
       print(`ready: store ${store.id} ${store.address}, status ${store.statusAddress}`);
       return store;

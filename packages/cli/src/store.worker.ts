@@ -3,7 +3,7 @@ import { parentPort, workerData } from 'node:worker_threads';
 import { createNodeEnv, threadCpuSeconds } from '@tessera/env/node';
 import { createStore } from '@tessera/store';
 import { failureOf } from './failure.ts';
-import { createLogger, slowLogOf } from './serve.ts';
+import { createLogger, type LineWriter, slowLogOf } from './server-log.ts';
 import type { FromStoreThread, StoreThreadData } from './store-threads.ts';
 
 if (parentPort === null) throw new Error('store.worker.ts must run in a worker thread');
@@ -17,17 +17,15 @@ parent.once('message', () => {
   stopping.abort();
   stop.resolve(undefined);
 });
-const log = createLogger({
-  level: config['log.level'],
-  format: config['log.format'],
-  file: config['log.file.filename'],
-});
+const writerOf = (path: string): LineWriter | undefined =>
+  path === '' ? undefined : { write: (line) => post({ kind: 'log', path, line }) };
+const log = createLogger(config, writerOf(config['log.file.filename']));
 try {
   const store = await createStore(createNodeEnv({ log, loops: stores, profiles: true }), config, {
     signal: stopping.signal,
     processMetrics,
     cpuSeconds: threadCpuSeconds,
-    ...slowLogOf(config),
+    ...slowLogOf(config, writerOf),
   });
   post({ kind: 'ready', id: store.id, address: store.address, statusAddress: store.statusAddress });
   const fault = await Promise.race([stop.promise, store.stopped]);

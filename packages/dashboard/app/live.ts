@@ -74,6 +74,6 @@ export function useLive<T>(path: string | undefined, everyMs = 5000): Live<T> {
   return state;
 }
 
-export async function change(path: string, body: unknown): Promise<void> {
-  await ask(path, { method: 'POST', headers: { [CHANGE_HEADER]: '1' }, body: JSON.stringify(body) });
+export async function change(path: string, body: unknown): Promise<unknown> {
+  return await ask(path, { method: 'POST', headers: { [CHANGE_HEADER]: '1' }, body: JSON.stringify(body) });
 }

@@ -87,9 +87,9 @@ function Row({ setting, path }: { readonly setting: Setting; readonly path: stri
   const save = async (event: Event): Promise<void> => {
     event.preventDefault();
     try {
-      await change(path, { [key]: text });
+      const { warnings } = (await change(path, { [key]: text })) as { warnings?: readonly string[] };
       setSaved(text);
-      setSaid('Saved.');
+      setSaid(warnings === undefined ? 'Saved.' : `Changed, with warnings: ${warnings.join('; ')}.`);
     } catch (error) {
       setSaid(messageOf(error));
     }

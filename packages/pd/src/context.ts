@@ -19,6 +19,7 @@ import type { Tso } from './cluster/tso.ts';
 import type { Settings } from './config/settings.ts';
 import type { CallLimits } from './limits/call-limits.ts';
 import type { Group } from './members/group.ts';
+import type { MemberNotices } from './members/member-notices.ts';
 import type { Membership } from './members/membership.ts';
 import type { Metrics } from './metrics/metrics.ts';
 import type { AffinityGroups } from './placement/affinity-groups.ts';
@@ -47,6 +48,7 @@ export interface MemberContext {
   readonly clock: Clock;
   readonly random: Random;
   readonly watches: WatchHub;
+  readonly notices: MemberNotices;
   readonly metrics: Metrics;
   readonly profiles: ProfilePages;
   /** The data sources of the `diagnosticspb` service. */

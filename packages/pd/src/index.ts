@@ -7,9 +7,11 @@ export {
   ConfigError,
   checkPdConfig,
   defaultPdConfig,
+  ignoredKeys,
   inertKeys,
   parsePdConfig,
   samplePdConfig,
+  unkeptPromisesOf,
 } from './config/config.ts';
 export { CONFIG_KEYS, type ConfigKey, type PdConfig } from './config/items.ts';
 export type { PdObserver } from './observer.ts';

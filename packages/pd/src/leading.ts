@@ -33,6 +33,7 @@ import { createHttpApi } from './http/api.ts';
 import { CallLimits } from './limits/call-limits.ts';
 import type { Forwarding } from './members/forwarding.ts';
 import type { Group } from './members/group.ts';
+import type { MemberNotices } from './members/member-notices.ts';
 import { Membership } from './members/membership.ts';
 import type { Metrics } from './metrics/metrics.ts';
 import type { PdObserver } from './observer.ts';
@@ -77,6 +78,7 @@ export interface MemberParts extends Trust {
   readonly group: Group;
   readonly regions: RegionCache;
   readonly forwarding: Forwarding;
+  readonly notices: MemberNotices;
   readonly metrics: Metrics;
   readonly watches: WatchHub;
   readonly profiles: ProfilePages;
@@ -185,6 +187,7 @@ function build(
     clusterId,
     memberId: group.log.memberId,
     group,
+    notices: parts.notices,
     regions,
     clock,
     random,

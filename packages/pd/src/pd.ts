@@ -3,7 +3,8 @@
  * driver while it is the leader (see leading.ts). The startup order is: directory lock, journal, port, leader election,
  * services. No request is served before the cluster has an ID.
  */
-import { describeError, must } from '@tessera/base';
+import { describeError, must, redactingLogger } from '@tessera/base';
+import { warnOfUnapplied } from '@tessera/base/config';
 import { type Env, endsWithin, makeDurableDirectory, orAborted, withDescriptorRetries } from '@tessera/env';
 import { type MethodEntry, Status } from '@tessera/grpc';
 import { openProfiling, type ProfilePages } from '@tessera/profiling';
@@ -12,7 +13,7 @@ import type { RunBackupSchedule } from './backups/scheduler.ts';
 import { readClusterId } from './cluster/identity.ts';
 import { RegionCache } from './cluster/region-cache.ts';
 import { Lifetime } from './common/lifetime.ts';
-import { checkPdConfig, inertKeys, splitUrls } from './config/config.ts';
+import { checkPdConfig, ignoredKeys, splitUrls, unkeptPromisesOf } from './config/config.ts';
 import type { PdConfig } from './config/items.ts';
 import type { MemberContext } from './context.ts';
 import { openEncryptedFiles } from './encrypted-files.ts';
@@ -21,6 +22,7 @@ import { diagnosticsOf, type MemberParts } from './leading.ts';
 import { Forwarding } from './members/forwarding.ts';
 import { Group } from './members/group.ts';
 import { MemberChannels } from './members/member-channels.ts';
+import { MemberNotices, NOTICES_POLL_MS } from './members/member-notices.ts';
 import { RegionSync } from './members/region-sync.ts';
 import { duplicateError } from './members/rejections.ts';
 import { openReplica } from './members/replica.ts';
@@ -87,7 +89,8 @@ const STATE_FILE_MS = 5000;
  * the journal is corrupt, and NetworkError if a port is in use.
  */
 export async function createPd(env: Env, config: PdConfig, options: PdOptions = {}): Promise<Pd> {
-  return await withDescriptorRetries(env, (ports) => openPd(ports, config, options));
+  const log = config['security.redact-info-log'] ? redactingLogger(env.log) : env.log;
+  return await withDescriptorRetries({ ...env, log }, (ports) => openPd(ports, config, options));
 }
 
 async function openPd(env: Env, config: PdConfig, options: PdOptions): Promise<Pd> {
@@ -99,7 +102,7 @@ async function openPd(env: Env, config: PdConfig, options: PdOptions): Promise<P
   const lock = await env.disk.lock(directory);
   components.defer(() => lock.release());
   const log = env.log.child({ component: 'pd' });
-  for (const key of inertKeys(config)) log.warn?.('config key has no effect yet', { key });
+  warnOfUnapplied(log, ignoredKeys(config), unkeptPromisesOf(config));
   const metrics = new Metrics();
   const lifetime = new Lifetime(env.clock);
   components.defer(() => lifetime.end());
@@ -108,7 +111,9 @@ async function openPd(env: Env, config: PdConfig, options: PdOptions): Promise<P
   const channels = new MemberChannels(env, trust);
   components.defer(() => channels.close());
   const encryptedDisk = await openEncryptedFiles(env, config, directory, components);
+  const notices = new MemberNotices(config, trust.tls);
   const replica = await openReplica({
+    notices,
     ...trust,
     journalDisk: encryptedDisk,
     env,
@@ -148,6 +153,7 @@ async function openPd(env: Env, config: PdConfig, options: PdOptions): Promise<P
   components.defer(() => port.close());
   components.defer(() => port.server.drain(DRAIN_MS));
   const group = new Group(durable, withClientUrls(replica.self, config, port.url), replica.peerUrl);
+  if (!isEmbedded) lifetime.every(NOTICES_POLL_MS, () => notices.poll(group, channels));
   const watches = new WatchHub(durable.state.kv);
   durable.onApplied(() => watches.pump());
   const nowMs = () => env.clock.monotonicMs();
@@ -159,6 +165,7 @@ async function openPd(env: Env, config: PdConfig, options: PdOptions): Promise<P
     group,
     regions,
     forwarding,
+    notices,
     metrics,
     watches,
     profiles,
@@ -291,6 +298,7 @@ function memberContext(parts: MemberParts, clusterId: bigint, lifetime: Lifetime
     watches,
     metrics,
     profiles,
+    notices: parts.notices,
     gate: parts.users?.http,
     diagnostics: diagnosticsOf(parts),
     startedMs,

@@ -2,7 +2,9 @@
  * Assembles a store. All dependencies are injected as ports and configuration, so that `main`, tests and the simulator
  * build it in the same way. Components start in TiKV's order and stop in reverse order.
  */
-import { describeError, must } from '@tessera/base';
+import { certificateMetrics, encodeNotices, expiriesOf } from '@tessera/access/notices';
+import { describeError, must, redactingLogger } from '@tessera/base';
+import { warnOfUnapplied } from '@tessera/base/config';
 import { type Env, withDescriptorRetries } from '@tessera/env';
 import type { DirectStore } from '@tessera/grpc';
 import { openProfiling, type Profiling } from '@tessera/profiling';
@@ -111,6 +113,10 @@ export interface Store {
  */
 export async function createStore(env: Env, given: StoreConfig, options: StoreOptions = {}): Promise<Store> {
   checkStoreConfig(given);
+  if (given['security.redact-info-log']) {
+    env = { ...env, log: redactingLogger(env.log) };
+    options = { ...options, ...(options.slowLog && { slowLog: redactingLogger(options.slowLog) }) };
+  }
   const open = (chosen: StoreOptions): Promise<Store | undefined> =>
     withDescriptorRetries(env, (ports) => openStore(ports, given, chosen));
   return (await open(options)) ?? must(await open({ ...options, replace: false }), 'the store has started');
@@ -122,11 +128,7 @@ async function openStore(env: Env, given: StoreConfig, options: StoreOptions): P
   const { config, budget } = resolveMemoryBudget(env, given, log);
   await using parts = new AsyncDisposableStack();
   const bootOptions: BootOptions = { env, config, log, signal: options.signal ?? new AbortController().signal };
-  if (config.ignoredKeys.length > 0) {
-    log.warn?.('ignoring TiKV configuration keys that have no effect in Tessera', {
-      keys: config.ignoredKeys.join(', '),
-    });
-  }
+  warnOfUnapplied(log, config.ignoredKeys, config.unkeptPromises);
   const { diskHealth, dataDisk } = monitorDisk(env, config, log, options.embedded !== undefined);
   const { encryption, placeholder } = await takeDirectory({ ...env, disk: dataDisk }, config, log, parts);
   const background = new BackgroundMetrics();
@@ -136,7 +138,12 @@ async function openStore(env: Env, given: StoreConfig, options: StoreOptions): P
   const saved = options.pdClient === undefined ? await identForStartWithoutPd(bootOptions, facts) : undefined;
   const trust = await openTrust(bootOptions, options.pdClient, parts, background, saved?.clusterId);
   const { certificates, pd, isPdDown } = trust;
-  const online = new OnlineConfig(config, env.memory?.totalBytes);
+  const { configPath: path, overriddenKeys = [] } = options;
+  const online = new OnlineConfig(
+    config,
+    env.memory?.totalBytes,
+    path === undefined ? undefined : { disk: env.disk, path, overriddenKeys },
+  );
   const observers = new Observers();
   const stopTime = new StopTime(env.clock, () => online.current['server.graceful-shutdown-timeout']);
   const stopped = stopOf(observers);
@@ -331,6 +338,8 @@ function startReporting(
   const space = new DiskGuard({ ...storeContext, clock, disk: env.disk, machine, engine, store });
   const descriptorsMax = env.machine?.descriptorsMax?.();
   const loadParts = { clock, descriptorsMax, memory: env.memory, requests: service.context.metrics, space, isEmbedded };
+  const expiries = () => expiriesOf(storeContext.certificates?.validity);
+  background.more.push(() => certificateMetrics(expiries()));
   const heartbeat = new StoreHeartbeat({
     clock,
     log,
@@ -352,6 +361,7 @@ function startReporting(
     replication: new ReplicationModes(store, pd, log),
     amnesia: store.amnesia,
     diskHealth: store.diskHealth,
+    notices: () => encodeNotices({ expiries: expiries(), unkept: config.unkeptPromises }),
     isStopping: () => store.isStopping,
     confirmOnlyVoters: () =>
       // The next heartbeat tries again if PD is unreachable.
@@ -419,7 +429,6 @@ function startReporting(
   });
   const status = new StatusServer({
     clock,
-    disk: env.disk,
     metrics,
     diskHealth: store.diskHealth,
     profiles: profiling.pages,
@@ -428,9 +437,9 @@ function startReporting(
     busyKeys: service.busyKeys,
     resources: service.context.resources,
     config: online,
-    configPath: options.configPath,
     gate: storeContext.users?.http,
     allowedNames: storeContext.certificates?.allowedNames,
+    isRemoved: () => heartbeat.isRemoved,
     peerOf: (regionId) => store.replicas.get(regionId),
   });
   return { eviction: { clock, store, instruct }, heartbeat, space, status };

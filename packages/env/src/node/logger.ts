@@ -55,19 +55,19 @@ export function createNodeLogger(options: NodeLoggerOptions): NodeLogger {
 
 function openDestination(target: NodeLoggerOptions['destination']): DestinationStream {
   if (typeof target === 'object') return target;
-  // Synchronous: the last lines before a crash are the ones that matter, and lines are few.
-  const stream = target === undefined ? loadPino().destination({ dest: 2, sync: true }) : openLogFile(target);
-  // A failure to write the log, for example on a full disk, must not stop a store.
-  stream.on('error', () => {});
-  return stream;
+  return openLogDestination(target);
 }
 
-function openLogFile(path: string): ReturnType<ReturnType<typeof loadPino>['destination']> {
+/** Opens a file for appending, or standard error. Throws a DiskError. */
+export function openLogDestination(path: string | undefined): ReturnType<ReturnType<typeof loadPino>['destination']> {
   try {
-    makeDirectorySync(dirname(path));
-    return loadPino().destination({ dest: path, sync: true });
+    if (path !== undefined) makeDirectorySync(dirname(path));
+    // Synchronous: the last lines before a crash are the ones that matter, and lines are few.
+    const stream = loadPino().destination({ dest: path ?? 2, sync: true });
+    // A failure to write the log, for example on a full disk, must not stop a store.
+    return stream.on('error', () => {});
   } catch (error) {
-    throw new DiskError('open the log', path, errnoOf(error, 'EIO'), error);
+    throw new DiskError('open the log', path ?? 'standard error', errnoOf(error, 'EIO'), error);
   }
 }
 

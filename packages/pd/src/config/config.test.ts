@@ -1,6 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ConfigError, configJson, defaultPdConfig, inertKeys, parsePdConfig, samplePdConfig } from './config.ts';
+import { ignoredKeyGroup, ignoredKeysOf } from '@tessera/base/config';
+import {
+  CONFIG,
+  ConfigError,
+  configJson,
+  defaultPdConfig,
+  inertKeys,
+  parsePdConfig,
+  samplePdConfig,
+  unkeptPromisesOf,
+} from './config.ts';
 
 test('config: the sample is a valid config with the default values, garbage collection and exact name matching', () => {
   assert.deepEqual(parsePdConfig(samplePdConfig()), {
@@ -117,7 +127,11 @@ test('config: accepts empty strings, any case of log levels, aliases and ignored
     'schedule.schedulers-payload.balance-leader-scheduler.batch',
     'schedule.store-limit.1.add-peer',
   ]);
-  assert.deepEqual(inertKeys(config), ['security.redact-info-log']);
+  assert.equal(config['security.redact-info-log'], true);
+  assert.deepEqual(
+    unkeptPromisesOf(config).map(({ key }) => key),
+    ['schedule.store-limit.1.add-peer'],
+  );
   assert.throws(
     () => parsePdConfig('[security.encryption]\ndata-encryption-method = "rot13"'),
     /must be one of plaintext, .*got "rot13"/,
@@ -135,4 +149,25 @@ test('config: an error in a file is reported on one line with the file and line 
   assert.throws(() => parsePdConfig('\nclient-urls = "a"', {}, source), {
     message: /^pd\.toml:2: client-urls must be http/,
   });
+});
+
+test('config: exactly the keys without effect are classified as ignored', () => {
+  const isInert = (key: string): boolean => CONFIG.has(key) && CONFIG.item(key).inert === true;
+  assert.deepEqual(
+    CONFIG.keys.filter((key) => isInert(key) && ignoredKeyGroup('pd', key) === undefined),
+    ['log-file', 'log-level'],
+    'in a file, these are aliases of keys that apply',
+  );
+  assert.deepEqual(
+    [...ignoredKeysOf('pd').keys()].filter((key) => CONFIG.has(key) && !isInert(key)),
+    [],
+  );
+});
+
+test('config: a deprecated switch applies unless the file also has its current name', () => {
+  const makesUp = (keys: string): boolean => parsePdConfig(`[schedule]\n${keys}`)['schedule.enable-make-up-replica'];
+  assert.equal(makesUp('disable-make-up-replica = true'), false);
+  assert.equal(makesUp('disable-make-up-replica = false'), true);
+  assert.equal(makesUp('enable-make-up-replica = true\ndisable-make-up-replica = true'), true);
+  assert.equal(parsePdConfig('enable-redact-log = true')['security.redact-info-log'], true);
 });

@@ -1,9 +1,16 @@
 /** Parses, validates and renders the config. Invalid input causes a {@link ConfigError} that names the key. */
 import { nearestKey, parseDurationMs, TesseraError } from '@tessera/base';
-import { ConfigTable, readToml, TomlFault, type TomlTable } from '@tessera/base/config';
+import {
+  ConfigTable,
+  ignoredKeyGroup,
+  readToml,
+  TomlFault,
+  type TomlTable,
+  type UnkeptPromise,
+  unkeptPromises,
+} from '@tessera/base/config';
 import { masterKeyProblem } from '@tessera/encryption';
-import { CONFIG_KEYS, type ConfigKey, EXPLICIT_MAX_REPLICAS, ITEMS, type PdConfig } from './items.ts';
-import { isKnownPdKey } from './known-pd-keys.ts';
+import { CONFIG_KEYS, type ConfigKey, EXPLICIT_MAX_REPLICAS, IGNORED_SETTINGS, ITEMS, type PdConfig } from './items.ts';
 
 export class ConfigError extends TesseraError {
   override name = 'ConfigError';
@@ -60,18 +67,40 @@ export function parsePdConfig(
 }
 
 function configOf(document: TomlTable, changes: Partial<PdConfig>, onIgnored?: (key: string) => void): PdConfig {
-  const leaves = CONFIG.leaves(document).filter(([path]) => {
-    const ignored = !CONFIG.has(path) && isKnownPdKey(path);
-    if (ignored) onIgnored?.(path);
-    return !ignored;
-  });
+  const all = withCurrentSwitches(CONFIG.leaves(document));
+  const ignored = all.filter(([path]) => !CONFIG.has(path) && ignoredKeyGroup('pd', path) !== undefined);
+  for (const [path] of ignored) onIgnored?.(path);
+  const leaves = all.filter((leaf) => !ignored.includes(leaf));
   const values: Record<string, unknown> = { ...readValues(leaves), ...changes };
   // Values from the command line are still unparsed strings.
   for (const [key, value] of Object.entries(changes))
     if (typeof value === 'string') Object.assign(values, readValues([[key, value]]));
   // As in TiKV PD, an empty string means that the key is not set.
   for (const [key, value] of Object.entries(values)) if (value === '') delete values[key];
-  return checkPdConfig(defaultPdConfig(values as Partial<PdConfig>));
+  const config = defaultPdConfig(values as Partial<PdConfig>);
+  return checkPdConfig(ignored.length === 0 ? config : { ...config, [IGNORED_SETTINGS]: ignored });
+}
+
+/** The deprecated switches of TiKV PD, and the setting that each stands for when it is true. */
+const DEPRECATED_SWITCHES: ReadonlyMap<string, [key: ConfigKey, value: boolean]> = new Map([
+  ['enable-redact-log', ['security.redact-info-log', true]],
+  ['schedule.disable-location-replacement', ['schedule.enable-location-replacement', false]],
+  ['schedule.disable-make-up-replica', ['schedule.enable-make-up-replica', false]],
+  ['schedule.disable-remove-down-replica', ['schedule.enable-remove-down-replica', false]],
+  ['schedule.disable-remove-extra-replica', ['schedule.enable-remove-extra-replica', false]],
+  ['schedule.disable-replace-offline-replica', ['schedule.enable-replace-offline-replica', false]],
+]);
+
+/** Replaces the deprecated switches. Where a file has both names, the current one wins. */
+function withCurrentSwitches(leaves: readonly [string, unknown][]): [string, unknown][] {
+  const implied = leaves.flatMap(([path, value]): [string, unknown][] => {
+    const setting = DEPRECATED_SWITCHES.get(path);
+    return setting !== undefined && String(value) === 'true' ? [setting] : [];
+  });
+  // Release 0.3.0 accepted any value for them, including a table.
+  const isDeprecated = (path: string): boolean =>
+    [...DEPRECATED_SWITCHES.keys()].some((name) => `${path}.`.startsWith(`${name}.`));
+  return [...implied, ...leaves.filter(([path]) => !isDeprecated(path))];
 }
 
 /** Converts TOML or JSON values, keyed by path, to the units of {@link PdConfig}. Errors name the path. */
@@ -229,6 +258,17 @@ export function inertKeys(config: PdConfig): ConfigKey[] {
     const item = CONFIG.item(key);
     return item.inert === true && JSON.stringify(config[key]) !== JSON.stringify(item.default);
   });
+}
+
+/** Returns all keys that are set but have no effect. */
+export function ignoredKeys(config: PdConfig): string[] {
+  return [...(config[IGNORED_SETTINGS] ?? []).map(([key]) => key), ...inertKeys(config)];
+}
+
+/** Returns the ignored settings that promise security, privacy, durability or a bound on a resource. */
+export function unkeptPromisesOf(config: PdConfig): UnkeptPromise[] {
+  const inert = inertKeys(config).map((key) => [key, config[key]] as const);
+  return unkeptPromises('pd', [...(config[IGNORED_SETTINGS] ?? []), ...inert]);
 }
 
 function place(json: Record<string, unknown>, path: readonly string[], value: unknown): void {

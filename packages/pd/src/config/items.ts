@@ -3,7 +3,7 @@
  * unless a comment explains the difference.
  *
  * - `inert`: the key is accepted because config files of TiKV clusters contain it, but it has no effect. PD logs a
- *   warning at startup if its value is not the default.
+ *   warning at startup if its value is not the default. `ignored-keys.ts` in the base package classifies these keys.
  * - `online`: the key can be changed with POST /config, and the change is persisted in the cluster.
  */
 
@@ -110,9 +110,9 @@ export const ITEMS = {
   }),
   'log.disable-timestamp': flag(false, INERT),
   'log.file.filename': text('', { about: 'Path of the log file. If empty, PD logs to standard error.' }),
-  'log.file.max-size': integer(300, INERT),
-  'log.file.max-days': integer(0, INERT),
-  'log.file.max-backups': integer(0, INERT),
+  'log.file.max-size': integer(300, { about: 'Size in MiB at which the log file is rotated. 0 selects the default.' }),
+  'log.file.max-days': integer(0, { about: 'Delete rotated log files after this many days. 0 keeps them.' }),
+  'log.file.max-backups': integer(0, { about: 'Maximum number of rotated log files to keep. 0 keeps all of them.' }),
 
   'profiling.size-limit': size(64 * MIB, {
     about: 'Maximum disk space for continuous profiling in the data directory. 0 disables it. TiKV PD has no such key.',
@@ -151,7 +151,10 @@ export const ITEMS = {
     about: 'Certificate common names that identify PD members and stores, which then need no cluster token.',
   }),
   // In TiKV PD, "MARKER" wraps user data in markers, whereas true omits it.
-  'security.redact-info-log': flag(false, { spellings: { marker: 'true' }, ...INERT }),
+  'security.redact-info-log': flag(false, {
+    about: 'Replace user data, such as keys, with a question mark in the logs.',
+    spellings: { marker: 'true' },
+  }),
   'security.encryption.data-encryption-method': text('plaintext', {
     about: 'Cipher for encryption at rest of the journal and the region metadata.',
     oneOf: DATA_ENCRYPTION_METHODS,
@@ -460,5 +463,11 @@ export const CONFIG_KEYS = Object.keys(ITEMS) as readonly ConfigKey[];
 /** Marks a config whose `replication.max-replicas` was set in the file or online, even if to the default value. */
 export const EXPLICIT_MAX_REPLICAS: unique symbol = Symbol('explicit max-replicas');
 
+/** The keys in the file that are not in the table, and have no effect, with their values. Absent if there are none. */
+export const IGNORED_SETTINGS: unique symbol = Symbol('ignored settings');
+
 /** All settings by dotted path: durations in milliseconds, sizes in bytes. */
-export type PdConfig = ConfigOf<typeof ITEMS> & { readonly [EXPLICIT_MAX_REPLICAS]?: true };
+export type PdConfig = ConfigOf<typeof ITEMS> & {
+  readonly [EXPLICIT_MAX_REPLICAS]?: true;
+  readonly [IGNORED_SETTINGS]?: readonly (readonly [key: string, value: unknown])[];
+};

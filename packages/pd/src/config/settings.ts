@@ -122,7 +122,8 @@ function applyChanges(config: PdConfig, changes: Values): PdConfig {
   return checkPdConfig(withChanges(config, readValues(Object.entries(changes))));
 }
 
-function resolveKey(name: string): ConfigKey {
+/** Returns the full path of a key that may lack its section. Throws {@link ConfigError} if there is no such key. */
+export function resolveKey(name: string): ConfigKey {
   if (CONFIG.has(name)) return name;
   for (const section of SECTIONS) {
     const path = `${section}.${name}`;

@@ -1,5 +1,5 @@
 /** Describes the cluster's current problems and their remedies. Each problem is listed once, most severe first. */
-
+import { decodeNotices, type Notices } from '@tessera/access/notices';
 import { EMPTY_BYTES, fromUtf8 } from '@tessera/base';
 import { physicalMsOf } from '@tessera/codec';
 import type { Problem, StoreRow } from '@tessera/dashboard/api';
@@ -8,10 +8,10 @@ import { decodeLoadReport } from '@tessera/profiling/load-report';
 import { backupStatus } from '../backups/status.ts';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import { isVoter } from '../cluster/region-peers.ts';
+import type { Stores } from '../cluster/stores.ts';
 import type { PdContext } from '../context.ts';
 import { GC_OFF, isGcOff, uncollectedKeyspaces } from '../garbage/gc-status.ts';
 import { labelOf } from '../placement/rule.ts';
-import type { View } from '../schedule/view.ts';
 
 /** The result of one scan over all regions. */
 export interface Findings {
@@ -47,7 +47,7 @@ export function surveyRegions(pd: PdContext): Findings {
   const view = pd.scheduling.view(true);
   const found: Findings = { lost: 0, leaderless: 0, thin: 0, singleCopy: 0, hostQuorums: new Map() };
   for (const region of pd.cluster.regions.tree.all()) {
-    if (isLost(region, view)) found.lost++;
+    if (isLost(region, pd.cluster.stores)) found.lost++;
     else if (region.leader === undefined) found.leaderless++;
     if (region.meta.peers.filter(isVoter).length < view.maxReplicas) found.thin++;
     if (region.meta.peers.length === 1) found.singleCopy++;
@@ -57,10 +57,11 @@ export function surveyRegions(pd: PdContext): Findings {
   return found;
 }
 
-function isLost(region: RegionInfo, view: View): boolean {
+function isLost(region: RegionInfo, stores: Stores): boolean {
   const voters = region.meta.peers.filter(isVoter);
   const alive = voters.filter(({ storeId }) => {
-    const state = view.store(storeId)?.state;
+    const store = stores.get(storeId);
+    const state = store && stores.reportedState(store);
     return state === 'Up' || state === 'Offline';
   });
   return alive.length * 2 <= voters.length;
@@ -69,7 +70,7 @@ function isLost(region: RegionInfo, view: View): boolean {
 export function problemsOf(pd: PdContext, stores: readonly StoreRow[], found: Findings): Problem[] {
   if (!pd.cluster.bootstrapped) {
     const todo = `Start a store: tessera store --pd ${pd.group.self.clientUrls[0]?.replace(/^https?:\/\//, '')}`;
-    return [{ level: 'info', what: 'The cluster has no store yet.', todo }];
+    return [{ level: 'info', what: 'The cluster has no store yet.', todo }, ...noticeProblems(pd, stores)];
   }
   const problems = [...stores.flatMap((store) => storeProblems(pd, store)), ...regionProblems(pd, stores, found)];
   const { standstill } = pd.scheduling;
@@ -82,7 +83,12 @@ export function problemsOf(pd: PdContext, stores: readonly StoreRow[], found: Fi
       link: halted ? '#/settings?find=halt-scheduling' : '#/regions',
     });
   }
-  problems.push(...placementProblems(pd, found), ...memberProblems(pd), ...barrierProblems(pd));
+  problems.push(
+    ...placementProblems(pd, found),
+    ...memberProblems(pd),
+    ...barrierProblems(pd),
+    ...noticeProblems(pd, stores),
+  );
   const uncollected = uncollectedKeyspaces(pd);
   if (uncollected.length > 0) {
     const what = `Old MVCC versions accumulate in ${count(uncollected.length, 'keyspace')} with keyspace-level GC, such as “${uncollected[0]}”.`;
@@ -345,6 +351,46 @@ function memberProblems({ group, memberId }: PdContext): Problem[] {
     const todo = 'Restart it. Without a majority of its members, PD cannot allocate timestamps.';
     return [{ level: 'warn', what: `${subject} is unreachable.`, todo }];
   });
+}
+
+/** Reports expiring certificates and settings that are not enforced. Servers with the same notice share one problem. */
+function noticeProblems(pd: PdContext, stores: readonly StoreRow[]): Problem[] {
+  const servers: (readonly [name: string, notices: Notices | undefined])[] = [
+    ...pd.group.members.map(
+      ({ name, memberId }) =>
+        [`PD “${name}”`, memberId === pd.memberId ? pd.notices.own : pd.notices.of(memberId)] as const,
+    ),
+    ...stores
+      .filter(({ state }) => state !== 'Tombstone')
+      .map(({ id }) => [`store ${id}`, decodeNotices(pd.cluster.stores.get(id)?.stats?.opLatencies ?? [])] as const),
+  ];
+  const nowMs = pd.clock.wallMs();
+  const found = servers.flatMap(([name, { expiries = [], unkept = [] } = {}]) => [
+    ...expiries
+      .filter(({ renewMs }) => nowMs >= renewMs)
+      .map(({ type, expiresMs }) => ({
+        name,
+        level: nowMs >= expiresMs ? ('bad' as const) : ('warn' as const),
+        before: type === 'ca' ? 'The CA certificate of' : 'The TLS certificate of',
+        after:
+          nowMs >= expiresMs ? ` expired ${span(nowMs - expiresMs)} ago.` : ` expires in ${span(expiresMs - nowMs)}.`,
+        todo: `New connections fail once it has expired. ${type === 'ca' ? 'Rotate the CA' : 'Replace its files'}; no restart is needed.`,
+      })),
+    ...unkept.map(({ key, reason }) => ({
+      name,
+      level: 'warn' as const,
+      before: `The setting ${key} is not enforced on`,
+      after: '.',
+      todo: `${reason} Remove or correct the setting to clear this problem.`,
+    })),
+  ]);
+  return [...Map.groupBy(found, ({ before, after }) => before + after).values()].flatMap((same) =>
+    same.slice(0, 1).map(({ level, before, after, todo }) => ({
+      level,
+      what: `${before} ${same.map(({ name }) => name).join(', ')}${after}`,
+      todo,
+    })),
+  );
 }
 
 /** Reports GC barriers that have blocked garbage collection for a long time. */

@@ -16,15 +16,18 @@ export function registerSettingsPage(router: Router, pd: PdContext, reach: Store
   router.on('GET', `${API}/settings/stores`, () => ofStores(reach));
   router.on('POST', `${API}/settings/stores`, async (request) => {
     const body = JSON.stringify(changesOf(request));
+    const warnings: string[] = [];
     const answers = await Promise.all(
       reach.living().map(async (store) => {
         const answer = await reach.status(store, '/config', { method: 'POST', body });
+        const said = answer.state === 'ok' ? (answer.json as { warnings?: unknown } | undefined)?.warnings : undefined;
+        if (Array.isArray(said)) warnings.push(`store ${store.meta.id}: ${said.join('; ')}`);
         return answer.state === 'ok' ? [] : [`store ${store.meta.id}: ${answer.why}`];
       }),
     );
     const refusals = answers.flat();
     if (refusals.length > 0) throw new HttpError(502, `the change failed on some stores: ${refusals.join('; ')}`);
-    return 'changed';
+    return warnings.length === 0 ? 'changed' : { warnings: warnings.sort() };
   });
 }
 

@@ -1,4 +1,5 @@
 /** PD's HTTP API, on the same port as gRPC. */
+import { certificateMetrics } from '@tessera/access/notices';
 import type { Logger } from '@tessera/base';
 import type { HttpResponse } from '@tessera/env';
 import { createConsole, isForConsole } from '../console/console.ts';
@@ -37,7 +38,11 @@ import { registerUserApi } from './user-api.ts';
 /** Creates the routes that a follower serves itself. All other requests are forwarded to the leader. */
 export function createMemberApi(member: MemberContext): Router {
   const router = new Router(member.gate);
-  registerMetrics(router, () => member.metrics.render(member.group.log), member);
+  registerMetrics(
+    router,
+    async () => (await member.metrics.render(member.group.log)) + certificateMetrics(member.notices.own.expiries),
+    member,
+  );
   registerMemberApi(router, member);
   registerReadyApi(router, member);
   registerProfileApi(router, member);
@@ -58,7 +63,11 @@ export function createHttpApi(
   log: Logger,
 ): (request: UserRequest) => Promise<HttpResponse> {
   const router = new Router(pd.gate, pd.limits);
-  registerMetrics(router, () => pd.metrics.render(pd.group.log, pd), pd);
+  registerMetrics(
+    router,
+    async () => (await pd.metrics.render(pd.group.log, pd)) + certificateMetrics(pd.notices.own.expiries),
+    pd,
+  );
   registerMemberApi(router, pd);
   registerReadyApi(router, pd);
   registerMembershipApi(router, pd);

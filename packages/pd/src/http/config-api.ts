@@ -1,8 +1,10 @@
 /** HTTP routes for reading settings and changing them online. */
 
+import { ignoredKeyGroup } from '@tessera/base/config';
 import type { LimitType } from '../cluster/store-view.ts';
 import { formatVersion } from '../cluster/version.ts';
 import { CONFIG, configJson, defaultPdConfig } from '../config/config.ts';
+import { resolveKey } from '../config/settings.ts';
 import type { PdContext } from '../context.ts';
 import { HttpError, type RouteRequest, type Router } from '../port/router.ts';
 import { Body } from './body.ts';
@@ -26,7 +28,7 @@ export function registerConfigApi(router: Router, pd: PdContext): void {
     if (seconds === undefined) {
       if (Object.keys(values).length > 0) await settings.change(values);
       for (const { id, type, rate } of limitChanges) await pd.cluster.stores.settings.setLimits([id], [type], rate);
-      return 'The config is updated.';
+      return `The config is updated.${withoutEffect(Object.keys(values))}`;
     }
     for (const { id, type, rate } of limitChanges) values[`${type}-${id}`] = rate;
     await settings.changeFor(seconds, values);
@@ -63,6 +65,12 @@ export function registerConfigApi(router: Router, pd: PdContext): void {
   });
   router.on('GET', `${V1}/replication_mode/status`, () => pd.replication.json());
   router.on('GET', `${V1}/config/cluster-version`, () => formatVersion(pd.cluster.stores.clusterVersion()));
+}
+
+/** Such keys are saved and shown as in TiKV PD, so that its tools work. The response must not suggest that they apply. */
+function withoutEffect(names: readonly string[]): string {
+  const inert = names.map(resolveKey).filter((key) => CONFIG.item(key).inert === true);
+  return inert.map((key) => ` ${key} has no effect in Tessera. ${ignoredKeyGroup('pd', key)?.reason}`).join('');
 }
 
 /** Returns the duration of a temporary change in seconds, or undefined for a permanent change. */

@@ -14,7 +14,7 @@ export function registerOperationsApi(router: Router, pd: PdContext): void {
     const known = typeof level === 'string' ? level.toLowerCase().replace('warning', 'warn') : '';
     if (!LOG_LEVELS.includes(known)) throw new HttpError(400, `log level ${JSON.stringify(level)} is illegal`);
     pd.setLogLevel(known);
-    return 'The log level is updated.';
+    return 'The log level is updated. The change applies to this member until it stops.';
   });
   registerRestore(router, pd);
   registerLabelProperties(router, pd);

@@ -117,7 +117,12 @@ const ROWS: readonly Row[] = [
   { command: 'hot write', call: `GET ${V1}/hotspot/regions/write`, says: /"as_peer"/ },
   { command: 'hot store', call: `GET ${V1}/hotspot/stores`, says: /"bytes-write-rate"/ },
   { command: 'hot buckets', call: `GET ${V1}/hotspot/buckets`, says: '{}' },
-  { command: 'log warn', call: `POST ${V1}/admin/log`, body: 'warn', says: 'The log level is updated.' },
+  {
+    command: 'log warn',
+    call: `POST ${V1}/admin/log`,
+    body: 'warn',
+    says: /^The log level is updated\..* until it stops/,
+  },
   { command: 'log loud', call: `POST ${V1}/admin/log`, body: 'loud', status: 400 },
   { command: 'member', call: `GET ${V1}/members`, says: /"leader":\{/ },
   { command: 'member leader show', call: `GET ${V1}/leader`, says: /"client_urls"/ },

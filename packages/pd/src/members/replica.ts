@@ -21,6 +21,7 @@ import { checkClusterOptions, checkJoinedCluster, foundingOf } from './founding.
 import { JournalRepair } from './journal-repair.ts';
 import type { MemberChannels } from './member-channels.ts';
 import { MemberMarks } from './member-marks.ts';
+import type { MemberNotices } from './member-notices.ts';
 import { openPeerPort } from './peer-port.ts';
 import { registerPeerService } from './peer-service.ts';
 import { PeerTransport } from './peer-transport.ts';
@@ -40,6 +41,7 @@ export interface ReplicaOptions {
   readonly users: Users | undefined;
   readonly log: Logger;
   readonly channels: MemberChannels;
+  readonly notices: MemberNotices;
   readonly metrics: Metrics;
   readonly lifetime: Lifetime;
   readonly components: AsyncDisposableStack;
@@ -178,6 +180,7 @@ export async function openReplica(options: ReplicaOptions): Promise<Replica> {
     onAmnesia: () => repair.record(),
   });
   guard = restartGuard;
+  options.notices.serve(port.server);
   registerPeerService(port.server, durable, transport, guard);
   watchForRemoval(opened, channels, lifetime, onRemoved);
   lifetime.every(DISK_CHECK_MS, () => {

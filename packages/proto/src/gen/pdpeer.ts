@@ -537,6 +537,85 @@ export class MembersResponse {
   }
 }
 
+export interface NoticesRequestInit {
+}
+
+export class NoticesRequest {
+  static readonly typeName = 'pdpeer.NoticesRequest';
+
+  static merge(m: NoticesRequest, r: Reader): NoticesRequest {
+    while (r.position < r.limit) {
+      const tag = r.tag();
+      r.skip(tag);
+    }
+    return m;
+  }
+
+  static write(_m: NoticesRequestInit, _w: Writer): void {
+  }
+
+  static shapeOf(): FieldShape { return undefined; }
+
+  static read(r: Reader): NoticesRequest {
+    return NoticesRequest.merge(new NoticesRequest(), r);
+  }
+
+  static decode(bytes: Uint8Array): NoticesRequest {
+    return NoticesRequest.merge(new NoticesRequest(), new Reader(bytes));
+  }
+
+  static encode(m: NoticesRequestInit): Uint8Array {
+    return encodeWith(NoticesRequest.write, m);
+  }
+}
+
+export interface NoticesResponseInit {
+  readonly values?: readonly pdpb.RecordPairInit[] | undefined;
+}
+
+export class NoticesResponse {
+  static readonly typeName = 'pdpeer.NoticesResponse';
+  declare values: readonly pdpb.RecordPair[];
+
+  constructor() {
+    this.values = EMPTY_LIST;
+  }
+
+  static merge(m: NoticesResponse, r: Reader): NoticesResponse {
+    while (r.position < r.limit) {
+      const tag = r.tag();
+      switch (tag >>> 3) {
+        case 1: { if (tag !== 10) break; const outer = r.enter(); if (m.values === EMPTY_LIST) m.values = []; (m.values as pdpb.RecordPair[]).push(pdpb.RecordPair.merge(new pdpb.RecordPair(), r)); r.leave(outer); continue; }
+      }
+      r.skip(tag);
+    }
+    return m;
+  }
+
+  static write(m: NoticesResponseInit, w: Writer): void {
+    { const v = m.values; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); pdpb.RecordPair.write(v[i] as pdpb.RecordPairInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return pdpb.RecordPair;
+      default: return undefined;
+    }
+  }
+
+  static read(r: Reader): NoticesResponse {
+    return NoticesResponse.merge(new NoticesResponse(), r);
+  }
+
+  static decode(bytes: Uint8Array): NoticesResponse {
+    return NoticesResponse.merge(new NoticesResponse(), new Reader(bytes));
+  }
+
+  static encode(m: NoticesResponseInit): Uint8Array {
+    return encodeWith(NoticesResponse.write, m);
+  }
+}
+
 export const Peer = {
   Raft: {
     path: '/pdpeer.Peer/Raft',
@@ -558,5 +637,12 @@ export const Peer = {
     serverStreaming: false,
     request: MembersRequest,
     response: MembersResponse,
+  },
+  Notices: {
+    path: '/pdpeer.Peer/Notices',
+    clientStreaming: false,
+    serverStreaming: false,
+    request: NoticesRequest,
+    response: NoticesResponse,
   },
 } as const satisfies Service;

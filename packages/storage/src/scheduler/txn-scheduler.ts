@@ -21,7 +21,7 @@ import { TxnStats } from './txn-stats.ts';
 
 /** A waiting command retains up to 64 KiB of received bytes, so this limit corresponds to 512 MiB in the worst case. */
 const JOBS_MAX = 8192;
-/** `storage.scheduler-pending-write-threshold`. */
+/** The default of `storage.scheduler-pending-write-threshold`. */
 const WRITING_BYTES_MAX = 100 * 1024 * 1024;
 /** Half a minute of commits at full throughput. Retries arrive within seconds. */
 const KNOWN_COMMITTED_MAX = 1 << 18;
@@ -29,6 +29,8 @@ const KNOWN_COMMITTED_MAX = 1 << 18;
 export interface TxnSchedulerOptions extends DriverOptions {
   /** `storage.max-key-size`, which can change at runtime. */
   maxKeySizeBytes: number;
+  /** `storage.scheduler-pending-write-threshold`. */
+  readonly writingBytesMax?: number | undefined;
   readonly pessimistic: PessimisticTxnConfig;
   /** `kv` without flow control, for commands that finish transactions. */
   readonly direct?: RaftKv | undefined;
@@ -72,7 +74,7 @@ export class TxnScheduler {
     this.stats.arrived(job.kind, job.context.priority);
     // As in TiKV's need_flow_control, a high-priority request is never throttled or rejected by flow control.
     job.mayBeRejected = mayBeRejected && job.context.priority !== kvrpcpb.CommandPri.High;
-    const isBusy = job.mayBeRejected && this.writingBytes >= WRITING_BYTES_MAX;
+    const isBusy = job.mayBeRejected && this.writingBytes >= (this.options.writingBytesMax ?? WRITING_BYTES_MAX);
     const starts = !isBusy && this.latches.acquire(job.keys, job);
     if (!starts) this.stats.busy(job.kind);
     return starts;

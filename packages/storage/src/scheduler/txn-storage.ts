@@ -49,6 +49,8 @@ export interface TxnStorageOptions extends DriverOptions {
   readonly pessimistic?: PessimisticTxnConfig;
   /** See `TxnSchedulerOptions`. */
   readonly longKeys?: number | undefined;
+  /** See `TxnSchedulerOptions`. */
+  readonly writingBytesMax?: number | undefined;
 }
 
 type Answer<R> = Reply<R | RegionErrorResponse>;

@@ -57,6 +57,8 @@ export async function updateConfigFile(
   for (const [key, value] of changes) {
     if (JSON.stringify(result[key]) !== JSON.stringify(value)) throw new ConfigError(`cannot set ${key} in ${path}`);
   }
+  // Renaming would replace even a file that the operator has made read-only.
+  await (await disk.open(path, 'read-write')).close();
   await replaceFile(disk, path, utf8(text));
 }
 

@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { ignoredKeysOf } from '@tessera/base/config';
 import { txnDataKey, versionedKey } from '@tessera/codec';
 import { factsFile } from '../../../../tests/support/reference-files.ts';
 import {
+  CONFIG,
   ConfigError,
   checkStoreConfig,
   configJson,
@@ -12,7 +14,7 @@ import {
   parseStoreConfig,
   sampleStoreConfig,
 } from './config.ts';
-import { maxKeyBytes } from './engine-options.ts';
+import { backgroundWriteRate, maxKeyBytes } from './engine-options.ts';
 import { CONFIG_KEYS } from './items.ts';
 
 function problem(toml: string, changes: Record<string, unknown> = {}): string {
@@ -169,6 +171,39 @@ test('config: keys that only older releases of TiKV had are accepted and listed'
   assert.deepEqual(ignoredKeys.toSorted(), expected);
 });
 
+test('config: an ignored key is an unkept promise only if its value promises something', () => {
+  const unkept = (toml: string): string[] => parseStoreConfig(toml).unkeptPromises.map(({ key }) => key);
+  assert.deepEqual(unkept('rocksdb = { wal-dir = "/fast", max-background-jobs = 4 }'), ['rocksdb.wal-dir']);
+  assert.deepEqual(unkept('raftdb.defaultcf.ttl = "30d"'), ['raftdb.defaultcf.ttl']);
+  assert.deepEqual(unkept('rocksdb = { wal-dir = "", wal-size-limit = "0KB", rate-limiter-mode = "write-only" }'), []);
+  assert.deepEqual(unkept('server.end-point-recursion-limit = 1000'), []);
+  assert.deepEqual(unkept('server.end-point-recursion-limit = 10'), ['server.end-point-recursion-limit']);
+  assert.deepEqual(unkept('security.cert-allowed-san = ["db.example"]'), ['security.cert-allowed-san']);
+});
+
+test('config: an invalid value of a key that used to be ignored is reported, and the default applies', () => {
+  const config = parseStoreConfig('log.file.max-size = "big"');
+  assert.equal(config['log.file.max-size'], 300);
+  assert.deepEqual(config.unkeptPromises, [
+    { key: 'log.file.max-size', reason: 'The value must be a whole number, got "big".' },
+  ]);
+});
+
+test('config: no key is both applied and classified as ignored', () => {
+  assert.deepEqual(
+    [...ignoredKeysOf('store').keys()].filter((key) => CONFIG.has(key)),
+    [],
+  );
+});
+
+test('config: the lower of the two limits on background writes applies', () => {
+  const rate = (engine: number, io: number): number =>
+    backgroundWriteRate(
+      defaultStoreConfig({ 'rocksdb.rate-bytes-per-sec': engine, 'storage.io-rate-limit.max-bytes-per-sec': io }),
+    );
+  assert.deepEqual([rate(0, 0), rate(5, 0), rate(0, 7), rate(5, 7), rate(9, 7)], [0, 5, 7, 5, 7]);
+});
+
 test('config: the shipped template of TiKV is known key by key', () => {
   const lines = readFileSync(factsFile('config-tikv.txt'), 'utf8')
     .split('\n')
@@ -184,7 +219,7 @@ test('config: shown as JSON with TOML spellings, short and full', () => {
   assert.equal(short.storage['data-dir'], undefined);
   assert.equal(short.security, undefined);
   const full = configJson(config) as { log: { file: object }; security: object; raftstore: { capacity: string } };
-  assert.deepEqual(full.log.file, { filename: '' });
+  assert.deepEqual(full.log.file, { filename: '', 'max-size': 300, 'max-days': 0, 'max-backups': 0 });
   assert.equal(full.raftstore.capacity, '0KiB');
   assert.ok(full.security);
 });

@@ -3,11 +3,19 @@
  * the path of the key.
  */
 import { nearestKey, TesseraError } from '@tessera/base';
-import { ConfigTable, readToml, TomlFault, type TomlTable } from '@tessera/base/config';
+import {
+  ConfigTable,
+  ignoredKeyGroup,
+  ignoredKeysOf,
+  readToml,
+  TomlFault,
+  type TomlTable,
+  type UnkeptPromise,
+  unkeptPromises,
+} from '@tessera/base/config';
 import { masterKeyProblem } from '@tessera/encryption';
 import { MIB } from './item-kinds.ts';
 import { CONFIG_KEYS, ITEMS, type StoreConfig } from './items.ts';
-import { isKnownTikvKey, knownTikvKeys } from './key-names.ts';
 
 export class ConfigError extends TesseraError {
   override name = 'ConfigError';
@@ -42,7 +50,13 @@ const KEYS_PER_MIB = 10_000;
 
 /** Returns the defaults with `changes` applied, in the units of {@link StoreConfig}. Nothing is validated. */
 export function defaultStoreConfig(changes: Partial<StoreConfig> = {}): StoreConfig {
-  return { ...CONFIG.defaults(), ignoredKeys: [], configuredKeys: Object.keys(changes), ...changes };
+  return {
+    ...CONFIG.defaults(),
+    ignoredKeys: [],
+    unkeptPromises: [],
+    configuredKeys: Object.keys(changes),
+    ...changes,
+  };
 }
 
 export interface ConfigSource {
@@ -73,15 +87,29 @@ export function parseStoreConfig(
 
 function configOf(document: TomlTable, changes: Readonly<Record<string, unknown>>, memoryBytes?: number): StoreConfig {
   const values: Record<string, unknown> = {};
-  const ignored: string[] = [];
+  const ignored = new Map<string, unknown>();
+  const unkept: UnkeptPromise[] = [];
   for (const [path, value] of [...CONFIG.leaves(document), ...Object.entries(changes)]) {
-    if (CONFIG.has(path)) values[path] = CONFIG.read(path, value, memoryBytes);
-    else if (isKnownTikvKey(path)) ignored.push(path);
-    else throw unknownKey(path);
+    if (!CONFIG.has(path)) {
+      if (ignoredKeyGroup('store', path) === undefined) throw unknownKey(path);
+      ignored.set(path, value);
+      continue;
+    }
+    try {
+      values[path] = CONFIG.read(path, value, memoryBytes);
+    } catch (error) {
+      if (!(error instanceof ConfigError) || CONFIG.item(path).wasIgnored !== true) throw error;
+      unkept.push({ key: path, reason: `The value ${error.message.slice(path.length + 2)}.` });
+    }
   }
   const configuredKeys = Object.keys(values).sort();
   const given = { ...regionLimits(values), ...(values as Partial<StoreConfig>) };
-  return checkStoreConfig(defaultStoreConfig({ ...given, ignoredKeys: ignored, configuredKeys }));
+  if ((given['security.cert-allowed-san']?.length ?? 0) > 0 && (given['security.cert-path'] ?? '') === '') {
+    unkept.push({ key: 'security.cert-allowed-san', reason: 'TLS is off; set ca-path, cert-path and key-path.' });
+  }
+  const ignoredKeys = [...ignored.keys(), ...unkept.map(({ key }) => key)];
+  unkept.push(...unkeptPromises('store', ignored));
+  return checkStoreConfig(defaultStoreConfig({ ...given, ignoredKeys, unkeptPromises: unkept, configuredKeys }));
 }
 
 /** Derives the other region limits from `region-split-size` and `region-split-keys`, as TiKV does. */
@@ -98,7 +126,7 @@ function regionLimits(values: Partial<StoreConfig>): Partial<StoreConfig> {
 }
 
 export function unknownKey(path: string): ConfigError {
-  const near = nearestKey(path, [...CONFIG_KEYS, ...knownTikvKeys()]);
+  const near = nearestKey(path, [...CONFIG_KEYS, ...ignoredKeysOf('store').keys()]);
   return new ConfigError(`${path}: unknown configuration key${near === undefined ? '' : `, did you mean ${near}?`}`);
 }
 

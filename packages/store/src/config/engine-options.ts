@@ -37,3 +37,9 @@ const LMDB_KEY_BYTES_MAX = 1977;
 export function engineKeyBytesMax(config: StoreConfig): number {
   return config['storage.kv-engine'] === 'lmdb' ? LMDB_KEY_BYTES_MAX : Number.POSITIVE_INFINITY;
 }
+
+/** The lower of the two limits on background writes. 0 means no limit. */
+export function backgroundWriteRate(config: StoreConfig): number {
+  const limits = [config['rocksdb.rate-bytes-per-sec'], config['storage.io-rate-limit.max-bytes-per-sec']];
+  return limits.includes(0) ? Math.max(...limits) : Math.min(...limits);
+}

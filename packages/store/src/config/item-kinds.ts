@@ -2,7 +2,10 @@
 import type { ConfigItem } from '@tessera/base/config';
 import * as items from '@tessera/base/config';
 
-type Extra = Pick<ConfigItem<never>, 'min' | 'max' | 'oneOf' | 'spellings' | 'ofMemory' | 'online' | 'bare'>;
+type Extra = Pick<
+  ConfigItem<never>,
+  'min' | 'max' | 'oneOf' | 'spellings' | 'ofMemory' | 'online' | 'bare' | 'wasIgnored'
+>;
 
 /** Makes the description a required argument. */
 function described<T>(make: (value: T, extra: { about: string } & Extra) => ConfigItem<T>) {
@@ -24,3 +27,4 @@ export const HOUR = 60 * MINUTE;
 export const KIB = 1 << 10;
 export const MIB = 1 << 20;
 export const ONLINE = { online: true } as const;
+export const WAS_IGNORED = { wasIgnored: true } as const;

@@ -22,6 +22,7 @@ import {
   SECOND,
   size,
   text,
+  WAS_IGNORED,
 } from './item-kinds.ts';
 import { LOG_ITEMS } from './log-items.ts';
 import { METERING_ITEMS } from './metering-items.ts';
@@ -151,6 +152,16 @@ export const ITEMS = {
     40_960,
     'Maximum number of SST and blob files that are kept open for reading. -1 means no limit.',
     { min: -1 },
+  ),
+  'storage.io-rate-limit.max-bytes-per-sec': size(
+    0,
+    'Maximum rate at which flushes and compactions write, like rocksdb.rate-bytes-per-sec. The lower of the two applies. 0 means no limit.',
+    { ...ONLINE, ...WAS_IGNORED },
+  ),
+  'storage.scheduler-pending-write-threshold': size(
+    100 * MIB,
+    'Reject transactional writes with ServerIsBusy while this many bytes are proposed but not yet applied.',
+    { min: 1, ...WAS_IGNORED },
   ),
   'rocksdb.rate-bytes-per-sec': size(
     10 * 1024 * MIB,
@@ -391,6 +402,8 @@ export const CONFIG_KEYS = Object.keys(ITEMS) as readonly ConfigKey[];
 export type StoreConfig = ConfigOf<typeof ITEMS> & {
   /** The TiKV keys that were set but have no effect. The store logs one warning for them. */
   readonly ignoredKeys: readonly string[];
+  /** The ignored settings that promise security, privacy, durability or a bound on a resource. */
+  readonly unkeptPromises: readonly { readonly key: string; readonly reason: string }[];
   /** The keys that were set explicitly. All other keys have their defaults. */
   readonly configuredKeys: readonly string[];
 };

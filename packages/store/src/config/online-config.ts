@@ -2,22 +2,35 @@
  * The configuration that is in effect. An online change (POST /config) is atomic: all keys are validated before any of
  * them is applied, and the components that use them are then notified.
  */
+import { describeError } from '@tessera/base';
+import { ignoredKeyGroup, unkeptPromises } from '@tessera/base/config';
 import type { Disk } from '@tessera/env';
 import { CONFIG, ConfigError, checkStoreConfig, normalizeKey, unknownKey } from './config.ts';
 import { updateConfigFile } from './config-file.ts';
 import { effectiveConfig } from './effective-config.ts';
 import type { ConfigKey, StoreConfig } from './items.ts';
-import { isKnownTikvKey } from './key-names.ts';
+
+/** Where online changes are saved. */
+export interface ConfigFile {
+  readonly disk: Disk;
+  readonly path: string;
+  /** The keys for which command-line flags override the file. */
+  readonly overriddenKeys: readonly string[];
+}
 
 export class OnlineConfig {
   /** The values that the store chose for automatic settings, such as a free port or a memory limit. */
   readonly chosen: { -readonly [K in ConfigKey]?: StoreConfig[K] } = {};
   #config: StoreConfig;
   readonly #memoryBytes: number | undefined;
+  readonly #file: ConfigFile | undefined;
+  /** Edits of the file run one after another, so that none overwrites another. */
+  #lastEdit: Promise<unknown> = Promise.resolve();
   readonly #appliers: ((config: StoreConfig) => void)[] = [];
 
   /** `memoryBytes` is the memory of the machine, for sizes that are given as a percentage. */
-  constructor(config: StoreConfig, memoryBytes?: number) {
+  constructor(config: StoreConfig, memoryBytes?: number, file?: ConfigFile) {
+    this.#file = file;
     this.#config = config;
     this.#memoryBytes = memoryBytes;
   }
@@ -43,9 +56,9 @@ export class OnlineConfig {
     for (const [name, value] of Object.entries(change)) {
       const key = normalizeKey(name);
       if (!CONFIG.has(key)) {
-        throw isKnownTikvKey(key)
-          ? new ConfigError(`${key}: can not be changed: it has no effect here`)
-          : unknownKey(key);
+        const group = ignoredKeyGroup('store', key);
+        if (group === undefined) throw unknownKey(key);
+        throw new ConfigError(`${key}: can not be changed: it has no effect here. ${group.reason}`);
       }
       if (CONFIG.item(key).online !== true) throw new ConfigError(`${key}: can not be changed while running`);
       values.set(key, CONFIG.read(key, value, this.#memoryBytes));
@@ -56,10 +69,37 @@ export class OnlineConfig {
   }
 
   /**
-   * Writes the result of {@link update} to the configuration file. Without a file, a change lasts until the store
-   * exits.
+   * Like {@link update}, but skips harmless keys without effect, and saves the change in the configuration file.
+   * Returns a warning for each respect in which the change is not both effective and permanent.
    */
-  async persist(disk: Disk, path: string | undefined, values: ReadonlyMap<ConfigKey, unknown>): Promise<void> {
-    if (path !== undefined) await updateConfigFile(disk, path, values, this.#memoryBytes);
+  async change(change: Readonly<Record<string, unknown>>, isPermanent: boolean): Promise<string[]> {
+    const entries = Object.entries(change).map(([name, value]) => [normalizeKey(name), value] as const);
+    const skipped = entries.filter(
+      ([key, value]) =>
+        !CONFIG.has(key) &&
+        ignoredKeyGroup('store', key) !== undefined &&
+        unkeptPromises('store', [[key, value]]).length === 0,
+    );
+    const values = this.update(Object.fromEntries(entries.filter((entry) => !skipped.includes(entry))));
+    const warnings = skipped.map(([key]) => `${key} has no effect in Tessera`);
+    const obstacle = isPermanent && values.size > 0 ? await this.#persist(values) : undefined;
+    if (obstacle !== undefined)
+      warnings.push(`the change is in effect only until the store stops, because ${obstacle}`);
+    return warnings;
+  }
+
+  /** Returns the reason why the next start will not have these values, if there is one. */
+  async #persist(values: ReadonlyMap<ConfigKey, unknown>): Promise<string | undefined> {
+    if (this.#file === undefined) return 'the store has no configuration file of its own';
+    const { disk, path, overriddenKeys } = this.#file;
+    const editing = this.#lastEdit.then(() => updateConfigFile(disk, path, values, this.#memoryBytes));
+    this.#lastEdit = editing.catch(() => undefined);
+    try {
+      await editing;
+    } catch (error) {
+      return `it cannot be saved: ${describeError(error)}`;
+    }
+    const overridden = overriddenKeys.filter((key) => CONFIG.has(key) && values.has(key));
+    return overridden.length === 0 ? undefined : `a command-line flag overrides ${overridden.join(', ')} in ${path}`;
   }
 }

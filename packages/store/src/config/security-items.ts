@@ -1,6 +1,6 @@
 /** Configuration keys of the `security` section. See `items.ts`. */
 import { DATA_ENCRYPTION_METHODS, MASTER_KEY_TYPES } from '@tessera/encryption';
-import { duration, flag, HOUR, list, MINUTE, text } from './item-kinds.ts';
+import { duration, flag, HOUR, list, MINUTE, text, WAS_IGNORED } from './item-kinds.ts';
 
 export const SECURITY_ITEMS = {
   'security.ca-path': text(
@@ -16,12 +16,18 @@ export const SECURITY_ITEMS = {
   'security.cert-allowed-san': list(
     [],
     'Subject alternative names (DNS names, IP addresses, URIs or email addresses) that are accepted in client certificates, compared exactly. A certificate must match this list or cert-allowed-cn.',
+    WAS_IGNORED,
   ),
   'security.cert-allowed-match': text(
     'substring',
     'How cert-allowed-cn is compared. With "exact", the common name must equal an entry. With "substring", it must contain one, so prod-db also admits nonprod-db.',
     { oneOf: ['exact', 'substring'] },
   ),
+  // In TiKV, "marker" wraps user data in markers, whereas true omits it.
+  'security.redact-info-log': flag(false, 'Replace user data, such as keys, with a question mark in the logs.', {
+    spellings: { marker: 'true', on: 'true', off: 'false' },
+    ...WAS_IGNORED,
+  }),
   'security.users': flag(
     false,
     'Enable authentication and authorization. Clients then need a token or a certificate that belongs to a user.',

@@ -1,5 +1,19 @@
 /** Configuration keys of the `server` section. See `items.ts`. */
-import { duration, flag, float, HOUR, integer, MIB, MINUTE, map, ONLINE, SECOND, size, text } from './item-kinds.ts';
+import {
+  duration,
+  flag,
+  float,
+  HOUR,
+  integer,
+  MIB,
+  MINUTE,
+  map,
+  ONLINE,
+  SECOND,
+  size,
+  text,
+  WAS_IGNORED,
+} from './item-kinds.ts';
 
 export const SERVER_ITEMS = {
   'server.addr': text(
@@ -30,6 +44,11 @@ export const SERVER_ITEMS = {
     min: 65_535,
     max: 2 ** 31 - 1,
   }),
+  'server.grpc-memory-pool-quota': size(
+    1024 * MIB,
+    'Maximum memory for incomplete requests and unread responses on all gRPC connections. Values above the default have the effect of the default.',
+    { min: MIB, ...WAS_IGNORED },
+  ),
   'server.grpc-compression-type': text(
     'none',
     'Compression of gRPC responses: none, or gzip for clients that accept it.',

@@ -411,6 +411,7 @@ test('heartbeats: a store that PD has removed stops serving', () =>
     assert.equal(status, health.HealthCheckResponse_ServingStatus.NOT_SERVING);
     const { regionError } = await client.unary(Tikv.RawGet, { context, key: key('k') });
     assert.equal(regionError?.message, 'TiKV is Closing');
+    assert.equal((await cluster.env.network.request(`http://${store.statusAddress}/status`)).status, 503);
     await cluster.withTime(store.close(), 1000);
     // The store is restarted by mistake, or by a service manager.
     await assert.rejects(cluster.startStore(), /was removed from the cluster.*start with an empty directory/);

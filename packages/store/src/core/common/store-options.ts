@@ -10,6 +10,8 @@ export interface StoreOptions {
   readonly pdClient?: PdClient;
   /** The file to which POST /config persists changes. */
   readonly configPath?: string;
+  /** The keys for which the caller overrides that file. POST /config warns that a change of them will not last. */
+  readonly overriddenKeys?: readonly string[];
   /** Applies `log.level`. Defaults to setting the level of the logger in `env`, if that logger supports it. */
   readonly setLogLevel?: (level: string) => void;
   /** Whether to export process_* and Node.js metrics. Defaults to true. */

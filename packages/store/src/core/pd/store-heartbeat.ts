@@ -39,6 +39,8 @@ export interface StoreHeartbeatOptions {
   takeReads(): StoreReads;
   regions(): { readonly count: number; readonly busy: boolean };
   readonly diskHealth: DiskHealth;
+  /** Returns the expiry of the certificates and the settings that are not enforced, for the console. */
+  notices(): readonly pdpb.RecordPairInit[];
   isStopping(): boolean;
   /** Called after a loss of raft log entries. Rejects unless PD agrees on the regions that have no other voter. */
   confirmOnlyVoters(): Promise<void>;
@@ -99,6 +101,7 @@ export class StoreHeartbeat {
   /** The counters at the last heartbeat. The next heartbeat reports the difference. */
   #reported: Counters;
   #closed = false;
+  #isRemoved = false;
   /** Whether the state has changed since the last heartbeat in a way that PD should learn of immediately. */
   #isOutdated = false;
   readonly #trend = new SlowTrend();
@@ -195,7 +198,15 @@ export class StoreHeartbeat {
     if (this.#closed) return;
     const { log, onTombstone } = this.#options;
     log.warn?.('store heartbeat failed', { error: describeError(error) });
-    if (error instanceof PdError && error.type === pdpb.ErrorType.STORE_TOMBSTONE) onTombstone();
+    if (error instanceof PdError && error.type === pdpb.ErrorType.STORE_TOMBSTONE) {
+      this.#isRemoved = true;
+      onTombstone();
+    }
+  }
+
+  /** Whether PD has responded that it has permanently removed this store. */
+  get isRemoved(): boolean {
+    return this.#isRemoved;
   }
 
   #stats(): pdpb.StoreStatsInit {
@@ -240,6 +251,7 @@ export class StoreHeartbeat {
         { key: AMNESIA_KEY, value: amnesia.peerCount },
         { key: LOSSES_KEY, value: amnesia.counts['corrupt-log'] + amnesia.counts['older-copy'] },
         ...diskRecords(diskHealth),
+        ...this.#options.notices(),
         ...(this.#options.load?.take() ?? []),
       ],
       peerStats: hotPeers(reads, now.atSeconds - last.atSeconds),

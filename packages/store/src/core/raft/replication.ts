@@ -18,7 +18,7 @@ import {
   type Transport,
 } from '@tessera/raftstore';
 import { leaderLeaseMs, raftEngineDirectory } from '../../config/effective-config.ts';
-import { blobSettings, openFilesMax } from '../../config/engine-options.ts';
+import { backgroundWriteRate, blobSettings, openFilesMax } from '../../config/engine-options.ts';
 import type { StoreConfig } from '../../config/items.ts';
 import type { OnlineConfig } from '../../config/online-config.ts';
 import type { Observers } from '../common/observers.ts';
@@ -122,7 +122,7 @@ async function openEngine(
     clock: env.clock,
     helpers: env.helpers,
     ...gc.engineOptions,
-    rateBytesPerSec: config['rocksdb.rate-bytes-per-sec'],
+    rateBytesPerSec: backgroundWriteRate(config),
     log: log.child({ name: 'engine' }),
     stopped,
     memtableBytes: config['rocksdb.defaultcf.write-buffer-size'],

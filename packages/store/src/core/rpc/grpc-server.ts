@@ -21,6 +21,7 @@ export function newGrpcServer(
     log: log.child({ name: 'grpc' }),
     limits: {
       concurrentStreams: config['server.grpc-concurrent-stream'],
+      totalBufferBytes: Math.min(config['server.grpc-memory-pool-quota'], DEFAULT_LIMITS.totalBufferBytes),
       streamWindowBytes,
       connectionWindowBytes: Math.max(streamWindowBytes, DEFAULT_LIMITS.connectionWindowBytes),
     },

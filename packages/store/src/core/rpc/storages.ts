@@ -17,7 +17,7 @@ import {
   RawStorage,
   TxnStorage,
 } from '@tessera/storage';
-import { maxKeyBytes } from '../../config/engine-options.ts';
+import { backgroundWriteRate, maxKeyBytes } from '../../config/engine-options.ts';
 import type { StoreConfig } from '../../config/items.ts';
 import type { OnlineConfig } from '../../config/online-config.ts';
 import { apiOf } from '../../config/storage-api.ts';
@@ -81,7 +81,13 @@ export function openStorages(
   // A new leader must write at timestamps above all those of the previous leader.
   const timestamp = (): Promise<bigint> => (api === 'V2' ? causalTs.flush() : pd.getTimestamp());
   const pessimistic = defaultPessimisticTxnConfig();
-  const txn = new TxnStorage({ ...driver, timestamp, pessimistic, direct: kv.direct });
+  const txn = new TxnStorage({
+    ...driver,
+    timestamp,
+    pessimistic,
+    writingBytesMax: online.current['storage.scheduler-pending-write-threshold'],
+    direct: kv.direct,
+  });
   parts.defer(async () => txn.close());
   const maxTs: MaxTsConfig = maxTsOf(online.current);
   const limit = new MaxTsLimit({
@@ -115,7 +121,7 @@ export function openStorages(
     txn.maxKeySizeBytes = maxKeyBytes(changed);
     kv.controller.configure(flowControlOf(changed));
     engineGc.configure(changed);
-    if (engine instanceof LsmEngine) engine.setRateBytesPerSec(changed['rocksdb.rate-bytes-per-sec']);
+    if (engine instanceof LsmEngine) engine.setRateBytesPerSec(backgroundWriteRate(changed));
     configurePessimistic(pessimistic, txn, changed);
     Object.assign(maxTs, maxTsOf(changed));
     gc.isPaused = changed['gc.ratio-threshold'] < 0;

@@ -4,7 +4,7 @@
  *
  * Fail points and `ResetToVersion` are not implemented, because Tessera has neither feature.
  */
-import { concatBytes, copyBytes, describeError, EMPTY_BYTES, toHex } from '@tessera/base';
+import { concatBytes, copyBytes, describeError, EMPTY_BYTES, type Logger, toHex } from '@tessera/base';
 import { applyStateKey, dataEndKey, dataKey, regionStateKey } from '@tessera/codec';
 import { CF, CF_NAMES, COLUMN_FAMILIES, type ColumnFamily, LsmEngine, runRead } from '@tessera/engine';
 import { GrpcError, type GrpcServerApi, PushedStream, type ServerCall, Status } from '@tessera/grpc';
@@ -24,6 +24,7 @@ export interface DebugParts {
   readonly store: RaftStoreApi;
   readonly clusterId: bigint;
   readonly online: OnlineConfig;
+  readonly log: Logger;
   readonly txn: TxnStorage;
   readonly consistency: RegionConsistency;
   /** Returns the response body of GET /metrics. */
@@ -251,9 +252,16 @@ export class DebugService {
     return {};
   }
 
-  #configure({ configName, configValue }: debugpb.ModifyTikvConfigRequest): debugpb.ModifyTikvConfigResponseInit {
+  async #configure({
+    configName,
+    configValue,
+  }: debugpb.ModifyTikvConfigRequest): Promise<debugpb.ModifyTikvConfigResponseInit> {
     try {
-      this.#parts.online.update({ [configName]: configValue });
+      const { online, log } = this.#parts;
+      const change = { [configName]: configValue };
+      // The response has no field for warnings, so a key without effect must be an error, which `update` throws.
+      online.update(change);
+      for (const warning of await online.change(change, true)) log.warn?.(warning, { setting: configName });
     } catch (error) {
       throw invalid(describeError(error));
     }

@@ -11,9 +11,15 @@ export function openDebug(host: ServiceHost, metrics: () => Promise<string>): vo
   const { store, clientOf } = host.replication;
   const config = online.current;
   const consistency = new RegionConsistency({ store, api: apiOf(config), log, pd, clientOf });
-  new DebugService({ store, clusterId: ident.clusterId, online, txn: storages.txn, consistency, metrics }).register(
-    server,
-  );
+  new DebugService({
+    store,
+    clusterId: ident.clusterId,
+    online,
+    log,
+    txn: storages.txn,
+    consistency,
+    metrics,
+  }).register(server);
   const files = { logFile: config['log.file.filename'], slowLogFile: config['slow-log-file'] };
   registerDiagnostics(server, { disk: env.disk, machine: env.machine, ...files });
 }

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { fromUtf8, utf8 } from '@tessera/base';
 import { Tikv } from '@tessera/proto/tikvpb';
+import { parseStoreConfig } from '../../config/config.ts';
 import { lsmOnly, TestCluster } from '../../testing/test-cluster.ts';
 
 const CONFIG = '/store.toml';
@@ -178,10 +179,6 @@ test('config change: an invalid change is rejected as a whole, and the error nam
       { 'log.level': 'warn', 'log.levle': 'x' },
       'failed to update, error: log.levle: unknown configuration key, did you mean log.level?',
     ],
-    [
-      { 'rocksdb.max-background-jobs': 1 },
-      'failed to update, error: rocksdb.max-background-jobs: can not be changed: it has no effect here',
-    ],
     [{ 'log.level': 7 }, 'failed to update, error: log.level: must be a string, got 7'],
     ['[]', 'failed to decode, error: expected a JSON object of keys and values'],
     ['{', 'failed to decode, error: expected a JSON object of keys and values'],
@@ -189,6 +186,28 @@ test('config change: an invalid change is rejected as a whole, and the error nam
     assert.deepEqual(await ask('/config', 'POST', change), [500, text]);
   }
   assert.equal((await ask('/config'))[1], before);
+});
+
+test('config change: a tuning key without effect is skipped with a warning, and an unkept promise is rejected', async () => {
+  assert.deepEqual(await ask('/config', 'POST', { 'rocksdb.max-background-jobs': 1, 'log.level': 'warn' }), [
+    200,
+    '{"warnings":["rocksdb.max-background-jobs has no effect in Tessera"]}',
+  ]);
+  assert.equal(levels.at(-1), 'warn');
+  const [status, text] = await ask('/config', 'POST', { 'quota.foreground-cpu-time': 1000, 'log.level': 'info' });
+  assert.equal(status, 400);
+  assert.match(text, /quota\.foreground-cpu-time: can not be changed: .* use resource groups/);
+  assert.equal(levels.at(-1), 'warn');
+});
+
+test('config change: concurrent changes are all saved', async () => {
+  const changes = [{ 'slow-log-threshold': '7s' }, { 'log.level': 'error' }, { 'storage.max-key-size': 777 }];
+  await Promise.all(changes.map((change) => ask('/config', 'POST', change)));
+  const saved = parseStoreConfig(await fileText());
+  assert.deepEqual(
+    [saved['slow-log-threshold'], saved['log.level'], saved['storage.max-key-size']],
+    [7000, 'error', 777],
+  );
 });
 
 test('log level: by its own route', async () => {
@@ -201,8 +220,8 @@ test('log level: by its own route', async () => {
 test('config change: a failure to persist is reported', async () => {
   await cluster.env.disk.remove(CONFIG);
   const [status, text] = await ask('/config', 'POST', { 'log.level': 'error' });
-  assert.equal(status, 500);
-  assert.match(text, /^config changed, but failed to persist change due to err: .*store\.toml/);
+  assert.equal(status, 200);
+  assert.match(JSON.parse(text).warnings[0], /only until the store stops, because it cannot be saved: .*store\.toml/);
   assert.equal(levels.at(-1), 'error');
 });
 
@@ -214,7 +233,8 @@ test('config change: without a configuration file, a change lasts until the stor
   const { statusAddress } = await alone.startStore();
   const change = { method: 'POST', body: '{"storage.max-key-size":"7"}' };
   const { status, body } = await alone.env.network.request(`http://${statusAddress}/config`, change);
-  assert.deepEqual([status, fromUtf8(body)], [200, '']);
+  assert.equal(status, 200);
+  assert.match(fromUtf8(body), /only until the store stops, because the store has no configuration file/);
   const shown = await alone.env.network.request(`http://${statusAddress}/config`, { method: 'GET' });
   assert.equal(JSON.parse(fromUtf8(shown.body)).storage['max-key-size'], 7);
 });

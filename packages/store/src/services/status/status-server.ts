@@ -4,10 +4,10 @@
  */
 import type { HttpGate } from '@tessera/access';
 import type { AllowedNames } from '@tessera/access/tls';
-import { describeError, JsonLimitError, parseRequestJson } from '@tessera/base';
+import { JsonLimitError, parseRequestJson } from '@tessera/base';
+import { ignoredKeyGroup } from '@tessera/base/config';
 import {
   type Clock,
-  type Disk,
   type DiskHealth,
   type HttpRequest,
   type HttpResponse,
@@ -17,7 +17,7 @@ import {
 } from '@tessera/env';
 import type { ProfilePages } from '@tessera/profiling';
 import type { ResourceControl } from '@tessera/storage';
-import { CONFIG, ConfigError, configJson } from '../../config/config.ts';
+import { CONFIG, ConfigError, configJson, normalizeKey } from '../../config/config.ts';
 import type { OnlineConfig } from '../../config/online-config.ts';
 import type { SlowLog } from '../../core/metrics/slow-log.ts';
 import type { BusyKeys } from '../busy-keys/busy-keys.ts';
@@ -28,7 +28,6 @@ import { STATUS_PATHS, type StoreMetrics } from './store-metrics.ts';
 
 export interface StatusParts {
   readonly clock: Clock;
-  readonly disk: Disk;
   readonly diskHealth: DiskHealth;
   readonly metrics: StoreMetrics;
   readonly profiles: ProfilePages;
@@ -37,12 +36,12 @@ export interface StatusParts {
   readonly busyKeys: BusyKeys;
   readonly resources: ResourceControl;
   readonly config: OnlineConfig;
-  /** The file to which configuration changes are persisted, if any. */
-  readonly configPath: string | undefined;
   /** Undefined if authorization is disabled. */
   readonly gate: HttpGate | undefined;
   /** Undefined without TLS. */
   readonly allowedNames: AllowedNames | undefined;
+  /** Whether PD has permanently removed this store. */
+  isRemoved(): boolean;
   peerOf(regionId: number): Parameters<typeof regionStatus>[0] | undefined;
 }
 
@@ -59,6 +58,10 @@ const json = (body: unknown): HttpResponse => ({
   headers: { 'content-type': 'application/json' },
   body: JSON.stringify(body),
 });
+
+const changed = (warnings: readonly string[]): HttpResponse =>
+  warnings.length === 0 ? { status: 200 } : json({ warnings });
+const isIgnored = (key: string): boolean => !CONFIG.has(key) && ignoredKeyGroup('store', key) !== undefined;
 
 interface RoutedRequest {
   readonly request: HttpRequest;
@@ -145,6 +148,7 @@ export class StatusServer {
   readonly routes: Readonly<Record<string, Route>> = {
     'GET /metrics': () => this.#metrics(),
     'GET /status': () => {
+      if (this.#parts.isRemoved()) return text(503, 'this store was removed from the cluster\n');
       const { condition, problem } = this.#parts.diskHealth;
       return problem === undefined ? { status: 200 } : text(condition === 'stalled' ? 503 : 200, `${problem}\n`);
     },
@@ -200,28 +204,21 @@ export class StatusServer {
     if (persist !== 'true' && persist !== 'false') return text(400, `persist must be true or false, got ${persist}`);
     const change = objectOf(body);
     if (change === undefined) return text(500, 'failed to decode, error: expected a JSON object of keys and values');
-    const { config, disk, configPath } = this.#parts;
-    let values: ReturnType<OnlineConfig['update']>;
     try {
-      values = config.update(change);
+      return changed(await this.#parts.config.change(change, persist === 'true'));
     } catch (error) {
       if (!(error instanceof ConfigError)) throw error;
-      return text(500, `failed to update, error: ${error.message}`);
+      // TiKV responds with 500 to an invalid change. A valid setting that Tessera cannot enforce is not a server error.
+      const isUnenforced = Object.keys(change).some((key) => isIgnored(normalizeKey(key)));
+      return text(isUnenforced ? 400 : 500, `failed to update, error: ${error.message}`);
     }
-    if (persist === 'false') return { status: 200 };
-    try {
-      await config.persist(disk, configPath, values);
-    } catch (error) {
-      return text(500, `config changed, but failed to persist change due to err: ${describeError(error)}`);
-    }
-    return { status: 200 };
   }
 
   #changeLogLevel(body: Uint8Array): HttpResponse {
     const level = objectOf(body)?.['log_level'];
     try {
       this.#parts.config.update({ 'log.level': level });
-      return { status: 200 };
+      return changed(['the change is in effect only until the store stops; POST /config saves log.level']);
     } catch (error) {
       if (!(error instanceof ConfigError)) throw error;
       return text(400, error.message);
