@@ -59,6 +59,21 @@ jobs:
       - run: npm ci
       - run: npm run ${{ matrix.command }}
 
+  maintenance:
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 24
+          cache: npm
+      - run: npm ci
+      # Network namespaces need root.
+      - run: sudo env "PATH=$PATH" npm run test:maintenance
+
   platforms:
     runs-on: ubuntu-latest
     timeout-minutes: 40
