@@ -40,6 +40,7 @@ test('grpc-timeout: what we send is read back as no less and less than a unit mo
 
 test('grpc-message: any text survives as printable ASCII', () => {
   assert.equal(encodeMessage('plain text'), 'plain text');
+  assert.equal(encodeMessage(' a list: '), '%20a list:%20');
   assert.equal(encodeMessage('100% \u{1F980}\n'), '100%25 %F0%9F%A6%80%0A');
   fc.assert(
     fc.property(fc.string({ unit: 'binary' }), (text) => {

@@ -71,6 +71,11 @@ const MAX_MESSAGE_BYTES = 4096;
 
 /** Percent-encodes `%` and every UTF-8 byte that is not printable ASCII. */
 export function encodeMessage(message: string): string {
+  // A field value that begins or ends with a space makes the whole response malformed (RFC 9113 8.2.1).
+  return percentEncode(message).replace(/^ | $/g, '%20');
+}
+
+function percentEncode(message: string): string {
   if (message.length <= MAX_MESSAGE_BYTES && /^[\x20-\x24\x26-\x7e]*$/.test(message)) return message;
   let out = '';
   for (const byte of utf8(message.slice(0, MAX_MESSAGE_BYTES))) {
