@@ -52,7 +52,10 @@ test('deployment: five commands give a secure cluster, which init then extends a
   );
   await eventually(async () => assert.equal((await admin('tessera ctl store list')).match(/ Up /g)?.length, 3));
   await eventually(async () => {
-    assert.match(await machines.run(`${doctor.trim()} || echo "exit $?"`), /^warning: .*backup.*\n.*\nexit 1\n$/i);
+    // Further warnings can describe the limits and the disk of the machine that runs the test.
+    const problems = await machines.run(`${doctor.trim()} || echo "exit $?"`);
+    assert.match(problems, /^warning: No backup.*^exit 1$/ms);
+    assert.doesNotMatch(problems, /garbage collection|single copy|certificate|clock|setting/i);
   });
 
   // Prometheus reaches the status ports that PD lists, and may do nothing else. A store saves an online change.

@@ -1,60 +1,52 @@
 /**
- * Checks the Helm chart without Kubernetes: `helm lint`, validation against the Kubernetes schemas, and a cluster of
- * local processes with the rendered arguments, configuration files and readiness probes. Needs `helm` and
- * `kubernetes-validate` (from PyPI) on the PATH.
+ * Installs and upgrades the Helm chart on a real Kubernetes API server, whose controller creates the pods. No container
+ * runs: local processes stand in for the pods (`pod-processes.ts`).
  */
 import assert from 'node:assert/strict';
-import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { get as getHttp } from 'node:http';
-import { get as getHttps } from 'node:https';
+import { spawnSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { parseAllDocuments } from 'yaml';
-import { killAll, Program, run } from '../integration/program.ts';
+import { join } from 'node:path';
 import { TestAuthority } from '../support/certificates.ts';
+import { ControlPlane, eventually, KUBERNETES_TOOLS } from './kubernetes.ts';
+import { PODS, type Pod, PodProcesses } from './pod-processes.ts';
 import type { CaseResult, ScenarioSuite } from './suite.ts';
 
-const CHART = join(import.meta.dirname, '../../etc/helm/tessera');
-const FIRST_PORT = Number(process.env['HELM_TEST_PORT'] ?? 27_400);
-const VARIANTS = { plain: 'antiAffinity=preferred', secured: 'tlsSecret=tls,clusterTokenSecret=auth' };
-const PODS = ['pd', 'store'].flatMap((component) => [0, 1, 2].map((i) => `db-${component}-${i}`));
+const ETC = join(import.meta.dirname, '../../etc');
+const CHART = join(ETC, 'helm/tessera');
 
-interface Container {
-  readonly args: readonly string[];
-  readonly ports: readonly { readonly name: string; readonly containerPort: number }[];
-  readonly readinessProbe: {
-    readonly exec?: { readonly command: readonly string[] };
-    readonly httpGet?: { readonly path: string; readonly port: string; readonly scheme?: string };
-  };
+interface Release {
+  readonly plane: ControlPlane;
+  readonly pods: PodProcesses;
+  /** Installs the chart or upgrades it with more values. Returns the `ctl` command of its notes, without arguments. */
+  apply(values: object): Promise<string[]>;
+  /** Runs a command that must succeed in the first PD pod. */
+  exec(...command: readonly string[]): Promise<string>;
 }
 
-interface Manifest {
-  readonly kind: string;
-  readonly metadata: { readonly name: string };
-  readonly data?: Readonly<Record<string, string>>;
-  readonly spec?: { readonly template?: { readonly spec: { readonly containers: readonly Container[] } } };
-}
+const CASES: Readonly<Record<string, (release: Release) => Promise<void>>> = { plain, secured };
 
 export const HELM: ScenarioSuite = {
   name: 'helm',
   missing() {
-    const absent = ['helm', 'kubernetes-validate'].find((tool) => spawnSync(tool, ['--help']).error !== undefined);
-    return absent && `${absent} is not installed`;
+    const absent = KUBERNETES_TOOLS.find((tool) => spawnSync(tool, ['--help']).error !== undefined);
+    return absent && `${absent} is not installed (see docs/operations/kubernetes.md)`;
   },
   prepare: async () => undefined,
   async run() {
     const results: CaseResult[] = [];
-    for (const [name, values] of Object.entries(VARIANTS)) {
+    for (const [name, check] of Object.entries(CASES)) {
       const directory = mkdtempSync(join(tmpdir(), 'tessera-helm-'));
       try {
-        await runPods(directory, render(directory, values), name === 'secured');
+        await using plane = new ControlPlane(directory);
+        await using pods = new PodProcesses(plane, directory);
+        await plane.start();
+        await check(releaseOn(plane, pods, join(directory, 'values.json')));
         results.push({ name });
       } catch (error) {
         results.push({ name, failure: String(error) });
       } finally {
-        killAll();
         rmSync(directory, { recursive: true, force: true, maxRetries: 5 });
       }
     }
@@ -62,75 +54,99 @@ export const HELM: ScenarioSuite = {
   },
 };
 
-function render(directory: string, values: string): Manifest[] {
-  execFileSync('helm', ['lint', '--strict', CHART, '--set', values]);
-  const text = execFileSync('helm', ['template', 'db', CHART, '--namespace=test', '--set', values]).toString();
-  writeFileSync(join(directory, 'chart.yaml'), text);
-  execFileSync('kubernetes-validate', ['--strict', join(directory, 'chart.yaml')]);
-  return parseAllDocuments(text).map((document) => document.toJS());
+function releaseOn(plane: ControlPlane, pods: PodProcesses, file: string): Release {
+  return {
+    plane,
+    pods,
+    async apply(values) {
+      writeFileSync(file, JSON.stringify(values));
+      const chart = [CHART, '--values', file, '--set=pd.minReadySeconds=0,store.minReadySeconds=0'];
+      await plane.run('helm', 'lint', '--strict', ...chart);
+      writeFileSync(`${file}.yaml`, await plane.run('helm', 'template', 'other', ...chart));
+      await validate(plane, `${file}.yaml`);
+      const notes = await plane.run('helm', 'upgrade', '--install', '--reuse-values', 'db', ...chart);
+      await pods.rollOut();
+      return (/ db-pd-0 -- (.*) store list/.exec(notes)?.[1] ?? assert.fail(notes)).split(' ');
+    },
+    async exec(...command) {
+      const { code, out, err } = await pods.exec('db-pd-0', command);
+      assert.equal(code, 0, err);
+      return out;
+    },
+  };
 }
 
-const portOf = (pod: string, port: number): number =>
-  FIRST_PORT + 2 * PODS.indexOf(pod) + (port === 2379 || port === 20160 ? 0 : 1);
-
-/** Maps the paths, DNS names and ports of a pod to this machine. */
-function localize(text: string, pod: string, directory: string): string {
-  return text
-    .replaceAll(/\$\((POD|NODE)\)/g, pod)
-    .replaceAll('/etc/tessera', directory)
-    .replace('=/data/', `=${directory}/${pod}/`)
-    .replaceAll(/(?:0\.0\.0\.0|localhost):(\d+)/g, (_, port) => `127.0.0.1:${portOf(pod, Number(port))}`)
-    .replaceAll(/(db-\w+-\d)\.db-\w+-peer\.test\.svc:(\d+)/g, (_, to, port) => `127.0.0.1:${portOf(to, Number(port))}`);
+/** The API server rejects unknown fields only in strict mode. */
+function validate(plane: ControlPlane, manifest: string): Promise<string> {
+  return plane.run('kubectl', 'apply', '--dry-run=server', '--validate=strict', '--filename', manifest);
 }
 
-async function runPods(directory: string, manifests: readonly Manifest[], isSecured: boolean): Promise<void> {
-  const write = (path: string, data: string | Uint8Array | undefined): void => {
-    mkdirSync(dirname(join(directory, path)), { recursive: true });
-    writeFileSync(join(directory, path), data ?? '');
+async function plain({ plane, apply, exec }: Release): Promise<void> {
+  await validate(plane, join(ETC, 'kubernetes/tessera.yaml'));
+  const render = (...values: string[]): Promise<string> =>
+    plane.run('helm', 'template', CHART, ...values.map((value) => `--set=${value}`));
+  assert.match(await render('pd.config=gc.enable = false'), /enable = false/);
+  assert.match(await render('serviceAccount.name=existing'), /serviceAccountName: "existing"/);
+  await assert.rejects(render('pd.config=not toml'), /pd\.config is not valid TOML/);
+  await assert.rejects(render('serviceAccount.annotations.a=b'), /needs serviceAccount\.create/);
+
+  // An upgrade from the first chart with --reuse-values has no value for the service account.
+  const config = '[gc]\nlife-time = "1h"\n[schedule]\nleader-schedule-limit = 7';
+  const ctl = await apply({ antiAffinity: 'preferred', serviceAccount: null, pd: { config } });
+  await exec(...ctl, 'raw', 'put', 'k', 'kept');
+  assert.match(await exec(...ctl, '--json', 'config', 'show'), /"leader-schedule-limit": 7/);
+  const settings = JSON.parse(await exec(...ctl, '--json', 'config', 'show', 'all')) as { gc: { enable: unknown } };
+  assert.equal(String(settings.gc.enable), 'true');
+}
+
+async function secured({ plane, pods, apply, exec }: Release): Promise<void> {
+  const secret = (name: string, data: Readonly<Record<string, string | Uint8Array | undefined>>): Promise<string> => {
+    const literals = Object.entries(data).map(([key, value = '']) => `--from-literal=${key}=${Buffer.from(value)}`);
+    return plane.run('kubectl', 'create', 'secret', 'generic', name, ...literals);
   };
   const { ca, cert, key } = await (await TestAuthority.create()).issue('tessera');
-  const secrets = { 'tls/ca.crt': ca, 'tls/tls.crt': cert, 'tls/tls.key': key, 'auth/token': 'ab'.repeat(32) };
-  for (const [path, data] of Object.entries(secrets)) write(path, data);
-  for (const [name, text] of manifests.flatMap(({ data }) => Object.entries(data ?? {}))) {
-    write(`config/${name}`, localize(text, '', directory));
-  }
-  const containerOf = (pod: string): Container =>
-    manifests.find(({ kind, metadata }) => kind === 'StatefulSet' && pod.startsWith(metadata.name))?.spec?.template
-      ?.spec.containers[0] ?? assert.fail(`no StatefulSet for ${pod}`);
-  const local = (words: readonly string[], pod: string): string[] => words.map((one) => localize(one, pod, directory));
-  const programs = new Map<string, Program>();
-  const start = async (pod: string): Promise<void> => {
-    const { args, ports, readinessProbe } = containerOf(pod);
-    const program = new Program(local(args, pod));
-    programs.set(pod, program);
-    await program.waitFor(/^ready:/m);
-    const { exec, httpGet } = readinessProbe;
-    if (exec !== undefined) assert.equal((await run(local(exec.command.slice(1), pod))).code, 0);
-    if (httpGet === undefined) return;
-    const port = portOf(pod, ports.find(({ name }) => name === httpGet.port)?.containerPort ?? 0);
-    const status = await new Promise((resolve, reject) => {
-      const get = httpGet.scheme === 'HTTPS' ? getHttps : getHttp;
-      const options = { host: '127.0.0.1', port, path: httpGet.path, ca: Buffer.from(ca ?? []) };
-      get(options, (response) => resolve(response.resume().statusCode)).on('error', reject);
-    });
-    assert.equal(status, 200, `the readiness probe of ${pod}`);
+  const random = (): string => randomBytes(32).toString('hex');
+  await secret('tls', { 'ca.crt': ca, 'tls.crt': cert, 'tls.key': key });
+  await secret('auth', { token: random() });
+  await secret('key-1', { 'master.key': random() });
+  await secret('key-2', { 'master.key': random() });
+  await secret('cloud', { AWS_REGION: 'nowhere' });
+  const additions = {
+    env: [{ name: 'UV_THREADPOOL_SIZE', value: '6' }],
+    envFrom: [{ secretRef: { name: 'cloud' } }],
+    extraVolumes: [{ name: 'logs', emptyDir: {} }],
+    extraVolumeMounts: [{ name: 'logs', mountPath: '/logs' }],
+    config: '[log.file]\nfilename = "/logs/server.log"\n[security.encryption]\ndata-key-rotation-period = "1d"',
   };
-  await Promise.all(PODS.map(start));
+  const ctl = await apply({
+    tlsSecret: 'tls',
+    clusterTokenSecret: 'auth',
+    masterKeySecret: 'key-1',
+    serviceAccount: { create: true, annotations: { 'example.com/role': 'backups' } },
+    pd: additions,
+    store: additions,
+  });
+  assert.match(
+    await plane.run('kubectl', 'get', 'serviceaccount', 'db', '--output=yaml'),
+    /example\.com\/role: backups/,
+  );
+  for (const name of PODS) {
+    const { serviceAccountName, containers } = (await plane.get<Pod>('pod', name)).spec;
+    const [{ env, envFrom }] = containers;
+    assert.deepEqual([serviceAccountName, env.slice(2), envFrom], ['db', additions.env, additions.envFrom]);
+    assert.match(readFileSync(pods.path(name, '/logs/server.log'), 'utf8'), /./);
+    assert.ok(existsSync(pods.path(name, `/data/${name.split('-')[1]}/key.dict`)), `${name} is not encrypted`);
+  }
+  const anonymous = ctl.filter((flag) => !flag.startsWith('--token-file'));
+  assert.match((await pods.exec('db-pd-0', [...anonymous, 'raw', 'put', 'k', 'v'])).err, /token/);
+  await exec(...ctl, 'raw', 'put', 'k', 'kept');
+  await eventually(async () =>
+    assert.doesNotMatch(await exec(...ctl, '--json', 'region', 'check', 'miss-peer'), /"id"/),
+  );
 
-  const probe = containerOf('db-pd-0').readinessProbe.exec?.command.slice(1, -3) ?? ['ctl', '--pd=localhost:2379'];
-  const flags = local(probe, 'db-pd-0');
-  const ctl = async (...args: string[]): Promise<string> => {
-    const { code, out, err } = await run([...flags, ...args]);
-    assert.equal(code, 0, err);
-    return out;
-  };
-  const anonymous = await run([...flags.filter((flag) => !flag.startsWith('--token-file')), 'raw', 'put', 'k', 'v']);
-  assert.equal(anonymous.code === 0, !isSecured, anonymous.err);
-  await ctl('raw', 'put', 'k', 'kept');
-  for (let i = 0; i < 60 && /"id"/.test(await ctl('--json', 'region', 'check', 'miss-peer')); i++) await sleep(1000);
-  for (const pod of PODS.toReversed()) {
-    assert.equal((await programs.get(pod)?.stop('SIGTERM'))?.code, 0, `the exit code of ${pod}`);
-    await start(pod);
-  }
-  assert.match(await ctl('raw', 'get', 'k'), /kept/);
+  // The rotation of the master key, as the manual describes it. Each step replaces every pod.
+  await apply({ masterKeySecret: 'key-2', previousMasterKeySecret: 'key-1' });
+  await apply({ previousMasterKeySecret: '' });
+  assert.equal(pods.starts, 3 * PODS.length);
+  assert.equal(await exec(...ctl, 'raw', 'get', 'k'), 'kept\n');
 }

@@ -7,12 +7,13 @@
  */
 import { type ChildProcess, execFile, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 /** The directory of an installed `tessera-kv` can replace the checkout, to test a packed build. */
 const PACKAGE = process.env['TESSERA_TEST_PACKAGE'];
+const SOURCE = PACKAGE === undefined ? join(import.meta.dirname, '../..') : join(PACKAGE, '..');
 const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 const WORKSTATION = '10.0.0.100';
 
@@ -62,10 +63,17 @@ read -r _ || :`;
 /** Returns why machines cannot be created here, or false. */
 export function machinesUnavailable(): string | false {
   if (process.platform !== 'linux' || process.getuid?.() !== 0) return 'needs root on Linux';
-  const probe =
-    'which nsenter setpriv runuser useradd && ip link add name lan type bridge && grep overlay /proc/filesystems';
-  const { status } = spawnSync('unshare', ['-n', '-m', 'sh', '-c', probe], { env: { PATH } });
-  return status !== 0 && 'needs namespaces, bridges, overlayfs, util-linux and useradd';
+  if ([SOURCE, process.execPath].some((path) => (statSync(path).mode & 0o005) !== 0o005)) {
+    return 'needs a checkout and a Node.js that every user can read';
+  }
+  const directory = mkdtempSync(join(tmpdir(), 'tessera-machines-'));
+  const probe = `which nsenter setpriv runuser useradd curl openssl; cat /proc/1/task/1/children
+    ip link add name lan type bridge; ip link add name port type veth peer name eth0
+    mkdir upper work; mount -t overlay overlay -o lowerdir=/etc,upperdir=$PWD/upper,workdir=$PWD/work /etc`;
+  const args = ['-n', '-m', '-p', '--fork', '--mount-proc', 'sh', '-ec', probe];
+  const { status } = spawnSync('unshare', args, { cwd: directory, env: { PATH } });
+  rmSync(directory, { recursive: true, force: true });
+  return status !== 0 && 'needs namespaces, bridges, overlayfs, util-linux, useradd, curl and openssl';
 }
 
 export class Machines implements AsyncDisposable {
@@ -99,9 +107,8 @@ export class Machines implements AsyncDisposable {
   /** Returns the ID of the machine's first process, which exits when its standard input closes. */
   async #boot(address: string, hasOwnProcesses: boolean): Promise<number> {
     mkdirSync(join(this.#root, address, 'home'), { recursive: true });
-    const source = PACKAGE === undefined ? join(import.meta.dirname, '../..') : join(PACKAGE, '..');
     const namespaces = ['-n', '-m', ...(hasOwnProcesses ? ['-p', '--fork', '--mount-proc'] : [])];
-    const args = [...namespaces, 'sh', '-c', BOOT, 'boot', address, source, process.execPath];
+    const args = [...namespaces, 'sh', '-c', BOOT, 'boot', address, SOURCE, process.execPath];
     const child = spawn('unshare', args, { env: this.#env, stdio: ['pipe', 'pipe', 'inherit'] });
     this.#running.set(address, child);
     await Promise.race([once(child.stdout, 'data'), once(child, 'exit')]);

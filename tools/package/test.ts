@@ -185,6 +185,12 @@ try {
     const bytes = installedBytes(join(packed, 'node_modules'));
     if (bytes > INSTALLED_BYTES_MAX) throw new Error(`${bytes} bytes are installed, more than ${INSTALLED_BYTES_MAX}`);
   });
+  step('etc is installed, and init writes a bundle with its alert rules', () => {
+    run(packed, process.execPath, 'node_modules/tessera-kv/bin/tessera.js', 'init', 'a', 'b', 'c');
+    const etc = ['systemd/tessera-store.service', 'helm/tessera/templates/_helpers.tpl', 'docker/Dockerfile'];
+    for (const file of etc) statSync(join(packed, 'node_modules/tessera-kv/etc', file));
+    for (const file of ['hosts/a/server.pem', 'prometheus/alerts.yml']) statSync(join(packed, 'tessera-cluster', file));
+  });
   for (const [name, text] of Object.entries(PROGRAMS)) writeFileSync(join(packed, name), text);
   for (const version of NODES) {
     step(`ESM and CommonJS on Node ${version}`, () => {

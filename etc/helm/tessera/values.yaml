@@ -15,12 +15,23 @@ tlsSecret: ""
 # The name of a Secret whose key "token" holds the cluster token, which enables authentication and authorization.
 clusterTokenSecret: ""
 
+# The name of a Secret whose key "master.key" holds 64 hexadecimal digits, which enables encryption at rest.
+masterKeySecret: ""
+# The Secret of the old master key, during a rotation.
+previousMasterKeySecret: ""
+
+# The service account of all pods, for example for a cloud role that may write backups or use a KMS key.
+serviceAccount:
+  # Whether the chart creates the account. Its default name is that of the release.
+  create: false
+  name: ""
+  annotations: {}
+
 pd:
   # Set this before the first installation. To add members later, see docs/operations/pd-high-availability.md.
   replicas: 3
-  # Further settings in TOML. Write dotted keys, because the chart adds its own security keys to the same file.
-  config: |
-    gc.enable = true
+  # Further settings in TOML. They are merged into the chart's settings, which include gc.enable = true.
+  config: ""
   storage: { size: 10Gi, className: "" }
   resources:
     requests: { cpu: 500m, memory: 512Mi }
@@ -29,6 +40,11 @@ pd:
   minReadySeconds: 10
   nodeSelector: {}
   tolerations: []
+  # Additions to the container and the pod, in the syntax of Kubernetes.
+  env: []
+  envFrom: []
+  extraVolumes: []
+  extraVolumeMounts: []
 
 store:
   replicas: 3
@@ -42,3 +58,7 @@ store:
   minReadySeconds: 60
   nodeSelector: {}
   tolerations: []
+  env: []
+  envFrom: []
+  extraVolumes: []
+  extraVolumeMounts: []

@@ -28,8 +28,12 @@ app.kubernetes.io/component: {{ last . }}
 {{- end -}}
 {{- end }}
 
-{{- define "tessera.config" -}}
+{{/* The settings that follow from the values. */}}
+{{- define "tessera.baseConfig" -}}
 {{- $values := (first .).Values -}}
+{{- if eq (last .) "pd" }}
+gc.enable = true
+{{- end }}
 {{- if $values.tlsSecret }}
 security.{{ if eq (last .) "pd" }}cacert-path{{ else }}ca-path{{ end }} = "/etc/tessera/tls/ca.crt"
 security.cert-path = "/etc/tessera/tls/tls.crt"
@@ -39,7 +43,41 @@ security.key-path = "/etc/tessera/tls/tls.key"
 security.users = true
 security.cluster-token-path = "/etc/tessera/auth/token"
 {{- end }}
-{{ (index $values (last .)).config }}
+{{- if $values.masterKeySecret }}
+security.encryption.data-encryption-method = "aes256-ctr"
+security.encryption.master-key = { type = "file", path = "/etc/tessera/master-key/master.key" }
+{{- end }}
+{{- if $values.previousMasterKeySecret }}
+security.encryption.previous-master-key = { type = "file", path = "/etc/tessera/previous-master-key/master.key" }
+{{- end }}
+{{- end }}
+
+{{/* A component's configuration file. Its `config` value overrides the base settings key by key. */}}
+{{- define "tessera.config" -}}
+{{- $own := (index (first .).Values (last .)).config | default "" | fromToml -}}
+{{- with $own.Error }}{{ fail (printf "%s.config is not valid TOML: %s" (last $) .) }}{{ end -}}
+{{ mergeOverwrite (include "tessera.baseConfig" . | fromToml) $own | toToml }}
+{{- end }}
+
+{{/* The names of the Secrets by their directory in /etc/tessera, as a YAML map. */}}
+{{- define "tessera.secrets" -}}
+{{- with .Values.tlsSecret }}
+tls: {{ quote . }}
+{{- end }}
+{{- with .Values.clusterTokenSecret }}
+auth: {{ quote . }}
+{{- end }}
+{{- with .Values.masterKeySecret }}
+master-key: {{ quote . }}
+{{- end }}
+{{- with .Values.previousMasterKeySecret }}
+previous-master-key: {{ quote . }}
+{{- end }}
+{{- end }}
+
+{{/* `helm upgrade --reuse-values` omits the values that an earlier version of the chart did not have. */}}
+{{- define "tessera.serviceAccountName" -}}
+{{- with .Values.serviceAccount }}{{ if .name }}{{ .name }}{{ else if .create }}{{ $.Release.Name }}{{ end }}{{ end -}}
 {{- end }}
 
 {{/* The flags with which `tessera ctl` connects from inside a pod, as a YAML list. */}}

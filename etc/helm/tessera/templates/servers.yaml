@@ -1,3 +1,7 @@
+{{- $secrets := include "tessera.secrets" . | fromYaml }}
+{{- if and (not (.Values.serviceAccount).create) (.Values.serviceAccount).annotations }}
+{{- fail "serviceAccount.annotations needs serviceAccount.create=true" }}
+{{- end }}
 {{- range $component := list "pd" "store" }}
 {{- $server := index $.Values $component }}
 {{- $name := printf "%s-%s" $.Release.Name $component }}
@@ -56,6 +60,10 @@ spec:
     spec:
       # On SIGTERM, a server transfers its leaderships and then finishes its requests.
       terminationGracePeriodSeconds: 60
+      {{- with include "tessera.serviceAccountName" $ }}
+      serviceAccountName: {{ quote . }}
+      {{- end }}
+      # The servers do not call the Kubernetes API. A cloud's workload identity mounts its own token.
       automountServiceAccountToken: false
       securityContext: { runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000, runAsNonRoot: true }
       imagePullSecrets: {{ toJson $.Values.image.pullSecrets }}
@@ -79,24 +87,30 @@ spec:
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - name: NODE
               valueFrom: { fieldRef: { fieldPath: spec.nodeName } }
+            {{- range $server.env }}
+            - {{ toJson . }}
+            {{- end }}
+          {{- with $server.envFrom }}
+          envFrom: {{ toJson . }}
+          {{- end }}
           securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
           resources: {{ toJson $server.resources }}
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: config, mountPath: /etc/tessera/config, readOnly: true }
-            {{- if $.Values.tlsSecret }}
-            - { name: tls, mountPath: /etc/tessera/tls, readOnly: true }
+            {{- range $volume, $_ := $secrets }}
+            - { name: {{ $volume }}, mountPath: /etc/tessera/{{ $volume }}, readOnly: true }
             {{- end }}
-            {{- if $.Values.clusterTokenSecret }}
-            - { name: auth, mountPath: /etc/tessera/auth, readOnly: true }
+            {{- range $server.extraVolumeMounts }}
+            - {{ toJson . }}
             {{- end }}
       volumes:
         - { name: config, configMap: { name: {{ $name }} } }
-        {{- with $.Values.tlsSecret }}
-        - { name: tls, secret: { secretName: {{ quote . }} } }
+        {{- range $volume, $secret := $secrets }}
+        - { name: {{ $volume }}, secret: { secretName: {{ quote $secret }} } }
         {{- end }}
-        {{- with $.Values.clusterTokenSecret }}
-        - { name: auth, secret: { secretName: {{ quote . }} } }
+        {{- range $server.extraVolumes }}
+        - {{ toJson . }}
         {{- end }}
   volumeClaimTemplates:
     - metadata: { name: data }
