@@ -165,15 +165,19 @@ export async function bundle({ outDir, faces, external, target }: Bundle): Promi
   writeLicences(outDir, [...Object.keys(metafile.inputs), ...console.inputs]);
 }
 
-/** Writes the licences of the bundled packages. */
+/** Writes the licences of the bundled packages. Packages with the same text share one copy of it. */
 function writeLicences(outDir: string, inputs: readonly string[]): void {
   const packages = new Set(inputs.flatMap((path) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path)?.[0] ?? []));
-  const texts = [...packages].sort().map((path) => {
+  const licences = [...packages].sort().map((path) => {
     // A few packages of the AWS SDK omit the licence file that all of them share.
     const owner = path.replace(/@aws-sdk\/[^/]+$/, '@aws-sdk/client-s3');
     const [licence] = filesIn(owner, /^licen[cs]e/i);
     if (licence === undefined) throw new Error(`${path} has no licence file`);
-    return `${path.replace(/^.*node_modules\//, '')}\n\n${readText(`${owner}/${licence}`).trim()}\n`;
+    return { name: path.replace(/^.*node_modules\//, ''), text: readText(`${owner}/${licence}`).trim() };
+  });
+  const texts = [...new Set(licences.map(({ text }) => text))].map((text) => {
+    const names = licences.filter((licence) => licence.text === text).map(({ name }) => name);
+    return `${names.join('\n')}\n\n${text}\n`;
   });
   writeFileSync(join(outDir, 'LICENSES.txt'), texts.join(`\n${'-'.repeat(80)}\n\n`));
 }

@@ -74,7 +74,9 @@ export function buildDeclarations(outDir: string): void {
           return `${before}${quote}${target.startsWith('.') ? '' : './'}${target}.js${quote}`;
         },
       );
-      write(join(outDir, `${name}.d.ts`), moved);
+      // Tabs instead of tsc's four spaces make the installed package smaller.
+      const indented = moved.replace(/^(?: {4})+/gm, (spaces) => '\t'.repeat(spaces.length / 4));
+      write(join(outDir, `${name}.d.ts`), indented);
     }
     for (const [entry, path] of Object.entries(ENTRY_POINTS)) {
       const name = declarationName(path);

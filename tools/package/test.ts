@@ -184,6 +184,7 @@ try {
     install(packed, join(top, file));
     const bytes = installedBytes(join(packed, 'node_modules'));
     if (bytes > INSTALLED_BYTES_MAX) throw new Error(`${bytes} bytes are installed, more than ${INSTALLED_BYTES_MAX}`);
+    console.log(`${bytes} of at most ${INSTALLED_BYTES_MAX} bytes are installed`);
   });
   step('etc is installed, and init writes a bundle with its alert rules', () => {
     run(packed, process.execPath, 'node_modules/tessera-kv/bin/tessera.js', 'init', 'a', 'b', 'c');
