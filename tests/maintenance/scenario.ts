@@ -145,6 +145,12 @@ async function createCertificates(directory: string, caName: string): Promise<vo
   await shell(manualBlock('security', 'openssl req -x509', values), directory);
 }
 
+/** The test runs as root, and its servers have no service user. */
+function createClusterToken(): Promise<void> {
+  const values = { '/etc/tessera/': '', 'sudo install -g tessera': 'install' };
+  return shell(manualBlock('authentication', 'openssl rand', values));
+}
+
 async function install(server: Server, options?: { join: boolean }): Promise<void> {
   installCertificate(server.name, server.kind, 'ca', 'cert', 'key');
   copyFileSync('cluster.token', server.path('cluster.token'));
@@ -185,7 +191,7 @@ async function changeEverywhere(logLine: string, change: (server: Server) => voi
 async function setUp(): Promise<void> {
   await createCertificates('old', 'tessera-ca');
   await shell(manualBlock('security', 'openssl rand', { '/etc/tessera/': '' }));
-  await shell(manualBlock('authentication', 'openssl rand', { '/etc/tessera/': '' }));
+  await createClusterToken();
   mkdirSync('app');
   installCertificate('app', 'client', 'ca', 'cert', 'key');
   await startCluster();
@@ -227,7 +233,7 @@ async function rotateTokens(): Promise<void> {
   await assert.rejects(connectAsShop(endpoints(), 'old.token'), /wrong or was removed/);
 
   const previous = read('cluster.token');
-  await shell(manualBlock('authentication', 'openssl rand', { '/etc/tessera/': '' }));
+  await createClusterToken();
   const next = read('cluster.token');
   for (const lines of [[previous, next], [next, previous], [next]]) {
     await changeEverywhere('cluster token reloaded', (server) =>
@@ -266,6 +272,12 @@ async function removeOldPds(): Promise<void> {
   }
   const { members } = await getJson<{ members: { name: string }[] }>('/members');
   assert.deepEqual(members.map(({ name }) => name).sort(), ['pd4', 'pd5', 'pd6']);
+  for (const server of [...now.pds, ...now.stores]) {
+    const { text } = await get(server, '/metrics');
+    const removed = [...oldPds, ...oldStores].flatMap(({ name, host }) => [`"${name}"`, `${host}:`]);
+    const stale = text.split('\n').filter((line) => removed.some((label) => line.includes(label)));
+    assert.deepEqual(stale, [], `${server.name} has metrics of removed servers`);
+  }
   await untilApplicationsContinue();
 }
 
@@ -308,6 +320,7 @@ try {
     await restartOneAtATime();
     await tessera('point-in-time-recovery', 'tessera backup /backups/2026-01-31', BACKUPS);
   });
+  const upgradedLogLength = read('go.log').length;
   await step('add three PD members', async () => {
     for (const pd of newPds) await install(pd, { join: true });
   });
@@ -324,6 +337,11 @@ try {
   await step('check the acknowledged writes', async () => {
     await untilApplicationsContinue();
     await workload.stop();
+    // Release 0.3.0 denied MemberList, so only the log since the upgrade counts.
+    const denied = read('go.log')
+      .slice(upgradedLogLength)
+      .match(/.*(PermissionDenied|Forbidden).*/g);
+    assert.equal(denied, null, 'a background call of client-go was denied');
     await workload.verify(idleClient);
     await idleClient.close();
     const { gc_safe_point: safePoint } = await getJson<{ gc_safe_point: number }>('/gc/safepoint');
