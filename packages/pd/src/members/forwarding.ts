@@ -72,10 +72,14 @@ export class Forwarding {
 
   #forward(call: ServerCall): StreamReceiver {
     const { metadata } = call;
-    const isWanted = call.path.startsWith('/etcdserverpb.') || metadata.has(FORWARDED_HOST);
+    const isEtcd = call.path.startsWith('/etcdserverpb.');
+    const isWanted = isEtcd || metadata.has(FORWARDED_HOST);
     const own = !isWanted && metadata.has(FOLLOWER_HANDLE) ? this.own.find(call.path) : undefined;
     if (own !== undefined) return own.kind === 'stream' ? own.handler(call) : new UnaryReceiver(call, own.handler);
-    if (!isWanted || metadata.has(REDIRECTOR)) return refused(call, REFUSALS.notLeader.message);
+    if (!isWanted || metadata.has(REDIRECTOR)) {
+      // etcd's client treats its own text, "etcdserver: not leader", as final. It retries any other UNAVAILABLE read.
+      return refused(call, isEtcd ? 'not leader' : REFUSALS.notLeader.message);
+    }
     const url = this.#leaderUrl();
     if (url === undefined) return refused(call, REFUSALS.noLeader.message);
     return new ForwardedCall(call, (receiver) =>

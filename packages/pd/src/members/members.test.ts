@@ -151,6 +151,9 @@ test('members: followers reject calls unless forwarding is requested, and always
   const { kvs, header } = await trio.during(client.unary(etcd.KV.Range, { key }));
   assert.equal(fromUtf8(kvs[0]?.value ?? key), 'v');
   assert.equal(header?.memberId, (await trio.call(0, pdpb.PD.GetMembers, {})).leader?.memberId);
+  // etcd's client would not retry "etcdserver: not leader" from a member that has just lost its leadership.
+  const forwarded = { metadata: new Map([['pd-redirector', 'pd9']]) };
+  await rejectsWith(trio.during(client.unary(etcd.KV.Range, { key }, forwarded)), Status.UNAVAILABLE, 'not leader');
   // HTTP requests are forwarded too, and fail if there is no leader.
   assert.equal((await trio.http(other, '/config')).status, 200);
   assert.deepEqual(await trio.http(other, '/members'), await trio.http(leader, '/members'));
@@ -228,6 +231,24 @@ test('members: new members join an existing cluster and take over leadership, an
   trio.running.delete(2);
   assert.deepEqual((await members(0)).map(({ name }) => name).sort(), ['pd1', 'pd2']);
   await trio.close();
+});
+
+test('members: a learner that misses its own removal exits', async (t) => {
+  const trio = new Trio();
+  t.after(() => trio.close());
+  await trio.start();
+  await trio.pass(1000);
+  const client = trio.client(0);
+  const learner = { peerURLs: ['http://127.0.0.1:2410'], isLearner: true };
+  const { member } = await trio.during(client.unary(etcd.Cluster.MemberAdd, learner));
+  await trio.start([3], { 'initial-cluster': '', join: 'http://127.0.0.1:2379' });
+  await trio.pass(1000);
+  trio.machines.get(3)?.cut(true);
+  await trio.during(client.unary(etcd.Cluster.MemberRemove, { id: member?.id }));
+  await trio.pass(1000);
+  trio.machines.get(3)?.cut(false);
+  const { stopped } = trio.running.get(3) as Pd;
+  assert.match(String(await trio.during(stopped, 15_000)), /removed from its cluster/);
 });
 
 test('members: joined members replace the first member when it fails', async () => {

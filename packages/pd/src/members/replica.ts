@@ -226,6 +226,8 @@ async function openMarks(
 
 /**
  * A member may miss its own removal, and is not notified later. It therefore polls the others while it has no leader.
+ * A learner always polls, because it never campaigns and so never forgets its leader. Every member is demoted to a
+ * learner before it is removed.
  */
 function watchForRemoval(
   log: ReplicatedLog,
@@ -234,7 +236,7 @@ function watchForRemoval(
   onRemoved: () => void,
 ): void {
   lifetime.every(REMOVAL_CHECK_MS, () => {
-    if (log.raft.leader !== 0) return;
+    if (log.raft.leader !== 0 && log.confState.voters.includes(log.raft.id)) return;
     for (const { member } of log.state.members.all()) {
       const url = member?.peerUrls[0];
       if (url === undefined || raftIdOf(member?.memberId ?? 0n) === log.raft.id) continue;
