@@ -1,14 +1,13 @@
 /** Backs up an embedded database while it is open, and restores the backup into an empty one. */
 import { backup, restore } from '@tessera/backup/program';
-import { openEmbedded } from '@tessera/embedded';
+import { open } from '@tessera/kv';
 
-const db = await openEmbedded('./data');
-await db.transaction((txn) => txn.put('user/ada', 'London'));
+const db = await open('./data');
+await db.set(['users', 'ada'], 'London');
 await backup(db, './backups/monday'); // The database remains available.
 await db.close();
 
-const copy = await openEmbedded('./copy');
+const copy = await open('./copy');
 await restore(copy, './backups/monday');
-const snapshot = await copy.snapshot();
-console.log(new TextDecoder().decode(await snapshot.get('user/ada'))); // London
+console.log(await copy.get(['users', 'ada'])); // London
 await copy.close();

@@ -1,11 +1,6 @@
 /** Counts its own runs in an embedded database. */
-import { openEmbedded } from '@tessera/embedded';
+import { open } from '@tessera/kv';
 
-const db = await openEmbedded('./data');
-const visits = await db.transaction(async (txn) => {
-  const count = Number(new TextDecoder().decode(await txn.get('visits'))) + 1;
-  await txn.put('visits', String(count));
-  return count;
-});
-console.log('visits:', visits); // 1, and one more on each run
+const db = await open('./data');
+console.log('visits:', await db.increment('visits')); // 1, and one more on each run
 await db.close();

@@ -1,8 +1,8 @@
 /** Defines a table, writes rows, and runs filters and aggregates in the stores. */
-import { connect } from '@tessera/client';
+import { open } from '@tessera/kv';
 
-const client = await connect({ pdEndpoints: [process.argv[2] ?? '127.0.0.1:2379'] });
-const books = await client.table({
+const db = await open(':memory:');
+const books = await db.table({
   name: 'books',
   columns: { id: 'int', title: 'text', author: 'text', year: 'int?', price: 'decimal(8,2)' },
   primaryKey: 'id',
@@ -22,4 +22,4 @@ for await (const { title, year } of books.where({ author: 'Austen', year: { '<>'
 }
 console.log(await books.where({ or: [{ price: { '<': '8.00' } }, { title: { like: 'F%' } }] }).count()); // 2
 console.log(await books.groupBy('author').aggregate({ books: 'count', total: { sum: 'price' } }));
-await client.close();
+await db.close();
