@@ -137,7 +137,7 @@ export function storeRules(hasPlainRawKeys: boolean): GrpcRules {
     ...rows('user', Tikv.BatchCommands),
     ...rows('user', Tikv.GetHealthFeedback, Tikv.GetStoreSafeTS, Tikv.BroadcastTxnStatus, TraceRecordPubSub.Subscribe),
     ...rows('admin', Tikv.SplitRegion, Tikv.UnsafeDestroyRange, Deadlock.GetWaitForEntries),
-    ...rows('admin', Tikv.KvPrepareFlashbackToVersion, Tikv.KvFlashbackToVersion),
+    ...rows('admin', Tikv.KvPrepareFlashbackToVersion, Tikv.KvFlashbackToVersion, Tessera.RefreshWriteFence),
     ...rows('admin', ...Object.values(Debug), ...Object.values(Diagnostics)),
     // These services read and write the files and buckets that the request names.
     ...rows('admin', ...Object.values(Backup), ...Object.values(ImportSST), ...Object.values(LogBackup)),

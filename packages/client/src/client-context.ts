@@ -10,8 +10,16 @@ export class ClientContext {
   readonly credentials: Credentials;
   /** The keyspace ID in API V2, otherwise undefined. */
   readonly keyspaceId: number | undefined;
+  /** The `request_source` of requests to stores. */
+  readonly requestSource: string;
 
-  constructor(env: ClientContext['env'], credentials: Credentials, keyspaceId: number | undefined) {
+  constructor(
+    env: ClientContext['env'],
+    credentials: Credentials,
+    keyspaceId: number | undefined,
+    requestSource: string,
+  ) {
+    this.requestSource = requestSource;
     this.env = env;
     this.credentials = credentials;
     this.keyspaceId = keyspaceId;

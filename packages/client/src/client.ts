@@ -22,6 +22,7 @@ import { connectError, connectPd } from './connect-pd.ts';
 import type { Inspector } from './inspector.ts';
 import { applyProfile } from './profile.ts';
 import { RawClient } from './raw/raw-client.ts';
+import type { Replication } from './replication.ts';
 import { DirectConnection } from './routing/direct-connection.ts';
 import { type Bytes, rangeToDelete } from './routing/key-arguments.ts';
 import type { RequestTrace } from './routing/request-trace.ts';
@@ -227,7 +228,8 @@ export class Client {
   readonly #onClose: () => Promise<void>;
   /** The routers by API version, which this client shares with the results of {@link inKeyspace}. */
   readonly #routers: Map<number, Router>;
-  readonly #derive: (keySpaces: KeySpaces) => Client;
+  readonly #derive: (keySpaces: KeySpaces, changes?: { name: string; timeoutMs: number }) => Client;
+  readonly #ownsPd: boolean;
   #closing: Promise<void> | undefined;
 
   constructor(
@@ -250,14 +252,16 @@ export class Client {
     const { raw, txn, keyspaceId } = keySpaces;
     const credentials = { tls: tlsOptionsOf(options.tls), token: options.token, metadata: options.storeMetadata };
     this.pd = pd;
-    this.context = new ClientContext(env, credentials, keyspaceId);
+    this.context = new ClientContext(env, credentials, keyspaceId, options.name);
     this.#onClose = options.onClose ?? (async () => {});
     const { onTrace, resourceGroup, directStore } = options;
     const grouped = resourceGroup && { resourceControlContext: { resourceGroupName: resourceGroup } };
     const traceId = onTrace === undefined ? 0n : BigInt(env.random.u32()) + 1n;
     const traced = onTrace && { traceContext: { remoteParentSpans: [{ traceId, spanId: 0n }] } };
     this.#routers = options.routers ?? new Map();
-    this.#derive = (other) => new Client(env, pd, other, { ...options, routers: this.#routers });
+    this.#ownsPd = options.routers === undefined;
+    this.#derive = (other, changes) =>
+      new Client(env, pd, other, { ...options, ...changes, routers: changes ? new Map() : this.#routers });
     this.#router =
       this.#routers.get(raw.apiVersion) ??
       new Router(env, {
@@ -279,8 +283,7 @@ export class Client {
     this.raw = new RawClient(this.#router, raw, this.#watching);
     // Readers and writers would resolve leftover locks on demand, but watches only wait for them.
     const end = () => this.resolveLocks({ allKeyspaces: true });
-    if (options.aloneSince > 0n && options.routers === undefined)
-      void this.#txn.background.run('resolve leftover locks', end);
+    if (options.aloneSince > 0n && this.#ownsPd) void this.#txn.background.run('resolve leftover locks', end);
   }
 
   /**
@@ -294,6 +297,14 @@ export class Client {
   /** @internal @deprecated The name of `context` up to 0.3.0. */
   get world(): ClientContext {
     return this.context;
+  }
+
+  /**
+   * @internal Returns a client with another `request_source` and its own connections to the stores. Closing it leaves
+   * this client open.
+   */
+  withRequestSource(name: string, timeoutMs: number): Client {
+    return this.#derive(keySpacesOf(this.context.keyspaceId), { name, timeoutMs });
   }
 
   /** @internal Marks cursors as belonging to this database. */
@@ -406,6 +417,12 @@ export class Client {
     return new Inspector(this.#txn);
   }
 
+  /** @internal Returns the operations that a copy to another database needs. */
+  async replication(): Promise<Replication> {
+    const { Replication } = await import('./replication.ts');
+    return new Replication(this, this.#watching);
+  }
+
   /** @internal Makes the next read of an old snapshot fetch the GC safe point from PD. */
   forgetSafePoint(): void {
     this.#txn.safePoints.expire();
@@ -423,8 +440,8 @@ export class Client {
     if (this.#closing === undefined) {
       this.#txn.background.close();
       for (const router of this.#routers.values()) router.close();
-      this.pd.close();
-      this.#closing = this.#onClose();
+      if (this.#ownsPd) this.pd.close();
+      this.#closing = this.#ownsPd ? this.#onClose() : Promise.resolve();
     }
     return this.#closing;
   }

@@ -199,6 +199,8 @@ async function openStore(env: Env, given: StoreConfig, options: StoreOptions): P
   if (!known.engineUsed || isReplacing || known.api !== ident.api)
     await writeIdent(env.disk, config['storage.data-dir'], ident);
   const service = openServices(storeContext, replication, imports);
+  const { fence } = service.context;
+  if (!isPdDown) await fence.poll();
 
   const listener = await listenGrpc(env, config, certificates, (socket) => service.server.onSocket(socket));
   const serving = { clock: env.clock, ...service };
@@ -228,7 +230,9 @@ async function openStore(env: Env, given: StoreConfig, options: StoreOptions): P
   if (isPdDown) {
     const closing = new AbortController();
     const registering = registerLate(storeContext, registrant, closing.signal).then(
-      () => heartbeat.start(closing.signal),
+      async () => {
+        await Promise.all([fence.poll(), heartbeat.start(closing.signal)]);
+      },
       (error: unknown) => (closing.signal.aborted ? undefined : replication.store.fail(error)),
     );
     parts.defer(() => {
@@ -236,7 +240,8 @@ async function openStore(env: Env, given: StoreConfig, options: StoreOptions): P
       return registering;
     });
   } else {
-    await heartbeat.start(bootOptions.signal);
+    // A fence that was raised just before this store registered has not been announced to it.
+    await Promise.all([facts.startSeconds === 0 && fence.poll(), heartbeat.start(bootOptions.signal)]);
     await untilLeadersKnown(storeContext, replication);
   }
   bootOptions.signal.throwIfAborted();

@@ -61,8 +61,8 @@ export class DatabaseClock {
     if (reported?.isClockBehind === false || leadMs < WARNED_LEAD_MS) return;
     this.#nextCheckMs = Number.POSITIVE_INFINITY;
     warnProgram(
-      `the database's timestamps are ${Math.round(leadMs / 1000)} s ahead of its clock, which was probably set back; ` +
-        'TTLs, leases and delays keep elapsing, but take 1% longer until the clock has caught up',
+      `the database's timestamps are ${Math.round(leadMs / 1000)} s ahead of its clock, which was set back ` +
+        'or is behind that of a database that was copied here; TTLs, leases and delays keep elapsing, but take 1% longer until the clock has caught up',
     );
   }
 }

@@ -102,11 +102,12 @@ export async function resolveLocks(
   range: StoreRange,
   upTo: bigint,
   operation: Operation,
+  isRelevant: (lock: Lock) => boolean = () => true,
 ): Promise<Resolved> {
   const { router, keys } = context;
   const byRegion: FanOut<StoreRange, Resolved> = {
     cut: (ranges, limits) => cutAtRegions(router, keys, 'KvScanLock', ranges, limits),
-    send: ({ items }) => resolveRange(context, items[0] as StoreRange, upTo, operation),
+    send: ({ items }) => resolveRange(context, items[0] as StoreRange, upTo, operation, isRelevant),
   };
   const parts = await fanOut(byRegion, [range], operation.limits);
   let [oldestAlive, resolvedLocks] = [TS_MAX, 0];
@@ -123,13 +124,15 @@ async function resolveRange(
   range: StoreRange,
   upTo: bigint,
   operation: Operation,
+  isRelevant: (lock: Lock) => boolean,
 ): Promise<Resolved> {
   let oldestAlive = TS_MAX;
   let resolvedLocks = 0;
   for (let rest: StoreRange | undefined = range; rest !== undefined; ) {
     const page = await scanLocks(context, rest, upTo, operation);
-    const alive = await context.resolver.end(page.locks, operation);
-    resolvedLocks += page.locks.length - alive.length;
+    const locks = page.locks.filter(isRelevant);
+    const alive = await context.resolver.end(locks, operation);
+    resolvedLocks += locks.length - alive.length;
     for (const { startTs } of alive) if (startTs < oldestAlive) oldestAlive = startTs;
     rest = page.rest;
   }
@@ -141,7 +144,7 @@ interface LockPage {
   readonly rest: StoreRange | undefined;
 }
 
-async function scanLocks(
+export async function scanLocks(
   context: TxnContext,
   range: StoreRange,
   maxVersion: bigint,

@@ -9,11 +9,13 @@ const MAX_AGE_MS = 60 * 60_000;
 export class Heartbeat {
   readonly #context: TxnContext;
   readonly #startTs: bigint;
+  readonly #maxAgeMs: number;
   #primary: Uint8Array | undefined;
   #ttlMs = MANAGED_TTL_MS;
   #timer: Timer | undefined;
 
-  constructor(context: TxnContext, startTs: bigint) {
+  constructor(context: TxnContext, startTs: bigint, maxAgeMs = MAX_AGE_MS) {
+    this.#maxAgeMs = maxAgeMs;
     this.#context = context;
     this.#startTs = startTs;
   }
@@ -44,7 +46,7 @@ export class Heartbeat {
     const { router, keys, commands, core } = this.#context;
     const primary = this.#primary;
     const ageMs = core.clock.ageMs(this.#startTs);
-    if (primary === undefined || ageMs > MAX_AGE_MS) return;
+    if (primary === undefined || ageMs > this.#maxAgeMs) return;
     const operation = this.#context.operation('heartbeat', { timeoutMs: this.#ttlMs / 2 });
     const request = {
       primaryLock: primary,

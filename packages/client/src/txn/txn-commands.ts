@@ -208,6 +208,14 @@ function writeCommands(keys: KeySpace, slab: ValueSlab) {
       keyErrors('KvPrewrite', keys, errors) ?? { minCommitTs, onePcCommitTs },
   };
 
+  const flush: Command<Open<kvrpcpb.FlushRequestInit>, kvrpcpb.FlushResponse, undefined | Locked> = {
+    name: 'KvFlush',
+    kind: 'flush',
+    method: tikvpb.Tikv.KvFlush,
+    effect: 'write',
+    output: ({ errors }) => keyErrors('KvFlush', keys, errors),
+  };
+
   /** Returns the commit timestamp. */
   const commit: Command<Open<kvrpcpb.CommitRequestInit>, kvrpcpb.CommitResponse, bigint | CommitTsTooSmall> = {
     name: 'KvCommit',
@@ -244,7 +252,7 @@ function writeCommands(keys: KeySpace, slab: ValueSlab) {
     },
   };
 
-  return { prewrite, commit, pessimisticLock } as const;
+  return { prewrite, flush, commit, pessimisticLock } as const;
 }
 
 function endCommands(keys: KeySpace) {

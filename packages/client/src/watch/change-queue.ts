@@ -1,4 +1,5 @@
 /** Buffers changes between a watch and its reader, with marks that record up to which timestamp they are complete. */
+import { ClosedError } from '../common/errors.ts';
 import type { Found, RawChange } from './change.ts';
 import type { Place } from './token.ts';
 
@@ -11,6 +12,9 @@ export class ChangeQueue {
   #bytes = 0;
   readonly #waiting: Waiting[] = [];
   #end: { readonly error: unknown } | 'closed' | undefined;
+  /** Whether anything has happened since the last `takeAll`, and the reader that waits for that. */
+  #hasChanged = false;
+  #onChanged: (() => void) | undefined;
   /** The position of the reader. */
   place: Place;
   /** Whether changes arrive in commit order, so that each one defines a position. */
@@ -62,7 +66,25 @@ export class ChangeQueue {
     return waiting.promise;
   }
 
+  /** Resolves when there are changes, a new position or an error that {@link takeAll} has not delivered. */
+  changed(): Promise<void> {
+    if (this.#hasChanged || this.#end !== undefined) return Promise.resolve();
+    return new Promise((resolve) => (this.#onChanged = resolve));
+  }
+
+  /** Removes all queued changes. Throws if the watch has ended. */
+  takeAll(): RawChange[] {
+    if (this.#end !== undefined) throw this.#end === 'closed' ? new ClosedError() : this.#end.error;
+    const changes: RawChange[] = [];
+    for (let change = this.#take(); change !== undefined; change = this.#take()) changes.push(change);
+    this.#hasChanged = this.#at < this.#items.length;
+    return changes;
+  }
+
   #serve(): void {
+    this.#hasChanged = true;
+    this.#onChanged?.();
+    this.#onChanged = undefined;
     // The position advances over leading marks even if no reader is waiting.
     this.#skipMarks();
     for (let reader = this.#waiting[0]; reader !== undefined; reader = this.#waiting[0]) {

@@ -12,6 +12,7 @@ import type { Router } from '../routing/router.ts';
 import { resolveLocks } from '../txn/gc.ts';
 import type { TxnContext } from '../txn/txn-context.ts';
 import type { Change, RawChange } from './change.ts';
+import { ChangeReader } from './change-reader.ts';
 import { type Place, placeOf } from './token.ts';
 import { Watch, type WatchOptions, type WatchRange } from './watch.ts';
 import { Watcher, type WatcherOptions } from './watcher.ts';
@@ -39,14 +40,7 @@ export interface WatchContext {
 
 /** Watches transactional keys. */
 export function watchTxn(context: WatchContext, options: WatchOptions): Watch<Change> {
-  const { txn } = context;
-  const resolve: WatcherOptions['resolveLocks'] = async ({ start, end }, ts) => {
-    const range = { start: txn.keys.startOf(start), end: txn.keys.endOf(end) };
-    await txn.background.run('resolve locks for a watch', () =>
-      resolveLocks(txn, range, ts, txn.operation('watch', {})),
-    );
-  };
-  return open(context, txn.keys, 'txn', resolve, options);
+  return new Watch(open(context, context.txn.keys, 'txn', options), (token) => context.txn.stamp.add(token));
 }
 
 /** Watches raw keys. */
@@ -55,16 +49,30 @@ export function watchRaw(context: WatchContext, keys: KeySpace, options: WatchOp
   if (kind === 'live-raw' && options.from !== undefined) {
     throw new InvalidArgumentError('raw keys of API V1 have no history: omit "from" to watch from now on');
   }
-  return open(context, keys, kind, async () => {}, options);
+  return new Watch(open(context, keys, kind, options), (token) => context.txn.stamp.add(token));
 }
 
-function open<C extends RawChange>(
+/** Watches all transactional keys, or all raw keys of API V2, for a client with unprefixed keys. */
+export function readChanges(
+  context: WatchContext,
+  kind: 'txn' | 'raw',
+  from: bigint,
+  signal: AbortSignal,
+): ChangeReader {
+  const options = { from, order: 'key', maxBufferBytes: DEFAULT_BUFFER_BYTES / 2, signal } as const;
+  return new ChangeReader(
+    open(context, context.txn.keys, kind, kind === 'raw' ? { ...options, prefix: 'r' } : options),
+    from,
+  );
+}
+
+/** Throws at once if the options are invalid. */
+function open(
   { env, router, txn }: WatchContext,
   keys: KeySpace,
   kind: WatcherOptions['kind'],
-  resolve: WatcherOptions['resolveLocks'],
   options: WatchOptions,
-): Watch<C> {
+): Promise<Watcher> {
   WATCH_OPTIONS.check('watch', options);
   const { from, order = 'commit', previous = false, maxBufferBytes = DEFAULT_BUFFER_BYTES, signal } = options;
   const given =
@@ -88,7 +96,10 @@ function open<C extends RawChange>(
         check: async (ts) => {
           if (kind !== 'live-raw' && txn.safePoints.needsCheck(ts)) await txn.safePoints.check(ts);
         },
-        resolveLocks: resolve,
+        resolveLocks: ({ start, end }, ts) =>
+          txn.background.run('resolve locks for a watch', () =>
+            resolveLocks(txn, { start: keys.startOf(start), end: keys.endOf(end) }, ts, txn.operation('watch', {})),
+          ),
         // A signal may be shared by many watches, and outlive them.
         ended: () => signal?.removeEventListener('abort', abort),
       },
@@ -98,7 +109,7 @@ function open<C extends RawChange>(
     if (signal?.aborted === true) abort();
     return watcher;
   };
-  return new Watch<C>(begin(), (token) => txn.stamp.add(token));
+  return begin();
 }
 
 async function now(txn: TxnContext, kind: WatcherOptions['kind']): Promise<Place> {

@@ -6,6 +6,70 @@ import * as errorpb from './errorpb.ts';
 import * as kvrpcpb from './kvrpcpb.ts';
 import * as pdpb from './pdpb.ts';
 
+export interface RefreshWriteFenceRequestInit {
+}
+
+export class RefreshWriteFenceRequest {
+  static readonly typeName = 'tesserapb.RefreshWriteFenceRequest';
+
+  static merge(m: RefreshWriteFenceRequest, r: Reader): RefreshWriteFenceRequest {
+    while (r.position < r.limit) {
+      const tag = r.tag();
+      r.skip(tag);
+    }
+    return m;
+  }
+
+  static write(_m: RefreshWriteFenceRequestInit, _w: Writer): void {
+  }
+
+  static shapeOf(): FieldShape { return undefined; }
+
+  static read(r: Reader): RefreshWriteFenceRequest {
+    return RefreshWriteFenceRequest.merge(new RefreshWriteFenceRequest(), r);
+  }
+
+  static decode(bytes: Uint8Array): RefreshWriteFenceRequest {
+    return RefreshWriteFenceRequest.merge(new RefreshWriteFenceRequest(), new Reader(bytes));
+  }
+
+  static encode(m: RefreshWriteFenceRequestInit): Uint8Array {
+    return encodeWith(RefreshWriteFenceRequest.write, m);
+  }
+}
+
+export interface RefreshWriteFenceResponseInit {
+}
+
+export class RefreshWriteFenceResponse {
+  static readonly typeName = 'tesserapb.RefreshWriteFenceResponse';
+
+  static merge(m: RefreshWriteFenceResponse, r: Reader): RefreshWriteFenceResponse {
+    while (r.position < r.limit) {
+      const tag = r.tag();
+      r.skip(tag);
+    }
+    return m;
+  }
+
+  static write(_m: RefreshWriteFenceResponseInit, _w: Writer): void {
+  }
+
+  static shapeOf(): FieldShape { return undefined; }
+
+  static read(r: Reader): RefreshWriteFenceResponse {
+    return RefreshWriteFenceResponse.merge(new RefreshWriteFenceResponse(), r);
+  }
+
+  static decode(bytes: Uint8Array): RefreshWriteFenceResponse {
+    return RefreshWriteFenceResponse.merge(new RefreshWriteFenceResponse(), new Reader(bytes));
+  }
+
+  static encode(m: RefreshWriteFenceResponseInit): Uint8Array {
+    return encodeWith(RefreshWriteFenceResponse.write, m);
+  }
+}
+
 export interface GetChecksumsRequestInit {
   readonly regionId?: number | undefined;
   readonly index?: number | undefined;
@@ -1059,6 +1123,13 @@ export const Tessera = {
     serverStreaming: false,
     request: RawAtomicRequest,
     response: RawAtomicResponse,
+  },
+  RefreshWriteFence: {
+    path: '/tesserapb.Tessera/RefreshWriteFence',
+    clientStreaming: false,
+    serverStreaming: false,
+    request: RefreshWriteFenceRequest,
+    response: RefreshWriteFenceResponse,
   },
 } as const satisfies Service;
 

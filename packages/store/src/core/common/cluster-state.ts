@@ -29,6 +29,8 @@ export interface ClusterFacts {
     | undefined;
   /** Why the next start must not proceed without PD. */
   readonly needsPd?: string | undefined;
+  /** Why the store rejects writes (`write-fence.ts`). */
+  readonly readOnly?: string | undefined;
 }
 
 const NO_FACTS: ClusterFacts = { address: '', startSeconds: 0, stores: [] };

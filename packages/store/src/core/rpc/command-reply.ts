@@ -32,6 +32,8 @@ export abstract class CommandReply implements Reply<object>, RequestWork, SlowSo
   lane: Lane | undefined = undefined;
   /** Set only while resource metering has a subscriber. */
   meter: RequestMeter | undefined = undefined;
+  /** Whether the write fence waits for this request to finish. */
+  hasPassedFence = false;
   /** The request source, set only for sampled requests. */
   protected readonly source: string | undefined = undefined;
   /** Whether the execution details have been written to the response. */
@@ -70,6 +72,7 @@ export abstract class CommandReply implements Reply<object>, RequestWork, SlowSo
 
   /** Never throws, because the caller may be the raftstore in the middle of applying entries. */
   done(response: object): void {
+    if (this.hasPassedFence) this.#leaveFence();
     if (this.#isAnswered) return;
     try {
       this.metrics.countError(this.command.type, response);
@@ -79,7 +82,13 @@ export abstract class CommandReply implements Reply<object>, RequestWork, SlowSo
     }
   }
 
+  #leaveFence(): void {
+    this.hasPassedFence = false;
+    this.#context.fence.finished();
+  }
+
   fail(thrown: unknown): void {
+    if (this.hasPassedFence) this.#leaveFence();
     const error = describeError(thrown);
     const stack = thrown instanceof Error ? thrown.stack : undefined;
     this.#context.requestLog.error?.('request failed', { method: this.method, region: this.regionId, error, stack });
@@ -95,6 +104,7 @@ export abstract class CommandReply implements Reply<object>, RequestWork, SlowSo
       this.done(fields);
       return;
     }
+    if (this.hasPassedFence) this.#leaveFence();
     if (this.#isAnswered) return;
     if (this.meter !== undefined) for (const piece of before) this.meter.addResponse(piece, piece.length);
     const end = new Writer(fields.length + DETAILS_BYTES);

@@ -11,6 +11,7 @@ import type { FlowControlledKv, RawStorage, Reply, ResourceControl, TxnStorage }
 import type { PushDown } from '../coprocessor/push-down.ts';
 import { REQUEST_TYPES, type RequestType } from '../metrics/request-metrics.ts';
 import type { RangeDeleter } from '../range-deletion/range-deleter.ts';
+import { type CommandKind, denial } from './denial.ts';
 import { diskFullRule } from './disk-full.ts';
 import type { ExecDetails } from './exec-details.ts';
 
@@ -55,6 +56,8 @@ export interface Command {
   readonly reads: boolean;
   /** False if the command releases locks that other requests wait for. Resource control never queues such a command. */
   readonly mayWait: boolean;
+  /** Builds the response of a write that the write fence rejects. It is undefined if the command always passes. */
+  readonly fenced: ((reason: string) => object) | undefined;
   /** The execution details of the response, or undefined if it has none. */
   readonly details: ExecDetails | undefined;
   run(storages: CommandTargets, request: ContextRequest, reply: Reply<object>): void;
@@ -119,6 +122,19 @@ const ENDS_LOCKS: ReadonlySet<RequestType> = new Set([
   'kv_resolve_lock',
 ]);
 
+/** A fence lets transactions finish or roll back, but not begin to write or stay alive. */
+const FENCED_KINDS: Partial<Record<RequestType, CommandKind>> = {
+  kv_prewrite: 'prewrite',
+  kv_flush: 'flush',
+  kv_pessimistic_lock: 'pessimisticLock',
+  kv_txn_heart_beat: 'txnHeartBeat',
+  kv_delete_range: 'deleteRange',
+  unsafe_destroy_range: 'deleteRange',
+  raw_delete_range: 'rawDeleteRange',
+  kv_prepare_flashback_to_version: 'prepareFlashbackToVersion',
+  kv_flashback_to_version: 'flashbackToVersion',
+};
+
 const BATCH_GETS: ReadonlySet<RequestType> = new Set(['raw_batch_get', 'kv_batch_get', 'kv_buffer_batch_get']);
 
 /** The field `exec_details_v2` of the responses in which TiKV fills it. */
@@ -168,7 +184,9 @@ export function command<Q extends ContextRequest, QI, R, RI extends object>(
     rule?.(request);
     run(storages, request, reply);
   };
+  const fencedKind = RAW_WRITES.has(type) ? 'rawPut' : FENCED_KINDS[type];
   const parts = {
+    fenced: fencedKind && ((reason: string): object => denial(fencedKind, reason)),
     readsKeys: BATCH_GETS.has(type),
     isRaw: type.startsWith('raw_'),
     isRawWrite: RAW_WRITES.has(type),

@@ -1,6 +1,7 @@
 /** Assembles the request path: the storages, the gRPC server, and the methods that every store serves. */
 import type { GrpcServer } from '@tessera/grpc';
 import { PeerStreams } from '../common/peer-streams.ts';
+import { WriteFence } from '../common/write-fence.ts';
 import { connectDeadlockDetection } from '../deadlock/deadlock-detection.ts';
 import { RequestMetrics } from '../metrics/request-metrics.ts';
 import { registerRaftService } from '../raft/raft-service.ts';
@@ -40,12 +41,16 @@ export function openRpc(storeContext: StoreContext, replication: Replicated): Rp
   const storages = { ...opened, ranges: openRangeDeleter(storeContext, replication, opened) };
   users?.stores.serveLocally(ident.storeId, storages.txn);
   const server = newGrpcServer(env, config, log, users?.grpc, storeContext.certificates?.allowedNames);
+  const fence = new WriteFence({ clock, log, pd, clusterState: storeContext.clusterState });
+  parts.defer(async () => fence.close());
+  fence.register(server);
   const context: ServiceContext = {
     clusterId: ident.clusterId,
     storeId: ident.storeId,
     ...storages,
     metrics: new RequestMetrics(clock, openSlowLog(storeContext)),
     health: new Health(ident.storeId, clock),
+    fence,
     forwarder,
     gate: users?.grpc,
     clock,

@@ -11,6 +11,14 @@ import type { ServiceContext } from './service-context.ts';
 // HOT
 export function serve(context: ServiceContext, command: Command, request: ContextRequest, reply: CommandReply): void {
   try {
+    if (command.fenced !== undefined) {
+      const reason = context.fence.admit(request.context?.requestSource);
+      if (reason !== undefined) {
+        reply.done(command.fenced(reason));
+        return;
+      }
+      reply.hasPassedFence = true;
+    }
     if (command.query >= 0) context.queried(command, request);
     if (context.metering === undefined) admit(context, command, request, reply);
     else admitMetered(context, command, request, reply);

@@ -3,6 +3,7 @@
 import type { GrpcGate } from '@tessera/access';
 import type { Clock, Tasks } from '@tessera/env';
 import type { RequestWork } from '@tessera/storage';
+import type { WriteFence } from '../common/write-fence.ts';
 import type { RequestMetrics } from '../metrics/request-metrics.ts';
 import type { Command, CommandTargets, ContextRequest } from './command.ts';
 import type { Forwarder } from './forwarder.ts';
@@ -21,6 +22,8 @@ export interface RequestMeter {
 /** The points at which services hook into the request path. */
 export interface RequestHooks {
   readonly metrics: RequestMetrics;
+  /** Every write of a client must pass it. */
+  readonly fence: WriteFence;
   /** HOT: each listener is called with every request that PD counts, before its command runs. */
   readonly listeners: ((command: Command, request: ContextRequest, regionId: number) => void)[];
   /** Set only while resource metering has a subscriber. */

@@ -2,17 +2,19 @@
 import type { Encoder, GrpcServerApi, ServerCall } from '@tessera/grpc';
 import * as sst from '@tessera/proto/import_sstpb';
 import { LogRestore } from '@tessera/proto/tesseraimport';
+import type { WriteFence } from '../../core/common/write-fence.ts';
 import { type ApplyLogContext, applyLog, RegionRefused } from './apply-log.ts';
 import { batchDownload } from './batch-download.ts';
 import { type DownloadContext, download } from './download.ts';
 import { DownloadAttempts } from './download-attempts.ts';
-import { errorMessage } from './import-error.ts';
+import { errorMessage, ImportError } from './import-error.ts';
 
 const { ImportSST } = sst;
 
 type FetchContext = ApplyLogContext & DownloadContext;
 
 export interface FetchOptions extends Omit<FetchContext, 'throttle'> {
+  readonly fence: WriteFence;
   /** Returns a throttle for the speed limit that is in effect when a request arrives. */
   readonly throttle: () => FetchContext['throttle'];
   /** Removes the files of a download that the client has repeated. */
@@ -72,7 +74,14 @@ export function registerFetches(server: GrpcServerApi, options: FetchOptions): v
   const apply = (call: ServerCall, bytes: Uint8Array, onlyDeletions: boolean): void => {
     const request = sst.ApplyRequest.decode(bytes.slice());
     begin(call, async (dependencies) => {
-      const range = await applyLog(dependencies, request, onlyDeletions);
+      const reject = (reason: string): never => {
+        throw new ImportError(reason);
+      };
+      const range = await options.fence.run(
+        request.context?.requestSource,
+        () => applyLog(dependencies, request, onlyDeletions),
+        reject,
+      );
       await options.applied?.();
       return range;
     }).then(

@@ -16,7 +16,7 @@ import { duplicatesFrom, findDuplicates } from './duplicates.ts';
 import { type FetchOptions, registerFetches } from './fetches.ts';
 import { errorMessage, ImportError } from './import-error.ts';
 import { ImportMode, SpeedLimits, Suspension } from './import-mode.ts';
-import { type IngestOptions, Ingests } from './ingest.ts';
+import { type IngestOptions, type IngestResult, Ingests } from './ingest.ts';
 import { type PairTables, RawTables, TxnTables } from './pair-ssts.ts';
 import type { SstBufferPool } from './sst-buffer-pool.ts';
 import { Upload } from './upload.ts';
@@ -244,10 +244,10 @@ export class ImportService {
       }
       const regionId = context?.regionId ?? 0;
       const refusal = this.#options.refusalOf(regionId);
+      const ingest = (): Promise<IngestResult> => this.#ingests.ingest(context ?? EMPTY_CONTEXT, metas);
+      const reject = (message: string): IngestResult => ({ error: { message } });
       const result =
-        refusal === undefined
-          ? await this.#ingests.ingest(context ?? EMPTY_CONTEXT, metas)
-          : { error: { message: refusal } };
+        refusal === undefined ? await this.#options.fence.run(context?.requestSource, ingest, reject) : reject(refusal);
       if ('error' in result) {
         call.reply(sst.IngestResponse, result);
         return;

@@ -45,6 +45,7 @@ export function openImport(host: ServiceHost, imports: ImportFiles, logBackup: L
     helpers,
     memory,
     cancellation,
+    fence: host.requests.fence,
     files: imports,
     buffers,
     rules,

@@ -1,0 +1,119 @@
+/**
+ * The records of `tessera copy` in PD's meta storage. The command writes them, stores derive their write fence from
+ * them, and PD's console and metrics show them.
+ *
+ *   /tessera/copy/incoming   in the target: the progress of the copy, as JSON
+ *   /tessera/copy/outgoing   in the source, from the start of a cutover: the database has moved, as JSON
+ *
+ * Timestamps and cluster IDs are decimal strings.
+ */
+import { fromUtf8 } from '@tessera/base';
+import { physicalMsOf } from '@tessera/codec';
+
+export const COPY_PREFIX = '/tessera/copy/';
+export const INCOMING_KEY: string = `${COPY_PREFIX}incoming`;
+export const OUTGOING_KEY: string = `${COPY_PREFIX}outgoing`;
+/** The `request_source` of a copy's writes begins with this. */
+export const COPY_WRITER_PREFIX = 'tessera-copy/';
+/** A store admits the writes of a copy only this long after it last read the records. */
+export const WRITER_LEASE_MS = 5000;
+/** A running command saves its record every second. It counts as stopped after this time. */
+export const COPY_STOPPED_MS = 15_000;
+/** Every rejection by a write fence contains this text. */
+export const FENCED_TEXT = 'the database is read-only';
+
+export interface IncomingCopy {
+  /** Identifies the copy across all commands that work on it. */
+  readonly id: string;
+  readonly sourceId: string;
+  /** The location of the source, for display. */
+  readonly source: string;
+  /**
+   * `checking`: nothing has been written. `loading`: the snapshot is incomplete or unverified. `following`: the target
+   * has a state that the source once had. `done`: the target is open.
+   */
+  readonly phase: 'checking' | 'loading' | 'following' | 'done';
+  /** Whether the target stays read-only after the snapshot, until a cutover or a promotion. */
+  readonly follows: boolean;
+  /** How the target was opened. */
+  readonly outcome?: 'snapshot' | 'cutover' | 'promotion' | undefined;
+  /** The only `request_source` whose writes the stores admit. */
+  readonly writer: string;
+  /** The target has all transactions of the source up to this timestamp. */
+  readonly appliedTs: string;
+  /** The target may have transactions up to this timestamp, so the next batch must not end before it. */
+  readonly pendingTs: string;
+  /** The target has all changes of raw keys up to this timestamp. */
+  readonly rawTs: string;
+  /** The key in hex at which loading continues. It is absent once the snapshot has been loaded. */
+  readonly nextKey?: string | undefined;
+  /** Whether the checksums must be compared before the copy counts as complete. */
+  readonly mustVerify: boolean;
+  /** How far the target was behind the source at `savedTs`. */
+  readonly lagMs: number;
+  /** The failure that the command is retrying. */
+  readonly error?: string | undefined;
+  /** The target's timestamp when the record was saved. */
+  readonly savedTs: string;
+}
+
+export interface OutgoingCopy {
+  readonly targetId: string;
+  /** The location of the target, for display. */
+  readonly target: string;
+}
+
+/** Stores reject every write with `reason`, except those of `writer`. */
+export interface WriteFenceState {
+  readonly reason: string;
+  readonly writer?: string | undefined;
+}
+
+/** Returns the value of one of PD's keys. */
+export type ReadKey = (key: string) => Uint8Array | undefined;
+
+function recordAt<T>(read: ReadKey, key: string): T | undefined {
+  const value = read(key);
+  return value && (JSON.parse(fromUtf8(value)) as T);
+}
+
+export function writeFenceOf(read: ReadKey): WriteFenceState | undefined {
+  const incoming = recordAt<IncomingCopy>(read, INCOMING_KEY);
+  if (incoming !== undefined && incoming.phase !== 'done') {
+    const advice = 'Open it with "tessera copy cutover", or with "tessera copy promote" if the source is lost';
+    return { reason: `${FENCED_TEXT}, because it is a copy of ${incoming.source}. ${advice}`, writer: incoming.writer };
+  }
+  const outgoing = recordAt<OutgoingCopy>(read, OUTGOING_KEY);
+  return outgoing && { reason: `${FENCED_TEXT}, because it has moved to ${outgoing.target}. Connect to that database` };
+}
+
+export interface CopyStatus {
+  /** Present if this database is or was the target of a copy. */
+  readonly incoming: IncomingCopy | undefined;
+  /** Present if this database has been cut over to another one. */
+  readonly outgoing: OutgoingCopy | undefined;
+  /** How far the target is behind its source. It is undefined unless a copy is in progress. */
+  readonly lagMs: number | undefined;
+  /** Why the copy in progress does not advance. */
+  readonly failure: string | undefined;
+}
+
+/** A follower is normally less than a second behind, and a failover on either side adds a few. */
+const STALLED_LAG_MS = 60_000;
+
+/** `nowMs` is the physical part of the database's current timestamp. */
+export function copyStatusOf(read: ReadKey, nowMs: number): CopyStatus {
+  const incoming = recordAt<IncomingCopy>(read, INCOMING_KEY);
+  const outgoing = recordAt<OutgoingCopy>(read, OUTGOING_KEY);
+  if (incoming === undefined || incoming.phase === 'done')
+    return { incoming, outgoing, lagMs: undefined, failure: undefined };
+  const silentMs = Math.max(0, nowMs - physicalMsOf(BigInt(incoming.savedTs)));
+  const lagMs = incoming.lagMs + silentMs;
+  const subject = `The copy of ${incoming.source}`;
+  let failure: string | undefined;
+  if (silentMs > COPY_STOPPED_MS) failure = `${subject} is not running: start "tessera copy" again`;
+  else if (incoming.error !== undefined) failure = `${subject} is failing: ${incoming.error}`;
+  else if (incoming.phase === 'following' && lagMs > STALLED_LAG_MS)
+    failure = `${subject} is ${Math.round(lagMs / 1000)} s behind`;
+  return { incoming, outgoing, lagMs, failure };
+}
