@@ -9,6 +9,7 @@ import process from 'node:process';
 import { describeError } from '@tessera/base';
 import { judgeSchedulers } from './balance/judge.ts';
 import { checkSettling } from './balance/settling.ts';
+import { checkCopies } from './copy/copy-run.ts';
 import { runMutants } from './mutation.ts';
 import { type Command, HELP, parseCommand, UsageError } from './options.ts';
 import { formatIds } from './plan.ts';
@@ -92,6 +93,8 @@ async function run(command: Command): Promise<boolean> {
       return true;
     case 'settling':
       return await checkSettling(command, print);
+    case 'copy':
+      return await checkCopies(command, print);
     case 'run':
       return await runSeeds(command);
   }

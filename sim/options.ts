@@ -9,6 +9,7 @@ export const HELP = `usage: npm run sim -- [SEED] [options]         runs seeds f
        npm run sim -- --mutants [NAME]        breaks the product on purpose; every mutant must be caught
        npm run sim -- --schedulers [LOAD]     schedulers beside each other on model stores, under loads of days
        npm run sim -- --settling [SEED]       checks that the schedulers stop moving under a steady load
+       npm run sim -- --copy [SEED]           runs "tessera copy" between two clusters under faults
        npm run sim -- --list                  scenarios by name
 
   --scenario NAME[,NAME...]|all   where seeds run (mix)
@@ -28,6 +29,13 @@ export type Command =
   | { readonly kind: 'help' | 'list' }
   | { readonly kind: 'schedulers'; readonly load: LoadName | undefined; readonly seeds: number }
   | { readonly kind: 'settling'; readonly from: number; readonly seeds: number }
+  | {
+      readonly kind: 'copy';
+      readonly from: number;
+      readonly seeds: number;
+      readonly seconds: number;
+      readonly trace: boolean;
+    }
   | { readonly kind: 'mutants'; readonly name: string | undefined; readonly seeds: number; readonly seconds: number }
   | {
       readonly kind: 'run';
@@ -69,6 +77,8 @@ export function parseCommand(args: readonly string[]): Command {
     return { kind: 'schedulers', load, seeds: seeds ?? 1 };
   }
   if (values.settling) return { kind: 'settling', from: numberOf('the seed', first) ?? 1, seeds: seeds ?? 1 };
+  if (values.copy)
+    return { kind: 'copy', from: numberOf('the seed', first) ?? 1, seeds: seeds ?? 1, seconds, trace: values.trace };
   const minutes = numberOf('--minutes', values.minutes);
   const keep = values.keep === undefined ? undefined : parseIds(values.keep);
   if (values.keep !== undefined && keep === undefined) {
@@ -106,6 +116,7 @@ function parse(args: readonly string[]) {
         mutants: { type: 'boolean', default: false },
         schedulers: { type: 'boolean', default: false },
         settling: { type: 'boolean', default: false },
+        copy: { type: 'boolean', default: false },
         help: { type: 'boolean', short: 'h', default: false },
       },
     });

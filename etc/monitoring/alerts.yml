@@ -112,6 +112,11 @@ groups:
         for: 5m
         labels: { severity: critical }
         annotations: { summary: "The {{ $labels.type }} backup is failing or overdue. Run: tessera backup status" }
+      - alert: CopyFailing
+        expr: tessera_pd_copy_failing > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations: { summary: "The copy of {{ $labels.source }} does not advance. Run: tessera copy status" }
       - alert: CriticalError
         expr: increase(tikv_critical_error_total[5m]) > 0
         labels: { severity: critical }

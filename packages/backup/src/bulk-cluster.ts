@@ -29,6 +29,7 @@ export class BulkCluster {
   readonly clock: Clock;
   readonly #waitLimitMs: number;
   readonly #stores = new Map<number, Promise<GrpcClient>>();
+  #pd: GrpcClient | undefined;
 
   constructor(client: Client, waitLimitMs = WAIT_LIMIT_MS) {
     this.client = client;
@@ -66,6 +67,37 @@ export class BulkCluster {
     const known = this.#stores.get(storeId);
     this.#stores.delete(storeId);
     void known?.then((client) => client.close()).catch(() => {});
+  }
+
+  /** Runs a request on a connection to the PD leader, with retries. It serves methods that lack PD's header. */
+  callPd<T>(what: string, request: (pd: GrpcClient) => Promise<T>, signal?: AbortSignal): Promise<T> {
+    const { pd, context } = this.client;
+    const attempt = async (): Promise<T> => {
+      try {
+        if (this.#pd === undefined) {
+          await pd.getMembers();
+          const endpoint = parseEndpoint(pd.leaderAddress ?? '');
+          if (endpoint === undefined) throw new Error('PD has no leader');
+          signal?.throwIfAborted();
+          this.#pd ??= new GrpcClient({
+            ...context.env,
+            host: endpoint.host,
+            port: endpoint.port,
+            ...context.credentials,
+          });
+        }
+        return await request(this.#pd);
+      } catch (error) {
+        this.#closePd();
+        throw new Retry(error);
+      }
+    };
+    return this.retrying(what, attempt, signal);
+  }
+
+  #closePd(): void {
+    this.#pd?.close();
+    this.#pd = undefined;
   }
 
   /** Returns the region that contains `border`, or undefined while PD knows no such region or no leader. */
@@ -142,6 +174,7 @@ export class BulkCluster {
   }
 
   close(): void {
+    this.#closePd();
     for (const store of this.#stores.values()) void store.then((client) => client.close()).catch(() => {});
     this.#stores.clear();
   }

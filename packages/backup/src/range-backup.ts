@@ -54,14 +54,19 @@ export interface RangeListener {
 /** Runs a backup that stores nothing. The returned files carry the counts and checksums of what the range contains. */
 export async function dryRun(client: Client, range: KeyRange, request: Omit<RangeRequest, 'place'>): Promise<File[]> {
   const cluster = new BulkCluster(client);
+  return await dryRunOn(cluster, range, request).finally(() => cluster.close());
+}
+
+/** Like {@link dryRun}, with the connections of an existing `cluster`. */
+export async function dryRunOn(
+  cluster: BulkCluster,
+  range: KeyRange,
+  request: Omit<RangeRequest, 'place'>,
+): Promise<File[]> {
   const files: File[] = [];
-  try {
-    const listener = { part: (part: Part) => void files.push(...part.files) };
-    await new RangeBackup(cluster, { ...request, place: storageOf('noop://') }, listener).run([range]);
-    return files;
-  } finally {
-    cluster.close();
-  }
+  const listener = { part: (part: Part) => void files.push(...part.files) };
+  await new RangeBackup(cluster, { ...request, place: storageOf('noop://') }, listener).run([range]);
+  return files;
 }
 
 export class RangeBackup {

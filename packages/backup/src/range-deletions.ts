@@ -13,7 +13,7 @@ import { Tikv } from '@tessera/proto/tikvpb';
 import { BackupError } from './backup-error.ts';
 import { type BulkCluster, Retry } from './bulk-cluster.ts';
 import { timestampText } from './describe.ts';
-import { clip, gapsOf } from './ranges.ts';
+import { clip, gapsOf, unionOf } from './ranges.ts';
 
 const DELETE_TIMEOUT_MS = 60_000;
 
@@ -35,7 +35,7 @@ export async function checkNotDeletedAfter(
 
 /** Returns the parts of `range` that may have been deleted after `since`, sorted and disjoint. */
 export async function rangesDeletedSince(client: Client, range: KeyRange, since: bigint): Promise<KeyRange[]> {
-  return union(clip(await new RangeDeletionJournal(client.pd).since(since), range));
+  return unionOf(clip(await new RangeDeletionJournal(client.pd).since(since), range));
 }
 
 /** A range in which the logged changes up to `ts` were destroyed. */
@@ -78,7 +78,7 @@ export function planLogDeletions(
     const newer = destroyed.filter((one) => overlapOf(one, deletion) !== undefined);
     for (const part of gapsOf(deletion, newer)) destroyed.push({ ...part, ts: deletion.ts });
   }
-  return { toDelete: union(applied.filter(({ endTs }) => endTs > from)), destroyed };
+  return { toDelete: unionOf(applied.filter(({ endTs }) => endTs > from)), destroyed };
 }
 
 /** Cuts `range` into parts, each with the timestamp up to which its changes must be skipped, or 0. */
@@ -133,11 +133,6 @@ async function deleteInFirstRegion(cluster: BulkCluster, range: KeyRange, isRaw:
   if (regionError !== undefined) throw new Retry(regionError.message);
   if (error !== '') throw new BackupError('Backup:Failed', `failed to delete a range in region ${region.id}: ${error}`);
   return endKey;
-}
-
-function union(ranges: readonly KeyRange[]): KeyRange[] {
-  const everything = { startKey: new Uint8Array(0), endKey: new Uint8Array(0) };
-  return gapsOf(everything, gapsOf(everything, ranges));
 }
 
 function describe({ startKey, endKey, ts }: RangeDeletion): string {

@@ -1,7 +1,7 @@
 /** Operations on lists of key ranges. */
 
 import type { KeyRange } from '@tessera/base';
-import { compareBytes, earlierEnd, isBeforeEnd, overlapOf } from '@tessera/base';
+import { ALL_KEYS, compareBytes, earlierEnd, isBeforeEnd, overlapOf } from '@tessera/base';
 
 /** The parts of `range` that no range of `done` covers. */
 export function gapsOf(range: KeyRange, done: readonly KeyRange[]): KeyRange[] {
@@ -17,6 +17,11 @@ export function gapsOf(range: KeyRange, done: readonly KeyRange[]): KeyRange[] {
   }
   if (at !== undefined) gaps.push({ startKey: at, endKey: range.endKey });
   return gaps;
+}
+
+/** Returns the keys of all ranges as sorted, disjoint ranges. */
+export function unionOf(ranges: readonly KeyRange[]): KeyRange[] {
+  return gapsOf(ALL_KEYS, gapsOf(ALL_KEYS, ranges));
 }
 
 /** The larger of two start keys. */

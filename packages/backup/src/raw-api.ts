@@ -25,7 +25,7 @@ interface StoreConfig {
   readonly storage?: { readonly 'api-version'?: number; readonly 'enable-ttl'?: boolean };
 }
 
-async function rawApiOf(client: Client): Promise<RawApi> {
+export async function rawApiOf(client: Client): Promise<RawApi> {
   const cluster = new BulkCluster(client);
   return await readRawApi(cluster).finally(() => cluster.close());
 }

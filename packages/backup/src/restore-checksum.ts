@@ -17,7 +17,7 @@ const CLOCK_SKEW_SECONDS = 60;
 const ADVICE =
   'Make sure that no client writes to the target during a restore, and restore into an empty cluster again';
 
-interface Sums {
+export interface Sums {
   readonly crc: bigint;
   readonly pairs: number;
   readonly bytes: number;
@@ -63,7 +63,7 @@ async function readBack(client: Client, { meta }: ChainBackup, ranges: readonly 
   }
 }
 
-function sumsOf(files: readonly File[]): Sums {
+export function sumsOf(files: readonly File[]): Sums {
   let [crc, pairs, bytes] = [0n, 0, 0];
   for (const { crc64xor, totalKvs, totalBytes } of files) {
     crc ^= crc64xor;

@@ -18,7 +18,7 @@ export async function createKeyspace(
   }
   if (response.status !== 200) {
     const text = `PD did not create keyspace "${name}" (HTTP ${response.status}: ${response.text})`;
-    throw new BackupError('Backup:Failed', `${text}. No keys were restored yet: run the same command again`);
+    throw new BackupError('Backup:Failed', `${text}. Run the same command again`);
   }
   const created = (JSON.parse(response.text) as { readonly id: number }).id;
   for (const next of [KeyspaceState.DISABLED, KeyspaceState.ARCHIVED]) {
@@ -48,7 +48,7 @@ export async function restoreMetadata(
   const send = async (what: string, method: string, path: string, body?: unknown): Promise<string | undefined> => {
     const { status, text } = await requestPd(client, method, `/pd/api/v1/${path}`, body);
     if (status === 200) return text;
-    warnings.push(`${what} was not restored: PD responded with HTTP ${status}: ${text}`);
+    warnings.push(`${what} was not created: PD responded with HTTP ${status}: ${text}`);
     return undefined;
   };
   const added: string[] = [];
@@ -64,7 +64,9 @@ export async function restoreMetadata(
     );
   }
   if (added.length > 0)
-    warnings.push(`a backup contains no tokens, so create new ones with "tessera ctl user" for: ${added.join(', ')}`);
+    warnings.push(
+      `users are created with no tokens, so create new ones with "tessera ctl user" for: ${added.join(', ')}`,
+    );
   for (const { group_id: id, group_index: index, group_override: override, rules } of metadata.placementGroups) {
     const known = existing.placementGroups.find((group) => group.group_id === id);
     const missing = rules.filter((rule) => !known?.rules.some((other) => other.id === rule.id));

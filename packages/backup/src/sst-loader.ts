@@ -4,6 +4,7 @@
  */
 import { endsWithin, type KeyRange } from '@tessera/base';
 import type { GrpcClient } from '@tessera/grpc';
+import { FENCED_TEXT } from '@tessera/pd-client/copy-status';
 import { ImportSST, type IngestResponse, SSTMeta, type SSTMetaInit, SwitchMode } from '@tessera/proto/import_sstpb';
 import { SplitRegionRequest, type SplitRegionResponse } from '@tessera/proto/kvrpcpb';
 import type { Region } from '@tessera/proto/metapb';
@@ -131,6 +132,7 @@ export class SstLoader {
     metas: readonly SSTMetaInit[],
     signal: AbortSignal | undefined,
   ): Promise<void> {
+    const { requestSource } = this.#cluster.client.context;
     let isFirst = true;
     const refusal = await this.#cluster.retrying(
       NOT_INGESTED,
@@ -142,7 +144,7 @@ export class SstLoader {
         const { error } = await this.#call<IngestResponse>(found.leader.storeId, (store) =>
           store.unary(
             ImportSST.MultiIngest,
-            { context: contextOf(found), ssts: metas },
+            { context: { ...contextOf(found), requestSource }, ssts: metas },
             { timeoutMs: INGEST_TIMEOUT_MS, signal },
           ),
         );
@@ -153,7 +155,8 @@ export class SstLoader {
       signal,
     );
     if (refusal === undefined) return;
-    if (/log backup|api version/.test(refusal)) throw new BackupError('Backup:Refused', refusal);
+    if (/log backup|api version/.test(refusal) || refusal.includes(FENCED_TEXT))
+      throw new BackupError('Backup:Refused', refusal);
     throw new Retry(refusal);
   }
 

@@ -18,6 +18,7 @@ const subcommands = (argv: readonly string[]): Subcommands => ({
   console: async () => (await import('./console.ts')).consoleCommand(),
   backup: async () => (await import('./bulk/backup.ts')).backupCommand(),
   restore: async () => (await import('./bulk/backup.ts')).restoreCommand(),
+  copy: async () => (await import('./bulk/copy.ts')).copyCommand(),
   verify: async () => (await import('./bulk/backup.ts')).verifyCommand(),
   list: async () => (await import('./bulk/backup.ts')).listCommand(),
   import: async () => (await import('./bulk/import.ts')).importCommand(),

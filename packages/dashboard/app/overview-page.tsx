@@ -23,7 +23,7 @@ export function OverviewPage({ route }: { readonly route: Route }): JSX.Element 
   const live = useLive<Overview>('api/overview');
   const { data } = live;
   if (data === undefined) return <State live={live} />;
-  const { stores, regions, disks, isEmbedded, backups } = data;
+  const { stores, regions, disks, isEmbedded, backups, copy } = data;
   const sum = (of: (store: StoreRow) => number): number => stores.reduce((total, store) => total + of(store), 0);
   const up = stores.filter(({ state }) => state === 'Up').length;
   return (
@@ -48,6 +48,13 @@ export function OverviewPage({ route }: { readonly route: Route }): JSX.Element 
             more={
               backups.restorableFromMs === undefined ? 'needs a full backup' : `from ${time(backups.restorableFromMs)}`
             }
+          />
+        )}
+        {copy && (
+          <Tile
+            name="Read-only copy"
+            value={copy.isLoading ? 'loading' : `${(copy.lagMs / 1000).toFixed(1)} s behind`}
+            more={`of ${copy.source}`}
           />
         )}
       </dl>

@@ -22,6 +22,8 @@ export interface Overview {
   readonly disks: { readonly count: number; readonly capacityBytes: number; readonly availableBytes: number };
   readonly regions: number;
   readonly runningOperators: number;
+  /** Present while the database is the target of a copy. */
+  readonly copy?: { readonly source: string; readonly isLoading: boolean; readonly lagMs: number } | undefined;
   /** Present while a log backup runs. Only a schedule knows the start of the restorable range. */
   readonly backups?: { readonly logUpToMs: number; readonly restorableFromMs?: number | undefined } | undefined;
   /** Bytes per second at each time, oldest first. The last minute is excluded. */

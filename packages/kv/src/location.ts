@@ -24,11 +24,11 @@ export function profileLocation(profile = defaultProfilePath()): Location {
   );
 }
 
-export function parseLocation(location: string | URL): Location {
+export function parseLocation(location: string | URL, caller = 'open'): Location {
   const text: unknown = location instanceof URL ? location.href : location;
   // A URL may contain a password, which must not appear in a message.
   const shown = show(typeof text === 'string' ? text.replace(/\/\/.*@/, '//***@').replace(/\?.*/, '?...') : text);
-  const invalid = (reason: string): Error => new InvalidArgumentError(`open: cannot use ${shown}: ${reason}`);
+  const invalid = (reason: string): Error => new InvalidArgumentError(`${caller}: cannot use ${shown}: ${reason}`);
   if (typeof text !== 'string' || text === '') throw invalid(EXPECTED);
   if (text === ':memory:') return { kind: 'memory' };
   if (text.startsWith('file://')) return { kind: 'directory', path: fileURLToPath(text) };

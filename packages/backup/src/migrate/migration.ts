@@ -16,6 +16,7 @@ import type { Client } from '@tessera/client';
 import { sleep } from '@tessera/env';
 import { type Peer, PeerRole, type Region } from '@tessera/proto/metapb';
 import { BulkCluster, Retry } from '../bulk-cluster.ts';
+import type { PdRecord } from '../pd-record.ts';
 import { readRawApi } from '../raw-api.ts';
 import { runConcurrently } from '../run-concurrently.ts';
 import { SafePoint } from '../safe-point.ts';
@@ -23,7 +24,7 @@ import { compareReplicas } from './compare-replicas.ts';
 import { MigrationError } from './migration-error.ts';
 import { type IdentifyStore, IMPLEMENTATION_NAMES, type Implementation, PdAdmin, type StoreInfo } from './pd-admin.ts';
 import { type Finding, type IgnorableCheck, preflight, storeText } from './preflight.ts';
-import { type MigrationRecord, RecordStore } from './record.ts';
+import { type MigrationRecord, migrationRecord } from './record.ts';
 
 /**
  * Regions with both kinds of peers reject merges, and the balancers could move a last replica before it is compared.
@@ -65,13 +66,13 @@ export interface MigrationStatus {
 export class Migration implements Disposable {
   readonly #cluster: BulkCluster;
   readonly #admin: PdAdmin;
-  readonly #records: RecordStore;
+  readonly #records: PdRecord<MigrationRecord>;
   readonly #options: MigrationOptions;
 
   constructor(client: Client, options: MigrationOptions) {
     this.#cluster = new BulkCluster(client);
     this.#admin = new PdAdmin(this.#cluster, options.identify, options.signal);
-    this.#records = new RecordStore(this.#cluster, options.signal);
+    this.#records = migrationRecord(this.#cluster, options.signal);
     this.#options = options;
   }
 

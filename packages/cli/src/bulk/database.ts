@@ -14,7 +14,7 @@ import { openDirectory } from '../open-directory.ts';
 import { KEYSPACE_HELP, keysOf, parseEndpoints } from '../options.ts';
 import { endAtOnce, stopSignal } from '../signals.ts';
 
-const CONNECT_MS = 20_000;
+export const CONNECT_MS = 20_000;
 /** The shutdown timeout after the first Ctrl-C. A forced exit is safe, because these commands also survive a crash. */
 const STOP_LIMIT_MS = 20_000;
 
@@ -58,6 +58,18 @@ export async function withDatabase(
   action: (client: Client, signal: AbortSignal) => Promise<void>,
   stopped = 'run the same command again to resume',
 ): Promise<void> {
+  const signal = stopOnSignal(stopped);
+  const client = await open(options);
+  try {
+    await action(client, signal);
+    await client.drain();
+  } finally {
+    await client.close();
+  }
+}
+
+/** Returns a signal that the first Ctrl-C aborts. `stopped` tells the user how to continue. */
+export function stopOnSignal(stopped: string): AbortSignal {
   const stop = new AbortController();
   void stopSignal().then((signal) => {
     stop.abort(new UsageError(`stopped: ${stopped}`));
@@ -68,13 +80,7 @@ export async function withDatabase(
     };
     setTimeout(end, STOP_LIMIT_MS).unref();
   });
-  const client = await open(options);
-  try {
-    await action(client, stop.signal);
-    await client.drain();
-  } finally {
-    await client.close();
-  }
+  return stop.signal;
 }
 
 async function open(options: DatabaseOptions): Promise<Client> {

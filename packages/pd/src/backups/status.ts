@@ -1,7 +1,9 @@
-/** The state of the cluster's backups, for the console, the metrics and the scheduler. */
+/** The state of the cluster's backups and of a copy into it, for the console, the metrics and the scheduler. */
 import { describeError } from '@tessera/base';
 import type { Clock } from '@tessera/env';
 import { BACKUP_PREFIXES, type BackupStatus, backupStatusOf } from '@tessera/pd-client/backup-status';
+import { type CopyStatus, copyStatusOf } from '@tessera/pd-client/copy-status';
+import type { Tso } from '../cluster/tso.ts';
 import type { PdStorage } from '../state/pd-storage.ts';
 
 export function backupStatus({ storage, clock }: { readonly storage: PdStorage; readonly clock: Clock }): BackupStatus {
@@ -15,5 +17,14 @@ export function backupStatus({ storage, clock }: { readonly storage: PdStorage; 
       message: `The backup records in PD cannot be decoded: ${describeError(error)}`,
     } as const;
     return { log: undefined, schedule: undefined, progress: undefined, restorable: undefined, failures: [failure] };
+  }
+}
+
+export function copyStatus({ storage, tso }: { readonly storage: PdStorage; readonly tso: Tso }): CopyStatus {
+  try {
+    return copyStatusOf((key) => storage.get(key), tso.nowMs);
+  } catch (error) {
+    const failure = `The copy records in PD cannot be decoded: ${describeError(error)}`;
+    return { incoming: undefined, outgoing: undefined, lagMs: undefined, failure };
   }
 }

@@ -105,6 +105,11 @@ export class Tso {
     return this.#physicalMs;
   }
 
+  /** The present on the scale of the timestamps. Unlike {@link physicalMs}, it advances while none are granted. */
+  get nowMs(): number {
+    return this.#physicalMs + Math.floor(this.#clock.monotonicMs() - this.#changedMs);
+  }
+
   get limitMs(): number {
     return this.#limitMs;
   }

@@ -4,7 +4,7 @@ import { physicalMsOf } from '@tessera/codec';
 import type { Leaving, Load, Overview, Problem, StoreRow } from '@tessera/dashboard/api';
 import { type DiskReport, decodeLoadReport } from '@tessera/profiling/load-report';
 import * as metapb from '@tessera/proto/metapb';
-import { backupStatus } from '../backups/status.ts';
+import { backupStatus, copyStatus } from '../backups/status.ts';
 import type { StoreInfo } from '../cluster/stores.ts';
 import type { PdContext } from '../context.ts';
 import { GC_OFF } from '../garbage/gc-status.ts';
@@ -52,6 +52,7 @@ export function registerOverview(router: Router, pd: PdContext): void {
       runningOperators: pd.scheduling.operators.size,
       traffic: traffic(pd),
       backups: backups(pd),
+      copy: copy(pd),
     };
   });
   router.on('GET', `${API}/load`, (request): Load => {
@@ -63,6 +64,13 @@ export function registerOverview(router: Router, pd: PdContext): void {
 function backups(pd: PdContext): Overview['backups'] {
   const { log, restorable } = backupStatus(pd);
   return log && { logUpToMs: physicalMsOf(log.checkpoint), restorableFromMs: restorable?.fromMs };
+}
+
+function copy(pd: PdContext): Overview['copy'] {
+  const { incoming, lagMs } = copyStatus(pd);
+  return incoming && lagMs !== undefined
+    ? { source: incoming.source, isLoading: incoming.phase !== 'following', lagMs }
+    : undefined;
 }
 
 /** An embedded database has one replica by design, and its application decides about backups and GC. */

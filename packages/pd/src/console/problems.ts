@@ -5,7 +5,7 @@ import { physicalMsOf } from '@tessera/codec';
 import type { Problem, StoreRow } from '@tessera/dashboard/api';
 import { LAST_BACKUP_KEY } from '@tessera/pd-client/backup-status';
 import { decodeLoadReport } from '@tessera/profiling/load-report';
-import { backupStatus } from '../backups/status.ts';
+import { backupStatus, copyStatus } from '../backups/status.ts';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import { isVoter } from '../cluster/region-peers.ts';
 import type { Stores } from '../cluster/stores.ts';
@@ -102,8 +102,24 @@ export function problemsOf(pd: PdContext, stores: readonly StoreRow[], found: Fi
     });
   }
   problems.push(...missingBackupProblems(pd));
+  problems.push(...copyProblems(pd));
   if (isGcOff(pd)) problems.push({ level: 'warn', ...GC_OFF, link: '#/settings?find=gc.enable' });
   return problems.sort((a, b) => LEVELS.indexOf(a.level) - LEVELS.indexOf(b.level));
+}
+
+function copyProblems(pd: PdContext): Problem[] {
+  const { outgoing, failure } = copyStatus(pd);
+  if (failure !== undefined)
+    return [
+      {
+        level: 'bad',
+        what: `${failure}.`,
+        todo: 'This database lacks recent changes. For details, run: tessera copy status',
+      },
+    ];
+  if (outgoing === undefined) return [];
+  const what = `This database is read-only, because it has moved to ${outgoing.target}.`;
+  return [{ level: 'warn', what, todo: 'Point the applications at that database.' }];
 }
 
 function storeProblems(pd: PdContext, store: StoreRow): Problem[] {

@@ -6,7 +6,7 @@
 import { physicalMsOf } from '@tessera/codec';
 import type { Clock } from '@tessera/env';
 import { Counter, Gauge, type Registry } from 'prom-client';
-import { backupStatus } from '../backups/status.ts';
+import { backupStatus, copyStatus } from '../backups/status.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { Flow } from '../cluster/flow.ts';
 import { eachHotPeer } from '../cluster/hot-peers.ts';
@@ -61,6 +61,8 @@ export class ClusterMetrics {
   readonly #atRisk: Gauge;
   readonly #backupFailing: Gauge;
   readonly #backupTimes: Gauge;
+  readonly #copyLag: Gauge;
+  readonly #copyFailing: Gauge;
   readonly #events: Counter;
 
   constructor(registry: Registry) {
@@ -108,6 +110,14 @@ export class ClusterMetrics {
       'Unix time of the log checkpoint, the last scheduled full backup, and both ends of the restorable range',
       ['type'],
     );
+    this.#copyLag = gauge('tessera_pd_copy_lag_seconds', 'How far this database is behind the source of its copy', [
+      'source',
+    ]);
+    this.#copyFailing = gauge(
+      'tessera_pd_copy_failing',
+      '1 if the copy into this database is stopped, failing or over a minute behind',
+      ['source'],
+    );
     this.#events = new Counter({
       name: 'pd_cluster_region_event',
       help: 'Region heartbeats that updated the region cache or the region storage',
@@ -118,8 +128,7 @@ export class ClusterMetrics {
 
   /** Clears the metrics, for example because this member is not the leader. */
   reset(): void {
-    this.#backupFailing.reset();
-    this.#backupTimes.reset();
+    for (const each of [this.#backupFailing, this.#backupTimes, this.#copyLag, this.#copyFailing]) each.reset();
     const own = [this.#lastId, this.#isolation, this.#labelRules, this.#hotSummary, this.#atRisk, this.#events];
     for (const each of [this.#metadata, this.#labels, this.#hot, this.#rules, this.#tsoGap, ...own]) each.reset();
   }
@@ -130,6 +139,7 @@ export class ClusterMetrics {
     this.#refreshRegions(parts);
     this.#refreshRisks(parts);
     this.#refreshBackups(parts);
+    this.#refreshCopy(parts);
     this.#metadata.set({ type: `cluster${clusterId}` }, 0);
     for (const { meta } of cluster.stores.all()) {
       for (const { key, value } of meta.labels)
@@ -153,6 +163,13 @@ export class ClusterMetrics {
       'restorable-to': restorable?.toMs,
     };
     for (const [type, ms] of Object.entries(times)) if (ms !== undefined) this.#backupTimes.set({ type }, ms / 1000);
+  }
+
+  #refreshCopy(parts: ClusterParts): void {
+    const { incoming, lagMs, failure } = copyStatus(parts);
+    if (incoming === undefined || lagMs === undefined) return;
+    this.#copyLag.set({ source: incoming.source }, lagMs / 1000);
+    this.#copyFailing.set({ source: incoming.source }, Number(failure !== undefined));
   }
 
   #refreshRisks({ scheduling, regions }: ClusterParts): void {

@@ -1,0 +1,392 @@
+/**
+ * One attempt at a copy, for as long as the command holds the lease on the target. It continues from the record in the
+ * target's PD, so any failure is handled by starting a new attempt.
+ *
+ *   checking -> loading: the snapshot, its checksums -> following: batches of changes -> done
+ *
+ * A cutover verifies and catches up while the source serves writes, and then pauses them:
+ *
+ *   fence the source -> wait for its locks -> apply the last batch -> verify -> advance timestamps -> open the target
+ *
+ * Saving the phase `done` is the commit point. A failure before it reopens the source, and so does the next attempt
+ * after a crash.
+ */
+import { ALL_KEYS, assert, describeError, type KeyRange } from '@tessera/base';
+import { composeTimestamp, physicalMsOf } from '@tessera/codec';
+import { endsWithin, orAborted } from '@tessera/env';
+import type { IncomingCopy } from '@tessera/pd-client/copy-status';
+import { BackupError } from '../backup-error.ts';
+import { rangesText } from '../describe.ts';
+import type { Progress } from '../files.ts';
+import { gapsOf } from '../ranges.ts';
+import { SafePoint } from '../safe-point.ts';
+import { type Comparison, checksumOf, compareChecksums, comparedRanges } from './compare-checksums.ts';
+import type { CopyContext } from './copy-context.ts';
+import { outgoingRecord } from './copy-records.ts';
+import { refreshFences, requireFences } from './fence.ts';
+import { loadSnapshot } from './load-snapshot.ts';
+import { RawFollower } from './raw-follower.ts';
+import { TxnFollower } from './txn-follower.ts';
+
+/** Stores remember imports for ten minutes. After half of that without reading the feed, the checksums are compared. */
+const VERIFY_AFTER_MS = 5 * 60_000;
+/** A copy that lags further stops holding the source's GC, and later compares all keys instead. */
+const GC_HOLD_MS_MAX = 24 * 3600_000;
+/** How often the GC hold advances, and new keyspaces, users and placement rules are copied. */
+const MAINTENANCE_MS = 30_000;
+/** Each pass copies the ranges again that differed. More than one or two are needed only during an import. */
+const VERIFY_PASSES_MAX = 10;
+/** Work that took longer before a cutover is not repeated while writes are paused. */
+const REPEATED_MS_MAX = 1500;
+/** Writes are paused only once the lag is below this. */
+const CUTOVER_LAG_MS = 2000;
+/** The source is reopened after this time. It exceeds the 20 s for which the locks of a crashed client can last. */
+const PAUSE_MS_MAX = 30_000;
+/** The target's timestamps may trail the source's by this much, so that small differences cause no adjustments. */
+export const TIMESTAMP_SLACK_MS = 1000;
+/** Stores of API V2 allocate the timestamps of raw writes up to 3 s in advance. */
+const RAW_AHEAD_MS = 3000;
+
+export type CopyMode = 'snapshot' | 'follow' | 'cutover';
+
+export type CopyEvent =
+  | { readonly kind: 'loading'; readonly progress: Progress }
+  | { readonly kind: 'verified'; readonly pairs: number; readonly bytes: number }
+  | { readonly kind: 'applied'; readonly ts: bigint; readonly lagMs: number }
+  | { readonly kind: 'warning'; readonly message: string };
+
+export interface AttemptOptions {
+  readonly mode: CopyMode;
+  readonly targetName: string;
+  readonly report: (event: CopyEvent) => void;
+  /** Set if the change feed cannot supply the changes since the applied timestamp. */
+  readonly comparesAllKeys: boolean;
+}
+
+export interface AttemptResult {
+  /** The number and size of the transactional keys that were verified last. */
+  readonly pairs: number;
+  readonly bytes: number;
+  /** How long the source and the target both rejected writes in a cutover. */
+  readonly pausedMs?: number;
+}
+
+/** A cutover failed after it had paused writes. It is not retried, so that the source stays available. */
+export class CutoverError extends BackupError {
+  constructor(message: string, cause?: unknown) {
+    super('Backup:Failed', message, cause);
+  }
+}
+
+export class CopyAttempt implements AsyncDisposable {
+  readonly #context: CopyContext;
+  readonly #options: AttemptOptions;
+  readonly #raw: RawFollower;
+  #follower: TxnFollower | undefined;
+  #hold: SafePoint | undefined;
+  #maintainedMs = 0;
+  #isFinished = false;
+
+  constructor(context: CopyContext, options: AttemptOptions) {
+    this.#context = context;
+    this.#options = options;
+    this.#raw = new RawFollower(context);
+  }
+
+  get #appliedTs(): bigint {
+    return BigInt(this.#context.lease.record.appliedTs);
+  }
+
+  /** In the mode `follow`, it only ever rejects. */
+  async run(): Promise<AttemptResult> {
+    const { lease } = this.#context;
+    const { mode, report } = this.#options;
+    if (lease.record.phase === 'checking') await this.#begin();
+    await this.#resume();
+    if (lease.record.nextKey !== undefined) {
+      await loadSnapshot(this.#context, this.#appliedTs, (progress) => report({ kind: 'loading', progress }));
+      await this.#warnOfStrayKeys();
+      await lease.update({ nextKey: undefined });
+    }
+    if (mode === 'snapshot') return await this.#finishSnapshot();
+    if (mode === 'cutover') return await this.#cutOver();
+    for (;;) {
+      if (lease.record.mustVerify) await this.#verify();
+      await this.#applyBatch();
+    }
+  }
+
+  /** The stores have confirmed the fence, so a target that is empty now stays empty. */
+  async #begin(): Promise<void> {
+    const { source, lease, scope } = this.#context;
+    await scope.checkTargetEmpty(lease.signal);
+    await lease.update({ phase: 'loading', ...startAt(await source.client.pd.getTimestamp()), nextKey: '' });
+    lease.setAge(0);
+  }
+
+  /** Holds the source's GC at the applied timestamp, or starts over from the present if that is no longer possible. */
+  async #resume(): Promise<void> {
+    const { source, lease, scope } = this.#context;
+    await this.#reopenSource();
+    const now = await source.client.pd.getTimestamp();
+    lease.setAge(physicalMsOf(now) - physicalMsOf(this.#appliedTs));
+    if (lease.lagMs > VERIFY_AFTER_MS) lease.note({ mustVerify: true });
+    const isLoading = lease.record.phase === 'loading';
+    const isUsable = !this.#options.comparesAllKeys && (isLoading || lease.lagMs < GC_HOLD_MS_MAX);
+    const isHeld = isUsable && (await this.#tryHoldGc(this.#oldestNeededTs(lease.record)));
+    if (!isHeld) {
+      this.#warn('the changes since the last run are no longer available, so all keys are compared with the source');
+      await this.#holdGc(this.#oldestNeededTs(startAt(now)));
+    }
+    // The keyspaces are listed after the timestamp was chosen, so none with data at that timestamp is missing.
+    await scope.copyKeyspaces();
+    await lease.advanceTimestamps(now);
+    this.#maintainedMs = source.clock.monotonicMs();
+    // While loading, no state has to be preserved, and the verification finds the ranges that were read earlier.
+    if (!isHeld && isLoading) await lease.update(startAt(now));
+    this.#follower = new TxnFollower(this.#context, isHeld ? this.#appliedTs : now);
+    if (isHeld || isLoading) return;
+    await this.#raw.synchronize();
+    lease.note({ rawTs: startAt(now).rawTs });
+    this.#follower.markDirty([ALL_KEYS]);
+    await this.#applyBatch();
+  }
+
+  #oldestNeededTs(position: Position): bigint {
+    const [appliedTs, rawTs] = [BigInt(position.appliedTs), BigInt(position.rawTs)];
+    return this.#context.scope.api === 'V2' && rawTs < appliedTs ? rawTs : appliedTs;
+  }
+
+  /** A failure ends the attempt. The next one starts over from the present if it has to. */
+  async #holdGc(ts: bigint): Promise<void> {
+    if (await this.#tryHoldGc(ts)) return;
+    throw new BackupError('Backup:Failed', "the source's garbage collection has passed the position of the copy");
+  }
+
+  /** Returns false if GC has passed `ts`. */
+  async #tryHoldGc(ts: bigint): Promise<boolean> {
+    const { source, lease } = this.#context;
+    const hold = await SafePoint.hold(source.client, ts, { id: `copy-${lease.cluster.client.clusterId}` }).catch(
+      ifTooOld,
+    );
+    if (hold === undefined) return false;
+    await (lease.signal.aborted ? hold : this.#hold)?.end(true);
+    this.#hold = hold;
+    return true;
+  }
+
+  /** Keys that belong to no keyspace cannot be read through a client. */
+  async #warnOfStrayKeys(): Promise<void> {
+    const { source, scope } = this.#context;
+    if (scope.api !== 'V2') return;
+    for (const range of gapsOf(ALL_KEYS, [...scope.transactional, ...scope.raw])) {
+      if (range.startKey[0] !== TXN_KEY_BYTE && range.endKey[0] !== TXN_KEY_BYTE) continue;
+      const { pairs } = await checksumOf(this.#context, source, range, this.#appliedTs);
+      if (pairs > 0) this.#warn(`${pairs} keys in ${rangesText([range])} belong to no keyspace and are not copied`);
+    }
+  }
+
+  async #applyBatch(minTs = 0n): Promise<void> {
+    const { source, lease } = this.#context;
+    const beganMs = source.clock.monotonicMs();
+    assert(this.#follower !== undefined, 'a batch is applied only after the attempt has resumed');
+    const ts = await this.#follower.applyBatch(minTs);
+    const now = await source.client.pd.getTimestamp();
+    lease.setAge(physicalMsOf(now) - physicalMsOf(ts));
+    lease.note({ error: undefined });
+    this.#options.report({ kind: 'applied', ts, lagMs: lease.lagMs });
+    // TTLs and leases are measured in timestamps, and a promoted target must continue after those of the source.
+    if (physicalMsOf(await lease.cluster.client.pd.getTimestamp()) + TIMESTAMP_SLACK_MS < physicalMsOf(now))
+      await lease.advanceTimestamps(now);
+    await this.#raw.apply();
+    const nowMs = source.clock.monotonicMs();
+    if (nowMs - beganMs > VERIFY_AFTER_MS) lease.note({ mustVerify: true });
+    if (nowMs - this.#maintainedMs < MAINTENANCE_MS) return;
+    this.#maintainedMs = nowMs;
+    const neededTs = this.#oldestNeededTs(lease.record);
+    await lease.update({});
+    await this.#holdGc(neededTs);
+    await this.#copyMetadata();
+  }
+
+  async #copyMetadata(): Promise<void> {
+    for (const warning of await this.#context.scope.copyMetadata()) this.#warn(warning);
+  }
+
+  /** Compares all keys, and copies the ranges again that differ. Afterwards the target is a state of the source. */
+  async #verify(): Promise<AttemptResult> {
+    const { lease, scope } = this.#context;
+    if (BigInt(lease.record.pendingTs) > this.#appliedTs) await this.#applyBatch();
+    await scope.copyKeyspaces();
+    await this.#raw.synchronize();
+    const totals = { pairs: 0, bytes: 0 };
+    let ranges: readonly KeyRange[] = await comparedRanges(this.#context);
+    for (let pass = 1; ; pass++) {
+      const { mismatches, pairs, bytes } = await this.#compare(ranges);
+      [ranges, totals.pairs, totals.bytes] = [mismatches, totals.pairs + pairs, totals.bytes + bytes];
+      if (ranges.length === 0) break;
+      if (pass === VERIFY_PASSES_MAX) {
+        const text = `the checksums of ${rangesText(ranges.slice(0, 3))} still differ after ${pass} passes`;
+        throw new BackupError('Backup:Failed', `${text}. An import or range deletions may be changing the source`);
+      }
+      this.#warn(
+        'some checksums differ, as they do after an import or a range deletion, so those ranges are copied again',
+      );
+      await lease.update({ mustVerify: true });
+      this.#follower?.markDirty(ranges);
+      await this.#applyBatch();
+    }
+    // A range deletion also removes keys from earlier snapshots, so equal checksums do not prove a state of the source.
+    if (await this.#follower?.isBeforeDeletion()) await this.#applyBatch();
+    await this.#copyMetadata();
+    await lease.update({ phase: 'following', mustVerify: false, error: undefined });
+    this.#options.report({ kind: 'verified', ...totals });
+    return totals;
+  }
+
+  async #compare(ranges: readonly KeyRange[], targetTs?: bigint): Promise<Comparison> {
+    const ts = targetTs ?? (await this.#context.lease.cluster.client.pd.getTimestamp());
+    return await compareChecksums(this.#context, ranges, [this.#appliedTs, ts]);
+  }
+
+  async #finishSnapshot(): Promise<AttemptResult> {
+    const { source, lease } = this.#context;
+    const totals = await this.#verify();
+    const changed = await this.#raw.synchronize();
+    if (changed > 0)
+      this.#warn(`${changed} raw keys changed during the copy, so the raw keys are not a consistent snapshot`);
+    await lease.advanceTimestamps(await source.client.pd.getTimestamp());
+    await lease.release({ outcome: 'snapshot' });
+    this.#isFinished = true;
+    return totals;
+  }
+
+  async #cutOver(): Promise<AttemptResult> {
+    const { source, lease, scope } = this.#context;
+    const { clock } = source;
+    // A store that cannot confirm is found before any write is rejected.
+    await requireFences(source, 'source');
+    await this.#applyBatch();
+    const beganMs = clock.monotonicMs();
+    await scope.checkFollowable(lease.signal);
+    let totals = await this.#verify();
+    const isQuick = clock.monotonicMs() - beganMs < REPEATED_MS_MAX;
+    do await this.#applyBatch();
+    while (lease.lagMs > CUTOVER_LAG_MS);
+
+    const outgoing = outgoingRecord(source);
+    await outgoing.load();
+    // This proves that no other command has taken over and fenced the source since the record was read.
+    await lease.update({});
+    const pausedAtMs = clock.monotonicMs();
+    const drain = async (): Promise<void> => {
+      await requireFences(source, 'source');
+      totals = (await this.#drain(isQuick)) ?? totals;
+      // The command `reopen` lifts the fence without taking the lease.
+      await outgoing.checkUnchanged();
+    };
+    try {
+      await outgoing.save({ targetId: `${lease.cluster.client.clusterId}`, target: this.#options.targetName });
+      if (!(await endsWithin(clock, PAUSE_MS_MAX, orAborted(drain(), lease.signal))))
+        throw new BackupError('Backup:Failed', `the last changes did not arrive within ${PAUSE_MS_MAX / 1000} s`);
+    } catch (error) {
+      // If another command has changed the record, that command decides about the source.
+      const isOpen = await outgoing.save(undefined).then(
+        () => true,
+        () => false,
+      );
+      await Promise.allSettled([refreshFences(source, 'source')]);
+      const state = isOpen
+        ? 'The source accepts writes again'
+        : 'The source may still reject writes: run the command again';
+      throw new CutoverError(`the cutover was cancelled: ${describeError(error)}. ${state}`, error);
+    }
+    const targetTs = await this.#openTarget();
+    const pausedMs = Math.round(clock.monotonicMs() - pausedAtMs);
+    if (!isQuick) totals = await this.#verifyAfterCutover(targetTs);
+    this.#isFinished = true;
+    return { ...totals, pausedMs };
+  }
+
+  /** Applies the last changes of the fenced source. With `verifies`, it repeats the checks and returns their totals. */
+  async #drain(verifies: boolean): Promise<AttemptResult | undefined> {
+    const { source, lease, scope } = this.#context;
+    await (await source.client.replication()).awaitLocks(lease.signal);
+    // An async commit may have used the next timestamp, so this is the one after it.
+    const finalTs = (await source.client.pd.getTimestamps(2)) + 1n;
+    await this.#applyBatch(finalTs);
+    await this.#raw.apply(finalTs);
+    if (verifies) await scope.checkFollowable(lease.signal);
+    await this.#copyMetadata();
+    if (scope.api === 'V2') await this.#raw.synchronize();
+    const comparison = verifies ? await this.#compare(await comparedRanges(this.#context)) : undefined;
+    if (comparison !== undefined && comparison.mismatches.length > 0)
+      throw new BackupError(
+        'Backup:Failed',
+        `the checksums of ${rangesText(comparison.mismatches.slice(0, 3))} differ`,
+      );
+    await lease.advanceTimestamps(await source.client.pd.getTimestamp());
+    return comparison && { pairs: comparison.pairs, bytes: comparison.bytes };
+  }
+
+  /** Returns a timestamp at which the target has the final state of the source. */
+  async #openTarget(): Promise<bigint> {
+    const { lease } = this.#context;
+    try {
+      const ts = await lease.cluster.client.pd.getTimestamp();
+      await lease.release({ outcome: 'cutover' });
+      return ts;
+    } catch (error) {
+      const state =
+        'The source rejects writes, and the target may be open. Run the command again to complete the cutover';
+      throw new CutoverError(`failed to open the target: ${describeError(error)}. ${state}`, error);
+    }
+  }
+
+  async #verifyAfterCutover(targetTs: bigint): Promise<AttemptResult> {
+    const subject = 'the cutover is complete and the target is open, but';
+    const { mismatches, pairs, bytes } = await comparedRanges(this.#context)
+      .then((ranges) => this.#compare(ranges, targetTs))
+      .catch((error: unknown) => {
+        throw new CutoverError(`${subject} its last changes could not be verified: ${describeError(error)}`, error);
+      });
+    if (mismatches.length === 0) return { pairs, bytes };
+    throw new CutoverError(`${subject} the checksums of ${rangesText(mismatches.slice(0, 3))} differ. Keep the source`);
+  }
+
+  /** Lifts the fence of an interrupted cutover. Its command has lost the lease, so it cannot open the target. */
+  async #reopenSource(): Promise<void> {
+    const { source, lease } = this.#context;
+    const outgoing = outgoingRecord(source, lease.signal);
+    if ((await outgoing.load())?.targetId !== `${lease.cluster.client.clusterId}`) return;
+    await lease.update({});
+    await outgoing.save(undefined);
+    await refreshFences(source, 'source');
+    this.#warn('an earlier cutover was interrupted, and the source accepts writes again');
+  }
+
+  #warn(message: string): void {
+    this.#options.report({ kind: 'warning', message });
+  }
+
+  /** An unfinished copy keeps its GC hold until that expires, so that it can be resumed. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#follower?.[Symbol.dispose]();
+    this.#raw[Symbol.dispose]();
+    await this.#hold?.end(!this.#isFinished);
+  }
+}
+
+const TXN_KEY_BYTE = 0x78;
+
+type Position = Pick<IncomingCopy, 'appliedTs' | 'pendingTs' | 'rawTs'>;
+
+/** Returns the position of a copy whose snapshot is at `ts`. */
+function startAt(ts: bigint): Position {
+  return { appliedTs: `${ts}`, pendingTs: `${ts}`, rawTs: `${composeTimestamp(physicalMsOf(ts) - RAW_AHEAD_MS, 0)}` };
+}
+
+function ifTooOld(error: unknown): undefined {
+  if (error instanceof BackupError && error.code === 'Backup:Refused') return undefined;
+  throw error;
+}

@@ -1,0 +1,132 @@
+/** What a copy covers: the data sets of the source, for which it creates the keyspaces in the target. */
+import type { Client } from '@tessera/client';
+import {
+  type DataSet,
+  dataSetsOf,
+  describeDataSet,
+  detectApiVersion,
+  hasKeys,
+  type Inventory,
+  readClusterMetadata,
+  readInventory,
+  scanEndOf,
+} from '@tessera/client/inventory';
+import type { RawApi } from '@tessera/codec';
+import type { KeyspaceInfo } from '@tessera/pd-client';
+import { BackupError } from '../backup-error.ts';
+import type { BulkCluster } from '../bulk-cluster.ts';
+import { rawApiOf } from '../raw-api.ts';
+import { createKeyspace, restoreMetadata } from '../restore-metadata.ts';
+
+export class CopyScope {
+  readonly api: RawApi;
+  readonly #source: BulkCluster;
+  readonly #target: Client;
+  readonly #hasTransactions: boolean;
+  #inventory: Inventory;
+
+  private constructor(
+    source: BulkCluster,
+    target: Client,
+    inventory: Inventory,
+    api: RawApi,
+    hasTransactions: boolean,
+  ) {
+    this.#source = source;
+    this.#target = target;
+    this.#inventory = inventory;
+    this.api = api;
+    this.#hasTransactions = hasTransactions;
+  }
+
+  /** Rejects if the target cannot hold the data of the source. It changes nothing. */
+  static async open(source: BulkCluster, target: BulkCluster): Promise<CopyScope> {
+    const [inventory, other] = [await readInventory(source.client), await readInventory(target.client)];
+    const [api, targetApi] = [await storageApiOf(source.client), await storageApiOf(target.client)];
+    if (api !== targetApi) {
+      const text = `the source uses ${API_NAMES[api]}, but the target uses ${API_NAMES[targetApi]}`;
+      throw new BackupError('Backup:Refused', `${text}: start a target with the same storage settings`);
+    }
+    missingKeyspaces(inventory, other);
+    return new CopyScope(source, target.client, inventory, api, await canHoldTransactions(source));
+  }
+
+  /** The transactional data sets in key order. Each can be scanned up to its end. */
+  get transactional(): DataSet[] {
+    const sets = this.#hasTransactions ? dataSetsOf(this.#inventory).filter(({ isRaw }) => !isRaw) : [];
+    return sets
+      .map((set) => ({ ...set, endKey: scanEndOf(set) }))
+      .sort((a, b) => Buffer.compare(a.startKey, b.startKey));
+  }
+
+  get raw(): DataSet[] {
+    return dataSetsOf(this.#inventory).filter(({ isRaw }) => isRaw);
+  }
+
+  /** Lists the keyspaces of the source again, and creates those that the target lacks. */
+  async copyKeyspaces(): Promise<void> {
+    if (this.api !== 'V2') return;
+    const inventory = await readInventory(this.#source.client);
+    for (const keyspace of missingKeyspaces(inventory, await readInventory(this.#target))) {
+      if ((await createKeyspace(this.#target, keyspace, true)) !== keyspace.id) throw keyspaceConflict(keyspace);
+    }
+    this.#inventory = inventory;
+  }
+
+  /** Adds the keyspaces, users and placement rules that the target lacks. Returns warnings. */
+  async copyMetadata(): Promise<string[]> {
+    await this.copyKeyspaces();
+    return await restoreMetadata(this.#target, await readClusterMetadata(this.#source.client), true);
+  }
+
+  /** Rejects if the source has data whose changes cannot be followed. */
+  async checkFollowable(signal: AbortSignal): Promise<void> {
+    if (this.api === 'V2') return;
+    const [raw] = this.raw as [DataSet];
+    if (this.#hasTransactions && !(await hasKeys(this.#source.client, raw, signal))) return;
+    throw new BackupError(
+      'Backup:Refused',
+      'the source holds raw keys of API V1, which have no versions and therefore no change feed that can be resumed. ' +
+        'Stop their writers, and run "tessera copy" without --follow',
+    );
+  }
+
+  /** Rejects if the target has any key. */
+  async checkTargetEmpty(signal: AbortSignal): Promise<void> {
+    for (const set of dataSetsOf(await readInventory(this.#target))) {
+      if (!(await hasKeys(this.#target, set, signal))) continue;
+      const text = `the target is not empty: it has ${describeDataSet(set)}`;
+      throw new BackupError('Backup:Refused', `${text}. Copy into a new directory or an empty cluster`);
+    }
+  }
+}
+
+const API_NAMES: Readonly<Record<RawApi, string>> = {
+  V1: 'API V1',
+  V1ttl: 'API V1 with storage.enable-ttl',
+  V2: 'API V2',
+};
+
+export async function storageApiOf(client: Client): Promise<RawApi> {
+  return (await detectApiVersion(client)) === 2 ? 'V2' : await rawApiOf(client);
+}
+
+/** API V1 with TTLs rejects transactional commands, and so do regions whose boundaries are raw keys. */
+export async function canHoldTransactions(cluster: BulkCluster): Promise<boolean> {
+  const api = await storageApiOf(cluster.client);
+  return api === 'V2' || (api === 'V1' && !(await cluster.isRawOnly()));
+}
+
+/** Keyspaces keep their IDs, because grants and placement rules refer to key prefixes. */
+function missingKeyspaces(source: Inventory, target: Inventory): KeyspaceInfo[] {
+  return source.keyspaces.filter((keyspace) => {
+    const related = target.keyspaces.filter(({ id, name }) => id === keyspace.id || name === keyspace.name);
+    if (related.some(({ id, name }) => id !== keyspace.id || name !== keyspace.name)) throw keyspaceConflict(keyspace);
+    return related.length === 0;
+  });
+}
+
+function keyspaceConflict({ id, name }: KeyspaceInfo): BackupError {
+  const text = `keyspace "${name}" cannot keep its ID ${id}, because the target uses the name or the ID differently`;
+  return new BackupError('Backup:Refused', `${text}. Copy into a cluster without keyspaces of its own`);
+}

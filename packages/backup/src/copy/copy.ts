@@ -1,0 +1,269 @@
+/**
+ * `tessera copy`: runs attempts (`copy-attempt.ts`) until the copy is done.
+ *
+ * A command that starts always takes over at once, so that a restart after a kill does not wait. The command that it
+ * replaced stands by, and takes the copy back if the record stops changing.
+ */
+import { describeError, must, TesseraError } from '@tessera/base';
+import {
+  type Client,
+  ClosedError,
+  InvalidArgumentError,
+  RequestRejectedError,
+  WatchTooFarBehindError,
+} from '@tessera/client';
+import { orAborted, sleep } from '@tessera/env';
+import { PdError } from '@tessera/pd-client';
+import { COPY_STOPPED_MS, FENCED_TEXT, type IncomingCopy } from '@tessera/pd-client/copy-status';
+import { BackupError } from '../backup-error.ts';
+import { BulkCluster } from '../bulk-cluster.ts';
+import { type AttemptResult, CopyAttempt, type CopyEvent, type CopyMode, CutoverError } from './copy-attempt.ts';
+import { incomingRecord, outgoingRecord, Superseded } from './copy-records.ts';
+import { CopyScope } from './copy-scope.ts';
+import { newCommandId, TargetLease } from './target-lease.ts';
+
+/** A batch of this size makes SST files of a useful size, and holds about a second of the changes that a copy can apply. */
+const BUFFER_BYTES = 32 * 1024 * 1024;
+const RETRY_MS_MIN = 250;
+const RETRY_MS_MAX = 5000;
+/** Without `--follow`, the command fails after this long without progress, as a backup does. */
+const FAILING_MS_MAX = 180_000;
+const STANDBY_POLL_MS = 1000;
+const WARNINGS_MAX = 100;
+
+export interface CopyOptions {
+  readonly mode: CopyMode;
+  /** The locations of the databases, for messages. */
+  readonly sourceName: string;
+  readonly targetName: string;
+  /** Stops the command. The same call resumes the copy. */
+  readonly signal?: AbortSignal | undefined;
+  /** The size up to which data is collected in memory. Tests reduce it. */
+  readonly bufferBytes?: number | undefined;
+  readonly onEvent?: ((event: CopyEvent) => void) | undefined;
+}
+
+export interface CopyResult extends Partial<AttemptResult> {
+  readonly outcome: NonNullable<IncomingCopy['outcome']>;
+  /** The timestamp of the source whose state the target had when it was opened. */
+  readonly ts: bigint;
+}
+
+/** Resolves when the target has been opened, by this command or by another one. */
+export async function copy(source: Client, target: Client, options: CopyOptions): Promise<CopyResult> {
+  if (source.clusterId === target.clusterId) {
+    const text = `the source and the target are the same database, or copies of one directory (cluster ID ${source.clusterId})`;
+    throw new BackupError('Backup:Refused', `${text}: choose a new target`);
+  }
+  return await new CopyCommand(source.inKeyspace(undefined), target.inKeyspace(undefined), options).run();
+}
+
+class CopyCommand {
+  readonly #source: Client;
+  readonly #target: Client;
+  readonly #options: CopyOptions;
+  readonly #commandId: string;
+  readonly #sourceClients = new Map<number | undefined, Client>();
+  readonly #warnings = new Set<string>();
+  /** The ID of the copy, once this command has worked on it. */
+  #copyId: string | undefined;
+  /** The writer name of a command that has stopped saving the record, and may be replaced. */
+  #silentWriter: string | undefined;
+  #failure: { readonly sinceMs: number; readonly message: string } | undefined;
+  #retryMs = RETRY_MS_MIN;
+  #comparesAllKeys = false;
+
+  constructor(source: Client, target: Client, options: CopyOptions) {
+    this.#source = source;
+    this.#target = target;
+    this.#options = options;
+    this.#commandId = newCommandId(target);
+  }
+
+  async run(): Promise<CopyResult> {
+    const { clock } = this.#target.context.env;
+    const { mode, signal } = this.#options;
+    for (let attempt = 1; ; attempt++) {
+      try {
+        const result = (await this.#attempt(`${this.#commandId}${attempt}`)) ?? (await this.#standBy());
+        if (result !== undefined) return result;
+      } catch (error) {
+        if (error instanceof CutoverError) throw error;
+        signal?.throwIfAborted();
+        if (!isTransient(error)) throw error;
+        if (error instanceof WatchTooFarBehindError) this.#comparesAllKeys = true;
+        const message = describeError(error);
+        this.#failure = { sinceMs: this.#failure?.sinceMs ?? clock.monotonicMs(), message };
+        if (mode !== 'follow' && clock.monotonicMs() - this.#failure.sinceMs > FAILING_MS_MAX) throw error;
+        if (!isTakeover(error)) this.#report({ kind: 'warning', message: `retrying after a failure: ${message}` });
+        await sleep(clock, this.#retryMs, signal);
+        this.#retryMs = Math.min(RETRY_MS_MAX, this.#retryMs * 2);
+      }
+    }
+  }
+
+  /** Returns undefined if another command owns the copy or has finished it. */
+  async #attempt(writer: string): Promise<CopyResult | undefined> {
+    const { mode, targetName, signal, bufferBytes = BUFFER_BYTES } = this.#options;
+    using lease = new TargetLease(this.#target, writer, signal);
+    using cleanup = new DisposableStack();
+    const source = cleanup.adopt(new BulkCluster(this.#source), (cluster) => cluster.close());
+    const isFirst = this.#copyId === undefined;
+    const open = async (): Promise<CopyScope> => {
+      const scope = await CopyScope.open(source, lease.cluster);
+      if (isFirst) await this.#checkSource(source, scope, lease.signal);
+      return scope;
+    };
+    // A command that has lost its source must still notice a promotion, so it turns to the target first.
+    if (isFirst && (await this.#adoptEnded(await incomingRecord(lease.cluster, signal).load(), source, lease.signal)))
+      return undefined;
+    let scope = isFirst ? await orAborted(open(), lease.signal) : undefined;
+    const choose = async (found: IncomingCopy | undefined): Promise<IncomingCopy | undefined> =>
+      isFirst && (await this.#adoptEnded(found, source, lease.signal))
+        ? undefined
+        : this.#choose(found, scope, lease.signal);
+    try {
+      if (!(await orAborted(lease.acquire(choose), lease.signal))) return undefined;
+      this.#copyId = lease.record.id;
+      scope ??= await orAborted(open(), lease.signal);
+      const context = { source, lease, scope, bufferBytes, sourceClientOf: this.#sourceClientOf };
+      const options = { mode, targetName, report: this.#report, comparesAllKeys: this.#comparesAllKeys };
+      await using attempt = new CopyAttempt(context, options);
+      const running = attempt.run();
+      // A cutover must see the abort itself, to reopen the source.
+      const result = await (mode === 'cutover' ? running : orAborted(running, lease.signal));
+      return { ...result, outcome: mode === 'cutover' ? 'cutover' : 'snapshot', ts: BigInt(lease.record.appliedTs) };
+    } catch (error) {
+      // A target that was rejected is left as it was found.
+      if (lease.phase === 'checking' && !lease.signal.aborted) {
+        await lease.release(undefined);
+        this.#copyId = undefined;
+      }
+      throw lease.signal.aborted && !(error instanceof CutoverError) ? lease.signal.reason : error;
+    }
+  }
+
+  /** Adopts a copy that ended before this command could join it, so that repeating a command is harmless. */
+  async #adoptEnded(found: IncomingCopy | undefined, source: BulkCluster, signal: AbortSignal): Promise<boolean> {
+    if (this.#options.mode === 'snapshot' || found?.sourceId !== `${this.#source.clusterId}`) return false;
+    const hasEnded =
+      found.outcome === 'cutover'
+        ? (await outgoingRecord(source, signal).load())?.targetId === `${this.#target.clusterId}`
+        : found.outcome === 'promotion' && this.#failure !== undefined;
+    if (hasEnded) this.#copyId = found.id;
+    return hasEnded;
+  }
+
+  async #checkSource(source: BulkCluster, scope: CopyScope, signal: AbortSignal): Promise<void> {
+    const { mode } = this.#options;
+    const incoming = await incomingRecord(source, signal).load();
+    if (incoming !== undefined && incoming.phase !== 'done' && (mode === 'cutover' || incoming.phase !== 'following')) {
+      const text = `the source is itself the target of an unfinished copy of ${incoming.source}`;
+      throw new BackupError('Backup:Refused', `${text}: finish that copy first`);
+    }
+    if (mode !== 'snapshot') await scope.checkFollowable(signal);
+    const outgoing = mode === 'cutover' ? await outgoingRecord(source, signal).load() : undefined;
+    if (outgoing === undefined || outgoing.targetId === `${this.#target.clusterId}`) return;
+    const text = `the source has already moved to ${outgoing.target}`;
+    throw new BackupError('Backup:Refused', `${text}: use that database, or run "tessera copy reopen" on the source`);
+  }
+
+  /** Returns the record to continue with, or undefined if the copy is another command's or is done. */
+  async #choose(
+    found: IncomingCopy | undefined,
+    scope: CopyScope | undefined,
+    signal: AbortSignal,
+  ): Promise<IncomingCopy | undefined> {
+    const { mode, sourceName } = this.#options;
+    const sourceId = `${this.#source.clusterId}`;
+    if (this.#copyId !== undefined) {
+      const isFree = found?.writer.startsWith(this.#commandId) === true || found?.writer === this.#silentWriter;
+      return found !== undefined && found.phase !== 'done' && isFree
+        ? { ...found, error: this.#failure?.message }
+        : undefined;
+    }
+    if (found !== undefined && found.phase !== 'done') {
+      if (found.sourceId !== sourceId) {
+        const text = `the target is a copy of another database, ${found.source} (cluster ID ${found.sourceId})`;
+        throw new BackupError('Backup:Refused', `${text}: use that source, or choose a new target`);
+      }
+      // Following was requested for a standby, which must not be opened while its source accepts writes.
+      if (mode === 'snapshot' && found.follows) {
+        const text = 'the target follows this source: pass --follow to continue, or run "tessera copy cutover"';
+        throw new BackupError('Backup:Refused', text);
+      }
+      return { ...found, follows: mode !== 'snapshot', error: undefined };
+    }
+    await must(scope, 'the first attempt has checked the source').checkTargetEmpty(signal);
+    const savedTs = `${await this.#target.pd.getTimestamp()}`;
+    const positions = { appliedTs: '0', pendingTs: '0', rawTs: '0', lagMs: 0, mustVerify: true };
+    return {
+      id: savedTs,
+      sourceId,
+      source: sourceName,
+      phase: 'checking',
+      follows: mode !== 'snapshot',
+      writer: '',
+      savedTs,
+      ...positions,
+    };
+  }
+
+  /** Waits until the copy is done, or until its owner has stopped. Returns undefined in the latter case. */
+  async #standBy(): Promise<CopyResult | undefined> {
+    const { mode, signal } = this.#options;
+    using cleanup = new DisposableStack();
+    const target = cleanup.adopt(new BulkCluster(this.#target), (cluster) => cluster.close());
+    const { clock } = target;
+    for (let savedTs = '', changedMs = 0; ; await sleep(clock, STANDBY_POLL_MS, signal)) {
+      const found = await incomingRecord(target, signal).load();
+      if (found === undefined || found.id !== this.#copyId)
+        throw new BackupError('Backup:Refused', 'another command has ended this copy: see "tessera copy status"');
+      const { outcome } = found;
+      if (outcome !== undefined && (mode === 'follow' || outcome === mode))
+        return { outcome, ts: BigInt(found.appliedTs) };
+      // Only a follower takes the copy back. A cutover must not pause writes long after it was requested.
+      if (mode !== 'follow')
+        throw new BackupError('Backup:Refused', 'another command has taken over this copy: see "tessera copy status"');
+      this.#report({ kind: 'warning', message: 'another command has taken over the copy, and this one stands by' });
+      if (found.savedTs !== savedTs) [savedTs, changedMs] = [found.savedTs, clock.monotonicMs()];
+      if (clock.monotonicMs() - changedMs < COPY_STOPPED_MS) continue;
+      this.#silentWriter = found.writer;
+      this.#failure = undefined;
+      return undefined;
+    }
+  }
+
+  readonly #sourceClientOf = (keyspaceId: number | undefined): Client => {
+    const client = this.#sourceClients.get(keyspaceId) ?? this.#source.inKeyspace(keyspaceId);
+    this.#sourceClients.set(keyspaceId, client);
+    return client;
+  };
+
+  /** Each warning is reported once. */
+  readonly #report = (event: CopyEvent): void => {
+    if (event.kind === 'warning') {
+      if (this.#warnings.has(event.message)) return;
+      if (this.#warnings.size === WARNINGS_MAX) this.#warnings.clear();
+      this.#warnings.add(event.message);
+    } else {
+      [this.#failure, this.#retryMs] = [undefined, RETRY_MS_MIN];
+      if (event.kind !== 'loading') this.#comparesAllKeys = false;
+    }
+    this.#options.onEvent?.(event);
+  };
+}
+
+/** The stores or PD have rejected this command because another one has the lease, or because the lease has expired. */
+function isTakeover(error: unknown): boolean {
+  return error instanceof Superseded || describeError(error).includes(FENCED_TEXT);
+}
+
+/** Whether a new attempt may succeed. Rejections and bugs are final. */
+function isTransient(error: unknown): boolean {
+  if (isTakeover(error)) return true;
+  if (error instanceof PdError) return error.kind === 'unavailable' || error.kind === 'deadline';
+  if (error instanceof RequestRejectedError || error instanceof InvalidArgumentError || error instanceof ClosedError)
+    return false;
+  return error instanceof TesseraError && error.code !== 'Backup:Refused';
+}

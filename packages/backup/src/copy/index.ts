@@ -1,0 +1,6 @@
+/** The live copy of a database into another one. */
+export { BackupError } from '../backup-error.ts';
+export { type CopyOptions, type CopyResult, copy } from './copy.ts';
+export type { CopyEvent, CopyMode } from './copy-attempt.ts';
+export { storageApiOf } from './copy-scope.ts';
+export { copyStatus, promote, reopen } from './promote.ts';

@@ -1,0 +1,108 @@
+/**
+ * Copies raw keys. They have no transactions, so each key is copied by itself, with its remaining TTL. In API V2 a
+ * change feed reports the keys that have changed.
+ */
+import { ALL_KEYS, type KeyRange, latin1, overlapOf } from '@tessera/base';
+import type { Client, KvPair } from '@tessera/client';
+import { isVersionedKey } from '@tessera/client/inventory';
+import type { ChangeReader } from '@tessera/client/replication';
+import { keyspaceIdAt } from '@tessera/codec';
+import { scanBoundsOf } from '../check-empty.ts';
+import { runConcurrently } from '../run-concurrently.ts';
+import type { CopyContext } from './copy-context.ts';
+import { differences, scanPages, type Write } from './scan-pages.ts';
+
+/** A TTL takes one request for each key, and so may a put. */
+const REQUESTS_AT_ONCE = 128;
+
+export class RawFollower implements Disposable {
+  readonly #context: CopyContext;
+  #feed: ChangeReader | undefined;
+
+  constructor(context: CopyContext) {
+    this.#context = context;
+  }
+
+  /** Makes the target's raw keys in the range equal to those of the source. Returns the number of keys that differed. */
+  async synchronize(range: KeyRange = ALL_KEYS): Promise<number> {
+    const { lease, scope } = this.#context;
+    const { signal } = lease;
+    let count = 0;
+    for (const set of scope.raw) {
+      const part = overlapOf(set, range);
+      if (part === undefined) continue;
+      const id = set.keyspace?.id;
+      const [source, target] = [this.#context.sourceClientOf(id), lease.clientOf(id)];
+      const bounds = scanBoundsOf(source, part, true);
+      if (scope.api === 'V2') {
+        const [wanted, found] = await Promise.all(
+          [source, target].map(({ raw }) => raw.checksum({ ...bounds, signal })),
+        );
+        if (wanted?.checksum === found?.checksum && wanted?.totalKvs === found?.totalKvs) continue;
+      }
+      for await (const writes of differences(this.#pages(source, bounds), this.#pages(target, bounds))) {
+        await this.#write(id, writes);
+        count += writes.length;
+      }
+    }
+    return count;
+  }
+
+  async *#pages({ raw }: Client, bounds: Parameters<typeof scanPages>[1]): AsyncGenerator<KvPair[], void, undefined> {
+    const { scope, lease } = this.#context;
+    const isMixed = scope.api === 'V1' && scope.transactional.length > 0;
+    for await (const all of scanPages((options) => raw.scan(options), bounds, lease.signal)) {
+      const page = isMixed ? all.filter(({ key }) => !isVersionedKey(key)) : all;
+      if (page.length > 0) yield page;
+    }
+  }
+
+  /** Applies the changes that have arrived, and waits for all those up to `untilTs`. */
+  async apply(untilTs = 0n): Promise<void> {
+    const { source, lease, scope } = this.#context;
+    if (scope.api !== 'V2') return;
+    this.#feed ??= (await source.client.replication()).changes('raw', BigInt(lease.record.rawTs), lease.signal);
+    do {
+      if (untilTs > BigInt(lease.record.rawTs)) await this.#feed.wait();
+      const { changes, resolvedTs } = this.#feed.take();
+      const latest = new Map<string, Write>();
+      const gaps: KeyRange[] = [];
+      for (const change of changes) {
+        if (change.kind === 'gap') gaps.push({ startKey: change.start, endKey: change.end });
+        else
+          latest.set(latin1(change.key), { key: change.key, value: change.kind === 'put' ? change.value : undefined });
+      }
+      for (const [id, writes] of Map.groupBy(latest.values(), ({ key }) => keyspaceIdAt(key, 0))) {
+        const { context } = lease.clientOf(id);
+        await this.#write(
+          id,
+          writes.map(({ key, value }) => ({ key: context.withoutPrefix(key), value })),
+        );
+      }
+      if (gaps.length > 0) await scope.copyKeyspaces();
+      for (const gap of gaps) await this.synchronize(gap);
+      lease.note({ rawTs: `${resolvedTs}` });
+    } while (untilTs > BigInt(lease.record.rawTs));
+  }
+
+  async #write(keyspaceId: number | undefined, writes: readonly Write[]): Promise<void> {
+    const { lease, scope } = this.#context;
+    const { signal } = lease;
+    const [source, target] = [this.#context.sourceClientOf(keyspaceId).raw, lease.clientOf(keyspaceId).raw];
+    const deleted: Uint8Array[] = [];
+    const byTtl = new Map<number, [Uint8Array, Uint8Array][]>();
+    await runConcurrently(writes, REQUESTS_AT_ONCE, async ({ key, value }) => {
+      const ttlSeconds = value === undefined || scope.api === 'V1' ? 0 : await source.getTtl(key, { signal });
+      if (value === undefined || ttlSeconds === undefined) deleted.push(key);
+      else if (byTtl.get(ttlSeconds)?.push([key, value]) === undefined) byTtl.set(ttlSeconds, [[key, value]]);
+    });
+    if (deleted.length > 0) await target.batchDelete(deleted, { signal });
+    await runConcurrently([...byTtl], REQUESTS_AT_ONCE, ([ttlSeconds, pairs]) =>
+      target.batchPut(pairs, { signal, ...(ttlSeconds > 0 && { ttlSeconds }) }),
+    );
+  }
+
+  [Symbol.dispose](): void {
+    this.#feed?.close();
+  }
+}

@@ -1,0 +1,233 @@
+/** `tessera copy`: a live copy of one database into another, and the commands that end it. */
+import { existsSync, statSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import type { CopyEvent, CopyMode, CopyResult } from '@tessera/backup/copy';
+import { formatSize, silentLogger } from '@tessera/base';
+import type { Client } from '@tessera/client';
+import type { ProfileOptions } from '@tessera/client/profile';
+import { createNodeEnv } from '@tessera/env/node';
+import { Command } from 'commander';
+import { UsageError } from '../failure.ts';
+import { openDirectory } from '../open-directory.ts';
+import { timeText } from '../point-in-time.ts';
+import { json, print, printWarnings, terminal } from '../terminal.ts';
+import { CONNECT_MS, stopOnSignal } from './database.ts';
+import { progressBar } from './progress.ts';
+
+const LOCATION = 'a directory, a URL such as tessera://pd1:2379,pd2:2379, or the file of a connection profile';
+const JSON_HELP = 'print the result as JSON';
+/** How often a running copy prints its progress or its lag if standard error is not a terminal. */
+const REPORT_MS = 10_000;
+
+interface CopyFlags {
+  readonly follow?: boolean;
+  readonly json?: boolean;
+  readonly allowIncomplete?: boolean;
+}
+
+export function copyCommand(): Command {
+  const cutover = withBothSides(new Command('cutover'))
+    .description('stop writes at the source, apply and verify its last changes, and open the target')
+    .action((source: string, target: string) => runCopy(source, target, 'cutover', flagsOf(cutover)));
+  const copy = withBothSides(new Command('copy'))
+    .description('copy a whole database into an empty one while it is in use; run it again to resume')
+    .option('--follow', 'keep applying changes, and keep the target read-only until a cutover or a promotion')
+    .action((source: string, target: string, flags: CopyFlags) =>
+      runCopy(source, target, flags.follow === true ? 'follow' : 'snapshot', flags),
+    );
+  return copy.addCommand(statusCommand()).addCommand(cutover).addCommand(promoteCommand()).addCommand(reopenCommand());
+}
+
+function withBothSides(command: Command): Command {
+  return command
+    .argument('<source>', LOCATION)
+    .argument('<target>', `${LOCATION}; a missing directory is created`)
+    .option('--json', JSON_HELP);
+}
+
+/** The parent command parses its options wherever they appear. */
+function flagsOf(command: Command): CopyFlags {
+  const flags = command.optsWithGlobals<CopyFlags>();
+  if (flags.follow === true)
+    throw new UsageError(`--follow does not apply to "tessera copy ${command.name()}": remove it`);
+  return flags;
+}
+
+async function runCopy(from: string, to: string, mode: CopyMode, flags: CopyFlags): Promise<void> {
+  const signal = stopOnSignal('run the same command again to resume; the target stays read-only until then');
+  const { copy, storageApiOf } = await import('@tessera/backup/copy');
+  const [sourceLocation, targetLocation] = [await locate(from), await locate(to)];
+  await using source = await sourceLocation.open(signal);
+  await using target = await targetLocation.open(signal, () => storageApiOf(source));
+  const [sourceName, targetName] = [sourceLocation.name, targetLocation.name];
+  using reporter = new Reporter(mode);
+  const result = await copy(source, target, {
+    mode,
+    sourceName,
+    targetName,
+    signal,
+    onEvent: (event) => reporter.show(event),
+  });
+  print(flags.json === true ? json({ ...result, warnings: reporter.warnings }) : resultText(result, targetName));
+}
+
+function resultText({ outcome, ts, pairs, bytes = 0, pausedMs }: CopyResult, target: string): string {
+  const lines = [`${target} is open, with the data of the source as of ${timeText(ts)}`];
+  if (pairs !== undefined) lines.push(`verified ${pairs} transactional keys (${formatSize(bytes)})`);
+  if (pausedMs !== undefined) lines.push(`writes were paused for ${seconds(pausedMs)}`);
+  if (outcome === 'cutover') lines.push('The source now rejects writes. Point the applications at the target.');
+  if (outcome === 'promotion') lines.push('The target has been promoted, so the copy has ended.');
+  return lines.join('\n');
+}
+
+const seconds = (durationMs: number): string => `${(durationMs / 1000).toFixed(1)} s`;
+
+/** Shows the events of a copy on standard error. */
+class Reporter implements Disposable {
+  readonly warnings: string[] = [];
+  readonly #mode: CopyMode;
+  readonly #bar = progressBar('copy');
+  #reportedMs = performance.now();
+
+  constructor(mode: CopyMode) {
+    this.#mode = mode;
+  }
+
+  show(event: CopyEvent): void {
+    if (event.kind === 'loading') {
+      const { done, total, bytes } = event.progress;
+      this.#bar.update(event.progress);
+      if (process.stderr.isTTY !== true) this.#sometimes(`copied ${done} of ${total} regions (${formatSize(bytes)})`);
+      return;
+    }
+    this.#bar.stop();
+    if (event.kind === 'warning') {
+      if (this.#mode !== 'follow') this.warnings.push(event.message);
+      printWarnings([event.message]);
+    } else if (event.kind === 'applied') this.#sometimes(`the target is ${seconds(event.lagMs)} behind the source`);
+    else if (this.#mode === 'follow')
+      terminal.err(`verified ${event.pairs} transactional keys (${formatSize(event.bytes)}); following changes\n`);
+  }
+
+  #sometimes(line: string): void {
+    if (performance.now() - this.#reportedMs < REPORT_MS) return;
+    this.#reportedMs = performance.now();
+    terminal.err(`${line}\n`);
+  }
+
+  [Symbol.dispose](): void {
+    this.#bar.stop();
+  }
+}
+
+/** Returns a subcommand that works on one database. */
+function onDatabase(
+  name: string,
+  side: string,
+  action: (client: Client, flags: CopyFlags, signal: AbortSignal) => Promise<void>,
+): Command {
+  const command = new Command(name)
+    .argument(`[${side}]`, `${LOCATION} (default: $TESSERA_PROFILE)`)
+    .option('--json', JSON_HELP);
+  return command.action(async (given = process.env['TESSERA_PROFILE'] || undefined) => {
+    const flags = flagsOf(command);
+    if (given === undefined) throw new UsageError(`name the ${side}: ${LOCATION}`);
+    const signal = stopOnSignal('run the same command again');
+    await using client = await (await locate(given)).open(signal);
+    await action(client, flags, signal);
+  });
+}
+
+function statusCommand(): Command {
+  return onDatabase('status', 'database', async (client, flags) => {
+    const { BackupError, copyStatus } = await import('@tessera/backup/copy');
+    const { incoming, outgoing, lagMs, failure } = await copyStatus(client);
+    const lines: string[] = [];
+    if (incoming?.phase === 'done') lines.push(`open since its copy of ${incoming.source} ended (${incoming.outcome})`);
+    else if (incoming?.phase === 'following')
+      lines.push(
+        `following ${incoming.source}, ${seconds(lagMs ?? 0)} behind, at ${timeText(BigInt(incoming.appliedTs))}`,
+      );
+    else if (incoming !== undefined) lines.push(`loading the initial copy of ${incoming.source}`);
+    if (outgoing !== undefined) lines.push(`read-only: the database has moved to ${outgoing.target}`);
+    const { source, phase, outcome, appliedTs } = incoming ?? {};
+    if (flags.json === true)
+      print(json({ source, phase, outcome, appliedTs, lagMs, movedTo: outgoing?.target, failure }));
+    else if (lines.length > 0) print(lines.join('\n'));
+    if (failure !== undefined) throw new BackupError('Backup:Failed', failure);
+    if (lines.length === 0)
+      throw new BackupError('Backup:Failed', 'this database is not the target of a copy. The target shows the status');
+  }).description(
+    'show the phase and the lag of a copy into a database; exits with 1 if it is stopped, failing or over a minute behind',
+  );
+}
+
+function promoteCommand(): Command {
+  return onDatabase('promote', 'target', async (client, flags, signal) => {
+    const { promote } = await import('@tessera/backup/copy');
+    const result = await promote(client, { allowIncomplete: flags.allowIncomplete, signal });
+    const state = result.isComplete
+      ? `with all transactions of the source up to ${timeText(result.ts)}`
+      : 'with an incomplete copy of the source';
+    print(
+      flags.json === true
+        ? json(result)
+        : `the target is open, ${state}\nMake sure that no application uses the source again.`,
+    );
+  })
+    .description('open the target of a copy whose source is lost, at its last consistent state')
+    .option('--allow-incomplete', 'open the target even if the initial copy has not finished');
+}
+
+function reopenCommand(): Command {
+  return onDatabase('reopen', 'source', async (client, flags, signal) => {
+    const { reopen } = await import('@tessera/backup/copy');
+    const { target } = await reopen(client, signal);
+    print(
+      flags.json === true
+        ? json({ movedTo: target })
+        : `the database accepts writes again, and lacks those made to ${target}`,
+    );
+  }).description('let the source of a cutover accept writes again');
+}
+
+interface Location {
+  /** The location as applications name it. It contains no credentials. */
+  readonly name: string;
+  /** With `apiOfNew`, a missing directory is created with that storage API. */
+  open(signal: AbortSignal, apiOfNew?: () => Promise<string>): Promise<Client>;
+}
+
+async function locate(text: string): Promise<Location> {
+  const { connect } = await import('@tessera/client');
+  const { parseLocation } = await import('@tessera/kv/location');
+  const location = parseLocation(text, 'copy');
+  if (location.kind === 'memory') throw new UsageError(`cannot copy from or to :memory:, expected ${LOCATION}`);
+  if (location.kind === 'directory' && !isProfile(location.path)) {
+    const { path } = location;
+    const open = async (_: AbortSignal, apiOfNew?: () => Promise<string>): Promise<Client> => {
+      const api = existsSync(join(path, 'store')) ? undefined : await apiOfNew?.();
+      const settings = api === 'V2' ? { apiVersion: 2 as const } : api === 'V1ttl' && { enableTtl: true };
+      return await openDirectory(path, { ...settings, timeoutMs: CONNECT_MS, createIfMissing: api !== undefined });
+    };
+    return { name: resolve(path), open };
+  }
+  const { loadProfile } = await import('@tessera/client/profile');
+  const options: ProfileOptions & { readonly namespace?: string } =
+    location.kind === 'directory'
+      ? await loadProfile(location.path)
+      : { ...location, pdEndpoints: location.endpoints ?? [] };
+  const { pdEndpoints, keyspace = 'DEFAULT', namespace, tls, token } = options;
+  if (keyspace !== 'DEFAULT' || namespace !== undefined)
+    throw new UsageError(`a copy covers a whole database, so ${text} must not select a keyspace or a namespace`);
+  const connection = { pdEndpoints, ...(tls && { tls }), ...(token !== undefined && { token }), timeoutMs: CONNECT_MS };
+  return {
+    name: `tessera://${pdEndpoints.map((endpoint) => endpoint.replace(/^\w+:\/\/|\/$/g, '')).join(',')}`,
+    open: (signal) => connect({ ...connection, signal, env: createNodeEnv({ log: silentLogger }) }),
+  };
+}
+
+/** A misspelled profile must not become a new directory. */
+function isProfile(path: string): boolean {
+  return statSync(path, { throwIfNoEntry: false })?.isFile() ?? path.endsWith('.toml');
+}

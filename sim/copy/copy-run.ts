@@ -1,0 +1,273 @@
+/**
+ * One seed of `tessera copy --follow` between two clusters, with faults on both sides and in the command. A reader checks
+ * the target throughout, and an intruder tries to write to it. The run ends with a cutover under load and under faults,
+ * or with the loss of the source and a promotion.
+ */
+import { copyStatus, promote } from '@tessera/backup/copy';
+import { concatBytes, describeError, fromUtf8, must, Prng, TesseraError, utf8 } from '@tessera/base';
+import { type Client, DeadlineExceededError, RequestRejectedError } from '@tessera/client';
+import { requestPd } from '@tessera/client/inventory';
+import { encodeBytes } from '@tessera/codec';
+import { sleep } from '@tessera/env';
+import { PD } from '@tessera/proto/pdpb';
+import { CheckFailure } from '../check-failure.ts';
+import { CopyBank } from './copy-bank.ts';
+import { type ClientMachine, TwoClusters } from './two-clusters.ts';
+
+const KEYSPACE_ID = 7;
+const RAW_KEYS = 20;
+
+interface Bank {
+  readonly bank: CopyBank;
+  readonly source: Client;
+  readonly target: Client;
+}
+
+export interface CopyRunResult {
+  readonly summary: string;
+  readonly trace: readonly string[];
+  readonly failure?: unknown;
+}
+
+export async function runCopySeed(seed: number, seconds: number): Promise<CopyRunResult> {
+  const clusters = new TwoClusters(seed);
+  const { trace } = clusters;
+  try {
+    await clusters.start();
+    const [source, target] = await clusters.wait(
+      'connecting',
+      Promise.all([clusters.connect(clusters.source), clusters.connect(clusters.target)]),
+    );
+    return { summary: await new CopyRun(clusters, source, target).run(seconds * 1000), trace };
+  } catch (failure) {
+    return { summary: `FAILED ${describeError(failure)}`, trace, failure };
+  }
+}
+
+/** Runs consecutive seeds for `npm run sim -- --copy`. Returns whether all of them passed. */
+export async function checkCopies(
+  {
+    from,
+    seeds,
+    seconds,
+    trace,
+  }: { readonly from: number; readonly seeds: number; readonly seconds: number; readonly trace: boolean },
+  print: (text: string) => void,
+): Promise<boolean> {
+  let passed = 0;
+  for (let seed = from; seed < from + seeds; seed++) {
+    const result = await runCopySeed(seed, seconds);
+    if (trace) print(result.trace.join('\n'));
+    print(`copy ${seed}: ${result.summary}`);
+    if (result.failure === undefined) passed++;
+    else print(`  replay: npm run sim -- --copy ${seed} --seconds ${seconds} --trace`);
+    if (trace && result.failure instanceof Error) print(result.failure.stack ?? '');
+  }
+  print(`${passed} of ${seeds} runs passed`);
+  return passed === seeds;
+}
+
+class CopyRun {
+  readonly #clusters: TwoClusters;
+  readonly #source: Client;
+  readonly #target: Client;
+  readonly #banks: Bank[] = [];
+  #isRunning = true;
+  #hasFaults = true;
+  #workers = 0;
+  /** Set once the target has been seen with a complete initial copy. */
+  #isConsistent = false;
+  #checks = 0;
+  /** The newest timestamp that an application has received from the source while it accepted writes. */
+  #sourceTs = 0n;
+  #isEnding = false;
+  readonly #followers: { readonly machine: ClientMachine; readonly ended: Promise<unknown> }[] = [];
+
+  constructor(clusters: TwoClusters, source: Client, target: Client) {
+    this.#clusters = clusters;
+    this.#source = source;
+    this.#target = target;
+  }
+
+  async run(faultsMs: number): Promise<string> {
+    const clusters = this.#clusters;
+    const { prng, apiVersion } = clusters;
+    await clusters.wait('opening the bank', this.#addBank(apiVersion === 2 ? 0 : undefined, ''));
+    if (apiVersion === 2) await clusters.wait('opening the bank', this.#addBank(undefined, 'm'));
+    this.#startWorkers();
+    await clusters.pass(1000);
+    this.#follow();
+    await clusters.pass(faultsMs);
+    const isPromoted = prng.chance(0.3);
+    if (isPromoted) await this.#promote();
+    else await this.#cutOver();
+    await clusters.pass(2000);
+    this.#isRunning = false;
+    await clusters.pass(180_000, () => this.#workers === 0);
+    await clusters.wait('the final check', this.#checkEnd(isPromoted));
+    await clusters.wait(
+      'every follower',
+      Promise.all(this.#followers.map(({ machine, ended }) => machine.up && ended)),
+    );
+    const transfers = this.#banks.reduce((sum, { bank }) => sum + bank.transfers, 0);
+    const counts = `${transfers} transfers, ${this.#checks} checks of the target, ${clusters.copiers.length} commands`;
+    return `API V${apiVersion}, ${isPromoted ? 'promotion' : 'cutover'}, ${counts}, ${Math.round(clusters.scheduler.nowMs)} ms`;
+  }
+
+  /** Repeats `step` until the run ends. Faults make calls fail, so those errors are ignored. */
+  #repeat(pauseMsMax: number, step: () => Promise<unknown>): void {
+    const clusters = this.#clusters;
+    const loop = async (): Promise<void> => {
+      while (this.#isRunning) {
+        await step().catch((error: unknown) => (error instanceof TesseraError ? undefined : clusters.fail(error)));
+        await sleep(clusters.env.clock, clusters.prng.int(1, pauseMsMax));
+      }
+      this.#workers--;
+    };
+    this.#workers++;
+    void loop();
+  }
+
+  async #addBank(keyspaceId: number | undefined, prefix: string): Promise<void> {
+    const bank = new CopyBank(prefix, new Prng(this.#clusters.prng.u32()));
+    const [source, target] = [this.#source.inKeyspace(keyspaceId), this.#target.inKeyspace(keyspaceId)];
+    await bank.open(source);
+    this.#banks.push({ bank, source, target });
+    for (const teller of [1, 2]) {
+      this.#repeat(300, async () => {
+        const ts = await source.pd.getTimestamp();
+        await bank.transfer(source, teller);
+        if (ts > this.#sourceTs) this.#sourceTs = ts;
+      });
+    }
+    this.#repeat(400, () => bank.maintain(source));
+    this.#repeat(400, async () => {
+      if (!this.#isConsistent) return;
+      bank.check(await bank.read(target));
+      this.#checks++;
+    });
+  }
+
+  #startWorkers(): void {
+    const clusters = this.#clusters;
+    const { prng, apiVersion } = clusters;
+    const [{ source, target }] = this.#banks as [Bank];
+    this.#repeat(2500, async () => this.#hasFaults && clusters.injectFault());
+    this.#repeat(500, async () => {
+      const { phase } = (await copyStatus(this.#target)).incoming ?? {};
+      this.#isConsistent ||= phase === 'following' || phase === 'done';
+      if (phase !== 'loading' && phase !== 'following') return;
+      await target.transaction((txn) => txn.put('~intruder', '1'));
+      if ((await copyStatus(this.#target)).incoming?.phase !== 'done')
+        throw new CheckFailure('fence', 'another client has written to the target');
+    });
+    // A new command replaces the running ones, which stand by.
+    this.#repeat(3000, async () => {
+      if (
+        this.#hasFaults &&
+        this.#followers.length > 0 &&
+        !this.#isEnding &&
+        (prng.chance(0.1) || !clusters.copiers.some(({ up }) => up))
+      )
+        this.#follow();
+    });
+    this.#repeat(4000, () => this.#source.gc({ keepMs: 1500, timeoutMs: 4000 }));
+    this.#repeat(3000, () => {
+      const { bank, ...sides } = prng.pick(this.#banks);
+      const { pd, context } = prng.pick([sides.source, sides.target]);
+      const splitKeys = [encodeBytes(concatBytes(context.prefix(false), utf8(prng.pick(bank.splitKeys))))];
+      return pd.call(PD.SplitRegions, { splitKeys, retryLimit: 1 });
+    });
+    if (apiVersion === 1) return;
+    this.#repeat(300, () => {
+      const key = `raw/${prng.int(0, RAW_KEYS)}`;
+      if (prng.chance(0.02)) return source.raw.deleteRange('raw/1', 'raw/2');
+      return prng.chance(0.2)
+        ? source.raw.delete(key)
+        : source.raw.put(key, `${prng.u32()}`, { ttlSeconds: prng.pick([0, 100_000]) });
+    });
+    this.#repeat(15_000, async () => {
+      if (this.#banks.length > 2 || this.#followers.length === 0 || this.#isEnding) return;
+      await requestPd(this.#source, 'POST', '/pd/api/v2/keyspaces/id', { id: KEYSPACE_ID, name: 'late' });
+      await this.#source.pd.loadKeyspace('late');
+      await this.#addBank(KEYSPACE_ID, '');
+    });
+  }
+
+  /** A follower retries every failure that a fault causes, once it has connected. */
+  #follow(): void {
+    const clusters = this.#clusters;
+    const running = clusters.runCopy('follow');
+    const machine = must(clusters.copiers.at(-1), 'the command has started');
+    const ended = running.catch((error: unknown) =>
+      error instanceof DeadlineExceededError ? machine.kill() : clusters.fail(error),
+    );
+    this.#followers.push({ machine, ended });
+  }
+
+  /** The first attempts run under faults, and may fail or be killed. */
+  async #cutOver(): Promise<void> {
+    const clusters = this.#clusters;
+    this.#isEnding = true;
+    for (let attempt = clusters.prng.int(0, 3); attempt > 0; attempt--) {
+      let isOver = false;
+      clusters.runCopy('cutover').then(
+        () => (isOver = true),
+        (error: unknown) =>
+          error instanceof TesseraError ? clusters.note(`the cutover failed: ${error.message}`) : clusters.fail(error),
+      );
+      await clusters.pass(clusters.prng.int(500, 8000), () => isOver);
+    }
+    this.#hasFaults = false;
+    await clusters.pass(10_000);
+    const { pausedMs } = await clusters.wait('the cutover', clusters.runCopy('cutover'));
+    clusters.note(`the cutover is complete, and writes were paused for ${pausedMs} ms`);
+  }
+
+  async #promote(): Promise<void> {
+    const clusters = this.#clusters;
+    await clusters.pass(120_000, () => this.#isConsistent);
+    [this.#isEnding, this.#hasFaults] = [true, false];
+    clusters.loseSource();
+    await clusters.pass(10_000);
+    await clusters.wait(
+      'the promotion',
+      promote(await clusters.wait('connecting', clusters.connect(clusters.target, clusters.env, 20_000))),
+    );
+  }
+
+  async #checkEnd(isPromoted: boolean): Promise<void> {
+    if ((await this.#target.pd.getTimestamp()) <= this.#sourceTs)
+      throw new CheckFailure('timestamps', 'the target issues timestamps that the source has issued');
+    for (const { bank, source, target } of this.#banks) {
+      const all = await bank.read(target);
+      bank.check(all);
+      if (!isPromoted) {
+        bank.checkNothingLost(all);
+        expectEqual('transactional keys', [...all], [...(await bank.read(source))]);
+        const error = await bank.transfer(source, 1).catch((thrown: unknown) => thrown);
+        if (!(error instanceof RequestRejectedError))
+          throw new CheckFailure('fence', `a write to the old source gave ${error}`);
+      }
+      if (all.size > 0) await bank.transfer(target, 1);
+    }
+    if (isPromoted || this.#clusters.apiVersion === 1) return;
+    const [{ source, target }] = this.#banks as [Bank];
+    expectEqual('raw keys', await readRaw(target), await readRaw(source));
+  }
+}
+
+async function readRaw({ raw }: Client): Promise<unknown[]> {
+  const all: unknown[] = [];
+  for await (const { key, value } of raw.scan())
+    all.push([fromUtf8(key), fromUtf8(value), (await raw.getTtl(key)) === 0]);
+  return all;
+}
+
+function expectEqual(what: string, found: readonly unknown[], wanted: readonly unknown[]): void {
+  for (let at = 0; at < Math.max(found.length, wanted.length); at++) {
+    const [one, other] = [JSON.stringify(found[at]), JSON.stringify(wanted[at])];
+    if (one !== other)
+      throw new CheckFailure('contents', `the ${what} differ: the target has ${one}, and the source ${other}`);
+  }
+}
