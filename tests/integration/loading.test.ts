@@ -40,5 +40,5 @@ test('loading: a ctl command loads no server, no logger and no unused Node modul
   assert.doesNotMatch(tso, /loads .*(?:packages\/(?:client\/src\/(?:txn|client)|base\/src\/config)|smol-toml)/);
   const store = loads('ctl', '--pd', '127.0.0.1:1', 'store', 'list');
   assert.match(store, /builtin NativeModule http$/m);
-  assert.doesNotMatch(store, /loads .*packages\/(?:client|proto|grpc)\/|builtin .*undici/);
+  assert.doesNotMatch(store, /loads .*packages\/(?:client|proto|grpc)\/(?!src\/token\.ts)|builtin .*undici/);
 });

@@ -15,8 +15,8 @@ import { ROOT } from '../house.ts';
 /** Skips the newest Node.js, the installation from a git URL and the executable. The release workflow runs them. */
 const IS_QUICK = process.argv.includes('--quick');
 
-/** The limit excludes optional packages. The bundled part of the AWS SDK takes about 0.9 MB of it. */
-const INSTALLED_BYTES_MAX = 12_500_000;
+/** The limit excludes optional packages. The AWS SDK takes about 0.9 MB of it, and the certificate library 0.4 MB. */
+const INSTALLED_BYTES_MAX = 13_000_000;
 const STEP_TIMEOUT_MS = 300_000;
 const NODES = IS_QUICK ? ['22.15.0'] : ['22.15.0', '26'];
 

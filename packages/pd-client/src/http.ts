@@ -1,7 +1,8 @@
 /** The client of the JSON APIs that PD's client port and the status ports of stores serve. It does not retry. */
 import { fromUtf8 } from '@tessera/base';
 import type { Network } from '@tessera/env';
-import { type Credentials, tokenHeaders } from '@tessera/grpc';
+import type { Credentials } from '@tessera/grpc';
+import { tokenHeaders } from '@tessera/grpc/token';
 
 export interface HttpOptions extends Pick<Credentials, 'tls' | 'token'> {
   readonly timeoutMs: number;
