@@ -80,6 +80,10 @@ test('settings: unkept promises and an expiring certificate are reported everywh
     const overview = await get(`${pdUrl}/dashboard/api/overview`);
     return problems.every((problem) => problem.test(overview));
   });
+  const tls = ['ca', 'cert', 'key'].map((name) => `--${name}-path=${path(name)}`);
+  const doctor = await run(['ctl', '--pd', pdUrl, ...tls, '--timeout', '60', 'doctor']);
+  assert.equal(doctor.code, 1);
+  for (const problem of problems) assert.match(doctor.out, problem);
 
   for (const [name, server] of [
     ['store.log', store],

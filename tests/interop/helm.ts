@@ -145,8 +145,13 @@ async function secured({ plane, pods, apply, exec }: Release): Promise<void> {
   );
 
   // The rotation of the master key, as the manual describes it. Each step replaces every pod.
-  await apply({ masterKeySecret: 'key-2', previousMasterKeySecret: 'key-1' });
-  await apply({ previousMasterKeySecret: '' });
-  assert.equal(pods.starts, 3 * PODS.length);
+  for (const values of [
+    { masterKeySecret: 'key-2', previousMasterKeySecret: 'key-1' },
+    { previousMasterKeySecret: '' },
+  ]) {
+    const before = pods.uids();
+    await apply(values);
+    assert.equal(pods.uids().filter((uid) => !before.includes(uid)).length, PODS.length);
+  }
   assert.equal(await exec(...ctl, 'raw', 'get', 'k'), 'kept\n');
 }

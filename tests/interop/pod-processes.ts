@@ -58,8 +58,6 @@ export class PodProcesses implements AsyncDisposable {
   readonly #plane: ControlPlane;
   readonly #directory: string;
   readonly #running = new Map<string, Running>();
-  /** The number of processes that have been started. */
-  starts = 0;
 
   constructor(plane: ControlPlane, directory: string) {
     this.#plane = plane;
@@ -81,6 +79,11 @@ export class PodProcesses implements AsyncDisposable {
       if ((await this.#plane.run('kubectl', ...status)).match(/complete/g)?.length === 2) return;
     }
     assert.fail('the rollout did not finish');
+  }
+
+  /** Returns the UIDs of the pods whose processes are running. */
+  uids(): string[] {
+    return [...this.#running.values()].map(({ pod }) => pod.metadata.uid);
   }
 
   /** Returns where a path of a pod is on this machine. */
@@ -116,7 +119,6 @@ export class PodProcesses implements AsyncDisposable {
     for (const { name: variable, value = name } of container.env) env[variable] = value;
     const args = container.args.map((arg) => arg.replace(/\$\((\w+)\)/g, (_, key) => env[key] ?? assert.fail(key)));
     this.#running.set(name, { pod, env, program: this.#spawn(pod, env, args) });
-    this.starts++;
   }
 
   async #data(kind: 'configmap' | 'secret', name: string | undefined): Promise<Record<string, string>> {
