@@ -5,14 +5,15 @@
 
 export const LOGICAL_BITS = 18;
 export const TS_MAX: bigint = 2n ** 64n - 1n;
-const LOGICAL_MASK = (1n << BigInt(LOGICAL_BITS)) - 1n;
+const LOGICAL_SHIFT = BigInt(LOGICAL_BITS);
+const LOGICAL_MASK = (1n << LOGICAL_SHIFT) - 1n;
 
 export function composeTimestamp(physicalMs: number, logical: number): bigint {
-  return (BigInt(physicalMs) << BigInt(LOGICAL_BITS)) | BigInt(logical);
+  return (BigInt(physicalMs) << LOGICAL_SHIFT) | BigInt(logical);
 }
 
 export function physicalMsOf(timestamp: bigint): number {
-  return Number(timestamp >> BigInt(LOGICAL_BITS));
+  return Number(timestamp >> LOGICAL_SHIFT);
 }
 
 export function logicalOf(timestamp: bigint): number {

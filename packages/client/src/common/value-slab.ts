@@ -3,18 +3,16 @@
  * would keep a whole buffer alive. A separate buffer for each value would cost 0.7-1.3 us, while a whole get costs
  * about 1.2 us. Small values therefore share slabs, like Node's Buffer pool, and one value retains at most one slab.
  */
-import { copyPart, EMPTY_BYTES } from '@tessera/base';
+import { copyRange, EMPTY_BYTES } from '@tessera/base';
 
 const SLAB_BYTES = 16 * 1024;
 /** Larger values get their own buffer, so that a slab always holds several values. */
 const OWN_BUFFER_FROM = SLAB_BYTES / 4;
 
-/** Up to this length a loop is cheaper than a call into native code. */
-const SHORT_BYTES = 32;
-
 export class ValueSlab {
   #buffer = new ArrayBuffer(SLAB_BYTES);
   #bytes = new Uint8Array(this.#buffer);
+  #view = new DataView(this.#buffer);
   #used = 0;
 
   copy(view: Uint8Array): Uint8Array {
@@ -27,13 +25,13 @@ export class ValueSlab {
   }
 
   /** Copies `source[start, end)` without creating a view of it. */
-  copyPart(source: Uint8Array, start: number, end: number): Uint8Array {
+  copyPart(source: DataView, start: number, end: number): Uint8Array {
     const length = end - start;
-    if (length === 0 || length >= OWN_BUFFER_FROM) return this.copy(source.subarray(start, end));
+    if (length === 0 || length >= OWN_BUFFER_FROM) {
+      return this.copy(new Uint8Array(source.buffer, source.byteOffset + start, length));
+    }
     const at = this.#reserve(length);
-    const bytes = this.#bytes;
-    if (length > SHORT_BYTES) copyPart(bytes, at, source, start, end);
-    else for (let i = 0; i < length; i++) bytes[at + i] = source[start + i] as number;
+    copyRange(this.#view, at, source, start, length);
     return new Uint8Array(this.#buffer, at, length);
   }
 
@@ -42,6 +40,7 @@ export class ValueSlab {
     if (this.#used + length > SLAB_BYTES) {
       this.#buffer = new ArrayBuffer(SLAB_BYTES);
       this.#bytes = new Uint8Array(this.#buffer);
+      this.#view = new DataView(this.#buffer);
       this.#used = 0;
     }
     this.#used += length;

@@ -65,6 +65,7 @@ export class DirectConnection implements StoreTransport {
   #queue: AnyCall[] = [];
   /** The number of calls submitted in this event-loop iteration. */
   #submitted = 0;
+  #nextIteration: PromiseWithResolvers<void> | undefined;
 
   constructor(tasks: Tasks, store: DirectStore, sink: CallSink, openGrpc: () => StoreTransport) {
     this.#tasks = tasks;
@@ -84,6 +85,12 @@ export class DirectConnection implements StoreTransport {
     return this.#charge(cost) ? this.#store : undefined;
   }
 
+  nextIteration(): Promise<void> | undefined {
+    if (this.#submitted <= CALLS_PER_ITERATION) return undefined;
+    this.#nextIteration ??= Promise.withResolvers();
+    return this.#nextIteration.promise;
+  }
+
   /** Counts `cost` calls, and returns whether this event-loop iteration still allows them. */
   #charge(cost: number): boolean {
     if (this.#submitted === 0) this.#tasks.defer(this.#endIteration);
@@ -93,6 +100,8 @@ export class DirectConnection implements StoreTransport {
 
   readonly #endIteration = (): void => {
     this.#submitted = 0;
+    this.#nextIteration?.resolve();
+    this.#nextIteration = undefined;
     this.#startQueued();
   };
 

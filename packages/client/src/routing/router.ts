@@ -132,13 +132,9 @@ export class Router implements CallOwner, CallSink {
     });
   }
 
-  /**
-   * Returns the cached region for a read that bypasses {@link run}. Returns undefined if there is none, or if `run`
-   * would reject the call.
-   */
-  admitImmediate(place: Place, { timeoutMs = this.#timeoutMs, signal }: CallOptions): CachedRegion | undefined {
-    if (this.#closed || signal?.aborted === true || !(timeoutMs > 0)) return undefined;
-    return this.#wheel.size < this.#maxInFlight ? this.map.region(place) : undefined;
+  /** Whether {@link run} would accept a call with these options. A read that bypasses it must check this. */
+  admits({ timeoutMs = this.#timeoutMs, signal }: CallOptions): boolean {
+    return !this.#closed && signal?.aborted !== true && timeoutMs > 0 && this.#wheel.size < this.#maxInFlight;
   }
 
   /** Looks up the region for a location, in order to group keys. Rejects with ClientError only. */

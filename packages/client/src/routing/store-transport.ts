@@ -20,6 +20,8 @@ export interface StoreTransport extends CallHolder {
   submit(call: AnyCall): void;
   /** Returns a store in this process, if reads that cost as much as `cost` point reads may run on it now. */
   immediate?(cost: number): DirectStore | undefined;
+  /** If `immediate` declines everything in this event-loop iteration, returns a promise that resolves in the next. */
+  nextIteration?(): Promise<void> | undefined;
   /** Sends one request without routing or retries. A store in this process, which has no peers, does not need it. */
   call?<Q, QI, R, RI>(method: Method<Q, QI, R, RI>, request: QI, timeoutMs: number): Promise<R>;
   /** Opens a separate streaming call, which is cancelled when the transport closes. */

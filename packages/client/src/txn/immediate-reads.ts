@@ -5,13 +5,15 @@
  * HOT
  */
 
+import { compareBytes, isBeforeEnd, viewOf } from '@tessera/base';
 import type { DirectScan, ScannedRows } from '@tessera/grpc';
 import type { KeySpace } from '../common/key-space.ts';
 import type { ValueSlab } from '../common/value-slab.ts';
-import type { CallTarget } from '../routing/call.ts';
 import type { StoreRange } from '../routing/fan-out.ts';
 import type { KvPair, Page } from '../routing/kv-pair.ts';
+import type { CachedRegion } from '../routing/region-cache.ts';
 import type { CallOptions, Router } from '../routing/router.ts';
+import type { StoreTransport } from '../routing/store-transport.ts';
 
 /** Larger pages and batches are read in the steps of the store's read pool. */
 const ROWS_MAX = 256;
@@ -20,10 +22,21 @@ const BATCH_BYTES_MAX = 256 * 1024;
 /** Scanning this many rows takes as long as one point read. */
 const ROWS_PER_CALL = 8;
 
+/** A region with its boundaries as store keys. */
+interface RegionRange extends StoreRange {
+  readonly region: CachedRegion;
+}
+
 export class ImmediateReads {
   readonly #router: Router;
   readonly #keys: KeySpace;
   readonly #slab: ValueSlab;
+  readonly #ranges = new WeakMap<CachedRegion, RegionRange>();
+  /**
+   * The region of the last read, which saves encoding the next key for a lookup. If it is out of date, the store
+   * declines the read, and it is forgotten.
+   */
+  #recent: RegionRange | undefined;
 
   constructor(router: Router, keys: KeySpace, slab: ValueSlab) {
     this.#router = router;
@@ -31,26 +44,30 @@ export class ImmediateReads {
     this.#slab = slab;
   }
 
-  get(key: Uint8Array, place: CallTarget, ts: bigint, options: CallOptions): Uint8Array | undefined | 'declined' {
-    const region = this.#router.admitImmediate(place, options);
-    const store = region && this.#router.map.stores.connection(region.leader.storeId)?.immediate?.(1);
+  get(key: Uint8Array, ts: bigint, options: CallOptions): Uint8Array | undefined | 'declined' {
+    const region = this.#locate(key, options);
+    const store = region && this.#transport(region)?.immediate?.(1);
     if (region === undefined || store === undefined) return 'declined';
     const value = store.get(region.context, key, ts);
+    if (value === 'declined') this.#recent = undefined;
     return typeof value === 'object' ? this.#slab.copy(value) : value;
   }
 
   /** Returns the values in the order of `keys`, or undefined if the store declines any of them. */
   getAll(keys: readonly Uint8Array[], ts: bigint, options: CallOptions): (Uint8Array | undefined)[] | undefined {
     if (keys.length === 0 || keys.length > KEYS_MAX) return undefined;
-    const region = this.#router.admitImmediate({ key: this.#keys.regionKey(keys[0] as Uint8Array) }, options);
-    const store = region && this.#router.map.stores.connection(region.leader.storeId)?.immediate?.(keys.length);
+    const region = this.#locate(keys[0] as Uint8Array, options);
+    const store = region && this.#transport(region)?.immediate?.(keys.length);
     if (region === undefined || store === undefined) return undefined;
     const values: (Uint8Array | undefined)[] = [];
     let bytes = 0;
     for (const key of keys) {
       // The store declines a key that is not in the region of the first one.
       const value = store.get(region.context, key, ts);
-      if (value === 'declined') return undefined;
+      if (value === 'declined') {
+        this.#recent = undefined;
+        return undefined;
+      }
       bytes += value?.length ?? 0;
       if (bytes > BATCH_BYTES_MAX) return undefined;
       values.push(value && this.#slab.copy(value));
@@ -61,15 +78,46 @@ export class ImmediateReads {
   /** Reads one page of a forward scan, or returns undefined if the store declines. */
   page(range: StoreRange, limit: number, keyOnly: boolean, ts: bigint, options: CallOptions): Page | undefined {
     if (limit > ROWS_MAX) return undefined;
-    const region = this.#router.admitImmediate({ key: this.#keys.regionKey(range.start) }, options);
-    const cost = Math.ceil(limit / ROWS_PER_CALL);
-    const store = region && this.#router.map.stores.connection(region.leader.storeId)?.immediate?.(cost);
+    const region = this.#locate(range.start, options);
+    const store = region && this.#transport(region)?.immediate?.(Math.ceil(limit / ROWS_PER_CALL));
     if (region === undefined || store === undefined) return undefined;
     const page = new PageBuilder(range, limit, keyOnly, this.#slab, this.#keys.start.length);
     const outcome = store.scan(region.context, page, ts);
-    if (outcome === 'declined') return undefined;
+    if (outcome === 'declined') {
+      this.#recent = undefined;
+      return undefined;
+    }
     const { pairs } = page;
     return { pairs, region, last: outcome === 'more' ? this.#keys.storeKey((pairs.at(-1) as KvPair).key) : undefined };
+  }
+
+  /**
+   * If this event-loop iteration has had its share of reads, returns a promise that resolves in the next one. Trying a
+   * declined read again then is several times cheaper than an ordinary request, which would wait as long.
+   */
+  nextIteration(): Promise<void> | undefined {
+    return this.#recent && this.#transport(this.#recent.region)?.nextIteration?.();
+  }
+
+  #transport(region: CachedRegion): StoreTransport | undefined {
+    return this.#router.map.stores.connection(region.leader.storeId);
+  }
+
+  /** Returns the cached region of a store key, or undefined if there is none or the router would reject the call. */
+  #locate(key: Uint8Array, options: CallOptions): CachedRegion | undefined {
+    if (!this.#router.admits(options)) return undefined;
+    const recent = this.#recent;
+    if (recent !== undefined && compareBytes(key, recent.start) >= 0 && isBeforeEnd(key, recent.end)) {
+      return recent.region;
+    }
+    const region = this.#router.map.region({ key: this.#keys.regionKey(key) });
+    if (region === undefined) return undefined;
+    this.#recent = this.#ranges.get(region);
+    if (this.#recent === undefined) {
+      this.#recent = { region, start: this.#keys.startOf(region.start), end: this.#keys.endOf(region.end) };
+      this.#ranges.set(region, this.#recent);
+    }
+    return region;
   }
 }
 
@@ -95,9 +143,11 @@ class PageBuilder implements DirectScan {
 
   add({ keyBytes, valueBytes, places, count }: ScannedRows): void {
     const slab = this.#slab;
+    const keys = viewOf(keyBytes);
+    const values = viewOf(valueBytes);
     for (let at = 0; at < 4 * count; at += 4) {
-      const key = slab.copyPart(keyBytes, (places[at] as number) + this.#prefixLength, places[at + 1] as number);
-      this.pairs.push({ key, value: slab.copyPart(valueBytes, places[at + 2] as number, places[at + 3] as number) });
+      const key = slab.copyPart(keys, (places[at] as number) + this.#prefixLength, places[at + 1] as number);
+      this.pairs.push({ key, value: slab.copyPart(values, places[at + 2] as number, places[at + 3] as number) });
     }
   }
 }

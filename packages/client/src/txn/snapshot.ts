@@ -89,7 +89,12 @@ export class Snapshot implements ReadMarks {
     CALL_OPTIONS.check('snapshot.batchGet', options);
     const storeKeys = Array.from(keys, (key) => this.#context.keys.storeKey(toBytes(key)));
     this.#hooks?.reads?.addKeys(storeKeys);
-    const values = this.#immediate()?.getAll(storeKeys, this.ts, options);
+    let values = this.#immediate()?.getAll(storeKeys, this.ts, options);
+    const pause = values === undefined ? this.#immediate()?.nextIteration() : undefined;
+    if (pause !== undefined) {
+      await pause;
+      values = this.#immediate()?.getAll(storeKeys, this.ts, options);
+    }
     if (values !== undefined) return values;
     const found = await this.getStoreKeys(storeKeys, this.#context.operation('batchGet', options));
     return storeKeys.map((key) => found.get(this.#context.keys.regionKey(key)));
@@ -105,13 +110,22 @@ export class Snapshot implements ReadMarks {
 
   /** For internal use. Reads a value by its store key. */
   async getStoreKey(key: Uint8Array, options: ReadOptions): Promise<Uint8Array | undefined> {
-    const { keys, commands } = this.#context;
     this.#hooks?.reads?.addKeys([key]);
-    const place = { key: keys.regionKey(key) };
-    const immediate = this.#immediate();
-    const value = immediate === undefined ? 'declined' : immediate.get(key, place, this.ts, options);
+    let value = this.#getNow(key, options);
+    const pause = value === 'declined' ? this.#immediate()?.nextIteration() : undefined;
+    if (pause !== undefined) {
+      await pause;
+      value = this.#getNow(key, options);
+    }
     if (value !== 'declined') return value;
+    const { keys, commands } = this.#context;
+    const place = { key: keys.regionKey(key) };
     return await this.#ask(commands.get, { key, version: this.ts }, place, this.#context.operation('get', options));
+  }
+
+  #getNow(key: Uint8Array, options: ReadOptions): Uint8Array | undefined | 'declined' {
+    const immediate = this.#immediate();
+    return immediate === undefined ? 'declined' : immediate.get(key, this.ts, options);
   }
 
   /** For internal use. Runs a coprocessor plan on the first region of `ranges`, or in reverse on the last. */
@@ -194,7 +208,12 @@ export class Snapshot implements ReadMarks {
     const { reverse = false, keyOnly = false } = options;
     const pageSize = Math.min(this.#context.core.batchSize(pageSizeOf(options)), limit);
     const steps = walk(this.#context.keys, { range, reverse, limit, pageSize }, async (part, most, stop) => {
-      const page = reverse ? undefined : this.#immediate()?.page(part, most, keyOnly, this.ts, options);
+      let page = reverse ? undefined : this.#immediate()?.page(part, most, keyOnly, this.ts, options);
+      const pause = page === undefined && !reverse ? this.#immediate()?.nextIteration() : undefined;
+      if (pause !== undefined) {
+        await pause;
+        page = this.#immediate()?.page(part, most, keyOnly, this.ts, options);
+      }
       if (page !== undefined) return page;
       const operation = this.#context.operation('scan', options);
       return await this.#page(part, most, reverse, keyOnly, operation.with(withStop(operation.limits, stop)));

@@ -17,7 +17,7 @@ export interface BufferedWrite {
   readonly key: Uint8Array;
   /** The value, or undefined for a deletion. */
   readonly value: Uint8Array | undefined;
-  /** Whether the key must not have existed before the transaction. */
+  /** Whether the key must not have existed before the transaction. The first write of the key decides. */
   readonly mustBeNew: boolean;
 }
 
@@ -71,11 +71,11 @@ export class WriteBuffer {
   }
 
   put(key: Uint8Array, value: Uint8Array): void {
-    this.#set(key, value, false);
+    this.#set(key, value);
   }
 
   delete(key: Uint8Array): void {
-    this.#set(key, undefined, false);
+    this.#set(key, undefined);
   }
 
   /** Applies puts and deletions in order. If one of them exceeds a limit, it throws and applies none. */
@@ -95,16 +95,19 @@ export class WriteBuffer {
    * `isNew` means that the key is already known not to exist. Throws AlreadyExistsError if this transaction wrote it.
    */
   insert(key: Uint8Array, value: Uint8Array, userKey: Uint8Array, isNew: boolean): void {
-    const before = this.get(key);
-    if (before?.value !== undefined) throw new AlreadyExistsError(userKey);
-    this.#set(key, value, !isNew);
-  }
-
-  /** `mustBeNew` applies only to the first write of the key. */
-  #set(key: Uint8Array, value: Uint8Array | undefined, mustBeNew: boolean): void {
     const name = latin1(key);
     const before = this.#writes.get(name);
-    const write = { key, value, mustBeNew: before?.mustBeNew ?? mustBeNew };
+    if (before?.value !== undefined) throw new AlreadyExistsError(userKey);
+    this.#replace(name, before, { key, value, mustBeNew: before?.mustBeNew ?? !isNew });
+  }
+
+  #set(key: Uint8Array, value: Uint8Array | undefined): void {
+    const name = latin1(key);
+    const before = this.#writes.get(name);
+    this.#replace(name, before, { key, value, mustBeNew: before?.mustBeNew ?? false });
+  }
+
+  #replace(name: string, before: BufferedWrite | undefined, write: BufferedWrite): void {
     this.#resize(this.#sizeBytes + this.#growth(before, write));
     this.#store(name, write);
   }

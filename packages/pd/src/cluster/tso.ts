@@ -68,6 +68,9 @@ export class Tso {
   readonly #clock: Clock;
   #physicalMs: number;
   #logical = 0;
+  /** The first timestamp of the millisecond `#baseMs`. Composing it takes three bigint operations. */
+  #baseTs = 0n;
+  #baseMs = 0;
   #limitMs: number;
   /** Monotonic time of the last change of `#physicalMs`. */
   #changedMs: number;
@@ -130,7 +133,11 @@ export class Tso {
   tryRequest(count: number): bigint | undefined {
     if (this.#stopped || count < 1 || count >= LOGICAL_LIMIT || this.#waiting.length > 0) return undefined;
     if (!this.#grant(count, undefined)) return undefined;
-    return composeTimestamp(this.#physicalMs, this.#logical - count + 1);
+    if (this.#baseMs !== this.#physicalMs) {
+      this.#baseMs = this.#physicalMs;
+      this.#baseTs = composeTimestamp(this.#physicalMs, 0);
+    }
+    return this.#baseTs + BigInt(this.#logical - count + 1);
   }
 
   #wait(count: number, consumer: TsoConsumer): void {

@@ -37,6 +37,9 @@ export class MaxTsLimit {
   /** The last timestamp from the TSO. While it is zero, nothing is rejected. */
   #known = 0n;
   #atMs = 0;
+  /** An earlier value of {@link limit}, and the drift that it allowed. The limit only grows until the next response. */
+  #lastLimit = 0n;
+  #lastDriftMs = 0;
   /** The TSO query in flight. */
   #asking: Promise<boolean> | undefined;
   #loggedMs = Number.NEGATIVE_INFINITY;
@@ -71,7 +74,12 @@ export class MaxTsLimit {
    */
   exceedsLimit(ts: bigint): boolean {
     // Nearly all timestamps are in the past, so that is tested first.
-    return ts > this.#known && this.#known !== 0n && ts !== TS_MAX && ts > this.limit;
+    if (ts <= this.#known || this.#known === 0n || ts === TS_MAX) return false;
+    const { maxDriftMs } = this.#options.config;
+    if (ts <= this.#lastLimit && maxDriftMs === this.#lastDriftMs) return false;
+    this.#lastLimit = this.limit;
+    this.#lastDriftMs = maxDriftMs;
+    return ts > this.#lastLimit;
   }
 
   /** Queries the TSO and returns an error if `ts` must not raise maxTs. Never rejects. */
@@ -104,6 +112,7 @@ export class MaxTsLimit {
       if (ts > this.#known) {
         this.#known = ts;
         this.#atMs = atMs;
+        this.#lastLimit = 0n;
       }
       return true;
     } catch (error) {
