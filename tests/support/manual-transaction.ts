@@ -63,3 +63,11 @@ export async function commit(client: Client, startVersion: bigint, userKey: stri
   );
   assert.equal(error, undefined);
 }
+
+/** Rolls a transaction back as a lock resolver does, which leaves a record even if the key was never locked. */
+export async function rollBack(client: Client, lockTs: bigint, userKey: string): Promise<void> {
+  const { error } = await atLeader(client, userKey, (store, context, primaryKey) =>
+    store.unary(Tikv.KvCheckTxnStatus, { context, primaryKey, lockTs, currentTs: lockTs, rollbackIfNotExist: true }),
+  );
+  assert.equal(error, undefined);
+}

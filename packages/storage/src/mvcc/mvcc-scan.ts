@@ -334,7 +334,14 @@ export class MvccScan implements Disposable {
       return true;
     }
     const { ts } = this.#view;
-    return this.#show(this.#reader.resolve(this.key, { commitTs, write: decodeWriteRecord(record) }, ts));
+    const write = decodeWriteRecord(record);
+    // A rollback may be recorded long after newer versions. In a gap, the iterator returns only that late record, and
+    // not the deletion that supersedes it.
+    const mayBeLate = write.kind === 'rollback' || write.hasOverlappedRollback;
+    const reader = this.#reader;
+    return this.#show(
+      mayBeLate ? reader.getWrite(this.key, ts, ts) : reader.resolve(this.key, { commitTs, write }, ts),
+    );
   }
 
   #show(version: Version | undefined): boolean {
