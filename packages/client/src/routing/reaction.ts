@@ -102,6 +102,7 @@ function rareError(error: errorpb.Error): Reaction {
   if (error.diskFull !== undefined) return keep('DiskFull', 'diskFull');
   if (error.isWitness !== undefined) return { reason: 'IsWitness', region: INVALIDATE, backoff: 'isWitness' };
   if (error.raftEntryTooLarge !== undefined) {
+    if (error.message.startsWith('request failed')) return fatal('RequestFailed');
     // Scans have no error field of their own, so a store denies access with this error, which clients do not retry.
     return fatal(error.message.startsWith('permission denied') ? 'PermissionDenied' : 'RaftEntryTooLarge');
   }

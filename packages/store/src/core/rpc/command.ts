@@ -5,7 +5,7 @@
 import type { Logger } from '@tessera/base';
 import type { Method, Writer } from '@tessera/proto';
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
-import { UnsafeDestroyRangeResponse } from '@tessera/proto/kvrpcpb';
+import { RawChecksumResponse, UnsafeDestroyRangeResponse } from '@tessera/proto/kvrpcpb';
 import { QUERY_KINDS, type QueryKind } from '@tessera/raftstore';
 import type { FlowControlledKv, RawStorage, Reply, ResourceControl, TxnStorage } from '@tessera/storage';
 import type { PushDown } from '../coprocessor/push-down.ts';
@@ -167,6 +167,24 @@ const DESTROY_RANGE_RESPONSE: Command['response'] = {
   },
 };
 
+/**
+ * client-go does not read the `error` of RawChecksum, and would take a failed region as empty. It does not retry this
+ * region error, and shows its message.
+ */
+const CHECKSUM_RESPONSE: Command['response'] = {
+  write(response: kvrpcpb.RawChecksumResponseInit, writer: Writer): void {
+    const regionError = response.error
+      ? { message: `request failed: ${response.error}`, raftEntryTooLarge: {} }
+      : undefined;
+    RawChecksumResponse.write(regionError === undefined ? response : { ...response, regionError }, writer);
+  },
+};
+
+const RESPONSES: Partial<Record<RequestType, Command['response']>> = {
+  unsafe_destroy_range: DESTROY_RANGE_RESPONSE,
+  raw_checksum: CHECKSUM_RESPONSE,
+};
+
 export function command<Q extends ContextRequest, QI, R, RI extends object>(
   type: RequestType,
   method: Method<Q, QI, R, RI>,
@@ -196,7 +214,7 @@ export function command<Q extends ContextRequest, QI, R, RI extends object>(
     type: REQUEST_TYPES.indexOf(type),
     query,
     method,
-    response: type === 'unsafe_destroy_range' ? DESTROY_RANGE_RESPONSE : method.response,
+    response: RESPONSES[type] ?? method.response,
     details,
     run: rule === undefined ? run : runWithRule,
   };

@@ -102,3 +102,22 @@ test('unsafe destroy range: a power loss midway loses no other data, and nothing
     await cluster.close();
   }
 });
+
+test('failures are reported in the fields that client-go reads', async () => {
+  const cluster = new TestCluster();
+  try {
+    await cluster.startPd();
+    await cluster.startStore();
+    const context = { ...cluster.context(), apiVersion: kvrpcpb.APIVersion.V2 };
+    const destroyed = await cluster.client().unary(Tikv.UnsafeDestroyRange, { context, startKey: RANGE.startKey });
+    assert.notEqual(destroyed.error, '');
+    const { error, regionError } = await cluster.client().unary(Tikv.RawChecksum, { context, ranges: [RANGE] });
+    assert.match(error, /api version/i);
+    assert.deepEqual(
+      [regionError?.message, regionError?.raftEntryTooLarge !== undefined],
+      [`request failed: ${error}`, true],
+    );
+  } finally {
+    await cluster.close();
+  }
+});
