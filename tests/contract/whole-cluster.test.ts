@@ -314,3 +314,23 @@ test('migrate check: it names the methods that each release of PD lacks', () =>
       assert.equal((await migration.check('tessera')).filter(({ check }) => check === 'pd-methods').length, count);
     }
   }));
+
+test('backup: raw keys outside the default column family are named in a warning, and locks are not', () =>
+  simulate(async (simulation, open) => {
+    const client = (await open('V1', {}, 1)).client();
+    let count = 0;
+    const named = async (options = {}): Promise<string[]> => {
+      const { warnings } = await backup(client, { ...simulation.newLocation(`b${count++}`), ...options });
+      return warnings.flatMap((text) => /column family "(\w+)"/.exec(text)?.[1] ?? []);
+    };
+    await put(client, 'key', LONG);
+    await using pending = await client.begin({ pessimistic: true });
+    await pending.put('locked', 'value');
+    assert.deepEqual(await named(), []);
+    await pending.rollback();
+    await client.raw.put('raw', 'value', { cf: 'write' });
+    assert.deepEqual(await named({ raw: true }), ['write']);
+    await client.raw.put('raw', 'value', { cf: 'lock' });
+    assert.deepEqual(await named({ raw: true }), ['lock', 'write']);
+    assert.deepEqual(await named(), ['lock', 'write']);
+  }));

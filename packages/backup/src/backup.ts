@@ -45,7 +45,7 @@ import {
   removeCheckpoints,
   writeMeta,
 } from './manifest.ts';
-import { findOmittedKeys, type KeyKind, warnOfOmitted } from './omitted-keys.ts';
+import { findOmittedKeys, type KeyKind, warnOfColumnFamilies, warnOfOmitted } from './omitted-keys.ts';
 import { RangeBackup, type RangeListener } from './range-backup.ts';
 import { checkNotDeletedAfter, rangesDeletedSince } from './range-deletions.ts';
 import { gapsOf, splitAt } from './ranges.ts';
@@ -236,6 +236,7 @@ class Backup {
     const { client } = this.#cluster;
     const inventory = await readInventory(client);
     const { metadata, failure } = await readMetadata(client, signal);
+    const ofColumnFamilies = await warnOfColumnFamilies(client, inventory, signal);
     if (this.#scope === 'partial') {
       const { keyspaceId } = client.context;
       const isOwn = (set: DataSet): boolean => set.keyspace?.id === keyspaceId;
@@ -247,14 +248,14 @@ class Backup {
           'are not in this backup. A backup without a keyspace or a kind of keys includes everything',
           sets,
           metadata,
-        ),
+        ).concat(ofColumnFamilies),
       };
     }
     const sets = await findOmittedKeys(client, inventory, (set) => !set.isRaw || ts === undefined, signal);
     const warnings = warnOfOmitted(
       'are not in this backup, because raw keys cannot be read at an earlier timestamp',
       sets,
-    );
+    ).concat(ofColumnFamilies);
     if (failure !== undefined) warnings.push(`users and placement rules are not in this backup: ${failure}`);
     const known = dataSetsOf(inventory);
     const strays = files.filter((file) => !known.some((set) => overlapOf(set, file)));

@@ -7,6 +7,7 @@ import {
   describeDataSet,
   hasKeys,
   type Inventory,
+  otherRawColumnFamilies,
 } from '@tessera/client/inventory';
 
 export type KeyKind = 'raw' | 'transactional';
@@ -47,4 +48,22 @@ export function listContents(sets: readonly DataSet[], metadata?: ClusterMetadat
 export function warnOfOmitted(consequence: string, sets: readonly DataSet[], metadata?: ClusterMetadata): string[] {
   const list = listContents(sets, metadata);
   return list === '' ? [] : [`the database also has ${list}, which ${consequence}`];
+}
+
+/** Returns a warning if there are raw keys outside the default column family, which no backup contains. */
+export async function warnOfColumnFamilies(
+  client: Client,
+  inventory: Inventory,
+  signal?: AbortSignal,
+): Promise<string[]> {
+  if (inventory.apiVersion === 2) return [];
+  const limit = 'a backup contains only the raw keys of the default column family';
+  try {
+    const names = await otherRawColumnFamilies(client, signal);
+    return names.map((name) => `the raw keys in column family "${name}" are not in this backup: ${limit}`);
+  } catch (error) {
+    signal?.throwIfAborted();
+    if (!(error instanceof ClientError)) throw error;
+    return [`${limit}, and the others could not be checked for raw keys: ${error.message}`];
+  }
 }

@@ -55,6 +55,8 @@ export const DEFAULT_KEYSPACE_ID = 0;
 const V1_PREFIXES_IN_V2 = ['m', 't'];
 const WRONG_API_VERSION = /api version in request does not match|ApiVersionNotMatched/i;
 const PAGE_KEYS = 4096;
+/** One client reads this many keys in a fraction of a second, whereas all commit records of a cluster could take hours. */
+const INSPECTED_KEYS_MAX = 16 * PAGE_KEYS;
 /** PD responds to the creation of a keyspace only after its regions have been split. */
 const HTTP_TIMEOUT_MS = 60_000;
 
@@ -137,6 +139,34 @@ export async function hasCommitRecords(client: Client): Promise<boolean> {
     if (!(error instanceof RequestRejectedError && /cf/i.test(error.message))) throw error;
   }
   return false;
+}
+
+/**
+ * Returns the column families other than the default one that have raw keys, which only API V1 allows. It recognizes
+ * them by their form, and inspects a limited number of keys at each end of a column family.
+ */
+export async function otherRawColumnFamilies(anyClient: Client, signal?: AbortSignal): Promise<string[]> {
+  const { raw } = anyClient.inKeyspace(undefined);
+  const hasRawKeys = async (cf: string, isTransactional: (key: Uint8Array) => boolean): Promise<boolean> => {
+    for (const reverse of [false, true]) {
+      let seen = 0;
+      const options = { cf, reverse, keyOnly: true, limit: INSPECTED_KEYS_MAX, pageSize: PAGE_KEYS, signal };
+      for await (const page of raw.scanPages(options)) {
+        if (page.some(({ key }) => !isTransactional(key))) return true;
+        seen += page.length;
+      }
+      if (seen < INSPECTED_KEYS_MAX) break;
+    }
+    return false;
+  };
+  try {
+    const inLock = await hasRawKeys('lock', (key) => findEncodedEnd(key) === key.length);
+    return [...(inLock ? ['lock'] : []), ...((await hasRawKeys('write', isVersionedKey)) ? ['write'] : [])];
+  } catch (error) {
+    // Stores with TTL have no other column families.
+    if (error instanceof RequestRejectedError && /cf/i.test(error.message)) return [];
+    throw error;
+  }
 }
 
 /** In API V1, a raw scan also returns the long values of transactions. Their keys are encoded and have a timestamp. */
