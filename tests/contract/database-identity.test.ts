@@ -62,3 +62,26 @@ test('tables are separated by tableNamespace, and cursors of another database ar
     const page = await shared.list({ limit: 1 }).page();
     assert.throws(() => other.list({ cursor: page.cursor }), /another database/);
   }));
+
+test('cursors from before a restore into the same database are rejected, and later ones work', () =>
+  simulate(async (simulation, open) => {
+    const cluster = await open('V1', {}, 1);
+    const env = { ...createMemoryEnv({ clock: simulation.clock }), ...cluster.client().context.env };
+    await using db = await openKv('tessera://127.0.0.1:2379', { env });
+    const [users, queue] = [await db.table(USERS), db.queue('q')];
+    for (const id of [1, 2, 3]) await Promise.all([users.insert({ id }), db.set(['n', id], id), queue.enqueue(id)]);
+    const full = simulation.newLocation('full');
+    await backup(cluster.client(), full);
+    const pagers = [
+      (cursor?: string) => users.page({ limit: 1, cursor }),
+      (cursor?: string) => db.list({ limit: 1, cursor }).page(),
+      (cursor?: string) => queue.list({ limit: 1, cursor }),
+    ];
+    const before = await Promise.all(pagers.map(async (page) => (await page()).cursor));
+    await restoreChain(cluster.client(), { backups: [full], allowNonEmpty: true });
+    for (const [i, page] of pagers.entries()) {
+      await assert.rejects(page(before[i]), { name: 'InvalidArgumentError', message: /a backup was restored/ });
+      const second = await page((await page()).cursor);
+      assert.equal((await page(second.cursor)).cursor, undefined);
+    }
+  }));

@@ -191,6 +191,8 @@ function isReadByJavaClient(range: KeyOrRange): boolean {
   return JAVA_CLIENT_PREFIXES.some((prefix) => covers(prefix, range));
 }
 
+/** Clients read the times of restores to validate cursors. The records contain no keys or values of users. */
+const RESTORE_PREFIX = utf8('/tessera/restore/txn');
 const RESOURCE_GROUP_PREFIX = utf8('resource_group/');
 
 /** Clients read and watch the settings of resource groups. */
@@ -211,7 +213,7 @@ const ADMINISTRATION: readonly Row[] = [
   ...rows('admin', ...Object.values(Cluster).filter((method) => method !== Cluster.MemberList)),
   ...rows('admin', ...Object.values(Maintenance), ...Object.values(MetaStorage)),
   keyed('admin', KV.Range, ofEtcd, (range) => isSafePoint(range) || isReadByJavaClient(range)),
-  keyed('admin', MetaStorage.Get, ofEtcd, isResourceGroups),
+  keyed('admin', MetaStorage.Get, ofEtcd, (range) => isResourceGroups(range) || covers(RESTORE_PREFIX, range)),
   keyed('admin', MetaStorage.Watch, ofEtcd, isResourceGroups),
 ];
 

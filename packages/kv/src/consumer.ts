@@ -10,7 +10,7 @@ import { AbortedError, WriteConflictError } from '@tessera/client';
 import type { JobStore } from '@tessera/client/kv-format';
 import { warnOnce } from '@tessera/client/option-check';
 import { holdProcess } from '@tessera/env/application';
-import { JobTimeoutError } from './errors.ts';
+import { JobCancelledError, JobTimeoutError } from './errors.ts';
 import { type Delivery, type Job, takeJobs } from './job.ts';
 import { COUNT, checkArgument, checkOptions, DELAY, DURATION, FUNCTION, OptionCheck, type Rules } from './options.ts';
 import { type AutoScope, isClosed, traced } from './scope.ts';
@@ -120,7 +120,7 @@ export class Consumer<T> implements AsyncDisposable {
     for (const { delivery } of this.#running) {
       if (delivery.claimed.id !== id) continue;
       delivery.isSettled = true;
-      delivery.lease.lost();
+      delivery.lease.cancelled();
     }
   }
 
@@ -201,7 +201,8 @@ export class Consumer<T> implements AsyncDisposable {
     const { report } = this.#scope.context;
     const { kind } = outcome;
     delivery.lease.end();
-    if (kind === 'timed out' || (kind === 'threw' && !isClosed(outcome.error))) report(outcome.error);
+    if (kind === 'timed out' || (kind === 'threw' && !isClosed(outcome.error) && !isCancellation(outcome.error)))
+      report(outcome.error);
     let settling: Promise<void> | undefined;
     if (!delivery.isSettled)
       settling = kind === 'returned' ? job.ack() : kind === 'abandoned' ? job.release() : job.fail(outcome.error);
@@ -210,4 +211,9 @@ export class Consumer<T> implements AsyncDisposable {
     // If this fails, the lease expires and the job is delivered again.
     await settling?.catch((error: unknown) => delivery.isSettled || report(error));
   }
+}
+
+/** A handler that obeys its signal throws the signal's reason, or an AbortError whose cause it is. */
+function isCancellation(error: unknown): boolean {
+  return error instanceof JobCancelledError || (error as Error | undefined)?.cause instanceof JobCancelledError;
 }

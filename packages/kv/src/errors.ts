@@ -37,9 +37,17 @@ export class ValidationError extends ClientError {
 /** The caller no longer owns a lock or job. It must stop the work that the lease protected. */
 export class LeaseLostError extends ClientError {
   override name = 'LeaseLostError';
-  constructor(subject: string) {
+  constructor(subject: string, message?: string) {
     const reason = 'it has expired or was released, and another process may have taken over';
-    super('Client:LeaseLost', `the lease on ${subject} is no longer held: ${reason}`);
+    super('Client:LeaseLost', message ?? `the lease on ${subject} is no longer held: ${reason}`);
+  }
+}
+
+/** An active job was deleted with `queue.cancel`. It is not delivered again. */
+export class JobCancelledError extends LeaseLostError {
+  override name = 'JobCancelledError';
+  constructor(subject: string) {
+    super(subject, `${subject} was cancelled`);
   }
 }
 

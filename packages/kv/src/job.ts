@@ -11,11 +11,13 @@ export interface Delivery {
   readonly lease: Lease;
   /** Whether this delivery is known to have ended. */
   isSettled: boolean;
+  /** Until this database time, only a cancellation can remove the job. It is 0 once the holder may have removed it. */
+  ownedUntilMs: number;
 }
 
 /**
  * A job that this process has leased. Its methods reject with {@link LeaseLostError} once the job has been delivered
- * again, acknowledged, failed, released or cancelled.
+ * again, acknowledged, failed or released, and with its subclass {@link JobCancelledError} once it has been cancelled.
  */
 export class Job<T> {
   /** The ID that `enqueue` returned. It is the same in every delivery, so it can serve as an idempotency key. */
@@ -74,13 +76,17 @@ export class Job<T> {
     const sinceMs = this.#scope.context.clock.monotonicMs();
     return this.#change('job.renew', async (attempt, state) => {
       await store.renew(attempt, this.id, state);
-      attempt.afterCommit.push(() => lease.renewed(sinceMs));
+      attempt.afterCommit.push(() => {
+        lease.renewed(sinceMs);
+        if (this.#delivery.ownedUntilMs > 0) this.#delivery.ownedUntilMs = attempt.nowMs + store.policy.leaseMs;
+      });
     });
   }
 
   #settle(operation: string, change: (attempt: Attempt, state: JobRecord) => Promise<void>): Promise<void> {
     return this.#change(operation, async (attempt, state) => {
       await change(attempt, state);
+      this.#delivery.ownedUntilMs = 0;
       attempt.afterCommit.push(() => {
         this.#delivery.isSettled = true;
         this.#delivery.lease.end();
@@ -89,16 +95,24 @@ export class Job<T> {
   }
 
   async #change(operation: string, change: (attempt: Attempt, state: JobRecord) => Promise<void>): Promise<void> {
-    const { store, claimed, lease } = this.#delivery;
+    const { store, claimed } = this.#delivery;
     await this.#scope.write(
       { operation, key: [store.name] },
       async (attempt) => {
         const state = await store.owned(attempt, claimed);
-        if (state === undefined) throw lease.lost();
+        if (state === undefined) throw this.#loss(attempt);
         await change(attempt, state);
       },
       [store.records.key('job', this.id)],
     );
+  }
+
+  /** Explains why `attempt` no longer finds this delivery. */
+  #loss({ nowMs }: Attempt): Error {
+    const delivery = this.#delivery;
+    if (nowMs >= delivery.ownedUntilMs) return delivery.lease.lost();
+    delivery.isSettled = true;
+    return delivery.lease.cancelled();
   }
 }
 
@@ -112,7 +126,7 @@ export function takeJobs<T>(
   return scope.write({ operation: 'queue.take', key: [store.name] }, async (attempt) =>
     (await store.claim(attempt, limit, fromMs)).map((claimed) => {
       const lease = new Lease(context, `job ${claimed.id} of the queue ${show(store.name)}`, store.policy.leaseMs);
-      const delivery = { store, claimed, lease, isSettled: false };
+      const delivery = { store, claimed, lease, isSettled: false, ownedUntilMs: claimed.state.dueMs };
       const job = new Job<T>(new AutoScope(context), delivery);
       attempt.afterCommit.push(() => lease.start(autoRenew ? () => job.renew() : undefined));
       return { job, delivery };

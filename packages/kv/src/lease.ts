@@ -1,6 +1,6 @@
 /** Renews the lease of a lock or job in the background, and reports its loss through an AbortSignal. */
 import type { Timer } from '@tessera/env';
-import { LeaseLostError } from './errors.ts';
+import { JobCancelledError, LeaseLostError } from './errors.ts';
 import type { Context } from './scope.ts';
 
 export class Lease {
@@ -13,6 +13,7 @@ export class Lease {
   #deadline: Timer | undefined;
   #renewal: Timer | undefined;
   #isEnded = false;
+  #cancellation: JobCancelledError | undefined;
   readonly #onClosing = (): void => this.interrupt(this.#context.closing.reason);
   readonly #onClosed = (): void => this.#lose(this.#context.client.core.closed.reason);
 
@@ -63,9 +64,15 @@ export class Lease {
 
   /** Aborts the signal, and returns the error for the caller to throw. */
   lost(): LeaseLostError {
-    const error = new LeaseLostError(this.#subject);
+    const error = this.#cancellation ?? new LeaseLostError(this.#subject);
     this.#lose(error);
     return error;
+  }
+
+  /** Like {@link lost}, for a job that is known to have been cancelled. */
+  cancelled(): LeaseLostError {
+    this.#cancellation ??= new JobCancelledError(this.#subject);
+    return this.lost();
   }
 
   #lose(reason: unknown): void {

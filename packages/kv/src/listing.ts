@@ -16,7 +16,7 @@ import {
   type Reader,
 } from '@tessera/client/kv-format';
 import { ANY, COUNT, checkArity, checkOptions, FLAG, PREFIX, type Rules, show } from './options.ts';
-import { Attempt, type Scope } from './scope.ts';
+import { Attempt, readTsOf, type Scope } from './scope.ts';
 
 /** A key and its value. */
 export interface Entry<T> {
@@ -69,6 +69,7 @@ export class Listing<T> implements AsyncIterable<Entry<T>> {
   readonly #range: Range;
   readonly #reverse: boolean;
   readonly #limit: number;
+  readonly #cursor: string;
 
   /** @internal */
   constructor(scope: Scope, base: readonly KeyPart[], options: ListOptions) {
@@ -97,6 +98,7 @@ export class Listing<T> implements AsyncIterable<Entry<T>> {
     this.#range = { start, end };
     this.#reverse = reverse;
     this.#limit = limit;
+    this.#cursor = cursor ?? '';
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<Entry<T>, void, undefined> {
@@ -112,21 +114,22 @@ export class Listing<T> implements AsyncIterable<Entry<T>> {
   /** Returns up to `limit` entries, and the cursor of the next page if there are more. */
   async page(): Promise<Page<T>> {
     checkArity('page', arguments, 0, USE_LIST);
-    const entries = await this.#collect(this.#limit + 1);
+    let readTs = 0n;
+    const entries = await this.#collect(this.#limit + 1, (ts) => (readTs = ts));
     if (entries.length <= this.#limit) return { entries, cursor: undefined };
     entries.pop();
     const rest = (entries.at(-1) as Entry<T>).key.slice(this.#prefix.length - this.#base.length);
-    return { entries, cursor: this.#scope.context.client.stamp.add(cursorOf(rest)) };
+    return { entries, cursor: this.#scope.context.client.stamp.add(cursorOf(rest), readTs) };
   }
 
-  async #collect(limit: number): Promise<Entry<T>[]> {
+  async #collect(limit: number, onBegin?: (readTs: bigint) => void): Promise<Entry<T>[]> {
     const entries: Entry<T>[] = [];
-    for await (const batch of this.#batches(limit)) entries.push(...batch);
+    for await (const batch of this.#batches(limit, onBegin)) entries.push(...batch);
     return entries;
   }
 
   /** Each batch is a step of its own, so that a transaction can write while it iterates. No batch sees those writes. */
-  async *#batches(limit: number): AsyncGenerator<Entry<T>[], void, undefined> {
+  async *#batches(limit: number, onBegin?: (readTs: bigint) => void): AsyncGenerator<Entry<T>[], void, undefined> {
     const { data } = this.#scope.context.layout;
     const reverse = this.#reverse;
     let { start, end } = this.#range;
@@ -142,8 +145,12 @@ export class Listing<T> implements AsyncIterable<Entry<T>> {
         const entries: Entry<T>[] = [];
         let scanned = 0;
         const read = async (reader: Reader): Promise<void> => {
-          first ??= reader;
           if (reader instanceof Attempt) frozen ??= reader.source.frozen();
+          if (first === undefined) {
+            first = reader;
+            onBegin?.(readTsOf(reader));
+            if (this.#cursor !== '') await this.#scope.context.client.stamp.checkNotRestored(this.#cursor);
+          }
           for await (const { key, value } of (frozen ?? first.source).scan({ start, end, reverse, limit: size })) {
             scanned++;
             if (reverse) end = key;

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { nextOccurrence } from '@tessera/client/kv-format';
-import { JobTimeoutError, LeaseLostError, open } from './index.ts';
+import { JobCancelledError, JobTimeoutError, LeaseLostError, open } from './index.ts';
 import { startScenarios } from './testing/scenarios.ts';
 
 const { cluster, pause, scenario } = await startScenarios();
@@ -26,8 +26,26 @@ scenario('queue: cancelling an active job aborts its signal, also from another p
   assert.deepEqual([await queue.cancel(local), signals[0]?.aborted], [true, true]);
   await (await another()).queue('q').cancel(remote);
   await consumer.stop();
-  assert.ok(signals[1]?.reason instanceof LeaseLostError && cluster.errors.pop() instanceof LeaseLostError);
-  assert.deepEqual(await db.queues(), []);
+  for (const { reason } of signals) assert.ok(reason instanceof JobCancelledError && reason instanceof LeaseLostError);
+  assert.deepEqual([await db.queues(), cluster.errors], [[], []]);
+});
+
+scenario('queue: a cancellation is distinguished from a job that was settled or has expired', async (db) => {
+  const queue = db.queue('q', { leaseMs: 900 });
+  const take = async () => {
+    await queue.enqueue(1);
+    return (await queue.take()) ?? assert.fail('no job');
+  };
+  const cancelled = await take();
+  await queue.cancel(cancelled.id);
+  await assert.rejects(cancelled.ack(), { name: 'JobCancelledError', message: /of the queue 'q' was cancelled$/ });
+  const settled = await take();
+  await settled.ack();
+  await assert.rejects(settled.ack(), { name: 'LeaseLostError' });
+  const expired = await take();
+  await pause(1000);
+  await (await queue.take())?.ack();
+  await assert.rejects(expired.ack(), { name: 'LeaseLostError' });
 });
 
 scenario('queue: a handler that times out fails its attempt and frees its slot', async (db) => {

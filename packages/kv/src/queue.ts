@@ -30,7 +30,7 @@ import {
   show,
 } from './options.ts';
 import { encodeValid, type Schema } from './schema.ts';
-import { AutoScope, attemptOf, type Scope, type TransactionHandle } from './scope.ts';
+import { AutoScope, attemptOf, readTsOf, type Scope, type TransactionHandle } from './scope.ts';
 
 /** Options of `db.queue`. They are not stored, so all consumers of a queue should use the same ones. */
 export interface QueueOptions<Input = unknown, Output = Input> {
@@ -174,9 +174,13 @@ export class Queue<Value = unknown, Input = Value> {
     checkArity('list', arguments, 1);
     checkOptions('list', options, LIST);
     const { stamp } = this.#scope.context.client;
-    const copy = { ...options, cursor: stamp.remove('cursor', options.cursor ?? '') };
-    const { jobs, cursor } = await this.#read('list', (reader) => reader.list<Value>(copy));
-    return { jobs, cursor: cursor && stamp.add(cursor) };
+    const given = options.cursor ?? '';
+    const copy = { ...options, cursor: stamp.remove('cursor', given) };
+    return await this.#read('list', async (reader, readTs) => {
+      await stamp.checkNotRestored(given);
+      const { jobs, cursor } = await reader.list<Value>(copy);
+      return { jobs, cursor: cursor && stamp.add(cursor, readTs) };
+    });
   }
 
   /** Returns the job with this ID, or undefined if it was acknowledged, cancelled or discarded. */
@@ -216,12 +220,16 @@ export class Queue<Value = unknown, Input = Value> {
     return this.#change(id, 'discard');
   }
 
-  #read<T>(method: string, read: (reader: QueueReader) => Promise<T>, keys?: readonly Uint8Array[]): Promise<T> {
+  #read<T>(
+    method: string,
+    read: (reader: QueueReader, readTs: bigint) => Promise<T>,
+    keys?: readonly Uint8Array[],
+  ): Promise<T> {
     const { name, records } = this.#store;
     const { core } = this.#scope.context.client;
     return this.#scope.read(
       { operation: `queue.${method}`, key: [name] },
-      (reader) => read(new QueueReader(records, reader, core)),
+      (reader) => read(new QueueReader(records, reader, core), readTsOf(reader)),
       keys,
     );
   }

@@ -11,6 +11,7 @@ import {
   ClosedError,
   InvalidArgumentError,
   type RunOptions,
+  type Snapshot,
   type Transaction,
   TransactionEndedError,
 } from '@tessera/client';
@@ -233,4 +234,9 @@ export function checkNoArguments(method: string, args: ArrayLike<unknown>): void
 
 export function isClosed(error: unknown): boolean {
   return error instanceof ClosedError || (error instanceof Error && error.cause instanceof ClosedError);
+}
+
+/** Returns the timestamp at which a reader of a {@link Scope} reads. */
+export function readTsOf(reader: Reader): bigint {
+  return reader instanceof Attempt ? reader.source.startTs : (reader.source as Snapshot).ts;
 }

@@ -4,6 +4,7 @@
  */
 import { EMPTY_BYTES, fromHex, fromUtf8, prefixEnd, utf8 } from '@tessera/base';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
+import type { PdCallOptions } from './options.ts';
 import type { PdClient } from './pd-client.ts';
 
 export const RESTORE_RECORDS = '/tessera/restore/';
@@ -20,9 +21,10 @@ export async function restoresSince(
   pd: Pick<PdClient, 'call'>,
   isRaw: boolean,
   since: bigint,
+  options?: PdCallOptions,
 ): Promise<RestoredRange[]> {
   const prefix = utf8(`${RESTORE_RECORDS}${isRaw ? 'raw' : 'txn'}`);
-  const { kvs } = await pd.call(MetaStorage.Get, { key: prefix, rangeEnd: prefixEnd(prefix) });
+  const { kvs } = await pd.call(MetaStorage.Get, { key: prefix, rangeEnd: prefixEnd(prefix) }, options);
   return kvs.flatMap(({ key, value }) => {
     const ts = BigInt((JSON.parse(fromUtf8(value)) as { writtenTs: string }).writtenTs);
     const startKey = fromHex(fromUtf8(key.subarray(prefix.length + 1))) ?? EMPTY_BYTES;

@@ -1,30 +1,65 @@
 /**
  * Ties watch tokens and cursors to the database that issued them. In another database, the same position would silently
  * skip the changes or rows before it. The stamp is `_db` and eight hex digits, so a cursor stays safe in a URL.
+ *
+ * A restore replaces the rows before a cursor in the same database too. A cursor therefore ends with `t` and the
+ * timestamp of its page in hex, which is compared with PD's records of restores. A watch reports a gap instead.
  */
-import { crc32, utf8 } from '@tessera/base';
-import { InvalidArgumentError } from './errors.ts';
+import { crc32, isBeforeEnd, utf8 } from '@tessera/base';
+import { type PdCallOptions, type PdClient, PdError, restoresSince } from '@tessera/pd-client';
+import { type ClientError, InvalidArgumentError } from './errors.ts';
+import type { KeySpace } from './key-space.ts';
 
-const STAMP = /_db[0-9a-f]{8}$/;
+const STAMP = /(_db[0-9a-f]{8})(?:t([0-9a-f]{16}))?$/;
 
 export class DatabaseStamp {
   readonly #suffix: string;
+  readonly #pd: PdClient;
+  readonly #keys: KeySpace;
+  readonly #failure: (error: unknown) => ClientError;
 
-  constructor(clusterId: bigint, keyspaceId: number | undefined) {
-    const checksum = crc32(utf8(`${clusterId}/${keyspaceId ?? ''}`)) >>> 0;
+  /** `failure` converts an error of PD. */
+  constructor(pd: PdClient, keys: KeySpace, keyspaceId: number | undefined, failure: (error: unknown) => ClientError) {
+    const checksum = crc32(utf8(`${pd.clusterId}/${keyspaceId ?? ''}`)) >>> 0;
     this.#suffix = `_db${checksum.toString(16).padStart(8, '0')}`;
+    this.#pd = pd;
+    this.#keys = keys;
+    this.#failure = failure;
   }
 
-  add(position: string): string {
-    return position + this.#suffix;
+  /** `readTs` is the timestamp of the page that a cursor continues. */
+  add(position: string, readTs?: bigint): string {
+    return position + this.#suffix + (readTs === undefined ? '' : `t${readTs.toString(16).padStart(16, '0')}`);
   }
 
   /** Returns the position without its stamp. Positions from before 0.4.0 have none, and are accepted. */
   remove(what: 'cursor' | 'watch token', position: string): string {
-    if (typeof position !== 'string' || !STAMP.test(position)) return position;
-    if (position.endsWith(this.#suffix)) return position.slice(0, -this.#suffix.length);
-    throw new InvalidArgumentError(
-      `invalid ${what} "${position.slice(0, 80)}": it belongs to another database or keyspace, for example to the source of a restore. Discard it and read the data again`,
-    );
+    const stamp = typeof position === 'string' ? STAMP.exec(position) : null;
+    if (stamp === null) return position;
+    if (stamp[1] === this.#suffix) return position.slice(0, stamp.index);
+    throw invalid(what, position, 'it belongs to another database or keyspace, for example to the source of a restore');
   }
+
+  /** Rejects if a restore has written to the keyspace since the cursor was issued. Call it after taking the snapshot. */
+  async checkNotRestored(cursor: string, options: PdCallOptions = {}): Promise<void> {
+    const readTs = STAMP.exec(cursor)?.[2];
+    if (readTs === undefined) return;
+    const restores = await restoresSince(this.#pd, false, BigInt(`0x${readTs}`), options).catch((error: unknown) => {
+      // A PD of an earlier version denies these records to users who are not administrators.
+      if (error instanceof PdError && (error.kind === 'unimplemented' || /permission denied/i.test(error.message))) {
+        return [];
+      }
+      throw this.#failure(error);
+    });
+    const { start, end } = this.#keys;
+    if (restores.some(({ startKey, endKey }) => isBeforeEnd(startKey, end) && isBeforeEnd(start, endKey))) {
+      throw invalid('cursor', cursor, 'a backup was restored into the database after it was issued');
+    }
+  }
+}
+
+function invalid(what: string, position: string, reason: string): InvalidArgumentError {
+  return new InvalidArgumentError(
+    `invalid ${what} "${position.slice(0, 80)}": ${reason}. Discard it and read the data again`,
+  );
 }

@@ -228,10 +228,14 @@ export class Query<C extends Columns, R = Row<C>> {
       const ordering = totalOrder(layout, run.query.ordering);
       const { stamp } = this.#parts.context.txn;
       const after = cursor === '' ? undefined : decodeCursor(layout, ordering, stamp.remove('cursor', cursor));
+      if (after !== undefined) await stamp.checkNotRestored(cursor, limits);
       // One more row shows whether another page follows.
       const rows = await readAll(openReader(run.source, { ...run.query, ordering, after, limit: limit + 1 }));
       const next = rows.length > limit ? encodeCursor(layout, ordering, rows[limit - 1] as Values) : undefined;
-      return { rows: (await run.output(rows.slice(0, limit))) as R[], cursor: next && stamp.add(next) };
+      return {
+        rows: (await run.output(rows.slice(0, limit))) as R[],
+        cursor: next && stamp.add(next, run.source.snapshot.ts),
+      };
     });
   }
 

@@ -1,10 +1,11 @@
 /** The state that all transactions of a client share. */
 
+import { describeError } from '@tessera/base';
 import type { Env } from '@tessera/env';
 import type { PdClient } from '@tessera/pd-client';
 import { ClientCore } from '../common/client-core.ts';
 import { DatabaseStamp } from '../common/database-stamp.ts';
-import { AbortedError } from '../common/errors.ts';
+import { AbortedError, DeadlineExceededError } from '../common/errors.ts';
 import type { KeySpace } from '../common/key-space.ts';
 import { ValueSlab } from '../common/value-slab.ts';
 import type { Route } from '../routing/fan-out.ts';
@@ -53,7 +54,10 @@ export class TxnContext {
     this.env = env;
     this.keyspaceId = keyspaceId;
     this.pd = pd;
-    this.stamp = new DatabaseStamp(pd.clusterId, keyspaceId);
+    this.stamp = new DatabaseStamp(pd, keys, keyspaceId, (cause) => {
+      const text = `cannot check with PD whether the cursor is still valid: ${describeError(cause)}`;
+      return fatalPdError(cause, 'page') ?? new DeadlineExceededError(text, { cause });
+    });
     this.router = router;
     this.keys = keys;
     this.route = { router, keys };
