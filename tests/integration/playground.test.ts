@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp, readdir, rm } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -153,6 +153,14 @@ test('playground: after kill -9 the same directory serves the same cluster, and 
     assert.equal(Buffer.from((await after.raw.get('kept')) ?? []).toString(), 'yes');
     await after.close();
     assert.equal((await again.program.stop('SIGINT')).code, 0);
+    // `jest -u` deletes `journal/X.snap` unless `X` exists one level up.
+    const snapshots = (await readdir(join(directory, 'pd/journal'))).filter((name) => name.endsWith('.snap'));
+    const markers = (await readdir(join(directory, 'pd'))).filter((name) => /^[\da-f]{16}$/.test(name));
+    assert.notEqual(snapshots.length, 0);
+    assert.deepEqual(
+      markers.map((name) => `${name}.snap`),
+      snapshots,
+    );
   } finally {
     await rm(directory, { recursive: true });
   }

@@ -13,6 +13,7 @@ import { silentLogger } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { openEmbedded } from '@tessera/embedded';
 import { createNodeEnv } from '@tessera/env/node';
+import { nodeOwnership } from '@tessera/env/ownership';
 import { open } from '@tessera/kv';
 import { ROOT } from '../../tools/house.ts';
 import { hasRelease, RELEASES, unpackRelease } from '../support/release.ts';
@@ -59,6 +60,44 @@ test('lock: it survives reading LOCK, even while the owner is blocked', async ()
   readLocks(directory);
   const [node = '', ...args] = commandOf(directory, TRY('{ exclusive: true }'));
   assert.equal(spawnSync(node, args, { cwd: ROOT, env, encoding: 'utf8' }).stdout, 'Embedded:Locked\n');
+});
+
+test('lock: an owner writes nothing once a process without a socket has taken the locks', async () => {
+  const directory = newDirectory();
+  const lost = Promise.withResolvers<Error>();
+  const events = { onSocket: () => {}, onLost: lost.resolve };
+  const claim =
+    (await nodeOwnership(createNodeEnv({ log: silentLogger }).disk)?.claim(directory, events)) ?? assert.fail();
+  await claim.disk.makeDirectory(join(directory, 'pd'));
+  await claim.disk.lock(join(directory, 'pd'));
+  const file = await claim.disk.open(join(directory, 'pd/journal'), 'create');
+  const script = `const [fs, { DatabaseSync }] = [require('node:fs'), require('node:sqlite')];
+    const locks = ['LOCK', 'pd/LOCK'].map((path) => new DatabaseSync(path));
+    console.log('ready');
+    process.stdin.on('data', () => { for (const lock of locks) lock.exec('BEGIN EXCLUSIVE'); fs.writeFileSync('taken', ''); });`;
+  await using intruder = start([process.execPath, '--no-warnings', '-e', script], directory);
+  await intruder.line();
+  for (const path of ['LOCK', 'pd/LOCK']) fs.readFileSync(join(directory, path));
+  intruder.child.stdin?.write('go');
+  // The event loop is blocked, so that only the write itself can notice.
+  for (const end = Date.now() + 20_000; !fs.existsSync(join(directory, 'taken')); ) assert.ok(Date.now() < end);
+  await assert.rejects(file.write(new Uint8Array(1), 0), { errno: 'ESTALE' });
+  assert.match((await lost.promise).message, /opened by another process/);
+  await file.close();
+  await claim.release();
+});
+
+test('open: it creates no database among backups or the data of servers', async () => {
+  for (const [names, message] of [
+    [['backupmeta', 'backup.lock'], /contains a backup, not an embedded database; restore it/],
+    [['store-ident.json'], /contains the data of a store/],
+    [['pd', 'store-1'], /contains a playground/],
+  ] as const) {
+    const directory = newDirectory();
+    for (const name of names) fs.writeFileSync(join(directory, name), '');
+    await assert.rejects(open(directory), { code: 'Embedded:Open', message });
+    assert.deepEqual(fs.readdirSync(directory), names.toSorted());
+  }
 });
 
 test('lock: release 0.3.0 and this version exclude each other', { skip: !hasRelease(RELEASES['0.3.0']) }, async () => {

@@ -85,7 +85,7 @@ async function runPd(flags: PdFlags): Promise<void> {
   if (flags.configCheck === true)
     return printConfigCheck(ignoredKeys(config), { expiries, unkept: unkeptPromisesOf(config) });
   await serve('pd', config, async (env, signal) => {
-    const pd = await createPd(env, config, { signal, runBackupSchedule });
+    const pd = await createPd(env, config, { signal, runBackupSchedule, marksSnapshots: true });
     print(`ready: pd ${pd.clientUrl}, cluster ${pd.clusterId}`);
     return pd;
   });

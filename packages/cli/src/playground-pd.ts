@@ -44,6 +44,7 @@ function startHere({ env, flags, dataDir, isNamed }: Playground): Promise<Playgr
     const urls = { 'client-urls': `http://${host}:${port}`, 'peer-urls': `http://${host}:0` };
     const pd = await createPd(env, parsePdConfig('', { name: 'pd', 'data-dir': join(dataDir, 'pd'), ...urls }), {
       runBackupSchedule,
+      marksSnapshots: true,
     });
     const address = pd.clientUrl.replace(/^https?:\/\//, '');
     return {

@@ -15,6 +15,7 @@ import { makeDurableDirectory, type Network } from '@tessera/env';
 import { createNodeEnv, nodeVariables, warnProgram } from '@tessera/env/node';
 import { Collector } from './collector.ts';
 import { consoleAddressOf, consoleOptionsOf, serveConsole, standByForConsole } from './console-server.ts';
+import { checkNotForeign } from './foreign-directory.ts';
 import { Membership } from './membership.ts';
 import { EmbeddedError, type EmbeddedOptions, given } from './options.ts';
 import { absolutePath, PD_ADDRESS } from './servers.ts';
@@ -61,6 +62,7 @@ export async function openEmbedded(directory: string, options: EmbeddedOptions =
   try {
     signal?.throwIfAborted();
     await makeDurableDirectory(env.disk, directory);
+    await checkNotForeign(env.disk, directory);
     const membership = new Membership(env, absolutePath(env, directory), options, {
       onFailure: failed.resolve,
       onTakeover: tookOver.resolve,

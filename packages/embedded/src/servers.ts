@@ -10,7 +10,6 @@ import { readIdent } from '@tessera/store/ident';
 import { consoleAddressOf } from './console-server.ts';
 import { type EmbeddedOptions, given } from './options.ts';
 import type { Settings } from './protocol.ts';
-import { SnapshotMarkers } from './snapshot-markers.ts';
 import { StartupHelpers } from './startup-helpers.ts';
 
 // These addresses exist only on the database's own in-memory network.
@@ -47,12 +46,11 @@ export async function startServers(outer: Env, directory: string, options: Embed
   await using parts = new AsyncDisposableStack();
   const recorded = (await readIdent(env.disk, join(directory, 'store')))?.api;
   let apiVersion = options.apiVersion ?? (recorded === 'V2' ? 2 : 1);
-  const pdDisk = new SnapshotMarkers(env.disk, join(directory, 'pd'));
-  const pd = await createPd({ ...env, disk: pdDisk }, pdConfigOf(directory, { ...options, apiVersion }), {
+  const pd = await createPd(env, pdConfigOf(directory, { ...options, apiVersion }), {
     isEmbedded: true,
+    marksSnapshots: true,
   });
   parts.defer(() => pd.close());
-  await pdDisk.markExisting();
   options.signal?.throwIfAborted();
   const start = (): Promise<StartedStore> => {
     const enableTtl = options.enableTtl ?? (apiVersion === 2 || recorded === 'V1ttl');

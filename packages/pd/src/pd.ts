@@ -35,6 +35,7 @@ import { registerMemberServices } from './services/register.ts';
 import { Rpc } from './services/rpc.ts';
 import { Keys } from './state/keys.ts';
 import type { ReplicatedLog } from './state/replicated-log.ts';
+import { SnapshotMarkers } from './state/snapshot-markers.ts';
 import { WatchHub } from './state/watch-hub.ts';
 import { openTrust } from './trust.ts';
 
@@ -66,6 +67,8 @@ export interface PdOptions {
    * who could restart it with `--force-new-cluster`.
    */
   readonly isEmbedded?: boolean | undefined;
+  /** Protects the journal's snapshots from `jest -u`, for a data directory that may be inside a project. */
+  readonly marksSnapshots?: boolean | undefined;
 }
 
 /** The time that in-flight requests get to complete during shutdown. */
@@ -112,10 +115,11 @@ async function openPd(env: Env, config: PdConfig, options: PdOptions): Promise<P
   components.defer(() => channels.close());
   const encryptedDisk = await openEncryptedFiles(env, config, directory, components);
   const notices = new MemberNotices(config, trust.tls);
+  const markers = options.marksSnapshots === true ? new SnapshotMarkers(encryptedDisk, env.disk, directory) : undefined;
   const replica = await openReplica({
     notices,
     ...trust,
-    journalDisk: encryptedDisk,
+    journalDisk: markers ?? encryptedDisk,
     env,
     config,
     directory,
@@ -127,6 +131,7 @@ async function openPd(env: Env, config: PdConfig, options: PdOptions): Promise<P
     signal,
     isEmbedded,
   });
+  await markers?.markExisting();
   const { durable } = replica;
   users?.learn(durable.state.kv);
   durable.onApplied(() => users?.learn(durable.state.kv));

@@ -7,7 +7,8 @@
  *
  * Each candidate publishes its socket before it checks for others, so at least one of two candidates sees the other,
  * whatever happened to `LOCK`. The lock breaks ties, and it excludes versions up to 0.3.0, which know nothing else. For
- * their sake the owner renews it periodically, and stops writing if one of them has taken the directory meanwhile.
+ * their sake the owner renews it periodically and before it writes, and stops writing if one of them has taken the
+ * directory meanwhile. That version then reads files that no longer change.
  */
 import fs from 'node:fs';
 import type { Server } from 'node:net';
@@ -25,8 +26,16 @@ import { NodeSocket } from './socket.ts';
 
 /** Shorter than the start of a process that opens a database. */
 const RENEW_MS = 100;
+/**
+ * A commit relies on a renewal for this long, because renewing costs a tenth of it. An old version needs longer to get
+ * from the lock to the Raft log: it first starts PD, which syncs its journal several times.
+ */
+const COMMIT_TRUST_MS = 5;
 /** The interval at which a missing socket is created again. Some file systems never support one. */
 const REPUBLISH_MS = 1000;
+
+const INTRUDED =
+  'was opened by another process, probably Tessera 0.3.0 or older, after this one had read its LOCK files';
 
 /** The paths of this thread's sockets. Tools such as `fs.cp` reject sockets, so an exit without `close` removes them. */
 const published = new Set<string>();
@@ -142,15 +151,19 @@ class NodeClaim implements Claim {
     this.#renew();
     if (this.#loss !== undefined || this.#renewedMs < this.#republishMs) return;
     this.#republishMs = this.#renewedMs + REPUBLISH_MS;
-    if (!fs.existsSync(this.#path)) this.#publishing = this.#publish();
+    // A renewal releases the outer lock for an instant, in which the inner ones must hold.
+    if (!this.#renewInner()) this.#lose(INTRUDED);
+    else if (!fs.existsSync(this.#path)) this.#publishing = this.#publish();
   }
 
   #renew(): void {
     this.#renewedMs = realMonotonicMs();
-    if (this.#loss !== undefined || this.#lock.renew() || [...this.#innerLocks].every((lock) => lock.renew())) return;
-    this.#lose(
-      'was opened by another process, probably Tessera 0.3.0 or older, after this one had read its LOCK files',
-    );
+    if (this.#loss === undefined && !this.#lock.renew() && !this.#renewInner()) this.#lose(INTRUDED);
+  }
+
+  /** Tries every lock, because each one that is regained keeps the other process out until our jobs have ended. */
+  #renewInner(): boolean {
+    return !Array.from(this.#innerLocks, (lock) => lock.renew()).includes(false);
   }
 
   #checkInode(): void {
@@ -169,9 +182,9 @@ class NodeClaim implements Claim {
     realTimers.setImmediate(() => this.#events.onLost(loss));
   }
 
-  /** Returns a rejection if open files must no longer be changed. A blocked event loop may have missed renewals. */
-  denyWrite(path: string): Promise<never> | undefined {
-    if (realMonotonicMs() - this.#renewedMs > 2 * RENEW_MS) this.#renew();
+  /** Returns a rejection if open files must no longer be changed. It relies on a renewal for `trustMs`. */
+  denyWrite(path: string, trustMs = 0): Promise<never> | undefined {
+    if (realMonotonicMs() - this.#renewedMs >= trustMs) this.#renew();
     return this.#loss && Promise.reject(new DiskError('write', path, 'ESTALE', this.#loss));
   }
 
@@ -216,7 +229,8 @@ class OwnedDisk extends DiskLayer {
     file.write = (bytes, position) => claim.denyWrite(path) ?? write.call(file, bytes, position);
     file.truncate = (sizeBytes) => claim.denyWrite(path) ?? truncate.call(file, sizeBytes);
     if (writeDurably !== undefined) {
-      file.writeDurably = (bytes, position) => claim.denyWrite(path) ?? writeDurably.call(file, bytes, position);
+      file.writeDurably = (bytes, position) =>
+        claim.denyWrite(path, COMMIT_TRUST_MS) ?? writeDurably.call(file, bytes, position);
     }
     return file;
   }
