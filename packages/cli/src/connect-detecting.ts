@@ -10,14 +10,12 @@ export type KeyKind = 'raw' | 'transactional';
  */
 export async function connectDetecting(options: ConnectOptions, kind: KeyKind | undefined): Promise<Client> {
   // Imported lazily, because commands that only call PD do not need the client.
-  const { connect, RequestRejectedError } = await import('@tessera/client');
+  const { connect } = await import('@tessera/client');
   const client = await connect(options);
   if (kind === undefined || options.apiVersion === 2) return client;
   try {
     if (!(await needsKeyspace(client, kind))) return client;
   } catch (error) {
-    // A user whose role is limited to a prefix may not read the keys that the detection needs.
-    if (error instanceof RequestRejectedError) return client;
     await client.close();
     throw error;
   }
@@ -25,11 +23,24 @@ export async function connectDetecting(options: ConnectOptions, kind: KeyKind | 
   return await connect({ ...options, apiVersion: 2 });
 }
 
-async function needsKeyspace(client: Client, kind: KeyKind): Promise<boolean> {
+/** Whether a command should use the default keyspace instead of this client of API V1. */
+export async function needsKeyspace(client: Client, kind: KeyKind): Promise<boolean> {
+  const { RequestRejectedError } = await import('@tessera/client');
   const { dataSetsOf, detectApiVersion, hasKeys } = await import('@tessera/client/inventory');
-  if ((await detectApiVersion(client)) === 1) return false;
-  for (const set of kind === 'raw' ? [] : dataSetsOf({ apiVersion: 2, keyspaces: [] })) {
-    if (await hasKeys(client, set)) return false;
+  try {
+    if ((await detectApiVersion(client)) === 1) return false;
+    for (const set of kind === 'raw' ? [] : dataSetsOf({ apiVersion: 2, keyspaces: [] })) {
+      if (await hasKeys(client, set)) return false;
+    }
+    return true;
+  } catch (error) {
+    // A user whose role is limited to a prefix may not read the keys that the detection needs.
+    if (error instanceof RequestRejectedError) return false;
+    throw error;
   }
-  return true;
+}
+
+/** Whether stores of API V2 accept this transactional key from a client of API V1: it begins with "m" or "t". */
+export function isV1KeyInV2(key: Uint8Array): boolean {
+  return key[0] === 0x6d || key[0] === 0x74;
 }

@@ -35,7 +35,9 @@ export function addConnectionOptions(command: Command, usesCluster = (_: Command
   command.option('--pd <endpoints>', 'comma-separated placement driver (PD) endpoints', '127.0.0.1:2379');
   return addCredentialOptions(command).hook('preAction', async (_, action) => {
     if (!usesCluster(action)) return;
-    const { pd, embedded, profile } = action.optsWithGlobals<{ pd: string; embedded?: string; profile?: string }>();
+    type Flags = { pd: string; embedded?: string; profile?: string; storeConfig?: string };
+    const { pd, embedded, profile, storeConfig } = action.optsWithGlobals<Flags>();
+    if (embedded === undefined && storeConfig !== undefined) throw new UsageError('--store-config requires --embedded');
     if (embedded === undefined) await applyProfile(action, isGiven(action, 'pd') ? parseEndpoints(pd) : undefined);
     else if (profile !== undefined) {
       throw new UsageError('--profile applies to a cluster and cannot be used with --embedded');

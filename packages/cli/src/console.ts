@@ -1,7 +1,7 @@
 /** `tessera console`: serves the web console for the directory of an embedded database. */
 import { Command } from 'commander';
 import { openDirectory } from './open-directory.ts';
-import { parsePort } from './options.ts';
+import { parsePort, storeConfigOption } from './options.ts';
 import { stopSignal } from './signals.ts';
 import { print } from './terminal.ts';
 
@@ -9,6 +9,7 @@ interface ConsoleFlags {
   readonly port?: number;
   readonly host?: string;
   readonly allowedHosts?: string;
+  readonly storeConfig?: string;
 }
 
 export function consoleCommand(): Command {
@@ -18,16 +19,18 @@ export function consoleCommand(): Command {
     .option('--port <port>', 'port to listen on; 0 selects a free one (default: 2389)', parsePort)
     .option('--host <address>', 'address to listen on; the console has no authentication (default: 127.0.0.1)')
     .option('--allowed-hosts <names>', 'comma-separated host names that browsers may use besides localhost')
+    .addOption(storeConfigOption())
     .action(runConsole);
 }
 
-async function runConsole(directory: string, { port, host, allowedHosts }: ConsoleFlags): Promise<void> {
+async function runConsole(directory: string, { port, host, allowedHosts, storeConfig }: ConsoleFlags): Promise<void> {
   const stopped = Promise.withResolvers<Error | undefined>();
   void stopSignal().then(() => stopped.resolve(undefined));
   const onListening = (url: string): void => print(`ready: console ${url}`);
   await using _db = await openDirectory(directory, {
     advice: 'check the path; the console of a cluster is at http://PD_ADDRESS/dashboard',
     console: { port, host, allowedHosts: allowedHosts?.split(','), onListening },
+    storeConfigFile: storeConfig,
     onFailure: stopped.resolve,
   });
   const failure = await stopped.promise;

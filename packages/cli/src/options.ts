@@ -73,10 +73,15 @@ export function parseNumber(name: string, text: string): number {
 
 export const KEYSPACE_HELP = 'keyspace to use; implies --api-version 2 (default: DEFAULT)';
 
+export function storeConfigOption(): Option {
+  return new Option(
+    '--store-config <file>',
+    "TOML file with the storeConfig of an embedded database, such as an encrypted one's master key",
+  );
+}
+
 export function apiVersionOption(): Option {
-  return new Option('--api-version <n>', 'API version of the cluster (storage.api-version of the stores)')
-    .choices(['1', '2'])
-    .default('1');
+  return new Option('--api-version <n>', 'API version of the keys (default: detected)').choices(['1', '2']);
 }
 
 /** Returns the client's API version and keyspace. A keyspace implies API V2, the only version that has keyspaces. */

@@ -4,17 +4,23 @@ import { join } from 'node:path';
 import { start, writer } from 'node:repl';
 import { inspect } from 'node:util';
 import { TesseraError } from '@tessera/base';
+import type { ConnectOptions } from '@tessera/client';
 import type { Database } from '@tessera/kv';
 import { Command } from 'commander';
+import { given as defined } from './config-file.ts';
+import { connectDetecting } from './connect-detecting.ts';
 import { addCredentialOptions, applyProfile, type CredentialFlags } from './connection-options.ts';
 import { tlsOptions, tokenOf } from './ctl/session.ts';
 import { UsageError } from './failure.ts';
+import { explainMasterKey, readStoreConfig } from './open-directory.ts';
+import { storeConfigOption } from './options.ts';
 import { print, terminal } from './terminal.ts';
 
 interface ShellOptions extends CredentialFlags {
   readonly namespace?: string;
   readonly keyspace?: string;
   readonly create?: boolean;
+  readonly storeConfig?: string;
   /** Only a profile sets these two. */
   readonly pd?: string;
   readonly apiVersion?: string;
@@ -39,6 +45,7 @@ export function shellCommand(): Command {
     .option('--namespace <name>', 'namespace of the entries, locks and queues (default: "default")')
     .option('--keyspace <name>', 'keyspace, which selects API V2')
     .option('--create', 'create the embedded database if the directory contains none')
+    .addOption(storeConfigOption())
     .action(runShell);
 }
 
@@ -66,14 +73,30 @@ async function runShell(given: string | undefined, flags: ShellOptions, command:
     /[?&]keyspace=/.test(location) && command.getOptionValueSource('keyspace') !== 'cli' ? undefined : inherited;
   // Inspecting a database must not remove old versions that its application has chosen to keep.
   const keepVersionsMs = Infinity;
+  const isCluster = given === undefined || hosts !== undefined;
+  if (isCluster && options.storeConfig !== undefined) throw new UsageError('--store-config requires a directory');
+  const credentials = defined({ tls: tlsOptions(options), token: tokenOf(options) });
+  const detects = isCluster && keyspace === undefined && options.apiVersion === undefined;
   await using db = await open(location, {
     namespace,
-    keyspace,
+    keyspace: detects ? await detectKeyspace(location, credentials) : keyspace,
     keepVersionsMs,
-    tls: tlsOptions(options),
-    token: tokenOf(options),
-  });
+    ...credentials,
+    ...(await readStoreConfig(options.storeConfig)),
+  }).catch(explainMasterKey);
   await (process.stdin.isTTY ? interact(db) : runScript(db));
+}
+
+/** Returns the default keyspace if the cluster at `url` needs one, and the URL names none. */
+async function detectKeyspace(
+  url: string,
+  credentials: Pick<ConnectOptions, 'tls' | 'token'>,
+): Promise<string | undefined> {
+  const { parseLocation } = await import('@tessera/kv/location');
+  const target = parseLocation(url);
+  if (target.kind !== 'cluster' || target.endpoints === undefined || target.keyspace !== undefined) return undefined;
+  await using client = await connectDetecting({ pdEndpoints: target.endpoints, ...credentials }, 'transactional');
+  return client.context.apiVersion === 2 ? 'DEFAULT' : undefined;
 }
 
 function urlOf(endpoints: string): string {

@@ -5,13 +5,13 @@ import { join } from 'node:path';
 import { silentLogger } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { createNodeEnv } from '@tessera/env/node';
-import { type Command, Option } from 'commander';
+import type { Command } from 'commander';
 import { connectDetecting, type KeyKind } from '../connect-detecting.ts';
 import { addConnectionOptions } from '../connection-options.ts';
 import { tlsOptions, tokenOf } from '../ctl/session.ts';
 import { UsageError } from '../failure.ts';
 import { openDirectory } from '../open-directory.ts';
-import { KEYSPACE_HELP, keysOf, parseEndpoints } from '../options.ts';
+import { apiVersionOption, KEYSPACE_HELP, keysOf, parseEndpoints, storeConfigOption } from '../options.ts';
 import { endAtOnce, stopSignal } from '../signals.ts';
 
 export const CONNECT_MS = 20_000;
@@ -21,6 +21,7 @@ const STOP_LIMIT_MS = 20_000;
 export interface DatabaseOptions {
   readonly pd: string;
   readonly embedded?: string;
+  readonly storeConfig?: string | undefined;
   readonly apiVersion?: string;
   readonly keyspace?: string;
   readonly caPath?: string;
@@ -40,12 +41,8 @@ export interface DatabaseOptions {
 export function withDatabaseOptions(command: Command): Command {
   return addConnectionOptions(command)
     .option('--embedded <directory>', 'use an embedded database instead of a cluster')
-    .addOption(
-      new Option(
-        '--api-version <n>',
-        'API version (default: detected, but 1 for a transactional import into a cluster)',
-      ).choices(['1', '2']),
-    )
+    .addOption(storeConfigOption())
+    .addOption(apiVersionOption())
     .option('--keyspace <name>', KEYSPACE_HELP);
 }
 
@@ -93,6 +90,7 @@ async function open(options: DatabaseOptions): Promise<Client> {
       ...(isSpecified && keys),
       timeoutMs: options.timeoutMs ?? CONNECT_MS,
       createIfMissing: options.createIfMissing,
+      storeConfigFile: options.storeConfig,
       advice: 'check the path given to --embedded',
     });
   }

@@ -2,7 +2,9 @@
  * `tessera import` loads the records of data files as key-value pairs: by SST ingestion, or by ordinary writes if few.
  */
 import { formatSize, parseSize } from '@tessera/base';
+import type { Client } from '@tessera/client';
 import { Command, Option } from 'commander';
+import { isV1KeyInV2, needsKeyspace } from '../connect-detecting.ts';
 import { UsageError } from '../failure.ts';
 import { parsePositive } from '../options.ts';
 import { json, print, terminal } from '../terminal.ts';
@@ -92,23 +94,26 @@ async function load(source: ImportSource, options: ImportFlags, ttlSeconds: numb
       const bar = progressBar('import');
       const slower = (why: string): void =>
         terminal.err(`${why}\nContinuing with ordinary writes, which are slower.\n`);
-      const writer = await PairWriter.open(client, { raw: options.raw, ttlSeconds, signal, slower });
+      let writer: PairWriter | undefined;
       try {
         for await (const pairs of source.read(signal)) {
+          if (pairs.length === 0) continue;
+          const settings = { raw: options.raw, ttlSeconds, signal, slower };
+          writer ??= await PairWriter.open(await clientFor(client, options, pairs), settings);
           for (const pair of pairs) {
             if (writer.add(pair)) await writer.load();
           }
           bar.update({ ...source.progress, bytes: writer.bytes });
         }
-        await writer.finish();
+        await writer?.finish();
       } catch (error) {
-        if (writer.pairs > 0 && !signal.aborted) {
+        if (writer !== undefined && writer.pairs > 0 && !signal.aborted) {
           terminal.err('The import is incomplete, and some of the records may have been written.\n');
         }
         throw error;
       } finally {
         bar.stop();
-        writer.close();
+        writer?.close();
       }
       const { pairs, bytes, duplicates } = source;
       const replaced = duplicates === 0 ? '' : ` (${duplicates} more replaced by a later record with the same key)`;
@@ -117,6 +122,15 @@ async function load(source: ImportSource, options: ImportFlags, ttlSeconds: numb
     },
     partial,
   );
+}
+
+/** In API V2, transactional keys go to the default keyspace, unless the first ones are all valid keys of API V1. */
+async function clientFor(client: Client, flags: ImportFlags, first: readonly { key: Uint8Array }[]): Promise<Client> {
+  if (flags.raw === true || flags.apiVersion !== undefined || client.context.apiVersion === 2) return client;
+  if (flags.embedded !== undefined || !(await needsKeyspace(client, 'raw'))) return client;
+  if (!first.every(({ key }) => isV1KeyInV2(key))) return client.inKeyspace(0);
+  terminal.err('The keys begin with "m" or "t" and are imported as API V1 keys. To use a keyspace, add --keyspace.\n');
+  return client;
 }
 
 function parseLines(text: string): [first: number, last: number][] {

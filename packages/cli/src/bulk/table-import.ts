@@ -51,7 +51,7 @@ export async function importTable(name: string, paths: readonly string[], option
   };
   if (options.dryRun === true && given !== undefined) return await printRows(given);
   await withDatabase(
-    { ...options, createIfMissing: given !== undefined },
+    { ...options, createIfMissing: given !== undefined, detectFor: 'transactional' },
     async (client, signal) => {
       const table = given === undefined ? await existingTable(client, name) : await client.table(given);
       await table.indexBuild?.done;

@@ -1,7 +1,7 @@
 /** `tessera ctl`: administers a running cluster and reads and writes raw keys, using the public client. */
 import { Command, Option } from 'commander';
 import { addConnectionOptions } from '../connection-options.ts';
-import { apiVersionOption, KEYSPACE_HELP } from '../options.ts';
+import { apiVersionOption, KEYSPACE_HELP, storeConfigOption } from '../options.ts';
 import { addSubcommands, type Subcommands } from '../subcommands.ts';
 import { checkGlobalOptions, isOffline } from './global-options.ts';
 
@@ -41,6 +41,7 @@ export function ctlCommand(argv: readonly string[]): Promise<Command> {
   const ctl = addConnectionOptions(new Command('ctl'), (command) => !isOffline(command))
     .description('administer a cluster, read and write raw keys, and inspect the data files of a store')
     .option('--embedded <directory>', 'use an embedded database instead of a cluster')
+    .addOption(storeConfigOption())
     .addOption(new Option('--format <format>', 'output format').choices(['table', 'json']).default('table'))
     .option('--json', 'short for --format json')
     .option('--timeout <seconds>', 'request timeout in seconds', '10')

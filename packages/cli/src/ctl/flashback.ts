@@ -12,7 +12,7 @@ import { stopSignal } from '../signals.ts';
 import { json, print, printWarnings } from '../terminal.ts';
 import { type KeyForm, readKey, shownKey, withKeyForm } from './key-text.ts';
 import { withPd } from './pd-api.ts';
-import { checkKeysExist, ctlLine, isJson, withClient } from './session.ts';
+import { checkKeysExist, ctlLine, detectionFor, isJson, withClient } from './session.ts';
 
 interface FlashbackFlags extends KeyForm {
   readonly to?: string;
@@ -37,24 +37,28 @@ export function flashbackCommand(): Command {
       const what = prefix.length === 0 ? 'all transactional keys' : `keys that begin with ${shownKey(prefix, flags)}`;
       if (flags.yes !== true) await ask(`Revert ${what} to ${timeText(version)}? All later changes will be undone.`);
       const { flashback } = await import('@tessera/backup');
-      await withClient(command, async (client, options) => {
-        const stop = new AbortController();
-        const again = ctlLine(options, 'flashback', '--to', String(version));
-        const text = `stopped: the regions reject reads and writes until the flashback completes; resume it with "${again}" and the same --prefix`;
-        void stopSignal().then(() => stop.abort(new UsageError(text)));
-        const bar = progressBar('flashback');
-        await checkKeysExist(client, prefix, false, version);
-        const startKey = client.context.withPrefix(prefix, false);
-        const { regions, commitTs, warnings } = await flashback(client, {
-          version,
-          signal: stop.signal,
-          progress: bar.update,
-          ...(prefix.length > 0 && { range: { startKey, endKey: prefixEnd(startKey) } }),
-        }).finally(() => bar.stop());
-        if (isJson(options)) print(json({ version, regions, commitTs }));
-        else print(`${regions} regions reverted to ${timeText(version)}`);
-        printWarnings(warnings);
-      });
+      await withClient(
+        command,
+        async (client, options) => {
+          const stop = new AbortController();
+          const again = ctlLine(options, 'flashback', '--to', String(version));
+          const text = `stopped: the regions reject reads and writes until the flashback completes; resume it with "${again}" and the same --prefix`;
+          void stopSignal().then(() => stop.abort(new UsageError(text)));
+          const bar = progressBar('flashback');
+          await checkKeysExist(client, prefix, false, version);
+          const startKey = client.context.withPrefix(prefix, false);
+          const { regions, commitTs, warnings } = await flashback(client, {
+            version,
+            signal: stop.signal,
+            progress: bar.update,
+            ...(prefix.length > 0 && { range: { startKey, endKey: prefixEnd(startKey) } }),
+          }).finally(() => bar.stop());
+          if (isJson(options)) print(json({ version, regions, commitTs }));
+          else print(`${regions} regions reverted to ${timeText(version)}`);
+          printWarnings(warnings);
+        },
+        { detectFor: detectionFor(prefix, false) },
+      );
     });
 }
 

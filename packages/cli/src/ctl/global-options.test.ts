@@ -86,6 +86,7 @@ test('ctl table check: applies every global option to a cluster, and rejects con
   const effects: Readonly<Record<string, readonly [value: string, output: RegExp]>> = {
     '--pd': [',', /address is missing/],
     '--embedded': ['missing', /--pd applies to a cluster/],
+    '--store-config': ['missing.toml', /--store-config requires --embedded/],
     '--format': ['json', /"table": "items"/],
     '--json': ['', /"table": "items"/],
     '--timeout': ['0', /--timeout must be a positive number/],
@@ -107,7 +108,7 @@ test('ctl table check: applies every global option to a cluster, and rejects con
     const args = [long, value, 'table', 'check'].filter((word) => word !== '');
     await ctl('--api-version', '2', ...args);
     assert.match(out + err, output, long);
-    if (['--format', '--json', '--api-version', '--keyspace', '--embedded'].includes(long)) continue;
+    if (['--format', '--json', '--api-version', '--keyspace', '--embedded', '--store-config'].includes(long)) continue;
     err = '';
     assert.equal(await runCli(['ctl', ...args, '--embedded', 'missing']), 2);
     assert.match(err, long === '--timeout' ? output : new RegExp(`${long} applies to a cluster`));
@@ -125,7 +126,7 @@ test('ctl: splits and placement rules use the encoded keys of the keyspace', asy
     await ctl(...here, 'region', 'split', '--txn', 'm');
   }
   assert.equal(await startOfKey(), '780000006D000000FC');
-  assert.equal(await ctl('region', 'split', 'n'), 2);
+  assert.equal(await ctl('--api-version', '1', 'region', 'split', 'n'), 2);
   assert.match(err, /the stores use API version 2/);
 
   assert.equal(await ctl('store', 'label', '1', 'zone=eu'), 0, err);

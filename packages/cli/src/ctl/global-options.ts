@@ -40,7 +40,7 @@ export function checkGlobalOptions(ctl: Command, command: Command): void {
   const path = pathOf(command);
   const isAmong = (commands: readonly string[]): boolean => commands.some((name) => `${path} `.startsWith(`${name} `));
   const given = ctl.options.filter((option) => ctl.getOptionValueSource(option.attributeName()) === 'cli');
-  const { keyspace, apiVersion } = ctl.opts<{ keyspace?: string; apiVersion: string }>();
+  const { keyspace, apiVersion } = ctl.opts<{ keyspace?: string; apiVersion?: string }>();
   if (keyspace !== undefined && !isAmong(KEYSPACE_COMMANDS)) {
     // A profile's keyspace is a default for the commands that have keys.
     if (ctl.getOptionValueSource('keyspace') === 'cli')

@@ -1,5 +1,8 @@
-/** Tests `ctl` on an API V2 cluster: keys belong to a keyspace, and the API version is detected or its omission is an error. */
+/** Tests `ctl` on an API V2 cluster: keys belong to a keyspace, and the API version is detected. */
 import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { after, afterEach, before, beforeEach, test } from 'node:test';
 import { connect } from '@tessera/client';
 import { runCli } from '../cli.ts';
@@ -56,16 +59,37 @@ test('ctl: the region of a key is that of its kind and keyspace', { timeout: 120
   while (!(await startOf('user/1')).startsWith('72000000')) await ctl('tso');
 });
 
-test('ctl: commands without the API version fail instead of silently doing nothing', async () => {
+test('ctl: commands with the wrong API version fail instead of silently doing nothing', async () => {
   for (const command of [
     ['flashback', '--yes', '--prefix', 'order/', '--to', '1s'],
     ['watch', '--prefix', 'order/', '--count', '1'],
     ['watch', '--raw', '--prefix', 'raw/', '--count', '1'],
-    ['--api-version', '1', 'raw', 'get', 'user/1'],
+    ['raw', 'get', 'user/1'],
   ]) {
-    assert.equal(await ctl(...command), 1, command.join(' '));
+    assert.equal(await ctl('--api-version', '1', ...command), 1, command.join(' '));
     assert.match(err, /see --api-version/, command.join(' '));
   }
+});
+
+test('ctl, import and shell: commands on keys detect API V2', async (t) => {
+  const output = async (...args: string[]): Promise<string> => {
+    assert.equal(await ctl(...args), 0, err);
+    return out;
+  };
+  assert.match(await output('trace', '--txn', 'put', 'found/1', 'old'), /prewrite/i);
+  const moment = /\d{18,}/.exec(await output('--json', 'tso'))?.[0] ?? assert.fail(out);
+  const directory = mkdtempSync(join(tmpdir(), 'tessera-keyspaces-'));
+  t.after(() => rmSync(directory, { recursive: true }));
+  writeFileSync(join(directory, 'keys.jsonl'), '{"key":"found/1","value":"newer"}\n');
+  assert.equal(await runCli(['import', '--pd', cluster.pdUrl, join(directory, 'keys.jsonl')]), 0, err);
+  await output('flashback', '--yes', '--prefix', 'found/', '--to', moment);
+  assert.match(await output('watch', '--prefix', 'found/', '--from', '1m', '--count', '3'), /old\n.*newer\n.*old\n$/);
+  await output('region', 'split', 'found');
+  assert.match(await output('--json', 'region', 'key', 'found/1'), /"start_key": "72000000666F756E/);
+  terminal.read = async () => Buffer.from("await db.set('key', 1); return db.client.context.apiVersion");
+  out = '';
+  assert.equal(await runCli(['shell', cluster.pdUrl]), 0, err);
+  assert.equal(out, '2\n');
 });
 
 test('ctl: raw and table commands detect API V2', async () => {

@@ -9,7 +9,7 @@ import { json, print } from '../terminal.ts';
 import { type KeyForm, readKey, withKeyForm } from './key-text.ts';
 import { namespaceKeys, tableKeys } from './named-keys.ts';
 import { type PdApi, segment, withPd } from './pd-api.ts';
-import { checkApiVersion, keyspacePrefixOf } from './region-key.ts';
+import { checkApiVersion, keyspacePrefixOf, withDetectedVersion } from './region-key.ts';
 import type { CtlOptions } from './session.ts';
 
 const RULES = '/config/rules';
@@ -272,21 +272,22 @@ interface RuleRange {
 }
 
 /** Returns the ranges in region keys. A keyspace has separate ranges for its transactional and its raw keys. */
-async function rangesOf(api: PdApi, options: CtlOptions, placing: Placing): Promise<RuleRange[]> {
+async function rangesOf(api: PdApi, given: CtlOptions, placing: Placing): Promise<RuleRange[]> {
   const { prefix, namespace, table, ...form } = placing;
   const count = [prefix, namespace, table].filter((choice) => choice !== undefined).length;
-  if (count > 1 || (count === 0 && options.keyspace === undefined)) {
+  if (count > 1 || (count === 0 && given.keyspace === undefined)) {
     throw new UsageError('specify one of --prefix, --namespace and --table, or only --keyspace');
   }
   const tableId = table !== undefined && /^\d+$/.test(table) ? parseId('table', table) : undefined;
-  // TiDB's tables may be outside any keyspace, and a prefix in hex may include the bytes of its keyspace.
-  if (keysOf(options).apiVersion === 2 || (tableId === undefined && form.hex !== true))
-    await checkApiVersion(api, options);
   const isTxnOnly = (namespace ?? table) !== undefined;
   let key: Uint8Array;
   if (tableId !== undefined) key = tablePrefix(tableId);
   else if (table !== undefined) key = (await tableKeys(api, table)).data;
   else key = await (namespace === undefined ? readKey(prefix ?? '', form) : namespaceKeys(namespace));
+  const options = table === undefined ? await withDetectedVersion(api, given, [key], { ...form, txn: true }) : given;
+  // TiDB's tables may be outside any keyspace, and a prefix in hex may include the bytes of its keyspace.
+  if (keysOf(options).apiVersion === 2 || (tableId === undefined && form.hex !== true))
+    await checkApiVersion(api, options);
   const encoded = (id: string, start: Uint8Array): RuleRange => ({
     id,
     start: encodeBytes(start),

@@ -4,6 +4,7 @@
  */
 import { concatBytes, EMPTY_BYTES, toHex } from '@tessera/base';
 import { encodeBytes, keyspacePrefix } from '@tessera/codec';
+import { isV1KeyInV2 } from '../connect-detecting.ts';
 import { UsageError } from '../failure.ts';
 import { keysOf } from '../options.ts';
 import type { PdApi } from './pd-api.ts';
@@ -15,6 +16,21 @@ export async function keyspacePrefixOf(api: PdApi, options: CtlOptions, isTxn: b
   if (apiVersion === 1) return EMPTY_BYTES;
   const { id } = await api.get<{ readonly id: number }>(`/pd/api/v2/keyspaces/${encodeURIComponent(keyspace)}`);
   return keyspacePrefix(isTxn ? 'txn' : 'raw', id);
+}
+
+/**
+ * Returns the options with the API version of the stores, if the command line names none. Keys that could also be those
+ * of an API V1 client, or complete keys in hex, leave the choice to the user.
+ */
+export async function withDetectedVersion(
+  api: PdApi,
+  options: CtlOptions,
+  keys: readonly Uint8Array[],
+  { hex, txn }: { readonly hex?: boolean; readonly txn?: boolean },
+): Promise<CtlOptions> {
+  if (options.apiVersion !== undefined || options.keyspace !== undefined) return options;
+  if (hex === true || (txn === true && keys.every(isV1KeyInV2))) return options;
+  return (await api.apiVersionOfStores()) === 2 ? { ...options, apiVersion: '2' } : options;
 }
 
 /** Returns the region keys in hex. */

@@ -9,7 +9,7 @@ import { checkHex, type KeyForm, readKey, withKeyForm } from './key-text.ts';
 import { mapped, printJsonArray, printTable, table } from './listing.ts';
 import { segment, withPd } from './pd-api.ts';
 import { hotCommand, kib } from './region-hot.ts';
-import { checkApiVersion, regionKeysOf } from './region-key.ts';
+import { checkApiVersion, regionKeysOf, withDetectedVersion } from './region-key.ts';
 import { type CtlOptions, isJson, type PdClient, withPdClient } from './session.ts';
 
 interface RegionJson {
@@ -145,7 +145,9 @@ function keyCommand(): Command {
     .option('--txn', 'treat the key as a transactional key instead of a raw key')
     .action((key: string, form: KeyForm & { txn?: boolean }, command: Command) =>
       withPd(command, async (api, options) => {
-        const [hex] = await regionKeysOf(api, options, [await readKey(key, form)], form.txn === true);
+        const keys = [await readKey(key, form)];
+        const detected = await withDetectedVersion(api, options, keys, form);
+        const [hex] = await regionKeysOf(api, detected, keys, form.txn === true);
         printRegions([await api.get<RegionJson>(`/region/key/${hex}?format=hex`)], options);
       }),
     );
@@ -253,8 +255,9 @@ function splitCommand(): Command {
         for (const key of keys) userKeys.push(await readKey(key, flags));
         // Keys that are already encoded as region keys are valid boundaries in every API version.
         const areRegionKeys = keysOf(options).apiVersion === 1 && flags.txn !== true && userKeys.every(isEncoded);
-        if (!areRegionKeys) await checkApiVersion(api, options);
-        const split_keys = await regionKeysOf(api, options, userKeys, flags.txn === true);
+        const detected = areRegionKeys ? options : await withDetectedVersion(api, options, userKeys, flags);
+        if (!areRegionKeys) await checkApiVersion(api, detected);
+        const split_keys = await regionKeysOf(api, detected, userKeys, flags.txn === true);
         const answer = await api.post<{ 'processed-percentage': number; 'regions-id': number[] }>('/regions/split', {
           split_keys,
         });

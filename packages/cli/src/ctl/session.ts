@@ -16,10 +16,11 @@ export type PdClient = Client['pd'];
 export interface CtlOptions extends CredentialFlags {
   readonly pd: string;
   readonly embedded?: string;
+  readonly storeConfig?: string;
   readonly format: 'table' | 'json';
   readonly json?: boolean;
   readonly timeout: string;
-  readonly apiVersion: string;
+  readonly apiVersion?: string;
   readonly keyspace?: string;
 }
 
@@ -32,8 +33,11 @@ export function ctlLine(options: CtlOptions, ...words: readonly string[]): strin
   const own = Object.entries(options).filter(([name]) => !options.fromProfile?.includes(name));
   const flags: Partial<CtlOptions> = Object.fromEntries(own);
   const { pd, embedded, profile, caPath, certPath, keyPath, tokenFile, keyspace } = flags;
-  const target = embedded === undefined ? { '--profile': profile, '--pd': pd } : { '--embedded': embedded };
-  const apiVersion = flags.apiVersion === '1' ? undefined : flags.apiVersion;
+  const target =
+    embedded === undefined
+      ? { '--profile': profile, '--pd': pd }
+      : { '--embedded': embedded, '--store-config': flags.storeConfig };
+  const apiVersion = flags.apiVersion === '1' && embedded !== undefined ? undefined : flags.apiVersion;
   const keys = { '--api-version': apiVersion, '--keyspace': keyspace };
   const files = { '--ca-path': caPath, '--cert-path': certPath, '--key-path': keyPath, '--token-file': tokenFile };
   const more = Object.entries({ ...target, ...keys, ...files }).flatMap(([flag, path]) =>
@@ -110,7 +114,12 @@ export async function openTarget(command: Command): Promise<Target> {
   const { openDirectory } = await import('../open-directory.ts');
   const isSpecified = command.getOptionValueSourceWithGlobals('apiVersion') === 'cli' || options.keyspace !== undefined;
   const advice = 'check the path given to --embedded';
-  const client = await openDirectory(options.embedded, { ...(isSpecified && keysOf(options)), timeoutMs, advice });
+  const client = await openDirectory(options.embedded, {
+    ...(isSpecified && keysOf(options)),
+    timeoutMs,
+    advice,
+    storeConfigFile: options.storeConfig,
+  });
   const apiVersion = client.context.apiVersion === 2 ? '2' : '1';
   return { options: { ...options, apiVersion }, env: client.context.env, [Symbol.asyncDispose]: () => client.close() };
 }
@@ -124,7 +133,7 @@ export function connectTo({ options, env }: Pick<Target, 'options' | 'env'>): Pr
 export async function withClient(
   command: Command,
   action: (client: Client, options: CtlOptions) => Promise<void>,
-  { detectFor, ...more }: Pick<ConnectOptions, 'onTrace'> & { readonly detectFor?: KeyKind } = {},
+  { detectFor, ...more }: Pick<ConnectOptions, 'onTrace'> & { readonly detectFor?: KeyKind | undefined } = {},
 ): Promise<void> {
   await using target = await openTarget(command);
   const { options, env } = target;
@@ -142,13 +151,18 @@ export async function withClient(
 
 const V2_MODES: ReadonlySet<number | undefined> = new Set([0x72, 0x78]);
 
+/** Returns the `detectFor` of a command on a prefix. An empty prefix and a complete V2 key span the keyspaces. */
+export function detectionFor(prefix: Uint8Array, isRaw: boolean): KeyKind | undefined {
+  if (prefix.length === 0 || (V2_MODES.has(prefix[0]) && (prefix[1] ?? 0) === 0)) return undefined;
+  return isRaw ? 'raw' : 'transactional';
+}
+
 /**
  * Fails if the command uses API V1 keys on an API V2 cluster. A range operation would silently match nothing there,
  * whereas the point read issued here is rejected. `prefix` may also be a complete V2 key, which is not checked.
  */
 export async function checkKeysExist(client: Client, prefix: Uint8Array, isRaw: boolean, ts?: bigint): Promise<void> {
-  const isWhole = V2_MODES.has(prefix[0]) && (prefix[1] ?? 0) === 0;
-  if (client.context.apiVersion === 2 || prefix.length === 0 || isWhole) return;
+  if (client.context.apiVersion === 2 || detectionFor(prefix, isRaw) === undefined) return;
   if (isRaw) await client.raw.get(prefix);
   else await (await client.snapshot(ts)).get(prefix);
 }

@@ -83,6 +83,7 @@ async function run(command: Command, action: Action): Promise<void> {
     {
       pd: options.pd,
       embedded,
+      storeConfig: options.storeConfig,
       ...(isGiven('timeout') && { timeoutMs: timeoutOf(options) }),
       ...(isGiven('apiVersion') && { apiVersion: options.apiVersion }),
       ...(keyspace !== undefined && { keyspace }),

@@ -78,6 +78,8 @@ export function traceCommand(): Command {
     await withClient(
       command,
       async (client, output) => {
+        // The requests that detected the API version are not part of the operation.
+        traces.length = 0;
         const startedMs = performance.now();
         await (options.txn === true ? runTxn : runRaw)(client, what, pairs);
         const tookMs = performance.now() - startedMs;
@@ -87,7 +89,7 @@ export function traceCommand(): Command {
         else if (traces.length === 0) print('the stores returned no traces');
         else print(shownAll(traces, tookMs));
       },
-      { onTrace },
+      { onTrace, detectFor: options.txn === true ? 'transactional' : 'raw' },
     );
   });
 }

@@ -6,7 +6,7 @@ import { parsePositive } from '../options.ts';
 import { POINT_IN_TIME, parsePointInTime } from '../point-in-time.ts';
 import { print } from '../terminal.ts';
 import { jsonKey, type KeyForm, readKey, shownKey, withKeyForm } from './key-text.ts';
-import { checkKeysExist, isJson, withClient } from './session.ts';
+import { checkKeysExist, detectionFor, isJson, withClient } from './session.ts';
 
 interface WatchFlags extends KeyForm {
   readonly prefix?: string;
@@ -47,15 +47,19 @@ export function watchCommand(): Command {
           ? {}
           : { from: /^\d+[/_]/.test(flags.from) ? flags.from : parsePointInTime('--from', flags.from, Date.now()) }),
       };
-      await withClient(command, async (client, output) => {
-        await checkKeysExist(client, prefix, flags.raw === true);
-        const watch: Watch<RawChange> = flags.raw === true ? client.raw.watch(options) : client.watch(options);
-        let left = flags.count ?? Number.POSITIVE_INFINITY;
-        for await (const change of watch) {
-          print(isJson(output) ? jsonLine(change, watch.token, flags) : line(change, flags));
-          if (--left <= 0) break;
-        }
-      });
+      await withClient(
+        command,
+        async (client, output) => {
+          await checkKeysExist(client, prefix, flags.raw === true);
+          const watch: Watch<RawChange> = flags.raw === true ? client.raw.watch(options) : client.watch(options);
+          let left = flags.count ?? Number.POSITIVE_INFINITY;
+          for await (const change of watch) {
+            print(isJson(output) ? jsonLine(change, watch.token, flags) : line(change, flags));
+            if (--left <= 0) break;
+          }
+        },
+        { detectFor: flags.raw === true && prefix.length === 0 ? 'raw' : detectionFor(prefix, flags.raw === true) },
+      );
     });
 }
 
