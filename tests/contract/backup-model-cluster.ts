@@ -7,7 +7,7 @@ import { compactStore, type Place, runSchedule } from '@tessera/backup';
 import { fromUtf8, Prng, utf8 } from '@tessera/base';
 import { type Client, type ConnectOptions, connect } from '@tessera/client';
 import { openEmbedded } from '@tessera/embedded';
-import { type Disk, type Env, sleep } from '@tessera/env';
+import { type Disk, DiskError, type Env, sleep } from '@tessera/env';
 import { createMemoryEnv, ManualClock, MemoryDisk } from '@tessera/env/memory';
 import { openStorage, storageOf } from '@tessera/external-storage';
 import { GrpcServer } from '@tessera/grpc';
@@ -223,8 +223,8 @@ export class ModelCluster {
     const power = this.#power;
     const at = async (path: string): Promise<Disk> => {
       if (!`${path}/`.startsWith(STORAGE_ROOT)) return own;
-      if (!power.isOn) throw new Error('the machine has lost power');
-      if (this.#simulation.isBroken(path)) throw new Error('the storage is broken');
+      if (!power.isOn) throw new DiskError('access', path, 'EIO', 'the machine has lost power');
+      if (this.#simulation.isBroken(path)) throw new DiskError('access', path, 'EIO', 'the storage is broken');
       return this.#simulation.storageDisk;
     };
     return {

@@ -28,7 +28,7 @@ import { Prng, silentLogger, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { openEmbedded } from '@tessera/embedded';
 import { createNodeEnv } from '@tessera/env/node';
-import { openStorage, storageOf } from '@tessera/external-storage';
+import { openStorage, StorageError, storageOf } from '@tessera/external-storage';
 import { pairsAt, writeHistory } from '../support/history.ts';
 import { makeKeyspace } from '../support/keyspaces.ts';
 
@@ -278,7 +278,7 @@ test('log backup: restores from read-only storage', async (t) => {
   const { checkpoint: to } = await stopLog(source);
   for (const { storage } of [log, full]) {
     for (const name of ['write', 'remove'] as const)
-      t.mock.method(storage, name, () => Promise.reject(new Error('read-only')));
+      t.mock.method(storage, name, () => Promise.reject(new StorageError('Io', 'read-only')));
   }
   const target = await openDb('kept-target');
   await restoreChain(target, { backups: [full], log, to });

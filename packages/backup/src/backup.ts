@@ -7,7 +7,7 @@
  * second backup with all raw keys in a folder. Any other backup has one kind of keys of one keyspace.
  */
 
-import { ALL_KEYS, type KeyRange, overlapOf, utf8 } from '@tessera/base';
+import { ALL_KEYS, assert, type KeyRange, overlapOf, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import type { ClusterMetadata } from '@tessera/client/inventory';
 import {
@@ -132,7 +132,9 @@ async function readMetadata(
   signal: AbortSignal | undefined,
 ): Promise<{ readonly metadata: ClusterMetadata; readonly failure?: string }> {
   const read = (): Promise<ClusterMetadata> =>
-    readClusterMetadata(client).catch((error: unknown) => Promise.reject(new Retry(error)));
+    readClusterMetadata(client).catch((error: unknown) =>
+      Promise.reject(new Retry(error instanceof SyntaxError ? `the response is not JSON: ${error.message}` : error)),
+    );
   try {
     return {
       metadata: await new BulkCluster(client, METADATA_WAIT_MS).retrying('PD did not return them', read, signal),
@@ -380,6 +382,7 @@ class Backup {
     const sets = dataSetsOf(inventory).filter(({ isRaw }) => isRaw === raw);
     const remaining = gapsOf(this.#range(), parts).flatMap((gap) => splitAt(gap, sets));
     await new RangeBackup(this.#cluster, request, listener).run(remaining);
+    assert(gapsOf(this.#range(), parts).length === 0, 'the parts of a backup cover its range without a gap');
   }
 
   #meta(): ManifestInit {

@@ -21,3 +21,12 @@ test('bulk operations: fail on the first response from a store that is too old o
     assert.equal(asked, 1);
   }
 });
+
+test('bulk operations: a bug in a request fails at once, instead of being retried for minutes', async () => {
+  const cluster = new BulkCluster({ context: { env: { clock: new ManualClock(0) } } } as unknown as Client);
+  const bug = new TypeError('undefined is not a function');
+  await assert.rejects(
+    cluster.retrying('not saved', () => Promise.reject(new Retry(bug))),
+    (error) => error === bug,
+  );
+});

@@ -2,7 +2,15 @@
  * Access to regions and stores for work that proceeds region by region. Regions are never cached: each lookup goes to
  * PD.
  */
-import { ALL_KEYS, compareBytes, describeError, isBeforeEnd, type KeyRange } from '@tessera/base';
+import {
+  ALL_KEYS,
+  compareBytes,
+  describeError,
+  ignoreFault,
+  isBeforeEnd,
+  type KeyRange,
+  TesseraError,
+} from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { hasCommitRecords } from '@tessera/client/inventory';
 import { encodeBytes, findEncodedEnd } from '@tessera/codec';
@@ -66,7 +74,7 @@ export class BulkCluster {
   suspect(storeId: number): void {
     const known = this.#stores.get(storeId);
     this.#stores.delete(storeId);
-    void known?.then((client) => client.close()).catch(() => {});
+    void known?.then((client) => client.close()).catch(ignoreFault);
   }
 
   /** Runs a request on a connection to the PD leader, with retries. It serves methods that lack PD's header. */
@@ -77,7 +85,7 @@ export class BulkCluster {
         if (this.#pd === undefined) {
           await pd.getMembers();
           const endpoint = parseEndpoint(pd.leaderAddress ?? '');
-          if (endpoint === undefined) throw new Error('PD has no leader');
+          if (endpoint === undefined) throw new BackupError('Backup:Failed', 'PD has no leader');
           signal?.throwIfAborted();
           this.#pd ??= new GrpcClient({
             ...context.env,
@@ -160,6 +168,8 @@ export class BulkCluster {
       } catch (error) {
         if (!(error instanceof Retry)) throw error;
         signal?.throwIfAborted();
+        // Callers wrap whatever a request has thrown, but only a fault of the environment can pass with time.
+        if (typeof error.why !== 'string' && !(error.why instanceof TesseraError)) throw error.why;
         if (isRefusal(error.why)) throw new BackupError('Backup:Refused', `${what}: ${error.message}`, error);
         if (error.why instanceof GrpcError && error.why.status === Status.UNIMPLEMENTED) {
           const text = `${what}: a store runs a release that does not support this request, so upgrade it first (${error.message})`;
@@ -175,7 +185,7 @@ export class BulkCluster {
 
   close(): void {
     this.#closePd();
-    for (const store of this.#stores.values()) void store.then((client) => client.close()).catch(() => {});
+    for (const store of this.#stores.values()) void store.then((client) => client.close()).catch(ignoreFault);
     this.#stores.clear();
   }
 }

@@ -1,6 +1,6 @@
 /** The completed parts of a backup. They are saved periodically next to its files, so that the backup can resume. */
 
-import type { KeyRange } from '@tessera/base';
+import { ignoreFault, type KeyRange } from '@tessera/base';
 import type { Clock, Random } from '@tessera/env';
 import type { ExternalStorage } from '@tessera/external-storage';
 import type { BackupMeta, BackupMetaInit, CipherInfoInit, File } from '@tessera/proto/backup';
@@ -56,7 +56,7 @@ export class Checkpoints {
     const next = () =>
       this.#clock.setTimer(SAVE_MS, () => {
         // If the storage is failing, the stores' writes fail too, and those errors are reported.
-        running = this.save().catch(() => {});
+        running = this.save().catch(ignoreFault);
         void running.then(() => {
           if (!isOver) timer = next();
         });
@@ -67,7 +67,7 @@ export class Checkpoints {
         isOver = true;
         timer.cancel();
         await running;
-        await this.save().catch(() => {});
+        await this.save().catch(ignoreFault);
       },
     };
   }

@@ -8,6 +8,7 @@
  * Large manifests of BR refer to further files (version 2). While a backup runs, `checkpoint/N` has the same format and
  * lists the completed parts.
  */
+
 import { createCipheriv, createDecipheriv, createHash } from 'node:crypto';
 import type { KeyRange } from '@tessera/base';
 import { concatBytes, equalBytes, utf8 } from '@tessera/base';
@@ -15,6 +16,7 @@ import type { ClusterMetadata } from '@tessera/client/inventory';
 import type { Random } from '@tessera/env';
 import { type ExternalStorage, StorageError, type StoredFile } from '@tessera/external-storage';
 import type { KeyspaceInfo } from '@tessera/pd-client';
+import { DecodeError } from '@tessera/proto';
 import { BackupMeta, type BackupMetaInit, type CipherInfoInit, type File, MetaFile } from '@tessera/proto/backup';
 import { EncryptionMethod } from '@tessera/proto/encryptionpb';
 import { ManifestChecksum, ManifestExtras } from '@tessera/proto/tesserapb';
@@ -130,7 +132,8 @@ function decode(bytes: Uint8Array): Manifest | undefined {
     const { finishedTs, deletedRanges, contentsJson } = ManifestExtras.decode(bytes);
     const contents = contentsJson === '' ? undefined : (JSON.parse(contentsJson) as Contents);
     return Object.assign(meta, { finishedTs, deletedRanges, contents });
-  } catch {
+  } catch (error) {
+    if (!(error instanceof DecodeError || error instanceof SyntaxError)) throw error;
     return undefined;
   }
 }

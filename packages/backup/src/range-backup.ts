@@ -3,7 +3,7 @@
  * accepted only if it starts where the previous one ended, so a region that splits, moves or has a lock is requested
  * again from the end of its last file.
  */
-import { describeError, earlierEnd, equalBytes, type KeyRange, overlapOf } from '@tessera/base';
+import { describeError, earlierEnd, equalBytes, ignoreFault, type KeyRange, overlapOf } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { keyspaceIdAt } from '@tessera/codec';
 import { storageOf } from '@tessera/external-storage';
@@ -150,7 +150,7 @@ export class RangeBackup {
       stream.halfClose();
     }).catch((error) => {
       this.#cluster.suspect(storeId);
-      if (responses.length === 0) throw error;
+      if (responses.length === 0 || !(error instanceof Retry)) throw error;
     });
     return responses;
   }
@@ -192,6 +192,7 @@ export class RangeBackup {
     const client = this.#cluster.client.inKeyspace(keyspaceId < 0 ? undefined : keyspaceId);
     const snapshot = await client.snapshot(this.#request.ts);
     await snapshot.get(client.context.withoutPrefix(key)).catch((error) => {
+      ignoreFault(error);
       throw new Retry(`a lock blocks the backup: ${describeError(error)}`);
     });
   }

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '@tessera/base';
+import { NetworkError } from '@tessera/env';
 import { Debug } from '@tessera/proto/debugpb';
 import type { BulkCluster } from './bulk-cluster.ts';
 import { readRawApi } from './raw-api.ts';
@@ -10,7 +11,7 @@ async function detect(config: object | undefined, recordedVersion: number): Prom
   const requests: string[] = [];
   const request = async (url: string): Promise<object> => {
     requests.push(url);
-    if (config === undefined) throw new Error('connection refused');
+    if (config === undefined) throw new NetworkError('connect', '127.0.0.1:20180', 'ECONNREFUSED');
     return { status: 200, body: utf8(JSON.stringify(config)) };
   };
   const unary = async ({ path }: { readonly path: string }): Promise<object> => {

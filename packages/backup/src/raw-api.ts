@@ -6,6 +6,7 @@
  * panics on that request.
  */
 
+import { TesseraError } from '@tessera/base';
 import { type Client, DeadlineExceededError, RegionUnavailableError } from '@tessera/client';
 import { detectApiVersion } from '@tessera/client/inventory';
 import type { RawApi } from '@tessera/codec';
@@ -48,13 +49,14 @@ async function fromConfig({ context }: Client, store: Store): Promise<RawApi | u
   const options = { tls: context.credentials.tls, timeoutMs: TIMEOUT_MS };
   try {
     const { text } = await requestHttp(context.env.network, store.statusAddress, '/config?full=true', options);
-    const { server, storage }: StoreConfig = JSON.parse(text);
+    const { server, storage }: StoreConfig = JSON.parse(text) ?? {};
     // The default status address is a loopback address, at which another store may be listening on this machine.
     if ((server?.['advertise-addr'] || server?.addr || store.address) !== store.address) return undefined;
     if (storage?.['enable-ttl'] === undefined) return undefined;
     if (storage['api-version'] === 2) return 'V2';
     return storage['enable-ttl'] ? 'V1ttl' : 'V1';
-  } catch {
+  } catch (error) {
+    if (!(error instanceof TesseraError || error instanceof SyntaxError)) throw error;
     return undefined;
   }
 }
@@ -66,7 +68,7 @@ async function fromStoreInfo(cluster: BulkCluster, storeId: number): Promise<Raw
     const info: GetStoreInfoResponse = await store.unary(Debug.GetStoreInfo, {}, { timeoutMs: TIMEOUT_MS });
     const api = RAW_APIS[info.apiVersion];
     if (api === undefined || info.storeId !== storeId)
-      throw new Error(`store ${storeId} did not report its API version`);
+      throw new BackupError('Backup:Failed', `store ${storeId} did not report its API version`);
     return api;
   } catch (error) {
     cluster.suspect(storeId);

@@ -3,7 +3,7 @@
  * downloads its files and the leader ingests them (`ImportSST`). A checkpoint next to the backup lists the files that
  * are complete, so that a resumed restore skips them. Ingesting a file twice changes nothing.
  */
-import { EMPTY_BYTES, equalBytes, fromUtf8, type KeyRange, overlapOf, toHex, utf8 } from '@tessera/base';
+import { EMPTY_BYTES, equalBytes, fromUtf8, ignoreFault, type KeyRange, overlapOf, toHex, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { keyAtBoundary } from '@tessera/codec';
 import { ifDenied } from '@tessera/external-storage';
@@ -118,7 +118,7 @@ export class BackupRestore {
     await storage
       .remove(this.#checkpointName)
       .catch(() => storage.write(this.#checkpointName, FINISHED))
-      .catch(() => {});
+      .catch(ignoreFault);
     return { resumed, checked };
   }
 
@@ -150,9 +150,9 @@ export class BackupRestore {
 
   /** This is best effort: an unreachable or restarted store has no limit. */
   async #limitSpeed(speedLimit: number): Promise<void> {
-    const stores = await this.#cluster.client.pd.getAllStores({ excludeTombstoneStores: true }).catch(() => []);
+    const stores = await this.#cluster.client.pd.getAllStores({ excludeTombstoneStores: true }).catch(ignoreFault);
     await Promise.allSettled(
-      stores.map(async ({ id }) => {
+      (stores ?? []).map(async ({ id }) => {
         const store = await this.#cluster.store(id);
         await store.unary(ImportSST.SetDownloadSpeedLimit, { speedLimit }, { timeoutMs: LIMIT_TIMEOUT_MS });
       }),
@@ -262,7 +262,7 @@ export class BackupRestore {
 
   /** Read-only storage gets no checkpoint. A resumed restore then loads all files of this backup again. */
   async #writeCheckpoint(): Promise<void> {
-    await this.#backup.storage.write(this.#checkpointName, utf8([...this.#done].join('\n'))).catch(() => {});
+    await this.#backup.storage.write(this.#checkpointName, utf8([...this.#done].join('\n'))).catch(ignoreFault);
   }
 }
 

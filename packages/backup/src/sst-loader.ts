@@ -2,7 +2,7 @@
  * Delivers SST files to every replica of a region and has its leader ingest them. A restore and a bulk load share this
  * procedure, and differ only in where the files come from.
  */
-import { endsWithin, type KeyRange } from '@tessera/base';
+import { endsWithin, ignoreFault, type KeyRange } from '@tessera/base';
 import type { GrpcClient } from '@tessera/grpc';
 import { FENCED_TEXT } from '@tessera/pd-client/copy-status';
 import { ImportSST, type IngestResponse, SSTMeta, type SSTMetaInit, SwitchMode } from '@tessera/proto/import_sstpb';
@@ -167,13 +167,13 @@ export class SstLoader {
       for (const { id } of await client.pd.getAllStores({ excludeTombstoneStores: true })) {
         await this.#call(id, (store) =>
           store.unary(ImportSST.SwitchMode, { mode }, { timeoutMs: MODE_TIMEOUT_MS }),
-        ).catch(() => {});
+        ).catch(ignoreFault);
       }
     };
     await switchTo(SwitchMode.Import);
     const again = () =>
       clock.setTimer(MODE_MS, () => {
-        void switchTo(SwitchMode.Import).catch(() => {});
+        void switchTo(SwitchMode.Import).catch(ignoreFault);
         timer = again();
       });
     let timer = again();
@@ -181,7 +181,7 @@ export class SstLoader {
       return await work();
     } finally {
       timer.cancel();
-      await switchTo(SwitchMode.Normal).catch(() => {});
+      await switchTo(SwitchMode.Normal).catch(ignoreFault);
     }
   }
 }

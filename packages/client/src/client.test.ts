@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { createMemoryEnv } from '@tessera/env/memory';
 import { connect } from './client.ts';
 import { AbortedError, InvalidArgumentError, RegionUnavailableError } from './common/errors.ts';
+import { Router } from './routing/router.ts';
 import { TestCluster } from './testing/test-cluster.ts';
 
 test('client: connects, reports the cluster ID and can be disposed', async () => {
@@ -49,6 +50,15 @@ test('client: invalid timestamps are rejected with a clear error', async () => {
   for (const from of [5 as never, new Date(Number.NaN), 'x']) {
     assert.throws(() => client.watch({ from }), InvalidArgumentError);
   }
+  await cluster.stop();
+});
+
+test('watch: an unexpected error fails the watch, instead of being retried forever', async (t) => {
+  const cluster = await TestCluster.start();
+  const client = await cluster.client();
+  const bug = new TypeError('undefined is not a function');
+  t.mock.method(Router.prototype, 'locate', () => Promise.reject(bug));
+  await assert.rejects(cluster.until(client.watch().next()), { code: 'Client:Protocol', cause: bug });
   await cluster.stop();
 });
 

@@ -165,7 +165,10 @@ function followFiles({ caPath, certPath, keyPath }: Profile): TlsOptions {
     material() {
       try {
         current = load();
-      } catch {}
+      } catch (error) {
+        // The files are being replaced. The last valid ones stay in use.
+        if (!(error instanceof InvalidArgumentError)) throw error;
+      }
       return current;
     },
   };
@@ -175,6 +178,7 @@ function isPair(cert: Uint8Array, key: Uint8Array): boolean {
   try {
     return new X509Certificate(cert).checkPrivateKey(createPrivateKey(Buffer.from(key)));
   } catch {
+    // OpenSSL cannot parse the certificate or the key.
     return false;
   }
 }

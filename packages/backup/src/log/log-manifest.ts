@@ -2,12 +2,14 @@
  * Reads the metadata of a log backup. Each flush of a store writes one metadata file, which names the previous one, so
  * a lost file is detected like a corrupt one. TiKV's logs have no such links, and a lost metadata file goes unnoticed.
  */
+
 import { createHash } from 'node:crypto';
 import type { KeyRange } from '@tessera/base';
 import { equalBytes, fromUtf8 } from '@tessera/base';
 import { encodeBytes } from '@tessera/codec';
 import type { ExternalStorage, LogPart, StoredFile } from '@tessera/external-storage';
 import type { KeyspaceInfo, RangeDeletion } from '@tessera/pd-client';
+import { DecodeError } from '@tessera/proto';
 import { type DataFileInfo, FileType, Metadata } from '@tessera/proto/backup';
 import { LogChain, LogRangeDeletions, LogTables } from '@tessera/proto/tesserapb';
 import { BackupError } from '../backup-error.ts';
@@ -137,7 +139,8 @@ export async function isLog(storage: ExternalStorage): Promise<boolean> {
 function attempt<T>(work: () => T): T | undefined {
   try {
     return work();
-  } catch {
+  } catch (error) {
+    if (!(error instanceof DecodeError || error instanceof SyntaxError)) throw error;
     return undefined;
   }
 }

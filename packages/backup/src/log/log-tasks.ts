@@ -2,7 +2,7 @@
  * Starts, stops and reports log backups. A task is a few keys in PD, in the layout of BR (`br/pkg/streamhelper`). The
  * stores watch these keys and do the work (`packages/store/src/services/log-backup`).
  */
-import { ALL_KEYS, EMPTY_BYTES, fromLatin1, latin1, prefixEnd, utf8 } from '@tessera/base';
+import { ALL_KEYS, EMPTY_BYTES, fromLatin1, ignoreFault, latin1, prefixEnd, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { type DataSet, readInventory } from '@tessera/client/inventory';
 import { encodeBytes, highestSafePoint, physicalMsOf } from '@tessera/codec';
@@ -182,7 +182,7 @@ export async function stopLog(client: Client, name?: string): Promise<LogTaskSta
   for (const kind of ['ranges', 'checkpoint', 'storage-checkpoint', 'last-error'])
     await keys.remove(`${kind}/${task.name}/`);
   await keys.remove(`pause/${task.name}`);
-  await client.pd.updateServiceGcSafePoint(utf8(safePointId(task.name)), 0n, 0n).catch(() => {});
+  await client.pd.updateServiceGcSafePoint(utf8(safePointId(task.name)), 0n, 0n).catch(ignoreFault);
   await holdAllKeyspaces(client.pd, safePointId(task.name), 0n, 0n);
   return last;
 }

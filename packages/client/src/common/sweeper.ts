@@ -1,5 +1,5 @@
 /** Runs the periodic cleanup of a client until it closes: expired entries, expired rows and garbage collection. */
-import { describeError } from '@tessera/base';
+import { describeError, reportUnexpected, TesseraError } from '@tessera/base';
 import { type Env, endsWithin, sleep } from '@tessera/env';
 
 const INTERVAL_MS = 5000;
@@ -59,6 +59,7 @@ export class Sweeper {
         if ((await running) === false && this.#sweeps.get(name) === sweep) break;
       } catch (error) {
         if (this.#closed.aborted) break;
+        reportUnexpected(log, error, TesseraError);
         log.debug?.('a sweep failed', { name, error: describeError(error) });
         this.#onError?.(error);
       }

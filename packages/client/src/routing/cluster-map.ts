@@ -2,13 +2,15 @@
  * The client's cached view of the cluster: regions, their leaders and the addresses of stores. Responses from PD and
  * from stores fill it, routing reads it, and region errors correct it.
  */
-import { unreachable } from '@tessera/base';
+
+import { reportUnexpected, TesseraError, unreachable } from '@tessera/base';
+import type { Env } from '@tessera/env';
 import type { Endpoint, PdClient } from '@tessera/pd-client';
 import type * as metapb from '@tessera/proto/metapb';
 import type { ReplicaChoice } from './call.ts';
 import type { RegionAction } from './reaction.ts';
 import { type CachedRegion, type ContextBase, RegionCache } from './region-cache.ts';
-import { type LoadLimits, type Place, RegionLoader } from './region-loader.ts';
+import { type LoadLimits, type LookupFailed, type Place, RegionLoader } from './region-loader.ts';
 import { StoreCache } from './store-cache.ts';
 import type { StoreTransport } from './store-transport.ts';
 
@@ -23,17 +25,20 @@ export class ClusterMap {
   readonly #avoided = new Map<number, number>();
   #roundRobin = 0;
   readonly stores: StoreCache;
+  /** The rejection handler of background lookups, which a later call repeats. It logs bugs, and never throws. */
+  readonly lookupFailed: LookupFailed;
 
   constructor(
     pd: PdClient,
     context: ContextBase,
-    nowMs: () => number,
+    { clock, log }: Pick<Env, 'clock' | 'log'>,
     openStore: (endpoint: Endpoint) => StoreTransport,
   ) {
     this.#regions = new RegionCache(context);
-    this.#nowMs = nowMs;
-    this.#loader = new RegionLoader(pd, this.#regions, nowMs);
-    this.stores = new StoreCache(pd, openStore);
+    this.#nowMs = () => clock.monotonicMs();
+    this.lookupFailed = (error) => reportUnexpected(log, error, TesseraError);
+    this.#loader = new RegionLoader(pd, this.#regions, this.#nowMs, this.lookupFailed);
+    this.stores = new StoreCache(pd, openStore, this.lookupFailed);
   }
 
   /** Returns the cached region for a location, if there is one. */

@@ -39,6 +39,7 @@ export async function locate(
     if (env.clock.monotonicMs() + pauseMs >= limits.deadlineMs) {
       throw must(budget.failure(what), 'a failure was just noted');
     }
+    // The sleep rejects only after an abort, which the next iteration reports.
     await sleep(env.clock, pauseMs, limits.signal).catch(() => {});
   }
 }

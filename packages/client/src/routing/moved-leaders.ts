@@ -10,8 +10,8 @@ import type { PdClient } from '@tessera/pd-client';
 import type * as metapb from '@tessera/proto/metapb';
 import { Tikv } from '@tessera/proto/tikvpb';
 import type { AnyCall } from './call.ts';
+import type { ClusterMap } from './cluster-map.ts';
 import type { CachedRegion } from './region-cache.ts';
-import type { StoreCache } from './store-cache.ts';
 
 /** The maximum number of concurrent lookups per source. Further regions are checked when these have moved. */
 const LOOKUPS_MAX = 128;
@@ -30,14 +30,14 @@ interface Source {
 }
 
 export class MovedLeaders {
-  readonly #stores: StoreCache;
+  readonly #map: ClusterMap;
   readonly #moved: (call: AnyCall, leader: metapb.Peer) => void;
   readonly #sources: readonly Source[];
   #checks = 0;
 
   /** `moved` is called for an attempt that is still pending at a store that no longer leads its region. */
-  constructor(pd: PdClient, stores: StoreCache, moved: (call: AnyCall, leader: metapb.Peer) => void) {
-    this.#stores = stores;
+  constructor(pd: PdClient, map: ClusterMap, moved: (call: AnyCall, leader: metapb.Peer) => void) {
+    this.#map = map;
     this.#moved = moved;
     this.#sources = [
       // After a split or a merge, the key may no longer belong to the region with the cached id.
@@ -70,7 +70,7 @@ export class MovedLeaders {
     pending.add(region.id);
     // After a failure, the next check tries again.
     const sample = calls[this.#checks % calls.length] as AnyCall;
-    const { leader, region: bounds } = (await leaderOf(region, sample).catch(() => undefined)) ?? {};
+    const { leader, region: bounds } = (await leaderOf(region, sample).catch(this.#map.lookupFailed)) ?? {};
     pending.delete(region.id);
     if (leader === undefined || leader.id === 0) return;
     for (const { call, connection, requestId } of attempts) {
@@ -85,7 +85,7 @@ export class MovedLeaders {
     const others = region.peers.filter(({ storeId }) => storeId !== silent.storeId);
     const peer = others[this.#checks % others.length];
     if (peer === undefined) return undefined;
-    const connection = this.#stores.connection(peer.storeId) ?? (await this.#stores.resolve(peer.storeId));
+    const connection = this.#map.stores.connection(peer.storeId) ?? (await this.#map.stores.resolve(peer.storeId));
     const response = await connection?.call?.(
       Tikv.KvBatchGet,
       { context: { ...region.context, peer } },

@@ -29,6 +29,8 @@ export interface LoadLimits {
   readonly signal?: AbortSignal | undefined;
 }
 
+export type LookupFailed = (error: unknown) => undefined;
+
 interface Waiter {
   readonly place: Place;
   readonly limits: LoadLimits;
@@ -40,12 +42,14 @@ export class RegionLoader {
   readonly #pd: PdClient;
   readonly #cache: RegionCache;
   readonly #nowMs: () => number;
+  readonly #failed: LookupFailed;
   #waiters: Waiter[] = [];
   #loading = 0;
   /** The ids of the regions that are being reloaded. */
   readonly #reloading = new Set<number>();
 
-  constructor(pd: PdClient, cache: RegionCache, nowMs: () => number) {
+  constructor(pd: PdClient, cache: RegionCache, nowMs: () => number, failed: LookupFailed) {
+    this.#failed = failed;
     this.#pd = pd;
     this.#cache = cache;
     this.#nowMs = nowMs;
@@ -82,7 +86,7 @@ export class RegionLoader {
         replaced(this.#cache.insert(found.region, found.leader));
       })
       // After a failure, the region's next error starts another attempt.
-      .catch(() => {})
+      .catch(this.#failed)
       .finally(() => this.#reloading.delete(id));
   }
 

@@ -10,7 +10,7 @@
  *
  * HOT: dispatch, answered and settle run once per call and allocate nothing.
  */
-import { describeError } from '@tessera/base';
+import { AssertionError, describeError, reportUnexpected } from '@tessera/base';
 import { DeadlineWheel, type Env } from '@tessera/env';
 import { type DirectStore, type GrpcError, Status } from '@tessera/grpc';
 import type { Endpoint, PdClient } from '@tessera/pd-client';
@@ -74,7 +74,7 @@ export interface CallOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-export type RouterEnv = Pick<Env, 'clock' | 'random'> & Partial<Pick<Env, 'network'>>;
+export type RouterEnv = Pick<Env, 'clock' | 'random' | 'log'> & Partial<Pick<Env, 'network'>>;
 
 export class Router implements CallOwner, CallSink {
   readonly #env: RouterEnv;
@@ -99,11 +99,9 @@ export class Router implements CallOwner, CallSink {
     this.isDirect = options.directStore !== undefined;
     this.onePcBytesMax = Math.min(DIRECT_ONE_PC_BYTES, (options.directStore?.entryBytesMax ?? 0) / 4);
     const openStore = (endpoint: Endpoint): StoreTransport => options.openStore(endpoint, this);
-    this.map = new ClusterMap(options.pd, options.context, () => env.clock.monotonicMs(), openStore);
+    this.map = new ClusterMap(options.pd, options.context, env, openStore);
     this.#wheel = new DeadlineWheel(env.clock);
-    this.#movedLeaders = new MovedLeaders(options.pd, this.map.stores, (call, leader) =>
-      this.#followLeader(call, leader),
-    );
+    this.#movedLeaders = new MovedLeaders(options.pd, this.map, (call, leader) => this.#followLeader(call, leader));
   }
 
   get inFlight(): number {
@@ -274,6 +272,11 @@ export class Router implements CallOwner, CallSink {
   }
 
   #settle(call: AnyCall): void {
+    if (call.settled) {
+      // An exception from a socket or timer callback would terminate the application, so this one is only logged.
+      reportUnexpected(this.#env.log, new AssertionError('a call is settled once'));
+      return;
+    }
     call.settled = true;
     this.#wheel.remove(call);
     call.signal?.removeEventListener('abort', call);

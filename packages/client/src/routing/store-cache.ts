@@ -4,8 +4,10 @@
  * when PD is down. If the address has changed, the old connection is retired: it accepts no new calls and closes after
  * its last response.
  */
+
 import { type Endpoint, type PdClient, PdError, parseEndpoint } from '@tessera/pd-client';
 import * as metapb from '@tessera/proto/metapb';
+import type { LookupFailed } from './region-loader.ts';
 import type { StoreTransport } from './store-transport.ts';
 
 interface Entry {
@@ -16,11 +18,13 @@ interface Entry {
 export class StoreCache {
   readonly #pd: PdClient;
   readonly #open: (endpoint: Endpoint) => StoreTransport;
+  readonly #failed: LookupFailed;
   readonly #entries = new Map<number, Entry>();
   readonly #resolving = new Map<number, Promise<StoreTransport | undefined>>();
   #closed = false;
 
-  constructor(pd: PdClient, open: (endpoint: Endpoint) => StoreTransport) {
+  constructor(pd: PdClient, open: (endpoint: Endpoint) => StoreTransport, failed: LookupFailed) {
+    this.#failed = failed;
     this.#pd = pd;
     this.#open = open;
   }
@@ -43,12 +47,12 @@ export class StoreCache {
   /** Refreshes the store's address in the background, because it may have changed. */
   suspect(storeId: number): void {
     // A failure leaves the cache unchanged. The next call that needs the store triggers another refresh.
-    if (this.#entries.has(storeId)) this.resolve(storeId).catch(() => {});
+    if (this.#entries.has(storeId)) this.resolve(storeId).catch(this.#failed);
   }
 
   /** Looks up the store's address in the background, unless it is known. */
   prefetch(storeId: number): void {
-    if (!this.#entries.has(storeId)) this.resolve(storeId).catch(() => {});
+    if (!this.#entries.has(storeId)) this.resolve(storeId).catch(this.#failed);
   }
 
   close(): void {

@@ -1,6 +1,6 @@
 /** Column types, and the conversion of their values between JavaScript and storage. */
 import { types } from 'node:util';
-import { copyBytes, fromUtf8, utf8 } from '@tessera/base';
+import { AssertionError, copyBytes, fromUtf8, utf8 } from '@tessera/base';
 import {
   ColumnType,
   DECIMALS,
@@ -131,7 +131,9 @@ function durationOfMs(value: unknown): Duration | undefined {
   if (!Number.isSafeInteger(value)) return undefined;
   try {
     return Duration.fromNanos(BigInt(value as number) * BigInt(NANOS_PER_MS), MILLIS);
-  } catch {
+  } catch (error) {
+    // The duration is out of range.
+    if (error instanceof AssertionError) throw error;
     return undefined;
   }
 }

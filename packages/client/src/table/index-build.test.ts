@@ -107,6 +107,20 @@ test('index build: duplicate rows are reported, and the next attempt succeeds', 
   await cluster.stop();
 });
 
+test('index build: the failure of a build that is not awaited causes a warning', async (t) => {
+  const cluster = await TestCluster.start();
+  const client = await cluster.client();
+  await cluster.until(open(client));
+  await cluster.until(openIndexed(client));
+  const warned = new Promise<string>((resolve) => t.mock.method(process, 'emitWarning', resolve));
+  cluster.inject = () => 'silent';
+  assert.match(
+    await cluster.until(warned),
+    /^the build of index byCity, byMail of table people failed: .*open the table again/,
+  );
+  await cluster.stop();
+});
+
 test('table: an incompatible definition is rejected with a list of the differences', async () => {
   const cluster = await TestCluster.start();
   const client = await cluster.client();

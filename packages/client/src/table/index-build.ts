@@ -9,8 +9,10 @@
  * the index's epoch. The next client that opens the table resumes an interrupted build. The backfill continues at
  * its checkpoint, which is valid as long as the index keeps its epoch.
  */
-import { fromLatin1, fromUtf8, latin1 } from '@tessera/base';
+
+import { describeError, fromLatin1, fromUtf8, latin1 } from '@tessera/base';
 import { warnProgram } from '@tessera/env/node';
+import { ClosedError } from '../common/errors.ts';
 import { changeIndexStates, readExisting } from './catalog.ts';
 import { auditRows, batchesOf, correct, type Finding } from './index-audit.ts';
 import type { Index } from './index-entry.ts';
@@ -61,11 +63,17 @@ export function buildIndexes(
   const done = run(context, table, new Set(pending.map(({ id }) => id)), (rows) => {
     build.rows += rows;
   });
-  // An application that does not await the build must not crash, but must learn that its constraint is not enforced.
+  // An application that does not await the build must not crash, but must learn that the index is missing.
   done.catch((error: unknown) => {
-    if (isObserved || !(error instanceof DuplicateRowError)) return;
-    const advice = 'remove the duplicates and open the table again, or drop the index with dropIndex()';
-    warnProgram(`a unique index could not be built and is not enforced: ${error.message}; ${advice}`);
+    // After a close, the next client that opens the table resumes the build.
+    if (isObserved || error instanceof ClosedError) return;
+    if (error instanceof DuplicateRowError) {
+      const advice = 'remove the duplicates and open the table again, or drop the index with dropIndex()';
+      warnProgram(`a unique index could not be built and is not enforced: ${error.message}; ${advice}`);
+    } else {
+      const what = `the build of index ${build.indexes.join(', ')} of table ${table.name} failed`;
+      warnProgram(`${what}: ${describeError(error)}; open the table again to resume it`);
+    }
   });
   return build;
 }

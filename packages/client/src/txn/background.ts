@@ -3,7 +3,7 @@
  * encountered, and rollbacks. Correctness does not depend on it, because other clients finish whatever fails here.
  * Beyond {@link MAX_TASKS} concurrent tasks, an operation waits for its own task.
  */
-import { describeError, type Logger } from '@tessera/base';
+import { describeError, type Logger, reportUnexpected, TesseraError } from '@tessera/base';
 import { ClosedError } from '../common/errors.ts';
 
 const MAX_TASKS = 1024;
@@ -32,6 +32,7 @@ export class Background {
     const running = task().then(
       () => {},
       (error: unknown) => {
+        reportUnexpected(this.#log, error, TesseraError);
         if (!this.closed) this.#log.debug?.('background work failed', { what, error: describeError(error) });
       },
     );

@@ -9,7 +9,7 @@
  * everything back. If the outcome cannot be determined, the error is UndeterminedError and nothing is rolled back.
  * Other clients then resolve the locks.
  */
-import { equalBytes } from '@tessera/base';
+import { assert, equalBytes, reportUnexpected, TesseraError } from '@tessera/base';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { type ClientError, UndeterminedError } from '../common/errors.ts';
 import { type CallTarget, type ContextExtra, MOVED, type Moved } from '../routing/call.ts';
@@ -69,6 +69,7 @@ export class Committer {
   #minCommitTs: bigint;
   #maxCommitTs = 0n;
   /** Whether a request may have been sent that commits the transaction without further requests. */
+  #isCommitted = false;
   #mayBeCommitted: boolean;
 
   constructor(context: TxnContext, plan: CommitPlan, operation: Operation) {
@@ -102,6 +103,7 @@ export class Committer {
     try {
       return await this.#commit();
     } catch (error) {
+      assert(!this.#isCommitted, 'a committed transaction is neither rolled back nor reported as failed');
       const isLost = error instanceof UndeterminedError;
       const { maybeApplied } = this.#operation.limits.budget;
       const inDoubt = this.#mayBeCommitted && (isLost || maybeApplied);
@@ -270,6 +272,7 @@ export class Committer {
       const all = [...pieces];
       const output = await runFirst(operation, pieces, isPrimary, limits);
       if (typeof output === 'bigint') {
+        this.#isCommitted = true;
         await this.#inBackground(operation, pieces);
         return output;
       }
@@ -283,6 +286,7 @@ export class Committer {
 
   /** Commits the remaining locks in the background. The transaction is already committed. */
   async #finish(commitTs: bigint): Promise<void> {
+    this.#isCommitted = true;
     const operation = this.#commitOperation(() => commitTs);
     await this.#inBackground(operation, undefined);
   }
@@ -323,7 +327,8 @@ export class Committer {
       const { commitTs } = await this.#context.resolver.conclude(startTs, primary, this.#operation);
       if (commitTs > 0n) await this.#finish(commitTs);
       return commitTs;
-    } catch {
+    } catch (failure) {
+      reportUnexpected(this.#context.env.log, failure, TesseraError);
       if (error instanceof UndeterminedError) throw error;
       throw new UndeterminedError(`commit: outcome unknown (${error.message})`, { cause: error });
     }

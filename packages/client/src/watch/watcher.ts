@@ -11,17 +11,26 @@
  * after which the spans subscribe again. The watch fails if the changes that wait for the slowest region exceed their
  * limit.
  */
-import { describeError, fromLatin1 } from '@tessera/base';
+
+import { assert, describeError, fromLatin1 } from '@tessera/base';
 import type { Env, Timer } from '@tessera/env';
 import { type GrpcError, Status } from '@tessera/grpc';
 import * as cdcpb from '@tessera/proto/cdcpb';
 import * as errorpb from '@tessera/proto/errorpb';
 import { ExtraOp } from '@tessera/proto/kvrpcpb';
 import type * as metapb from '@tessera/proto/metapb';
-import { AbortedError, ClosedError, RefusedError, WatchTooFarBehindError } from '../common/errors.ts';
+import {
+  ClientError,
+  ClosedError,
+  DeadlineExceededError,
+  OverloadedError,
+  RefusedError,
+  WatchTooFarBehindError,
+} from '../common/errors.ts';
 import type { KeySpace } from '../common/key-space.ts';
 import { ValueSlab } from '../common/value-slab.ts';
 import { Budget } from '../routing/budget.ts';
+import { fatalPdError } from '../routing/locate.ts';
 import { type BackoffClass, reactTo } from '../routing/reaction.ts';
 import type { CachedRegion } from '../routing/region-cache.ts';
 import type { Router } from '../routing/router.ts';
@@ -180,9 +189,10 @@ export class Watcher implements FeedCallOwner, SpanHost {
       }
     } catch (error) {
       if (span === undefined || this.#ended) return;
-      const isFinal = error instanceof ClosedError || error instanceof AbortedError || error instanceof RefusedError;
-      if (isFinal || (error as Error).name === 'SnapshotTooOldError') this.fail(error);
-      else this.#later(span, 'pdRpc', describeError(error));
+      const isTransient = error instanceof DeadlineExceededError || error instanceof OverloadedError;
+      const fatal = error instanceof ClientError ? error : fatalPdError(error, 'watch');
+      if (isTransient || fatal === undefined) this.#later(span, 'pdRpc', describeError(error));
+      else this.fail(fatal);
     }
   }
 
@@ -192,6 +202,9 @@ export class Watcher implements FeedCallOwner, SpanHost {
    */
   #fit(span: Span, region: CachedRegion): Span | undefined {
     const at = this.#spans.indexOf(span);
+    const { start, end } = this.#options;
+    assert(span.start === (this.#spans[at - 1]?.end ?? start), 'a span starts where the previous one ends');
+    assert(span.end === (this.#spans[at + 1]?.start ?? end), 'a span ends where the next one starts');
     if (region.end !== '' && (span.end === '' || span.end > region.end)) {
       const rest = span.cut(region.end);
       this.#spans.splice(at + 1, 0, rest);
@@ -205,6 +218,7 @@ export class Watcher implements FeedCallOwner, SpanHost {
       follower.timer.cancel();
       this.#followers.delete(next);
       this.#spans.splice(at + 1, 1);
+      assert(span.end === next.start, 'only adjacent spans are joined');
       span.absorb(next);
     }
     return undefined;

@@ -4,8 +4,8 @@
  * `checkTable`, and the file is then not read again. The manifest assigns one global sequence number to all entries of
  * an ingested file.
  */
-import { assert } from '@tessera/base';
-import type { Disk, Tasks } from '@tessera/env';
+import { assert, ignoreFault } from '@tessera/base';
+import { type Disk, DiskError, type Tasks } from '@tessera/env';
 import { type ColumnFamily, EngineError, type ExternalSst } from '../kv-engine.ts';
 import type { SstSummary } from '../table-summary.ts';
 import { syncDirectory, syncFile, tableName } from './common/files.ts';
@@ -87,7 +87,7 @@ export class Ingestion {
 
   /** Removes the prepared files and rethrows the error. */
   async abandon(error: unknown): Promise<never> {
-    for (const { path } of this.#prepared) await this.#context.options.disk.remove(path).catch(() => {});
+    for (const { path } of this.#prepared) await this.#context.options.disk.remove(path).catch(ignoreFault);
     throw error;
   }
 
@@ -241,8 +241,9 @@ async function bringIn({ disk }: ResolvedOptions, path: string, target: string):
     try {
       await disk.link(path, target);
       return;
-    } catch {
+    } catch (error) {
       // The file is on another file system, or on one without hard links.
+      if (!(error instanceof DiskError)) throw error;
     }
     const copy = await disk.open(target, 'create');
     try {

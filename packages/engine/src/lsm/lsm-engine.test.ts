@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { fromLatin1, latin1, Prng } from '@tessera/base';
+import { AssertionError, fromLatin1, latin1, Prng } from '@tessera/base';
 import { DiskError, type DiskFile, type Helpers, InlineHelpers, type OpenMode } from '@tessera/env';
 import { ManualClock, MemoryDisk, microtasks } from '@tessera/env/memory';
 import { policy } from '../../../../tests/support/gone-policy.ts';
@@ -335,6 +335,37 @@ it('failed sync: stops the engine permanently', async () => {
   assert.throws(() => put(engine, 'b', '2'), { code: 'KV:Engine:Io', message: /stopped after a failed sync/ });
   await engine.close();
 });
+
+for (const work of ['flush', 'compaction'] as const) {
+  it(`failed assertion: in a ${work}, it stops the engine and loses nothing that was flushed`, async () => {
+    let failing = false;
+    const disk = new MemoryDisk({
+      before: (operation, path) => {
+        if (failing && operation === 'write' && path.endsWith('.sst')) throw new AssertionError('keys are in order');
+      },
+    });
+    const stops: string[] = [];
+    const engine = await openOn(disk, { stopped: ({ code }) => stops.push(code) });
+    for (const value of ['1', '2']) {
+      put(engine, 'a', value);
+      await engine.flush();
+    }
+    const flushed = await all(engine);
+    if (work === 'flush') put(engine, 'a', '3');
+    failing = true;
+    await assert.rejects(work === 'flush' ? engine.flush() : engine.compactRange(CF.default), {
+      code: 'KV:Engine:Internal',
+      message: /keys are in order/,
+    });
+    failing = false;
+    assert.deepEqual(stops, ['KV:Engine:Internal']);
+    assert.throws(() => put(engine, 'b', '2'), { message: /stopped after a failed assertion/ });
+    await engine.close();
+    const reopened = await openOn(disk);
+    assert.deepEqual(await all(reopened), flushed);
+    await reopened.close();
+  });
+}
 
 it('full disk: the flush fails, nothing is lost, and it succeeds when there is space again', async () => {
   let full = true;

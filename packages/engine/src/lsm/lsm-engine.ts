@@ -10,7 +10,7 @@
  * A failed sync stops the engine, and a corrupt file makes a key range unreadable (`repair/damage.ts`). After any other
  * disk failure the state is unchanged: writes stay in memory, and the next trigger retries.
  */
-import { assert, latin1 } from '@tessera/base';
+import { assert, ignoreFault, latin1 } from '@tessera/base';
 import { makeDurableDirectory } from '@tessera/env';
 import {
   type BlockMiss,
@@ -329,7 +329,7 @@ export class LsmEngine implements KvEngine {
       tombstones.some(({ empty }) => !empty),
     );
     // The flusher reports a failure. On a full disk, the SST files are still worth checking.
-    if (hasRangeDeletion) await this.flush({ inBackground: true }).catch(() => {});
+    if (hasRangeDeletion) await this.flush({ inBackground: true }).catch(ignoreFault);
     await this.#loads.during(this.#compactor.collectGarbage()).catch((error) => this.health.rethrow(error));
     this.#removeObsolete();
   }
@@ -369,6 +369,8 @@ export class LsmEngine implements KvEngine {
       this.#flusher.barrier = before;
       try {
         await this.#flusher.upTo(before).catch((error) => ingestion.abandon(error));
+        const isEarlier = (memtable: Memtable): boolean => !memtable.empty && memtable.firstSequence <= before;
+        assert(!this.#view.memtables.some(isEarlier), 'writes before an ingestion are flushed before it');
         // The version set now owns the files, and keeps them while it is unknown whether the edit is durable.
         await this.#commit((current) => ingestion.edit(current, before + 1), REVEALING);
       } finally {
@@ -416,7 +418,13 @@ export class LsmEngine implements KvEngine {
     makeEdit: (current: Version) => VersionEdit | undefined,
     { flushed = 0, revealing = false } = {},
   ): Promise<void> {
-    await this.#versions.commit(makeEdit, () => this.#view.drop(flushed, revealing));
+    const checked = (current: Version): VersionEdit | undefined => {
+      const edit = makeEdit(current);
+      const changesLevels = edit !== undefined && (edit.removed.length > 0 || (flushed === 0 && edit.added.length > 0));
+      assert(!changesLevels || this.#compactor.isExclusive, 'only a flush changes the levels outside of `exclusively`');
+      return edit;
+    };
+    await this.#versions.commit(checked, () => this.#view.drop(flushed, revealing));
     void this.damage.versionChanged();
     this.#removeObsolete();
   }

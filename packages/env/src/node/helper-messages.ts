@@ -2,7 +2,7 @@
  * The messages between a helper thread and its pool. Errors are serialized explicitly, because structured cloning loses
  * their class and fields.
  */
-import { TesseraError } from '@tessera/base';
+import { AssertionError, TesseraError } from '@tessera/base';
 import { DiskError } from '../faults.ts';
 import type { RemoteDisk } from '../ports.ts';
 import type { ThreadProfile } from '../profiler.ts';
@@ -30,6 +30,7 @@ export type FromHelper =
 
 export interface SentError {
   readonly code: string | undefined;
+  readonly isAssertion: boolean;
   readonly message: string;
   readonly stack: string | undefined;
   readonly details: TesseraError['details'];
@@ -44,6 +45,7 @@ export function sendError(error: unknown, depth = 0): SentError {
   const cause = isError && error.cause !== undefined && depth < CAUSES_MAX;
   return {
     code: error instanceof TesseraError ? error.code : undefined,
+    isAssertion: error instanceof AssertionError,
     message: isError ? error.message : String(error),
     stack: isError ? error.stack : undefined,
     details: error instanceof TesseraError ? error.details : {},
@@ -52,15 +54,18 @@ export function sendError(error: unknown, depth = 0): SentError {
 }
 
 /**
- * Restores a DiskError as a DiskError, another coded error as a TesseraError, and the rest as an Error with its
- * original stack.
+ * Restores a DiskError as a DiskError, another coded error as a TesseraError, and the rest as an AssertionError or
+ * an Error with its original stack.
  */
 export function receiveError(sent: SentError): Error {
   const cause = sent.cause === undefined ? undefined : receiveError(sent.cause);
   const { operation, path, errno } = sent.details;
   if (sent.code === `KV:Disk:${errno}`) return new DiskError(String(operation), String(path), String(errno), cause);
   if (sent.code !== undefined) return new TesseraError(sent.code, sent.message, { cause, details: sent.details });
-  const error = new Error(sent.message, cause === undefined ? undefined : { cause });
+  const error = new (sent.isAssertion ? AssertionError : Error)(
+    sent.message,
+    cause === undefined ? undefined : { cause },
+  );
   if (sent.stack !== undefined) error.stack = sent.stack;
   return error;
 }

@@ -3,7 +3,7 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it } from 'node:test';
-import { TesseraError } from '@tessera/base';
+import { AssertionError, TesseraError } from '@tessera/base';
 import { DiskError } from '../faults.ts';
 import { Cancellation, HelperDied, type Helpers, InlineHelpers, type JobCall } from '../helpers.ts';
 import { MemoryDisk, microtasks } from '../memory/index.ts';
@@ -55,6 +55,10 @@ for (const [name, make] of kinds) {
     await assert.rejects(helpers.run(job, { asks: [1] }, callOn(nodeDisk, { answer: refuse })), {
       code: 'KV:Test:Refused',
     });
+    const answer = (): never => {
+      throw new AssertionError('an invariant');
+    };
+    await assert.rejects(helpers.run(job, { asks: [1] }, callOn(nodeDisk, { answer })), AssertionError);
   });
 
   it(`helpers (${name}): a cancelled job ends`, async () => {

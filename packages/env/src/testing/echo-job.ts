@@ -27,7 +27,8 @@ export const job: Job<EchoInput, EchoOutput> = {
       queueMicrotask(() => {
         throw new Error('nobody catches this');
       });
-      await context.pause();
+      // A result that is sent before the thread has exited would still be delivered.
+      await new Promise(() => {});
     }
     for (let i = 0; input.until === 'cancelled' && !context.cancelled; i++) {
       await context.pause();

@@ -12,7 +12,7 @@
  *
  * The state is small, so it is read from the key-value store on every call and cannot become stale.
  */
-import { latin1 } from '@tessera/base';
+import { assert, latin1 } from '@tessera/base';
 import type { Clock } from '@tessera/env';
 import { type Keys, tidbKeys } from '../state/keys.ts';
 import { type PdStorage, readHex, type Write } from '../state/pd-storage.ts';
@@ -132,6 +132,10 @@ export class Gc {
    * its own.
    */
   async #saveTxn(scope: GcScope, safePoint: bigint, more: readonly Write[] = []): Promise<void> {
+    const { txnSafePoint, barriers } = this.state(scope);
+    assert(safePoint >= txnSafePoint, 'the txn safe point never decreases');
+    const isPassed = ({ ts }: Barrier): boolean => safePoint > txnSafePoint && safePoint > ts;
+    assert(![...barriers, ...this.globalBarriers()].some(isPassed), 'the txn safe point never passes a barrier');
     const writes = [
       ...more,
       { key: `${this.#keys.gcRoot(scope)}/txn_safe_point`, value: safePoint.toString(16) },
@@ -142,6 +146,7 @@ export class Gc {
 
   /** TiKV PD stores a keyspace's GC safe point under a separate key, which stores watch, so that key is written too. */
   #writesOfGc(scope: GcScope, safePoint: bigint): Write[] {
+    assert(safePoint > this.state(scope).gcSafePoint, 'the GC safe point never decreases');
     const writes: Write[] = [{ key: `${this.#keys.gcRoot(scope)}/safe_point`, value: safePoint.toString(16) }];
     if (scope !== undefined) {
       writes.push({ key: this.#keys.keyspaceGcSafePoint(scope), value: formatGcSafePoint(scope, safePoint) });

@@ -3,6 +3,7 @@
  * the window, so no ID is allocated twice.
  */
 
+import { assert, ignoreFault } from '@tessera/base';
 import type { Keys } from '../state/keys.ts';
 import { type PdStorage, readU64, u64Bytes } from '../state/pd-storage.ts';
 
@@ -35,8 +36,9 @@ export class IdAllocator {
     if (this.#end - this.#last < RESERVE && !this.#extending) {
       this.#extending = true;
       // After a failure, the next caller retries.
-      const done = (): void => {
+      const done = (error?: unknown): void => {
         this.#extending = false;
+        if (error !== undefined) ignoreFault(error);
       };
       this.ensure(RESERVE).then(done, done);
     }
@@ -53,6 +55,7 @@ export class IdAllocator {
       if (this.#last + count <= this.#end) return;
       const end = this.#last + Math.max(count, WINDOW);
       await this.#storage.write([{ key: this.#key, value: u64Bytes(BigInt(end)) }]);
+      assert(end > this.#end, 'the window of IDs must grow');
       this.#end = end;
     });
   }

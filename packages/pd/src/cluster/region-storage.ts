@@ -6,7 +6,7 @@
  * The file is a cache and gives no durability guarantee: changes are written a second later, and the next heartbeats
  * restore whatever a crash loses. A disk error is logged and retried, and blocks nothing else.
  */
-import { crc32c, describeError, type Logger } from '@tessera/base';
+import { crc32c, describeError, type Logger, reportUnexpected, TesseraError } from '@tessera/base';
 import { type Clock, type Disk, type DiskFile, makeDurableDirectory, type Timer, unlessUnreadable } from '@tessera/env';
 import { Reader, Writer } from '@tessera/proto';
 import * as metapb from '@tessera/proto/metapb';
@@ -199,6 +199,7 @@ export class RegionStorage {
       this.#isFaulty = false;
       return true;
     } catch (error) {
+      reportUnexpected(log, error, TesseraError);
       if (!this.#isFaulty)
         log.warn?.('failed to write the region file; retrying', { file: this.#path, error: describeError(error) });
       this.#isFaulty = true;

@@ -2,7 +2,7 @@
  * The regions that PD knows, indexed by ID and by start key. Regions never overlap: inserting a region removes those
  * that it overlaps, unless one of them is newer, in which case the inserted region is rejected as stale.
  */
-import type { KeyRange } from '@tessera/base';
+import { assert, type KeyRange } from '@tessera/base';
 import { OrderedMap } from '../state/ordered-map.ts';
 import { epochOf, type RegionInfo, sameRange } from './region-info.ts';
 import { StoreIndex } from './store-index.ts';
@@ -111,6 +111,7 @@ export class RegionTree {
     if (previous !== undefined) this.#byStart.delete(previous.startKey);
     for (const other of removed) this.remove(other.meta.id);
     this.#replace(previous, region);
+    for (const other of this.scan(region.startKey, region.endKey)) assert(other === region, 'regions never overlap');
     return { kind: 'put', previous, removed };
   }
 

@@ -71,6 +71,9 @@ export class Tso {
   /** The first timestamp of the millisecond `#baseMs`. Composing it takes three bigint operations. */
   #baseTs = 0n;
   #baseMs = 0;
+  /** The last granted timestamp. At the start, it is the highest that an earlier process may have granted. */
+  #grantedMs: number;
+  #grantedLogical = LOGICAL_LIMIT;
   #limitMs: number;
   /** Monotonic time of the last change of `#physicalMs`. */
   #changedMs: number;
@@ -93,6 +96,7 @@ export class Tso {
     // No timestamp at or beyond the saved limit was ever granted, but any earlier one may have been.
     this.#limitMs = savedLimitMs;
     this.#physicalMs = savedLimitMs;
+    this.#grantedMs = savedLimitMs - 1;
     this.#catchUpMs = savedCatchUpMs;
     this.#changedMs = options.clock.monotonicMs();
     this.#physicalMs = Math.max(savedLimitMs, this.#target(this.#changedMs));
@@ -167,7 +171,14 @@ export class Tso {
       return false;
     }
     if (this.#limitMs - this.#targetMs < this.#options.saveIntervalMs / 2) this.#saveWindow();
+    assert(physicalMs < this.#limitMs && physicalMs === this.#physicalMs, 'a timestamp is within the persisted window');
+    assert(
+      physicalMs > this.#grantedMs || (physicalMs === this.#grantedMs && this.#logical >= this.#grantedLogical),
+      'a granted timestamp must be greater than all earlier ones',
+    );
     this.#logical += count;
+    this.#grantedMs = physicalMs;
+    this.#grantedLogical = this.#logical;
     consumer?.granted(physicalMs, this.#logical, count);
     return true;
   }

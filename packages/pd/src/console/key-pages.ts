@@ -1,7 +1,7 @@
 /** The console's key API: paged scans, the versions and lock of one key, and writes. */
 
 import { type HttpUser, readablePrefixes } from '@tessera/access';
-import { EMPTY_BYTES, earlierEnd, isBeforeEnd, latin1, prefixEnd, startsWith, toHex } from '@tessera/base';
+import { EMPTY_BYTES, earlierEnd, ignoreFault, isBeforeEnd, latin1, prefixEnd, startsWith, toHex } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import type { InspectedEntry } from '@tessera/client/inspector';
 import { encodeBytes, physicalMsOf } from '@tessera/codec';
@@ -108,9 +108,9 @@ async function findData(
         const timeout = new AbortController();
         const timer = pd.clock.setTimer(SEARCH_MS, () => timeout.abort());
         // The page reports any error when it lists the keys.
-        const entries = await scan(client, user, { ...candidate, limit: 1, signal: timeout.signal }).catch(() => []);
+        const entries = await scan(client, user, { ...candidate, limit: 1, signal: timeout.signal }).catch(ignoreFault);
         timer.cancel();
-        if (entries.length > 0) return candidate;
+        if (entries?.length) return candidate;
       }
       return undefined;
     });

@@ -1,5 +1,5 @@
 /** The console's lock API: the lock waits on every store, and the locks that transactions hold. */
-import { describeError, EMPTY_BYTES, startsWith, toHex } from '@tessera/base';
+import { describeError, EMPTY_BYTES, startsWith, TesseraError, toHex } from '@tessera/base';
 import type { InspectedLock } from '@tessera/client/inspector';
 import { keyspacePrefix, physicalMsOf } from '@tessera/codec';
 import type { LockInfo, Locks, SourceState } from '@tessera/dashboard/api';
@@ -56,6 +56,7 @@ async function lockWaits(reach: StoreReach, prefix: Uint8Array): Promise<Pick<Lo
           waitedMs: Number(waitTime),
         }));
       } catch (error) {
+        if (!(error instanceof TesseraError)) throw error;
         silent.push({ storeId, state: 'unreachable', why: describeError(error) });
         return [];
       }

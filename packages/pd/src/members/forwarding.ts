@@ -11,7 +11,7 @@
  * A request is forwarded at most once, and only to the Raft leader, regardless of the address that it names.
  */
 import { onBehalfOf, USER_HEADER } from '@tessera/access/cluster';
-import type { HttpResponse, Network } from '@tessera/env';
+import { type HttpResponse, type Network, NetworkError } from '@tessera/env';
 import {
   type ClientStream,
   GrpcError,
@@ -136,7 +136,8 @@ export class Forwarding {
       });
       return { ...response, headers: passedOn(response.headers ?? {}) };
     } catch (error) {
-      return problem(`the leader at ${url} is unreachable: ${error instanceof Error ? error.message : error}`);
+      if (!(error instanceof NetworkError)) throw error;
+      return problem(`the leader at ${url} is unreachable: ${error.message}`);
     }
   }
 }

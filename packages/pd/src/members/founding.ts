@@ -3,7 +3,7 @@
  * `initial-cluster`, or joins an existing one (with `join`, or with `initial-cluster-state = "existing"` after an
  * operator has added it through the etcd API).
  */
-import type { Logger } from '@tessera/base';
+import { ignoreFault, type Logger } from '@tessera/base';
 import { type Clock, sleep } from '@tessera/env';
 import { GrpcError, Status } from '@tessera/grpc';
 import * as etcd from '@tessera/proto/etcdserverpb';
@@ -72,7 +72,7 @@ export async function checkJoinedCluster(
   if (config.join === '' || config['force-new-cluster']) return;
   const checks = endpointsOf(options).map(async (url) => {
     const call = channels.to(url).unary(pdpb.PD.GetMembers, {}, { timeoutMs: CHECK_TIMEOUT_MS });
-    const theirs = (await call.catch(() => undefined))?.header?.clusterId ?? 0n;
+    const theirs = (await call.catch(ignoreFault))?.header?.clusterId ?? 0n;
     const ours = readClusterId(durable.state.kv) ?? 0n;
     if (theirs === 0n || ours === 0n || theirs === ours) return;
     if (durable.isOnlyVoter) throw ownClusterError(identity, '--join');

@@ -11,7 +11,7 @@
  * - `member-marks` has the marks of all members. It is overwritten in the background, and ignored if it is torn. A
  *   stale mark only weakens the evidence, so no request waits for this file.
  */
-import { crc32c, describeError, type Logger } from '@tessera/base';
+import { crc32c, describeError, type Logger, reportUnexpected, TesseraError } from '@tessera/base';
 import { type Clock, type Disk, type DiskFile, salvageFile, type Timer } from '@tessera/env';
 import { type MemberMark, StoredMarks, type StoredMarksInit } from '@tessera/proto/pdpeer';
 
@@ -192,6 +192,7 @@ export class MemberMarks {
         }
       }
     } catch (error) {
+      reportUnexpected(this.#options.log, error, TesseraError);
       // The journal is on the same disk and reports its faults. The next change rewrites the whole file.
       this.#options.log.debug?.('failed to save the marks of the members', { error: describeError(error) });
     }

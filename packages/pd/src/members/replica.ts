@@ -1,7 +1,7 @@
 /** This member's replica of the Raft log, together with its peer port. */
 
 import type { ServerTls } from '@tessera/access/tls';
-import { type Logger, must, TesseraError } from '@tessera/base';
+import { ignoreFault, type Logger, must, TesseraError } from '@tessera/base';
 import { type Env, SpacePlaceholder } from '@tessera/env';
 import type * as pdpb from '@tessera/proto/pdpb';
 import { Peer } from '@tessera/proto/pdpeer';
@@ -243,10 +243,7 @@ function watchForRemoval(
       channels
         .to(url)
         .unary(Peer.Members, {}, { timeoutMs: REMOVAL_CHECK_MS })
-        .then(
-          ({ removedMemberId }) => removedMemberId.includes(log.memberId) && onRemoved(),
-          () => undefined,
-        );
+        .then(({ removedMemberId }) => removedMemberId.includes(log.memberId) && onRemoved(), ignoreFault);
     }
   });
 }

@@ -14,7 +14,7 @@
  * The probation ends when the member has caught up with a leader. The rules of step 3 do not block an election,
  * because the reachable voter with the most complete log satisfies them.
  */
-import type { Logger } from '@tessera/base';
+import { ignoreFault, type Logger } from '@tessera/base';
 import { type Clock, sleep } from '@tessera/env';
 import { type MembersResponse, Peer } from '@tessera/proto/pdpeer';
 import { type Message, MessageType, newMessage } from '@tessera/raft';
@@ -235,6 +235,7 @@ export class RestartGuard {
       for (const url of this.#responses.keys()) if (!urls.includes(url)) this.#responses.delete(url);
       await Promise.all(urls.map((url) => this.#pollMember(url)));
       if (hadReceived || this.#responses.size > 0) this.#admitMessages();
+      // The sleep rejects only when the member closes.
       await sleep(clock, POLL_INTERVAL_MS, closing).catch(() => undefined);
     }
   }
@@ -247,10 +248,7 @@ export class RestartGuard {
 
   async #pollMember(url: string): Promise<void> {
     const { channels, durable } = this.#options;
-    const response = await channels
-      .to(url)
-      .unary(Peer.Members, {}, { timeoutMs: POLL_TIMEOUT_MS })
-      .catch(() => undefined);
+    const response = await channels.to(url).unary(Peer.Members, {}, { timeoutMs: POLL_TIMEOUT_MS }).catch(ignoreFault);
     this.#responses.delete(url);
     if (response === undefined || !this.#isOnProbation || !this.#isFromOwnCluster(url, response)) return;
     this.#checkMembership(url, response);

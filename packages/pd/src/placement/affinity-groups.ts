@@ -8,7 +8,7 @@
  * After ten minutes in that state, or if a store is down or removed, the group is *expired*: its regions are balanced
  * like any others until the group has new stores.
  */
-import { fromUtf8, type KeyRange, type Logger } from '@tessera/base';
+import { fromUtf8, ignoreFault, type KeyRange, type Logger } from '@tessera/base';
 import type { Clock } from '@tessera/env';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import { isVoter } from '../cluster/region-peers.ts';
@@ -191,7 +191,7 @@ export class AffinityGroups implements Affinity {
     this.#learning.add(id);
     // The write fails if this member is losing leadership. The next leader will find such a region too.
     void this.#place(id, leaderStore, voters)
-      .catch(() => undefined)
+      .catch(ignoreFault)
       .finally(() => this.#learning.delete(id));
   }
 

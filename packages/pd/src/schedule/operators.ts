@@ -4,6 +4,7 @@
  * with another membership change or is cancelled, and its outcome is kept for a while. A merge is a pair of operators
  * that start and finish together.
  */
+import { assert } from '@tessera/base';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import { covers, epochOf } from '../cluster/region-info.ts';
 import type { ConfigKey } from '../config/items.ts';
@@ -118,6 +119,7 @@ export class Operators {
     if (former !== undefined) this.#end(former, 'replaced', `replaced by ${spec.desc}`);
     const operator = new Operator(spec, region, nowMs, passive);
     this.#limits.take(spec.steps, region.stats.approximateSizeMib, nowMs, classOf(spec));
+    assert(!this.#running.has(operator.regionId), 'a region has at most one operator');
     this.#running.set(operator.regionId, operator);
     this.#count(operator, 1);
     this.#influence = undefined;

@@ -364,6 +364,7 @@ export class ReplicatedLog implements LogWriterOwner {
   }
 
   #apply(apply: StorageApply): void {
+    assert(apply.lastIndex - apply.entries.length === this.#appliedIndex, 'entries are applied once, without a gap');
     const results = apply.entries.map((entry) => this.#applyEntry(entry));
     this.raft.onApplied(apply);
     this.#appliedIndex = apply.lastIndex;
@@ -401,6 +402,7 @@ export class ReplicatedLog implements LogWriterOwner {
     const metadata = must(snapshot.metadata, 'a snapshot has metadata');
     const confState = must(metadata.confState, 'a snapshot has a configuration');
     const { index, term } = metadata;
+    assert(index >= this.#appliedIndex, 'a snapshot does not undo applied entries');
     this.#storage.applySnapshot(headOf({ index, term, confState }));
     this.state.restore(snapshot.data);
     this.#confState = confState;

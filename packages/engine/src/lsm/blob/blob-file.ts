@@ -2,8 +2,10 @@
  * A blob file opened for reading. Cached values are found synchronously by record offset. `load` reads a missing record
  * and, for scans, the records after it. Values are cached in the block cache.
  */
+
 import { TransientMap } from '@tessera/base';
 import type { Disk } from '@tessera/env';
+import { EngineError } from '../../engine-error.ts';
 import type { ColumnFamily } from '../../kv-engine.ts';
 import { corruption } from '../common/coding.ts';
 import { BLOB_FOOTER_BYTES, type BlobTotals, blobRecordSize, readBlobRecord } from '../table/blob-format.ts';
@@ -105,7 +107,8 @@ export class BlobFile implements BlobSummary {
     try {
       const { value } = readBlobRecord(bytes, 0, size, this, offset);
       return new BlobValue(this, offset, value, value.buffer === buffer?.buffer ? buffer : undefined);
-    } catch {
+    } catch (error) {
+      if (!(error instanceof EngineError)) throw error;
       return undefined;
     }
   }

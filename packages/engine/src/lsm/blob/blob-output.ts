@@ -3,6 +3,7 @@
  * values out of victim files, and writes the new blob files. Decisions are made synchronously within a step of the job,
  * and I/O happens between steps.
  */
+import { ignoreFault } from '@tessera/base';
 import type { DiskFile } from '@tessera/env';
 import type { ColumnFamily } from '../../kv-engine.ts';
 import { ByteWriter, KIND_BLOB, KIND_PUT } from '../common/coding.ts';
@@ -179,9 +180,9 @@ export class BlobOutput {
     const { disk } = this.#writer;
     if (this.#file !== undefined) {
       const { path } = this.#file;
-      await this.#file.close().catch(() => {});
-      await disk.remove(path).catch(() => {});
+      await this.#file.close().catch(ignoreFault);
+      await disk.remove(path).catch(ignoreFault);
     }
-    for (const { path } of this.files) await disk.remove(path).catch(() => {});
+    for (const { path } of this.files) await disk.remove(path).catch(ignoreFault);
   }
 }

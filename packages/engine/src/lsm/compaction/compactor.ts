@@ -34,6 +34,7 @@ export class Compactor {
   readonly #owner: CompactorOwner;
   /** The tail of the queue of exclusive work. */
   #last: Promise<unknown> = Promise.resolve();
+  #isExclusive = false;
   #running = false;
   /** The last version that was found to have no file covered by a range deletion. */
   #uncovered: Version | undefined;
@@ -47,6 +48,11 @@ export class Compactor {
   constructor(owner: CompactorOwner) {
     this.#owner = owner;
     this.garbage = new Garbage(owner.context.options);
+  }
+
+  /** Whether a call of {@link exclusively} is running its work. */
+  get isExclusive(): boolean {
+    return this.#isExclusive;
   }
 
   /** Starts automatic compactions when one is due. */
@@ -110,9 +116,14 @@ export class Compactor {
     const run = this.#last
       .then(() => {
         health.check();
+        assert(!this.#isExclusive, 'only one change to the levels runs at a time');
+        this.#isExclusive = true;
         return work();
       })
-      .catch((error) => health.rethrow(error));
+      .catch((error) => health.rethrowFromChange(error))
+      .finally(() => {
+        this.#isExclusive = false;
+      });
     this.#last = run.catch(() => {});
     return run;
   }

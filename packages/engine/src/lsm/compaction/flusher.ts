@@ -2,6 +2,7 @@
  * Flushes immutable memtables to level 0. All column families are flushed in one edit, so after a crash the engine
  * holds a prefix of the writes that is consistent across column families.
  */
+import { assert } from '@tessera/base';
 import { COLUMN_FAMILIES } from '../../kv-engine.ts';
 import { syncDirectory } from '../common/files.ts';
 import type { Health } from '../common/health.ts';
@@ -56,7 +57,7 @@ export class Flusher {
   /** Starts a flush of all immutable memtables, or returns the flush that is already running. */
   start(): Promise<void> {
     this.#running ??= this.#flush()
-      .catch((error) => this.#owner.context.health.rethrow(error))
+      .catch((error) => this.#owner.context.health.rethrowFromChange(error))
       .finally(() => {
         this.#running = undefined;
       });
@@ -133,6 +134,8 @@ export class Flusher {
       await this.#owner.runner.discard(merged);
       throw error;
     }
+    assert(newest.lastSequence <= this.barrier, 'writes after an ingestion are not flushed before it');
+    assert(memtables.at(-1) === this.#owner.memtables().at(-1), 'a flush drops the oldest memtables');
     const files = merged.flatMap((of) => of.files);
     const kept = this.#owner.memtables().length - memtables.length;
     const edit: VersionEdit = {

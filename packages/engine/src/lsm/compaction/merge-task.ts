@@ -5,7 +5,7 @@
  * filter's deletions.
  */
 
-import { borrowLongXxh3Scratch, latin1, returnLongXxh3Scratch } from '@tessera/base';
+import { borrowLongXxh3Scratch, ignoreFault, latin1, returnLongXxh3Scratch } from '@tessera/base';
 import type { Job, JobContext } from '@tessera/env';
 import { type ColumnFamily, EngineError } from '../../kv-engine.ts';
 import { WriteBatch } from '../../write-batch.ts';
@@ -160,8 +160,8 @@ class MergeRun implements FilterJob {
       return await this.#run(out);
     } finally {
       if (buffer !== undefined) returnLongXxh3Scratch();
-      for (const table of this.#tables) await table.close().catch(() => {});
-      for (const blob of this.#blobs.values()) await blob.close().catch(() => {});
+      for (const table of this.#tables) await table.close().catch(ignoreFault);
+      for (const blob of this.#blobs.values()) await blob.close().catch(ignoreFault);
     }
   }
 

@@ -1,4 +1,5 @@
 /** Evicts and deletes, one at a time, the SST and blob files that no version references any more. */
+import { ignoreFault } from '@tessera/base';
 import { BlobFile } from '../blob/blob-file.ts';
 import { COPY_SUFFIX } from '../common/files.ts';
 import type { ResolvedOptions } from '../options.ts';
@@ -56,8 +57,8 @@ async function removeFiles(
 ): Promise<void> {
   for (const file of files) {
     const open = file instanceof BlobFile ? file : file.table;
-    await open.close().catch(() => {});
-    await disk.remove(open.path).catch(() => {});
-    if (file.cf === mirroredFamily) await disk.remove(open.path + COPY_SUFFIX).catch(() => {});
+    await open.close().catch(ignoreFault);
+    await disk.remove(open.path).catch(ignoreFault);
+    if (file.cf === mirroredFamily) await disk.remove(open.path + COPY_SUFFIX).catch(ignoreFault);
   }
 }

@@ -2,7 +2,7 @@
  * Performs the I/O of a merge job: it reads ahead in the inputs, writes the outputs in large chunks, and syncs them.
  * The outputs are invisible until a manifest edit adds them, and are removed after a failure.
  */
-import { must } from '@tessera/base';
+import { ignoreFault, must } from '@tessera/base';
 import type { Disk, DiskFile } from '@tessera/env';
 import type { BlobFile } from '../blob/blob-file.ts';
 import type { BlobOutput } from '../blob/blob-output.ts';
@@ -175,7 +175,7 @@ export async function writeTables(
 
 /** Removes files that no version references. A file that cannot be removed now is removed at the next startup. */
 export async function removeOutputs(disk: Disk, tables: readonly { readonly path: string }[]): Promise<void> {
-  for (const { path } of tables) await disk.remove(path).catch(() => {});
+  for (const { path } of tables) await disk.remove(path).catch(ignoreFault);
 }
 
 class OutputFile {
@@ -210,7 +210,7 @@ class OutputFile {
   }
 
   async abandon(): Promise<void> {
-    await this.#file.close().catch(() => {});
-    await this.#writer.disk.remove(this.#file.path).catch(() => {});
+    await this.#file.close().catch(ignoreFault);
+    await this.#writer.disk.remove(this.#file.path).catch(ignoreFault);
   }
 }

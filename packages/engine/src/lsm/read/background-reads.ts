@@ -46,6 +46,7 @@ export class BackgroundReads {
     const newest = snapshot.view.memtables[0] as Memtable;
     const takesWrites = (): boolean => newest === this.#view.memtables[0];
     // The flush rotates the memtable synchronously. If it fails afterwards, the next flush retries.
+    // The flusher reports its own failures.
     if (takesWrites() && isMuch(newest, ranges)) this.#engine.flush({ inBackground: true }).catch(() => {});
     const shipped = shipSnapshot(snapshot, ranges, takesWrites());
     const { disk } = options;

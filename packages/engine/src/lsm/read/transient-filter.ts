@@ -77,7 +77,7 @@ export class TransientFilters {
       // The next read of the file will hit the same error and report it. The next version retries the filter.
       this.#loads.during(this.#read(version.retain(), unread.table)).then(
         () => this.renew(),
-        () => {},
+        (error) => this.#health.reportIfBug(error),
       );
     }
   }

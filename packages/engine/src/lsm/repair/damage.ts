@@ -10,7 +10,7 @@
  * read of the corrupt block starts again. The original files are kept (`kept-files.ts`), so that the loss can be
  * undone (`restoration.ts`).
  */
-import { describeError } from '@tessera/base';
+import { describeError, ignoreFault } from '@tessera/base';
 import type { FoundFile } from '@tessera/env';
 import { type KeySpan, spansWithin } from '../../key-spans.ts';
 import {
@@ -266,7 +266,7 @@ export class Damage implements EngineDamage {
     const version = this.#owner.view().version.retain();
     for (const { table } of version.filesWithTombstones(cf)) {
       // Overlooking a range deletion only makes the lost range larger than necessary.
-      if (table.tombstones === undefined) await table.loadProperties().catch(ignore);
+      if (table.tombstones === undefined) await table.loadProperties().catch(ignoreFault);
     }
     const blobs = file.blobs.flatMap(({ number }) => version.blobs.get(number)?.file ?? []);
     const source = { file, blobs, corruptPath: path };

@@ -7,7 +7,7 @@
  * Files opened for writing are not cached. Unlike with the underlying disk, a file opened for reading must not be
  * removed or replaced before it is closed.
  */
-import type { Logger } from '@tessera/base';
+import { ignoreFault, type Logger } from '@tessera/base';
 import { type Disk, DiskError, type DiskFile, DiskLayer, isOutOfDescriptors, type OpenMode } from '@tessera/env';
 
 /** With fewer open files, a compaction would keep reopening its inputs. */
@@ -104,7 +104,7 @@ export class FileCache extends DiskLayer {
         continue;
       }
       // The file is read-only, so a failed close loses nothing.
-      if (file.idle) closing.push(file.rest().catch(() => {}));
+      if (file.idle) closing.push(file.rest().catch(ignoreFault));
     }
     await Promise.all(closing);
   }

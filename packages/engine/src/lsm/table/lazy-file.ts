@@ -1,4 +1,5 @@
 /** An immutable engine file that is opened on its first read. */
+import { ignoreFault } from '@tessera/base';
 import { DiskError, type DiskFile, isUnreadable } from '@tessera/env';
 import { EngineError } from '../../kv-engine.ts';
 import { corruption } from '../common/coding.ts';
@@ -63,6 +64,6 @@ export class LazyFile {
     const file = this.#file;
     this.#file = undefined;
     this.#opened = undefined;
-    await (await file?.catch(() => undefined))?.close();
+    await (await file?.catch(ignoreFault))?.close();
   }
 }

@@ -271,7 +271,8 @@ export class Table {
     if (!this.#file.readNow(raw, offset)) return undefined;
     try {
       return this.#open(raw, ordinal, fits ? buffer : undefined, allocate);
-    } catch {
+    } catch (error) {
+      if (!(error instanceof EngineError)) throw error;
       return undefined;
     }
   }

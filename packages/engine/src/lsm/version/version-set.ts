@@ -8,7 +8,7 @@
  * Edits are written one at a time, and each is synced before its version is used. After a failed write, the next edit
  * starts a new manifest. CURRENT is replaced by a rename followed by a directory sync.
  */
-import { crc32c, fromUtf8, utf8 } from '@tessera/base';
+import { assert, crc32c, fromUtf8, ignoreFault, TesseraError, utf8 } from '@tessera/base';
 import { type Disk, LostAndFound } from '@tessera/env';
 import { EngineError } from '../../kv-engine.ts';
 import { corruption } from '../common/coding.ts';
@@ -97,9 +97,10 @@ export class VersionSet {
   }
 
   async #commit(makeEdit: (current: Version) => VersionEdit | undefined, installed: () => void): Promise<void> {
-    const edit = makeEdit(this.#current);
+    const previous = this.#current;
+    const edit = makeEdit(previous);
     if (edit === undefined) return;
-    const next = this.#current.apply(edit).retain();
+    const next = previous.apply(edit).retain();
     const flushedSequence = Math.max(this.flushedSequence, edit.flushedSequence ?? 0);
     const logNumber = Math.max(this.logNumber, edit.logNumber ?? 0);
     let lastSequence = Math.max(this.lastSequence, flushedSequence);
@@ -111,6 +112,7 @@ export class VersionSet {
       const isRepaired = edit.lost?.length === 0;
       if (this.#writer === undefined || big || isRepaired) await this.#startManifest(next, state);
       else {
+        assert(this.#maybeDurable.length === 0, 'a manifest is not appended to after a failed write');
         this.#writer.append(encodeEdit(edit, { ...state, nextFileNumber: this.#nextFileNumber }));
         await this.#writer.sync();
         // The edit is durable with or without the seal, but nothing may be appended after a partially written seal.
@@ -121,13 +123,13 @@ export class VersionSet {
       // is in place.
       await this.#dropWriter();
       this.#maybeDurable.push(next);
-      if (cause instanceof EngineError) throw cause;
+      if (cause instanceof EngineError || !(cause instanceof TesseraError)) throw cause;
       throw new EngineError('KV:Engine:Io', `cannot write the manifest in ${this.#directory}`, { cause });
     }
     this.flushedSequence = flushedSequence;
     this.logNumber = logNumber;
     this.lastSequence = lastSequence;
-    const previous = this.#current;
+    assert(this.#current === previous, 'manifest edits are written one at a time');
     this.#current = next;
     installed();
     previous.release();
@@ -162,7 +164,7 @@ export class VersionSet {
     const writer = this.#writer;
     this.#writer = undefined;
     // The data is either synced or abandoned, so a failed close does not matter.
-    await writer?.file.close().catch(() => {});
+    await writer?.file.close().catch(ignoreFault);
   }
 
   async #startManifest(version: Version, state: ManifestState): Promise<void> {
@@ -177,7 +179,7 @@ export class VersionSet {
       await this.#pointTo(this.#directory, number);
       this.#snapshotBytes = record.length;
     } catch (error) {
-      await file.close().catch(() => {});
+      await file.close().catch(ignoreFault);
       throw error;
     }
     const old = this.#manifestNumber;
@@ -187,7 +189,7 @@ export class VersionSet {
     for (const maybeDurable of this.#maybeDurable.splice(0)) maybeDurable.release();
     // If this fails, the old manifest is removed at the next startup.
     if (old === 0) return;
-    for (const path of manifestPaths(this.#directory, old)) await this.#disk.remove(path).catch(() => {});
+    for (const path of manifestPaths(this.#directory, old)) await this.#disk.remove(path).catch(ignoreFault);
   }
 
   async #pointTo(directory: string, number: number): Promise<void> {
