@@ -72,11 +72,15 @@ async function pairsOf(db: Client): Promise<string[]> {
 
 test(`${name}: files are written, read by range, listed and removed`, () => checkFiles(server.url('copy(1)/daily')));
 
-test(`${name}: an assumed role or a SAS token works`, { skip: server.otherUrl === undefined }, () =>
-  checkFiles(server.otherUrl ?? ''),
+test(
+  `${name}: an assumed role or a SAS token works`,
+  { skip: server.otherUrl === undefined && 'the emulator has no second kind of credentials' },
+  () => checkFiles(server.otherUrl ?? ''),
 );
 
-test(`${name}: a wrong secret is refused and not shown`, { skip: server.wrongUrl === undefined }, async () => {
+test(`${name}: a wrong secret is refused and not shown`, {
+  skip: server.wrongUrl === undefined && 'the emulator does not check secrets',
+}, async () => {
   const storage = await open(server.wrongUrl ?? '');
   const error = await storage.write('x', utf8('x')).then(() => assert.fail('the write succeeded'), inspect);
   assert.match(error, /returned 403/);

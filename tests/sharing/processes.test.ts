@@ -100,7 +100,7 @@ test('open: it creates no database among backups or the data of servers', async 
   }
 });
 
-test('lock: release 0.3.0 and this version exclude each other', { skip: !hasRelease(RELEASES['0.3.0']) }, async () => {
+test('lock: release 0.3.0 and this version exclude each other', { skip: !hasRelease(RELEASES['0.3.0']) && 'the git history lacks this release' }, async () => {
   const [directory, release] = [newDirectory(), newDirectory()];
   unpackRelease(RELEASES['0.3.0'], release);
   await using db = await open(directory);
@@ -152,7 +152,7 @@ test('owner: a script exits although another process keeps it busy', async () =>
 const UNSHARE = ['--net', '--pid', '--mount-proc', '--kill-child'];
 
 test('owner: it may run in a container', {
-  skip: spawnSync('unshare', [...UNSHARE, 'true']).status !== 0,
+  skip: spawnSync('unshare', [...UNSHARE, 'true']).status !== 0 && 'unshare cannot create namespaces here',
 }, async () => {
   const directory = newDirectory();
   await using owner = start(['unshare', ...UNSHARE, ...commandOf(directory, HOLD)]);

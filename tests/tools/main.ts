@@ -107,6 +107,13 @@ const TOOLS: Readonly<Record<string, (project: Project) => Promise<void>>> = {
       );
     }
   },
+  async keyv(project) {
+    // The suite depends on sqlite3, whose install script compiles an addon that these tests never load.
+    project.env['npm_config_ignore_scripts'] = 'true';
+    await project.install('@keyv/test-suite@2', 'keyv@5', 'vitest@4');
+    project.write('keyv.test.js', `import './keyv.conformance.mjs';`);
+    assert.match(await project.run('vitest', 'run', '--testTimeout=60000'), /Tests +\d{2,} passed \(\d+\)/);
+  },
   async jest(project) {
     await project.install('jest');
     writeTests(project, '@jest/globals', 'jest');

@@ -25,7 +25,7 @@ test('output: a closed stdout or stderr pipe does not cause a stack trace', asyn
   assert.deepEqual(deaf, { code: 0, out: '2\n', err: '' });
 });
 
-test('output: a full disk is reported in one line', { skip: !existsSync('/dev/full') }, async () => {
+test('output: a full disk is reported in one line', { skip: !existsSync('/dev/full') && 'no /dev/full' }, async () => {
   const { code, err } = await shell('tessera store --print-sample-config > /dev/full');
   assert.equal(code, 1);
   assert.match(err, /^tessera: cannot write to standard output: ENOSPC[^\n]*\n$/);

@@ -1,8 +1,7 @@
-/** Runs the conformance suites that Keyv and abstract-level publish for their adapters. */
+/** Tests the adapters. Keyv's conformance suite needs Vitest, so `npm run test:tools -- keyv` runs it. */
 import assert from 'node:assert/strict';
 import { createRequire } from 'node:module';
 import { after, test } from 'node:test';
-import keyvSuite, { keyvIteratorTests } from '@keyv/test-suite';
 import Keyv from 'keyv';
 import Keyv6 from 'keyv6';
 import tape from 'tape';
@@ -13,35 +12,22 @@ import { TesseraLevel } from './level.ts';
 const db = await open(':memory:');
 after(() => db.close());
 
-/** The part of Vitest's interface that Keyv's suite uses. */
-function vitest(): object {
-  const hooks = { before: [] as (() => Promise<void>)[], after: [] as (() => Promise<void>)[] };
-  const it = (title: string, body: (context: object) => unknown): void =>
-    void test(`keyv: ${title}`, async () => {
-      let count = 0;
-      let planned: number | undefined;
-      const expect = (actual: unknown): object => {
-        count++;
-        return {
-          toBe: (expected: unknown) => assert.equal(actual, expected),
-          toEqual: (expected: unknown) => assert.deepEqual(actual, expected),
-          toBeTruthy: () => assert.ok(actual),
-          toBeFalsy: () => assert.ok(!actual),
-          toBeNull: () => assert.equal(actual, null),
-          toBeDefined: () => assert.notEqual(actual, undefined),
-          toBeUndefined: () => assert.equal(actual, undefined),
-          not: { toBe: (expected: unknown) => assert.notEqual(actual, expected) },
-        };
-      };
-      for (const hook of hooks.before) await hook();
-      await body({ expect: Object.assign(expect, { assertions: (n: number) => (planned = n) }) });
-      assert.equal(count, planned ?? count);
-      for (const hook of hooks.after) await hook();
-    });
-  return { it, beforeEach: hooks.before.push.bind(hooks.before), afterEach: hooks.after.push.bind(hooks.after) };
-}
-
-for (const suite of [keyvSuite, keyvIteratorTests]) suite(vitest() as never, Keyv as never, () => new KeyvTessera(db));
+test('keyv: version 5 stores, iterates over and clears the entries of its own namespace', async () => {
+  const ours = new Keyv({ store: new KeyvTessera(db), namespace: 'ours' });
+  const theirs = new Keyv({ store: new KeyvTessera(db), namespace: 'theirs' });
+  await theirs.set('a', 'kept');
+  for (const key of ['a', 'b', 'c']) await ours.set(key, { key });
+  assert.deepEqual([await ours.delete('c'), await ours.delete('c'), await ours.has('c')], [true, false, false]);
+  assert.deepEqual(await ours.get(['a', 'c']), [{ key: 'a' }, undefined]);
+  const entries: unknown[] = [];
+  for await (const entry of ours.iterator?.(undefined) ?? []) entries.push(entry);
+  assert.deepEqual(entries, [
+    ['a', { key: 'a' }],
+    ['b', { key: 'b' }],
+  ]);
+  await ours.clear();
+  assert.deepEqual([await ours.get('a'), await theirs.get('a')], [undefined, 'kept']);
+});
 
 test('keyv: version 6 accepts the adapter and passes its TTL on', async () => {
   const keyv = new Keyv6({ store: new KeyvTessera(db), namespace: 'six' });

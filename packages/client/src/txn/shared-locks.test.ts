@@ -6,7 +6,8 @@ import { CF, WriteBatch } from '@tessera/engine';
 import type { Client } from '../client.ts';
 import { InvalidArgumentError } from '../common/errors.ts';
 import { TestCluster } from '../testing/test-cluster.ts';
-import { LockWaitTimeoutError } from './txn-errors.ts';
+import type { Transaction } from './transaction.ts';
+import { LockWaitTimeoutError, WriteConflictError } from './txn-errors.ts';
 
 const PESSIMISTIC = { pessimistic: true } as const;
 const text = (value: Uint8Array | undefined): string | undefined => value && fromUtf8(value);
@@ -55,6 +56,51 @@ test('shared locks: many readers hold a key, and a writer waits for all of them'
   assert.deepEqual(cluster.txn.locks(), []);
   await cluster.stop();
 });
+
+const READS = {
+  getForShare: (txn: Transaction, key: string) => txn.getForShare(key),
+  batchGetForShare: async (txn: Transaction, key: string) => (await txn.batchGetForShare(['none', key]))[1],
+};
+
+for (const [name, read] of Object.entries(READS)) {
+  test(`${name}: a pessimistic transaction reads the newest commit, and shares its lock only with readers`, async () => {
+    const { cluster, client } = await start();
+    const [first, second, writer] = [
+      await client.begin(PESSIMISTIC),
+      await client.begin(PESSIMISTIC),
+      await client.begin(PESSIMISTIC),
+    ];
+    await cluster.until(client.transaction((txn) => txn.put('parent', '1')));
+    for (const [i, txn] of [first, second].entries()) {
+      await txn.put(`child${i}`, 'c');
+      assert.equal(text(await cluster.until(txn.get('parent'))), '0');
+      assert.equal(text(await cluster.until(read(txn, 'parent'))), '1');
+    }
+    await assert.rejects(cluster.until(writer.put('parent', '2', { lockWaitMs: 0 })), LockWaitTimeoutError);
+    await cluster.stop();
+  });
+
+  test(`${name}: an optimistic transaction reads its snapshot, and fails if the key has changed`, async () => {
+    const { cluster, client } = await start();
+    const txn = await client.begin();
+    await cluster.until(client.transaction((other) => other.put('parent', '1')));
+    assert.equal(text(await cluster.until(read(txn, 'parent'))), '0');
+    await txn.put('child', 'c');
+    await assert.rejects(cluster.until(txn.commit()), WriteConflictError);
+    assert.equal(await cluster.until((await client.snapshot()).get('child')), undefined);
+    await cluster.stop();
+  });
+
+  for (const pessimistic of [false, true]) {
+    test(`${name}: it sees earlier writes that were not awaited, and no later ones (pessimistic: ${pessimistic})`, async () => {
+      const { cluster, client } = await start();
+      const txn = await client.begin({ pessimistic });
+      const calls = [txn.put('parent', 'earlier'), read(txn, 'parent'), txn.put('parent', 'later')] as const;
+      assert.equal(text((await cluster.until(Promise.all(calls)))[1]), 'earlier');
+      await cluster.stop();
+    });
+  }
+}
 
 test('shared locks: unsupported uses are rejected before anything is sent', async () => {
   const { cluster, client } = await start();
