@@ -86,7 +86,7 @@ export class Caches implements Load {
   readonly #client: Client;
   readonly #copies: Copy[] = [];
   #values = 0;
-  readonly counts = { calls: 0, ok: 0, refused: 0, unknown: 0, unjudged: 0 };
+  readonly counts = { calls: 0, ok: 0, refused: 0, unknown: 0, undecided: 0 };
 
   constructor(client: Client) {
     this.#client = client;
@@ -126,7 +126,7 @@ export class Caches implements Load {
     });
   }
 
-  judge(): void {
+  checkHistory(): void {
     for (const { flaw, pairs, changes, gaps } of this.#copies) {
       if (flaw !== undefined) throw new CheckFailure('raw watch', flaw);
       const other = this.#copies.map((one) => differenceOf(pairs, one.pairs)).find((one) => one !== undefined);

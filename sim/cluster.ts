@@ -15,7 +15,7 @@ import { SimNet } from './sim-net.ts';
 import { SimStore } from './sim-store.ts';
 import { type RunOptions, Simulation } from './simulation.ts';
 import { proposeRejectedWrite, readFromFollowers } from './tikv-guests.ts';
-import { judged, kindsFor } from './tikv-rules.ts';
+import { kindsFor, withTikvRules } from './tikv-rules.ts';
 import { SPLIT_KEYS, Workload } from './workload.ts';
 
 const STORES_MAX = 7;
@@ -65,7 +65,7 @@ export class Cluster extends Simulation<SimStore> {
       transport: (from) => {
         const transport = this.#net.transport(from);
         if (this.scenario.withoutFetchRange === true) transport.fetchRange = async () => undefined;
-        return guests ? judged(from, transport, (failure) => this.fail(failure)) : transport;
+        return guests ? withTikvRules(from, transport, (failure) => this.fail(failure)) : transport;
       },
       observer: (node) => this.#observer(node),
       ...(mutant?.wrapEngine === undefined ? {} : { wrapEngine: mutant.wrapEngine }),

@@ -100,7 +100,7 @@ export class DirectKv implements SimKv {
       }
       const answer = (response: Uint8Array | undefined): void => {
         const decoded = response === undefined ? undefined : command.decode(response);
-        incarnation.scheduler.after(DELAY_MS * this.#prng.float(), () => resolve(judgeAnswer(decoded)));
+        incarnation.scheduler.after(DELAY_MS * this.#prng.float(), () => resolve(classifyResponse(decoded)));
       };
       incarnation.after(DELAY_MS * this.#prng.float(), 'net', () => node.serve(command, bytes, answer));
     });
@@ -128,7 +128,7 @@ export class DirectKv implements SimKv {
   }
 }
 
-function judgeAnswer<R extends Raw>(response: R | undefined): Answer<R> {
+function classifyResponse<R extends Raw>(response: R | undefined): Answer<R> {
   if (response === undefined) return UNKNOWN;
   if (response.regionError !== undefined) return isRefusal(response.regionError) ? REFUSED : UNKNOWN;
   return response.error === undefined || response.error === '' ? { kind: 'ok', value: response } : UNKNOWN;

@@ -3,8 +3,8 @@
  * every key keeps an intact copy. That is decided from the position of the fault in the file, not from what the store
  * reports, so a store that discards more than necessary fails the liveness check.
  */
-import { equalBytes, latin1, type Prng } from '@tessera/base';
-import { CF, type KeySpan, LsmEngine, spansWithin, spansWithout } from '@tessera/engine';
+import { equalBytes, type KeySpan, latin1, type Prng } from '@tessera/base';
+import { CF, LsmEngine, spansWithin, spansWithout } from '@tessera/engine';
 import type { Region } from '@tessera/proto/metapb';
 import { CheckFailure } from './check-failure.ts';
 import type { StoreView } from './checkers.ts';
@@ -37,7 +37,7 @@ const SHARED_BYTES = 10;
 interface Latent {
   readonly store: Store;
   readonly number: number;
-  readonly spans: readonly KeySpan[];
+  readonly spans: readonly KeySpan<string>[];
 }
 
 export class FileFaults {
@@ -47,7 +47,7 @@ export class FileFaults {
   readonly #kill: (store: Store, restartMs: number) => void;
   readonly #latent = new Set<Latent>();
   /** The durable lost ranges of each store when it was last seen running. An unflushed repair can still be undone. */
-  readonly #lost = new Map<Store, readonly KeySpan[]>();
+  readonly #lost = new Map<Store, readonly KeySpan<string>[]>();
   #isOver = false;
 
   constructor(
@@ -120,7 +120,7 @@ export class FileFaults {
     const sources = tables.filter((one) => one === file || one.globalSequence === 0);
     const other = disk.durableContents(prng.pick(sources).table.path) ?? bytes;
     const { from, to, result } = corrupt(kind, bytes, other, prng);
-    let spans: KeySpan[] = [];
+    let spans: KeySpan<string>[] = [];
     if (file.cf === CF.raft) {
       // The store's metadata has its second copy on the same disk.
       if (!equalBytes(bytes, disk.durableContents(`${path}.copy`) ?? new Uint8Array(0))) return undefined;
@@ -160,14 +160,14 @@ export class FileFaults {
       );
   }
 
-  #damageOf(store: Store): KeySpan[] {
+  #damageOf(store: Store): KeySpan<string>[] {
     const engine = engineOf(store);
     if (engine !== undefined) this.#lost.set(store, engine.version.lost);
     const latent = [...this.#latent].filter((one) => one.store === store).flatMap(({ spans }) => spans);
     return [...latent, ...(this.#lost.get(store) ?? []).map(widened)];
   }
 
-  #keepsCopy(fault: FileFault, victim: Store, span: KeySpan): boolean {
+  #keepsCopy(fault: FileFault, victim: Store, span: KeySpan<string>): boolean {
     const others = [...this.#stores.values()].filter((store) => store !== victim);
     if (fault === 'corrupt-store' && others.some((store) => this.#damageOf(store).length > 0)) return false;
     if (fault === 'corrupt-file' && others.some((store) => spansWithin(this.#damageOf(store), span).length > 0)) {
@@ -232,7 +232,7 @@ function affectedBy(
   { offsets, separators }: Awaited<ReturnType<TableFile['table']['loadMeta']>>['index'],
   from: number,
   to: number,
-): KeySpan {
+): KeySpan<string> {
   const whole = boundsOf(file);
   const last = offsets.length - 1;
   if (last < 0 || to > file.table.offsetOf(last) + file.table.storedBytes(last)) return whole;
@@ -244,15 +244,15 @@ function affectedBy(
   };
 }
 
-function boundsOf({ smallest, largest }: TableFile): KeySpan {
+function boundsOf({ smallest, largest }: TableFile): KeySpan<string> {
   return { start: smallest, end: `${largest}\0` };
 }
 
-function widened({ start, end }: KeySpan): KeySpan {
+function widened({ start, end }: KeySpan<string>): KeySpan<string> {
   const afterVersions = end.length > SHARED_BYTES ? end.slice(0, SHARED_BYTES) + '\xff'.repeat(64) : end;
   return { start: start.slice(0, SHARED_BYTES), end: afterVersions };
 }
 
-function spanOf({ startKey, endKey }: Region): KeySpan {
+function spanOf({ startKey, endKey }: Region): KeySpan<string> {
   return { start: `z${latin1(startKey)}`, end: endKey.length === 0 ? '{' : `z${latin1(endKey)}` };
 }

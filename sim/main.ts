@@ -7,7 +7,7 @@ import { spawnSync } from 'node:child_process';
 // biome-ignore lint/style/noRestrictedImports: the same
 import process from 'node:process';
 import { describeError } from '@tessera/base';
-import { judgeSchedulers } from './balance/judge.ts';
+import { compareSchedulers } from './balance/compare-schedulers.ts';
 import { checkSettling } from './balance/settling.ts';
 import { checkCopies } from './copy/copy-run.ts';
 import { runMutants } from './mutation.ts';
@@ -89,7 +89,7 @@ async function run(command: Command): Promise<boolean> {
     case 'mutants':
       return await runMutants(command.name, command.seeds, command.seconds, print);
     case 'schedulers':
-      judgeSchedulers(command, print);
+      compareSchedulers(command, print);
       return true;
     case 'settling':
       return await checkSettling(command, print);

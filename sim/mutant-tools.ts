@@ -54,12 +54,12 @@ const HELD_MS = 200;
 
 export function holdGathered(peer: Peer, store: RaftStore): void {
   const flush = peer.flush.bind(peer);
-  let judgedIn = 0;
+  let checkedInTerm = 0;
   const write = peer.write.bind(peer);
   peer.write = (batch, listener, nowMs) => {
     if (peer.unproposedWrites === 0) {
-      judgedIn = peer.raft.term;
-      store.env.clock.setTimer(HELD_MS, () => store.guard(() => flushInAnyTerm(peer, flush, judgedIn)));
+      checkedInTerm = peer.raft.term;
+      store.env.clock.setTimer(HELD_MS, () => store.guard(() => flushInAnyTerm(peer, flush, checkedInTerm)));
     }
     write(batch, listener, nowMs);
   };
@@ -67,11 +67,11 @@ export function holdGathered(peer: Peer, store: RaftStore): void {
 }
 
 /** Makes the peer propose its writes as if it were still in the term in which they were checked. */
-function flushInAnyTerm(peer: Peer, flush: Peer['flush'], judgedIn: number): void {
+function flushInAnyTerm(peer: Peer, flush: Peer['flush'], checkedInTerm: number): void {
   const { raft } = peer;
   if (peer.destroyed) return;
   const propose = raft.propose.bind(raft);
-  Object.defineProperty(raft, 'term', { value: judgedIn, configurable: true });
+  Object.defineProperty(raft, 'term', { value: checkedInTerm, configurable: true });
   raft.propose = (data) => {
     Reflect.deleteProperty(raft, 'term');
     Reflect.deleteProperty(raft, 'propose');

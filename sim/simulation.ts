@@ -133,7 +133,7 @@ export abstract class Simulation<Store extends SimMachine & StoreView> {
       await this.#heal();
       await this.wait(this.#fileFaults.checkIntact());
       await this.inspect();
-      this.workload.judge();
+      this.workload.checkHistory();
       const leak = (await this.wait(this.closeAll())).find((text) => text !== undefined);
       if (leak !== undefined) throw new CheckFailure('leak', leak);
       return this.#describe();
@@ -283,7 +283,7 @@ export abstract class Simulation<Store extends SimMachine & StoreView> {
     const sinceMs = this.scheduler.nowMs;
     const before = this.checkers.counts.elections;
     await this.rest('the cluster does not heal');
-    this.#judgeReturn(this.scheduler.nowMs - sinceMs, this.checkers.counts.elections - before);
+    this.#checkReturn(this.scheduler.nowMs - sinceMs, this.checkers.counts.elections - before);
     const calls = this.workload.lastCalls(this.prng);
     let left = calls.length;
     const again = (attempt: () => Promise<boolean>): void => {
@@ -295,7 +295,7 @@ export abstract class Simulation<Store extends SimMachine & StoreView> {
     for (const call of calls) again(call);
     await this.pass(LIVENESS_MS, () => left === 0);
     // The history may show the cause, such as a lock that was lost or could not be released.
-    if (left > 0) this.workload.judge();
+    if (left > 0) this.workload.checkHistory();
     if (left > 0) throw new CheckFailure('liveness', `${left} of the last calls were not served`);
     await this.rest('replicas do not converge');
     await this.pass(LIVENESS_MS, () => !this.#comparing);
@@ -304,7 +304,7 @@ export abstract class Simulation<Store extends SimMachine & StoreView> {
     this.#comparing = true;
   }
 
-  #judgeReturn(tookMs: number, elections: number): void {
+  #checkReturn(tookMs: number, elections: number): void {
     const { settles } = this.scenario;
     if (settles === undefined) return;
     const regions = new Set([...this.stores.values()].flatMap(({ store }) => [...(store?.peers.keys() ?? [])])).size;

@@ -27,7 +27,7 @@ export function kindsFor(storeId: number, max: number): ReadonlyMap<number, Stor
 }
 
 /** Wraps the transport of store `from`. It checks what guests receive, and makes guests send what TiKV sends. */
-export function judged(from: number, transport: Transport, fail: (failure: CheckFailure) => void): Transport {
+export function withTikvRules(from: number, transport: Transport, fail: (failure: CheckFailure) => void): Transport {
   const check = (to: number, what: string | undefined): void => {
     if (what !== undefined && isGuest(to)) fail(new CheckFailure('tikv', `store ${to} is sent ${what}`));
   };

@@ -57,7 +57,7 @@ export class Workload implements Load {
   readonly #lastSeen = new Map<string, string | undefined>();
   #clock = 0;
   #values = 0;
-  readonly counts = { calls: 0, ok: 0, refused: 0, unknown: 0, unjudged: 0 };
+  readonly counts = { calls: 0, ok: 0, refused: 0, unknown: 0, undecided: 0 };
   #flaw: string | undefined;
 
   constructor(kv: SimKv, { mix, chains }: { readonly mix: Mix; readonly chains: number }) {
@@ -213,15 +213,18 @@ export class Workload implements Load {
   }
 
   /** Throws if the observed results violate a guarantee. */
-  judge(): void {
+  checkHistory(): void {
     if (this.#flaw !== undefined) throw new CheckFailure('pair', this.#flaw);
     for (const [key, calls] of this.#registers) {
       const verdict = this.#kv.retriesWrites ? checkRetriedRegister(calls) : checkRegister(calls);
       if (verdict.kind === 'bad') throw new CheckFailure('linearizability', `${key}: ${verdict.flaw}`);
-      if (verdict.kind === 'unknown') this.counts.unjudged++;
+      if (verdict.kind === 'unknown') this.counts.undecided++;
     }
-    if (this.counts.unjudged > this.#registers.size * UNKNOWN_SHARE_MAX) {
-      throw new CheckFailure('unjudged', `${this.counts.unjudged} of ${this.#registers.size} histories were too long`);
+    if (this.counts.undecided > this.#registers.size * UNKNOWN_SHARE_MAX) {
+      throw new CheckFailure(
+        'undecided',
+        `${this.counts.undecided} of ${this.#registers.size} histories were too long`,
+      );
     }
     for (const [list, appends] of this.#appends) {
       const flaw = checkList(appends, this.#listReads.get(list) as ListRead[]);

@@ -74,8 +74,13 @@ async function group(measured: Measured, cases: readonly Case[]): Promise<Row[]>
   parts.defer(() => rmSync(directory, { recursive: true, force: true }));
   const loader = new Loader();
   parts.defer(() => loader.stop());
-  const roundsFile = join(directory, 'turns.json');
-  const within = ['env', `NODE_OPTIONS=--import=${TOGGLES}`, `BENCH_TOGGLE=${measured}`, `BENCH_TURNS=${roundsFile}`];
+  const roundsFile = join(directory, 'rounds.json');
+  const within = [
+    'env',
+    `NODE_OPTIONS=--import=${TOGGLES}`,
+    `BENCH_TOGGLE=${measured}`,
+    `BENCH_ROUNDS_FILE=${roundsFile}`,
+  ];
   // Disables the built-in continuous profiling.
   const pdConfig = '[profiling]\nsize-limit = 0\n';
   const storeConfig = ONE_REGION + pdConfig;

@@ -114,15 +114,15 @@ export class EtcdKeys {
   }
 
   /** Throws on a violation. Returns the number of histories that were too long to check. */
-  judge(): number {
-    let unjudged = 0;
+  checkHistory(): number {
+    let undecided = 0;
     for (const [key, calls] of this.#histories) {
       const verdict = checkRegister(calls);
       if (verdict.kind === 'bad') throw new CheckFailure('linearizability', `etcd key ${key}: ${verdict.flaw}`);
-      if (verdict.kind === 'unknown') unjudged++;
+      if (verdict.kind === 'unknown') undecided++;
     }
-    if (unjudged === NAMES.length) throw new CheckFailure('unjudged', 'no history of an etcd key could be judged');
-    return unjudged;
+    if (undecided === NAMES.length) throw new CheckFailure('undecided', 'no history of an etcd key could be judged');
+    return undecided;
   }
 }
 

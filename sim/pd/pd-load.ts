@@ -18,7 +18,7 @@ const WATCHERS = 3;
 const LAST_CLIENT = 99;
 
 export class PdLoad implements Load {
-  readonly counts = { calls: 0, ok: 0, refused: 0, unknown: 0, unjudged: 0 };
+  readonly counts = { calls: 0, ok: 0, refused: 0, unknown: 0, undecided: 0 };
   readonly #clients: MemberClients;
   readonly #header: pdpb.RequestHeaderInit;
   readonly #timestamps = new Grants('timestamp', true);
@@ -109,12 +109,12 @@ export class PdLoad implements Load {
     ];
   }
 
-  judge(): void {
+  checkHistory(): void {
     if (this.#error !== undefined) throw this.#error;
     const flaws = [this.#timestamps.flaw, this.#ids.flaw, this.#locks.flaw, watchesAgree(this.#watchers)];
     const flaw = flaws.find((one) => one !== undefined) ?? this.#keys.missedBy(this.#watchers[0]);
     if (flaw !== undefined) throw new CheckFailure('PD', flaw);
-    this.counts.unjudged = this.#keys.judge();
+    this.counts.undecided = this.#keys.checkHistory();
   }
 
   close(): void {

@@ -230,9 +230,9 @@ export class Tables extends TxnLoad {
     replay(this.#schema, this.#txns, this.#uniqueSinceTs);
   }
 
-  override judge(): void {
+  override checkHistory(): void {
     if (this.#failure !== undefined) throw new CheckFailure('tables', this.#failure);
-    super.judge();
+    super.checkHistory();
   }
 }
 

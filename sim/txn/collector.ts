@@ -43,7 +43,7 @@ export class Collector extends TxnLoad {
   /** The highest safe point that may have been published. */
   #safePoint = 0n;
   #collected = 0n;
-  #judged = 0;
+  #checked = 0;
   #waitedSeconds = 0;
 
   /** `walks` is true if stores collect garbage by scanning their regions instead of in compactions. */
@@ -149,7 +149,7 @@ export class Collector extends TxnLoad {
 
   /** Checks that the holds were honoured to the end, and then that the versions they protected are collected. */
   async #end(prng: Prng): Promise<void> {
-    this.#judgeReads();
+    this.#checkReads();
     await this.#advance(AUDITOR, 0);
     await this.fleet.as(AUDITOR, ({ env }) => sleep(env.clock, LEARNED_MS));
     for (const hold of this.#holds) await this.#check(prng, AUDITOR, hold);
@@ -183,16 +183,16 @@ export class Collector extends TxnLoad {
   override inspect(dump: MvccDump): void {
     const broken = findMvccFlaw(dump, this.allowances);
     if (broken !== undefined) throw new CheckFailure('mvcc structure', broken);
-    this.#judgeReads();
-    this.judge();
+    this.#checkReads();
+    this.checkHistory();
   }
 
   /** Checks the reads that have not been checked yet. Later reads before the safe point may miss collected versions. */
-  #judgeReads(): void {
+  #checkReads(): void {
     const { records } = this.history;
-    const flaw = findReadFlaw(records, KEYS, records.slice(this.#judged), this.#safePoint);
+    const flaw = findReadFlaw(records, KEYS, records.slice(this.#checked), this.#safePoint);
     if (flaw !== undefined) this.flaw(flaw);
-    this.#judged = records.length;
+    this.#checked = records.length;
   }
 }
 

@@ -78,7 +78,7 @@ export abstract class TxnLoad implements Load {
   /** The number of operations in progress for each client. */
   readonly #busy = new Map<number, number>();
   #flaw: string | undefined;
-  readonly counts = { calls: 0, ok: 0, refused: 0, unknown: 0, unjudged: 0 };
+  readonly counts = { calls: 0, ok: 0, refused: 0, unknown: 0, undecided: 0 };
 
   constructor({ fleet, deaths, calm }: LoadOptions) {
     this.fleet = fleet;
@@ -214,7 +214,7 @@ export abstract class TxnLoad implements Load {
     if (flaw !== undefined) throw new CheckFailure('snapshot isolation', flaw);
   }
 
-  judge(): void {
+  checkHistory(): void {
     if (this.#flaw !== undefined) throw new CheckFailure('snapshot isolation', this.#flaw);
   }
 }

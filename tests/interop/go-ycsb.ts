@@ -104,11 +104,11 @@ async function ycsb(phase: 'load' | 'run', run: Run, target: Target): Promise<st
   if (code !== 0) return `${phase} ended with ${code}: ${output.slice(-600)}`;
   const wanted = phase === 'load' ? RECORDS : OPERATIONS;
   // go-ycsb counts batches, not the operations in them.
-  return judge(phase, output, 'batch.size' in run.properties ? wanted / BATCH : wanted);
+  return failureOf(phase, output, 'batch.size' in run.properties ? wanted / BATCH : wanted);
 }
 
 /** Reads the final report: `READ   - Takes(s): 0.1, Count: 512, OPS: ...`. */
-function judge(phase: 'load' | 'run', output: string, wanted: number): string | undefined {
+function failureOf(phase: 'load' | 'run', output: string, wanted: number): string | undefined {
   const counts = new Map<string, number>();
   const report = output.slice(output.indexOf('Run finished'));
   for (const match of report.matchAll(/^(\w+)\s+- .*?Count: (\d+)/gm)) counts.set(match[1] ?? '', Number(match[2]));

@@ -100,7 +100,9 @@ test('open: it creates no database among backups or the data of servers', async 
   }
 });
 
-test('lock: release 0.3.0 and this version exclude each other', { skip: !hasRelease(RELEASES['0.3.0']) && 'the git history lacks this release' }, async () => {
+test('lock: release 0.3.0 and this version exclude each other', {
+  skip: !hasRelease(RELEASES['0.3.0']) && 'the git history lacks this release',
+}, async () => {
   const [directory, release] = [newDirectory(), newDirectory()];
   unpackRelease(RELEASES['0.3.0'], release);
   await using db = await open(directory);

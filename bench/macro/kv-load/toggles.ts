@@ -26,7 +26,7 @@ export const ROUND_MS = 20;
 /** An interval is extended until it has this many operations, which matters on a busy machine. */
 const ROUND_OPERATIONS_MIN = 100;
 
-/** CPU microseconds per operation in each interval. They are finally written to the file that `BENCH_TURNS` names. */
+/** CPU microseconds per operation in each interval. They are finally written to the file that `BENCH_ROUNDS_FILE` names. */
 export interface Rounds {
   readonly with: number[];
   readonly without: number[];
@@ -74,7 +74,7 @@ async function detailsByRound(): Promise<End> {
   return async () => {
     clearInterval(timer);
     for (const [i, command] of commands.entries()) Object.assign(command, usual[i]);
-    const path = process.env['BENCH_TURNS'] ?? '';
+    const path = process.env['BENCH_ROUNDS_FILE'] ?? '';
     writeFileSync(`${path}.new`, JSON.stringify(rounds));
     renameSync(`${path}.new`, path);
   };

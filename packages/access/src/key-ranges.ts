@@ -1,5 +1,5 @@
 /** Extracts the keys that a request accesses, for the rule tables. There is one function for each request shape. */
-import { EMPTY_BYTES } from '@tessera/base';
+import { EMPTY_BYTES, type KeyRange } from '@tessera/base';
 import { decodeBytes } from '@tessera/codec';
 import type { KeyOrRange } from './decision.ts';
 
@@ -40,24 +40,19 @@ export function rawWrite<Q extends { readonly cf: string }>(
     request.cf === '' || request.cf === 'default' ? keysOf(request) : [{ start: EMPTY_BYTES, end: EMPTY_BYTES }];
 }
 
-interface Bounds {
-  readonly startKey: Bytes;
-  readonly endKey: Bytes;
-}
-
-export const between = ({ startKey, endKey }: Bounds): KeyOrRange[] => [{ start: startKey, end: endKey }];
+export const between = ({ startKey, endKey }: KeyRange): KeyOrRange[] => [{ start: startKey, end: endKey }];
 
 /** In a reverse scan, `startKey` is the upper bound. */
-export const scanned = (request: Bounds & { readonly reverse: boolean }): KeyOrRange[] =>
+export const scanned = (request: KeyRange & { readonly reverse: boolean }): KeyOrRange[] =>
   request.reverse ? [{ start: request.endKey, end: request.startKey }] : between(request);
 
-export const ranges = (request: { readonly ranges: readonly Bounds[]; readonly reverse?: boolean }): KeyOrRange[] =>
+export const ranges = (request: { readonly ranges: readonly KeyRange[]; readonly reverse?: boolean }): KeyOrRange[] =>
   request.ranges.flatMap((range) => scanned({ ...range, reverse: request.reverse === true }));
 
 /**
  * Decodes memcomparable region boundaries. If they are not validly encoded, the request counts as accessing all keys.
  */
-export const encodedBetween = ({ startKey, endKey }: Bounds): KeyOrRange[] => {
+export const encodedBetween = ({ startKey, endKey }: KeyRange): KeyOrRange[] => {
   try {
     return [{ start: keyOf(startKey), end: keyOf(endKey) }];
   } catch {

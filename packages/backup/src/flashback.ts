@@ -9,7 +9,7 @@
  * The same call resumes an interrupted flashback. Until then, the prepared regions reject reads and writes.
  */
 
-import { earlierEnd, endsWithin, type KeyRange, overlapOf } from '@tessera/base';
+import { earlierEnd, endsNoLater, type KeyRange, laterStart, overlapOf } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { type DataSet, readInventory } from '@tessera/client/inventory';
 import {
@@ -24,7 +24,6 @@ import { BackupError } from './backup-error.ts';
 import { BulkCluster, type LedRegion, Retry } from './bulk-cluster.ts';
 import { findOmittedKeys, warnOfOmitted } from './omitted-keys.ts';
 import { checkNotDeletedAfter } from './range-deletions.ts';
-import { later } from './ranges.ts';
 import { SafePoint } from './safe-point.ts';
 
 const REGIONS_AT_ONCE = 8;
@@ -168,11 +167,11 @@ class Flashback {
           if (found === undefined) throw new Retry('PD reports no leader for the region');
           const keyOf = (border: Uint8Array): Uint8Array => client.context.keyOfBoundary(border, false);
           const end = earlierEnd(keyOf(found.region.endKey), this.#range.endKey);
-          const start = later(keyOf(found.region.startKey), this.#range.startKey);
+          const start = laterStart(keyOf(found.region.startKey), this.#range.startKey);
           const { regionError, error } = await step(found, { startKey: start, endKey: end });
           if (regionError !== undefined) throw new Retry(regionError.message);
           if (error !== '') throw new BackupError('Backup:Failed', `region ${found.region.id}: ${error}`);
-          const isLast = endsWithin(endKey, end);
+          const isLast = endsNoLater(endKey, end);
           return isLast ? undefined : end;
         },
         this.#options.signal,

@@ -3,7 +3,7 @@
  * SST files once, uploaded to every replica of a region, and ingested. A load takes no locks, so no other client may
  * write the same keys at the same time.
  */
-import { compareBytes, latin1, PieceMemory } from '@tessera/base';
+import { compareBytes, latin1, PieceMemory, successor } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import type { RawApi } from '@tessera/codec';
 import type { ClientStream, GrpcClient } from '@tessera/grpc';
@@ -60,7 +60,7 @@ export class PairLoader {
       : own;
     const [first, last] = [sorted[0], sorted.at(-1)];
     if (first === undefined || last === undefined) return;
-    const range = { startKey: first.key, endKey: Buffer.concat([last.key, Buffer.alloc(1)]) };
+    const range = { startKey: first.key, endKey: successor(last.key) };
     const bring = async (store: GrpcClient, built: readonly BuiltTable[]): Promise<readonly SSTMeta[]> => {
       // The store validates one file while it receives the next.
       let last: Promise<void> = Promise.resolve();

@@ -24,16 +24,6 @@ export function unionOf(ranges: readonly KeyRange[]): KeyRange[] {
   return gapsOf(ALL_KEYS, gapsOf(ALL_KEYS, ranges));
 }
 
-/** The larger of two start keys. */
-export function later(a: Uint8Array, b: Uint8Array): Uint8Array {
-  return compareBytes(a, b) >= 0 ? a : b;
-}
-
-export function laterTs(a: bigint, b: bigint): bigint {
-  if (a > b) return a;
-  return b;
-}
-
 /** Divides `range` so that each part is either inside or outside of `inner`. */
 export function splitAt(range: KeyRange, inner: readonly KeyRange[]): KeyRange[] {
   const inside = inner.flatMap((one) => overlapOf(one, range) ?? []);

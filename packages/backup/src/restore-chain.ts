@@ -8,6 +8,7 @@
 
 import { must, prefixEnd } from '@tessera/base';
 import type { Client } from '@tessera/client';
+import { laterTs } from '@tessera/codec/timestamp';
 import type { File } from '@tessera/proto/backup';
 import { awaitClock } from './await-clock.ts';
 import { BackupError } from './backup-error.ts';
@@ -17,7 +18,6 @@ import { rangesText, timestampText } from './describe.ts';
 import { checkNoLogRunning, holdGcForLog, restoreLog } from './log/restore-log.ts';
 import { PrefixMove, type Slice } from './prefix-move.ts';
 import { dryRun } from './range-backup.ts';
-import { laterTs } from './ranges.ts';
 import { checkRawApi } from './raw-api.ts';
 import { BackupRestore, type RestoreOptions } from './restore.ts';
 import type { PlanPart } from './restore-plan.ts';

@@ -9,7 +9,7 @@ import {
   describeDataSet,
   type Inventory,
 } from '@tessera/client/inventory';
-import { keyspaceIdAt } from '@tessera/codec';
+import { keyspaceIdAt, laterTs } from '@tessera/codec';
 import { subfolder } from '@tessera/external-storage';
 import type { KeyspaceInfo } from '@tessera/pd-client';
 import { KeyspaceState } from '@tessera/proto/keyspacepb';
@@ -31,7 +31,7 @@ import type { FileFlaw } from './files.ts';
 import { partsWithin, readLog, readLogKeyspaces, spanOf } from './log/log-manifest.ts';
 import { RAW_FOLDER } from './manifest.ts';
 import { listContents } from './omitted-keys.ts';
-import { clip, gapsOf, laterTs } from './ranges.ts';
+import { clip, gapsOf } from './ranges.ts';
 
 export interface PlanPart {
   readonly chain: Chain;

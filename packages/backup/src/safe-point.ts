@@ -6,13 +6,12 @@
 import type { KeyRange } from '@tessera/base';
 import { fromUtf8, overlapOf, prefixEnd, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { keyspacePrefix } from '@tessera/codec';
+import { keyspacePrefix, laterTs } from '@tessera/codec';
 import type { Timer } from '@tessera/env';
 import { keyspaceGcStates } from '@tessera/pd-client';
 import { type DeleteGCBarrierRequestInit, PD } from '@tessera/proto/pdpb';
 import { BackupError } from './backup-error.ts';
 import { timestampText } from './describe.ts';
-import { laterTs } from './ranges.ts';
 
 /** An interrupted backup can be resumed for this long. */
 const TTL_SECONDS = 3600n;

@@ -2,7 +2,7 @@
  * Delivers SST files to every replica of a region and has its leader ingest them. A restore and a bulk load share this
  * procedure, and differ only in where the files come from.
  */
-import { endsWithin, ignoreFault, type KeyRange } from '@tessera/base';
+import { endsNoLater, ignoreFault, type KeyRange } from '@tessera/base';
 import type { GrpcClient } from '@tessera/grpc';
 import { FENCED_TEXT } from '@tessera/pd-client/copy-status';
 import { ImportSST, type IngestResponse, SSTMeta, type SSTMetaInit, SwitchMode } from '@tessera/proto/import_sstpb';
@@ -87,7 +87,7 @@ export class SstLoader {
     let at: Uint8Array | undefined = this.#cluster.border(range.startKey, this.#isRaw);
     while (at !== undefined) {
       const region: Region = await this.#loadRegion(at, source, signal);
-      const isLast = endsWithin(end, region.endKey);
+      const isLast = endsNoLater(end, region.endKey);
       at = isLast ? undefined : region.endKey;
     }
   }

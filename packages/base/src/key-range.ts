@@ -12,6 +12,12 @@ export interface KeyRange<Key extends Uint8Array | string = Uint8Array> {
   readonly endKey: Key;
 }
 
+/** A {@link KeyRange} with the field names of scan options, which the client and the engine pass on unchanged. */
+export interface KeySpan<Key extends Uint8Array | string = Uint8Array> {
+  readonly start: Key;
+  readonly end: Key;
+}
+
 export const ALL_KEYS: KeyRange = { startKey: EMPTY_BYTES, endKey: EMPTY_BYTES };
 
 /** Returns the range of the keys that start with `prefix`. */
@@ -24,20 +30,28 @@ export function isBeforeEnd(key: Uint8Array, endKey: Uint8Array): boolean {
 }
 
 /** Whether a range that ends at `inner` ends no later than one that ends at `outer`. */
-export function endsWithin(inner: Uint8Array, outer: Uint8Array): boolean {
+export function endsNoLater(inner: Uint8Array, outer: Uint8Array): boolean {
   return outer.length === 0 || (inner.length > 0 && compareBytes(inner, outer) <= 0);
 }
 
+export function laterStart(a: Uint8Array, b: Uint8Array): Uint8Array {
+  return compareBytes(a, b) >= 0 ? a : b;
+}
+
 export function earlierEnd(a: Uint8Array, b: Uint8Array): Uint8Array {
-  return endsWithin(a, b) ? a : b;
+  return endsNoLater(a, b) ? a : b;
 }
 
 export function laterEnd(a: Uint8Array, b: Uint8Array): Uint8Array {
-  return endsWithin(a, b) ? b : a;
+  return endsNoLater(a, b) ? b : a;
 }
 
 export function rangeContains({ startKey, endKey }: KeyRange, key: Uint8Array): boolean {
   return compareBytes(startKey, key) <= 0 && isBeforeEnd(key, endKey);
+}
+
+export function rangeCovers(outer: KeyRange, inner: KeyRange): boolean {
+  return compareBytes(outer.startKey, inner.startKey) <= 0 && endsNoLater(inner.endKey, outer.endKey);
 }
 
 /** Whether two non-empty ranges have a key in common. */
@@ -47,7 +61,7 @@ export function rangesOverlap(a: KeyRange, b: KeyRange): boolean {
 
 /** Returns the keys that are in both ranges, or undefined if there are none. */
 export function overlapOf(a: KeyRange, b: KeyRange): KeyRange | undefined {
-  const startKey = compareBytes(a.startKey, b.startKey) >= 0 ? a.startKey : b.startKey;
+  const startKey = laterStart(a.startKey, b.startKey);
   const endKey = earlierEnd(a.endKey, b.endKey);
   return isBeforeEnd(startKey, endKey) ? { startKey, endKey } : undefined;
 }

@@ -3,14 +3,11 @@
  * id in three bytes. 'm' and 't' are TiDB's own V1 keys, which a V2 store serves too. The prefixes are those of TiKV's
  * `components/api_version/src/api_v2.rs`.
  */
-import { CodecError } from './codec-error.ts';
-
 export type KeyMode = 'raw' | 'txn' | 'tidb' | 'unknown';
 
 const MODES: Readonly<Record<number, KeyMode>> = { 114: 'raw', 120: 'txn', 109: 'tidb', 116: 'tidb' };
 /** The first byte of a raw key. */
 export const RAW_KEY_BYTE = 0x72;
-const KEYSPACE_PREFIX_BYTES = 4;
 export const KEYSPACE_ID_MAX = 0xffffff;
 export const DEFAULT_KEYSPACE_ID = 0;
 
@@ -37,23 +34,4 @@ export function tablePrefix(tableId: number): Uint8Array {
 
 export function keyspacePrefix(mode: 'raw' | 'txn', keyspaceId: number): Uint8Array {
   return new Uint8Array([mode === 'raw' ? RAW_KEY_BYTE : 0x78, keyspaceId >>> 16, keyspaceId >>> 8, keyspaceId]);
-}
-
-export interface KeyspaceKey {
-  readonly mode: KeyMode;
-  readonly keyspaceId: number;
-  /** A view of the input. */
-  readonly userKey: Uint8Array;
-}
-
-/**
- * Splits a V2 key that is not memcomparable-encoded. Throws {@link CodecError} if it is too short or has no V2 mode.
- */
-export function parseKeyspaceKey(key: Uint8Array): KeyspaceKey {
-  const mode = keyModeOf(key);
-  if (key.length < KEYSPACE_PREFIX_BYTES || (mode !== 'raw' && mode !== 'txn')) {
-    throw new CodecError('KeyLength', 'not a key of API V2');
-  }
-  const keyspaceId = ((key[1] as number) << 16) | ((key[2] as number) << 8) | (key[3] as number);
-  return { mode, keyspaceId, userKey: key.subarray(KEYSPACE_PREFIX_BYTES) };
 }

@@ -5,7 +5,6 @@ import fc from 'fast-check';
 import {
   CodecError,
   Crc64Xor,
-  complementBytes,
   composeTimestamp,
   crc64,
   dataEndKey,
@@ -19,10 +18,7 @@ import {
   keyspacePrefix,
   liveValueLength,
   logicalOf,
-  parseKeyspaceKey,
   physicalMsOf,
-  physicalMsOfHalves,
-  raftLogKey,
   rangeModeOf,
   readU64,
   readU64Desc,
@@ -60,17 +56,6 @@ test('memcomparable bytes: order and content survive, whatever follows', () => {
       const followed = concatBytes(tail, encoded, tail);
       assert.deepEqual(decodeBytes(followed, tail.length), a);
       assert.equal(encodedBytesEnd(followed, tail.length), tail.length + encoded.length);
-    }),
-  );
-});
-
-test('memcomparable bytes: the complement orders backwards', () => {
-  fc.assert(
-    fc.property(bytes(), bytes(), (a, b) => {
-      const [x, y] = [encodeBytes(a), encodeBytes(b)];
-      complementBytes(x);
-      complementBytes(y);
-      assert.equal(Math.sign(compareBytes(y, x)), Math.sign(compareBytes(a, b)));
     }),
   );
 });
@@ -122,7 +107,6 @@ test('timestamps: parts survive', () => {
         const ts = composeTimestamp(ms, logical);
         assert.equal(physicalMsOf(ts), ms);
         assert.equal(logicalOf(ts), logical);
-        assert.equal(physicalMsOfHalves(Number(ts >> 32n), Number(ts & 0xffff_ffffn)), ms);
       },
     ),
   );
@@ -168,7 +152,6 @@ test('engine keys: prefixes and local keys', () => {
   assert.equal(toHex(dataEndKey(utf8(''))), '7B');
   assert.equal(toHex(dataEndKey(utf8('b'))), '7A62');
   assert.equal(toHex(regionStateKey(2)), '0103000000000000000201');
-  assert.equal(toHex(raftLogKey(2, 258)), '01020000000000000002010000000000000102');
 });
 
 test('api v2: modes, keyspaces and ranges', () => {
@@ -177,8 +160,6 @@ test('api v2: modes, keyspaces and ranges', () => {
   assert.equal(keyModeOf(utf8('')), 'unknown');
   const key = concatBytes(keyspacePrefix('txn', 0x010203), utf8('k'));
   assert.equal(toHex(key), '780102036B');
-  assert.deepEqual(parseKeyspaceKey(key), { mode: 'txn', keyspaceId: 0x010203, userKey: utf8('k') });
-  assert.throws(() => parseKeyspaceKey(utf8('rab')), CodecError);
   assert.equal(rangeModeOf(utf8('ra'), utf8('rb')), 'raw');
   assert.equal(rangeModeOf(utf8('ra'), utf8('s')), 'raw');
   assert.equal(rangeModeOf(utf8('ra'), utf8('sa')), 'unknown');

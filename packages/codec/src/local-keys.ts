@@ -2,9 +2,7 @@
  * Engine keys, as in TiKV's `components/keys`. User data has the prefix 'z', and a store's own records have 0x01.
  *
  *    01 01                          store ident
- *    01 02                          region prepared for bootstrap
- *    01 02 | region id u64 | 02     raft local state      03 apply state      04 snapshot's raft state
- *    01 02 | region id u64 | 01 | index u64               raft log entry
+ *    01 02 | region id u64 | 03     apply state
  *    01 03 | region id u64 | 01     region local state
  */
 import { concatBytes } from '@tessera/base';
@@ -26,14 +24,12 @@ export function dataEndKey(key: Uint8Array): Uint8Array {
 }
 
 export const STORE_IDENT_KEY: Uint8Array = new Uint8Array([1, 1]);
-export const PREPARE_BOOTSTRAP_KEY: Uint8Array = new Uint8Array([1, 2]);
 
 const REGION_RAFT = 2;
 const REGION_META = 3;
-const RAFT_LOG = 1;
 
-function regionKey(group: number, regionId: number, suffix: number, extraBytes = 0): Uint8Array {
-  const out = new Uint8Array(11 + extraBytes);
+function regionKey(group: number, regionId: number, suffix: number): Uint8Array {
+  const out = new Uint8Array(11);
   out[0] = 1;
   out[1] = group;
   writeU64Number(out, 2, regionId);
@@ -41,22 +37,8 @@ function regionKey(group: number, regionId: number, suffix: number, extraBytes =
   return out;
 }
 
-export function raftLogKey(regionId: number, index: number): Uint8Array {
-  const out = regionKey(REGION_RAFT, regionId, RAFT_LOG, 8);
-  writeU64Number(out, 11, index);
-  return out;
-}
-
-export function raftStateKey(regionId: number): Uint8Array {
-  return regionKey(REGION_RAFT, regionId, 2);
-}
-
 export function applyStateKey(regionId: number): Uint8Array {
   return regionKey(REGION_RAFT, regionId, 3);
-}
-
-export function snapshotRaftStateKey(regionId: number): Uint8Array {
-  return regionKey(REGION_RAFT, regionId, 4);
 }
 
 export function regionStateKey(regionId: number): Uint8Array {

@@ -131,8 +131,3 @@ export function readEncodedBytes(bytes: Uint8Array, offset: number, target: Uint
     for (let n = 0; n < GROUP && i < length; n++) target[i++] = bytes[from++] as number;
   }
 }
-
-/** Complements the bytes in place, which converts between the ascending and the descending encoding. */
-export function complementBytes(bytes: Uint8Array, start = 0, end = bytes.length): void {
-  for (let i = start; i < end; i++) bytes[i] = ~(bytes[i] as number);
-}

@@ -6,7 +6,6 @@ import {
   CodecError,
   decodeLock,
   decodeLockRecord,
-  encodeLock,
   encodeLockRecord,
   LOCK_DEFAULTS,
   type LockRecord,
@@ -38,7 +37,7 @@ test('shared locks: known bytes', () => {
   const read = decodeLock(hex(`48 69 01 68 02 20 ${second} 20 ${first} ff 00`));
   assert.ok(read.kind === 'shared' && read.shrinkOnly);
   assert.deepEqual(read.locks(), [holder(5n), holder(7n, 'lock')]);
-  assert.equal(toHex(encodeLock(holder(5n))), toHex(hex(first)));
+  assert.equal(toHex(encodeLockRecord(holder(5n))), toHex(hex(first)));
   assert.deepEqual(decodeLock(hex(first)), holder(5n));
 });
 

@@ -148,8 +148,3 @@ export type AnyLock = LockRecord | SharedLocks;
 export function decodeLock(bytes: Uint8Array): AnyLock {
   return bytes[0] === SHARED ? SharedLocks.decode(bytes) : decodeLockRecord(bytes);
 }
-
-/** Borrowed until the next lock is encoded. */
-export function encodeLock(lock: AnyLock): Uint8Array {
-  return lock.kind === 'shared' ? lock.encode() : encodeLockRecord(lock);
-}

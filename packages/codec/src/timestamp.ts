@@ -20,7 +20,6 @@ export function logicalOf(timestamp: bigint): number {
   return Number(timestamp & LOGICAL_MASK);
 }
 
-/** Milliseconds of a timestamp given as uint32 halves. */
-export function physicalMsOfHalves(high: number, low: number): number {
-  return high * 2 ** (32 - LOGICAL_BITS) + (low >>> LOGICAL_BITS);
+export function laterTs(a: bigint, b: bigint): bigint {
+  return a > b ? a : b;
 }

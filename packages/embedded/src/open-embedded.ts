@@ -8,11 +8,13 @@
  * An acknowledged write is in the synced Raft log, so it survives `kill -9` and power loss. With `exclusive: false`, the
  * servers may run in another handle or process instead (membership.ts).
  */
-import { describeError, fromUtf8, silentLogger, TesseraError } from '@tessera/base';
+
+import { describeError, silentLogger, TesseraError } from '@tessera/base';
 import { type Client, type ConnectOptions, connect, InvalidArgumentError } from '@tessera/client';
 import { OptionCheck } from '@tessera/client/option-check';
 import { makeDurableDirectory, type Network } from '@tessera/env';
 import { createNodeEnv, nodeVariables, warnProgram } from '@tessera/env/node';
+import { type HttpResult, requestHttp } from '@tessera/pd-client/http';
 import { Collector } from './collector.ts';
 import { consoleAddressOf, consoleOptionsOf, serveConsole, standByForConsole } from './console-server.ts';
 import { checkNotForeign } from './foreign-directory.ts';
@@ -120,15 +122,17 @@ function directPath(membership: Membership, entryBytesMax: number): NonNullable<
 
 /** A request can fail because the owner has changed, or because another handle has just created the keyspace. */
 const KEYSPACE_ATTEMPTS = 5;
+const KEYSPACE_TIMEOUT_MS = 30_000;
 
 async function ensureKeyspace(network: Network, name: string): Promise<void> {
-  const url = `${PD_URL}/pd/api/v2/keyspaces`;
+  const request = (path: string, options = {}): Promise<HttpResult> =>
+    requestHttp(network, PD_URL, `/pd/api/v2/keyspaces${path}`, { timeoutMs: KEYSPACE_TIMEOUT_MS, ...options });
   for (let attempt = 1; ; attempt++) {
     try {
-      if ((await network.request(`${url}/${encodeURIComponent(name)}`)).status === 200) return;
-      const { status, body } = await network.request(url, { method: 'POST', body: JSON.stringify({ name }) });
+      if ((await request(`/${encodeURIComponent(name)}`)).status === 200) return;
+      const { status, text } = await request('', { method: 'POST', body: { name } });
       if (status === 200) return;
-      throw new Error(`cannot create keyspace "${name}": ${fromUtf8(body)}`);
+      throw new Error(`cannot create keyspace "${name}": ${text}`);
     } catch (error) {
       if (attempt === KEYSPACE_ATTEMPTS) throw error;
     }

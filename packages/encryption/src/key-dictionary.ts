@@ -14,7 +14,7 @@
  * only after that.
  */
 import { crc32 } from 'node:zlib';
-import type { Disk, Random } from '@tessera/env';
+import { type Disk, type Random, replaceFile } from '@tessera/env';
 import { type DataKeyFields, EncryptionError, keyBytesOf, methodCode, methodOfCode } from './data-key.ts';
 import type { ExportedKeys } from './key-ring.ts';
 import {
@@ -171,16 +171,5 @@ export function wrongMasterKey(path: string): EncryptionError {
 
 /** Replaces the dictionary atomically. The new dictionary is durable when the promise resolves. */
 export async function writeKeyDictionary(disk: Disk, directory: string, bytes: Uint8Array): Promise<void> {
-  const path = `${directory}/${KEY_DICTIONARY_NAME}`;
-  const temporary = `${path}.tmp`;
-  const file = await disk.open(temporary, 'open-or-create');
-  try {
-    await file.truncate(0);
-    await file.write(bytes, 0);
-    await file.sync();
-  } finally {
-    await file.close();
-  }
-  await disk.rename(temporary, path);
-  await disk.syncDirectory(directory);
+  await replaceFile(disk, `${directory}/${KEY_DICTIONARY_NAME}`, bytes);
 }

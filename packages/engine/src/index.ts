@@ -1,6 +1,6 @@
 /** The storage engine: the `KvEngine` interface and its implementations in memory and as an LSM tree. */
 export { type InspectedEntry, inspectBlobs, inspectManifest, inspectTable } from './inspect.ts';
-export { type KeySpan, spansWithin, spansWithout, unionOfSpans } from './key-spans.ts';
+export { spansWithin, spansWithout, unionOfSpans } from './key-spans.ts';
 export * from './kv-engine.ts';
 export { LmdbEngine } from './lmdb/lmdb-engine.ts';
 export { compareRanges, KIND_PUT } from './lsm/common/coding.ts';

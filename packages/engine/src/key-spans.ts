@@ -1,19 +1,18 @@
-/** Set operations on half-open key ranges whose bounds are latin1 strings. */
-
-export interface KeySpan {
-  readonly start: string;
-  readonly end: string;
-}
+/** Set operations on half-open key ranges of the engine. Their bounds are latin1 strings, and are never unbounded. */
+import type { KeySpan } from '@tessera/base';
 
 /** Returns the parts of `spans` that are inside `bounds`. */
-export function spansWithin<T extends KeySpan>(spans: readonly T[], { start, end }: KeySpan): T[] {
+export function spansWithin<T extends KeySpan<string>>(spans: readonly T[], { start, end }: KeySpan<string>): T[] {
   return spans
     .filter((span) => span.start < end && start < span.end && start < end && span.start < span.end)
     .map((span) => ({ ...span, start: span.start < start ? start : span.start, end: span.end > end ? end : span.end }));
 }
 
 /** Returns the parts of `spans` that are outside all of `holes`, in their original order. */
-export function spansWithout<T extends KeySpan>(spans: readonly T[], holes: readonly KeySpan[]): readonly T[] {
+export function spansWithout<T extends KeySpan<string>>(
+  spans: readonly T[],
+  holes: readonly KeySpan<string>[],
+): readonly T[] {
   const sorted = unionOfSpans(holes);
   return spans.flatMap((span) => {
     const parts: T[] = [];
@@ -29,8 +28,8 @@ export function spansWithout<T extends KeySpan>(spans: readonly T[], holes: read
 }
 
 /** Returns the union of `spans` as sorted ranges that neither overlap nor touch. */
-export function unionOfSpans(spans: readonly KeySpan[]): KeySpan[] {
-  const union: KeySpan[] = [];
+export function unionOfSpans(spans: readonly KeySpan<string>[]): KeySpan<string>[] {
+  const union: KeySpan<string>[] = [];
   for (const { start, end } of spans.toSorted(byStart)) {
     const last = union.at(-1);
     if (last === undefined || start > last.end) union.push({ start, end });
@@ -39,6 +38,6 @@ export function unionOfSpans(spans: readonly KeySpan[]): KeySpan[] {
   return union;
 }
 
-export function byStart(a: KeySpan, b: KeySpan): number {
+export function byStart(a: KeySpan<string>, b: KeySpan<string>): number {
   return a.start < b.start ? -1 : Number(a.start > b.start);
 }

@@ -8,11 +8,10 @@
  *
  * Keys are compared as unsigned bytes, and a prefix sorts before any longer key. Ranges are half-open.
  */
-import { assert } from '@tessera/base';
+import { assert, type KeySpan } from '@tessera/base';
 import type { FoundFile, Job } from '@tessera/env';
 import type { ColumnFamily } from './column-family.ts';
 import { EngineError } from './engine-error.ts';
-import type { KeySpan } from './key-spans.ts';
 import type { SstSummary } from './table-summary.ts';
 import type { WriteBatch } from './write-batch.ts';
 
@@ -218,7 +217,7 @@ export interface FlushOptions {
 }
 
 /** A key range in which a corrupt file held entries. Every read that touches it fails with KV:Engine:Corruption. */
-export interface LostRange extends KeySpan {
+export interface LostRange extends KeySpan<string> {
   readonly cf: ColumnFamily;
   /** The path of the corrupt file. */
   readonly file: string;
@@ -261,7 +260,7 @@ export interface EngineDamage {
   /** Deletes the files that `LsmOptions.defersCleanup` has left, or moves them to `lost+found` if `isDamaged`. */
   clearLeftovers(isDamaged: boolean): Promise<void>;
   /** Makes the remains of lost ranges readable. Keys may be missing there, and older or deleted values may reappear. */
-  acceptLoss(cf: ColumnFamily, spans: readonly KeySpan[]): Promise<void>;
+  acceptLoss(cf: ColumnFamily, spans: readonly KeySpan<string>[]): Promise<void>;
   /** Returns the current files, oldest first. */
   files(): readonly EngineFile[];
   /**

@@ -30,3 +30,18 @@ async function syncName(disk: Disk, directory: string): Promise<void> {
     if (!(error instanceof DiskError) || (error.errno !== 'EACCES' && error.errno !== 'EPERM')) throw error;
   }
 }
+
+/** Replaces the file at `path` durably and atomically: a crash leaves the old file or the new one. */
+export async function replaceFile(disk: Disk, path: string, bytes: Uint8Array): Promise<void> {
+  const temporary = `${path}.tmp`;
+  const file = await disk.open(temporary, 'open-or-create');
+  try {
+    await file.truncate(0);
+    await file.write(bytes, 0);
+    await file.sync();
+  } finally {
+    await file.close();
+  }
+  await disk.rename(temporary, path);
+  await disk.syncDirectory(dirname(path));
+}

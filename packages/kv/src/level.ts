@@ -3,8 +3,8 @@
  * the snapshot of the time at which they were created.
  */
 
-import { compareBytes, successor } from '@tessera/base';
-import { decodeValue, type Range, type Reader, type Section } from '@tessera/client/kv-format';
+import { compareBytes, type KeySpan, successor } from '@tessera/base';
+import { decodeValue, type Reader, type Section } from '@tessera/client/kv-format';
 import { holdProcess } from '@tessera/env/application';
 import { type AbstractDatabaseOptions, AbstractIterator, AbstractLevel } from 'abstract-level';
 import { type Collection, type Database, scopeOf, writeBatch } from './database.ts';
@@ -51,8 +51,8 @@ class RangeReader {
   readonly #prefix: readonly string[];
   readonly #snapshot: Promise<Reader>;
   readonly #reverse: boolean;
-  readonly #whole: Range;
-  #rest: Range;
+  readonly #whole: KeySpan;
+  #rest: KeySpan;
 
   constructor(scope: AutoScope, prefix: readonly string[], { gt, gte, lt, lte, reverse }: RangeOptions) {
     this.#data = scope.context.layout.data;

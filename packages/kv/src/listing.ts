@@ -1,7 +1,7 @@
 // biome-ignore-all lint/style/noRestrictedGlobals: a Date is a value of the user here, not the clock
 /** Range reads with cursors. A cursor is the last key that was returned, so it stays valid while entries change. */
 
-import { compareBytes, successor } from '@tessera/base';
+import { compareBytes, type KeySpan, laterStart, successor } from '@tessera/base';
 import { InvalidArgumentError } from '@tessera/client';
 import {
   cursorOf,
@@ -12,7 +12,6 @@ import {
   type KeyPart,
   parseCursor,
   partsOf,
-  type Range,
   type Reader,
 } from '@tessera/client/kv-format';
 import { ANY, COUNT, checkArity, checkOptions, FLAG, PREFIX, type Rules, show } from './options.ts';
@@ -66,7 +65,7 @@ export class Listing<T> implements AsyncIterable<Entry<T>> {
   readonly #scope: Scope;
   readonly #base: readonly KeyPart[];
   readonly #prefix: readonly KeyPart[];
-  readonly #range: Range;
+  readonly #range: KeySpan;
   readonly #reverse: boolean;
   readonly #limit: number;
   readonly #cursor: string;
@@ -85,12 +84,12 @@ export class Listing<T> implements AsyncIterable<Entry<T>> {
         return bytes;
       throw new InvalidArgumentError(`list: ${name} ${show(key)} must be a whole key that begins with ${show(prefix)}`);
     };
-    if (options.start !== undefined) start = max(start, bound('start', options.start));
+    if (options.start !== undefined) start = laterStart(start, bound('start', options.start));
     if (options.end !== undefined) end = bound('end', options.end);
     // `URLSearchParams.get` returns null or an empty string for the first page.
     if (cursor !== undefined && cursor !== null && cursor !== '') {
       const last = data.key([...this.#prefix, ...parseCursor(scope.context.client.stamp.remove('cursor', cursor))]);
-      if (!reverse) start = max(start, successor(last));
+      if (!reverse) start = laterStart(start, successor(last));
       else if (compareBytes(last, end) < 0) end = last;
     }
     this.#scope = scope;
@@ -168,8 +167,4 @@ export class Listing<T> implements AsyncIterable<Entry<T>> {
       frozen?.release();
     }
   }
-}
-
-function max(a: Uint8Array, b: Uint8Array): Uint8Array {
-  return compareBytes(a, b) > 0 ? a : b;
 }

@@ -142,8 +142,7 @@ test('pd client: unimplemented methods, cluster mismatches and deadlines have th
   const env = createMemoryEnv();
   const pd = await TestPd.start(env);
   const client = await PdClient.connect(env, { endpoints: pd.endpoints });
-  await assert.rejects(client.getClusterConfig(), { kind: 'unimplemented' });
-  assert.equal(await client.getServiceMode(), pdpb.ServiceMode.PD_SVC_MODE);
+  await assert.rejects(client.call(pdpb.PD.GetClusterConfig, {}), { kind: 'unimplemented' });
   pd.intercept = () => {
     throw new GrpcError(Status.FAILED_PRECONDITION, 'mismatch cluster id, need 1 but got 42');
   };
@@ -198,16 +197,6 @@ test('pd client: regions are found by key, by neighbour, by id and by range', as
   assert.equal(await client.getRegionById(9), undefined);
   const ids = (await client.scanRegions(utf8('h'), utf8('t'), 10)).map(({ region }) => region.id);
   assert.deepEqual(ids, [2, 3]);
-  const ranges = [
-    { startKey: utf8('a'), endKey: utf8('h') },
-    { startKey: utf8('h'), endKey: utf8('z') },
-  ];
-  const found = await client.batchScanRegions(ranges, 3);
-  assert.deepEqual(
-    found.map(({ region }) => region.id),
-    [1, 2, 3],
-    'without the call in PD the ranges are scanned one by one',
-  );
   await stop(pd, client);
 });
 

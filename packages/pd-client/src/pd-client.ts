@@ -142,24 +142,9 @@ export class PdClient {
     return this.call(pdpb.PD.StoreHeartbeat, { stats, storeReport, drAutosyncStatus }, options);
   }
 
-  async getClusterConfig(options?: PdCallOptions): Promise<metapb.Cluster | undefined> {
-    return (await this.call(pdpb.PD.GetClusterConfig, {}, options)).cluster;
-  }
-
   /** Returns the PD members and their leader, as the leader sees them. */
   getMembers(options?: PdCallOptions): Promise<pdpb.GetMembersResponse> {
     return this.call(pdpb.PD.GetMembers, {}, options);
-  }
-
-  /** Returns the service mode. A PD that does not implement `GetClusterInfo` counts as PD_SVC_MODE. */
-  async getServiceMode(options?: PdCallOptions): Promise<pdpb.ServiceMode> {
-    try {
-      const response = await this.call(pdpb.PD.GetClusterInfo, {}, options);
-      return response.serviceModes[0] ?? pdpb.ServiceMode.PD_SVC_MODE;
-    } catch (error) {
-      if (error instanceof PdError && error.kind === 'unimplemented') return pdpb.ServiceMode.PD_SVC_MODE;
-      throw error;
-    }
   }
 
   // Regions
@@ -195,29 +180,6 @@ export class PdClient {
     return regionMetas.map((region, i) => ({ region, leader: known(leaders[i]), downPeers: [], pendingPeers: [] }));
   }
 
-  /** Returns the regions of several ranges in one call. Falls back to one scan per range if PD lacks the method. */
-  async batchScanRegions(
-    ranges: readonly { readonly startKey: Uint8Array; readonly endKey: Uint8Array }[],
-    limit: number,
-    options?: PdCallOptions,
-  ): Promise<readonly PdRegion[]> {
-    try {
-      const response = await this.call(pdpb.PD.BatchScanRegions, { ranges, limit }, options);
-      return response.regions.flatMap((region) => toRegion(region) ?? []);
-    } catch (error) {
-      if (!(error instanceof PdError) || error.kind !== 'unimplemented') throw error;
-    }
-    const found: PdRegion[] = [];
-    for (const { startKey, endKey } of ranges) {
-      if (limit > 0 && found.length >= limit) break;
-      // Request one extra region, because the first one may repeat the last region of the previous range.
-      const wanted = limit === 0 ? 0 : limit - found.length + 1;
-      const regions = await this.scanRegions(startKey, endKey, wanted, options);
-      found.push(...(regions[0]?.region.id === found.at(-1)?.region.id ? regions.slice(1) : regions));
-    }
-    return limit > 0 ? found.slice(0, limit) : found;
-  }
-
   async askBatchSplit(
     region: metapb.RegionInit,
     splitCount: number,
@@ -229,11 +191,6 @@ export class PdClient {
 
   async reportBatchSplit(regions: readonly metapb.RegionInit[], options?: PdCallOptions): Promise<void> {
     await this.call(pdpb.PD.ReportBatchSplit, { regions }, options);
-  }
-
-  /** Returns the latest operator of a region. Rejects with PD's error if there is none. */
-  getOperator(regionId: number, options?: PdCallOptions): Promise<pdpb.GetOperatorResponse> {
-    return this.call(pdpb.PD.GetOperator, { regionId }, options);
   }
 
   /** Opens a store's region heartbeat stream, which reconnects until it or the client is closed. */

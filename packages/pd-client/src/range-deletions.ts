@@ -13,7 +13,8 @@
  */
 
 import { createHash } from 'node:crypto';
-import { compareBytes, endsWithin, laterEnd, prefixEnd, utf8 } from '@tessera/base';
+import { compareBytes, endsNoLater, laterEnd, prefixEnd, utf8 } from '@tessera/base';
+import { laterTs } from '@tessera/codec/timestamp';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import * as tesserapb from '@tessera/proto/tesserapb';
 import type { PdCallOptions } from './options.ts';
@@ -107,7 +108,7 @@ export function isSuperseded(deletion: RangeDeletion, others: readonly RangeDele
   let covered = deletion.startKey;
   for (const { startKey, endKey } of later.sort((a, b) => compareBytes(a.startKey, b.startKey))) {
     if (compareBytes(startKey, covered) > 0) return false;
-    if (endsWithin(deletion.endKey, endKey)) return true;
+    if (endsNoLater(deletion.endKey, endKey)) return true;
     if (compareBytes(endKey, covered) > 0) covered = endKey;
   }
   return false;
@@ -126,7 +127,7 @@ function merge(group: readonly RangeDeletion[], endTs: bigint): RangeDeletion {
       startKey: a.startKey,
       endKey: laterEnd(a.endKey, b.endKey),
       // The latest timestamp, because readers ask whether any of the deletions came after a given time.
-      ts: maxTs(a.ts, b.ts),
+      ts: laterTs(a.ts, b.ts),
       endTs,
       loggedTs: minTs(a.loggedTs, b.loggedTs),
       completed: false,
@@ -136,7 +137,6 @@ function merge(group: readonly RangeDeletion[], endTs: bigint): RangeDeletion {
 }
 
 const minTs = (a: bigint, b: bigint): bigint => (a < b ? a : b);
-const maxTs = (a: bigint, b: bigint): bigint => (a > b ? a : b);
 const digits = (ts: bigint): string => ts.toString().padStart(20, '0');
 const firstKeyAt = (endTs: bigint): Uint8Array => utf8(`${PREFIX}${digits(endTs)}/`);
 const keyOf = (deletion: RangeDeletion): Uint8Array => utf8(PREFIX + rangeDeletionId(deletion));

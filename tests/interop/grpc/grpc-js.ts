@@ -10,7 +10,7 @@ import { createNodeEnv } from '@tessera/env/node';
 import { GrpcClient } from '@tessera/grpc';
 import { TestAuthority } from '../../support/certificates.ts';
 import type { CaseResult } from '../suite.ts';
-import { judgeWindows, WINDOW_SIZES } from './our-client-windows.ts';
+import { testWindows, WINDOW_SIZES } from './our-client-windows.ts';
 import { method, type Ports } from './service.ts';
 
 const ANY_SIZE = { 'grpc.max_receive_message_length': -1, 'grpc.max_send_message_length': -1 };
@@ -65,7 +65,7 @@ const CASES: Readonly<Record<string, (client: grpc.Client) => Promise<void>>> = 
   },
 };
 
-async function judgeClient(prefix: string, client: grpc.Client): Promise<CaseResult[]> {
+async function testClient(prefix: string, client: grpc.Client): Promise<CaseResult[]> {
   const results: CaseResult[] = [];
   for (const [name, run] of Object.entries(CASES)) {
     try {
@@ -111,7 +111,7 @@ async function serve(credentials: grpc.ServerCredentials): Promise<{ server: grp
   });
 }
 
-async function judgeServers(): Promise<CaseResult[]> {
+async function testServers(): Promise<CaseResult[]> {
   const env = createNodeEnv({ log: silentLogger });
   const material = await (await TestAuthority.create()).issue('localhost');
   const pair = { private_key: Buffer.from(material.key ?? ''), cert_chain: Buffer.from(material.cert ?? '') };
@@ -123,16 +123,16 @@ async function judgeServers(): Promise<CaseResult[]> {
     );
     const tls = secure ? { tls: { material: () => ({ ...material, cert: undefined, key: undefined }) } } : {};
     const client = new GrpcClient({ ...env, host: 'localhost', port, ...tls });
-    results.push(...(await judgeWindows(secure ? 'our-client tls' : 'our-client', client)));
+    results.push(...(await testWindows(secure ? 'our-client tls' : 'our-client', client)));
     client.close();
     server.forceShutdown();
   }
   return results;
 }
 
-export async function judgeGrpcJs({ plain, tls, caFile }: Ports): Promise<CaseResult[]> {
+export async function testGrpcJs({ plain, tls, caFile }: Ports): Promise<CaseResult[]> {
   const named = { ...ANY_SIZE, 'grpc.ssl_target_name_override': 'localhost' };
   const secured = new grpc.Client(`127.0.0.1:${tls}`, grpc.credentials.createSsl(readFileSync(caFile)), named);
   const open = new grpc.Client(`127.0.0.1:${plain}`, grpc.credentials.createInsecure(), ANY_SIZE);
-  return [...(await judgeClient('', open)), ...(await judgeClient('tls-', secured)), ...(await judgeServers())];
+  return [...(await testClient('', open)), ...(await testClient('tls-', secured)), ...(await testServers())];
 }

@@ -51,7 +51,7 @@ function upload(client: GrpcClient): Promise<string> {
   });
 }
 
-export async function judgeWindows(prefix: string, client: GrpcClient): Promise<CaseResult[]> {
+export async function testWindows(prefix: string, client: GrpcClient): Promise<CaseResult[]> {
   const cases: Readonly<Record<string, () => Promise<void>>> = {
     'windows-answers': async () => {
       for (const size of WINDOW_SIZES) await later(client, size, 0);

@@ -9,7 +9,7 @@ import { describeError, fromUtf8, silentLogger, utf8 } from '@tessera/base';
 import { createNodeEnv } from '@tessera/env/node';
 import { type CallOptions, type ClientOptions, GrpcClient, GrpcError, type Metadata, Status } from '@tessera/grpc';
 import type { CaseResult } from '../suite.ts';
-import { judgeWindows } from './our-client-windows.ts';
+import { testWindows } from './our-client-windows.ts';
 import { method } from './service.ts';
 
 const ECHO = method('Echo');
@@ -152,14 +152,14 @@ const CASES: Readonly<Record<string, Case>> = {
 };
 
 /** `program` is the grpc-go binary. The last case is a graceful server shutdown with an open call. */
-export async function judgeOurClient(program: string): Promise<CaseResult[]> {
+export async function testOurClient(program: string): Promise<CaseResult[]> {
   const server = spawn(program, ['serve'], { stdio: ['pipe', 'pipe', 'inherit'] });
   const [line] = (await once(server.stdout, 'data')) as [Buffer];
   const connect = (options: Partial<ClientOptions> = {}): GrpcClient =>
     new GrpcClient({ ...env, host: '127.0.0.1', port: Number(line.toString()), ...options });
   const client = connect();
   const results: CaseResult[] = [];
-  const judge = async (name: string, run: () => Promise<void>): Promise<void> => {
+  const runCase = async (name: string, run: () => Promise<void>): Promise<void> => {
     try {
       await run();
       results.push({ name: `our-client ${name}` });
@@ -167,10 +167,10 @@ export async function judgeOurClient(program: string): Promise<CaseResult[]> {
       results.push({ name: `our-client ${name}`, failure: describeError(error) });
     }
   };
-  for (const [name, run] of Object.entries(CASES)) await judge(name, () => run({ client, connect }));
+  for (const [name, run] of Object.entries(CASES)) await runCase(name, () => run({ client, connect }));
   // The server grants 64 KiB at a time.
-  results.push(...(await judgeWindows('our-client', client)));
-  await judge('graceful-stop', () => gracefulStop(client, server));
+  results.push(...(await testWindows('our-client', client)));
+  await runCase('graceful-stop', () => gracefulStop(client, server));
   client.close();
   server.kill();
   return results;

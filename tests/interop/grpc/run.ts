@@ -18,8 +18,8 @@ import { createNodeEnv } from '@tessera/env/node';
 import { GrpcServer } from '@tessera/grpc';
 import { TestAuthority } from '../../support/certificates.ts';
 import type { CaseResult } from '../suite.ts';
-import { JUDGES } from './judges.ts';
 import { addTestService, type Ports } from './service.ts';
+import { SUITES } from './suites.ts';
 
 const problems: string[] = [];
 const note = (message: string, fields: unknown): void => void problems.push(`${message} ${JSON.stringify(fields)}`);
@@ -47,31 +47,31 @@ async function serve(): Promise<{ ports: Ports; close: () => Promise<void> }> {
 }
 
 async function main(wanted: readonly string[]): Promise<number> {
-  const names = JUDGES.map(({ name }) => name);
+  const names = SUITES.map(({ name }) => name);
   const unknown = wanted.filter((name) => !names.includes(name));
   if (unknown.length > 0) {
-    console.error(`no judge ${unknown.join(', ')}; there are ${names.join(', ')}`);
+    console.error(`no suite ${unknown.join(', ')}; there are ${names.join(', ')}`);
     return 2;
   }
   const totals = { passed: 0, failed: 0, skipped: 0 };
   const { ports, close } = await serve();
-  for (const judge of JUDGES.filter(({ name }) => wanted.length === 0 || wanted.includes(name))) {
-    const missing = judge.missing();
+  for (const suite of SUITES.filter(({ name }) => wanted.length === 0 || wanted.includes(name))) {
+    const missing = suite.missing();
     if (missing !== undefined) {
-      console.log(`${judge.name}: skipped, ${missing}`);
+      console.log(`${suite.name}: skipped, ${missing}`);
       totals.skipped++;
       continue;
     }
     let results: CaseResult[];
     try {
-      results = await judge.run(ports);
+      results = await suite.run(ports);
     } catch (error) {
       results = [{ name: 'build', failure: describeError(error) }];
     }
     const failed = results.filter(({ failure }) => failure !== undefined);
     totals.failed += failed.length;
     totals.passed += results.length - failed.length;
-    console.log(`${judge.name}: ${results.length - failed.length} of ${results.length} passed`);
+    console.log(`${suite.name}: ${results.length - failed.length} of ${results.length} passed`);
     for (const { name, failure } of failed) console.log(`  FAIL ${name}: ${failure}`);
   }
   await close();

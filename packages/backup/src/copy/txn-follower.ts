@@ -16,10 +16,10 @@
 import { assert, type KeyRange, overlapOf } from '@tessera/base';
 import type { DeleteChange, PutChange } from '@tessera/client';
 import type { ChangeReader, PipelinedTransaction } from '@tessera/client/replication';
-import { keyspaceIdAt } from '@tessera/codec';
+import { keyspaceIdAt, laterTs } from '@tessera/codec';
 import { isSuperseded, RangeDeletionJournal, rangeDeletionId } from '@tessera/pd-client';
 import { scanBoundsOf } from '../check-empty.ts';
-import { laterTs, unionOf } from '../ranges.ts';
+import { unionOf } from '../ranges.ts';
 import { SafePoint } from '../safe-point.ts';
 import type { CopyContext } from './copy-context.ts';
 import { differences, scanPages } from './scan-pages.ts';

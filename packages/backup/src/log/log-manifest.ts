@@ -6,7 +6,7 @@
 import { createHash } from 'node:crypto';
 import type { KeyRange } from '@tessera/base';
 import { equalBytes, fromUtf8 } from '@tessera/base';
-import { encodeBytes } from '@tessera/codec';
+import { encodeBytes, laterTs } from '@tessera/codec';
 import type { ExternalStorage, LogPart, StoredFile } from '@tessera/external-storage';
 import type { KeyspaceInfo, RangeDeletion } from '@tessera/pd-client';
 import { DecodeError } from '@tessera/proto';
@@ -16,7 +16,6 @@ import { BackupError } from '../backup-error.ts';
 import { timestampText } from '../describe.ts';
 import { type FileFlaw, summarizeFlaws } from '../files.ts';
 import { isLogManifest, readMeta } from '../manifest.ts';
-import { laterTs } from '../ranges.ts';
 
 const LOG_METADATA = 'v1/backupmeta/';
 const CHECKPOINTS = 'v1/global_checkpoint/';

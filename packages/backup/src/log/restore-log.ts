@@ -7,7 +7,7 @@
  * has arrived. If the target's safe point has passed the backup, all deletions are therefore applied a second time,
  * when every value is there.
  */
-import { earlierEnd, isBeforeEnd, type KeyRange, successor } from '@tessera/base';
+import { earlierEnd, isBeforeEnd, type KeyRange, laterStart, successor } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { storageOf } from '@tessera/external-storage';
 import { Status } from '@tessera/grpc';
@@ -21,7 +21,6 @@ import type { Progress } from '../files.ts';
 import { importErrorOf } from '../import-error.ts';
 import type { PrefixMove, Slice } from '../prefix-move.ts';
 import { type DestroyedChanges, deleteRanges, planLogDeletions, splitByDeletions } from '../range-deletions.ts';
-import { later } from '../ranges.ts';
 import { runConcurrently } from '../run-concurrently.ts';
 import { SafePoint } from '../safe-point.ts';
 import { type LogFilePart, type LogSpan, partsWithin, readLog, spanWithin } from './log-manifest.ts';
@@ -167,7 +166,7 @@ class RestoreLog {
     // The first and the last key of the part in the target.
     const range = this.#move?.range(part.info) ?? part.info;
     const { endKey } = range;
-    let at: Uint8Array | undefined = later(range.startKey, this.#start);
+    let at: Uint8Array | undefined = laterStart(range.startKey, this.#start);
     // The part has only keys of another kind or keyspace.
     if (Buffer.compare(at, endKey) > 0 || !isBeforeEnd(at, this.#end)) return;
     while (at !== undefined) {

@@ -6,7 +6,7 @@
  * 0xf5 occurs in no UTF-8 text, and tables and TiDB use keys that start with 't' and 'm'.
  */
 
-import { concatBytes, equalBytes, successor } from '@tessera/base';
+import { concatBytes, equalBytes, type KeySpan, successor } from '@tessera/base';
 import { InvalidArgumentError } from '../common/errors.ts';
 import { show } from '../common/option-check.ts';
 import type { Snapshot } from '../txn/snapshot.ts';
@@ -16,12 +16,6 @@ import { UnreadableEntryError } from './unreadable-entry.ts';
 const MAGIC = Uint8Array.of(0xf5, 0x6b, 0x76);
 /** A transaction allows keys of 7 KiB, which leaves space for the namespace and the expiry index. */
 const KEY_BYTES_MAX = 4096;
-
-/** A half-open range of stored keys. */
-export interface Range {
-  readonly start: Uint8Array;
-  readonly end: Uint8Array;
-}
 
 /** Returns the prefix of all stored keys of a namespace. */
 export function namespacePrefix(namespace: string): Uint8Array {
@@ -70,7 +64,7 @@ export class Section {
   }
 
   /** The keys that have more parts after `prefix`. */
-  range(prefix: readonly KeyPart[]): Range {
+  range(prefix: readonly KeyPart[]): KeySpan {
     const key = this.key(prefix);
     return { start: successor(key), end: concatBytes(key, Uint8Array.of(0xff)) };
   }
@@ -117,7 +111,7 @@ export class Layout {
   }
 
   /** The keys of the expiry index whose time is at most `nowMs`. */
-  expiredRange(nowMs: number): Range {
+  expiredRange(nowMs: number): KeySpan {
     return { start: this.#expiry.range([]).start, end: this.#expiry.range([nowMs]).end };
   }
 }

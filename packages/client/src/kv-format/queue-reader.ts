@@ -1,11 +1,10 @@
 // biome-ignore-all lint/style/noRestrictedGlobals: a Date is a value of the user here, not the clock
 /** Counts and lists the jobs of one queue. A stored counter would make all transactions of the queue conflict. */
-import { compareBytes, successor } from '@tessera/base';
+import { compareBytes, type KeySpan, successor } from '@tessera/base';
 import type { ClientCore } from '../common/client-core.ts';
 import { InvalidArgumentError } from '../common/errors.ts';
 import { show } from '../common/option-check.ts';
 import { cursorOf, parseCursor } from './key-codec.ts';
-import type { Range } from './layout.ts';
 import type { JobRecord, QueueRecords, Reader, RepeatRecord } from './queue-records.ts';
 
 /**
@@ -137,7 +136,7 @@ export class QueueReader {
   }
 
   /** Delayed and active jobs share a range. No other kind of key sorts between `dead` and `due`. */
-  #rangeOf(state: JobState | undefined): Range {
+  #rangeOf(state: JobState | undefined): KeySpan {
     const [dead, due] = [this.#records.range('dead'), this.#records.range('due')];
     if (state === undefined) return { start: dead.start, end: due.end };
     if (state === 'dead') return dead;
@@ -145,7 +144,7 @@ export class QueueReader {
     return state === 'waiting' ? { start: due.start, end: now } : { start: now, end: due.end };
   }
 
-  #resume(range: Range, cursor: JobListOptions['cursor']): Range {
+  #resume(range: KeySpan, cursor: JobListOptions['cursor']): KeySpan {
     if (cursor === undefined || cursor === null || cursor === '') return range;
     const [kind, ...parts] = parseCursor(cursor);
     if (kind !== 'dead' && kind !== 'due')
@@ -154,7 +153,7 @@ export class QueueReader {
     return compareBytes(start, range.start) > 0 ? { start, end: range.end } : range;
   }
 
-  async *#batches(range: Range): AsyncGenerator<Uint8Array[], void> {
+  async *#batches(range: KeySpan): AsyncGenerator<Uint8Array[], void> {
     if (compareBytes(range.start, range.end) >= 0) return;
     const keys: Uint8Array[] = [];
     for await (const { key } of this.#reader.source.scan({ ...range, keyOnly: true, limit: this.#keysMax })) {

@@ -1,7 +1,8 @@
 /** The keys and records of one queue. */
+import type { KeySpan } from '@tessera/base';
 import type { Snapshot } from '../txn/snapshot.ts';
 import type { KeyPart } from './key-codec.ts';
-import type { Range, Section } from './layout.ts';
+import type { Section } from './layout.ts';
 import type { Instant, Recurrence } from './recurrence.ts';
 import { UnreadableEntryError } from './unreadable-entry.ts';
 import { decodeValue } from './value-codec.ts';
@@ -56,7 +57,7 @@ export class QueueRecords {
     return this.#section.key([this.name, kind, ...parts]);
   }
 
-  range(kind: keyof Records, ...parts: KeyPart[]): Range {
+  range(kind: keyof Records, ...parts: KeyPart[]): KeySpan {
     return this.#section.range([this.name, kind, ...parts]);
   }
 

@@ -6,6 +6,7 @@
  * operation rejects only when those in flight have finished, so that nothing happens after the error is reported.
  */
 
+import type { KeySpan } from '@tessera/base';
 import { ClientError, UndeterminedError } from '../common/errors.ts';
 import type { KeySpace } from '../common/key-space.ts';
 import { Budget } from './budget.ts';
@@ -158,9 +159,7 @@ async function cutKeys<Item>(
 }
 
 /** The store keys in `[start, end)`. An empty end means unbounded. */
-export interface StoreRange {
-  readonly start: Uint8Array;
-  readonly end: Uint8Array;
+export interface StoreRange extends KeySpan {
   /** In a reverse scan, the start boundary of the region read last. It may differ from the encoding of `end`. */
   readonly border?: string;
 }

@@ -1,6 +1,6 @@
 /** The keys, key ranges and page sizes that applications pass to calls, and their validation. */
 
-import { compareBytes, endsWithin, prefixEnd } from '@tessera/base';
+import { compareBytes, endsNoLater, prefixEnd } from '@tessera/base';
 import { InvalidArgumentError } from '../common/errors.ts';
 import type { KeySpace } from '../common/key-space.ts';
 import { show } from '../common/option-check.ts';
@@ -52,7 +52,7 @@ export function rangeOf(keys: KeySpace, { prefix, start, end }: KeySelector): St
   const first = keys.storeKey(toBytes(prefix));
   const after = prefixEnd(first);
   const lower = Buffer.compare(first, range.start) > 0 ? first : range.start;
-  const isCut = !endsWithin(range.end, after);
+  const isCut = !endsNoLater(range.end, after);
   const upper = isCut ? after : range.end;
   return { start: lower, end: upper.length > 0 && Buffer.compare(lower, upper) > 0 ? lower : upper };
 }

@@ -106,10 +106,10 @@ export class Committer {
       assert(!this.#isCommitted, 'a committed transaction is neither rolled back nor reported as failed');
       const isLost = error instanceof UndeterminedError;
       const { maybeApplied } = this.#operation.limits.budget;
-      const inDoubt = this.#mayBeCommitted && (isLost || maybeApplied);
-      const commitTs = inDoubt ? await this.#findOut(error as ClientError) : 0n;
+      const isUndetermined = this.#mayBeCommitted && (isLost || maybeApplied);
+      const commitTs = isUndetermined ? await this.#findOut(error as ClientError) : 0n;
       if (commitTs > 0n) return commitTs;
-      if (inDoubt || !this.#onePc || this.#plan.forUpdateTs > 0n) {
+      if (isUndetermined || !this.#onePc || this.#plan.forUpdateTs > 0n) {
         await rollBack(this.#context, this.#plan.startTs, this.#lockedKeys());
       }
       throw isLost ? error.cause : error;

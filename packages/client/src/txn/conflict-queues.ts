@@ -15,7 +15,7 @@
  * Workers that claim the first job of a job queue lose on a different key each time. After several such conflicts, a
  * transaction queues on the common prefix of those keys, so that new transactions yield to it on the whole prefix.
  */
-import { equalBytes, latin1 } from '@tessera/base';
+import { equalBytes, latin1, startsWith } from '@tessera/base';
 import type { Clock, Timer } from '@tessera/env';
 
 /** The minimum time slice. It is longer than a transaction of a few calls takes. */
@@ -218,8 +218,4 @@ export class ConflictQueues {
 function isBlocked({ running }: Queue): boolean {
   for (const { timer } of running) if (timer !== undefined) return true;
   return false;
-}
-
-function startsWith(key: Uint8Array, prefix: Uint8Array): boolean {
-  return key.length >= prefix.length && equalBytes(key.subarray(0, prefix.length), prefix);
 }

@@ -8,7 +8,7 @@
  * release removes the lock of a later call, that lock is treated as lost.
  */
 import { equalBytes, latin1 } from '@tessera/base';
-import { TS_MAX } from '@tessera/codec';
+import { laterTs, TS_MAX } from '@tessera/codec';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { InvalidArgumentError, UndeterminedError } from '../common/errors.ts';
 import { quoteKey } from '../common/quote-key.ts';
@@ -170,7 +170,7 @@ export class PessimisticLocks {
   async #lockNewest(requests: readonly LockRequest[], wish: LockWish, operation: Operation): Promise<Values> {
     for (;;) {
       const forUpdateTs = await this.#context.timestamp(operation);
-      this.#requestedTs = largest(this.#requestedTs, forUpdateTs);
+      this.#requestedTs = laterTs(this.#requestedTs, forUpdateTs);
       try {
         const values = await this.#attempt(requests, forUpdateTs, wish, operation);
         if (forUpdateTs > this.forUpdateTs) this.forUpdateTs = forUpdateTs;
@@ -199,7 +199,7 @@ export class PessimisticLocks {
   #hold(requests: readonly LockRequest[], forUpdateTs: bigint, isShared: boolean): void {
     for (const { key } of requests) {
       const name = latin1(key);
-      const lockedAt = largest(forUpdateTs, this.#conflicts.get(name) ?? 0n);
+      const lockedAt = laterTs(forUpdateTs, this.#conflicts.get(name) ?? 0n);
       this.held.set(name, { key, isHeld: true, lockedAt, isShared });
     }
   }
@@ -315,8 +315,4 @@ export class PessimisticLocks {
     });
     await background.run('unlock', () => fanOutKeys(route, commands.pessimisticRollback, KEY, request, keys, limits));
   }
-}
-
-function largest(a: bigint, b: bigint): bigint {
-  return a > b ? a : b;
 }

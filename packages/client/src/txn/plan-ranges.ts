@@ -1,5 +1,5 @@
 /** The ranges that a coprocessor plan still has to read. They are sorted and do not overlap. */
-import { compareBytes, endsWithin, isBeforeEnd } from '@tessera/base';
+import { compareBytes, endsNoLater, isBeforeEnd } from '@tessera/base';
 import type { StoreRange } from '../routing/fan-out.ts';
 
 /** The `tp` value of requests that carry a `tipb.DAGRequest`. */
@@ -19,7 +19,7 @@ export function cutRanges(ranges: readonly StoreRange[], { start, end }: StoreRa
   const parts: StoreRange[] = [];
   for (const range of ranges) {
     const from = compareBytes(range.start, start) < 0 ? start : range.start;
-    const isOver = !endsWithin(range.end, end);
+    const isOver = !endsNoLater(range.end, end);
     const to = isOver ? end : range.end;
     if (isBeforeEnd(from, to)) parts.push({ start: from, end: to });
   }

@@ -12,7 +12,9 @@
  *
  * The state is small, so it is read from the key-value store on every call and cannot become stale.
  */
+
 import { assert, latin1 } from '@tessera/base';
+import { laterTs } from '@tessera/codec/timestamp';
 import type { Clock } from '@tessera/env';
 import { type Keys, tidbKeys } from '../state/keys.ts';
 import { type PdStorage, readHex, type Write } from '../state/pd-storage.ts';
@@ -66,7 +68,7 @@ export class Gc {
     const published = readDecimal(this.#storage.get(tidbKeys(scope).savedSafePoint)) ?? 0n;
     return {
       gcSafePoint,
-      txnSafePoint: max(max(saved, published), gcSafePoint),
+      txnSafePoint: laterTs(laterTs(saved, published), gcSafePoint),
       barriers: this.#barriers(this.#barrierPrefix(scope)),
     };
   }
@@ -104,7 +106,7 @@ export class Gc {
       }
       const blocker = this.#blocker(state, scope, target);
       if (blocker instanceof Failure) return blocker;
-      const after = blocker === undefined ? target : max(blocker.ts, before);
+      const after = blocker === undefined ? target : laterTs(blocker.ts, before);
       await this.#saveTxn(scope, after);
       return { before, after, blocker: blocker?.what ?? '' };
     });
@@ -183,7 +185,7 @@ export class Gc {
       if (blocker instanceof Failure) return blocker;
       const allowed = blocker?.ts ?? safePoint;
       if (allowed <= state.gcSafePoint) return state.gcSafePoint;
-      await this.#saveTxn(scope, max(allowed, state.txnSafePoint), this.#writesOfGc(scope, allowed));
+      await this.#saveTxn(scope, laterTs(allowed, state.txnSafePoint), this.#writesOfGc(scope, allowed));
       return allowed;
     });
   }
@@ -215,7 +217,7 @@ export class Gc {
 
   #highestTxnSafePoint(): bigint {
     return this.keyspacesWithOwnGc().reduce(
-      (highest, id) => max(highest, this.state(id).txnSafePoint),
+      (highest, id) => laterTs(highest, this.state(id).txnSafePoint),
       this.state(undefined).txnSafePoint,
     );
   }
@@ -273,7 +275,7 @@ export class Gc {
     const state = this.state(scope);
     const blocker = this.#blocker(state, scope, safePoint);
     if (blocker instanceof Failure) return blocker;
-    await this.#saveTxn(scope, max(blocker?.ts ?? safePoint, state.txnSafePoint));
+    await this.#saveTxn(scope, laterTs(blocker?.ts ?? safePoint, state.txnSafePoint));
     return this.minService(scope);
   }
 
@@ -331,10 +333,6 @@ function lowest<T extends { readonly ts: bigint }>(all: readonly T[]): T | undef
 
 function sameText(bytes: Uint8Array | undefined, value: Uint8Array | string | undefined): boolean {
   return bytes !== undefined && typeof value === 'string' && latin1(bytes) === value;
-}
-
-function max(a: bigint, b: bigint): bigint {
-  return a > b ? a : b;
 }
 
 /** The keyspace ID by which the protocol refers to the whole cluster. */

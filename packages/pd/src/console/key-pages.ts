@@ -1,7 +1,17 @@
 /** The console's key API: paged scans, the versions and lock of one key, and writes. */
 
 import { type HttpUser, readablePrefixes } from '@tessera/access';
-import { EMPTY_BYTES, earlierEnd, ignoreFault, isBeforeEnd, latin1, prefixEnd, startsWith, toHex } from '@tessera/base';
+import {
+  EMPTY_BYTES,
+  earlierEnd,
+  ignoreFault,
+  isBeforeEnd,
+  type KeySpan,
+  latin1,
+  prefixEnd,
+  startsWith,
+  toHex,
+} from '@tessera/base';
 import type { Client } from '@tessera/client';
 import type { InspectedEntry } from '@tessera/client/inspector';
 import { encodeBytes, physicalMsOf } from '@tessera/codec';
@@ -33,13 +43,7 @@ const SHOWN_BYTES = 2 ** 18;
 const SEARCHED_KEYSPACES_MAX = 8;
 const SEARCH_MS = 1000;
 
-interface ScanBounds {
-  readonly start: Uint8Array;
-  /** Exclusive. Empty means unbounded. */
-  readonly end: Uint8Array;
-}
-
-interface Scan extends ScanBounds {
+interface Scan extends KeySpan {
   readonly mode: KeyMode;
   readonly limit: number;
   readonly signal?: AbortSignal;
@@ -138,14 +142,14 @@ async function scan(client: Client, user: HttpUser | undefined, wanted: Scan): P
  * Returns the parts of a range that the user may read, in key order. Stores reject a scan that goes outside the user's
  * prefixes, which include the prefix of the keyspace.
  */
-function readableParts(user: HttpUser | undefined, keyspace: Uint8Array, { start, end }: ScanBounds): ScanBounds[] {
+function readableParts(user: HttpUser | undefined, keyspace: Uint8Array, { start, end }: KeySpan): KeySpan[] {
   const granted = user === undefined ? undefined : readablePrefixes(user);
   // If the user may read nothing, let the store return the permission error.
   const isUnfiltered = !granted?.length || granted.some((prefix) => startsWith(keyspace, prefix));
   const prefixes = isUnfiltered
     ? [EMPTY_BYTES]
     : granted.filter((prefix) => startsWith(prefix, keyspace)).map((prefix) => prefix.subarray(keyspace.length));
-  const parts: ScanBounds[] = [];
+  const parts: KeySpan[] = [];
   let from = start;
   for (const prefix of prefixes.sort(Buffer.compare)) {
     const after = prefixEnd(prefix);

@@ -4,7 +4,7 @@
  * acknowledged writes.
  */
 import { describeError, fromUtf8, type Logger, utf8 } from '@tessera/base';
-import type { Disk } from '@tessera/env';
+import { type Disk, replaceFile } from '@tessera/env';
 import type { MvccKv } from '../state/mvcc-kv.ts';
 
 const NAME = 'DR_STATE';
@@ -51,16 +51,6 @@ export class StateFile {
 
   async #write(content: Uint8Array): Promise<void> {
     const { disk, directory } = this.#options;
-    const path = `${directory}/${NAME}`;
-    const file = await disk.open(`${path}.tmp`, 'open-or-create');
-    try {
-      await file.truncate(0);
-      await file.write(content, 0);
-      await file.sync();
-    } finally {
-      await file.close();
-    }
-    await disk.rename(`${path}.tmp`, path);
-    await disk.syncDirectory(directory);
+    await replaceFile(disk, `${directory}/${NAME}`, content);
   }
 }

@@ -77,10 +77,6 @@ export class MvccKv {
     return this.#sizeBytes;
   }
 
-  get keyCount(): number {
-    return this.#keys.size;
-  }
-
   /** The live version of `key`. */
   get(key: string): KeyVersion | undefined {
     const last = this.#keys.get(key)?.at(-1);

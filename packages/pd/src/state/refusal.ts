@@ -18,7 +18,6 @@ export const REFUSALS = {
   leaseProvided: refusal(Status.INVALID_ARGUMENT, 'lease is provided'),
   tooManyOps: refusal(Status.INVALID_ARGUMENT, 'too many operations in txn request'),
   duplicateKey: refusal(Status.INVALID_ARGUMENT, 'duplicate key given in txn request'),
-  requestTooLarge: refusal(Status.INVALID_ARGUMENT, 'request is too large'),
   invalidSort: refusal(Status.INVALID_ARGUMENT, 'invalid sort option'),
   compacted: refusal(Status.OUT_OF_RANGE, 'mvcc: required revision has been compacted'),
   futureRevision: refusal(Status.OUT_OF_RANGE, 'mvcc: required revision is a future revision'),
@@ -33,7 +32,6 @@ export const REFUSALS = {
   noLeader: refusal(Status.UNAVAILABLE, 'no leader'),
   leaderChanged: refusal(Status.UNAVAILABLE, 'leader changed'),
   memberNotFound: refusal(Status.NOT_FOUND, 'member not found'),
-  memberExists: refusal(Status.FAILED_PRECONDITION, 'member ID already exist'),
   peerUrlExists: refusal(Status.FAILED_PRECONDITION, 'Peer URLs already exists'),
   learnerNotReady: refusal(
     Status.FAILED_PRECONDITION,

@@ -5,7 +5,7 @@
  *
  * The wait is limited, because the covering region may instead be a merged one that only a snapshot can replace.
  */
-import { copyBytes, endsWithin } from '@tessera/base';
+import { copyBytes, endsNoLater } from '@tessera/base';
 import type { Region } from '@tessera/proto/metapb';
 import type { RaftMessage } from '@tessera/proto/raft_serverpb';
 import { type Message, MessageType } from '@tessera/raft';
@@ -31,7 +31,7 @@ export class AwaitedSplit {
     if (message?.msgType !== MessageType.MsgAppend || range === undefined || this.#tries >= TRIES_MAX) return false;
     const end = regionAt(range.start)?.region.endKey;
     if (end === undefined) return false;
-    const isCovered = endsWithin(range.end, end);
+    const isCovered = endsNoLater(range.end, end);
     if (!isCovered) return false;
     this.#tries++;
     this.append = message;

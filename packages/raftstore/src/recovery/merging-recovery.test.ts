@@ -23,7 +23,7 @@ async function recover(stores: TestStores, left: number, lost: readonly number[]
   const isLost = ({ storeId }: MetaPeer): boolean => lost.includes(storeId);
   const broken = (): Peer[] =>
     [...store.peers.values()].filter(({ region }) => !hasQuorumWithout(region.peers, isLost));
-  const obey = async (step: number, wanted: pdpb.RecoveryPlanInit): Promise<void> => {
+  const applyPlan = async (step: number, wanted: pdpb.RecoveryPlanInit): Promise<void> => {
     let isDone = false;
     recovery.start(plan(step, wanted), () => {
       isDone = true;
@@ -33,9 +33,9 @@ async function recover(stores: TestStores, left: number, lost: readonly number[]
   for (let step = 1; broken().length > 0; step += 2) {
     assert.ok(step < 10, 'recovered in a few rounds');
     const enterForceLeaders = broken().map(({ region }) => region.id);
-    await obey(step, { forceLeader: { failedStores: [...lost], enterForceLeaders } });
+    await applyPlan(step, { forceLeader: { failedStores: [...lost], enterForceLeaders } });
     const demotes = broken().map(({ region }) => ({ regionId: region.id, failedVoters: region.peers.filter(isLost) }));
-    await obey(step + 1, { demotes });
+    await applyPlan(step + 1, { demotes });
   }
 }
 

@@ -12,7 +12,11 @@ function plan(step: number, init: pdpb.RecoveryPlanInit): pdpb.RecoveryPlan {
   return pdpb.RecoveryPlan.decode(pdpb.RecoveryPlan.encode({ step, ...init }));
 }
 
-async function obey(recovery: Recovery, stores: TestStores, wanted: pdpb.RecoveryPlan): Promise<pdpb.StoreReportInit> {
+async function applyPlan(
+  recovery: Recovery,
+  stores: TestStores,
+  wanted: pdpb.RecoveryPlan,
+): Promise<pdpb.StoreReportInit> {
   let report: pdpb.StoreReportInit | undefined;
   recovery.start(wanted, (made) => {
     report = made;
@@ -33,16 +37,20 @@ test('recovery: the only surviving store of three accepts writes again and keeps
 
   const { store, engine } = stores.node(left);
   const recovery = new Recovery(store);
-  const first = await obey(recovery, stores, plan(1, {}));
+  const first = await applyPlan(recovery, stores, plan(1, {}));
   assert.equal(first.peerReports?.[0]?.isForceLeader, false);
-  const forced = await obey(recovery, stores, plan(2, { forceLeader: { failedStores: lost, enterForceLeaders: [1] } }));
+  const forced = await applyPlan(
+    recovery,
+    stores,
+    plan(2, { forceLeader: { failedStores: lost, enterForceLeaders: [1] } }),
+  );
   assert.deepEqual([forced.step, forced.peerReports?.[0]?.isForceLeader], [2, true]);
   const survivor = must(store.peers.get(1), 'region 1');
   const refused = await stores.put(survivor, [[utf8('meanwhile'), utf8('v')]]);
   assert.equal(refused?.recoveryInProgress?.regionId, 1);
 
   const failedVoters = survivor.region.peers.filter(({ storeId }) => lost.includes(storeId));
-  await obey(recovery, stores, plan(3, { demotes: [{ regionId: 1, failedVoters }] }));
+  await applyPlan(recovery, stores, plan(3, { demotes: [{ regionId: 1, failedVoters }] }));
   const roles = Object.fromEntries(survivor.region.peers.map(({ storeId, role }) => [storeId, role]));
   assert.deepEqual(roles, { ...Object.fromEntries(lost.map((id) => [id, PeerRole.Learner])), [left]: PeerRole.Voter });
   await stores.until(() => stores.leader(1) === survivor);
@@ -62,18 +70,18 @@ test('recovery: a region that has its quorum is left alone, and empty ranges get
   const failedStores = lost.map((peer) => peer.storeId);
   const { store } = stores.node(storeId);
   const recovery = new Recovery(store);
-  const report = await obey(recovery, stores, plan(1, { forceLeader: { failedStores, enterForceLeaders: [1] } }));
+  const report = await applyPlan(recovery, stores, plan(1, { forceLeader: { failedStores, enterForceLeaders: [1] } }));
   assert.deepEqual(
     report.peerReports?.map(({ isForceLeader }) => isForceLeader),
     [false, false],
   );
 
   const { startKey, endKey } = must(store.peers.get(2), 'region 2').region;
-  await obey(recovery, stores, plan(2, { tombstones: [2] }));
+  await applyPlan(recovery, stores, plan(2, { tombstones: [2] }));
   assert.equal(store.peers.has(2), false);
   const peers = [{ id: 901, storeId, role: PeerRole.Voter }];
   const region = { id: 900, startKey, endKey, regionEpoch: { confVer: 1, version: 1 }, peers };
-  await obey(recovery, stores, plan(3, { creates: [region, { ...region, id: 902 }] }));
+  await applyPlan(recovery, stores, plan(3, { creates: [region, { ...region, id: 902 }] }));
   assert.equal(store.peers.has(902), false, 'where another region is by now');
   await stores.until(() => store.peers.get(900)?.isLeader === true);
 });

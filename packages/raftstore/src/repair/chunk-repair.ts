@@ -10,15 +10,8 @@
  * as a whole, together with the engine's record of the lost range. Anything that changes the region's data other than
  * through recorded writes (a split, merge, snapshot or ingestion) cancels the attempt.
  */
-import { copyBytes, fromLatin1, latin1 } from '@tessera/base';
-import {
-  BATCH_DELETE_RANGE,
-  BATCH_PUT,
-  BatchCursor,
-  type KeySpan,
-  spansWithin,
-  type WriteBatch,
-} from '@tessera/engine';
+import { copyBytes, fromLatin1, type KeySpan, latin1 } from '@tessera/base';
+import { BATCH_DELETE_RANGE, BATCH_PUT, BatchCursor, spansWithin, type WriteBatch } from '@tessera/engine';
 import { sleep } from '@tessera/env';
 import { type FetchRangeResponse, FetchRangeResponse_Outcome as Outcome } from '@tessera/proto/tesserapb';
 import { listenTo, stopListening } from '../apply/listeners.ts';
@@ -62,7 +55,7 @@ export class ChunkRepair implements ChangeListener {
   }
 
   /** Repairs the first part of `span` that the source has intact. Rejects if the source cannot be reached. */
-  async run(transport: Transport, storeId: number, span: KeySpan): Promise<ChunkResult> {
+  async run(transport: Transport, storeId: number, span: KeySpan<string>): Promise<ChunkResult> {
     const [store, peer] = [this.#store, this.#peer];
     if (!isAtRest(store, peer)) return { kind: 'retry' };
     const { region, applied: minAppliedIndex } = peer;
@@ -97,7 +90,7 @@ export class ChunkRepair implements ChangeListener {
     }
   }
 
-  #isValid(chunk: FetchRangeResponse, span: KeySpan, minAppliedIndex: number): boolean {
+  #isValid(chunk: FetchRangeResponse, span: KeySpan<string>, minAppliedIndex: number): boolean {
     const [start, end] = [latin1(chunk.start), latin1(chunk.end)];
     const families: readonly number[] = this.#group.families;
     return (
@@ -127,7 +120,7 @@ export class ChunkRepair implements ChangeListener {
   }
 
   /** Adds the operations that affect the chunk to `batch`. */
-  #repeat(operations: Uint8Array, span: KeySpan, batch: WriteBatch): void {
+  #repeat(operations: Uint8Array, span: KeySpan<string>, batch: WriteBatch): void {
     for (const cursor = new BatchCursor(operations); cursor.next(); ) {
       const { cf, kind } = cursor;
       if (!this.#group.families.includes(cf)) continue;

@@ -5,9 +5,9 @@
  * replicas could bring back a deleted value, or leave a write record without its value. A repair therefore replaces
  * whole keys, in the default and write column families together. Locks are never collected, and are repaired alone.
  */
-import { fromLatin1, latin1 } from '@tessera/base';
+import { fromLatin1, type KeySpan, latin1 } from '@tessera/base';
 import { dataEndKey, dataKey, findEncodedEnd, TIMESTAMP_BYTES } from '@tessera/codec';
-import { CF, type ColumnFamily, type KeySpan, type LostRange, spansWithin, unionOfSpans } from '@tessera/engine';
+import { CF, type ColumnFamily, type LostRange, spansWithin, unionOfSpans } from '@tessera/engine';
 import type { Region } from '@tessera/proto/metapb';
 
 /** Column families that are repaired together. */
@@ -23,7 +23,7 @@ export const VALUES: FamilyGroup = { isLocks: false, families: [CF.default, CF.w
 const AFTER_VERSIONS = `${'\xff'.repeat(TIMESTAMP_BYTES)}\0`;
 
 /** Returns the data keys of a region. */
-export function spanOf({ startKey, endKey }: Region): KeySpan {
+export function spanOf({ startKey, endKey }: Region): KeySpan<string> {
   return { start: latin1(dataKey(startKey)), end: latin1(dataEndKey(endKey)) };
 }
 
@@ -46,7 +46,7 @@ function keyBoundaryAfter(bound: string): string {
 }
 
 /** Returns the sorted ranges of `region` in which this store has no usable copy of `group`. */
-export function damagedSpans(lost: readonly LostRange[], region: Region, group: FamilyGroup): KeySpan[] {
+export function damagedSpans(lost: readonly LostRange[], region: Region, group: FamilyGroup): KeySpan<string>[] {
   const whole = spanOf(region);
   const inRegion = spansWithin(lost, whole).filter(({ cf }) => group.families.includes(cf));
   const widened = inRegion.map(({ start, end }) => ({ start: keyBoundaryBefore(start), end: keyBoundaryAfter(end) }));

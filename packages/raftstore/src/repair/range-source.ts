@@ -3,13 +3,12 @@
  * can be the source, even a quarantined one, for the ranges that it has not lost.
  */
 
-import { copyBytes, fromLatin1, latin1 } from '@tessera/base';
+import { copyBytes, fromLatin1, type KeySpan, latin1 } from '@tessera/base';
 import type { DataRange } from '@tessera/engine';
 import {
   type ColumnFamily,
   type EngineSnapshot,
   isCorruption,
-  type KeySpan,
   runRead,
   spansWithin,
   spansWithout,
@@ -116,7 +115,7 @@ export class RangeSource {
   async #read(
     snapshot: EngineSnapshot,
     { families }: FamilyGroup,
-    span: KeySpan,
+    span: KeySpan<string>,
   ): Promise<{ rows: Row[]; end: string } | Outcome> {
     const { engine, env, config } = this.#store;
     const rows: Row[] = [];

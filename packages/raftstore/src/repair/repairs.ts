@@ -4,9 +4,9 @@
  * The lost ranges are the only durable state. Each tick derives the quarantined peers from them, so splits, merges and
  * restarts need no handling. Safety does not depend on the tick, because the engine fails every read of a lost range.
  */
-import { describeError, fromLatin1, reportUnexpected, TesseraError, toHex } from '@tessera/base';
+import { describeError, fromLatin1, type KeySpan, reportUnexpected, TesseraError, toHex } from '@tessera/base';
 import { DATA_PREFIX } from '@tessera/codec';
-import { CF_NAMES, EngineError, type KeySpan, type LostRange, spansWithin, spansWithout } from '@tessera/engine';
+import { CF_NAMES, EngineError, type LostRange, spansWithin, spansWithout } from '@tessera/engine';
 import { ConfChangeType } from '@tessera/proto/eraftpb';
 import { type Peer as MetaPeer, PeerRole } from '@tessera/proto/metapb';
 import type { AdminRequest } from '@tessera/proto/raft_cmdpb';
@@ -39,7 +39,10 @@ const RETRY_TICKS = 5;
 /** A lost level 0 file can overlap every region of the store. Comparing that many with the lost ranges takes time. */
 const MANY_REPLICAS = 100;
 const SLOW_SURVEY_TICKS = 10;
-const DATA_KEYS: KeySpan = { start: String.fromCharCode(DATA_PREFIX), end: String.fromCharCode(DATA_PREFIX + 1) };
+const DATA_KEYS: KeySpan<string> = {
+  start: String.fromCharCode(DATA_PREFIX),
+  end: String.fromCharCode(DATA_PREFIX + 1),
+};
 
 /** A quarantined replica. */
 class Quarantine {
@@ -187,7 +190,7 @@ export class Repairs {
     store.applyContext.write();
   }
 
-  #peersIn(range: KeySpan): Peer[] {
+  #peersIn(range: KeySpan<string>): Peer[] {
     const [span] = spansWithin([range], DATA_KEYS);
     if (span === undefined) return [];
     const [start, end] = [fromLatin1(span.start.slice(1)), fromLatin1(span.end.slice(1))];

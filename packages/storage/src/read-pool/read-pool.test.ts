@@ -6,12 +6,12 @@ import { type PooledRead, ReadPool, type ReadPoolConfig } from './read-pool.ts';
 
 class Rig {
   readonly clock = new ManualClock(0);
-  readonly turns: (() => void)[] = [];
+  readonly deferred: (() => void)[] = [];
   readonly ran: string[] = [];
   readonly pool: ReadPool;
 
   constructor(config: Partial<ReadPoolConfig> = {}) {
-    const tasks = { defer: (task: () => void) => void this.turns.push(task) };
+    const tasks = { defer: (task: () => void) => void this.deferred.push(task) };
     this.pool = new ReadPool({ clock: this.clock, tasks }, { tasksMax: 10, heavyMax: 2, ...config });
   }
 
@@ -30,7 +30,7 @@ class Rig {
   }
 
   drain(): string {
-    while (this.turns.length > 0) this.turns.shift()?.();
+    while (this.deferred.length > 0) this.deferred.shift()?.();
     return this.ran.join('');
   }
 }

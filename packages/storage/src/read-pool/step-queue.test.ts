@@ -9,8 +9,8 @@ const { High, Low, Normal } = kvrpcpb.CommandPri;
 
 class Rig {
   readonly clock = new ManualClock(0);
-  readonly turns: (() => void)[] = [];
-  readonly queue = new StepQueue({ clock: this.clock, tasks: { defer: (task) => void this.turns.push(task) } });
+  readonly deferred: (() => void)[] = [];
+  readonly queue = new StepQueue({ clock: this.clock, tasks: { defer: (task) => void this.deferred.push(task) } });
   readonly ran: string[] = [];
 
   /** A read of `steps` steps that take `stepMs` each. */
@@ -42,13 +42,13 @@ class Rig {
     this.queue.resume(this.#one(name, stepMs));
   }
 
-  turn(): void {
-    this.turns.shift()?.();
+  iterate(): void {
+    this.deferred.shift()?.();
   }
 
   /** Runs everything and returns the order of the steps as a string. */
   drain(): string {
-    while (this.turns.length > 0) this.turn();
+    while (this.deferred.length > 0) this.iterate();
     return this.ran.join('');
   }
 }
@@ -61,19 +61,19 @@ test('a slice ends after an eighth of a millisecond, or after a few steps if the
   ] as const) {
     const rig = new Rig();
     for (let i = 0; i < 100; i++) rig.read('x', Normal, 1, stepMs);
-    assert.equal(rig.turns.length, 1);
-    rig.turn();
+    assert.equal(rig.deferred.length, 1);
+    rig.iterate();
     assert.equal(rig.ran.length, steps);
-    assert.equal(rig.turns.length, 1);
+    assert.equal(rig.deferred.length, 1);
     assert.equal(rig.drain().length, 100);
-    assert.equal(rig.turns.length, 0);
+    assert.equal(rig.deferred.length, 0);
   }
 });
 
 test('one long read has the whole slice when it is alone', () => {
   const rig = new Rig();
   rig.read('x', Normal, 10, 0.05);
-  rig.turn();
+  rig.iterate();
   assert.equal(rig.ran.length, 3);
 });
 
@@ -99,7 +99,7 @@ test('only one slice runs between two socket polls, however many reads arrive or
           else rig.start('s', stepMs);
         }
         // Tasks deferred in this event-loop iteration run in the next one.
-        for (const turn of rig.turns.splice(0)) turn();
+        for (const task of rig.deferred.splice(0)) task();
         const tookMs = rig.clock.monotonicMs() - beganMs;
         assert.ok(tookMs <= 0.125 + 2 * stepMs + 1e-9, `${tookMs} ms`);
       }
@@ -113,7 +113,7 @@ test('new reads that fill every slice do not starve queued reads', () => {
   rig.read('l', Normal, 10, 0.05);
   for (let i = 0; i < 20; i++) {
     for (let j = 0; j < 2; j++) rig.start('s', 0.1);
-    for (const turn of rig.turns.splice(0)) turn();
+    for (const task of rig.deferred.splice(0)) task();
   }
   assert.equal(rig.ran.filter((name) => name === 'l').length, 10);
 });
@@ -128,7 +128,7 @@ test('reads on one level run round-robin', () => {
 test('a short read overtakes one that has used its time', () => {
   const rig = new Rig();
   rig.read('l', Normal, 40, 10);
-  while (rig.ran.length < 8) rig.turn();
+  while (rig.ran.length < 8) rig.iterate();
   rig.read('s', Normal, 2);
   rig.drain();
   assert.deepEqual([rig.ran[8], rig.ran[9]], ['s', 's']);

@@ -16,8 +16,11 @@ const group = (name: string, rate: number, changes: Partial<GroupSettings> = {})
 
 class Rig {
   readonly clock = new ManualClock(0);
-  readonly turns: (() => void)[] = [];
-  readonly control = new ResourceControl({ clock: this.clock, tasks: { defer: (task) => void this.turns.push(task) } });
+  readonly deferred: (() => void)[] = [];
+  readonly control = new ResourceControl({
+    clock: this.clock,
+    tasks: { defer: (task) => void this.deferred.push(task) },
+  });
   readonly ran: string[] = [];
 
   constructor(...groups: GroupSettings[]) {
@@ -38,9 +41,9 @@ class Rig {
     }
   }
 
-  turn(): readonly string[] {
+  iterate(): readonly string[] {
     this.ran.length = 0;
-    for (const task of this.turns.splice(0)) task();
+    for (const task of this.deferred.splice(0)) task();
     return this.ran;
   }
 }
@@ -51,9 +54,9 @@ test('resource control: a group above its rate does not delay groups that are wi
   const rig = new Rig(group('greedy', 100), group('steady', 1000));
   rig.send('greedy', 10_000, 0.125);
   assert.equal(rig.ran.length, 8);
-  for (let turn = 0; turn < 100; turn++) {
+  for (let i = 0; i < 100; i++) {
     rig.send('steady', 1);
-    assert.equal(rig.turn()[0], 'steady');
+    assert.equal(rig.iterate()[0], 'steady');
     assert.ok(count(rig.ran, 'greedy') >= 7, 'the rest of the iteration is for other groups');
   }
 });
@@ -63,21 +66,21 @@ test('resource control: competing groups get time in proportion to their rates',
   rig.send('small', 5000);
   rig.send('large', 5000);
   const ran: string[] = [];
-  for (let turn = 0; turn < 200; turn++) ran.push(...rig.turn());
+  for (let i = 0; i < 200; i++) ran.push(...rig.iterate());
   const share = count(ran, 'large') / ran.length;
   assert.ok(share > 0.73 && share < 0.77, `${share}`);
 });
 
 test('resource control: an idle group does not accumulate credit', () => {
   const rig = new Rig(group('a', 1000), group('b', 1000));
-  for (let turn = 0; turn < 1000; turn++) {
+  for (let i = 0; i < 1000; i++) {
     rig.send('a', 5);
-    rig.turn();
+    rig.iterate();
   }
   rig.send('a', 1000);
   rig.send('b', 1000);
   const ran: string[] = [];
-  for (let turn = 0; turn < 20; turn++) ran.push(...rig.turn());
+  for (let i = 0; i < 20; i++) ran.push(...rig.iterate());
   assert.ok(Math.abs(count(ran, 'a') - count(ran, 'b')) <= 12, `${count(ran, 'a')} and ${count(ran, 'b')}`);
 });
 
@@ -86,11 +89,11 @@ test('resource control: a higher group or request priority runs first, without s
   rig.send('low', 500);
   rig.send('high', 500);
   const ran: string[] = [];
-  for (let turn = 0; turn < 40; turn++) ran.push(...rig.turn());
+  for (let i = 0; i < 40; i++) ran.push(...rig.iterate());
   assert.ok(count(ran, 'high') > 14 * count(ran, 'low'));
   assert.ok(count(ran, 'low') > 10);
   rig.send('low', 5, 0.1, { overridePriority: 16 });
-  assert.ok(count(rig.turn(), 'low') >= 4, 'the same priority as the other groups, and less usage');
+  assert.ok(count(rig.iterate(), 'low') >= 4, 'the same priority as the other groups, and less usage');
 });
 
 test('resource control: background work gets the idle time, at least a tenth, and no more than its group allows', () => {
@@ -101,7 +104,7 @@ test('resource control: background work gets the idle time, at least a tenth, an
     for (let ms = 0; ms < seconds * 1000; ms++) {
       const startMs = rig.clock.monotonicMs();
       if (requestsMs > 0) rig.send('default', 1, requestsMs);
-      rig.turn();
+      rig.iterate();
       rig.clock.advance(Math.max(0, startMs + 1 - rig.clock.monotonicMs()));
     }
     return (rig.control.background.usedMs - before) / (seconds * 1000);
@@ -123,7 +126,7 @@ test('resource control: without groups requests bypass admission, and an iterati
   assert.equal(rig.ran.length, 256);
   rig.control.enabled = false;
   assert.equal(rig.control.laneOf(undefined), undefined);
-  while (rig.turns.length > 0) rig.turn();
+  while (rig.deferred.length > 0) rig.iterate();
   assert.equal(rig.control.waiting, 0);
 });
 

@@ -2,15 +2,15 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '@tessera/base';
 import { FixtureApi } from './testing/fixture-api.ts';
-import { COMMITS, judge, KEYS, MODES, play } from './testing/history.ts';
+import { COMMITS, checkHistory, KEYS, MODES, play } from './testing/history.ts';
 import { Fixture, type Mode, runTransaction } from './testing/history-client.ts';
 import { TxnFixture } from './testing/txn-fixture.ts';
 
-function judgeSeeds(seeds: number, modes: readonly Mode[], faults: boolean): void {
+function checkSeeds(seeds: number, modes: readonly Mode[], faults: boolean): void {
   let committed = 0;
   for (let seed = 1; seed <= seeds; seed++) {
     try {
-      committed += judge(play(seed, modes, faults));
+      committed += checkHistory(play(seed, modes, faults));
     } catch (thrown) {
       throw new Error(`seed ${seed}`, { cause: thrown });
     }
@@ -19,11 +19,11 @@ function judgeSeeds(seeds: number, modes: readonly Mode[], faults: boolean): voi
 }
 
 for (const mode of MODES) {
-  test(`histories: ${mode} transactions of all kinds of commit, no faults`, () => judgeSeeds(15, [mode], false));
+  test(`histories: ${mode} transactions of all kinds of commit, no faults`, () => checkSeeds(15, [mode], false));
 }
 
 test('histories: all modes mixed, with client crashes, clock jumps, duplicate and delayed messages, and lost locks', () => {
-  judgeSeeds(80, MODES, true);
+  checkSeeds(80, MODES, true);
 });
 
 test('histories: the same transactions one after another end in the same state, however they commit', () => {

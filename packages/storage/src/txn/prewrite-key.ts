@@ -8,6 +8,7 @@ import {
   LOCK_DEFAULTS,
   type LockKind,
   type LockRecord,
+  laterTs,
   SHORT_VALUE_BYTES_MAX,
   type SharedLocks,
   TS_MAX,
@@ -115,7 +116,7 @@ class KeyPrewrite {
   #checkedOnly(): bigint {
     const { startTs, minCommitTs } = this.#props;
     if (this.#item.commitKind === 'twoPhase') return 0n;
-    return max(minCommitTs, startTs + 1n);
+    return laterTs(minCommitTs, startTs + 1n);
   }
 
   /**
@@ -156,7 +157,7 @@ class KeyPrewrite {
         return this.#lockNotFound('LockForUpdateTsMismatch');
       }
       this.#ttlMs = Math.max(this.#ttlMs, lock.ttlMs);
-      this.#minCommitTs = max(this.#minCommitTs, lock.minCommitTs);
+      this.#minCommitTs = laterTs(this.#minCommitTs, lock.minCommitTs);
       return { kind: 'pessimistic', forUpdateTs: lock.forUpdateTs };
     }
     if (generation > 0 && lock.generation >= generation) {
@@ -286,7 +287,7 @@ class KeyPrewrite {
       startTs,
       ttlMs: this.#ttlMs,
       shortValue: kind === 'put' && !isLong ? mutation.value : undefined,
-      forUpdateTs: onPessimisticLock ? max(forUpdateTs, own.forUpdateTs) : forUpdateTs,
+      forUpdateTs: onPessimisticLock ? laterTs(forUpdateTs, own.forUpdateTs) : forUpdateTs,
       txnSize,
       minCommitTs: isTimed ? minCommitTs : this.#minCommitTs,
       useAsyncCommit: isTimed && secondaries !== undefined,
@@ -314,7 +315,7 @@ class KeyPrewrite {
   #computeMinCommitTs(): bigint | MvccFailure {
     const { startTs, forUpdateTs, maxCommitTs } = this.#props;
     const { maxTs } = this.#txn.env.concurrency;
-    const minCommitTs = max(max(max(maxTs, startTs), forUpdateTs) + 1n, this.#minCommitTs);
+    const minCommitTs = laterTs(laterTs(laterTs(maxTs, startTs), forUpdateTs) + 1n, this.#minCommitTs);
     if (maxCommitTs === 0n || minCommitTs <= maxCommitTs) return minCommitTs;
     return fail({ kind: 'CommitTsTooLarge', startTs, minCommitTs, maxCommitTs });
   }
@@ -339,8 +340,4 @@ class KeyPrewrite {
       reason,
     });
   }
-}
-
-function max(a: bigint, b: bigint): bigint {
-  return a > b ? a : b;
 }

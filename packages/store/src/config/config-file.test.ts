@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fromUtf8, utf8 } from '@tessera/base';
+import { replaceFile } from '@tessera/env';
 import { MemoryDisk } from '@tessera/env/memory';
 import fc from 'fast-check';
 import { defaultStoreConfig, parseStoreConfig, sampleStoreConfig } from './config.ts';
-import { replaceFile, updateConfigFile, withConfigValue } from './config-file.ts';
+import { updateConfigFile, withConfigValue } from './config-file.ts';
 import { CONFIG_KEYS } from './items.ts';
 
 test('config file: the line of a key is updated, regardless of its position and style', () => {

@@ -2,10 +2,9 @@
  * Edits a configuration file in place. Only the lines of the changed keys are touched, so comments and order are preserved.
  * The result is parsed again and verified. If that fails, the file is left unchanged.
  */
-import { dirname } from 'node:path';
 import { decodeTextFile, utf8 } from '@tessera/base';
 import { readToml } from '@tessera/base/config';
-import type { Disk } from '@tessera/env';
+import { type Disk, replaceFile } from '@tessera/env';
 import { CONFIG, ConfigError, normalizeKey, parseStoreConfig } from './config.ts';
 import type { ConfigKey, StoreConfig } from './items.ts';
 
@@ -60,19 +59,4 @@ export async function updateConfigFile(
   // Renaming would replace even a file that the operator has made read-only.
   await (await disk.open(path, 'read-write')).close();
   await replaceFile(disk, path, utf8(text));
-}
-
-/** Replaces the file at `path` durably and atomically: a crash leaves the old file or the new one. */
-export async function replaceFile(disk: Disk, path: string, bytes: Uint8Array): Promise<void> {
-  const temporary = `${path}.tmp`;
-  const file = await disk.open(temporary, 'open-or-create');
-  try {
-    await file.truncate(0);
-    await file.write(bytes, 0);
-    await file.sync();
-  } finally {
-    await file.close();
-  }
-  await disk.rename(temporary, path);
-  await disk.syncDirectory(dirname(path));
 }

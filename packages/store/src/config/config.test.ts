@@ -264,7 +264,7 @@ test('config: the maximum key size is capped at the limit of the engine', () => 
 
 test('config: an error in a file names the file and line, and an error in a flag does not', () => {
   const file = 'x.toml';
-  const told = (toml: string, changes = {}): string => {
+  const errorOf = (toml: string, changes = {}): string => {
     try {
       parseStoreConfig(toml, changes, { file });
     } catch (error) {
@@ -273,16 +273,19 @@ test('config: an error in a file names the file and line, and an error in a flag
     return assert.fail(`accepted: ${toml}`);
   };
   assert.equal(
-    told('\n[log]\nlevel = "loud"'),
+    errorOf('\n[log]\nlevel = "loud"'),
     'x.toml:3: log.level: must be one of debug, info, warn, error, got "loud"',
   );
   assert.match(
-    told('[server]\n\nadr = 1'),
+    errorOf('[server]\n\nadr = 1'),
     /^x\.toml:3: server\.adr: unknown configuration key, did you mean server\.addr\?$/,
   );
-  assert.equal(told('a = 1\nb = x'), 'x.toml:2: a string must be quoted: b = "x"');
-  assert.match(told('[raftstore]\n# many\nraft_heartbeat_ticks = 50'), /^x\.toml:3: raftstore\.raft-heartbeat-ticks: /);
-  assert.match(told('[log]\nlevel = "info"', { 'log.level': 'loud' }), /^log\.level: must be/);
+  assert.equal(errorOf('a = 1\nb = x'), 'x.toml:2: a string must be quoted: b = "x"');
+  assert.match(
+    errorOf('[raftstore]\n# many\nraft_heartbeat_ticks = 50'),
+    /^x\.toml:3: raftstore\.raft-heartbeat-ticks: /,
+  );
+  assert.match(errorOf('[log]\nlevel = "info"', { 'log.level': 'loud' }), /^log\.level: must be/);
 });
 
 test('config: TiKV spellings are accepted: log level aliases, memory percentages and older key names', () => {

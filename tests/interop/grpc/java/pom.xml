@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Names the libraries only: judges.ts lets Maven copy them and compiles src/ with javac. -->
+<!-- Names the libraries only: suites.ts lets Maven copy them and compiles src/ with javac. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.tessera</groupId>

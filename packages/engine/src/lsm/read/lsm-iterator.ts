@@ -52,7 +52,7 @@ export class LsmIterator implements EngineIterator {
   #gapSequence = 0;
   #direction: Direction = 'forward';
   /** The move that a miss interrupted, which the repeated call resumes. */
-  #walk: Direction | 'turn back' | 'alone' | undefined;
+  #walk: Direction | 'reversing' | 'alone' | undefined;
   /**
    * When moving forward, the key whose remaining versions are skipped if `#skip` is set. When moving backward, the
    * current key.
@@ -157,7 +157,7 @@ export class LsmIterator implements EngineIterator {
         else this.#saved.save(this.#merge.top as InternalIterator);
         this.#inRows = false;
         this.#horizon = undefined;
-        this.#walk = 'turn back';
+        this.#walk = 'reversing';
       } else if (this.#inRows) {
         const rows = this.#rows as Rows;
         if (++rows.begin < rows.end) return;
@@ -166,7 +166,7 @@ export class LsmIterator implements EngineIterator {
       this.valid = false;
       this.#found = false;
     }
-    if (this.#walk === 'turn back') {
+    if (this.#walk === 'reversing') {
       this.#leaveGap();
       this.#merge.seekBefore(this.#saved.bytes.subarray(0, this.#saved.length));
       this.#direction = 'backward';

@@ -10,9 +10,9 @@
  * read of the corrupt block starts again. The original files are kept (`kept-files.ts`), so that the loss can be
  * undone (`restoration.ts`).
  */
-import { describeError, ignoreFault } from '@tessera/base';
+import { describeError, ignoreFault, type KeySpan } from '@tessera/base';
 import type { FoundFile } from '@tessera/env';
-import { type KeySpan, spansWithin } from '../../key-spans.ts';
+import { spansWithin } from '../../key-spans.ts';
 import {
   type ColumnFamily,
   type DamageCounts,
@@ -127,7 +127,7 @@ export class Damage implements EngineDamage {
     return this.#owner.view().lostAt(SEQUENCE_MAX);
   }
 
-  async acceptLoss(cf: ColumnFamily, spans: readonly KeySpan[]): Promise<void> {
+  async acceptLoss(cf: ColumnFamily, spans: readonly KeySpan<string>[]): Promise<void> {
     const owner = this.#owner;
     await owner.exclusively(async () => {
       const ranges = owner.view().version.lost.filter((range) => range.cf === cf);

@@ -2,9 +2,8 @@
  * Reads SST and blob files from disk, bypassing every cache, and verifies them against their checksums and the
  * manifest. A scan of an SST file continues after corruption, and yields every entry that can still be trusted.
  */
-import { latin1 } from '@tessera/base';
+import { type KeySpan, latin1 } from '@tessera/base';
 import { type Disk, salvageFile } from '@tessera/env';
-import type { KeySpan } from '../../key-spans.ts';
 import { type EngineError, isCorruption } from '../../kv-engine.ts';
 import { BlobFile } from '../blob/blob-file.ts';
 import { corruption } from '../common/coding.ts';
@@ -30,7 +29,7 @@ export class TableScan {
   /** The first corruption that was found. */
   error: EngineError | undefined;
   /** The key ranges in which the file had entries or range deletions that are now unreadable. */
-  readonly lost: KeySpan[] = [];
+  readonly lost: KeySpan<string>[] = [];
   tombstones: RangeTombstones | undefined;
   readonly #context: ScanContext;
   readonly #file: TableFile;

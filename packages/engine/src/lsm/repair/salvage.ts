@@ -3,9 +3,8 @@
  * rest to a new SST file. Entries keep their sequence numbers, so the copy can take the file's place in its level.
  * Intact values of the corrupt blob file are copied into the new SST file, so that the blob file loses its references.
  */
-import { equalBytes, latin1 } from '@tessera/base';
+import { equalBytes, type KeySpan, latin1 } from '@tessera/base';
 import type { DiskFile } from '@tessera/env';
-import type { KeySpan } from '../../key-spans.ts';
 import { type EngineError, isCorruption } from '../../kv-engine.ts';
 import type { SstSummary } from '../../table-summary.ts';
 import type { BlobFile } from '../blob/blob-file.ts';
@@ -25,7 +24,7 @@ const SPANS_MAX = 64;
 
 export interface Salvaged {
   readonly error: EngineError | undefined;
-  readonly lost: readonly KeySpan[];
+  readonly lost: readonly KeySpan<string>[];
   /** The summary of the output, which is synced. Undefined if there is no output or it is empty. */
   readonly summary: SstSummary | undefined;
 }
@@ -37,7 +36,7 @@ export interface SalvageInput {
   /** The blob files whose values are verified and copied, by number. Each value is taken from any intact copy. */
   readonly blobs: ReadonlyMap<number, readonly BlobFile[]>;
   /** If set, entries outside these disjoint ranges are ignored. */
-  readonly within?: readonly KeySpan[];
+  readonly within?: readonly KeySpan<string>[];
 }
 
 /** Copies the intact entries to the new, durable SST file `number`. There is no `copy` if there are none. */
@@ -72,7 +71,7 @@ export async function salvage(
   output?: { readonly builder: SstBuilder; readonly file: DiskFile },
 ): Promise<Salvaged> {
   const cursor = new BlockCursor();
-  const lostValues: KeySpan[] = [];
+  const lostValues: KeySpan<string>[] = [];
   let followsLostValue = false;
   let written = 0;
   const drain = async ({ builder, file: target }: NonNullable<typeof output>): Promise<void> => {
@@ -123,7 +122,7 @@ export async function salvage(
   return { ...found, summary };
 }
 
-function contains(spans: readonly KeySpan[], key: string): boolean {
+function contains(spans: readonly KeySpan<string>[], key: string): boolean {
   return spans.some(({ start, end }) => start <= key && key < end);
 }
 
@@ -143,12 +142,12 @@ async function readValue(
 }
 
 /** `spans` must be sorted. */
-function fewSpans(spans: readonly KeySpan[]): KeySpan[] {
+function fewSpans(spans: readonly KeySpan<string>[]): KeySpan<string>[] {
   const step = Math.ceil(spans.length / SPANS_MAX);
-  const joined: KeySpan[] = [];
+  const joined: KeySpan<string>[] = [];
   for (let i = 0; i < spans.length; i += step) {
     const group = spans.slice(i, i + step);
-    joined.push({ start: (group[0] as KeySpan).start, end: (group.at(-1) as KeySpan).end });
+    joined.push({ start: (group[0] as KeySpan<string>).start, end: (group.at(-1) as KeySpan<string>).end });
   }
   return joined;
 }

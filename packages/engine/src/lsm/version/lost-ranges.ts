@@ -3,8 +3,8 @@
  * outdated or deleted, so every read of it fails. A version lists its lost ranges, sorted by start key and disjoint
  * within a column family. A newer range deletion makes the range known again, and so removes it from the list.
  */
-import { toHex } from '@tessera/base';
-import { byStart, type KeySpan, spansWithin, spansWithout } from '../../key-spans.ts';
+import { type KeySpan, toHex } from '@tessera/base';
+import { byStart, spansWithin, spansWithout } from '../../key-spans.ts';
 import { CF_NAMES, type ColumnFamily, EngineError, type LostRange } from '../../kv-engine.ts';
 import type { RangeTombstones } from '../table/range-tombstones.ts';
 import type { LostSource, RecordedLoss } from './version.ts';
@@ -12,7 +12,7 @@ import type { LostSource, RecordedLoss } from './version.ts';
 export function withoutSpans(
   lost: readonly RecordedLoss[],
   cf: ColumnFamily,
-  spans: readonly KeySpan[],
+  spans: readonly KeySpan<string>[],
 ): readonly RecordedLoss[] {
   return lost.flatMap((range) => (range.cf === cf ? spansWithout([range], spans) : [range]));
 }
@@ -43,7 +43,7 @@ export function rangesOf(lost: readonly RecordedLoss[], source: LostSource): Rec
 export function withoutSource(
   lost: readonly RecordedLoss[],
   source: LostSource,
-  spans: readonly KeySpan[],
+  spans: readonly KeySpan<string>[],
 ): readonly RecordedLoss[] {
   const restored = spans.flatMap((span) => spansWithin(rangesOf(lost, source), span));
   const incomplete = restored.flatMap((range) => {
@@ -60,7 +60,7 @@ export function undeleted(
   after: number,
   upTo: number,
 ): readonly RecordedLoss[] {
-  const deleted: KeySpan[] = [];
+  const deleted: KeySpan<string>[] = [];
   for (const set of tombstones) {
     set.each(range.start, range.end, (start, end, sequences) => {
       if (sequences.some((sequence) => sequence > after && sequence <= upTo)) deleted.push({ start, end });

@@ -107,7 +107,7 @@ function stateAt(history: readonly Committed[], ts: bigint): Map<string, string>
 }
 
 /** Throws if the history is invalid. Returns the number of committed transactions. */
-export function judge(fixture: Fixture): number {
+export function checkHistory(fixture: Fixture): number {
   assert.deepEqual(fixture.store.locks(), {}, 'no lock is left');
   const history = committedData(fixture);
   const byTxn = new Map<bigint, Committed[]>();

@@ -4,12 +4,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { fromUtf8, utf8 } from '@tessera/base';
-import type { Disk } from '@tessera/env';
+import { type Disk, replaceFile } from '@tessera/env';
 import { GrpcError, Status } from '@tessera/grpc';
 import * as health from '@tessera/proto/grpc.health.v1';
 import * as metapb from '@tessera/proto/metapb';
 import { Tikv } from '@tessera/proto/tikvpb';
-import { replaceFile } from '../../config/config-file.ts';
 
 import { lsmOnly, settle, TestBatch, TestCluster } from '../../testing/test-cluster.ts';
 import { readIdent, StoreError, type StoreIdent, writeIdent } from '../common/store-ident.ts';

@@ -7,9 +7,8 @@
  * continues the replacement.
  */
 import { EMPTY_BYTES, TesseraError, utf8 } from '@tessera/base';
-import { type Disk, makeDurableDirectory } from '@tessera/env';
+import { type Disk, makeDurableDirectory, replaceFile } from '@tessera/env';
 import { isOnlyVoter, type RaftStoreApi } from '@tessera/raftstore';
-import { replaceFile } from '../../config/config-file.ts';
 import { StoreError, writeIdent } from '../common/store-ident.ts';
 import type { StoreContext } from '../store-context.ts';
 import { retryWhilePdIsDown } from './boot.ts';

@@ -4,9 +4,8 @@
  * missing or corrupt, the store waits for PD.
  */
 import { crc32c, describeError, fromUtf8, type Logger, utf8 } from '@tessera/base';
-import { type Disk, salvageFile } from '@tessera/env';
+import { type Disk, replaceFile, salvageFile } from '@tessera/env';
 import type { StoreKind } from '@tessera/raftstore';
-import { replaceFile } from '../../config/config-file.ts';
 
 const FILE = 'cluster-state.json';
 const FORMAT = 1;

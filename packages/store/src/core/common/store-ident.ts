@@ -8,10 +8,9 @@
  * Each step is durable before the next one begins, and each can be repeated after a crash.
  */
 import { crc32c, fromUtf8, TesseraError, utf8 } from '@tessera/base';
-import { type Disk, DiskError } from '@tessera/env';
+import { type Disk, DiskError, replaceFile } from '@tessera/env';
 import * as metapb from '@tessera/proto/metapb';
 import type { StorageApi } from '@tessera/storage';
-import { replaceFile } from '../../config/config-file.ts';
 
 const FILE = 'store-ident.json';
 const FORMAT = 3;

@@ -167,9 +167,9 @@ test('bad input: an expired deadline, and a mismatched API version', () =>
       for (const apiVersion of [1, 2, 3, 77]) {
         const { error, errors } = await ask(kind, { ...request, context: { ...context, apiVersion } });
         const text = error?.abort ?? errors?.[0]?.abort ?? error;
-        const told =
+        const expected =
           kind === 'deleteRange' ? /^Api version/ : /^Error\(ApiVersionNotMatched { cmd: \w+, .*}\): Api version/;
-        assert.match(String(text), told, `${kind} ${apiVersion}`);
+        assert.match(String(text), expected, `${kind} ${apiVersion}`);
       }
     }
   }));

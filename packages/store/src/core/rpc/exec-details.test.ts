@@ -147,8 +147,8 @@ test('exec details: a read reports the same fields regardless of its duration', 
     const all = { ...work, keysRequested: 0, writtenBytes: 0, blockReads: 0, blockReadBytes: 0 };
     writeExecDetails(writer, { tag: (6 << 3) | 2, reads: true, isPointGet: true }, all, startMs, metrics, false);
     metrics.endEvent();
-    const told = GetResponse.decode(writer.finish()).execDetailsV2;
-    const scan = told?.scanDetailV2;
+    const reported = GetResponse.decode(writer.finish()).execDetailsV2;
+    const scan = reported?.scanDetailV2;
     assert.deepEqual(
       [scan?.totalVersions, scan?.processedVersions, scan?.processedVersionsSize],
       [totalVersions, processedVersions, processedBytes],
@@ -157,8 +157,8 @@ test('exec details: a read reports the same fields regardless of its duration', 
       [scan?.rocksdbBlockCacheHitCount, scan?.rocksdbKeySkippedCount, scan?.rocksdbDeleteSkippedCount],
       [blocksUsed, keysSkipped, deletesSkipped],
     );
-    assert.equal(told?.ruV2?.storageProcessedKeysGet, 1);
-    const { timeDetail, timeDetailV2: ns } = told ?? {};
+    assert.equal(reported?.ruV2?.storageProcessedKeysGet, 1);
+    const { timeDetail, timeDetailV2: ns } = reported ?? {};
     // The clock counts in milliseconds, so that a nanosecond may be rounded away.
     const near = (got: number | undefined, want: number): void => {
       assert.ok(Math.abs((got ?? Number.NaN) - want) <= 2, `${got}, not ${want}`);
@@ -264,8 +264,8 @@ test('exec details: every response has them if it does in TiKV', async () => {
   for (const [kind, request] of steps) {
     for (const answer of await callUnaryAndBatched(client, kind, { context: cluster.context(), ...request })) {
       assert.deepEqual([answer.regionError, answer.error, answer.errors ?? []], [undefined, undefined, []], kind);
-      const told = answer['execDetailsV2'] as ExecDetailsV2 | undefined;
-      assert.ok(told?.timeDetail && told.timeDetailV2 && told.scanDetailV2, kind);
+      const reported = answer['execDetailsV2'] as ExecDetailsV2 | undefined;
+      assert.ok(reported?.timeDetail && reported.timeDetailV2 && reported.scanDetailV2, kind);
     }
   }
 });

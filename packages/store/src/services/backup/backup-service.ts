@@ -10,6 +10,7 @@ import {
   isBeforeEnd,
   type KeyRange,
   type Logger,
+  laterStart,
   PieceMemory,
 } from '@tessera/base';
 import { keyAtBoundary } from '@tessera/codec';
@@ -143,7 +144,7 @@ export class BackupService {
     const parts: (LocalPeer & { range: KeyRange })[] = [];
     for (const one of this.#options.peers()) {
       if (!one.isLeader && !replicaRead) continue;
-      const startKey = later(range.startKey, userKey(one.region.startKey));
+      const startKey = laterStart(range.startKey, userKey(one.region.startKey));
       const regionEnd = userKey(one.region.endKey);
       // The region ends before the first key of this kind.
       if (regionEnd.length === 0 && one.region.endKey.length > 0) continue;
@@ -173,11 +174,6 @@ export class BackupService {
         call.send(BackupResponse, { ...part.range, error: backupErrorOf(error, part.region.id), apiVersion });
     }
   }
-}
-
-/** An empty start key is before all keys, and an empty end key is after all keys. */
-function later(a: Uint8Array, b: Uint8Array): Uint8Array {
-  return compareBytes(a, b) > 0 ? a : b;
 }
 
 function earlier(a: Uint8Array, b: Uint8Array): Uint8Array {

@@ -3,11 +3,11 @@
  * lease starts at this store's last contact with PD. Balancing stops as soon as PD is reachable again. Membership
  * changes are always left to PD.
  */
-import { compareBytes, describeError, endsWithin, fromUtf8, type Logger } from '@tessera/base';
+import { describeError, fromUtf8, type Logger, rangeCovers } from '@tessera/base';
 import { BALANCE_GRANTS, type BalanceGrant, parseBalanceGrant } from '@tessera/codec';
 import type { Clock } from '@tessera/env';
 import type { PdClient } from '@tessera/pd-client';
-import { PeerRole, type Region } from '@tessera/proto/metapb';
+import { PeerRole } from '@tessera/proto/metapb';
 import * as pdpb from '@tessera/proto/pdpb';
 import type { RaftStoreApi, Replica } from '@tessera/raftstore';
 import { chooseMove, type SharedRegion } from './choice.ts';
@@ -94,14 +94,9 @@ function sharedOf(store: RaftStoreApi, peer: Replica, grant: BalanceGrant): Shar
   const { region, leader } = peer;
   const voters = region.peers.filter(({ role }) => role === PeerRole.Voter);
   const isJoint = region.peers.some(({ role }) => role !== PeerRole.Voter && role !== PeerRole.Learner);
-  if (leader === undefined || isJoint || !peer.initialized || !isWithin(region, grant)) return [];
+  if (leader === undefined || isJoint || !peer.initialized || !rangeCovers(grant, region)) return [];
   if (!voters.some(({ id }) => id === peer.peerId)) return [];
   const successors = voters.filter((one) => store.replicas.isUpToDate(region.id, one, SILENT_MS));
   const storesOf = (some: typeof voters): number[] => some.map(({ storeId }) => storeId);
   return [{ id: region.id, leader: leader.storeId, voters: storesOf(voters), successors: storesOf(successors) }];
-}
-
-function isWithin({ startKey, endKey }: Region, grant: BalanceGrant): boolean {
-  if (compareBytes(startKey, grant.startKey) < 0) return false;
-  return endsWithin(endKey, grant.endKey);
 }

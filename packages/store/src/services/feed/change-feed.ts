@@ -9,7 +9,7 @@
  * locate the region again, and continue from their last resolved timestamp. The errors and the order of the checks are
  * TiKV's (`endpoint.rs` of its cdc component).
  */
-import { compareBytes, endsWithin, type Logger } from '@tessera/base';
+import { type Logger, rangeCovers } from '@tessera/base';
 import { dataEndKey, dataKey, type RawApi } from '@tessera/codec';
 import type { Clock } from '@tessera/env';
 import { type GrpcServerApi, type ServerCall, Status, type StreamReceiver } from '@tessera/grpc';
@@ -318,7 +318,7 @@ export class ChangeFeed implements Observer, Isolated {
     const feed = this.#feeds.get(region.id);
     if (feed === undefined || feed.region.regionEpoch?.version === region.regionEpoch?.version) return;
     const { store } = this.#options;
-    if (feed.followsOnlyRaw && isWithin(region, feed.region)) {
+    if (feed.followsOnlyRaw && rangeCovers(feed.region, region)) {
       // The remaining keys are about to become new regions: see `split`.
       feed.region = region;
       return;
@@ -376,10 +376,6 @@ export class ChangeFeed implements Observer, Isolated {
   failed(): void {
     for (const feed of [...this.#feeds.values()]) feed.end({ regionNotFound: { regionId: feed.regionId } });
   }
-}
-
-function isWithin(inner: Region, outer: Region): boolean {
-  return compareBytes(inner.startKey, outer.startKey) >= 0 && endsWithin(inner.endKey, outer.endKey);
 }
 
 /** Returns undefined for a kind of feed that the store does not support. TiKV rejects the same requests. */

@@ -1,7 +1,6 @@
 /** Persists the ranges of recent SST ingestions in `{data-dir}/loaded-ranges.json`, so that they survive a restart. */
 import { describeError, fromHex, fromUtf8, type Logger, toHex, utf8 } from '@tessera/base';
-import type { Disk } from '@tessera/env';
-import { replaceFile } from '../../config/config-file.ts';
+import { type Disk, replaceFile } from '@tessera/env';
 import type { Loaded } from './loaded-ranges.ts';
 
 /** Keys are in hex, as the console and PD display them. */

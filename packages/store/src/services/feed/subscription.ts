@@ -1,5 +1,5 @@
 /** One subscriber's subscription to one region: which rows it wants, and how far it has advanced. */
-import { assert, compareBytes, EMPTY_BYTES, endsWithin, isBeforeEnd } from '@tessera/base';
+import { assert, compareBytes, EMPTY_BYTES, endsNoLater, isBeforeEnd } from '@tessera/base';
 import { CodecError, decodeBytes } from '@tessera/codec';
 import type { ErrorInit } from '@tessera/proto/cdcpb';
 import type { Region } from '@tessera/proto/metapb';
@@ -71,7 +71,7 @@ export class Subscription {
     assert(this.state === 'waiting', 'a subscription begins once');
     this.state = 'scanning';
     this.fromIndex = fromIndex;
-    const coversEnd = endsWithin(region.endKey, endKey);
+    const coversEnd = endsNoLater(region.endKey, endKey);
     this.#isWhole = compareBytes(startKey, region.startKey) <= 0 && coversEnd;
   }
 

@@ -1,5 +1,5 @@
 /** The rewrite rule of a download: which entries are kept, and how their keys and values change. */
-import { compareBytes, concatBytes, EMPTY_BYTES } from '@tessera/base';
+import { compareBytes, concatBytes, EMPTY_BYTES, startsWith } from '@tessera/base';
 import {
   dataKey,
   decodeBytes,
@@ -90,8 +90,4 @@ export class Rewrite {
     if (!this.#isWrite || startTs === 0n) return value;
     return encodeWriteRecord({ ...decodeWriteRecord(value.slice()), startTs });
   }
-}
-
-function startsWith(bytes: Uint8Array, prefix: Uint8Array): boolean {
-  return bytes.length >= prefix.length && compareBytes(bytes.subarray(0, prefix.length), prefix) === 0;
 }

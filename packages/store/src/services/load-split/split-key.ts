@@ -3,15 +3,12 @@
  * few of the read ranges contain (see TiKV's `split_controller.rs`). There is no such key if all reads are for a single
  * key.
  */
-import { compareBytes, isBeforeEnd, type Prng } from '@tessera/base';
+import { compareBytes, isBeforeEnd, type KeySpan, type Prng } from '@tessera/base';
 
 /**
  * The range of one read, in region key encoding. An empty end is unbounded. For a point read, both bounds are the key.
  */
-export interface ReadRange {
-  readonly start: Uint8Array;
-  readonly end: Uint8Array;
-}
+export type ReadRange = KeySpan;
 
 export interface SplitScores {
   /** The imbalance at which a key is rejected. 0 means an even split, and 1 means that all reads are on one side. */

@@ -11,7 +11,7 @@ import {
   compareBytes,
   describeError,
   EMPTY_BYTES,
-  endsWithin,
+  endsNoLater,
   equalBytes,
   type KeyRange,
   type Logger,
@@ -210,7 +210,7 @@ export class Checkpoints {
       }
       reported.push(...(await Promise.all([...byStore].map((asked) => this.#ask(...asked)))).flat());
       const last = page.at(-1)?.region.endKey ?? EMPTY_BYTES;
-      const isEnd = endsWithin(endKey, last);
+      const isEnd = endsNoLater(endKey, last);
       from = isEnd || page.length < PAGE ? undefined : last;
     }
     return reported;

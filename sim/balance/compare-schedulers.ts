@@ -11,7 +11,7 @@ const REGIONS = 48;
 const STEP_MS = 10_000;
 /** The schedulers learn for two days and are evaluated on the third. */
 const LEARN_MS = 48 * HOUR_MS;
-const JUDGED_MS = 24 * HOUR_MS;
+const MEASURED_MS = 24 * HOUR_MS;
 /** A store's capacity as a multiple of its share of the highest peak. */
 const SPARE = 1.1;
 /** A new leader has a cold block cache, so its requests cost this much more for {@link WARM_UP_MS}. */
@@ -71,7 +71,7 @@ function workMeter(cluster: ModelCluster, capacity: number): () => number[] {
 }
 
 /** `minutes` holds the region loads of each minute. */
-function judge(minutes: readonly (readonly number[])[], schedulers: readonly string[], seed: number): Verdict {
+function measure(minutes: readonly (readonly number[])[], schedulers: readonly string[], seed: number): Verdict {
   const cluster = new ModelCluster({
     seed,
     stores: STORES,
@@ -90,7 +90,7 @@ function judge(minutes: readonly (readonly number[])[], schedulers: readonly str
   const before = cluster.log.length;
   const imbalances: number[] = [];
   let over = 0;
-  cluster.run(JUDGED_MS, () => {
+  cluster.run(MEASURED_MS, () => {
     const work = measure();
     imbalances.push((Math.max(...work) * work.length) / sum(work));
     over += work.filter((each) => each > capacity).length / work.length;
@@ -105,7 +105,7 @@ function judge(minutes: readonly (readonly number[])[], schedulers: readonly str
 }
 
 /** Prints the means over all seeds as a Markdown table, row by row. */
-export function judgeSchedulers(
+export function compareSchedulers(
   { load, seeds }: { readonly load: LoadName | undefined; readonly seeds: number },
   print: (line: string) => void,
 ): void {
@@ -113,10 +113,10 @@ export function judgeSchedulers(
   for (const name of load === undefined ? LOAD_NAMES : [load]) {
     const bySeed = Array.from({ length: seeds }, (_, at) => {
       const made = LOADS[name].make(at + 1);
-      return Array.from({ length: (LEARN_MS + JUDGED_MS) / MINUTE_MS + 1 }, (_, minute) => loadsAt(made, minute));
+      return Array.from({ length: (LEARN_MS + MEASURED_MS) / MINUTE_MS + 1 }, (_, minute) => loadsAt(made, minute));
     });
     for (const [contestant, schedulers] of Object.entries(CONTESTANTS)) {
-      const found = bySeed.map((minutes, at) => judge(minutes, schedulers, at + 1));
+      const found = bySeed.map((minutes, at) => measure(minutes, schedulers, at + 1));
       const mean = (of: (one: Verdict) => number): number => sum(found.map(of)) / seeds;
       const cells = [
         mean(({ p99 }) => p99).toFixed(3),

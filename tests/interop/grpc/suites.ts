@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { mustRun, runCommand, works } from '../command.ts';
 import { BUILD_TIMEOUT_MS, CACHE, type CaseResult, parseCases, RUN_TIMEOUT_MS } from '../suite.ts';
-import { judgeGrpcJs } from './grpc-js.ts';
-import { judgeOurClient } from './our-client.ts';
+import { testGrpcJs } from './grpc-js.ts';
+import { testOurClient } from './our-client.ts';
 import type { Ports } from './service.ts';
 
 /** Returns the command-line arguments for the programs in other languages. */
@@ -13,7 +13,7 @@ function addresses({ plain, tls, caFile }: Ports): string[] {
   return [`127.0.0.1:${plain}`, `127.0.0.1:${tls}`, caFile];
 }
 
-export interface Judge {
+export interface Suite {
   readonly name: string;
   /** Returns a one-line reason why the checker cannot run on this machine, or undefined if it can. */
   missing(): string | undefined;
@@ -41,7 +41,7 @@ interface LedgerEntry {
   readonly reason: string;
 }
 
-const h2spec: Judge = {
+const h2spec: Suite = {
   name: 'h2spec',
   missing: () => (works('go', 'version') ? undefined : 'Go is not installed'),
   async run(ports) {
@@ -54,7 +54,7 @@ const h2spec: Judge = {
       ['tls', ['-p', String(ports.tls), '-t', '-k']],
     ] as const) {
       const seen = await runH2spec(join(bin, 'h2spec'), args);
-      results.push(...seen.map((result) => judgeByLedger(where, result, ledger)));
+      results.push(...seen.map((result) => applyLedger(where, result, ledger)));
     }
     return results;
   },
@@ -89,24 +89,24 @@ function parseReport(xml: string): CaseResult[] {
 }
 
 /** A known failure counts as a pass. One that no longer fails must be removed from the ledger. */
-function judgeByLedger(where: string, { name, failure }: CaseResult, ledger: readonly LedgerEntry[]): CaseResult {
+function applyLedger(where: string, { name, failure }: CaseResult, ledger: readonly LedgerEntry[]): CaseResult {
   const known = ledger.some(({ test }) => test === name);
   const label = `${where} ${name}`;
   if (!known) return failure === undefined ? { name: label } : { name: label, failure };
   return failure === undefined ? { name: label, failure: 'passes: remove it from the ledger' } : { name: label };
 }
 
-const go: Judge = {
+const go: Suite = {
   name: 'go',
   missing: () => (works('go', 'version') ? undefined : 'Go is not installed'),
   async run(ports) {
     const binary = join(CACHE, 'grpc-go');
     await mustRun('go', ['build', '-o', binary, '.'], { ...BUILD, cwd: join(HERE, 'go') });
-    return [...(await runProgram(binary, addresses(ports))), ...(await judgeOurClient(binary))];
+    return [...(await runProgram(binary, addresses(ports))), ...(await testOurClient(binary))];
   },
 };
 
-const tonic: Judge = {
+const tonic: Suite = {
   name: 'tonic',
   missing: () => (works('cargo', '--version') ? undefined : 'Rust is not installed'),
   async run(ports) {
@@ -117,7 +117,7 @@ const tonic: Judge = {
   },
 };
 
-const java: Judge = {
+const java: Suite = {
   name: 'java',
   missing() {
     if (!works('javac', '--release', '17', '--version')) return 'no JDK of version 17 or newer is installed';
@@ -138,7 +138,7 @@ const java: Judge = {
   },
 };
 
-const python: Judge = {
+const python: Suite = {
   name: 'python',
   missing: () => (works('python3', '-c', 'import ensurepip, venv') ? undefined : 'Python 3 with venv is not installed'),
   async run(ports) {
@@ -153,6 +153,6 @@ const python: Judge = {
   },
 };
 
-const grpcJs: Judge = { name: 'grpc-js', missing: () => undefined, run: judgeGrpcJs };
+const grpcJs: Suite = { name: 'grpc-js', missing: () => undefined, run: testGrpcJs };
 
-export const JUDGES: readonly Judge[] = [h2spec, go, tonic, java, python, grpcJs];
+export const SUITES: readonly Suite[] = [h2spec, go, tonic, java, python, grpcJs];
