@@ -59,6 +59,22 @@ jobs:
       - run: npm ci
       - run: npm run ${{ matrix.command }}
 
+  helm:
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 24
+          cache: npm
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          environment-name: kubernetes
+          create-args: -c conda-forge kubernetes-server kubernetes-client kubernetes-helm etcd
+      - run: npm ci
+      - run: PATH="$PATH:$MAMBA_ROOT_PREFIX/envs/kubernetes/bin" npm run test:interop -- helm
+
   maintenance:
     runs-on: ubuntu-latest
     timeout-minutes: 30

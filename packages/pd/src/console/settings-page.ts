@@ -15,7 +15,7 @@ export function registerSettingsPage(router: Router, pd: PdContext, reach: Store
   });
   router.on('GET', `${API}/settings/stores`, () => ofStores(reach));
   router.on('POST', `${API}/settings/stores`, async (request) => {
-    const body = JSON.stringify(changesOf(request));
+    const body = changesOf(request);
     const warnings: string[] = [];
     const answers = await Promise.all(
       reach.living().map(async (store) => {

@@ -2,10 +2,12 @@
  * Sends the console's requests to the gRPC and status ports of stores. PD contacts only registered stores, at their
  * registered addresses.
  */
-import { describeError, fromUtf8 } from '@tessera/base';
+
+import { describeError, TesseraError } from '@tessera/base';
 import type { SourceState } from '@tessera/dashboard/api';
-import type { Env, HttpClientRequest } from '@tessera/env';
-import { type Credentials, GrpcClient, tokenHeaders } from '@tessera/grpc';
+import type { Env } from '@tessera/env';
+import { type Credentials, GrpcClient } from '@tessera/grpc';
+import { type HttpOptions, requestHttp } from '@tessera/pd-client/http';
 import type { WaitForEntry } from '@tessera/proto/deadlock';
 import { Tikv } from '@tessera/proto/tikvpb';
 import type { StoreInfo, Stores } from '../cluster/stores.ts';
@@ -42,25 +44,19 @@ export class StoreReach {
   async status(
     { meta }: StoreInfo,
     path: string,
-    init: Pick<HttpClientRequest, 'method' | 'body'> = {},
+    init: Pick<HttpOptions, 'method' | 'body'> = {},
   ): Promise<StatusResponse> {
     if (meta.statusAddress === '') return { state: 'unreachable', why: 'the store has no status port' };
-    const { tls, token } = this.credentials;
-    const headers = { headers: tokenHeaders(token) };
-    const url = `${tls === undefined ? 'http' : 'https'}://${meta.statusAddress}${path}`;
+    const options = { ...this.credentials, ...init, timeoutMs: TIMEOUT_MS };
     try {
-      const { status, body } = await this.env.network.request(url, {
-        timeoutMs: TIMEOUT_MS,
-        ...init,
-        ...(tls && { tls }),
-        ...headers,
-      });
+      const { status, text } = await requestHttp(this.env.network, meta.statusAddress, path, options);
       if (status === 404) return { state: 'older', why: `the store does not support ${path.replace(/\?.*/s, '')}` };
-      if (status !== 200) return { state: 'unreachable', why: `HTTP ${status}: ${fromUtf8(body).slice(0, 200)}` };
-      if (body.length > BYTES_MAX)
-        return { state: 'unreachable', why: `the response is too large (${body.length} bytes)` };
-      return { state: 'ok', json: body.length === 0 ? undefined : JSON.parse(fromUtf8(body)) };
+      if (status !== 200) return { state: 'unreachable', why: `HTTP ${status}: ${text.slice(0, 200)}` };
+      if (text.length > BYTES_MAX)
+        return { state: 'unreachable', why: `the response is too large (${text.length} characters)` };
+      return { state: 'ok', json: text === '' ? undefined : JSON.parse(text) };
     } catch (error) {
+      if (!(error instanceof TesseraError || error instanceof SyntaxError)) throw error;
       return { state: 'unreachable', why: describeError(error) };
     }
   }

@@ -25,7 +25,7 @@ const SITUATIONS = [
   'the damaged member starts first',
 ] as const;
 
-const SEEDS = Number(process.env['PD_SEEDS'] ?? 8);
+const SEEDS = Number(process.env['PD_SEEDS'] ?? 20);
 const FROM = Number(process.env['PD_FROM'] ?? 0);
 const SETTING = 'leader-schedule-limit';
 const ALL = [0, 1, 2];

@@ -13,7 +13,7 @@ import { Trio } from '../testing/trio.ts';
 
 const DAMAGES = ['flipped bit', 'lost write', 'truncated log', 'corrupt snapshot', 'corrupt header'] as const;
 const SITUATIONS = ['the leader runs', 'only a lagging member is up', 'a second member is damaged too'] as const;
-const SEEDS = Number(process.env['PD_SEEDS'] ?? 5);
+const SEEDS = Number(process.env['PD_SEEDS'] ?? 15);
 const FROM = Number(process.env['PD_FROM'] ?? 0);
 const SETTING = 'leader-schedule-limit';
 
