@@ -41,6 +41,7 @@ jobs:
         command:
           [
             "sim -- --mutants",
+            "sim -- --copy $((GITHUB_RUN_NUMBER * 1000)) --seeds 200",
             "test:package",
             "test:interop",
             "test:judges",
