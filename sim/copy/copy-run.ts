@@ -219,7 +219,9 @@ class CopyRun {
       await clusters.pass(clusters.prng.int(500, 8000), () => isOver);
     }
     this.#hasFaults = false;
+    if (!this.#isConsistent) this.#follow();
     await clusters.pass(10_000);
+    await clusters.pass(120_000, () => this.#isConsistent);
     const { pausedMs } = await clusters.wait('the cutover', clusters.runCopy('cutover'));
     clusters.note(`the cutover is complete, and writes were paused for ${pausedMs} ms`);
   }

@@ -23,7 +23,7 @@ function run(source: Client, target: Client, mode: CopyMode, options = {}) {
 }
 
 /** Starts a follower, and resolves when the initial copy is complete. */
-async function follow(source: Client, target: Client) {
+async function follow(source: Client, target: Client, options = {}) {
   const stopper = new AbortController();
   const applied = Promise.withResolvers<void>();
   const warnings: string[] = [];
@@ -31,7 +31,7 @@ async function follow(source: Client, target: Client) {
     if (event.kind === 'applied') applied.resolve();
     if (event.message !== undefined) warnings.push(event.message);
   };
-  const ended = run(source, target, 'follow', { signal: stopper.signal, onEvent });
+  const ended = run(source, target, 'follow', { signal: stopper.signal, onEvent, ...options });
   await Promise.race([applied.promise, ended]);
   const stop = (): Promise<void> => {
     stopper.abort(new Error('stopped'));
@@ -90,7 +90,11 @@ test('copy: an unsuitable target is rejected and left as it was', () =>
     await assert.rejects(run(source, source, 'snapshot'), /the same database/);
     await assert.rejects(run(source, v1, 'snapshot'), /source uses API V2, but the target uses API V1/);
     await assert.rejects(run(source, used, 'follow'), /target is not empty/);
-    await assert.rejects(run(source, named, 'cutover'), /keyspace "shop" cannot keep its ID/);
+    await assert.rejects(run(source, named, 'follow'), /keyspace "shop" cannot keep its ID/);
+    await assert.rejects(
+      run(source, await host.open('unused', { apiVersion: 2 }), 'cutover'),
+      /no copy into the target/,
+    );
     await assert.rejects(promote(used), /not the target of a copy/);
     for (const client of [source, v1, used, named]) await put(client, 'k', 'writable');
   }));
@@ -145,7 +149,7 @@ test('copy: a cutover ends the follower, can be repeated, and is undone at the s
     await assert.rejects(run(source, await host.open('c'), 'cutover'), /already moved to new/);
     await reopen(source);
     await put(source, 'k', 'x');
-    await assert.rejects(run(source, target, 'cutover'), /target is not empty/);
+    await assert.rejects(run(source, target, 'cutover'), /no copy into the target/);
     assert.deepEqual(await contents(target), ['k=v']);
   }));
 
@@ -177,10 +181,9 @@ test('copy: values that are larger than the buffer follow small ones', () =>
     const large = (i: number): Uint8Array => new Uint8Array(2 ** 20).fill(65 + i);
     for (let i = 0; i < 40; i++) await put(source, `a${i}`, 'small');
     for (let i = 0; i < 3; i++) await put(source, `b${i}`, large(i));
-    const onEvent = ({ kind }: { kind: string }): void => {
-      if (kind === 'verified') void put(source, 'c', large(9)).catch(() => undefined);
-    };
-    await run(source, target, 'cutover', { bufferBytes: 100_000, onEvent });
+    await (await follow(source, target, { bufferBytes: 100_000 })).stop();
+    await put(source, 'c', large(9));
+    await run(source, target, 'cutover', { bufferBytes: 100_000 });
     const copied = await contents(target);
     assert.equal(copied.length, 44);
     assert.ok(copied.join() === (await contents(source)).join());

@@ -68,7 +68,11 @@ export class PdRecord<T extends object> {
   }
 
   #call<R>(request: (pd: GrpcClient) => Promise<R>): Promise<R> {
-    return this.#cluster.callPd(`failed to access ${this.#options.key} in PD`, request, this.#options.signal);
+    return this.#cluster.callPd(
+      `failed to access the record of the operation in PD (${this.#options.key})`,
+      request,
+      this.#options.signal,
+    );
   }
 
   #decode(text: string): T {

@@ -52,7 +52,8 @@ export type CopyMode = 'snapshot' | 'follow' | 'cutover';
 export type CopyEvent =
   | { readonly kind: 'loading'; readonly progress: Progress }
   | { readonly kind: 'verified'; readonly pairs: number; readonly bytes: number }
-  | { readonly kind: 'applied'; readonly ts: bigint; readonly lagMs: number }
+  /** `isComplete` is false until the initial copy has been verified. */
+  | { readonly kind: 'applied'; readonly ts: bigint; readonly lagMs: number; readonly isComplete: boolean }
   | { readonly kind: 'warning'; readonly message: string };
 
 export interface AttemptOptions {
@@ -194,7 +195,7 @@ export class CopyAttempt implements AsyncDisposable {
     const now = await source.client.pd.getTimestamp();
     lease.setAge(physicalMsOf(now) - physicalMsOf(ts));
     lease.note({ error: undefined });
-    this.#options.report({ kind: 'applied', ts, lagMs: lease.lagMs });
+    this.#options.report({ kind: 'applied', ts, lagMs: lease.lagMs, isComplete: lease.phase === 'following' });
     // TTLs and leases are measured in timestamps, and a promoted target must continue after those of the source.
     if (physicalMsOf(await lease.cluster.client.pd.getTimestamp()) + TIMESTAMP_SLACK_MS < physicalMsOf(now))
       await lease.advanceTimestamps(now);
@@ -362,7 +363,9 @@ export class CopyAttempt implements AsyncDisposable {
     await lease.update({});
     await outgoing.save(undefined);
     await refreshFences(source, 'source');
-    this.#warn('an earlier cutover was interrupted, and the source accepts writes again');
+    this.#warn(
+      'an earlier cutover was interrupted, so the source has been reopened until the next one pauses its writes',
+    );
   }
 
   #warn(message: string): void {

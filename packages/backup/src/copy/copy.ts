@@ -194,6 +194,11 @@ class CopyCommand {
       }
       return { ...found, follows: mode !== 'snapshot', error: undefined };
     }
+    // A misspelled target must not stop the writes of the source.
+    if (mode === 'cutover') {
+      const text = 'no copy into the target is in progress: check the target, or start "tessera copy --follow" first';
+      throw new BackupError('Backup:Refused', text);
+    }
     await must(scope, 'the first attempt has checked the source').checkTargetEmpty(signal);
     const savedTs = `${await this.#target.pd.getTimestamp()}`;
     const positions = { appliedTs: '0', pendingTs: '0', rawTs: '0', lagMs: 0, mustVerify: true };

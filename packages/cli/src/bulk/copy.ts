@@ -1,8 +1,8 @@
 /** `tessera copy`: a live copy of one database into another, and the commands that end it. */
-import { existsSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { CopyEvent, CopyMode, CopyResult } from '@tessera/backup/copy';
-import { formatSize, silentLogger } from '@tessera/base';
+import { formatSize, silentLogger, TesseraError } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import type { ProfileOptions } from '@tessera/client/profile';
 import { createNodeEnv } from '@tessera/env/node';
@@ -15,6 +15,7 @@ import { CONNECT_MS, stopOnSignal } from './database.ts';
 import { progressBar } from './progress.ts';
 
 const LOCATION = 'a directory, a URL such as tessera://pd1:2379,pd2:2379, or the file of a connection profile';
+const ENCRYPTION_HELP = 'TOML file with the encryption settings of';
 const JSON_HELP = 'print the result as JSON';
 /** How often a running copy prints its progress or its lag if standard error is not a terminal. */
 const REPORT_MS = 10_000;
@@ -23,11 +24,16 @@ interface CopyFlags {
   readonly follow?: boolean;
   readonly json?: boolean;
   readonly allowIncomplete?: boolean;
+  readonly profile?: string;
+  readonly storeConfig?: string;
+  readonly targetStoreConfig?: string;
 }
 
 export function copyCommand(): Command {
   const cutover = withBothSides(new Command('cutover'))
-    .description('stop writes at the source, apply and verify its last changes, and open the target')
+    .description(
+      'end a running copy: stop writes at the source, apply and verify its last changes, and open the target',
+    )
     .action((source: string, target: string) => runCopy(source, target, 'cutover', flagsOf(cutover)));
   const copy = withBothSides(new Command('copy'))
     .description('copy a whole database into an empty one while it is in use; run it again to resume')
@@ -41,7 +47,9 @@ export function copyCommand(): Command {
 function withBothSides(command: Command): Command {
   return command
     .argument('<source>', LOCATION)
-    .argument('<target>', `${LOCATION}; a missing directory is created`)
+    .argument('<target>', 'the same for the target')
+    .option('--store-config <file>', `${ENCRYPTION_HELP} a source directory`)
+    .option('--target-store-config <file>', `${ENCRYPTION_HELP} a target directory`)
     .option('--json', JSON_HELP);
 }
 
@@ -57,8 +65,9 @@ async function runCopy(from: string, to: string, mode: CopyMode, flags: CopyFlag
   const signal = stopOnSignal('run the same command again to resume; the target stays read-only until then');
   const { copy, storageApiOf } = await import('@tessera/backup/copy');
   const [sourceLocation, targetLocation] = [await locate(from), await locate(to)];
-  await using source = await sourceLocation.open(signal);
-  await using target = await targetLocation.open(signal, () => storageApiOf(source));
+  await using source = await sourceLocation.open({ signal, storeConfigFile: flags.storeConfig });
+  const apiOfNew = mode === 'cutover' ? undefined : (): Promise<string> => storageApiOf(source);
+  await using target = await targetLocation.open({ signal, storeConfigFile: flags.targetStoreConfig, apiOfNew });
   const [sourceName, targetName] = [sourceLocation.name, targetLocation.name];
   using reporter = new Reporter(mode);
   const result = await copy(source, target, {
@@ -88,6 +97,7 @@ class Reporter implements Disposable {
   readonly #mode: CopyMode;
   readonly #bar = progressBar('copy');
   #reportedMs = performance.now();
+  #isFollowing = false;
 
   constructor(mode: CopyMode) {
     this.#mode = mode;
@@ -104,9 +114,13 @@ class Reporter implements Disposable {
     if (event.kind === 'warning') {
       if (this.#mode !== 'follow') this.warnings.push(event.message);
       printWarnings([event.message]);
-    } else if (event.kind === 'applied') this.#sometimes(`the target is ${seconds(event.lagMs)} behind the source`);
-    else if (this.#mode === 'follow')
-      terminal.err(`verified ${event.pairs} transactional keys (${formatSize(event.bytes)}); following changes\n`);
+    } else if (event.kind === 'applied') {
+      const line = `the target is ${seconds(event.lagMs)} behind the source`;
+      if (this.#isFollowing || !event.isComplete || this.#mode !== 'follow') this.#sometimes(line);
+      else terminal.err(`following changes; ${line}\n`);
+      this.#isFollowing = event.isComplete;
+    } else if (this.#mode === 'follow')
+      terminal.err(`verified ${event.pairs} transactional keys (${formatSize(event.bytes)})\n`);
   }
 
   #sometimes(line: string): void {
@@ -127,13 +141,16 @@ function onDatabase(
   action: (client: Client, flags: CopyFlags, signal: AbortSignal) => Promise<void>,
 ): Command {
   const command = new Command(name)
-    .argument(`[${side}]`, `${LOCATION} (default: $TESSERA_PROFILE)`)
+    .argument(`[${side}]`, `${LOCATION} (default: --profile or $TESSERA_PROFILE)`)
+    .option('--profile <file>', 'connection profile of a cluster')
+    .option('--store-config <file>', `${ENCRYPTION_HELP} a directory`)
     .option('--json', JSON_HELP);
-  return command.action(async (given = process.env['TESSERA_PROFILE'] || undefined) => {
+  return command.action(async (argument: string | undefined) => {
     const flags = flagsOf(command);
+    const given = argument ?? flags.profile ?? (process.env['TESSERA_PROFILE'] || undefined);
     if (given === undefined) throw new UsageError(`name the ${side}: ${LOCATION}`);
     const signal = stopOnSignal('run the same command again');
-    await using client = await (await locate(given)).open(signal);
+    await using client = await (await locate(given)).open({ signal, storeConfigFile: flags.storeConfig });
     await action(client, flags, signal);
   });
 }
@@ -191,11 +208,18 @@ function reopenCommand(): Command {
   }).description('let the source of a cutover accept writes again');
 }
 
+interface OpenOptions {
+  readonly signal: AbortSignal;
+  /** The encryption settings of a directory. */
+  readonly storeConfigFile: string | undefined;
+  /** If it is given, a missing directory is created with that storage API. */
+  readonly apiOfNew?: (() => Promise<string>) | undefined;
+}
+
 interface Location {
   /** The location as applications name it. It contains no credentials. */
   readonly name: string;
-  /** With `apiOfNew`, a missing directory is created with that storage API. */
-  open(signal: AbortSignal, apiOfNew?: () => Promise<string>): Promise<Client>;
+  open(options: OpenOptions): Promise<Client>;
 }
 
 async function locate(text: string): Promise<Location> {
@@ -203,15 +227,8 @@ async function locate(text: string): Promise<Location> {
   const { parseLocation } = await import('@tessera/kv/location');
   const location = parseLocation(text, 'copy');
   if (location.kind === 'memory') throw new UsageError(`cannot copy from or to :memory:, expected ${LOCATION}`);
-  if (location.kind === 'directory' && !isProfile(location.path)) {
-    const { path } = location;
-    const open = async (_: AbortSignal, apiOfNew?: () => Promise<string>): Promise<Client> => {
-      const api = existsSync(join(path, 'store')) ? undefined : await apiOfNew?.();
-      const settings = api === 'V2' ? { apiVersion: 2 as const } : api === 'V1ttl' && { enableTtl: true };
-      return await openDirectory(path, { ...settings, timeoutMs: CONNECT_MS, createIfMissing: api !== undefined });
-    };
-    return { name: resolve(path), open };
-  }
+  if (location.kind === 'directory' && !isProfile(location.path))
+    return { name: resolve(location.path), open: (options) => openOrCreate(location.path, options) };
   const { loadProfile } = await import('@tessera/client/profile');
   const options: ProfileOptions & { readonly namespace?: string } =
     location.kind === 'directory'
@@ -221,10 +238,36 @@ async function locate(text: string): Promise<Location> {
   if (keyspace !== 'DEFAULT' || namespace !== undefined)
     throw new UsageError(`a copy covers a whole database, so ${text} must not select a keyspace or a namespace`);
   const connection = { pdEndpoints, ...(tls && { tls }), ...(token !== undefined && { token }), timeoutMs: CONNECT_MS };
-  return {
-    name: `tessera://${pdEndpoints.map((endpoint) => endpoint.replace(/^\w+:\/\/|\/$/g, '')).join(',')}`,
-    open: (signal) => connect({ ...connection, signal, env: createNodeEnv({ log: silentLogger }) }),
+  const url = `tessera://${pdEndpoints.map((endpoint) => endpoint.replace(/^\w+:\/\/|\/$/g, '')).join(',')}`;
+  const explain = (error: unknown): never => {
+    if (!(error instanceof TesseraError)) throw error;
+    const advice =
+      tls === undefined ? '\nIf the cluster uses TLS, pass its connection profile instead of the URL.' : '';
+    throw new TesseraError(error.code, `cannot connect to ${url}: ${error.message}${advice}`);
   };
+  return {
+    name: tls === undefined ? url : `${url} (with TLS)`,
+    open: ({ signal }) => connect({ ...connection, signal, env: createNodeEnv({ log: silentLogger }) }).catch(explain),
+  };
+}
+
+async function openOrCreate(path: string, { storeConfigFile, apiOfNew }: OpenOptions): Promise<Client> {
+  const options = { storeConfigFile, timeoutMs: CONNECT_MS };
+  if (apiOfNew === undefined || existsSync(join(path, 'store'))) return await openDirectory(path, options);
+  // An interrupted creation leaves LOCK and pd, and a new file system has lost+found.
+  const names = existsSync(path)
+    ? readdirSync(path).filter((name) => !/^(LOCK|pd|lost\+found|\..*|owner-.*)$/.test(name))
+    : [];
+  if (names.length > 0) {
+    const advice = names.includes('profile.toml')
+      ? `did you mean ${join(path, 'profile.toml')}?`
+      : 'choose a new directory';
+    throw new UsageError(`the target ${path} has other files than a database, such as ${names[0]}: ${advice}`);
+  }
+  const api = await apiOfNew();
+  const settings = api === 'V2' ? { apiVersion: 2 as const } : api === 'V1ttl' && { enableTtl: true };
+  terminal.err(`creating the database ${path}${storeConfigFile === undefined ? ', without encryption' : ''}\n`);
+  return await openDirectory(path, { ...options, ...settings, createIfMissing: true });
 }
 
 /** A misspelled profile must not become a new directory. */

@@ -4,6 +4,7 @@
  * cluster had none, and nothing twice.
  */
 import { decodeLoadReport } from '@tessera/profiling/load-report';
+import { copyStatus } from '../backups/status.ts';
 import type { StoreInfo } from '../cluster/stores.ts';
 import type { PdContext } from '../context.ts';
 import { type EventLog, type NewEvent, parseStored } from './event-log.ts';
@@ -26,7 +27,11 @@ export function watchCluster(pd: PdContext, log: EventLog): void {
   pd.every(CHECK_MS, () => {
     const stores = pd.cluster.stores.all();
     if (!pd.cluster.bootstrapped) return;
-    const facts = new Map([...memberFacts(pd, leadingSinceMs), ...stores.flatMap((store) => storeFacts(pd, store))]);
+    const facts = new Map([
+      ...memberFacts(pd, leadingSinceMs),
+      ...stores.flatMap((store) => storeFacts(pd, store)),
+      ...copyFacts(pd),
+    ]);
     const changed = [...facts].filter(([name, { value }]) => value !== undefined && value !== known.get(name));
     const gone = [...known.keys()].filter((name) => !facts.has(name));
     if (changed.length + gone.length === 0) return;
@@ -39,6 +44,7 @@ export function watchCluster(pd: PdContext, log: EventLog): void {
     for (const name of gone) {
       if (name.startsWith('member/'))
         events.push({ kind: 'membership', what: `PD member ${known.get(name)} was removed.` });
+      if (name === 'copy/outgoing') events.push({ kind: 'failover', what: 'The database was reopened for writes.' });
       known.delete(name);
     }
     log.add(events, [{ key: FACTS_KEY, value: JSON.stringify(Object.fromEntries(known)) }]);
@@ -75,6 +81,19 @@ function memberFacts({ group, storage, clock, memberId }: PdContext, leadingSinc
     ];
   });
   return [['leader', leadership], ...members];
+}
+
+function copyFacts(pd: PdContext): [string, Fact][] {
+  const { incoming, outgoing } = copyStatus(pd);
+  const moved = outgoing && `The database became read-only for a cutover to ${outgoing.target}.`;
+  const copied =
+    incoming?.outcome === undefined
+      ? incoming && `The database became a read-only copy of ${incoming.source}.`
+      : `The copy of ${incoming.source} ended with a ${incoming.outcome}, and the database accepts writes.`;
+  return Object.entries({ 'copy/incoming': copied, 'copy/outgoing': moved }).flatMap(
+    ([name, what]): [string, Fact][] =>
+      what === undefined ? [] : [[name, { value: what, event: () => ({ kind: 'failover', what }) }]],
+  );
 }
 
 function storeFacts(pd: PdContext, store: StoreInfo): [string, Fact][] {
