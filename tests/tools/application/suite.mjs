@@ -1,6 +1,6 @@
 // The tests for Vitest and Jest. `timers` is `vi` or `jest`.
 import { open } from 'tessera-kv/kv';
-import { visit } from './db.mjs';
+import { db as shared, visit } from './db.mjs';
 
 export function defineTests({ test, expect }, timers) {
   test('test files share a directory', async () => {
@@ -10,6 +10,8 @@ export function defineTests({ test, expect }, timers) {
   });
 
   test('values survive a takeover, and expire under fake timers', async () => {
+    // The fake hour would also pass in the shared database, which then warns that its clock was set back.
+    await shared.close();
     timers.useFakeTimers();
     const directory = `${process.env.DATA}-${crypto.randomUUID()}`;
     const [owner, db] = [await open(directory), await open(directory)];
@@ -23,5 +25,7 @@ export function defineTests({ test, expect }, timers) {
     expect(await db.get('session')).toBeUndefined();
     await db.close();
     timers.useRealTimers();
+    // The runner must be able to exit while a database is open.
+    await open(`${directory}-open`);
   });
 }

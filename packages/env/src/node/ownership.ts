@@ -27,7 +27,7 @@ import { NodeSocket } from './socket.ts';
 /** Shorter than the start of a process that opens a database. */
 const RENEW_MS = 100;
 /**
- * A commit relies on a renewal for this long, because renewing costs a tenth of it. An old version needs longer to get
+ * A commit relies on a renewal for this long, because renewing takes system calls. An old version needs longer to get
  * from the lock to the Raft log: it first starts PD, which syncs its journal several times.
  */
 const COMMIT_TRUST_MS = 5;
