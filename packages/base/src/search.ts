@@ -13,3 +13,27 @@ export function lowerBound(keys: readonly string[], key: string): number {
   }
   return low;
 }
+
+/** Returns the number of the sorted `keys` that are less than or equal to `key`. */
+export function upperBound(keys: readonly string[], key: string): number {
+  let low = 0;
+  let high = keys.length;
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if ((keys[middle] as string) <= key) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+/** Returns the number of leading indexes for which `isBefore` holds. Hot paths avoid it, because it needs a closure. */
+export function partitionPoint(length: number, isBefore: (index: number) => boolean): number {
+  let low = 0;
+  let high = length;
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (isBefore(middle)) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}

@@ -7,6 +7,7 @@
  *    "abc"      61 62 63 00 00 00 00 00 fa
  *    "12345678" 31 32 33 34 35 36 37 38 ff  00 00 00 00 00 00 00 00 f7
  */
+import { EMPTY_BYTES } from '@tessera/base';
 import { CodecError } from './codec-error.ts';
 
 const GROUP = 8;
@@ -96,6 +97,16 @@ export function decodeBytes(bytes: Uint8Array, offset = 0): Uint8Array {
   const out = new Uint8Array(decodedBytesLength(bytes, offset, end));
   readEncodedBytes(bytes, offset, out, out.length);
   return out;
+}
+
+/** Decodes a bound of a range. As in TiKV, a bound that is not a valid encoded key is treated as unbounded. */
+export function decodeBound(bound: Uint8Array): Uint8Array {
+  try {
+    return bound.length === 0 ? EMPTY_BYTES : decodeBytes(bound);
+  } catch (error) {
+    if (!(error instanceof CodecError)) throw error;
+    return EMPTY_BYTES;
+  }
 }
 
 /**

@@ -20,10 +20,6 @@ export class Budget {
     this.timeoutMs = timeoutMs;
   }
 
-  get retries(): number {
-    return this.#retries;
-  }
-
   /** Records a failure and returns the backoff before the next attempt, which is at least `wishMs`. */
   pauseMs(backoff: BackoffClass | undefined, reason: string, error: unknown, random: Random, wishMs = 0): number {
     this.#retries++;

@@ -7,7 +7,7 @@
  * Keys are latin1 strings of encoded keys (base/bytes.ts), which sort like bytes and compare in 5 ns. The size is
  * bounded by the number of regions in the cluster, at about 300 bytes per region.
  */
-import { latin1 } from '@tessera/base';
+import { latin1, lowerBound, upperBound } from '@tessera/base';
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import * as metapb from '@tessera/proto/metapb';
 import type { TraceContextInit } from '@tessera/proto/tracepb';
@@ -108,13 +108,13 @@ export class RegionCache {
 
   /** Returns the region that contains `key`. */
   locate(key: string): CachedRegion | undefined {
-    const region = this.#regions[this.#upperBound(key) - 1];
+    const region = this.#regions[upperBound(this.#starts, key) - 1];
     return region !== undefined && (region.end === '' || key < region.end) ? region : undefined;
   }
 
   /** Returns the region with the keys just before `key`, for reverse scans. An empty key means after all keys. */
   locateBefore(key: string): CachedRegion | undefined {
-    const index = key === '' ? this.#regions.length : this.#lowerBound(key);
+    const index = key === '' ? this.#regions.length : lowerBound(this.#starts, key);
     const region = this.#regions[index - 1];
     return region !== undefined && (region.end === '' || (key !== '' && key <= region.end)) ? region : undefined;
   }
@@ -128,7 +128,7 @@ export class RegionCache {
     const region = new CachedRegion(meta, leader, this.#base);
     const known = this.#byId.get(region.id);
     if (known !== undefined && isOlder(region, known)) return undefined;
-    let from = this.#upperBound(region.start) - 1;
+    let from = upperBound(this.#starts, region.start) - 1;
     if (from < 0 || !overlaps(this.#regions[from] as CachedRegion, region)) from++;
     let to = from;
     while (to < this.#regions.length && overlaps(this.#regions[to] as CachedRegion, region)) {
@@ -147,36 +147,10 @@ export class RegionCache {
   /** Evicts `region` if it is still cached. */
   invalidate(region: CachedRegion): void {
     if (this.#byId.get(region.id) === region) this.#byId.delete(region.id);
-    const index = this.#upperBound(region.start) - 1;
+    const index = upperBound(this.#starts, region.start) - 1;
     if (this.#regions[index] !== region) return;
     this.#starts.splice(index, 1);
     this.#regions.splice(index, 1);
-  }
-
-  /** The number of regions whose start is at or before `key`. */
-  #upperBound(key: string): number {
-    const starts = this.#starts;
-    let low = 0;
-    let high = starts.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((starts[middle] as string) <= key) low = middle + 1;
-      else high = middle;
-    }
-    return low;
-  }
-
-  /** The number of regions whose start is before `key`. */
-  #lowerBound(key: string): number {
-    const starts = this.#starts;
-    let low = 0;
-    let high = starts.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((starts[middle] as string) < key) low = middle + 1;
-      else high = middle;
-    }
-    return low;
   }
 }
 

@@ -5,7 +5,7 @@
  * A source is fixed when the query starts. Rows that the transaction changes while the application iterates over the
  * result are neither skipped nor returned twice.
  */
-import { compareBytes, equalBytes } from '@tessera/base';
+import { compareBytes, equalBytes, partitionPoint } from '@tessera/base';
 import type { StoreRange } from '../routing/fan-out.ts';
 import type { KvPair } from '../routing/kv-pair.ts';
 import { gatherPlan, walkPlan } from '../txn/plan-walk.ts';
@@ -163,12 +163,6 @@ export class RowSource {
   /** The position of the first write whose key is at least `key`. */
   #position(key: Uint8Array): number {
     const { writes } = this.#view;
-    let [low, high] = [0, writes.length];
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (compareBytes((writes[middle] as PendingWrite).key, key) < 0) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return partitionPoint(writes.length, (i) => compareBytes((writes[i] as PendingWrite).key, key) < 0);
   }
 }

@@ -7,6 +7,7 @@
  * leader then: if the current leader has the preceding change, it also has all later ones.
  * HOT: {@link record} runs once per change.
  */
+import { partitionPoint } from '@tessera/base';
 
 /**
  * Indexes per term, enough for a million changes per second for an hour. Terms up to 2 million fit into a safe integer.
@@ -96,14 +97,7 @@ export class RegionHistory {
 
   /** Returns the position of the first entry at or after `index`. */
   #search(index: number): number {
-    let low = 0;
-    let high = this.#count;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((this.#indexes[this.#at(middle)] as number) < index) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return partitionPoint(this.#count, (i) => (this.#indexes[this.#at(i)] as number) < index);
   }
 
   #grow(): void {

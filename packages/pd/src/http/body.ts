@@ -3,14 +3,16 @@ import { fromHex, latin1 } from '@tessera/base';
 import type * as metapb from '@tessera/proto/metapb';
 import { HttpError } from '../port/router.ts';
 
+export function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
+
 export class Body {
   readonly #fields: Readonly<Record<string, unknown>>;
 
   constructor(value: unknown) {
-    if (typeof value !== 'object' || value === null || Array.isArray(value)) {
-      throw new HttpError(400, 'the body must be an object');
-    }
-    this.#fields = value as Record<string, unknown>;
+    if (!isObject(value)) throw new HttpError(400, 'the body must be an object');
+    this.#fields = value;
   }
 
   has(name: string): boolean {
@@ -79,8 +81,7 @@ export class Body {
 
 /** Converts an object with string values to store labels. */
 export function labelsOf(body: unknown): metapb.StoreLabelInit[] {
-  if (typeof body !== 'object' || body === null || Array.isArray(body))
-    throw new HttpError(400, 'labels must be an object');
+  if (!isObject(body)) throw new HttpError(400, 'labels must be an object');
   return Object.entries(body).map(([key, value]) => {
     if (typeof value !== 'string') throw new HttpError(400, `label ${key} must be a string`);
     return { key, value };

@@ -7,7 +7,7 @@ import { CONFIG, configJson, defaultPdConfig } from '../config/config.ts';
 import { resolveKey } from '../config/settings.ts';
 import type { PdContext } from '../context.ts';
 import { HttpError, type RouteRequest, type Router } from '../port/router.ts';
-import { Body } from './body.ts';
+import { Body, isObject } from './body.ts';
 import { V1 } from './cluster-api.ts';
 
 type Json = Readonly<Record<string, unknown>>;
@@ -80,10 +80,6 @@ export function ttlOf({ query }: RouteRequest): number | undefined {
   if (!/^\d{1,10}$/.test(text))
     throw new HttpError(400, `ttlSecond must be a number of seconds, got ${JSON.stringify(text)}`);
   return Number(text);
-}
-
-function isObject(value: unknown): value is Json {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 /** Returns the items of a section by their full paths. */

@@ -6,6 +6,7 @@ import type { PdContext } from '../context.ts';
 import type { CallKind, CallLimit, Switch } from '../limits/call-limits.ts';
 import { ROUTE_LABELS } from '../limits/route-labels.ts';
 import { HttpError, type RouteRequest, type Router, rawResponse } from '../port/router.ts';
+import { isObject } from './body.ts';
 import { V1 } from './cluster-api.ts';
 
 type Body = Readonly<Record<string, unknown>>;
@@ -87,9 +88,8 @@ function text(body: string): unknown {
 
 function bodyOf(request: RouteRequest): Body {
   const body = request.json();
-  if (typeof body !== 'object' || body === null || Array.isArray(body))
-    throw new HttpError(400, 'the body must be an object');
-  return body as Body;
+  if (!isObject(body)) throw new HttpError(400, 'the body must be an object');
+  return body;
 }
 
 function numberOf(given: Body): Partial<CallLimit> {

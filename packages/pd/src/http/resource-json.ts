@@ -4,6 +4,7 @@
  */
 import * as resource from '@tessera/proto/resource_manager';
 import { HttpError } from '../port/router.ts';
+import { isObject } from './body.ts';
 
 type Json = Readonly<Record<string, unknown>>;
 type Enumeration = { readonly enumeration: Readonly<Record<string, number>> };
@@ -33,10 +34,6 @@ const GROUP: Fields = {
     background_settings: { fields: { job_types: 'texts', utilization_limit: 'number' } },
   },
 };
-
-function isObject(value: unknown): value is Json {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
-}
 
 function read(name: string, kind: Kind, value: unknown): unknown {
   const wrong = (wanted: string): HttpError =>

@@ -2,7 +2,7 @@
  * An immutable partition of the key space into segments at the boundaries of given ranges, with the items that cover
  * each segment.
  */
-import type { KeyRange } from '@tessera/base';
+import { type KeyRange, upperBound } from '@tessera/base';
 
 export class RangeList<T> {
   /** The sorted start keys of the segments, beginning with the empty key. A segment extends to the next start key. */
@@ -31,14 +31,7 @@ export class RangeList<T> {
 
   /** Returns the index of the segment that contains the key. */
   indexOf(key: string): number {
-    let low = 0;
-    let high = this.#starts.length - 1;
-    while (low < high) {
-      const middle = (low + high + 1) >>> 1;
-      if ((this.#starts[middle] as string) <= key) low = middle;
-      else high = middle - 1;
-    }
-    return low;
+    return upperBound(this.#starts, key) - 1;
   }
 
   /** Returns the index of the segment that contains the whole range, or undefined if the range spans a boundary. */

@@ -8,7 +8,7 @@
  *
  * The store uses no clock and no disk, and returns errors as values.
  */
-import { assert, EMPTY_BYTES, must } from '@tessera/base';
+import { assert, EMPTY_BYTES, must, partitionPoint } from '@tessera/base';
 import { OrderedMap } from './ordered-map.ts';
 
 export interface KeyVersion {
@@ -192,14 +192,7 @@ export class MvccKv {
 
   /** Index in the log of the first event at or after `revision`. */
   #logIndex(revision: number): number {
-    let low = 0;
-    let high = this.#log.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((this.#log[middle] as KeyVersion).modRevision < revision) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return partitionPoint(this.#log.length, (i) => (this.#log[i] as KeyVersion).modRevision < revision);
   }
 
   /** Yields the changes from `revision` on, in order. Changes below the compaction revision are no longer available. */
@@ -249,14 +242,7 @@ function sizeOf(version: KeyVersion): number {
 
 /** Index of the last version at or before `revision`; -1 when all are later. */
 function versionIndex(versions: readonly KeyVersion[], revision: number): number {
-  let low = 0;
-  let high = versions.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (must(versions[middle], 'version in bounds').modRevision <= revision) low = middle + 1;
-    else high = middle;
-  }
-  return low - 1;
+  return partitionPoint(versions.length, (i) => must(versions[i], 'version in bounds').modRevision <= revision) - 1;
 }
 
 function versionAt(versions: readonly KeyVersion[], revision: number): KeyVersion | undefined {

@@ -3,6 +3,7 @@
  * adjacent cold ones are merged, and later heartbeats of regions within a merged range add to it.
  * HOT: {@link add} runs for each heartbeat with traffic. Grouping takes less than a millisecond.
  */
+import { upperBound } from '@tessera/base';
 import { METRICS, quietGroups, type Ranges } from './key-columns.ts';
 
 /**
@@ -20,7 +21,7 @@ export class OpenRanges {
 
   add(start: string, end: string, amounts: readonly number[]): void {
     addTo(this.totals, amounts);
-    const at = this.#last(start);
+    const at = upperBound(this.#starts, start) - 1;
     if (at >= 0) {
       const known = this.#ends[at] as string;
       if ((this.#isGroup[at] && end <= known) || (end === known && start === this.#starts[at])) {
@@ -33,18 +34,6 @@ export class OpenRanges {
     this.#amounts.splice(at + 1, 0, amounts.slice());
     this.#isGroup.splice(at + 1, 0, false);
     if (this.#starts.length > MOST) this.group(MOST / 2);
-  }
-
-  /** Returns the index of the last range that starts at or before `start`, or -1. */
-  #last(start: string): number {
-    let low = 0;
-    let high = this.#starts.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((this.#starts[middle] as string) <= start) low = middle + 1;
-      else high = middle;
-    }
-    return low - 1;
   }
 
   /** Merges adjacent ranges until at most `most` remain. */

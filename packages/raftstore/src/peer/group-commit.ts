@@ -15,7 +15,7 @@ const WAIT_MAX_MS = 8;
 /** How long grouping continues after many regions were in flight. It spans several groups, whose sizes vary. */
 const BUSY_MS = 100;
 
-interface Owner<P> {
+export interface Owner<P> {
   readonly env: { readonly clock: Clock };
   readonly config: { readonly batchWritersMin: number };
   markDirty(peer: P): void;

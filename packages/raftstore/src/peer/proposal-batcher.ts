@@ -15,8 +15,8 @@
  * `return-time.ts` estimates the delay. The leader waits at most that long after the last entry was applied, and at
  * most {@link WAIT_MAX_MS} in total.
  */
-import type { Clock, Timer } from '@tessera/env';
-import { GroupCommit } from './group-commit.ts';
+import type { Timer } from '@tessera/env';
+import { GroupCommit, type Owner } from './group-commit.ts';
 import { RETURN_MIN_MS } from './return-time.ts';
 import type { WriterCount } from './writer-count.ts';
 
@@ -43,12 +43,6 @@ export interface BatchingPeer {
   /** Whether the peer has proposals in flight. */
   readonly hasProposals: boolean;
   readonly batching: BatchingState;
-}
-
-interface Owner<P> {
-  readonly env: { readonly clock: Clock };
-  readonly config: { readonly batchWritersMin: number };
-  markDirty(peer: P): void;
 }
 
 export class ProposalBatcher<P extends BatchingPeer> {

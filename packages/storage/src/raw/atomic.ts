@@ -9,7 +9,8 @@ import type * as tesserapb from '@tessera/proto/tesserapb';
 import type { RegionSnapshot } from '../common/raft-kv.ts';
 import { keyOutside } from './point-reads.ts';
 import {
-  checkKeySize,
+  checkCf,
+  checkKeySizes,
   checkKeysApi,
   checkPutKeys,
   expiryOf,
@@ -24,19 +25,13 @@ export function atomicKeys({ comparisons, writes }: tesserapb.RawAtomicRequest):
 
 export function checkAtomic(request: tesserapb.RawAtomicRequest, env: RawEnv): string | undefined {
   const keys = atomicKeys(request);
-  const cf = rawColumnFamily(request.cf, env);
-  const wrong =
-    checkKeysApi('raw_atomic_store', request.context, env, keys) ?? (typeof cf === 'string' ? cf : undefined);
-  if (wrong !== undefined) return wrong;
-  if (env.api === 'V1' && request.writes.some(({ ttl }) => ttl !== 0)) return TTL_NOT_ENABLED;
-  for (const key of keys) {
-    const tooLong = checkKeySize(key, env);
-    if (tooLong !== undefined) return tooLong;
-  }
-  const puts = request.writes.filter((write) => !write.delete);
-  return checkPutKeys(
-    request.cf,
-    puts.map(({ key }) => key),
+  const putKeys = request.writes.filter((write) => !write.delete).map(({ key }) => key);
+  return (
+    checkKeysApi('raw_atomic_store', request.context, env, keys) ??
+    checkCf(request.cf, env) ??
+    (env.api === 'V1' && request.writes.some(({ ttl }) => ttl !== 0) ? TTL_NOT_ENABLED : undefined) ??
+    checkKeySizes(keys, env) ??
+    checkPutKeys(request.cf, putKeys)
   );
 }
 

@@ -134,6 +134,19 @@ export function checkKeySize(key: Uint8Array, env: RawEnv): string | undefined {
   return keyTooLarge('text', key.length, env.maxKeySizeBytes);
 }
 
+export function checkCf(name: string, env: RawEnv): string | undefined {
+  const cf = rawColumnFamily(name, env);
+  return typeof cf === 'string' ? cf : undefined;
+}
+
+export function checkKeySizes(keys: readonly Uint8Array[], env: RawEnv): string | undefined {
+  for (const key of keys) {
+    const tooLong = checkKeySize(key, env);
+    if (tooLong !== undefined) return tooLong;
+  }
+  return undefined;
+}
+
 export const TTL_NOT_ENABLED = 'ttl is not enabled, but get put request with ttl';
 
 /** Returns the expiry time to store for a TTL of `ttlSeconds`. 0 means no expiry. */

@@ -3,7 +3,7 @@
  * `start` down to `end`. An empty end is unbounded. Ranges are clipped to the region, and the client continues from its
  * boundary.
  */
-import { compareBytes } from '@tessera/base';
+import { compareBytes, laterStart } from '@tessera/base';
 import { dataEndKey, dataKey } from '@tessera/codec';
 import type { DataRange } from '@tessera/engine';
 import type { kvrpcpb, metapb } from '../common/messages.ts';
@@ -14,10 +14,6 @@ import type { RegionFailure } from './raw-command.ts';
 
 function smaller(a: Uint8Array, b: Uint8Array): Uint8Array {
   return compareBytes(a, b) < 0 ? a : b;
-}
-
-function larger(a: Uint8Array, b: Uint8Array): Uint8Array {
-  return compareBytes(a, b) > 0 ? a : b;
 }
 
 /** `start` is where the scan begins, in either direction. */
@@ -32,8 +28,8 @@ export function openRange(
   if (!scanStartInRegion(startKey, region)) return { regionError: keyNotInRegion(startKey, region) };
   const first = dataKey(region.startKey);
   const last = dataEndKey(region.endKey);
-  if (reverse) return { lower: larger(dataKey(endKey), first), upper: smaller(dataKey(startKey), last) };
-  return { lower: larger(dataKey(startKey), first), upper: smaller(dataEndKey(endKey), last) };
+  if (reverse) return { lower: laterStart(dataKey(endKey), first), upper: smaller(dataKey(startKey), last) };
+  return { lower: laterStart(dataKey(startKey), first), upper: smaller(dataEndKey(endKey), last) };
 }
 
 /**

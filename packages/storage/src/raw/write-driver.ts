@@ -205,13 +205,8 @@ class LatchedWrite<Q extends RawRequest> implements LatchJob, WriteOwner {
   }
 }
 
-interface Outcome {
-  readonly regionError?: RegionError | undefined;
-  readonly error?: string | undefined;
-}
-
 /** A command whose writes depend on what it reads. `batch` stays empty if there is nothing to write. */
-interface Decision<Q extends RawRequest, R extends Outcome> {
+interface Decision<Q extends RawRequest, R extends WriteOutcome> {
   /** May be run again. The response borrows from the snapshot. */
   decide(request: Q, region: RegionSnapshot, env: RawEnv, batch: WriteBatch, stamp: Uint8Array): R;
   /** Returns a response that stays valid after the write invalidates the snapshot. */
@@ -232,7 +227,7 @@ const ATOMIC: Decision<tesserapb.RawAtomicRequest, tesserapb.RawAtomicResponseIn
 };
 
 /** Reads and writes while it holds the latches of its keys. */
-class LatchedDecision<Q extends RawRequest, R extends Outcome> implements LatchJob, WriteOwner {
+class LatchedDecision<Q extends RawRequest, R extends WriteOutcome> implements LatchJob, WriteOwner {
   latched: Latched | undefined;
   readonly #driver: WriteDriver;
   readonly #decision: Decision<Q, R>;
@@ -338,7 +333,7 @@ class LatchedDecision<Q extends RawRequest, R extends Outcome> implements LatchJ
     this.failed(faultText(this.#driver.options.log, thrown));
   }
 
-  #end(response: R | Outcome): void {
+  #end(response: R | WriteOutcome): void {
     this.#reply.done(response as R);
     this.#driver.latches.release(this);
   }

@@ -11,8 +11,10 @@ import type { kvrpcpb } from '../common/messages.ts';
 import type { RegionError } from '../common/raft-kv.ts';
 import type { RawRequest } from './point-reads.ts';
 import {
+  checkCf,
   checkKeyApi,
   checkKeySize,
+  checkKeySizes,
   checkKeysApi,
   checkPutKey,
   checkPutKeys,
@@ -45,22 +47,9 @@ function asError(text: string | undefined): WriteOutcome | undefined {
   return text === undefined ? undefined : { error: text };
 }
 
-function checkCf(name: string, env: RawEnv): string | undefined {
-  const cf = rawColumnFamily(name, env);
-  return typeof cf === 'string' ? cf : undefined;
-}
-
 /** Call only after `check` has accepted the name. */
 function checkedCf(name: string, env: RawEnv): ColumnFamily {
   return rawColumnFamily(name, env) as ColumnFamily;
-}
-
-function checkKeySizes(keys: readonly Uint8Array[], env: RawEnv): string | undefined {
-  for (const key of keys) {
-    const tooLong = checkKeySize(key, env);
-    if (tooLong !== undefined) return tooLong;
-  }
-  return undefined;
 }
 
 const EMPTY_REQUEST = 'an empty request';

@@ -7,11 +7,11 @@ import { TS_MAX, TXN_SIZE_UNKNOWN, txnDataKey } from '@tessera/codec';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { RESPONSE_BYTES_MAX, responseTooLarge } from '../common/response-limit.ts';
 import { lockInfoBytes } from '../mvcc/lock-info.ts';
-import { fail, keyErrorOf, MvccFailure } from '../mvcc/mvcc-error.ts';
+import { fail, MvccFailure } from '../mvcc/mvcc-error.ts';
 import type { MvccReader } from '../mvcc/mvcc-reader.ts';
 import { KeySteps, runSteps } from './key-steps.ts';
 import type { MvccTxn } from './mvcc-txn.ts';
-import { committedAt, LOCKED_BYTES_MAX, mayBeLateRetry } from './prewrite.ts';
+import { committedAt, failed, LOCKED_BYTES_MAX, mayBeLateRetry } from './prewrite.ts';
 import { prewriteKey } from './prewrite-key.ts';
 import type { PrewriteProps } from './prewrite-props.ts';
 
@@ -95,11 +95,6 @@ class Flush extends KeySteps<kvrpcpb.FlushResponseInit> {
     if (this.#assertionFailure !== undefined) return failed(this.#txn, [this.#assertionFailure]);
     return this.#locked.length > 0 ? failed(this.#txn, this.#locked) : {};
   }
-}
-
-function failed(txn: MvccTxn, failures: readonly MvccFailure[]): kvrpcpb.FlushResponseInit {
-  txn.clear();
-  return { errors: failures.map(keyErrorOf) };
 }
 
 /** The limits of one step: about fifty microseconds of work. */

@@ -222,7 +222,7 @@ export function committedAt(reader: MvccReader, key: Uint8Array, startTs: bigint
   return record.kind === 'single' && record.write.kind !== 'rollback' ? record.commitTs : undefined;
 }
 
-function failed(txn: MvccTxn, failures: readonly MvccFailure[]): kvrpcpb.PrewriteResponseInit {
+export function failed(txn: MvccTxn, failures: readonly MvccFailure[]): { errors: kvrpcpb.KeyErrorInit[] } {
   txn.clear();
   return { errors: failures.map(keyErrorOf) };
 }

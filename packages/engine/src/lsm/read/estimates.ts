@@ -3,7 +3,7 @@
  * bounds, counts and size samples, so they read no file.
  */
 
-import { fromLatin1, latin1 } from '@tessera/base';
+import { fromLatin1, latin1, partitionPoint } from '@tessera/base';
 import { COLUMN_FAMILIES, type ColumnFamily, type EngineSignals, type RangeStats } from '../../kv-engine.ts';
 import type { SizeSample } from '../../table-summary.ts';
 import { SEQUENCE_MAX } from '../common/coding.ts';
@@ -186,15 +186,9 @@ function partOf(file: TableFile, start: string, end: string | undefined): RangeS
 function before(file: TableFile, key: string): { sizeBytes: number; entries: number } {
   if (key <= file.smallest) return { sizeBytes: 0, entries: 0 };
   if (endsBefore(file, key)) return whole(file);
-  let low = 0;
-  let high = file.samples.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((file.samples[middle] as SizeSample).key < key) low = middle + 1;
-    else high = middle;
-  }
-  const left = file.samples[low - 1] ?? { sizeBytes: 0, entries: 0 };
-  const right = file.samples[low] ?? whole(file);
+  const next = partitionPoint(file.samples.length, (i) => (file.samples[i] as SizeSample).key < key);
+  const left = file.samples[next - 1] ?? { sizeBytes: 0, entries: 0 };
+  const right = file.samples[next] ?? whole(file);
   return { sizeBytes: (left.sizeBytes + right.sizeBytes) / 2, entries: (left.entries + right.entries) / 2 };
 }
 

@@ -2,6 +2,7 @@
  * Range deletions stored as disjoint fragments. `[bounds[i], bounds[i + 1])` is deleted at each sequence number in
  * `sequences[i]`, which is ascending and may be empty. A lookup is one binary search. Keys are latin1 strings.
  */
+import { upperBound } from '@tessera/base';
 import { SEQUENCE_MAX } from '../common/coding.ts';
 import type { KeyBounds } from './key-bounds.ts';
 
@@ -110,15 +111,9 @@ export class RangeTombstones {
       const next = bounds[last + 1];
       if (next === undefined || key < next) return last;
     }
-    let low = 0;
-    let high = bounds.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((bounds[middle] as string) <= key) low = middle + 1;
-      else high = middle;
-    }
-    this.#last = low > 0 ? low - 1 : 0;
-    return low - 1;
+    const index = upperBound(bounds, key) - 1;
+    this.#last = Math.max(index, 0);
+    return index;
   }
 
   /** Splits a fragment at `key` if necessary, and returns the index of that bound. */

@@ -3,8 +3,7 @@
  * It calls the method twice: without a commit timestamp to prepare the region, and with one to execute the flashback.
  * Keys are encoded region keys (see `async_key_range_flashback_to_version` in TiKV).
  */
-import { EMPTY_BYTES } from '@tessera/base';
-import { CodecError, decodeBytes } from '@tessera/codec';
+import { decodeBound } from '@tessera/codec';
 import { GrpcError, Status } from '@tessera/grpc';
 import type { FlashbackToVersionRequest } from '@tessera/proto/debugpb';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
@@ -23,7 +22,13 @@ export async function flashbackRegion(
   if (prepares && region.isInFlashback) return;
   if (!prepares && !region.isInFlashback) throw failed('not in flashback state');
   const context = { regionId: region.id, regionEpoch: region.regionEpoch, peer: peerOn(region, storeId) };
-  const init = { context, version, startTs, startKey: userKey(request.startKey), endKey: userKey(request.endKey) };
+  const init = {
+    context,
+    version,
+    startTs,
+    startKey: decodeBound(request.startKey),
+    endKey: decodeBound(request.endKey),
+  };
   const { regionError, error } = await new Promise<Outcome>((done) => {
     const reply = { receivedMs: nowMs(), done, doneEncoded: () => {} };
     if (prepares) txn.prepareFlashback(owned(kvrpcpb.PrepareFlashbackToVersionRequest, init), reply);
@@ -38,14 +43,4 @@ const peerOn = ({ peers }: Region, id: number) => peers.find(({ storeId }) => st
 
 function owned<T, I>(type: { encode(init: I): Uint8Array; decode(bytes: Uint8Array): T }, init: I): T {
   return type.decode(type.encode(init));
-}
-
-/** As in TiKV, a bound that is not a valid encoded key is treated as unbounded. */
-function userKey(regionKey: Uint8Array): Uint8Array {
-  try {
-    return regionKey.length === 0 ? EMPTY_BYTES : decodeBytes(regionKey);
-  } catch (error) {
-    if (!(error instanceof CodecError)) throw error;
-    return EMPTY_BYTES;
-  }
 }

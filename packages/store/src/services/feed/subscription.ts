@@ -1,6 +1,6 @@
 /** One subscriber's subscription to one region: which rows it wants, and how far it has advanced. */
 import { assert, compareBytes, EMPTY_BYTES, endsNoLater, isBeforeEnd } from '@tessera/base';
-import { CodecError, decodeBytes } from '@tessera/codec';
+import { decodeBound } from '@tessera/codec';
 import type { ErrorInit } from '@tessera/proto/cdcpb';
 import type { Region } from '@tessera/proto/metapb';
 import { type ChangeRow, GAP, gapRow, isWantedSource } from './change-row.ts';
@@ -57,7 +57,7 @@ export class Subscription {
 
   constructor(options: SubscriptionOptions) {
     this.options = options;
-    const decode = options.kind === 'live-raw' ? (key: Uint8Array) => key : userKeyOf;
+    const decode = options.kind === 'live-raw' ? (key: Uint8Array) => key : decodeBound;
     this.#start = decode(options.startKey);
     this.#end = decode(options.endKey);
   }
@@ -119,15 +119,5 @@ export class Subscription {
     const { output } = this.options;
     output.forget(this);
     if (error !== undefined) output.error(this, error);
-  }
-}
-
-/** As in TiKV, a bound that is not a valid region key is treated as unbounded. */
-function userKeyOf(regionKey: Uint8Array): Uint8Array {
-  try {
-    return regionKey.length === 0 ? EMPTY_BYTES : decodeBytes(regionKey);
-  } catch (error) {
-    if (!(error instanceof CodecError)) throw error;
-    return EMPTY_BYTES;
   }
 }

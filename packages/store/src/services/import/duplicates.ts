@@ -31,11 +31,6 @@ export interface DuplicatePage {
   readonly next: Uint8Array | undefined;
 }
 
-interface Version {
-  readonly commitTs: bigint;
-  readonly write: WriteRecord;
-}
-
 /** Returns the data key at which the scan starts. */
 export function duplicatesFrom({ startKey }: DuplicateDetectRequest): Uint8Array {
   return startKey.length === 0 ? dataKey(EMPTY_BYTES) : dataKey(encodeBytes(startKey));
@@ -66,8 +61,8 @@ export function findDuplicates(
 }
 
 /** Returns the relevant puts of the key, newest first, and leaves the iterator at the next key. */
-function versionsOf(records: EngineIterator, key: Uint8Array, minCommitTs: bigint): Version[] {
-  const found: Version[] = [];
+function versionsOf(records: EngineIterator, key: Uint8Array, minCommitTs: bigint): mvcc.Version[] {
+  const found: mvcc.Version[] = [];
   for (let isFirst = true; records.valid && isVersion(records.key(), key); isFirst = false) {
     const commitTs = timestampOfKey(records.key());
     const write = decodeWriteRecord(records.value().slice());

@@ -47,6 +47,8 @@ export const STATUS_PATHS = [
   'other',
 ] as const;
 
+type Collect = (set: (labels: Record<string, string>, value: number) => void) => void;
+
 export interface StoreMetricsParts {
   readonly requests: RequestMetrics;
   readonly txn: TxnMetrics;
@@ -272,12 +274,7 @@ export class StoreMetrics {
     });
   }
 
-  #gauge(
-    name: string,
-    help: string,
-    labelNames: string[],
-    read: (set: (labels: Record<string, string>, value: number) => void) => void,
-  ): void {
+  #gauge(name: string, help: string, labelNames: string[], read: Collect): void {
     new Gauge({
       name,
       help,
@@ -289,12 +286,7 @@ export class StoreMetrics {
     });
   }
 
-  #counter(
-    name: string,
-    help: string,
-    labelNames: string[],
-    read: (set: (labels: Record<string, string>, value: number) => void) => void,
-  ): void {
+  #counter(name: string, help: string, labelNames: string[], read: Collect): void {
     new Counter({
       name,
       help,
