@@ -5,7 +5,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Prng } from '@tessera/base';
+import { type Logger, Prng } from '@tessera/base';
 import type { MemoryDisk } from '@tessera/env/memory';
 import * as pdpb from '@tessera/proto/pdpb';
 import { createPd } from '../pd.ts';
@@ -92,3 +92,46 @@ for (let seed = FROM; seed < FROM + SEEDS; seed++) {
     await trio.close();
   });
 }
+
+test('journal repair: the amnesia lasts if only the marks show that the lost entries were committed', async () => {
+  const errors: string[] = [];
+  const log: Logger = { error: (message) => errors.push(message), child: () => log };
+  const trio = new Trio(log);
+  await trio.start();
+  const leader = await trio.leader(0);
+  const [follower, lagging] = [(leader + 1) % 3, (leader + 2) % 3];
+  await trio.pass(1500);
+  trio.kill(lagging);
+  const logs: { i: number; path: string; sizeBytes: number }[] = [];
+  for (const i of [leader, follower]) {
+    const disk = trio.disks[i] as MemoryDisk;
+    const path = `pd/journal/${(await disk.list('pd/journal')).findLast((name) => name.endsWith('.log'))}`;
+    logs.push({ i, path, sizeBytes: (await disk.readFile(path)).length });
+  }
+  assert.equal((await trio.http(leader, '/config', 'POST', { [SETTING]: 1 })).status, 200);
+  await trio.pass(1500);
+
+  // Both copies of the write disappear without a trace in any journal, so no member can report its index.
+  for (const { i, path, sizeBytes } of logs) {
+    trio.kill(i);
+    const file = await (trio.disks[i] as MemoryDisk).open(path, 'read-write');
+    await file.truncate(sizeBytes);
+    await file.sync();
+    await file.close();
+  }
+  const outcomes: unknown[] = [];
+  const record = (outcome: unknown): number => outcomes.push(outcome);
+  for (const i of [0, 1, 2]) createPd(trio.env(i), trio.config(i)).then(() => record('serving'), record);
+  await trio.pass(5000);
+  assert.deepEqual(outcomes, []);
+  for (const { i } of logs) {
+    assert.ok(await trio.disks[i]?.stat('pd/journal-damaged'), `member ${i} recovered without the committed write`);
+  }
+  // If the amnesia ended too early, the restart guard would detect the loss again and report it a second time.
+  assert.deepEqual(
+    errors.map((message) => message.split(';')[0]),
+    logs.map(() => 'the journal is damaged'),
+  );
+  for (const i of [0, 1, 2]) trio.kill(i);
+  await trio.close();
+});
