@@ -5,7 +5,16 @@
  */
 import { prefixEnd, utf8 } from '@tessera/base';
 import { type Client, ClosedError, InvalidArgumentError } from '@tessera/client';
-import { show } from '@tessera/client/option-check';
+import {
+  advise,
+  CALL_RULES,
+  checkOptions,
+  FUNCTION,
+  OptionCheck,
+  type Rules,
+  rule,
+  show,
+} from '@tessera/client/option-check';
 import { composeTimestamp, physicalMsOf } from '@tessera/codec';
 import { PdError } from '@tessera/pd-client';
 import { type Progress, backup as runBackup } from './backup.ts';
@@ -62,7 +71,7 @@ export interface RestoreOptions extends StorageOptions {
 }
 
 export interface FlashbackOptions extends ProgressOptions {
-  /** Restricts the flashback to the keys with this prefix. */
+  /** Restricts the flashback to the keys of the lower-level client that have this prefix. */
   readonly prefix?: string | Uint8Array;
 }
 
@@ -103,6 +112,31 @@ export interface FlashbackResult {
   readonly warnings?: readonly string[];
 }
 
+const PROGRESS_RULES: Rules<ProgressOptions> = { signal: CALL_RULES.signal, onProgress: FUNCTION };
+const STORAGE_RULES: Rules<StorageOptions> = {
+  ...PROGRESS_RULES,
+  key: rule((value) => value instanceof Uint8Array, 'a Uint8Array of 16, 24 or 32 bytes'),
+  bytesPerSec: true,
+  sendCredentials: true,
+};
+/** Ignoring one of these would leave a backup unencrypted, or give it other contents than the caller expects. */
+const MISTAKES = {
+  ...advise(
+    'crypterKey crypterKeyFile crypterMethod encryptionKey keyFile encrypt password',
+    'pass the bytes as "key"',
+  ),
+  ...advise('at ts to log prefix keyspace', 'use the commands "tessera backup" and "tessera restore" for that'),
+};
+const BACKUP = new OptionCheck<BackupOptions>({ ...STORAGE_RULES, raw: true, since: true }, MISTAKES);
+const RESTORE = new OptionCheck<RestoreOptions>(
+  { ...STORAGE_RULES, allowNonEmpty: true, over: true, checksum: true, fromKeyspace: true },
+  MISTAKES,
+);
+const FLASHBACK: Rules<FlashbackOptions> = {
+  ...PROGRESS_RULES,
+  prefix: rule((value) => typeof value === 'string' || value instanceof Uint8Array, 'a string or bytes'),
+};
+
 /** A client, or the database that `open` of `tessera-kv/kv` returns. */
 export type DatabaseHandle = Client | { readonly client: Client };
 
@@ -116,6 +150,8 @@ export async function backup(
   storageUrl: string,
   options: BackupOptions = {},
 ): Promise<BackupResult> {
+  BACKUP.check('backup', options);
+  checkNotInMemory(db);
   const { raw, since, bytesPerSec, signal, onProgress: progress } = options;
   if (raw && since !== undefined) {
     throw new InvalidArgumentError('since cannot be combined with raw: a raw backup is always a full backup');
@@ -154,6 +190,8 @@ export async function restore(
   storageUrl: string | readonly string[],
   options: RestoreOptions = {},
 ): Promise<RestoreResult> {
+  RESTORE.check('restore', options);
+  checkNotInMemory(db);
   const { over, allowNonEmpty = over, checksum, fromKeyspace, bytesPerSec, signal, onProgress: progress } = options;
   const backups = await Promise.all([storageUrl].flat().map((url) => placeOf(url, options)));
   const chain = await resolveSchedule({ backups });
@@ -182,7 +220,14 @@ export async function flashback(
   to: bigint | Date,
   options: FlashbackOptions = {},
 ): Promise<FlashbackResult> {
+  // A misspelled `prefix` would revert the whole database.
+  checkOptions('flashback', options, FLASHBACK);
   const { prefix = '', signal, onProgress: progress } = options;
+  if (prefix.length > 0 && 'withClient' in Object(db)) {
+    throw new InvalidArgumentError(
+      'flashback: a prefix selects keys of the lower-level client, not entries or rows; omit it, or pass db.client',
+    );
+  }
   const version = timestampOf(to);
   return await withClient(db, (client) => {
     const startKey = client.context.withPrefix(typeof prefix === 'string' ? utf8(prefix) : prefix, false);
@@ -199,6 +244,12 @@ function withClient<T>(db: DatabaseHandle, work: (client: Client) => Promise<T>)
     if ('client' in db) return withClient(db.client, work);
   }
   throw new InvalidArgumentError(`expected a database from open, openEmbedded or connect, not ${show(db)}`);
+}
+
+/** The store reads and writes the files of a backup, and this one has no access to real files. */
+function checkNotInMemory(db: DatabaseHandle): void {
+  if (Object(db).isInMemory === true)
+    throw new InvalidArgumentError('a :memory: database cannot be backed up or restored: open a directory instead');
 }
 
 /** Reports a closed client with the same error as every other call does. */

@@ -146,10 +146,13 @@ export class Database extends Entries implements AsyncDisposable {
   #releaseProcess: (() => void) | undefined;
 
   readonly #tablePrefix: string;
+  /** @internal */
+  readonly isInMemory: boolean;
 
   /** @internal */
-  constructor(scope: AutoScope, closing: AbortController, tableNamespace: string | undefined) {
+  constructor(scope: AutoScope, closing: AbortController, tableNamespace: string | undefined, isInMemory = false) {
     super(scope);
+    this.isInMemory = isInMemory;
     this.#tablePrefix = tableNamespace === undefined ? '' : `${tableNamespace}/`;
     this.#scope = scope;
     this.#closing = closing;

@@ -123,7 +123,7 @@ export async function open(...args: readonly unknown[]): Promise<Database> {
   if (options.console && target.kind !== 'cluster') {
     void holdProcess(new Promise((resolve) => closing.signal.addEventListener('abort', resolve)));
   }
-  return new Database(scope, closing, options.tableNamespace);
+  return new Database(scope, closing, options.tableNamespace, target.kind === 'memory');
 }
 
 function setting(name: 'keyspace' | 'namespace', target: Location, options: OpenOptions): string | undefined {
