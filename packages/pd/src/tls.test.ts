@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { test } from 'node:test';
+import { after, test } from 'node:test';
 import { fromUtf8, silentLogger } from '@tessera/base';
 import type { TlsMaterial } from '@tessera/env';
 import { createNodeEnv } from '@tessera/env/node';
@@ -13,10 +13,12 @@ import { defaultPdConfig } from './config/config.ts';
 import { createPd } from './pd.ts';
 import { rejectsWith } from './testing/fixture.ts';
 
+// The directory is removed only after the servers have stopped writing to it.
+const directory = await mkdtemp(join(tmpdir(), 'tessera-pd-tls-'));
+after(() => rm(directory, { recursive: true, force: true }));
+
 test('mutual TLS: the list of common names applies to gRPC and HTTP', async (t) => {
   const authority = await TestAuthority.create();
-  const directory = await mkdtemp(join(tmpdir(), 'tessera-pd-tls-'));
-  t.after(() => rm(directory, { recursive: true, force: true }));
   const own = await authority.issue('server-1');
   const stranger = await authority.issue('outsider');
   const file = (name: string): string => join(directory, name);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { test } from 'node:test';
+import { after, test } from 'node:test';
 import { fromUtf8, silentLogger } from '@tessera/base';
 import type { TlsMaterial } from '@tessera/env';
 import { createNodeEnv } from '@tessera/env/node';
@@ -15,10 +15,12 @@ import { FORWARD_HEADER } from './core/rpc/forwarder.ts';
 import { createStore } from './store.ts';
 import { TestPd } from './testing/test-pd.ts';
 
+// The directory is removed only after the servers have stopped writing to it.
+const directory = await mkdtemp(join(tmpdir(), 'tessera-store-tls-'));
+after(() => rm(directory, { recursive: true, force: true }));
+
 test('mutual TLS: from PD to clients, with a list of common names', async (t) => {
   const authority = await TestAuthority.create();
-  const directory = await mkdtemp(join(tmpdir(), 'tessera-store-tls-'));
-  t.after(() => rm(directory, { recursive: true, force: true }));
   const own = await authority.issue('server-1');
   const file = (name: string): string => join(directory, name);
   await writeFile(file('ca'), own.ca ?? '');
