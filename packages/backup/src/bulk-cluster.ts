@@ -32,7 +32,7 @@ export interface LedRegion {
   readonly leader: Peer;
 }
 
-export class BulkCluster {
+export class BulkCluster implements Disposable {
   readonly client: Client;
   readonly clock: Clock;
   readonly #waitLimitMs: number;
@@ -181,6 +181,10 @@ export class BulkCluster {
       }
       await sleep(this.clock, pauseMs);
     }
+  }
+
+  [Symbol.dispose](): void {
+    this.close();
   }
 
   close(): void {

@@ -213,7 +213,7 @@ export class Consumer<T> implements AsyncDisposable {
   }
 }
 
-/** A handler that obeys its signal throws the signal's reason, or an AbortError whose cause it is. */
+/** A handler that honors its signal throws the signal's reason, or an AbortError whose cause it is. */
 function isCancellation(error: unknown): boolean {
   return error instanceof JobCancelledError || (error as Error | undefined)?.cause instanceof JobCancelledError;
 }

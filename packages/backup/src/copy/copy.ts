@@ -106,8 +106,7 @@ class CopyCommand {
   async #attempt(writer: string): Promise<CopyResult | undefined> {
     const { mode, targetName, signal, bufferBytes = BUFFER_BYTES } = this.#options;
     using lease = new TargetLease(this.#target, writer, signal);
-    using cleanup = new DisposableStack();
-    const source = cleanup.adopt(new BulkCluster(this.#source), (cluster) => cluster.close());
+    using source = new BulkCluster(this.#source);
     const isFirst = this.#copyId === undefined;
     const open = async (): Promise<CopyScope> => {
       const scope = await CopyScope.open(source, lease.cluster);
@@ -217,8 +216,7 @@ class CopyCommand {
   /** Waits until the copy is done, or until its owner has stopped. Returns undefined in the latter case. */
   async #standBy(): Promise<CopyResult | undefined> {
     const { mode, signal } = this.#options;
-    using cleanup = new DisposableStack();
-    const target = cleanup.adopt(new BulkCluster(this.#target), (cluster) => cluster.close());
+    using target = new BulkCluster(this.#target);
     const { clock } = target;
     for (let savedTs = '', changedMs = 0; ; await sleep(clock, STANDBY_POLL_MS, signal)) {
       const found = await incomingRecord(target, signal).load();

@@ -73,8 +73,7 @@ export async function promote(
 
 /** Lets the source of a cutover accept writes again. Returns where it had moved to. */
 export async function reopen(client: Client, signal?: AbortSignal): Promise<OutgoingCopy> {
-  using cleanup = new DisposableStack();
-  const source = cleanup.adopt(new BulkCluster(client), (cluster) => cluster.close());
+  using source = new BulkCluster(client);
   const record = outgoingRecord(source, signal);
   const outgoing = await record.load();
   if (outgoing === undefined) {

@@ -1,5 +1,5 @@
 /**
- * Copies raw keys. They have no transactions, so each key is copied by itself, with its remaining TTL. In API V2 a
+ * Copies raw keys. They have no transactions, so each key is copied separately, with its remaining TTL. In API V2 a
  * change feed reports the keys that have changed.
  */
 import { ALL_KEYS, type KeyRange, latin1, overlapOf } from '@tessera/base';

@@ -2,7 +2,7 @@
  * The exclusive right to write to the target of a copy.
  *
  *   1. The record gets a new writer, by compare-and-swap. From then on, an earlier command cannot save it.
- *   2. The stores confirm the new fence. A store that does not respond stops admitting the old writer by itself.
+ *   2. The stores confirm the new fence. A store that does not respond rejects the old writer when its lease expires.
  *   3. The locks of the old writer are resolved, so its last batch is either complete or absent.
  *
  * The record is then saved every second, which publishes the lag and detects a takeover.
@@ -134,7 +134,7 @@ export class TargetLease implements Disposable {
       else await this.#save({ ...this.record, ...changes, phase: 'done', error: undefined });
       this.#isReleased = true;
     });
-    // A store that is not reached now reads the record by itself within a second.
+    // A store that is not reached now polls the record within a second.
     await Promise.allSettled([refreshFences(this.cluster, 'target')]);
   }
 
