@@ -22,7 +22,8 @@ import { Workload } from './workload.ts';
 
 /** The time for which the manual has old and new PD members overlap. */
 const OVERLAP_MS = 65_000;
-const STEP_TIMEOUT_MS = 180_000;
+/** The locks of the stopped applications can hold the log backup checkpoint for up to five minutes. */
+const STEP_TIMEOUT_MS = 360_000;
 
 createNetwork();
 const OLD_MAIN = unpackRelease(RELEASES['0.3.0'], resolve('release'));
