@@ -126,7 +126,12 @@ export class Membership {
       claim = await this.#ownership.claim(this.#directory, { onSocket: (socket) => bridge.accept(socket), onLost });
       if (claim === undefined) return undefined;
       const servers = await startServers({ ...this.#env, disk: claim.disk }, this.#directory, options);
-      void servers.failed.then(fail);
+      // A helper thread may notice the loss of the directory first, and stop the store with a disk error.
+      void servers.failed.then((error) => {
+        const loss = claim?.findLoss();
+        if (loss === undefined) fail(error);
+        else onLost(loss);
+      });
       this.#role = { kind: 'owner', claim, bridge, servers };
       bridge.serve(servers);
       return servers.settings;

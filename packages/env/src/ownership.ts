@@ -19,6 +19,8 @@ export interface ClaimEvents {
 export interface Claim {
   /** The disk that the owner must use. It rejects all changes once the directory is lost. */
   readonly disk: Disk;
+  /** Returns the error of `onLost` if the directory has been lost, even if that event has not been delivered yet. */
+  findLoss(): Error | undefined;
   release(): Promise<void>;
 }
 

@@ -32,7 +32,7 @@ export function memoryOwnership({ disk, tasks }: Pick<Env, 'disk' | 'tasks'>): O
         if (owners.get(directory) === owner) owners.delete(directory);
         return lock.release();
       };
-      return { disk, release };
+      return { disk, findLoss: () => undefined, release };
     },
   };
 }

@@ -13,13 +13,14 @@
 import fs from 'node:fs';
 import type { Server } from 'node:net';
 import { join } from 'node:path';
-import { DiskLayer } from '../disk-layer.ts';
+import { must } from '@tessera/base';
 import { DiskError, errnoOf, NetworkError } from '../faults.ts';
 import type { Claim, ClaimEvents, Owner, Ownership } from '../ownership.ts';
-import type { Disk, DiskFile, OpenMode } from '../ports.ts';
+import type { Disk, DiskFile, OpenMode, RemoteDisk } from '../ports.ts';
 import { nodeDisk } from './disk.ts';
 import { guestSocket } from './guest-sockets.ts';
 import { type DirectoryLock, lockDirectory } from './lock.ts';
+import { GuardedDisk, isReplaced, type OwnedSettings, REPLACED } from './owned-remote-disk.ts';
 import { connectIn, isOwnerEntry, listenIn, newSocketName, pidOfSocket, removeEntry } from './owner-socket.ts';
 import { realMonotonicMs, realTimers } from './real-timers.ts';
 import { NodeSocket } from './socket.ts';
@@ -102,7 +103,7 @@ async function claim(directory: string, events: ClaimEvents): Promise<Claim | un
 }
 
 class NodeClaim implements Claim {
-  readonly disk: Disk = new OwnedDisk(this);
+  readonly disk: Disk;
   readonly #directory: string;
   readonly #events: ClaimEvents;
   readonly #name = newSocketName();
@@ -123,6 +124,12 @@ class NodeClaim implements Claim {
     this.#events = events;
     this.#path = join(directory, this.#name);
     this.#inode = fs.statSync(directory).ino;
+    const settings: OwnedSettings = {
+      below: must(nodeDisk.remote, 'threads can open the real disk'),
+      directory,
+      inode: this.#inode,
+    };
+    this.disk = new OwnedDisk(this, { module: new URL('./owned-remote-disk.ts', import.meta.url).href, settings });
     this.#lock = lockDirectory(directory);
   }
 
@@ -167,12 +174,12 @@ class NodeClaim implements Claim {
   }
 
   #checkInode(): void {
-    try {
-      if (fs.statSync(this.#directory).ino === this.#inode) return;
-    } catch (error) {
-      if (errnoOf(error, '') !== 'ENOENT') return;
-    }
-    this.#lose('was removed or replaced while it was open');
+    if (isReplaced(this.#directory, this.#inode)) this.#lose(REPLACED);
+  }
+
+  findLoss(): Error | undefined {
+    this.#checkInode();
+    return this.#loss;
   }
 
   #lose(reason: string): void {
@@ -211,19 +218,24 @@ class NodeClaim implements Claim {
   }
 }
 
-class OwnedDisk extends DiskLayer {
-  readonly remote = nodeDisk.remote;
+class OwnedDisk extends GuardedDisk {
+  readonly remote: RemoteDisk;
   readonly memory = nodeDisk.memory;
   readonly #claim: NodeClaim;
 
-  constructor(claim: NodeClaim) {
+  constructor(claim: NodeClaim, remote: RemoteDisk) {
     super(nodeDisk);
     this.#claim = claim;
+    this.remote = remote;
   }
 
-  async open(path: string, mode: OpenMode): Promise<DiskFile> {
+  protected denyPath(path: string): Promise<never> | undefined {
+    return this.#claim.denyPath(path);
+  }
+
+  override async open(path: string, mode: OpenMode): Promise<DiskFile> {
     const claim = this.#claim;
-    const file = await (claim.denyPath(path) ?? this.below.open(path, mode));
+    const file = await super.open(path, mode);
     if (mode === 'read') return file;
     const { write, writeDurably, truncate } = file;
     file.write = (bytes, position) => claim.denyWrite(path) ?? write.call(file, bytes, position);
@@ -233,22 +245,6 @@ class OwnedDisk extends DiskLayer {
         claim.denyWrite(path, COMMIT_TRUST_MS) ?? writeDurably.call(file, bytes, position);
     }
     return file;
-  }
-
-  override makeDirectory(path: string): Promise<void> {
-    return this.#claim.denyPath(path) ?? super.makeDirectory(path);
-  }
-
-  override remove(path: string): Promise<void> {
-    return this.#claim.denyPath(path) ?? super.remove(path);
-  }
-
-  override rename(from: string, to: string): Promise<void> {
-    return this.#claim.denyPath(to) ?? super.rename(from, to);
-  }
-
-  override link(existing: string, path: string): Promise<void> {
-    return this.#claim.denyPath(path) ?? super.link(existing, path);
   }
 
   override async lock(path: string): ReturnType<Disk['lock']> {
