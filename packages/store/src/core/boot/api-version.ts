@@ -86,17 +86,19 @@ async function findObstacle(
     const txnKey = to === 'V1ttl' ? await firstKey(engine, v1Only, [CF.write]) : undefined;
     return txnKey && `found a transactional key, which cannot be read with \`storage.enable-ttl\`: ${txnKey}`;
   }
-  if (lagging !== undefined) {
-    return `region ${lagging} has writes to apply: start the store with its previous settings, and stop it cleanly`;
-  }
+  // A key that was found is reported first, because a restart would not remove that obstacle.
+  const unapplied =
+    lagging === undefined
+      ? undefined
+      : `region ${lagging} has writes to apply: start the store with its previous settings, and stop it cleanly`;
   if (!involvesV2) {
     const key = await firstKey(engine, ALL);
-    return key && `found data key: ${key}`;
+    return key === undefined ? unapplied : `found data key: ${key}`;
   }
   const hasBoth = v1Key !== undefined && (await firstKey(engine, V2_KEYS)) !== undefined;
   const foreign = await firstKey(engine, hasBoth ? NEITHER_TIDB_NOR_V2 : NOT_TIDB);
   if (foreign !== undefined) return `found data key that is not written by TiDB: ${foreign}`;
-  if (v1Key === undefined || hasBoth) return undefined;
+  if (v1Key === undefined || hasBoth) return unapplied;
   return `found a table or key that API V2 would hide: ${v1Key}; keep API V1, or copy the data to a new directory`;
 }
 
