@@ -7,6 +7,7 @@ import type { Socket } from '@tessera/env';
 import {
   type Admission,
   GrpcError,
+  HeldCall,
   type Metadata,
   type MethodEntry,
   type ServerCall,
@@ -18,7 +19,6 @@ import type { Caller } from './caller.ts';
 import { markUserCall, onBehalfOf, USER_HEADER } from './cluster.ts';
 import { decide } from './decision.ts';
 import type { GrpcRule, GrpcRules } from './grpc-rules.ts';
-import { HeldCall } from './held-call.ts';
 import type { Screen, Verdict } from './screen.ts';
 
 /** Authorizes one request of a stream that carries requests for several methods. */

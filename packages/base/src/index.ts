@@ -11,6 +11,7 @@ export * from './key-range.ts';
 export * from './labels.ts';
 export * from './logger.ts';
 export * from './nearest.ts';
+export { OnDemand } from './on-demand.ts';
 export { PieceMemory } from './pieces.ts';
 export * from './prng.ts';
 export { redactingLogger } from './redacting-log.ts';

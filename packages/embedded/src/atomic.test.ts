@@ -4,8 +4,8 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { KeysApartError } from '@tessera/client';
+import { PD } from '@tessera/proto/pdpb';
 import { openEmbedded } from './open-embedded.ts';
 
 const ROOT = await mkdtemp(join(tmpdir(), 'tessera-atomic-'));
@@ -38,9 +38,8 @@ for (const options of [{ apiVersion: 1 }, { apiVersion: 1, enableTtl: true }, { 
       /RawAtomic: RaftEntryTooLarge/,
     );
     if (options.apiVersion !== 1) return;
-    // Regions are split where the keys of API V2 would begin, shortly after a new database has opened.
-    const regionOf = async (key: string) => (await db.pd.getRegion(Buffer.from(key)))?.region?.id;
-    while (new Set([await regionOf('a'), await regionOf('z'), undefined]).size < 3) await sleep(10);
+    await raw.atomic().put('b', '1').put('y', '2').commit();
+    await db.pd.call(PD.SplitRegions, { splitKeys: [Buffer.from('mm')], retryLimit: 5 });
     await assert.rejects(raw.atomic().put('a', '1').put('z', '2').commit(), (error) => {
       assert.ok(error instanceof KeysApartError);
       assert.match(error.message, /keys "a" and "z" are in different regions/);

@@ -4,8 +4,8 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Env } from '@tessera/env';
 import { MemoryNetwork } from '@tessera/env/memory';
 import { threadCpuSeconds, warnProgram } from '@tessera/env/node';
-import { createPd, type Pd, type PdConfig, parsePdConfig } from '@tessera/pd';
-import { createStore, parseStoreConfig, type Store, type StoreConfig } from '@tessera/store';
+import { createEmbeddedPd, type Pd, type PdConfig, parsePdConfig } from '@tessera/pd/embedded';
+import { createEmbeddedStore, parseStoreConfig, type Store, type StoreConfig } from '@tessera/store/embedded';
 import { readIdent } from '@tessera/store/ident';
 import { consoleAddressOf } from './console-server.ts';
 import { type EmbeddedOptions, given } from './options.ts';
@@ -46,9 +46,8 @@ export async function startServers(outer: Env, directory: string, options: Embed
   await using parts = new AsyncDisposableStack();
   const recorded = (await readIdent(env.disk, join(directory, 'store')))?.api;
   let apiVersion = options.apiVersion ?? (recorded === 'V2' ? 2 : 1);
-  const pd = await createPd(env, pdConfigOf(directory, { ...options, apiVersion }), {
-    isEmbedded: true,
-    marksSnapshots: true,
+  const pd = await createEmbeddedPd(env, pdConfigOf(directory, { ...options, apiVersion }), {
+    usesKeyspaces: apiVersion === 2,
   });
   parts.defer(() => pd.close());
   options.signal?.throwIfAborted();
@@ -148,7 +147,7 @@ async function startStore(env: Env, directory: string, options: EmbeddedOptions)
   const onHiddenV1Data = (): void => {
     hasHiddenV1Data = true;
   };
-  const store = await createStore(env, config, {
+  const store = await createEmbeddedStore(env, config, {
     processMetrics: false,
     embedded: { onHiddenV1Data, hasConsole },
     ...(hasConsole && { cpuSeconds: threadCpuSeconds }),

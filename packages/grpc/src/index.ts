@@ -2,6 +2,7 @@
 export { GrpcClient } from './client.ts';
 export { forgetTimeouts } from './client-call.ts';
 export type { DirectReceiver, DirectScan, DirectStore, ScannedRows } from './direct.ts';
+export { HeldCall, UnaryReceiver } from './held-call.ts';
 export { DEFAULT_BUDGET, DEFAULT_LIMITS } from './limits.ts';
 export { MethodTable } from './method-table.ts';
 export { PushedStream } from './pushed-stream.ts';

@@ -4,6 +4,7 @@ import { Connection } from './connection.ts';
 import { isAcceptedEncoding } from './gzip.ts';
 import { HeadMemo } from './head-memo.ts';
 import { HeaderList } from './header-list.ts';
+import { HeldCall } from './held-call.ts';
 import type { ConnectionHost } from './host.ts';
 import { ConnectionError, ErrorCode, Flag, MAX_STREAM_ID, PREFACE, Setting } from './http2.ts';
 import { RateLimit } from './limits.ts';
@@ -14,6 +15,7 @@ import type { Admission, MethodEntry } from './types.ts';
 
 export interface ServerHost extends ConnectionHost, CallHost {
   readonly gzipFromBytes: number;
+  readonly loadMethods: ((path: string) => Promise<unknown>) | undefined;
   find(path: string): MethodEntry | undefined;
   started(): void;
   socketClosed(connection: ServerConnection): void;
@@ -123,13 +125,26 @@ export class ServerConnection extends Connection {
   /** Returns the method of a well-formed request, or the error with which to reject it. */
   #find(head: HeaderList): MethodEntry | GrpcError {
     if (this.#refusal !== undefined) return new GrpcError(Status.UNAUTHENTICATED, this.#refusal);
-    const entry = this.server.find(head.path);
+    const entry = this.server.find(head.path) ?? this.#findAfterLoading(head.path);
     if (entry === undefined) return new GrpcError(Status.UNIMPLEMENTED, unknownMethod(head.path));
     if (!isAcceptedEncoding(head.encoding)) {
       return new GrpcError(Status.UNIMPLEMENTED, `grpc-encoding ${head.encoding} is not supported`);
     }
     if (Number.isNaN(head.timeoutMs)) return new GrpcError(Status.INTERNAL, 'malformed grpc-timeout');
     return entry;
+  }
+
+  #findAfterLoading(path: string): MethodEntry | undefined {
+    const { server } = this;
+    const { loadMethods } = server;
+    if (loadMethods === undefined) return undefined;
+    const load = async (): Promise<MethodEntry> => {
+      await loadMethods(path);
+      const entry = server.find(path);
+      if (entry === undefined) throw new GrpcError(Status.UNIMPLEMENTED, unknownMethod(path));
+      return entry;
+    };
+    return { kind: 'stream', handler: (call) => new HeldCall(call, load()) };
   }
 
   #open(streamId: number, ended: boolean, head: HeaderList, entry: MethodEntry): void {

@@ -36,6 +36,8 @@ export class GrpcServer extends Host implements GrpcServerApi, ServerHost {
   readonly #route: ((path: string) => MethodEntry | undefined) | undefined;
   readonly #connections = new Set<ServerConnection>();
   readonly #batchEnds: (() => void)[] = [];
+  /** If set, a call of an unknown method waits for this function, which may register the method. */
+  loadMethods: ServerHost['loadMethods'] = undefined;
   #calls = 0;
   #sweeper: Timer | undefined = undefined;
   #drained: Promise<void> | undefined = undefined;

@@ -1,6 +1,6 @@
 /**
  * The dependencies of the gRPC services and the HTTP API. A member has a {@link MemberContext} for as long as it runs.
- * It has a {@link PdContext} only while it is the leader: all decision-making components are created when leadership
+ * It has a {@link LeaderContext} only while it is the leader: all decision-making components are created when leadership
  * begins and stopped when it ends.
  */
 import type { HttpGate } from '@tessera/access';
@@ -57,36 +57,41 @@ export interface MemberContext {
   readonly gate: HttpGate | undefined;
   /** The wall-clock time at which this member started. */
   readonly startedMs: number;
-  /** Aborted when the member stops or, for a {@link PdContext}, when it loses leadership. */
+  /** Aborted when the member stops or, for a {@link LeaderContext}, when it loses leadership. */
   readonly closing: AbortSignal;
   /** Runs `task` periodically until `closing` is aborted. The first run is after one interval. */
   every(intervalMs: number, task: () => void): void;
 }
 
-export interface PdContext extends MemberContext {
-  readonly membership: Membership;
+/** The core of the leader, which allocates timestamps, routes clients and keeps safe points. */
+export interface LeaderContext extends MemberContext {
   readonly storage: PdStorage;
   readonly keys: Keys;
   readonly settings: Settings;
   readonly cluster: Cluster;
   readonly ids: IdAllocator;
-  readonly scheduling: Coordinator;
-  readonly schedulers: SchedulerStore;
   readonly tso: Tso;
   readonly gc: Gc;
   readonly keyspaces: Keyspaces;
   readonly placementRules: RuleStore;
-  readonly regionLabels: RegionLabelStore;
-  readonly affinity: AffinityGroups;
   readonly hotHistory: HotHistory;
   readonly recovery: UnsafeRecovery;
-  readonly resourceGroups: ResourceGroups;
   readonly users: UserStore;
   readonly replication: ReplicationModes;
-  readonly labelProperties: LabelProperties;
   readonly hotBuckets: HotBuckets;
   readonly minResolvedTs: MinResolvedTs;
   readonly leaseClock: LeaseClock;
   readonly limits: CallLimits;
   readonly setLogLevel: (level: string) => void;
+}
+
+/** The whole leader, including the components of `management.ts`. */
+export interface PdContext extends LeaderContext {
+  readonly membership: Membership;
+  readonly scheduling: Coordinator;
+  readonly schedulers: SchedulerStore;
+  readonly regionLabels: RegionLabelStore;
+  readonly affinity: AffinityGroups;
+  readonly labelProperties: LabelProperties;
+  readonly resourceGroups: ResourceGroups;
 }

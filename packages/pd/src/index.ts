@@ -14,7 +14,7 @@ export {
   unkeptPromisesOf,
 } from './config/config.ts';
 export { CONFIG_KEYS, type ConfigKey, type PdConfig } from './config/items.ts';
+export { createPd, type Pd } from './create-pd.ts';
 export type { PdObserver } from './observer.ts';
-export { createPd, type Pd } from './pd.ts';
 export { Router } from './port/router.ts';
 export { JournalCorruptError } from './state/journal-format.ts';

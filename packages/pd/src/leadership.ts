@@ -7,8 +7,8 @@ import type { HttpResponse } from '@tessera/env';
 import { type MethodEntry, type ServerCall, Status } from '@tessera/grpc';
 import { Scope } from './common/scope.ts';
 import type { MemberContext } from './context.ts';
-import { createMemberApi } from './http/api.ts';
 import { rejectForeignPage } from './http/browser-check.ts';
+import { createMemberApi } from './http/member-router.ts';
 import { type Leading, type MemberParts, startLeading } from './leading.ts';
 import type { Forwarding } from './members/forwarding.ts';
 import type { Router, UserRequest } from './port/router.ts';
@@ -124,7 +124,7 @@ export class Leadership {
     const { lease } = this.#parts.group.log;
     const leads =
       leading !== undefined && (lease.isValid || (await new Promise<boolean>((done) => lease.confirm(done))));
-    if (leads) return await leading.http(request);
+    if (leads) return await (await leading.management.get())(request);
     const { group } = this.#parts;
     const isOwn = this.#ownHttp?.serves(request, group.leader !== undefined) === true;
     if (!isOwn) return await this.#forwarding.handle(request);

@@ -2,9 +2,9 @@
  * The components that exist only on the PD leader: everything that makes decisions, allocates timestamps or sends
  * commands to stores. They are built from the applied state when leadership begins, and are stopped together.
  */
-import { must } from '@tessera/base';
+import { describeError, must, OnDemand } from '@tessera/base';
 import type { Env, HttpResponse } from '@tessera/env';
-import { MethodTable, Status } from '@tessera/grpc';
+import { GrpcError, MethodTable, Status } from '@tessera/grpc';
 import type { ProfilePages } from '@tessera/profiling';
 import type { DiagnosticsParts } from '@tessera/profiling/diagnostics';
 import * as pdpb from '@tessera/proto/pdpb';
@@ -23,30 +23,19 @@ import { compactionRetention } from './config/config.ts';
 import type { PdConfig } from './config/items.ts';
 import { Settings } from './config/settings.ts';
 import { TemporarySettings } from './config/temporary.ts';
-import { watchCluster } from './console/cluster-events.ts';
-import { EventLog } from './console/event-log.ts';
-import { StoreReach } from './console/store-reach.ts';
-import type { PdContext } from './context.ts';
+import type { LeaderContext } from './context.ts';
 import { openGarbageCollector } from './garbage/open.ts';
 import { connectToOwnCluster } from './garbage/own-client.ts';
-import { createHttpApi } from './http/api.ts';
 import { CallLimits } from './limits/call-limits.ts';
 import type { Forwarding } from './members/forwarding.ts';
 import type { Group } from './members/group.ts';
 import type { MemberNotices } from './members/member-notices.ts';
-import { Membership } from './members/membership.ts';
 import type { Metrics } from './metrics/metrics.ts';
 import type { PdObserver } from './observer.ts';
-import { AffinityGroups } from './placement/affinity-groups.ts';
-import { LabelProperties } from './placement/label-properties.ts';
-import { RegionLabelStore } from './placement/region-labels.ts';
 import { RuleStore } from './placement/rule-store.ts';
 import type { UserRequest } from './port/router.ts';
 import { openRecovery } from './recovery/open.ts';
 import { openReplication } from './replication/open.ts';
-import { publishControllerConfig } from './resource/controller-config.ts';
-import { ResourceGroups } from './resource/resource-groups.ts';
-import { openScheduling } from './schedule/open.ts';
 import { registerLeaderServices } from './services/register.ts';
 import { Rpc } from './services/rpc.ts';
 import { AutoCompactor } from './state/auto-compactor.ts';
@@ -60,11 +49,11 @@ import { UserStore } from './users/user-store.ts';
 
 const KEEP_ALIVE_MS = 60_000;
 const TSO_LOG_MS = 10_000;
-/** The interval at which schedulers persist what they have learned. A failover loses at most this much. */
-const MEMORY_MS = 300_000;
 /** The interval at which PD checks whether a sample for the hot-region history is due. */
 const HISTORY_MS = 10_000;
 const BURY_MS = 10_000;
+/** A deferred management starts after this time if there are regions that it could merge. */
+const MERGE_CHECK_MS = 60_000;
 
 /** PD has no slow log. */
 export function diagnosticsOf({ env, config }: Pick<MemberParts, 'env' | 'config'>): DiagnosticsParts {
@@ -87,13 +76,26 @@ export interface MemberParts extends Trust {
   readonly isEmbedded: boolean;
   readonly runBackupSchedule: RunBackupSchedule | undefined;
   readonly observer: PdObserver | undefined;
+  readonly management: ManagementModule;
+  readonly splitsDefaultKeyspace: boolean;
+}
+
+type HttpHandler = (request: UserRequest) => Promise<HttpResponse>;
+
+/** Starts the components of `management.ts`, and returns the handler of the HTTP API. */
+export type StartManagement = (parts: MemberParts, core: LeaderContext, rpc: Rpc, scope: Scope) => HttpHandler;
+
+export interface ManagementModule {
+  load(): Promise<StartManagement>;
+  /** Whether the leader serves without the management components until a request needs them. */
+  readonly isDeferred: boolean;
 }
 
 /** The running leader and its request handlers. */
 export interface Leading {
-  readonly pd: PdContext;
+  readonly pd: LeaderContext;
   readonly methods: MethodTable;
-  readonly http: (request: UserRequest) => Promise<HttpResponse>;
+  readonly management: OnDemand<HttpHandler>;
 }
 
 /** Rejects if this member loses leadership during initialization. The caller must then end `scope`. */
@@ -105,22 +107,26 @@ export async function startLeading(parts: MemberParts, term: number, scope: Scop
   });
   const clusterId = await loadClusterId(storage, env.clock, env.random);
   if (group.introduction !== undefined) await storage.log.submit(group.introduction);
-  const context = build(parts, storage, clusterId, scope, term);
-  const pd: PdContext = { ...context, membership: new Membership(context, parts.forwarding) };
-  pd.every(MEMORY_MS, () => pd.schedulers.keepMemories());
+  const pd = build(parts, storage, clusterId, scope);
   pd.every(HISTORY_MS, () => pd.hotHistory.tick());
   await pd.keyspaces.ensure(config['keyspace.pre-alloc']);
   await pd.users.seed(env.disk, config['security.initial-users-path']);
   const methods = new MethodTable();
   const rpc = new Rpc({ server: methods, clock: env.clock, log, clusterId, observer: metrics, limits: pd.limits });
   registerLeaderServices(rpc, pd);
-  const events = new EventLog(storage, env.clock);
-  // The servers of an embedded database restart with their application, and never fail over.
-  if (!parts.isEmbedded) watchCluster(pd, events);
-  const http = createHttpApi(pd, rpc.names, new StoreReach(env, pd.cluster.stores, parts), events, log);
+  const management = new OnDemand(async () => {
+    const start = await parts.management.load();
+    if (scope.ending.aborted) throw new GrpcError(Status.UNAVAILABLE, 'not leader');
+    return start(parts, pd, rpc, scope);
+  });
+  if (parts.management.isDeferred) {
+    scope.every(MERGE_CHECK_MS, () => {
+      if (pd.regions.tree.size < 2) return;
+      management.get().catch((error) => log.warn?.('failed to start scheduling', { error: describeError(error) }));
+    });
+  } else await management.get();
   // There is no need to wait for this write, because the log orders later writes after it.
   storage.writeThen([{ key: pd.keys.leader, value: pdpb.Member.encode(group.self) }], () => undefined);
-  publishControllerConfig(storage);
   const { runBackupSchedule: run } = parts;
   if (run !== undefined)
     openBackupScheduler({ env, storage, run, connect: () => connectToOwnCluster(env, parts, group, 'backup') }, scope);
@@ -130,16 +136,10 @@ export async function startLeading(parts: MemberParts, term: number, scope: Scop
     pd.leaseClock.stop();
     rpc.endStreams(Status.UNAVAILABLE, 'not leader: this member has stopped or lost leadership');
   });
-  return { pd, methods, http };
+  return { pd, methods, management };
 }
 
-function build(
-  parts: MemberParts,
-  storage: PdStorage,
-  clusterId: bigint,
-  scope: Scope,
-  term: number,
-): Omit<PdContext, 'membership'> {
+function build(parts: MemberParts, storage: PdStorage, clusterId: bigint, scope: Scope): LeaderContext {
   const { env, config, group, metrics, log } = parts;
   const { clock } = env;
   const keys = new Keys(clusterId);
@@ -153,31 +153,10 @@ function build(
   const cluster = new Cluster({ storage, regions, keys, clock, log, ids, clusterId, rules, temporary, lease });
   const keyspaces = new Keyspaces(storage, keys, clock);
   const placementRules = new RuleStore({ storage, keys, settings, clock, log });
-  const regionLabels = new RegionLabelStore(storage, keys, clock, log);
-  const affinity = new AffinityGroups(storage, keys, clock, regionLabels, log);
-  const labelProperties = new LabelProperties(storage, keys.labelProperties);
   const { random } = env;
   const current = () => settings.current;
   const recovery = openRecovery({ cluster, clock, ids, log });
-  const scheduling = openScheduling({
-    recovery,
-    cluster,
-    clock,
-    random,
-    ids,
-    storage,
-    keys,
-    keyspaces,
-    rules: placementRules,
-    regionLabels,
-    affinity,
-    labelProperties,
-    config: current,
-    metrics: metrics.schedule,
-    log,
-    onOrder: (storeId) => parts.observer?.ordered(term, storeId),
-  });
-  scope.atEnd(() => scheduling.stop());
+  followHeat(cluster);
   const replicating = { storage, keys, clock, log, cluster, ids, rules: placementRules, config: current };
   const minResolvedTs = new MinResolvedTs(storage, keys, clock, cluster.stores, cluster.regions.tree);
   runPeriodicTasks(parts, { storage, cluster, settings, minResolvedTs, scope });
@@ -196,19 +175,13 @@ function build(
     settings,
     cluster,
     ids,
-    scheduling: scheduling.coordinator,
-    schedulers: scheduling.schedulers,
     tso: createTso(parts, storage, keys),
     gc,
     keyspaces,
     placementRules,
-    regionLabels,
-    affinity,
-    labelProperties,
     hotBuckets: cluster.hotBuckets,
     hotHistory: new HotHistory({ storage, keys, clock, cluster, config: current }),
     recovery,
-    resourceGroups: new ResourceGroups(storage, clock),
     replication: openReplication(replicating, scope),
     minResolvedTs,
     watches: parts.watches,
@@ -226,9 +199,20 @@ function build(
   };
 }
 
+function followHeat({ regions, heat, hotBuckets }: Cluster): void {
+  regions.onHeartbeat = (_, region) => heat.regionReported(region);
+  regions.onRemoved = ({ meta }) => {
+    heat.forget(
+      meta.id,
+      meta.peers.map(({ storeId }) => storeId),
+    );
+    hotBuckets.forget(meta.id);
+  };
+}
+
 function runPeriodicTasks(
   { env, config }: MemberParts,
-  pd: Pick<PdContext, 'storage' | 'cluster' | 'settings' | 'minResolvedTs'> & { readonly scope: Scope },
+  pd: Pick<LeaderContext, 'storage' | 'cluster' | 'settings' | 'minResolvedTs'> & { readonly scope: Scope },
 ): void {
   const { storage, cluster, settings, minResolvedTs, scope } = pd;
   const { clock } = env;

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { latin1, Prng, silentLogger } from '@tessera/base';
 import { createMemoryEnv, ManualClock, MemoryDisk, microtasks } from '@tessera/env/memory';
 import { defaultPdConfig } from './config/config.ts';
-import { createPd } from './pd.ts';
+import { createPd } from './create-pd.ts';
 import { ReplicatedLog } from './state/replicated-log.ts';
 
 /**

@@ -18,7 +18,7 @@ import type { PdConfig } from './config/items.ts';
 import type { MemberContext } from './context.ts';
 import { openEncryptedFiles } from './encrypted-files.ts';
 import { Leadership } from './leadership.ts';
-import { diagnosticsOf, type MemberParts } from './leading.ts';
+import { diagnosticsOf, type ManagementModule, type MemberParts } from './leading.ts';
 import { Forwarding } from './members/forwarding.ts';
 import { Group } from './members/group.ts';
 import { MemberChannels } from './members/member-channels.ts';
@@ -69,6 +69,8 @@ export interface PdOptions {
   readonly isEmbedded?: boolean | undefined;
   /** Protects the journal's snapshots from `jest -u`, for a data directory that may be inside a project. */
   readonly marksSnapshots?: boolean | undefined;
+  /** Whether regions are split at the boundaries of the keyspace DEFAULT, which API V1 does not use. The default is true. */
+  readonly splitsDefaultKeyspace?: boolean | undefined;
 }
 
 /** The time that in-flight requests get to complete during shutdown. */
@@ -84,19 +86,18 @@ const FOLLOW_MS = 1000;
 /** The interval at which the `DR_STATE` file is updated, as in TiKV PD. */
 const STATE_FILE_MS = 5000;
 
-/**
- * Starts a PD member. Resolves when the cluster has an ID and a leader, so the initial members of a new cluster must be
- * started together.
- *
- * Rejects with ConfigError if the config is invalid, DiskError if the data directory is in use, JournalCorruptError if
- * the journal is corrupt, and NetworkError if a port is in use.
- */
-export async function createPd(env: Env, config: PdConfig, options: PdOptions = {}): Promise<Pd> {
+/** @internal Behaves as `createPd`, with the management components that the caller supplies. */
+export async function assemblePd(
+  env: Env,
+  config: PdConfig,
+  options: PdOptions,
+  management: ManagementModule,
+): Promise<Pd> {
   const log = config['security.redact-info-log'] ? redactingLogger(env.log) : env.log;
-  return await withDescriptorRetries({ ...env, log }, (ports) => openPd(ports, config, options));
+  return await withDescriptorRetries({ ...env, log }, (ports) => openPd(ports, config, options, management));
 }
 
-async function openPd(env: Env, config: PdConfig, options: PdOptions): Promise<Pd> {
+async function openPd(env: Env, config: PdConfig, options: PdOptions, management: ManagementModule): Promise<Pd> {
   checkPdConfig(config);
   const { signal, observer, isEmbedded = false } = options;
   const directory = config['data-dir'] === '' ? `default.${config.name}` : config['data-dir'];
@@ -179,9 +180,12 @@ async function openPd(env: Env, config: PdConfig, options: PdOptions): Promise<P
     isEmbedded,
     ...trust,
     observer,
+    management,
+    splitsDefaultKeyspace: options.splitsDefaultKeyspace ?? true,
     runBackupSchedule: options.runBackupSchedule,
   };
   leadership = new Leadership(parts, forwarding);
+  if (management.isDeferred) port.server.loadMethods = async () => await leadership.leading?.management.get();
   components.defer(() => leadership.close());
   components.defer(() => handOver(env, durable, leadership));
   let isKnown = false;

@@ -17,4 +17,4 @@ export type { StoreOptions } from './core/common/store-options.ts';
 export { STORE_VERSION } from './core/common/version.ts';
 export { loadPushDown } from './core/coprocessor/push-down.ts';
 export { engineMemory, memoryLimit } from './core/resources/memory-budget.ts';
-export { createStore, type Store } from './store.ts';
+export { createStore, type Store } from './create-store.ts';

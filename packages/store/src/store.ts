@@ -7,7 +7,6 @@ import { describeError, must, redactingLogger } from '@tessera/base';
 import { warnOfUnapplied } from '@tessera/base/config';
 import { type Env, withDescriptorRetries } from '@tessera/env';
 import type { DirectStore } from '@tessera/grpc';
-import { openProfiling, type Profiling } from '@tessera/profiling';
 import { checkStoreConfig } from './config/config.ts';
 import type { StoreConfig } from './config/items.ts';
 import { followLogLevel } from './config/log-level.ts';
@@ -34,7 +33,6 @@ import { StopTime } from './core/common/stop-time.ts';
 import { StoreError, writeIdent } from './core/common/store-ident.ts';
 import { knownStoreOf } from './core/common/store-kinds.ts';
 import type { StoreOptions } from './core/common/store-options.ts';
-import { STORE_VERSION } from './core/common/version.ts';
 import { BackgroundMetrics } from './core/metrics/background-metrics.ts';
 import { logLossMetrics } from './core/metrics/log-loss-metrics.ts';
 import { type EvictionOptions, evictLeaders } from './core/pd/leader-eviction.ts';
@@ -45,36 +43,26 @@ import { RegionReporter } from './core/pd/region-reporter.ts';
 import { ReplicationModes } from './core/pd/replication-mode.ts';
 import { StalePeers } from './core/pd/stale-peers.ts';
 import { StoreHeartbeat } from './core/pd/store-heartbeat.ts';
-import { RaftMetrics } from './core/raft/raft-metrics.ts';
 import { type Replicated, replicate } from './core/raft/replicate.ts';
 import { DiskGuard } from './core/resources/disk-guard.ts';
 import { diskHealthMetrics, monitorDisk } from './core/resources/disk-monitor.ts';
 import { guardMemory, resolveMemoryBudget } from './core/resources/memory.ts';
+import type { MemoryGuard } from './core/resources/memory-guard.ts';
 import { DirectService } from './core/rpc/direct-service.ts';
 import { drain } from './core/rpc/drain.ts';
 import { openRpc, type Rpc } from './core/rpc/open-rpc.ts';
 import { registerRegionService } from './core/rpc/region-service.ts';
 import type { ServiceHost } from './core/service-host.ts';
 import type { BootOptions, StoreContext } from './core/store-context.ts';
-import { openBackup } from './services/backup/open-backup.ts';
+import { OptionalServices, type ServiceModules } from './optional-services.ts';
 import { openRangeBalance } from './services/balance/range-balance.ts';
 import { openBuckets } from './services/buckets/open.ts';
 import { type BusyKeys, openBusyKeys } from './services/busy-keys/busy-keys.ts';
-import { openDebug } from './services/debug/open-debug.ts';
-import type { ChangeFeed } from './services/feed/change-feed.ts';
-import { openChangeFeed } from './services/feed/open-change-feed.ts';
 import { ImportFiles } from './services/import/import-files.ts';
-import { openImport } from './services/import/open-import.ts';
 import { openLoadSplit } from './services/load-split/open.ts';
-import { openLogBackup } from './services/log-backup/open-log-backup.ts';
-import { ResourceMetering } from './services/metering/resource-metering.ts';
-import { openRecovery } from './services/recovery/recover-data.ts';
 import { SelfRepair } from './services/repair/self-repair.ts';
 import { openResolvedTs } from './services/resolved-ts/resolved-ts.ts';
 import { openSpaceReclaimer } from './services/space-reclaimer/space-reclaimer.ts';
-import { StatusServer } from './services/status/status-server.ts';
-import { StoreMetrics } from './services/status/store-metrics.ts';
-import { TxnMetrics } from './services/status/txn-metrics.ts';
 
 /** @internal Repeats the interface of `SpaceReclaimer`, so that the published declarations need none of its imports. */
 interface Reclaimer {
@@ -107,23 +95,30 @@ export interface Store {
   close(): Promise<void>;
 }
 
-/**
- * Resolves when the store is serving. Rejects with ConfigError, StoreError, EngineError, RaftLogError, PdError,
- * DiskError or NetworkError, in which case nothing is left running.
- */
-export async function createStore(env: Env, given: StoreConfig, options: StoreOptions = {}): Promise<Store> {
+/** @internal Behaves as `createStore`, with the optional services that the caller supplies. */
+export async function assembleStore(
+  env: Env,
+  given: StoreConfig,
+  options: StoreOptions,
+  modules: ServiceModules,
+): Promise<Store> {
   checkStoreConfig(given);
   if (given['security.redact-info-log']) {
     env = { ...env, log: redactingLogger(env.log) };
     options = { ...options, ...(options.slowLog && { slowLog: redactingLogger(options.slowLog) }) };
   }
   const open = (chosen: StoreOptions): Promise<Store | undefined> =>
-    withDescriptorRetries(env, (ports) => openStore(ports, given, chosen));
+    withDescriptorRetries(env, (ports) => openStore(ports, given, chosen, modules));
   return (await open(options)) ?? must(await open({ ...options, replace: false }), 'the store has started');
 }
 
 /** Resolves with undefined if the data must be replaced, which the next start does. */
-async function openStore(env: Env, given: StoreConfig, options: StoreOptions): Promise<Store | undefined> {
+async function openStore(
+  env: Env,
+  given: StoreConfig,
+  options: StoreOptions,
+  modules: ServiceModules,
+): Promise<Store | undefined> {
   const log = env.log.child({ name: 'store' });
   const { config, budget } = resolveMemoryBudget(env, given, log);
   await using parts = new AsyncDisposableStack();
@@ -198,7 +193,8 @@ async function openStore(env: Env, given: StoreConfig, options: StoreOptions): P
   const ident = { ...(await resolveApiVersion(replication, known, config, options)), engineUsed: true };
   if (!known.engineUsed || isReplacing || known.api !== ident.api)
     await writeIdent(env.disk, config['storage.data-dir'], ident);
-  const service = openServices(storeContext, replication, imports);
+  const service = openServices(storeContext, replication, imports, modules);
+  await service.optional.startDataServices();
   const { fence } = service.context;
   if (!isPdDown) await fence.poll();
 
@@ -212,8 +208,9 @@ async function openStore(env: Env, given: StoreConfig, options: StoreOptions): P
   online.chosen['server.advertise-addr'] = address;
   if (budget !== undefined) online.chosen['memory-usage-limit'] = budget.limitBytes;
 
-  const reporting = startReporting(storeContext, replication, service, await takeProfiles(storeContext));
-  const statusListener = await listenStatus(env, config, certificates, reporting.status.handle);
+  const reporting = startReporting(storeContext, replication, service);
+  const serveStatus = await service.optional.startInspection({ ...storeContext, ...service, ...reporting });
+  const statusListener = await listenStatus(env, config, certificates, serveStatus);
   if (statusListener !== undefined) parts.defer(() => statusListener.close());
   const statusAddress = statusAddressOf(config, statusListener);
   online.chosen['server.advertise-status-addr'] = statusAddress;
@@ -279,12 +276,17 @@ async function openStore(env: Env, given: StoreConfig, options: StoreOptions): P
 interface Service extends Rpc {
   readonly host: ServiceHost;
   readonly busyKeys: BusyKeys;
-  readonly feed: ChangeFeed;
+  readonly optional: OptionalServices;
   readonly repair: SelfRepair;
 }
 
 /** Opens the request path of the core, and plugs the services into it. A service is given the services that it needs. */
-function openServices(storeContext: StoreContext, replication: Replicated, imports: ImportFiles): Service {
+function openServices(
+  storeContext: StoreContext,
+  replication: Replicated,
+  imports: ImportFiles,
+  modules: ServiceModules,
+): Service {
   const rpc = openRpc(storeContext, replication);
   const { server, peerStreams, storages, context } = rpc;
   const host: ServiceHost = { ...storeContext, replication, server, peerStreams, storages, requests: context };
@@ -292,37 +294,20 @@ function openServices(storeContext: StoreContext, replication: Replicated, impor
   const busyKeys = openBusyKeys(host);
   openLoadSplit(host);
   openBuckets(host);
-  const feed = openChangeFeed(host, resolvedTs);
-  if (storeContext.isRecovering) openRecovery(host);
-  openImport(host, imports, openLogBackup(host, resolvedTs));
-  openBackup(host);
-  new ResourceMetering(host).register(server);
-  return { ...rpc, host, busyKeys, feed, repair: new SelfRepair(host) };
-}
-
-/** Profiles contain only function names, so they are not encrypted and standard tools can open them. */
-async function takeProfiles({ env, log, config, parts }: StoreContext): Promise<Profiling> {
-  const directory = `${config['storage.data-dir']}/profiles`;
-  const sizeMax = config['profiling.size-limit'];
-  const profiling = await openProfiling(env, log, { directory, sizeMax, drawn: true, secondsDefault: 10 });
-  parts.defer(() => profiling.close());
-  return profiling;
+  const optional = new OptionalServices(modules, host, server, { ...storeContext, resolvedTs, imports });
+  return { ...rpc, host, busyKeys, optional, repair: new SelfRepair(host) };
 }
 
 interface Reporting {
   readonly eviction: EvictionOptions;
   readonly space: DiskGuard;
   readonly heartbeat: StoreHeartbeat;
-  readonly status: StatusServer;
+  readonly reporter: RegionReporter;
+  readonly memory: MemoryGuard | undefined;
 }
 
-function startReporting(
-  storeContext: StoreContext,
-  replication: Replicated,
-  service: Service,
-  profiling: Profiling,
-): Reporting {
-  const { env, encryption, online, options, ident, log, pd, parts, observers, config, background } = storeContext;
+function startReporting(storeContext: StoreContext, replication: Replicated, service: Service): Reporting {
+  const { env, online, options, ident, log, pd, parts, observers, config, background } = storeContext;
   const { clusterState } = storeContext;
   const { store, kv, engine } = replication;
   const { clock, tasks } = env;
@@ -395,57 +380,10 @@ function startReporting(
   background.more.push(() => logLossMetrics(store.amnesia));
   background.more.push(() => diskHealthMetrics(store.diskHealth));
   store.diskHealth.onChange(() => heartbeat.expedite());
-  const raft = new RaftMetrics();
-  observers.add(raft);
-  const safeTs = (regionId: number): bigint => service.context.txn.safeTs(regionId);
-  const metrics = new StoreMetrics({
-    memory,
-    background,
-    pd,
-    pushDown: service.context.coprocessor,
-    requests: service.context.metrics,
-    txn: new TxnMetrics(service.context.txn),
-    machine: env.machine,
-    raft,
-    cpuSeconds: options.cpuSeconds,
-    feed: service.feed,
-    repair: service.repair,
-    safeTs,
-    clock,
-    flow: service.context.flow,
-    resources: service.context.resources,
-    server: service.server,
-    encryption,
-    replication,
-    heartbeat,
-    space,
-    reporter,
-    config: online,
-    version: STORE_VERSION,
-    gitHash: options.gitHash ?? '',
-    processMetrics: options.processMetrics ?? true,
-  });
-  parts.defer(async () => metrics.close());
-  openDebug(service.host, () => metrics.text());
   followLogLevel(online, env.log, options.setLogLevel);
   online.subscribe((changed) => {
     heartbeat.intervalMs = changed['raftstore.pd-store-heartbeat-tick-interval'];
     reporter.intervalMs = changed['raftstore.pd-heartbeat-tick-interval'];
   });
-  const status = new StatusServer({
-    clock,
-    metrics,
-    diskHealth: store.diskHealth,
-    profiles: profiling.pages,
-    repair: service.repair,
-    slowLog: service.context.metrics.slowLog,
-    busyKeys: service.busyKeys,
-    resources: service.context.resources,
-    config: online,
-    gate: storeContext.users?.http,
-    allowedNames: storeContext.certificates?.allowedNames,
-    isRemoved: () => heartbeat.isRemoved,
-    peerOf: (regionId) => store.replicas.get(regionId),
-  });
-  return { eviction: { clock, store, instruct }, heartbeat, space, status };
+  return { eviction: { clock, store, instruct }, heartbeat, space, reporter, memory };
 }

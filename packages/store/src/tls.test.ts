@@ -12,7 +12,7 @@ import { Tikv } from '@tessera/proto/tikvpb';
 import { TestAuthority } from '../../../tests/support/certificates.ts';
 import { defaultStoreConfig } from './config/config.ts';
 import { FORWARD_HEADER } from './core/rpc/forwarder.ts';
-import { createStore } from './store.ts';
+import { createStore } from './create-store.ts';
 import { TestPd } from './testing/test-pd.ts';
 
 // The directory is removed only after the servers have stopped writing to it.

@@ -1,7 +1,7 @@
 /** Runs the garbage collector against the cluster while this member is the leader. */
 import type { Env } from '@tessera/env';
 import type { Scope } from '../common/scope.ts';
-import type { PdContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import type { Trust } from '../trust.ts';
 import { GarbageCollector } from './garbage-collector.ts';
 import { hasTidb, isGcOff } from './gc-status.ts';
@@ -19,7 +19,7 @@ export function openGarbageCollector(
     settings,
     storage,
     minResolvedTs,
-  }: Pick<PdContext, 'group' | 'gc' | 'settings' | 'storage' | 'minResolvedTs'>,
+  }: Pick<LeaderContext, 'group' | 'gc' | 'settings' | 'storage' | 'minResolvedTs'>,
   scope: Scope,
 ): void {
   const collector = new GarbageCollector({

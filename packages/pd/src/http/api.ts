@@ -1,13 +1,12 @@
 /** PD's HTTP API, on the same port as gRPC. */
-import { certificateMetrics } from '@tessera/access/notices';
 import type { Logger } from '@tessera/base';
 import type { HttpResponse } from '@tessera/env';
 import { createConsole, isForConsole } from '../console/console.ts';
 import type { EventLog } from '../console/event-log.ts';
 import { recordingChange } from '../console/request-events.ts';
 import type { StoreReach } from '../console/store-reach.ts';
-import type { MemberContext, PdContext } from '../context.ts';
-import { Router, rawResponse, type UserRequest } from '../port/router.ts';
+import type { PdContext } from '../context.ts';
+import { Router, type UserRequest } from '../port/router.ts';
 import { registerAbsentApi } from './absent-api.ts';
 import { registerAdminApi } from './admin-api.ts';
 import { registerAffinityApi } from './affinity-api.ts';
@@ -18,6 +17,7 @@ import { registerConfigApi } from './config-api.ts';
 import { registerDiscoveryApi } from './discovery-api.ts';
 import { registerHotApi } from './hot-api.ts';
 import { registerMemberApi } from './member-api.ts';
+import { registerMetrics } from './member-router.ts';
 import { registerMembershipApi } from './membership-api.ts';
 import { registerMetaServiceApi } from './meta-service-api.ts';
 import { registerMiddlewareApi } from './middleware-api.ts';
@@ -35,26 +35,6 @@ import { registerStoreApi } from './store-api.ts';
 import { registerUnsafeApi } from './unsafe-api.ts';
 import { registerUserApi } from './user-api.ts';
 
-/** Creates the routes that a follower serves itself. All other requests are forwarded to the leader. */
-export function createMemberApi(member: MemberContext): Router {
-  const router = new Router(member.gate);
-  registerMetrics(
-    router,
-    async () => (await member.metrics.render(member.group.log)) + certificateMetrics(member.notices.own.expiries),
-    member,
-  );
-  registerMemberApi(router, member);
-  registerReadyApi(router, member);
-  registerProfileApi(router, member);
-  return router;
-}
-
-function registerMetrics(router: Router, render: () => Promise<string>, { metrics }: MemberContext): void {
-  router.on('GET', '/metrics', async () =>
-    rawResponse({ status: 200, headers: { 'content-type': metrics.contentType }, body: await render() }),
-  );
-}
-
 export function createHttpApi(
   pd: PdContext,
   grpcNames: ReadonlySet<string>,
@@ -63,11 +43,7 @@ export function createHttpApi(
   log: Logger,
 ): (request: UserRequest) => Promise<HttpResponse> {
   const router = new Router(pd.gate, pd.limits);
-  registerMetrics(
-    router,
-    async () => (await pd.metrics.render(pd.group.log, pd)) + certificateMetrics(pd.notices.own.expiries),
-    pd,
-  );
+  registerMetrics(router, () => pd.metrics.render(pd.group.log, pd), pd);
   registerMemberApi(router, pd);
   registerReadyApi(router, pd);
   registerMembershipApi(router, pd);

@@ -22,7 +22,7 @@ import {
   Status,
   type StreamReceiver,
   tokenHeaders,
-  type UnaryHandler,
+  UnaryReceiver,
 } from '@tessera/grpc';
 import type { MessageType, Method } from '@tessera/proto';
 import { Cluster } from '@tessera/proto/etcdserverpb';
@@ -161,27 +161,6 @@ const IGNORED: StreamReceiver = { message: () => undefined, halfClosed: () => un
 function refused(call: ServerCall, message: string): StreamReceiver {
   call.finish(Status.UNAVAILABLE, message);
   return IGNORED;
-}
-
-/** Runs a unary handler for a call that was accepted as a stream because its routing depended on its metadata. */
-class UnaryReceiver implements StreamReceiver {
-  readonly #call: ServerCall;
-  readonly #handler: UnaryHandler;
-  #message: Uint8Array | undefined;
-
-  constructor(call: ServerCall, handler: UnaryHandler) {
-    this.#call = call;
-    this.#handler = handler;
-  }
-
-  message(bytes: Uint8Array): void {
-    this.#message = bytes;
-  }
-
-  halfClosed(): void {
-    if (this.#message === undefined) this.#call.finish(Status.INTERNAL, 'unary call without a message');
-    else this.#handler(this.#call, this.#message);
-  }
 }
 
 const BYTES: MessageType<Uint8Array, Uint8Array> = {

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { MemoryDisk } from '@tessera/env/memory';
 import * as pdpb from '@tessera/proto/pdpb';
 import { checkPdConfig } from '../config/config.ts';
-import { createPd, type Pd } from '../pd.ts';
+import { createPd, type Pd } from '../create-pd.ts';
 import { Trio } from '../testing/trio.ts';
 
 const ALONE = { 'initial-cluster': '' };

@@ -8,7 +8,6 @@ import type { Clock, Random } from '@tessera/env';
 import type { Cluster } from '../cluster/cluster.ts';
 import { isHotRegion } from '../cluster/hot-peers.ts';
 import type { IdAllocator } from '../cluster/id-allocator.ts';
-import type { Keyspaces } from '../cluster/keyspaces.ts';
 import type { StoreRates } from '../cluster/store-view.ts';
 import type { PdConfig } from '../config/items.ts';
 import type { AffinityGroups } from '../placement/affinity-groups.ts';
@@ -19,7 +18,7 @@ import type { Keys } from '../state/keys.ts';
 import type { PdStorage } from '../state/pd-storage.ts';
 import { Coordinator } from './coordinator.ts';
 import { ScheduleDriver } from './driver.ts';
-import type { ScheduleEvents } from './model.ts';
+import type { ScheduleEvents, SchedulePorts } from './model.ts';
 import { SchedulerStore } from './scheduler-store.ts';
 import { UNLIMITED_RATE } from './store-limits.ts';
 
@@ -30,7 +29,7 @@ export interface ScheduleParts {
   readonly ids: IdAllocator;
   readonly storage: PdStorage;
   readonly keys: Keys;
-  readonly keyspaces: Keyspaces;
+  readonly nextKeyspace: SchedulePorts['nextKeyspace'];
   readonly rules: RuleStore;
   readonly regionLabels: RegionLabelStore;
   readonly affinity: AffinityGroups;
@@ -53,7 +52,7 @@ export interface Scheduling {
 }
 
 export function openScheduling(parts: ScheduleParts): Scheduling {
-  const { cluster, clock, random, ids, storage, keys, keyspaces, rules, regionLabels, config, metrics, log } = parts;
+  const { cluster, clock, random, ids, storage, keys, rules, regionLabels, config, metrics, log } = parts;
   const { recovery } = parts;
   const { stores, regions, streams } = cluster;
   const rates = (id: number): StoreRates => {
@@ -84,7 +83,7 @@ export function openScheduling(parts: ScheduleParts): Scheduling {
       rules: () => rules.current,
       regionLabels,
       affinity: parts.affinity,
-      nextKeyspace: (fromId) => keyspaces.nextId(fromId),
+      nextKeyspace: parts.nextKeyspace,
       takeId: () => ids.take(),
       send: (storeId, order) => {
         const sent = streams.push(storeId, order);
@@ -113,16 +112,13 @@ export function openScheduling(parts: ScheduleParts): Scheduling {
     }
     hasWarned = isSingleProcess;
   };
+  const { onHeartbeat, onRemoved } = regions;
   regions.onHeartbeat = (previous, region) => {
-    cluster.heat.regionReported(region);
+    onHeartbeat(previous, region);
     coordinator.heartbeat(previous, region);
   };
   regions.onRemoved = (region, by) => {
-    cluster.heat.forget(
-      region.meta.id,
-      region.meta.peers.map(({ storeId }) => storeId),
-    );
-    cluster.hotBuckets.forget(region.meta.id);
+    onRemoved(region, by);
     coordinator.removed(region, by);
   };
   const schedulers = new SchedulerStore(storage, keys, coordinator.schedulers, log, () => driver.wake());

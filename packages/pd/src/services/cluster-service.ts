@@ -5,7 +5,7 @@ import * as pdpb from '@tessera/proto/pdpb';
 import { invalidBootstrap } from '../cluster/cluster.ts';
 import { Failure, unknown } from '../cluster/failure.ts';
 import { formatVersion } from '../cluster/version.ts';
-import type { PdContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import type { Rpc } from './rpc.ts';
 
 const { PD } = pdpb;
@@ -15,7 +15,7 @@ const { PD } = pdpb;
  */
 const MAX_IDS = 1_000_000;
 
-export function registerClusterService(rpc: Rpc, pd: PdContext): void {
+export function registerClusterService(rpc: Rpc, pd: LeaderContext): void {
   const { cluster } = pd;
 
   rpc.pd(PD.IsBootstrapped, () => ({ bootstrapped: cluster.bootstrapped }));

@@ -3,7 +3,7 @@
  */
 import { GrpcError, type ServerCall } from '@tessera/grpc';
 import type * as etcd from '@tessera/proto/etcdserverpb';
-import type { MemberContext, PdContext } from '../context.ts';
+import type { LeaderContext, MemberContext } from '../context.ts';
 import type { Command } from '../state/commands.ts';
 import type { ApplyResult } from '../state/pd-state.ts';
 import { REFUSALS, type Refusal } from '../state/refusal.ts';
@@ -27,7 +27,12 @@ export type Applied = Exclude<ApplyResult, Refusal>;
 /**
  * Proposes a command and calls `done` on success. A rejection fails the call. Hot paths use this to avoid a promise.
  */
-export function proposeFor(pd: PdContext, call: ServerCall, command: Command, done: (result: Applied) => void): void {
+export function proposeFor(
+  pd: LeaderContext,
+  call: ServerCall,
+  command: Command,
+  done: (result: Applied) => void,
+): void {
   pd.storage.log.propose(command, (result) => {
     // This runs while the log is being applied, where an exception would stop PD.
     try {
@@ -40,7 +45,7 @@ export function proposeFor(pd: PdContext, call: ServerCall, command: Command, do
 }
 
 /** Checks the memory quota before a put is proposed. Deletes and compactions are exempt. */
-export function checkQuota(pd: PdContext, addedBytes: number): void {
+export function checkQuota(pd: LeaderContext, addedBytes: number): void {
   const { kv } = pd.storage.log.state;
   if (kv.sizeBytes + addedBytes > pd.settings.current['quota-backend-bytes']) throw rejectedError(REFUSALS.noSpace);
 }

@@ -5,18 +5,18 @@ import { Failure, unknown } from '../cluster/failure.ts';
 import { type Gc, type GcScope, NULL_KEYSPACE } from '../cluster/gc.ts';
 import type { Barrier } from '../cluster/gc-records.ts';
 import { keyspaceIdOf, notFound } from '../cluster/keyspaces.ts';
-import type { PdContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import type { Rpc } from './rpc.ts';
 
 const { PD } = pdpb;
 
-export function registerGcService(rpc: Rpc, pd: PdContext): void {
+export function registerGcService(rpc: Rpc, pd: LeaderContext): void {
   registerOldCalls(rpc, pd);
   registerStates(rpc, pd);
   registerBarriers(rpc, pd);
 }
 
-function registerOldCalls(rpc: Rpc, pd: PdContext): void {
+function registerOldCalls(rpc: Rpc, pd: LeaderContext): void {
   const { gc } = pd;
   rpc.pd(PD.GetGCSafePoint, () => ({ safePoint: gc.state(undefined).gcSafePoint }));
   rpc.pd(PD.UpdateGCSafePoint, async ({ safePoint }) => {
@@ -30,7 +30,7 @@ function registerOldCalls(rpc: Rpc, pd: PdContext): void {
   });
 }
 
-function blocked(pd: PdContext): Failure | undefined {
+function blocked(pd: LeaderContext): Failure | undefined {
   return pd.settings.current['pd-server.block-safe-point-v1']
     ? unknown('the old safe point calls are blocked by pd-server.block-safe-point-v1')
     : undefined;
@@ -40,7 +40,7 @@ function blocked(pd: PdContext): Failure | undefined {
  * Returns the scope that holds the GC state of a keyspace. A keyspace without its own GC shares the cluster's state.
  * Its clients may read that state and set barriers on it (`shared`), but only the cluster's GC advances it.
  */
-function resolve(pd: PdContext, scope: pdpb.KeyspaceScope | undefined, shared: boolean): GcScope | Failure {
+function resolve(pd: LeaderContext, scope: pdpb.KeyspaceScope | undefined, shared: boolean): GcScope | Failure {
   const keyspace = scope?.keyspace;
   if (keyspace === undefined) return undefined;
   const id = keyspace.kind === 'keyspaceId' ? keyspace.value : keyspace.value.keyspaceId;
@@ -66,7 +66,7 @@ function barrierOf(gc: Gc, barrier: Barrier): pdpb.GCBarrierInfoInit {
   return { barrierId: barrier.id, barrierTs: barrier.ts, ttlSeconds: gc.ttlOf(barrier) };
 }
 
-function registerStates(rpc: Rpc, pd: PdContext): void {
+function registerStates(rpc: Rpc, pd: LeaderContext): void {
   const { gc } = pd;
   const globals = (): pdpb.GlobalGCBarrierInfoInit[] => gc.globalBarriers().map((barrier) => barrierOf(gc, barrier));
   rpc.pd(PD.GetGCState, (request) => {
@@ -100,7 +100,7 @@ function registerStates(rpc: Rpc, pd: PdContext): void {
   });
 }
 
-function registerBarriers(rpc: Rpc, pd: PdContext): void {
+function registerBarriers(rpc: Rpc, pd: LeaderContext): void {
   const { gc } = pd;
   rpc.pd(PD.SetGCBarrier, async ({ keyspaceScope, barrierId, barrierTs, ttlSeconds }) => {
     const scope = resolve(pd, keyspaceScope, true);

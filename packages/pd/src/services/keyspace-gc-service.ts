@@ -4,7 +4,7 @@ import * as pdpb from '@tessera/proto/pdpb';
 import { Failure } from '../cluster/failure.ts';
 import { parseGcSafePoint } from '../cluster/gc-records.ts';
 import { notFound } from '../cluster/keyspaces.ts';
-import type { PdContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import { keyRange } from '../state/txn.ts';
 import { CLUSTER_MISMATCH_STATUS, type Rpc } from './rpc.ts';
 import { afterRequest, serveWatch } from './watch-stream.ts';
@@ -13,7 +13,7 @@ const { PD } = pdpb;
 
 type KeyspaceRef = { readonly kind: string; readonly value: number | { readonly keyspaceId: number } } | undefined;
 
-export function registerKeyspaceGcService(rpc: Rpc, pd: PdContext): void {
+export function registerKeyspaceGcService(rpc: Rpc, pd: LeaderContext): void {
   const { gc, keyspaces, storage } = pd;
   const known = (keyspace: KeyspaceRef): number | Failure => {
     const value = keyspace?.value ?? 0;

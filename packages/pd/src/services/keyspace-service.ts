@@ -3,7 +3,7 @@ import { fromLatin1, prefixEnd } from '@tessera/base';
 import * as keyspacepb from '@tessera/proto/keyspacepb';
 import { Failure } from '../cluster/failure.ts';
 import { notFound } from '../cluster/keyspaces.ts';
-import type { PdContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import { keyRange } from '../state/txn.ts';
 import { CLUSTER_MISMATCH_STATUS, type Rpc } from './rpc.ts';
 import { afterRequest, serveWatch } from './watch-stream.ts';
@@ -17,7 +17,7 @@ function idOf(ref: KeyspaceRef): number {
   return typeof ref.value === 'number' ? ref.value : ref.value.keyspaceId;
 }
 
-export function registerKeyspaceService(rpc: Rpc, pd: PdContext): void {
+export function registerKeyspaceService(rpc: Rpc, pd: LeaderContext): void {
   const { keyspaces } = pd;
   const respond = (meta: keyspacepb.KeyspaceMeta | undefined, what: string) =>
     meta === undefined ? notFound(what) : { keyspace: meta };

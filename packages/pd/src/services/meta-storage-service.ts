@@ -7,7 +7,7 @@ import { GrpcError, type ServerCall } from '@tessera/grpc';
 import type * as etcd from '@tessera/proto/etcdserverpb';
 import * as meta from '@tessera/proto/meta_storagepb';
 import type * as mvccpb from '@tessera/proto/mvccpb';
-import type { PdContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import type { KeyVersion } from '../state/mvcc-kv.ts';
 import { REFUSALS } from '../state/refusal.ts';
 import { USERS_KEY } from '../state/secrets.ts';
@@ -25,7 +25,7 @@ function shownTo(call: ServerCall, version: KeyVersion): mvccpb.KeyValueInit {
   return isFromServer(call) && version.key !== USERS_KEY ? { ...pair, value: version.value } : pair;
 }
 
-export function registerMetaStorageService(rpc: Rpc, pd: PdContext): void {
+export function registerMetaStorageService(rpc: Rpc, pd: LeaderContext): void {
   const { kv } = pd.storage.log.state;
   const header = (revision = kv.revision, error?: meta.ErrorInit): meta.ResponseHeaderInit => ({
     clusterId: pd.clusterId,

@@ -5,7 +5,7 @@ import * as pdpb from '@tessera/proto/pdpb';
 import { type Failure, unknown } from '../cluster/failure.ts';
 import type { QuietHeartbeat } from '../cluster/quiet-heartbeat.ts';
 import type { RegionInfo } from '../cluster/region-info.ts';
-import type { PdContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import type { HeartbeatQueue, HeartbeatTaker } from './heartbeat-queue.ts';
 import { CLUSTER_MISMATCH_STATUS, type Rpc } from './rpc.ts';
 
@@ -15,14 +15,14 @@ const TIMED_EACH = 16;
 /** PD pushes responses independently of heartbeats. An error response means that a heartbeat was ignored. */
 export class RegionHeartbeatStream implements StreamReceiver, HeartbeatTaker {
   readonly #rpc: Rpc;
-  readonly #pd: PdContext;
+  readonly #pd: LeaderContext;
   readonly #call: ServerCall;
   readonly #queue: HeartbeatQueue;
   readonly #quiet: QuietHeartbeat;
   #storeId = 0;
   #taken = 0;
 
-  constructor(rpc: Rpc, pd: PdContext, call: ServerCall, queue: HeartbeatQueue, quiet: QuietHeartbeat) {
+  constructor(rpc: Rpc, pd: LeaderContext, call: ServerCall, queue: HeartbeatQueue, quiet: QuietHeartbeat) {
     this.#queue = queue;
     this.#quiet = quiet;
     this.#rpc = rpc;
@@ -111,7 +111,7 @@ export class RegionHeartbeatStream implements StreamReceiver, HeartbeatTaker {
 }
 
 /** Records the traffic for the console's heat map. */
-function countTraffic({ cluster, clock }: PdContext, region: RegionInfo): void {
+function countTraffic({ cluster, clock }: LeaderContext, region: RegionInfo): void {
   const { startKey, endKey, stats } = region;
   const { seconds, writtenBytes, readBytes, writtenKeys, readKeys } = stats;
   cluster.traffic.add(clock.wallMs(), {

@@ -8,7 +8,7 @@ import { GrpcError, type ServerCall, Status, type StreamReceiver } from '@tesser
 import * as pdpb from '@tessera/proto/pdpb';
 import { unknown } from '../cluster/failure.ts';
 import { LOGICAL_BITS, type TsoConsumer, type TsoError } from '../cluster/tso.ts';
-import type { PdContext } from '../context.ts';
+import type { LeaderContext } from '../context.ts';
 import { readHex } from '../state/pd-storage.ts';
 import { CLUSTER_MISMATCH_STATUS, type Rpc } from './rpc.ts';
 
@@ -22,7 +22,7 @@ const REFUSALS: Readonly<Record<TsoError, readonly [Status, string]>> = {
 
 class TsoStream implements StreamReceiver, TsoConsumer {
   readonly #rpc: Rpc;
-  readonly #pd: PdContext;
+  readonly #pd: LeaderContext;
   readonly #call: ServerCall;
   /** One object is reused for all responses, because each is encoded before the next grant. */
   readonly #response: {
@@ -37,7 +37,7 @@ class TsoStream implements StreamReceiver, TsoConsumer {
   #sinceMs = 0;
   #halfClosed = false;
 
-  constructor(rpc: Rpc, pd: PdContext, call: ServerCall) {
+  constructor(rpc: Rpc, pd: LeaderContext, call: ServerCall) {
     this.#rpc = rpc;
     this.#pd = pd;
     this.#call = call;
@@ -93,7 +93,7 @@ class TsoStream implements StreamReceiver, TsoConsumer {
 }
 
 /** Allocates one timestamp. */
-export function oneTimestamp(pd: PdContext): Promise<{ physical: number; logical: number }> {
+export function oneTimestamp(pd: LeaderContext): Promise<{ physical: number; logical: number }> {
   return new Promise((resolve, reject) => {
     pd.tso.request(1, {
       granted: (physical, logical) => resolve({ physical, logical }),
@@ -106,7 +106,7 @@ export function composeTs(timestamp: { readonly physical: number; readonly logic
   return (BigInt(timestamp.physical) << BigInt(LOGICAL_BITS)) + BigInt(timestamp.logical);
 }
 
-export function registerTsoService(rpc: Rpc, pd: PdContext): void {
+export function registerTsoService(rpc: Rpc, pd: LeaderContext): void {
   rpc.stream(PD.Tso, (call) => new TsoStream(rpc, pd, call));
   rpc.pd(PD.GetMinTS, async () => ({ timestamp: await oneTimestamp(pd) }));
   rpc.pd(PD.GetExternalTimestamp, () => ({ timestamp: readHex(pd.storage.get(pd.keys.externalTimestamp)) }));

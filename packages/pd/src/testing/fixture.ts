@@ -9,7 +9,7 @@ import type * as metapb from '@tessera/proto/metapb';
 import * as pdpb from '@tessera/proto/pdpb';
 import { defaultPdConfig } from '../config/config.ts';
 import type { PdConfig } from '../config/items.ts';
-import { createPd, type Pd } from '../pd.ts';
+import { createPd, type Pd } from '../create-pd.ts';
 
 export const STORE: metapb.StoreInit = { id: 1, address: '127.0.0.1:20160', version: '8.5.4' };
 export const REGION: metapb.RegionInit = {

@@ -8,7 +8,7 @@ import * as tikvpb from '@tessera/proto/tikvpb';
 import { defaultStoreConfig } from '../config/config.ts';
 import type { StoreConfig } from '../config/items.ts';
 import type { StoreOptions } from '../core/common/store-options.ts';
-import { createStore, type Store } from '../store.ts';
+import { createStore, type Store } from '../create-store.ts';
 import { TestPd } from './test-pd.ts';
 
 /** Collects lines in the form `LEVEL message {fields}`. */

@@ -7,7 +7,7 @@ import { Tikv } from '@tessera/proto/tikvpb';
 import type { StorageApi } from '@tessera/storage';
 import { defaultStoreConfig } from '../../config/config.ts';
 import type { StoreConfig } from '../../config/items.ts';
-import { createStore } from '../../store.ts';
+import { createStore } from '../../create-store.ts';
 import { TestCluster } from '../../testing/test-cluster.ts';
 import { readIdent, StoreError, writeIdent } from '../common/store-ident.ts';
 

@@ -11,7 +11,7 @@ import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { Tikv } from '@tessera/proto/tikvpb';
 import { defaultStoreConfig } from '../../config/config.ts';
 import type { StoreConfig } from '../../config/items.ts';
-import { createStore } from '../../store.ts';
+import { createStore } from '../../create-store.ts';
 import { TestCluster } from '../../testing/test-cluster.ts';
 
 const KEYS = ['a1', 'a2', 'm1', 'm2', 'm3', 'z1', 'z2'];

@@ -10,11 +10,10 @@
  */
 import { fromLatin1, ignoreFault, latin1, rangesOverlap, utf8 } from '@tessera/base';
 import type { PdClient } from '@tessera/pd-client';
+import { LOG_PREFIX } from '@tessera/pd-client/backup-status';
 import { StreamBackupError, StreamBackupTaskInfo } from '@tessera/proto/backup';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import type { Region } from '@tessera/proto/metapb';
-
-export const LOG_TASKS_PREFIX = '/tidb/br-stream/';
 
 export interface LogTask {
   readonly name: string;
@@ -32,7 +31,7 @@ interface Pair {
 
 /** Parses all entries under the prefix, and returns the tasks sorted by name. */
 export function tasksOf(pairs: readonly Pair[]): LogTask[] {
-  const byKey = new Map(pairs.map(({ key, value }) => [latin1(key).slice(LOG_TASKS_PREFIX.length), value.slice()]));
+  const byKey = new Map(pairs.map(({ key, value }) => [latin1(key).slice(LOG_PREFIX.length), value.slice()]));
   const tasks: LogTask[] = [];
   for (const [path, value] of byKey) {
     if (!path.startsWith('info/')) continue;
@@ -57,11 +56,11 @@ export function tasksOf(pairs: readonly Pair[]): LogTask[] {
 }
 
 export function checkpointKey(task: string): string {
-  return `${LOG_TASKS_PREFIX}checkpoint/${task}/central_global`;
+  return `${LOG_PREFIX}checkpoint/${task}/central_global`;
 }
 
 function errorKey(task: string, storeId: number): string {
-  return `${LOG_TASKS_PREFIX}last-error/${task}/${storeId}`;
+  return `${LOG_PREFIX}last-error/${task}/${storeId}`;
 }
 
 export function u64(value: bigint, littleEndian = false): Uint8Array {

@@ -1,5 +1,6 @@
 /** Assembles the log backup of a store. */
 
+import { LOG_PREFIX } from '@tessera/pd-client/backup-status';
 import { isolate } from '../../core/common/isolation.ts';
 import type { ServiceHost } from '../../core/service-host.ts';
 import type { ResolvedTs } from '../resolved-ts/resolved-ts.ts';
@@ -7,7 +8,7 @@ import { Checkpoints } from './checkpoints.ts';
 import { LogBackup, type LogBackupConfig } from './log-backup.ts';
 import { LogBackupMetrics } from './log-backup-metrics.ts';
 import { LogBackupService } from './log-backup-service.ts';
-import { LOG_TASKS_PREFIX, tasksOf } from './log-task.ts';
+import { tasksOf } from './log-task.ts';
 
 /** Returns undefined if `log-backup.enable` is off. The log backup is closed with the store's parts. */
 export function openLogBackup(host: ServiceHost, resolvedTs: ResolvedTs): LogBackup | undefined {
@@ -69,7 +70,7 @@ export function openLogBackup(host: ServiceHost, resolvedTs: ResolvedTs): LogBac
   storages.ranges.flushLog = (range) => backup.flushRange(range);
   const stop = new AbortController();
   void pd.follow(
-    LOG_TASKS_PREFIX,
+    LOG_PREFIX,
     (pairs) => {
       // As with BR, only one task runs at a time.
       const before = backup.task;

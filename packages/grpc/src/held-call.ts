@@ -1,5 +1,9 @@
-/** Buffers the messages of a call while its token is being verified, and then passes them to the chosen handler. */
-import { GrpcError, type MethodEntry, type ServerCall, Status, type StreamReceiver } from '@tessera/grpc';
+/**
+ * Buffers the messages of a call whose handler is not known yet, because its token is being verified or its service is
+ * being loaded, and then passes them to the handler.
+ */
+import { GrpcError, Status } from './status.ts';
+import type { MethodEntry, ServerCall, StreamReceiver, UnaryHandler } from './types.ts';
 
 export class HeldCall implements StreamReceiver {
   readonly #call: ServerCall;
@@ -13,7 +17,7 @@ export class HeldCall implements StreamReceiver {
     return { kind: 'stream', handler: (call) => new HeldCall(call, entry) };
   }
 
-  private constructor(call: ServerCall, entry: Promise<MethodEntry>) {
+  constructor(call: ServerCall, entry: Promise<MethodEntry>) {
     this.#call = call;
     // Flow control limits the buffered data to one stream window.
     call.pause();
@@ -49,12 +53,13 @@ export class HeldCall implements StreamReceiver {
   }
 }
 
-class UnaryReceiver implements StreamReceiver {
+/** Serves a call that was opened as a stream with a unary handler. */
+export class UnaryReceiver implements StreamReceiver {
   readonly #call: ServerCall;
-  readonly #handler: Extract<MethodEntry, { kind: 'unary' }>['handler'];
+  readonly #handler: UnaryHandler;
   #request: Uint8Array | undefined;
 
-  constructor(call: ServerCall, handler: Extract<MethodEntry, { kind: 'unary' }>['handler']) {
+  constructor(call: ServerCall, handler: UnaryHandler) {
     this.#call = call;
     this.#handler = handler;
   }

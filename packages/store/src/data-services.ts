@@ -1,0 +1,28 @@
+/** The services that move data into and out of a store: change feeds, backups, log backups, imports and recovery. */
+import type { ServiceHost } from './core/service-host.ts';
+import { openBackup } from './services/backup/open-backup.ts';
+import type { ChangeFeed } from './services/feed/change-feed.ts';
+import { openChangeFeed } from './services/feed/open-change-feed.ts';
+import type { ImportFiles } from './services/import/import-files.ts';
+import { openImport } from './services/import/open-import.ts';
+import { openLogBackup } from './services/log-backup/open-log-backup.ts';
+import { openRecovery } from './services/recovery/recover-data.ts';
+import type { ResolvedTs } from './services/resolved-ts/resolved-ts.ts';
+
+export interface DataServiceParts {
+  readonly resolvedTs: ResolvedTs;
+  readonly imports: ImportFiles;
+  readonly isRecovering: boolean;
+}
+
+/** These services start together, because the change feed and the log backup must see every ingestion. */
+export function openDataServices(
+  host: ServiceHost,
+  { resolvedTs, imports, isRecovering }: DataServiceParts,
+): ChangeFeed {
+  const feed = openChangeFeed(host, resolvedTs);
+  if (isRecovering) openRecovery(host);
+  openImport(host, imports, openLogBackup(host, resolvedTs));
+  openBackup(host);
+  return feed;
+}
