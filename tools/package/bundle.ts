@@ -110,6 +110,8 @@ const LEAN_PROM_CLIENT: Plugin = {
       "export const collectDefaultMetrics = (config) => require('./lib/defaultMetrics')(config);",
     ].join('\n');
     builder.onLoad({ filter: /prom-client[\\/]index\.js$/ }, () => ({ contents }));
+    // prom-client uses this package only for exemplars, which are off.
+    builder.onLoad({ filter: /@opentelemetry[\\/]api[\\/]/ }, () => ({ contents: '' }));
   },
 };
 
