@@ -9,8 +9,9 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, posix, relative, sep } from 'node:path';
 import { type BuiltConsole, buildConsole } from '@tessera/dashboard/build';
-import { build, type Plugin, transformSync } from 'esbuild';
+import { type BuildOptions, build, type Plugin, transformSync } from 'esbuild';
 import { filesMatching, isTest, ROOT, readText } from '../house.ts';
+import { mergedChunks } from './chunks.ts';
 import { replaceSourceMaps } from './source-index.ts';
 
 const PROGRAM = 'packages/cli/src/main.ts';
@@ -133,7 +134,8 @@ export async function bundle({ outDir, faces, external, target }: Bundle): Promi
   entries.set(PROGRAM, 'main');
   for (const [name, path] of Object.entries(faces)) entries.set(path, name);
   const console = await buildConsole();
-  const { metafile } = await build({
+  const plugins = [builtConsole(console), builtAddresses(entries), LATE_BUILT_INS, LEAN_PROM_CLIENT];
+  const options = {
     absWorkingDir: ROOT,
     entryPoints: [...entries].map(([path, name]) => ({ in: path, out: name })),
     outdir: outDir,
@@ -148,7 +150,6 @@ export async function bundle({ outDir, faces, external, target }: Bundle): Promi
     target,
     external: [...external],
     banner: { js: BANNER },
-    plugins: [builtConsole(console), builtAddresses(entries), LATE_BUILT_INS, LEAN_PROM_CLIENT],
     inject: [join(ROOT, 'tools/package/disposable-stack.ts')],
     // This saves a third of the size. Names are kept and lines are short, so stack traces remain useful.
     minifyWhitespace: true,
@@ -160,7 +161,9 @@ export async function bundle({ outDir, faces, external, target }: Bundle): Promi
     sourcesContent: false,
     metafile: true,
     logLevel: 'warning',
-  });
+  } satisfies BuildOptions;
+  const first = await build({ ...options, plugins, write: false, sourcemap: false });
+  const { metafile } = await build({ ...options, plugins: [mergedChunks(first.metafile), ...plugins] });
   replaceSourceMaps(outDir);
   const runtime = transformSync(readText('tools/package/runtime.ts'), { loader: 'ts' });
   writeFileSync(join(outDir, 'runtime.js'), runtime.code);

@@ -46,7 +46,11 @@ export class FallbackStack {
     }
     if (errors.length === 0) return;
     throw errors.reduce((suppressed, error) =>
-      Object.assign(new Error('An error was suppressed during disposal'), { name: 'SuppressedError', error, suppressed }),
+      Object.assign(new Error('An error was suppressed during disposal'), {
+        name: 'SuppressedError',
+        error,
+        suppressed,
+      }),
     );
   }
 
