@@ -6,9 +6,10 @@
  *   address unknown       -> look it up in PD; messages wait in a bounded queue
  *   stream closed         -> the next message looks up the address again, because the store may have moved
  *   peer reads too slowly -> messages are dropped until it has caught up
+ *   unused for a minute   -> the connection is closed, because the stores no longer share a region
  */
 import { describeError, type Logger, reportUnexpected, TesseraError } from '@tessera/base';
-import type { Clock, Network, Tasks } from '@tessera/env';
+import type { Clock, Network, Tasks, Timer } from '@tessera/env';
 import { type ClientReceiver, type ClientStream, type Credentials, GrpcClient, GrpcError, Status } from '@tessera/grpc';
 import { exponentialBuckets, HistogramFamily } from '@tessera/profiling/metrics';
 import type { Done, RaftMessage } from '@tessera/proto/raft_serverpb';
@@ -29,6 +30,8 @@ const BUFFER_BYTES_MAX = 64 * 1024 * 1024;
 const RETRY_MS = 200;
 /** A chunk of a few megabytes arrives within this time even from a slow disk. */
 const FETCH_RANGE_MS = 10_000;
+/** A connection is closed after one to two of these intervals without use. */
+const IDLE_MS = 60_000;
 
 export interface RaftTransportOptions {
   readonly network: Network;
@@ -69,6 +72,7 @@ export class RaftTransport implements Transport {
   };
   readonly #options: RaftTransportOptions;
   readonly #links = new Map<number, Link>();
+  #sweep: Timer | undefined;
   #closed = false;
 
   constructor(options: RaftTransportOptions) {
@@ -104,13 +108,15 @@ export class RaftTransport implements Transport {
   }
 
   async #sendSnapshot(storeId: number, head: RaftMessage, chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    const client = await this.#link(storeId).connect();
+    const link = this.#link(storeId);
+    const client = await link.connect();
     const upload = new Upload();
     const stream = client.stream(Tikv.Snapshot, upload.receiver);
     try {
       stream.send({ message: head });
       for await (const data of chunks) {
         if (upload.ended) break;
+        link.isUsed = true;
         stream.send({ data });
         if (!stream.writable) await upload.writable();
       }
@@ -129,7 +135,7 @@ export class RaftTransport implements Transport {
     });
   }
 
-  /** Returns a client of the store for calls other than raft. Rejects if its address is unknown. */
+  /** Returns a client of the store for calls other than raft. Do not keep it. Rejects if the address is unknown. */
   clientOf(storeId: number): Promise<GrpcClient> {
     return this.#link(storeId).connect();
   }
@@ -139,12 +145,30 @@ export class RaftTransport implements Transport {
     if (link === undefined) {
       link = new Link(storeId, this.#options, this.stats);
       this.#links.set(storeId, link);
+      this.#sweepLater();
     }
+    link.isUsed = true;
     return link;
+  }
+
+  #sweepLater(): void {
+    if (this.#closed || this.#links.size === 0) return;
+    this.#sweep ??= this.#options.clock.setTimer(IDLE_MS, () => {
+      this.#sweep = undefined;
+      for (const [storeId, link] of this.#links) {
+        if (!link.isUsed) {
+          link.close();
+          this.#links.delete(storeId);
+        }
+        link.isUsed = false;
+      }
+      this.#sweepLater();
+    });
   }
 
   close(): void {
     this.#closed = true;
+    this.#sweep?.cancel();
     for (const link of this.#links.values()) link.close();
   }
 }
@@ -193,6 +217,8 @@ class Upload {
 
 /** The connection to one store. */
 class Link {
+  /** Whether the link has carried anything since the last search for idle links. */
+  isUsed = true;
   readonly #storeId: number;
   readonly #options: RaftTransportOptions;
   readonly #stats: RaftTransportStats;
