@@ -12,7 +12,7 @@ interface RegionJson {
 }
 
 interface StoreJson {
-  readonly store: { readonly id: number; readonly labels: readonly { readonly value: string }[] };
+  readonly store: { readonly id: number; readonly labels: readonly { readonly key: string; readonly value: string }[] };
 }
 
 const storesOf = ({ peers }: RegionJson): number[] => peers.map(({ store_id: id }) => id).sort();
@@ -122,5 +122,48 @@ test('placement: while PD is down, the stores of a granted range balance its lea
   const counts = [...Map.groupBy(granted, (store) => store).values()].map(({ length }) => length);
   assert.deepEqual(counts, [3, 3, 3]);
   assert.deepEqual(await leaders('6A', '7'), before.slice(9));
+  await cluster.close();
+});
+
+test('placement: scattered regions move into store groups with their data, and the groups survive a restart of PD', async () => {
+  const cluster = await CalmCluster.start({
+    seed: 3,
+    pd: { 'pd-server.key-type': 'raw', 'schedule.max-store-group-size': 0 },
+    stores: [...'abcdefgh'].map((host) => ({ 'server.labels': { host } })),
+  });
+  const keys = Array.from({ length: 12 }, (_, i) => `k${String(i).padStart(2, '0')}`);
+  await cluster.wait(cluster.client.raw.batchPut(new Map(keys.map((key) => [key, key]))));
+  await cluster.pass(3000);
+  await cluster.http('/regions/split', { split_keys: keys.map((key) => Buffer.from(key).toString('hex')) });
+  await cluster.pass(3000);
+  await cluster.http('/regions/scatter', { start_key: '', end_key: '' });
+  await cluster.pass(10_000);
+  const placed = async (): Promise<number[][]> =>
+    (await cluster.http<{ regions: RegionJson[] }>('/regions')).regions.map(storesOf);
+  const scattered = await placed();
+  const groups = async (): Promise<Map<number, string | undefined>> => {
+    const { stores } = await cluster.http<{ stores: StoreJson[] }>('/stores');
+    return new Map(
+      stores.map(({ store }) => [store.id, store.labels.find(({ key }) => key === 'tessera-group')?.value]),
+    );
+  };
+
+  await cluster.http('/config', { 'max-store-group-size': 4 });
+  await cluster.pass(30_000);
+  const assigned = await groups();
+  assert.deepEqual([...assigned.values()].sort(), [...'11112222']);
+  const spans = (stores: readonly number[]): boolean => new Set(stores.map((id) => assigned.get(id))).size > 1;
+  assert.ok(scattered.some(spans));
+  assert.deepEqual(
+    (await placed()).filter((stores) => spans(stores) || stores.length !== 3),
+    [],
+  );
+  for (const key of keys)
+    assert.equal(Buffer.from((await cluster.wait(cluster.client.raw.get(key))) ?? []).toString(), key);
+
+  await cluster.http(`/store/${[...assigned.keys()][0]}/label?force=true`, { host: 'renamed' });
+  cluster.pdGoes();
+  await cluster.pdComesBack();
+  assert.deepEqual(await groups(), assigned);
   await cluster.close();
 });

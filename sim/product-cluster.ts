@@ -89,6 +89,7 @@ export class ProductCluster extends Simulation<ProductStore> {
         'schedule.patrol-region-interval': 10,
         'schedule.max-store-down-time': 600_000,
         ...(scenario.merges ? { 'schedule.merge-schedule-limit': 8, 'schedule.split-merge-interval': 1000 } : {}),
+        ...(scenario.storeGroupSize && { 'schedule.max-store-group-size': scenario.storeGroupSize }),
         ...memberConfig(id, scenario.pds),
       };
       return new ProductPd(this.#nodeOptions(id), changes, leaders.observer(id));

@@ -34,6 +34,8 @@ export interface Scenario extends Rates {
   readonly merges: boolean;
   /** The number of PD members, by default one. Whole-product runs only. */
   readonly pds?: number;
+  /** PD's `max-store-group-size`. Whole-product runs only. */
+  readonly storeGroupSize?: number;
   /** The minimum and maximum number of stores. */
   readonly stores: readonly [number, number];
   readonly mix: Mix;

@@ -9,6 +9,35 @@ import { BASE, LAGGING, type Scenario, STALLS, SWAPPING, TXN } from './scenario.
 import { STALL_SCENARIOS } from './stall-scenarios.ts';
 import { TABLE_SCENARIOS } from './tables/table-scenarios.ts';
 
+const CLUSTER = {
+  ...BASE,
+  product: true,
+  about: 'the whole product under all faults: PD, stores and the Tessera client over gRPC',
+  faultEveryMs: 3000,
+  faults: {
+    crash: 4,
+    'crash-at': 3,
+    kill: 6,
+    storm: 1,
+    pause: 5,
+    isolate: 4,
+    'one-way': 3,
+    partial: 4,
+    'slow-link': 2,
+    'clock-rate': 1,
+    'wall-jump': 1,
+    'slow-disk': 1,
+    'sync-error': 1,
+    'pd-down': 3,
+    'pd-stall': 2,
+  },
+  orderEveryMs: 1500,
+  orders: { split: 3, transfer: 4, scatter: 2 },
+  // A put may be sent twice by the client, so registers are written by swaps only.
+  mix: { swap: 30, get: 40, append: 15, list: 10, scan: 5 },
+  delayMs: [1, 5, 20],
+} as const satisfies Scenario;
+
 export const SCENARIOS = {
   mix: {
     ...BASE,
@@ -214,33 +243,13 @@ export const SCENARIOS = {
     mix: { put: 35, get: 30, swap: 10, append: 15, list: 10 },
     delayMs: [1, 5],
   },
-  cluster: {
-    ...BASE,
-    product: true,
-    about: 'the whole product under all faults: PD, stores and the Tessera client over gRPC',
-    faultEveryMs: 3000,
-    faults: {
-      crash: 4,
-      'crash-at': 3,
-      kill: 6,
-      storm: 1,
-      pause: 5,
-      isolate: 4,
-      'one-way': 3,
-      partial: 4,
-      'slow-link': 2,
-      'clock-rate': 1,
-      'wall-jump': 1,
-      'slow-disk': 1,
-      'sync-error': 1,
-      'pd-down': 3,
-      'pd-stall': 2,
-    },
-    orderEveryMs: 1500,
-    orders: { split: 3, transfer: 4, scatter: 2 },
-    // A put may be sent twice by the client, so registers are written by swaps only.
-    mix: { swap: 30, get: 40, append: 15, list: 10, scan: 5 },
-    delayMs: [1, 5, 20],
+  cluster: CLUSTER,
+  'store-groups': {
+    ...CLUSTER,
+    about: 'as `cluster`, with two store groups between which whole regions move',
+    stores: [6, 8],
+    storeGroupSize: 4,
+    orders: { split: 4, transfer: 2, scatter: 6 },
   },
   bank: { ...TXN, load: 'bank', about: 'transactions: transfers between bank accounts' },
   ledger: { ...TXN, load: 'ledger', about: 'transactions: stores count and sum the rows of a table' },

@@ -59,7 +59,7 @@ export function LoadCharts({ route, overview }: { readonly route: Route; readonl
   const live = useLive<Load>(`api/load?store=${Number(store) || 0}`, 10_000);
   const points = live.data?.points ?? [];
   const latest = points.slice(-RECENT_POINTS).findLast(({ requests }) => requests !== undefined);
-  const { stores, traffic, nowMs } = overview;
+  const { storeIds, traffic, nowMs } = overview;
   const { read, written } = traffic;
   // The axis of a cluster that has just started is shorter, so that its first minutes are readable.
   const firstMs = points.find(({ requests }) => requests !== undefined)?.time ?? nowMs;
@@ -73,7 +73,7 @@ export function LoadCharts({ route, overview }: { readonly route: Route; readonl
           value={store}
           options={[
             { value: '', text: 'the cluster' },
-            ...stores.map(({ id }) => ({ value: String(id), text: `store ${id}` })),
+            ...storeIds.map((id) => ({ value: String(id), text: `store ${id}` })),
           ]}
           onChange={(value) => go(route, { store: value })}
         />

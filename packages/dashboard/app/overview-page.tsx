@@ -4,8 +4,8 @@ import type { Leaving, Overview, Problem, StoreRow } from '../src/api.ts';
 import { bytes, count, latency, percent, perSecond, plural, rate, span, time } from './format.ts';
 import { useLive } from './live.ts';
 import { errorRate, LoadCharts } from './load-charts.tsx';
-import { Meter, State, Table } from './parts.tsx';
-import { linkTo, type Route } from './route.ts';
+import { Meter, Select, State, Table } from './parts.tsx';
+import { go, linkTo, type Route } from './route.ts';
 
 const LEVELS = { bad: 'Critical', warn: 'Warning', info: 'Info' } as const;
 const STATES: Readonly<Record<StoreRow['state'], string>> = {
@@ -20,27 +20,26 @@ const STATES: Readonly<Record<StoreRow['state'], string>> = {
 const SILENT_MS = 20_000;
 
 export function OverviewPage({ route }: { readonly route: Route }): JSX.Element {
-  const live = useLive<Overview>('api/overview');
+  const page = route.params.get('page');
+  const live = useLive<Overview>(page === null ? 'api/overview' : `api/overview?page=${encodeURIComponent(page)}`);
   const { data } = live;
   if (data === undefined) return <State live={live} />;
-  const { stores, regions, disks, isEmbedded, backups, copy } = data;
-  const sum = (of: (store: StoreRow) => number): number => stores.reduce((total, store) => total + of(store), 0);
-  const up = stores.filter(({ state }) => state === 'Up').length;
+  const { stores, storeIds, totals, regions, disks, isEmbedded, backups, copy } = data;
   return (
     <>
       <State live={live} />
       <Problems problems={data.problems} subject={isEmbedded ? 'database' : 'cluster'} />
       <dl class="tiles">
-        <Tile name="Stores up" value={`${up} of ${stores.length}`} />
-        <Tile name="Data" value={bytes(sum((store) => store.usedBytes))} more="including replicas" />
+        <Tile name="Stores up" value={`${totals.up} of ${storeIds.length}`} />
+        <Tile name="Data" value={bytes(totals.usedBytes)} more="including replicas" />
         <Tile
           name="Disk space"
           value={disks.count === 0 ? '–' : bytes(disks.capacityBytes)}
           more={`${bytes(disks.availableBytes)} free, ${plural(disks.count, 'disk')}`}
         />
         <Tile name="Regions" value={count(regions)} more={plural(data.runningOperators, 'operator')} />
-        <Tile name="Read" value={rate(sum((store) => store.readBytes))} />
-        <Tile name="Written" value={rate(sum((store) => store.writtenBytes))} more="including replicas" />
+        <Tile name="Read" value={rate(totals.readBytes)} />
+        <Tile name="Written" value={rate(totals.writtenBytes)} more="including replicas" />
         {backups && (
           <Tile
             name={backups.restorableFromMs === undefined ? 'Log backup up to' : 'Restorable up to'}
@@ -60,6 +59,19 @@ export function OverviewPage({ route }: { readonly route: Route }): JSX.Element 
       </dl>
       <LoadCharts route={route} overview={data} />
       <h2>Stores</h2>
+      {data.pages === 1 ? null : (
+        <div class="controls">
+          <Select
+            label="Page"
+            value={String(data.page)}
+            options={Array.from({ length: data.pages }, (_, i) => ({
+              value: String(i),
+              text: `${i + 1} of ${data.pages}`,
+            }))}
+            onChange={(chosen) => go(route, { page: chosen })}
+          />
+        </div>
+      )}
       <Stores stores={stores} isEmbedded={isEmbedded} />
       {stores.map(({ id, leaving }) => leaving && <LeavingStore key={id} id={id} leaving={leaving} />)}
       <p class="quiet">

@@ -20,8 +20,8 @@ const EVERY_MS = 60_000;
 
 export function ProfilesPage({ route }: { readonly route: Route }): JSX.Element {
   const { params } = route;
-  const { stores, isEmbedded = false } = useLive<Overview>('api/overview', EVERY_MS).data ?? {};
-  const store = params.get('store') ?? String(stores?.[0]?.id ?? 0);
+  const { storeIds, isEmbedded = false } = useLive<Overview>('api/overview', EVERY_MS).data ?? {};
+  const store = params.get('store') ?? String(storeIds?.[0] ?? 0);
   const [kind, minutes, until] = [params.get('kind') ?? 'cpu', params.get('minutes') ?? '5', params.get('until') ?? ''];
   const query = new URLSearchParams({
     store,
@@ -29,7 +29,7 @@ export function ProfilesPage({ route }: { readonly route: Route }): JSX.Element 
     minutes,
     ...(until === '' ? {} : { until: String(Date.parse(until)) }),
   });
-  const live = useLive<Flame>(stores === undefined || isEmbedded ? undefined : `api/flame?${query}`, EVERY_MS);
+  const live = useLive<Flame>(storeIds === undefined || isEmbedded ? undefined : `api/flame?${query}`, EVERY_MS);
   const { data } = live;
   if (isEmbedded) {
     return (
@@ -45,7 +45,7 @@ export function ProfilesPage({ route }: { readonly route: Route }): JSX.Element 
           label="Server"
           value={store}
           options={[
-            ...(stores ?? []).map(({ id }) => ({ value: String(id), text: `store ${id}` })),
+            ...(storeIds ?? []).map((id) => ({ value: String(id), text: `store ${id}` })),
             { value: '0', text: 'placement driver' },
           ]}
           onChange={(value) => go(route, { store: value })}

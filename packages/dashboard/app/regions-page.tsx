@@ -24,7 +24,7 @@ export function RegionsPage({ route }: { readonly route: Route }): JSX.Element {
   const query = new URLSearchParams({ limit: String(limit) });
   for (const name of ['store', 'state', 'sort', 'from', 'to']) if (of(name) !== '') query.set(name, of(name));
   const live = useLive<RegionList>(`api/regions?${query}`);
-  const stores = useLive<Overview>('api/overview', 60_000).data?.stores ?? [];
+  const storeIds = useLive<Overview>('api/overview', 60_000).data?.storeIds ?? [];
   const { data } = live;
   return (
     <>
@@ -33,7 +33,7 @@ export function RegionsPage({ route }: { readonly route: Route }): JSX.Element {
         <Select
           label="Store"
           value={of('store')}
-          options={[{ value: '', text: 'all' }, ...stores.map(({ id }) => ({ value: String(id), text: String(id) }))]}
+          options={[{ value: '', text: 'all' }, ...storeIds.map((id) => ({ value: String(id), text: String(id) }))]}
           onChange={(store) => go(route, { store })}
         />
         <Select

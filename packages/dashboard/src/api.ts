@@ -9,6 +9,9 @@ export const CHANGE_HEADER = 'x-tessera-console';
 /** The first bytes of every key of the application API (`tessera-kv/kv`). */
 export const APPLICATION_PREFIX = 'F56B76';
 
+/** The problem that an overview lists while PD scans the regions for the first time. */
+export const REGIONS_NOT_CHECKED = 'PD has not finished checking the regions, so their problems are not listed yet.';
+
 export interface Overview {
   readonly clusterId: string;
   /** The Tessera release of the PD leader. */
@@ -17,7 +20,18 @@ export interface Overview {
   readonly nowMs: number;
   /** Sorted by severity, most severe first. */
   readonly problems: readonly Problem[];
+  /** One page of the stores. The parameter `page` selects it, and counts from 0. */
   readonly stores: readonly StoreRow[];
+  readonly page: number;
+  readonly pages: number;
+  /** The IDs of all stores, and the sums over them. Traffic is in bytes per second. */
+  readonly storeIds: readonly number[];
+  readonly totals: {
+    readonly up: number;
+    readonly usedBytes: number;
+    readonly readBytes: number;
+    readonly writtenBytes: number;
+  };
   /** A file system that several stores share is counted once. */
   readonly disks: { readonly count: number; readonly capacityBytes: number; readonly availableBytes: number };
   readonly regions: number;

@@ -108,7 +108,7 @@ export async function startLeading(parts: MemberParts, term: number, scope: Scop
   const clusterId = await loadClusterId(storage, env.clock, env.random);
   if (group.introduction !== undefined) await storage.log.submit(group.introduction);
   const pd = build(parts, storage, clusterId, scope);
-  pd.every(HISTORY_MS, () => pd.hotHistory.tick());
+  pd.every(HISTORY_MS, () => void pd.hotHistory.tick());
   await pd.keyspaces.ensure(config['keyspace.pre-alloc']);
   await pd.users.seed(env.disk, config['security.initial-users-path']);
   const methods = new MethodTable();

@@ -14,11 +14,13 @@ import { LabelProperties } from './placement/label-properties.ts';
 import { RegionLabelStore } from './placement/region-labels.ts';
 import { publishControllerConfig } from './resource/controller-config.ts';
 import { ResourceGroups } from './resource/resource-groups.ts';
-import { openScheduling } from './schedule/open.ts';
+import { groupStores, openScheduling } from './schedule/open.ts';
 import { registerManagementServices } from './services/register-management.ts';
 
 /** The interval at which schedulers persist what they have learned. A failover loses at most this much. */
 const MEMORY_MS = 300_000;
+/** The interval at which new stores are assigned to store groups. */
+const GROUPS_MS = 1000;
 
 export const startManagement: StartManagement = (parts, core, rpc, scope) => {
   const { env, log } = parts;
@@ -40,6 +42,8 @@ export const startManagement: StartManagement = (parts, core, rpc, scope) => {
     onOrder: (storeId) => parts.observer?.ordered(storage.log.term, storeId),
   });
   scope.atEnd(stop);
+  if (!parts.isEmbedded)
+    scope.every(GROUPS_MS, groupStores({ cluster: core.cluster, config: () => core.settings.current, log }));
   scope.every(MEMORY_MS, () => schedulers.keepMemories());
   const pd: PdContext = {
     ...core,

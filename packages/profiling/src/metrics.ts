@@ -112,7 +112,13 @@ export class GrowingHistogram {
   }
 
   text(): string {
+    return [...this.texts()].join('');
+  }
+
+  /** Yields the parts of {@link text}, one for each label set. */
+  *texts(): Generator<string, void, undefined> {
     const [first = new HistogramFamily(this.#name, this.#help, this.#bounds), ...others] = this.#families.values();
-    return first.text() + others.map((one) => one.text().replace(/^#.*\n/gm, '')).join('');
+    yield first.text();
+    for (const one of others) yield one.text().replace(/^#.*\n/gm, '');
   }
 }

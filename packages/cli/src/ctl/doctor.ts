@@ -1,6 +1,8 @@
 /** `ctl doctor` and `ctl events`: the console's lists of problems and of recent events, for terminals and scripts. */
+
+import { setTimeout } from 'node:timers/promises';
 import { TesseraError } from '@tessera/base';
-import type { ClusterEvent, Overview } from '@tessera/dashboard/api';
+import { type ClusterEvent, type Overview, REGIONS_NOT_CHECKED } from '@tessera/dashboard/api';
 import { Command } from 'commander';
 import { json, print, visible } from '../terminal.ts';
 import { table } from './listing.ts';
@@ -8,6 +10,8 @@ import { withPd } from './pd-api.ts';
 import { isJson } from './session.ts';
 
 const LEVELS = { bad: 'critical', warn: 'warning', info: 'info' } as const;
+const SURVEY_ATTEMPTS = 60;
+const SURVEY_POLL_MS = 1000;
 
 export function doctorCommand(): Command {
   return new Command('doctor')
@@ -17,7 +21,7 @@ export function doctorCommand(): Command {
     .option('--ignore-warnings', 'exit with code 1 only for critical problems')
     .action(({ ignoreWarnings }: { readonly ignoreWarnings?: boolean }, command: Command) =>
       withPd(command, async (api, options) => {
-        const { problems, stores } = await api.get<Overview>('/dashboard/api/overview');
+        const { problems, stores } = await completeOverview(() => api.get<Overview>('/dashboard/api/overview'));
         // The console merely notes that a new cluster has no store yet, but such a cluster must not pass a check.
         const found = problems.map(({ level, what, todo }) => ({
           level: LEVELS[stores.length === 0 ? 'bad' : level],
@@ -35,6 +39,16 @@ export function doctorCommand(): Command {
           throw new TesseraError('CLI:Unhealthy', `found ${length} ${length === 1 ? 'problem' : 'problems'}`);
       }),
     );
+}
+
+/** In a large cluster, PD responds before it has checked all regions. A verdict without them would be wrong. */
+async function completeOverview(get: () => Promise<Overview>): Promise<Overview> {
+  for (let attempt = 0; attempt < SURVEY_ATTEMPTS; attempt++) {
+    const overview = await get();
+    if (!overview.problems.some(({ what }) => what === REGIONS_NOT_CHECKED)) return overview;
+    await setTimeout(SURVEY_POLL_MS);
+  }
+  throw new TesseraError('CLI:Unhealthy', 'PD has not finished checking the regions after a minute: try again');
 }
 
 export function eventsCommand(): Command {

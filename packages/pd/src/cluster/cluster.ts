@@ -154,8 +154,8 @@ export class Cluster {
 
   /** Turns offline stores that have no regions left into tombstones. Never rejects. */
   async buryEmptyStores(): Promise<void> {
-    for (const { meta } of this.stores.all()) {
-      if (meta.state !== metapb.StoreState.Offline || this.regions.countOn(meta.id) > 0) continue;
+    for (const { meta } of this.stores.offline()) {
+      if (this.regions.countOn(meta.id) > 0) continue;
       await this.stores.becomeTombstone(meta.id).catch((error: unknown) => {
         this.#options.log.warn?.('failed to mark an empty offline store as tombstone', {
           store: meta.id,

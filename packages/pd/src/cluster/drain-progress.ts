@@ -2,7 +2,6 @@
  * Tracks the removal of offline stores: their initial size, the remaining size and the rate of progress. The state is
  * only in memory, so the measurement starts over after a PD restart.
  */
-import * as metapb from '@tessera/proto/metapb';
 import type { RegionTree } from './region-tree.ts';
 import type { Stores } from './stores.ts';
 
@@ -39,7 +38,7 @@ export class DrainProgress {
 
   /** Takes a sample. The owner calls this periodically. */
   sample(nowMs: number): void {
-    const leaving = this.#stores.all().filter(({ meta }) => meta.state === metapb.StoreState.Offline);
+    const leaving = this.#stores.offline();
     for (const id of this.#drains.keys()) if (!leaving.some(({ meta }) => meta.id === id)) this.#drains.delete(id);
     for (const { meta } of leaving) {
       const leftMib = this.#tree.byStore.loadOf(meta.id).regionSizeMib;

@@ -51,23 +51,23 @@ export class HotHistory {
   }
 
   /** Takes a sample if one is due, and deletes expired samples. */
-  tick(): void {
+  async tick(): Promise<void> {
     const { clock, storage, keys, config } = this.#parts;
     const days = config()['schedule.hot-regions-reserved-days'];
     const nowMs = clock.monotonicMs();
     if (days === 0 || nowMs - this.#sampledMs < config()['schedule.hot-regions-write-interval']) return;
     this.#sampledMs = nowMs;
     const wallMs = Math.floor(clock.wallMs());
-    const records = (['read', 'write'] as const).flatMap((kind) => this.#sample(kind, wallMs));
+    const records = [...(await this.#sample('read', wallMs)), ...(await this.#sample('write', wallMs))];
     const old = storage.list(keys.hotHistoryPrefix).filter(({ key }) => key < keys.hotHistory(wallMs - days * DAY_MS));
     const writes = old.map(({ key }) => ({ key, value: undefined as string | undefined }));
     if (records.length > 0) writes.push({ key: keys.hotHistory(wallMs), value: JSON.stringify(records) });
     if (writes.length > 0) storage.writeThen(writes, () => undefined);
   }
 
-  #sample(kind: HotKind, wallMs: number): HotRecord[] {
+  async #sample(kind: HotKind, wallMs: number): Promise<HotRecord[]> {
     const { regions, stores, heat } = this.#parts.cluster;
-    const hottest = hotPeers(kind, regions.tree, stores.all()).slice(0, MAX_PEERS);
+    const hottest = await hotPeers(kind, regions.tree, stores.all(), this.#parts.clock, MAX_PEERS);
     return hottest.map((peer) => {
       const { meta, startKey, endKey } = peer.region;
       return {

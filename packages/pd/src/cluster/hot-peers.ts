@@ -3,10 +3,14 @@
  * Read load comes from the heartbeat of the store that serves the reads. The result is computed on demand from the last
  * reports.
  */
+
+import type { Clock } from '@tessera/env';
 import * as metapb from '@tessera/proto/metapb';
 import type * as pdpb from '@tessera/proto/pdpb';
+import { Pacer } from '../common/pacer.ts';
 import { exceeds, type Flow, type HotKind, READ_MIN, WRITE_MIN } from './flow.ts';
 import { type RegionInfo, readQueries } from './region-info.ts';
+import { scanRegions, Top } from './region-scan.ts';
 import type { RegionTree } from './region-tree.ts';
 import type { StoreInfo } from './stores.ts';
 
@@ -50,41 +54,42 @@ export type HotVisitor = (storeId: number, region: RegionInfo, flow: Flow, atSec
 const isHot = ({ bytes, keys, queries }: Flow, least: Flow): boolean =>
   bytes >= least.bytes || keys >= least.keys || queries >= least.queries;
 
-/** Visits the hot peers in no particular order. It avoids building a list, because there may be tens of thousands. */
-export function eachHotPeer(kind: HotKind, tree: RegionTree, stores: readonly StoreInfo[], visit: HotVisitor): void {
-  if (kind === 'write') writtenPeers(tree, visit);
-  else readPeers(tree, stores, visit);
-}
-
 /** Returns the hot peers, sorted by descending byte rate. */
-export function hotPeers(kind: HotKind, tree: RegionTree, stores: readonly StoreInfo[]): HotPeer[] {
-  const all: HotPeer[] = [];
-  eachHotPeer(kind, tree, stores, (storeId, region, flow, atSeconds) => {
-    all.push(hotPeer(region, storeId, flow, atSeconds));
-  });
-  return all.sort((a, b) => b.bytes - a.bytes || a.storeId - b.storeId || a.region.meta.id - b.region.meta.id);
+export async function hotPeers(
+  kind: HotKind,
+  tree: RegionTree,
+  stores: readonly StoreInfo[],
+  clock: Clock,
+  limit = Number.POSITIVE_INFINITY,
+): Promise<HotPeer[]> {
+  const top = new Top<HotPeer>(
+    limit,
+    (a, b) => b.bytes - a.bytes || a.storeId - b.storeId || a.region.meta.id - b.region.meta.id,
+  );
+  const visit: HotVisitor = (storeId, region, flow, atSeconds) => top.add(hotPeer(region, storeId, flow, atSeconds));
+  if (kind === 'write') await scanRegions(tree, clock, (region) => eachWrittenPeer(region, visit));
+  else await new Pacer(clock).map(stores, (store) => eachReadPeer(tree, store, visit));
+  return top.items;
 }
 
-function writtenPeers(tree: RegionTree, visit: HotVisitor): void {
-  for (const region of tree.all()) {
-    const { writtenBytes, writtenKeys, writeQueries, seconds, reportedSeconds } = region.stats;
-    if (seconds === 0 || writtenKeys === 0) continue;
-    const flow = { bytes: writtenBytes / seconds, keys: writtenKeys / seconds, queries: writeQueries / seconds };
-    if (!isHot(flow, WRITE_MIN)) continue;
-    for (const { storeId } of region.meta.peers) visit(storeId, region, flow, reportedSeconds);
-  }
+/** Visits the peers of a region if it is write-hot. */
+export function eachWrittenPeer(region: RegionInfo, visit: HotVisitor): void {
+  const { writtenBytes, writtenKeys, writeQueries, seconds, reportedSeconds } = region.stats;
+  if (seconds === 0 || writtenKeys === 0) return;
+  const flow = { bytes: writtenBytes / seconds, keys: writtenKeys / seconds, queries: writeQueries / seconds };
+  if (!isHot(flow, WRITE_MIN)) return;
+  for (const { storeId } of region.meta.peers) visit(storeId, region, flow, reportedSeconds);
 }
 
-function readPeers(tree: RegionTree, stores: readonly StoreInfo[], visit: HotVisitor): void {
-  for (const { meta, stats } of stores) {
-    const seconds = (stats?.interval?.endTimestamp ?? 0) - (stats?.interval?.startTimestamp ?? 0);
-    for (const { regionId, readBytes, readKeys, queryStats } of stats?.peerStats ?? []) {
-      const region = tree.byId(regionId);
-      if (region === undefined || seconds <= 0) continue;
-      const queries = readQueries(queryStats) / seconds;
-      const flow = { bytes: readBytes / seconds, keys: readKeys / seconds, queries };
-      if (isHot(flow, READ_MIN)) visit(meta.id, region, flow, stats?.interval?.endTimestamp ?? 0);
-    }
+/** Visits the read-hot peers of a store. */
+export function eachReadPeer(tree: RegionTree, { meta, stats }: StoreInfo, visit: HotVisitor): void {
+  const seconds = (stats?.interval?.endTimestamp ?? 0) - (stats?.interval?.startTimestamp ?? 0);
+  for (const { regionId, readBytes, readKeys, queryStats } of stats?.peerStats ?? []) {
+    const region = tree.byId(regionId);
+    if (region === undefined || seconds <= 0) continue;
+    const queries = readQueries(queryStats) / seconds;
+    const flow = { bytes: readBytes / seconds, keys: readKeys / seconds, queries };
+    if (isHot(flow, READ_MIN)) visit(meta.id, region, flow, stats?.interval?.endTimestamp ?? 0);
   }
 }
 

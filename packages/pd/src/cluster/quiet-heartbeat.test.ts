@@ -67,7 +67,9 @@ test('quiet heartbeats: the fast path gives the same state as full decoding', as
     fc.asyncProperty(fc.array(heartbeat, { minLength: 2, maxLength: 12 }), async (heartbeats) => {
       const [short, long] = [await open(), await open()];
       const reader = new QuietHeartbeat((id) => short.tree.byId(id));
-      for (const said of heartbeats.flatMap((one) => [one, one])) {
+      for (const [i, said] of heartbeats.flatMap((one) => [one, one, one]).entries()) {
+        // The third heartbeat is the first that a new PD leader receives.
+        if (i % 3 === 2) for (const { tree } of [short, long]) tree.forgetReports();
         const bytes = pdpb.RegionHeartbeatRequest.encode(said);
         const known = reader.read(bytes);
         const refused = long.heartbeat(pdpb.RegionHeartbeatRequest.decode(bytes));
@@ -80,6 +82,7 @@ test('quiet heartbeats: the fast path gives the same state as full decoding', as
           short.quiet(known, reader);
         }
         assert.deepEqual(short.tree.byId(9), long.tree.byId(9));
+        assert.equal(short.tree.reported, long.tree.reported);
         for (const store of [1, 2, 3, 4])
           assert.deepEqual(short.tree.byStore.loadOf(store), long.tree.byStore.loadOf(store));
       }

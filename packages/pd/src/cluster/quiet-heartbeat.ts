@@ -32,6 +32,7 @@ export class QuietHeartbeat {
   /** The values of the last message read. They are valid until the next call of {@link read}. */
   clusterId = 0n;
   leaderStore = 0;
+  term = 0;
   #peers = 0;
   readonly said: Amounts = { ...NO_STATS };
 
@@ -66,8 +67,11 @@ export class QuietHeartbeat {
         return undefined;
       }
     }
-    if (region === undefined || !region.isReported || term !== region.term || leader !== region.leader?.id)
+    if (region === undefined || leader !== region.leader?.id) return undefined;
+    // A new PD leader knows the regions and their leaders, but not their terms and sizes.
+    if (region.isReported ? term !== region.term : term < region.term || said.approximateSizeMib === 0)
       return undefined;
+    this.term = term;
     return region.pendingPeers.length + region.downPeers.length > 0 ? undefined : region;
   }
 

@@ -246,6 +246,7 @@ export function toMib(sizeBytes: number): number {
 
 /** Returns whether two metadata objects have equal content. */
 export function sameRegion(a: metapb.Region, b: metapb.Region): boolean {
+  if (a === b) return true;
   const epochA = epochOf(a);
   const epochB = epochOf(b);
   if (epochA.version !== epochB.version || epochA.confVer !== epochB.confVer) return false;
@@ -256,6 +257,7 @@ export function sameRegion(a: metapb.Region, b: metapb.Region): boolean {
     if (other === undefined || peer.id !== other.id || peer.storeId !== other.storeId) return false;
     if (peer.role !== other.role || peer.isWitness !== other.isWitness) return false;
   }
-  if (a instanceof RegionMeta && b instanceof RegionMeta) return a.start === b.start && a.end === b.end;
-  return Buffer.compare(a.startKey, b.startKey) === 0 && Buffer.compare(a.endKey, b.endKey) === 0;
+  const [startA, startB] = [a, b].map((meta) => (meta instanceof RegionMeta ? meta.start : latin1(meta.startKey)));
+  const [endA, endB] = [a, b].map((meta) => (meta instanceof RegionMeta ? meta.end : latin1(meta.endKey)));
+  return startA === startB && endA === endB;
 }

@@ -4,7 +4,7 @@
  */
 import { assert, type KeyRange } from '@tessera/base';
 import { OrderedMap } from '../state/ordered-map.ts';
-import { epochOf, type RegionInfo, sameRange } from './region-info.ts';
+import { epochOf, NO_STATS, type RegionInfo, sameRange } from './region-info.ts';
 import { StoreIndex } from './store-index.ts';
 
 export type PutResult =
@@ -36,6 +36,15 @@ export class RegionTree {
   forgetReports(): void {
     for (const region of this.#byId.values()) (region as { isReported: boolean }).isReported = false;
     this.#reported = 0;
+  }
+
+  /** Records the first heartbeat of a known region in place. The region gets statistics of its own to update. */
+  markReported(region: RegionInfo, term: number): void {
+    const known = region as { -readonly [K in keyof RegionInfo]: RegionInfo[K] };
+    known.isReported = true;
+    known.term = term;
+    if (known.stats === NO_STATS) known.stats = { ...NO_STATS };
+    this.#reported++;
   }
 
   /**
@@ -79,6 +88,12 @@ export class RegionTree {
     const first = this.byKey(from);
     if (first !== undefined && first.startKey < from) yield first;
     for (const { value } of this.#byStart.entries(from, to || undefined)) yield value;
+  }
+
+  /** The number of regions that {@link scan} yields. */
+  count(from: string, to = ''): number {
+    if (to !== '' && to <= from) return 0;
+    return this.#byStart.count(this.byKey(from)?.startKey ?? from, to || undefined);
   }
 
   all(): Iterable<RegionInfo> {

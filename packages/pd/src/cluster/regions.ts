@@ -42,6 +42,7 @@ export class Regions {
 
   /** Applies a heartbeat in which only the statistics have changed. HOT. */
   quiet(region: RegionInfo, message: QuietHeartbeat): void {
+    if (!region.isReported) this.tree.markReported(region, message.term);
     if (flowDiffers(region.stats, message.said)) this.#cache.changed(region.meta.id);
     const grownMib = message.apply(region);
     if (grownMib !== 0) this.tree.byStore.grow(region, grownMib);

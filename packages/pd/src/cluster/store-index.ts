@@ -64,6 +64,11 @@ export class StoreIndex {
     return this.#entries.get(storeId)?.sets[standing].ids ?? NOTHING;
   }
 
+  /** Returns a copy of the IDs of all regions with a peer on the store, in no particular order. */
+  allRegionsOf(storeId: number): number[] {
+    return ([] as number[]).concat(...Object.values(this.#entries.get(storeId)?.sets ?? {}).map(({ ids }) => ids));
+  }
+
   /** HOT: runs once per heartbeat. Most heartbeats change only the size. */
   replace(old: RegionInfo | undefined, next: RegionInfo): void {
     if (old !== undefined && sameStanding(old, next)) {

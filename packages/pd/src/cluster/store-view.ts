@@ -6,7 +6,10 @@ export type StoreStateName = 'Up' | 'Offline' | 'Tombstone' | 'Disconnected' | '
 /** Two missed heartbeats, as in TiKV PD. */
 export const DISCONNECTED_AFTER_MS = 20_000;
 
-/** A snapshot of a store's state. */
+/** The label in which PD records a store's group (`placement/store-groups.ts`). */
+export const GROUP_LABEL = 'tessera-group';
+
+/** A store's state. The views in a list from `Stores.views` are updated in place. */
 export interface StoreView {
   readonly id: number;
   readonly address: string;
@@ -17,7 +20,7 @@ export interface StoreView {
   readonly capacityBytes: number;
   readonly availableBytes: number;
   /** The minimum and maximum free space of the last few minutes. Absent if only the current value is known. */
-  readonly availableRange?: { readonly minBytes: number; readonly maxBytes: number };
+  readonly availableRange?: { readonly minBytes: number; readonly maxBytes: number } | undefined;
   readonly usedBytes: number;
   readonly sendingSnapshots: number;
   /** Includes the snapshots that are being applied. */

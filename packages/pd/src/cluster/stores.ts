@@ -12,7 +12,7 @@ import type { PdStorage } from '../state/pd-storage.ts';
 import { Failure, STORE_TOMBSTONE, unknown } from './failure.ts';
 import { StoreSettings } from './store-settings.ts';
 import type { StoreRates } from './store-view.ts';
-import { DISCONNECTED_AFTER_MS, type StoreStateName, type StoreView } from './store-view.ts';
+import { DISCONNECTED_AFTER_MS, GROUP_LABEL, type StoreStateName, type StoreView } from './store-view.ts';
 import { compareVersions, formatVersion, isCompatible, parseVersion, type Version, ZERO_VERSION } from './version.ts';
 
 export interface StoreInfo {
@@ -53,6 +53,11 @@ export class Stores {
   readonly #stores = new Map<number, StoreInfo>();
   /** The IDs of the stores that had registered before this member became the leader. */
   readonly #inherited: ReadonlySet<number>;
+  /** These are derived from the stores' records, and are discarded when a record changes. */
+  #ids: readonly number[] | undefined;
+  #offlineIds: readonly number[] | undefined;
+  #views: { readonly list: readonly StoreView[]; readonly byId: ReadonlyMap<number, StoreView> } | undefined;
+  #version: Version | undefined;
   readonly settings: StoreSettings;
   /** Called when a heartbeat changes a store's state to Up. */
   onUp: () => void = () => undefined;
@@ -78,17 +83,42 @@ export class Stores {
       ...known,
       meta,
     });
+    this.#recordsChanged();
+  }
+
+  #recordsChanged(): void {
+    this.#ids = undefined;
+    this.#offlineIds = undefined;
+    this.#views = undefined;
+    this.#version = undefined;
   }
 
   get(id: number): StoreInfo | undefined {
     return this.#stores.get(id);
   }
 
-  /** Returns the stores as scheduling sees them: without tombstones, sorted by ID. */
-  views(): StoreView[] {
-    return this.all()
-      .filter(({ meta }) => meta.state !== metapb.StoreState.Tombstone)
-      .map((store) => this.view(store));
+  /**
+   * HOT: returns the stores as scheduling sees them: without tombstones, sorted by ID. The list and its elements stay
+   * the same objects until a store's record changes.
+   */
+  views(): readonly StoreView[] {
+    if (this.#views === undefined) {
+      const list = this.all()
+        .filter(({ meta }) => meta.state !== metapb.StoreState.Tombstone)
+        .map((store) => this.view(store));
+      this.#views = { list, byId: new Map(list.map((view) => [view.id, view])) };
+    }
+    const nowMs = this.#clock.monotonicMs();
+    const { maxStoreDownTimeMs } = this.#rules();
+    for (const view of this.#views.list as { -readonly [K in keyof StoreView]: StoreView[K] }[]) {
+      const store = this.#stores.get(view.id) as StoreInfo;
+      const weights = this.settings.weightsOf(view.id);
+      view.silentMs = nowMs - store.seenMs;
+      view.state = stateOf(store, view.silentMs, maxStoreDownTimeMs);
+      view.leaderWeight = weights.leader;
+      view.regionWeight = weights.region;
+    }
+    return this.#views.list;
   }
 
   view(store: StoreInfo): StoreView {
@@ -102,7 +132,7 @@ export class Stores {
       silentMs: this.#clock.monotonicMs() - store.seenMs,
       capacityBytes: stats?.capacity ?? 0,
       availableBytes: stats?.available ?? 0,
-      ...(recent.length > 0 && { availableRange: { minBytes: Math.min(...recent), maxBytes: Math.max(...recent) } }),
+      availableRange: recent.length > 0 ? { minBytes: Math.min(...recent), maxBytes: Math.max(...recent) } : undefined,
       usedBytes: stats?.usedSize ?? 0,
       sendingSnapshots: stats?.sendingSnapCount ?? 0,
       receivingSnapshots: (stats?.receivingSnapCount ?? 0) + (stats?.applyingSnapCount ?? 0),
@@ -117,25 +147,29 @@ export class Stores {
 
   /** Returns all stores, sorted by ID. */
   all(): StoreInfo[] {
-    return [...this.#stores.values()].sort((a, b) => a.meta.id - b.meta.id);
+    this.#ids ??= [...this.#stores.keys()].sort((a, b) => a - b);
+    return this.#ids.map((id) => this.#stores.get(id) as StoreInfo);
+  }
+
+  /** Returns the stores that are being removed, sorted by ID. */
+  offline(): StoreInfo[] {
+    this.#offlineIds ??= this.all().flatMap(({ meta }) => (meta.state === metapb.StoreState.Offline ? meta.id : []));
+    return this.#offlineIds.map((id) => this.#stores.get(id) as StoreInfo);
   }
 
   /** The lowest version of all stores that are not tombstones. */
   clusterVersion(): Version {
-    let lowest: Version | undefined;
-    for (const { meta } of this.#stores.values()) {
-      if (meta.state === metapb.StoreState.Tombstone) continue;
-      const version = parseVersion(meta.version) ?? ZERO_VERSION;
-      if (lowest === undefined || compareVersions(version, lowest) < 0) lowest = version;
-    }
-    return lowest ?? ZERO_VERSION;
+    if (this.#version !== undefined) return this.#version;
+    const texts = new Set<string>();
+    for (const { meta } of this.#stores.values())
+      if (meta.state !== metapb.StoreState.Tombstone) texts.add(meta.version);
+    const versions = [...texts].map((text) => parseVersion(text) ?? ZERO_VERSION);
+    this.#version = versions.sort(compareVersions)[0] ?? ZERO_VERSION;
+    return this.#version;
   }
 
   stateName(store: StoreInfo): StoreStateName {
-    if (store.meta.state === metapb.StoreState.Tombstone) return 'Tombstone';
-    if (store.meta.state === metapb.StoreState.Offline) return 'Offline';
-    if (this.#clock.monotonicMs() - store.seenMs > this.#rules().maxStoreDownTimeMs) return 'Down';
-    return this.mayLive(store) && store.lastHeartbeatMs !== 0 ? 'Up' : 'Disconnected';
+    return stateOf(store, this.#clock.monotonicMs() - store.seenMs, this.#rules().maxStoreDownTimeMs);
   }
 
   /**
@@ -244,6 +278,8 @@ export class Stores {
       seenMs: this.#clock.monotonicMs(),
     };
     this.#stores.set(stats.storeId, updated);
+    const view = this.#views?.byId.get(stats.storeId);
+    if (view !== undefined) Object.assign(view, this.view(updated));
     if (this.stateName(updated) === 'Up' && this.stateName(store) !== 'Up') this.onUp();
     return updated;
   }
@@ -306,11 +342,29 @@ export class Stores {
         ]),
       );
       for (const { meta } of dead) this.#stores.delete(meta.id);
+      this.#recordsChanged();
       return dead.length;
     });
   }
 
-  /** Sets labels. An empty value removes a label, and `replace` removes all labels that are not listed. */
+  /** Records the store groups that `assign` returns by store ID, in one write. Returns the number of changes. */
+  async setGroups(assign: (stores: readonly StoreView[]) => ReadonlyMap<number, string>): Promise<number> {
+    return this.#storage.change(async () => {
+      const writes = [...assign(this.views())].map(([id, value]) => {
+        const { meta } = this.#stores.get(id) as StoreInfo;
+        const labels = mergeLabels(meta.labels, [{ key: GROUP_LABEL, value }]);
+        return { key: this.#keys.store(id), value: metapb.Store.encode({ ...meta, labels }) };
+      });
+      if (writes.length > 0) await this.#storage.write(writes);
+      for (const { value } of writes) this.#remember(metapb.Store.decode(value));
+      return writes.length;
+    });
+  }
+
+  /**
+   * Sets labels. An empty value removes a label, and `replace` removes all labels that are not listed, except the
+   * store's group.
+   */
   async setLabels(
     id: number,
     labels: readonly metapb.StoreLabelInit[],
@@ -319,12 +373,22 @@ export class Stores {
     return this.#storage.change(async () => {
       const meta = this.#stores.get(id)?.meta;
       if (meta === undefined) return unknown(`store ${id} not found`);
-      const merged = mergeLabels(replace ? [] : meta.labels, labels);
+      const merged = mergeLabels(
+        meta.labels.filter(({ key }) => !replace || key === GROUP_LABEL),
+        labels,
+      );
       const failure = checkLabels(merged) ?? this.#checkLocation(merged);
       if (failure === undefined) await this.save({ ...meta, labels: merged });
       return failure;
     });
   }
+}
+
+function stateOf({ meta, lastHeartbeatMs }: StoreInfo, silentMs: number, downAfterMs: number): StoreStateName {
+  if (meta.state === metapb.StoreState.Tombstone) return 'Tombstone';
+  if (meta.state === metapb.StoreState.Offline) return 'Offline';
+  if (silentMs > downAfterMs) return 'Down';
+  return silentMs <= DISCONNECTED_AFTER_MS && lastHeartbeatMs !== 0 ? 'Up' : 'Disconnected';
 }
 
 function checkLabels(labels: readonly metapb.StoreLabelInit[]): Failure | undefined {

@@ -10,7 +10,15 @@ import {
   unkeptPromises,
 } from '@tessera/base/config';
 import { masterKeyProblem } from '@tessera/encryption';
-import { CONFIG_KEYS, type ConfigKey, EXPLICIT_MAX_REPLICAS, IGNORED_SETTINGS, ITEMS, type PdConfig } from './items.ts';
+import {
+  CONFIG_KEYS,
+  type ConfigKey,
+  EXPLICIT_LEADER_LIMIT,
+  EXPLICIT_MAX_REPLICAS,
+  IGNORED_SETTINGS,
+  ITEMS,
+  type PdConfig,
+} from './items.ts';
 
 export class ConfigError extends TesseraError {
   override name = 'ConfigError';
@@ -36,8 +44,12 @@ export function defaultPdConfig(changes: Partial<PdConfig> = {}): PdConfig {
 
 /** Returns `config` with the values that an operator has set. */
 export function withChanges(config: PdConfig, changes: Partial<PdConfig>): PdConfig {
-  const changed = { ...config, ...changes };
-  return 'replication.max-replicas' in changes ? { ...changed, [EXPLICIT_MAX_REPLICAS]: true } : changed;
+  return {
+    ...config,
+    ...changes,
+    ...('replication.max-replicas' in changes && { [EXPLICIT_MAX_REPLICAS]: true }),
+    ...('schedule.leader-schedule-limit' in changes && { [EXPLICIT_LEADER_LIMIT]: true }),
+  };
 }
 
 export interface ConfigSource {
@@ -324,9 +336,9 @@ export function samplePdConfig(): string {
         ? 'Accepted for compatibility; has no effect.'
         : `${about}${online === true ? ' Can be changed online.' : ''}`,
   );
-  // Setting this key differs from leaving it at its default.
+  // Setting these keys differs from leaving them at their defaults.
   return sample
-    .replace(/^max-replicas =/m, '# $&')
+    .replace(/^(max-replicas|leader-schedule-limit) =/gm, '# $&')
     .replace(/^(\[gc\]\n(?:#.*\n)*enable = )false/m, '$1true')
     .replace('cert-allowed-match = "substring"', 'cert-allowed-match = "exact"');
 }

@@ -247,9 +247,15 @@ export const ITEMS = {
     about: 'Time without heartbeats after which a store is Down and its replicas are rebuilt on other stores.',
     ...ONLINE,
   }),
+  'schedule.max-store-group-size': integer(32, {
+    about:
+      'Maximum number of stores in a store group. PD keeps the replicas of a region in one group, which limits the connections and heartbeats of each store. 0 disables store groups.',
+    ...ONLINE,
+  }),
   'schedule.max-store-preparing-time': duration(48 * HOUR, PLANNED),
   'schedule.leader-schedule-limit': integer(4, {
-    about: 'Maximum number of concurrent leader transfers for balancing. 0 disables them.',
+    about:
+      'Maximum number of concurrent leader transfers for balancing. 0 disables them. If it is not set, it grows to one per 2,000 regions, up to 64.',
     ...ONLINE,
   }),
   'schedule.leader-schedule-policy': text('count', {
@@ -463,11 +469,15 @@ export const CONFIG_KEYS = Object.keys(ITEMS) as readonly ConfigKey[];
 /** Marks a config whose `replication.max-replicas` was set in the file or online, even if to the default value. */
 export const EXPLICIT_MAX_REPLICAS: unique symbol = Symbol('explicit max-replicas');
 
+/** Marks a config whose `schedule.leader-schedule-limit` was set in the same way. */
+export const EXPLICIT_LEADER_LIMIT: unique symbol = Symbol('explicit leader-schedule-limit');
+
 /** The keys in the file that are not in the table, and have no effect, with their values. Absent if there are none. */
 export const IGNORED_SETTINGS: unique symbol = Symbol('ignored settings');
 
 /** All settings by dotted path: durations in milliseconds, sizes in bytes. */
 export type PdConfig = ConfigOf<typeof ITEMS> & {
   readonly [EXPLICIT_MAX_REPLICAS]?: true;
+  readonly [EXPLICIT_LEADER_LIMIT]?: true;
   readonly [IGNORED_SETTINGS]?: readonly (readonly [key: string, value: unknown])[];
 };

@@ -9,10 +9,12 @@ import type { StoreInfo } from '../cluster/stores.ts';
 import type { PdContext } from '../context.ts';
 import { type EventLog, type NewEvent, parseStored } from './event-log.ts';
 
+/** Holds the facts about PD and copies. Those about each store have their own key, which is this one and `/ID`. */
 const FACTS_KEY = '/tessera/event-facts';
 const CHECK_MS = 2000;
-/** Bounds the size of one write when many servers change at once. The rest follows at the next check. */
-const CHANGES_MAX = 50;
+/** The number of stores that are checked at a time. A larger cluster is checked in parts. */
+const STORES_PER_CHECK = 25;
+const PART_MS = 100;
 
 interface Fact {
   /** Undefined while it is unknown, as before a store's first heartbeat to this leader. */
@@ -23,32 +25,55 @@ interface Fact {
 
 export function watchCluster(pd: PdContext, log: EventLog): void {
   const leadingSinceMs = pd.clock.wallMs();
-  const known = new Map(Object.entries<string>({ ...(parseStored(pd.storage.get(FACTS_KEY)) as object) }));
+  /** What was last recorded, by key. The writes may still be in flight. */
+  const recorded = new Map<string, Map<string, string>>();
+  const record = (key: string, facts: ReadonlyMap<string, Fact>): void => {
+    const known =
+      recorded.get(key) ?? new Map(Object.entries<string>({ ...(parseStored(pd.storage.get(key)) as object) }));
+    recorded.set(key, known);
+    const events = changesOf(known, facts);
+    if (events !== undefined) log.add(events, [{ key, value: JSON.stringify(Object.fromEntries(known)) }]);
+  };
+  let unchecked: StoreInfo[] = [];
+  const checkStores = (): void => {
+    for (const { meta } of unchecked.splice(0, STORES_PER_CHECK)) {
+      const store = pd.closing.aborted ? undefined : pd.cluster.stores.get(meta.id);
+      if (store !== undefined) record(`${FACTS_KEY}/${meta.id}`, new Map(storeFacts(pd, store)));
+    }
+    if (unchecked.length > 0 && !pd.closing.aborted) pd.clock.setTimer(PART_MS, checkStores);
+  };
   pd.every(CHECK_MS, () => {
-    const stores = pd.cluster.stores.all();
     if (!pd.cluster.bootstrapped) return;
-    const facts = new Map([
-      ...memberFacts(pd, leadingSinceMs),
-      ...stores.flatMap((store) => storeFacts(pd, store)),
-      ...copyFacts(pd),
-    ]);
-    const changed = [...facts].filter(([name, { value }]) => value !== undefined && value !== known.get(name));
-    const gone = [...known.keys()].filter((name) => !facts.has(name));
-    if (changed.length + gone.length === 0) return;
-    const events: NewEvent[] = [];
-    for (const [name, { value = '', event }] of changed.slice(0, CHANGES_MAX)) {
-      const happened = event(known.get(name));
-      if (happened !== undefined) events.push(happened);
-      known.set(name, value);
+    record(FACTS_KEY, new Map([...memberFacts(pd, leadingSinceMs), ...copyFacts(pd)]));
+    if (unchecked.length > 0) return;
+    for (const key of recorded.keys()) {
+      if (key === FACTS_KEY || pd.cluster.stores.get(Number(key.slice(FACTS_KEY.length + 1))) !== undefined) continue;
+      recorded.delete(key);
+      log.add([], [{ key, value: undefined }]);
     }
-    for (const name of gone) {
-      if (name.startsWith('member/'))
-        events.push({ kind: 'membership', what: `PD member ${known.get(name)} was removed.` });
-      if (name === 'copy/outgoing') events.push({ kind: 'failover', what: 'The database was reopened for writes.' });
-      known.delete(name);
-    }
-    log.add(events, [{ key: FACTS_KEY, value: JSON.stringify(Object.fromEntries(known)) }]);
+    unchecked = pd.cluster.stores.all();
+    checkStores();
   });
+}
+
+/** Updates `known` and returns the events. Returns undefined if no fact has changed. */
+function changesOf(known: Map<string, string>, facts: ReadonlyMap<string, Fact>): NewEvent[] | undefined {
+  const changed = [...facts].filter(([name, { value }]) => value !== undefined && value !== known.get(name));
+  const gone = [...known.keys()].filter((name) => !facts.has(name));
+  if (changed.length + gone.length === 0) return undefined;
+  const events: NewEvent[] = [];
+  for (const [name, { value = '', event }] of changed) {
+    const happened = event(known.get(name));
+    if (happened !== undefined) events.push(happened);
+    known.set(name, value);
+  }
+  for (const name of gone) {
+    if (name.startsWith('member/'))
+      events.push({ kind: 'membership', what: `PD member ${known.get(name)} was removed.` });
+    if (name === 'copy/outgoing') events.push({ kind: 'failover', what: 'The database was reopened for writes.' });
+    known.delete(name);
+  }
+  return events;
 }
 
 function memberFacts({ group, storage, clock, memberId }: PdContext, leadingSinceMs: number): [string, Fact][] {
@@ -148,7 +173,7 @@ function storeFacts(pd: PdContext, store: StoreInfo): [string, Fact][] {
       'reports that its disk has recovered',
     ),
   };
-  return Object.entries(facts).map(([key, fact]) => [`${key}/${meta.id}`, fact]);
+  return Object.entries(facts);
 }
 
 const STATES: Readonly<

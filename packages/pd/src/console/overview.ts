@@ -5,45 +5,50 @@ import type { Leaving, Load, Overview, Problem, StoreRow } from '@tessera/dashbo
 import { type DiskReport, decodeLoadReport } from '@tessera/profiling/load-report';
 import * as metapb from '@tessera/proto/metapb';
 import { backupStatus, copyStatus } from '../backups/status.ts';
+import { Survey } from '../cluster/region-scan.ts';
 import type { StoreInfo } from '../cluster/stores.ts';
+import { Pacer } from '../common/pacer.ts';
 import type { PdContext } from '../context.ts';
 import { GC_OFF } from '../garbage/gc-status.ts';
 import type { Router } from '../port/router.ts';
 import type { Operator } from '../schedule/operator.ts';
 import { METRICS, type Metric } from '../traffic/key-columns.ts';
-import { BACKUP_REMEDY, type Findings, problemsOf, SINGLE_COPY_REMEDY, surveyRegions } from './problems.ts';
+import { BACKUP_REMEDY, problemsOf, SINGLE_COPY_REMEDY, surveyRegions } from './problems.ts';
 import { API, numberParam } from './request.ts';
 
 /** Maximum number of regions to explain for a store that is being removed. Each explanation runs the checkers. */
 const MAX_EXPLAINED = 100;
-/** Maximum fraction of the time spent scanning all regions. Browsers poll every few seconds. */
-const SURVEY_SHARE = 0.02;
+/** The number of stores in one response. */
+const PAGE_STORES = 100;
 const REPORT_MS = 60_000;
 
 export function registerOverview(router: Router, pd: PdContext): void {
-  let findings: Findings | undefined;
-  let nextMs = 0;
-  const survey = (): Findings => {
-    const startMs = pd.clock.monotonicMs();
-    if (findings !== undefined && startMs < nextMs) return findings;
-    findings = surveyRegions(pd);
-    const endMs = pd.clock.monotonicMs();
-    nextMs = endMs + (endMs - startMs) / SURVEY_SHARE;
-    return findings;
-  };
-  router.on('GET', `${API}/overview`, (): Overview => {
-    const found = survey();
+  const survey = new Survey(pd.clock, () => surveyRegions(pd));
+  router.on('GET', `${API}/overview`, async (request): Promise<Overview> => {
+    const page = numberParam(request, 'page', 0, Number.MAX_SAFE_INTEGER);
+    const found = await survey.latest();
+    const pacer = new Pacer(pd.clock);
     const members = pd.cluster.stores.all().filter(({ meta }) => meta.state !== metapb.StoreState.Tombstone);
-    const stores = members.map((store) => storeRow(pd, store));
-    const reports = members.map(({ stats }) => decodeLoadReport(stats?.opLatencies));
+    const stores = await pacer.map(members, (store) => storeRow(pd, store));
+    const reports = await pacer.map(members, ({ stats }) => decodeLoadReport(stats?.opLatencies));
+    const problems = await problemsOf(pd, stores, found, pacer);
+    await pacer.pace();
+    const sum = (of: (store: StoreRow) => number): number => stores.reduce((total, store) => total + of(store), 0);
     const isEmbedded = reports.some((report) => report?.isEmbedded);
     return {
       clusterId: pd.clusterId.toString(),
       version: VERSION,
       isEmbedded,
       nowMs: pd.clock.wallMs(),
-      problems: problemsOf(pd, stores, found).flatMap((problem) => (isEmbedded ? forEmbedded(problem) : problem)),
-      stores,
+      problems: isEmbedded ? problems.flatMap(forEmbedded) : problems,
+      ...pageOf(stores, page),
+      storeIds: stores.map(({ id }) => id),
+      totals: {
+        up: sum(({ state }) => Number(state === 'Up')),
+        usedBytes: sum((store) => store.usedBytes),
+        readBytes: sum((store) => store.readBytes),
+        writtenBytes: sum((store) => store.writtenBytes),
+      },
       disks: diskTotals(
         stores,
         reports.map((report) => report?.disk),
@@ -55,10 +60,20 @@ export function registerOverview(router: Router, pd: PdContext): void {
       copy: copy(pd),
     };
   });
-  router.on('GET', `${API}/load`, (request): Load => {
+  router.on('GET', `${API}/load`, async (request): Promise<Load> => {
     const storeId = numberParam(request, 'store', 0, Number.MAX_SAFE_INTEGER) || undefined;
-    return { points: pd.cluster.load.series(pd.clock.wallMs(), storeId) };
+    return {
+      points: await new Pacer(pd.clock).map(pd.cluster.load.series(pd.clock.wallMs(), storeId), (point) => point),
+    };
   });
+}
+
+/** If there are several pages, the stores that are not up come first. A page after the last one is the last one. */
+function pageOf(all: readonly StoreRow[], wanted: number): Pick<Overview, 'stores' | 'page' | 'pages'> {
+  const pages = Math.max(1, Math.ceil(all.length / PAGE_STORES));
+  const page = Math.min(wanted, pages - 1);
+  const sorted = pages === 1 ? all : all.toSorted((a, b) => Number(a.state === 'Up') - Number(b.state === 'Up'));
+  return { stores: sorted.slice(page * PAGE_STORES, (page + 1) * PAGE_STORES), page, pages };
 }
 
 function backups(pd: PdContext): Overview['backups'] {

@@ -1,14 +1,16 @@
 /** Describes the cluster's current problems and their remedies. Each problem is listed once, most severe first. */
+
 import { decodeNotices, type Notices } from '@tessera/access/notices';
 import { EMPTY_BYTES, fromUtf8 } from '@tessera/base';
 import { physicalMsOf } from '@tessera/codec';
 import type { Problem, StoreRow } from '@tessera/dashboard/api';
+import { REGIONS_NOT_CHECKED } from '@tessera/dashboard/api';
 import { LAST_BACKUP_KEY } from '@tessera/pd-client/backup-status';
 import { decodeLoadReport } from '@tessera/profiling/load-report';
 import { backupStatus, copyStatus } from '../backups/status.ts';
-import type { RegionInfo } from '../cluster/region-info.ts';
 import { isVoter } from '../cluster/region-peers.ts';
-import type { Stores } from '../cluster/stores.ts';
+import { scanRegions } from '../cluster/region-scan.ts';
+import type { Pacer } from '../common/pacer.ts';
 import type { PdContext } from '../context.ts';
 import { GC_OFF, isGcOff, uncollectedKeyspaces } from '../garbage/gc-status.ts';
 import { labelOf } from '../placement/rule.ts';
@@ -24,6 +26,8 @@ export interface Findings {
   singleCopy: number;
   /** The number of regions that have a majority of their voters on one host, by host. */
   readonly hostQuorums: Map<string, number>;
+  /** Key ranges that no region covers. */
+  holes: number;
 }
 
 const LEVELS = ['bad', 'warn', 'info'] as const;
@@ -40,39 +44,59 @@ const DESCRIPTORS_MIN = 16_384;
 /** A machine with 1 GiB reports somewhat less. */
 const MEMORY_BYTES_MIN = 900 * 2 ** 20;
 
+/** A failed rack or a wrong setting gives hundreds of stores a problem each. */
+const PROBLEMS_MAX = 100;
+const NAMES_MAX = 20;
+
 export const BACKUP_REMEDY = 'To take backups regularly, run: tessera backup schedule set STORAGE_URL';
 export const SINGLE_COPY_REMEDY = 'Run at least three stores, and set replication.max-replicas to 3.';
 
-export function surveyRegions(pd: PdContext): Findings {
+function noFindings(): Findings {
+  return { lost: 0, leaderless: 0, thin: 0, singleCopy: 0, hostQuorums: new Map(), holes: 0 };
+}
+
+export async function surveyRegions(pd: PdContext): Promise<Findings> {
+  const { stores, regions } = pd.cluster;
   const view = pd.scheduling.view(true);
-  const found: Findings = { lost: 0, leaderless: 0, thin: 0, singleCopy: 0, hostQuorums: new Map() };
-  for (const region of pd.cluster.regions.tree.all()) {
-    if (isLost(region, pd.cluster.stores)) found.lost++;
+  const available = stores.all().filter((store) => ['Up', 'Offline'].includes(stores.reportedState(store)));
+  const alive = new Set(available.map(({ meta }) => meta.id));
+  const found = noFindings();
+  /** The end of the previous region, or undefined after the last one. */
+  let covered: string | undefined = '';
+  await scanRegions(regions.tree, pd.clock, (region) => {
+    const voters = region.meta.peers.filter(isVoter);
+    if (voters.filter(({ storeId }) => alive.has(storeId)).length * 2 <= voters.length) found.lost++;
     else if (region.leader === undefined) found.leaderless++;
-    if (region.meta.peers.filter(isVoter).length < view.maxReplicas) found.thin++;
+    if (voters.length < view.maxReplicas) found.thin++;
     if (region.meta.peers.length === 1) found.singleCopy++;
     const host = view.quorumHost(region);
     if (host !== undefined) found.hostQuorums.set(host, (found.hostQuorums.get(host) ?? 0) + 1);
-  }
+    if (region.startKey > (covered ?? '')) found.holes++;
+    covered = region.endKey || undefined;
+  });
+  if (covered !== undefined) found.holes++;
   return found;
 }
 
-function isLost(region: RegionInfo, stores: Stores): boolean {
-  const voters = region.meta.peers.filter(isVoter);
-  const alive = voters.filter(({ storeId }) => {
-    const store = stores.get(storeId);
-    const state = store && stores.reportedState(store);
-    return state === 'Up' || state === 'Offline';
-  });
-  return alive.length * 2 <= voters.length;
-}
-
-export function problemsOf(pd: PdContext, stores: readonly StoreRow[], found: Findings): Problem[] {
+/** `surveyed` is undefined until the first scan of the regions has finished. */
+export async function problemsOf(
+  pd: PdContext,
+  stores: readonly StoreRow[],
+  surveyed: Findings | undefined,
+  pacer: Pacer,
+): Promise<Problem[]> {
   if (!pd.cluster.bootstrapped) {
     const todo = `Start a store: tessera store --pd ${pd.group.self.clientUrls[0]?.replace(/^https?:\/\//, '')}`;
-    return [{ level: 'info', what: 'The cluster has no store yet.', todo }, ...noticeProblems(pd, stores)];
+    return [
+      { level: 'info', what: 'The cluster has no store yet.', todo },
+      ...(await noticeProblems(pd, stores, pacer)),
+    ];
   }
-  const problems = [...stores.flatMap((store) => storeProblems(pd, store)), ...regionProblems(pd, stores, found)];
+  const found = surveyed ?? noFindings();
+  const ofStores = await pacer.map(stores, (store) => storeProblems(pd, store));
+  const problems = [...abridged(ofStores.flat(), 'of stores'), ...regionProblems(pd, stores, found)];
+  if (surveyed === undefined)
+    problems.push({ level: 'info', what: REGIONS_NOT_CHECKED, todo: 'This takes a few seconds.' });
   const { standstill } = pd.scheduling;
   if (standstill !== undefined) {
     const halted = pd.settings.current['schedule.halt-scheduling'];
@@ -84,10 +108,10 @@ export function problemsOf(pd: PdContext, stores: readonly StoreRow[], found: Fi
     });
   }
   problems.push(
-    ...placementProblems(pd, found),
+    ...abridged(placementProblems(pd, found), 'of placement'),
     ...memberProblems(pd),
     ...barrierProblems(pd),
-    ...noticeProblems(pd, stores),
+    ...(await noticeProblems(pd, stores, pacer)),
   );
   const uncollected = uncollectedKeyspaces(pd);
   if (uncollected.length > 0) {
@@ -104,7 +128,22 @@ export function problemsOf(pd: PdContext, stores: readonly StoreRow[], found: Fi
   problems.push(...missingBackupProblems(pd));
   problems.push(...copyProblems(pd));
   if (isGcOff(pd)) problems.push({ level: 'warn', ...GC_OFF, link: '#/settings?find=gc.enable' });
-  return problems.sort((a, b) => LEVELS.indexOf(a.level) - LEVELS.indexOf(b.level));
+  return problems.sort(bySeverity);
+}
+
+function bySeverity(a: Problem, b: Problem): number {
+  return LEVELS.indexOf(a.level) - LEVELS.indexOf(b.level);
+}
+
+/** Keeps the most severe problems, and replaces the others with their number. */
+function abridged(problems: readonly Problem[], kind: string): Problem[] {
+  const sorted = problems.toSorted(bySeverity);
+  const omitted = sorted.splice(PROBLEMS_MAX);
+  const what = `${count(omitted.length, 'more problem')} ${kind} ${omitted.length === 1 ? 'is' : 'are'} not listed.`;
+  return [
+    ...sorted,
+    ...omitted.slice(0, 1).map(({ level }) => ({ level, what, todo: 'Resolve the listed ones first.' })),
+  ];
 }
 
 function copyProblems(pd: PdContext): Problem[] {
@@ -311,7 +350,7 @@ function regionProblems(pd: PdContext, stores: readonly StoreRow[], found: Findi
       'PD is adding the missing replicas.',
     );
   }
-  const holes = pd.cluster.regions.tree.holes().length;
+  const { holes } = found;
   if (holes > 0 && pd.scheduling.prepared) {
     add(
       'warn',
@@ -370,15 +409,16 @@ function memberProblems({ group, memberId }: PdContext): Problem[] {
 }
 
 /** Reports expiring certificates and settings that are not enforced. Servers with the same notice share one problem. */
-function noticeProblems(pd: PdContext, stores: readonly StoreRow[]): Problem[] {
+async function noticeProblems(pd: PdContext, stores: readonly StoreRow[], pacer: Pacer): Promise<Problem[]> {
   const servers: (readonly [name: string, notices: Notices | undefined])[] = [
     ...pd.group.members.map(
       ({ name, memberId }) =>
         [`PD “${name}”`, memberId === pd.memberId ? pd.notices.own : pd.notices.of(memberId)] as const,
     ),
-    ...stores
-      .filter(({ state }) => state !== 'Tombstone')
-      .map(({ id }) => [`store ${id}`, decodeNotices(pd.cluster.stores.get(id)?.stats?.opLatencies ?? [])] as const),
+    ...(await pacer.map(
+      stores.filter(({ state }) => state !== 'Tombstone'),
+      ({ id }) => [`store ${id}`, decodeNotices(pd.cluster.stores.get(id)?.stats?.opLatencies ?? [])] as const,
+    )),
   ];
   const nowMs = pd.clock.wallMs();
   const found = servers.flatMap(([name, { expiries = [], unkept = [] } = {}]) => [
@@ -400,13 +440,18 @@ function noticeProblems(pd: PdContext, stores: readonly StoreRow[]): Problem[] {
       todo: `${reason} Remove or correct the setting to clear this problem.`,
     })),
   ]);
-  return [...Map.groupBy(found, ({ before, after }) => before + after).values()].flatMap((same) =>
+  const problems = [...Map.groupBy(found, ({ before, after }) => before + after).values()].flatMap((same) =>
     same.slice(0, 1).map(({ level, before, after, todo }) => ({
       level,
-      what: `${before} ${same.map(({ name }) => name).join(', ')}${after}`,
+      what: `${before} ${names(same.map(({ name }) => name))}${after}`,
       todo,
     })),
   );
+  return abridged(problems, 'of certificates and settings');
+}
+
+function names(all: readonly string[]): string {
+  return all.slice(0, NAMES_MAX).join(', ') + (all.length > NAMES_MAX ? ` and ${all.length - NAMES_MAX} more` : '');
 }
 
 /** Reports GC barriers that have blocked garbage collection for a long time. */

@@ -2,8 +2,10 @@
 import { EMPTY_BYTES, latin1, toHex } from '@tessera/base';
 import type { Heat, Operators, RegionDetail, RegionList } from '@tessera/dashboard/api';
 import type { RegionInfo } from '../cluster/region-info.ts';
-import { epochOf } from '../cluster/region-info.ts';
+import { epochOf, overlap } from '../cluster/region-info.ts';
 import { isHealthy } from '../cluster/region-peers.ts';
+import { scanRegions, Top } from '../cluster/region-scan.ts';
+import { Pacer } from '../common/pacer.ts';
 import type { PdContext } from '../context.ts';
 import { HttpError, idParam, type RouteRequest, type Router } from '../port/router.ts';
 import { KEYS_END, METRICS, type Metric } from '../traffic/key-columns.ts';
@@ -69,24 +71,37 @@ export function registerRegionPages(router: Router, pd: PdContext): void {
   });
 }
 
-function listRegions(pd: PdContext, request: RouteRequest): RegionList {
+async function listRegions(pd: PdContext, request: RouteRequest): Promise<RegionList> {
   const { tree } = pd.cluster.regions;
   const { query } = request;
   const storeId = numberParam(request, 'store', 0, Number.MAX_SAFE_INTEGER);
   const onlyTroubled = query.get('state') === 'troubled';
-  const from = latin1(hexParam(request, 'from') ?? new Uint8Array(0));
-  const to = hexParam(request, 'to');
+  const startKey = latin1(hexParam(request, 'from') ?? EMPTY_BYTES);
+  const range = { startKey, endKey: latin1(hexParam(request, 'to') ?? EMPTY_BYTES) };
   const view = onlyTroubled ? pd.scheduling.view(true) : undefined;
-  const matching: RegionInfo[] = [];
-  for (const region of tree.scan(from, latin1(to ?? EMPTY_BYTES))) {
-    if (storeId > 0 && !region.meta.peers.some((peer) => peer.storeId === storeId)) continue;
-    if (view !== undefined && isHealthy(region) && view.isReplicated(region)) continue;
-    matching.push(region);
-  }
   const sort = SORTS[query.get('sort') ?? ''];
-  if (sort !== undefined) matching.sort(sort);
-  const regions = matching.slice(0, numberParam(request, 'limit', 100, REGIONS_MAX)).map(regionRow);
-  return { total: tree.size, matching: matching.length, regions };
+  const limit = numberParam(request, 'limit', 100, REGIONS_MAX);
+  const top = new Top<RegionInfo>(limit, (a, b) => sort?.(a, b) || (a.startKey < b.startKey ? -1 : 1));
+  let matching = 0;
+  const visit = (region: RegionInfo): void => {
+    if (view !== undefined && isHealthy(region) && view.isReplicated(region)) return;
+    matching++;
+    top.add(region);
+  };
+  if (storeId > 0) {
+    await new Pacer(pd.clock).map(tree.byStore.allRegionsOf(storeId), (id) => {
+      const region = tree.byId(id);
+      if (region !== undefined && overlap(region, range)) visit(region);
+    });
+  } else if (onlyTroubled || sort !== undefined) await scanRegions(tree, pd.clock, visit, range);
+  else {
+    for (const region of tree.scan(range.startKey, range.endKey)) {
+      if (matching === limit) break;
+      visit(region);
+    }
+    matching = tree.count(range.startKey, range.endKey);
+  }
+  return { total: tree.size, matching, regions: top.items.map(regionRow) };
 }
 
 function heat(pd: PdContext, request: RouteRequest): Heat {

@@ -43,7 +43,7 @@ export function createHttpApi(
   log: Logger,
 ): (request: UserRequest) => Promise<HttpResponse> {
   const router = new Router(pd.gate, pd.limits);
-  registerMetrics(router, () => pd.metrics.render(pd.group.log, pd), pd);
+  registerMetrics(router, () => pd.metrics.render(pd.group.log, pd.clock, pd), pd);
   registerMemberApi(router, pd);
   registerReadyApi(router, pd);
   registerMembershipApi(router, pd);

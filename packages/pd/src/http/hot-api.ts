@@ -13,10 +13,10 @@ import { needCluster, V1 } from './cluster-api.ts';
 
 export function registerHotApi(router: Router, pd: PdContext): void {
   for (const kind of ['read', 'write'] as const) {
-    router.on('GET', `${V1}/hotspot/regions/${kind}`, (request) => {
+    router.on('GET', `${V1}/hotspot/regions/${kind}`, async (request) => {
       needCluster(pd);
       const stores = new Set(request.query.getAll('store_id').map(Number));
-      const hot = hotPeers(kind, pd.cluster.regions.tree, pd.cluster.stores.all());
+      const hot = await hotPeers(kind, pd.cluster.regions.tree, pd.cluster.stores.all(), pd.clock);
       const wanted = stores.size === 0 ? hot : hot.filter(({ storeId }) => stores.has(storeId));
       const degree = ({ storeId, region }: HotPeer): number =>
         pd.cluster.heat.peer(kind, storeId, region.meta.id)?.degree ?? 0;

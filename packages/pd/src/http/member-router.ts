@@ -8,7 +8,7 @@ import { registerReadyApi } from './ready-api.ts';
 
 export function createMemberApi(member: MemberContext): Router {
   const router = new Router(member.gate);
-  registerMetrics(router, () => member.metrics.render(member.group.log), member);
+  registerMetrics(router, () => member.metrics.render(member.group.log, member.clock), member);
   registerMemberApi(router, member);
   registerReadyApi(router, member);
   registerProfileApi(router, member);

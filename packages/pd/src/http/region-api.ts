@@ -2,10 +2,12 @@
  * HTTP routes for regions by ID, key, range and store, and for region statistics and range holes. Keys are the raw
  * bytes of the URL, or hex.
  */
-import { fromHex, latin1, toHex } from '@tessera/base';
+import { fromHex, latin1, toHex, utf8 } from '@tessera/base';
 import type { RegionInfo } from '../cluster/region-info.ts';
+import { scanRegions } from '../cluster/region-scan.ts';
+import { Pacer } from '../common/pacer.ts';
 import type { PdContext } from '../context.ts';
-import { HttpError, idParam, type RouteRequest, type Router } from '../port/router.ts';
+import { HttpError, idParam, type RouteRequest, type Router, rawResponse, toJson } from '../port/router.ts';
 import { unescapeBytes } from '../port/url.ts';
 import { keyspaceBoundaries } from '../schedule/key-boundaries.ts';
 import { needCluster, V1 } from './cluster-api.ts';
@@ -14,12 +16,14 @@ import { NO_REGION, regionJson, regionsJson } from './shapes.ts';
 /** The default and maximum number of regions in a response. */
 const DEFAULT_LIMIT = 16;
 const MAX_LIMIT = 10_240;
+const INDENTED_MAX = 1000;
+const PART_REGIONS = 32;
 
 export function registerRegionApi(router: Router, pd: PdContext): void {
   const { tree } = pd.cluster.regions;
-  router.on('GET', `${V1}/regions`, () => {
+  router.on('GET', `${V1}/regions`, async () => {
     needCluster(pd);
-    return regionsJson(tree.scan(''));
+    return await matchingRegions(pd, () => true);
   });
   router.on('GET', `${V1}/regions/count`, () => {
     needCluster(pd);
@@ -34,7 +38,9 @@ export function registerRegionApi(router: Router, pd: PdContext): void {
   router.on('GET', `${V1}/regions/store/{id}`, (request) => {
     needCluster(pd);
     const id = idParam(request);
-    return regionsJson(on(tree.scan(''), id, request.query.get('type') ?? 'all'));
+    const regions = tree.byStore.allRegionsOf(id).flatMap((regionId) => tree.byId(regionId) ?? []);
+    regions.sort((a, b) => (a.startKey < b.startKey ? -1 : 1));
+    return listResponse(pd, [...on(regions, id, request.query.get('type') ?? 'all')]);
   });
   router.on('GET', `${V1}/regions/keyspace/id/{id}`, (request) => {
     needCluster(pd);
@@ -82,6 +88,35 @@ export function registerRegionApi(router: Router, pd: PdContext): void {
   });
 }
 
+/** Responds with all regions that match, in key order. */
+export async function matchingRegions(pd: PdContext, matches: (region: RegionInfo) => boolean): Promise<unknown> {
+  const regions: RegionInfo[] = [];
+  await scanRegions(pd.cluster.regions.tree, pd.clock, (region) => matches(region) && regions.push(region));
+  return await listResponse(pd, regions);
+}
+
+/**
+ * Serializes a long list in parts and without indentation. A million regions would otherwise block PD for longer than an
+ * election timeout, and exceed the maximum length of a string.
+ */
+async function listResponse({ clock }: PdContext, regions: readonly RegionInfo[]): Promise<unknown> {
+  if (regions.length <= INDENTED_MAX) return regionsJson(regions);
+  const pacer = new Pacer(clock);
+  const parts = [utf8(`{"count":${regions.length},"regions":[`)];
+  for (let at = 0; at < regions.length; at += PART_REGIONS) {
+    const text = toJson(regions.slice(at, at + PART_REGIONS).map(regionJson), 0).slice(1, -1);
+    parts.push(utf8(at + PART_REGIONS < regions.length ? `${text},` : `${text}]}\n`));
+    await pacer.pace();
+  }
+  const body = new Uint8Array(parts.reduce((sum, { length }) => sum + length, 0));
+  let offset = 0;
+  await pacer.map(parts, (part) => {
+    body.set(part, offset);
+    offset += part.length;
+  });
+  return rawResponse({ status: 200, headers: { 'content-type': 'application/json; charset=UTF-8' }, body });
+}
+
 function regionResponse(
   { replication }: PdContext,
   region: RegionInfo | undefined,
@@ -117,7 +152,7 @@ export function limitOf(request: RouteRequest): number {
   return limit <= 0 ? MAX_LIMIT : Math.min(limit, MAX_LIMIT);
 }
 
-export function* take(regions: Iterable<RegionInfo>, limit: number): Generator<RegionInfo> {
+function* take(regions: Iterable<RegionInfo>, limit: number): Generator<RegionInfo> {
   let left = limit;
   for (const region of regions) {
     if (left-- === 0) return;

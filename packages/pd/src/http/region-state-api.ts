@@ -5,6 +5,7 @@
 import { fromHex } from '@tessera/base';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import { epochOf } from '../cluster/region-info.ts';
+import { scanRegions, Top } from '../cluster/region-scan.ts';
 import { splitRegions } from '../cluster/region-splitter.ts';
 import type { PdContext } from '../context.ts';
 import { REGION_CHECKS, regionCheckContext } from '../placement/region-checks.ts';
@@ -13,7 +14,7 @@ import { scatterRegions } from '../services/region-scatterer.ts';
 import { Body } from './body.ts';
 import { needCluster, V1 } from './cluster-api.ts';
 import { scatterIds } from './operator-api.ts';
-import { keyFromHex, limitOf, take } from './region-api.ts';
+import { keyFromHex, limitOf, matchingRegions } from './region-api.ts';
 import { regionsJson } from './shapes.ts';
 
 /** The sort key of each `/regions/{name}` route. Results are in descending order. */
@@ -43,14 +44,15 @@ function registerQueries(router: Router, pd: PdContext): void {
     router.on('GET', `${V1}/regions/check/${name}`, () => {
       needCluster(pd);
       const context = regionCheckContext(pd.settings.current, pd.cluster.stores, pd.placementRules.current);
-      return regionsJson([...tree.scan('')].filter((region) => check(region, context)));
+      return matchingRegions(pd, (region) => check(region, context));
     });
   }
   for (const [name, amount] of Object.entries(TOPS)) {
-    router.on('GET', `${V1}/regions/${name}`, (request) => {
+    router.on('GET', `${V1}/regions/${name}`, async (request) => {
       needCluster(pd);
-      const all = [...tree.all()].sort((a, b) => amount(b) - amount(a) || a.meta.id - b.meta.id);
-      return regionsJson(take(all, limitOf(request)));
+      const top = new Top<RegionInfo>(limitOf(request), (a, b) => amount(b) - amount(a) || a.meta.id - b.meta.id);
+      await scanRegions(tree, pd.clock, (region) => top.add(region));
+      return regionsJson(top.items);
     });
   }
   router.on('GET', `${V1}/regions/replicated`, (request) => {
@@ -70,15 +72,15 @@ function registerQueries(router: Router, pd: PdContext): void {
 
 function registerHistograms(router: Router, pd: PdContext): void {
   const histogram = (path: string, bucket: number, amount: (region: RegionInfo) => number): void => {
-    router.on('GET', `${V1}/regions/check/${path}`, ({ query }) => {
+    router.on('GET', `${V1}/regions/check/${path}`, async ({ query }) => {
       needCluster(pd);
       const width = Number(query.get('bound') ?? bucket);
       if (!Number.isSafeInteger(width) || width < 1) throw new HttpError(400, 'bound must be a positive number');
       const counts = new Map<number, number>();
-      for (const region of pd.cluster.regions.tree.all()) {
+      await scanRegions(pd.cluster.regions.tree, pd.clock, (region) => {
         const index = Math.floor(amount(region) / width);
         counts.set(index, (counts.get(index) ?? 0) + 1);
-      }
+      });
       return [...counts]
         .sort(([a], [b]) => a - b)
         .map(([index, count]) => ({ start: index * width, end: (index + 1) * width - 1, count }));

@@ -7,7 +7,7 @@ import type { ClientStream } from '@tessera/grpc';
 import * as metapb from '@tessera/proto/metapb';
 import * as pdpb from '@tessera/proto/pdpb';
 import type { RegionCache } from '../cluster/region-cache.ts';
-import { type RegionInfo, regionFromMeta } from '../cluster/region-info.ts';
+import { NO_STATS, type RegionInfo, type RegionStats, regionFromMeta, sameRegion } from '../cluster/region-info.ts';
 import type { Group } from './group.ts';
 import type { MemberChannels } from './member-channels.ts';
 
@@ -112,21 +112,16 @@ export class RegionSync {
       regions.copyRemoval(reported.id);
       return;
     }
-    const meta = regions.own(reported);
-    const base = regionFromMeta(meta, lists.regionLeaders[i]?.id);
     const [stats, buckets] = [lists.regionStats[i], lists.buckets[i]];
     const known = regions.tree.byId(reported.id);
+    // HOT: in most changes, only the traffic differs.
+    const meta = known !== undefined && sameRegion(known.meta, reported) ? known.meta : regions.own(reported);
+    const base = regionFromMeta(meta, lists.regionLeaders[i]?.id);
     const region: RegionInfo = {
       ...base,
       downPeers: lists.downPeers[i]?.peers ?? base.downPeers,
       pendingPeers: lists.pendingPeers[i]?.peers ?? base.pendingPeers,
-      stats: {
-        ...(known ?? base).stats,
-        writtenBytes: stats?.bytesWritten ?? 0,
-        readBytes: stats?.bytesRead ?? 0,
-        writtenKeys: stats?.keysWritten ?? 0,
-        readKeys: stats?.keysRead ?? 0,
-      },
+      stats: withTraffic(known?.stats, stats),
       // Copy the buckets, because their keys are views into the message.
       buckets:
         buckets === undefined || buckets.regionId === 0
@@ -135,4 +130,14 @@ export class RegionSync {
     };
     regions.copy(region);
   }
+}
+
+/** Updates a region's statistics in place. A new object for each change would fill the old generation with garbage. */
+function withTraffic(known: RegionStats = NO_STATS, traffic: pdpb.RegionStat | undefined): RegionStats {
+  const stats: { -readonly [K in keyof RegionStats]: number } = known === NO_STATS ? { ...NO_STATS } : known;
+  stats.writtenBytes = traffic?.bytesWritten ?? 0;
+  stats.readBytes = traffic?.bytesRead ?? 0;
+  stats.writtenKeys = traffic?.keysWritten ?? 0;
+  stats.readKeys = traffic?.keysRead ?? 0;
+  return stats;
 }

@@ -9,16 +9,17 @@ import { Counter, Gauge, type Registry } from 'prom-client';
 import { backupStatus, copyStatus } from '../backups/status.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { Flow } from '../cluster/flow.ts';
-import { eachHotPeer } from '../cluster/hot-peers.ts';
+import { eachReadPeer } from '../cluster/hot-peers.ts';
 import type { IdAllocator } from '../cluster/id-allocator.ts';
 import type { RegionCache } from '../cluster/region-cache.ts';
 import type { Tso } from '../cluster/tso.ts';
+import type { Pacer } from '../common/pacer.ts';
 import type { Settings } from '../config/settings.ts';
 import type { RegionLabelStore } from '../placement/region-labels.ts';
 import type { RuleStore } from '../placement/rule-store.ts';
 import type { Coordinator } from '../schedule/coordinator.ts';
 import type { PdStorage } from '../state/pd-storage.ts';
-import { isolationOf } from './move-metrics.ts';
+import { HotSum, HotSums, type RegionCensus } from './region-census.ts';
 
 export interface ClusterParts {
   readonly clusterId: bigint;
@@ -34,20 +35,6 @@ export interface ClusterParts {
   readonly scheduling: Coordinator;
 }
 
-class HotSum {
-  regions = 0;
-  bytes = 0;
-  keys = 0;
-  queries = 0;
-
-  add({ bytes, keys, queries }: Flow): void {
-    this.regions++;
-    this.bytes += bytes;
-    this.keys += keys;
-    this.queries += queries;
-  }
-}
-
 export class ClusterMetrics {
   readonly #metadata: Gauge;
   readonly #labels: Gauge;
@@ -59,6 +46,7 @@ export class ClusterMetrics {
   readonly #labelRules: Gauge;
   readonly #hotSummary: Gauge;
   readonly #atRisk: Gauge;
+  readonly #spanningGroups: Gauge;
   readonly #backupFailing: Gauge;
   readonly #backupTimes: Gauge;
   readonly #copyLag: Gauge;
@@ -100,6 +88,11 @@ export class ClusterMetrics {
       'Number of regions with a single replica, or with a majority of voters on one host',
       ['type'],
     );
+    this.#spanningGroups = gauge(
+      'tessera_pd_regions_spanning_store_groups',
+      'Number of regions that have replicas in more than one store group',
+      [],
+    );
     this.#backupFailing = gauge(
       'tessera_pd_backup_failing',
       '1 if the log backup or the scheduled full backups are failing or overdue',
@@ -131,21 +124,26 @@ export class ClusterMetrics {
     for (const each of [this.#backupFailing, this.#backupTimes, this.#copyLag, this.#copyFailing]) each.reset();
     const own = [this.#lastId, this.#isolation, this.#labelRules, this.#hotSummary, this.#atRisk, this.#events];
     for (const each of [this.#metadata, this.#labels, this.#hot, this.#rules, this.#tsoGap, ...own]) each.reset();
+    this.#spanningGroups.remove();
   }
 
-  refresh(parts: ClusterParts): void {
+  /** Without a census, the gauges that count regions are left out. */
+  async refresh(parts: ClusterParts, census: RegionCensus | undefined, pacer: Pacer): Promise<void> {
     const { clusterId, clock, cluster, tso, placementRules } = parts;
     this.reset();
     this.#refreshRegions(parts);
-    this.#refreshRisks(parts);
+    if (census !== undefined) this.#refreshCensus(census);
     this.#refreshBackups(parts);
     this.#refreshCopy(parts);
     this.#metadata.set({ type: `cluster${clusterId}` }, 0);
-    for (const { meta } of cluster.stores.all()) {
-      for (const { key, value } of meta.labels)
-        this.#labels.set({ type: 'label', name: `${key}:${value}`, store: meta.id }, 1);
-    }
-    for (const kind of ['read', 'write'] as const) this.#refreshHot(cluster, kind);
+    const read = new HotSums();
+    await pacer.map(cluster.stores.all(), (store) => {
+      for (const { key, value } of store.meta.labels)
+        this.#labels.set({ type: 'label', name: `${key}:${value}`, store: store.meta.id }, 1);
+      eachReadPeer(cluster.regions.tree, store, read.add);
+    });
+    await this.#refreshHot(cluster, 'read', read, pacer);
+    if (census !== undefined) await this.#refreshHot(cluster, 'write', census.written, pacer);
     const rules = placementRules.current;
     this.#rules.set({ type: 'rule_count' }, rules.all().length);
     this.#rules.set({ type: 'group_count' }, rules.groups().length);
@@ -172,19 +170,14 @@ export class ClusterMetrics {
     this.#copyFailing.set({ source: incoming.source }, Number(failure !== undefined));
   }
 
-  #refreshRisks({ scheduling, regions }: ClusterParts): void {
-    const view = scheduling.view(true);
-    let singleCopy = 0;
-    let hostQuorum = 0;
-    for (const region of regions.tree.all()) {
-      if (region.meta.peers.length === 1) singleCopy++;
-      else if (view.quorumHost(region) !== undefined) hostQuorum++;
-    }
-    this.#atRisk.set({ type: 'single-copy' }, singleCopy);
-    this.#atRisk.set({ type: 'quorum-on-one-host' }, hostQuorum);
+  #refreshCensus({ risks, isolation }: RegionCensus): void {
+    this.#atRisk.set({ type: 'single-copy' }, risks.singleCopy);
+    this.#atRisk.set({ type: 'quorum-on-one-host' }, risks.hostQuorum);
+    this.#spanningGroups.set(risks.spanningGroups);
+    for (const [type, count] of isolation) this.#isolation.set({ type }, count);
   }
 
-  #refreshRegions({ cluster, ids, regions, regionLabels, settings }: ClusterParts): void {
+  #refreshRegions({ ids, regions, regionLabels }: ClusterParts): void {
     this.#lastId.set({ type: 'idalloc' }, ids.end);
     this.#events.inc({ event: 'update_cache' }, regions.events.changed);
     this.#events.inc({ event: 'update_kv' }, regions.events.stored);
@@ -194,17 +187,6 @@ export class ClusterMetrics {
       { type: 'range_count' },
       rules.reduce((sum, { ranges }) => sum + ranges.length, 0),
     );
-    const labels = settings.current['replication.location-labels'];
-    const places = new Map(
-      cluster.stores.all().map(({ meta }) => [meta.id, new Map(meta.labels.map(({ key, value }) => [key, value]))]),
-    );
-    const counts = new Map<string, number>();
-    for (const region of regions.tree.all()) {
-      const level =
-        labels.length === 0 ? 'none' : isolationOf(region, labels, (id, label) => places.get(id)?.get(label) ?? '');
-      counts.set(level, (counts.get(level) ?? 0) + 1);
-    }
-    for (const [type, count] of counts) this.#isolation.set({ type }, count);
   }
 
   /** Sets the average load per store, which dashboards draw as a reference line. */
@@ -227,20 +209,12 @@ export class ClusterMetrics {
     }
   }
 
-  /** Aggregates per store first, because labeled updates are expensive and a busy cluster has many hot regions. */
-  #refreshHot(cluster: Cluster, kind: 'read' | 'write'): void {
-    const { regions, stores } = cluster;
-    const sums = new Map<number, { readonly peer: HotSum; readonly leader: HotSum }>();
-    eachHotPeer(kind, regions.tree, stores.all(), (storeId, region, flow) => {
-      let sum = sums.get(storeId);
-      if (sum === undefined) sums.set(storeId, (sum = { peer: new HotSum(), leader: new HotSum() }));
-      sum.peer.add(flow);
-      if (region.leader?.storeId === storeId) sum.leader.add(flow);
-    });
+  async #refreshHot(cluster: Cluster, kind: 'read' | 'write', { byStore: sums }: HotSums, pacer: Pacer): Promise<void> {
+    const { stores } = cluster;
     const led = new HotSum();
     for (const { leader } of sums.values()) led.add(leader);
     this.#refreshMeans(cluster, kind, led);
-    for (const [store, sum] of sums) {
+    await pacer.map(sums, ([store, sum]) => {
       const labels = { address: stores.get(store)?.meta.address ?? '', store };
       for (const role of ['peer', 'leader'] as const) {
         const { regions: count, bytes, keys, queries } = sum[role];
@@ -250,6 +224,6 @@ export class ClusterMetrics {
         this.#hot.set({ ...labels, type: `total_${kind}_keys_as_${role}` }, keys);
         this.#hot.set({ ...labels, type: `total_${kind}_query_as_${role}` }, queries);
       }
-    }
+    });
   }
 }

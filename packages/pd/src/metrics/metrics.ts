@@ -2,14 +2,20 @@
  * Prometheus metrics with TiKV PD's names, so that its dashboards work for the features that this PD has. Counters and
  * histograms are updated as events occur. Gauges are computed on each scrape.
  */
+
+import type { Clock } from '@tessera/env';
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';
 import type { Gc } from '../cluster/gc.ts';
+import { Survey } from '../cluster/region-scan.ts';
 import type { StoreStateName } from '../cluster/store-view.ts';
 import type { TsoEvent } from '../cluster/tso.ts';
+import { Pacer } from '../common/pacer.ts';
 import { PD_GIT_HASH, PD_VERSION } from '../common/version.ts';
 import type { ReplicationModes } from '../replication/replication-modes.ts';
 import type { ReplicatedLog } from '../state/replicated-log.ts';
 import { ClusterMetrics, type ClusterParts } from './cluster-metrics.ts';
+import { render } from './exposition.ts';
+import { type RegionCensus, takeCensus } from './region-census.ts';
 import { replicationMetrics } from './replication-metrics.ts';
 import { type ScheduledParts, ScheduleMetrics } from './schedule-metrics.ts';
 import { TimedMetrics } from './timed-metrics.ts';
@@ -51,6 +57,9 @@ export class Metrics {
     'status',
   ]);
   /** Heartbeat counts by store since the last scrape. */
+  /** The census of each term as the leader, by that term's cluster. */
+  readonly #surveys = new WeakMap<object, Survey<RegionCensus>>();
+  #rendering: Promise<string> | undefined;
   readonly #heartbeatsOk = new Map<number, number>();
   readonly #heartbeatsRefused = new Map<number, number>();
   readonly #calls = this.#counter('pd_service_audit_requests_total', 'Unary gRPC requests handled', [
@@ -150,9 +159,11 @@ export class Metrics {
     counts.set(storeId, (counts.get(storeId) ?? 0) + 1);
   }
 
-  #countHeartbeats(counts: Map<number, number>, status: string): void {
-    for (const [store, count] of counts) this.#heartbeats.inc({ address: '', store, type: 'report', status }, count);
-    counts.clear();
+  async #countHeartbeats(counts: Map<number, number>, status: string, pacer: Pacer): Promise<void> {
+    await pacer.map([...counts.keys()], (store) => {
+      this.#heartbeats.inc({ address: '', store, type: 'report', status }, counts.get(store));
+      counts.delete(store);
+    });
   }
 
   call(path: string, durationMs: number): void {
@@ -180,9 +191,17 @@ export class Metrics {
   }
 
   /** Renders the Prometheus text format. `pd` is set only on the leader; followers omit the leader's metrics. */
-  async render(log: ReplicatedLog, pd?: MeasuredParts): Promise<string> {
-    this.#countHeartbeats(this.#heartbeatsOk, 'ok');
-    this.#countHeartbeats(this.#heartbeatsRefused, 'err');
+  render(log: ReplicatedLog, clock: Clock, pd?: MeasuredParts): Promise<string> {
+    // Rendering resets the gauges and then pauses, so concurrent scrapes share one result.
+    this.#rendering ??= this.#render(log, new Pacer(clock), pd).finally(() => {
+      this.#rendering = undefined;
+    });
+    return this.#rendering;
+  }
+
+  async #render(log: ReplicatedLog, pacer: Pacer, pd: MeasuredParts | undefined): Promise<string> {
+    await this.#countHeartbeats(this.#heartbeatsOk, 'ok', pacer);
+    await this.#countHeartbeats(this.#heartbeatsRefused, 'err', pacer);
     const { condition, directory } = log.disks.health;
     for (const name of ['slow', 'stalled']) this.#disk.set({ condition: name, directory }, Number(name === condition));
     this.#role.set({ service: 'PD' }, pd === undefined ? 0 : 1);
@@ -190,34 +209,26 @@ export class Metrics {
       for (const gauge of [this.#clusterStatus, this.#tso, this.#safePoint]) gauge.reset();
       this.#cluster.reset();
       this.schedule.reset();
-    } else this.#renderLeader(pd);
-    await this.#retainStores(new Set(pd?.cluster.stores.views().map(({ id }) => String(id))));
+    } else await this.#renderLeader(pd, pacer);
+    // The series of removed stores are dropped. A follower does not track stores, so it drops those of all stores.
+    const ids = new Set(pd?.cluster.stores.views().map(({ id }) => id));
+    this.times.retainStores(ids);
     this.#dbSize.set(log.state.kv.sizeBytes);
     this.#etcdState.set({ type: 'appliedIndex' }, log.appliedIndex);
     this.#etcdState.set({ type: 'committedIndex' }, log.raft.committed);
     this.#etcdState.set({ type: 'term' }, log.term);
     this.#etcdState.set({ type: 'journalRecovering' }, log.raft.hasAmnesia ? 1 : 0);
     const replication = pd === undefined ? '' : replicationMetrics(pd.replication);
-    return `${await this.#registry.metrics()}\n${this.times.text()}${replication}`;
+    return `${await render(this.#registry, pacer, (id) => ids.has(id))}\n${await this.times.text(pacer)}${replication}`;
   }
 
-  /** Drops the series of removed stores. A follower does not track stores, so it drops those of all stores. */
-  async #retainStores(ids: ReadonlySet<string>): Promise<void> {
-    this.times.retainStores(ids);
-    for (const { name } of this.#registry.getMetricsAsArray()) {
-      const metric = this.#registry.getSingleMetric(name);
-      if (!(metric instanceof Counter || metric instanceof Gauge)) continue;
-      for (const { labels } of (await metric.get()).values) {
-        const store = String(labels['store']);
-        if (/^\d+$/.test(store) && !ids.has(store)) metric.remove(labels);
-      }
-    }
-  }
-
-  #renderLeader(pd: MeasuredParts): void {
+  async #renderLeader(pd: MeasuredParts, pacer: Pacer): Promise<void> {
+    const survey = this.#surveys.get(pd.cluster) ?? new Survey(pd.clock, () => takeCensus(pd));
+    this.#surveys.set(pd.cluster, survey);
+    const census = await survey.latest();
     this.#renderCluster(pd);
-    this.schedule.refresh(pd);
-    this.#cluster.refresh(pd);
+    await this.schedule.refresh(pd, census, pacer);
+    await this.#cluster.refresh(pd, census, pacer);
     this.#tso.set({ type: 'tso', dc: 'global' }, pd.tso.physicalMs);
     this.#tso.set({ type: 'save', dc: 'global' }, pd.tso.limitMs);
     const gc = pd.gc.state(undefined);

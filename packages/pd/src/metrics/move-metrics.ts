@@ -6,6 +6,7 @@ import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import type { StoreView } from '../cluster/store-view.ts';
+import type { Pacer } from '../common/pacer.ts';
 import type { Coordinator } from '../schedule/coordinator.ts';
 import type { OperatorFacts } from '../schedule/model.ts';
 import { BALANCE_REGION, tolerance } from '../schedule/schedulers/balance-region.ts';
@@ -106,7 +107,10 @@ export class MoveMetrics {
     for (const metric of [this.#scattered, this.#influence, this.#tolerance, this.#slow]) metric.reset();
   }
 
-  refresh({ scheduling, cluster }: { readonly scheduling: Coordinator; readonly cluster: Cluster }): void {
+  async refresh(
+    { scheduling, cluster }: { readonly scheduling: Coordinator; readonly cluster: Cluster },
+    pacer: Pacer,
+  ): Promise<void> {
     this.reset();
     const { peers, leaders } = scheduling.scatterer.given;
     for (const [store, count] of peers) this.#scattered.inc({ store, is_leader: 'false', engine: 'tikv' }, count);
@@ -121,6 +125,7 @@ export class MoveMetrics {
         cluster.regions.tree.byStore.loadOf(store.id).regions > 0 &&
         (fullest === undefined || view.regionScore(store) > view.regionScore(fullest));
       if (isFuller) fullest = store;
+      await pacer.pace();
     }
     this.#tolerance.set({ scheduler: BALANCE_REGION }, fullest === undefined ? 0 : tolerance(view, fullest));
     const slow = scheduling.schedulers.shown(EVICT_SLOW_STORE) as { 'evict-stores'?: readonly number[] } | undefined;
@@ -148,6 +153,10 @@ export function isolationOf(
   labels: readonly string[],
   labelOf: (storeId: number, label: string) => string,
 ): string {
+  // HOT: the first label isolates the replicas of almost all regions.
+  const [first = 'none'] = labels;
+  const places = region.meta.peers.map(({ storeId }) => labelOf(storeId, first));
+  if (places.every((place, i) => place !== '' && places.indexOf(place) === i)) return first;
   let groups: readonly (readonly number[])[] = [region.meta.peers.map(({ storeId }) => storeId)];
   for (const label of labels) {
     groups = groups.flatMap((stores) => {

@@ -4,13 +4,14 @@
  */
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
 import type { Cluster } from '../cluster/cluster.ts';
+import type { Pacer } from '../common/pacer.ts';
 import { CONFIG_KEYS } from '../config/items.ts';
 import type { Settings } from '../config/settings.ts';
-import { REGION_CHECKS, regionCheckContext } from '../placement/region-checks.ts';
 import type { RuleStore } from '../placement/rule-store.ts';
 import type { Coordinator } from '../schedule/coordinator.ts';
 import type { ScheduleEvents } from '../schedule/model.ts';
 import { MoveMetrics } from './move-metrics.ts';
+import type { RegionCensus } from './region-census.ts';
 
 /** 10 ms to about three hours. */
 const OPERATOR_SECONDS = Array.from({ length: 21 }, (_, i) => 0.01 * 2 ** i);
@@ -175,11 +176,12 @@ export class ScheduleMetrics {
   }
 
   /** Brings the gauges up to date. */
-  refresh(pd: ScheduledParts): void {
-    this.#refreshRegions(pd);
-    this.#refreshStores(pd);
+  async refresh(pd: ScheduledParts, census: RegionCensus | undefined, pacer: Pacer): Promise<void> {
+    for (const [name, count] of census?.states ?? [])
+      this.#regionsStatus.set({ type: `${name.replace(/-region$/, '')}-region-count` }, count);
+    await this.#refreshStores(pd, pacer);
     this.#refreshDrains(pd);
-    this.#moves.refresh(pd);
+    await this.#moves.refresh(pd, pacer);
     const { schedulers, patrol, standstill } = pd.scheduling;
     this.#schedulerStatus.reset();
     for (const name of schedulers.names()) {
@@ -197,25 +199,12 @@ export class ScheduleMetrics {
     }
   }
 
-  #refreshRegions(pd: ScheduledParts): void {
-    const checks = Object.entries(REGION_CHECKS);
-    const counts = checks.map(() => 0);
-    const context = regionCheckContext(pd.settings.current, pd.cluster.stores, pd.placementRules.current);
-    for (const region of pd.cluster.regions.tree.all()) {
-      for (let i = 0; i < checks.length; i++)
-        if (checks[i]?.[1](region, context) === true) counts[i] = (counts[i] ?? 0) + 1;
-    }
-    for (const [i, [name]] of checks.entries()) {
-      this.#regionsStatus.set({ type: `${name.replace(/-region$/, '')}-region-count` }, counts[i] ?? 0);
-    }
-  }
-
-  #refreshStores(pd: ScheduledParts): void {
+  async #refreshStores(pd: ScheduledParts, pacer: Pacer): Promise<void> {
     const { stores, regions } = pd.cluster;
     const view = pd.scheduling.view(true);
     this.#storeStatus.reset();
     this.#storeLimit.reset();
-    for (const store of view.stores) {
+    await pacer.map(view.stores, (store) => {
       const set = (type: string, value: number): void =>
         this.#storeStatus.set({ address: store.address, store: store.id, type }, value);
       const load = regions.tree.byStore.loadOf(store.id);
@@ -233,7 +222,7 @@ export class ScheduleMetrics {
       const limits = stores.settings.limitsOf(store.id);
       this.#storeLimit.set({ store: store.id, type: 'add-peer' }, limits['add-peer']);
       this.#storeLimit.set({ store: store.id, type: 'remove-peer' }, limits['remove-peer']);
-    }
+    });
   }
 
   #refreshDrains(pd: ScheduledParts): void {

@@ -1,5 +1,6 @@
 /** Latency histograms for PD's most frequent operations, with TiKV PD's names. Used by {@link Metrics}. */
 import { exponentialBuckets, family, GrowingHistogram, HistogramFamily } from '@tessera/profiling/metrics';
+import type { Pacer } from '../common/pacer.ts';
 
 /** 10 us to 5 s. */
 const SECONDS = exponentialBuckets(1e-5, 2, 20);
@@ -63,9 +64,9 @@ export class TimedMetrics {
   }
 
   /** Drops the series of all stores other than these. */
-  retainStores(ids: ReadonlySet<string>): void {
+  retainStores(ids: ReadonlySet<number>): void {
     for (const histogram of [this.#heartbeats, this.#buckets]) {
-      histogram.retain((labels) => ids.has(/store="(\d+)"/.exec(labels)?.[1] ?? ''));
+      histogram.retain((labels) => ids.has(Number(/store="(\d+)"/.exec(labels)?.[1])));
     }
   }
 
@@ -94,22 +95,17 @@ export class TimedMetrics {
     }
   }
 
-  text(): string {
-    const all = [
-      this.#tsoBatch,
-      this.#tso,
-      this.#heartbeats,
-      this.#buckets,
-      this.#txns,
-      this.#queries,
-      this.#queryParts,
-    ];
+  async text(pacer: Pacer): Promise<string> {
+    const fixed = [this.#tsoBatch, this.#tso, this.#txns, this.#queries, this.#queryParts].map((one) => one.text());
+    const byStore: string[] = [];
+    for (const histogram of [this.#heartbeats, this.#buckets])
+      byStore.push((await pacer.map(histogram.texts(), String)).join(''));
     const queried = family(
       'pd_core_query_region_count',
       'counter',
       'Keys and region IDs looked up by QueryRegion requests',
       QUERIES.map((type, i) => [`type="${type}"`, this.#queried[i] ?? 0]),
     );
-    return all.map((one) => one.text()).join('') + queried;
+    return [...fixed, ...byStore, queried].join('');
   }
 }

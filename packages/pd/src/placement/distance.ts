@@ -68,3 +68,49 @@ export function distanceLimit(labels: readonly string[]): number {
 export function spread(stores: readonly StoreView[], labels: readonly string[]): number {
   return stores.reduce((score, store, i) => score + distance(store, stores.slice(i + 1), labels), 0);
 }
+
+/**
+ * Bounds the {@link distance} that any of a set of stores has from some of them. A replica that reaches the bound
+ * cannot be placed better, which saves a search of all stores for almost every region.
+ */
+export class DistanceBound {
+  readonly #stores: ReadonlySet<StoreView>;
+  /** The first label in which any stores differ, and its values. */
+  readonly #label: string | undefined;
+  readonly #values: readonly string[] = [];
+  /** The highest score of two stores that differ in that label, and of two that do not. */
+  readonly #apart: number = 0;
+  readonly #together: number = 0;
+
+  constructor(stores: readonly StoreView[], labels: readonly string[]) {
+    this.#stores = new Set(stores);
+    const scoreOf = (level: number): number => (level < 0 ? 0 : LEVEL_BASE ** (labels.length - level - 1));
+    const top = labels.findIndex((key) => valuesOf(stores, key).length > 1);
+    const label = labels[top];
+    this.#label = label;
+    if (label === undefined) return;
+    this.#values = valuesOf(stores, label);
+    const domains = Map.groupBy(stores, (store) => labelOf(store, label));
+    // A store without the label is in no domain, so a lower level decides between it and any other store.
+    const sets = domains.has('') ? [stores] : [...domains.values()];
+    this.#apart = scoreOf(top);
+    this.#together = scoreOf(
+      labels.findIndex((key, level) => level > top && sets.some((set) => valuesOf(set, key).length > 1)),
+    );
+  }
+
+  /** No store of the set has a greater distance from `others`. */
+  from(others: readonly StoreView[]): number {
+    if (!others.every((other) => this.#stores.has(other))) return Number.POSITIVE_INFINITY;
+    const label = this.#label;
+    let near = 0;
+    if (label !== undefined && this.#values.length <= others.length) {
+      near = Math.min(...this.#values.map((value) => others.filter((one) => labelOf(one, label) === value).length));
+    }
+    return (others.length - near) * this.#apart + near * this.#together + others.length * HOST_SCORE;
+  }
+}
+
+function valuesOf(stores: readonly StoreView[], key: string): string[] {
+  return [...new Set(stores.map((store) => labelOf(store, key)))].filter((value) => value !== '');
+}

@@ -245,6 +245,8 @@ export interface Labelled {
 
 /** Returns the value of a store's label, or '' if it has none. Label keys are case-insensitive. */
 export function labelOf(store: Labelled, key: string): string {
+  // HOT: keys are almost always spelled alike.
+  for (const label of store.labels) if (label.key === key) return label.value;
   const wanted = key.toLowerCase();
   return store.labels.find((label) => label.key.toLowerCase() === wanted)?.value ?? '';
 }

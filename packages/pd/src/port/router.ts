@@ -201,11 +201,11 @@ function jsonResponse(value: unknown, status: number): HttpResponse {
 const rawJson = (JSON as unknown as { rawJSON: (text: string) => unknown }).rawJSON;
 
 /** Serializes 64-bit integers as JSON numbers, as Go does. */
-function toJson(value: unknown): string {
+export function toJson(value: unknown, indent = 2): string {
   return JSON.stringify(
     value ?? null,
     (_, part: unknown) => (typeof part === 'bigint' ? rawJson(part.toString()) : part),
-    2,
+    indent,
   );
 }
 

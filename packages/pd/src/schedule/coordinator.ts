@@ -190,7 +190,7 @@ export class Coordinator {
     const repairs = this.view(false, 'repair');
     nextMs = Math.min(
       nextMs,
-      this.patrol.tick(nowMs, intervalMs, (region) => this.#check(repairs, region)),
+      this.patrol.tick(nowMs, intervalMs, repairs, (region) => this.#check(repairs, region)),
     );
     nextMs = Math.min(nextMs, this.schedulers.tick(this.view(), this.#ports.random, this.#sink));
     return Math.max(1, nextMs - nowMs);

@@ -1,6 +1,5 @@
 /** Decides whether a store can be removed: the remaining stores must be able to take all replicas that it holds. */
 
-import { peerOn } from '../cluster/region-peers.ts';
 import type { StoreView } from '../cluster/store-view.ts';
 import { differsAt } from '../placement/distance.ts';
 import type { Rule } from '../placement/rule.ts';
@@ -12,8 +11,9 @@ export function whyNotDrainable(view: View, storeId: number): string | undefined
   if (store === undefined) return undefined;
   const others = view.stores.filter((other) => other.id !== storeId && other.state === 'Up');
   const checked = new Set<string>();
-  for (const region of view.tree.all()) {
-    if (peerOn(region, storeId) === undefined) continue;
+  for (const id of view.tree.byStore.allRegionsOf(storeId).sort((a, b) => a - b)) {
+    const region = view.tree.byId(id);
+    if (region === undefined) continue;
     const rules = view.rulesOf(region);
     const key = JSON.stringify(rules.map(({ groupId, id, count }) => [groupId, id, count]));
     if (checked.has(key)) continue;
@@ -59,13 +59,14 @@ function seatsFilled(view: View, rules: readonly Rule[], stores: readonly StoreV
   return seated.size;
 }
 
-/** The number of matching stores that are separated at the rule's isolation level. */
+/** The number of matching stores that are separated at the rule's isolation level, up to the rule's count. */
 function domainCount(view: View, rule: Rule, stores: readonly StoreView[]): number {
   const labels = rule.locationLabels.slice(0, rule.locationLabels.indexOf(rule.isolationLevel) + 1);
   const chosen: StoreView[] = [];
   for (const store of stores) {
     if (view.rejectsPlacement(store, [], rule) !== undefined) continue;
     if (labels.length === 0 || chosen.every((other) => differsAt(store, other, labels) >= 0)) chosen.push(store);
+    if (chosen.length === rule.count) break;
   }
   return chosen.length;
 }

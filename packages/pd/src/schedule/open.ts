@@ -3,17 +3,18 @@
  * timer.
  */
 
-import type { Logger } from '@tessera/base';
+import { describeError, type Logger } from '@tessera/base';
 import type { Clock, Random } from '@tessera/env';
 import type { Cluster } from '../cluster/cluster.ts';
 import { isHotRegion } from '../cluster/hot-peers.ts';
 import type { IdAllocator } from '../cluster/id-allocator.ts';
-import type { StoreRates } from '../cluster/store-view.ts';
+import type { StoreRates, StoreView } from '../cluster/store-view.ts';
 import type { PdConfig } from '../config/items.ts';
 import type { AffinityGroups } from '../placement/affinity-groups.ts';
 import type { LabelProperties } from '../placement/label-properties.ts';
 import type { RegionLabelStore } from '../placement/region-labels.ts';
 import type { RuleStore } from '../placement/rule-store.ts';
+import { assignGroups } from '../placement/store-groups.ts';
 import type { Keys } from '../state/keys.ts';
 import type { PdStorage } from '../state/pd-storage.ts';
 import { Coordinator } from './coordinator.ts';
@@ -49,6 +50,27 @@ export interface Scheduling {
   readonly coordinator: Coordinator;
   readonly schedulers: SchedulerStore;
   stop(): void;
+}
+
+/** Returns a periodic task that assigns the store groups again if a store or a setting has changed. */
+export function groupStores({ cluster, config, log }: Pick<ScheduleParts, 'cluster' | 'config' | 'log'>): () => void {
+  let seen: { readonly stores: readonly StoreView[]; readonly settings: PdConfig } | undefined;
+  return () => {
+    const [stores, settings] = [cluster.stores.views(), config()];
+    if (seen?.stores === stores && seen.settings === settings) return;
+    seen = { stores, settings };
+    cluster.stores
+      .setGroups((now) =>
+        assignGroups(now, settings['schedule.max-store-group-size'], settings['replication.location-labels']),
+      )
+      .then(
+        (changed) => changed > 0 && log.info?.('assigned stores to store groups', { stores: changed }),
+        (error: unknown) => {
+          seen = undefined;
+          log.debug?.('failed to save the store groups', { error: describeError(error) });
+        },
+      );
+  };
 }
 
 export function openScheduling(parts: ScheduleParts): Scheduling {

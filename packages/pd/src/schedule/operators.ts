@@ -7,7 +7,7 @@
 import { assert } from '@tessera/base';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import { covers, epochOf } from '../cluster/region-info.ts';
-import type { ConfigKey } from '../config/items.ts';
+import { type ConfigKey, EXPLICIT_LEADER_LIMIT } from '../config/items.ts';
 import { Influence } from './influence.ts';
 import type { SchedulePorts } from './model.ts';
 import { Operator, type OperatorKind, type OperatorSpec, type OperatorState, Priority } from './operator.ts';
@@ -24,6 +24,12 @@ const LIMITS: Readonly<Partial<Record<OperatorKind, ConfigKey>>> = {
 };
 /** Maximum number of operators of all kinds. It bounds the kinds that have no limit of their own. */
 const MAX_RUNNING = 10_000;
+/**
+ * If `leader-schedule-limit` is not set, it grows with the cluster. A restarted store of three must get back a third of
+ * all leaders, and four transfers at a time would take minutes for 100,000 regions.
+ */
+const REGIONS_PER_TRANSFER = 2000;
+const TRANSFERS_MAX = 64;
 /** How long and how many finished operators are remembered. */
 const KEPT_MS = 600_000;
 const KEPT_COUNT = 4096;
@@ -39,10 +45,10 @@ export class Operators {
   readonly #running = new Map<number, Operator>();
   readonly #counts = new Map<OperatorKind, number>();
   /** Oldest first. */
-  #finished: Operator[] = [];
+  readonly #finished: Operator[] = [];
   readonly #lastOf = new Map<number, Operator>();
   #dueMs = Number.POSITIVE_INFINITY;
-  #influence: Influence | undefined;
+  readonly #influence = new Influence();
 
   constructor(ports: SchedulePorts, limits: StoreLimits) {
     this.#ports = ports;
@@ -83,13 +89,14 @@ export class Operators {
     if (this.#running.size >= MAX_RUNNING) return `${MAX_RUNNING} operators are running`;
     const key = LIMITS[kind];
     if (key === undefined) return undefined;
-    const limit = this.#ports.config()[key] as number;
+    const config = this.#ports.config();
+    let limit = config[key] as number;
+    if (kind === 'leader' && config[EXPLICIT_LEADER_LIMIT] !== true)
+      limit = Math.max(limit, Math.min(TRANSFERS_MAX, Math.floor(this.#ports.tree.size / REGIONS_PER_TRANSFER)));
     return this.count(kind) < limit ? undefined : `${key.slice('schedule.'.length)} is ${limit}`;
   }
 
-  /** The result is valid until an operator starts, advances or finishes. */
   influence(): Influence {
-    this.#influence ??= Influence.of(this.#running.values(), this.#ports.tree);
     return this.#influence;
   }
 
@@ -122,7 +129,7 @@ export class Operators {
     assert(!this.#running.has(operator.regionId), 'a region has at most one operator');
     this.#running.set(operator.regionId, operator);
     this.#count(operator, 1);
-    this.#influence = undefined;
+    this.#influence.set(operator, region);
     this.#ports.events.operator(operator.desc, 'start');
     this.#ports.events.operatorStarted(operator);
     this.#ports.events.note('operator started', { region: operator.regionId, operator: operator.describe() });
@@ -161,8 +168,6 @@ export class Operators {
   heartbeat(region: RegionInfo): void {
     const operator = this.#running.get(region.meta.id);
     if (operator === undefined) return;
-    // A new peer in the heartbeat now counts in its store's load, so the influence must be recomputed.
-    this.#influence = undefined;
     this.#advance(operator, region, this.#ports.nowMs());
   }
 
@@ -172,8 +177,8 @@ export class Operators {
       operator.step++;
       operator.stepStartedMs = nowMs;
       operator.repeatAtMs = 0;
-      this.#influence = undefined;
     }
+    this.#influence.set(operator, region);
     const step = operator.current;
     if (step === undefined) {
       this.#end(operator, 'success', 'done');
@@ -229,7 +234,7 @@ export class Operators {
       if (!this.#isRunning(operator)) continue;
       const region = this.#ports.tree.byId(operator.regionId);
       if (region === undefined) this.#end(operator, 'cancelled', 'the region no longer exists');
-      else this.#advance(operator, region, nowMs);
+      else if (nowMs >= operator.repeatAtMs) this.#advance(operator, region, nowMs);
       if (operator.state === 'running') this.#dueMs = Math.min(this.#dueMs, operator.repeatAtMs);
     }
     return this.#dueMs;
@@ -272,7 +277,7 @@ export class Operators {
     operator.finishedWallMs = this.#ports.wallMs();
     this.#running.delete(operator.regionId);
     this.#count(operator, -1);
-    this.#influence = undefined;
+    this.#influence.delete(operator.regionId);
     this.#finished.push(operator);
     this.#lastOf.delete(operator.regionId);
     this.#lastOf.set(operator.regionId, operator);
@@ -300,6 +305,6 @@ export class Operators {
     for (const operator of this.#finished.slice(0, old)) {
       if (this.#lastOf.get(operator.regionId) === operator) this.#lastOf.delete(operator.regionId);
     }
-    this.#finished = this.#finished.slice(old);
+    this.#finished.splice(0, old);
   }
 }

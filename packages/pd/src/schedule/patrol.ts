@@ -17,6 +17,16 @@ const BUSY_PAUSE_MS = 1000;
 /** Checks a region and returns whether it needs work, even if that work is blocked. */
 export type Check = (region: RegionInfo) => boolean;
 
+/** What a batch may cost. */
+export interface Budget {
+  readonly isSpent: boolean;
+  spend(count: number): void;
+  renewBudget(): void;
+}
+
+/** The cost of checking a region that needs nothing, in the units of the budget. */
+const CHECK_COST = 4;
+
 export class Patrol {
   readonly #tree: RegionTree;
   readonly #suspects = new Set<number>();
@@ -24,6 +34,8 @@ export class Patrol {
   #cursor: string | undefined;
   #roundMs = Number.NEGATIVE_INFINITY;
   #attention = 0;
+  /** Whether the regions that this round has passed must be checked again. */
+  #isOutdated = false;
   #nextMs = 0;
   #lastRoundMs = 0;
 
@@ -44,36 +56,42 @@ export class Patrol {
     if (this.#suspects.size < MAX_SUSPECTS) this.#suspects.add(regionId);
   }
 
-  /** Starts a new round immediately, after a change that may affect all regions. */
+  /**
+   * Checks all regions again, after a change that may affect any of them. A round in progress is finished first. In a
+   * large cluster, some store changes its state more often than a round completes.
+   */
   restart(): void {
-    this.#cursor = undefined;
+    this.#isOutdated = true;
     this.#nextMs = 0;
   }
 
   /**
    * Checks one batch of suspects and one of the round. Returns the monotonic time of the next call, in milliseconds.
    */
-  tick(nowMs: number, intervalMs: number, check: Check): number {
-    this.#checkSuspects(check);
-    if (nowMs >= this.#nextMs) this.#checkSlice(nowMs, intervalMs, check);
+  tick(nowMs: number, intervalMs: number, budget: Budget, check: Check): number {
+    this.#checkSuspects(budget, check);
+    budget.renewBudget();
+    if (nowMs >= this.#nextMs) this.#checkSlice(nowMs, intervalMs, budget, check);
     return this.#suspects.size > 0 ? nowMs + intervalMs : this.#nextMs;
   }
 
-  #checkSuspects(check: Check): void {
+  #checkSuspects(budget: Budget, check: Check): void {
     let left = SLICE;
     for (const id of this.#suspects) {
-      if (left-- === 0) return;
+      if (left-- === 0 || budget.isSpent) return;
+      budget.spend(CHECK_COST);
       this.#suspects.delete(id);
       const region = this.#tree.byId(id);
       if (region !== undefined) check(region);
     }
   }
 
-  #checkSlice(nowMs: number, intervalMs: number, check: Check): void {
+  #checkSlice(nowMs: number, intervalMs: number, budget: Budget, check: Check): void {
     if (this.#cursor === undefined) {
       this.#cursor = '';
       this.#roundMs = nowMs;
       this.#attention = 0;
+      this.#isOutdated = false;
     }
     // Collect the batch first, because a check may modify the tree.
     const slice: RegionInfo[] = [];
@@ -81,13 +99,18 @@ export class Patrol {
       slice.push(region);
       if (slice.length === SLICE) break;
     }
-    for (const region of slice) if (check(region)) this.#attention++;
-    this.#cursor = slice.length < SLICE ? undefined : slice.at(-1)?.endKey || undefined;
+    let checked = 0;
+    for (; checked < slice.length && !budget.isSpent; checked++) {
+      budget.spend(CHECK_COST);
+      if (check(slice[checked] as RegionInfo)) this.#attention++;
+    }
+    const isLast = checked === slice.length && checked < SLICE;
+    this.#cursor = isLast ? undefined : slice[checked - 1]?.endKey || undefined;
     if (this.#cursor !== undefined) {
       this.#nextMs = nowMs + intervalMs;
       return;
     }
     this.#lastRoundMs = nowMs - this.#roundMs;
-    this.#nextMs = nowMs + (this.#attention > 0 ? BUSY_PAUSE_MS : PAUSE_MS);
+    this.#nextMs = nowMs + (this.#isOutdated ? intervalMs : this.#attention > 0 ? BUSY_PAUSE_MS : PAUSE_MS);
   }
 }

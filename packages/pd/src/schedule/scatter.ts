@@ -5,7 +5,7 @@
 import type { RegionInfo } from '../cluster/region-info.ts';
 import { isHealthy } from '../cluster/region-peers.ts';
 import type { StoreView } from '../cluster/store-view.ts';
-import type { Rule } from '../placement/rule.ts';
+import { type Relocation, relocate, relocateToGroup } from './move.ts';
 import { type OperatorSpec, Priority } from './operator.ts';
 import { planMembers } from './plan.ts';
 import type { View } from './view.ts';
@@ -13,6 +13,8 @@ import type { View } from './view.ts';
 /** As in TiKV PD, a group is forgotten after it has been unused for this long. */
 const GROUP_TTL_MS = 180_000;
 const MAX_GROUPS = 10_000;
+/** A store group may be unable to take a region because of its store limits or the placement rules. */
+const STORE_GROUPS_TRIED = 8;
 
 interface Group {
   readonly peers: Map<number, number>;
@@ -85,45 +87,30 @@ function bump(counts: Map<number, number>, storeId: number): void {
   counts.set(storeId, (counts.get(storeId) ?? 0) + 1);
 }
 
-/** A peer of the scattered region, with its placement rule and its store. */
-interface Chosen {
-  readonly rule: Rule;
-  readonly store: StoreView;
-}
-
-/** Chooses for each peer the store with the fewest peers of the group. The current store wins a tie. */
-function choosePeers(view: View, region: RegionInfo, group: Group): Chosen[] {
-  const chosen: Chosen[] = [];
-  const waiting = view.holders(region).map((store) => ({
-    store,
-    rule: view.seatOf(region, store.id)?.place ?? view.defaultRule,
-  }));
-  for (let own = waiting.shift(); own !== undefined; own = waiting.shift()) {
-    const { rule } = own;
-    const taken = [...chosen, ...waiting];
-    const isOfRule = (each: Chosen): boolean => each.rule.groupId === rule.groupId && each.rule.id === rule.id;
-    const others = taken.filter(isOfRule).map(({ store }) => store);
-    const otherVoters = taken
-      .filter((each) => !isOfRule(each) && each.rule.role !== 'learner')
-      .map(({ store }) => store);
-    const place = { ...rule, otherVoters };
-    const isolation = view.isolation(own.store, others, place);
-    let best = own.store;
-    let bestCount = group.peers.get(best.id) ?? 0;
-    for (const store of view.stores) {
-      if (taken.some((each) => each.store.id === store.id)) continue;
-      if (view.rejectsRegion(store, region, others, rule) !== undefined) continue;
-      const count = group.peers.get(store.id) ?? 0;
-      if (count >= bestCount || view.isolation(store, others, place) < isolation) continue;
-      best = store;
-      bestCount = count;
-    }
-    chosen.push({ rule, store: best });
+/**
+ * Chooses the store group with the fewest peers of the scatter group per store, and in it the store with the fewest
+ * for each peer. The current store group and the current store win a tie.
+ */
+function choosePeers(view: View, region: RegionInfo, group: Group): Relocation[] {
+  const cost = ({ id }: StoreView): number => group.peers.get(id) ?? 0;
+  const home = view.homeOf(region);
+  const meanOf = (stores: readonly StoreView[]): number => {
+    const up = stores.filter(({ state }) => state === 'Up');
+    return up.reduce((sum, store) => sum + cost(store), 0) / up.length;
+  };
+  const homeMean = meanOf(home);
+  const emptier = view.groups
+    .map((stores) => ({ stores, mean: meanOf(stores) }))
+    .filter(({ mean }) => mean < homeMean)
+    .sort((a, b) => a.mean - b.mean);
+  for (const { stores } of emptier.slice(0, STORE_GROUPS_TRIED)) {
+    const chosen = relocateToGroup(view, region, stores, cost);
+    if (chosen !== undefined) return chosen;
   }
-  return chosen;
+  return relocate(view, region, home, cost);
 }
 
-function chooseLeader(view: View, region: RegionInfo, chosen: readonly Chosen[], group: Group): number | undefined {
+function chooseLeader(view: View, region: RegionInfo, chosen: readonly Relocation[], group: Group): number | undefined {
   const of = (role: string): number[] => chosen.filter(({ rule }) => rule.role === role).map(({ store }) => store.id);
   const named = of('leader');
   const allowed = (named.length > 0 ? named : of('voter')).filter(view.mayLead);

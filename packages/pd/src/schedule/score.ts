@@ -24,10 +24,15 @@ export function leaderScore({ store, load, influence }: Load, policy: string, de
 /**
  * Returns the total region size, scaled up as free space shrinks. `deltaMib` is the size of a region to add or remove.
  */
-export function regionScore({ store, load, influence }: Load, config: PdConfig, deltaMib = 0): number {
+export function regionScore(
+  { store, load, influence }: Load,
+  config: PdConfig,
+  deltaMib = 0,
+  availableBytes = store.availableBytes,
+): number {
   const sizeMib = Math.max(0, load.regionSizeMib + influence.regionSizeMib + deltaMib);
   const capacityGib = store.capacityBytes / GIB;
-  const availableGib = Math.min(store.availableBytes / GIB, capacityGib);
+  const availableGib = Math.min(Math.max(0, availableBytes) / GIB, capacityGib);
   const score =
     config['schedule.region-score-formula-version'] === 'v1'
       ? scoreV1(sizeMib, capacityGib, availableGib, config)
@@ -53,8 +58,7 @@ export function isWorthMoving(source: Load, target: Load, config: PdConfig, delt
   const freedBytes = (deltaMib - source.influence.regionSizeMib) * MIB;
   const takenBytes = (deltaMib + target.influence.regionSizeMib) * MIB;
   const isTargetLower = (sourceBytes: number, targetBytes: number): boolean =>
-    regionScore(withAvailable(target, targetBytes), config, deltaMib) <=
-    regionScore(withAvailable(source, sourceBytes), config, -deltaMib);
+    regionScore(target, config, deltaMib, targetBytes) <= regionScore(source, config, -deltaMib, sourceBytes);
   const sourceAtBest = (source.store.availableRange?.maxBytes ?? source.store.availableBytes) + freedBytes;
   const targetAtWorst = (target.store.availableRange?.minBytes ?? target.store.availableBytes) - takenBytes;
   if (isTargetLower(sourceAtBest, targetAtWorst - HYSTERESIS * noiseBytes)) return true;
@@ -62,10 +66,6 @@ export function isWorthMoving(source: Load, target: Load, config: PdConfig, delt
   const sourceBytes = source.store.availableBytes + freedBytes;
   const commonBytes = Math.min(sourceBytes, targetBytes);
   return targetBytes >= sourceBytes - noiseBytes && isTargetLower(commonBytes, commonBytes);
-}
-
-function withAvailable(load: Load, availableBytes: number): Load {
-  return { ...load, store: { ...load.store, availableBytes: Math.max(0, availableBytes) } };
 }
 
 /** Below this much free space, a store fills up faster than it can be drained, regardless of its capacity. */

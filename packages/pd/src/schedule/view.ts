@@ -3,7 +3,6 @@
  * and provides the shared queries: which store may receive a peer or a leader, how well replicas are isolated, and how
  * loaded each store is.
  */
-import { PROCESS_LABEL } from '@tessera/base';
 import type { Heat } from '../cluster/heat.ts';
 import type { HotBucket } from '../cluster/hot-buckets.ts';
 import type { RegionInfo } from '../cluster/region-info.ts';
@@ -15,8 +14,9 @@ import type { Affinity } from '../placement/affinity-groups.ts';
 import { differsAt, distance, distanceLimit, hostOf, onSameHost } from '../placement/distance.ts';
 import { allowsLeader, fitRegion, isSatisfied, type RegionFit, type RuleFit } from '../placement/fit.ts';
 import type { RegionLabels } from '../placement/region-labels.ts';
-import { defaultRule, isExclusive, labelOf, mismatch, type Rule } from '../placement/rule.ts';
+import { defaultRule, mismatch, type Rule } from '../placement/rule.ts';
 import type { RuleSet } from '../placement/rule-set.ts';
+import { Topology } from '../placement/topology.ts';
 import type { Influence } from './influence.ts';
 import type { SchedulePorts } from './model.ts';
 import type { OperatorKind } from './operator.ts';
@@ -61,6 +61,24 @@ const SLOW_SCORE = 80;
 const FEW_REGIONS = 30;
 const FEW_REGIONS_BYTES = 2 ** 30;
 
+/** Up to this many stores, a batch of checks or a scheduler run may examine all of them for every decision. */
+const SMALL_CLUSTER = 32;
+/**
+ * In a larger cluster, it stops after it has examined this many stores and regions, which takes about half a
+ * millisecond. Timestamp requests wait for that long. The budget is a count, so that simulations are repeatable.
+ */
+const BUDGET = 512;
+/** The maximum number of stores that an explanation names. */
+const LISTED_MAX = 32;
+
+/** Joins what `describe` says about each store, and abbreviates a long list. */
+export function listStores<T>(stores: readonly T[], describe: (store: T) => string, separator = ', '): string {
+  const more = stores.length > LISTED_MAX ? [`and ${stores.length - LISTED_MAX} more stores`] : [];
+  return [...stores.slice(0, LISTED_MAX).map(describe), ...more].join(separator);
+}
+
+const NO_STORES: readonly StoreView[] = [];
+
 /** The constraints that a rule puts on the stores of its peers. */
 export interface Place extends Rule {
   /** The stores of the region's voters that this rule does not cover. They count towards the quorum of a host. */
@@ -93,7 +111,13 @@ export class View {
   readonly defaultRule: Rule;
   /** Undefined if placement rules are disabled. */
   readonly rules: RuleSet | undefined;
+  /** The store groups. A cluster without any is a single group. */
+  readonly groups: readonly (readonly StoreView[])[];
+  /** Whether work must be spread over several runs. See {@link spend}. */
+  readonly isLarge: boolean;
   readonly #parts: ViewParts;
+  readonly #topology: Topology;
+  #spent = 0;
   /** Stores that only take peers of rules that name their label. */
   readonly #reserved: ReadonlySet<number>;
   readonly #byId: ReadonlyMap<number, StoreView>;
@@ -104,13 +128,50 @@ export class View {
     this.nowMs = parts.ports.nowMs();
     this.stores = parts.ports.stores();
     this.tree = parts.ports.tree;
-    this.#byId = new Map(this.stores.map((store) => [store.id, store]));
-    this.isSingleProcess = this.config[EXPLICIT_MAX_REPLICAS] !== true && inOneProcess(this.stores);
+    this.#topology = Topology.of(this.stores);
+    this.#byId = this.#topology.byId;
+    const hasGroups = this.config['schedule.max-store-group-size'] > 0 && this.#topology.groups.length > 1;
+    this.groups = hasGroups ? this.#topology.groups : [this.stores];
+    this.isLarge = this.stores.length > SMALL_CLUSTER;
+    this.isSingleProcess = this.config[EXPLICIT_MAX_REPLICAS] !== true && this.#topology.isOneProcess;
     this.maxReplicas = this.isSingleProcess ? 1 : this.config['replication.max-replicas'];
     this.defaultRule = { ...defaultRule(this.config), count: this.maxReplicas };
     this.rules = this.config['replication.enable-placement-rules'] ? parts.ports.rules() : undefined;
-    const reserved = this.rules === undefined ? [] : this.stores.filter(isReserved);
-    this.#reserved = new Set(reserved.map(({ id }) => id));
+    this.#reserved = this.rules === undefined ? new Set() : this.#topology.reserved;
+  }
+
+  /** Counts stores or regions that were examined. */
+  spend(count: number): void {
+    this.#spent += count;
+  }
+
+  /** Whether the current batch of checks or scheduler run should leave its remaining work to the next one. */
+  get isSpent(): boolean {
+    return this.isLarge && this.#spent >= BUDGET;
+  }
+
+  renewBudget(): void {
+    this.#spent = 0;
+  }
+
+  /** Returns the stores of a store's group. Stores of the same group get the same array. */
+  groupOf(storeId: number): readonly StoreView[] {
+    return this.groups.length === 1 ? this.stores : (this.#topology.groupByStore.get(storeId) ?? NO_STORES);
+  }
+
+  /** Returns the group that holds most of the region's peers. The leader's group wins a tie. */
+  homeOf({ meta, leader }: RegionInfo): readonly StoreView[] {
+    if (this.groups.length === 1) return this.stores;
+    const groups = meta.peers.map(({ storeId }) => this.groupOf(storeId));
+    const peersIn = (group: readonly StoreView[]): number => groups.filter((other) => other === group).length;
+    return groups.reduce((a, b) => (peersIn(b) > peersIn(a) ? b : a), this.groupOf(leader?.storeId ?? 0));
+  }
+
+  /** HOT: false for most regions. */
+  spansGroups({ meta: { peers } }: RegionInfo): boolean {
+    if (this.groups.length === 1) return false;
+    const group = this.groupOf(peers[0]?.storeId ?? 0);
+    return peers.some(({ storeId }) => this.groupOf(storeId) !== group);
   }
 
   /**
@@ -137,7 +198,9 @@ export class View {
   /** The host that holds a majority of the region's voters, if the region has several voters and there is one. */
   quorumHost(region: RegionInfo): string | undefined {
     const voters = this.storesOf(votersOf(region));
-    if (voters.length < 2) return undefined;
+    // HOT: almost all regions have each voter on a different host.
+    const hosts = voters.map(hostOf);
+    if (hosts.every((host, i) => hosts.indexOf(host) === i)) return undefined;
     const place = this.isPlain(region) ? this.defaultRule : (this.rulesOf(region)[0] ?? this.defaultRule);
     const crowded = voters.find((store) =>
       this.formsHostQuorum(
@@ -275,9 +338,10 @@ export class View {
   /** Returns whether the region has all the replicas that the available stores allow. */
   isReplicated(region: RegionInfo): boolean {
     if (!this.isPlain(region)) return isSatisfied(this.fit(region));
+    const wanted = this.replicasOf(region);
     let up = 0;
-    for (const { state } of this.stores) if (state === 'Up') up++;
-    return isReplicated(region, Math.min(up, this.replicasOf(region)));
+    for (const { state } of this.stores) if (state === 'Up' && ++up === wanted) break;
+    return isReplicated(region, up);
   }
 
   /** Returns whether a `schedule=deny` label excludes the region, or it is in a flashback and would reject commands. */
@@ -383,9 +447,15 @@ export class View {
     return found;
   }
 
+  /** HOT: whether no store could be better isolated from `others` than a replica with this isolation is. */
+  isBestIsolation(isolation: number, others: readonly StoreView[], place: Place = this.defaultRule): boolean {
+    const constraints = this.rules === undefined ? undefined : place.labelConstraints;
+    return isolation >= this.#topology.distanceBound(place.locationLabels, constraints).from(others);
+  }
+
   /**
-   * Returns the best store for a peer in addition to `others`: the most isolated, then the least loaded, then the one
-   * with the lowest ID. `taken` lists the stores that have already been chosen.
+   * Returns the best store for a peer in addition to `others`: the most isolated, then one in the region's store group,
+   * then the least loaded, then the one with the lowest ID. `taken` lists the stores that have already been chosen.
    */
   bestStore(
     region: RegionInfo,
@@ -393,20 +463,28 @@ export class View {
     taken: readonly number[] = [],
     place: Place = this.defaultRule,
   ): StoreView | undefined {
-    let best: StoreView | undefined;
-    let bestIsolation = 0;
-    let bestScore = 0;
-    for (const store of this.stores) {
-      if (taken.includes(store.id) || this.rejectsRegion(store, region, others, place) !== undefined) continue;
-      const isolation = this.isolation(store, others, place);
-      const score = this.regionScore(store, region.stats.approximateSizeMib);
-      if (best !== undefined && (isolation < bestIsolation || (isolation === bestIsolation && score >= bestScore)))
-        continue;
-      best = store;
-      bestIsolation = isolation;
-      bestScore = score;
-    }
-    return best;
+    const bestOf = (stores: readonly StoreView[], isolationAbove: number): StoreView | undefined => {
+      let best: StoreView | undefined;
+      let bestIsolation = isolationAbove;
+      let bestScore = Number.NEGATIVE_INFINITY;
+      this.spend(stores.length);
+      for (const store of stores) {
+        const isolation = this.isolation(store, others, place);
+        if (isolation < bestIsolation || taken.includes(store.id)) continue;
+        const score = this.regionScore(store, region.stats.approximateSizeMib);
+        if (isolation === bestIsolation && score >= bestScore) continue;
+        if (this.rejectsRegion(store, region, others, place) !== undefined) continue;
+        best = store;
+        bestIsolation = isolation;
+        bestScore = score;
+      }
+      return best;
+    };
+    const home = this.homeOf(region);
+    const near = bestOf(home, Number.NEGATIVE_INFINITY);
+    if (home === this.stores) return near;
+    const isolation = near === undefined ? Number.NEGATIVE_INFINITY : this.isolation(near, others, place);
+    return this.isBestIsolation(isolation, others, place) ? near : (bestOf(this.stores, isolation) ?? near);
   }
 
   /** Returns why the store should not receive a peer of the region now, or undefined if it may. */
@@ -431,10 +509,9 @@ export class View {
 
   /** Explains why {@link bestStore} found no store. */
   whyNoStore(region: RegionInfo, others: readonly StoreView[], place: Place = this.defaultRule): string {
-    const reasons = this.stores.map(
-      (store) => `store ${store.id} ${this.rejectsRegion(store, region, others, place) ?? 'is eligible'}`,
-    );
-    return `no store can take another peer: ${reasons.join('; ')}`;
+    const reason = (store: StoreView): string =>
+      `store ${store.id} ${this.rejectsRegion(store, region, others, place) ?? 'is eligible'}`;
+    return `no store can take another peer: ${listStores(this.stores, reason, '; ')}`;
   }
 }
 
@@ -450,15 +527,4 @@ function isTooClose(
     const level = differsAt(store, other, locationLabels);
     return level < 0 || level > wanted;
   });
-}
-
-function isReserved({ labels }: StoreView): boolean {
-  return labels.some(({ key }) => isExclusive(key));
-}
-
-/** Stores count regardless of their state, because an unavailable store may return with its replicas. */
-function inOneProcess(stores: readonly StoreView[]): boolean {
-  const [first] = stores;
-  const one = first === undefined ? '' : labelOf(first, PROCESS_LABEL);
-  return one !== '' && stores.every((store) => labelOf(store, PROCESS_LABEL) === one);
 }

@@ -41,3 +41,26 @@ test('heartbeats: a few are processed immediately, a burst in ordered slices, an
   add(-1);
   assert.equal(taken.at(-1), -1);
 });
+
+test('heartbeats: many paused streams are resumed over several iterations, and each keeps its order', () => {
+  const iterations: (() => void)[] = [];
+  const clock = { setTimer: (_: number, run: () => void) => iterations.push(run), monotonicMs: () => 0 };
+  const queue = new HeartbeatQueue(clock as unknown as Clock);
+  const paused = new Set<number>();
+  const bytes = Uint8Array.from({ length: 200 }, (_, i) => i);
+  const streams = Array.from({ length: 50 }, (_, id) => {
+    const taken: number[] = [];
+    const call = { pause: () => paused.add(id), resume: () => paused.delete(id) } as unknown as ServerCall;
+    const taker = { take: (message: Uint8Array) => void taken.push(...message) };
+    for (let at = 0; at < bytes.length; at += 2) queue.add(call, taker, bytes.subarray(at, at + 2));
+    return taken;
+  });
+  assert.ok(paused.size > 30);
+  for (let iteration = iterations.shift(); iteration !== undefined; iteration = iterations.shift()) {
+    const before = paused.size;
+    iteration();
+    assert.ok(before - paused.size <= 4);
+  }
+  assert.equal(paused.size, 0);
+  for (const taken of streams) assert.deepEqual(taken, [...bytes]);
+});

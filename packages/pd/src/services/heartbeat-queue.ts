@@ -1,29 +1,43 @@
 /**
  * Processes region heartbeats in time slices. A store that has just connected to the PD leader reports all its regions
- * at once, and timestamp requests must not wait for all of those heartbeats.
+ * at once, and timestamp requests must not wait for all of those heartbeats. After an election all stores do that,
+ * and each sends a flow-control window's worth before it can be paused, so the queue may hold a million heartbeats.
  */
 import type { Clock } from '@tessera/env';
 import type { ServerCall } from '@tessera/grpc';
 
 /** The maximum size and duration of a slice. A timestamp request waits for at most one slice. */
 const SLICE = 1024;
-const SLICE_MS = 2;
+const SLICE_MS = 1;
 /** The clock is read once per this many heartbeats. */
 const CLOCK_EACH = 16;
 /** Streams are paused while this many heartbeats are queued. */
 const WAITING_MAX = 512;
+/** Streams are resumed a few per slice, because each may then send a whole window at once. */
+const RESUMED_MAX = 4;
 
 export interface HeartbeatTaker {
   /** Throws only on a failed assertion. */
   take(message: Uint8Array): void;
 }
 
+/** Consecutive messages of one stream in one receive buffer. An object per message would keep the collector busy. */
+interface Batch {
+  readonly taker: HeartbeatTaker;
+  readonly buffer: ArrayBufferLike;
+  /** The offset and the length of each message. */
+  readonly bounds: number[];
+  /** The position in `bounds` of the next message. */
+  next: number;
+  following: Batch | undefined;
+}
+
 export class HeartbeatQueue {
   readonly #clock: Clock;
-  /** Alternating handlers and messages. */
-  readonly #waiting: (HeartbeatTaker | Uint8Array)[] = [];
+  #first: Batch | undefined;
+  #last: Batch | undefined;
+  #waiting = 0;
   readonly #paused = new Set<ServerCall>();
-  #next = 0;
   /** The number of heartbeats processed in the current slice, and its start time. */
   #taken = 0;
   #sinceMs = 0;
@@ -36,12 +50,19 @@ export class HeartbeatQueue {
   /** Passes the message to `taker` immediately, or queues it in FIFO order if the slice is used up. */
   add(call: ServerCall, taker: HeartbeatTaker, message: Uint8Array): void {
     this.#arm();
-    if (this.#next === this.#waiting.length && this.#hasTime()) {
+    if (this.#waiting === 0 && this.#hasTime()) {
       taker.take(message);
       return;
     }
-    this.#waiting.push(taker, message);
-    if (this.#waiting.length - this.#next < 2 * WAITING_MAX || this.#paused.has(call)) return;
+    const { buffer, byteOffset, length } = message;
+    if (this.#last?.taker !== taker || this.#last.buffer !== buffer) {
+      const batch: Batch = { taker, buffer, bounds: [], next: 0, following: undefined };
+      if (this.#last === undefined) this.#first = batch;
+      else this.#last.following = batch;
+      this.#last = batch;
+    }
+    this.#last.bounds.push(byteOffset, length);
+    if (++this.#waiting < WAITING_MAX || this.#paused.has(call)) return;
     this.#paused.add(call);
     call.pause();
   }
@@ -64,17 +85,25 @@ export class HeartbeatQueue {
   }
 
   #slice(): void {
-    while (this.#next < this.#waiting.length && this.#hasTime()) {
-      const taker = this.#waiting[this.#next++] as HeartbeatTaker;
-      taker.take(this.#waiting[this.#next++] as Uint8Array);
+    for (let batch = this.#first; batch !== undefined && this.#hasTime(); batch = this.#first) {
+      const message = new Uint8Array(batch.buffer, batch.bounds[batch.next++], batch.bounds[batch.next++]);
+      if (batch.next === batch.bounds.length) this.#first = batch.following;
+      if (this.#first === undefined) this.#last = undefined;
+      this.#waiting--;
+      batch.taker.take(message);
     }
-    if (this.#next < this.#waiting.length) {
+    if (this.#waiting > 0) {
       this.#arm();
       return;
     }
-    this.#waiting.length = 0;
-    this.#next = 0;
-    for (const call of this.#paused) call.resume();
-    this.#paused.clear();
+    let left = RESUMED_MAX;
+    for (const call of this.#paused) {
+      if (left-- === 0) {
+        this.#arm();
+        return;
+      }
+      this.#paused.delete(call);
+      call.resume();
+    }
   }
 }

@@ -14,8 +14,8 @@ import type { RegionInfo } from '../cluster/region-info.ts';
 import type { PdContext } from '../context.ts';
 import { CLUSTER_MISMATCH_STATUS, type Rpc } from './rpc.ts';
 
-/** The maximum number of regions per message. Encoding them takes about a millisecond. */
-const BATCH = 256;
+/** The maximum number of regions per message. Encoding them takes about half a millisecond. */
+const BATCH = 128;
 /** The delay before changes are sent to followers. */
 const SEND_DELAY_MS = 100;
 /** The interval of keepalive messages on an idle stream, as in TiKV PD. */

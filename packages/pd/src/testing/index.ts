@@ -3,4 +3,6 @@
 export { View } from '../schedule/view.ts';
 export { Journal } from '../state/journal.ts';
 export { type HeartbeatSink, openHeartbeats } from './heartbeats.ts';
+export { LargeCluster } from './large-cluster.ts';
 export { ModelCluster } from './model-cluster.ts';
+export { type LightRegion, ModelRegions, placement } from './model-regions.ts';

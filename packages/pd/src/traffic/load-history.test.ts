@@ -31,14 +31,14 @@ test('load history: the cluster has the sum of the rates, and the percentiles of
     stats(2, { requests: 20, failures: 5, latencies: slow, cpuMs: 1000, memoryBytes: 50 }),
     START_MS + 9000,
   );
-  const point = history.series(START_MS + 10_000).at(-1);
+  const point = [...history.series(START_MS + 10_000)].at(-1);
   assert.deepEqual(
     [point?.time, point?.requests, point?.failures, point?.cpuCores, point?.memoryBytes],
     [START_MS, 100, 0.5, 0.6, 150],
   );
   // Request 990 of 1,000 is in the middle of the bucket from 0.8 to 1.6 ms.
   assert.equal(point?.p99Ms, 1.2);
-  assert.equal(history.series(START_MS + 10_000, 1).at(-1)?.p99Ms, 0.0495);
+  assert.equal([...history.series(START_MS + 10_000, 1)].at(-1)?.p99Ms, 0.0495);
   assert.equal(history.latest(2)?.requests, 2);
 });
 
@@ -50,7 +50,7 @@ test('load history: rates do not depend on the heartbeat interval, and a silent 
       nowMs += intervalMs;
       history.record(stats(1, { intervalMs, requests: intervalMs / 10 }), nowMs);
     }
-    const rates = (atMs: number): unknown[] => [...new Set(history.series(atMs).map(({ requests }) => requests))];
+    const rates = (atMs: number): unknown[] => [...new Set([...history.series(atMs)].map(({ requests }) => requests))];
     assert.deepEqual(rates(nowMs), [100], `every ${intervalMs} ms`);
     assert.deepEqual(rates(nowMs + 600_000), [100, undefined]);
     assert.deepEqual(rates(nowMs + 3_700_000), [undefined]);

@@ -42,10 +42,15 @@ class Ring {
     for (const [field, value] of sample.entries()) values[field] = (values[field] as number) + value;
   }
 
-  get(slot: number): Float32Array | undefined {
+  /** HOT: adds the rates of a slot to `sums`, in which NaN stands for a field that no store has reported yet. */
+  addRates(slot: number, sums: Float64Array): void {
     const position = slot % SLOTS;
-    if (this.#slots[position] !== slot) return undefined;
-    return this.#values.subarray(position * FIELDS, (position + 1) * FIELDS);
+    if (this.#slots[position] !== slot) return;
+    const at = position * FIELDS;
+    for (let field = REQUESTS; field < FIELDS; field++) {
+      const rate = (this.#values[at + field] as number) / (this.#values[at + SECONDS] as number);
+      if (!Number.isNaN(rate)) sums[field] = ((sums[field] as number) || 0) + rate;
+    }
   }
 }
 
@@ -74,13 +79,13 @@ export class LoadHistory {
   }
 
   /**
-   * Returns the last hour of one store or of all stores, oldest first. The current slot is excluded, because only some
+   * Yields the last hour of one store or of all stores, oldest first. The current slot is excluded, because only some
    * of the stores have reported in it.
    */
-  series(nowMs: number, storeId?: number): LoadPoint[] {
+  *series(nowMs: number, storeId?: number): Generator<LoadPoint, void, undefined> {
     const rings = [...this.#rings].filter(([id]) => storeId === undefined || id === storeId).map(([, ring]) => ring);
     const first = Math.floor(nowMs / SLOT_MS) - SLOTS + 1;
-    return Array.from({ length: SLOTS - 1 }, (_, i) => pointOf(rings, first + i));
+    for (let i = 0; i < SLOTS - 1; i++) yield pointOf(rings, first + i);
   }
 }
 
@@ -103,16 +108,9 @@ function sampleOf({ opLatencies, cpuUsages, queryStats, interval }: pdpb.StoreSt
 
 /** Sums the rates of the stores, and merges their histograms before it computes percentiles. */
 function pointOf(rings: readonly Ring[], slot: number): LoadPoint {
-  const sums = new Array<number | undefined>(FIELDS).fill(undefined);
-  for (const ring of rings) {
-    const values = ring.get(slot);
-    if (values === undefined) continue;
-    for (let field = REQUESTS; field < FIELDS; field++) {
-      const rate = (values[field] as number) / (values[SECONDS] as number);
-      if (!Number.isNaN(rate)) sums[field] = (sums[field] ?? 0) + rate;
-    }
-  }
-  const latencies = sums.slice(LATENCIES).map((rate) => rate ?? 0);
+  const sums = new Float64Array(FIELDS).fill(Number.NaN);
+  for (const ring of rings) ring.addRates(slot, sums);
+  const latencies = Array.from(sums.subarray(LATENCIES), (rate) => rate || 0);
   return {
     time: slot * SLOT_MS,
     requests: rounded(sums[REQUESTS]),
@@ -128,7 +126,7 @@ function pointOf(rings: readonly Ring[], slot: number): LoadPoint {
 
 /** Keeps JSON short, and hides the error of single precision. */
 function rounded(value: number | undefined): number | undefined {
-  return value === undefined ? undefined : Number(value.toPrecision(5));
+  return value === undefined || Number.isNaN(value) ? undefined : Number(value.toPrecision(5));
 }
 
 /** Interpolates linearly within a bucket, like Prometheus's `histogram_quantile`. */

@@ -1,10 +1,11 @@
 /**
  * The checkers, each of which can be paused. They run in the order of PD's
- * `pkg/schedule/checker/checker_controller.go`.
+ * `pkg/schedule/checker/checker_controller.go`, which has no store-group checker.
  */
 import type { RegionInfo } from '../../cluster/region-info.ts';
 import type { View } from '../view.ts';
 import { checkAffinity } from './affinity-checker.ts';
+import { checkGroup } from './group-checker.ts';
 import { checkJoint } from './joint-checker.ts';
 import { checkLearner } from './learner-checker.ts';
 import { checkMerge } from './merge-checker.ts';
@@ -20,6 +21,7 @@ const CHECKERS = {
   replica: checkReplicas,
   rule: checkRules,
   affinity: checkAffinity,
+  'store-group': checkGroup,
   merge: checkMerge,
 } as const satisfies Record<string, Checker>;
 

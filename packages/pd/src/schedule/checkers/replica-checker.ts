@@ -161,16 +161,17 @@ function isAway(region: RegionInfo, peer: metapb.Peer, store: StoreView | undefi
 /** Moves the least isolated peer to a store that is better isolated from the other peers. */
 function checkLocation(view: View, region: RegionInfo): Verdict {
   if (!view.config['schedule.enable-location-replacement'] || !isHealthy(region)) return undefined;
-  let worst: { readonly store: StoreView; readonly isolation: number; readonly score: number } | undefined;
-  for (const store of view.holders(region)) {
-    const isolation = view.isolation(store, view.holders(region, store.id));
-    const score = view.regionScore(store);
-    if (worst !== undefined && (isolation > worst.isolation || (isolation === worst.isolation && score <= worst.score)))
-      continue;
-    worst = { store, isolation, score };
+  const holders = view.holders(region);
+  let worst: { readonly store: StoreView; readonly isolation: number; readonly others: StoreView[] } | undefined;
+  for (const store of holders) {
+    const others = holders.filter((other) => other !== store);
+    const isolation = view.isolation(store, others);
+    if (worst !== undefined && isolation > worst.isolation) continue;
+    if (isolation === worst?.isolation && view.regionScore(store) <= view.regionScore(worst.store)) continue;
+    worst = { store, isolation, others };
   }
-  if (worst === undefined) return undefined;
-  const others = view.holders(region, worst.store.id);
+  if (worst === undefined || view.isBestIsolation(worst.isolation, worst.others)) return undefined;
+  const { others } = worst;
   const best = view.bestStore(region, others);
   if (best === undefined || view.isolation(best, others) <= worst.isolation) return undefined;
   const { id } = worst.store;

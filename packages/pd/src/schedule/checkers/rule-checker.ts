@@ -13,7 +13,7 @@ import type { Rule } from '../../placement/rule.ts';
 import { type OperatorSpec, Priority } from '../operator.ts';
 import { planMembers, type Wanted } from '../plan.ts';
 import { votersOf } from '../steps.ts';
-import { AT_STORE_LIMIT, type Place, type View } from '../view.ts';
+import { AT_STORE_LIMIT, listStores, type Place, type View } from '../view.ts';
 import { type Loss, lost } from './replica-checker.ts';
 import { blocked, type Verdict } from './verdict.ts';
 
@@ -294,11 +294,13 @@ function nameOf({ groupId, id }: Rule): string {
 
 function whyEmpty(view: View, region: RegionInfo, seats: readonly Seat[], seat: Seat): string {
   const others = othersOf(view, seats, seat);
-  const reasons = view.stores.map(
+  const reasons = listStores(
+    view.stores,
     (store) =>
       `store ${store.id} ${view.rejectsPlacement(store, others, seat.rule) ?? view.rejectsRegion(store, region, others, seat.rule) ?? 'is eligible'}`,
+    '; ',
   );
-  return `no store fits ${nameOf(seat.rule)}, because ${reasons.join('; ')}`;
+  return `no store fits ${nameOf(seat.rule)}, because ${reasons}`;
 }
 
 /** Moves one peer to a store that is better isolated from the other peers of its rule. */
@@ -314,7 +316,7 @@ function improve(view: View, region: RegionInfo, { fits }: RegionFit): Verdict {
     const [worst] = places.sort(
       (a, b) => a.isolation - b.isolation || view.regionScore(b.store) - view.regionScore(a.store),
     );
-    if (worst === undefined) continue;
+    if (worst === undefined || view.isBestIsolation(worst.isolation, worst.others, rule)) continue;
     const best = view.bestStore(region, worst.others, [], rule);
     if (best === undefined || view.isolation(best, worst.others, rule) <= worst.isolation) continue;
     const role = rule.role === 'learner' ? 'learner' : 'voter';

@@ -1,11 +1,12 @@
 /**
  * Balances leaders by transferring them from the store with the highest score to the follower with the lowest, a few
- * per run.
+ * per run. In a large cluster, few of a store's leaders have a follower on any given store, so the stores with the
+ * lowest scores also search their own followers.
  */
 import type { RegionInfo } from '../../cluster/region-info.ts';
 import type { StoreView } from '../../cluster/store-view.ts';
 import { Priority } from '../operator.ts';
-import type { View } from '../view.ts';
+import { listStores, type View } from '../view.ts';
 import {
   freeRegions,
   heirs,
@@ -16,6 +17,7 @@ import {
   SchedulerError,
   transferLeader,
 } from './scheduler.ts';
+import { StoreSweep } from './store-sweep.ts';
 
 export const BALANCE_LEADER = 'balance-leader-scheduler';
 const DEFAULT_BATCH = 4;
@@ -27,6 +29,11 @@ export class BalanceLeader implements Scheduler {
   readonly name = BALANCE_LEADER;
   readonly kind = 'leader';
   #batch = DEFAULT_BATCH;
+  readonly #sweep = new StoreSweep();
+  /** In a large cluster, the stores that had a score below the mean at the last ranking. */
+  #takers: ReadonlySet<number> = new Set();
+  /** The summary of a pass that finds no store with too many leaders. */
+  #balanced = '';
 
   get config(): SchedulerConfig {
     return { batch: this.#batch, ranges: [{ 'start-key': '', 'end-key': '' }] };
@@ -52,22 +59,41 @@ export class BalanceLeader implements Scheduler {
 
   /** Starts one transfer and returns undefined, or returns why it did not. */
   #one(run: Run): string | undefined {
-    const { view } = run;
-    const stores = view.stores.filter((store) => store.state === 'Up');
-    if (stores.length < 2) return `${stores.length} store is up: nothing to balance`;
-    const score = (store: StoreView): number => view.leaderScore(store);
-    const sources = [...stores].sort((a, b) => score(b) - score(a) || a.id - b.id);
-    const lowest = Math.min(...stores.filter((store) => view.rejectsLeader(store) === undefined).map(score));
     let why: string | undefined;
-    for (const source of sources) {
-      if (!this.#worthwhile(view, source, lowest)) break;
-      const refused = this.#moveFrom(run, source);
-      if (refused === undefined) return undefined;
-      why ??= refused;
-    }
-    return (
-      why ?? `leaders are balanced: ${stores.map((store) => `store ${store.id}: ${round(score(store))}`).join(', ')}`
+    const isStarted = this.#sweep.find(
+      run,
+      () => this.#rank(run.view),
+      (store) => {
+        const refused = this.#takers.has(store.id) ? this.#moveTo(run, store) : this.#moveFrom(run, store);
+        why ??= refused;
+        return refused === undefined;
+      },
     );
+    return isStarted ? undefined : (why ?? this.#balanced);
+  }
+
+  /** Returns the stores that may have leaders to give or to take, the most unbalanced first. */
+  #rank(view: View): StoreView[] {
+    const scored = view.stores
+      .filter((store) => store.state === 'Up')
+      .map((store) => ({ store, score: view.leaderScore(store) }));
+    this.#takers = new Set();
+    if (scored.length < 2) {
+      this.#balanced = `${scored.length} store is up: nothing to balance`;
+      return [];
+    }
+    this.#balanced = `leaders are balanced: ${listStores(scored, ({ store, score }) => `store ${store.id}: ${round(score)}`)}`;
+    const open = scored.filter(({ store }) => view.rejectsLeader(store) === undefined);
+    const lowest = open.reduce((least, { score }) => Math.min(least, score), Number.POSITIVE_INFINITY);
+    const sources = scored.filter(({ store }) => this.#worthwhile(view, store, lowest));
+    if (!view.isLarge || sources.length === 0)
+      return sources.sort((a, b) => b.score - a.score).map(({ store }) => store);
+    const mean = open.reduce((sum, { score }) => sum + score, 0) / open.length;
+    const takers = open.filter(({ score }) => score < mean);
+    this.#takers = new Set(takers.map(({ store }) => store.id));
+    return [...takers, ...sources.filter(({ store }) => !this.#takers.has(store.id))]
+      .sort((a, b) => Math.abs(b.score - mean) - Math.abs(a.score - mean))
+      .map(({ store }) => store);
   }
 
   /** Returns whether moving any leader from `source` to a store with `targetScore` could help. */
@@ -81,18 +107,38 @@ export class BalanceLeader implements Scheduler {
     let why = `store ${source.id}: none of its leaders can move to a store with a lower score`;
     for (const region of coldestFirst(view, freeRegions(run, source.id, 'leader'))) {
       const target = leastLeaders(view, heirs(view, region));
-      if (target === undefined || !isBetter(view, source, target, region)) continue;
-      if (isLoadFirst(view, source, target) && view.worsens(BALANCE_LEADER, region, source.id, target.id)) continue;
-      const reason = `leader score of store ${source.id} is ${round(view.leaderScore(source))}, of store ${target.id} ${round(view.leaderScore(target))}`;
-      const refused = run.add(
-        transferLeader('balance-leader', region, target, { priority: Priority.medium, reason }),
-        region,
-      );
+      if (target === undefined || !isWanted(view, region, source, target)) continue;
+      const refused = transfer(run, region, source, target);
       if (refused === undefined) return undefined;
       why = refused;
     }
     return why;
   }
+
+  #moveTo(run: Run, target: StoreView): string | undefined {
+    const { view } = run;
+    let why = `store ${target.id}: none of its followers has a leader on a store with a higher score`;
+    for (const region of coldestFirst(view, freeRegions(run, target.id, 'follower'))) {
+      const source = view.store(region.leader?.storeId ?? 0);
+      if (source?.state !== 'Up' || !isWanted(view, region, source, target)) continue;
+      if (!heirs(view, region).includes(target)) continue;
+      const refused = transfer(run, region, source, target);
+      if (refused === undefined) return undefined;
+      why = refused;
+    }
+    return why;
+  }
+}
+
+function isWanted(view: View, region: RegionInfo, source: StoreView, target: StoreView): boolean {
+  if (!isBetter(view, source, target, region)) return false;
+  return !(isLoadFirst(view, source, target) && view.worsens(BALANCE_LEADER, region, source.id, target.id));
+}
+
+function transfer(run: Run, region: RegionInfo, source: StoreView, target: StoreView): string | undefined {
+  const { view } = run;
+  const reason = `leader score of store ${source.id} is ${round(view.leaderScore(source))}, of store ${target.id} ${round(view.leaderScore(target))}`;
+  return run.add(transferLeader('balance-leader', region, target, { priority: Priority.medium, reason }), region);
 }
 
 /** While leader counts differ by at most this much, balancing the load takes precedence over balancing the counts. */
@@ -107,7 +153,9 @@ function isLoadFirst(view: View, source: StoreView, target: StoreView): boolean 
 function coldestFirst({ heat }: View, regions: Iterable<RegionInfo>): RegionInfo[] {
   const asked = (region: RegionInfo): number =>
     heat.regionFlow('read', region).queries + heat.regionFlow('write', region).queries;
-  return [...regions].sort((a, b) => asked(a) - asked(b));
+  return Array.from(regions, (region) => ({ region, queries: asked(region) }))
+    .sort((a, b) => a.queries - b.queries)
+    .map(({ region }) => region);
 }
 
 /** After the move, the source's score must not be below the target's. Otherwise the leader would be moved back. */

@@ -1,15 +1,18 @@
 /**
  * Balances data by moving a peer from the store with the highest region score to a store with a low score that has no
  * peer of the region. A move never reduces the isolation of the replicas.
+ *
+ * A single peer moves only within its store group. Groups are balanced by moving all peers of a region at once.
  */
 import type { RegionInfo } from '../../cluster/region-info.ts';
 import { isHealthy } from '../../cluster/region-peers.ts';
 import type { Standing } from '../../cluster/store-index.ts';
 import type { StoreView } from '../../cluster/store-view.ts';
-import { planMove } from '../move.ts';
+import { describeMoves, movesOf, planMoves, relocateToGroup } from '../move.ts';
 import { type OperatorSpec, Priority } from '../operator.ts';
-import type { View } from '../view.ts';
-import { PICKS, pickRegion, type Run, type Scheduler } from './scheduler.ts';
+import { listStores, type View } from '../view.ts';
+import { below, PICKS, pickRegion, type Run, type Scheduler } from './scheduler.ts';
+import { StoreSweep } from './store-sweep.ts';
 
 export const BALANCE_REGION = 'balance-region-scheduler';
 /**
@@ -19,52 +22,114 @@ export const BALANCE_REGION = 'balance-region-scheduler';
 const ORDER: readonly Standing[] = ['pending', 'follower', 'leader', 'learner'];
 const AUTO_RATIO = 0.005;
 
+/** The number of regions that a store tries to move to other groups in one visit. */
+const GROUP_PICKS = 2;
+
+type Group = readonly StoreView[];
+
 export class BalanceRegion implements Scheduler {
   readonly name = BALANCE_REGION;
   readonly kind = 'region';
   readonly config = {};
+  readonly #sweep = new StoreSweep();
+  /** The store groups and their mean scores at the last ranking, lowest first. */
+  #groups: readonly { readonly stores: Group; readonly mean: number }[] = [];
+  /** The scores at the last ranking, for the summary. */
+  #scores = '';
 
   run(run: Run): string {
     const { view } = run;
-    const stores = view.stores.filter((store) => store.state === 'Up');
-    if (stores.length <= view.maxReplicas && view.hasOnlyDefaultRule) {
-      return `${stores.length} stores are up and every region needs a replica on each: nothing to balance`;
+    const up = view.stores.reduce((sum, { state }) => sum + Number(state === 'Up'), 0);
+    if (up <= view.maxReplicas && view.hasOnlyDefaultRule) {
+      return `${up} stores are up and every region needs a replica on each: nothing to balance`;
     }
-    const scores = new Map(stores.map((store) => [store.id, view.regionScore(store)]));
-    const score = (store: StoreView): number => scores.get(store.id) ?? 0;
-    const sources = [...stores].sort((a, b) => score(b) - score(a) || a.id - b.id);
     let why: string | undefined;
-    for (const source of sources) {
-      const deltaMib = tolerance(view, source);
-      if (!stores.some((target) => target !== source && view.isWorthMoving(source, target, deltaMib))) continue;
-      const refused = this.#moveFrom(run, source);
-      if (refused === undefined) return '';
-      why ??= refused;
-    }
-    const spread = sources.map((store) => `store ${store.id}: ${Math.round(score(store))}`).join(', ');
-    return `${why ?? 'regions are balanced'} (scores ${spread})`;
+    const isStarted = this.#sweep.find(
+      run,
+      () => this.#rank(view),
+      (source) => {
+        if (hasLighterStore(view, source, view.groupOf(source.id))) {
+          const refused = this.#moveFrom(run, source);
+          if (refused === undefined) return true;
+          why ??= refused;
+        }
+        return this.#moveToOtherGroup(run, source);
+      },
+    );
+    return isStarted ? '' : `${why ?? 'regions are balanced'} (scores ${this.#scores})`;
+  }
+
+  /** Returns the stores that are up, the most loaded first. */
+  #rank(view: View): StoreView[] {
+    const groups = view.groups
+      .map((stores) => {
+        const up = stores.filter(({ state }) => state === 'Up');
+        return { stores, scored: up.map((store) => ({ store, score: view.regionScore(store) })) };
+      })
+      .filter(({ scored }) => scored.length > 0);
+    this.#groups = groups
+      .map(({ stores, scored }) => ({
+        stores,
+        mean: scored.reduce((sum, { score }) => sum + score, 0) / scored.length,
+      }))
+      .sort((a, b) => a.mean - b.mean);
+    const all = groups.flatMap(({ scored }) => scored).sort((a, b) => b.score - a.score || a.store.id - b.store.id);
+    this.#scores = listStores(all, ({ store, score }) => `store ${store.id}: ${Math.round(score)}`);
+    return all.map(({ store }) => store);
   }
 
   /** Starts one move and returns undefined, or returns why it did not. */
   #moveFrom(run: Run, source: StoreView): string | undefined {
+    const { view } = run;
     let why = `store ${source.id}: no better store was found for any of its regions`;
     for (let i = 0; i < PICKS; i++) {
       const region = pick(run, source);
       if (region === undefined) continue;
-      const { view } = run;
       if (!view.releasesPeer(source, region.stats.approximateSizeMib)) {
         why = `store ${source.id} is at its remove-peer store limit`;
         continue;
       }
       const target = bestTarget(view, region, source);
-      if (target === undefined) continue;
-      const spec = move(view, region, source, target);
-      const refused = typeof spec === 'string' ? spec : run.add(spec, region);
+      const refused = target === undefined ? why : move(run, region, new Map([[source.id, target.id]]));
       if (refused === undefined) return undefined;
       why = refused;
+      if (view.isSpent) break;
     }
     return why;
   }
+
+  /** Moves a region to a random one of the groups with a clearly lower mean. Returns whether it has started a move. */
+  #moveToOtherGroup(run: Run, source: StoreView): boolean {
+    const { view, random } = run;
+    const own = this.#groups.find(({ stores }) => stores === view.groupOf(source.id));
+    const lighter = this.#groups.filter(({ mean }) => mean < (own?.mean ?? 0) * (1 - 2 * AUTO_RATIO));
+    if (lighter.length === 0) return false;
+    for (let i = 0; i < GROUP_PICKS; i++) {
+      const group = lighter[below(random, lighter.length)]?.stores ?? [];
+      const region = hasLighterStore(view, source, group) ? pick(run, source) : undefined;
+      if (region === undefined || !isHealthy(region)) continue;
+      const sizeMib = region.stats.approximateSizeMib;
+      if (!view.holders(region).every((store) => view.releasesPeer(store, sizeMib))) continue;
+      const seats = relocateToGroup(view, region, group, (store) => view.regionScore(store)) ?? [];
+      const moved = seats.filter(({ from, store }) => from !== store);
+      const target = moved.find(({ from }) => from === source)?.store;
+      const deltaMib = Math.max(sizeMib, tolerance(view, source));
+      if (target === undefined || !view.isWorthMoving(source, target, deltaMib)) continue;
+      // The other peers must not lose more than this one gains, or the region would come back.
+      const gain = moved.reduce(
+        (sum, { from, store }) => sum + view.regionScore(from, -deltaMib) - view.regionScore(store, deltaMib),
+        0,
+      );
+      if (gain >= 0 && move(run, region, movesOf(seats)) === undefined) return true;
+    }
+    return false;
+  }
+}
+
+function hasLighterStore(view: View, source: StoreView, group: Group): boolean {
+  const deltaMib = tolerance(view, source);
+  view.spend(group.length);
+  return group.some((store) => store !== source && store.state === 'Up' && view.isWorthMoving(source, store, deltaMib));
 }
 
 function pick(run: Run, source: StoreView): RegionInfo | undefined {
@@ -87,11 +152,13 @@ function bestTarget(view: View, region: RegionInfo, source: StoreView): StoreVie
   const deltaMib = Math.max(region.stats.approximateSizeMib, tolerance(view, source));
   let best: StoreView | undefined;
   let bestScore = Number.POSITIVE_INFINITY;
-  for (const store of view.stores) {
-    if (view.rejectsRegion(store, region, others, place) !== undefined) continue;
-    if (view.isolation(store, others, place) < isolation) continue;
+  const home = view.homeOf(region);
+  view.spend(home.length);
+  for (const store of home) {
     const score = view.regionScore(store, deltaMib);
     if (score >= bestScore || !view.isWorthMoving(source, store, deltaMib)) continue;
+    if (view.rejectsRegion(store, region, others, place) !== undefined) continue;
+    if (view.isolation(store, others, place) < isolation) continue;
     best = store;
     bestScore = score;
   }
@@ -106,16 +173,20 @@ export function tolerance(view: View, source: StoreView): number {
   return averageMib * (ratio > 0 ? ratio : Math.max(1, regions * AUTO_RATIO));
 }
 
-function move(view: View, region: RegionInfo, source: StoreView, target: StoreView): OperatorSpec | string {
-  const steps = planMove(view, region, source.id, target.id);
+/** Starts the moves and returns undefined, or returns why it did not. */
+function move(run: Run, region: RegionInfo, moves: ReadonlyMap<number, number>): string | undefined {
+  const { view } = run;
+  const steps = planMoves(view, region, moves);
   if (typeof steps === 'string') return steps;
-  const scores = [source, target].map((store) => `store ${store.id} is ${Math.round(view.regionScore(store))}`);
-  return {
+  const stores = view.storesOf([...moves].flat().map((storeId) => ({ storeId })));
+  const scores = stores.map((store) => `store ${store.id} is ${Math.round(view.regionScore(store))}`);
+  const spec: OperatorSpec = {
     desc: 'balance-region',
-    brief: `mv peer: store [${source.id}] to [${target.id}]`,
+    brief: describeMoves(moves),
     kind: 'region',
     priority: Priority.low,
     steps,
     reason: `region score of ${scores.join(', of ')}`,
   };
+  return run.add(spec, region);
 }

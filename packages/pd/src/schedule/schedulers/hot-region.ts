@@ -4,7 +4,7 @@
  * region that is too hot for any store is split if the stores report its buckets.
  *
  * Reads are balanced by each store's total load. Writes are balanced twice: by the leaders of hot regions, and by all
- * their peers.
+ * their peers. A peer moves to a store of its group, or with its whole region to the least loaded store of the cluster.
  */
 import { unreachable } from '@tessera/base';
 import type { Flow, HotKind } from '../../cluster/flow.ts';
@@ -12,7 +12,7 @@ import { type Heat, type HeatEntry, NO_FLOW } from '../../cluster/heat.ts';
 import type { RegionInfo } from '../../cluster/region-info.ts';
 import { isHealthy, peerOn } from '../../cluster/region-peers.ts';
 import type { StoreView } from '../../cluster/store-view.ts';
-import { planMove } from '../move.ts';
+import { type Cost, planMove } from '../move.ts';
 import { type OperatorSpec, Priority } from '../operator.ts';
 import type { View } from '../view.ts';
 import { changedHotConfig, type Dimension, HOT_DEFAULTS, type HotConfig } from './hot-config.ts';
@@ -29,6 +29,12 @@ const AIMS: readonly Aim[] = ['read', 'write-leader', 'write-peer'];
 
 /** The extra gain that a move of data must achieve, because it costs more than a leader transfer. */
 const DATA_COST = 0.15;
+/** The same for a move to another store group, which copies all replicas. */
+const GROUP_COST = 0.2;
+/** The number of least loaded stores that are targets for the regions of all store groups. */
+const COLDEST_STORES = 4;
+/** This many of a source's hottest regions are tried even if the run has spent its budget. */
+const REGIONS_MIN = 8;
 
 /** A move that store reports do not reflect yet. */
 interface Pending {
@@ -73,6 +79,8 @@ export class HotRegion implements Scheduler {
   readonly #seen = new Map<Aim, Loads>();
   /** When the loads of the most recently split regions will be known. Further splits before then would be guesses. */
   readonly #splitSettledMs = new Map<HotKind, number>();
+  /** In a large cluster, the sources that earlier runs have tried in vain, so that the others get their turn. */
+  readonly #tried = new Map<Aim, Set<number>>(AIMS.map((aim) => [aim, new Set()]));
   #heat: Heat | undefined;
 
   get config(): SchedulerConfig {
@@ -100,6 +108,7 @@ export class HotRegion implements Scheduler {
     const { view } = run;
     const kind: HotKind = aim === 'read' ? 'read' : 'write';
     if (this.#settings['forbid-rw-type'] === kind) return `${kind}s are not balanced (forbid-rw-type)`;
+    view.renewBudget();
     const loads = this.#loads(view, aim);
     this.#seen.set(aim, loads);
     const move = this.#bestMove(run, aim, loads);
@@ -107,7 +116,7 @@ export class HotRegion implements Scheduler {
     const [first] = this.#dimensions(aim);
     const rate = (store: StoreView): number => Math.round(amount((loads.get(store.id) ?? NOTHING).now, first));
     const reason = `${first} load of store ${move.from.id} is ${rate(move.from)}/s, of store ${move.to.id} ${rate(move.to)}/s`;
-    const spec = operatorOf(view, aim, move, reason);
+    const spec = operatorOf(view, aim, move, reason, ({ id }) => amount((loads.get(id) ?? NOTHING).atMost, first));
     const refused = typeof spec === 'string' ? spec : run.add(spec, move.region);
     if (refused !== undefined) return refused;
     const untilMs = view.nowMs + this.#settings['max-zombie-rounds'] * REPORT_MS[kind];
@@ -133,7 +142,9 @@ export class HotRegion implements Scheduler {
     const kind = aim === 'read' ? 'read' : 'write';
     const [first] = this.#dimensions(aim);
     const idle = Math.min(...[...loads.values()].map(({ atMost }) => amount(atMost, first)));
+    run.view.renewBudget();
     for (const from of this.#sources(run.view, aim, loads)) {
+      if (run.view.isSpent) break;
       const load = amount((loads.get(from.id) ?? NOTHING).atLeast, first);
       const least = Math.max(this.#settings['split-thresholds'] * load, this.#settings[`min-hot-${first}-rate`]);
       for (const [{ flow }, region] of this.#hotRegions(run, aim, from.id)) {
@@ -195,19 +206,32 @@ export class HotRegion implements Scheduler {
     const [first] = this.#dimensions(aim);
     const atMost = (id: number): number => amount((loads.get(id) ?? NOTHING).atMost, first);
     const mean = meanOf(loads, first);
-    for (const from of this.#sources(view, aim, loads)) {
+    const sources = this.#sources(view, aim, loads);
+    const tried = this.#tried.get(aim) ?? new Set();
+    const coldest = sources.length === 0 ? [] : coldestStores(view, atMost);
+    for (const from of sources) {
+      if (tried.has(from.id)) continue;
+      if (view.isSpent) return undefined;
       let best: Move | undefined;
-      for (const [entry, region] of this.#hotRegions(run, aim, from.id)) {
-        for (const to of targetsOf(view, aim, region, from)) {
+      const outsiders = coldest.filter(({ id }) => view.groupOf(id) !== view.groupOf(from.id));
+      for (const [i, [entry, region]] of this.#hotRegions(run, aim, from.id).entries()) {
+        if (view.isSpent && i >= REGIONS_MIN) break;
+        for (const to of targetsOf(view, aim, region, from, outsiders)) {
           if (region.leader?.storeId === from.id && view.worsens(HOT_REGION, region, from.id, to.id)) continue;
           if (!loads.has(to.id) || atMost(to.id) * this.#settings['dst-tolerance-ratio'] >= mean) continue;
           const share = this.#after(aim, loads, entry.flow, from.id, to.id);
-          const after = share === undefined ? 1 : share + (peerOn(region, to.id) === undefined ? DATA_COST : 0);
+          const cost = peerOn(region, to.id) !== undefined ? 0 : outsiders.includes(to) ? GROUP_COST : DATA_COST;
+          const after = share === undefined ? 1 : share + cost;
           if (after < (best?.after ?? 1)) best = { region, entry, from, to, after };
         }
       }
-      if (best !== undefined) return best;
+      if (best !== undefined) {
+        if (!view.isLarge) tried.clear();
+        return best;
+      }
+      tried.add(from.id);
     }
+    tried.clear();
     return undefined;
   }
 
@@ -218,6 +242,7 @@ export class HotRegion implements Scheduler {
     const [first] = this.#dimensions(aim);
     const found: (readonly [HeatEntry, RegionInfo])[] = [];
     for (const entry of view.heat.peersOf(aim === 'read' ? 'read' : 'write', storeId)) {
+      view.spend(1);
       const region = entry.degree < least ? undefined : view.tree.byId(entry.regionId);
       if (region === undefined || this.#pending.has(entry.regionId) || !isHealthy(region)) continue;
       if (aim === 'write-leader' && region.leader?.storeId !== storeId) continue;
@@ -246,6 +271,18 @@ export class HotRegion implements Scheduler {
       ? undefined
       : share;
   }
+}
+
+/** Returns the least loaded stores that can take a peer, if the cluster has store groups. */
+function coldestStores(view: View, loadOf: (storeId: number) => number): StoreView[] {
+  if (view.groups.length === 1) return [];
+  const up = view.stores.filter(({ state }) => state === 'Up').map((store) => ({ store, load: loadOf(store.id) }));
+  const coldest: StoreView[] = [];
+  for (const { store } of up.sort((a, b) => a.load - b.load)) {
+    if (view.rejectsPeer(store, Number.POSITIVE_INFINITY) === undefined && coldest.push(store) === COLDEST_STORES)
+      break;
+  }
+  return coldest;
 }
 
 function meanOf(loads: Loads, dimension: Dimension): number {
@@ -286,7 +323,13 @@ function plus(a: Flow, b: Flow, sign: 1 | -1): Flow {
  * Returns the possible targets: followers for a leader transfer and, except for `write-leader`, stores that can take a
  * new peer.
  */
-function targetsOf(view: View, aim: Aim, region: RegionInfo, from: StoreView): readonly StoreView[] {
+function targetsOf(
+  view: View,
+  aim: Aim,
+  region: RegionInfo,
+  from: StoreView,
+  outsiders: readonly StoreView[],
+): readonly StoreView[] {
   const leads = region.leader?.storeId === from.id;
   const followers = leads && aim !== 'write-peer' ? heirs(view, region) : [];
   if (aim === 'write-leader') return followers;
@@ -294,7 +337,9 @@ function targetsOf(view: View, aim: Aim, region: RegionInfo, from: StoreView): r
   if (seat === undefined || !view.releasesPeer(from, region.stats.approximateSizeMib)) return followers;
   const { others, place } = seat;
   const isolation = view.isolation(from, others, place);
-  const free = view.stores.filter(
+  const candidates = [...view.homeOf(region), ...outsiders];
+  view.spend(candidates.length);
+  const free = candidates.filter(
     (store) =>
       view.rejectsRegion(store, region, others, place) === undefined &&
       view.isolation(store, others, place) >= isolation,
@@ -302,14 +347,20 @@ function targetsOf(view: View, aim: Aim, region: RegionInfo, from: StoreView): r
   return [...followers, ...free];
 }
 
-function operatorOf(view: View, aim: Aim, { region, from, to }: Move, reason: string): OperatorSpec | string {
+function operatorOf(
+  view: View,
+  aim: Aim,
+  { region, from, to }: Move,
+  reason: string,
+  cost: Cost,
+): OperatorSpec | string {
   const kind = aim === 'read' ? 'read' : 'write';
   const about = { priority: Priority.high, reason };
   if (peerOn(region, to.id) !== undefined) {
     return { ...transferLeader(`transfer-hot-${kind}-leader`, region, to, about), kind: 'hot-region' };
   }
   const leads = region.leader?.storeId === from.id;
-  const steps = planMove(view, region, from.id, to.id, leads && aim === 'read');
+  const steps = planMove(view, region, from.id, to.id, { keepsLead: leads && aim === 'read', cost });
   if (typeof steps === 'string') return steps;
   return {
     desc: `move-hot-${kind}-${leads && aim === 'read' ? 'leader' : 'peer'}`,

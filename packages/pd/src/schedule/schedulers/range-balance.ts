@@ -7,9 +7,9 @@ import { isoTime, type KeyRange, toHex } from '@tessera/base';
 import type { RegionInfo } from '../../cluster/region-info.ts';
 import { isHealthy, isLearner, isVoter, peerOn } from '../../cluster/region-peers.ts';
 import type { StoreView } from '../../cluster/store-view.ts';
-import { planMove } from '../move.ts';
+import { type Cost, planMove, relocateToGroup } from '../move.ts';
 import { type OperatorSpec, Priority } from '../operator.ts';
-import type { View } from '../view.ts';
+import { listStores, type View } from '../view.ts';
 import { heirs, type Run, type Scheduler, type SchedulerConfig, SchedulerError, transferLeader } from './scheduler.ts';
 
 export const SCATTER_RANGE = 'scatter-range-scheduler';
@@ -59,16 +59,19 @@ function spread(run: Run, ranges: readonly KeyRange<string>[], what: What, desc:
     if (!isHealthy(region) || !run.free(region)) continue;
     const move = bestMove(view, region, what, counts);
     if (move === undefined) continue;
-    const spec = operatorOf(view, region, move, what, desc);
+    const spec = operatorOf(view, region, move, what, desc, ({ id }) => counts.get(id) ?? 0);
     if (typeof spec === 'string' || run.add(spec, region) !== undefined) {
       waiting++;
       continue;
     }
-    count(move.from, -1);
-    count(move.to.id, 1);
+    const added = spec.steps.flatMap((step) => (step.kind === 'add-learner' ? step.storeId : []));
+    // A move to another store group takes all peers along.
+    const [from, to] = added.length > 1 ? [placesOf(region, what), added] : [[move.from], [move.to.id]];
+    for (const id of from) count(id, -1);
+    for (const id of to) count(id, 1);
     started++;
   }
-  const shown = [...counts].map(([id, sum]) => `store ${id}: ${sum}`).join(', ');
+  const shown = listStores([...counts], ([id, sum]) => `store ${id}: ${sum}`);
   const summary = `${what}s of ${regions.length} regions, of which ${waiting} are waiting: ${shown}`;
   return { started: started > 0, done: started + waiting === 0, summary };
 }
@@ -77,6 +80,9 @@ function placesOf(region: RegionInfo, what: What): readonly number[] {
   if (what === 'leader') return region.leader === undefined ? [] : [region.leader.storeId];
   return region.meta.peers.filter(what === 'learner' ? isLearner : isVoter).map(({ storeId }) => storeId);
 }
+
+/** The number of stores in other store groups that are tried for one region. */
+const OTHER_GROUP_TARGETS = 4;
 
 interface Move {
   readonly from: number;
@@ -91,17 +97,32 @@ function bestMove(view: View, region: RegionInfo, what: What, counts: ReadonlyMa
   const [from] = [...placesOf(region, what)].sort((a, b) => of(b) - of(a));
   const source = from === undefined ? undefined : view.store(from);
   if (from === undefined || source === undefined || (what !== 'leader' && !view.isComplete(region))) return undefined;
-  const [to] = targetsOf(view, region, what, source).sort((a, b) => of(a.id) - of(b.id) || a.id - b.id);
-  return to === undefined || of(from) - of(to.id) < 2 ? undefined : { from, to };
+  const emptier = view.stores.filter(({ id }) => of(from) - of(id) >= 2);
+  const targets = targetsOf(view, region, what, source, emptier).sort((a, b) => of(a.id) - of(b.id) || a.id - b.id);
+  const near = targets.find(({ id }) => what === 'leader' || view.groupOf(id) === view.homeOf(region));
+  // The other peers follow a move to another store group, and together they must not lose more than this one gains.
+  const helps = (to: StoreView): boolean => {
+    const seats = relocateToGroup(view, region, view.groupOf(to.id), ({ id }) => of(id), { from, to });
+    const moved = seats?.filter((seat) => seat.from !== seat.store) ?? [];
+    return moved.reduce((gain, seat) => gain + of(seat.from.id) - of(seat.store.id) - 1, 0) > 0;
+  };
+  const to = near ?? targets.slice(0, OTHER_GROUP_TARGETS).find(helps);
+  return to === undefined ? undefined : { from, to };
 }
 
-function targetsOf(view: View, region: RegionInfo, what: What, source: StoreView): StoreView[] {
-  if (what === 'leader') return heirs(view, region);
+function targetsOf(
+  view: View,
+  region: RegionInfo,
+  what: What,
+  source: StoreView,
+  stores: readonly StoreView[],
+): StoreView[] {
+  if (what === 'leader') return heirs(view, region).filter((store) => stores.includes(store));
   const seat = view.seatOf(region, source.id);
   if (seat === undefined) return [];
   const { others, place } = seat;
   const isolation = view.isolation(source, others, place);
-  return view.stores.filter(
+  return stores.filter(
     (store) =>
       view.rejectsRegion(store, region, others, place) === undefined &&
       view.isolation(store, others, place) >= isolation,
@@ -114,10 +135,11 @@ function operatorOf(
   { from, to }: Move,
   what: What,
   desc: string,
+  cost: Cost,
 ): OperatorSpec | string {
   const about = { priority: Priority.medium, reason: `${desc} spreads the ${what}s of a range` };
   if (peerOn(region, to.id) !== undefined) return transferLeader(desc, region, to, about);
-  const steps = planMove(view, region, from, to.id);
+  const steps = planMove(view, region, from, to.id, { cost });
   return typeof steps === 'string'
     ? steps
     : { desc, brief: `mv peer: store [${from}] to [${to.id}]`, kind: 'region', steps, ...about };

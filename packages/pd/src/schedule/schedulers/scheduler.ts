@@ -15,6 +15,8 @@ export interface Run {
   add(spec: OperatorSpec, region: RegionInfo): string | undefined;
   /** Returns whether the scheduler may create an operator for the region. */
   free(region: RegionInfo): boolean;
+  /** Requests a prompt next run, because this one has spent its budget before it was finished. */
+  resume(): void;
   /** Requests that the scheduler's config be persisted, after the run has recorded progress in it. */
   saveConfig(): void;
 }
@@ -56,9 +58,13 @@ export function below(random: Random, bound: number): number {
 /** The number of regions to try on one store before moving on to the next store. */
 export const PICKS = 10;
 
+/** The cost of examining a random region, whose data is rarely in the CPU's cache, in the units of `View.spend`. */
+const PICK_COST = 3;
+
 /** Picks a random region in which the store's peer has the given standing. */
 export function pickRegion({ view, random }: Run, storeId: number, standing: Standing): RegionInfo | undefined {
   const ids = view.tree.byStore.regionsOf(storeId, standing);
+  view.spend(ids.length === 0 ? 0 : PICK_COST);
   return ids.length === 0 ? undefined : view.tree.byId(ids[below(random, ids.length)] as number);
 }
 

@@ -222,6 +222,8 @@ export class Schedulers {
     const { scheduler } = entry;
     const balances = BALANCERS.has(typeOf(scheduler.name));
     let started = 0;
+    let resumes = false;
+    view.renewBudget();
     const full = view.full(scheduler.kind);
     const summary =
       full ??
@@ -230,6 +232,9 @@ export class Schedulers {
         random,
         free: (region) =>
           !operators.busy(region) && !view.isLeftAlone(region) && !(balances && view.isGathered(region)),
+        resume: () => {
+          resumes = true;
+        },
         saveConfig: () => this.onProgress(scheduler.name),
         add: (spec, region) => {
           const refused = operators.add(spec, region);
@@ -244,7 +249,7 @@ export class Schedulers {
     entry.summaryWallMs = this.#wallMs();
     const grownMs = Math.min(MAX_INTERVAL_MS, entry.intervalMs * SLOWER);
     entry.intervalMs = Math.max(scheduler.minIntervalMs ?? 0, started > 0 ? MIN_INTERVAL_MS : grownMs);
-    entry.dueMs = view.nowMs + entry.intervalMs;
+    entry.dueMs = view.nowMs + (resumes ? MIN_INTERVAL_MS : entry.intervalMs);
   }
 }
 
