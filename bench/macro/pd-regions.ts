@@ -2,7 +2,8 @@
  * `npm run bench -- pd-regions [ROW...]`: PD with many regions. Row `burst` measures sequential timestamp requests and
  * region lookups while 50,000 regions send heartbeats as fast as possible; the peer has no heartbeats. Row `million`
  * takes several minutes. It prints how long a killed PD needs to serve a million regions again, and its memory usage at
- * that point.
+ * that point. Row `large` has 1,600 stores as well (`pd-regions/large.ts`). Row `rebalance` runs the schedulers on
+ * virtual time, and prints how long they need to balance the leaders of 100,000 regions after a store has restarted.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -11,11 +12,13 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { silentLogger } from '@tessera/base';
 import { createNodeEnv } from '@tessera/env/node';
+import { LargeCluster } from '@tessera/pd/testing';
 import { PdClient } from '@tessera/pd-client';
 import { killAll } from '../../tests/integration/program.ts';
 import { Cluster } from '../../tests/support/cluster.ts';
 import { type Figures, quantile, type Row, row, summary } from '../harness/row.ts';
 import { cpuUsOf } from '../harness/server-process.ts';
+import { large } from './pd-regions/large.ts';
 
 const BURST = 50_000;
 const MILLION = 1_000_000;
@@ -116,15 +119,34 @@ function residentMib(pid: number): number {
   return Math.round(Number(kib) / 1024);
 }
 
+function rebalance(): void {
+  for (const [hosts, storesPerHost] of [
+    [3, 1],
+    [10, 1],
+    [100, 16],
+  ] as const) {
+    const cluster = new LargeCluster({ hosts, storesPerHost, regions: 100_000, limit: 15 });
+    cluster.setState([1], 'Disconnected');
+    cluster.run(30_000);
+    cluster.setState([1], 'Up');
+    const tookMs = cluster.run(600_000, () => cluster.isBalanced('leaders', 0.02));
+    console.log(
+      `rebalance: ${hosts * storesPerHost} stores are within 2 % or 2 leaders of the mean ${tookMs / 1000} s after the restart; ` +
+        `the restarted store leads ${cluster.tree.byStore.loadOf(1).leaders} regions`,
+    );
+  }
+}
+
 export async function run(wanted: readonly string[]): Promise<Row[]> {
   const rows: Row[] = [];
-  for (const name of ['burst', 'million']) {
+  if (wanted.length === 0 || wanted.includes('rebalance')) rebalance();
+  for (const name of ['burst', 'million', 'large']) {
     if (wanted.length > 0 && !wanted.includes(name)) continue;
     const directory = mkdtempSync(join(tmpdir(), 'tessera-bench-pd-regions-'));
-    const cluster = await Cluster.start({ directory, stores: 0 });
+    const cluster = await Cluster.start({ directory, stores: 0, pds: name === 'large' ? 3 : 1 });
     try {
       if (name === 'burst') rows.push(await burst(cluster));
-      else await million(cluster);
+      else await (name === 'large' ? large : million)(cluster);
     } finally {
       await cluster.stop();
       killAll();

@@ -23,6 +23,11 @@ import { RaftStore } from '../raftstore.ts';
 import { newEpoch, newPeer, newRegion } from '../region/region.ts';
 import { RegionKv } from '../region-kv.ts';
 
+export { encodeLivenessHeartbeat, heartbeatExtension } from '../common/remote-stores.ts';
+export { encodeStatus, UNANNOUNCED } from '../common/store-status.ts';
+export { appendLeaseMessage, decodeLeaseMessage, type Notice, NoticeKind } from '../liveness/lease-message.ts';
+export { StorePositions } from '../liveness/store-positions.ts';
+export { INITIAL_APPLY_STATE, putApplyState, putRegionState } from '../region/local-state.ts';
 export { ReplicaCommands } from '../replica-commands.ts';
 
 export interface TestStoresOptions {

@@ -1,0 +1,139 @@
+/**
+ * Row `large` of `pd-regions`: three PD members with 1,600 stand-in stores on 100 hosts and a million regions
+ * (`large-stores.ts`; `BENCH_HOSTS`, `BENCH_REGIONS`). With `BENCH_SCATTERED=1`, the replicas start on random stores,
+ * so that PD moves them into store groups throughout.
+ */
+import { spawn } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { setPriority } from 'node:os';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { must, silentLogger } from '@tessera/base';
+import { createNodeEnv } from '@tessera/env/node';
+import { PdClient } from '@tessera/pd-client';
+import { type Cluster, type Member, pause } from '../../../tests/support/cluster.ts';
+import { quantile } from '../../harness/row.ts';
+import { cpuUsOf } from '../../harness/server-process.ts';
+
+const HOSTS = Number(process.env['BENCH_HOSTS'] ?? 100);
+const REGIONS = Number(process.env['BENCH_REGIONS'] ?? 1_000_000);
+const WINDOW_MS = 1000 * Number(process.env['BENCH_WINDOW_SECS'] ?? 20);
+/** The time that PD gets to process the first reports of the stores, and to sync them to its followers. */
+const SETTLE_MS = 20_000;
+/** The requests of the console's overview, regions, operators and events pages, and of Prometheus. */
+const PAGES = [
+  ...['', 'api/overview', 'api/load', 'api/regions', 'api/operators', 'api/events'].map((page) => `/dashboard/${page}`),
+  '/metrics',
+];
+
+export async function large(cluster: Cluster): Promise<void> {
+  const script = join(import.meta.dirname, 'large-stores.ts');
+  const args = [script, cluster.pdEndpoints.join(), String(HOSTS), String(REGIONS)];
+  const stores = spawn(process.execPath, args, { stdio: ['pipe', 'pipe', 'inherit'] });
+  // The stand-ins represent other machines, so they should not take the CPU from PD.
+  setPriority(must(stores.pid, 'the process has started'), 10);
+  const lines = createInterface({ input: stores.stdout })[Symbol.asyncIterator]();
+  const ask = async (command?: string): Promise<number> => {
+    if (command !== undefined) stores.stdin.write(`${command}\n`);
+    const { done, value } = await lines.next();
+    if (done === true) throw new Error('the store process has exited');
+    return Number(value);
+  };
+  const client = await PdClient.connect(createNodeEnv({ log: silentLogger }), { endpoints: cluster.pdEndpoints });
+  try {
+    const startedMs = performance.now();
+    // Scheduling would otherwise start with the first few regions.
+    const halt = (isHalted: boolean): Promise<unknown> =>
+      cluster.ask('config', { method: 'POST', body: JSON.stringify({ 'halt-scheduling': isHalted }) });
+    await halt(true);
+    const groups = await ask();
+    const leader = await leaderOf(cluster);
+    while (((await cluster.ask('regions/count')) as { readonly count: number }).count < REGIONS) await pause(500);
+    console.log(`large: ${REGIONS} regions in ${groups} store groups have reported after ${since(startedMs)}`);
+    await halt(false);
+    await pause(SETTLE_MS);
+    await ask('disturb');
+    const before = await ask('count');
+    console.log(`heartbeats and scheduling: ${await timestamps(client, leader, pause(WINDOW_MS))}`);
+    console.log(`  the stores executed ${(await ask('count')) - before} commands`);
+    console.log(`with the console and Prometheus: ${await timestamps(client, leader, browse(leader))}`);
+    await failOver(cluster, leader, client);
+  } finally {
+    client.close();
+    stores.kill();
+  }
+}
+
+function since(startedMs: number): string {
+  return `${((performance.now() - startedMs) / 1000).toFixed(1)} s`;
+}
+
+async function leaderOf(cluster: Cluster): Promise<Member> {
+  const { name } = (await cluster.ask('leader')) as { readonly name: string };
+  return must(
+    cluster.pds.find((member) => member.name === name),
+    'the leader is a member',
+  );
+}
+
+async function logged({ logFile }: Member, pattern: RegExp): Promise<void> {
+  while (!pattern.test(readFileSync(logFile, 'utf8'))) await pause(200);
+}
+
+/**
+ * Requests a timestamp every 2 ms until `end`, without waiting for the previous one. A pause of PD therefore delays as
+ * many requests as it would in a cluster.
+ */
+async function timestamps(client: PdClient, { pid }: Member, end: Promise<void>): Promise<string> {
+  const requests: Promise<number>[] = [];
+  const [startedUs, startedMs] = [cpuUsOf(pid), performance.now()];
+  const timer = setInterval(() => {
+    const requestedMs = performance.now();
+    requests.push(client.getTimestamp().then(() => performance.now() - requestedMs));
+  }, 2);
+  await end.finally(() => clearInterval(timer));
+  const cores = (cpuUsOf(pid) - startedUs) / 1000 / (performance.now() - startedMs);
+  const latenciesMs = await Promise.all(requests);
+  const at = (share: number): string => `${quantile(latenciesMs, share).toFixed(1)} ms`;
+  const [, kib = ''] = /^VmRSS:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8')) ?? [];
+  return (
+    `timestamps at p50 ${at(0.5)}, p99 ${at(0.99)}, p99.9 ${at(0.999)}, at most ${Math.max(...latenciesMs).toFixed(0)} ms; ` +
+    `the leader uses ${cores.toFixed(2)} cores and ${Math.round(Number(kib) / 1024)} MiB`
+  );
+}
+
+/** Requests each page every 10 s for one window, and prints its slowest and largest response. */
+async function browse({ address }: Member): Promise<void> {
+  const worst = new Map(PAGES.map((path) => [path, { ms: 0, bytes: 0 }]));
+  for (let elapsedMs = 0; elapsedMs < WINDOW_MS; elapsedMs += 10_000) {
+    const interval = pause(10_000);
+    for (const [path, figures] of worst) {
+      const startedMs = performance.now();
+      const response = await fetch(`http://${address}${path}`);
+      let bytes = 0;
+      for await (const chunk of response.body ?? []) bytes += chunk.length;
+      if (!response.ok) throw new Error(`${path}: HTTP ${response.status}`);
+      figures.ms = Math.max(figures.ms, performance.now() - startedMs);
+      figures.bytes = Math.max(figures.bytes, bytes);
+    }
+    await interval;
+  }
+  for (const [path, { ms, bytes }] of worst)
+    console.log(`  ${path}: ${ms.toFixed(0)} ms, ${Math.ceil(bytes / 1024)} KiB`);
+}
+
+async function failOver(cluster: Cluster, leader: Member, client: PdClient): Promise<void> {
+  if ((await leaderOf(cluster)) !== leader) throw new Error('the PD leader has changed during the measurement');
+  const killedMs = performance.now();
+  await leader.stop('SIGKILL');
+  const served = async (): Promise<boolean> => {
+    await client.getTimestamp();
+    return (await client.getRegion(Buffer.from(`t${String(REGIONS >> 1).padStart(29, '0')}`))) !== undefined;
+  };
+  while (!(await served().catch(() => false))) await pause(20);
+  console.log(`failover: a new leader serves timestamps and regions ${since(killedMs)} after the kill`);
+  const successor = await leaderOf(cluster);
+  const figures = await timestamps(client, successor, logged(successor, /scheduling starts/));
+  console.log(`  it schedules after ${since(killedMs)}; while all regions report: ${figures}`);
+  if ((await leaderOf(cluster)) !== successor) console.log('  the leader has changed again');
+}
