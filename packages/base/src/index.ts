@@ -19,6 +19,7 @@ export * from './request-json.ts';
 export * from './search.ts';
 export * from './text-file.ts';
 export * from './throttled-log.ts';
+export * from './transient-list.ts';
 export * from './transient-map.ts';
 export * from './units.ts';
 export * from './xxh3.ts';

@@ -6,7 +6,7 @@
  * once everything accepted before them is durable. All other messages can be sent immediately, because a leader may
  * replicate entries before it has synced its own log.
  */
-import { assert, EMPTY_BYTES, must } from '@tessera/base';
+import { assert, EMPTY_BYTES, must, noItems, withItem } from '@tessera/base';
 import { type Configuration, isMember, isVoter, toConfState } from './confchange.ts';
 import type { ResolvedConfig } from './config.ts';
 import { RaftLog } from './raft-log.ts';
@@ -52,10 +52,10 @@ export class RaftCore {
   readonly log: RaftLog;
   readonly tracker: Tracker;
   /** Messages to other nodes that can be sent immediately. */
-  messages: Message[] = [];
+  messages: Message[] = noItems();
   /** Messages to any node, including this one, that are sent once all earlier writes are durable. */
-  afterAppend: Message[] = [];
-  readStates: ReadState[] = [];
+  afterAppend: Message[] = noItems();
+  readStates: ReadState[] = noItems();
   reads = new ReadRounds();
   /** Reads that arrived before this leader committed an entry of its term. */
   earlyReads: { readonly from: number; readonly context: Uint8Array }[] = [];
@@ -123,12 +123,12 @@ export class RaftCore {
 
   send(message: Message): void {
     assert(message.to !== this.id, 'a node cannot send a message to itself');
-    this.messages.push(message);
+    this.messages = withItem(this.messages, message);
   }
 
   /** Queues a message that must not be sent before the preceding writes are durable. */
   sendAfterAppend(message: Message): void {
-    this.afterAppend.push(message);
+    this.afterAppend = withItem(this.afterAppend, message);
   }
 
   /** Acknowledges to `to` (the leader, which may be this node) that our log matches its log up to `index`. */

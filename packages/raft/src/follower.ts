@@ -2,7 +2,7 @@
  * Handles messages from the leader of the current term: entries, the commit index, snapshots and read index responses.
  */
 
-import { assert, must } from '@tessera/base';
+import { assert, must, withItem } from '@tessera/base';
 import { checkConfiguration, fromConfState } from './confchange.ts';
 import type { RaftCore } from './core.ts';
 import {
@@ -140,7 +140,7 @@ export function takeCommitted(core: RaftCore, entries: readonly Entry[]): boolea
 export function handleReadIndexResponse(core: RaftCore, response: Message): void {
   const request = response.entries[0];
   if (request === undefined || response.entries.length !== 1) return;
-  core.readStates.push({ index: response.index, context: request.data });
+  core.readStates = withItem(core.readStates, { index: response.index, context: request.data });
   // The leader committed that index in its term, so there is no need to wait for the next heartbeat.
   core.log.tryCommit(response.index, response.term);
 }

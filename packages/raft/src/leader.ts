@@ -1,6 +1,6 @@
 /** The leader role: accepts proposals, tracks follower progress, confirms reads and transfers leadership. */
 
-import { assert, EMPTY_BYTES } from '@tessera/base';
+import { assert, EMPTY_BYTES, withItem } from '@tessera/base';
 import { decodeConfChange } from './conf-change-codec.ts';
 import { applyChange, type Configuration, isMember } from './confchange.ts';
 import type { RaftCore } from './core.ts';
@@ -223,7 +223,7 @@ export function leaseValid(core: RaftCore): boolean {
 
 function answerRead(core: RaftCore, from: number, context: Uint8Array, index: number): void {
   if (from === core.id) {
-    core.readStates.push({ index, context });
+    core.readStates = withItem(core.readStates, { index, context });
     return;
   }
   const response = core.message(MessageType.MsgReadIndexResp, from);

@@ -3,7 +3,7 @@
  *
  * Invariant: each piece of work is returned exactly once, and completions arrive in the same order.
  */
-import { assert, must } from '@tessera/base';
+import { assert, must, noItems } from '@tessera/base';
 import { fromConfState } from './confchange.ts';
 import type { RaftCore } from './core.ts';
 import { appliedTo } from './leader.ts';
@@ -61,8 +61,8 @@ export class Outbox {
     const apply = log.takeCommitted(!core.config.asyncStorageWrites);
     const append = this.#takeAppend();
     const { messages, readStates } = core;
-    if (messages.length > 0) core.messages = [];
-    if (readStates.length > 0) core.readStates = [];
+    core.messages = noItems();
+    core.readStates = noItems();
     return {
       softState,
       messages: messages.length > 0 ? messages : NONE_DUE,
@@ -94,7 +94,7 @@ export class Outbox {
     if (entries.length === 0 && hardState === undefined && snapshot === undefined && responses.length === 0) {
       return undefined;
     }
-    core.afterAppend = [];
+    core.afterAppend = noItems();
     // Set even if nothing new is written, because a term change may have invalidated an earlier acknowledgement.
     const acknowledges = log.unstable.hasEntries;
     const append: StorageAppend = {

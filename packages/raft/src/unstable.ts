@@ -8,7 +8,7 @@
  * or below the last index of the storage, in which case the next write replaces the storage's tail.
  * Invariant: offset <= offsetInProgress <= offset + entries.length. HOT.
  */
-import { assert } from '@tessera/base';
+import { assert, noItems, withItem } from '@tessera/base';
 import { type Entry, entrySizeBytes, type Snapshot, snapshotIndex, snapshotTerm } from './types.ts';
 
 const NO_ENTRIES: readonly Entry[] = Object.freeze([]);
@@ -16,7 +16,7 @@ const NO_ENTRIES: readonly Entry[] = Object.freeze([]);
 export class Unstable {
   snapshot: Snapshot | undefined = undefined;
   #snapshotInProgress = false;
-  #entries: Entry[] = [];
+  #entries: Entry[] = noItems();
   offset: number;
   #offsetInProgress: number;
   /** Caches the last slice, because up-to-date followers and the append thread all request the same one. */
@@ -79,7 +79,7 @@ export class Unstable {
     if (index < this.offset || this.#entries[index - this.offset]?.term !== term) return;
     const count = index + 1 - this.offset;
     // Slices are copies, so nothing else references this array and it can be replaced.
-    if (count === this.#entries.length) this.#entries = [];
+    if (count === this.#entries.length) this.#entries = noItems();
     else this.#entries.splice(0, count);
     this.offset = index + 1;
     this.#offsetInProgress = Math.max(this.#offsetInProgress, this.offset);
@@ -95,7 +95,7 @@ export class Unstable {
   restore(snapshot: Snapshot): void {
     this.offset = snapshotIndex(snapshot) + 1;
     this.#offsetInProgress = this.offset;
-    this.#entries = [];
+    this.#entries = noItems();
     this.snapshot = snapshot;
     this.#snapshotInProgress = false;
     this.#dropSlice();
@@ -105,7 +105,7 @@ export class Unstable {
   truncateAndAppend(entries: readonly Entry[], from: number): void {
     const first = (entries[from] as Entry).index;
     if (first <= this.offset) {
-      this.#entries.length = 0;
+      this.#entries = noItems();
       this.offset = first;
       this.#offsetInProgress = first;
       this.#dropSlice();
@@ -115,7 +115,7 @@ export class Unstable {
       this.#dropSlice();
     }
     assert(first === this.offset + this.#entries.length, 'the unstable log would get a hole');
-    for (let i = from; i < entries.length; i++) this.#entries.push(entries[i] as Entry);
+    for (let i = from; i < entries.length; i++) this.#entries = withItem(this.#entries, entries[i] as Entry);
   }
 
   /**

@@ -1,4 +1,5 @@
 /** The proposals of one peer whose outcome is not known yet. */
+import { noItems, withItem } from '@tessera/base';
 import type { RegionError, WriteListener, WriteStages } from '@tessera/storage';
 
 /** A proposed entry. It also records when its writes reached each stage. */
@@ -36,7 +37,7 @@ export class Proposals {
   /** When committed entries were last queued for apply. */
   committedMs = 0;
   /** The proposals whose effects are in the next engine batch. */
-  #ending: Proposal[] = [];
+  #ending: Proposal[] = noItems();
 
   get count(): number {
     return this.#all.length;
@@ -70,7 +71,7 @@ export class Proposals {
   /** Returns the proposals whose effects have just been written to the engine. */
   applied(nowMs: number): readonly Proposal[] {
     const ended = this.#ending;
-    if (ended.length > 0) this.#ending = [];
+    this.#ending = noItems();
     for (const proposal of ended) proposal.appliedMs = nowMs;
     return ended;
   }
@@ -81,7 +82,7 @@ export class Proposals {
     if (first === undefined || first.index > index) return undefined;
     this.#all.shift();
     first.committedMs = this.committedMs;
-    this.#ending.push(first);
+    this.#ending = withItem(this.#ending, first);
     this.bytes -= first.bytes;
     this.writes -= first.listeners.length;
     return first;

@@ -2,6 +2,7 @@
  * The pending reads of one peer. A read waits for a ReadIndex round, which is shared by all reads that arrived before
  * it started. Under a valid lease, a read waits only until the committed entries are applied.
  */
+import { noItems, withItem } from '@tessera/base';
 import { DecodeError } from '@tessera/proto';
 import type { LockInfo } from '@tessera/proto/kvrpcpb';
 import type { Raft, ReadState } from '@tessera/raft';
@@ -51,7 +52,7 @@ export class PeerReads {
   readonly #asker: Requester;
   readonly #raft: Raft;
   readonly #waitingMax: number;
-  #waiting: PendingRead[] = [];
+  #waiting: PendingRead[] = noItems();
   #rounds: ReadRound[] = [];
   /** Lease reads, grouped by the index that they wait for. */
   #behind: { readonly index: number; readonly reads: PendingRead[] }[] = [];
@@ -72,7 +73,7 @@ export class PeerReads {
   /** Queues a read that cannot use the lease. Returns false if too many reads are waiting. */
   add(read: PendingRead): boolean {
     if (this.#waiting.length >= this.#waitingMax) return false;
-    this.#waiting.push(read);
+    this.#waiting = withItem(this.#waiting, read);
     return true;
   }
 
@@ -94,7 +95,7 @@ export class PeerReads {
   startRound(nowMs: number): void {
     if (this.#waiting.length === 0 || this.#rounds.length >= ROUNDS_MAX) return;
     const reads = this.#waiting;
-    this.#waiting = [];
+    this.#waiting = noItems();
     const checked = reads.filter(({ check }) => check !== undefined);
     if (this.asksRelease1 && !this.#raft.isLeader) {
       const checks = checked.map(({ check }) => check as Uint8Array);
@@ -111,7 +112,15 @@ export class PeerReads {
   #ask(context: Uint8Array, reads: readonly PendingRead[], checked: readonly PendingRead[], nowMs: number): void {
     const ledTerm = this.#raft.isLeader ? this.#raft.term : 0;
     for (const read of reads) read.requestedMs = nowMs;
-    this.#rounds.push({ context, atMs: nowMs, ledTerm, reads, checked, index: undefined, ticks: 0 });
+    this.#rounds = withItem(this.#rounds, {
+      context,
+      atMs: nowMs,
+      ledTerm,
+      reads,
+      checked,
+      index: undefined,
+      ticks: 0,
+    });
     this.#raft.readIndex(context);
   }
 
@@ -172,7 +181,7 @@ export class PeerReads {
     rounds.push(this.#waiting);
     this.#rounds = [];
     this.#behind = [];
-    this.#waiting = [];
+    this.#waiting = noItems();
     for (const reads of rounds) for (const read of reads) read.grant(error);
   }
 
@@ -186,7 +195,7 @@ export class PeerReads {
       else {
         // The leader has changed, or its store now runs another release.
         this.#rounds.splice(this.#rounds.indexOf(round), 1);
-        this.#waiting.unshift(...round.reads);
+        this.#waiting = [...round.reads, ...this.#waiting];
       }
     }
     return (this.#rounds[0]?.ticks ?? 0) > timeoutTicks || (this.#waiting.length > 0 && silentTicks > timeoutTicks);

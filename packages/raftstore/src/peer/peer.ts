@@ -15,7 +15,7 @@
  * the state that they start from. "Peer states" in DESIGN.md draws the state machines.
  */
 
-import { assert } from '@tessera/base';
+import { assert, noItems, withItem } from '@tessera/base';
 import { RAFT_INIT_LOG_INDEX } from '@tessera/codec';
 import type { WriteBatch } from '@tessera/engine';
 import type { BucketMetaInit, Peer as MetaPeer, Region, RegionEpoch } from '@tessera/proto/metapb';
@@ -129,7 +129,7 @@ export class Peer implements PeerState, Replica {
 
   #unproposedSinceMs = 0;
   readonly #builder = new CommandBuilder();
-  #building: WriteListener[] = [];
+  #building: WriteListener[] = noItems();
   /** The epoch in which the batch in `#builder` was started. */
   #buildingEpoch: RegionEpoch | undefined;
   /** The term in which that batch was started. */
@@ -708,7 +708,7 @@ export class Peer implements PeerState, Replica {
     }
     this.writers.arrived(nowMs);
     this.#builder.add(this.#region, batch);
-    this.#building.push(listener);
+    this.#building = withItem(this.#building, listener);
     if (deletesRange) this.flush(nowMs);
   }
 
@@ -717,7 +717,7 @@ export class Peer implements PeerState, Replica {
     if (this.#builder.empty) return;
     assert(this.#prepareIndex === 0, 'no write follows PrepareMerge');
     const listeners = this.#building;
-    this.#building = [];
+    this.#building = noItems();
     this.writers.proposed(listeners.length, this.proposals.writes);
     const data = this.#builder.take();
     // The writes were validated in an earlier term. Another leader may have written since, and clients may have read
@@ -835,7 +835,7 @@ export class Peer implements PeerState, Replica {
     this.markDestroyed();
     this.abandon(Number.POSITIVE_INFINITY, error.message ?? 'the peer was destroyed');
     const building = this.#building;
-    this.#building = [];
+    this.#building = noItems();
     if (!this.#builder.empty) this.#builder.take();
     for (const listener of building) listener.written(error);
     this.reads.fail(error);
