@@ -45,7 +45,7 @@ test('entry cache: memory pressure evicts everything except entries that are not
   await log.close();
 });
 
-test('entry cache: large entries are evicted when released, but not before they are on disk', async () => {
+test('entry cache: entries are evicted when released, but not before they are on disk', async () => {
   const log = await RaftLog.open(createMemoryEnv({ seed: 1 }), { directory: '/log', segmentBytes: 1 << 20 });
   const append = (index: number, bytes: number) =>
     log.append(1, [{ index, term: 1, data: new Uint8Array(bytes).fill(index) }]);
@@ -56,13 +56,13 @@ test('entry cache: large entries are evicted when released, but not before they 
   append(3, 5 * BYTES);
   append(4, 5 * BYTES);
   log.release(1, 3);
-  assert.deepEqual(cached(), [2, 3, 4]);
+  assert.deepEqual(cached(), [3, 4]);
   await log.flushed();
   log.release(1, 3);
-  assert.deepEqual([cached(), log.cache.bytes], [[2, 4], 6 * BYTES]);
+  assert.deepEqual([cached(), log.cache.bytes], [[4], 5 * BYTES]);
   const [third] = await log.load(1, 3, 4);
   assert.deepEqual(third?.data, new Uint8Array(5 * BYTES).fill(3));
-  assert.equal(log.evictCache(), 6 * BYTES);
+  assert.equal(log.evictCache(), 5 * BYTES);
   await log.close();
 });
 
@@ -78,5 +78,16 @@ test('entry cache: an old entry is still found and evicted after thousands of la
   }
   assert.equal(log.entries(2, 1, 2)?.length, 1);
   assert.deepEqual([log.evictCache(), log.cache.bytes], [BYTES, 0]);
+  await log.close();
+});
+
+test('entry cache: compacted entries and those of a removed region are evicted', async () => {
+  const log = await RaftLog.open(createMemoryEnv({ seed: 1 }), { directory: '/log', segmentBytes: 1 << 16 });
+  const entries = [1, 2, 3].map((index) => ({ index, term: 1, data: new Uint8Array(BYTES) }));
+  for (const region of [1, 2]) log.append(region, entries);
+  await log.flushed();
+  log.compact(1, 3);
+  log.remove(2);
+  assert.deepEqual([log.cache.bytes, log.entries(1, 3, 4)?.length], [BYTES, 1]);
   await log.close();
 });

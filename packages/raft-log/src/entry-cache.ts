@@ -6,11 +6,6 @@ import type { RegionIndex, Slot } from './region-index.ts';
 
 /** The slot list is compacted only when it holds more than this many evicted slots. */
 const CUT_MIN = 1024;
-/**
- * Smaller entries are not released early: they share a buffer with other entries and are cheaper to keep than to
- * reread.
- */
-const RELEASED_BYTES_MIN = 4096;
 
 export class EntryCache {
   readonly #bytesMax: number;
@@ -34,7 +29,7 @@ export class EntryCache {
   evict(syncedSequence: number, bytesMax = this.#bytesMax): number {
     const before = this.bytes;
     while (this.bytes > bytesMax && this.#head < this.#slots.length) {
-      if (!this.#remove(this.#slots[this.#head] as Slot, syncedSequence)) break;
+      if (!this.remove(this.#slots[this.#head] as Slot, syncedSequence)) break;
       this.#head++;
     }
     if (this.#left > CUT_MIN && this.#left * 2 > this.#slots.length) {
@@ -46,21 +41,19 @@ export class EntryCache {
   }
 
   /**
-   * Evicts the large entries of a region up to `index`. Off-heap memory that is released promptly is freed by the next
-   * young-generation collection. If it is kept for seconds, freeing it takes a full mark of the V8 heap, which happens
-   * twice a second under load.
+   * Evicts the entries of a region up to `index`. Memory that is released promptly is freed by the next young-generation
+   * collection. If it is kept for seconds, that collection must copy it, and freeing it takes a full mark of the V8 heap.
    */
   release(region: RegionIndex, index: number, syncedSequence: number): void {
     const last = Math.min(index, region.lastIndex ?? 0);
     for (let at = Math.max(region.released + 1, region.firstIndex ?? 1); at <= last; at++) {
-      const slot = region.at(at) as Slot;
-      if (slot.length >= RELEASED_BYTES_MIN && !this.#remove(slot, syncedSequence)) return;
+      if (!this.remove(region.at(at) as Slot, syncedSequence)) return;
       region.released = at;
     }
   }
 
   /** Returns false, and keeps the entry, if it is not on disk yet. */
-  #remove(slot: Slot, syncedSequence: number): boolean {
+  remove(slot: Slot, syncedSequence: number): boolean {
     if (slot.data === undefined) return true;
     if (slot.place.sequence === 0 || slot.place.sequence > syncedSequence) return false;
     slot.data = undefined;

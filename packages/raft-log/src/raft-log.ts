@@ -31,6 +31,9 @@ const SEGMENT_BYTES = 64 << 20;
  */
 const SHRINK_LIVE_SHARE = 1 / 16;
 
+/** A rewrite adds about this many entries to one batch, so that it delays other writes by only a millisecond. */
+const REWRITE_STEP_ENTRIES = 512;
+
 /** The last segments of a corrupt log may be missing. If they are put back, they must not replace newer ones. */
 const SKIPPED_IDS = 100;
 
@@ -185,7 +188,6 @@ export class RaftLog {
     const old = this.#files.segments.filter(({ id }) => id <= this.#lastRecovered);
     for (const { id } of old) {
       await this.#rewrite(id, liveIn(this.#regions.values(), id) ?? []);
-      await this.flushed();
     }
     const first = must(this.#files.segments[old.length], 'raft log: a new segment').id;
     await this.#extent.write(first);
@@ -245,7 +247,7 @@ export class RaftLog {
     return this.cache.evict(this.#syncedSequence, 0);
   }
 
-  /** Hints that the region's entries up to `index` are unlikely to be read again. Evicts the large ones. */
+  /** Hints that the region's entries up to `index` are unlikely to be read again, and evicts them. */
   release(region: number, index: number): void {
     const entries = this.#regions.get(region);
     if (entries !== undefined) this.cache.release(entries, index, this.#syncedSequence);
@@ -279,20 +281,20 @@ export class RaftLog {
     this.cache.evict(this.#syncedSequence);
   }
 
-  /**
-   * Replaces the region's state: its hard state and whatever else the owner stores with it. Takes ownership of `state`.
-   */
+  /** Replaces the region's state: its hard state and whatever else the owner stores with it. */
   putState(region: number, state: Uint8Array): void {
     this.#checkOpen();
     const index = this.#region(region);
     this.#pending.state(region, state);
-    index.state = state;
+    // A view of a pooled buffer would keep that buffer alive for as long as the region is idle.
+    index.state = new Uint8Array(state);
     index.stateLocation = this.#pendingLocation;
   }
 
   /** Discards the entries below `index`. The owner must have applied them and flushed the result. */
   compact(region: number, index: number): void {
     this.#checkOpen();
+    this.release(region, index - 1);
     this.#region(region).compact(index);
     this.#pending.compact(region, index);
   }
@@ -300,6 +302,7 @@ export class RaftLog {
   /** Discards the region's entries and state. */
   remove(region: number): void {
     this.#checkOpen();
+    this.release(region, Number.POSITIVE_INFINITY);
     if (this.#regions.delete(region)) this.#pending.remove(region);
   }
 
@@ -427,7 +430,6 @@ export class RaftLog {
       const large = live.filter(({ slots }) => slots.reduce((sum, slot) => sum + slot.length, 0) > this.#rewriteBytes);
       if (large.length > 0) return large.map(({ index }) => index.region);
       await this.#rewrite(oldest, live);
-      await this.flushed();
       const left = liveIn(this.#regions.values(), oldest);
       assert(left?.length === 0, 'raft log: a segment to be dropped holds live entries');
       await this.#dropOldest();
@@ -465,11 +467,29 @@ export class RaftLog {
     await this.shrink();
   }
 
-  /** Rewrites the entries and states of `live` that are still in the log to its end. */
+  /** Rewrites the entries and states of `live` that are still in the log to its end, and makes them durable. */
   async #rewrite(segment: number, live: readonly Live[]): Promise<void> {
     const contents = await this.#contentsOf(live.flatMap(({ slots }) => slots));
-    // The rest is synchronous. It skips entries that were compacted or overwritten during the reads.
+    let next = 0;
+    do {
+      const step: Live[] = [];
+      for (let entries = 0; next < live.length && entries < REWRITE_STEP_ENTRIES; next++) {
+        step.push(live[next] as Live);
+        entries += 1 + (live[next] as Live).slots.length;
+      }
+      const uncached = this.#move(segment, step, contents);
+      await this.flushed();
+      for (const slot of uncached) this.cache.remove(slot, this.#syncedSequence);
+    } while (next < live.length);
+  }
+
+  /**
+   * Adds rewrite items to the pending batch, skipping entries that were compacted or overwritten since they were read.
+   * Returns the entries that it had to put into the cache.
+   */
+  #move(segment: number, live: readonly Live[], contents: ReadonlyMap<Slot, LogEntry>): Slot[] {
     this.#checkOpen();
+    const uncached: Slot[] = [];
     const place = this.#pendingLocation;
     for (const { index, slots } of live) {
       if (this.#regions.get(index.region) !== index) continue;
@@ -487,9 +507,11 @@ export class RaftLog {
           // Until its new batch is written, the entry can only be read from memory.
           ({ data: slot.data, head: slot.head } = entries[i] as LogEntry);
           this.cache.add(slot);
+          uncached.push(slot);
         });
       }
     }
+    return uncached;
   }
 
   /** Returns the entries of `slots`. A batch is read only for entries that are not cached, and once for all regions. */
@@ -502,14 +524,13 @@ export class RaftLog {
       else if (evicted.has(place)) evicted.get(place)?.push(slot);
       else evicted.set(place, [slot]);
     }
-    for (const [place, inBatch] of evicted) {
-      const bytes = await this.#files.readBatch(place);
-      for (const slot of inBatch) {
+    await this.#files.readBatches([...evicted.keys()], (place, bytes) => {
+      for (const slot of evicted.get(place) ?? []) {
         const { index, term, position, length } = slot;
         const data = copyBytes(bytes.subarray(position, position + length));
         contents.set(slot, { index, term, data, head: undefined });
       }
-    }
+    });
     return contents;
   }
 

@@ -73,6 +73,7 @@ export class RegionIndex {
       this.#slots.length = this.#head + keep;
     } else assert(last === undefined || slot.index === last + 1, 'raft log: append leaves a gap');
     this.#slots.push(slot);
+    this.released = Math.min(this.released, slot.index - 1);
   }
 
   /** Discards the entries below `index`. */

@@ -42,6 +42,8 @@ const FREE_SPACE_SHARE = 1 / 8;
 const SHORTEST_SEGMENT_BYTES = 64 << 10;
 /** The interval between attempts to create a segment on a full disk. */
 const SPACE_RETRY_MS = 100;
+/** The maximum size of one read of several batches. Verifying and copying them takes about a millisecond. */
+const SPAN_BYTES = 256 << 10;
 
 export interface Segment {
   readonly id: number;
@@ -132,16 +134,42 @@ export class SegmentFiles {
    * Reads and verifies a batch. Rejects with Corruption if it is unreadable, or with Invalid if its segment was purged.
    */
   async readBatch(place: BatchLocation): Promise<Uint8Array> {
-    const segment = this.segments.find(({ id }) => id === place.segment);
-    if (segment === undefined) throw new RaftLogError('KV:RaftLog:Invalid', `segment ${place.segment} was purged`);
+    const segment = this.#segmentOf(place);
     const bytes = new Uint8Array(place.bytes);
-    const read = segment.file.read(bytes, place.offset);
-    segment.reads.add(read);
-    const count = (await read.finally(() => segment.reads.delete(read)).catch(unlessUnreadable)) ?? 0;
-    if (count < place.bytes || decodeBatchHeader(bytes, 0, segment.nonce)?.sequence !== place.sequence) {
+    if (!(await readInto(segment, bytes, place.offset)) || !isBatchAt(segment, bytes, place)) {
       throw corruption(segment.file.path, place.offset, 'unreadable batch');
     }
     return bytes;
+  }
+
+  /**
+   * Like `readBatch` for many batches of one segment, with one read for those that are close together. `visit` borrows
+   * the bytes of each batch until it returns.
+   */
+  async readBatches(
+    places: readonly BatchLocation[],
+    visit: (place: BatchLocation, bytes: Uint8Array) => void,
+  ): Promise<void> {
+    let buffer: Uint8Array | undefined;
+    for (const span of spansOf(places)) {
+      const [first, last] = [span[0], span.at(-1)] as [BatchLocation, BatchLocation];
+      const segment = this.#segmentOf(first);
+      const length = last.offset + last.bytes - first.offset;
+      const whole = span.length === 1 ? undefined : (buffer ??= new Uint8Array(SPAN_BYTES)).subarray(0, length);
+      // A bad sector between the batches must not fail them, so they are then read one by one.
+      const isRead = whole !== undefined && (await readInto(segment, whole, first.offset));
+      for (const place of span) {
+        const at = place.offset - first.offset;
+        const bytes = isRead ? whole.subarray(at, at + place.bytes) : undefined;
+        visit(place, bytes !== undefined && isBatchAt(segment, bytes, place) ? bytes : await this.readBatch(place));
+      }
+    }
+  }
+
+  #segmentOf(place: BatchLocation): Segment {
+    const segment = this.segments.find(({ id }) => id === place.segment);
+    if (segment === undefined) throw new RaftLogError('KV:RaftLog:Invalid', `segment ${place.segment} was purged`);
+    return segment;
   }
 
   /** Starts preallocating the next segment in the background. `rotate` handles a failure. */
@@ -328,6 +356,29 @@ export class SegmentFiles {
     await next?.file.close();
     for (const segment of this.segments) await segment.file.close();
   }
+}
+
+/** Returns false if the file is too short or has a bad sector in the range. */
+async function readInto(segment: Segment, bytes: Uint8Array, offset: number): Promise<boolean> {
+  const read = segment.file.read(bytes, offset);
+  segment.reads.add(read);
+  return (await read.finally(() => segment.reads.delete(read)).catch(unlessUnreadable)) === bytes.length;
+}
+
+function isBatchAt(segment: Segment, bytes: Uint8Array, place: BatchLocation): boolean {
+  return decodeBatchHeader(bytes, 0, segment.nonce)?.sequence === place.sequence;
+}
+
+/** Sorts the batches of one segment and groups them into spans of at most `SPAN_BYTES`, or of one larger batch. */
+function spansOf(places: readonly BatchLocation[]): BatchLocation[][] {
+  const spans: BatchLocation[][] = [];
+  for (const place of places.toSorted((a, b) => a.offset - b.offset)) {
+    const span = spans.at(-1);
+    const start = span?.[0]?.offset ?? Number.NEGATIVE_INFINITY;
+    if (place.offset + place.bytes - start <= SPAN_BYTES) span?.push(place);
+    else spans.push([place]);
+  }
+  return spans;
 }
 
 /**

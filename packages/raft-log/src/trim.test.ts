@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createMemoryEnv } from '@tessera/env/memory';
+import { createMemoryEnv, MemoryDisk } from '@tessera/env/memory';
+import { segmentFileName } from './format.ts';
 import { RaftLog } from './raft-log.ts';
 
 const SEGMENT = 1 << 16;
@@ -84,6 +85,49 @@ for (const cached of [true, false]) {
     await log.close();
     log = await RaftLog.open(env, options);
     await check();
+    await log.close();
+  });
+}
+
+for (const hasBadSector of [false, true]) {
+  const name = hasBadSector ? 'passes a bad sector between live batches' : 'reads adjacent batches together';
+  test(`raft log: a trim of many evicted entries ${name}, and rewrites them in several batches`, async () => {
+    const disk = new MemoryDisk();
+    let reads = 0;
+    const open = disk.open.bind(disk);
+    disk.open = async (...args) => {
+      const file = await open(...args);
+      const read = file.read.bind(file);
+      file.read = (into, offset) => {
+        reads++;
+        return read(into, offset);
+      };
+      return file;
+    };
+    const env = { ...createMemoryEnv({ seed: 1 }), disk };
+    const options = { directory: '/log', segmentBytes: 512 << 10 };
+    let log = await RaftLog.open(env, options);
+    const idle = Array.from({ length: 600 }, (_, i) => 10 + i);
+    // Each batch takes one sector after the header. The second one has no live data.
+    for (const region of [10, 9, ...idle.slice(1)]) {
+      log.append(region, [{ index: 1, term: 1, data: Uint8Array.of(region >> 8, region) }]);
+      await log.flushed();
+    }
+    log.remove(9);
+    log.append(2, [{ index: 1, term: 1, data: new Uint8Array(400 << 10) }]);
+    await log.flushed();
+    log.evictCache();
+    if (hasBadSector) disk.badSectorsOf(`/log/${segmentFileName(1)}`).add(2 * 512);
+    reads = 0;
+    const batches = log.syncedSequence;
+    await log.purge(options.segmentBytes * 1.5);
+    assert.equal(await disk.stat(`/log/${segmentFileName(1)}`), undefined);
+    if (!hasBadSector) assert.equal(reads, 2);
+    assert.deepEqual([log.syncedSequence - batches, log.cache.bytes], [3, 0]);
+    await log.close();
+    log = await RaftLog.open(env, options);
+    for (const region of idle)
+      assert.deepEqual((await log.load(region, 1, 2))[0]?.data, Uint8Array.of(region >> 8, region));
     await log.close();
   });
 }

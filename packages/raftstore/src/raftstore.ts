@@ -192,6 +192,8 @@ export class RaftStore {
       fetched: (reader) => {
         if (peer.destroyed || this.#stopped) return;
         peer.raft.onEntriesFetched(reader);
+        // CommitMerge carries entries that a follower may have evicted.
+        if (peer.merge !== undefined && reader === 0) this.guard(() => this.merging.check(peer));
         this.markDirty(peer);
       },
       failed: (error) => this.fail(error),

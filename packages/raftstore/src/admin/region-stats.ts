@@ -84,6 +84,7 @@ export function takeStoreReads(store: ReportingStore): StoreReads {
   let keysRead = 0;
   const queries = [...NO_QUERIES];
   for (const { region, stats } of store.peers.values()) {
+    if (stats.reportedForStore.isCurrent(stats)) continue;
     const traffic = stats.reportedForStore.take(stats);
     bytesRead += traffic.bytesRead;
     keysRead += traffic.keysRead;

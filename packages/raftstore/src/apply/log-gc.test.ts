@@ -151,3 +151,41 @@ test('log gc: an idle region stops compacting on a disk that is slower than the 
   assert.equal(leader.raft.lastIndex, lastIndex);
   await stores.close();
 });
+
+test('entry cache: a leader keeps the entries that a follower lacks, and no store keeps replicated entries', async () => {
+  const stores = await TestStores.open({ count: 3 });
+  const leader = must(stores.leader(1), 'a leader');
+  const leading = stores.nodeOf(leader);
+  const cachedBytes = (): number[] => [...stores.nodes.values()].map(({ raftLog }) => raftLog.cache.bytes);
+  stores.cut.add(
+    must(
+      [1, 2, 3].find((id) => id !== leading.store.storeId),
+      'a follower',
+    ),
+  );
+  for (let i = 0; i < 10; i++) assert.equal(await stores.put(leader, [[keyOf(i), VALUE]]), undefined);
+  await stores.advance(4000);
+  assert.ok(leading.raftLog.cache.bytes > 10 * VALUE.length);
+  assert.equal(cachedBytes().filter((bytes) => bytes > VALUE.length).length, 1);
+  stores.cut.clear();
+  await stores.advance(8000);
+  assert.deepEqual(cachedBytes(), [0, 0, 0]);
+});
+
+test('raft log gc: regions that reach the threshold together are compacted over several ticks', async () => {
+  const regions = 100;
+  const stores = await TestStores.open({ regions, config: { logGcThreshold: 2 } });
+  const peers = [...stores.node(1).store.peers.values()];
+  await stores.until(() => peers.every(({ region }) => stores.leader(region.id) !== undefined));
+  const before = peers.map(({ apply }) => apply.truncatedIndex);
+  const writes = peers.map((peer) => stores.put(peer, [[utf8(String(peer.region.id - 1).padStart(6, '0')), VALUE]]));
+  assert.deepEqual(new Set(await Promise.all(writes)), new Set([undefined]));
+  let compacted = 0;
+  for (let tick = 0; tick < 70; tick++) {
+    await stores.advance(100);
+    const now = peers.filter(({ apply }, i) => apply.truncatedIndex > (before[i] as number)).length;
+    assert.ok(now - compacted <= 32, `${now - compacted} regions in one tick`);
+    compacted = now;
+  }
+  assert.equal(compacted, regions);
+});

@@ -17,6 +17,11 @@ const TRIM_LIVE_SHARE = 1 / 32;
 const TIGHT_THRESHOLD = 2;
 /** Recycled segment files are deleted if this many checks pass without a new segment: a minute by default. */
 const RECYCLED_CHECKS = 20;
+/**
+ * A check visits at least this many peers per tick. Evenly loaded regions reach the threshold together, and proposing
+ * CompactLog for all of them in one iteration would delay every write on all of their stores.
+ */
+const PEERS_PER_TICK_MIN = 32;
 
 interface StoreWithSpace extends StoreCore {
   readonly space: { readonly isTight: boolean };
@@ -33,6 +38,10 @@ function neededByNobody({ applied, region, peerId, raft }: Peer): number {
 export class LogGc {
   readonly #store: StoreWithSpace;
   #ticks = 0;
+  #checks = 0;
+  /** The peers that the current check has not visited yet. */
+  #unchecked: Peer[] = [];
+  #peersPerTick = 0;
   #purging = false;
   readonly #truncated = new Set<Peer>();
   /** Leaders with a CompactLog in flight. Each CompactLog is itself an entry, so overlapping ones would never stop. */
@@ -49,18 +58,31 @@ export class LogGc {
   /** Called when the peer's batch, which may contain a truncation, has been written to the engine at `sequence`. */
   onWritten(peer: Peer, sequence: number): void {
     if (this.#truncated.delete(peer)) peer.compactLogAfter(sequence);
-    this.#store.raftLog.release(peer.region.id, peer.isLeader ? neededByNobody(peer) : peer.applied);
+    this.#release(peer);
+  }
+
+  /** Evicts the entries that no member is expected to need. A merge still needs the last entries of its source. */
+  #release(peer: Peer): void {
+    if (!peer.merging) this.#store.raftLog.release(peer.region.id, peer.isLeader ? neededByNobody(peer) : peer.applied);
   }
 
   tick(): void {
-    if (++this.#ticks % this.#store.config.logGcTicks !== 0) return;
-    this.#compactLogs(false);
+    const { peers, config } = this.#store;
+    if (++this.#ticks % config.logGcTicks === 0 && this.#unchecked.length === 0) {
+      this.#unchecked = [...peers.values()];
+      this.#peersPerTick = Math.max(PEERS_PER_TICK_MIN, Math.ceil(peers.size / config.logGcTicks));
+    } else if (this.#unchecked.length === 0) return;
+    this.#compactLogs(this.#unchecked.splice(0, this.#peersPerTick), false);
+    if (this.#unchecked.length === 0) this.#freeSegments();
+  }
+
+  #freeSegments(): void {
     const { raftLog, config } = this.#store;
+    this.#checks++;
     const liveBytesMax = config.logTrimBytes * TRIM_LIVE_SHARE;
     if (raftLog.totalBytes > config.logBytesMax) void this.#purge();
     else if (this.#store.space.isTight) void this.#trim(() => raftLog.shrink());
-    else if (this.#ticks % (config.logGcTicks * RECYCLED_CHECKS) === 0)
-      void this.#trim(() => raftLog.dropUnusedFiles());
+    else if (this.#checks % RECYCLED_CHECKS === 0) void this.#trim(() => raftLog.dropUnusedFiles());
     else if (raftLog.totalBytes > config.logTrimBytes) {
       void this.#trim(() => raftLog.purge(config.logTrimBytes, liveBytesMax));
     }
@@ -70,18 +92,19 @@ export class LogGc {
   async emptyLog(): Promise<void> {
     await Promise.all(this.#cutting.values());
     if (this.#store.stopped) return;
-    this.#compactLogs(true);
+    this.#compactLogs(this.#store.peers.values(), true);
     await Promise.all(this.#cutting.values());
     if (!(await this.#flush())) return;
-    this.#compactLogs(false);
+    this.#compactLogs(this.#store.peers.values(), false);
     await this.#trim(() => this.#store.raftLog.minimize());
   }
 
-  #compactLogs(isForced: boolean): void {
-    const { peers, engine, pause } = this.#store;
+  #compactLogs(peers: Iterable<Peer>, isForced: boolean): void {
+    const { engine, pause } = this.#store;
     const mayCut = !pause.active;
-    for (const peer of peers.values()) {
-      if (peer.installing) continue;
+    for (const peer of peers) {
+      if (peer.installing || peer.destroyed) continue;
+      this.#release(peer);
       peer.compactLog(engine.persistedSequence);
       const isFree = peer.isLeader && !peer.merging && !peer.region.isInFlashback;
       if (mayCut && isFree && !this.#cutting.has(peer)) this.#propose(peer, isForced);

@@ -43,6 +43,13 @@ class TrafficMark {
   #keysRead = 0;
   #queries: readonly number[] = NO_QUERIES;
 
+  /** Whether there was no traffic since the last `take`. */
+  isCurrent({ bytesRead, keysRead, queries }: PeerStats): boolean {
+    if (bytesRead !== this.#bytesRead || keysRead !== this.#keysRead) return false;
+    for (let kind = 0; kind < queries.length; kind++) if (queries[kind] !== this.#queries[kind]) return false;
+    return true;
+  }
+
   /** Returns the traffic since the last call. */
   take({ bytesRead, keysRead, queries }: PeerStats): ReadTraffic {
     const reported = this.#queries;

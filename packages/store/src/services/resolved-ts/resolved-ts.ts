@@ -21,7 +21,7 @@ import {
   reportUnexpected,
   TesseraError,
 } from '@tessera/base';
-import type { Clock, Timer } from '@tessera/env';
+import type { Clock, Tasks, Timer } from '@tessera/env';
 import type { GrpcClient, GrpcServerApi } from '@tessera/grpc';
 import type { PdClient } from '@tessera/pd-client';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
@@ -35,9 +35,12 @@ import type { BackgroundMetrics } from '../../core/metrics/background-metrics.ts
 import type { ServiceHost } from '../../core/service-host.ts';
 
 const CALL_TIMEOUT_MS = 5000;
+/** A round yields to requests after finding the oldest lock of this many regions, which takes about a millisecond. */
+const REGIONS_PER_SLICE = 16;
 
 export interface ResolvedTsOptions {
   readonly clock: Clock;
+  readonly tasks: Tasks;
   readonly background: BackgroundMetrics;
   readonly log: Logger;
   readonly pd: PdClient;
@@ -203,13 +206,15 @@ export class ResolvedTs implements Observer, Isolated {
   }
 
   async #advance(): Promise<void> {
-    const { pd, store } = this.#options;
+    const { pd, store, tasks } = this.#options;
     const ts = await pd.getTimestamp();
     const led = this.#led(store.replicas.regionIds());
     if (led.length === 0) return;
     const confirmed = await this.#confirm(led, ts, CALL_TIMEOUT_MS);
     const settled: LeaderInfo[] = [];
-    for (const info of confirmed) {
+    for (const [i, info] of confirmed.entries()) {
+      if (i % REGIONS_PER_SLICE === REGIONS_PER_SLICE - 1) await new Promise<void>((resume) => tasks.defer(resume));
+      if (this.#closed) return;
       const readState = await this.#resolve(info, ts);
       if (readState !== undefined) settled.push({ ...info, readState });
     }
@@ -313,9 +318,10 @@ export function openResolvedTs(host: ServiceHost): ResolvedTs {
   const { store, kv, clientOf } = host.replication;
   const { txn } = host.storages;
   const config: ResolvedTsConfig = { enable: true, intervalMs: 0 };
-  const { clock } = env;
+  const { clock, tasks } = env;
   const made = new ResolvedTs({
     clock,
+    tasks,
     log: log.child({ name: 'resolved-ts' }),
     pd,
     store,
