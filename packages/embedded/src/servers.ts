@@ -24,6 +24,8 @@ const STORE_DEFAULTS = {
   'split.byte-threshold': Number.MAX_SAFE_INTEGER,
   // There is no follower that could need old entries.
   'raft-engine.memory-limit': '8MiB',
+  // Up to two memtables are resident in the application's process, even if it writes slowly.
+  'rocksdb.defaultcf.write-buffer-size': '16MiB',
   // Garbage in blob files counts toward the bound on the directory's size.
   'rocksdb.defaultcf.titan.discardable-ratio': 0.25,
 } as const;

@@ -3,6 +3,7 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it } from 'node:test';
+import { setTimeout as pause } from 'node:timers/promises';
 import { AssertionError, TesseraError } from '@tessera/base';
 import { DiskError } from '../faults.ts';
 import { Cancellation, HelperDied, type Helpers, InlineHelpers, type JobCall } from '../helpers.ts';
@@ -113,4 +114,14 @@ it('helper threads: a job whose module a thread cannot load runs on the loop, wi
     [{ heard: 1 }, { heard: 2 }],
   );
   assert.equal(warn.mock.callCount(), 1);
+});
+
+it('helper threads: an idle thread exits, and the next job starts a new one', async () => {
+  const helpers = new NodeHelpers(2, 1);
+  for (const ask of [1, 2]) {
+    // The job outlasts the idle time.
+    const answer = (): Promise<number> => pause(20, helpers.running);
+    assert.deepEqual((await helpers.run(job, { asks: [ask] }, callOn(nodeDisk, { answer }))).answers, [1]);
+    while (helpers.running > 0) await pause(1);
+  }
 });

@@ -1,7 +1,8 @@
 /**
  * The pool of helper threads, which all stores of a process share. Threads start on demand and run one job at a time.
  * Urgent jobs (flushes) are scheduled first, and one thread is reserved for them, so that they never wait for a
- * compaction. A thread that dies fails its job and is replaced when another is needed.
+ * compaction. An idle thread exits, which frees its heap and the memtables that it has read. A thread that dies fails its
+ * job. Both are replaced when another thread is needed.
  *
  * If no thread can start, because a resource is exhausted, the host forbids threads or a bundler has dropped their files,
  * jobs run on the event loop instead.
@@ -31,6 +32,13 @@ const HEAP_MEGABYTES_MAX = 512;
 const YOUNG_MEGABYTES_MAX = 12;
 /** The time after a failed start of a thread during which no other start is attempted. */
 const RESTART_MS = 10_000;
+/** The idle time after which a thread in an application's process exits. It holds 20 to 40 MiB. */
+const APPLICATION_IDLE_MS = 5000;
+/**
+ * A new thread spends a few tenths of a second on loading and compiling its code. A server that flushes regularly keeps
+ * its thread, so that this costs at most 1% of a core.
+ */
+const SERVER_IDLE_MS = 30_000;
 
 interface Waiting {
   readonly module: string;
@@ -51,12 +59,15 @@ class Helper {
   readonly #port: MessagePort;
   #job: Waiting | undefined;
   #hasJobStarted = false;
+  readonly #idleMs: number;
+  #idleTimer: NodeJS.Timeout | undefined;
   /** Callbacks of the profiling commands in flight. Responses arrive in the same order. */
   readonly #profiles: ((profile: ThreadProfile | undefined) => void)[] = [];
   readonly #free: (helper: Helper) => void;
   readonly #gone: (helper: Helper) => void;
 
-  constructor(free: (helper: Helper) => void, gone: (helper: Helper) => void) {
+  constructor(idleMs: number, free: (helper: Helper) => void, gone: (helper: Helper) => void) {
+    this.#idleMs = idleMs;
     this.#free = free;
     this.#gone = gone;
     const { port1, port2: pool } = new MessageChannel();
@@ -81,6 +92,7 @@ class Helper {
   run(job: Waiting): void {
     this.#job = job;
     this.#hasJobStarted = false;
+    realTimers.clearTimeout(this.#idleTimer);
     // A running job keeps the process alive, and an idle thread does not.
     this.#worker.ref();
     const { module, disk, input, cancellation } = job;
@@ -121,9 +133,7 @@ class Helper {
       this.#finish(() => job.reject(receiveError(message.error)));
     else {
       // The error may be a failed import, which the thread would remember forever.
-      const error = receiveError(message.error);
-      this.#retire(error, error);
-      void this.#worker.terminate();
+      this.#stop(receiveError(message.error));
     }
   }
 
@@ -139,8 +149,16 @@ class Helper {
   #finish(settle: () => void): void {
     this.#job = undefined;
     this.#worker.unref();
+    this.#idleTimer = realTimers.setTimeout(() => this.#stop(undefined), this.#idleMs);
+    // A host's timers may be numbers, as in a browser.
+    this.#idleTimer.unref?.();
     settle();
     this.#free(this);
+  }
+
+  #stop(error: Error | undefined): void {
+    this.#retire(error, error);
+    void this.#worker.terminate();
   }
 
   #died(cause: unknown): void {
@@ -151,7 +169,8 @@ class Helper {
     this.#retire(cause, new HelperDied('a helper thread ended in the middle of its job', cause));
   }
 
-  #retire(cause: unknown, failure: Error): void {
+  #retire(cause: unknown, failure: Error | undefined): void {
+    realTimers.clearTimeout(this.#idleTimer);
     for (const resolve of this.#profiles.splice(0)) resolve(undefined);
     const job = this.#job;
     this.#job = undefined;
@@ -163,14 +182,21 @@ class Helper {
 
 export class NodeHelpers implements Helpers {
   readonly #size: number;
+  readonly #idleMs: number;
   readonly #inline = new InlineHelpers({ defer: (task) => void realTimers.setImmediate(task) });
   readonly #helpers: Helper[] = [];
   readonly #waiting: Waiting[] = [];
   #failedStartMs = -Infinity;
 
   /** `size` is the maximum number of threads. It is raised to two, because one is reserved for urgent jobs. */
-  constructor(size: number) {
+  constructor(size: number, idleMs: number = APPLICATION_IDLE_MS) {
     this.#size = Math.max(2, size);
+    this.#idleMs = idleMs;
+  }
+
+  /** The number of live threads. */
+  get running(): number {
+    return this.#helpers.length;
   }
 
   get threads(): number {
@@ -245,6 +271,7 @@ export class NodeHelpers implements Helpers {
 
   #start(): Helper {
     const helper = new Helper(
+      this.#idleMs,
       () => this.#dispatch(),
       (gone) => {
         const at = this.#helpers.indexOf(gone);
@@ -260,13 +287,14 @@ export class NodeHelpers implements Helpers {
 /** More threads would only wait for the disk. */
 const HELPERS_MAX = 4;
 
-/** The pool for all stores on this thread. One core is left for the event loop. */
+/** The pool for all stores on this thread of an application. One core is left for the event loop. */
 export const nodeHelpers: NodeHelpers = new NodeHelpers(Math.min(HELPERS_MAX, availableParallelism() - 1));
 
 /**
- * Creates the pool for one of `loops` store threads. Together the pools have about one thread per core, but each has at
- * least two.
+ * Creates the pool for one of the `loops` event loops of a server. Together the pools have about one thread per core,
+ * but each has at least two.
  */
-export function helpersOfOne(loops: number): NodeHelpers {
-  return new NodeHelpers(Math.min(HELPERS_MAX, Math.floor(availableParallelism() / loops)));
+export function serverHelpers(loops: number): NodeHelpers {
+  const cores = loops === 1 ? availableParallelism() - 1 : Math.floor(availableParallelism() / loops);
+  return new NodeHelpers(Math.min(HELPERS_MAX, cores), SERVER_IDLE_MS);
 }

@@ -3,7 +3,7 @@ import type { Logger } from '@tessera/base';
 import type { Env } from '../env.ts';
 import { nodeClock, nodeRandom, nodeTasks } from './clock.ts';
 import { nodeDisk } from './disk.ts';
-import { helpersOfOne, nodeHelpers } from './helpers.ts';
+import { nodeHelpers, serverHelpers } from './helpers.ts';
 import { nodeMachine } from './machine.ts';
 import { nodeMemory } from './memory.ts';
 import { createNodeNetwork, type NodeNetworkOptions } from './network.ts';
@@ -32,7 +32,7 @@ export interface NodeEnvOptions {
 }
 
 export function createNodeEnv({ log, network, loops = 1, profiles = false }: NodeEnvOptions): Env {
-  const helpers = loops === 1 ? nodeHelpers : helpersOfOne(loops);
+  const helpers = profiles || loops > 1 ? serverHelpers(loops) : nodeHelpers;
   return {
     clock: nodeClock,
     random: nodeRandom,

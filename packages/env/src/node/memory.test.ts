@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { totalmem } from 'node:os';
 import { test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
+import { runInNewContext } from 'node:vm';
 import { nodeMemory, received } from './memory.ts';
 
 test('memory: reports the limit and usage, divides them among stores, and collects garbage', () => {
@@ -17,6 +18,7 @@ test('memory: reports the limit and usage, divides them among stores, and collec
   garbage = undefined;
   whole.collect();
   assert.ok(process.memoryUsage().arrayBuffers < before + 2 ** 25);
+  assert.equal(runInNewContext('typeof gc'), typeof globalThis.gc, 'the flags of V8 are unchanged');
 });
 
 test('memory: received buffers are collected after enough bytes have arrived', async () => {

@@ -30,11 +30,15 @@ type Collect = (options?: { readonly type: 'minor' }) => void;
 
 let collect: Collect | undefined;
 
-/** Returns a function that does nothing on a runtime without V8's flags, such as Bun. */
+/** Leaves V8's flags as it found them. Returns a function that does nothing on a runtime without them, such as Bun. */
 function collector(): Collect {
   try {
+    const exposed = runInNewContext('globalThis.gc') as Collect | undefined;
+    if (exposed !== undefined) return exposed;
     setFlagsFromString('--expose-gc');
-    return runInNewContext('gc') as Collect;
+    const created = runInNewContext('gc') as Collect;
+    setFlagsFromString('--no-expose-gc');
+    return created;
   } catch {
     return () => {};
   }

@@ -17,6 +17,11 @@ import type { MergeJob } from './merge-job.ts';
 const STEP_ENTRIES = 512;
 /** The size of one output write. */
 const WRITE_CHUNK_BYTES = 512 * 1024;
+/**
+ * An output is synced after this many bytes, like `bytes_per_sync` in RocksDB. Writes of the raft log would otherwise
+ * wait in the device's queue behind a whole file. Less would slow down merges on disks with slow syncs.
+ */
+const SYNC_BYTES = 2 * 1024 * 1024;
 /** The size of one input read. */
 const READ_CHUNK_BYTES = 512 * 1024;
 
@@ -183,6 +188,7 @@ class OutputFile {
   readonly #number: number;
   readonly #file: DiskFile;
   #position = 0;
+  #syncedPosition = 0;
 
   private constructor(writer: SstWriter, number: number, file: DiskFile) {
     this.#writer = writer;
@@ -196,6 +202,10 @@ class OutputFile {
   }
 
   async write(bytes: Uint8Array): Promise<void> {
+    if (this.#position - this.#syncedPosition >= SYNC_BYTES) {
+      await syncFile(this.#file);
+      this.#syncedPosition = this.#position;
+    }
     await this.#writer.mayWrite(bytes.length);
     await this.#file.write(bytes, this.#position);
     this.#position += bytes.length;

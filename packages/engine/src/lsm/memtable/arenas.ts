@@ -12,6 +12,8 @@ export class Arenas {
   readonly #free: SharedArrayBuffer[] = [];
   readonly #sizeBytes: number;
   readonly #freeMax: number;
+  /** The number of arenas at the bottom of the stack that have not been taken since the last `trim`. */
+  #unused = 0;
 
   /**
    * The pool keeps up to `freeMax` arenas. Use the maximum memtable count, because a write burst needs all of them
@@ -30,6 +32,7 @@ export class Arenas {
   /** Returns an arena with arbitrary contents. */
   take(sizeBytes: number): SharedArrayBuffer {
     const free = sizeBytes === this.#sizeBytes ? this.#free.pop() : undefined;
+    this.#unused = Math.min(this.#unused, this.#free.length);
     return free ?? new SharedArrayBuffer(sizeBytes);
   }
 
@@ -37,7 +40,15 @@ export class Arenas {
   drop(): number {
     const bytes = this.freeBytes;
     this.#free.length = 0;
+    this.#unused = 0;
     return bytes;
+  }
+
+  /** Like `drop`, but only for the arenas that were not needed since the previous call. */
+  trim(): number {
+    const dropped = this.#free.splice(0, this.#unused).length;
+    this.#unused = this.#free.length;
+    return dropped * this.#sizeBytes;
   }
 
   /** Returns an arena that no thread reads any more. An oversized arena, created for one large batch, is not kept. */

@@ -22,6 +22,7 @@ class Fixture {
   raftProposed = 0;
   cacheBytes = budget.parts.blockCache;
   arenasDropped = 0;
+  arenaTrims = 0;
   held = [false, false];
   readonly guard: MemoryGuard;
 
@@ -53,6 +54,7 @@ class Fixture {
           this.cacheBytes = bytes;
         },
         dropFreeMemtables: () => this.arenasDropped++,
+        trimFreeMemtables: () => this.arenaTrims++,
         hold: (appends, writes) => {
           this.held = [appends, writes];
         },
@@ -149,4 +151,11 @@ test('memory guard: a ratio of 0 rejects no append, a closed guard stops samplin
   fixture.used = HIGH * 2;
   fixture.later(10_000);
   assert.equal(fixture.guard.usedBytes, 0);
+});
+
+test('memory guard: unused arenas are trimmed twice a minute, even far below the limit', () => {
+  const fixture = new Fixture();
+  const before = fixture.arenaTrims;
+  for (let i = 0; i < 300; i++) fixture.later();
+  assert.deepEqual([fixture.arenaTrims - before, fixture.arenasDropped], [2, 0]);
 });

@@ -23,6 +23,11 @@ const CACHE_STEP = 0.75;
 const CACHE_SHARE_MIN = 1 / 8;
 /** The minimum interval between two warnings. */
 const LINE_MS = 60_000;
+/**
+ * A pooled memtable arena is dropped after it was unused for one to two of these intervals. Helper threads keep the
+ * arenas that they have flushed alive until they collect garbage or exit, so a shorter interval would free nothing.
+ */
+const TRIM_MS = 30_000;
 
 export interface MemoryUsers {
   /** Returns the size of the raft entry cache. */
@@ -33,6 +38,8 @@ export interface MemoryUsers {
   evictRaftCache(): number;
   setBlockCacheBytes(bytes: number): void;
   dropFreeMemtables(): void;
+  /** Drops the pooled arenas that were not needed since the previous call. */
+  trimFreeMemtables(): void;
   /** Sets the backpressure that applies until the next call. */
   hold(rejectAppends: boolean, rejectWrites: boolean): void;
 }
@@ -58,6 +65,7 @@ export class MemoryGuard {
   readonly #nearBytes: number;
   #timer: Timer | undefined;
   #collectedMs = Number.NEGATIVE_INFINITY;
+  #trimmedMs = Number.NEGATIVE_INFINITY;
   #warnedMs = Number.NEGATIVE_INFINITY;
   /** The configured and the current size of the block cache. */
   #cacheBytes: number;
@@ -102,7 +110,11 @@ export class MemoryGuard {
   }
 
   look(): void {
-    const { memory, users, budget } = this.#options;
+    const { clock, memory, users, budget } = this.#options;
+    if (clock.monotonicMs() - this.#trimmedMs >= TRIM_MS) {
+      this.#trimmedMs = clock.monotonicMs();
+      users.trimFreeMemtables();
+    }
     this.#measure(memory.usedBytes());
     if (this.usedBytes < this.#nearBytes) {
       this.#setCache(this.#cacheBytes);

@@ -64,6 +64,9 @@ export function guardMemory(
         dropFreeMemtables: () => {
           if (engine instanceof LsmEngine) engine.options.arenas.drop();
         },
+        trimFreeMemtables: () => {
+          if (engine instanceof LsmEngine) engine.options.arenas.trim();
+        },
         hold: (rejectAppends, rejectWrites) => Object.assign(store.pressure, { rejectAppends, rejectWrites }),
       },
     });
