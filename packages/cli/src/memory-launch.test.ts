@@ -1,24 +1,25 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { memoryLaunch, missingSettings } from './memory-launch.ts';
+import { memoryLaunch, missingSettings, threadFlags } from './memory-launch.ts';
 
-const MIB = 1024 * 1024;
+test('memory launch: only stores and PD have settings, and several event loops keep their own malloc arenas', () => {
+  const arenasOf = (...args: string[]): string | undefined => memoryLaunch(args)?.env['MALLOC_ARENA_MAX'];
+  assert.deepEqual([arenasOf('pd'), arenasOf('store'), arenasOf('store', '--threads=4')], ['2', '2', undefined]);
+  assert.deepEqual([memoryLaunch(['ctl', 'store']), memoryLaunch([])], [undefined, undefined]);
+});
 
-test('memory launch: the young generation scales with a low limit, and a high limit changes nothing', () => {
-  const flags = (mib: number): readonly string[] | undefined => memoryLaunch(mib * MIB)?.flags;
-  assert.deepEqual(flags(128), ['--max-semi-space-size=4']);
-  assert.deepEqual(flags(320), ['--max-semi-space-size=5']);
-  assert.deepEqual(flags(640), ['--max-semi-space-size=10']);
-  assert.deepEqual(flags(2000), ['--max-semi-space-size=16']);
-  assert.equal(memoryLaunch(2048 * MIB), undefined);
-  assert.equal(memoryLaunch(Number.POSITIVE_INFINITY), undefined);
+test("memory launch: threads get their own limits, unless the size of the young generation is the user's", () => {
+  const { flags } = memoryLaunch(['store']) ?? assert.fail();
+  assert.equal(threadFlags({}, flags).length, 1);
+  assert.equal(threadFlags({ NODE_OPTIONS: flags.join(' ') }, []).length, 1);
+  assert.deepEqual(threadFlags({}, ['--max-semi-space-size=32']), []);
 });
 
 test('memory launch: a setting that the process has does not switch off the others', () => {
-  const launch = memoryLaunch(320 * MIB) ?? assert.fail();
-  const thresholds = { MALLOC_MMAP_THRESHOLD_: '262144', MALLOC_TRIM_THRESHOLD_: '262144' };
+  const launch = memoryLaunch(['store']) ?? assert.fail();
+  const { MALLOC_ARENA_MAX: _, ...thresholds } = launch.env;
   assert.deepEqual(missingSettings(launch, { MALLOC_ARENA_MAX: '2' }, []), { flags: launch.flags, env: thresholds });
-  assert.deepEqual(missingSettings(launch, { NODE_OPTIONS: '--max_semi_space_size=32' }, [])?.flags, []);
+  assert.deepEqual(missingSettings(launch, { NODE_OPTIONS: '--max_semi_space_size=32' }, ['--v8-pool-size=9'])?.flags, []);
   // The second process has all settings, and must not execute a third.
   assert.equal(missingSettings(launch, launch.env, launch.flags), undefined);
   assert.equal(missingSettings(launch, { ...launch.env, NODE_OPTIONS: launch.flags.join(' ') }, []), undefined);

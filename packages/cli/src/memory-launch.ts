@@ -1,39 +1,41 @@
 /**
- * Launch settings for a store with a low memory limit. V8 and glibc read them only at process start, so a process that
- * lacks them re-executes itself with `execve` before it does anything else.
- *
- * Under load with a limit of 320 MiB, they lower peak memory from 326 to 250 MiB at the same CPU time per operation.
- * Half of the saving comes from the smaller young generation (three times the semi-space, plus as much off-heap
- * garbage). The other half comes from glibc, which otherwise keeps one arena per thread and retains freed memory in
- * fragments.
+ * The launch settings of stores and PD. V8 and glibc read them only at process start, so a process that lacks them
+ * re-executes itself with `execve` before it loads any other module.
  */
+import { availableParallelism } from 'node:os';
 import { isSea } from 'node:sea';
 
-const MIB = 1024 * 1024;
-/** Above this limit the saving is only a few percent, and re-executing takes a third of a second. */
-const LIMIT_MAX = 2048 * MIB;
-/** The maximum is V8's default. At half the minimum, short-lived objects get promoted to the old generation. */
-const SEMI_SPACE_MIB_MAX = 16;
-const SEMI_SPACE_MIB_MIN = 4;
-/** The semi-space is 1/64 of the limit. The main thread's young generation takes three times that. */
-const SEMI_SPACE_SHARE = 64;
+/**
+ * V8 lets a semi-space grow to 64 MiB, and the young generation has two. A busy store allocates this much in a
+ * fraction of a second. With much less, requests would be in flight for two collections, and move to the old generation.
+ */
+export const SEMI_SPACE_MIB = 8;
+const SEMI_SPACE_FLAG = `--max-semi-space-size=${SEMI_SPACE_MIB}`;
+/** Node's default number of threads that compile code and mark the heap in the background. */
+const V8_THREADS_MAX = 4;
 
 export interface MemoryLaunch {
   readonly flags: readonly string[];
   readonly env: Readonly<Record<string, string>>;
 }
 
-/** Returns the launch settings for a memory limit, or undefined if the defaults are suitable. */
-export function memoryLaunch(limitBytes: number): MemoryLaunch | undefined {
-  if (limitBytes >= LIMIT_MAX) return undefined;
-  const share = Math.floor(limitBytes / MIB / SEMI_SPACE_SHARE);
-  const semiSpaceMib = Math.min(SEMI_SPACE_MIB_MAX, Math.max(SEMI_SPACE_MIB_MIN, share));
-  return {
-    flags: [`--max-semi-space-size=${semiSpaceMib}`],
-    // The thresholds are fixed, because glibc otherwise raises them up to 32 MiB after a large block is freed and then
-    // stops returning memory to the operating system.
-    env: { MALLOC_ARENA_MAX: '1', MALLOC_MMAP_THRESHOLD_: '262144', MALLOC_TRIM_THRESHOLD_: '262144' },
-  };
+/** Returns the launch settings for the arguments of `tessera`, or undefined if they do not start a store or PD. */
+export function memoryLaunch(args: readonly string[]): MemoryLaunch | undefined {
+  if (args[0] !== 'store' && args[0] !== 'pd') return undefined;
+  // Free memory in one malloc arena is not reused by another. Several event loops would contend for two arenas, though.
+  const arenas = args.some((word) => word.startsWith('--threads')) ? {} : { MALLOC_ARENA_MAX: '2' };
+  // The thresholds are fixed, because glibc otherwise raises them up to 32 MiB after a large block is freed. Memtables
+  // would then be allocated among small blocks, and never be returned to the operating system.
+  const thresholds = { MALLOC_MMAP_THRESHOLD_: '4194304', MALLOC_TRIM_THRESHOLD_: '8388608' };
+  // V8 would otherwise take all cores of a small machine from the event loop whenever it marks the heap.
+  const v8Threads = Math.max(1, Math.min(V8_THREADS_MAX, availableParallelism() - 1));
+  return { flags: [SEMI_SPACE_FLAG, `--v8-pool-size=${v8Threads}`], env: { ...arenas, ...thresholds } };
+}
+
+/** Returns the V8 flags that let new threads have their own limits, which our launch flag would override. */
+export function threadFlags(env: Readonly<Record<string, string | undefined>>, execArgv: readonly string[]): string[] {
+  const given = [...(env['NODE_OPTIONS'] ?? '').split(' '), ...execArgv];
+  return given.includes(SEMI_SPACE_FLAG) ? ['--max-semi-space-size=0'] : [];
 }
 
 /** Returns the settings of `launch` that the process was started without. Each setting that it has keeps its value. */
@@ -52,8 +54,12 @@ export function missingSettings(
 export function relaunch(launch: MemoryLaunch | undefined): void {
   // On Windows, `process.execve` exists but throws.
   if (process.platform === 'win32') return;
+  // Bun and Deno have other flags, and the permission model may forbid `execve`.
+  if ('bun' in process.versions || 'deno' in process.versions || process.permission?.has('child') === false) return;
   // An IPC channel would not survive `execve`.
   if (launch === undefined || process.channel != null) return;
+  // Neither might an inherited file descriptor, as in `--config <(command)`.
+  if (process.argv.some((word) => /\/(dev|proc\/self)\/fd\//.test(word))) return;
   const missing = missingSettings(launch, process.env, process.execArgv);
   if (missing === undefined) return;
   const env = { ...definedEnv(), ...missing.env };

@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { isSea } from 'node:sea';
 import { TesseraError } from '@tessera/base';
+import { memoryLaunch, missingSettings } from './memory-launch.ts';
 import { STOP_MESSAGE } from './signals.ts';
 
 /** The script argument for Node. The single executable needs none. */
@@ -36,14 +37,17 @@ export class ServerProcess {
 
   /** Resolves when the server is ready. If it exits before that, rejects with its stderr output. */
   static async start({ args, ready, what, signal }: ServerOptions): Promise<ServerProcess> {
+    // A process with an IPC channel cannot re-execute itself. `NODE_OPTIONS` works for the single executable too.
+    const launch = memoryLaunch(args);
+    const missing = launch && missingSettings(launch, process.env, []);
+    const NODE_OPTIONS = [process.env['NODE_OPTIONS'] ?? '', ...(missing?.flags ?? [])].join(' ').trim();
     // The child detects the exit of its parent through the IPC channel (see `serve.ts`).
     const child = spawn(process.execPath, [...SCRIPT, ...args], {
       stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
       // Ctrl-C goes to the terminal's whole process group. A detached server is stopped only by its parent.
       detached: true,
       windowsHide: true,
-      // glibc keeps one arena per thread, and memory that is free in one arena is not reused by another.
-      env: { MALLOC_ARENA_MAX: '2', ...process.env },
+      env: { ...process.env, ...missing?.env, NODE_OPTIONS },
     });
     const stop = (): void => requestStop(child);
     signal.addEventListener('abort', stop, { once: true });

@@ -12,6 +12,7 @@ import { Worker } from 'node:worker_threads';
 import { PROCESS_LABEL, TesseraError } from '@tessera/base';
 import type { StoreConfig } from '@tessera/store';
 import { UsageError } from './failure.ts';
+import { SEMI_SPACE_MIB } from './memory-launch.ts';
 import type { ServerLog } from './server-log.ts';
 
 export type FromStoreThread =
@@ -132,7 +133,9 @@ class StoreThread {
     this.ready = ready.promise;
     this.ready.catch(() => {});
     this.fault = fault.promise;
-    this.#worker = new Worker(new URL('./store.worker.ts', import.meta.url), { workerData });
+    // V8 divides this size into two semi-spaces and a space for large objects.
+    const resourceLimits = { maxYoungGenerationSizeMb: 3 * SEMI_SPACE_MIB };
+    this.#worker = new Worker(new URL('./store.worker.ts', import.meta.url), { workerData, resourceLimits });
     const failed = (error: Error): void => {
       ready.reject(error);
       fault.resolve(error);

@@ -5,7 +5,6 @@ import {
   ConfigError,
   createStore,
   defaultStoreConfig,
-  memoryLimit,
   openFilesMax,
   parseStoreConfig,
   type StoreConfig,
@@ -13,7 +12,6 @@ import {
 } from '@tessera/store';
 import { Command } from 'commander';
 import { checkCertificates, given, printConfigCheck, readConfigFile } from './config-file.ts';
-import { memoryLaunch, relaunch } from './memory-launch.ts';
 import { parseCount, parseEndpoints, parseLabels } from './options.ts';
 import { serve } from './serve.ts';
 import { slowLogOf } from './server-log.ts';
@@ -118,7 +116,6 @@ async function runStore(flags: StoreFlags): Promise<void> {
       '--replace works on one store: start it with its own --data-dir and --addr, without --threads',
     );
   }
-  relaunch(memoryLaunch(memoryLimit(wanted, nodeMemory(1).totalBytes)));
   if (flags.threads > 1) widenDiskPool(flags.threads);
   await serve(
     'store',

@@ -12,6 +12,11 @@ export const SERVER_FLAGS: readonly string[] = [
   // of a bulk load costs less, but updates of a single region cost more.
   '--invocation-count-for-maglev=100',
   '--invocation-count-for-turbofan=600',
+  // While thousands of regions elect leaders or a bulk load runs, most objects of a request survive a collection. V8
+  // would then allocate them in the old generation permanently, where each keeps its whole request alive.
+  '--no-allocation-site-pretenuring',
+  // A collection of the young generation takes a few milliseconds. On busy cores, waiting for other threads takes longer.
+  '--no-parallel-scavenge',
   // Objects with more than 12 private fields must never become dictionaries (see `keepCompiled`).
   '--fast-properties-soft-limit=128',
 ];
