@@ -19,7 +19,10 @@ test('memory launch: a setting that the process has does not switch off the othe
   const launch = memoryLaunch(['store']) ?? assert.fail();
   const { MALLOC_ARENA_MAX: _, ...thresholds } = launch.env;
   assert.deepEqual(missingSettings(launch, { MALLOC_ARENA_MAX: '2' }, []), { flags: launch.flags, env: thresholds });
-  assert.deepEqual(missingSettings(launch, { NODE_OPTIONS: '--max_semi_space_size=32' }, ['--v8-pool-size=9'])?.flags, []);
+  assert.deepEqual(
+    missingSettings(launch, { NODE_OPTIONS: '--max_semi_space_size=32' }, ['--v8-pool-size=9'])?.flags,
+    [],
+  );
   // The second process has all settings, and must not execute a third.
   assert.equal(missingSettings(launch, launch.env, launch.flags), undefined);
   assert.equal(missingSettings(launch, { ...launch.env, NODE_OPTIONS: launch.flags.join(' ') }, []), undefined);

@@ -251,3 +251,11 @@ test('embedded: closing aborts open transactions, and their locks block nothing 
   await again.transaction(async (txn) => await txn.put('k', 'after'), { pessimistic: true });
   assert.equal(text(await (await again.snapshot()).get('k')), 'after');
 });
+
+test('embedded: the default memtable shrinks to fit a low memory limit, but a configured one does not', async () => {
+  const directory = join(ROOT, 'memory');
+  const limit = { 'memory-usage-limit': '400MiB' };
+  await (await openEmbedded(directory, { storeConfig: limit })).close();
+  const storeConfig = { ...limit, 'rocksdb.defaultcf.write-buffer-size': '16MiB' };
+  await assert.rejects(openEmbedded(directory, { storeConfig }), /memory-usage-limit/);
+});

@@ -24,11 +24,13 @@ const STORE_DEFAULTS = {
   'split.byte-threshold': Number.MAX_SAFE_INTEGER,
   // There is no follower that could need old entries.
   'raft-engine.memory-limit': '8MiB',
-  // Up to two memtables are resident in the application's process, even if it writes slowly.
-  'rocksdb.defaultcf.write-buffer-size': '16MiB',
   // Garbage in blob files counts toward the bound on the directory's size.
   'rocksdb.defaultcf.titan.discardable-ratio': 0.25,
 } as const;
+
+const MEMTABLE_KEY = 'rocksdb.defaultcf.write-buffer-size';
+/** Up to two memtables are resident in the application's process, even if it writes slowly. */
+const MEMTABLE_BYTES = 16 * 1024 * 1024;
 
 export interface Servers {
   readonly network: MemoryNetwork;
@@ -119,7 +121,9 @@ function storeConfigOf(env: Env, directory: string, options: EmbeddedOptions): S
     'storage.api-version': options.apiVersion,
     'pd.endpoints': [PD_ADDRESS],
   };
-  return parseStoreConfig('', settings, { memoryBytes: env.memory?.totalBytes });
+  const config = parseStoreConfig('', settings, { memoryBytes: env.memory?.totalBytes });
+  // Unlike a configured size, this one shrinks to fit a low memory limit.
+  return config.configuredKeys.includes(MEMTABLE_KEY) ? config : { ...config, [MEMTABLE_KEY]: MEMTABLE_BYTES };
 }
 
 /** The working directory may change, and the process that takes over may have another. An in-memory disk has none. */
