@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { Prng, silentLogger } from '@tessera/base';
-import { type Disk, openRemoteDisk, type RemoteDisk } from '@tessera/env';
+import { type Disk, type DiskFile, DiskLayer, type OpenMode, openRemoteDisk, type RemoteDisk } from '@tessera/env';
 import { MemoryDisk } from '@tessera/env/memory';
 import { createNodeEnv } from '@tessera/env/node';
 import { encrypted } from '../support/encrypted.ts';
@@ -34,6 +34,42 @@ for (const [name, wrap] of [
     return { disk, root: '/data', [Symbol.asyncDispose]: async () => {} };
   });
 }
+
+test('encrypted disk: a durable write takes one write below, once the header is synced', async () => {
+  const calls: string[] = [];
+  const spy = new (class extends DiskLayer {
+    async open(path: string, mode: OpenMode): Promise<DiskFile> {
+      const file = await this.below.open(path, mode);
+      const { sync, writeDurably } = file;
+      file.sync = () => {
+        calls.push('sync');
+        return sync.call(file);
+      };
+      file.writeDurably = async (bytes, position) => {
+        calls.push('durable');
+        await writeDurably?.call(file, bytes, position);
+      };
+      return file;
+    }
+  })(nodeDisk);
+  await using fixture = await inTemporaryDirectory(encrypted(spy, 1));
+  const path = join(fixture.root, 'a');
+  const content = new Prng(1).fill(new Uint8Array(300_000));
+  const file = await fixture.disk.open(path, 'create');
+  const write = async (from: number, to: number): Promise<void> =>
+    file.writeDurably?.(content.subarray(from, to), from);
+  await write(0, 512);
+  assert.deepEqual(calls.splice(0), ['sync']);
+  await Promise.all([write(512, 1024), write(1024, 8192)]);
+  await write(8192, content.length);
+  assert.deepEqual(calls.splice(0), ['durable', 'durable', 'durable']);
+  assert.deepEqual(await fixture.disk.readFile(path), content);
+  assert.equal(Buffer.from(await nodeDisk.readFile(path)).indexOf(content.subarray(512, 528)), -1);
+  await file.truncate(0);
+  await write(0, 512);
+  assert.deepEqual(calls, ['sync'], 'the file has a new header');
+  await file.close();
+});
 
 test('encrypted disk: any mix of writes, truncations and reads behaves as on a plain disk', async () => {
   for (let seed = 1; seed <= 60; seed++) {

@@ -3,7 +3,7 @@
  *
  * HOT: every block read and every Raft log batch goes through `transform`.
  */
-import { type Cipheriv, createCipheriv, createHmac } from 'node:crypto';
+import { type Cipheriv, createCipheriv, createHmac, createSecretKey, type KeyObject } from 'node:crypto';
 import { TesseraError } from '@tessera/base';
 
 /**
@@ -50,9 +50,9 @@ export const IV_BYTES = 16;
 
 /**
  * Up to this size, the key stream comes from the key's long-lived block cipher and is XORed in JavaScript. For larger
- * inputs a new stream cipher is cheaper. Creating one costs as much as XORing 4 KiB.
+ * inputs a new stream cipher is cheaper. Creating one costs as much as XORing 2 KiB.
  */
-const SMALL_BYTES = 4096;
+const SMALL_BYTES = 2048;
 const counters = new Uint8Array(SMALL_BYTES + 2 * BLOCK_BYTES);
 const counterView = new DataView(counters.buffer);
 
@@ -71,6 +71,8 @@ export class DataKey implements DataKeyFields {
   readonly key: Uint8Array;
   readonly createdMs: number;
   readonly exposed: boolean;
+  /** Given the bytes of a key instead, Node.js 24 takes five times as long to create a cipher. */
+  readonly #secret: KeyObject;
   readonly #block: Cipheriv;
 
   constructor(fields: DataKeyFields) {
@@ -79,7 +81,8 @@ export class DataKey implements DataKeyFields {
     this.key = fields.key;
     this.createdMs = fields.createdMs;
     this.exposed = fields.exposed;
-    this.#block = createCipheriv(METHODS[fields.method].block, fields.key, null);
+    this.#secret = createSecretKey(fields.key);
+    this.#block = createCipheriv(METHODS[fields.method].block, this.#secret, null);
     this.#block.setAutoPadding(false);
   }
 
@@ -101,14 +104,15 @@ export class DataKey implements DataKeyFields {
 
   #large(iv: Uint8Array, block: number, skip: number, source: Uint8Array, target: Uint8Array): void {
     writeCounters(iv, block, 1);
-    const cipher = createCipheriv(METHODS[this.method].stream, this.key, counters.subarray(0, BLOCK_BYTES));
-    if (skip > 0) cipher.update(new Uint8Array(skip));
+    const cipher = createCipheriv(METHODS[this.method].stream, this.#secret, counters.subarray(0, BLOCK_BYTES));
+    // This only advances the key stream, so the input does not matter.
+    if (skip > 0) cipher.update(counters.subarray(0, skip));
     target.set(cipher.update(source));
   }
 
   /** Authenticates the header of a file. */
   mac(bytes: Uint8Array): Uint8Array {
-    return new Uint8Array(createHmac('sha256', this.key).update('tessera file header').update(bytes).digest());
+    return new Uint8Array(createHmac('sha256', this.#secret).update('tessera file header').update(bytes).digest());
   }
 }
 

@@ -21,7 +21,7 @@ import {
   unlessUnreadable,
 } from '@tessera/env';
 import { type DataKey, EncryptionError, IV_BYTES } from './data-key.ts';
-import { EncryptedFile, type FileCipher, plainRange } from './encrypted-file.ts';
+import { CiphertextBuffers, EncryptedFile, type FileCipher, plainRange } from './encrypted-file.ts';
 import { type DecodedHeader, decodeFileHeader, encodeFileHeader, FILE_HEADER_BYTES } from './file-header.ts';
 import type { ExportedKeys, KeyRing } from './key-ring.ts';
 
@@ -36,6 +36,7 @@ export interface RemoteSettings {
 export class EncryptedDisk extends DiskLayer {
   /** The memory of the underlying disk, which benefits plaintext files. */
   readonly memory: Disk['memory'];
+  readonly #ciphertext: CiphertextBuffers;
   readonly #ring: KeyRing;
   readonly #random: Random;
   readonly #log: Logger;
@@ -43,6 +44,7 @@ export class EncryptedDisk extends DiskLayer {
   constructor(disk: Disk, ring: KeyRing, random: Random, log: Logger) {
     super(disk);
     this.memory = disk.memory;
+    this.#ciphertext = new CiphertextBuffers(disk.memory);
     this.#ring = ring;
     this.#random = random;
     this.#log = log;
@@ -80,7 +82,7 @@ export class EncryptedDisk extends DiskLayer {
       case 'damaged':
         return writable && this.#ring.current !== undefined ? await this.#fresh(file, rawBytes) : file;
       case 'encrypted':
-        return new EncryptedFile(file, header, this.#newCipher, rawBytes - FILE_HEADER_BYTES);
+        return new EncryptedFile(file, header, this.#newCipher, rawBytes - FILE_HEADER_BYTES, this.#ciphertext);
     }
   }
 
@@ -93,7 +95,13 @@ export class EncryptedDisk extends DiskLayer {
       return file;
     }
     await file.write(encodeFileHeader(cipher.key, cipher.iv), 0);
-    return new EncryptedFile(file, cipher, this.#newCipher, Math.max(0, rawBytes - FILE_HEADER_BYTES));
+    return new EncryptedFile(
+      file,
+      cipher,
+      this.#newCipher,
+      Math.max(0, rawBytes - FILE_HEADER_BYTES),
+      this.#ciphertext,
+    );
   }
 
   readonly #newCipher = (fallback?: DataKey): FileCipher | undefined => {

@@ -4,7 +4,7 @@
  * partly written is padded with encrypted zeros.
  */
 import { must } from '@tessera/base';
-import type { DiskFile } from '@tessera/env';
+import type { Disk, DiskFile } from '@tessera/env';
 import { BLOCK_BYTES, type DataKey } from './data-key.ts';
 import { encodeFileHeader, FILE_HEADER_BYTES } from './file-header.ts';
 
@@ -16,22 +16,59 @@ export interface FileCipher {
 /** Returns a new IV with the current key, or with `fallback` if new files are written in plaintext. */
 export type NewCipher = (fallback: DataKey) => FileCipher | undefined;
 
+/** A larger durable write allocates its own buffer. */
+const KEPT_BUFFER_BYTES = 256 * 1024;
+const KEPT_BUFFERS = 16;
+
+/** Lends aligned buffers for the ciphertext of durable writes. A log has only a few such writes in flight. */
+export class CiphertextBuffers {
+  readonly #memory: Disk['memory'];
+  readonly #free: Uint8Array[] = [];
+
+  constructor(memory: Disk['memory']) {
+    this.#memory = memory;
+  }
+
+  async lend(bytes: number, work: (buffer: Uint8Array) => Promise<void>): Promise<void> {
+    if (bytes > KEPT_BUFFER_BYTES) return await work(new Uint8Array(bytes));
+    const buffer = this.#free.pop() ?? this.#memory?.(KEPT_BUFFER_BYTES) ?? new Uint8Array(KEPT_BUFFER_BYTES);
+    try {
+      await work(buffer.subarray(0, bytes));
+    } finally {
+      if (this.#free.length < KEPT_BUFFERS) this.#free.push(buffer);
+    }
+  }
+}
+
 export class EncryptedFile implements DiskFile {
   readonly path: string;
   readonly #file: DiskFile;
   readonly #newCipher: NewCipher;
+  readonly #ciphertext: CiphertextBuffers;
   #cipher: FileCipher;
   /** The size of the file once all pending writes have completed. */
   #endBytes: number;
   /** True if the file may have holes. Unaligned writes then run one at a time and check the blocks at their edges. */
   #sparse: boolean;
+  /** The cipher of the last header that was written. */
+  #writtenCipher: FileCipher;
+  /** The cipher of the last header that was synced. Without its header, durable content could not be decrypted. */
+  #syncedCipher: FileCipher | undefined;
   #last: Promise<unknown> = Promise.resolve();
 
-  constructor(file: DiskFile, cipher: FileCipher, newCipher: NewCipher, sizeBytes: number) {
+  constructor(
+    file: DiskFile,
+    cipher: FileCipher,
+    newCipher: NewCipher,
+    sizeBytes: number,
+    ciphertext: CiphertextBuffers,
+  ) {
+    this.#ciphertext = ciphertext;
     this.path = file.path;
     this.#file = file;
     this.#newCipher = newCipher;
     this.#cipher = cipher;
+    this.#writtenCipher = cipher;
     this.#endBytes = sizeBytes;
     this.#sparse = sizeBytes > 0;
   }
@@ -81,6 +118,20 @@ export class EncryptedFile implements DiskFile {
     });
   }
 
+  /** HOT: every commit waits for one. Only whole blocks that leave no hole before them take a single write. */
+  writeDurably(bytes: Uint8Array, position: number): Promise<void> {
+    const writeDurably = this.#file.writeDurably?.bind(this.#file);
+    const aligned = position % BLOCK_BYTES === 0 && bytes.length % BLOCK_BYTES === 0;
+    if (writeDurably === undefined || !aligned || position > this.#endBytes || this.#syncedCipher !== this.#cipher) {
+      return this.write(bytes, position).then(() => this.sync());
+    }
+    this.#endBytes = Math.max(this.#endBytes, position + bytes.length);
+    return this.#ciphertext.lend(bytes.length, (sealed) => {
+      this.#cipher.key.transform(this.#cipher.iv, position, bytes, sealed);
+      return writeDurably(sealed, FILE_HEADER_BYTES + position);
+    });
+  }
+
   #inOrder(work: () => Promise<void>): Promise<void> {
     const done = this.#last.then(work);
     this.#last = done.catch(() => undefined);
@@ -114,8 +165,10 @@ export class EncryptedFile implements DiskFile {
     if (to > lastWhole) await this.#seal(new Uint8Array(to - lastWhole), lastWhole);
   }
 
-  sync(): Promise<void> {
-    return this.#file.sync();
+  async sync(): Promise<void> {
+    const cipher = this.#writtenCipher;
+    await this.#file.sync();
+    this.#syncedCipher = cipher;
   }
 
   truncate(sizeBytes: number): Promise<void> {
@@ -139,6 +192,7 @@ export class EncryptedFile implements DiskFile {
     this.#cipher = must(this.#newCipher(this.#cipher.key), 'encryption: an encrypted file must have a key');
     await this.#file.truncate(0);
     await this.#file.write(encodeFileHeader(this.#cipher.key, this.#cipher.iv), 0);
+    this.#writtenCipher = this.#cipher;
   }
 
   async sizeBytes(): Promise<number> {
