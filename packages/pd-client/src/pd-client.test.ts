@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import { utf8 } from '@tessera/base';
 import { sleep } from '@tessera/env';
 import { createMemoryEnv, type MemoryEnv } from '@tessera/env/memory';
@@ -211,6 +212,27 @@ test('tso: callers in one event-loop iteration share a request, timestamps are c
   pd.physicalMs++;
   pd.logical = 0;
   assert.equal(await client.getTimestamp(), (1001n << 18n) + 1n);
+  await stop(pd, client);
+});
+
+test('tso: a request follows an unanswered one after a millisecond, and all are repeated in order', async () => {
+  const env = createMemoryEnv();
+  const pd = await TestPd.start(env);
+  const client = await PdClient.connect(env, { endpoints: pd.endpoints });
+  pd.intercept = (path) => (path === pdpb.PD.Tso.path ? 'silent' : undefined);
+  const timestamps: Promise<bigint>[] = [];
+  const requestsAfter = async (ms: number): Promise<number> => {
+    timestamps.push(client.getTimestamp());
+    await setImmediate();
+    env.clock.advance(ms);
+    return client.tsoStats.requests;
+  };
+  assert.deepEqual([await requestsAfter(0.25), await requestsAfter(0.125), await requestsAfter(1)], [1, 1, 2]);
+  for (let i = 0; i < 100; i++) await requestsAfter(1);
+  assert.equal(client.tsoStats.requests, 64);
+  pd.intercept = () => undefined;
+  const granted = await until(env, Promise.all(timestamps));
+  assert.ok(granted.every((ts, i) => i === 0 || ts > (granted[i - 1] as bigint)));
   await stop(pd, client);
 });
 

@@ -1,7 +1,7 @@
 /**
  * Gets timestamps from PD's timestamp oracle (TSO). Callers in one event-loop iteration share a request, and callers
- * that arrive while it is in flight are batched into the next one. As in client-go, only one request is in flight, so
- * batches grow with the load.
+ * that arrive while it is in flight are batched into the next one, so batches grow with the load. The next request waits
+ * at most {@link PIPELINE_AFTER_MS} for the response, so a timestamp from a distant PD takes one round trip, not two.
  *
  * A PD in the same process grants timestamps synchronously, and the stream is used only when its oracle has to wait.
  *
@@ -24,6 +24,11 @@ const MAX_BATCH = 10_000;
 /** The maximum number of waiting callers. An application that exceeds it is starting transactions without bound. */
 const MAX_WAITING = 100_000;
 
+/** The resolution of timers. A PD on the same network responds sooner, and then has one request in flight. */
+const PIPELINE_AFTER_MS = 1;
+/** This covers a round trip across a continent, and limits what a PD that has stalled must queue. */
+const MAX_IN_FLIGHT = 64;
+
 const SILENCE_MS = 1000;
 /** A loop that awaits nothing but synchronous timestamps yields to the event loop after this many. */
 const DIRECT_PER_ITERATION = 1024;
@@ -34,6 +39,13 @@ interface Waiter {
   readonly deadlineMs: number;
   readonly resolve: (timestamp: bigint) => void;
   readonly reject: (error: PdError) => void;
+}
+
+interface Request {
+  /** The number of callers, and of their timestamps. */
+  readonly callers: number;
+  readonly count: number;
+  readonly sentAtMs: number;
 }
 
 export interface TsoStats {
@@ -56,12 +68,12 @@ export class TsoClient {
   readonly #members: Members;
   readonly #caller: Caller;
   readonly #attemptTimeoutMs: number;
-  /** Waiting callers in arrival order. The first `#sent` of them are in the in-flight request. */
+  /** Waiting callers in arrival order. The first `#sent` of them are in requests in flight. */
   #waiters: Waiter[] = [];
   #sent = 0;
-  /** The number of timestamps in the in-flight request. */
-  #sentCount = 0;
-  #sentAtMs = 0;
+  /** The requests in flight, oldest first. PD responds in this order. */
+  #inFlight: Request[] = [];
+  #pipelineTimer: Timer | undefined;
   #stream: ClientStream<pdpb.TsoRequestInit> | undefined;
   /** The receiver of the current stream. Events from earlier streams are ignored. */
   #receiver: ClientReceiver<pdpb.TsoResponse> | undefined;
@@ -150,7 +162,7 @@ export class TsoClient {
   }
 
   #schedule(): void {
-    if (this.#scheduled || this.#recovering || this.#sent > 0) return;
+    if (this.#scheduled || this.#recovering || this.#pipelineTimer !== undefined) return;
     this.#scheduled = true;
     this.#env.tasks.defer(() => {
       this.#scheduled = false;
@@ -159,23 +171,44 @@ export class TsoClient {
   }
 
   #flush(): void {
-    if (this.#recovering || this.#sent > 0) return;
-    if (this.#direct !== undefined) this.#serveDirect();
-    if (this.#waiters.length === 0) return;
+    if (this.#recovering) return;
+    if (this.#direct !== undefined && this.#sent === 0) this.#serveDirect();
+    if (this.#waiters.length === this.#sent) return;
+    const nowMs = this.#env.clock.monotonicMs();
+    if (this.#waitsForResponse(nowMs)) return;
     const stream = this.#stream ?? this.#open();
     if (stream === undefined) return;
-    let [sent, count] = [0, 0];
-    for (const waiter of this.#waiters) {
+    let [callers, count] = [0, 0];
+    for (; this.#sent + callers < this.#waiters.length; callers++) {
+      const waiter = this.#waiters[this.#sent + callers] as Waiter;
       if (count + waiter.count > MAX_BATCH) break;
       count += waiter.count;
-      sent++;
     }
-    this.#sent = sent;
-    this.#sentCount = count;
-    this.#sentAtMs = this.#env.clock.monotonicMs();
+    this.#sent += callers;
+    this.#inFlight.push({ callers, count, sentAtMs: nowMs });
     this.#requests++;
     this.#watch();
     stream.send({ header: this.#caller.header(), count });
+  }
+
+  /** Whether the next request must wait. If so, a response or a timer flushes again. */
+  #waitsForResponse(nowMs: number): boolean {
+    const newest = this.#inFlight.at(-1);
+    if (newest === undefined) return false;
+    // A PD in this process is never distant.
+    if (this.#direct !== undefined || this.#inFlight.length >= MAX_IN_FLIGHT) return true;
+    const waitMs = newest.sentAtMs + PIPELINE_AFTER_MS - nowMs;
+    if (waitMs <= 0) return false;
+    this.#pipelineTimer ??= this.#env.clock.setTimer(waitMs, () => {
+      this.#pipelineTimer = undefined;
+      this.#flush();
+    });
+    return true;
+  }
+
+  #cancelPipelineTimer(): void {
+    this.#pipelineTimer?.cancel();
+    this.#pipelineTimer = undefined;
   }
 
   /** Opens the stream. If no leader is known, starts recovery and returns undefined. */
@@ -206,13 +239,15 @@ export class TsoClient {
       this.#broken(error);
       return;
     }
-    if (this.#waiters.length > 0) this.#schedule();
+    if (this.#sent === 0) this.#cancelPipelineTimer();
+    if (this.#waiters.length > this.#sent) this.#schedule();
   }
 
   /** Distributes a response to its callers. The response contains the largest timestamp of the batch. */
   #grant({ timestamp, count, leadMs, isClockBehind }: pdpb.TsoResponse): void {
-    if (timestamp === undefined || count !== this.#sentCount || count === 0) {
-      throw new PdError('failed', `requested ${this.#sentCount} timestamps from PD, but got ${count}`);
+    const [request] = this.#inFlight;
+    if (timestamp === undefined || count !== request?.count) {
+      throw new PdError('failed', `requested ${request?.count ?? 0} timestamps from PD, but got ${count}`);
     }
     const largest = composeTimestamp(timestamp.physical, timestamp.logical);
     let next = largest - BigInt(count - 1);
@@ -220,10 +255,9 @@ export class TsoClient {
     this.#last = largest;
     this.#lead = { leadMs, isClockBehind };
     this.#timestamps += count;
-    const granted = this.#waiters.slice(0, this.#sent);
-    this.#waiters = this.#waiters.slice(this.#sent);
-    this.#sent = 0;
-    for (const waiter of granted) {
+    this.#inFlight.shift();
+    this.#sent -= request.callers;
+    for (const waiter of this.#waiters.splice(0, request.callers)) {
       waiter.resolve(next);
       next += BigInt(waiter.count);
     }
@@ -273,6 +307,8 @@ export class TsoClient {
     this.#stream = undefined;
     this.#receiver = undefined;
     this.#sent = 0;
+    this.#inFlight = [];
+    this.#cancelPipelineTimer();
     stream?.cancel();
   }
 
@@ -283,8 +319,9 @@ export class TsoClient {
   #watch(): void {
     this.#watchdog ??= this.#env.clock.setTimer(Math.min(SILENCE_MS, this.#attemptTimeoutMs), () => {
       this.#watchdog = undefined;
-      if (this.#sent === 0) return;
-      const waitedMs = this.#env.clock.monotonicMs() - this.#sentAtMs;
+      const [oldest] = this.#inFlight;
+      if (oldest === undefined) return;
+      const waitedMs = this.#env.clock.monotonicMs() - oldest.sentAtMs;
       if (waitedMs >= this.#attemptTimeoutMs) this.#broken(new PdError('unavailable', 'Tso: PD is not responding'));
       else this.#watch();
       if (waitedMs >= SILENCE_MS && this.#sent > 0) void this.#askForLeader();
