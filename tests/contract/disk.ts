@@ -158,6 +158,22 @@ function files(makeFixture: () => Promise<DiskFixture>): void {
     await assert.rejects(disk.open(root, 'read-write'), fault('EISDIR', root));
   });
 
+  test('file: concurrent durable writes to adjacent sectors do not affect each other', async () => {
+    await using fixture = await makeFixture();
+    const { disk, root } = fixture;
+    const file = await disk.open(`${root}/a`, 'create');
+    await file.write(new Uint8Array(16 * 512), 0);
+    await file.sync();
+    const write = (file.writeDurably ?? file.write).bind(file);
+    const memory = disk.memory?.(16 * 512) ?? new Uint8Array(16 * 512);
+    const sectors = Array.from({ length: 16 }, (_, i) =>
+      (i % 3 === 0 ? new Uint8Array(512) : memory.subarray(i * 512, (i + 1) * 512)).fill(i + 1),
+    );
+    await Promise.all(sectors.map((sector, i) => write(sector, i * 512)));
+    await file.close();
+    assert.ok(Buffer.concat(sectors).equals(await disk.readFile(`${root}/a`)));
+  });
+
   test('file: a durable write behaves like a write, also after a rename', async () => {
     await using fixture = await makeFixture();
     const file = await fixture.disk.open(`${fixture.root}/a`, 'create');

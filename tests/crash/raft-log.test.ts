@@ -5,6 +5,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import { Prng, silentLogger } from '@tessera/base';
 import type { Disk, Env } from '@tessera/env';
 import { ManualClock } from '@tessera/env/memory';
@@ -170,6 +171,82 @@ for (const [name, wrap, options] of [
         const twice = await RaftLog.open(envOf(wrap(after.cutPower(cut, cut % 4 < 2), cut), cut), options);
         assert.equal(Buffer.from(twice.state(99) ?? []).toString(), 'again', `seed ${seed} cut ${cut}`);
         await twice.close();
+      }
+    }
+  });
+}
+
+/** Like `runHistory`, but flushes do not wait for each other, and each sync takes until the test completes it. */
+async function runOverlapping(disk: SimDisk, seed: number, wrap: Wrap): Promise<Outcome & { mostInFlight: number }> {
+  const prng = new Prng(seed);
+  const model: Model = new Map();
+  const states = [''];
+  let acknowledged = 0;
+  let mostInFlight = 0;
+  const syncs: (() => void)[] = [];
+  let isOpen = false;
+  const open = disk.open.bind(disk);
+  disk.open = async (path, mode) => {
+    const file = await open(path, mode);
+    const sync = async (): Promise<void> => {
+      if (isOpen) await new Promise<void>((resolve) => syncs.push(resolve));
+      await file.sync();
+    };
+    return { ...file, sync };
+  };
+  try {
+    const log = await RaftLog.open(envOf(wrap(disk, seed), seed), { ...OPTIONS, ...OVERLAPPING });
+    isOpen = true;
+    for (let step = 1; step <= 60 && !disk.off; step++) {
+      for (let i = prng.int(1, 4); i > 0; i--) change(log, model, prng, step);
+      const current = states.push(describeModel(model)) - 1;
+      log.flush((error) => {
+        if (error !== undefined) return;
+        assert.equal(current, acknowledged + 1, 'flushes are acknowledged in order');
+        acknowledged = current;
+      });
+      await setImmediate();
+      mostInFlight = Math.max(mostInFlight, syncs.length);
+      while (syncs.length > 0 && prng.chance(0.55)) {
+        syncs.splice(prng.int(0, syncs.length), 1)[0]?.();
+        await setImmediate();
+      }
+    }
+  } catch (error) {
+    if (!disk.off) throw error;
+  }
+  return { operations: disk.operations, allowed: states.slice(acknowledged), mostInFlight };
+}
+
+const OVERLAPPING = { segmentBytes: 8192, concurrentWrites: 3, slowWriteMs: 0 };
+
+for (const [name, wrap] of [
+  ['in the clear', (disk) => disk],
+  ['encrypted', encrypted],
+] as readonly (readonly [string, Wrap])[]) {
+  test(`raft log: a power loss during concurrent writes loses no acknowledged data and invents none, ${name}`, async () => {
+    const options = { ...OPTIONS, freshSegment: name === 'encrypted' };
+    for (const seed of [1, 2, 3]) {
+      const { operations, mostInFlight } = await runOverlapping(new SimDisk(), seed, wrap);
+      assert.ok(mostInFlight >= 3, `writes overlap: ${mostInFlight}`);
+      for (let cut = 1; cut <= operations; cut++) {
+        const disk = new SimDisk();
+        disk.faults = { powerCutAt: cut };
+        const { allowed } = await runOverlapping(disk, seed, wrap);
+        let after = disk.cutPower(seed * 100_003 + cut);
+        let log = await RaftLog.open(envOf(wrap(after, seed + cut), cut), options);
+        const found = await describeLog(log);
+        assert.ok(allowed.includes(found), `seed ${seed} cut ${cut}: found ${found}, allowed ${allowed.join(' | ')}`);
+        // Dropped batches stay dropped when their sequence numbers are used again, and while older segments are purged.
+        for (let round = 1; round <= 3; round++) {
+          log.putState(99, Buffer.from(`round ${round}`));
+          await log.flushed();
+          await log.purge(log.totalBytes - 1);
+          const expected = await describeLog(log);
+          after = after.cutPower(cut + round);
+          log = await RaftLog.open(envOf(wrap(after, cut + round), cut + 1000 * round), options);
+          assert.equal(await describeLog(log), expected, `seed ${seed} cut ${cut} round ${round}`);
+        }
       }
     }
   });

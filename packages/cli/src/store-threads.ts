@@ -73,13 +73,13 @@ function nextPort(address: string, index: number): string {
   return address.replace(/:(\d+)$/, (text, port) => (port === '0' ? text : `:${Number(port) + index}`));
 }
 
-/** The default size of libuv's thread pool for disk operations, which all event loops of a process share. */
-const DISK_THREADS = 4;
+/** Three for concurrent writes to the Raft log, and three for reads. libuv's default is four for the whole process. */
+const DISK_THREADS = 6;
 
 /**
- * Enlarges the libuv thread pool so that each store has as many threads as a standalone store. Each Raft log sync
- * occupies a thread until it completes, so more than four stores would otherwise block one another. It must be called
- * before the first disk operation of the process.
+ * Sizes the libuv thread pool, which all event loops of a process share. Each Raft log sync occupies a thread until it
+ * completes, so it could otherwise block reads and other stores. It must be called before the first disk operation of
+ * the process.
  */
 export function widenDiskPool(stores: number): void {
   process.env['UV_THREADPOOL_SIZE'] ??= String(DISK_THREADS * stores);

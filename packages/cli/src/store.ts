@@ -116,7 +116,7 @@ async function runStore(flags: StoreFlags): Promise<void> {
       '--replace works on one store: start it with its own --data-dir and --addr, without --threads',
     );
   }
-  if (flags.threads > 1) widenDiskPool(flags.threads);
+  widenDiskPool(flags.threads);
   await serve(
     'store',
     wanted,

@@ -24,6 +24,8 @@ const STORE_DEFAULTS = {
   'split.byte-threshold': Number.MAX_SAFE_INTEGER,
   // There is no follower that could need old entries.
   'raft-engine.memory-limit': '8MiB',
+  // Each write occupies one of the four threads that the application has for file operations.
+  'raft-engine.max-concurrent-writes': 1,
   // Garbage in blob files counts toward the bound on the directory's size.
   'rocksdb.defaultcf.titan.discardable-ratio': 0.25,
 } as const;

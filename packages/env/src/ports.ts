@@ -57,7 +57,7 @@ export interface DiskFile {
   write(bytes: Uint8Array, position: number): Promise<void>;
   /**
    * Writes and syncs these bytes in one system call, where that is cheaper. Treat a rejection as a failed `sync`.
-   * Earlier writes are not made durable.
+   * Earlier writes are not made durable. Calls for different ranges may be concurrent, and each reports its own errors.
    */
   writeDurably?(bytes: Uint8Array, position: number): Promise<void>;
   /** fdatasync: data and the size needed to read it back. */

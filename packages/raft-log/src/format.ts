@@ -22,8 +22,9 @@
  * The nonce ensures that neither the old contents of a recycled file nor a user value that imitates a batch is mistaken
  * for a valid batch. The checksum is zlib's CRC-32, whose native code is ten times faster than our TypeScript checksum.
  *
- * Each batch is one write and one sync, and the next batch is written only after that sync. A power loss can therefore
- * tear only the last batch, and an unreadable batch that is followed by a readable one indicates corruption.
+ * Each batch is one write and one sync, and records how many of the preceding batches were not synced when it was
+ * written (`items.ts`). A power loss can tear only such batches. An unreadable batch therefore indicates corruption if a
+ * readable one was written after its sync.
  */
 import { crc32, TesseraError } from '@tessera/base';
 

@@ -7,6 +7,9 @@
  *   remove   4, region                                deletes the region's entries and state
  *   rewrite  5, as entries                            live entries moved here from an old segment; replaces nothing
  *
+ * A batch that was written while n earlier ones were not synced yet ends with a `remove` of the region 2^51 + n. No such
+ * region exists, so releases up to 0.3.0 ignore it.
+ *
  * An entry's bytes are opaque to the log, which knows only its index and term.
  */
 import { must } from '@tessera/base';
@@ -16,6 +19,10 @@ export const ITEM = { entries: 1, state: 2, compact: 3, remove: 4, rewrite: 5 } 
 
 /** The owner stores records of its own as the states of region 0 and of the regions from this id on. */
 export const PSEUDO_REGION_BASE = 2 ** 50;
+
+const UNSYNCED_BASE = 2 ** 51;
+/** The size of the item that `PayloadWriter.followsUnsynced` adds. */
+export const UNSYNCED_ITEM_BYTES = 9;
 
 /** One entry of a region's log. */
 export interface LogEntry {
@@ -142,6 +149,11 @@ export class PayloadWriter {
     this.#varint(ITEM.remove);
     this.#varint(region);
   }
+
+  /** Records that this many of the preceding batches are not synced yet. */
+  followsUnsynced(batches: number): void {
+    this.remove(UNSYNCED_BASE + batches);
+  }
 }
 
 /** Receives the items of a payload in order. Positions are offsets in the input bytes. */
@@ -187,6 +199,16 @@ export function readPayload(
     else return false;
   }
   return !cursor.broken && cursor.position === end;
+}
+
+/** Returns the number of preceding batches that were not synced when this payload was written. */
+export function unsyncedBefore(bytes: Uint8Array, start: number, end: number, count: number): number {
+  let batches = 0;
+  const ignore = (): void => {};
+  const remove = (region: number): void => {
+    batches = Math.max(batches, region - UNSYNCED_BASE);
+  };
+  return readPayload(bytes, start, end, count, { entry: ignore, state: ignore, compact: ignore, remove }) ? batches : 0;
 }
 
 class Cursor {

@@ -12,6 +12,10 @@ export interface RaftLogOptions {
    * rewriting its entries. Default 1 MiB.
    */
   readonly rewriteBytes?: number;
+  /** The maximum number of batches that are written concurrently to a slow disk (`write-overlap.ts`). Default 1. */
+  readonly concurrentWrites?: number;
+  /** A disk is slow if its fastest writes take at least this long. Default 2 ms, which is twice the timer resolution. */
+  readonly slowWriteMs?: number;
   /**
    * Never append to a segment from an earlier run, which may end in a torn batch. On an encrypted disk, two writes to
    * the same offset would share a key stream. Costs one new segment per start. Default false.

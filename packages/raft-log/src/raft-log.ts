@@ -3,29 +3,33 @@
  * batch. `flush` makes the batch durable with one write and one sync, off the event loop, while the next batch fills.
  *
  * Invariants:
- * - Only one write is in flight at a time, and the next starts after its sync. Recovery depends on this.
+ * - Batches are acknowledged in order. On a slow disk several may be in flight, but only within one segment and after
+ *   its first batch is synced. Each records how many preceding ones were not synced. Recovery depends on this.
  * - A failed write or sync stops the log permanently: the state on disk is unknown, and a retry could falsely succeed.
  * - Changes appear in the file in the order in which they were made in memory.
  */
 import { assert, copyBytes, type Logger, must } from '@tessera/base';
-import { type Env, LOST_AND_FOUND, LostAndFound, makeDurableDirectory } from '@tessera/env';
+import { type Clock, type Env, LOST_AND_FOUND, LostAndFound, makeDurableDirectory, type Timer } from '@tessera/env';
 import { EntryCache } from './entry-cache.ts';
 import { EXTENT_FILE, ExtentWriter } from './extent.ts';
 import {
   alignUp,
   BATCH_HEADER_BYTES,
+  HEADER_BYTES,
   parseSegmentFileName,
   RaftLogError,
   sealBatch,
   segmentFileName,
 } from './format.ts';
-import { ITEM, type LogEntry, PayloadWriter } from './items.ts';
+import { ITEM, type LogEntry, PayloadWriter, UNSYNCED_ITEM_BYTES } from './items.ts';
 import type { RaftLogOptions } from './options.ts';
 import { foreignSegments, type Recovered, recover } from './recovery.ts';
 import { type BatchLocation, type Live, liveIn, RegionIndex, runsOf, type Slot } from './region-index.ts';
 import { RECYCLED_SUFFIX, SegmentFiles, writeDurably } from './segments.ts';
+import { WriteOverlap } from './write-overlap.ts';
 
 const SEGMENT_BYTES = 64 << 20;
+const SLOW_WRITE_MS = 2;
 /**
  * The maximum fraction of a segment that `shrink` rewrites in order to free it. A full disk has little space for more.
  */
@@ -40,7 +44,15 @@ const SKIPPED_IDS = 100;
 /** `error` is undefined if everything written before the `flush` is durable. The callback must not throw. */
 export type FlushDone = (error: RaftLogError | undefined) => void;
 
+interface Batch {
+  readonly payload: PayloadWriter;
+  readonly place: BatchLocation;
+  readonly done: readonly FlushDone[];
+  isFinished: boolean;
+}
+
 export class RaftLog {
+  readonly #clock: Clock;
   readonly #directory: string;
   readonly #log: Logger;
   readonly #files: SegmentFiles;
@@ -53,8 +65,13 @@ export class RaftLog {
   #pending: PayloadWriter;
   #pendingLocation: BatchLocation = { segment: 0, offset: 0, bytes: 0, sequence: 0 };
   #pendingDone: FlushDone[] = [];
-  #spare: PayloadWriter;
-  #flushing = false;
+  readonly #spares: PayloadWriter[] = [];
+  readonly #newPayload: () => PayloadWriter;
+  /** The batches that are not acknowledged yet, oldest first. */
+  readonly #inFlight: Batch[] = [];
+  #isAcknowledging = false;
+  readonly #overlap: WriteOverlap;
+  #overlapTimer: Timer | undefined;
   /** Whether the next batch starts a small segment. */
   #startsSmall = false;
   #nextSequence: number;
@@ -89,8 +106,10 @@ export class RaftLog {
     this.#extent = new ExtentWriter(env, options.directory, { firstSegment, sequence: nextSequence - 1 });
     this.#directory = options.directory;
     this.#log = env.log;
-    this.#pending = new PayloadWriter(BATCH_HEADER_BYTES, env.disk);
-    this.#spare = new PayloadWriter(BATCH_HEADER_BYTES, env.disk);
+    this.#clock = env.clock;
+    this.#newPayload = () => new PayloadWriter(BATCH_HEADER_BYTES, env.disk);
+    this.#pending = this.#newPayload();
+    this.#overlap = new WriteOverlap(options.concurrentWrites ?? 1, options.slowWriteMs ?? SLOW_WRITE_MS);
     this.#files = files;
     this.#regions = regions;
     this.cache = new EntryCache(options.cacheBytes ?? 64 << 20);
@@ -313,34 +332,78 @@ export class RaftLog {
       return;
     }
     this.#pendingDone.push(done);
-    if (!this.#flushing) void this.#run();
+    this.#advance();
   }
 
-  /** Writes batches until no flush is pending. */
-  async #run(): Promise<void> {
-    this.#flushing = true;
-    while (this.#pendingDone.length > 0 && this.#failure === undefined) {
-      const done = this.#pendingDone;
-      const payload = this.#pending;
-      const place = this.#pendingLocation;
-      this.#pendingDone = [];
-      this.#pending = this.#spare;
-      this.#pendingLocation = { segment: 0, offset: 0, bytes: 0, sequence: 0 };
-      this.#spare = payload;
-      try {
-        if (payload.items > 0) await this.#writeBatch(payload, place);
-      } catch (error) {
-        this.#fail(error);
-      }
+  /** Starts to write the pending batch if a flush waits for it and the batches in flight allow it. */
+  #advance(): void {
+    if (this.#pendingDone.length === 0 || this.#isAcknowledging) return;
+    const delayMs = this.#inFlight.length === 0 ? 0 : this.#overlapDelayMs();
+    if (delayMs === undefined) return;
+    if (delayMs > 0) {
+      this.#overlapTimer ??= this.#clock.setTimer(delayMs, () => {
+        this.#overlapTimer = undefined;
+        this.#advance();
+      });
+      return;
+    }
+    this.#overlapTimer?.cancel();
+    this.#overlapTimer = undefined;
+    void this.#writePending();
+  }
+
+  /** Returns how long the pending batch must wait, or undefined if it must wait for a batch in flight. */
+  #overlapDelayMs(): number | undefined {
+    const { writeOffset, sizeBytes } = this.#files.active;
+    const fits = writeOffset + alignUp(this.#pending.position + UNSYNCED_ITEM_BYTES) <= sizeBytes;
+    // The offset is 0 while that batch waits for a new segment.
+    const followsSynced = (this.#inFlight[0] as Batch).place.offset > HEADER_BYTES;
+    if (!fits || !followsSynced || this.#startsSmall || this.#pending.items === 0) return undefined;
+    return this.#overlap.delayMs(this.#inFlight.length, this.#clock.monotonicMs());
+  }
+
+  async #writePending(): Promise<void> {
+    const batch = { payload: this.#pending, place: this.#pendingLocation, done: this.#pendingDone, isFinished: false };
+    this.#pendingDone = [];
+    this.#pending = this.#spares.pop() ?? this.#newPayload();
+    this.#pendingLocation = { segment: 0, offset: 0, bytes: 0, sequence: 0 };
+    this.#inFlight.push(batch);
+    try {
+      if (batch.payload.items > 0 && this.#failure === undefined) await this.#writeBatch(batch.payload, batch.place);
+    } catch (error) {
+      this.#fail(error);
+    }
+    batch.isFinished = true;
+    this.#acknowledge();
+    this.#advance();
+    if (this.#inFlight.length === 0) for (const resolve of this.#idle.splice(0)) resolve();
+  }
+
+  /** Reports the outcome of the finished batches that follow no unfinished one. */
+  #acknowledge(): void {
+    this.#isAcknowledging = true;
+    while (this.#inFlight[0]?.isFinished === true) {
+      const { payload, place, done } = this.#inFlight.shift() as Batch;
+      if (payload.items > 0 && this.#failure === undefined) this.#onSynced(place.sequence);
       payload.clear();
+      this.#spares.push(payload);
       for (const callback of done) callback(this.#failure);
     }
-    for (const callback of this.#pendingDone.splice(0)) callback(this.#failure);
-    this.#flushing = false;
-    for (const resolve of this.#idle.splice(0)) resolve();
+    this.#isAcknowledging = false;
+  }
+
+  #onSynced(sequence: number): void {
+    assert(sequence === this.#syncedSequence + 1, 'raft log: batches are acknowledged in order');
+    this.#syncedSequence = sequence;
+    this.#extent.synced(sequence);
+    const { writeOffset, sizeBytes } = this.#files.active;
+    if (writeOffset * 2 > sizeBytes) this.#files.prepareNext();
+    this.cache.evict(sequence);
   }
 
   async #writeBatch(payload: PayloadWriter, place: BatchLocation): Promise<void> {
+    const unsynced = this.#nextSequence - 1 - this.#syncedSequence;
+    if (unsynced > 0) payload.followsUnsynced(unsynced);
     const length = alignUp(payload.position);
     if (this.#startsSmall) {
       this.#startsSmall = false;
@@ -349,7 +412,10 @@ export class RaftLog {
     if (this.#files.active.writeOffset + length > this.#files.active.sizeBytes) await this.#files.rotate(length);
     const segment = this.#files.active;
     const sequence = this.#nextSequence++;
-    assert(sequence === this.#syncedSequence + 1, 'raft log: a batch is written only after the previous one is synced');
+    assert(
+      unsynced === 0 || segment.writeOffset > HEADER_BYTES,
+      'raft log: a segment starts when all batches are synced',
+    );
     assert(segment.writeOffset + length <= segment.sizeBytes, 'raft log: a batch fits into its preallocated segment');
     const block = payload.block(length);
     sealBatch(block, { nonce: segment.nonce, sequence, payloadBytes: payload.payloadBytes, items: payload.items });
@@ -357,15 +423,15 @@ export class RaftLog {
     place.offset = segment.writeOffset;
     place.bytes = payload.position;
     place.sequence = sequence;
-    await writeDurably(segment.file, block, segment.writeOffset);
     segment.writeOffset += length;
-    this.#syncedSequence = sequence;
-    this.#extent.synced(sequence);
-    if (segment.writeOffset * 2 > segment.sizeBytes) this.#files.prepareNext();
-    this.cache.evict(this.#syncedSequence);
+    const startedAtMs = this.#clock.monotonicMs();
+    this.#overlap.started(startedAtMs);
+    await writeDurably(segment.file, block, place.offset);
+    this.#overlap.finished(startedAtMs, unsynced === 0, this.#clock.monotonicMs());
   }
 
   #fail(cause: unknown): void {
+    if (this.#failure !== undefined) return;
     this.#failure = new RaftLogError(
       'KV:RaftLog:Failed',
       `${this.#directory}: failed to write the raft log, so it accepts no more writes; check the disk and restart the process`,
@@ -544,7 +610,8 @@ export class RaftLog {
   /** Waits for writes in flight and closes the files. Changes that were not flushed are lost. */
   async close(): Promise<void> {
     this.#files.giveUp();
-    if (this.#flushing) await new Promise<void>((resolve) => this.#idle.push(resolve));
+    if (this.#inFlight.length > 0 || this.#pendingDone.length > 0)
+      await new Promise<void>((resolve) => this.#idle.push(resolve));
     this.#failure ??= new RaftLogError('KV:RaftLog:Closed', `${this.#directory}: the raft log is closed`);
     await this.#extent.close();
     await this.#files.close();

@@ -3,12 +3,15 @@
  *
  * - A torn last batch (a power loss during its write, so it was never acknowledged) is dropped with a warning. An
  *   unreadable last batch counts as torn unless `EXTENT` records it as synced, or all its sectors were written.
+ * - The batches that were written concurrently with a torn one are dropped with it. Batches are acknowledged in order, so
+ *   they were not acknowledged either.
  * - A trailing segment that is empty or has no header yet (it was preallocated) is reused.
- * - Anything else is corruption: an unreadable batch followed by a readable one, a missing segment, or a gap in a
+ * - Anything else is corruption: an unreadable batch followed by one that was written after its sync, a missing
+ *   segment, or a gap in a
  *   region's entries. The error names the file and offset. If the caller collects the errors instead of throwing them,
  *   recovery continues and keeps everything that is readable.
  */
-import { copyBytes, type Logger, silentLogger } from '@tessera/base';
+import { copyBytes, type Logger, must, silentLogger } from '@tessera/base';
 import { type Disk, salvageFile } from '@tessera/env';
 import { readExtent } from './extent.ts';
 import {
@@ -25,7 +28,7 @@ import {
   segmentFileName,
   ZERO_FILLED_OFFSET,
 } from './format.ts';
-import { ITEM, readPayload } from './items.ts';
+import { ITEM, readPayload, unsyncedBefore } from './items.ts';
 import { type BatchLocation, RegionIndex, type Slot } from './region-index.ts';
 
 export interface RecoveredSegment extends SegmentHeader {
@@ -79,6 +82,13 @@ interface SegmentEnd extends Place {
   readonly isComplete: boolean;
 }
 
+/** Readable batches at the end of a segment that follow an unreadable one, and were written before it was synced. */
+interface Orphans extends Place {
+  readonly header: SegmentHeader;
+  readonly bytes: Uint8Array;
+  readonly lastSequence: number;
+}
+
 export async function recover(
   disk: Disk,
   directory: string,
@@ -124,8 +134,9 @@ export async function recover(
     if (hidden !== undefined) badEnd = corruption(file, hidden, 'unreadable sector');
     hasBadSectors ||= badSectors.length > 0;
   }
-  const { end, nextSequence } = replay;
   const synced = extent?.sequence ?? 0;
+  if (synced >= replay.nextSequence || replay.end?.isComplete === true || badEnd !== undefined) replay.salvageOrphans();
+  const { end, nextSequence } = replay;
   const isLost = synced >= nextSequence || end?.isComplete === true || badEnd !== undefined;
   if (isLost) {
     const file = end?.file ?? pathOf(ids[0] ?? extent?.firstSegment ?? 1);
@@ -167,6 +178,8 @@ class Replay {
   readonly #losses: number[] = [];
   /** The end of the last segment that contains a batch. */
   end: SegmentEnd | undefined;
+  /** They are dropped, unless it turns out that the unreadable batch before them was synced. */
+  #orphans: Orphans | undefined;
 
   constructor(onCorruption: OnCorruption) {
     this.#onCorruption = onCorruption;
@@ -180,12 +193,34 @@ class Replay {
 
   /** Replays the batches of one segment and returns the offset after the last one. */
   segment(file: string, header: SegmentHeader, bytes: Uint8Array): number {
-    let offset = HEADER_BYTES;
+    const first = decodeBatchHeader(bytes, HEADER_BYTES, header.nonce);
+    // After a power loss, the log continues with the sequence number of the torn batch.
+    if (first !== undefined && first.sequence > (this.#orphans?.lastSequence ?? 0)) this.salvageOrphans();
+    return this.#batches(file, header, bytes, HEADER_BYTES, true);
+  }
+
+  /** Reports the unreadable batch before the orphans, if there are any, as corrupt, and replays them. */
+  salvageOrphans(): void {
+    const orphans = this.#orphans;
+    if (orphans !== undefined) this.#batches(orphans.file, orphans.header, orphans.bytes, orphans.offset, false);
+  }
+
+  #batches(file: string, header: SegmentHeader, bytes: Uint8Array, from: number, mayBeTorn: boolean): number {
+    let offset = from;
+    let hasOrphans = false;
     for (;;) {
       const batch = decodeBatchHeader(bytes, offset, header.nonce);
       if (batch === undefined) {
         const next = nextBatch(bytes, offset, header.nonce);
         if (next === undefined) break;
+        // No batch is written concurrently with the first one of a segment.
+        const lastSequence =
+          mayBeTorn && offset > HEADER_BYTES ? this.#lastOrphan(bytes, next, header.nonce) : undefined;
+        if (lastSequence !== undefined) {
+          this.#orphans = { file, offset, header, bytes, lastSequence };
+          hasOrphans = true;
+          break;
+        }
         this.damaged(corruption(file, offset, 'unreadable batch'));
         offset = next;
         continue;
@@ -195,6 +230,7 @@ class Replay {
         offset += ALIGNMENT;
         continue;
       }
+      this.#orphans = undefined;
       this.#checkSequence(file, offset, batch.sequence);
       const end = offset + BATCH_HEADER_BYTES + batch.payloadBytes;
       const place = { segment: header.id, offset, bytes: end - offset, sequence: batch.sequence };
@@ -204,11 +240,28 @@ class Replay {
       this.#expected = this.nextSequence;
     }
     const isComplete = isCompleteBatch(bytes, offset, header.nonce, this.nextSequence);
-    const torn = isComplete || looksLikeBatch(bytes, offset, header.nonce) || hasOrphanedSectors(bytes, offset);
+    const torn =
+      hasOrphans || isComplete || looksLikeBatch(bytes, offset, header.nonce) || hasOrphanedSectors(bytes, offset);
     if (offset > HEADER_BYTES || this.end === undefined || torn) {
       this.end = { file, offset, torn, isComplete };
     }
     return offset;
+  }
+
+  /**
+   * Returns the sequence number of the last readable batch from `first` on, if all of them were written while the
+   * expected batch was not synced yet.
+   */
+  #lastOrphan(bytes: Uint8Array, first: number, nonce: bigint): number | undefined {
+    let last = this.nextSequence;
+    for (let at: number | undefined = first; at !== undefined; at = nextBatch(bytes, at, nonce)) {
+      const { sequence, payloadBytes, items } = must(decodeBatchHeader(bytes, at, nonce), 'raft log: a readable batch');
+      const start = at + BATCH_HEADER_BYTES;
+      const firstUnsynced = sequence - unsyncedBefore(bytes, start, start + payloadBytes, items);
+      if (sequence <= last || firstUnsynced > this.nextSequence) return undefined;
+      last = sequence;
+    }
+    return last;
   }
 
   /**

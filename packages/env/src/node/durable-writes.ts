@@ -5,6 +5,9 @@
  * O_DIRECT avoids the copy into the page cache and the search for dirty pages. For 4 to 8 KiB it saves a quarter to a
  * third of the CPU time. For 1 MiB it saves three quarters of the CPU time and half of the latency.
  *
+ * Only direct writes run concurrently. A write through the page cache also rewrites its neighbors in the page, possibly
+ * with outdated bytes, and the kernel reports a failed writeback to only one of a descriptor's concurrent syncs.
+ *
  * This applies only to Linux. On macOS, O_DSYNC does not flush the drive's cache, whereas libuv implements fdatasync
  * with F_FULLFSYNC, which does. Other systems therefore use an ordinary write followed by fdatasync.
  */
@@ -42,12 +45,17 @@ export function deviceMemory(bytes: number): Uint8Array {
   }
 }
 
-type Descriptor = FileHandle | 'unavailable' | undefined;
+type Descriptor = FileHandle | 'unavailable';
 
 export class DurableWrites {
   readonly #handle: FileHandle;
-  #direct: Descriptor = !IS_LINUX || constants.O_DIRECT === undefined ? 'unavailable' : undefined;
-  #synced: Descriptor = IS_LINUX ? undefined : 'unavailable';
+  #direct: Promise<Descriptor> | undefined;
+  #synced: Promise<Descriptor> | undefined;
+  #mayBeDirect = IS_LINUX && constants.O_DIRECT !== undefined;
+  /** The number of writes in flight, and whether they are direct. */
+  #running = 0;
+  #isRunningDirect = false;
+  readonly #waiting: (() => void)[] = [];
 
   constructor(handle: FileHandle) {
     this.#handle = handle;
@@ -55,15 +63,29 @@ export class DurableWrites {
 
   async write(bytes: Uint8Array, position: number): Promise<void> {
     const isWhole = ((bytes.byteOffset | bytes.length | position) & (SECTOR_BYTES - 1)) === 0;
-    if (isWhole && this.#direct !== 'unavailable' && aligned.has(bytes.buffer)) {
-      const direct = (this.#direct ??= await this.#open(constants.O_DSYNC | constants.O_DIRECT));
-      if (direct !== 'unavailable') {
-        if (await writeAll(direct.fd, bytes, position)) return;
-        this.#direct = 'unavailable';
-        await direct.close();
-      }
+    if (isWhole && this.#mayBeDirect && aligned.has(bytes.buffer)) {
+      const direct = await (this.#direct ??= this.#open(constants.O_DSYNC | constants.O_DIRECT));
+      if (direct !== 'unavailable' && (await this.#admit(true, () => writeAll(direct.fd, bytes, position)))) return;
+      this.#mayBeDirect = false;
     }
-    const synced = (this.#synced ??= await this.#open(constants.O_DSYNC));
+    await this.#admit(false, () => this.#writeCached(bytes, position));
+  }
+
+  async #admit<T>(isDirect: boolean, write: () => Promise<T>): Promise<T> {
+    while (this.#running > 0 && !(isDirect && this.#isRunningDirect)) {
+      await new Promise<void>((resolve) => this.#waiting.push(resolve));
+    }
+    this.#running++;
+    this.#isRunningDirect = isDirect;
+    try {
+      return await write();
+    } finally {
+      if (--this.#running === 0) for (const resolve of this.#waiting.splice(0)) resolve();
+    }
+  }
+
+  async #writeCached(bytes: Uint8Array, position: number): Promise<void> {
+    const synced = IS_LINUX ? await (this.#synced ??= this.#open(constants.O_DSYNC)) : 'unavailable';
     const { fd } = synced === 'unavailable' ? this.#handle : synced;
     // Alignment does not matter here, so EINVAL is a failure. Windows reports several kinds of errors that way.
     if (!(await writeAll(fd, bytes, position))) throw Object.assign(new Error('invalid write'), { code: 'EINVAL' });
@@ -71,13 +93,14 @@ export class DurableWrites {
   }
 
   /** Reopens the file through its descriptor, because it may have been renamed. It fails if /proc is not mounted. */
-  #open(flags: number): Promise<FileHandle | 'unavailable'> {
+  #open(flags: number): Promise<Descriptor> {
     return open(`/proc/self/fd/${this.#handle.fd}`, constants.O_WRONLY | flags).catch(() => 'unavailable' as const);
   }
 
   async close(): Promise<void> {
-    if (typeof this.#direct === 'object') await this.#direct.close();
-    if (typeof this.#synced === 'object') await this.#synced.close();
+    for (const descriptor of [await this.#direct, await this.#synced]) {
+      if (typeof descriptor === 'object') await descriptor.close();
+    }
   }
 }
 

@@ -243,6 +243,11 @@ export const ITEMS = {
     'What a store does with a corrupt or outdated raft log. By default it restores the entries from other replicas, and does not start if a region has none. With tolerate-any-corruption it continues at once and may lose acknowledged writes; use that for one start only. absolute-consistency is the same as the default.',
     { oneOf: ['tolerate-tail-corruption', 'absolute-consistency', 'tolerate-any-corruption'] },
   ),
+  'raft-engine.max-concurrent-writes': integer(
+    3,
+    'Maximum number of concurrent writes to the raft log. They overlap only on a disk that takes at least 2 ms per synced write and is not slowed down by it, such as a network volume.',
+    { min: 1, max: 16 },
+  ),
   'raft-engine.memory-limit': size(64 * MIB, 'Size of the cache for raft log entries.', {
     min: 0,
   }),

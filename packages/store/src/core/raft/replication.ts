@@ -144,6 +144,7 @@ function raftLogOptions(config: StoreConfig) {
     segmentBytes: config['raft-engine.target-file-size'],
     purgeBytes: config['raft-engine.purge-threshold'],
     cacheBytes: config['raft-engine.memory-limit'],
+    concurrentWrites: config['raft-engine.max-concurrent-writes'],
     salvage: true,
     freshSegment: config['security.encryption.data-encryption-method'] !== 'plaintext',
   };
