@@ -28,6 +28,7 @@ import { hostOf } from './sim-socket.ts';
 
 export const CLIENT_ID = 200;
 const START_MS = 60_000;
+const JITTER_MS = 0.1;
 
 export interface CalmOptions {
   readonly seed: number;
@@ -155,6 +156,13 @@ export class CalmCluster {
   /** Drops the traffic from each of `others` to `machine`, but not in the opposite direction. */
   deafen(machine: number, others: readonly number[], forMs: number): void {
     for (const other of others) this.#links.cut(other, machine, forMs);
+  }
+
+  /** Gives every link this round-trip time with little jitter, and makes the syncs of all stores take `syncMs` longer. */
+  setLatency(roundTripMs: number, syncMs: number): void {
+    this.#links.baseMs = roundTripMs / 2;
+    this.#links.usualMs = JITTER_MS;
+    for (const { diskSpeed } of this.#stores) diskSpeed.fault = { operations: 'syncs', path: '/', delayMs: syncMs };
   }
 
   /** Kills PD. It stays down until {@link pdComesBack}. */

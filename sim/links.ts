@@ -19,6 +19,8 @@ export class Links {
   /** The usual message latency is uniformly distributed up to this value. */
   usualMs: number;
   stragglers: number;
+  /** A latency that every message has in addition, as between distant machines. */
+  baseMs = 0;
 
   constructor(scheduler: Scheduler, prng: Prng, usualMs: number, stragglers: number) {
     this.#scheduler = scheduler;
@@ -56,7 +58,7 @@ export class Links {
     const link = this.#link(from, to);
     const slowMs = link.slowUntilMs > this.#scheduler.nowMs ? link.slowMs : 0;
     const factor = this.#prng.chance(this.stragglers) ? STRAGGLER : 1;
-    return slowMs + this.usualMs * this.#prng.float() * factor;
+    return this.baseMs + slowMs + this.usualMs * this.#prng.float() * factor;
   }
 
   heal(): void {

@@ -66,9 +66,11 @@ test('raftstore: a batched write is rejected if its leader was re-elected meanwh
   const peer = must(stores.leader(1), 'a leader');
   const { kv, store } = stores.node(1);
   const { term } = peer;
-  peer.writers.concurrent = 64;
   const batch = new WriteBatch();
   batch.put(CF.default, dataKey(utf8('k')), utf8('v'));
+  // After these writers, the next write waits for them to return.
+  for (let i = 0; i < 64; i++) kv.write(stores.contextOf(peer), batch, { written: () => {} });
+  await stores.settle();
   const outcomes: (RegionError | undefined)[] = [];
   kv.write(stores.contextOf(peer), batch, { written: (error) => outcomes.push(error) });
   await stores.settle();

@@ -85,6 +85,7 @@ export class RaftStore {
   readonly lifecycle: PeerLifecycle;
   readonly gc: LogGc;
   readonly applies: ApplyQueue;
+  readonly batcher: ProposalBatcher<Peer>;
   readonly splits: SplitCheck;
   readonly merging: Merging;
   readonly hibernation: Hibernation;
@@ -102,9 +103,6 @@ export class RaftStore {
   readonly pause = new RegionPause(() => this.nowMs());
   #dirty: Peer[] = [];
   #isIterationDue = false;
-  /** The number of raft log syncs in flight. */
-  #syncs = 0;
-  readonly #batcher: ProposalBatcher<Peer>;
   readonly #spares = new SpareReplicas(this);
   readonly #ticker: Ticker;
   #isStopping = false;
@@ -143,7 +141,7 @@ export class RaftStore {
     this.outbox = new Outbox(this, options.transport);
     this.gc = new LogGc(this);
     this.applies = new ApplyQueue(this, options.imports);
-    this.#batcher = new ProposalBatcher(this);
+    this.batcher = new ProposalBatcher(this);
     this.splits = new SplitCheck(this);
     this.merging = new Merging(this);
     this.hibernation = new Hibernation(this);
@@ -275,25 +273,22 @@ export class RaftStore {
     this.hibernation.fortification.flush();
     this.outbox.flush();
     if (appends.length > 0) {
-      this.#syncs++;
       this.slowness.began(nowMs);
       const isSampled = this.diskHealth.beginSync();
       this.raftLog.flush((error) => {
         this.diskHealth.endSync(isSampled);
-        this.#syncs--;
         this.slowness.ended(nowMs, this.nowMs());
-        this.#batcher.synced();
         this.onAppended(error, appends);
       });
     }
     this.applies.drain();
-    this.#batcher.endIteration(nowMs);
+    this.batcher.endIteration(nowMs);
     this.outbox.flush();
     this.applyContext.reply();
   }
 
   #runPeer(peer: Peer, nowMs: number, appends: PendingAppend[]): void {
-    if (this.#batcher.isDue(peer, nowMs, this.#syncs > 0)) peer.flush(nowMs);
+    if (this.batcher.isDue(peer, nowMs)) peer.flush(nowMs);
     peer.reads.startRound(nowMs);
     if (!peer.raft.hasReady()) {
       // Raft ignored the snapshot that was received, for example because it was too old.
@@ -397,7 +392,7 @@ export class RaftStore {
     this.#stopped = true;
     this.#ticker.close();
     this.#spares.close();
-    this.#batcher.close();
+    this.batcher.close();
     // The writes of an interrupted iteration are committed and may become visible after a restart.
     this.applyContext.reply(undetermined('the store has stopped'));
     for (const peer of this.peers.values()) peer.end(storeIsClosing());

@@ -11,6 +11,7 @@ import { type IngestingStore, Ingestion } from './ingestion.ts';
 
 interface ApplyingStore extends IngestingStore {
   readonly lifecycle: ApplyTarget;
+  readonly batcher: { applied(proposedMs: number, nowMs: number): void };
   readonly gc: { onWritten(peer: Peer, sequence: number): void };
   readonly merging: { mayGoOn(peer: Peer): boolean };
 }
@@ -97,9 +98,11 @@ export class ApplyQueue {
       if (done === apply.entries.length && peer.raft.isFollower) peer.campaignIfAlone();
       peer.reads.grant(peer.applied, store.applyContext);
       store.gc.onWritten(peer, sequence);
-      for (const proposal of peer.proposals.applied(nowMs)) store.observer.proposalApplied?.(proposal);
-      peer.writers.applied(nowMs, peer.waitingWrites);
-      if (peer.batching.waitsForWriters || peer.raft.hasReady()) store.markDirty(peer);
+      for (const proposal of peer.proposals.applied(nowMs)) {
+        store.batcher.applied(proposal.proposedMs, nowMs);
+        store.observer.proposalApplied?.(proposal);
+      }
+      if (peer.raft.hasReady()) store.markDirty(peer);
     }
   }
 

@@ -24,7 +24,8 @@ import type { Peer } from '../peer/peer.ts';
 const OVERDUE_FACTOR = 2;
 const OVERDUE_MIN_MS = 1;
 /**
- * With a higher commit latency, as between cities, batches would be small and an overdue commit would be detected late.
+ * With slower replication, as between cities, batches would be small and an overdue commit would be detected late. The
+ * limit does not count queueing, because an overloaded store gains the most from spares.
  */
 const COMMIT_MS_MAX = 10;
 /** The weight of each commit in the moving average. */
@@ -44,6 +45,7 @@ interface Spares {
 interface Owner {
   readonly env: { readonly clock: Clock };
   readonly config: { readonly batchWritersMin: number; readonly defersSpares: boolean };
+  readonly batcher: { readonly fastestMs: number };
   readonly outbox: { sendLate(): void };
   guard(work: () => void): void;
 }
@@ -61,7 +63,7 @@ export class SpareReplicas {
   /** Whether the peer's message may be deferred. If so, this class ensures that it is eventually sent. */
   mayBeLate(peer: Peer, { msgType, to, index, entries }: Message): boolean {
     const spares = msgType === MessageType.MsgAppend ? this.#byLeader.get(peer) : undefined;
-    if (spares === undefined || !spares.ids.includes(to) || spares.commitMs > COMMIT_MS_MAX) return false;
+    if (spares === undefined || !spares.ids.includes(to) || this.#owner.batcher.fastestMs > COMMIT_MS_MAX) return false;
     // A replica that is catching up or being probed receives nothing more until it responds, so do not delay it.
     const isNewest = entries.length > 0 && index + entries.length === peer.raft.lastIndex;
     if (!isNewest || peer.raft.peer(to)?.state !== 'replicate') return false;
@@ -106,7 +108,7 @@ export class SpareReplicas {
 
   #isBusy({ isLeader, destroyed, writers }: Peer): boolean {
     const { batchWritersMin, defersSpares } = this.#owner.config;
-    return defersSpares && isLeader && !destroyed && writers.concurrent >= batchWritersMin;
+    return defersSpares && isLeader && !destroyed && writers >= batchWritersMin;
   }
 
   #forget(peer: Peer): void {

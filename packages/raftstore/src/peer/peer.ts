@@ -40,10 +40,8 @@ import { confVer, isInitialized, peerById, version } from '../region/region.ts';
 import { PeerReads, type Replies } from './peer-reads.ts';
 import { PeerStats } from './peer-stats.ts';
 import type { PeerStorage } from './peer-storage.ts';
-import type { BatchingState } from './proposal-batcher.ts';
 import type { Replica } from './replica.ts';
 import { StoreLease } from './store-lease.ts';
-import { WriterCount } from './writer-count.ts';
 
 type Lifecycle =
   | { readonly kind: 'running' }
@@ -94,9 +92,6 @@ export class Peer implements PeerState, Replica {
   readonly reads: PeerReads;
   readonly storeLease = new StoreLease();
   readonly stats = new PeerStats();
-  readonly writers = new WriterCount();
-  /** The proposal batcher's state for this peer. */
-  readonly batching: BatchingState = { waitsForSync: false, waitsForWriters: false };
   /** Senders that are not members yet because this peer has not applied the change that added them, by peer id. */
   readonly known = new Map<number, MetaPeer>();
   readonly #config: RaftstoreConfig;
@@ -128,6 +123,7 @@ export class Peer implements PeerState, Replica {
   #silentTicks = 0;
 
   #unproposedSinceMs = 0;
+  #writers = 0;
   readonly #builder = new CommandBuilder();
   #building: WriteListener[] = noItems();
   /** The epoch in which the batch in `#builder` was started. */
@@ -670,6 +666,11 @@ export class Peer implements PeerState, Replica {
     return this.#building.length + this.proposals.writes;
   }
 
+  /** The recent number of concurrent writers: the peak of `waitingWrites`, which halves with each smaller entry. */
+  get writers(): number {
+    return this.#writers;
+  }
+
   get unproposedWrites(): number {
     return this.#building.length;
   }
@@ -706,9 +707,9 @@ export class Peer implements PeerState, Replica {
       this.#buildingTerm = this.raft.term;
       this.#unproposedSinceMs = nowMs;
     }
-    this.writers.arrived(nowMs);
     this.#builder.add(this.#region, batch);
     this.#building = withItem(this.#building, listener);
+    this.#writers = Math.max(this.#writers, this.waitingWrites);
     if (deletesRange) this.flush(nowMs);
   }
 
@@ -716,9 +717,9 @@ export class Peer implements PeerState, Replica {
   flush(nowMs: number): void {
     if (this.#builder.empty) return;
     assert(this.#prepareIndex === 0, 'no write follows PrepareMerge');
+    this.#writers = Math.max(this.#writers >> 1, this.waitingWrites);
     const listeners = this.#building;
     this.#building = noItems();
-    this.writers.proposed(listeners.length, this.proposals.writes);
     const data = this.#builder.take();
     // The writes were validated in an earlier term. Another leader may have written since, and clients may have read
     // that.
@@ -763,7 +764,6 @@ export class Peer implements PeerState, Replica {
     if (index >= this.#rangeIndex) this.#rangeIndex = 0;
     if (index >= this.#prepareIndex) this.#prepareIndex = 0;
     for (let proposal = this.proposals.take(index); proposal !== undefined; proposal = this.proposals.take(index)) {
-      this.writers.answered(proposal.listeners.length);
       assert(proposal.index === index, 'a proposal was skipped when its entry was applied');
       const mine = proposal.term === term;
       if (mine && term === this.raft.term && this.raft.isLeader) this.#renewLease(proposal.proposedMs);
