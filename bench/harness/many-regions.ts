@@ -27,7 +27,7 @@ export async function split(
     const count = Math.min(SPLIT_AT_ONCE, regions - from);
     const split_keys = Array.from({ length: count }, (_, i) => Buffer.from(startOf(from + i)).toString('hex'));
     const body = JSON.stringify({ split_keys, retry_limit: 10 });
-    const response = await fetch(`http://${cluster.pd.address}/pd/api/v1/regions/split`, { method: 'POST', body });
+    const response = await cluster.fetch(cluster.pd.address, '/pd/api/v1/regions/split', { method: 'POST', body });
     if (!response.ok) throw new Error(`regions cannot be split: ${await response.text()}`);
   }
   await led(cluster, regions);
@@ -60,7 +60,7 @@ export function cpuOf(cluster: Cluster): number {
 export async function leadersBegun(cluster: Cluster): Promise<number> {
   let sum = 0;
   for (const { statusAddress } of cluster.stores) {
-    const metrics = await (await fetch(`http://${statusAddress}/metrics`)).text();
+    const metrics = await (await cluster.fetch(statusAddress, '/metrics')).text();
     sum += Number(/^tessera_elections_won_total (\d+)/m.exec(metrics)?.[1] ?? 0);
   }
   return sum;

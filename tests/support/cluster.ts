@@ -5,6 +5,9 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
+import { silentLogger } from '@tessera/base';
+import type { TlsMaterial } from '@tessera/env';
+import { createNodeEnv } from '@tessera/env/node';
 import { type Finished, Program } from '../integration/program.ts';
 
 /** Where a member runs. */
@@ -28,6 +31,8 @@ export interface ClusterOptions {
   readonly places?: readonly Place[];
   /** The wrapper command of the members that have no entry in `places`. */
   readonly within?: readonly string[];
+  /** What requests need if the configuration enables TLS and users. The token must have the admin role. */
+  readonly credentials?: { readonly tls: TlsMaterial; readonly token: string };
   /** Whether stores have a status port. */
   readonly status?: boolean;
   /** Returns the entry point of the release that a member starts with, by the member's name. Default: this checkout. */
@@ -203,10 +208,23 @@ export class Cluster {
     return [...this.pds, ...this.stores];
   }
 
+  /** Sends an HTTP request to a server, with the cluster's credentials if it has any. Those support only a string body. */
+  async fetch(address: string, path: string, init: RequestInit = {}): Promise<Response> {
+    const { credentials } = this.#options;
+    if (credentials === undefined) return await fetch(`http://${address}${path}`, init);
+    const { status, body } = await createNodeEnv({ log: silentLogger }).network.request(`https://${address}${path}`, {
+      method: init.method ?? 'GET',
+      headers: { authorization: `Bearer ${credentials.token}` },
+      tls: { material: () => credentials.tls },
+      ...(typeof init.body === 'string' && { body: init.body }),
+    });
+    return new Response(Buffer.from(body), { status });
+  }
+
   /** Sends a request to PD's HTTP API. */
   async ask(path: string, init: RequestInit = {}): Promise<unknown> {
     const signal = AbortSignal.timeout(3000);
-    const response = await fetch(`http://${this.pd.address}/pd/api/v1/${path}`, { ...init, signal });
+    const response = await this.fetch(this.pd.address, `/pd/api/v1/${path}`, { ...init, signal });
     if (!response.ok) throw new Error(`${path}: ${response.status} ${await response.text()}`);
     return response.json();
   }
@@ -262,14 +280,20 @@ export class Cluster {
 
 async function placementDriver(options: ClusterOptions): Promise<Member[]> {
   const { directory, places, pdConfig, mainOf } = options;
+  const scheme = options.credentials === undefined ? 'http' : 'https';
   const place = places?.[0] ?? loopback(options);
   const count = options.pds ?? 1;
   const ports = [];
   for (let i = 0; i < count; i++) ports.push({ client: await unusedPort(), peer: await unusedPort() });
   const nameOf = (i: number): string => (count === 1 ? 'pd' : `pd${i + 1}`);
-  const initial = ports.map(({ peer }, i) => `${nameOf(i)}=http://${place.host}:${peer}`).join(',');
+  const initial = ports.map(({ peer }, i) => `${nameOf(i)}=${scheme}://${place.host}:${peer}`).join(',');
   return ports.map(({ client, peer }, i) => {
-    const urls = ['--client-urls', `http://${place.host}:${client}`, '--peer-urls', `http://${place.host}:${peer}`];
+    const urls = [
+      '--client-urls',
+      `${scheme}://${place.host}:${client}`,
+      '--peer-urls',
+      `${scheme}://${place.host}:${peer}`,
+    ];
     const others = count === 1 ? [] : ['--name', nameOf(i), '--initial-cluster', initial];
     const args = ['pd', ...urls, ...others, ...configured(directory, nameOf(i), pdConfig)];
     args.push(...(options.argsOf?.(nameOf(i)) ?? []));

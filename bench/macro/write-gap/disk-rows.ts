@@ -4,9 +4,8 @@
  * Each row has its own cluster, in which one store leads all regions. Both clients run at the same time (`callers.ts`).
  * A row's figure is its longest transaction. `BENCH_BESIDE=COMMIT` measures the servers of that commit instead.
  */
-import { spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { mkdtempSync, rmSync, statSync, symlinkSync } from 'node:fs';
+import { mkdtempSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { must } from '@tessera/base';
@@ -14,8 +13,8 @@ import { type Client, connect } from '@tessera/client';
 import { largest } from '../../../tests/integration/files.ts';
 import { Cluster, type Member, pause } from '../../../tests/support/cluster.ts';
 import { unpackRelease } from '../../../tests/support/release.ts';
-import { ROOT } from '../../../tools/house.ts';
-import { BenchUnavailable, type Row, round } from '../../harness/row.ts';
+import { buildGoProgram, withDiskFaults } from '../../harness/programs.ts';
+import { type Row, round } from '../../harness/row.ts';
 import { type Call, KEYS, startGoCallers, startTypeScriptCallers } from './callers.ts';
 
 interface Scene {
@@ -92,21 +91,15 @@ export async function measureDiskRows(wanted: readonly string[]): Promise<Row[]>
   if (selected.length === 0) return [];
   const directory = mkdtempSync(join(tmpdir(), 'tessera-disk-faults-'));
   try {
-    build(import.meta.dirname, 'cc', '-shared', '-fPIC', '-o', join(directory, 'faults.so'), 'disk-faults.c');
-    build(join(ROOT, 'tests/interop/go'), 'go', 'build', '-o', join(directory, 'latency'), './latency');
+    const goProgram = buildGoProgram('latency', directory);
     const commit = process.env['BENCH_BESIDE'];
     const main = commit === undefined ? undefined : unpackRelease(commit, join(directory, 'release'));
     const rows: Row[] = [];
-    for (const [name, row] of selected) rows.push(...(await measure(directory, main, name, row)));
+    for (const [name, row] of selected) rows.push(...(await measure(directory, goProgram, main, name, row)));
     return rows;
   } finally {
     rmSync(directory, { recursive: true, force: true, maxRetries: 5 });
   }
-}
-
-function build(cwd: string, command: string, ...args: string[]): void {
-  const { status, stderr, error } = spawnSync(command, args, { cwd, encoding: 'utf8' });
-  if (status !== 0) throw new BenchUnavailable(`the rows for disk faults need ${command}: ${error?.message ?? stderr}`);
 }
 
 function* batches(): Generator<string[]> {
@@ -114,9 +107,14 @@ function* batches(): Generator<string[]> {
     yield Array.from({ length: BATCH_KEYS }, (_, i) => `data/${from + i}`);
 }
 
-async function measure(directory: string, main: string | undefined, name: string, row: DiskRow): Promise<Row[]> {
-  const link = join(directory, 'rule');
-  const within = ['env', `LD_PRELOAD=${join(directory, 'faults.so')}`, `TESSERA_DISK_FAULT=${link}`];
+async function measure(
+  directory: string,
+  goProgram: string,
+  main: string | undefined,
+  name: string,
+  row: DiskRow,
+): Promise<Row[]> {
+  const { within, setRule } = withDiskFaults(directory);
   // Small memtables and a small cache keep the store flushing and reading throughout.
   const storeConfig = `[storage]
 reserve-space = "0KiB"
@@ -144,16 +142,18 @@ write-buffer-size = "1MiB"
     await cluster.lead(victim, SETUP_MS_MAX);
     const callers = {
       ts: startTypeScriptCallers(client),
-      go: startGoCallers(join(directory, 'latency'), cluster.pdEndpoints),
+      go: startGoCallers(goProgram, cluster.pdEndpoints),
     };
     await pause(WARM_UP_MS);
     const startMs = Date.now();
-    const inject = (rule: string): void => symlinkSync(rule, link);
-    const [started] = await Promise.allSettled([row.start({ cluster, client, victim, inject }), pause(FAULT_MS)]);
+    const [started] = await Promise.allSettled([
+      row.start({ cluster, client, victim, inject: setRule }),
+      pause(FAULT_MS),
+    ]);
     const results = Object.entries(callers).map(async ([by, stop]) =>
       rowOf(`${name}-${by}`, row, startMs, await stop()),
     );
-    rmSync(link, { force: true });
+    setRule(undefined);
     const rows = await Promise.all(results);
     if (started.status === 'rejected') throw started.reason;
     return rows;

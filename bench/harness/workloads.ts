@@ -1,15 +1,15 @@
-/** The data and the transactions of the `deployment` benchmark. */
+/** The data and the transactions of a deployment. tests/interop/go/load runs the same ones on client-go. */
 import { randomFillSync } from 'node:crypto';
 import type { Client, Transaction } from '@tessera/client';
 
-export const RECORDS = Number(process.env['BENCH_RECORDS'] ?? 3_000_000);
 const VALUE_BYTES = 200;
 const SCAN_ROWS = 50;
 const LOAD_BATCH = 500;
 const LOAD_CALLERS = 8;
 const NOISE = randomFillSync(Buffer.alloc(1 << 20));
 
-export type Workload = (txn: Transaction) => Promise<void>;
+/** Chooses its keys among the first `records`. */
+export type Workload = (txn: Transaction, records: number) => Promise<void>;
 
 export function keyOf(record: number): string {
   return `user${String(record).padStart(12, '0')}`;
@@ -29,8 +29,8 @@ function below(bound: number): number {
 }
 
 /** The probability of a rank is inversely proportional to it. The multiplier scatters the hot keys over all regions. */
-function zipfian(): number {
-  return (Math.floor(RECORDS ** Math.random()) * 2_654_435) % RECORDS;
+function zipfian(records: number): number {
+  return (Math.floor(records ** Math.random()) * 2_654_435) % records;
 }
 
 async function read(txn: Transaction, record: number): Promise<void> {
@@ -45,18 +45,18 @@ async function write(txn: Transaction, record: number): Promise<void> {
 }
 
 export const WORKLOADS: Readonly<Record<string, Workload>> = {
-  get: (txn) => read(txn, below(RECORDS)),
-  'get-zipf': (txn) => read(txn, zipfian()),
-  scan: async (txn) => {
-    const from = below(RECORDS - SCAN_ROWS);
+  get: (txn, records) => read(txn, below(records)),
+  'get-zipf': (txn, records) => read(txn, zipfian(records)),
+  scan: async (txn, records) => {
+    const from = below(records - SCAN_ROWS);
     let rows = 0;
     for await (const _ of txn.scan({ start: keyOf(from), end: keyOf(from + SCAN_ROWS) })) rows++;
     if (rows !== SCAN_ROWS) throw new Error(`${rows} rows instead of ${SCAN_ROWS} from ${keyOf(from)}`);
   },
-  mixed: (txn) => (below(20) === 0 ? write : read)(txn, below(RECORDS)),
-  update: (txn) => write(txn, below(RECORDS)),
-  transfer: async (txn) => {
-    for (const record of [below(RECORDS), below(RECORDS)]) {
+  mixed: (txn, records) => (below(20) === 0 ? write : read)(txn, below(records)),
+  update: (txn, records) => write(txn, below(records)),
+  transfer: async (txn, records) => {
+    for (const record of [below(records), below(records)]) {
       await read(txn, record);
       await write(txn, record);
     }
@@ -64,13 +64,13 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
 };
 
 /** Writes all records in key order. Resolves with the latencies of the transactions. */
-export async function load(client: Client): Promise<number[]> {
+export async function load(client: Client, records: number): Promise<number[]> {
   const latenciesMs: number[] = [];
   let next = 0;
   const caller = async (): Promise<void> => {
-    while (next < RECORDS) {
+    while (next < records) {
       const from = next;
-      const to = Math.min(RECORDS, from + LOAD_BATCH);
+      const to = Math.min(records, from + LOAD_BATCH);
       next = to;
       const startMs = performance.now();
       await client.transaction(async (txn) => {
