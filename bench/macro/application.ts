@@ -5,7 +5,8 @@
  * memory.
  * `BENCH_MODULE` names the `embedded.js` of another build.
  *
- * Rows: `open` (milliseconds of CPU time since the process started), `load`, `get-1`, `get-64`, `scan20-1`, `update-1`,
+ * Rows: `open` (a new database), `reopen` and `open-kv` (a new database, with `open` of `tessera-kv/kv`), in milliseconds
+ * of CPU time since the process started and as medians of several processes; `load`, `get-1`, `get-64`, `scan20-1`, `update-1`,
  * `update-64`, `insert-rows`, `row-by-key`, `row-by-unique`, `rows20-by-index` (microseconds of CPU time per
  * operation), and `memory` (MiB resident at the end). The number after a hyphen counts concurrent callers.
  */
@@ -16,6 +17,9 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { BenchUnavailable, type Row } from '../harness/row.ts';
 
+const STARTS = ['open', 'reopen', 'open-kv'];
+const PROCESSES_PER_START = 7;
+
 export async function run(rows: readonly string[]): Promise<Row[]> {
   const module = resolve(process.env['BENCH_MODULE'] ?? join(import.meta.dirname, '../../dist/embedded.js'));
   if (!existsSync(module)) throw new BenchUnavailable(`${module} does not exist; run npm run build first`);
@@ -25,11 +29,24 @@ export async function run(rows: readonly string[]): Promise<Row[]> {
     const program = join(directory, 'workload.mjs');
     const source = readFileSync(new URL('./application/workload.ts', import.meta.url), 'utf8');
     writeFileSync(program, stripTypeScriptTypes(source));
-    const measure = (side: string): Record<string, number> => {
-      const args = ['--no-warnings', program, side, module, mkdtempSync(join(directory, side)), ...rows];
+    const measure = (side: string, data: string, names: readonly string[]): Record<string, number> => {
+      const args = ['--no-warnings', program, side, module, data, ...names];
       return JSON.parse(execFileSync(process.execPath, args, { encoding: 'utf8' }));
     };
-    const [ours, theirs] = [measure('tessera'), measure('sqlite')];
+    const fresh = (): string => mkdtempSync(join(directory, 'data'));
+    const measureSide = (side: string): Record<string, number> => {
+      const figures: Record<string, number> = {};
+      for (const name of STARTS.filter((name) => rows.length === 0 || rows.includes(name))) {
+        const existing = fresh();
+        if (name === 'reopen') measure(side, existing, [name]);
+        const start = (): number => measure(side, name === 'reopen' ? existing : fresh(), [name])[name] ?? Number.NaN;
+        const times = Array.from({ length: PROCESSES_PER_START }, start).sort((a, b) => a - b);
+        figures[name] = times[PROCESSES_PER_START >> 1] ?? Number.NaN;
+      }
+      const others = rows.filter((name) => !STARTS.includes(name));
+      return rows.length > 0 && others.length === 0 ? figures : { ...figures, ...measure(side, fresh(), others) };
+    };
+    const [ours, theirs] = [measureSide('tessera'), measureSide('sqlite')];
     const short = (value: number): number => Number(value.toPrecision(3));
     const table = Object.entries(ours).map(([name, tessera]) => {
       const sqlite = theirs[name] ?? Number.NaN;

@@ -4,8 +4,10 @@
  * Node's modules.
  */
 import { createRequire } from 'node:module';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
+import type { DatabaseSync } from 'node:sqlite';
 import type * as embedded from '@tessera/embedded';
+import type * as kv from '@tessera/kv';
 
 const ROWS = 100_000;
 const ROWS_PER_TRANSACTION = 500;
@@ -37,9 +39,16 @@ interface Database extends Record<'get' | 'scan' | 'update' | 'byKey' | 'byUniqu
   close(): unknown;
 }
 
+function openTessera(): ReturnType<typeof embedded.openEmbedded> {
+  return (createRequire(module)(module) as typeof embedded).openEmbedded(directory);
+}
+
+function openKv(): ReturnType<typeof kv.open> {
+  return (createRequire(module)(join(dirname(module), 'kv.js')) as typeof kv).open(directory);
+}
+
 async function tessera(): Promise<Database> {
-  const db = await (createRequire(module)(module) as typeof embedded).openEmbedded(directory);
-  figures['open'] = cpuUs() / 1000;
+  const db = await openTessera();
   const users = await db.table({
     name: 'users',
     columns: { id: 'int', email: 'text', team: 'int', score: 'int' },
@@ -71,13 +80,17 @@ async function tessera(): Promise<Database> {
   };
 }
 
-async function sqlite(): Promise<Database> {
+async function openSqlite(): Promise<DatabaseSync> {
   const db = new (await import('node:sqlite')).DatabaseSync(join(directory, 'db'));
   db.exec(`PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL;
-    CREATE TABLE kv (k TEXT PRIMARY KEY, v TEXT) WITHOUT ROWID;
-    CREATE TABLE users (id INTEGER PRIMARY KEY, email TEXT UNIQUE, team INT, score INT);
-    CREATE INDEX by_team ON users (team)`);
-  figures['open'] = cpuUs() / 1000;
+    CREATE TABLE IF NOT EXISTS kv (k TEXT PRIMARY KEY, v TEXT) WITHOUT ROWID;
+    CREATE TABLE IF NOT EXISTS users (id INTEGER PRIMARY KEY, email TEXT UNIQUE, team INT, score INT);
+    CREATE INDEX IF NOT EXISTS by_team ON users (team)`);
+  return db;
+}
+
+async function sqlite(): Promise<Database> {
+  const db = await openSqlite();
   const put = db.prepare('INSERT OR REPLACE INTO kv VALUES (?, ?)');
   const get = db.prepare('SELECT v FROM kv WHERE k = ?');
   const scan = db.prepare('SELECT * FROM kv WHERE k >= ? LIMIT 20');
@@ -150,18 +163,29 @@ const exists = (value: unknown): boolean => value !== undefined;
 const isRow = (found: unknown, i: number): boolean => (found as { id: number }).id === i;
 const areTwenty = (rows: unknown): boolean => (rows as unknown[]).length === 20;
 
-const db = await (side === 'tessera' ? tessera() : sqlite());
-await fill('load', db.load);
-await measure('get-1', db.get, 1, exists);
-await measure('get-64', db.get, 64, exists);
-await measure('scan20-1', db.scan, 1, areTwenty);
-await measure('update-1', db.update, 1);
-await measure('update-64', db.update, 64);
-if (['insert-rows', 'row-by-key', 'row-by-unique', 'rows20-by-index'].some(isWanted))
-  await fill('insert-rows', db.insert);
-await measure('row-by-key', db.byKey, 1, isRow);
-await measure('row-by-unique', db.byUnique, 1, isRow);
-await measure('rows20-by-index', db.byIndex, 1, areTwenty);
-figures['memory'] = process.memoryUsage.rss() / 2 ** 20;
-await db.close();
+async function measureStart(name: string): Promise<void> {
+  const db = await (side === 'sqlite' ? openSqlite() : name === 'open-kv' ? openKv() : openTessera());
+  figures[name] = cpuUs() / 1000;
+  await db.close();
+}
+
+async function measureOperations(): Promise<void> {
+  const db = await (side === 'tessera' ? tessera() : sqlite());
+  await fill('load', db.load);
+  await measure('get-1', db.get, 1, exists);
+  await measure('get-64', db.get, 64, exists);
+  await measure('scan20-1', db.scan, 1, areTwenty);
+  await measure('update-1', db.update, 1);
+  await measure('update-64', db.update, 64);
+  if (['insert-rows', 'row-by-key', 'row-by-unique', 'rows20-by-index'].some(isWanted))
+    await fill('insert-rows', db.insert);
+  await measure('row-by-key', db.byKey, 1, isRow);
+  await measure('row-by-unique', db.byUnique, 1, isRow);
+  await measure('rows20-by-index', db.byIndex, 1, areTwenty);
+  figures['memory'] = process.memoryUsage.rss() / 2 ** 20;
+  await db.close();
+}
+
+const start = wanted.find((name) => name.includes('open'));
+await (start === undefined ? measureOperations() : measureStart(start));
 console.log(JSON.stringify(figures));
