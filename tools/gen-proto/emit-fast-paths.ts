@@ -37,6 +37,27 @@ const DIRECT_NESTED = new Set([
 /** A bulk load consists of little else, and converting by field name would be a twentieth of its cost. It gets `from`. */
 const COPIED = 'kvrpcpb.Mutation';
 
+/** Every commit converts these. Each gets `fill`, which accesses the fields by name instead of in a loop. */
+const FILLED = new Set(['kvrpcpb.PrewriteRequest', 'kvrpcpb.PrewriteResponse']);
+
+function emitFill(type: protobuf.Type, plans: readonly FieldPlan[], out: string[]): void {
+  if (plans.length !== type.fieldsArray.length) throw new Error(`${type.fullName} must have no oneof`);
+  const { name } = type;
+  const converter = '{ field<T>(owner: new () => object, name: string, initial: T, given: unknown): T | undefined }';
+  out.push(
+    '',
+    `  static fill(init: ${name}Init, c: ${converter}): ${name} | undefined {`,
+    `    const m = new ${name}();`,
+  );
+  for (const { name: field } of plans) {
+    const converted = `const v = c.field(${name}, '${field}', m.${field}, init.${field});`;
+    out.push(
+      `    if (init.${field} !== undefined) { ${converted} if (v === undefined) return undefined; m.${field} = v; }`,
+    );
+  }
+  out.push('    return m;', '  }');
+}
+
 /** `plans` are the fields of `type` that are not in a oneof. */
 export function emitFastPaths(type: protobuf.Type, plans: readonly FieldPlan[], pkg: string, out: string[]): void {
   const fullName = type.fullName.slice(1);
@@ -53,6 +74,7 @@ export function emitFastPaths(type: protobuf.Type, plans: readonly FieldPlan[], 
     const body = `switch (field) { ${cases.join(' ')} default: return undefined; }`;
     out.push('', `  static classOf(field: string): (new () => object) | undefined { ${body} }`);
   }
+  if (FILLED.has(fullName)) emitFill(type, plans, out);
   if (fullName !== COPIED) return;
   const { name } = type;
   out.push('', `  static from(init: ${name}Init, bytes: (given: Uint8Array) => Uint8Array): ${name} {`);

@@ -545,6 +545,28 @@ export class PrewriteRequest {
 
   static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return Context; case 'mutations': return Mutation; case 'forUpdateTsConstraints': return PrewriteRequest_ForUpdateTSConstraint; default: return undefined; } }
 
+  static fill(init: PrewriteRequestInit, c: { field<T>(owner: new () => object, name: string, initial: T, given: unknown): T | undefined }): PrewriteRequest | undefined {
+    const m = new PrewriteRequest();
+    if (init.context !== undefined) { const v = c.field(PrewriteRequest, 'context', m.context, init.context); if (v === undefined) return undefined; m.context = v; }
+    if (init.mutations !== undefined) { const v = c.field(PrewriteRequest, 'mutations', m.mutations, init.mutations); if (v === undefined) return undefined; m.mutations = v; }
+    if (init.primaryLock !== undefined) { const v = c.field(PrewriteRequest, 'primaryLock', m.primaryLock, init.primaryLock); if (v === undefined) return undefined; m.primaryLock = v; }
+    if (init.startVersion !== undefined) { const v = c.field(PrewriteRequest, 'startVersion', m.startVersion, init.startVersion); if (v === undefined) return undefined; m.startVersion = v; }
+    if (init.lockTtl !== undefined) { const v = c.field(PrewriteRequest, 'lockTtl', m.lockTtl, init.lockTtl); if (v === undefined) return undefined; m.lockTtl = v; }
+    if (init.skipConstraintCheck !== undefined) { const v = c.field(PrewriteRequest, 'skipConstraintCheck', m.skipConstraintCheck, init.skipConstraintCheck); if (v === undefined) return undefined; m.skipConstraintCheck = v; }
+    if (init.pessimisticActions !== undefined) { const v = c.field(PrewriteRequest, 'pessimisticActions', m.pessimisticActions, init.pessimisticActions); if (v === undefined) return undefined; m.pessimisticActions = v; }
+    if (init.txnSize !== undefined) { const v = c.field(PrewriteRequest, 'txnSize', m.txnSize, init.txnSize); if (v === undefined) return undefined; m.txnSize = v; }
+    if (init.forUpdateTs !== undefined) { const v = c.field(PrewriteRequest, 'forUpdateTs', m.forUpdateTs, init.forUpdateTs); if (v === undefined) return undefined; m.forUpdateTs = v; }
+    if (init.minCommitTs !== undefined) { const v = c.field(PrewriteRequest, 'minCommitTs', m.minCommitTs, init.minCommitTs); if (v === undefined) return undefined; m.minCommitTs = v; }
+    if (init.useAsyncCommit !== undefined) { const v = c.field(PrewriteRequest, 'useAsyncCommit', m.useAsyncCommit, init.useAsyncCommit); if (v === undefined) return undefined; m.useAsyncCommit = v; }
+    if (init.secondaries !== undefined) { const v = c.field(PrewriteRequest, 'secondaries', m.secondaries, init.secondaries); if (v === undefined) return undefined; m.secondaries = v; }
+    if (init.tryOnePc !== undefined) { const v = c.field(PrewriteRequest, 'tryOnePc', m.tryOnePc, init.tryOnePc); if (v === undefined) return undefined; m.tryOnePc = v; }
+    if (init.maxCommitTs !== undefined) { const v = c.field(PrewriteRequest, 'maxCommitTs', m.maxCommitTs, init.maxCommitTs); if (v === undefined) return undefined; m.maxCommitTs = v; }
+    if (init.assertionLevel !== undefined) { const v = c.field(PrewriteRequest, 'assertionLevel', m.assertionLevel, init.assertionLevel); if (v === undefined) return undefined; m.assertionLevel = v; }
+    if (init.forUpdateTsConstraints !== undefined) { const v = c.field(PrewriteRequest, 'forUpdateTsConstraints', m.forUpdateTsConstraints, init.forUpdateTsConstraints); if (v === undefined) return undefined; m.forUpdateTsConstraints = v; }
+    if (init.txnFileChunks !== undefined) { const v = c.field(PrewriteRequest, 'txnFileChunks', m.txnFileChunks, init.txnFileChunks); if (v === undefined) return undefined; m.txnFileChunks = v; }
+    return m;
+  }
+
   static read(r: Reader): PrewriteRequest {
     return PrewriteRequest.merge(new PrewriteRequest(), r);
   }
@@ -667,6 +689,16 @@ export class PrewriteResponse {
       case 5: return ExecDetailsV2;
       default: return undefined;
     }
+  }
+
+  static fill(init: PrewriteResponseInit, c: { field<T>(owner: new () => object, name: string, initial: T, given: unknown): T | undefined }): PrewriteResponse | undefined {
+    const m = new PrewriteResponse();
+    if (init.regionError !== undefined) { const v = c.field(PrewriteResponse, 'regionError', m.regionError, init.regionError); if (v === undefined) return undefined; m.regionError = v; }
+    if (init.errors !== undefined) { const v = c.field(PrewriteResponse, 'errors', m.errors, init.errors); if (v === undefined) return undefined; m.errors = v; }
+    if (init.minCommitTs !== undefined) { const v = c.field(PrewriteResponse, 'minCommitTs', m.minCommitTs, init.minCommitTs); if (v === undefined) return undefined; m.minCommitTs = v; }
+    if (init.onePcCommitTs !== undefined) { const v = c.field(PrewriteResponse, 'onePcCommitTs', m.onePcCommitTs, init.onePcCommitTs); if (v === undefined) return undefined; m.onePcCommitTs = v; }
+    if (init.execDetailsV2 !== undefined) { const v = c.field(PrewriteResponse, 'execDetailsV2', m.execDetailsV2, init.execDetailsV2); if (v === undefined) return undefined; m.execDetailsV2 = v; }
+    return m;
   }
 
   static read(r: Reader): PrewriteResponse {

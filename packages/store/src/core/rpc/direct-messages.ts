@@ -13,6 +13,8 @@ export interface MessageClass {
   new (): object;
   /** Returns the class of a nested message that can be converted (`tools/gen-proto/emit-fast-paths.ts`). */
   classOf?(field: string): MessageClass | undefined;
+  /** Does for a frequent message what the converter would do in a loop. */
+  fill?(init: object, converter: MessageConverter): object | undefined;
 }
 
 /** Half of the smallest budgets of a store's requests (`request-budgets.ts`), which leaves space for tags. */
@@ -37,6 +39,7 @@ export class MessageConverter {
   }
 
   #message(type: MessageClass, init: object): object | undefined {
+    if (type.fill !== undefined) return type.fill(init, this);
     const message = new type() as Fields;
     for (const name in init) {
       const given = (init as Fields)[name];
@@ -44,12 +47,17 @@ export class MessageConverter {
       const initial = message[name];
       // The codec ignores properties that are no fields of the message.
       if (initial === undefined && !(name in message)) continue;
-      if (initial !== undefined && typeof initial !== typeof given) return undefined;
-      const value = this.#value(type, name, given);
+      const value = this.field(type, name, initial, given);
       if (value === undefined) return undefined;
       message[name] = value;
     }
     return message;
+  }
+
+  /** Converts the value of a field whose default is `initial`. Returns undefined if the codec is needed. */
+  field<T>(owner: MessageClass, name: string, initial: T, given: unknown): T | undefined {
+    if (initial !== undefined && typeof initial !== typeof given) return undefined;
+    return this.#value(owner, name, given) as T | undefined;
   }
 
   #value(owner: MessageClass, name: string, given: unknown): unknown {
