@@ -115,6 +115,7 @@ function directPath(membership: Membership, entryBytesMax: number): NonNullable<
       call: (method, request, receiver) => membership.servers?.store.direct.call(method, request, receiver) ?? false,
       get: (context, key, ts) =>
         membership.servers === undefined ? 'declined' : membership.servers.store.direct.get(context, key, ts),
+      getAll: (context, keys, ts, take) => membership.servers?.store.direct.getAll(context, keys, ts, take) ?? false,
       scan: (context, scan, ts) => membership.servers?.store.direct.scan(context, scan, ts) ?? 'declined',
     },
   };

@@ -9,6 +9,16 @@ export interface DirectStore {
   call(method: object, request: object, receiver: DirectReceiver): boolean;
   /** Reads a transactional key at the leader immediately. The value is borrowed until the next call. */
   get(context: object, key: Uint8Array, ts: bigint): Uint8Array | undefined | 'declined';
+  /**
+   * Reads keys of one region as `get` does, from one snapshot. `take` borrows each value in turn, and may return false to
+   * stop. Returns whether all values were taken.
+   */
+  getAll(
+    context: object,
+    keys: readonly Uint8Array[],
+    ts: bigint,
+    take: (value: Uint8Array | undefined) => boolean,
+  ): boolean;
   /** Scans at the leader immediately. 'more' means that it stopped before the end of the range or region. */
   scan(context: object, scan: DirectScan, ts: bigint): 'complete' | 'more' | 'declined';
 }

@@ -61,18 +61,16 @@ export class ImmediateReads {
     if (region === undefined || store === undefined) return undefined;
     const values: (Uint8Array | undefined)[] = [];
     let bytes = 0;
-    for (const key of keys) {
-      // The store declines a key that is not in the region of the first one.
-      const value = store.get(region.context, key, ts);
-      if (value === 'declined') {
-        this.#recent = undefined;
-        return undefined;
-      }
+    const take = (value: Uint8Array | undefined): boolean => {
       bytes += value?.length ?? 0;
-      if (bytes > BATCH_BYTES_MAX) return undefined;
+      if (bytes > BATCH_BYTES_MAX) return false;
       values.push(value && this.#slab.copy(value));
-    }
-    return values;
+      return true;
+    };
+    // The store declines a key that is not in the region of the first one.
+    if (store.getAll(region.context, keys, ts, take)) return values;
+    this.#recent = undefined;
+    return undefined;
   }
 
   /** Reads one page of a forward scan, or returns undefined if the store declines. */

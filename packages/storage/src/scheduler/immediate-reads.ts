@@ -68,6 +68,39 @@ export class ImmediateReads {
     }
   }
 
+  /** Like {@link get} for several keys, which share the snapshot. Returns false if it declines or `take` does. */
+  getAll(
+    context: kvrpcpb.Context,
+    keys: readonly Uint8Array[],
+    ts: bigint,
+    take: (value: Uint8Array | undefined) => boolean,
+  ): boolean {
+    const { api, dependencies } = this.#options;
+    if (dependencies.env.concurrency.exceedsLimit(ts)) return false;
+    for (const key of keys) {
+      if (checkGetApi(context, api, key) !== undefined) return false;
+      if (prepareGet(key, ts, context, dependencies.env) !== undefined) return false;
+    }
+    const region = this.#snapshot(context, ts);
+    if (region === undefined) return false;
+    const reader = this.#iterationReader.of(region.data);
+    const view = readViewOf(context, ts);
+    try {
+      for (const key of keys) {
+        if (checkKeyInRegion(key, region.region) !== undefined) return false;
+        const found = pointGet(reader, txnDataKey(key), view);
+        if (found instanceof MvccFailure || !take(found?.value)) return false;
+      }
+      return true;
+    } catch (thrown) {
+      this.#onThrown(thrown);
+      this.#iterationReader.drop();
+      return false;
+    } finally {
+      dependencies.count(reader, region);
+    }
+  }
+
   /** Returns 'more' if the scan stopped before the end of the range or region. After 'declined', discard the rows. */
   scan(context: kvrpcpb.Context, scan: ImmediateScan, ts: bigint): 'complete' | 'more' | 'declined' {
     const { api, dependencies } = this.#options;

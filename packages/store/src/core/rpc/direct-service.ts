@@ -81,6 +81,20 @@ export class DirectService implements DirectStore {
     return value;
   }
 
+  getAll(
+    init: object,
+    keys: readonly Uint8Array[],
+    ts: bigint,
+    take: (value: Uint8Array | undefined) => boolean,
+  ): boolean {
+    let keyBytes = 0;
+    for (const key of keys) keyBytes += key.length;
+    const context = this.#admit(init, keyBytes, ts);
+    if (context === undefined || !this.#context.txn.immediate.getAll(context, keys, ts, take)) return false;
+    this.#context.metrics.immediateReads += keys.length;
+    return true;
+  }
+
   /** Scans a range at the leader immediately, or declines; see `ImmediateReads`. */
   scan(init: object, scan: DirectScan, ts: bigint): 'complete' | 'more' | 'declined' {
     const context = this.#admit(init, scan.start.length + scan.end.length, ts);
