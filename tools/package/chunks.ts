@@ -78,7 +78,8 @@ export function mergedChunks(first: Metafile): Plugin {
         if (kind !== 'entry-point' && kind !== 'dynamic-import') return undefined;
         const resolved = await builder.resolve(path, { kind: 'import-statement', resolveDir });
         const file = relative(ROOT, resolved.path).replaceAll(sep, '/');
-        return /^(packages|tools)\//.test(file) && !resolved.external ? { path: file, namespace: 'entry' } : undefined;
+        // esbuild resolves an injected file as an entry point too, and would not follow the `export *` below.
+        return entries.has(file) && !file.includes('node_modules/') ? { path: file, namespace: 'entry' } : undefined;
       });
       builder.onLoad({ filter: /./, namespace: 'entry' }, ({ path }) => {
         const imports = wholeFor(path).map((module) => `import './${module}';`);
