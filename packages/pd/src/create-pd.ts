@@ -2,7 +2,8 @@
 import type { Env } from '@tessera/env';
 import type { PdConfig } from './config/items.ts';
 import { startManagement } from './management.ts';
-import { assemblePd, type Pd, type PdOptions } from './pd.ts';
+import { assemblePd } from './pd.ts';
+import type { Pd, PdOptions } from './pd-api.ts';
 
 export type { Pd, PdOptions };
 

@@ -1,7 +1,8 @@
 /** The PD of an embedded database. It imports only the core, and loads `management.ts` on first use. */
 import type { Env } from '@tessera/env';
 import type { PdConfig } from './config/items.ts';
-import { assemblePd, type Pd } from './pd.ts';
+import { assemblePd } from './pd.ts';
+import type { Pd } from './pd-api.ts';
 
 export { parsePdConfig } from './config/config.ts';
 export type { Pd, PdConfig };

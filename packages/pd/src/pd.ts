@@ -9,7 +9,6 @@ import { type Env, endsWithin, makeDurableDirectory, orAborted, withDescriptorRe
 import { type MethodEntry, Status } from '@tessera/grpc';
 import { openProfiling, type ProfilePages } from '@tessera/profiling';
 import * as pdpb from '@tessera/proto/pdpb';
-import type { RunBackupSchedule } from './backups/scheduler.ts';
 import { readClusterId } from './cluster/identity.ts';
 import { RegionCache } from './cluster/region-cache.ts';
 import { Lifetime } from './common/lifetime.ts';
@@ -27,7 +26,7 @@ import { RegionSync } from './members/region-sync.ts';
 import { duplicateError } from './members/rejections.ts';
 import { openReplica } from './members/replica.ts';
 import { Metrics } from './metrics/metrics.ts';
-import type { PdObserver } from './observer.ts';
+import type { Pd, PdOptions } from './pd-api.ts';
 import { openClientPort } from './port/client-port.ts';
 import { StateFile } from './replication/state-file.ts';
 import { NOT_FOUND, registerRegionLookups } from './services/region-lookup.ts';
@@ -38,40 +37,6 @@ import type { ReplicatedLog } from './state/replicated-log.ts';
 import { SnapshotMarkers } from './state/snapshot-markers.ts';
 import { WatchHub } from './state/watch-hub.ts';
 import { openTrust } from './trust.ts';
-
-export interface Pd {
-  /** The URL for clients, with the port that was actually bound. */
-  readonly clientUrl: string;
-  readonly clusterId: bigint;
-  /** Resolves when PD has stopped: with the error that stopped it, or with undefined after {@link Pd.close}. */
-  readonly stopped: Promise<Error | undefined>;
-  /**
-   * Allocates `count` consecutive timestamps for a client in the same process, and returns the first. Returns undefined
-   * if the request would have to wait, in which case the client uses the Tso RPC.
-   *
-   * @internal
-   */
-  tryTimestamps(count: number): bigint | undefined;
-  /** Closes open calls, persists all proposals and unlocks the data directory. Idempotent; never rejects. */
-  close(): Promise<void>;
-}
-
-export interface PdOptions {
-  /** Aborts the wait for other members during startup. */
-  readonly signal?: AbortSignal | undefined;
-  /** Without this function, PD rejects backup schedules. */
-  readonly runBackupSchedule?: RunBackupSchedule | undefined;
-  readonly observer?: PdObserver | undefined;
-  /**
-   * PD runs inside an embedded database. It keeps no member marks, because it has no other members and no operator
-   * who could restart it with `--force-new-cluster`.
-   */
-  readonly isEmbedded?: boolean | undefined;
-  /** Protects the journal's snapshots from `jest -u`, for a data directory that may be inside a project. */
-  readonly marksSnapshots?: boolean | undefined;
-  /** Whether regions are split at the boundaries of the keyspace DEFAULT, which API V1 does not use. The default is true. */
-  readonly splitsDefaultKeyspace?: boolean | undefined;
-}
 
 /** The time that in-flight requests get to complete during shutdown. */
 const DRAIN_MS = 1000;
@@ -86,7 +51,7 @@ const FOLLOW_MS = 1000;
 /** The interval at which the `DR_STATE` file is updated, as in TiKV PD. */
 const STATE_FILE_MS = 5000;
 
-/** @internal Behaves as `createPd`, with the management components that the caller supplies. */
+/** Behaves as `createPd`, with the management components that the caller supplies. */
 export async function assemblePd(
   env: Env,
   config: PdConfig,

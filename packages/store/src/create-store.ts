@@ -4,7 +4,8 @@ import type { StoreConfig } from './config/items.ts';
 import type { StoreOptions } from './core/common/store-options.ts';
 import { openDataServices } from './data-services.ts';
 import { openInspection } from './inspection.ts';
-import { assembleStore, type Store } from './store.ts';
+import { assembleStore } from './store.ts';
+import type { Store } from './store-api.ts';
 
 export type { Store };
 

@@ -2,7 +2,8 @@
 import type { Env } from '@tessera/env';
 import type { StoreConfig } from './config/items.ts';
 import type { StoreOptions } from './core/common/store-options.ts';
-import { assembleStore, type Store } from './store.ts';
+import { assembleStore } from './store.ts';
+import type { Store } from './store-api.ts';
 
 export { parseStoreConfig } from './config/config.ts';
 export type { Store, StoreConfig };

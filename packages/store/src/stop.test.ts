@@ -7,7 +7,7 @@ import type { GrpcClient } from '@tessera/grpc';
 import { Deadlock } from '@tessera/proto/deadlock';
 import * as health from '@tessera/proto/grpc.health.v1';
 import { Tikv } from '@tessera/proto/tikvpb';
-import type { Store } from './store.ts';
+import type { Store } from './store-api.ts';
 import { lsmOnly, settle, TestBatch, TestCluster } from './testing/test-cluster.ts';
 
 const GRACE_MS = 10_000;

@@ -6,7 +6,6 @@ import { certificateMetrics, encodeNotices, expiriesOf } from '@tessera/access/n
 import { describeError, must, redactingLogger } from '@tessera/base';
 import { warnOfUnapplied } from '@tessera/base/config';
 import { type Env, withDescriptorRetries } from '@tessera/env';
-import type { DirectStore } from '@tessera/grpc';
 import { checkStoreConfig } from './config/config.ts';
 import type { StoreConfig } from './config/items.ts';
 import { followLogLevel } from './config/log-level.ts';
@@ -63,39 +62,9 @@ import { openLoadSplit } from './services/load-split/open.ts';
 import { SelfRepair } from './services/repair/self-repair.ts';
 import { openResolvedTs } from './services/resolved-ts/resolved-ts.ts';
 import { openSpaceReclaimer } from './services/space-reclaimer/space-reclaimer.ts';
+import type { Store } from './store-api.ts';
 
-/** @internal Repeats the interface of `SpaceReclaimer`, so that the published declarations need none of its imports. */
-interface Reclaimer {
-  readonly hasLargeLog: boolean;
-  readonly mayHaveWork: boolean;
-  run(isIdle: boolean): Promise<void>;
-}
-
-export interface Store {
-  readonly id: number;
-  /** The advertised address, which clients get from PD. */
-  readonly address: string;
-  /** Empty if there is no status port. */
-  readonly statusAddress: string;
-  /** @internal Serves a client in the same process without gRPC. */
-  readonly direct: DirectStore;
-  /** @internal Reclaims disk space when an embedded database requests it. Only the LSM engine has one. */
-  readonly reclaimer: Reclaimer | undefined;
-  /** Resolves with the error if the store stops because of a failed sync, lost metadata or a violated invariant. */
-  readonly stopped: Promise<Error>;
-  /**
-   * Transfers this store's leaders to other stores, so that clients need not wait for elections after {@link close}. It
-   * uses part of `server.graceful-shutdown-timeout`, so call it only directly before closing.
-   */
-  evictLeaders(): Promise<void>;
-  /**
-   * Waits for in-flight calls and then stops the store, within `server.graceful-shutdown-timeout` unless the disk
-   * hangs. Idempotent.
-   */
-  close(): Promise<void>;
-}
-
-/** @internal Behaves as `createStore`, with the optional services that the caller supplies. */
+/** Behaves as `createStore`, with the optional services that the caller supplies. */
 export async function assembleStore(
   env: Env,
   given: StoreConfig,

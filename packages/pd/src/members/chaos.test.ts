@@ -8,7 +8,7 @@ import { fromUtf8, Prng, utf8 } from '@tessera/base';
 import { GrpcError } from '@tessera/grpc';
 import * as etcd from '@tessera/proto/etcdserverpb';
 import * as pdpb from '@tessera/proto/pdpb';
-import type { Pd } from '../pd.ts';
+import type { Pd } from '../pd-api.ts';
 import { Trio } from '../testing/trio.ts';
 
 const SEEDS = Number(process.env['PD_SEEDS'] ?? 2);

@@ -5,7 +5,7 @@ import { MemoryDisk } from '@tessera/env/memory';
 import { Status } from '@tessera/grpc';
 import * as etcd from '@tessera/proto/etcdserverpb';
 import * as pdpb from '@tessera/proto/pdpb';
-import type { Pd } from '../pd.ts';
+import type { Pd } from '../pd-api.ts';
 import { rejectsWith } from '../testing/fixture.ts';
 import { Trio } from '../testing/trio.ts';
 

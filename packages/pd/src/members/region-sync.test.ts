@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { type Logger, silentLogger } from '@tessera/base';
 import { Status } from '@tessera/grpc';
 import * as pdpb from '@tessera/proto/pdpb';
-import type { Pd } from '../pd.ts';
+import type { Pd } from '../pd-api.ts';
 import { REGION, rejectsWith, STORE } from '../testing/fixture.ts';
 import { Trio } from '../testing/trio.ts';
 

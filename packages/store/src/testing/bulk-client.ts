@@ -7,7 +7,7 @@ import * as sst from '@tessera/proto/import_sstpb';
 import { GetRequest } from '@tessera/proto/kvrpcpb';
 import { Tikv } from '@tessera/proto/tikvpb';
 import type { StoreConfig } from '../config/items.ts';
-import type { Store } from '../store.ts';
+import type { Store } from '../store-api.ts';
 import { TestCluster } from './test-cluster.ts';
 
 const { ImportSST } = sst;

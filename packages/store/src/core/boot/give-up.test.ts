@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Store } from '../../store.ts';
+import type { Store } from '../../store-api.ts';
 import { settle, TestCluster } from '../../testing/test-cluster.ts';
 
 /** More than the number of PD calls in a first startup, as the last round verifies. */

@@ -9,7 +9,7 @@ import { type ContextInit, Op } from '@tessera/proto/kvrpcpb';
 import * as metapb from '@tessera/proto/metapb';
 import * as pdpb from '@tessera/proto/pdpb';
 import { Tikv } from '@tessera/proto/tikvpb';
-import type { Store } from '../../store.ts';
+import type { Store } from '../../store-api.ts';
 import { settle, TestCluster } from '../../testing/test-cluster.ts';
 
 const key = utf8;

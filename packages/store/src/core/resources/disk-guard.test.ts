@@ -6,7 +6,7 @@ import type { GrpcClient } from '@tessera/grpc';
 import type * as errorpb from '@tessera/proto/errorpb';
 import { DiskFullOpt } from '@tessera/proto/kvrpcpb';
 import { Tikv } from '@tessera/proto/tikvpb';
-import type { Store } from '../../store.ts';
+import type { Store } from '../../store-api.ts';
 import { lsmOnly, TestCluster } from '../../testing/test-cluster.ts';
 
 const MIB = 1 << 20;

@@ -5,7 +5,7 @@ import type { Memory } from '@tessera/env';
 import { Tikv } from '@tessera/proto/tikvpb';
 import { ConfigError } from '../../config/config.ts';
 import type { StoreConfig } from '../../config/items.ts';
-import type { Store } from '../../store.ts';
+import type { Store } from '../../store-api.ts';
 import { settle, TestCluster } from '../../testing/test-cluster.ts';
 
 const MIB = 1024 * 1024;

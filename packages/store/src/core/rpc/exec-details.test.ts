@@ -8,7 +8,7 @@ import { Writer } from '@tessera/proto';
 import { type ExecDetailsV2, GetResponse, Op, PrewriteResponse } from '@tessera/proto/kvrpcpb';
 import { Tikv } from '@tessera/proto/tikvpb';
 import { WorkTimes } from '@tessera/storage';
-import type { Store } from '../../store.ts';
+import type { Store } from '../../store-api.ts';
 import { type AnyRequest, callUnaryAndBatched, type TxnKind } from '../../testing/both-ways.ts';
 import { lsmOnly, TestCluster } from '../../testing/test-cluster.ts';
 import { RequestMetrics } from '../metrics/request-metrics.ts';

@@ -1,0 +1,33 @@
+/** The published type of a store. It is separate so that its declarations import none of the store's components. */
+import type { DirectStore } from '@tessera/grpc';
+
+/** @internal Repeats the interface of `SpaceReclaimer`, so that the published declarations need none of its imports. */
+interface Reclaimer {
+  readonly hasLargeLog: boolean;
+  readonly mayHaveWork: boolean;
+  run(isIdle: boolean): Promise<void>;
+}
+
+export interface Store {
+  readonly id: number;
+  /** The advertised address, which clients get from PD. */
+  readonly address: string;
+  /** Empty if there is no status port. */
+  readonly statusAddress: string;
+  /** @internal Serves a client in the same process without gRPC. */
+  readonly direct: DirectStore;
+  /** @internal Reclaims disk space when an embedded database requests it. Only the LSM engine has one. */
+  readonly reclaimer: Reclaimer | undefined;
+  /** Resolves with the error if the store stops because of a failed sync, lost metadata or a violated invariant. */
+  readonly stopped: Promise<Error>;
+  /**
+   * Transfers this store's leaders to other stores, so that clients need not wait for elections after {@link close}. It
+   * uses part of `server.graceful-shutdown-timeout`, so call it only directly before closing.
+   */
+  evictLeaders(): Promise<void>;
+  /**
+   * Waits for in-flight calls and then stops the store, within `server.graceful-shutdown-timeout` unless the disk
+   * hangs. Idempotent.
+   */
+  close(): Promise<void>;
+}
