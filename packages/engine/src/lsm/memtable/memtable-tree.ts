@@ -97,9 +97,12 @@ export class MemtableTree {
   readonly #path = new Int32Array(LEVELS_MAX);
   readonly #slots = new Int32Array(LEVELS_MAX);
   /**
-   * For each column family, the leaf that was last appended to. Sequential keys are inserted there without a descent.
+   * For each column family, the leaf that is tried before a descent, or 0. It is set while consecutive keys are close to
+   * each other, as those of a large transaction are, so scattered keys do not pay for the attempt.
    */
   readonly #fingers = new Int32Array(COLUMN_FAMILIES.length);
+  /** For each column family, the leaf of the last descent. */
+  readonly #reached = new Int32Array(COLUMN_FAMILIES.length);
   /** Whether the position came from a finger, in which case {@link #path} does not lead to it. */
   #byFinger = false;
   /** The node count per column family and level. */
@@ -126,28 +129,54 @@ export class MemtableTree {
     this.leaf = root;
     if (root === 0) return false;
     this.#setKey(key, start, end);
-    return this.#descend(cf, root, key, start, end);
+    return this.#find(cf, key, start, end);
   }
 
-  /** Like {@link locate}, but tries the finger first. `view` is a view of `key`. */
+  /** Like {@link locate}, with a shortcut for appends. `view` is a view of `key`. */
   locateToWrite(cf: ColumnFamily, key: Uint8Array, view: DataView, start: number, end: number): boolean {
     const leaf = this.#fingers[cf] as number;
     if (leaf === 0) return this.locate(cf, key, start, end);
     this.#setKeyToWrite(key, view, start, end);
     const count = this.words[leaf + COUNT] as number;
-    if (!this.#isJustAfter(leaf, count, key, start, end)) {
-      return this.#descend(cf, this.words[cf * HEAD_WORDS + ROOT] as number, key, start, end);
-    }
+    if (!this.#isJustAfter(leaf, count, key, start, end)) return this.#find(cf, key, start, end);
     this.leaf = leaf;
     this.index = count;
     this.#byFinger = true;
     return false;
   }
 
-  /** Descends from the root to the position of the search key. */
-  #descend(cf: ColumnFamily, root: number, key: Uint8Array, start: number, end: number): boolean {
+  /** Finds the position of the search key in a tree that is not empty. */
+  #find(cf: ColumnFamily, key: Uint8Array, start: number, end: number): boolean {
     const { words } = this;
-    let node = root;
+    const finger = this.#fingers[cf] as number;
+    if (finger !== 0) {
+      const at = this.#search(finger, key, start, end);
+      const index = at >= 0 ? at : ~at;
+      const next = words[finger + NEXT] as number;
+      // The first key of a leaf is its separator, so the leaf ends just before the first key of the next one.
+      const isHere =
+        index < (words[finger + COUNT] as number)
+          ? at !== ~0 || words[finger + PREVIOUS] === 0
+          : next === 0 || this.#compareFrom(words[next + ENTRIES] as number, key, start, end, 0) > 0;
+      if (isHere) {
+        this.leaf = finger;
+        this.index = index;
+        this.#byFinger = true;
+        return at >= 0;
+      }
+    }
+    const isThere = this.#descend(cf, key, start, end);
+    const { leaf } = this;
+    const isNear = leaf === this.#reached[cf] || (finger !== 0 && words[finger + NEXT] === leaf);
+    this.#fingers[cf] = isNear ? leaf : 0;
+    this.#reached[cf] = leaf;
+    return isThere;
+  }
+
+  /** Descends from the root to the position of the search key, and records the path. */
+  #descend(cf: ColumnFamily, key: Uint8Array, start: number, end: number): boolean {
+    const { words } = this;
+    let node = words[cf * HEAD_WORDS + ROOT] as number;
     this.#byFinger = false;
     for (let level = words[cf * HEAD_WORDS + LEVELS] as number; level > 0; level--) {
       const at = this.#search(node, key, start, end);
@@ -193,7 +222,7 @@ export class MemtableTree {
     }
     const count = words[this.leaf + COUNT] as number;
     // A split needs the path from the root.
-    if (count === WIDTH && this.#byFinger) this.locateEntry(cf, entry);
+    if (count === WIDTH && this.#byFinger) this.#descend(cf, this.bytes, entry, keyEndOf(words, entry));
     const { leaf, index } = this;
     this.#insert(cf, 0, leaf, index, entry, 0);
     if (index === count) this.#fingers[cf] = count < WIDTH ? leaf : (words[leaf + NEXT] as number);
@@ -247,7 +276,8 @@ export class MemtableTree {
 
   /** Returns the node of a level in which a key belongs, and stores its slot in `#slots`. */
   #nodeAt(cf: ColumnFamily, level: number, key: Uint8Array): number {
-    this.locate(cf, key, 0, key.length);
+    this.#setKey(key, 0, key.length);
+    this.#descend(cf, key, 0, key.length);
     if (level > 0) return this.#path[level] as number;
     this.#slots[0] = this.index;
     return this.leaf;
