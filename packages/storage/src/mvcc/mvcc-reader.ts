@@ -115,6 +115,8 @@ export class MvccReader implements Disposable {
   #isSent = false;
   /** The version at `#targetTs`, if {@link plainValue} found that it has no plain short value. */
   #notPlain: Version | undefined;
+  /** Set if {@link plainValue} has just found no version. Searching again would read a block of every level. */
+  #isAbsent = false;
 
   constructor(
     snapshot: EngineSnapshot,
@@ -147,7 +149,12 @@ export class MvccReader implements Disposable {
 
   /** The newest version of `key` with commit ts <= `ts`, whatever its kind. */
   seekWrite(key: Uint8Array, ts: bigint): Version | undefined {
-    const known = key === this.#targetKey && ts === this.#targetTs ? this.#notPlain : undefined;
+    const isRepeated = key === this.#targetKey && ts === this.#targetTs;
+    if (isRepeated && this.#isAbsent) {
+      this.#isAbsent = false;
+      return undefined;
+    }
+    const known = isRepeated ? this.#notPlain : undefined;
     const found = known === undefined ? this.#find(key, ts) : undefined;
     if (known === undefined && found === undefined) return undefined;
     this.stats.totalVersions++;
@@ -172,6 +179,7 @@ export class MvccReader implements Disposable {
    */
   plainValue(key: Uint8Array, ts: bigint): Uint8Array | undefined {
     const found = this.#find(key, ts);
+    this.#isAbsent = found === undefined;
     if (found === undefined) return undefined;
     const value = plainShortValue(found.value());
     if (value === undefined) this.#notPlain = versionIn(found);
@@ -191,6 +199,7 @@ export class MvccReader implements Disposable {
     const target = targets.of(key, ts);
     this.#targetTs = ts;
     this.#notPlain = undefined;
+    this.#isAbsent = false;
     this.#isSent = isSameKey || snapshot.nearest === undefined;
     const found = this.#isSent ? this.#move(target, mayStep) : snapshot.nearest?.(CF.write, target, key.length);
     return found !== undefined && isVersionOf(found.key(), key) ? found : undefined;
