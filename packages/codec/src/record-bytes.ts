@@ -58,6 +58,14 @@ export class RecordReader {
 
   /** Reads a varint that must be below 2^53. */
   varNumber(): number {
+    // HOT: lengths and TTLs take at most four bytes, and need no bigint.
+    const start = this.#at;
+    for (let shift = 0, small = 0; shift < 28; shift += 7) {
+      const byte = this.u8();
+      small |= (byte & 0x7f) << shift;
+      if (byte < 0x80) return small;
+    }
+    this.#at = start;
     const value = this.varU64();
     const halves = halvesOf(value);
     if ((halves[1] as number) >= 2 ** 21) throw new CodecError('ValueMeta', `${value} is out of range`);

@@ -45,15 +45,15 @@ function collector(): Collect {
 }
 
 /**
- * An eighth of the allocation that triggers a full GC. The margin is needed because much of the data is copied twice,
- * into messages and log entries, and is counted as freed only one collection later.
+ * A ninth of the allocation that triggers a full GC. The margin is needed because much of the data is copied twice, into
+ * messages and log entries, and because objects that are promoted to the old generation count against the same limit.
  */
-const RECEIVED_BYTES = 8 * 1024 * 1024;
+const RECEIVED_BYTES = 3 * 1024 * 1024;
 let receivedBytes = 0;
 
 /**
  * HOT: records bytes received from a socket. Each chunk is a separate off-heap allocation, and V8 marks the whole heap
- * after about 64 MiB of those, which costs a busy store 50 ms of CPU time or more. Most chunks are garbage by then, and
+ * after about 28 MiB of those, which costs a busy store 50 ms of CPU time or more. Most chunks are garbage by then, and
  * a minor GC frees them in a millisecond.
  */
 export function received(bytes: number): void {

@@ -183,6 +183,11 @@ export class LockWaits {
     waiter.request.fail({ locked: { ...queue.lock, durationToLastUpdateMs } });
   }
 
+  /** Whether no request waits for a key, and no key is reserved. */
+  get isIdle(): boolean {
+    return this.#queues.size === 0;
+  }
+
   /** Called when locks have been released. */
   released(locks: readonly ReleasedLock[]): void {
     for (const { key, startTs, commitTs, pessimistic, isShared } of locks) {

@@ -491,3 +491,13 @@ test('close: all waiters get a response', async () => {
   r.storage.close();
   assert.equal(stateOf(waiter), 'locked by 10');
 });
+
+test('waiting: the commit of many keys wakes the waiter for one of them', async () => {
+  const r = await rig();
+  const keys = Array.from({ length: 40 }, (_, i) => `k${i}`);
+  r.prewrite(10n, 'k0', Object.fromEntries(keys.map((key) => [key, 'v'])));
+  const waiter = r.lock(11n, 11n, ['k39'], waits);
+  assert.equal(stateOf(waiter), '-');
+  r.commit(10n, 20n, keys);
+  assert.equal(stateOf(waiter), 'conflict 10@20');
+});

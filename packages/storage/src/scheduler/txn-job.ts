@@ -36,6 +36,9 @@ import { checkKeysInRegion } from './txn-range.ts';
 import type { TxnScheduler } from './txn-scheduler.ts';
 import { KIND_INDEX } from './txn-stats.ts';
 
+/** For fewer keys, emptying a list costs more than keeping it. */
+const MANY_KEYS = 16;
+
 /** The request that a job belongs to. */
 export interface JobOrigin {
   readonly kind: TxnCommandKind;
@@ -271,6 +274,9 @@ export abstract class TxnJob implements LatchJob, WriteListener {
       this.#retained = region;
     }
     this.#leave((this.#region as RegionTxn).locks.replacedBy(txn.batch));
+    // No request can start to wait for a key while this job holds its latch. Kept until the write is applied, the locks
+    // of a large transaction would be promoted to V8's old generation.
+    if (this.keys.length >= MANY_KEYS && scheduler.waits.isIdle) txn.dropWaiterNotifications();
     this.#writtenBytes = txn.batch.sizeBytes;
     if (work !== undefined) work.writtenBytes += this.#writtenBytes;
     scheduler.writingBytes += this.#writtenBytes;

@@ -232,6 +232,12 @@ export class MvccTxn {
     this.memoryLocks.length = 0;
   }
 
+  /** Drops the notifications that only waiters need. The release of a pessimistic lock also ends deadlock detection. */
+  dropWaiterNotifications(): void {
+    empty(this.newLocks);
+    if (!this.released.some(({ pessimistic }) => pessimistic)) empty(this.released);
+  }
+
   clear(): void {
     this.batch.clear();
     empty(this.released);

@@ -138,7 +138,7 @@ export class SequentialSnapshot extends LsmSnapshot {
   override unpin(): void {
     super.unpin();
     for (const [table, reads] of this.#reads) {
-      const isLeft = !reads.some(({ used }) => used);
+      const isLeft = this.disposed || !reads.some(({ used }) => used);
       for (const read of isLeft ? reads.splice(0) : reads.splice(KEPT_READS)) {
         if (read.buffer.length === READ_BYTES && freeBuffers.length < FREE_BUFFERS_MAX) freeBuffers.push(read.buffer);
       }
