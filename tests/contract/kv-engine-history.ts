@@ -48,6 +48,7 @@ function randomOptions(random: Prng, torn: TornDisk, isEncrypted: boolean): LsmO
     garbage: { tombstonesMin: random.pick([1, 1e9]), tombstonesPercent: 10, redundantMin: 1, redundantPercent: 1 },
     wal: random.chance(0.4),
     blobs: randomBlobs(random),
+    staticLevelFamilies: random.chance(0.3) ? COLUMN_FAMILIES : [],
     gapKeysMin: random.pick([1, 4, 256]),
   };
 }

@@ -128,8 +128,8 @@ it('automatic compaction: moves disjoint SST files down unchanged, and merges ov
   // The files are not written in key order.
   for (const from of [20, 0, 40]) await flushed(from, from + 20, 'first');
   assert.equal(engine.stats().compactionWrittenBytes, 0);
-  assert.deepEqual(levelsOf(engine).slice(0, 2), [0, 3]);
-  // These sort after the level 1 files, but the last two share one key.
+  assert.deepEqual(levelsOf(engine), [0, 0, 0, 0, 0, 0, 3]);
+  // These sort after the files of the last level, but the last two share one key.
   for (const from of [60, 80, 99]) await flushed(from, from + 20, 'second');
   assert.ok(engine.stats().compactionWrittenBytes > 0);
   await flushed(119, 130, 'third');
@@ -576,7 +576,7 @@ it('stats: report flushes, compactions, rejected writes and level sizes', async 
   assert.deepEqual([stats.entriesFiltered, stats.filterCounts.get('removed')], [1, 1]);
   assert.deepEqual(
     stats.levels[CF.default]?.map(({ files }) => files),
-    [0, 1, 0, 0, 0, 0, 0],
+    [0, 0, 0, 0, 0, 0, 1],
   );
   assert.throws(
     () => {

@@ -4,7 +4,7 @@
  * Writes and cached reads are synchronous. Disk work runs in the background or in asynchronous methods:
  * - A flush moves the memtables of all column families to level 0 in one edit, so a crash leaves a prefix of the
  *   writes.
- * - Compactions move data from level n to level n + 1, one at a time.
+ * - Compactions move data to the next level in use, one at a time.
  * - Manual compaction, ingestion and file deletion exclude each other and compactions. Flushes continue meanwhile.
  *
  * A failed sync stops the engine, and a corrupt file makes a key range unreadable (`repair/damage.ts`). After any other
@@ -170,6 +170,7 @@ export class LsmEngine implements KvEngine {
       const versions = await VersionSet.open(disk, directory, (file) => obsolete.add(file));
       opened = versions;
       obsolete.forget();
+      options.levelSizes.opened(versions.current);
       const wal = new WriteAheadLog(disk, directory, () => versions.newFileNumber());
       const engine = new LsmEngine({ options, lock, versions, obsolete, wal });
       await engine.#kept.bringBack(versions.current);
@@ -245,6 +246,7 @@ export class LsmEngine implements KvEngine {
       memtableFreeBytes: arenas.freeBytes,
       openFiles: disk.openFiles,
       fileOpens: disk.opens,
+      fileReads: disk.reads,
       ...holdingsOf(this.version, this.#obsolete.blobs),
     };
   }
@@ -436,6 +438,7 @@ export class LsmEngine implements KvEngine {
         ? edit
         : { ...edit, lost: stillLost(lost, this.#view.memtables.slice(-flushed), this.sequence) };
     await this.#commit(withLost, { flushed });
+    for (const { file } of edit.added) this.options.levelSizes.flushed(file.cf, file.sizeBytes);
     await this.#wal.removeBelow(this.#versions.logNumber);
   }
 

@@ -10,7 +10,8 @@ import { FileCache } from './table/file-cache.ts';
 import type { PolicyModule } from './table/policy.ts';
 import type { Compression } from './table/sealed-block.ts';
 import type { TableOptions } from './table/table-builder.ts';
-import { LEVELS } from './version/version.ts';
+import { LevelSizes } from './version/level-sizes.ts';
+import type { Version } from './version/version.ts';
 
 /**
  * In `normal` mode, large values are written to blob files. In `read-only` mode, new values are not. In `fallback`
@@ -102,12 +103,15 @@ export interface LsmOptions extends Partial<KeySchema> {
   readonly restartInterval?: number;
   /** The default of 10 bits gives a false positive rate of 1%. 0 disables bloom filters. */
   readonly bloomBitsPerKey?: number;
-  /** Compression for each level. The last item applies to all deeper levels. */
+  /** Compression for level 0, the base level and so on. The last item applies to all deeper levels. */
   readonly compression?: readonly Compression[];
   readonly level0CompactionTrigger?: number;
-  /** Target size of level 1. Each deeper level is `levelSizeFactor` times larger. */
+  /** Target size of the base level, into which level 0 is compacted. */
   readonly levelBaseBytes?: number;
+  /** The size ratio of two adjacent levels. */
   readonly levelSizeFactor?: number;
+  /** The column families whose level sizes do not follow the size of the last level. See `level-sizes.ts`. */
+  readonly staticLevelFamilies?: readonly ColumnFamily[];
   readonly tableBytes?: number;
   /** Required for rate limiting and for durations in statistics. */
   readonly clock?: Clock | undefined;
@@ -154,6 +158,7 @@ export type ResolvedOptions = Required<
     readonly disk: FileCache;
     readonly helpers: Helpers;
     readonly arenas: Arenas;
+    readonly levelSizes: LevelSizes;
     /** Whether snapshots return copies (see `BorrowedSnapshot`). True in tests and simulation, which have no threads. */
     readonly lends: boolean;
   };
@@ -163,6 +168,8 @@ export function resolveOptions(options: LsmOptions): ResolvedOptions {
   const helpers = options.helpers ?? new InlineHelpers(options.tasks);
   const memtableBytes = options.memtableBytes ?? 64 * 1024 * 1024;
   const memtablesMax = options.memtablesMax ?? 16;
+  const { levelBaseBytes = 256 * 1024 * 1024, levelSizeFactor = 10, staticLevelFamilies = [] } = options;
+  const levels = { levelBaseBytes, levelSizeFactor, staticLevelFamilies };
   return {
     memtablesBytesMax: 0,
     blockCacheBytes: 256 * 1024 * 1024,
@@ -172,8 +179,6 @@ export function resolveOptions(options: LsmOptions): ResolvedOptions {
     ...DEFAULT_KEY_SCHEMA,
     compression: ['none', 'none', 'zstd'],
     level0CompactionTrigger: 4,
-    levelBaseBytes: 256 * 1024 * 1024,
-    levelSizeFactor: 10,
     tableBytes: 8 * 1024 * 1024,
     automaticCompaction: true,
     gapKeysMin: GAP_KEYS_MIN,
@@ -182,6 +187,8 @@ export function resolveOptions(options: LsmOptions): ResolvedOptions {
     rateBytesPerSec: 0,
     garbage: GARBAGE_DEFAULTS,
     ...options,
+    ...levels,
+    levelSizes: new LevelSizes(levels),
     memtableBytes,
     memtablesMax,
     arenas: new Arenas(Memtable.arenaBytes(memtableBytes), memtablesMax),
@@ -194,18 +201,6 @@ export function resolveOptions(options: LsmOptions): ResolvedOptions {
   };
 }
 
-function compressionAt(options: ResolvedOptions, level: number): Compression {
-  return options.compression[Math.min(level, options.compression.length - 1)] ?? 'none';
-}
-
-/** Returns the target size of a level. Level 0 is limited by file count instead. */
-export function levelTargetBytes(options: ResolvedOptions, level: number): number {
-  // The deepest level cannot be compacted any further down.
-  return level >= LEVELS - 1
-    ? Number.POSITIVE_INFINITY
-    : options.levelBaseBytes * options.levelSizeFactor ** (level - 1);
-}
-
 /** The zstd level. For 16 KiB blocks, level 1 is within 3% of the size of the default level and uses 20% less CPU. */
 const PACKING_LEVEL = 1;
 
@@ -215,14 +210,20 @@ const PACKING_LEVEL = 1;
  */
 const SAMPLES_PER_TABLE = 16;
 
+/** Returns 0 for level 0, 1 for the base level, and so on. */
+export function depthOf(options: ResolvedOptions, version: Version, cf: ColumnFamily, level: number): number {
+  return level === 0 ? 0 : Math.max(1, level - options.levelSizes.baseLevel(version, cf) + 1);
+}
+
+/** `depth` is the result of {@link depthOf}. */
 export function tableOptionsAt(
   options: ResolvedOptions,
   cf: ColumnFamily,
-  level: number,
+  depth: number,
 ): Omit<TableOptions, 'collectors'> {
   const { blockBytes, restartInterval, bloomBitsPerKey, tableBytes } = options;
   const sampleEveryBytes = Math.max(blockBytes, tableBytes / SAMPLES_PER_TABLE);
-  const compression = compressionAt(options, level);
+  const compression = options.compression[Math.min(depth, options.compression.length - 1)] ?? 'none';
   const packing = { compression, compressionLevel: PACKING_LEVEL };
   const versioned = options.versionedFamilies.includes(cf);
   return { blockBytes, restartInterval, bloomBitsPerKey, versioned, ...packing, sampleEveryBytes };

@@ -65,6 +65,8 @@ export interface EngineStats {
   /** The number of SST and blob files that are open now, and the total number of opens. */
   readonly openFiles: number;
   readonly fileOpens: number;
+  /** Reads from those files, without the reads of helper threads. */
+  readonly fileReads: number;
   /** Values written to blob files. */
   readonly blobValues: number;
   readonly blobValueBytes: number;

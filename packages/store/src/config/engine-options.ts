@@ -1,5 +1,5 @@
 /** Translates TiKV's configuration keys into engine options. */
-import type { BlobSettings } from '@tessera/engine';
+import { type BlobSettings, CF_NAMES, COLUMN_FAMILIES, type LsmOptions } from '@tessera/engine';
 import type { BLOB_COMPRESSIONS, BLOB_RUN_MODES, StoreConfig } from './items.ts';
 
 /** `rocksdb.titan.*` and `rocksdb.defaultcf.titan.*`. */
@@ -13,6 +13,17 @@ export function blobSettings(config: StoreConfig): Partial<BlobSettings> {
     discardableRatio: config['rocksdb.defaultcf.titan.discardable-ratio'],
     compression: config['rocksdb.defaultcf.titan.blob-file-compression'] as (typeof BLOB_COMPRESSIONS)[number],
     disableGc: config['rocksdb.titan.disable-gc'],
+  };
+}
+
+/** The sizes of levels and SST files. */
+export function levelOptions(
+  config: StoreConfig,
+): Required<Pick<LsmOptions, 'levelBaseBytes' | 'tableBytes' | 'staticLevelFamilies'>> {
+  return {
+    levelBaseBytes: config['rocksdb.defaultcf.max-bytes-for-level-base'],
+    tableBytes: config['rocksdb.defaultcf.target-file-size-base'],
+    staticLevelFamilies: COLUMN_FAMILIES.filter((cf) => !config[`rocksdb.${CF_NAMES[cf]}cf.dynamic-level-bytes`]),
   };
 }
 

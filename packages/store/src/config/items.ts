@@ -35,6 +35,13 @@ import { SPLIT_ITEMS } from './split-items.ts';
 export const BLOB_RUN_MODES = ['normal', 'read-only', 'fallback'] as const;
 export const BLOB_COMPRESSIONS = ['none', 'zstd'] as const;
 
+const dynamicLevelBytes = (family: string) =>
+  flag(
+    true,
+    `Derive the level sizes of the ${family} column family from the size of its last level, which bounds space amplification.`,
+    WAS_IGNORED,
+  );
+
 export const ITEMS = {
   'memory-usage-limit': size(
     0,
@@ -109,6 +116,20 @@ export const ITEMS = {
     min: MIB,
     max: 1024 * MIB,
   }),
+  'rocksdb.defaultcf.max-bytes-for-level-base': size(
+    256 * MIB,
+    'Target size of the level into which level 0 is compacted. It applies to all column families.',
+    { min: MIB, ...WAS_IGNORED },
+  ),
+  'rocksdb.defaultcf.target-file-size-base': size(
+    8 * MIB,
+    'Target size of the SST files that compactions write. It applies to all column families.',
+    { min: 64 * KIB, max: 1024 * MIB, ...WAS_IGNORED },
+  ),
+  'rocksdb.defaultcf.dynamic-level-bytes': dynamicLevelBytes('default'),
+  'rocksdb.writecf.dynamic-level-bytes': dynamicLevelBytes('write'),
+  'rocksdb.lockcf.dynamic-level-bytes': dynamicLevelBytes('lock'),
+  'rocksdb.raftcf.dynamic-level-bytes': dynamicLevelBytes('raft'),
   'rocksdb.titan.enabled': flag(
     true,
     'Store large values in blob files. If false, existing blob files remain readable, but new values stay in SST files.',

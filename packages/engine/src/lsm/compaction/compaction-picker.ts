@@ -1,11 +1,11 @@
 /**
- * Chooses the next leveled compaction, as a pure function of the version and options. A level's score is its size
+ * Chooses the next leveled compaction, from the version and the level targets. A level's score is its size
  * divided by its target; for level 0 it is the file count divided by the trigger. The level with the highest score of
  * at least 1 is compacted first.
  */
 import { COLUMN_FAMILIES, type ColumnFamily } from '../../kv-engine.ts';
-import { levelTargetBytes, type ResolvedOptions } from '../options.ts';
-import { filesOverlap, LEVELS, type TableFile, type Version } from '../version/version.ts';
+import type { ResolvedOptions } from '../options.ts';
+import { fileAtOrAfter, filesOverlap, LEVELS, type TableFile, type Version } from '../version/version.ts';
 
 export interface Compaction {
   readonly cf: ColumnFamily;
@@ -21,15 +21,18 @@ export function pickCompaction(version: Version, options: ResolvedOptions): Comp
   let best = 1;
   let pick: { cf: ColumnFamily; level: number } | undefined;
   for (const cf of COLUMN_FAMILIES) {
+    const sinking = options.levelSizes.sinking(version, cf);
+    if (sinking !== undefined) return { cf, ...sinking, inputs: version.level(cf, sinking.level), overlapped: [] };
+    const targets = options.levelSizes.targets(version, cf);
     for (let level = 0; level < LEVELS - 1; level++) {
-      const score = scoreOf(version, options, cf, level);
+      const score = scoreOf(version, options, cf, level, targets[level] as number);
       if (score >= best && (pick === undefined || score > best)) {
         best = score;
         pick = { cf, level };
       }
     }
   }
-  return pick && compactionFrom(version, pick.cf, pick.level);
+  return pick && compactionFrom(version, options, pick.cf, pick.level);
 }
 
 /**
@@ -45,7 +48,7 @@ export function pickIdleCompaction(version: Version, options: ResolvedOptions): 
     const deepest = Math.max(1, sizes.findLastIndex(Boolean));
     const upperBytes = sizes.slice(0, deepest).reduce((sum, bytes) => sum + bytes, 0);
     if (upperBytes <= Math.max(options.tableBytes, IDLE_UPPER_SHARE * (sizes[deepest] as number))) continue;
-    return compactionFrom(version, cf, sizes.findIndex(Boolean));
+    return compactionFrom(version, options, cf, sizes.findIndex(Boolean));
   }
   return undefined;
 }
@@ -55,10 +58,15 @@ export function bytesWithBlobs(files: readonly TableFile[]): number {
   return files.reduce((total, file) => file.blobs.reduce((sum, use) => sum + use.bytes, total + file.sizeBytes), 0);
 }
 
-function compactionFrom(version: Version, cf: ColumnFamily, level: number): Compaction {
+function compactionFrom(version: Version, options: ResolvedOptions, cf: ColumnFamily, level: number): Compaction {
   // Level 0 files overlap, so take all of them. From a deeper level, take one file.
   const inputs = level === 0 ? version.level(cf, 0) : [cheapest(version, cf, level)];
-  return compactionOf(version, cf, level, level + 1, inputs);
+  return compactionOf(version, cf, level, levelBelow(version, options, cf, level), inputs);
+}
+
+/** Returns the level into which `level` is compacted. */
+export function levelBelow(version: Version, options: ResolvedOptions, cf: ColumnFamily, level: number): number {
+  return level === 0 ? options.levelSizes.baseLevel(version, cf) : level + 1;
 }
 
 /** Returns the compaction of `inputs` with the files that they overlap in the output level. */
@@ -95,12 +103,24 @@ function overlappedBy(files: readonly TableFile[], inputs: readonly TableFile[])
       ? { ...hull, smallest, largest: file.largest, largestExclusive: file.largestExclusive }
       : { ...hull, smallest };
   }
-  return files.filter((file) => filesOverlap(file, hull));
+  const from = fileAtOrAfter(files, hull.smallest);
+  let to = from;
+  while (to < files.length && filesOverlap(files[to] as TableFile, hull)) to++;
+  return files.slice(from, to);
 }
 
-function scoreOf(version: Version, options: ResolvedOptions, cf: ColumnFamily, level: number): number {
+function scoreOf(
+  version: Version,
+  options: ResolvedOptions,
+  cf: ColumnFamily,
+  level: number,
+  targetBytes: number,
+): number {
   if (level === 0) return version.level(cf, 0).length / options.level0CompactionTrigger;
-  return version.bytesOf(cf, level) / levelTargetBytes(options, level);
+  const bytes = version.bytesOf(cf, level);
+  if (bytes <= targetBytes) return 0;
+  // The target of a level that is being emptied approaches 0, but it must not starve the other levels.
+  return 1 + (bytes - targetBytes) / Math.max(targetBytes, options.levelBaseBytes);
 }
 
 /** Returns the file with the lowest ratio of overlapping bytes in the next level to its own size. */

@@ -8,7 +8,14 @@ import type { ResolvedOptions } from '../options.ts';
 import type { CompactionReason } from '../statistics.ts';
 import { LEVELS, overlaps, type TableFile, type Version, type VersionEdit } from '../version/version.ts';
 import { pickBlobGc } from './blob-settings.ts';
-import { areDisjoint, type Compaction, compactionOf, pickCompaction, pickIdleCompaction } from './compaction-picker.ts';
+import {
+  areDisjoint,
+  type Compaction,
+  compactionOf,
+  levelBelow,
+  pickCompaction,
+  pickIdleCompaction,
+} from './compaction-picker.ts';
 import { coveredTables, hasRangeDeletions } from './covered-ssts.ts';
 import { OutOfSpaceCompactions } from './disk-space.ts';
 import { Garbage } from './garbage.ts';
@@ -137,7 +144,7 @@ export class Compactor {
         if (inputs.length === 0) return;
         const isDeepest = deepestLevel(version, cf, start, end) === level;
         // Level 0 files overlap, so level 0 is never the final destination.
-        const outputLevel = isDeepest && level > 0 ? level : level + 1;
+        const outputLevel = isDeepest && level > 0 ? level : this.#below(version, cf, level);
         await this.#compact(compactionOf(version, cf, level, outputLevel, inputs), 'request');
       });
     }
@@ -151,17 +158,25 @@ export class Compactor {
   async mergeIn(file: TableFile): Promise<VersionEdit> {
     const { cf, smallest } = file;
     const end = `${file.largest}\0`;
-    const bottom = Math.max(1, deepestLevel(this.#owner.current(), cf, smallest, end));
+    const bottom = Math.max(
+      this.#below(this.#owner.current(), cf, 0),
+      deepestLevel(this.#owner.current(), cf, smallest, end),
+    );
     for (let level = 0; level < bottom; level++) {
       const version = this.#owner.current();
       const inputs = inRange(version, cf, level, smallest, end);
-      if (inputs.length > 0) await this.#compact(compactionOf(version, cf, level, level + 1, inputs), 'request');
+      if (inputs.length === 0) continue;
+      await this.#compact(compactionOf(version, cf, level, this.#below(version, cf, level), inputs), 'request');
     }
     const version = this.#owner.current().retain();
     const compaction = compactionOf(version, cf, 0, bottom, [file]);
     const { files, blobs } = await this.#merge(compaction, version, 'request').finally(() => version.release());
     const atBottom = (one: TableFile): { level: number; file: TableFile } => ({ level: bottom, file: one });
     return { removed: compaction.overlapped.map(atBottom), added: files.map(atBottom), addedBlobs: blobs };
+  }
+
+  #below(version: Version, cf: ColumnFamily, level: number): number {
+    return levelBelow(version, this.#owner.context.options, cf, level);
   }
 
   #mayHaveCovered(): boolean {

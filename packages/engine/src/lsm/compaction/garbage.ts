@@ -10,8 +10,8 @@ import { SEQUENCE_MAX } from '../common/coding.ts';
 import type { ResolvedOptions } from '../options.ts';
 import { deletedKeysIn } from '../read/estimates.ts';
 import { RangeTombstones } from '../table/range-tombstones.ts';
-import { filesOverlap, LEVELS, type TableFile, type Version } from '../version/version.ts';
-import { bytesWithBlobs, type Compaction, compactionOf } from './compaction-picker.ts';
+import { fileAtOrAfter, filesOverlap, LEVELS, type TableFile, type Version } from '../version/version.ts';
+import { bytesWithBlobs, type Compaction, compactionOf, levelBelow } from './compaction-picker.ts';
 import { olderTables, shareWithOlderVersions } from './hidden-versions.ts';
 
 /**
@@ -95,7 +95,8 @@ export class Garbage {
     const { file, level } = found;
     const { cf } = file;
     // Level 0 files overlap, so take all of them.
-    if (level === 0) return compactionOf(version, cf, 0, 1, version.level(cf, 0));
+    if (level === 0)
+      return compactionOf(version, cf, 0, levelBelow(version, this.#options, cf, 0), version.level(cf, 0));
     const stays = level === LEVELS - 1 || !overlapsBelow(version, cf, level, file);
     return compactionOf(version, cf, level, stays ? level : level + 1, [file]);
   }
@@ -205,7 +206,9 @@ function shareAbove(part: number, whole: number, min: number, percent: number): 
 
 function overlapsBelow(version: Version, cf: ColumnFamily, level: number, file: TableFile): boolean {
   for (let below = level + 1; below < LEVELS; below++) {
-    if (version.level(cf, below).some((other) => filesOverlap(other, file))) return true;
+    const files = version.level(cf, below);
+    const other = files[fileAtOrAfter(files, file.smallest)];
+    if (other !== undefined && filesOverlap(other, file)) return true;
   }
   return false;
 }

@@ -61,7 +61,8 @@ async function withoutVersionIn(file: TableFile, keys: readonly Uint8Array[]): P
     const length = key.length - VERSION_BYTES;
     // Every filter adds false positives, so only test the files whose bounds include the key.
     const isAround = !sought.isAfter(file) && !sought.prefixIsBefore(file, length);
-    if (!isAround || !(meta.isVersioned ? meta.mayContain(sought) : await isInBlock(key, length))) without.push(key);
+    const hasFilter = meta.isVersioned && meta.filter !== undefined;
+    if (!isAround || !(hasFilter ? meta.mayContain(sought) : await isInBlock(key, length))) without.push(key);
   }
   return without;
 }

@@ -9,7 +9,7 @@ import { EngineError } from '../../kv-engine.ts';
 import { WriteBatch } from '../../write-batch.ts';
 import { BlobFile } from '../blob/blob-file.ts';
 import type { Memtable } from '../memtable/memtable.ts';
-import { type ResolvedOptions, tableOptionsAt } from '../options.ts';
+import { depthOf, type ResolvedOptions, tableOptionsAt } from '../options.ts';
 import { runJob } from '../run-job.ts';
 import { Statistics } from '../statistics.ts';
 import type { KeyBounds } from '../table/key-bounds.ts';
@@ -255,7 +255,7 @@ export function compactionTask(
     // Older level 0 files may hold keys that a tombstone in level 0 deletes.
     mayDropDeletions: outputLevel > 0,
     runs: runs.map((files) => files.map(referenceTo)),
-    table: tableOptionsAt(options, cf, outputLevel),
+    table: tableOptionsAt(options, cf, depthOf(options, version, cf, outputLevel)),
     // Level 0 files must have disjoint sequence ranges, so a level 0 output cannot be split.
     tableBytes: outputLevel > 0 ? options.tableBytes : Number.POSITIVE_INFINITY,
     blobs: blobRuleFor(version, cf, [...inputs], options),

@@ -37,6 +37,7 @@ export class ObsoleteTables {
         continue;
       }
       const { table } = file;
+      if (table.meta?.filter !== undefined) cache.remove(table.meta.filter);
       if (table.meta !== undefined) cache.remove(table.meta);
       for (const block of table.blocks) if (block !== undefined) cache.remove(block);
     }

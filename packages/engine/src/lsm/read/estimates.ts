@@ -9,7 +9,6 @@ import type { SizeSample } from '../../table-summary.ts';
 import { SEQUENCE_MAX } from '../common/coding.ts';
 import type { Memtable } from '../memtable/memtable.ts';
 import type { ResolvedOptions } from '../options.ts';
-import { levelTargetBytes } from '../options.ts';
 import { RangeTombstones } from '../table/range-tombstones.ts';
 import { endsBefore, LEVELS, overlaps, type TableFile, type Version } from '../version/version.ts';
 import type { View } from './view.ts';
@@ -69,9 +68,8 @@ export function rangeStatsOf(
   const deletions = deletionsOf(memtables, version, cf);
   let sizeBytes = 0;
   let keys = 0;
-  for (const files of version.levels[cf] as readonly (readonly TableFile[])[]) {
-    for (const file of files) {
-      if (!overlaps(file, start, end)) continue;
+  for (let level = 0; level < LEVELS; level++) {
+    for (const file of version.overlapping(cf, level, start, end)) {
       const part = partOf(file, start, end);
       const dead = deadPart(deletions, file.largestSequence, start, end, (from, to) => partOf(file, from, to));
       sizeBytes += Math.max(0, part.sizeBytes - dead.sizeBytes);
@@ -211,13 +209,15 @@ function dataBytesOf(file: TableFile): number {
 function pendingCompactionBytes(version: Version, options: ResolvedOptions, cf: ColumnFamily): number {
   let pending = 0;
   let arriving = 0;
+  const base = options.levelSizes.baseLevel(version, cf);
+  const targets = options.levelSizes.targets(version, cf);
   if (version.level(cf, 0).length >= options.level0CompactionTrigger) {
     arriving = version.bytesOf(cf, 0);
-    pending = arriving + version.bytesOf(cf, 1);
+    pending = arriving + version.bytesOf(cf, base);
   }
-  for (let level = 1; level < LEVELS - 1; level++) {
+  for (let level = base; level < LEVELS - 1; level++) {
     const bytes = version.bytesOf(cf, level) + arriving;
-    const excess = bytes - levelTargetBytes(options, level);
+    const excess = bytes - (targets[level] as number);
     arriving = 0;
     if (excess <= 0) continue;
     // Each byte that moves down is merged with a proportional share of the next level.

@@ -7,7 +7,7 @@ import type { BlockLoads, BlockMiss } from '../../kv-engine.ts';
 import type { MissingBlob } from '../blob/blob-file.ts';
 import type { BlockBufferPool } from '../table/block-buffer-pool.ts';
 import type { BlockCache, CacheEntry } from '../table/block-cache.ts';
-import type { MissingBlocks } from '../table/table.ts';
+import type { MissingBlocks, Table } from '../table/table.ts';
 import { lossError } from '../version/lost-ranges.ts';
 import { type LsmSnapshot, type MissingRange, PAUSE } from './lsm-snapshot.ts';
 
@@ -71,11 +71,7 @@ async function loadMissing(
   }
   const { table, first, last } = missing;
   if (first < 0) {
-    const meta = await table.loadMeta();
-    if (table.meta === undefined) {
-      table.meta = meta;
-      add(meta, cache, snapshot, loaded);
-    } else snapshot.pin(table.meta);
+    await loadMeta(cache, table, snapshot, loaded);
     return;
   }
   if (table.blockCount === 0) await table.loadMeta();
@@ -88,6 +84,20 @@ async function loadMissing(
     table.blocks[block.ordinal] = block;
     add(block, cache, snapshot, loaded);
   }
+}
+
+async function loadMeta(cache: BlockCache, table: Table, snapshot: LsmSnapshot, loaded: BlockLoads): Promise<void> {
+  const read = await table.loadMeta(cache.hasSpaceForFilters);
+  const meta = (table.meta ??= read);
+  keep(meta, cache, snapshot, loaded);
+  if (meta.wantsFilter) meta.setFilter(await table.loadFilter());
+  if (meta.filter !== undefined) keep(meta.filter, cache, snapshot, loaded);
+}
+
+/** Pins an entry that a concurrent load may have cached already. */
+function keep(entry: CacheEntry, cache: BlockCache, snapshot: LsmSnapshot, loaded: BlockLoads): void {
+  if (entry.slot === -1) add(entry, cache, snapshot, loaded);
+  else snapshot.pin(entry);
 }
 
 async function loadBlobs(

@@ -292,13 +292,20 @@ export class LsmSnapshot implements EngineSnapshot, BlockSource {
     if (!sought.isWithin(file)) return false;
     const { table } = file;
     const meta = this.meta(table);
+    if (meta.wantsFilter) this.#miss(table, -1, -1);
     if (!meta.mayContain(sought)) return false;
     for (let ordinal = meta.find(key); ordinal < table.blockCount; ordinal++) {
       const block = this.passingBlock(table, ordinal) ?? this.#miss(table, ordinal, ordinal);
       const found = pointCursor.find(block, key, this.sequence);
-      if (found !== Found.beyond) return found === Found.yes;
+      if (found === Found.yes) return true;
+      if (found !== Found.beyond) break;
     }
+    this.searchedInVain(meta);
     return false;
+  }
+
+  searchedInVain(meta: TableMeta): void {
+    meta.searchedInVain(this.#owner.cache);
   }
 
   #found(cf: ColumnFamily, key: Uint8Array): Uint8Array | undefined {

@@ -23,6 +23,8 @@ export interface NearSource {
   readonly view: View;
   /** Returns undefined if the block must be loaded first. */
   passingBlock(table: Table, ordinal: number): DataBlock | undefined;
+  /** Called if a file's filter, had it been in memory, might have saved reading a block. */
+  searchedInVain(meta: TableMeta): void;
   /** Throws a `BlockMiss`. */
   miss(missing: readonly MissingBlocks[]): never;
   /** Returns a stable view of a value in the most recently returned block. */
@@ -113,7 +115,7 @@ class Nearest implements NearRow {
     const levels = source.view.version.levels[cf] as readonly (readonly TableFile[])[];
     const sought = this.#sought;
     sought.set(key, 0, key.length);
-    // The misses of all files are thrown as one, because a throw costs more than searching a file.
+    // The missing indexes of all files are thrown as one miss, because a throw costs more than searching a file.
     let missing: MissingBlocks[] | undefined;
     for (let level = 0; level < levels.length; level++) {
       const files = levels[level] as readonly TableFile[];
@@ -125,7 +127,11 @@ class Nearest implements NearRow {
         if (level === 0 && this.#isOutdone(file.table.meta, prefixLength)) continue;
         if (sought.isAfter(file) || sought.prefixIsBefore(file, prefixLength)) continue;
         const outcome = this.#searchSst(file.table, source, key, prefixLength);
-        if (typeof outcome === 'object') (missing ??= []).push(outcome);
+        if (typeof outcome === 'object') {
+          (missing ??= []).push(outcome);
+          // The block probably has the row, and then the older versions in deeper files need not be read.
+          if (outcome.first >= 0) source.miss(missing);
+        }
         const next = level > 0 && outcome === false ? files[i + 1] : undefined;
         if (next !== undefined && !sought.prefixIsBefore(next, prefixLength)) return false;
       }
@@ -142,7 +148,10 @@ class Nearest implements NearRow {
     const { meta } = table;
     if (meta === undefined) return { table, first: -1, last: -1 };
     meta.touched = true;
-    if (this.#isOutdone(meta, prefixLength) || !meta.mayHoldBeginning(this.#sought, prefixLength)) return false;
+    if (this.#isOutdone(meta, prefixLength)) return false;
+    const isFiltered = meta.filtersBeginning(this.#sought, prefixLength);
+    if (isFiltered && meta.wantsFilter) return { table, first: -1, last: -1 };
+    if (isFiltered && !meta.mayContain(this.#sought)) return false;
     const cursor = this.#cursor;
     for (let ordinal = meta.find(key); ordinal < table.blockCount; ordinal++) {
       const block = source.passingBlock(table, ordinal);
@@ -150,7 +159,10 @@ class Nearest implements NearRow {
       cursor.enter(block);
       for (let at = cursor.seekInBlock(key, SEQUENCE_MAX); at; at = cursor.nextInBlock()) {
         const { keyBytes, keyEnd } = cursor;
-        if (!beginsAs(keyBytes, 0, keyEnd, key, prefixLength)) return true;
+        if (!beginsAs(keyBytes, 0, keyEnd, key, prefixLength)) {
+          if (isFiltered) source.searchedInVain(meta);
+          return true;
+        }
         if (cursor.sequence > source.sequence) continue;
         if (this.#isNearer(keyBytes, 0, keyEnd)) {
           this.#take(keyBytes, 0, keyEnd, cursor.kind, cursor.sequence);
@@ -159,6 +171,7 @@ class Nearest implements NearRow {
         return true;
       }
     }
+    if (isFiltered) source.searchedInVain(meta);
     return false;
   }
 

@@ -25,6 +25,7 @@ import {
 import type { BlobFile } from '../blob/blob-file.ts';
 import { SEQUENCE_MAX } from '../common/coding.ts';
 import type { Health } from '../common/health.ts';
+import { depthOf } from '../options.ts';
 import { wrongSizes } from '../version/file-sizes.ts';
 import { lossDetails, sourcesOf, undeleted, withoutSpans, withRanges } from '../version/lost-ranges.ts';
 import type { TableFile, Version, VersionEdit } from '../version/version.ts';
@@ -255,7 +256,8 @@ export class Damage implements EngineDamage {
     const { options } = this.#owner;
     const { level, file } = placed;
     const number = this.#owner.newFileNumber();
-    const found = await salvageToFile(this.#context, inputOf(file, blob), { options, number, level });
+    const depth = depthOf(options, this.#owner.view().version, file.cf, level);
+    const found = await salvageToFile(this.#context, inputOf(file, blob), { options, number, depth });
     const added = found.copy === undefined ? [] : [{ level, file: found.copy }];
     await this.#commit(file, corruptPath, found, { added, removed: [placed] });
   }

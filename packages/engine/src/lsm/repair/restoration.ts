@@ -55,7 +55,7 @@ async function restore(
   const within = rangesOf(owner.view().version.lost, source);
   const input = { ...from, within };
   if (within.length === 0 || spansWithout(within, (await salvage(context, input)).lost).length === 0) return;
-  const { copy, lost } = await salvageToFile(context, input, { options, number: owner.newFileNumber(), level: 0 });
+  const { copy, lost } = await salvageToFile(context, input, { options, number: owner.newFileNumber(), depth: 0 });
   const edit = copy && (await owner.mergeIn(copy).finally(() => removeOutputs(options.disk, [copy.table])));
   const spans = spansWithout(within, lost);
   await owner.commit((current) => ({

@@ -43,12 +43,12 @@ export interface SalvageInput {
 export async function salvageToFile(
   context: ScanContext,
   input: SalvageInput,
-  { options, number, level }: { readonly options: ResolvedOptions; readonly number: number; readonly level: number },
+  { options, number, depth }: { readonly options: ResolvedOptions; readonly number: number; readonly depth: number },
 ): Promise<Salvaged & { readonly copy?: TableFile }> {
   const { disk, directory } = options;
   const { cf } = input.file;
   const path = `${directory}/${tableName(number)}`;
-  const builder = new SstBuilder(cf, tableOptionsAt(options, cf, level));
+  const builder = new SstBuilder(cf, tableOptionsAt(options, cf, depth));
   builder.bindToFile(number);
   const output = await disk.open(path, 'create');
   let found: Salvaged | undefined;

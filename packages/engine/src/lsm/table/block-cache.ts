@@ -24,17 +24,28 @@ export abstract class CacheEntry {
     this.graceRounds = graceRounds;
   }
 
+  /** Whether the entry counts against the cache's share for bloom filters. */
+  get isFilter(): boolean {
+    return false;
+  }
+
   /** Removes the entry from the structure in which readers look it up. */
   abstract drop(): void;
 }
 
 const FULL_SHARE = 15 / 16;
+/**
+ * A read without the filter costs at most one block, but a read without the index must load it first. Filters are
+ * several times as large as indexes, so they may fill only this share of the cache.
+ */
+const FILTERS_SHARE = 1 / 2;
 
 export class BlockCache {
   #capacityBytes: number;
   readonly #ring: CacheEntry[] = [];
   #hand = 0;
   #usedBytes = 0;
+  #filterBytes = 0;
 
   constructor(capacityBytes: number) {
     this.#capacityBytes = capacityBytes;
@@ -55,6 +66,10 @@ export class BlockCache {
     return this.#usedBytes > this.#capacityBytes * FULL_SHARE;
   }
 
+  get hasSpaceForFilters(): boolean {
+    return this.#filterBytes <= this.#capacityBytes * FILTERS_SHARE;
+  }
+
   get usedBytes(): number {
     return this.#usedBytes;
   }
@@ -64,6 +79,7 @@ export class BlockCache {
     entry.slot = this.#ring.length;
     this.#ring.push(entry);
     this.#usedBytes += entry.sizeBytes;
+    if (entry.isFilter) this.#filterBytes += entry.sizeBytes;
     this.shrink();
   }
 
@@ -95,6 +111,7 @@ export class BlockCache {
     }
     entry.slot = -1;
     this.#usedBytes -= entry.sizeBytes;
+    if (entry.isFilter) this.#filterBytes -= entry.sizeBytes;
     entry.drop();
   }
 }

@@ -132,7 +132,7 @@ it('too many open files: the engine closes half of its files and continues witho
   write('1'.repeat(20));
   await engine.compactRange(CF.default);
   await readAll('1'.repeat(20));
-  const { files } = engine.stats().levels[CF.default]?.[1] ?? assert.fail();
+  const { files } = engine.stats().levels[CF.default]?.at(-1) ?? assert.fail();
   assert.ok(files > 20, `${files} tables`);
   assert.ok(disk.openNow > files, 'all tables are open');
   // Set the limit to the current count, so that the next flush cannot open its output.

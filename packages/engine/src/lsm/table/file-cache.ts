@@ -23,6 +23,8 @@ export class FileCache extends DiskLayer {
   readonly #open = new Set<CachedFile>();
   /** The total number of descriptors opened. */
   opens = 0;
+  /** The total number of reads from its files. */
+  reads = 0;
 
   constructor(disk: Disk, filesMax: number, log?: Logger) {
     super(disk);
@@ -140,12 +142,14 @@ class CachedFile implements DiskFile {
   }
 
   read(target: Uint8Array, position: number): Promise<number> {
+    this.#cache.reads++;
     return this.#use((file) => file.read(target, position));
   }
 
   /** Succeeds only if the file has a descriptor, because opening one is asynchronous. */
   readNow(target: Uint8Array, position: number): boolean {
     if (this.#ready?.readNow?.(target, position) !== true) return false;
+    this.#cache.reads++;
     this.touched = true;
     return true;
   }

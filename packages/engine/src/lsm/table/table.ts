@@ -7,7 +7,7 @@ import { TransientMap, viewOf } from '@tessera/base';
 import { EngineError } from '../../kv-engine.ts';
 import { corruption } from '../common/coding.ts';
 import { type AllocateBuffer, type BlockBufferPool, bytesOf } from './block-buffer-pool.ts';
-import { CacheEntry } from './block-cache.ts';
+import { type BlockCache, CacheEntry } from './block-cache.ts';
 import { FILTER_NAME, filteredBytes, mayContain, VERSIONED_FILTER_NAME } from './bloom.ts';
 import { LazyFile, type TableFiles } from './lazy-file.ts';
 import { readMetaindex, readProperties, readTombstones } from './meta-blocks.ts';
@@ -36,12 +36,16 @@ import { checkFileNumber, checkSupported, hasTwoLevels, indexShapeOf, type Layou
 const TAIL_BYTES = 16 * 1024;
 
 /**
- * Reloading an index and filter costs about as much as reading ten data blocks, and is never done synchronously. They
- * therefore stay cached for this many more rounds of the clock than a data block.
+ * Reloading an index costs about as much as reading ten data blocks, and is never done synchronously. It therefore stays
+ * cached for this many more rounds of the clock than a data block.
  */
 const META_GRACE_ROUNDS = 8;
+/** A filter is evicted before its index, because a read can do without it. */
+const FILTER_GRACE_ROUNDS = 4;
+/** A filter is loaded again after this many lookups that it could have saved, which together cost about as much. */
+const FUTILE_LOOKUPS_MAX = 4;
 
-/** The data that a read is missing: the index and filter if `first` is -1, otherwise blocks `[first, last]`. */
+/** The data that a read is missing: the index or the filter if `first` is -1, otherwise blocks `[first, last]`. */
 export interface MissingBlocks {
   readonly table: Table;
   readonly first: number;
@@ -106,34 +110,78 @@ export class DataBlock extends CacheEntry {
   }
 }
 
+/**
+ * A bloom filter stays cached only while it rules keys out. Most keys that are sought in the last level are there, and
+ * its filters are nine tenths of all, so they make way for indexes and data.
+ */
+export class TableFilter extends CacheEntry {
+  readonly bits: Uint8Array;
+  readonly #meta: TableMeta;
+
+  constructor(meta: TableMeta, bits: Uint8Array) {
+    super(bits.length + 200, FILTER_GRACE_ROUNDS);
+    this.#meta = meta;
+    this.bits = bits;
+  }
+
+  override get isFilter(): boolean {
+    return true;
+  }
+
+  mayContain(hash: number): boolean {
+    if (mayContain(this.bits, hash)) return true;
+    this.touched = true;
+    return false;
+  }
+
+  drop(): void {
+    if (this.#meta.filter === this) this.#meta.filter = undefined;
+  }
+}
+
 export class TableMeta extends CacheEntry {
   readonly table: Table;
   readonly index: TableIndex;
-  readonly filter: Uint8Array | undefined;
+  /** Undefined if the file has no filter, or if it is not in memory. */
+  filter: TableFilter | undefined;
+  /** Whether the next point read should report the filter as missing. */
+  wantsFilter = false;
   /** The newest version suffix in the file, if its keys have one. */
   readonly newest: NewestVersion;
   /** Whether the filter hashes keys without their timestamps. */
   readonly isVersioned: boolean;
+  readonly #hasFilter: boolean;
+  #futileLookups = 0;
 
-  constructor(table: Table, index: TableIndex, filter: Uint8Array | undefined, { isVersioned, properties }: Layout) {
-    const indexBytes = index.separators.sizeBytes + index.offsets.byteLength + index.sizes.byteLength;
-    super(indexBytes + (filter?.length ?? 0) + 200, META_GRACE_ROUNDS);
+  constructor(table: Table, index: TableIndex, { filter, isVersioned, properties }: Layout) {
+    super(index.separators.sizeBytes + index.offsets.byteLength + index.sizes.byteLength + 200, META_GRACE_ROUNDS);
     this.table = table;
     this.index = index;
-    this.filter = filter;
     this.newest = NewestVersion.of(properties.get(NEWEST_VERSION));
     this.isVersioned = isVersioned;
+    this.#hasFilter = filter !== undefined;
   }
 
   /** Returns false only if the file does not contain the key. */
   mayContain(key: HashedKey): boolean {
-    return this.filter === undefined || mayContain(this.filter, key.hash(filteredBytes(key.length, this.isVersioned)));
+    return this.filter === undefined || this.filter.mayContain(key.hash(filteredBytes(key.length, this.isVersioned)));
   }
 
-  /** Returns false only if the file has no key with the prefix `key[0, length)`. */
-  mayHoldBeginning(key: HashedKey, length: number): boolean {
-    const isKnown = this.filter !== undefined && this.isVersioned && length === filteredBytes(key.length, true);
-    return !isKnown || mayContain(this.filter, key.hash(length));
+  /** Whether the filter hashes exactly the prefix `key[0, length)`. */
+  filtersBeginning(key: HashedKey, length: number): boolean {
+    return this.isVersioned && length === filteredBytes(key.length, true);
+  }
+
+  /** Records a lookup that passed {@link mayContain} and found nothing. */
+  searchedInVain(cache: BlockCache): void {
+    if (this.filter !== undefined || !this.#hasFilter) return;
+    if (++this.#futileLookups >= FUTILE_LOOKUPS_MAX && cache.hasSpaceForFilters) this.wantsFilter = true;
+  }
+
+  setFilter(bits: Uint8Array): void {
+    this.filter ??= new TableFilter(this, bits);
+    this.wantsFilter = false;
+    this.#futileLookups = 0;
   }
 
   /** Returns the first block that may hold `key`, or the block count if all keys are smaller. */
@@ -168,6 +216,7 @@ export class Table {
   #checksum: Checksum = Checksum.crc32c;
   #context = 0;
   #loadingMeta: Promise<TableMeta> | undefined;
+  #loadingFilter: Promise<Uint8Array> | undefined;
   readonly #loadingBlocks = new TransientMap<string, BlocksLoad>();
   readonly #file: LazyFile;
   /** Block locations from the last loaded index. They keep blocks addressable after the index is evicted. */
@@ -217,13 +266,21 @@ export class Table {
 
   /**
    * Reads and verifies the index and filter and, on the first call, the footer, properties and range deletions.
-   * Concurrent callers share one read.
+   * Concurrent callers share one read, and a cached index is returned as it is, so the filter may be absent.
    */
-  loadMeta(): Promise<TableMeta> {
-    this.#loadingMeta ??= this.#loadMeta().finally(() => {
+  loadMeta(withFilter = true): Promise<TableMeta> {
+    this.#loadingMeta ??= this.#loadMeta(withFilter).finally(() => {
       this.#loadingMeta = undefined;
     });
     return this.#loadingMeta;
+  }
+
+  /** Reads and verifies the filter of a file that has one and whose index has been loaded. */
+  loadFilter(): Promise<Uint8Array> {
+    this.#loadingFilter ??= this.#readBlock(this.#layout?.filter as BlockHandle).finally(() => {
+      this.#loadingFilter = undefined;
+    });
+    return this.#loadingFilter;
   }
 
   /**
@@ -344,7 +401,7 @@ export class Table {
     return (this.#offsets[ordinal] as number) + (this.#sizes[ordinal] as number) + BLOCK_TRAILER_BYTES;
   }
 
-  async #loadMeta(): Promise<TableMeta> {
+  async #loadMeta(withFilter: boolean): Promise<TableMeta> {
     if (this.meta !== undefined) return this.meta;
     const layout = this.#layout ?? (await this.#loadLayout());
     const shape = indexShapeOf(layout);
@@ -352,14 +409,16 @@ export class Table {
       readIndex(await this.#readBlock(handle), shape, this.path, handle.offset, this.sizeBytes);
     const [top, filter] = await Promise.all([
       open(layout.index),
-      layout.filter === undefined ? undefined : this.#readBlock(layout.filter),
+      layout.filter === undefined || !withFilter ? undefined : this.#readBlock(layout.filter),
     ]);
     const index = hasTwoLevels(layout) ? await joinIndex(top, open, this.path) : top;
     this.#offsets = index.offsets;
     this.#sizes = index.sizes;
     // In RocksDB's own files, a key may span two blocks. Their index has internal keys, and they cannot be ingested.
     if (this.#context === 0 && (shape.userKeys || this.globalSequence > 0)) this.separators = index.separators;
-    return new TableMeta(this, index, filter, layout);
+    const meta = new TableMeta(this, index, layout);
+    if (filter !== undefined) meta.setFilter(filter);
+    return meta;
   }
 
   /** Returns the byte range of blocks `[first, last]`. */

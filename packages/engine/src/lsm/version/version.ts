@@ -118,6 +118,7 @@ export class Version {
   /** The column family that `transientFilter` covers, or `NO_FAMILY` while there is no filter. */
   filteredFamily: number = NO_FAMILY;
   readonly #tombstones: (RangeTombstones | undefined)[] = [];
+  readonly #levelBytes: (number | undefined)[] = [];
   readonly #onObsolete: OnObsolete;
 
   constructor(
@@ -181,11 +182,13 @@ export class Version {
       }
       return files;
     };
-    for (const { level, file } of edit.removed) {
-      const files = filesOf(file.cf, level);
-      const at = files.indexOf(file);
-      assert(at >= 0, 'an edit removes only files of its version');
-      files.splice(at, 1);
+    // An edit may move a whole level, so each level is filtered once.
+    for (const [files, removed] of Map.groupBy(edit.removed, ({ level, file }) => filesOf(file.cf, level))) {
+      const gone = new Set(removed.map(({ file }) => file));
+      let kept = 0;
+      for (const file of files) if (!gone.has(file)) files[kept++] = file;
+      assert(files.length - kept === removed.length, 'an edit removes only files of its version');
+      files.length = kept;
     }
     for (const { level, file } of edit.added) filesOf(file.cf, level).push(file);
     for (const ofFamily of levels) {
@@ -216,11 +219,19 @@ export class Version {
 
   /** Returns the files of `level` that overlap `[start, end)`. */
   overlapping(cf: ColumnFamily, level: number, start: string, end: string | undefined): TableFile[] {
-    return this.level(cf, level).filter((file) => overlaps(file, start, end));
+    const files = this.level(cf, level);
+    if (level === 0) return files.filter((file) => overlaps(file, start, end));
+    const from = fileAtOrAfter(files, start);
+    let to = from;
+    while (to < files.length && overlaps(files[to] as TableFile, start, end)) to++;
+    return files.slice(from, to);
   }
 
   bytesOf(cf: ColumnFamily, level: number): number {
-    return this.level(cf, level).reduce((sum, file) => sum + file.sizeBytes, 0);
+    return (this.#levelBytes[cf * LEVELS + level] ??= this.level(cf, level).reduce(
+      (sum, file) => sum + file.sizeBytes,
+      0,
+    ));
   }
 
   /** Returns the files with range deletions. Every read needs their deletions to be loaded. */

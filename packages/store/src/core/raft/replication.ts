@@ -18,7 +18,7 @@ import {
   type Transport,
 } from '@tessera/raftstore';
 import { leaderLeaseMs, raftEngineDirectory } from '../../config/effective-config.ts';
-import { backgroundWriteRate, blobSettings, openFilesMax } from '../../config/engine-options.ts';
+import { backgroundWriteRate, blobSettings, levelOptions, openFilesMax } from '../../config/engine-options.ts';
 import type { StoreConfig } from '../../config/items.ts';
 import type { OnlineConfig } from '../../config/online-config.ts';
 import type { Observers } from '../common/observers.ts';
@@ -129,6 +129,7 @@ async function openEngine(
     blockCacheBytes: config['storage.block-cache.capacity'],
     memtablesBytesMax: config['rocksdb.write-buffer-limit'],
     openFilesMax: openFilesMax(config),
+    ...levelOptions(config),
     versionedFamilies: [CF.write],
     mirroredFamily: CF.raft,
     defersCleanup: true,

@@ -183,6 +183,12 @@ function memoryMetrics(stats: EngineStats): string {
     family('tikv_engine_file_status', 'counter', 'Number of different status of files', [
       ['db="kv",type="no_file_opens"', stats.fileOpens],
     ]),
+    family(
+      'tessera_engine_file_reads_total',
+      'counter',
+      'Number of reads from SST files and blob files, except those of helper threads',
+      [['', stats.fileReads]],
+    ),
     family('tessera_engine_open_files', 'gauge', 'Number of SST files and blob files open for reading', [
       ['', stats.openFiles],
     ]),
