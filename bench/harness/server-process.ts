@@ -73,10 +73,18 @@ function stop(child: ChildProcess, signal: 'SIGTERM' | 'SIGKILL'): Promise<void>
   });
 }
 
+/** The last CPU time that was read for each thread of each process. A store's idle helper threads exit. */
+const threadsUs = new Map<number, Map<string, number>>();
+
 /** Returns the CPU time of a process's threads in microseconds. `/proc/PID/stat` is too coarse for an idle process. */
 export function cpuUsOf(pid: number): number {
-  const threads = readdirSync(`/proc/${pid}/task`);
-  return threads.reduce((sum, thread) => sum + Number(schedulerAccount(pid, thread).split(' ')[0]) / 1000, 0);
+  const known = threadsUs.get(pid) ?? new Map<string, number>();
+  threadsUs.set(pid, known);
+  for (const thread of readdirSync(`/proc/${pid}/task`)) {
+    const us = Number(schedulerAccount(pid, thread).split(' ')[0]) / 1000;
+    known.set(thread, Math.max(us, known.get(thread) ?? 0));
+  }
+  return [...known.values()].reduce((sum, us) => sum + us, 0);
 }
 
 function schedulerAccount(pid: number, thread: string): string {

@@ -70,14 +70,16 @@ export async function run(wanted: readonly string[]): Promise<Row[]> {
   const selected = plan.filter(
     ({ name }) => wanted.length === 0 || wanted.some((word) => `-${name}-`.includes(`-${word}-`)),
   );
+  const results: Figures[] = [];
+  for (const { condition, job } of selected) results.push(await bench.measure(condition, job, WINDOW_MS));
+  // Loopback is measured last, so that code which V8 has not compiled yet cannot raise the floor.
   const onLoopback = new Map<Job, Figures>();
-  for (const job of new Set(selected.map((one) => one.job)))
-    onLoopback.set(job, await bench.measure(LOOPBACK, job, WINDOW_MS));
   const rows: Row[] = [];
   printLine('row', ['protocol ms', 'loopback ms', 'floor ms', 'p50 ms', 'p50 / floor', 'commits/s', 'CPUs used']);
-  for (const { name, condition, job } of selected) {
-    const loopback = must(onLoopback.get(job), 'the job was measured on loopback');
-    const delayed = await bench.measure(condition, job, WINDOW_MS);
+  for (const [i, { name, condition, job }] of selected.entries()) {
+    const loopback = onLoopback.get(job) ?? (await bench.measure(LOOPBACK, job, WINDOW_MS));
+    onLoopback.set(job, loopback);
+    const delayed = must(results[i], 'the row was measured');
     printComparison(name, condition, loopback, delayed);
     rows.push(row(name, delayed, 'loopback', loopback));
   }
