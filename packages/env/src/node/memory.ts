@@ -33,7 +33,7 @@ let collect: Collect | undefined;
 /** Leaves V8's flags as it found them. Returns a function that does nothing on a runtime without them, such as Bun. */
 function collector(): Collect {
   try {
-    const exposed = runInNewContext('globalThis.gc') as Collect | undefined;
+    const exposed = runInNewContext('this.gc') as Collect | undefined;
     if (exposed !== undefined) return exposed;
     setFlagsFromString('--expose-gc');
     const created = runInNewContext('gc') as Collect;
