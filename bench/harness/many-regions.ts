@@ -1,7 +1,7 @@
 /** A cluster of processes with 10,000 regions (`BENCH_REGIONS`). */
 import { setTimeout } from 'node:timers/promises';
 import type { Cluster } from '../../tests/support/cluster.ts';
-import { cpuUsOf } from './server-process.ts';
+import { cpuUsOf, residentMib } from './server-process.ts';
 
 export const REGIONS = Number(process.env['BENCH_REGIONS'] ?? 10_000);
 const SPLIT_AT_ONCE = 500;
@@ -54,6 +54,11 @@ async function balanced(cluster: Cluster): Promise<void> {
 
 export function cpuOf(cluster: Cluster): number {
   return cluster.members.reduce((sum, { pid }) => sum + cpuUsOf(pid), 0);
+}
+
+/** Returns the resident memory of the stores and PD together. */
+export function residentMibOf(cluster: Cluster): number {
+  return cluster.members.reduce((sum, { pid }) => sum + residentMib(pid), 0);
 }
 
 /** Counts leader changes, including the transfers that PD makes for balancing. */

@@ -87,6 +87,11 @@ export function cpuUsOf(pid: number): number {
   return [...known.values()].reduce((sum, us) => sum + us, 0);
 }
 
+export function residentMib(pid: number): number {
+  const [, kib = ''] = /^VmRSS:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8')) ?? [];
+  return Math.round(Number(kib) / 1024);
+}
+
 function schedulerAccount(pid: number, thread: string): string {
   try {
     return readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'utf8');

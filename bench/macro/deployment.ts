@@ -19,6 +19,7 @@ import { setTimeout } from 'node:timers/promises';
 import { hasRelease, RELEASES } from '../../tests/support/release.ts';
 import { typeScriptCallers } from '../harness/callers.ts';
 import { alternate, measure, selectWorkloads, shapeOf, startLoaded } from '../harness/loaded-cluster.ts';
+import { residentMibOf } from '../harness/many-regions.ts';
 import { BenchUnavailable, type Row, row } from '../harness/row.ts';
 
 const SHAPE = shapeOf({ records: 3_000_000, regions: 1000, cacheMiB: 64 });
@@ -41,5 +42,6 @@ export async function run(wanted: readonly string[]): Promise<Row[]> {
     );
     rows.push(row(workload, mine, commit, others));
   }
+  console.log(`resident memory: ${residentMibOf(ours.cluster)} MiB, ${commit}: ${residentMibOf(peer.cluster)} MiB`);
   return rows;
 }

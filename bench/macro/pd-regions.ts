@@ -6,7 +6,7 @@
  * virtual time, and prints how long they need to balance the leaders of 100,000 regions after a store has restarted.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -17,7 +17,7 @@ import { PdClient } from '@tessera/pd-client';
 import { killAll } from '../../tests/integration/program.ts';
 import { Cluster } from '../../tests/support/cluster.ts';
 import { type Figures, quantile, type Row, row, summary } from '../harness/row.ts';
-import { cpuUsOf } from '../harness/server-process.ts';
+import { cpuUsOf, residentMib } from '../harness/server-process.ts';
 import { large } from './pd-regions/large.ts';
 
 const BURST = 50_000;
@@ -112,11 +112,6 @@ async function million(cluster: Cluster): Promise<void> {
   console.log(
     `million: ${count} regions are served ${(tookMs / 1000).toFixed(1)} s after the start, which took ${(cpuMs / 1000).toFixed(1)} s of CPU time; ${residentMib(pd.pid)} MiB`,
   );
-}
-
-function residentMib(pid: number): number {
-  const [, kib = ''] = /^VmRSS:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8')) ?? [];
-  return Math.round(Number(kib) / 1024);
 }
 
 function rebalance(): void {
