@@ -283,7 +283,8 @@ function startReporting(storeContext: StoreContext, replication: Replicated, ser
   const admin = new RegionAdmin({ store, kv, pd, log: log.child({ name: 'region-admin' }) });
   registerRegionService(service.server, admin, service.context.forwarder, apiOf(config));
   const instruct = admin.instruct.bind(admin);
-  const reporter = new RegionReporter({ clock, tasks, pd, store, instruct, background });
+  const storeCount = (): number => clusterState.facts.stores.length;
+  const reporter = new RegionReporter({ clock, tasks, pd, store, storeCount, instruct, background });
   observers.add({ splitWanted: admin.splitWanted.bind(admin) });
   observers.add(reporter);
   observers.add(new StalePeers({ store, pd, background, log: log.child({ name: 'stale-peers' }) }));

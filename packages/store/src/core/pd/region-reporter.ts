@@ -1,6 +1,6 @@
 /**
  * Sends PD the heartbeats of the regions that this store leads:
- * - for all regions when a new stream is established;
+ * - for all regions when a new stream is established, over several seconds if the cluster has many stores;
  * - for one region immediately when its leader or membership changes;
  * - for each region once per interval, spread evenly over the interval;
  * - every second while replicas lag, are down, or are not yet in both data centers, because PD waits for their
@@ -14,6 +14,8 @@ import type { BackgroundMetrics } from '../metrics/background-metrics.ts';
 import { queryStats } from './read-traffic.ts';
 
 const TICK_MS = 1000;
+/** All stores connect to a new PD leader at the same time. Together they send it at most this many first reports. */
+const CLUSTER_REPORTS_PER_TICK = 60_000;
 
 export interface RegionReporterOptions {
   readonly clock: Clock;
@@ -21,6 +23,8 @@ export interface RegionReporterOptions {
   readonly pd: PdClient;
   readonly store: RaftStoreApi;
   readonly background: BackgroundMetrics;
+  /** Returns the number of stores in the cluster, as far as this store knows. */
+  storeCount(): number;
   /** Called with each operator step from PD. */
   instruct(instruction: pdpb.RegionHeartbeatResponse): void;
 }
@@ -33,6 +37,8 @@ export class RegionReporter implements Observer {
   readonly #stream: RegionHeartbeats;
   /** The regions to report in this event-loop iteration. */
   readonly #due = new Set<number>();
+  /** The regions that have not been reported on the current stream, in reverse order. */
+  #unreported: number[] = [];
   /** The regions of the current round that have not been reported yet. */
   #round: number[] = [];
   /**
@@ -48,7 +54,8 @@ export class RegionReporter implements Observer {
     this.#options = options;
     this.#stream = options.pd.regionHeartbeats({
       connected: () => {
-        for (const id of options.store.replicas.regionIds()) this.#due.add(id);
+        this.#unreported = [...options.store.replicas.regionIds()].reverse();
+        this.#takeUnreported();
         this.#later();
       },
       response: (response) => options.instruct(response),
@@ -75,6 +82,16 @@ export class RegionReporter implements Observer {
     this.#unhealthy.delete(regionId);
   }
 
+  #takeUnreported(): void {
+    const { store, storeCount } = this.#options;
+    for (let left = CLUSTER_REPORTS_PER_TICK / Math.max(1, storeCount()); left > 0; ) {
+      const id = this.#unreported.pop();
+      if (id === undefined) return;
+      this.#due.add(id);
+      if (store.replicas.get(id)?.isLeader === true) left--;
+    }
+  }
+
   #later(): void {
     if (this.#deferred) return;
     this.#deferred = true;
@@ -94,6 +111,7 @@ export class RegionReporter implements Observer {
 
   #tick(): void {
     const { replicas } = this.#options.store;
+    this.#takeUnreported();
     for (const id of this.#unhealthy) this.#due.add(id);
     this.#credit += Math.min(TICK_MS, this.intervalMs) * replicas.count;
     const share = Math.floor(this.#credit / this.intervalMs);
