@@ -44,6 +44,8 @@ const MAX_LABELS = 64;
 const MAX_STORES = 10_000;
 /** Five minutes at the default heartbeat interval, which outlasts the temporary files of a compaction or a snapshot. */
 const AVAILABLE_SAMPLES = 30;
+/** Updating the views visits every store, so it is skipped for a millisecond per this many stores. */
+const STORES_PER_STALE_MS = 16;
 
 export class Stores {
   readonly #storage: PdStorage;
@@ -58,6 +60,7 @@ export class Stores {
   #offlineIds: readonly number[] | undefined;
   #views: { readonly list: readonly StoreView[]; readonly byId: ReadonlyMap<number, StoreView> } | undefined;
   #version: Version | undefined;
+  #viewsValidMs = 0;
   readonly settings: StoreSettings;
   /** Called when a heartbeat changes a store's state to Up. */
   onUp: () => void = () => undefined;
@@ -99,7 +102,7 @@ export class Stores {
 
   /**
    * HOT: returns the stores as scheduling sees them: without tombstones, sorted by ID. The list and its elements stay
-   * the same objects until a store's record changes.
+   * the same objects until a store's record changes. In a large cluster, timeouts and weights take effect a little later.
    */
   views(): readonly StoreView[] {
     if (this.#views === undefined) {
@@ -109,6 +112,8 @@ export class Stores {
       this.#views = { list, byId: new Map(list.map((view) => [view.id, view])) };
     }
     const nowMs = this.#clock.monotonicMs();
+    if (nowMs < this.#viewsValidMs) return this.#views.list;
+    this.#viewsValidMs = nowMs + Math.floor(this.#views.list.length / STORES_PER_STALE_MS);
     const { maxStoreDownTimeMs } = this.#rules();
     for (const view of this.#views.list as { -readonly [K in keyof StoreView]: StoreView[K] }[]) {
       const store = this.#stores.get(view.id) as StoreInfo;

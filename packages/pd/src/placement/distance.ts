@@ -75,6 +75,8 @@ export function spread(stores: readonly StoreView[], labels: readonly string[]):
  */
 export class DistanceBound {
   readonly #stores: ReadonlySet<StoreView>;
+  /** Numbers for each store's host and for its value of the label below, by store ID. */
+  readonly #places = new Map<number, { readonly host: number; readonly domain: number }>();
   /** The first label in which any stores differ, and its values. */
   readonly #label: string | undefined;
   readonly #values: readonly string[] = [];
@@ -88,6 +90,12 @@ export class DistanceBound {
     const top = labels.findIndex((key) => valuesOf(stores, key).length > 1);
     const label = labels[top];
     this.#label = label;
+    const numbers = new Map<string, number>();
+    const numberOf = (name: string): number => numbers.get(name) ?? numbers.set(name, numbers.size).size - 1;
+    for (const store of stores) {
+      const domain = label === undefined ? hostOf(store) : labelOf(store, label);
+      if (domain !== '') this.#places.set(store.id, { host: numberOf(hostOf(store)), domain: numberOf(domain) });
+    }
     if (label === undefined) return;
     this.#values = valuesOf(stores, label);
     const domains = Map.groupBy(stores, (store) => labelOf(store, label));
@@ -97,6 +105,19 @@ export class DistanceBound {
     this.#together = scoreOf(
       labels.findIndex((key, level) => level > top && sets.some((set) => valuesOf(set, key).length > 1)),
     );
+  }
+
+  /** HOT: a quick test that each of the peers reaches the bound, because they share neither a host nor that label. */
+  areApart(peers: readonly { readonly storeId: number }[]): boolean {
+    for (let i = 0; i < peers.length; i++) {
+      const place = this.#places.get(peers[i]?.storeId ?? 0);
+      if (place === undefined) return false;
+      for (let j = 0; j < i; j++) {
+        const other = this.#places.get(peers[j]?.storeId ?? 0);
+        if (other?.host === place.host || other?.domain === place.domain) return false;
+      }
+    }
+    return true;
   }
 
   /** No store of the set has a greater distance from `others`. */

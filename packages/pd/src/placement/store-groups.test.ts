@@ -77,7 +77,12 @@ test('distance bound: no store exceeds it on random topologies with missing labe
       return storeWith(i + 1, Object.fromEntries(pairs.filter(() => !prng.chance(missing))));
     });
     const others = stores.slice(0, prng.int(0, 4));
-    const bound = new DistanceBound(stores, labels).from(others);
+    const bounds = new DistanceBound(stores, labels);
+    const bound = bounds.from(others);
+    for (const store of stores.slice(others.length)) {
+      const isApart = bounds.areApart([store, ...others].map(({ id }) => ({ storeId: id })));
+      if (isApart) assert.equal(distance(store, others, labels), bound, `seed ${seed}`);
+    }
     for (const store of stores) assert.ok(distance(store, others, labels) <= bound, `seed ${seed}`);
   }
 });

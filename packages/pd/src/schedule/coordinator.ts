@@ -28,6 +28,8 @@ const COLLECT_MS = 300_000;
 const LOOK_MS = 1000;
 /** The delay before reacting to a new store, so that stores that start together get their replicas in one operator. */
 const JOIN_MS = 100;
+/** The minimum interval between patrol slices in a large cluster, which leaves the schedulers some ticks. */
+const PATROL_GAP_MS = 10;
 
 export class Coordinator {
   readonly operators: Operators;
@@ -50,6 +52,7 @@ export class Coordinator {
   };
   #prepared = false;
   #lookMs = 0;
+  #patrolMs = 0;
   #storeStates = '';
   #settings: unknown;
   #rules: unknown;
@@ -188,10 +191,16 @@ export class Coordinator {
     nextMs = Math.min(nextMs, this.#lookMs);
     const intervalMs = this.#ports.config()['schedule.patrol-region-interval'];
     const repairs = this.view(false, 'repair');
-    nextMs = Math.min(
-      nextMs,
-      this.patrol.tick(nowMs, intervalMs, repairs, (region) => this.#check(repairs, region)),
-    );
+    const patrolMs = Math.max(this.#patrolMs, this.patrol.dueMs);
+    if (!repairs.isLarge || nowMs >= patrolMs) {
+      nextMs = Math.min(
+        nextMs,
+        this.patrol.tick(nowMs, intervalMs, repairs, (region) => this.#check(repairs, region)),
+      );
+      // In a large cluster, the schedulers get their own ticks, so that timestamps are served in between.
+      this.#patrolMs = nowMs + Math.max(intervalMs, PATROL_GAP_MS);
+      if (repairs.isLarge) return 1;
+    } else nextMs = Math.min(nextMs, patrolMs);
     nextMs = Math.min(nextMs, this.schedulers.tick(this.view(), this.#ports.random, this.#sink));
     return Math.max(1, nextMs - nowMs);
   }

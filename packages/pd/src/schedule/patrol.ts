@@ -48,6 +48,11 @@ export class Patrol {
     return this.#lastRoundMs;
   }
 
+  /** The monotonic time from which {@link tick} has work. */
+  get dueMs(): number {
+    return this.#suspects.size > 0 ? 0 : this.#nextMs;
+  }
+
   get suspects(): number {
     return this.#suspects.size;
   }

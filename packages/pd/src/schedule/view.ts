@@ -11,7 +11,7 @@ import type { RegionTree } from '../cluster/region-tree.ts';
 import type { StoreView } from '../cluster/store-view.ts';
 import { EXPLICIT_MAX_REPLICAS, type PdConfig } from '../config/items.ts';
 import type { Affinity } from '../placement/affinity-groups.ts';
-import { differsAt, distance, distanceLimit, hostOf, onSameHost } from '../placement/distance.ts';
+import { type DistanceBound, differsAt, distance, distanceLimit, hostOf, onSameHost } from '../placement/distance.ts';
 import { allowsLeader, fitRegion, isSatisfied, type RegionFit, type RuleFit } from '../placement/fit.ts';
 import type { RegionLabels } from '../placement/region-labels.ts';
 import { defaultRule, mismatch, type Rule } from '../placement/rule.ts';
@@ -117,6 +117,7 @@ export class View {
   readonly isLarge: boolean;
   readonly #parts: ViewParts;
   readonly #topology: Topology;
+  #defaultBound: DistanceBound | undefined;
   #spent = 0;
   /** Stores that only take peers of rules that name their label. */
   readonly #reserved: ReadonlySet<number>;
@@ -197,10 +198,9 @@ export class View {
 
   /** The host that holds a majority of the region's voters, if the region has several voters and there is one. */
   quorumHost(region: RegionInfo): string | undefined {
+    if (this.hasPeersApart(region)) return undefined;
     const voters = this.storesOf(votersOf(region));
-    // HOT: almost all regions have each voter on a different host.
-    const hosts = voters.map(hostOf);
-    if (hosts.every((host, i) => hosts.indexOf(host) === i)) return undefined;
+    if (voters.length < 2) return undefined;
     const place = this.isPlain(region) ? this.defaultRule : (this.rulesOf(region)[0] ?? this.defaultRule);
     const crowded = voters.find((store) =>
       this.formsHostQuorum(
@@ -449,8 +449,17 @@ export class View {
 
   /** HOT: whether no store could be better isolated from `others` than a replica with this isolation is. */
   isBestIsolation(isolation: number, others: readonly StoreView[], place: Place = this.defaultRule): boolean {
-    const constraints = this.rules === undefined ? undefined : place.labelConstraints;
-    return isolation >= this.#topology.distanceBound(place.locationLabels, constraints).from(others);
+    return isolation >= this.#boundOf(place).from(others);
+  }
+
+  /** HOT: a quick test that is true for most regions whose peers have the best isolation under the default rule. */
+  hasPeersApart({ meta }: RegionInfo): boolean {
+    this.#defaultBound ??= this.#boundOf(this.defaultRule);
+    return this.#defaultBound.areApart(meta.peers);
+  }
+
+  #boundOf({ locationLabels, labelConstraints }: Place): DistanceBound {
+    return this.#topology.distanceBound(locationLabels, this.rules === undefined ? undefined : labelConstraints);
   }
 
   /**

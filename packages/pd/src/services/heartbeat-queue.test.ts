@@ -64,3 +64,13 @@ test('heartbeats: many paused streams are resumed over several iterations, and e
   assert.equal(paused.size, 0);
   for (const taken of streams) assert.deepEqual(taken, [...bytes]);
 });
+
+test('heartbeats: a stream is closed when the queue is full', () => {
+  const queue = new HeartbeatQueue({ setTimer: () => undefined, monotonicMs: () => 0 } as unknown as Clock);
+  let isClosed = false;
+  const call = { pause: () => undefined, finish: () => (isClosed = true) } as unknown as ServerCall;
+  const [taker, message] = [{ take: () => undefined }, new Uint8Array(1)];
+  let added = 0;
+  for (; !isClosed && added < 1e6; added++) queue.add(call, taker, message);
+  assert.ok(added > 200_000 && added < 202_000, `${added} were added`);
+});

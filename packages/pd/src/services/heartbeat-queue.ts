@@ -1,10 +1,9 @@
 /**
  * Processes region heartbeats in time slices. A store that has just connected to the PD leader reports all its regions
- * at once, and timestamp requests must not wait for all of those heartbeats. After an election all stores do that,
- * and each sends a flow-control window's worth before it can be paused, so the queue may hold a million heartbeats.
+ * at once, and timestamp requests must not wait for all of those heartbeats.
  */
 import type { Clock } from '@tessera/env';
-import type { ServerCall } from '@tessera/grpc';
+import { type ServerCall, Status } from '@tessera/grpc';
 
 /** The maximum size and duration of a slice. A timestamp request waits for at most one slice. */
 const SLICE = 1024;
@@ -13,6 +12,12 @@ const SLICE_MS = 1;
 const CLOCK_EACH = 16;
 /** Streams are paused while this many heartbeats are queued. */
 const WAITING_MAX = 512;
+/**
+ * Each stream can send a flow-control window's worth before a pause takes effect. Merely receiving that from a thousand
+ * stores would take longer than an election timeout, so beyond this many, streams are closed. Their stores reconnect
+ * and report again.
+ */
+const OVERLOAD = 200_000;
 /** Streams are resumed a few per slice, because each may then send a whole window at once. */
 const RESUMED_MAX = 4;
 
@@ -52,6 +57,10 @@ export class HeartbeatQueue {
     this.#arm();
     if (this.#waiting === 0 && this.#hasTime()) {
       taker.take(message);
+      return;
+    }
+    if (this.#waiting >= OVERLOAD) {
+      call.finish(Status.RESOURCE_EXHAUSTED, `${OVERLOAD} region heartbeats are waiting: reconnect later`);
       return;
     }
     const { buffer, byteOffset, length } = message;

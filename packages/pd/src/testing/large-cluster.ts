@@ -20,7 +20,7 @@ import { type LightRegion, ModelRegions, placement } from './model-regions.ts';
 import { noRules } from './no-rules.ts';
 import { storeView } from './store-view.ts';
 
-const STEP_MS = 10;
+const STEP_MS = 2;
 /** From PD's command to the heartbeat that shows its effect: several round trips, an election and two syncs. */
 const COMMAND_MS = 50;
 

@@ -2,9 +2,12 @@
  * Regions that execute PD's commands immediately and never fail. They are cheap enough for a million, unlike those of
  * `model-cluster.ts`, which models quorums and faults.
  */
-import { writeLatin1 } from '@tessera/base';
+import { latin1, writeLatin1 } from '@tessera/base';
+import type { Env } from '@tessera/env';
 import * as metapb from '@tessera/proto/metapb';
 import type * as pdpb from '@tessera/proto/pdpb';
+import { RegionHistory } from '../cluster/region-history.ts';
+import { type RegionSource, RegionStorage, type StoredRegion } from '../cluster/region-storage.ts';
 
 const { Voter, Learner, IncomingVoter, DemotingVoter } = metapb.PeerRole;
 /** `eraftpb.ConfChangeType`. */
@@ -12,6 +15,7 @@ const ADD_NODE = 0;
 const REMOVE_NODE = 1;
 /** Above the IDs that PD allocates in a test. Each region has four: its own, and those of its first three peers. */
 const FIRST_ID = 100_000_000;
+const FIRST_TERM = 2;
 const KEY_BYTES = 30;
 const SIZE_BYTES = 96 * 2 ** 20;
 
@@ -54,6 +58,28 @@ export class ModelRegions {
   /** Returns the start key of a region. It is empty for the first region, and for the one after the last. */
   keyOf(index: number): Uint8Array {
     return this.#keys.subarray(index * KEY_BYTES, index === 0 ? 0 : (index + 1) * KEY_BYTES);
+  }
+
+  /** Writes the region file of a member that has seen no change yet in the first term of a new cluster. */
+  async save(env: Pick<Env, 'disk' | 'clock' | 'log'>, directory: string): Promise<void> {
+    const storedOf = (region: LightRegion): StoredRegion => {
+      const meta = this.heartbeatOf(region).region as metapb.Region;
+      return { meta, endKey: latin1(meta.endKey), leader: region.leader as metapb.Peer };
+    };
+    const { all } = this;
+    const regions: RegionSource = {
+      size: all.length,
+      byId: () => undefined,
+      *scan(from) {
+        for (let i = Number(from.slice(1)); i < all.length; i++) yield storedOf(all[i] as LightRegion);
+      },
+    };
+    const history = new RegionHistory(0);
+    history.lead(FIRST_TERM);
+    const sink = { region: () => undefined, removed: () => undefined, shared: (key: string) => key };
+    const { storage } = await RegionStorage.open({ ...env, directory, regions, index: () => history.next - 1 }, sink);
+    storage.changed(0);
+    await storage.close();
   }
 
   /** Replaces the leaders on stores that have stopped, and returns their regions. */

@@ -56,6 +56,7 @@ class Ring {
 
 export class LoadHistory {
   readonly #rings = new Map<number, Ring>();
+  #droppedInSlot = 0;
 
   record(stats: pdpb.StoreStats, nowMs: number): void {
     const sample = sampleOf(stats);
@@ -64,12 +65,18 @@ export class LoadHistory {
     const last = Math.floor(nowMs / SLOT_MS);
     let ring = this.#rings.get(stats.storeId);
     if (ring === undefined) {
-      for (const [storeId, { newest }] of this.#rings) if (newest < last - SLOTS) this.#rings.delete(storeId);
+      this.#dropExpired(last);
       ring = new Ring();
       this.#rings.set(stats.storeId, ring);
     }
     const first = Math.max(Math.floor((nowMs - intervalMs) / SLOT_MS) + 1, last - SLOTS + 1, 1);
     for (let slot = Math.min(first, last); slot <= last; slot++) ring.add(slot, sample);
+  }
+
+  #dropExpired(slot: number): void {
+    if (slot === this.#droppedInSlot) return;
+    this.#droppedInSlot = slot;
+    for (const [storeId, { newest }] of this.#rings) if (newest < slot - SLOTS) this.#rings.delete(storeId);
   }
 
   /** Returns the most recent load of a store. */

@@ -160,6 +160,7 @@ function isAway(region: RegionInfo, peer: metapb.Peer, store: StoreView | undefi
 
 /** Moves the least isolated peer to a store that is better isolated from the other peers. */
 function checkLocation(view: View, region: RegionInfo): Verdict {
+  if (view.hasPeersApart(region)) return undefined;
   if (!view.config['schedule.enable-location-replacement'] || !isHealthy(region)) return undefined;
   const holders = view.holders(region);
   let worst: { readonly store: StoreView; readonly isolation: number; readonly others: StoreView[] } | undefined;

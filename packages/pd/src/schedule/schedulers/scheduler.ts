@@ -59,7 +59,7 @@ export function below(random: Random, bound: number): number {
 export const PICKS = 10;
 
 /** The cost of examining a random region, whose data is rarely in the CPU's cache, in the units of `View.spend`. */
-const PICK_COST = 3;
+const PICK_COST = 5;
 
 /** Picks a random region in which the store's peer has the given standing. */
 export function pickRegion({ view, random }: Run, storeId: number, standing: Standing): RegionInfo | undefined {

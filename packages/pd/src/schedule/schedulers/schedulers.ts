@@ -207,15 +207,17 @@ export class Schedulers {
     }
   }
 
-  /** Runs the schedulers that are due. Returns the monotonic time of the next call, in milliseconds. */
+  /**
+   * Runs the schedulers that are due or, in a large cluster, the one that is most overdue. Returns the monotonic time of
+   * the next call, in milliseconds.
+   */
   tick(view: View, random: Random, operators: OperatorSink): number {
     const { nowMs } = view;
-    let nextMs = nowMs + MAX_INTERVAL_MS;
-    for (const [name, entry] of this.#entries) {
-      if (nowMs >= entry.dueMs && !this.isPaused(name)) this.#run(entry, view, random, operators);
-      if (!this.isPaused(name)) nextMs = Math.min(nextMs, entry.dueMs);
-    }
-    return nextMs;
+    const active = [...this.#entries].filter(([name]) => !this.isPaused(name)).map(([, entry]) => entry);
+    const due = active.filter(({ dueMs }) => nowMs >= dueMs);
+    const chosen = view.isLarge ? due.sort((a, b) => a.dueMs - b.dueMs).slice(0, 1) : due;
+    for (const entry of chosen) this.#run(entry, view, random, operators);
+    return Math.min(nowMs + MAX_INTERVAL_MS, ...active.map(({ dueMs }) => dueMs));
   }
 
   #run(entry: Entry, view: View, random: Random, operators: OperatorSink): void {
