@@ -18,7 +18,7 @@ import { killAll } from '../../tests/integration/program.ts';
 import { Cluster } from '../../tests/support/cluster.ts';
 import { type Figures, quantile, type Row, row, summary } from '../harness/row.ts';
 import { cpuUsOf, residentMib } from '../harness/server-process.ts';
-import { large } from './pd-regions/large.ts';
+import { large, writeRegionFiles } from './pd-regions/large.ts';
 
 const BURST = 50_000;
 const MILLION = 1_000_000;
@@ -138,7 +138,11 @@ export async function run(wanted: readonly string[]): Promise<Row[]> {
   for (const name of ['burst', 'million', 'large']) {
     if (wanted.length > 0 && !wanted.includes(name)) continue;
     const directory = mkdtempSync(join(tmpdir(), 'tessera-bench-pd-regions-'));
-    const cluster = await Cluster.start({ directory, stores: 0, pds: name === 'large' ? 3 : 1 });
+    const cluster = await Cluster.start({
+      directory,
+      stores: 0,
+      ...(name === 'large' && { pds: 3, beforeStart: writeRegionFiles }),
+    });
     try {
       if (name === 'burst') rows.push(await burst(cluster));
       else await (name === 'large' ? large : million)(cluster);

@@ -1,25 +1,27 @@
 /**
- * Stand-ins for the stores of a large cluster: `node large-stores.ts PD,PD,... HOSTS REGIONS`. Each host has 16 stores,
+ * Stand-ins for the stores of a large cluster: `node large-stores.ts PD,PD,...`. Each host has 16 stores,
  * and each store has its own connection to the PD leader. Like a real store, it sends a store heartbeat every 10 s,
  * probes PD twice a second, reports each of its regions once a minute and all of them on a new connection, and
  * executes commands. Every region has traffic, and one in a hundred is hot.
  *
- * The process prints a line when PD knows all regions. The line `disturb` on standard input restarts the first host,
+ * The process prints a line when the stores have registered. The line `connect` on standard input starts them all at once,
+ * and `disturb` restarts the first host,
  * which loses its leaders, and adds an empty host. Every line is answered with the number of commands executed so far.
  */
 import { createInterface } from 'node:readline';
 import { setTimeout as pause } from 'node:timers/promises';
-import { must, Prng, silentLogger } from '@tessera/base';
+import { must, silentLogger } from '@tessera/base';
 import { createNodeEnv } from '@tessera/env/node';
 import { type ClientStream, GrpcClient } from '@tessera/grpc';
-import { type LightRegion, ModelRegions, placement } from '@tessera/pd/testing';
+import type { LightRegion } from '@tessera/pd/testing';
 import { encodeLoadReport } from '@tessera/profiling/load-report';
 import { PD, type RegionHeartbeatRequestInit } from '@tessera/proto/pdpb';
+import { HOSTS, placeRegions, STORES, STORES_PER_HOST, ZONES } from './large-layout.ts';
 
-const STORES_PER_HOST = 16;
-const ZONES = 3;
 const COMMAND_MS = 50;
-const [endpoints = '', hostCount = '', regionCount = ''] = process.argv.slice(2);
+/** As in `region-reporter.ts` of the store. */
+const CLUSTER_REPORTS_PER_SECOND = 60_000;
+const [endpoints = ''] = process.argv.slice(2);
 const env = createNodeEnv({ log: silentLogger });
 const ignore = (): void => undefined;
 const connect = (address: string): GrpcClient =>
@@ -28,7 +30,7 @@ const members = endpoints.split(',').map(connect);
 const header = { clusterId: (await members[0]?.unary(PD.GetMembers, {}))?.header?.clusterId ?? 0n };
 const startSeconds = Math.floor(Date.now() / 1000);
 const stores = new Map<number, Store>();
-let regions = new ModelRegions(0, () => []);
+const regions = placeRegions();
 let commands = 0;
 
 let search: Promise<string> | undefined;
@@ -63,6 +65,8 @@ class Store {
   /** The regions of the current minute that have not been reported, and the number that is due. */
   #round: LightRegion[] = [];
   #due = 0;
+  /** The regions that have not been reported on the current connection. */
+  #unreported: LightRegion[] = [];
 
   constructor(host: number) {
     this.host = `h${host}`;
@@ -71,9 +75,10 @@ class Store {
   }
 
   get meta() {
-    const labels = Object.entries({ zone: this.zone, host: this.host, 'tessera-process': this.host });
+    const own = Object.entries({ zone: this.zone, host: this.host }).map(([key, value]) => ({ key, value }));
+    const labels = [...(STORES[this.id - 1]?.labels ?? own), { key: 'tessera-process', value: this.host }];
     const address = `127.0.0.1:${this.id}`;
-    return { id: this.id, address, version: '8.5.0', labels: labels.map(([key, value]) => ({ key, value })) };
+    return { id: this.id, address, version: '8.5.0', labels };
   }
 
   /** Starts the periodic messages. */
@@ -81,6 +86,7 @@ class Store {
     every(10_000, () => this.#heartbeat());
     every(500, () => void this.#client?.unary(PD.IsBootstrapped, { header }).catch(ignore));
     every(1000, () => {
+      this.#reportFirst();
       for (this.#due += this.led.size / 60; this.#due >= 1; this.#due--) {
         if (this.#round.length === 0) this.#round = [...this.led];
         const region = this.#round.pop();
@@ -98,12 +104,13 @@ class Store {
       end: () => void setTimeout(() => void this.connect(), 100),
     });
     this.#heartbeat();
-    // Real stores do this in parallel. Here they take turns, so that the first ones send while the others encode.
-    const stream = this.#stream;
-    encoding = encoding.then(async () => {
-      if (!stream.closed) for (const region of this.led) this.report(region);
-      await new Promise(setImmediate);
-    });
+    this.#unreported = [...this.led];
+    this.#reportFirst();
+  }
+
+  #reportFirst(): void {
+    for (const region of this.#unreported.splice(0, Math.ceil(CLUSTER_REPORTS_PER_SECOND / stores.size)))
+      if (this.led.has(region)) this.report(region);
   }
 
   #heartbeat(): void {
@@ -150,7 +157,6 @@ class Store {
     });
   }
 }
-let encoding = Promise.resolve();
 
 function changed(region: LightRegion | undefined, formerLeader: Store): void {
   if (region === undefined) return;
@@ -161,61 +167,34 @@ function changed(region: LightRegion | undefined, formerLeader: Store): void {
   leader.report(region);
 }
 
-const pd = connect(await findLeader());
 async function addHost(host: number): Promise<Store[]> {
+  const pd = connect(await findLeader());
   const added = Array.from({ length: STORES_PER_HOST }, () => new Store(host));
   const region = { id: 2000, regionEpoch: { version: 1, confVer: 1 }, peers: [{ id: 2001, storeId: 1 }] };
   if (host === 0) await pd.unary(PD.Bootstrap, { header, store: added[0]?.meta, region });
   await Promise.all(added.map((store) => pd.unary(PD.PutStore, { header, store: store.meta })));
+  pd.close();
   return added;
 }
 
 async function startAll(started: readonly Store[]): Promise<void> {
   await Promise.all(started.map((store) => store.connect()));
-  await encoding;
   for (const store of started) store.start();
 }
 
-const hosts = Number(hostCount) - 1;
-for (let host = 0; host < hosts; host++) await addHost(host);
-// PD assigns store groups once a second.
-await pause(2500);
-const places = (await pd.unary(PD.GetAllStores, { header })).stores.map(({ id, labels }) => ({
-  id,
-  host: stores.get(id)?.zone ?? '',
-  group: process.env['BENCH_SCATTERED'] === '1' ? '' : labels.find(({ key }) => key === 'tessera-group')?.value,
-}));
-const groups = Map.groupBy(places, ({ group }) => group);
-const prng = new Prng(1);
-regions = new ModelRegions(
-  Number(regionCount),
-  placement(
-    places,
-    ({ group }) => groups.get(group) ?? [],
-    (candidates) => prng.pick(candidates),
-  ),
-);
+for (let host = 0; host < HOSTS - 1; host++) await addHost(host);
 for (const region of regions.all) stores.get(region.leader.storeId)?.led.add(region);
-// PD learns a million new regions fastest in key order, which needs a single stream.
-const loaded = Promise.withResolvers<unknown>();
-const loader = pd.stream(PD.RegionHeartbeat, { message: ignore, end: loaded.resolve });
-for (const region of regions.all) {
-  loader.send({ header, ...regions.heartbeatOf(region) });
-  while (!loader.writable) await pause(5);
-}
-loader.halfClose();
-await loaded.promise;
-await startAll([...stores.values()]);
-console.log(groups.size);
+console.log(commands);
 
 for await (const line of createInterface({ input: process.stdin })) {
+  if (line === 'connect') await startAll([...stores.values()]);
   if (line === 'disturb') {
     const restarted = [...stores.values()].slice(0, STORES_PER_HOST);
     const orphaned = regions.failOver(new Set(restarted.map(({ id }) => id)));
     for (const store of restarted) store.led.clear();
     for (const region of orphaned) changed(region, restarted[0] as Store);
     commands -= orphaned.length;
-    await startAll(await addHost(hosts));
+    await startAll(await addHost(HOSTS - 1));
   }
   console.log(commands);
 }

@@ -3,7 +3,7 @@
  * (`large-stores.ts`; `BENCH_HOSTS`, `BENCH_REGIONS`). With `BENCH_SCATTERED=1`, the replicas start on random stores,
  * so that PD moves them into store groups throughout.
  */
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { setPriority } from 'node:os';
 import { join } from 'node:path';
@@ -14,21 +14,29 @@ import { PdClient } from '@tessera/pd-client';
 import { type Cluster, type Member, pause } from '../../../tests/support/cluster.ts';
 import { quantile } from '../../harness/row.ts';
 import { cpuUsOf } from '../../harness/server-process.ts';
+import { REGIONS } from './large-layout.ts';
 
-const HOSTS = Number(process.env['BENCH_HOSTS'] ?? 100);
-const REGIONS = Number(process.env['BENCH_REGIONS'] ?? 1_000_000);
 const WINDOW_MS = 1000 * Number(process.env['BENCH_WINDOW_SECS'] ?? 20);
 /** The time that PD gets to process the first reports of the stores, and to sync them to its followers. */
-const SETTLE_MS = 20_000;
+const SETTLE_MS = 8000;
 /** The requests of the console's overview, regions, operators and events pages, and of Prometheus. */
 const PAGES = [
   ...['', 'api/overview', 'api/load', 'api/regions', 'api/operators', 'api/events'].map((page) => `/dashboard/${page}`),
   '/metrics',
 ];
 
+/** Runs before the members start. */
+export function writeRegionFiles({ pds }: Cluster): void {
+  execFileSync(process.execPath, [join(import.meta.dirname, 'large-files.ts'), ...pds.map(({ dataDir }) => dataDir)]);
+}
+
 export async function large(cluster: Cluster): Promise<void> {
+  const configure = (settings: object): Promise<unknown> =>
+    cluster.ask('config', { method: 'POST', body: JSON.stringify(settings) });
+  // PD would merge the store groups while they have only their first stores.
+  await configure({ 'max-store-group-size': 0 });
   const script = join(import.meta.dirname, 'large-stores.ts');
-  const args = [script, cluster.pdEndpoints.join(), String(HOSTS), String(REGIONS)];
+  const args = [script, cluster.pdEndpoints.join()];
   const stores = spawn(process.execPath, args, { stdio: ['pipe', 'pipe', 'inherit'] });
   // The stand-ins represent other machines, so they should not take the CPU from PD.
   setPriority(must(stores.pid, 'the process has started'), 10);
@@ -41,23 +49,18 @@ export async function large(cluster: Cluster): Promise<void> {
   };
   const client = await PdClient.connect(createNodeEnv({ log: silentLogger }), { endpoints: cluster.pdEndpoints });
   try {
-    const startedMs = performance.now();
-    // Scheduling would otherwise start with the first few regions.
-    const halt = (isHalted: boolean): Promise<unknown> =>
-      cluster.ask('config', { method: 'POST', body: JSON.stringify({ 'halt-scheduling': isHalted }) });
-    await halt(true);
-    const groups = await ask();
-    const leader = await leaderOf(cluster);
-    while (((await cluster.ask('regions/count')) as { readonly count: number }).count < REGIONS) await pause(500);
-    console.log(`large: ${REGIONS} regions in ${groups} store groups have reported after ${since(startedMs)}`);
-    await halt(false);
+    await ask();
+    await configure({ 'max-store-group-size': 32 });
+    await ask('connect');
+    await logged(cluster.pds, /scheduling starts/);
     await pause(SETTLE_MS);
+    const leader = await leaderOf(cluster);
     await ask('disturb');
     const before = await ask('count');
     console.log(`heartbeats and scheduling: ${await timestamps(client, leader, pause(WINDOW_MS))}`);
     console.log(`  the stores executed ${(await ask('count')) - before} commands`);
     console.log(`with the console and Prometheus: ${await timestamps(client, leader, browse(leader))}`);
-    await failOver(cluster, leader, client);
+    await failOver(cluster, client);
   } finally {
     client.close();
     stores.kill();
@@ -76,8 +79,8 @@ async function leaderOf(cluster: Cluster): Promise<Member> {
   );
 }
 
-async function logged({ logFile }: Member, pattern: RegExp): Promise<void> {
-  while (!pattern.test(readFileSync(logFile, 'utf8'))) await pause(200);
+async function logged(members: readonly Member[], pattern: RegExp): Promise<void> {
+  while (!members.some(({ logFile }) => pattern.test(readFileSync(logFile, 'utf8')))) await pause(200);
 }
 
 /**
@@ -122,8 +125,8 @@ async function browse({ address }: Member): Promise<void> {
     console.log(`  ${path}: ${ms.toFixed(0)} ms, ${Math.ceil(bytes / 1024)} KiB`);
 }
 
-async function failOver(cluster: Cluster, leader: Member, client: PdClient): Promise<void> {
-  if ((await leaderOf(cluster)) !== leader) throw new Error('the PD leader has changed during the measurement');
+async function failOver(cluster: Cluster, client: PdClient): Promise<void> {
+  const leader = await leaderOf(cluster);
   const killedMs = performance.now();
   await leader.stop('SIGKILL');
   const served = async (): Promise<boolean> => {
@@ -133,7 +136,8 @@ async function failOver(cluster: Cluster, leader: Member, client: PdClient): Pro
   while (!(await served().catch(() => false))) await pause(20);
   console.log(`failover: a new leader serves timestamps and regions ${since(killedMs)} after the kill`);
   const successor = await leaderOf(cluster);
-  const figures = await timestamps(client, successor, logged(successor, /scheduling starts/));
+  const figures = await timestamps(client, successor, logged([successor], /scheduling starts/));
   console.log(`  it schedules after ${since(killedMs)}; while all regions report: ${figures}`);
-  if ((await leaderOf(cluster)) !== successor) console.log('  the leader has changed again');
+  const logs = cluster.pds.map(({ logFile }) => readFileSync(logFile, 'utf8')).join('');
+  console.log(`  PD has had ${logs.match(/is now the PD leader/g)?.length} leaders, of which two were intended`);
 }
