@@ -1,9 +1,15 @@
 /**
  * A set of IDs that supports picking a random element. The IDs are stored in an array, and a hash table maps each to
  * its position. The hash table is a typed array with open addressing, which takes a third of the memory of a Map and
- * adds no garbage collection work. Consecutive IDs occupy adjacent slots.
+ * adds no garbage collection work.
  */
 const SLOTS_MIN = 16;
+
+/** The regions of one store often have IDs at regular distances, whose low bits are equal. */
+function hashOf(id: number): number {
+  const mixed = Math.imul(id, 0x9e37_79b1);
+  return mixed ^ (mixed >>> 15);
+}
 
 export class IdSet {
   readonly #ids: number[] = [];
@@ -44,7 +50,7 @@ export class IdSet {
    */
   #slotOf(id: number, position = -1): number {
     const mask = this.#slots.length - 1;
-    let slot = id & mask;
+    let slot = hashOf(id) & mask;
     for (;;) {
       const found = this.#slots[slot] as number;
       if (found === 0 || found === position || this.#ids[found - 1] === id) return slot;
@@ -57,7 +63,7 @@ export class IdSet {
     const mask = this.#slots.length - 1;
     let hole = slot;
     for (let next = (hole + 1) & mask; this.#slots[next] !== 0; next = (next + 1) & mask) {
-      const home = (this.#ids[(this.#slots[next] as number) - 1] as number) & mask;
+      const home = hashOf(this.#ids[(this.#slots[next] as number) - 1] as number) & mask;
       if (((next - home) & mask) < ((next - hole) & mask)) continue;
       this.#slots[hole] = this.#slots[next] as number;
       hole = next;

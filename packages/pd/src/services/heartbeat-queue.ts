@@ -5,9 +5,14 @@
 import type { Clock } from '@tessera/env';
 import { type ServerCall, Status } from '@tessera/grpc';
 
-/** The maximum size and duration of a slice. A timestamp request waits for at most one slice. */
+/** The maximum size and the usual duration of a slice. A timestamp request waits for at most one slice. */
 const SLICE = 1024;
 const SLICE_MS = 1;
+/**
+ * If other work has kept a backlog waiting for longer, the slice is as long as that wait, up to this. Heartbeats would
+ * otherwise get almost no time on a saturated leader.
+ */
+const SLICE_MS_MAX = 10;
 /** The clock is read once per this many heartbeats. */
 const CLOCK_EACH = 16;
 /** Streams are paused while this many heartbeats are queued. */
@@ -46,6 +51,7 @@ export class HeartbeatQueue {
   /** The number of heartbeats processed in the current slice, and its start time. */
   #taken = 0;
   #sinceMs = 0;
+  #sliceMs = SLICE_MS;
   #isArmed = false;
 
   constructor(clock: Clock) {
@@ -79,7 +85,11 @@ export class HeartbeatQueue {
   #arm(): void {
     if (this.#isArmed) return;
     this.#isArmed = true;
+    const armedMs = this.#clock.monotonicMs();
     this.#clock.setTimer(0, () => {
+      // The timer itself takes a millisecond.
+      const waitedMs = this.#waiting < WAITING_MAX ? 0 : this.#clock.monotonicMs() - armedMs - 1;
+      this.#sliceMs = Math.min(SLICE_MS_MAX, Math.max(SLICE_MS, waitedMs));
       this.#isArmed = false;
       this.#taken = 0;
       this.#slice();
@@ -88,7 +98,7 @@ export class HeartbeatQueue {
 
   #hasTime(): boolean {
     if (this.#taken === 0) this.#sinceMs = this.#clock.monotonicMs();
-    else if (this.#taken % CLOCK_EACH === 0 && this.#clock.monotonicMs() - this.#sinceMs >= SLICE_MS)
+    else if (this.#taken % CLOCK_EACH === 0 && this.#clock.monotonicMs() - this.#sinceMs >= this.#sliceMs)
       this.#taken = SLICE;
     return this.#taken < SLICE && ++this.#taken > 0;
   }
