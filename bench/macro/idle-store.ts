@@ -22,9 +22,8 @@ import type { Row } from '../harness/row.ts';
 import { cpuUsOf } from '../harness/server-process.ts';
 import { type Counts, regionsOf } from './idle-store/layout.ts';
 
-const NEIGHBORS = ['2', '31', '200', '1435'];
-/** An idle store runs its code rarely, so V8 is still compiling it for about a minute. */
-const WARM_MS = 1000 * Number(process.env['BENCH_WARM_SECS'] ?? 60);
+const NEIGHBORS = ['2', '31', '63'];
+const WARM_MS = 1000 * Number(process.env['BENCH_WARM_SECS'] ?? 15);
 /** One round of resolved timestamps, which is the longest periodic task that involves other stores. */
 const WINDOW_MS = 20_000;
 

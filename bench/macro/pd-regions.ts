@@ -141,7 +141,7 @@ export async function run(wanted: readonly string[]): Promise<Row[]> {
     const cluster = await Cluster.start({
       directory,
       stores: 0,
-      ...(name === 'large' && { pds: 3, beforeStart: writeRegionFiles }),
+      ...(name === 'large' && { pds: Number(process.env['BENCH_PDS'] ?? 3), beforeStart: writeRegionFiles }),
     });
     try {
       if (name === 'burst') rows.push(await burst(cluster));

@@ -1,6 +1,6 @@
 /**
  * Row `large` of `pd-regions`: three PD members with 1,600 stand-in stores on 100 hosts and a million regions
- * (`large-stores.ts`; `BENCH_HOSTS`, `BENCH_REGIONS`). With `BENCH_SCATTERED=1`, the replicas start on random stores,
+ * (`large-stores.ts`; `BENCH_PDS`, `BENCH_HOSTS`, `BENCH_REGIONS`). With `BENCH_SCATTERED=1`, the replicas start on random stores,
  * so that PD moves them into store groups throughout.
  */
 import { execFileSync, spawn } from 'node:child_process';
@@ -51,8 +51,10 @@ export async function large(cluster: Cluster): Promise<void> {
   try {
     await ask();
     await configure({ 'max-store-group-size': 32 });
+    const connectedMs = performance.now();
     await ask('connect');
     await logged(cluster.pds, /scheduling starts/);
+    console.log(`large: PD schedules ${since(connectedMs)} after the stores have connected`);
     await pause(SETTLE_MS);
     const leader = await leaderOf(cluster);
     await ask('disturb');
@@ -60,7 +62,7 @@ export async function large(cluster: Cluster): Promise<void> {
     console.log(`heartbeats and scheduling: ${await timestamps(client, leader, pause(WINDOW_MS))}`);
     console.log(`  the stores executed ${(await ask('count')) - before} commands`);
     console.log(`with the console and Prometheus: ${await timestamps(client, leader, browse(leader))}`);
-    await failOver(cluster, client);
+    if (cluster.pds.length > 1) await failOver(cluster, client);
   } finally {
     client.close();
     stores.kill();
