@@ -21,8 +21,8 @@ export abstract class ObservedDisk extends DiskLayer {
       sizeBytes: () => this.observe('stat', path, () => file.sizeBytes()),
       close: () => this.observe('close', path, () => file.close()),
       ...(file.readNow && { readNow: (target, position) => this.readNow(file, target, position) }),
-      // Only a log writes this way, and its owner reports those syncs.
-      ...(writeDurably && { writeDurably }),
+      // Only a log writes this way, and its owner reports those syncs. It cannot do so from a blocked thread.
+      ...(writeDurably && { writeDurably: (bytes, position) => writeDurably(bytes, position, false) }),
     };
   }
 

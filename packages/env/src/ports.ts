@@ -58,8 +58,9 @@ export interface DiskFile {
   /**
    * Writes and syncs these bytes in one system call, where that is cheaper. Treat a rejection as a failed `sync`.
    * Earlier writes are not made durable. Calls for different ranges may be concurrent, and each reports its own errors.
+   * With `mayBlock`, the write may run on the calling thread. The default depends on the disk.
    */
-  writeDurably?(bytes: Uint8Array, position: number): Promise<void>;
+  writeDurably?(bytes: Uint8Array, position: number, mayBlock?: boolean): Promise<void>;
   /** fdatasync: data and the size needed to read it back. */
   sync(): Promise<void>;
   truncate(sizeBytes: number): Promise<void>;

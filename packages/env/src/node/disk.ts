@@ -67,8 +67,8 @@ class NodeFile implements DiskFile {
     }
   }
 
-  writeDurably(bytes: Uint8Array, position: number): Promise<void> {
-    return named('durable write', this.path, this.#durable.write(bytes, position));
+  writeDurably(bytes: Uint8Array, position: number, mayBlock = false): Promise<void> {
+    return named('durable write', this.path, this.#durable.write(bytes, position, mayBlock));
   }
 
   sync(): Promise<void> {

@@ -11,9 +11,11 @@
  * This applies only to Linux. On macOS, O_DSYNC does not flush the drive's cache, whereas libuv implements fdatasync
  * with F_FULLFSYNC, which does. Other systems therefore use an ordinary write followed by fdatasync.
  */
-import { constants, write } from 'node:fs';
+import { constants, write, writeSync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import { errnoOf } from '../faults.ts';
+import { InlineSyncs } from './inline-syncs.ts';
+import { realMonotonicMs } from './real-timers.ts';
 import { syncFile } from './sync-file.ts';
 
 /**
@@ -47,8 +49,11 @@ export function deviceMemory(bytes: number): Uint8Array {
 
 type Descriptor = FileHandle | 'unavailable';
 
+type WriteTo = (descriptor: number, bytes: Uint8Array, position: number) => boolean | Promise<boolean>;
+
 export class DurableWrites {
   readonly #handle: FileHandle;
+  readonly #inline = new InlineSyncs();
   #direct: Promise<Descriptor> | undefined;
   #synced: Promise<Descriptor> | undefined;
   #mayBeDirect = IS_LINUX && constants.O_DIRECT !== undefined;
@@ -61,17 +66,24 @@ export class DurableWrites {
     this.#handle = handle;
   }
 
-  async write(bytes: Uint8Array, position: number): Promise<void> {
+  async write(bytes: Uint8Array, position: number, mayBlock: boolean): Promise<void> {
+    if (!mayBlock || !IS_LINUX) return await this.#write(bytes, position, writeAll);
+    const beganMs = realMonotonicMs();
+    await this.#write(bytes, position, this.#inline.allows(bytes.length, beganMs) ? writeAllNow : writeAll);
+    this.#inline.record(beganMs, realMonotonicMs());
+  }
+
+  async #write(bytes: Uint8Array, position: number, writeTo: WriteTo): Promise<void> {
     const isWhole = ((bytes.byteOffset | bytes.length | position) & (SECTOR_BYTES - 1)) === 0;
     if (isWhole && this.#mayBeDirect && aligned.has(bytes.buffer)) {
       const direct = await (this.#direct ??= this.#open(constants.O_DSYNC | constants.O_DIRECT));
-      if (direct !== 'unavailable' && (await this.#admit(true, () => writeAll(direct.fd, bytes, position)))) return;
+      if (direct !== 'unavailable' && (await this.#admit(true, () => writeTo(direct.fd, bytes, position)))) return;
       this.#mayBeDirect = false;
     }
-    await this.#admit(false, () => this.#writeCached(bytes, position));
+    await this.#admit(false, () => this.#writeCached(bytes, position, writeTo));
   }
 
-  async #admit<T>(isDirect: boolean, write: () => Promise<T>): Promise<T> {
+  async #admit<T>(isDirect: boolean, write: () => T | Promise<T>): Promise<T> {
     while (this.#running > 0 && !(isDirect && this.#isRunningDirect)) {
       await new Promise<void>((resolve) => this.#waiting.push(resolve));
     }
@@ -84,11 +96,11 @@ export class DurableWrites {
     }
   }
 
-  async #writeCached(bytes: Uint8Array, position: number): Promise<void> {
+  async #writeCached(bytes: Uint8Array, position: number, writeTo: WriteTo): Promise<void> {
     const synced = IS_LINUX ? await (this.#synced ??= this.#open(constants.O_DSYNC)) : 'unavailable';
     const { fd } = synced === 'unavailable' ? this.#handle : synced;
     // Alignment does not matter here, so EINVAL is a failure. Windows reports several kinds of errors that way.
-    if (!(await writeAll(fd, bytes, position))) throw Object.assign(new Error('invalid write'), { code: 'EINVAL' });
+    if (!(await writeTo(fd, bytes, position))) throw Object.assign(new Error('invalid write'), { code: 'EINVAL' });
     if (synced === 'unavailable') await syncFile(this.#handle, 'data');
   }
 
@@ -125,4 +137,16 @@ function writeAll(descriptor: number, bytes: Uint8Array, position: number): Prom
     };
     go();
   });
+}
+
+/** Like {@link writeAll}, but blocks the thread. */
+function writeAllNow(descriptor: number, bytes: Uint8Array, position: number): boolean {
+  try {
+    for (let done = 0; done < bytes.length; )
+      done += writeSync(descriptor, bytes, done, bytes.length - done, position + done);
+    return true;
+  } catch (error) {
+    if (errnoOf(error, '') === 'EINVAL') return false;
+    throw error;
+  }
 }

@@ -241,8 +241,8 @@ class OwnedDisk extends GuardedDisk {
     file.write = (bytes, position) => claim.denyWrite(path) ?? write.call(file, bytes, position);
     file.truncate = (sizeBytes) => claim.denyWrite(path) ?? truncate.call(file, sizeBytes);
     if (writeDurably !== undefined) {
-      file.writeDurably = (bytes, position) =>
-        claim.denyWrite(path, COMMIT_TRUST_MS) ?? writeDurably.call(file, bytes, position);
+      file.writeDurably = (bytes, position, mayBlock = true) =>
+        claim.denyWrite(path, COMMIT_TRUST_MS) ?? writeDurably.call(file, bytes, position, mayBlock);
     }
     return file;
   }

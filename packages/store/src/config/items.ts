@@ -104,7 +104,7 @@ export const ITEMS = {
   ),
   'storage.inline-reads': flag(
     true,
-    'Read blocks that are probably in the page cache on the event loop, which saves CPU time. A read that hangs there freezes the store until it returns. TiKV has no such setting.',
+    'Read blocks that are probably in the page cache on the event loop, which saves CPU time. A read that hangs there freezes the store until it returns. In an embedded database, this also allows fast syncs on the event loop. TiKV has no such setting.',
   ),
   'storage.block-cache.capacity': size(
     256 * MIB,
