@@ -12,13 +12,23 @@ import { AlreadyExistsError, TxnTooLargeError } from './txn-errors.ts';
 /** client-go's limit. It leaves space for overhead within the maximum size of a Raft entry (8 MiB). */
 const MAX_ENTRY_BYTES = 6 * 1024 * 1024;
 
-export interface BufferedWrite {
+/**
+ * This is a class because V8 may decide, while one large transaction runs, to allocate an object literal in the old
+ * generation from then on. Every later key and value would then stay in memory until a full garbage collection.
+ */
+export class BufferedWrite {
   /** The store key. */
   readonly key: Uint8Array;
   /** The value, or undefined for a deletion. */
   readonly value: Uint8Array | undefined;
   /** Whether the key must not have existed before the transaction. The first write of the key decides. */
   readonly mustBeNew: boolean;
+
+  constructor(key: Uint8Array, value: Uint8Array | undefined, mustBeNew: boolean) {
+    this.key = key;
+    this.value = value;
+    this.mustBeNew = mustBeNew;
+  }
 }
 
 /** A copy of buffered bytes for the application, which may modify it. Buffer's own `slice` would return a view. */
@@ -83,7 +93,7 @@ export class WriteBuffer {
     const writes = new Map<string, BufferedWrite>();
     for (const { key, value } of changes) {
       const name = latin1(key);
-      writes.set(name, { key, value, mustBeNew: this.#writes.get(name)?.mustBeNew ?? false });
+      writes.set(name, new BufferedWrite(key, value, this.#writes.get(name)?.mustBeNew ?? false));
     }
     let sizeBytes = this.#sizeBytes;
     for (const [name, write] of writes) sizeBytes += this.#growth(this.#writes.get(name), write);
@@ -98,13 +108,13 @@ export class WriteBuffer {
     const name = latin1(key);
     const before = this.#writes.get(name);
     if (before?.value !== undefined) throw new AlreadyExistsError(userKey);
-    this.#replace(name, before, { key, value, mustBeNew: before?.mustBeNew ?? !isNew });
+    this.#replace(name, before, new BufferedWrite(key, value, before?.mustBeNew ?? !isNew));
   }
 
   #set(key: Uint8Array, value: Uint8Array | undefined): void {
     const name = latin1(key);
     const before = this.#writes.get(name);
-    this.#replace(name, before, { key, value, mustBeNew: before?.mustBeNew ?? false });
+    this.#replace(name, before, new BufferedWrite(key, value, before?.mustBeNew ?? false));
   }
 
   #replace(name: string, before: BufferedWrite | undefined, write: BufferedWrite): void {
