@@ -5,11 +5,11 @@
  */
 import { enableCompileCache } from 'node:module';
 import { setFlagsFromString } from 'node:v8';
-import { memoryLaunch, relaunch, threadFlags } from './memory-launch.ts';
+import { memoryLaunch, missingSettings, relaunch, threadFlags } from './memory-launch.ts';
 import { SERVER_FLAGS } from './v8-flags.ts';
 
 const launch = memoryLaunch(process.argv.slice(2));
-relaunch(launch);
+relaunch(launch && missingSettings(launch, process.env, process.execArgv));
 if (launch !== undefined) for (const flag of threadFlags(process.env, process.execArgv)) setFlagsFromString(flag);
 
 // `ctl` exits before these flags would have any effect.

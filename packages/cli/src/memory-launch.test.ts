@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { memoryLaunch, missingSettings, threadFlags } from './memory-launch.ts';
+import { lowLimitLaunch, memoryLaunch, missingSettings, threadFlags } from './memory-launch.ts';
 
 test('memory launch: only stores and PD have settings, and several event loops keep their own malloc arenas', () => {
   const arenasOf = (...args: string[]): string | undefined => memoryLaunch(args)?.env['MALLOC_ARENA_MAX'];
@@ -26,4 +26,12 @@ test('memory launch: a setting that the process has does not switch off the othe
   // The second process has all settings, and must not execute a third.
   assert.equal(missingSettings(launch, launch.env, launch.flags), undefined);
   assert.equal(missingSettings(launch, { ...launch.env, NODE_OPTIONS: launch.flags.join(' ') }, []), undefined);
+});
+
+test('memory launch: a low limit replaces the default thresholds once, and keeps those of the user', () => {
+  const { env } = memoryLaunch(['store']) ?? assert.fail();
+  const low = lowLimitLaunch(2 ** 30, env) ?? assert.fail();
+  assert.equal(lowLimitLaunch(2 ** 30, { ...env, ...low.env }), undefined);
+  assert.equal(lowLimitLaunch(2 ** 30, { ...env, MALLOC_TRIM_THRESHOLD_: '1' }), undefined);
+  assert.equal(lowLimitLaunch(2 ** 31, env), undefined);
 });

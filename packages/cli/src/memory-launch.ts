@@ -13,6 +13,18 @@ export const SEMI_SPACE_MIB = 8;
 const SEMI_SPACE_FLAG = `--max-semi-space-size=${SEMI_SPACE_MIB}`;
 /** Node's default number of threads that compile code and mark the heap in the background. */
 const V8_THREADS_MAX = 4;
+/**
+ * The thresholds are fixed, because glibc otherwise raises them up to 32 MiB after a large block is freed. Memtables would
+ * then be allocated among small blocks, and never be returned to the operating system.
+ */
+const THRESHOLDS = { MALLOC_MMAP_THRESHOLD_: '4194304', MALLOC_TRIM_THRESHOLD_: '8388608' } as const;
+/** Under a lower limit, memtables are small too, and the free memory that glibc retains matters more than page faults. */
+const LOW_LIMIT_BYTES = 2 * 1024 ** 3;
+const LOW_LIMIT_ENV = {
+  MALLOC_ARENA_MAX: '1',
+  MALLOC_MMAP_THRESHOLD_: '262144',
+  MALLOC_TRIM_THRESHOLD_: '262144',
+} as const;
 
 export interface MemoryLaunch {
   readonly flags: readonly string[];
@@ -24,12 +36,18 @@ export function memoryLaunch(args: readonly string[]): MemoryLaunch | undefined 
   if (args[0] !== 'store' && args[0] !== 'pd') return undefined;
   // Free memory in one malloc arena is not reused by another. Several event loops would contend for two arenas, though.
   const arenas = args.some((word) => word.startsWith('--threads')) ? {} : { MALLOC_ARENA_MAX: '2' };
-  // The thresholds are fixed, because glibc otherwise raises them up to 32 MiB after a large block is freed. Memtables
-  // would then be allocated among small blocks, and never be returned to the operating system.
-  const thresholds = { MALLOC_MMAP_THRESHOLD_: '4194304', MALLOC_TRIM_THRESHOLD_: '8388608' };
   // V8 would otherwise take all cores of a small machine from the event loop whenever it marks the heap.
   const v8Threads = Math.max(1, Math.min(V8_THREADS_MAX, availableParallelism() - 1));
-  return { flags: [SEMI_SPACE_FLAG, `--v8-pool-size=${v8Threads}`], env: { ...arenas, ...thresholds } };
+  return { flags: [SEMI_SPACE_FLAG, `--v8-pool-size=${v8Threads}`], env: { ...arenas, ...THRESHOLDS } };
+}
+
+/** Returns the settings that replace those of {@link memoryLaunch} under a low memory limit, unless the user chose others. */
+export function lowLimitLaunch(
+  limitBytes: number,
+  env: Readonly<Record<string, string | undefined>>,
+): MemoryLaunch | undefined {
+  const hasDefaults = Object.entries(THRESHOLDS).every(([name, value]) => env[name] === value);
+  return limitBytes < LOW_LIMIT_BYTES && hasDefaults ? { flags: [], env: LOW_LIMIT_ENV } : undefined;
 }
 
 /** Returns the V8 flags that let new threads have their own limits, which our launch flag would override. */
@@ -50,18 +68,16 @@ export function missingSettings(
   return flags.length + variables.length === 0 ? undefined : { flags, env: Object.fromEntries(variables) };
 }
 
-/** Re-executes the process with the settings of `launch` that it lacks. Returns if there are none. */
-export function relaunch(launch: MemoryLaunch | undefined): void {
+/** Re-executes the process with additional settings. Returns if there are none, or if that is not possible. */
+export function relaunch(missing: MemoryLaunch | undefined): void {
   // On Windows, `process.execve` exists but throws.
   if (process.platform === 'win32') return;
   // Bun and Deno have other flags, and the permission model may forbid `execve`.
   if ('bun' in process.versions || 'deno' in process.versions || process.permission?.has('child') === false) return;
   // An IPC channel would not survive `execve`.
-  if (launch === undefined || process.channel != null) return;
+  if (missing === undefined || process.channel != null) return;
   // Neither might an inherited file descriptor, as in `--config <(command)`.
   if (process.argv.some((word) => /\/(dev|proc\/self)\/fd\//.test(word))) return;
-  const missing = missingSettings(launch, process.env, process.execArgv);
-  if (missing === undefined) return;
   const env = { ...definedEnv(), ...missing.env };
   if (isSea()) {
     // The single executable passes all arguments to the application, so V8 flags go into `NODE_OPTIONS`.

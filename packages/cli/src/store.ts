@@ -5,6 +5,7 @@ import {
   ConfigError,
   createStore,
   defaultStoreConfig,
+  memoryLimit,
   openFilesMax,
   parseStoreConfig,
   type StoreConfig,
@@ -12,6 +13,7 @@ import {
 } from '@tessera/store';
 import { Command } from 'commander';
 import { checkCertificates, given, printConfigCheck, readConfigFile } from './config-file.ts';
+import { lowLimitLaunch, relaunch } from './memory-launch.ts';
 import { parseCount, parseEndpoints, parseLabels } from './options.ts';
 import { serve } from './serve.ts';
 import { slowLogOf } from './server-log.ts';
@@ -116,6 +118,7 @@ async function runStore(flags: StoreFlags): Promise<void> {
       '--replace works on one store: start it with its own --data-dir and --addr, without --threads',
     );
   }
+  relaunch(lowLimitLaunch(memoryLimit(wanted, nodeMemory(1).totalBytes), process.env));
   widenDiskPool(flags.threads);
   await serve(
     'store',

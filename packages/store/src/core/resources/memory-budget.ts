@@ -71,7 +71,7 @@ export interface DividedMemory {
 }
 
 /** Returns the effective `memory-usage-limit`. */
-function memoryLimit(config: StoreConfig, machineBytes: number): number {
+export function memoryLimit(config: StoreConfig, machineBytes: number): number {
   const wanted = config['memory-usage-limit'];
   return wanted > 0 ? Math.min(wanted, machineBytes) : Math.floor(machineBytes * MACHINE_SHARE);
 }
