@@ -1,5 +1,5 @@
 /** `ctl region`: lists, diagnoses, splits and moves regions. */
-import { toHex } from '@tessera/base';
+import { TesseraError, toHex } from '@tessera/base';
 import { encodedBytesEnd } from '@tessera/codec';
 import { Command } from 'commander';
 import { UsageError } from '../failure.ts';
@@ -261,8 +261,12 @@ function splitCommand(): Command {
         const answer = await api.post<{ 'processed-percentage': number; 'regions-id': number[] }>('/regions/split', {
           split_keys,
         });
-        if (isJson(options)) return print(json(answer));
-        print(`${answer['processed-percentage']} % done, regions: ${answer['regions-id'].join(', ') || 'none'}`);
+        const { 'processed-percentage': percentage, 'regions-id': regionIds } = answer;
+        print(isJson(options) ? json(answer) : `${percentage} % done, regions: ${regionIds.join(', ') || 'none'}`);
+        if (percentage < 100) {
+          const text = 'some regions were not split in time, because their leaders are busy or unavailable';
+          throw new TesseraError('CLI:Incomplete', `${text}; run the command again`);
+        }
       }),
     );
 }

@@ -27,8 +27,10 @@ export async function splitRegions(
   const keys = [...new Set(splitKeys.map((key) => latin1(key)))].filter((key) => key !== '').sort();
   const rounds = Math.min(MAX_ROUNDS, retryLimit > 0 ? retryLimit : DEFAULT_ROUNDS);
   for (let round = 0; round < rounds && !allDone(cluster, keys); round++) {
-    if (!askLeaders(cluster, keys)) break;
+    let isAsked = false;
     for (let waited = 0; waited < ROUND_MS && !allDone(cluster, keys); waited += POLL_MS) {
+      // After a restart of PD or of a store, a leader may not have reported yet.
+      isAsked ||= askLeaders(cluster, keys);
       await sleep(clock, POLL_MS, closing);
     }
   }
@@ -49,7 +51,7 @@ function allDone(cluster: Cluster, keys: readonly string[]): boolean {
   return keys.every((key) => isBoundary(cluster, key));
 }
 
-/** Sends the split commands. Returns false if no leader was reachable, in which case waiting is pointless. */
+/** Sends the split commands. Returns false if no leader was reachable. */
 function askLeaders(cluster: Cluster, keys: readonly string[]): boolean {
   const byRegion = new Map<number, string[]>();
   for (const key of keys) {

@@ -248,6 +248,24 @@ test('splits: a report registers the new regions immediately, and a late report 
   await f.close();
 });
 
+test('splits: a client request waits for a leader that has not reported yet', async () => {
+  const f = await Fixture.bootstrapped();
+  const asked = f.call(PD.SplitRegions, { splitKeys: [fromLatin1('c')], retryLimit: 1 });
+  await f.raw(PD.GetMembers, {});
+  const stream = openStream(f);
+  stream.send(beat(f, region(2, '', '', 2)));
+  await sync(f, stream);
+  f.env.clock.advance(50);
+  const order = await Promise.race([stream.next(), asked.then(() => undefined)]);
+  assert.deepEqual(order?.splitRegion?.keys, [fromLatin1('c')]);
+  stream.send(beat(f, region(8, '', 'c', 3)));
+  stream.send(beat(f, region(2, 'c', '', 3)));
+  await sync(f, stream);
+  f.env.clock.advance(50);
+  assert.equal((await asked).finishedPercentage, 100);
+  await f.close();
+});
+
 test('splits: a client request is executed by the region leader, and progress counts boundaries', async () => {
   const { f, stream } = await threeRegions();
   const asked = f.call(PD.SplitRegions, { splitKeys: ['c', 'h'].map(fromLatin1), retryLimit: 1 });
