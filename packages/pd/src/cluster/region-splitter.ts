@@ -30,7 +30,7 @@ export async function splitRegions(
     let isAsked = false;
     for (let waited = 0; waited < ROUND_MS && !allDone(cluster, keys); waited += POLL_MS) {
       // After a restart of PD or of a store, a leader may not have reported yet.
-      isAsked ||= askLeaders(cluster, keys);
+      if (!isAsked) isAsked = askLeaders(cluster, keys);
       await sleep(clock, POLL_MS, closing);
     }
   }
