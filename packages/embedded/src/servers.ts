@@ -30,10 +30,6 @@ const STORE_DEFAULTS = {
   'rocksdb.defaultcf.titan.discardable-ratio': 0.25,
 } as const;
 
-const MEMTABLE_KEY = 'rocksdb.defaultcf.write-buffer-size';
-/** Up to two memtables are resident in the application's process, even if it writes slowly. */
-const MEMTABLE_BYTES = 16 * 1024 * 1024;
-
 export interface Servers {
   readonly network: MemoryNetwork;
   readonly pd: Pd;
@@ -123,9 +119,7 @@ function storeConfigOf(env: Env, directory: string, options: EmbeddedOptions): S
     'storage.api-version': options.apiVersion,
     'pd.endpoints': [PD_ADDRESS],
   };
-  const config = parseStoreConfig('', settings, { memoryBytes: env.memory?.totalBytes });
-  // Unlike a configured size, this one shrinks to fit a low memory limit.
-  return config.configuredKeys.includes(MEMTABLE_KEY) ? config : { ...config, [MEMTABLE_KEY]: MEMTABLE_BYTES };
+  return parseStoreConfig('', settings, { memoryBytes: env.memory?.totalBytes });
 }
 
 /** The working directory may change, and the process that takes over may have another. An in-memory disk has none. */
