@@ -23,6 +23,9 @@ const SMALL = {
 
 test('flashback: a range, then everything, interrupted and resumed; earlier snapshots stay readable', async () => {
   await using db = await openEmbedded(join(root, 'history'), { storeConfig: SMALL });
+  // Splits by size take time, and the test needs several regions from the start.
+  const splitKeys = ['key-2', 'key-4', 'key-6', 'key-8'].map((key) => encodeBytes(utf8(key)));
+  assert.equal((await db.pd.call(PD.SplitRegions, { splitKeys, retryLimit: 10 })).finishedPercentage, 100);
   const random = new Prng(3);
   await writeHistory(db, random, 12);
   const version = await db.pd.getTimestamp();
