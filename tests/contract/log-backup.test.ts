@@ -26,9 +26,11 @@ import {
 } from '@tessera/backup';
 import { Prng, silentLogger, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
+import { encodeBytes } from '@tessera/codec';
 import { openEmbedded } from '@tessera/embedded';
 import { createNodeEnv } from '@tessera/env/node';
 import { openStorage, StorageError, storageOf } from '@tessera/external-storage';
+import { PD } from '@tessera/proto/pdpb';
 import { pairsAt, writeHistory } from '../support/history.ts';
 import { makeKeyspace } from '../support/keyspaces.ts';
 
@@ -79,6 +81,8 @@ test('log backup: restores any timestamp since the full backup, across splits, a
     const ts = await source.pd.getTimestamp();
     moments.push({ ts, pairs: await pairsAt(source, ts) });
   };
+  // Splits by size may come too late on a fast machine.
+  await source.pd.call(PD.SplitRegions, { splitKeys: [encodeBytes(utf8('key-4'))], retryLimit: 10 });
   await note();
   await pauseLog(source);
   await note();
