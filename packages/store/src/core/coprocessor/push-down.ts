@@ -1,6 +1,7 @@
 /**
  * The entry point for coprocessor requests. The coprocessor is loaded on first use, which shortens the store's startup.
  */
+import { OnDemand } from '@tessera/base';
 import type * as coprocessor from '@tessera/proto/coprocessor';
 import { continueRequest, type Reply, type TxnStorage } from '@tessera/storage';
 import { runWithTasks } from './batch-tasks.ts';
@@ -17,8 +18,7 @@ export class PushDown {
   readonly steps = new Map<string, number>();
   readonly #dependencies: CoprocessorContext;
   #read: ReturnType<Loaded['coprocessorRead']> | undefined;
-  #loaded: Loaded | undefined;
-  #loading: Promise<Loaded> | undefined;
+  readonly #code = new OnDemand(loadPushDown);
 
   constructor(dependencies: CoprocessorContext) {
     this.#dependencies = { ...dependencies, runs: (step) => this.steps.set(step, (this.steps.get(step) ?? 0) + 1) };
@@ -38,20 +38,13 @@ export class PushDown {
   }
 
   #withCode(reply: Answer, use: (loaded: Loaded) => void): void {
-    if (this.#loaded !== undefined) {
-      use(this.#loaded);
+    if (this.#code.value !== undefined) {
+      use(this.#code.value);
       return;
     }
-    this.#loading ??= loadPushDown();
-    this.#loading.then(
-      (loaded) => {
-        this.#loaded = loaded;
-        continueRequest(reply, () => use(loaded));
-      },
-      (error) => {
-        this.#loading = undefined;
-        reply.done({ otherError: `failed to load the coprocessor module: ${(error as Error).message}` });
-      },
+    this.#code.get().then(
+      (loaded) => continueRequest(reply, () => use(loaded)),
+      (error) => reply.done({ otherError: `failed to load the coprocessor module: ${(error as Error).message}` }),
     );
   }
 }
