@@ -130,7 +130,7 @@ function changePeers(region: LightRegion, changes: readonly pdpb.ChangePeerInit[
 }
 
 /**
- * Returns a placement for `ModelRegions`: the stores take turns to lead, and the followers are on two other hosts, on
+ * Returns a placement for `ModelRegions`: leaders are assigned round-robin, and the followers are on two other hosts, on
  * stores that `choose` picks from those that `candidatesOf` returns for the leader.
  */
 export function placement<S extends { readonly id: number; readonly host: string }>(

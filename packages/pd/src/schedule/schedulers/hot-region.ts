@@ -29,7 +29,7 @@ const AIMS: readonly Aim[] = ['read', 'write-leader', 'write-peer'];
 
 /** The extra gain that a move of data must achieve, because it costs more than a leader transfer. */
 const DATA_COST = 0.15;
-/** The same for a move to another store group, which copies all replicas. */
+/** The extra gain that a move to another store group must achieve, because it copies all replicas. */
 const GROUP_COST = 0.2;
 /** The number of least loaded stores that are targets for the regions of all store groups. */
 const COLDEST_STORES = 4;
