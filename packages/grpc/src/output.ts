@@ -8,11 +8,14 @@ import type { Socket } from '@tessera/env';
 import { Writer } from '@tessera/proto';
 import { DEFAULT_FRAME_BYTES, Flag, FRAME_HEADER_BYTES, FrameType, writeFrameHeader, writeU32 } from './http2.ts';
 
-/** Fits the typical responses of one iteration: 64 calls of 1 KiB, or four BatchCommands frames of 128 small values. */
-const ARENA_BYTES = 128 * 1024;
+/**
+ * Arenas start small and keep what they have grown to. A server may respond on thousands of connections in one
+ * iteration, and V8 marks the whole heap after every few dozen MiB of new buffers.
+ */
+const ARENA_BYTES = 4 * 1024;
 /** An arena that grew beyond this for one large message is not kept. */
 const KEPT_ARENA_BYTES = 1024 * 1024;
-const KEPT_ARENAS = 32;
+const POOL_BYTES_MAX = 8 * 1024 * 1024;
 /** Output beyond this size is flushed early, because larger writes gain nothing and make the arena grow. */
 const FLUSH_BYTES = 256 * 1024;
 
@@ -20,12 +23,23 @@ class Arena {
   readonly writer = new Writer(ARENA_BYTES);
   readonly release = (): void => {
     this.writer.position = 0;
-    if (pool.length < KEPT_ARENAS && this.writer.buffer.length <= KEPT_ARENA_BYTES) pool.push(this);
+    const { length } = this.writer.buffer;
+    if (length > KEPT_ARENA_BYTES || poolBytes + length > POOL_BYTES_MAX) return;
+    pool.push(this);
+    poolBytes += length;
   };
 }
 
 /** Shared by the whole thread. Arenas carry no state from one use to the next. */
 const pool: Arena[] = [];
+let poolBytes = 0;
+
+function takeArena(): Arena {
+  const arena = pool.pop();
+  if (arena === undefined) return new Arena();
+  poolBytes -= arena.writer.buffer.length;
+  return arena;
+}
 
 export class Output {
   #arena: Arena | undefined = undefined;
@@ -34,7 +48,7 @@ export class Output {
 
   /** The arena to write frames into. Valid until the next `flush`. */
   get writer(): Writer {
-    if (this.#arena === undefined) this.#arena = pool.pop() ?? new Arena();
+    if (this.#arena === undefined) this.#arena = takeArena();
     return this.#arena.writer;
   }
 
