@@ -200,7 +200,7 @@ function build(parts: MemberParts, storage: PdStorage, clusterId: bigint, scope:
 }
 
 function followHeat({ regions, heat, hotBuckets }: Cluster): void {
-  regions.onHeartbeat = (_, region) => heat.regionReported(region);
+  regions.onHeartbeat = (previous, region) => heat.regionReported(previous, region);
   regions.onRemoved = ({ meta }) => {
     heat.forget(
       meta.id,

@@ -47,6 +47,19 @@ export class Heat {
     write: new Map(),
   };
   readonly #stores: Readonly<Record<HotKind, Map<number, Flow>>> = { read: new Map(), write: new Map() };
+  /** The flows of the write-hot regions, by the store of their leader and then by region. */
+  readonly #led = new Map<number, Map<number, Flow>>();
+
+  /** Returns the total write load of the hot regions that a store leads. */
+  ledWrites(storeId: number): Flow {
+    const sum = { ...NO_FLOW };
+    for (const { bytes, keys, queries } of this.#led.get(storeId)?.values() ?? []) {
+      sum.bytes += bytes;
+      sum.keys += keys;
+      sum.queries += queries;
+    }
+    return sum;
+  }
 
   /** Returns the total load of a store. */
   storeFlow(kind: HotKind, storeId: number): Flow {
@@ -92,11 +105,27 @@ export class Heat {
   }
 
   /** Records a region heartbeat. Every peer has the same write load as the leader. */
-  regionReported({ meta, stats }: RegionInfo): void {
+  regionReported(previous: RegionInfo | undefined, region: RegionInfo): void {
+    const { meta, stats, leader } = region;
+    if (previous !== undefined && previous !== region) this.#forgetFormerPeers(previous, region);
     const { writtenBytes, writtenKeys, writeQueries: queries, seconds } = stats;
-    if (seconds < MIN_SECONDS) return;
-    const flow = scaled({ bytes: writtenBytes, keys: writtenKeys, queries }, seconds);
-    for (const { storeId } of meta.peers) this.#note('write', storeId, meta.id, flow);
+    if (seconds >= MIN_SECONDS) {
+      const flow = scaled({ bytes: writtenBytes, keys: writtenKeys, queries }, seconds);
+      for (const { storeId } of meta.peers) this.#note('write', storeId, meta.id, flow);
+    }
+    if (leader === undefined) return;
+    const entry = this.peer('write', leader.storeId, meta.id);
+    const led = this.#led.get(leader.storeId);
+    if (entry === undefined) led?.delete(meta.id);
+    else this.#led.set(leader.storeId, (led ?? new Map()).set(meta.id, entry.flow));
+  }
+
+  /** A store that has lost its peer of a region receives no further write reports, so the peer would never cool down. */
+  #forgetFormerPeers(previous: RegionInfo, { meta }: RegionInfo): void {
+    for (const { storeId } of previous.meta.peers) {
+      this.#led.get(storeId)?.delete(meta.id);
+      if (!meta.peers.some((peer) => peer.storeId === storeId)) this.#peers.write.get(storeId)?.delete(meta.id);
+    }
   }
 
   /** Removes a region that no longer exists. */
@@ -104,6 +133,7 @@ export class Heat {
     for (const storeId of storeIds) {
       this.#peers.read.get(storeId)?.delete(regionId);
       this.#peers.write.get(storeId)?.delete(regionId);
+      this.#led.get(storeId)?.delete(regionId);
     }
   }
 

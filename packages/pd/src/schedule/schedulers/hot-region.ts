@@ -189,7 +189,7 @@ export class HotRegion implements Scheduler {
     for (const { id, state } of view.stores) {
       if (state !== 'Up') continue;
       const now =
-        aim === 'write-leader' ? ledWrites(view, id) : view.heat.storeFlow(aim === 'read' ? 'read' : 'write', id);
+        aim === 'write-leader' ? view.heat.ledWrites(id) : view.heat.storeFlow(aim === 'read' ? 'read' : 'write', id);
       loads.set(id, { now, atLeast: now, atMost: now });
     }
     for (const { aim: of, from, to, flow } of this.#pending.values()) {
@@ -288,14 +288,6 @@ function coldestStores(view: View, loadOf: (storeId: number) => number): StoreVi
 function meanOf(loads: Loads, dimension: Dimension): number {
   const sum = [...loads.values()].reduce((total, { now }) => total + amount(now, dimension), 0);
   return sum / Math.max(1, loads.size);
-}
-
-/** Returns the total write load of the hot regions that a store leads. */
-function ledWrites(view: View, storeId: number): Flow {
-  let sum = NO_FLOW;
-  for (const { regionId, flow } of view.heat.peersOf('write', storeId))
-    if (view.tree.byId(regionId)?.leader?.storeId === storeId) sum = plus(sum, flow, 1);
-  return sum;
 }
 
 function amount({ bytes, keys, queries }: Flow, dimension: Dimension): number {
