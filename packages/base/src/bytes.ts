@@ -31,7 +31,8 @@ export function latin1(bytes: Uint8Array, start = 0, end = bytes.length): string
 /** The inverse of {@link latin1}; the result is owned by the caller. */
 export function fromLatin1(text: string): Uint8Array {
   const out = new Uint8Array(text.length);
-  write.call(out, text, 0, text.length);
+  if (text.length > short.length) write.call(out, text, 0, text.length);
+  else for (let i = 0; i < text.length; i++) out[i] = text.charCodeAt(i);
   return out;
 }
 

@@ -7,7 +7,7 @@ import { type Logger, latin1 } from '@tessera/base';
 import type { Clock, Disk } from '@tessera/env';
 import * as metapb from '@tessera/proto/metapb';
 import { RegionHistory } from './region-history.ts';
-import { type RegionInfo, RegionMeta, regionFromMeta, sameRegion } from './region-info.ts';
+import { type RegionInfo, RegionMeta, type RegionStats, regionFromMeta, sameRegion } from './region-info.ts';
 import { RegionStorage } from './region-storage.ts';
 import { type PutResult, RegionTree } from './region-tree.ts';
 
@@ -25,6 +25,13 @@ export interface RegionCacheOptions {
 
 /** Traffic changes are synced to other members in steps of 1,000 bytes, TiKV PD's default (flow-round-by-digit). */
 const FLOW_STEP = 1000;
+/**
+ * With more regions, a change in traffic alone is not synced. Nearly every heartbeat has one, and sending it costs more
+ * than the heartbeat itself. A new leader receives the traffic from the stores before it schedules.
+ */
+export const FLOW_SYNC_REGIONS_MAX = 20_000;
+
+type Flow = Pick<RegionStats, 'writtenBytes' | 'readBytes'>;
 
 export class RegionCache {
   readonly tree: RegionTree;
@@ -74,12 +81,20 @@ export class RegionCache {
   /** Records a region that a store has reported. */
   put(region: RegionInfo): PutResult {
     const result = this.#put(region);
-    if (result.kind === 'put' && isNews(result.previous, region)) this.changed(region.meta.id);
+    if (result.kind !== 'put') return result;
+    const { previous } = result;
+    if (previous === undefined || isNews(previous, region)) this.#changed(region.meta.id);
+    else this.flowReported(region.meta.id, previous.stats, region.stats);
     return result;
   }
 
+  /** Records a report in which only the traffic may have changed. HOT. */
+  flowReported(id: number, before: Flow, after: Flow): void {
+    if (this.tree.size <= FLOW_SYNC_REGIONS_MAX && flowDiffers(before, after)) this.#changed(id);
+  }
+
   /** Records a change to the region, to be synced to the other members. */
-  changed(id: number): void {
+  #changed(id: number): void {
     this.events.changed++;
     this.history.record(id, this.tree.size);
   }
@@ -141,18 +156,14 @@ function own(tree: RegionTree, meta: metapb.Region): RegionMeta {
 }
 
 /** Returns whether the change would affect the responses of other members. */
-function isNews(previous: RegionInfo | undefined, region: RegionInfo): boolean {
-  if (previous === undefined || previous.meta !== region.meta || previous.leader?.id !== region.leader?.id) return true;
+function isNews(previous: RegionInfo, region: RegionInfo): boolean {
+  if (previous.meta !== region.meta || previous.leader?.id !== region.leader?.id) return true;
   if (previous.buckets !== region.buckets) return true;
   const troubled = region.pendingPeers.length + region.downPeers.length;
-  if (troubled + previous.pendingPeers.length + previous.downPeers.length > 0) return true;
-  return flowDiffers(previous.stats, region.stats);
+  return troubled + previous.pendingPeers.length + previous.downPeers.length > 0;
 }
 
-export function flowDiffers(
-  a: { readonly writtenBytes: number; readonly readBytes: number },
-  b: { readonly writtenBytes: number; readonly readBytes: number },
-): boolean {
+function flowDiffers(a: Flow, b: Flow): boolean {
   const steps = (bytes: number): number => Math.round(bytes / FLOW_STEP);
   return steps(a.writtenBytes) !== steps(b.writtenBytes) || steps(a.readBytes) !== steps(b.readBytes);
 }

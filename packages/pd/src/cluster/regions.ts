@@ -4,7 +4,7 @@ import * as metapb from '@tessera/proto/metapb';
 import type * as pdpb from '@tessera/proto/pdpb';
 import { Failure, unknown } from './failure.ts';
 import type { QuietHeartbeat } from './quiet-heartbeat.ts';
-import { flowDiffers, type RegionCache } from './region-cache.ts';
+import type { RegionCache } from './region-cache.ts';
 import {
   epochOf,
   invalidRegion,
@@ -43,7 +43,7 @@ export class Regions {
   /** Applies a heartbeat in which only the statistics have changed. HOT. */
   quiet(region: RegionInfo, message: QuietHeartbeat): void {
     if (!region.isReported) this.tree.markReported(region, message.term);
-    if (flowDiffers(region.stats, message.said)) this.#cache.changed(region.meta.id);
+    this.#cache.flowReported(region.meta.id, region.stats, message.said);
     const grownMib = message.apply(region);
     if (grownMib !== 0) this.tree.byStore.grow(region, grownMib);
     this.onHeartbeat(region, region);
