@@ -51,8 +51,20 @@ function findLeader(): Promise<string> {
   return search;
 }
 
+/** Keeps its random phase. With `setInterval`, all stores that one pause of this process delays would stay in step. */
 function every(intervalMs: number, task: () => void): void {
-  setTimeout(() => setInterval(task, intervalMs), Math.random() * intervalMs);
+  let dueMs = performance.now() + Math.random() * intervalMs;
+  const arm = (): void => {
+    setTimeout(
+      () => {
+        task();
+        dueMs += intervalMs * Math.max(1, Math.ceil((performance.now() - dueMs) / intervalMs));
+        arm();
+      },
+      Math.max(1, Math.round(dueMs - performance.now())),
+    );
+  };
+  arm();
 }
 
 class Store {

@@ -5,7 +5,6 @@
  */
 import { execFileSync, spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { setPriority } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { must, silentLogger } from '@tessera/base';
@@ -36,10 +35,9 @@ export async function large(cluster: Cluster): Promise<void> {
   // PD would merge the store groups while they have only their first stores.
   await configure({ 'max-store-group-size': 0 });
   const script = join(import.meta.dirname, 'large-stores.ts');
-  const args = [script, cluster.pdEndpoints.join()];
-  const stores = spawn(process.execPath, args, { stdio: ['pipe', 'pipe', 'inherit'] });
-  // The stand-ins represent other machines, so they should not take the CPU from PD.
-  setPriority(must(stores.pid, 'the process has started'), 10);
+  // The stand-ins represent other machines, so they get only the CPU time that PD and the client do not use.
+  const args = ['--idle', '0', process.execPath, script, cluster.pdEndpoints.join()];
+  const stores = spawn('chrt', args, { stdio: ['pipe', 'pipe', 'inherit'] });
   const lines = createInterface({ input: stores.stdout })[Symbol.asyncIterator]();
   const ask = async (command?: string): Promise<number> => {
     if (command !== undefined) stores.stdin.write(`${command}\n`);
