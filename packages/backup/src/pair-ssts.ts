@@ -104,7 +104,7 @@ class GrowingTable {
     this.#cfName = cfName;
     this.#memory = memory;
     // A TiKV store that ingests the file needs the range index to estimate the region's size and to split it.
-    this.#builder = new SstBuilder(cf, { ...TABLE, collectors: [new RangeIndex()] });
+    this.#builder = new SstBuilder(cf, { ...TABLE, versioned: cf === CF.write, collectors: [new RangeIndex()] });
     this.#builder.take(memory.room());
   }
 

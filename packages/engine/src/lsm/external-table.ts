@@ -5,7 +5,7 @@
  */
 import { crc32, crc32c, fromLatin1, latin1 } from '@tessera/base';
 import type { Disk, DiskFile } from '@tessera/env';
-import { type ColumnFamily, EngineError, type ExternalSst } from '../kv-engine.ts';
+import { CF, type ColumnFamily, EngineError, type ExternalSst } from '../kv-engine.ts';
 import type { SstSummary } from '../table-summary.ts';
 import { WriteBatch } from '../write-batch.ts';
 import { corruption, KIND_DELETE, KIND_PUT } from './common/coding.ts';
@@ -51,7 +51,8 @@ export class ExternalTableWriter {
     this.path = file.path;
     this.#file = file;
     this.#forRocksDb = options.forRocksDb ?? false;
-    this.#builder = new SstBuilder(cf, { ...OPTIONS, ...options });
+    // Each file records its kind of filter, so this also suits an engine whose write CF is not versioned.
+    this.#builder = new SstBuilder(cf, { ...OPTIONS, versioned: cf === CF.write, ...options });
   }
 
   /** `path` must not exist. */

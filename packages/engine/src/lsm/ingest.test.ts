@@ -59,3 +59,29 @@ test('ingest: in-memory verification detects corruption anywhere in an SST file'
   }
   await assert.rejects(checkTable(bytes.subarray(0, bytes.length - 1), '/t', microtasks), EngineError);
 });
+
+test('ingest: the filter of an ingested file of the write CF covers all versions of a key', async () => {
+  const disk = new MemoryDisk();
+  const versionOf = (i: number, suffix: number): Uint8Array => Uint8Array.of(...keyOf(i), ...new Array(8).fill(suffix));
+  const writer = await ExternalTableWriter.create(disk, '/t', CF.write);
+  for (let i = 0; i < ROWS; i += 2) writer.add(versionOf(i, 9), new Uint8Array(200));
+  await writer.finish();
+  const options = { versionedFamilies: [CF.write], blockCacheBytes: 128 * 1024 };
+  const engine = await LsmEngine.open({ directory: '/db', disk, tasks: microtasks, ...options });
+  await engine.ingest([{ cf: CF.write, path: '/t' }]);
+  const fileReads = async (first: number): Promise<number> => {
+    using snapshot = engine.snapshot();
+    const before = engine.stats().fileReads;
+    for (let i = first; i < ROWS; i += 200) {
+      const key = versionOf(i, 0);
+      const isFound = await runRead(engine, snapshot, () => !!snapshot.nearest?.(CF.write, key, key.length - 8));
+      assert.equal(isFound, i % 2 === 0);
+    }
+    return engine.stats().fileReads - before;
+  };
+  assert.ok((await fileReads(0)) > 50);
+  // The engine loads the filter of the last level only after some reads in vain.
+  await fileReads(1);
+  assert.ok((await fileReads(1)) < 10);
+  await engine.close();
+});

@@ -6,7 +6,7 @@
 import { type Cipheriv, createCipheriv, createHash } from 'node:crypto';
 import type { PieceMemory } from '@tessera/base';
 import { Crc64Xor } from '@tessera/codec';
-import { type ColumnFamily, KIND_PUT, RangeIndex, SstBuilder } from '@tessera/engine';
+import { CF, type ColumnFamily, KIND_PUT, RangeIndex, SstBuilder } from '@tessera/engine';
 import type { CipherInfo } from '@tessera/proto/backup';
 import { EncryptionMethod } from '@tessera/proto/encryptionpb';
 import type { RawSink } from './raw-rows.ts';
@@ -105,6 +105,8 @@ export class BackupTable implements RawSink {
       blockBytes: BLOCK_BYTES,
       restartInterval: 16,
       bloomBitsPerKey: 10,
+      // A restore ingests the file as it is, unless it rewrites the keys.
+      versioned: cf === CF.write,
       forRocksDb: true,
       compression,
       compressionLevel: PACKING_LEVEL,
