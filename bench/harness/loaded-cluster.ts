@@ -129,10 +129,17 @@ export async function figuresOf(
   };
 }
 
-/** Warms up both sides, measures them in alternating windows, and returns the medians. */
+interface Windows {
+  readonly windows: number;
+  readonly windowMs: number;
+  /** Combines the windows of one side. The default takes the medians. */
+  readonly combine?: (windows: readonly Figures[]) => Figures;
+}
+
+/** Warms up both sides, and measures them in alternating windows. */
 export async function alternate<Side>(
   [first, second]: readonly [Side, Side],
-  { windows, windowMs }: { readonly windows: number; readonly windowMs: number },
+  { windows, windowMs, combine = summary }: Windows,
   window: (side: Side, durationMs: number) => Promise<Figures>,
 ): Promise<[Figures, Figures]> {
   await window(first, WARM_UP_MS);
@@ -142,5 +149,5 @@ export async function alternate<Side>(
     ofFirst.push(await window(first, windowMs));
     ofSecond.push(await window(second, windowMs));
   }
-  return [summary(ofFirst), summary(ofSecond)];
+  return [combine(ofFirst), combine(ofSecond)];
 }
