@@ -25,20 +25,24 @@ function delaying(disk: Disk, delay: () => Promise<void>): Disk {
   })(disk);
 }
 
-/** Flushes every 0.7 ms for a second. Returns the mean latency of the last flushes, and the most writes in flight. */
-async function measure(writeMs: number, isSerial: boolean): Promise<{ meanMs: number; mostInFlight: number }> {
+/** Flushes every 0.7 ms for two seconds. Returns the mean latency of the last flushes, and the most writes in flight. */
+async function measure(
+  writeMs: number,
+  isSerial: boolean,
+  lagMsAt = (_nowMs: number): number => 0,
+): Promise<{ meanMs: number; mostInFlight: number }> {
   const env = createMemoryEnv();
   const { clock } = env;
   let [inFlight, mostInFlight, freeAtMs] = [0, 0, 0];
   const disk = delaying(env.disk, async () => {
     mostInFlight = Math.max(mostInFlight, ++inFlight);
     freeAtMs = Math.max(clock.monotonicMs(), isSerial ? freeAtMs : 0) + writeMs;
-    await sleep(clock, freeAtMs - clock.monotonicMs());
+    await sleep(clock, freeAtMs - clock.monotonicMs() + lagMsAt(clock.monotonicMs()));
     inFlight--;
   });
   const log = await RaftLog.open({ ...env, disk }, OPTIONS);
   const latenciesMs: number[] = [];
-  for (let step = 0; step < 10_000; step++) {
+  for (let step = 0; step < 20_000; step++) {
     const startMs = clock.monotonicMs();
     if (step % 7 === 0) {
       log.putState(1, Uint8Array.of(1));
@@ -60,6 +64,11 @@ test('write overlap: on a slow disk that serves writes concurrently, a flush tak
 test('write overlap: on a disk that queues writes, a flush takes no longer than without overlapping', async () => {
   const { meanMs } = await measure(5, true);
   assert.ok(meanMs < 1.6 * 5, `${meanMs} ms`);
+});
+
+test('write overlap: a busy event loop does not suspend it', async () => {
+  const { meanMs } = await measure(5, false, (nowMs) => (nowMs > 1200 && nowMs < 1400 ? 8 : 0));
+  assert.ok(meanMs < 1.25 * 5, `${meanMs} ms`);
 });
 
 test('write overlap: a fast disk has one write in flight', async () => {

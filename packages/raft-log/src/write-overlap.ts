@@ -10,13 +10,18 @@
  *                             [   3   ][   6   ]
  *
  * On a fast disk that would only cost CPU time. On a disk that serves one write at a time it would lengthen the queue, so
- * overlapping is suspended when it makes the writes slower.
+ * overlapping is suspended when it makes the writes slower. A busy event loop also makes them look slower, but never
+ * faster, so two writes that together took less than twice the fastest one prove that the disk is not the cause.
  */
 
 /** Overlapping is suspended if it makes writes this many times slower. A disk that queues them takes twice as long. */
 const SLOWDOWN_MAX = 1.5;
 /** Detecting a slowdown takes about ten writes, which should be a small share of all writes. */
 const SUSPENSION_MS = 10_000;
+/** Two writes were served concurrently if they ended within this multiple of the fastest write from the first start. */
+const CONCURRENT_PAIR = 1.75;
+/** Such a pair prevents a suspension for this long. */
+const PROOF_MS = 2000;
 /** The weight of each write in the moving averages. */
 const WEIGHT = 1 / 8;
 /** The fastest duration rises by this share of the elapsed time, so that it follows a disk that has become slower. */
@@ -34,6 +39,9 @@ export class WriteOverlap {
   #startedAtMs = 0;
   #finishedAtMs: number | undefined;
   #suspendedUntilMs = Number.NEGATIVE_INFINITY;
+  /** The start of the write that finished last. */
+  #previousStartMs = Number.NEGATIVE_INFINITY;
+  #provenUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(writesMax: number, slowWriteMs: number) {
     this.#writesMax = writesMax;
@@ -63,7 +71,10 @@ export class WriteOverlap {
     const cappedMs = Math.min(tookMs, 2 * SLOWDOWN_MAX * this.#usualMs);
     if (wasAlone) this.#aloneMs += (cappedMs - this.#aloneMs) * WEIGHT;
     else if (cappedMs > 0) this.#slowdown += (cappedMs / this.#usualMs - this.#slowdown) * WEIGHT;
-    if (this.#slowdown <= SLOWDOWN_MAX) return;
+    const pairMs = nowMs - Math.min(this.#previousStartMs, startedAtMs);
+    this.#previousStartMs = startedAtMs;
+    if (pairMs < CONCURRENT_PAIR * this.#fastestMs) this.#provenUntilMs = nowMs + PROOF_MS;
+    if (this.#slowdown <= SLOWDOWN_MAX || nowMs < this.#provenUntilMs) return;
     this.#slowdown = 1;
     this.#suspendedUntilMs = nowMs + SUSPENSION_MS;
   }
