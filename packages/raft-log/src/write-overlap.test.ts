@@ -25,7 +25,7 @@ function delaying(disk: Disk, delay: () => Promise<void>): Disk {
   })(disk);
 }
 
-/** Flushes every 0.7 ms for two seconds. Returns the mean latency of the last flushes, and the most writes in flight. */
+/** Flushes every 0.7 ms for 2.6 s. Returns the mean latency of the last flushes, and the most writes in flight. */
 async function measure(
   writeMs: number,
   isSerial: boolean,
@@ -42,7 +42,7 @@ async function measure(
   });
   const log = await RaftLog.open({ ...env, disk }, OPTIONS);
   const latenciesMs: number[] = [];
-  for (let step = 0; step < 20_000; step++) {
+  for (let step = 0; step < 26_000; step++) {
     const startMs = clock.monotonicMs();
     if (step % 7 === 0) {
       log.putState(1, Uint8Array.of(1));
@@ -52,7 +52,7 @@ async function measure(
     for (let i = 0; i < 20; i++) await undefined;
   }
   await withTime(clock, log.close());
-  return { meanMs: latenciesMs.slice(-220, -20).reduce((sum, ms) => sum + ms) / 200, mostInFlight };
+  return { meanMs: latenciesMs.slice(-1020, -20).reduce((sum, ms) => sum + ms) / 1000, mostInFlight };
 }
 
 test('write overlap: on a slow disk that serves writes concurrently, a flush takes little more than one write', async () => {
@@ -68,6 +68,12 @@ test('write overlap: on a disk that queues writes, a flush takes no longer than 
 
 test('write overlap: a busy event loop does not suspend it', async () => {
   const { meanMs } = await measure(5, false, (nowMs) => (nowMs > 1200 && nowMs < 1400 ? 8 : 0));
+  assert.ok(meanMs < 1.25 * 5, `${meanMs} ms`);
+});
+
+test('write overlap: it resumes soon after a suspension that a busy event loop has caused', async () => {
+  // No pair of writes is fast enough to prove anything before the lag ends.
+  const { meanMs } = await measure(5, false, (nowMs) => (nowMs > 400 && nowMs < 800 ? 8 : 0));
   assert.ok(meanMs < 1.25 * 5, `${meanMs} ms`);
 });
 

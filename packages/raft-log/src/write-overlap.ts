@@ -16,8 +16,12 @@
 
 /** Overlapping is suspended if it makes writes this many times slower. A disk that queues them takes twice as long. */
 const SLOWDOWN_MAX = 1.5;
-/** Detecting a slowdown takes about ten writes, which should be a small share of all writes. */
-const SUSPENSION_MS = 10_000;
+/**
+ * Suspensions double in length. The first may be a mistake, while detecting a slowdown takes about ten writes, which should be
+ * a small share of all writes.
+ */
+const SUSPENSION_MIN_MS = 500;
+const SUSPENSION_MAX_MS = 10_000;
 /** Two writes were served concurrently if they ended within this multiple of the fastest write from the first start. */
 const CONCURRENT_PAIR = 1.75;
 /** Such a pair prevents a suspension for this long. */
@@ -39,6 +43,7 @@ export class WriteOverlap {
   #startedAtMs = 0;
   #finishedAtMs: number | undefined;
   #suspendedUntilMs = Number.NEGATIVE_INFINITY;
+  #suspensionMs = SUSPENSION_MIN_MS;
   /** The start of the write that finished last. */
   #previousStartMs = Number.NEGATIVE_INFINITY;
   #provenUntilMs = Number.NEGATIVE_INFINITY;
@@ -74,8 +79,13 @@ export class WriteOverlap {
     const pairMs = nowMs - Math.min(this.#previousStartMs, startedAtMs);
     this.#previousStartMs = startedAtMs;
     if (pairMs < CONCURRENT_PAIR * this.#fastestMs) this.#provenUntilMs = nowMs + PROOF_MS;
-    if (this.#slowdown <= SLOWDOWN_MAX || nowMs < this.#provenUntilMs) return;
+    if (nowMs < this.#provenUntilMs || this.#fastestMs < this.#slowWriteMs) {
+      this.#slowdown = 1;
+      this.#suspensionMs = SUSPENSION_MIN_MS;
+    }
+    if (this.#slowdown <= SLOWDOWN_MAX) return;
     this.#slowdown = 1;
-    this.#suspendedUntilMs = nowMs + SUSPENSION_MS;
+    this.#suspendedUntilMs = nowMs + this.#suspensionMs;
+    this.#suspensionMs = Math.min(2 * this.#suspensionMs, SUSPENSION_MAX_MS);
   }
 }
