@@ -17,8 +17,8 @@
 /** Overlapping is suspended if it makes writes this many times slower. A disk that queues them takes twice as long. */
 const SLOWDOWN_MAX = 1.5;
 /**
- * Suspensions double in length. The first may be a mistake, while detecting a slowdown takes about ten writes, which should be
- * a small share of all writes.
+ * Suspensions double in length. The first may be a mistake, while detecting a slowdown takes about ten writes, which
+ * should be a small share of all writes.
  */
 const SUSPENSION_MIN_MS = 500;
 const SUSPENSION_MAX_MS = 10_000;
