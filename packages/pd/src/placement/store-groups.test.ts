@@ -17,8 +17,14 @@ function withHost(stores: readonly StoreView[], zone: string, host: string): Sto
   return assigned([...stores, ...added]);
 }
 
-function assigned(stores: readonly StoreView[]): StoreView[] {
-  const changes = assignGroups(stores, 32, ['zone']);
+const settingsOf = (sizeMax: number, replicas = 3) => ({
+  'schedule.max-store-group-size': sizeMax,
+  'replication.max-replicas': replicas,
+  'replication.location-labels': ['zone'],
+});
+
+function assigned(stores: readonly StoreView[], settings = settingsOf(32)): StoreView[] {
+  const changes = assignGroups(stores, settings);
   return stores.map((store) => {
     const value = changes.get(store.id);
     const others = store.labels.filter(({ key }) => key !== GROUP_LABEL);
@@ -32,16 +38,16 @@ function groupsOf(stores: readonly StoreView[]): StoreView[][] {
 
 test('store groups: a cluster within the size limit, or without a limit, gets no labels', () => {
   const stores = Array.from({ length: 33 }, (_, i) => storeWith(i + 1, {}));
-  assert.equal(assignGroups(stores.slice(1), 32, []).size, 0);
-  assert.equal(assignGroups(stores, 0, []).size, 0);
-  assert.equal(assignGroups(stores, 32, []).size, 33);
+  assert.equal(assignGroups(stores.slice(1), settingsOf(32)).size, 0);
+  assert.equal(assignGroups(stores, settingsOf(0)).size, 0);
+  assert.equal(assignGroups(stores, settingsOf(32)).size, 33);
 });
 
 test('store groups: every group has every zone in nearly equal parts, in whichever order the hosts join', () => {
   for (const zoneOf of [(host: number) => host % 3, (host: number) => Math.floor(host / 10)]) {
     let stores: StoreView[] = [];
     for (let host = 0; host < 30; host++) stores = withHost(stores, `z${zoneOf(host)}`, `h${host}`);
-    assert.equal(assignGroups(stores, 32, ['zone']).size, 0, 'the assignment is stable');
+    assert.equal(assignGroups(stores, settingsOf(32)).size, 0, 'the assignment is stable');
     for (const group of groupsOf(stores)) {
       const sizes = [...Map.groupBy(group, (store) => labelOf(store, 'zone')).values()].map(({ length }) => length);
       assert.ok(group.length >= 16 && group.length <= 32, `${group.length} stores`);
@@ -64,6 +70,21 @@ test('store groups: a group that has lost most of its stores joins another one a
   assert.equal(groupsOf(after).length, others.length);
   assert.equal(groupsOf(after.slice(0, 7)).length, 1);
   assert.deepEqual(after.slice(7), others.flat());
+});
+
+test('store groups: each can hold all replicas of a region, whatever the maximum, while stores join and leave', () => {
+  for (let seed = 1; seed <= 100; seed++) {
+    const prng = new Prng(seed);
+    const replicas = prng.pick([1, 3, 5]);
+    const settings = settingsOf(prng.int(1, 12), replicas);
+    let stores: StoreView[] = [];
+    for (let id = 1; id <= 40; id++) {
+      const left = stores.length > 0 && prng.chance(0.3) ? prng.pick(stores) : undefined;
+      stores = assigned(left ? stores.filter((one) => one !== left) : [...stores, storeWith(id, {})], settings);
+      for (const { length } of groupsOf(stores)) assert.ok(length >= Math.min(replicas, stores.length), `seed ${seed}`);
+      assert.equal(assignGroups(stores, settings).size, 0, `seed ${seed}: the assignment is stable`);
+    }
+  }
 });
 
 test('distance bound: no store exceeds it on random topologies with missing labels', () => {

@@ -8,6 +8,7 @@
  */
 import { PROCESS_LABEL } from '@tessera/base';
 import { GROUP_LABEL, type StoreView } from '../cluster/store-view.ts';
+import type { PdConfig } from '../config/items.ts';
 import { hostOf } from './distance.ts';
 import { labelOf } from './rule.ts';
 
@@ -20,16 +21,20 @@ interface Member {
   readonly traits: readonly string[];
 }
 
+type GroupSettings = Pick<
+  PdConfig,
+  'schedule.max-store-group-size' | 'replication.max-replicas' | 'replication.location-labels'
+>;
+
 /**
- * Returns the new group of each store whose label must change. A cluster that has never had more than `sizeMax` stores
+ * Returns the new group of each store whose label must change. A cluster that has never exceeded the maximum group size
  * needs no labels.
  */
-export function assignGroups(
-  stores: readonly StoreView[],
-  sizeMax: number,
-  locationLabels: readonly string[],
-): Map<number, string> {
-  if (sizeMax === 0) return new Map();
+export function assignGroups(stores: readonly StoreView[], settings: GroupSettings): Map<number, string> {
+  const { 'replication.max-replicas': replicas, 'replication.location-labels': locationLabels } = settings;
+  if (settings['schedule.max-store-group-size'] === 0) return new Map();
+  // Both halves of a split group must be able to hold all replicas of a region.
+  const sizeMax = Math.max(settings['schedule.max-store-group-size'], 2 * replicas - 1);
   const members = stores.map((store) => ({ store, traits: traitsOf(store, locationLabels) }));
   const groups = Map.groupBy(members, ({ store }) => labelOf(store, GROUP_LABEL));
   const newcomers = groups.get('') ?? [];
@@ -37,7 +42,7 @@ export function assignGroups(
   if (groups.size === 0 && stores.length <= sizeMax) return new Map();
   if (groups.size === 0) groups.set('1', newcomers);
   else admit([...groups.values()], newcomers);
-  mergeSmall(groups, sizeMax);
+  mergeSmall(groups, Math.max(sizeMax * MERGE_SHARE, replicas));
   splitLarge(groups, sizeMax);
   const changes = new Map<number, string>();
   for (const [name, group] of groups) {
@@ -74,10 +79,10 @@ function admit(groups: readonly Member[][], newcomers: readonly Member[]): void 
 }
 
 /** A group is merged as a whole, so its regions stay where they are. */
-function mergeSmall(groups: Map<string, Member[]>, sizeMax: number): void {
+function mergeSmall(groups: Map<string, Member[]>, sizeMin: number): void {
   for (;;) {
     const [smallest, next] = [...groups].sort(([, a], [, b]) => a.length - b.length);
-    if (smallest === undefined || next === undefined || smallest[1].length >= sizeMax * MERGE_SHARE) return;
+    if (smallest === undefined || next === undefined || smallest[1].length >= sizeMin) return;
     next[1].push(...smallest[1]);
     groups.delete(smallest[0]);
   }

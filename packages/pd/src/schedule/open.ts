@@ -60,9 +60,7 @@ export function groupStores({ cluster, config, log }: Pick<ScheduleParts, 'clust
     if (seen?.stores === stores && seen.settings === settings) return;
     seen = { stores, settings };
     cluster.stores
-      .setGroups((now) =>
-        assignGroups(now, settings['schedule.max-store-group-size'], settings['replication.location-labels']),
-      )
+      .setGroups((now) => assignGroups(now, settings))
       .then(
         (changed) => changed > 0 && log.info?.('assigned stores to store groups', { stores: changed }),
         (error: unknown) => {

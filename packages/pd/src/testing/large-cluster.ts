@@ -119,8 +119,7 @@ export class LargeCluster {
       const labels = [...zone, { key: 'host', value: `h${this.#hosts}` }];
       for (let i = 0; i < storesPerHost; i++) stores.push(storeView({ id: stores.length + 1, labels }));
     }
-    const { 'schedule.max-store-group-size': sizeMax, 'replication.location-labels': locations } = this.#config;
-    const changes = assignGroups(stores, sizeMax, locations);
+    const changes = assignGroups(stores, this.#config);
     this.stores = stores.map((store) => {
       const value = changes.get(store.id);
       const others = store.labels.filter(({ key }) => key !== GROUP_LABEL);
