@@ -204,4 +204,10 @@ export const REGRESSIONS: readonly Regression[] = [
     seconds: 20,
     story: 'the polls of a PD leader that had restarted with a damaged journal postponed every election',
   },
+  {
+    scenario: 'merge-logs',
+    seed: 77100012,
+    seconds: 20,
+    story: 'a flush of a replaced log backup task wrote the changes of the new task to the old storage',
+  },
 ];

@@ -77,5 +77,10 @@ test('log backup: the checkpoint advances although every round has a new region 
   const elsewhere = Object.assign(new StreamBackupTaskInfo(), info, { storage: storageOf('/other') });
   backup.task = { ...backup.task, info: elsewhere, checkpoint: 10n };
   assert.equal(await round(0n, 0n), 10n);
+  // The result of a round during which the task is replaced does not apply to the new task.
+  parts.pd.updateServiceGcSafePoint = async () => {
+    backup.task = { ...backup.task, info };
+  };
+  assert.equal(await round(99n, 99n), 10n);
   joined.close();
 });

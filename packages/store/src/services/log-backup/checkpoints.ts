@@ -37,7 +37,7 @@ import type { RaftStoreApi } from '@tessera/raftstore';
 import { FailureLog } from '../../core/common/isolation.ts';
 import { evenSteps, leastStep, risen, type Step, stepsOf } from './covered.ts';
 import type { LogBackup } from './log-backup.ts';
-import { checkpointKey, type LogTask, reportLogError, u64 } from './log-task.ts';
+import { checkpointKey, isSameTask, type LogTask, reportLogError, u64 } from './log-task.ts';
 
 const PAGE = 256;
 const CALL_TIMEOUT_MS = 10_000;
@@ -151,6 +151,8 @@ export class Checkpoints {
       this.#savedKeyspaces = keyspaces;
     }
     await storage.write(`v1/global_checkpoint/${store.storeId}.ts`, u64(least, true));
+    // A task that has replaced this one may have the same name, and therefore the same key.
+    if (!isSameTask(task, this.#options.backup.task)) return;
     await pd.call(meta.MetaStorage.Put, { key: utf8(checkpointKey(task.name)), value: u64(least) });
   }
 

@@ -9,11 +9,10 @@
  * are after the task's checkpoint, so the next leader's scan finds them. GC does not pass the checkpoint
  * (checkpoints.ts).
  */
-import { assert, describeError, equalBytes, type Logger } from '@tessera/base';
+import { assert, describeError, type Logger } from '@tessera/base';
 import type { DataRange } from '@tessera/engine';
 import { type Clock, type Disk, type Random, sleep, type Tasks, type Timer } from '@tessera/env';
 import type { PdClient, RangeDeletion } from '@tessera/pd-client';
-import { StreamBackupTaskInfo } from '@tessera/proto/backup';
 import type { SSTMeta } from '@tessera/proto/import_sstpb';
 import { Context } from '@tessera/proto/kvrpcpb';
 import type { Region } from '@tessera/proto/metapb';
@@ -26,7 +25,7 @@ import type { ResolvedTs } from '../resolved-ts/resolved-ts.ts';
 import type { LogBackupMetrics, LogBackupState } from './log-backup-metrics.ts';
 import { greatestTs, type LogFiles, leastTs, openLogFiles } from './log-files.ts';
 import { logTables } from './log-ssts.ts';
-import { isWanted, type LogTask, reportLogError } from './log-task.ts';
+import { isSameTask, isWanted, type LogTask, reportLogError } from './log-task.ts';
 import { type RawClock, settledWithRaw } from './raw-clock.ts';
 import { type LoggedChanges, RegionLog } from './region-log.ts';
 import { scanRegion } from './region-scan.ts';
@@ -188,10 +187,8 @@ export class LogBackup implements Observer, Isolated {
   /** Applies the current state of the task in PD. */
   subscribe(task: LogTask | undefined): void {
     const before = this.task;
-    const definitionOf = (one: LogTask | undefined): Uint8Array => StreamBackupTaskInfo.encode(one?.info ?? {}).slice();
-    const isSame = before?.name === task?.name && equalBytes(definitionOf(before), definitionOf(task));
     this.task = task;
-    if (isSame && before?.paused === task?.paused) return;
+    if (isSameTask(before, task) && before?.paused === task?.paused) return;
     this.#timer?.cancel();
     this.#dropAll();
     this.#failures.clearAll();
@@ -362,6 +359,8 @@ export class LogBackup implements Observer, Isolated {
       const rawTs = await rawClock?.timestamp();
       const settled = await resolvedTs.settled([...scanned].map(({ region }) => region.id));
       const flushTs = await pd.getTimestamp();
+      // If the task was replaced meanwhile, the buffers belong to the new one, which has another storage.
+      if (files !== this.#files) return await this.#flush();
       // The buffers hold everything that has been applied, and therefore everything up to the resolved timestamps.
       const changes: LoggedChanges[] = [];
       const moved: { readonly log: RegionLog; readonly checkpoint: bigint }[] = [];

@@ -8,7 +8,7 @@
  *   /tidb/br-stream/checkpoint/TASK/central_global   u64, big-endian: the log is complete up to this timestamp
  *   /tidb/br-stream/last-error/TASK/STORE            backup.StreamBackupError
  */
-import { fromLatin1, ignoreFault, latin1, rangesOverlap, utf8 } from '@tessera/base';
+import { equalBytes, fromLatin1, ignoreFault, latin1, rangesOverlap, utf8 } from '@tessera/base';
 import type { PdClient } from '@tessera/pd-client';
 import { LOG_PREFIX } from '@tessera/pd-client/backup-status';
 import { StreamBackupError, StreamBackupTaskInfo } from '@tessera/proto/backup';
@@ -85,4 +85,10 @@ export async function reportLogError(
   const happenAt = Math.floor(wallMs);
   const value = StreamBackupError.encode({ happenAt, errorCode: 'KV:LogBackup:Io', errorMessage, storeId });
   await pd.call(MetaStorage.Put, { key: utf8(errorKey(task, storeId)), value }).catch(ignoreFault);
+}
+
+/** The name does not identify a task, because a task can be restarted under the same name in another storage. */
+export function isSameTask(a: LogTask | undefined, b: LogTask | undefined): boolean {
+  const definitionOf = (task: LogTask | undefined): Uint8Array => StreamBackupTaskInfo.encode(task?.info ?? {});
+  return a?.name === b?.name && equalBytes(definitionOf(a), definitionOf(b));
 }

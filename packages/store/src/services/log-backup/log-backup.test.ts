@@ -1,0 +1,65 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { EMPTY_BYTES, silentLogger, utf8 } from '@tessera/base';
+import { encodeWriteRecord, txnDataKey, versionedKey, WRITE_DEFAULTS } from '@tessera/codec';
+import { CF, LsmEngine, WriteBatch } from '@tessera/engine';
+import { createMemoryEnv } from '@tessera/env/memory';
+import { storageOf } from '@tessera/external-storage';
+import { StreamBackupTaskInfo } from '@tessera/proto/backup';
+import { Region } from '@tessera/proto/metapb';
+import { LogBackup, type LogBackupOptions } from './log-backup.ts';
+import type { LogTask } from './log-task.ts';
+
+const ignore = (): void => undefined;
+
+function taskIn(path: string): LogTask {
+  const info = StreamBackupTaskInfo.decode(StreamBackupTaskInfo.encode({ startTs: 10n, storage: storageOf(path) }));
+  const ranges = [{ startKey: EMPTY_BYTES, endKey: EMPTY_BYTES }];
+  return { name: 'log', info, ranges, paused: false, checkpoint: 10n };
+}
+
+test('log backup: a flush during which the task is replaced writes to the storage of the new task', async () => {
+  const env = createMemoryEnv();
+  const engine = await LsmEngine.open({ directory: '/db', disk: env.disk, tasks: env.tasks });
+  const batch = new WriteBatch();
+  const record = encodeWriteRecord({ ...WRITE_DEFAULTS, kind: 'put', startTs: 19n, shortValue: utf8('value') });
+  batch.put(CF.write, versionedKey(txnDataKey(utf8('key')), 20n), record);
+  engine.write(batch);
+  const region = Region.decode(Region.encode({ id: 1, regionEpoch: { version: 1 }, peers: [{ id: 1 }] }));
+  const peer = { region, peerId: 1, isLeader: true };
+  const read = () => {
+    const data = engine.snapshot();
+    return { kind: 'snapshot', region, engine, data, retain: ignore, release: () => data[Symbol.dispose]() };
+  };
+  const quorum = Promise.withResolvers<Map<number, bigint>>();
+  const backup = new LogBackup({
+    ...env,
+    log: silentLogger,
+    pd: { getTimestamp: async () => 40n },
+    store: {
+      storeId: 1,
+      replicas: { all: () => [peer], get: () => peer },
+      commands: { listenTo: ignore, stopListening: ignore },
+    },
+    kv: { read },
+    resolvedTs: { settled: () => quorum.promise },
+    config: { flushIntervalMs: 60_000, bufferBytes: 1 << 20, scanBytesPerSecond: 1 << 30 },
+    metrics: { scanned: ignore, flushed: ignore },
+  } as unknown as LogBackupOptions);
+  const start = async (path: string): Promise<void> => {
+    backup.subscribe(taskIn(path));
+    for (let i = 0; i < 50; i++) await new Promise((resolve) => setImmediate(resolve));
+    assert.ok(backup.state.bytes > 0, 'the scan has found the commit');
+  };
+
+  await start('/old');
+  const flushed = backup.flush();
+  await start('/new');
+  quorum.resolve(new Map([[1, 30n]]));
+  assert.equal(await flushed, undefined);
+  assert.equal(await env.disk.stat('/old/v1/backupmeta'), undefined);
+  assert.equal((await env.disk.list('/new/v1/backupmeta')).length, 1);
+  assert.equal(backup.checkpointOf(1, 1), 30n);
+  backup.close();
+  await engine.close();
+});
