@@ -359,7 +359,7 @@ export class LogBackup implements Observer, Isolated {
       const rawTs = await rawClock?.timestamp();
       const settled = await resolvedTs.settled([...scanned].map(({ region }) => region.id));
       const flushTs = await pd.getTimestamp();
-      // If the task was replaced meanwhile, the buffers belong to the new one, which has another storage.
+      // If the task was replaced or resumed meanwhile, the buffers belong to the current task and go to its storage.
       if (files !== this.#files) return await this.#flush();
       // The buffers hold everything that has been applied, and therefore everything up to the resolved timestamps.
       const changes: LoggedChanges[] = [];
