@@ -24,6 +24,7 @@ import {
   V1_CLIENT,
   withoutMethods,
 } from './backup-model-cluster.ts';
+import { DamageModel } from './backup-model-damage.ts';
 import {
   type Contents,
   describeBackup,
@@ -120,6 +121,9 @@ export class BackupModel {
       await this.#makeHistory();
       for (let i = 0; i < WHOLE_CHAINS; i++) await this.#simulation.run(this.#checkWholeChain());
       for (let i = 0; i < CHAINS; i++) await this.#simulation.run(this.#checkChain(i % 2 === 0));
+      // Only Tessera's PD runs a schedule.
+      if (this.#servers.pd === 'current')
+        await new DamageModel(this.#simulation, this.#servers.stores, this.#record.bind(this)).run();
     } finally {
       for (const cluster of this.#clusters) await this.#simulation.run(cluster.close());
     }

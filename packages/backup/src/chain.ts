@@ -31,11 +31,16 @@ export interface Location {
 export interface ChainOptions {
   /** Oldest first. The first one is incremental if its base has been restored earlier. */
   readonly backups: readonly Location[];
-  readonly log?: Location | undefined;
+  /** The manifest is present if the caller has already read it. */
+  readonly log?: (Location & { readonly manifest?: LogManifest }) | undefined;
   /** The timestamp up to which the log is applied. The default is the end of the log. */
   readonly to?: bigint | undefined;
   /** Selects one keyspace of a backup of a whole cluster. */
   readonly fromKeyspace?: string | undefined;
+  /** Chains that lead to the same time. They are tried in order if this one cannot be restored. */
+  readonly fallbacks?: readonly Pick<ChainOptions, 'backups' | 'log' | 'to'>[] | undefined;
+  /** Sentences about the choice of this chain, which the result repeats. */
+  readonly warnings?: readonly string[] | undefined;
 }
 
 export interface ChainBackup extends Location {

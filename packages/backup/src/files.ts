@@ -96,6 +96,11 @@ export async function checkFiles(
   return flaws;
 }
 
+/** A file that cannot be read is not intact. */
+export async function isIntact(storage: ExternalStorage, file: File): Promise<boolean> {
+  return (await flawOf(storage, file).catch(describeError)) === undefined;
+}
+
 async function flawOf(storage: ExternalStorage, { name, size, sha256 }: File): Promise<string | undefined> {
   const hash = createHash('sha256');
   if (size <= CHUNK_BYTES) hash.update(await storage.read(name));

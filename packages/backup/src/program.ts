@@ -21,7 +21,7 @@ import { type Progress, backup as runBackup } from './backup.ts';
 import { openBackupStorage, type Place } from './backup-storage.ts';
 import { flashback as runFlashback } from './flashback.ts';
 import { restoreChain } from './restore-cluster.ts';
-import { resolveSchedule } from './schedule/folders.ts';
+import { resolveSchedule } from './schedule/catalog.ts';
 
 export type { Progress } from './backup.ts';
 export { BackupError, BulkError } from './backup-error.ts';

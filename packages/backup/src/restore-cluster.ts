@@ -23,7 +23,8 @@ import { checkApiVersion } from './raw-api.ts';
 import type { RestoreOptions } from './restore.ts';
 import { type ChainOutcome, ChainRestore } from './restore-chain.ts';
 import { createKeyspace, restoreMetadata } from './restore-metadata.ts';
-import { type PlanPart, type RestorePlan, readPlan } from './restore-plan.ts';
+import { type PlanPart, type RestorePlan, readPlan, withFallbacks } from './restore-plan.ts';
+import { withLease } from './schedule/restore-lease.ts';
 
 export interface ClusterRestoreOptions extends ChainOptions, RestoreOptions {
   /** Restore only into the keyspace of the client. This is the default unless that is the default keyspace. */
@@ -47,6 +48,21 @@ export function restore(client: Client, options: Location & RestoreOptions): Pro
 
 export async function restoreChain(client: Client, options: ClusterRestoreOptions): Promise<RestoreResult> {
   await checkApiVersion(client);
+  let hasWritten = false;
+  // A fallback is also tried if the target is not empty, because an interrupted restore may have used it.
+  const attempt = (chain: ClusterRestoreOptions): Promise<RestoreResult> =>
+    withLease(client, chain.backups[0]?.storage, async (keep) => {
+      const restore = await planRestore(client, chain);
+      await restore.check();
+      hasWritten = true;
+      keep();
+      const result = await restore.run();
+      return { ...result, warnings: [...(chain.warnings ?? []), ...result.warnings] };
+    });
+  return await withFallbacks(options, attempt, () => !hasWritten);
+}
+
+async function planRestore(client: Client, options: ClusterRestoreOptions): Promise<ClusterRestore> {
   const target = await readInventory(client);
   const own = target.keyspaces.find(({ id }) => id === client.context.keyspaceId);
   const into = options.intoKeyspace === true || own?.id !== DEFAULT_KEYSPACE_ID ? own : undefined;
@@ -57,7 +73,7 @@ export async function restoreChain(client: Client, options: ClusterRestoreOption
     throw new BackupError('Backup:Refused', `${text}: restore it into a cluster of API V${plan.apiVersion}`);
   }
   // A partial backup goes into the keyspace of the client, even if that is the default one.
-  return await new ClusterRestore(client, plan, options, target, set === undefined ? own : into).run();
+  return new ClusterRestore(client, plan, options, target, set === undefined ? own : into);
 }
 
 async function checkFiles({ parts }: RestorePlan, { checksum, signal, progress }: RestoreOptions): Promise<void> {
@@ -103,11 +119,15 @@ class ClusterRestore {
     }
   }
 
+  /** Checks the target and the files, and writes nothing. */
+  async check(): Promise<void> {
+    for (const part of this.#plan.parts) if (this.#clientOf(part) !== undefined) await this.#check(part);
+    await checkFiles(this.#plan, this.#options);
+  }
+
   async run(): Promise<RestoreResult> {
     const { parts, keyspaces, metadata } = this.#plan;
     const waiting = parts.filter((part) => this.#clientOf(part) === undefined);
-    for (const part of parts) if (!waiting.includes(part)) await this.#check(part);
-    await checkFiles(this.#plan, this.#options);
     if (!this.#hasPartialBase) await this.#createKeyspaces();
     for (const part of waiting) await this.#check(part);
 

@@ -28,7 +28,7 @@ import {
 } from './chain.ts';
 import { timestampText } from './describe.ts';
 import type { FileFlaw } from './files.ts';
-import { partsWithin, readLog, readLogKeyspaces, spanOf } from './log/log-manifest.ts';
+import { checkMetadata, flawsWithin, partsWithin, readLog, readLogKeyspaces, spanOf } from './log/log-manifest.ts';
 import { RAW_FOLDER } from './manifest.ts';
 import { listContents } from './omitted-keys.ts';
 import { clip, gapsOf } from './ranges.ts';
@@ -58,7 +58,9 @@ export async function readPlan(options: ChainOptions, targetKeyspace?: string): 
   for (const location of options.backups) backups.push(await readBackup(location));
   let log: ChainLog | undefined;
   if (options.log !== undefined) {
-    const manifest = await readLog(options.log.storage);
+    const manifest = options.log.manifest ?? (await readLog(options.log.storage));
+    // The end of the log is not known.
+    if (options.to === undefined) checkMetadata(options.log.storage, manifest.checkpointFlaws);
     log = { ...options.log, manifest, to: options.to ?? manifest.checkpoint };
   }
   const partial = backups.find((backup) => !isWhole(backup));
@@ -113,7 +115,9 @@ async function planCluster(
   const parts: PlanPart[] = [];
   const unselected: DataSet[] = [];
   const unlogged: DataSet[] = [];
-  const warnings: string[] = [];
+  const warnings = all
+    .filter(({ id, name }) => name === `keyspace-${id}` && !last.meta.contents?.keyspaces.some((one) => one.id === id))
+    .map(({ id, name }) => `the log has no record of the name of keyspace ${id}, which is restored as "${name}"`);
   for (const set of dataSetsOf({ apiVersion, keyspaces: all })) {
     const own = (set.isRaw ? [raw ?? []].flat() : backups).map((backup) => narrowed(backup, set));
     if (own.length === 0) continue;
@@ -176,19 +180,61 @@ function hasChanges(set: DataSet, backups: readonly ChainBackup[], log: ChainLog
   if (log === undefined) return false;
   const { endVersion, finishedTs } = (backups.at(-1) as ChainBackup).meta;
   // A raw key that was deleted while the backup ran may still have existed at the target timestamp.
-  const { parts, deletions } = spanOf(
-    log.manifest,
-    endVersion,
-    set.isRaw ? laterTs(log.to, finishedTs) : log.to,
-    set.isRaw,
-  );
+  const span = spanOf(log.manifest, endVersion, set.isRaw ? laterTs(log.to, finishedTs) : log.to, set.isRaw);
+  if (flawsWithin(log.manifest, span, log.to).length > 0) return true;
+  const { parts, deletions } = span;
   return partsWithin(parts, set).length > 0 || clip(deletions, set).some(({ endTs }) => endTs > endVersion);
 }
 
-/** Validates a chain and reads all its files. The names of the flaws are full URLs if there are several locations. */
-export async function verifyChain(
-  options: ChainOptions & CheckOptions,
-): Promise<{ readonly files: number; readonly flaws: readonly FileFlaw[] }> {
+/**
+ * Calls `attempt` with the chain and then with its fallbacks, until one succeeds. If none does, or if `mayRetry` returns
+ * false, it rejects with the first error.
+ */
+export async function withFallbacks<O extends ChainOptions, T>(
+  options: O,
+  attempt: (options: O) => Promise<T>,
+  mayRetry: () => boolean = () => true,
+): Promise<T> {
+  const errors: BackupError[] = [];
+  const warnings = [...(options.warnings ?? [])];
+  for (const chain of [options, ...(options.fallbacks ?? [])]) {
+    try {
+      return await attempt({ ...options, ...chain, warnings });
+    } catch (error) {
+      if (!(error instanceof BackupError) || !mayRetry()) throw error;
+      errors.push(error);
+      if (error.code === 'Backup:Damaged') warnings.push(`an older full backup was used: ${error.message}`);
+    }
+  }
+  throw errors[0];
+}
+
+interface Verification {
+  readonly files: number;
+  readonly flaws: readonly FileFlaw[];
+  readonly warnings: readonly string[];
+}
+
+/**
+ * Validates a chain and reads all its files. The flaws are those of the chain itself, unless a fallback is intact.
+ * Their names are full URLs if there are several locations.
+ */
+export async function verifyChain(options: ChainOptions & CheckOptions): Promise<Verification> {
+  let first: Verification | undefined;
+  const attempt = async (chain: ChainOptions & CheckOptions): Promise<Verification> => {
+    const result = await verifyOne(chain);
+    first ??= { ...result, warnings: options.warnings ?? [] };
+    const [found] = result.flaws;
+    if (found === undefined) return result;
+    throw new BackupError('Backup:Damaged', `${found.name}: ${found.flaw}`);
+  };
+  return await withFallbacks(options, attempt).catch((error: unknown) => {
+    if (first === undefined || !(error instanceof BackupError)) throw error;
+    return first;
+  });
+}
+
+async function verifyOne(options: ChainOptions & CheckOptions): Promise<Verification> {
   const root = options.backups.length === 1 && options.log === undefined ? `${options.backups[0]?.storage.url}/` : '';
   const files = new Set<string>();
   const flaws = new Map<string, string>();
@@ -199,5 +245,9 @@ export async function verifyChain(
       for (const { name, flaw } of result.flaws) flaws.set(shown(name), flaw);
     }
   }
-  return { files: files.size, flaws: [...flaws].map(([name, flaw]) => ({ name, flaw })) };
+  return {
+    files: files.size,
+    flaws: [...flaws].map(([name, flaw]) => ({ name, flaw })),
+    warnings: options.warnings ?? [],
+  };
 }

@@ -43,7 +43,7 @@ export function OverviewPage({ route }: { readonly route: Route }): JSX.Element 
         {backups && (
           <Tile
             name={backups.restorableFromMs === undefined ? 'Log backup up to' : 'Restorable up to'}
-            value={time(backups.logUpToMs)}
+            value={time(backups.restorableToMs ?? backups.logUpToMs)}
             more={
               backups.restorableFromMs === undefined ? 'needs a full backup' : `from ${time(backups.restorableFromMs)}`
             }

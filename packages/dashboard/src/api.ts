@@ -39,7 +39,13 @@ export interface Overview {
   /** Present while the database is the target of a copy. */
   readonly copy?: { readonly source: string; readonly isLoading: boolean; readonly lagMs: number } | undefined;
   /** Present while a log backup runs. Only a schedule knows the start of the restorable range. */
-  readonly backups?: { readonly logUpToMs: number; readonly restorableFromMs?: number | undefined } | undefined;
+  readonly backups?:
+    | {
+        readonly logUpToMs: number;
+        readonly restorableFromMs?: number | undefined;
+        readonly restorableToMs?: number | undefined;
+      }
+    | undefined;
   /** Bytes per second at each time, oldest first. The last minute is excluded. */
   readonly traffic: {
     readonly times: readonly number[];

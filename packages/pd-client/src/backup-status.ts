@@ -50,14 +50,28 @@ export interface BackupSchedule {
   readonly setMs: number;
 }
 
+/** Every time from `fromMs` to `toMs`, inclusive, can be restored. Without `toMs`, it ends at the log's checkpoint. */
+export interface RestorableInterval {
+  readonly fromMs: number;
+  readonly toMs?: number | undefined;
+}
+
 export interface ScheduleProgress {
   /** The `setMs` of the schedule that the last run used. */
   readonly setMs: number;
   readonly nextRunMs: number;
-  /** When the oldest full backup that the running log continues was finished. */
+  /** The restorable times, from oldest to newest. */
+  readonly restorable?: readonly RestorableInterval[] | undefined;
+  /** The start of the interval that grows with the log. Release 0.4.0 reads and writes only this field. */
   readonly restorableFromMs?: number | undefined;
   /** The timestamp of the newest full backup. */
   readonly lastFullMs?: number | undefined;
+  /** Names a missing or corrupt file that a restore of a kept time would need. */
+  readonly corruption?: string | undefined;
+  /** The files whose checksum has differed, relative to the storage. */
+  readonly corruptFiles?: readonly string[] | undefined;
+  /** The file after which the next run continues to verify checksums. */
+  readonly verifiedUpTo?: string | undefined;
   /** Why the last run failed. */
   readonly error?: string | undefined;
 }
@@ -66,8 +80,10 @@ export interface BackupStatus {
   readonly log: (LogTaskState & { readonly state: 'running' | 'paused' | 'failing' }) | undefined;
   readonly schedule: BackupSchedule | undefined;
   readonly progress: ScheduleProgress | undefined;
-  /** The times to which the schedule's backups can be restored. */
-  readonly restorable: { readonly fromMs: number; readonly toMs: number } | undefined;
+  /** The times to which the schedule's backups can be restored, from oldest to newest. */
+  readonly intervals: readonly { readonly fromMs: number; readonly toMs: number }[];
+  /** The newest of the `intervals`. */
+  readonly restorable: BackupStatus['intervals'][number] | undefined;
   readonly failures: readonly { readonly kind: 'log' | 'full'; readonly message: string }[];
 }
 
@@ -112,15 +128,29 @@ export function backupStatusOf(keys: BackupKeys, nowMs: number): BackupStatus {
     else if (ageMs > schedule.everyMs + Math.max(schedule.everyMs, STALL_MS)) {
       failures.push({ kind: 'full', message: `No scheduled full backup has completed for ${minutes(ageMs)}` });
     }
+    if (progress?.corruption !== undefined)
+      failures.push({ kind: 'full', message: `The scheduled backups are damaged: ${progress.corruption}` });
   }
-  const [fromMs, toMs] = [progress?.restorableFromMs, hasLog ? physicalMsOf(task.checkpoint) : 0];
+  const endMs = hasLog ? physicalMsOf(task.checkpoint) : 0;
+  const intervals = intervalsOf(progress)
+    .map(({ fromMs, toMs = endMs }) => ({ fromMs, toMs: Math.min(toMs, endMs) }))
+    .filter(({ fromMs, toMs }) => fromMs <= toMs);
   return {
     log: task && { ...task, state: task.paused ? 'paused' : logFailure === undefined ? 'running' : 'failing' },
     schedule,
     progress,
-    restorable: fromMs !== undefined && fromMs <= toMs ? { fromMs, toMs } : undefined,
+    intervals,
+    restorable: intervals.at(-1),
     failures,
   };
+}
+
+/** A PD leader of 0.4.0 updates only `restorableFromMs`, and leaves the list of a newer leader as it was. */
+function intervalsOf({
+  restorable = [],
+  restorableFromMs: fromMs,
+}: Partial<ScheduleProgress> = {}): readonly RestorableInterval[] {
+  return fromMs === undefined || restorable.at(-1)?.fromMs === fromMs ? restorable : [{ fromMs }];
 }
 
 function logFailureOf({ name, checkpoint, errors, paused }: LogTaskState, nowMs: number): string | undefined {

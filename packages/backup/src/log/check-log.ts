@@ -29,14 +29,15 @@ interface CommitScope {
 /** Checks a whole log, and returns the files that are missing or corrupt. */
 export async function checkLog(
   storage: ExternalStorage,
-  { flushes, flaws, startTs, checkpoint, ranges }: LogManifest,
+  { flushes, flaws, checkpointFlaws, startTs, checkpoint, ranges }: LogManifest,
   cipher: CipherInfoInit | undefined,
   progress: (done: Progress) => void = () => {},
 ): Promise<FileFlaw[]> {
   const parts = flushes.flatMap((flush) => flush.parts);
   // If metadata is lost, values are expected to be missing too. Only the cause is reported.
   const scope = { from: startTs, to: flaws.length === 0 ? checkpoint : 0n, ranges };
-  return [...flaws, ...(await checkLogParts(storage, parts, scope, cipher, progress))];
+  const ofMetadata = [...checkpointFlaws, ...flaws].map(({ name, flaw }) => ({ name, flaw }));
+  return [...ofMetadata, ...(await checkLogParts(storage, parts, scope, cipher, progress))];
 }
 
 /** Returns at most one flaw for each file. `progress` may throw to stop the check. */

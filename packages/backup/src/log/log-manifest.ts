@@ -5,9 +5,9 @@
 
 import { createHash } from 'node:crypto';
 import type { KeyRange } from '@tessera/base';
-import { equalBytes, fromUtf8 } from '@tessera/base';
+import { equalBytes } from '@tessera/base';
 import { encodeBytes, laterTs } from '@tessera/codec';
-import type { ExternalStorage, LogPart, StoredFile } from '@tessera/external-storage';
+import { type ExternalStorage, type LogPart, StorageError, type StoredFile } from '@tessera/external-storage';
 import type { KeyspaceInfo, RangeDeletion } from '@tessera/pd-client';
 import { DecodeError } from '@tessera/proto';
 import { type DataFileInfo, FileType, Metadata } from '@tessera/proto/backup';
@@ -16,11 +16,14 @@ import { BackupError } from '../backup-error.ts';
 import { timestampText } from '../describe.ts';
 import { type FileFlaw, summarizeFlaws } from '../files.ts';
 import { isLogManifest, readMeta } from '../manifest.ts';
+import { runConcurrently } from '../run-concurrently.ts';
+import { hasDataFile, isMisspelled, type LogFlaw, locateFlaws, parseFlushName } from './lost-flushes.ts';
 
 const LOG_METADATA = 'v1/backupmeta/';
-const CHECKPOINTS = 'v1/global_checkpoint/';
+export const CHECKPOINTS = 'v1/global_checkpoint/';
 const KEYSPACES = 'v1/keyspaces/';
-const HEADS = 'v1/heads/';
+export const HEADS = 'v1/heads/';
+const FILES_AT_ONCE = 8;
 /** The timestamp up to which the log was truncated, in decimal digits. The spelling is BR's. */
 export const TRUNCATED_FILE = 'v1_stream_trancate_safepoint.txt';
 
@@ -39,6 +42,7 @@ export interface LogFlush {
   /** When the store wrote the flush, or 0 if the name of the metadata file does not say. */
   readonly flushTs: bigint;
   readonly previous: string;
+  readonly hasChecksum: boolean;
   readonly files: readonly { readonly path: string; readonly length: number }[];
   readonly parts: readonly LogFilePart[];
   readonly deletions: readonly RangeDeletion[];
@@ -54,7 +58,9 @@ export interface LogManifest {
   readonly checkpoint: bigint;
   readonly flushes: readonly LogFlush[];
   /** Metadata files that are missing or corrupt. */
-  readonly flaws: readonly FileFlaw[];
+  readonly flaws: readonly LogFlaw[];
+  /** Checkpoint files that are corrupt. The log may be complete beyond `checkpoint`. */
+  readonly checkpointFlaws: readonly FileFlaw[];
 }
 
 export async function readLog(storage: ExternalStorage): Promise<LogManifest> {
@@ -65,30 +71,62 @@ export async function readLog(storage: ExternalStorage): Promise<LogManifest> {
   const { clusterId, apiVersion, rawRanges: ranges, startVersion } = meta;
   const cutAt = await readTruncation(storage);
   let checkpoint = startVersion;
-  const flaws: FileFlaw[] = [];
+  const checkpointFlaws: FileFlaw[] = [];
   for (const { name } of await listOwn(storage, CHECKPOINTS, /^\d+\.ts$/)) {
     const bytes = await storage.read(name);
     if (bytes.length === 8) checkpoint = laterTs(checkpoint, Buffer.from(bytes).readBigUInt64LE());
-    else flaws.push({ name, flaw: `the file is corrupt: it has ${bytes.length} bytes instead of 8` });
+    else checkpointFlaws.push({ name, flaw: `the file is corrupt: it has ${bytes.length} bytes instead of 8` });
   }
-  const flushes: LogFlush[] = [];
-  const names = new Set<string>();
-  for (const { name } of await listOwn(storage, LOG_METADATA, /^[\w-]+\.meta$/)) {
-    names.add(name);
-    const flush = readFlush(name, await storage.read(name));
-    if (flush === undefined) flaws.push({ name, flaw: 'the file is corrupt' });
-    else flushes.push(flush);
-  }
-  const wanted = flushes.map(({ previous }) => previous);
-  for (const { name } of await listOwn(storage, HEADS, /^[\w-]+$/))
-    wanted.push(new TextDecoder().decode(await storage.read(name)));
-  for (const name of wanted) {
-    if (name === '' || names.has(name) || newestIn(name) <= cutAt) continue;
-    // A running log may have advanced since the listing. Such files are above the checkpoint that was read before.
-    if (!(await storage.exists(name))) flaws.push({ name, flaw: 'the file is missing' });
-  }
+  const { flushes, lost } = await readFlushes(storage, cutAt, ranges.length > 0);
+  const flaws = await locateFlaws(storage, lost, flushes);
   const startTs = laterTs(cutAt, startVersion);
-  return { clusterId, apiVersion, ranges, startTs, checkpoint, flushes, flaws };
+  return { clusterId, apiVersion, ranges, startTs, checkpoint, flushes, flaws, checkpointFlaws };
+}
+
+/** `hasChecksums` is false for a log that was started before stores wrote checksums. */
+async function readFlushes(
+  storage: ExternalStorage,
+  cutAt: bigint,
+  hasChecksums: boolean,
+): Promise<{ readonly flushes: LogFlush[]; readonly lost: FileFlaw[] }> {
+  const names = (await listOwn(storage, LOG_METADATA, /^[\w-]+\.meta$/)).map(({ name }) => name);
+  const read = new Map<string, LogFlush | undefined>();
+  await runConcurrently(names, FILES_AT_ONCE, async (name) => {
+    try {
+      read.set(name, readFlush(name, await storage.read(name)));
+    } catch (error) {
+      if (!(error instanceof StorageError)) throw error;
+      // A concurrent truncation may have removed the file. Otherwise the link to it shows that it is missing.
+      if (error.code === 'KV:ExternalStorage:NotFound') return;
+      if (storage.kind !== 'local') throw error;
+      read.set(name, undefined);
+    }
+  });
+  const heads = await listOwn(storage, HEADS, /^[\w-]+$/);
+  // A file that was cut off between two fields looks like one of TiKV or of an old store, but those come in numbers.
+  const [bare, ...moreBare] = names.filter((name) => read.get(name)?.hasChecksum === false);
+  if (hasChecksums && bare !== undefined && moreBare.length === 0) {
+    if (heads.some(({ name }) => name === `${HEADS}${parseFlushName(bare)?.storeId}`)) read.set(bare, undefined);
+  }
+  const flushes = names.flatMap((name) => read.get(name) ?? []);
+  const lost = names
+    .filter((name) => read.has(name) && !read.get(name))
+    .map((name) => ({ name, flaw: 'the file is corrupt' }));
+  const links = new Set(flushes.map(({ previous }) => previous));
+  for (const { name } of heads) {
+    const marked = name.slice(HEADS.length);
+    links.add(
+      marked.includes('-') ? `${LOG_METADATA}${marked}.meta` : new TextDecoder().decode(await storage.read(name)),
+    );
+  }
+  for (const name of links) {
+    const flush = parseFlushName(name);
+    if (flush === undefined || read.has(name) || isMisspelled(name, read.keys())) continue;
+    if (flush.maxTs <= cutAt && !(await hasDataFile(storage, flush))) continue;
+    // A running log may have advanced since the listing. Such files are above the checkpoint that was read before.
+    if (!(await storage.exists(name))) lost.push({ name, flaw: 'the file is missing' });
+  }
+  return { flushes, lost };
 }
 
 /** Lists a folder without the objects that other tools have added, such as folder markers and `.DS_Store`. */
@@ -96,17 +134,24 @@ async function listOwn(storage: ExternalStorage, folder: string, pattern: RegExp
   return (await storage.list(folder)).filter(({ name }) => pattern.test(name.slice(folder.length)));
 }
 
-/** Returns the keyspaces that the log has recorded, each with the checkpoint at which it first appeared. */
+/**
+ * Returns the keyspaces that the log has recorded, each with the checkpoint at which it first appeared. Every file lists
+ * all keyspaces, so a corrupt one is skipped.
+ */
 export async function readLogKeyspaces(storage: ExternalStorage): Promise<(KeyspaceInfo & { readonly ts: bigint })[]> {
   const found = new Map<number, KeyspaceInfo & { readonly ts: bigint }>();
   for (const { name } of await listOwn(storage, KEYSPACES, /^\d+\.json$/)) {
     const ts = BigInt(name.slice(KEYSPACES.length, -'.json'.length));
-    const text = fromUtf8(await storage.read(name));
+    const text = new TextDecoder().decode(await storage.read(name));
     const keyspaces = attempt(() => JSON.parse(text) as KeyspaceInfo[]);
-    if (!Array.isArray(keyspaces)) throw new BackupError('Backup:Damaged', `${storage.url}/${name} is corrupt`);
+    if (!Array.isArray(keyspaces) || !keyspaces.every(isKeyspace)) continue;
     for (const keyspace of keyspaces) if (!found.has(keyspace.id)) found.set(keyspace.id, { ...keyspace, ts });
   }
   return [...found.values()];
+}
+
+function isKeyspace(found: Partial<KeyspaceInfo> | null): boolean {
+  return Number.isInteger(found?.id) && /^[\w-]+$/.test(found?.name ?? '');
 }
 
 /** Returns the parts that may have keys in a range of store keys. */
@@ -118,9 +163,9 @@ export function partsWithin(parts: readonly LogFilePart[], { startKey, endKey }:
   );
 }
 
-async function readTruncation(storage: ExternalStorage): Promise<bigint> {
+export async function readTruncation(storage: ExternalStorage): Promise<bigint> {
   if (!(await storage.exists(TRUNCATED_FILE))) return 0n;
-  const text = fromUtf8(await storage.read(TRUNCATED_FILE)).trim();
+  const text = new TextDecoder().decode(await storage.read(TRUNCATED_FILE)).trim();
   if (/^\d{1,20}$/.test(text)) return BigInt(text);
   throw new BackupError('Backup:Damaged', `${storage.url}/${TRUNCATED_FILE} is corrupt: it must contain a timestamp`);
 }
@@ -162,6 +207,7 @@ function readFlush(name: string, bytes: Uint8Array): LogFlush | undefined {
     name,
     flushTs: flushTsOf(name),
     previous: chain.previous,
+    hasChecksum: chain.checksum.length > 0,
     files: groups,
     deletions,
     parts: groups.flatMap(({ path, infos }) =>
@@ -180,12 +226,6 @@ function flushTsOf(name: string): bigint {
   return digits === undefined ? 0n : BigInt(`0x${digits}`);
 }
 
-/** The timestamp of the newest change in a flush, from the name of its metadata file. */
-function newestIn(name: string): bigint {
-  const [, digits] = /u([0-9A-F]{16})/.exec(name) ?? [];
-  return digits === undefined ? 0n : BigInt(`0x${digits}`);
-}
-
 export interface LogSpan {
   /** The parts that have changes in the time span. */
   readonly parts: readonly LogFilePart[];
@@ -200,9 +240,13 @@ export interface LogSpan {
  */
 const RAW_AHEAD = 10_000n << 18n;
 
-/** Rejects if metadata is missing or corrupt, unless its name shows that it has only changes up to `after`. */
-export function checkMetadata(storage: ExternalStorage, log: LogManifest, after = 0n): void {
-  const flaws = log.flaws.filter(({ name }) => newestIn(name) === 0n || newestIn(name) > after);
+/** Returns the flaws of the metadata files that may list changes of a span that ends at `to`. */
+export function flawsWithin({ flaws }: LogManifest, { valuesFrom }: LogSpan, to: bigint): LogFlaw[] {
+  return flaws.filter(({ minTs, maxTs }) => minTs <= to && maxTs >= valuesFrom);
+}
+
+/** Rejects unless `flaws` is empty. */
+export function checkMetadata(storage: ExternalStorage, flaws: readonly FileFlaw[]): void {
   if (flaws.length === 0) return;
   throw new BackupError('Backup:Damaged', `the log backup is incomplete: ${summarizeFlaws(storage, flaws)}`);
 }
@@ -215,7 +259,7 @@ export function spanWithin(
   to: bigint,
   isRaw: boolean,
 ): LogSpan {
-  checkMetadata(storage, log);
+  if (to > log.checkpoint || from > log.checkpoint) checkMetadata(storage, log.checkpointFlaws);
   const backup = `the backup timestamp ${timestampText(from)}`;
   let text: string | undefined;
   if (from < log.startTs) {
@@ -228,7 +272,9 @@ export function spanWithin(
     text += `: wait for the log to advance, or choose an earlier ${to < from ? 'backup' : 'timestamp'}`;
   }
   if (text !== undefined) throw new BackupError('Backup:Refused', text);
-  return spanOf(log, from, to, isRaw);
+  const span = spanOf(log, from, to, isRaw);
+  checkMetadata(storage, flawsWithin(log, span, to));
+  return span;
 }
 
 /**

@@ -5,9 +5,16 @@ import type { ExternalStorage } from '@tessera/external-storage';
 import { RANGE_DELETION_WINDOW } from '@tessera/pd-client';
 import { BackupError } from '../backup-error.ts';
 import { timestampText } from '../describe.ts';
-import { checkMetadata, type LogFilePart, type LogFlush, readLog, spanOf, TRUNCATED_FILE } from './log-manifest.ts';
-
-const NEVER = 2n ** 64n - 1n;
+import {
+  checkMetadata,
+  HEADS,
+  type LogFilePart,
+  type LogFlush,
+  readLog,
+  spanOf,
+  TRUNCATED_FILE,
+} from './log-manifest.ts';
+import { NEVER } from './lost-flushes.ts';
 
 /** Afterwards, backups from before `until` can no longer be combined with this log. */
 export async function truncateLog(
@@ -20,10 +27,15 @@ export async function truncateLog(
     throw new BackupError('Backup:Refused', `${text} ${timestampText(log.checkpoint)}: choose an earlier timestamp`);
   }
   if (until <= log.startTs) return { files: 0, bytes: 0 };
-  // A commit that is listed in lost metadata may need a value that would be removed here.
-  checkMetadata(storage, log, until);
-  const { valuesFrom } = spanOf(log, until, NEVER);
-  const { valuesFrom: rawValuesFrom } = spanOf(log, until, NEVER, true);
+  // A commit that is listed in lost metadata may need an old value. Only the name of that file says how old.
+  checkMetadata(
+    storage,
+    log.flaws.filter(({ maxTs }) => maxTs === NEVER),
+  );
+  const starts = log.flaws.filter(({ maxTs }) => maxTs > until).map(({ minStartTs }) => minStartTs);
+  const oldestValue = (isRaw: boolean): bigint =>
+    [...starts, spanOf(log, until, NEVER, isRaw).valuesFrom].sort((a, b) => Number(a - b))[0] as bigint;
+  const [valuesFrom, rawValuesFrom] = [oldestValue(false), oldestValue(true)];
   const isV1 = log.ranges.length > 0 && log.apiVersion !== 2;
   const isNeeded = ({ flushTs }: LogFlush, { info, ingestedTs }: LogFilePart): boolean => {
     if (ingestedTs !== 0n) return ingestedTs > until;
@@ -39,10 +51,19 @@ export async function truncateLog(
   await storage.write(TRUNCATED_FILE, utf8(String(until)));
   let files = 0;
   let bytes = 0;
-  for (const flush of log.flushes) {
-    if (flush.parts.some((part) => isNeeded(flush, part))) continue;
-    // A deletion shortly before `until` can still supersede an unknown outcome, or apply to older raw versions.
-    if (flush.deletions.some(({ endTs }) => endTs + RANGE_DELETION_WINDOW > until)) continue;
+  // A deletion shortly before `until` can still supersede an unknown outcome, or apply to older raw versions.
+  const isRecent = (endTs: bigint): boolean => endTs + RANGE_DELETION_WINDOW > until;
+  const expiredFlaws = log.flaws.filter(({ maxTs }) => maxTs < rawValuesFrom && !isRecent(maxTs));
+  // The link to a missing file is the only evidence that it existed.
+  const lost = new Set(log.flaws.filter((flaw) => !expiredFlaws.includes(flaw)).map(({ name }) => name));
+  const unneeded = log.flushes.filter(
+    (flush) =>
+      !flush.parts.some((part) => isNeeded(flush, part)) &&
+      !flush.deletions.some(({ endTs }) => isRecent(endTs)) &&
+      !lost.has(flush.previous),
+  );
+  for (const flush of [...unneeded, ...expiredFlaws]) {
+    if (flush.files.length === 0) await storage.remove(flush.name.replace(/^.*\/(.*)\.meta$/, `${HEADS}$1`));
     // The metadata goes first: a crash then leaves an unused file behind instead of a reference to a missing one.
     await storage.remove(flush.name);
     for (const { path, length } of flush.files) {

@@ -5,14 +5,13 @@
  *   full-20260131T140500123Z/     a full backup of the whole cluster, named after the time of its first attempt
  *   log-20260101T090000456Z/      a log backup. There is a new one whenever the schedule is stopped and set again
  */
-import { ifDenied, subfolder } from '@tessera/external-storage';
-import { BackupError } from '../backup-error.ts';
-import type { ChainOptions, Location } from '../chain.ts';
-import { timestampText } from '../describe.ts';
-import { readLog } from '../log/log-manifest.ts';
-import { META_FILE, readMeta } from '../manifest.ts';
+import { EMPTY_BYTES } from '@tessera/base';
+import type { Location } from '../chain.ts';
+import { META_FILE } from '../manifest.ts';
 
 export const OWNER_FILE = 'schedule.json';
+/** Marks a folder that retention removes as soon as no restore reads it. */
+export const EXPIRED_FILE = 'expired';
 
 type Kind = 'full' | 'log';
 
@@ -22,15 +21,20 @@ export function folderName(kind: Kind, timeMs: number): string {
   return `${kind}-${new Date(timeMs).toISOString().replace(/[-:.]/g, '')}`;
 }
 
+export function isFullFolder(url: string): boolean {
+  return /\/full-\d{8}T\d{9}Z\/*$/.test(url);
+}
+
 /** The names of the files that backups and logs consist of. Retention removes no others. */
 const OWN_FILE =
-  /^(raw\/)?(backupmeta|backup\.lock|checkpoint\/\d+|restore\/[\dA-F-]+|\d+[/_]\w+\.sst)$|^v1\/(.+\.(log|meta|ts)|heads\/\d+|keyspaces\/\d+\.json)$|^v1_stream_\w+\.txt$/;
+  /^(raw\/)?(backupmeta|backup\.lock|checkpoint\/\d+|restore\/(lease-)?[\dA-Fa-f-]+|expired|\d+[/_]\w+\.sst)$|^v1\/(.+\.(log|meta|ts)|heads\/[\w-]+|keyspaces\/\d+\.json)$|^v1_stream_\w+\.txt$/;
 
 export interface Folder {
   readonly name: string;
   readonly files: readonly string[];
   /** Whether the folder has a manifest. */
   readonly isComplete: boolean;
+  readonly isExpired: boolean;
 }
 
 /** Returns the folders of one kind, oldest first. */
@@ -41,38 +45,20 @@ export async function listFolders({ storage }: Location, kind: Kind): Promise<Fo
   });
   return [...Map.groupBy(found, ({ folder }) => folder)].map(([name, entries]) => {
     const files = entries.map(({ file }) => file);
-    return { name, files, isComplete: files.includes(META_FILE) };
+    return { name, files, isComplete: files.includes(META_FILE), isExpired: files.includes(EXPIRED_FILE) };
   });
 }
 
-/** The manifest goes first, so that a partly removed folder is never taken for a backup. */
-export async function removeFolder({ storage }: Location, { name, files }: Folder): Promise<void> {
-  for (const file of new Set([META_FILE, ...files])) await storage.remove(`${name}/${file}`);
-  if (storage.kind === 'local') await storage.remove(name);
+export async function expireFolder({ storage }: Location, { name, isExpired }: Folder): Promise<void> {
+  if (!isExpired) await storage.write(`${name}/${EXPIRED_FILE}`, EMPTY_BYTES);
 }
 
-/** If the only location is the storage of a schedule, selects the full backup and the log for the target time. */
-export async function resolveSchedule<T extends ChainOptions>(options: T): Promise<T> {
-  const [root, ...others] = options.backups;
-  if (root === undefined || others.length > 0 || options.log !== undefined) return options;
-  if ((await root.storage.exists(OWNER_FILE).catch(ifDenied)) !== true) return options;
-  const complete = async (kind: Kind): Promise<Location[]> =>
-    (await listFolders(root, kind)).filter(({ isComplete }) => isComplete).map(({ name }) => subfolder(root, name));
-  const logs = await Promise.all(
-    (await complete('log')).map(async (location) => ({ location, ...(await readLog(location.storage)) })),
-  );
-  const { to } = options;
-  for (const backup of (await complete('full')).toReversed()) {
-    const { endVersion, finishedTs } = await readMeta(backup.storage, backup.cipher);
-    if (to !== undefined && to !== endVersion && to < finishedTs) continue;
-    const log = logs.findLast(({ startTs }) => startTs <= endVersion);
-    const isAlone = to === undefined ? log === undefined || log.checkpoint < finishedTs : to === endVersion;
-    if (isAlone) return { ...options, backups: [backup], to: undefined };
-    if (log !== undefined) return { ...options, backups: [backup], log: log.location };
-  }
-  const text =
-    to === undefined
-      ? 'has no complete full backup yet'
-      : `has no full backup and log that reach back to ${timestampText(to)}`;
-  throw new BackupError('Backup:Refused', `${root.storage.url} ${text}: "tessera list" shows its backups`);
+/** The manifest goes first and the mark last, so that a partly removed folder looks neither complete nor corrupt. */
+export async function removeFolder(root: Location, folder: Folder): Promise<void> {
+  const { storage } = root;
+  const { name, files } = folder;
+  await expireFolder(root, folder);
+  for (const file of new Set([META_FILE, ...files])) if (file !== EXPIRED_FILE) await storage.remove(`${name}/${file}`);
+  await storage.remove(`${name}/${EXPIRED_FILE}`);
+  if (storage.kind === 'local') await storage.remove(name);
 }

@@ -1,11 +1,12 @@
 /**
- * One run of the backup schedule: a full backup if one is due, and then retention. The run derives its state from the
+ * One run of the backup schedule: verification, a full backup if one is due or heals a gap, and then retention. The run derives its state from the
  * storage, so a new PD leader continues wherever the previous one stopped.
  *
  *   full backups   A        B        C        D
  *   log            -------------------------------->
- *   kept                    [    |<---- keepMs --->|     B is the newest that was finished before the period began
+ *   kept                    [    |<---- keepMs --->|     B is the newest intact one that was finished before the period began
  */
+import { utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { physicalMsOf } from '@tessera/codec';
 import type { Env } from '@tessera/env';
@@ -14,18 +15,21 @@ import { type BackupSchedule, SCHEDULE_TASK, type ScheduleProgress } from '@tess
 import { backup } from '../backup.ts';
 import { BackupError } from '../backup-error.ts';
 import type { Place } from '../backup-storage.ts';
-import { findMissingFiles, summarizeFlaws } from '../files.ts';
-import { flushLog, readLogTask } from '../log/log-tasks.ts';
+import { CHECKPOINTS, readTruncation, TRUNCATED_FILE } from '../log/log-manifest.ts';
+import { backupStatus, flushLog, readLogTask } from '../log/log-tasks.ts';
 import { truncateLog } from '../log/truncate-log.ts';
-import { type Manifest, readMeta } from '../manifest.ts';
-import { readPlan } from '../restore-plan.ts';
-import { type Folder, folderName, listFolders, OWNER_FILE, removeFolder } from './folders.ts';
+import { type Catalog, type FullBackup, readCatalog } from './catalog.ts';
+import { expireFolder, folderName, listFolders, OWNER_FILE, removeFolder } from './folders.ts';
+import { restorableTimes } from './restorable.ts';
+import { isLeased } from './restore-lease.ts';
+import { scrub } from './scrub.ts';
 
+/** The maximum time between two runs, each of which verifies files. */
+const VERIFY_MS = 3_600_000;
 /** An older unfinished backup is started again, so that one which keeps failing does not hold GC back indefinitely. */
 const RESUME_MS_MAX = 24 * 3_600_000;
 
-type Report = (progress: Pick<ScheduleProgress, 'restorableFromMs' | 'lastFullMs'>) => Promise<void>;
-type Full = Folder & Pick<Manifest, 'endVersion' | 'finishedTs'>;
+type Report = (progress: Partial<ScheduleProgress>) => Promise<void>;
 
 /** Calls `report` whenever the restorable range changes. Returns the time at which the next run is due. */
 export async function runSchedule(
@@ -41,64 +45,110 @@ export async function runSchedule(
   const { encryption } = task.securityConfig ?? {};
   const cipher = encryption?.kind === 'plaintextDataKey' ? encryption.value : undefined;
   const root: Place = { place, storage: openStorage(env, place), cipher, random: env.random };
-  if (!(await root.storage.exists(OWNER_FILE))) {
+  if (!(await root.storage.exists(OWNER_FILE)) && (await root.storage.list(`${logFolder}/backup`)).length === 0) {
     throw new BackupError(
       'Backup:Failed',
       `PD cannot find ${root.storage.url}/${OWNER_FILE}: every PD member must reach the storage`,
     );
   }
   const now = async (): Promise<number> => physicalMsOf(await client.pd.getTimestamp());
-  const isContinued = ({ endVersion }: Full): boolean => endVersion >= task.startTs;
-  const reportKept = (kept: readonly Full[]): Promise<void> => {
-    const [oldest, newest] = [kept.find(isContinued), kept.at(-1)];
-    return report({
-      restorableFromMs: oldest && physicalMsOf(oldest.finishedTs) + 1,
-      lastFullMs: newest && physicalMsOf(newest.endVersion),
-    });
-  };
-  const dueMs = (newest: Full | undefined): number =>
+  const isContinued = ({ endVersion }: FullBackup): boolean => endVersion >= task.startTs;
+  const dueMs = (newest: FullBackup | undefined): number =>
     newest && isContinued(newest) ? physicalMsOf(newest.endVersion) + schedule.everyMs : 0;
 
-  if ((await now()) >= dueMs((await readFulls(root)).fulls.at(-1)))
+  const { progress = {}, log } = await backupStatus(client);
+  await repairLog(client, subfolder(root, logFolder), log?.checkpoint ?? task.startTs);
+  let catalog = await readCatalog(root);
+  const { state, missing } = await scrub(root, catalog, progress, { ...schedule, clock: env.clock, signal });
+  const corrupt = new Set([...missing, ...(state.corruptFiles ?? [])]);
+  const publish = async (kept: Catalog): Promise<ScheduleProgress['restorable']> => {
+    const found = assess(kept, corrupt, logFolder);
+    await report({ ...state, ...found });
+    return found.restorable;
+  };
+  const newest = (await publish(catalog))?.at(-1);
+  // A gap that reaches to the present ends with the next full backup, unless the log itself cannot be read.
+  const heals = (newest === undefined || newest.toMs !== undefined) && catalog.logs.at(-1)?.name === logFolder;
+  const last = catalog.fulls.at(-1);
+  if (heals || (await now()) >= dueMs(last) || last?.sstFiles.some(({ name }) => corrupt.has(name))) {
     await takeFull(client, root, schedule, await now(), signal);
-  const { fulls, corrupt } = await readFulls(root);
-  await reportKept(fulls);
+    catalog = await readCatalog(root);
+    await publish(catalog);
+  }
   // The new backup becomes a starting point when the log has passed it.
   const { checkpoint } = await flushLog(client, SCHEDULE_TASK);
 
   const keepFromMs = Math.min((await now()) - schedule.keepMs, physicalMsOf(checkpoint));
-  const oldest = fulls.findLast(({ finishedTs }) => physicalMsOf(finishedTs) < keepFromMs);
+  const oldest = catalog.fulls.findLast(
+    ({ finishedTs, sstFiles, isExpired }) =>
+      physicalMsOf(finishedTs) < keepFromMs && !isExpired && !sstFiles.some(({ name }) => corrupt.has(name)),
+  );
   if (oldest !== undefined) {
-    await checkPresent(subfolder(root, oldest.name));
+    const isKept = ({ name }: { readonly name: string }): boolean =>
+      name.startsWith('full-') ? name >= oldest.name : name >= logFolder || !isContinued(oldest);
+    const { fulls, logs, unreadable } = catalog;
     // The range shrinks before the files go, so that it never promises too much.
-    await reportKept(fulls.slice(fulls.indexOf(oldest)));
+    await publish({ fulls: fulls.filter(isKept), logs: logs.filter(isKept), unreadable: unreadable.filter(isKept) });
     signal.throwIfAborted();
-    for (const folder of await listFolders(root, 'full'))
-      if (folder.name < oldest.name) await removeFolder(root, folder);
-    if (isContinued(oldest)) {
+    const leased = await removeFullsBefore(root, oldest.name, env.clock.wallMs());
+    const base = leased === undefined ? oldest : fulls.find(({ name }) => name === leased);
+    if (base !== undefined && isContinued(base)) {
       for (const folder of await listFolders(root, 'log'))
         if (folder.name < logFolder) await removeFolder(root, folder);
-      await truncateLog(subfolder(root, logFolder).storage, oldest.endVersion);
+      await truncateLog(subfolder(root, logFolder).storage, base.endVersion);
     }
   }
-  if (corrupt !== undefined) throw corrupt;
-  return dueMs(fulls.at(-1));
+  return Math.min(dueMs(catalog.fulls.at(-1)), (await now()) + VERIFY_MS);
 }
 
-/** A corrupt manifest is reported, but it must not prevent new backups. */
-async function readFulls(root: Place): Promise<{ readonly fulls: Full[]; readonly corrupt: BackupError | undefined }> {
-  const fulls: Full[] = [];
-  let corrupt: BackupError | undefined;
-  for (const folder of (await listFolders(root, 'full')).filter(({ isComplete }) => isComplete)) {
-    try {
-      const { endVersion, finishedTs } = await readMeta(subfolder(root, folder.name).storage, root.cipher);
-      fulls.push({ ...folder, endVersion, finishedTs });
-    } catch (error) {
-      if (!(error instanceof BackupError)) throw error;
-      corrupt = error;
-    }
+/** Returns what the status shows of a catalog. A corrupt file that no restore needs is not a failure. */
+function assess(catalog: Catalog, corrupt: ReadonlySet<string>, runningLog: string): Partial<ScheduleProgress> {
+  const { intervals, gaps } = restorableTimes(catalog, corrupt, runningLog);
+  const causes = [
+    ...catalog.unreadable.map(({ name, flaw }) =>
+      name === runningLog
+        ? `${name} is corrupt (${flaw}): stop the schedule and set it again`
+        : `${name} is corrupt (${flaw})`,
+    ),
+    ...new Set(gaps.map(({ file }) => `${file} is missing or corrupt`)),
+  ];
+  const [newest, last] = [intervals.at(-1), catalog.fulls.at(-1)];
+  return {
+    restorable: intervals,
+    restorableFromMs: newest?.toMs === undefined ? newest?.fromMs : undefined,
+    lastFullMs: last && physicalMsOf(last.endVersion),
+    corruption: causes.length > 1 ? `${causes[0]} (and ${causes.length - 1} more)` : causes[0],
+  };
+}
+
+/** Returns the name of the oldest expired backup that a restore still reads. */
+async function removeFullsBefore(root: Place, oldest: string, nowMs: number): Promise<string | undefined> {
+  let leased: string | undefined;
+  for (const folder of (await listFolders(root, 'full')).filter(({ name }) => name < oldest)) {
+    await expireFolder(root, folder);
+    if (await isLeased(subfolder(root, folder.name).storage, nowMs)) leased ??= folder.name;
+    else await removeFolder(root, folder);
   }
-  return { fulls, corrupt };
+  return leased;
+}
+
+/** Rewrites the two kinds of files of a log that have no checksum, if they contradict the `checkpoint` in PD. */
+async function repairLog(client: Client, { storage }: Place, checkpoint: bigint): Promise<void> {
+  const bytes = Buffer.alloc(8);
+  bytes.writeBigUInt64LE(checkpoint);
+  let isReached = false;
+  for (const { name } of (await storage.list(CHECKPOINTS)).filter((file) => /\/\d+\.ts$/.test(file.name))) {
+    const found = Buffer.from(await storage.read(name));
+    const ts = found.length === 8 ? found.readBigUInt64LE() : undefined;
+    if (ts === undefined || ts > (await client.pd.getTimestamp())) await storage.write(name, bytes);
+    else isReached ||= ts >= checkpoint;
+  }
+  if (!isReached) await storage.write(`${CHECKPOINTS}0.ts`, bytes);
+  const cutAt = await readTruncation(storage).catch((error: unknown) => {
+    if (!(error instanceof BackupError)) throw error;
+  });
+  // Without the mark, the links between the metadata files still show where the log begins.
+  if (cutAt === undefined || cutAt > checkpoint) await storage.write(TRUNCATED_FILE, utf8('0'));
 }
 
 async function takeFull(
@@ -123,17 +173,4 @@ async function takeFull(
     }
   }
   await run(folderName('full', nowMs));
-}
-
-/** Older backups are removed only if the one that replaces them still has all its files. */
-async function checkPresent(location: Place): Promise<void> {
-  const backups = (await readPlan({ backups: [location] })).parts.map(({ chain }) => chain.first);
-  for (const [storage, some] of Map.groupBy(backups, (one) => one.storage)) {
-    const flaws = await findMissingFiles(
-      storage,
-      some.flatMap(({ meta }) => meta.files),
-    );
-    if (flaws.length > 0)
-      throw new BackupError('Backup:Damaged', `older backups are kept because of ${summarizeFlaws(storage, flaws)}`);
-  }
 }

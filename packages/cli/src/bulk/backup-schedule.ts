@@ -124,7 +124,7 @@ export function backupStatusCommand(): Command {
     const flags = flagsOf(command);
     const { BackupError, backupStatus } = await import('@tessera/backup');
     await withDatabase(flags, async (client) => {
-      const { log, schedule, progress, restorable, failures } = await backupStatus(client);
+      const { log, schedule, progress, restorable, intervals, failures } = await backupStatus(client);
       const lastFullMs = progress?.lastFullMs;
       const iso = (ms: number): string => new Date(ms).toISOString();
       if (flags.json === true) {
@@ -134,6 +134,7 @@ export function backupStatusCommand(): Command {
             log: log && { ...log, place: log.place && storageText(log.place) },
             lastFullMs,
             restorable,
+            intervals,
             failures,
           }),
         );
@@ -143,6 +144,8 @@ export function backupStatusCommand(): Command {
           print(
             `restorable: ${restorable === undefined ? 'no time range' : `from ${iso(restorable.fromMs)} to ${iso(restorable.toMs)}`}`,
           );
+          for (const { fromMs, toMs } of intervals.slice(0, -1).toReversed())
+            print(`  and before a gap: from ${iso(fromMs)} to ${iso(toMs)}`);
           print(`last full backup: ${lastFullMs === undefined ? 'none yet' : iso(lastFullMs)}`);
         }
         if (log !== undefined) print(`log backup: ${log.state}, complete up to ${timeText(log.checkpoint)}`);

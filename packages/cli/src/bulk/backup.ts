@@ -130,9 +130,12 @@ export function restoreCommand(): Command {
       checksum: flags.checksum && flags.check,
       bytesPerSec: bytesOf('--rate-limit', flags.rateLimit),
     };
-    const { readPlan, restoreChain } = await import('@tessera/backup');
+    const { readPlan, restoreChain, withFallbacks } = await import('@tessera/backup');
     // An invalid chain must not leave a new, empty database behind.
-    const plan = flags.embedded === undefined ? undefined : await readPlan(options, flags.keyspace);
+    const plan =
+      flags.embedded === undefined
+        ? undefined
+        : await withFallbacks(options, (chain) => readPlan(chain, flags.keyspace));
     const hasTtl = plan?.parts.some(({ chain }) => chain.first.meta.apiVersion === 1);
     // A backup of one keyspace keeps its name, unless a flag selects the target.
     const keyspace =
@@ -148,7 +151,7 @@ export function restoreCommand(): Command {
       );
       const { ts, files, pairs, bytes, parts, checked, resumed, warnings } = result;
       printWarnings(warnings);
-      const hasLog = options.log !== undefined;
+      const hasLog = options.log !== undefined || ts !== result.meta.endVersion;
       if (flags.json === true)
         print(json({ files, pairs, bytes, checked, resumed, warnings, ...(hasLog && { to: ts, parts }) }));
       else if (hasLog) print(`${pairs} pairs, then ${parts} parts of the log: as of ${timeText(ts)} (${ts})`);
@@ -165,14 +168,15 @@ export function verifyCommand(): Command {
     const options = await openChain(urls, flags, 'none');
     const { BackupError, checkLog, isLog, readLog, verifyChain } = await import('@tessera/backup');
     const { storage, cipher } = options.backups[0] as Place;
-    const { files, flaws } = await withProgress('verify', async (progress) => {
+    const { files, flaws, warnings } = await withProgress('verify', async (progress) => {
       const isLogAlone = urls.length === 1 && options.log === undefined && (await isLog(storage));
       if (!isLogAlone) return await verifyChain({ ...options, progress });
       const log = await readLog(storage);
       const found: readonly FileFlaw[] = await checkLog(storage, log, cipher, progress);
-      return { files: log.flushes.reduce((sum, flush) => sum + flush.files.length + 1, 0), flaws: found };
+      return { files: log.flushes.reduce((sum, flush) => sum + flush.files.length + 1, 0), flaws: found, warnings: [] };
     });
-    if (flags.json === true) print(json({ files, flaws }));
+    printWarnings(warnings);
+    if (flags.json === true) print(json({ files, flaws, ...(warnings.length > 0 && { warnings }) }));
     else for (const { name, flaw } of flaws) print(`${name}: ${flaw}`);
     if (flaws.length > 0)
       throw new BackupError('Backup:Damaged', `${flaws.length} of ${files} files cannot be restored`);

@@ -16,7 +16,14 @@ export function backupStatus({ storage, clock }: { readonly storage: PdStorage; 
       kind: 'log',
       message: `The backup records in PD cannot be decoded: ${describeError(error)}`,
     } as const;
-    return { log: undefined, schedule: undefined, progress: undefined, restorable: undefined, failures: [failure] };
+    return {
+      log: undefined,
+      schedule: undefined,
+      progress: undefined,
+      intervals: [],
+      restorable: undefined,
+      failures: [failure],
+    };
   }
 }
 

@@ -78,7 +78,13 @@ function pageOf(all: readonly StoreRow[], wanted: number): Pick<Overview, 'store
 
 function backups(pd: PdContext): Overview['backups'] {
   const { log, restorable } = backupStatus(pd);
-  return log && { logUpToMs: physicalMsOf(log.checkpoint), restorableFromMs: restorable?.fromMs };
+  return (
+    log && {
+      logUpToMs: physicalMsOf(log.checkpoint),
+      restorableFromMs: restorable?.fromMs,
+      restorableToMs: restorable?.toMs,
+    }
+  );
 }
 
 function copy(pd: PdContext): Overview['copy'] {

@@ -155,6 +155,8 @@ export class LogFiles {
     const name = `v1/backupmeta/${hex(flushTs)}${hex(storeId)}-d${hex(minStartTs)}l${hex(minTs)}u${hex(maxTs)}p${hex(isMeta ? 0 : NO_META_FILES)}.meta`;
     await storage.write(name, concatBytes(metadata, LogChain.encode({ previous: this.#last, checksum })));
     await storage.write(`v1/heads/${storeId}`, utf8(name));
+    // If this file and its successor were both lost, no data file would show it.
+    if (fileGroups.length === 0) await storage.write(name.replace(/^.*\/(.*)\.meta$/, 'v1/heads/$1'), utf8(name));
     this.#last = name;
   }
 

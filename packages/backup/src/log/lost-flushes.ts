@@ -1,0 +1,101 @@
+/**
+ * Determines which changes a missing or corrupt metadata file of a log may have listed, so that it affects only the
+ * restores that need them. The evidence is in file names (`log-files.ts` of the store), which corruption leaves intact:
+ *
+ *   v1/backupmeta/FLUSH_TS STORE -d MIN_START_TS l MIN_TS u MAX_TS p FLAGS .meta
+ *   v1/DAY/HOUR/STORE/MIN_TS-UUID.log
+ */
+import { laterTs, physicalMsOf } from '@tessera/codec';
+import type { ExternalStorage } from '@tessera/external-storage';
+import type { FileFlaw } from '../files.ts';
+
+export const NEVER: bigint = 2n ** 64n - 1n;
+
+/** A flaw of a file that describes the changes from `minTs` to `maxTs`, inclusive. */
+export interface LogFlaw extends FileFlaw {
+  readonly minTs: bigint;
+  readonly maxTs: bigint;
+  /** The oldest start timestamp of a transaction that the file may commit. */
+  readonly minStartTs: bigint;
+  /** The data files that only this file refers to. */
+  readonly files: readonly { readonly path: string; readonly length: number }[];
+}
+
+interface FlushName extends Pick<LogFlaw, 'minTs' | 'maxTs' | 'minStartTs'> {
+  readonly flushTs: bigint;
+  readonly storeId: bigint;
+}
+
+/** Returns undefined for the names of TiKV before 8.5, which have no timestamps. */
+export function parseFlushName(name: string): FlushName | undefined {
+  const found = /^v1\/backupmeta\/(.{16})(.{16})-d(.{16})l(.{16})u(.{16})(?:p\w{16})?\.meta$/.exec(name)?.slice(1);
+  if (found === undefined || !/^[0-9A-F]+$/.test(found.join(''))) return undefined;
+  const [flushTs = 0n, storeId = 0n, minStartTs = 0n, minTs = 0n, maxTs = 0n] = found.map((hex) => BigInt(`0x${hex}`));
+  return { flushTs, storeId, minStartTs, minTs, maxTs };
+}
+
+/** The folder of the data files whose newest change has this timestamp. Such folders sort by time. */
+function hourFolder(ts: bigint): string {
+  // biome-ignore lint/style/noRestrictedGlobals: this formats a given time and does not read the clock
+  const time = new Date(physicalMsOf(ts)).toISOString();
+  return `v1/${time.slice(0, 10).replaceAll('-', '')}/${time.slice(11, 13)}/`;
+}
+
+function dataFilePrefix({ maxTs, storeId, minTs }: FlushName): string {
+  return `${hourFolder(maxTs)}${storeId}/${minTs}-`;
+}
+
+/** Truncation removes the data file together with the metadata, so one that remains shows that the metadata is lost. */
+export async function hasDataFile(storage: ExternalStorage, flush: FlushName): Promise<boolean> {
+  return (await storage.list(dataFilePrefix(flush))).length > 0;
+}
+
+/** `intact` are the flushes whose metadata could be read. */
+export async function locateFlaws(
+  storage: ExternalStorage,
+  flaws: readonly FileFlaw[],
+  intact: readonly { readonly name: string; readonly files: LogFlaw['files'] }[],
+): Promise<LogFlaw[]> {
+  if (flaws.length === 0) return [];
+  const used = new Set(intact.flatMap(({ files }) => files.map(({ path }) => path)));
+  const unused = (await storage.list('v1/')).filter(({ name }) => name.endsWith('.log') && !used.has(name));
+  const prefixes = flaws.flatMap(({ name }) => parseFlushName(name) ?? []).map(dataFilePrefix);
+  const orphans = unused.filter(({ name }) => !prefixes.some((prefix) => name.startsWith(prefix)));
+  const others = intact.flatMap(({ name }) => parseFlushName(name) ?? []);
+  return flaws.map((flaw) => {
+    const flush = parseFlushName(flaw.name);
+    if (flush === undefined) return { ...flaw, minTs: 0n, maxTs: NEVER, minStartTs: 0n, files: [] };
+    const prefix = dataFilePrefix(flush);
+    const files = unused.filter(({ name }) => name.startsWith(prefix));
+    let { minTs, maxTs, minStartTs } = flush;
+    // A flush without a data file has range deletions, which can also make earlier times uncertain.
+    if (files.length === 0) minTs = 0n;
+    // The link to the predecessor is lost too. If that one is also missing, only its data file is left to show it.
+    const previous = others.findLast(({ storeId, flushTs }) => storeId === flush.storeId && flushTs < flush.flushTs);
+    const firstFolder = hourFolder(previous?.minTs ?? 0n);
+    for (const { name } of orphans) {
+      const [, storeId, digits] = /\/(\d+)\/(\d+)-[\w-]+\.log$/.exec(name) ?? [];
+      if (storeId !== `${flush.storeId}` || digits === undefined) continue;
+      if (name < firstFolder || BigInt(digits) > flush.flushTs) continue;
+      if (BigInt(digits) < minTs) minTs = BigInt(digits);
+      [maxTs, minStartTs] = [laterTs(maxTs, flush.flushTs), 0n];
+    }
+    return {
+      ...flaw,
+      minTs,
+      maxTs,
+      minStartTs,
+      files: files.map(({ name, sizeBytes }) => ({ path: name, length: sizeBytes })),
+    };
+  });
+}
+
+/** The links between metadata files have no checksum. One that differs from a name in one character refers to it. */
+export function isMisspelled(link: string, names: Iterable<string>): boolean {
+  for (const name of names) {
+    let differences = name.length === link.length ? 0 : 2;
+    for (let i = 0; i < link.length && differences < 2; i++) if (name[i] !== link[i]) differences++;
+    if (differences === 1) return true;
+  }
+  return false;
+}

@@ -1,0 +1,119 @@
+/**
+ * Reads what the storage of a schedule holds, and selects the full backups and the log that can restore a time. A file
+ * that cannot be read is recorded as a flaw, so that it affects only the restores that need it.
+ */
+import { ifDenied, StorageError, subfolder } from '@tessera/external-storage';
+import { BackupError } from '../backup-error.ts';
+import type { ChainOptions, Location } from '../chain.ts';
+import { timestampText } from '../describe.ts';
+import type { FileFlaw } from '../files.ts';
+import { type LogManifest, readLog } from '../log/log-manifest.ts';
+import { type Manifest, META_FILE } from '../manifest.ts';
+import { readPlan } from '../restore-plan.ts';
+import { type Folder, listFolders, OWNER_FILE } from './folders.ts';
+
+export interface FullBackup extends Folder, Pick<Manifest, 'endVersion' | 'finishedTs' | 'apiVersion'> {
+  readonly location: Location;
+  /** The SST files that a restore reads, named relative to the schedule's storage. */
+  readonly sstFiles: Manifest['files'];
+}
+
+export interface ScheduledLog extends Location {
+  readonly name: string;
+  readonly manifest: LogManifest;
+}
+
+/** Backups and logs are sorted from oldest to newest. */
+export interface Catalog {
+  readonly fulls: readonly FullBackup[];
+  readonly logs: readonly ScheduledLog[];
+  /** The folders whose manifest is missing or corrupt. */
+  readonly unreadable: readonly FileFlaw[];
+}
+
+export async function readCatalog(root: Location): Promise<Catalog> {
+  const fulls: FullBackup[] = [];
+  const logs: ScheduledLog[] = [];
+  const unreadable: FileFlaw[] = [];
+  for (const folder of [...(await listFolders(root, 'full')), ...(await listFolders(root, 'log'))]) {
+    const { name, isComplete, isExpired, files } = folder;
+    const location = subfolder(root, name);
+    if (!isComplete) {
+      // An unfinished backup has checkpoints, and a log that has not started has no data files.
+      const hasData = files.some((file) => /\.(sst|log)$/.test(file) || file.endsWith(META_FILE));
+      if (hasData && !isExpired && !files.some((file) => file.startsWith('checkpoint/')))
+        unreadable.push({ name, flaw: `${META_FILE} is missing` });
+      continue;
+    }
+    try {
+      if (name.startsWith('log-')) logs.push({ ...location, name, manifest: await readLog(location.storage) });
+      else fulls.push(await readFull(root, folder));
+    } catch (error) {
+      const isLocal = error instanceof StorageError && root.storage.kind === 'local';
+      if (!(error instanceof BackupError || isLocal)) throw error;
+      if (!isExpired) unreadable.push({ name, flaw: error.message });
+    }
+  }
+  return { fulls, logs, unreadable };
+}
+
+async function readFull(root: Location, folder: Folder): Promise<FullBackup> {
+  const location = subfolder(root, folder.name);
+  const { parts } = await readPlan({ backups: [location] });
+  const sstFiles = parts.flatMap(({ chain: { first } }) => {
+    const path = `${folder.name}${first.storage.url.slice(location.storage.url.length)}`;
+    return first.meta.files.map((file) => ({ ...file, name: `${path}/${file.name}` }));
+  });
+  const { endVersion, finishedTs, apiVersion } = parts[0].chain.first.meta;
+  return { ...folder, location, endVersion, finishedTs, apiVersion, sstFiles };
+}
+
+/** Returns the log that was running when a full backup began, and still has all changes since then. */
+export function logAfter({ logs }: Catalog, { endVersion }: FullBackup): ScheduledLog | undefined {
+  return logs.findLast(({ manifest }) => manifest.startTs <= endVersion);
+}
+
+/**
+ * If the only location is the storage of a schedule, selects the newest full backup and the log for the target time.
+ * The older full backups that lead to the same time become the `fallbacks`.
+ */
+export async function resolveSchedule<T extends ChainOptions>(options: T): Promise<T> {
+  const [root, ...others] = options.backups;
+  if (root === undefined || others.length > 0 || options.log !== undefined) return options;
+  const { storage } = root;
+  if ((await storage.exists(OWNER_FILE).catch(ifDenied)) !== true) {
+    // A restore does not need that file, so it may be lost.
+    const mayBeSchedule = (await storage.exists(META_FILE).catch(ifDenied)) === false;
+    if (!mayBeSchedule || !(await listFolders(root, 'full').catch(ifDenied))?.length) return options;
+  }
+  const catalog = await readCatalog(root);
+  const { to } = options;
+  const newestLog = catalog.logs.at(-1)?.name ?? '';
+  const lostLog = catalog.unreadable.find(({ name }) => name.startsWith('log-') && name > newestLog);
+  const chains: Pick<ChainOptions, 'backups' | 'log' | 'to'>[] = [];
+  for (const full of catalog.fulls.toReversed()) {
+    const { endVersion, finishedTs, location } = full;
+    if (to !== undefined && to !== endVersion && to < finishedTs) continue;
+    const log = logAfter(catalog, full);
+    const isAlone = to === undefined ? log === undefined || log.manifest.checkpoint < finishedTs : to === endVersion;
+    // Without a target time, a fallback must not quietly lose the changes of a whole log.
+    if (to === undefined && chains.length > 0 && (isAlone || log !== catalog.logs.at(-1))) break;
+    if (isAlone) chains.push({ backups: [location], log: undefined, to: undefined });
+    else if (log !== undefined) chains.push({ backups: [location], log, to });
+  }
+  const cause = lostLog ?? catalog.unreadable.at(-1);
+  const [first, ...fallbacks] = chains;
+  if (cause !== undefined && (first === undefined || (to === undefined && cause === lostLog))) {
+    const advice = '"tessera list" shows the full backups, each of which can be restored from its folder';
+    throw new BackupError('Backup:Damaged', `${storage.url}/${cause.name} is corrupt: ${cause.flaw}. ${advice}`);
+  }
+  if (first === undefined) {
+    const text =
+      to === undefined
+        ? 'has no complete full backup yet'
+        : `has no full backup and log that reach back to ${timestampText(to)}`;
+    throw new BackupError('Backup:Refused', `${storage.url} ${text}: "tessera list" shows its backups`);
+  }
+  const warnings = catalog.unreadable.map(({ name, flaw }) => `${storage.url}/${name} was not used: ${flaw}`);
+  return { ...options, ...first, fallbacks, warnings };
+}

@@ -1,0 +1,95 @@
+/**
+ * Computes the times that the storage of a schedule can restore. A time is restorable if any full backup reaches it, as
+ * a restore tries them all (`catalog.ts`). `gapsAfter` lists every reason for which one does not.
+ *
+ *   full backups   A          B          C
+ *   log            -------x------------------>     x: a corrupt file
+ *   restorable     [------)   [-------------->
+ */
+import { allRawKeys } from '@tessera/client/inventory';
+import { laterTs, physicalMsOf } from '@tessera/codec';
+import type { RestorableInterval } from '@tessera/pd-client/backup-status';
+import { flawsWithin, partsWithin, spanOf } from '../log/log-manifest.ts';
+import { NEVER } from '../log/lost-flushes.ts';
+import { type Catalog, type FullBackup, logAfter, type ScheduledLog } from './catalog.ts';
+
+/** The timestamps from `from` to `to`, inclusive. */
+interface Times {
+  readonly from: bigint;
+  readonly to: bigint;
+}
+
+/** The times that a restore from one full backup cannot reach. */
+export interface Gap extends Times {
+  /** The file or folder that is missing or corrupt, relative to the schedule's storage. */
+  readonly file: string;
+}
+
+export interface Restorable {
+  /** Sorted and disjoint. The last one has no end if it grows with the running log. */
+  readonly intervals: readonly RestorableInterval[];
+  readonly gaps: readonly Gap[];
+}
+
+/** `corrupt` has the SST files and log data files that are known to be missing or corrupt. */
+export function restorableTimes(catalog: Catalog, corrupt: ReadonlySet<string>, runningLog: string): Restorable {
+  const reached: Times[] = [];
+  const gaps: Gap[] = [];
+  for (const full of catalog.fulls.filter(({ isExpired }) => !isExpired)) {
+    const log = logAfter(catalog, full);
+    if (log === undefined) continue;
+    const own = gapsAfter(full, log, corrupt);
+    // Raw keys may have been copied at any time until the backup finished.
+    let rest: Times[] = [{ from: full.finishedTs, to: log.name === runningLog ? NEVER : log.manifest.checkpoint }];
+    for (const gap of own) rest = rest.flatMap((times) => without(times, gap));
+    reached.push(...rest);
+    gaps.push(...own);
+  }
+  const intervals = unionOf(reached).map(({ from, to }) => ({
+    fromMs: physicalMsOf(from) + 1,
+    toMs: to === NEVER ? undefined : physicalMsOf(to),
+  }));
+  return { intervals: intervals.filter(({ fromMs, toMs = fromMs }) => fromMs <= toMs), gaps };
+}
+
+function gapsAfter(full: FullBackup, log: ScheduledLog, corrupt: ReadonlySet<string>): Gap[] {
+  const sst = full.sstFiles.find(({ name }) => corrupt.has(name));
+  if (sst !== undefined) return [{ from: 0n, to: NEVER, file: sst.name }];
+  const { manifest } = log;
+  const from = full.endVersion;
+  /** Selects files as the plan of a restore does (`chainOf`). A later target needs all files of an earlier one. */
+  const neededUpTo = (to: bigint): string | undefined => {
+    for (const isRaw of full.apiVersion === 2 ? [false, true] : [false]) {
+      const span = spanOf(manifest, from, to, isRaw);
+      const parts = isRaw ? partsWithin(span.parts, allRawKeys(2)) : span.parts;
+      const found = flawsWithin(manifest, span, to)[0] ?? parts.find(({ name }) => corrupt.has(`${log.name}/${name}`));
+      if (found !== undefined) return `${log.name}/${found.name}`;
+    }
+    return undefined;
+  };
+  let file = corrupt.size + manifest.flaws.length === 0 ? undefined : neededUpTo(NEVER);
+  if (file === undefined) return [];
+  let [good, bad] = [from, NEVER];
+  while (bad - good > 1n) {
+    const middle = (good + bad) / 2n;
+    const found = neededUpTo(middle);
+    if (found === undefined) good = middle;
+    else [bad, file] = [middle, found];
+  }
+  return [{ from: bad, to: NEVER, file }];
+}
+
+function without({ from, to }: Times, gap: Times): Times[] {
+  const before = { from, to: gap.from <= to ? gap.from - 1n : to };
+  return [before, { from: laterTs(from, gap.to + 1n), to }].filter((times) => times.from <= times.to);
+}
+
+function unionOf(all: readonly Times[]): Times[] {
+  const merged: Times[] = [];
+  for (const times of all.toSorted((a, b) => Number(a.from - b.from))) {
+    const last = merged.at(-1);
+    if (last === undefined || times.from > last.to + 1n) merged.push(times);
+    else merged[merged.length - 1] = { from: last.from, to: laterTs(last.to, times.to) };
+  }
+  return merged;
+}

@@ -1,0 +1,85 @@
+/**
+ * Finds missing and corrupt files in the storage of a schedule. Each run compares the sizes of all files with their
+ * manifests, and reads a bounded share of them. The next run continues where it stopped.
+ */
+import { type Clock, sleep } from '@tessera/env';
+import type { ScheduleProgress } from '@tessera/pd-client/backup-status';
+import type { Location } from '../chain.ts';
+import { findMissingFiles, isIntact } from '../files.ts';
+import { checkLogParts } from '../log/check-log.ts';
+import type { Catalog } from './catalog.ts';
+
+/** With a run every hour, this verifies about 100 GiB a day. */
+const BYTES_MAX = 4 * 1024 ** 3;
+/** A slow storage must not delay a full backup for longer than this. */
+const DURATION_MS_MAX = 5 * 60_000;
+/** This many files that were corrupt before are read first, so that a repair is noticed in the next run. */
+const RECHECKS_MAX = 16;
+const NO_COMMITS = { from: 0n, to: 0n, ranges: [] };
+
+export type ScrubState = Pick<ScheduleProgress, 'corruptFiles' | 'verifiedUpTo'>;
+
+interface StoredFile {
+  readonly name: string;
+  readonly size: number;
+  readonly isIntact: () => Promise<boolean>;
+}
+
+export interface ScrubOptions {
+  readonly clock: Clock;
+  readonly signal: AbortSignal;
+  readonly bytesPerSec?: number | undefined;
+  readonly bytesMax?: number | undefined;
+}
+
+/** `missing` has the files that are absent or have the wrong size. Every run finds them again, so they are not state. */
+export async function scrub(
+  root: Location,
+  catalog: Catalog,
+  before: ScrubState,
+  { clock, signal, bytesPerSec = 0, bytesMax = BYTES_MAX }: ScrubOptions,
+): Promise<{ readonly state: ScrubState; readonly missing: readonly string[] }> {
+  const files = filesOf(root, catalog);
+  const missing = new Set((await findMissingFiles(root.storage, files)).map(({ name }) => name));
+  const present = files.filter(({ name }) => !missing.has(name));
+  const wasCorrupt = new Set(before.corruptFiles);
+  const known = present.filter(({ name }) => wasCorrupt.has(name));
+  const corrupt = new Set(known.map(({ name }) => name));
+  const verify = async ({ name, size, isIntact }: StoredFile): Promise<void> => {
+    signal.throwIfAborted();
+    if (await isIntact()) corrupt.delete(name);
+    else corrupt.add(name);
+    if (bytesPerSec > 0) await sleep(clock, (1000 * size) / bytesPerSec, signal);
+  };
+  const endMs = clock.monotonicMs() + DURATION_MS_MAX;
+  for (const file of known.slice(0, RECHECKS_MAX)) if (clock.monotonicMs() < endMs) await verify(file);
+  let { verifiedUpTo = '' } = before;
+  const { ahead = [], behind = [] } = Object.groupBy(present, ({ name }) => (name > verifiedUpTo ? 'ahead' : 'behind'));
+  let bytes = 0;
+  for (const file of [...ahead, ...behind]) {
+    await verify(file);
+    verifiedUpTo = file.name;
+    bytes += file.size;
+    if (bytes >= bytesMax || clock.monotonicMs() >= endMs) break;
+  }
+  return { state: { corruptFiles: [...corrupt], verifiedUpTo }, missing: [...missing] };
+}
+
+/** Returns the data files, sorted by name. */
+function filesOf({ storage, cipher }: Location, { fulls, logs }: Catalog): StoredFile[] {
+  const files: StoredFile[] = fulls
+    .flatMap(({ sstFiles, isExpired }) => (isExpired ? [] : sstFiles))
+    .map((file) => ({ name: file.name, size: file.size, isIntact: () => isIntact(storage, file) }));
+  for (const log of logs) {
+    for (const flush of log.manifest.flushes) {
+      for (const { path, length } of flush.files) {
+        const check = async (): Promise<boolean> => {
+          const parts = flush.parts.filter(({ name }) => name === path);
+          return (await checkLogParts(log.storage, parts, NO_COMMITS, cipher, () => {})).length === 0;
+        };
+        files.push({ name: `${log.name}/${path}`, size: length, isIntact: check });
+      }
+    }
+  }
+  return files.sort((a, b) => (a.name < b.name ? -1 : 1));
+}

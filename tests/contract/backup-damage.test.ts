@@ -1,0 +1,176 @@
+/** Missing and corrupt files in the storage of a schedule, and retention during a restore, on virtual time. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { backupStatus, flushLog, type Place, resolveSchedule, restoreChain, verifyChain } from '@tessera/backup';
+import { physicalMsOf } from '@tessera/codec';
+import { StorageError } from '@tessera/external-storage';
+import { type ModelCluster, type Open, Simulation, simulate } from './backup-model-cluster.ts';
+import { DamageModel, damageFile, FILE_KINDS, runScheduleNow } from './backup-model-damage.ts';
+
+const HOUR_MS = 3_600_000;
+
+/** A schedule whose full backups the test triggers, over a counter. `times[n]` is a time at which the counter was n. */
+class Rig {
+  readonly times: bigint[] = [];
+  readonly root: Place;
+  readonly source: ModelCluster;
+  readonly #simulation: Simulation;
+  readonly #open: Open;
+
+  constructor(simulation: Simulation, open: Open, source: ModelCluster) {
+    this.#simulation = simulation;
+    this.#open = open;
+    this.source = source;
+    this.root = simulation.newLocation('schedule');
+  }
+
+  /** The history is: full backup, 0, 1, 2, full backup, 3, 4. Each value is in a log file of its own. */
+  static async create(simulation: Simulation, open: Open): Promise<Rig> {
+    const rig = new Rig(simulation, open, await open('V1', {}, 1));
+    await rig.source.client().transaction((txn) => txn.put('other', 'value'));
+    for (let n = 0; n < 5; n++) {
+      if (n % 3 === 0) await rig.fullBackup();
+      await rig.increment();
+    }
+    return rig;
+  }
+
+  async increment(): Promise<void> {
+    const client = this.source.client();
+    await client.transaction((txn) => txn.put('n', `${this.times.length}`));
+    await this.#simulation.sleep(10);
+    this.times.push(await client.pd.getTimestamp());
+    await this.#simulation.sleep(10);
+    await flushLog(client);
+  }
+
+  run(everyMs = HOUR_MS, keepMs = HOUR_MS): Promise<void> {
+    return runScheduleNow(this.#simulation, this.source, { ...this.root, everyMs, keepMs });
+  }
+
+  async fullBackup(keepMs = HOUR_MS): Promise<void> {
+    await this.#simulation.sleep(30_000);
+    await this.run(25_000, keepMs);
+    await this.run(HOUR_MS, keepMs);
+  }
+
+  async files(kind: keyof typeof FILE_KINDS): Promise<string[]> {
+    return (await this.root.storage.list('')).map(({ name }) => name).filter((name) => FILE_KINDS[kind].test(name));
+  }
+
+  /** Returns the values of the counter that can be restored. */
+  async restorable(): Promise<number[]> {
+    const found: number[] = [];
+    let target: ModelCluster | undefined;
+    for (const [n, to] of this.times.entries()) {
+      target ??= await this.#open('V1');
+      try {
+        await restoreChain(target.client(), await resolveSchedule({ backups: [this.root], to }));
+      } catch (error) {
+        assert.match(Object(error).code, /^Backup:(Damaged|Refused)$/);
+        continue;
+      }
+      assert.equal((await target.scan(0, false)).get('n'), `${n}`);
+      found.push(n);
+      await target.close();
+      target = undefined;
+    }
+    return found;
+  }
+
+  /** Returns the values of the counter that the status promises. */
+  async promised(): Promise<number[]> {
+    const { intervals } = await backupStatus(this.source.client());
+    const isPromised = (ms: number): boolean => intervals.some(({ fromMs, toMs }) => fromMs <= ms && ms <= toMs);
+    return this.times.flatMap((ts, n) => (isPromised(physicalMsOf(ts)) ? [n] : []));
+  }
+
+  async failures(): Promise<string> {
+    return (await backupStatus(this.source.client())).failures.map(({ message }) => message).join();
+  }
+}
+
+const CASES = [
+  { kind: 'log metadata', index: 1, restorable: [0, 3, 4], heals: false },
+  { kind: 'log data', index: 4, restorable: [0, 1, 2, 3], heals: true },
+  { kind: 'SST file', index: -1, restorable: [0, 1, 2, 3, 4], heals: true },
+  { kind: 'manifest', index: 0, restorable: [3, 4], heals: false },
+  { kind: 'manifest', index: 1, restorable: [0, 1, 2, 3, 4], heals: false },
+] as const;
+
+for (const { kind, index, restorable, heals } of CASES) {
+  test(`backup damage: ${kind} ${index} matters only to the restores that need it, and the schedule reports it`, () =>
+    simulate(async (simulation, open) => {
+      const rig = await Rig.create(simulation, open);
+      const name = (await rig.files(kind)).at(index) as string;
+      const bytes = await rig.root.storage.read(name);
+      for (const how of ['flip', 'truncate', 'remove'] as const) {
+        await damageFile(rig.root, name, how);
+        assert.deepEqual(await rig.restorable(), restorable, how);
+        await rig.root.storage.write(name, bytes);
+      }
+      await damageFile(rig.root, name, 'flip');
+      const { flaws } = await verifyChain(await resolveSchedule({ backups: [rig.root] }));
+      assert.equal(flaws.length, restorable.at(-1) === 4 ? 0 : 1);
+      await rig.run();
+      assert.match(await rig.failures(), new RegExp(name.replace('/backupmeta$', '').slice(0, 24)));
+      assert.deepEqual(await rig.promised(), restorable);
+      assert.equal((await rig.files('manifest')).length, heals ? 3 : 2);
+      await rig.increment();
+      assert.deepEqual(await rig.promised(), [...restorable, 5]);
+
+      await rig.root.storage.write(name, bytes);
+      await rig.run();
+      assert.equal(await rig.failures(), '', 'a repair is noticed');
+      await damageFile(rig.root, name, 'flip');
+      for (let i = 0; i < 2; i++) await rig.fullBackup(1000);
+      assert.equal(await rig.failures(), '', 'retention removes the file');
+      assert.equal(await rig.root.storage.exists(name), false);
+    }));
+}
+
+test('backup damage: a lost range deletion is noticed even if the link to it is lost too', () =>
+  simulate(async (simulation, open) => {
+    const rig = await Rig.create(simulation, open);
+    const before = await rig.files('log metadata');
+    await rig.source.client().deleteRange('n', 'o');
+    const { checkpoint: to } = await flushLog(rig.source.client());
+    await rig.increment();
+    for (const name of await rig.files('log metadata')) if (!before.includes(name)) await rig.root.storage.remove(name);
+    await assert.rejects(verifyChain(await resolveSchedule({ backups: [rig.root], to })), /is missing/);
+  }));
+
+for (const isReadOnly of [false, true]) {
+  test(`backup retention: a restore ${isReadOnly ? 'without write access fails clearly' : 'keeps its files'}`, () =>
+    simulate(async (simulation, open) => {
+      const rig = await Rig.create(simulation, open);
+      const target = await open('V1');
+      const { storage } = rig.root;
+      const deny = (): Promise<void> => Promise.reject(new StorageError('Io', 'read-only'));
+      let expiring: Promise<void> | undefined;
+      const slow: Place['storage'] = {
+        kind: storage.kind,
+        url: storage.url,
+        exists: (name) => storage.exists(name),
+        list: (prefix) => storage.list(prefix),
+        write: isReadOnly ? deny : (name, bytes) => storage.write(name, bytes),
+        remove: isReadOnly ? deny : (name) => storage.remove(name),
+        read: async (name, offset, length) => {
+          if (name.endsWith('.sst')) expiring ??= rig.fullBackup(1000);
+          await expiring;
+          return await storage.read(name, offset, length);
+        },
+      };
+      const chain = await resolveSchedule({ backups: [{ ...rig.root, storage: slow }], to: rig.times[1] });
+      if (isReadOnly) return await assert.rejects(restoreChain(target.client(), chain), /retention has removed/);
+      await restoreChain(target.client(), chain);
+      assert.equal((await target.scan(0, false)).get('n'), '1');
+      assert.deepEqual(await rig.promised(), []);
+      await rig.run(HOUR_MS, 1000);
+      assert.equal((await rig.files('manifest')).length, 1);
+    }));
+}
+
+test('backup damage: random damage never yields a state that the source did not have', async () => {
+  for (const seed of [1, 2, 3]) await new DamageModel(new Simulation(seed), 1, () => {}).run();
+});
