@@ -24,7 +24,7 @@ export async function readAwsProfile(name: string, variables: Variables): Promis
     (variables['AWS_IGNORE_CONFIGURED_ENDPOINT_URLS'] ?? profile['ignore_configured_endpoint_urls']) === 'true';
   return {
     endpoint: isIgnored ? '' : endpoint,
-    region: variables['AWS_DEFAULT_REGION'] || profile['region'] || '',
+    region: variables['AWS_REGION'] || variables['AWS_DEFAULT_REGION'] || profile['region'] || '',
     caBundle: variables['AWS_CA_BUNDLE'] || profile['ca_bundle'] || '',
   };
 }

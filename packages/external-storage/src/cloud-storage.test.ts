@@ -1,20 +1,25 @@
 /** Tests the requests of the AWS SDK against a mock that injects faults. `npm run test:cloud` uses real emulators. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { inspect } from 'node:util';
 import { fromUtf8, silentLogger, utf8 } from '@tessera/base';
-import { createMemoryEnv } from '@tessera/env/memory';
+import { createMemoryEnv, ManualClock } from '@tessera/env/memory';
 import { createNodeEnv } from '@tessera/env/node';
 import { md5, PART_BYTES, requireSdk } from './bucket.ts';
-import { type ExternalStorage, openStorage, storageOf } from './index.ts';
+import { type ExternalStorage, openStorage, resolveStorage, storageOf } from './index.ts';
 
 type Handler = (request: IncomingMessage, response: ServerResponse, body: Buffer) => unknown;
 
 const fail = (response: ServerResponse, status: number, code: string, message = ''): unknown =>
   response.writeHead(status).end(`<Error><Code>${code}</Code><Message>${message}</Message></Error>`);
+
+const PAUSES = new Set([400, 800, 1600, 3200, 6400, 10_000]);
 
 /** Opens a storage on a mock server. Pauses between attempts take no time and are recorded in `pauses`. */
 async function mock(
@@ -29,7 +34,7 @@ async function mock(
   const { disk, clock } = createNodeEnv({ log: silentLogger });
   const pauses: number[] = [];
   const setTimer: typeof clock.setTimer = (delayMs, callback) => {
-    if (delayMs > 60_000) return clock.setTimer(delayMs, callback);
+    if (!PAUSES.has(delayMs)) return clock.setTimer(delayMs, callback);
     pauses.push(delayMs);
     return clock.setTimer(0, callback);
   };
@@ -107,6 +112,82 @@ test('S3: an unreachable endpoint is retried for minutes only if it has responde
     server.close().closeAllConnections();
     await assert.rejects(storage.write('a', utf8('x')), /ECONNREFUSED/);
     assert.equal(pauses.reduce((a, b) => a + b) > 120_000, hasResponded);
+  }
+});
+
+/** Opens a storage whose timers fire only when the test advances the clock. */
+function onManualClock(url: string): { storage: ExternalStorage; clock: ManualClock } {
+  const clock = Object.assign(new ManualClock(), { isRealTime: true });
+  return { storage: openStorage({ disk: createNodeEnv({ log: silentLogger }).disk, clock }, storageOf(url)), clock };
+}
+
+test('S3: a silent endpoint fails after six seconds, or after about three minutes if it has responded before', async (t) => {
+  for (const hasResponded of [false, true]) {
+    let isSilent = !hasResponded;
+    const { url, server } = await mock(t, (_request, response) => isSilent || response.end());
+    const { storage, clock } = onManualClock(url);
+    if (hasResponded) await storage.write('a', utf8('x'));
+    isSilent = true;
+    const startMs = clock.monotonicMs();
+    let isOver = false;
+    const failed = assert.rejects(storage.read('a'), /no response within/).finally(() => (isOver = true));
+    await once(server, 'request');
+    for (; !isOver; await new Promise(setImmediate)) clock.advanceToNextTimer();
+    await failed;
+    const tookMs = clock.monotonicMs() - startMs;
+    assert.ok(hasResponded ? tookMs >= 180_000 && tookMs < 250_000 : tookMs === 6000, `${tookMs} ms`);
+  }
+});
+
+test('S3: a first download may take long while the endpoint responds to other requests', async (t) => {
+  const download = Promise.withResolvers<ServerResponse>();
+  const { url } = await mock(t, ({ method }, response) =>
+    method === 'GET' ? download.resolve(response) : fail(response, 404, ''),
+  );
+  const { storage, clock } = onManualClock(url);
+  const setTimer = clock.setTimer.bind(clock);
+  const probed = Promise.withResolvers<void>();
+  t.mock.method(clock, 'setTimer', (delayMs: number, callback: () => void) => {
+    if (delayMs === 30_000) probed.resolve();
+    return setTimer(delayMs, callback);
+  });
+  const reading = storage.read('a');
+  const response = await download.promise;
+  clock.advance(3000);
+  await probed.promise;
+  clock.advance(20_000);
+  response.end('whole');
+  assert.equal(fromUtf8(await reading), 'whole');
+});
+
+test('S3: the region comes from the URL, the variables or the profile, and the service can correct it', async (t) => {
+  const regions: unknown[] = [];
+  const { url, storage } = await mock(t, ({ headers, method }, response) => {
+    regions.push(headers.authorization?.split('/')[2]);
+    if (regions.at(-1) === 'eu-north-1') return response.end();
+    if (method === 'HEAD') return response.writeHead(400, { 'x-amz-bucket-region': 'eu-north-1' }).end();
+    return response
+      .writeHead(400)
+      .end('<Error><Code>AuthorizationHeaderMalformed</Code><Region>eu-north-1</Region></Error>');
+  });
+  await storage.write('a', utf8('x'));
+  await storage.write('a', utf8('x'));
+  assert.deepEqual(regions.slice(1), ['eu-north-1', 'eu-north-1']);
+  const env = createNodeEnv({ log: silentLogger });
+  assert.equal(await openStorage(env, storageOf(`${url}&region=other`)).exists('a'), true);
+
+  const folder = mkdtempSync(join(tmpdir(), 'tessera-aws-'));
+  t.after(() => rmSync(folder, { recursive: true }));
+  const files = { AWS_CONFIG_FILE: join(folder, 'config'), AWS_SHARED_CREDENTIALS_FILE: join(folder, 'none') };
+  writeFileSync(files.AWS_CONFIG_FILE, '[default]\nregion = of-profile\n');
+  for (const [query, variables, region] of [
+    ['', {}, 'of-profile'],
+    ['', { AWS_DEFAULT_REGION: 'default' }, 'default'],
+    ['', { AWS_DEFAULT_REGION: 'default', AWS_REGION: 'variable' }, 'variable'],
+    ['&region=given', { AWS_REGION: 'variable' }, 'given'],
+  ] as const) {
+    const { sent } = await resolveStorage(env, url + query, { ...files, ...variables }, 'none');
+    assert.partialDeepStrictEqual(sent.backend?.value, { region });
   }
 });
 

@@ -3,7 +3,7 @@
  * retries, metrics and error messages without secrets. The vendor's SDK is loaded on the first request.
  */
 import { describeError } from '@tessera/base';
-import { sleep } from '@tessera/env';
+import { sleep, type Timer } from '@tessera/env';
 import type { Bucket, Failure, Send } from './bucket.ts';
 import { type CloudBackend, secretsOf } from './credentials.ts';
 import {
@@ -23,8 +23,14 @@ const PAUSE_MS_MAX = 10_000;
 const RETRY_MS = 180_000;
 /** The retry period for an endpoint that has never responded, which is usually a mistake in the URL. */
 const UNREACHABLE_RETRY_MS = 6000;
-/** Ends an attempt that hangs. It is long enough to download a large SST file over a slow link. */
+/** The time limit of an attempt that transfers no data. */
+const ATTEMPT_MS_MIN = 30_000;
+/** The time limit of a download of unknown size. It is long enough for a large SST file over a slow link. */
 const ATTEMPT_MS_MAX = 600_000;
+/** A transfer of known size may be this slow. */
+const BYTES_PER_MS_MIN = 32;
+/** The object whose metadata is requested to distinguish a slow transfer from a silent endpoint. It need not exist. */
+const PROBE_NAME = 'backupmeta';
 /** A store opens the storage for every request of a restore. Cached clients keep their connections and credentials. */
 const CLIENTS_MAX = 16;
 
@@ -34,6 +40,7 @@ const INTERRUPTED = /^(ECONN|EPIPE|ETIMEDOUT|ERR_STREAM|REQUEST_SEND_ERROR|Timeo
 const TRANSIENT = /^(RequestTimeout|SlowDown|InternalError|Throttl|BadDigest|Md5Mismatch|XAmzContentSHA256Mismatch)/;
 /** The code of an attempt that has exceeded its time. */
 const HANGS = 'AttemptTimeout';
+const TIMED_OUT = /^(AttemptTimeout|TimeoutError|ETIMEDOUT)$/;
 /** Conflicts with a concurrent request. Others, such as that with an immutability policy, are permanent. */
 const CONFLICT = /^$|OperationAborted|conflict/i;
 const UNTRUSTED = /SELF_SIGNED|UNABLE_TO_(VERIFY|GET_ISSUER)/;
@@ -49,6 +56,8 @@ const ADVICE: readonly (readonly [response: RegExp, advice: string])[] = [
   [/^40[13]/, 'check the credentials, the bucket name, and the permissions to list, read and write'],
   [/^30|^400$|Redirect|AuthorizationHeaderMalformed/, 'check the region and the endpoint'],
 ];
+
+type Request<T> = (signal: AbortSignal) => Promise<T>;
 
 const clients = new Map<string, Bucket>();
 /** The clients whose endpoint has responded. If it becomes unreachable, that is an outage. */
@@ -67,8 +76,7 @@ async function connect({ disk }: StorageEnv, backend: CloudBackend): Promise<Buc
 
 /** How long a request that fails in this way is retried. */
 function retryMsOf({ status, code }: Failure, wasReached: boolean): number {
-  if (code === HANGS) return UNREACHABLE_RETRY_MS;
-  if (UNREACHABLE.test(code)) return wasReached ? RETRY_MS : UNREACHABLE_RETRY_MS;
+  if (code === HANGS || UNREACHABLE.test(code)) return wasReached ? RETRY_MS : UNREACHABLE_RETRY_MS;
   if (status === 409 && CONFLICT.test(code)) return RETRY_MS;
   const isBusy = status === 408 || status === 429 || (status >= 500 && status !== 501);
   return isBusy || INTERRUPTED.test(code) || TRANSIENT.test(code) ? RETRY_MS : 0;
@@ -116,16 +124,21 @@ export class CloudStorage implements ExternalStorage {
     return bucket;
   }
 
-  /** `recover` may turn an expected failure into a result. Every other failure becomes a {@link StorageError}. */
+  /**
+   * `recover` may turn an expected failure into a result. Every other failure becomes a {@link StorageError}. No request
+   * of the operation transfers more than `bytes` of an object.
+   */
   async #run<T>(
     what: string,
     operation: (bucket: Bucket, send: Send) => Promise<T>,
     recover?: (failure: Failure) => T | undefined,
+    bytes = 0,
   ): Promise<T> {
+    const limitMs = Math.min(ATTEMPT_MS_MAX, ATTEMPT_MS_MIN + Math.floor(bytes / BYTES_PER_MS_MIN));
     let bucket: Bucket | undefined;
     try {
       const opened = (bucket = await this.#bucket());
-      return await operation(opened, (name, request) => this.#send(opened, name, request));
+      return await operation(opened, (name, request) => this.#send(opened, name, request, limitMs));
     } catch (error) {
       if (error instanceof StorageError) throw error;
       const failure = bucket?.failureOf(error) ?? { status: 0, code: '' };
@@ -135,37 +148,66 @@ export class CloudStorage implements ExternalStorage {
     }
   }
 
-  async #send<T>(bucket: Bucket, name: string, request: (signal: AbortSignal) => Promise<T>): Promise<T> {
-    for (let pausedMs = 0; ; ) {
+  async #send<T>(bucket: Bucket, name: string, request: Request<T>, limitMs: number): Promise<T> {
+    const { clock } = this.#env;
+    for (let pausedMs = 0, waitedMs = 0; ; ) {
+      const startMs = clock.monotonicMs();
       try {
-        const result = await this.#attempt(name, request);
+        const result = await this.#attempt(bucket, name, request, limitMs);
         reached.add(bucket);
         return result;
       } catch (error) {
         const failure = bucket.failureOf(error);
         if (failure.status > 0) reached.add(bucket);
-        if (pausedMs >= retryMsOf(failure, reached.has(bucket))) throw error;
+        if (TIMED_OUT.test(failure.code)) waitedMs += clock.monotonicMs() - startMs;
+        // A first attempt that has taken all the time may just have had a bad connection.
+        const spentMs = pausedMs === 0 && reached.has(bucket) ? 0 : pausedMs + waitedMs;
+        if (spentMs >= retryMsOf(failure, reached.has(bucket)) || (failure.code === HANGS && !reached.has(bucket)))
+          throw error;
         const pauseMs = Math.min(PAUSE_MS_MAX, FIRST_PAUSE_MS + pausedMs);
-        await sleep(this.#env.clock, pauseMs);
+        await sleep(clock, pauseMs);
         pausedMs += pauseMs;
       }
     }
   }
 
-  async #attempt<T>(name: string, request: (signal: AbortSignal) => Promise<T>): Promise<T> {
+  /**
+   * Not all SDKs report the progress of a request. So while one is in flight, a small second request is made
+   * periodically, and the attempt fails if that has no response either.
+   */
+  async #attempt<T>(bucket: Bucket, name: string, request: Request<T>, limitMs: number): Promise<T> {
     const { clock, asked } = this.#env;
     const startMs = clock.monotonicMs();
     const abort = new AbortController();
+    const abortProbe = new AbortController();
     const { promise, resolve, reject } = Promise.withResolvers<T>();
-    const timer = clock.setTimer(ATTEMPT_MS_MAX, () => {
-      reject(Object.assign(new Error(`no response within ${ATTEMPT_MS_MAX / 1000} s`), { code: HANGS }));
+    const timeOut = (afterMs: number): void => {
+      reject(Object.assign(new Error(`no response within ${Math.round(afterMs / 1000)} s`), { code: HANGS }));
       abort.abort();
-    });
+    };
+    const probeLater = (): Timer => {
+      const waitMs = reached.has(bucket) ? ATTEMPT_MS_MIN : UNREACHABLE_RETRY_MS / 2;
+      return clock.setTimer(waitMs, () => {
+        probing = clock.setTimer(waitMs, () => timeOut(2 * waitMs));
+        const responded = (): void => {
+          reached.add(bucket);
+          probing.cancel();
+          if (!abortProbe.signal.aborted) probing = probeLater();
+        };
+        bucket
+          .head((_, head) => head(abortProbe.signal), this.#keyOf(PROBE_NAME))
+          .then(responded, (error: unknown) => bucket.failureOf(error).status > 0 && responded());
+      });
+    };
+    const timer = clock.setTimer(limitMs, () => timeOut(limitMs));
+    let probing = probeLater();
     try {
       request(abort.signal).then(resolve, reject);
       return await promise;
     } finally {
       timer.cancel();
+      probing.cancel();
+      abortProbe.abort();
       asked?.(this.kind, name, clock.monotonicMs() - startMs);
     }
   }
@@ -180,6 +222,7 @@ export class CloudStorage implements ExternalStorage {
     if (code === 'CredentialsProviderError') {
       detail += ': set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or give this process a role or profile';
     }
+    if (code === HANGS) detail += ': check the endpoint, and any firewall or proxy in between';
     if (UNTRUSTED.test(code)) {
       detail +=
         ': name the file of your CA in NODE_EXTRA_CA_CERTS, or for S3 in AWS_CA_BUNDLE, for this command and for every store';
@@ -213,7 +256,7 @@ export class CloudStorage implements ExternalStorage {
       pieces instanceof Uint8Array
         ? Buffer.from(pieces.buffer, pieces.byteOffset, pieces.length)
         : Buffer.concat(pieces);
-    await this.#run(`${this.url}: ${name}`, (bucket, send) => bucket.put(send, key, bytes));
+    await this.#run(`${this.url}: ${name}`, (bucket, send) => bucket.put(send, key, bytes), undefined, bytes.length);
   }
 
   async read(name: string, offset = 0, length = Number.POSITIVE_INFINITY): Promise<Uint8Array> {
@@ -228,6 +271,7 @@ export class CloudStorage implements ExternalStorage {
         // The range begins after the end of the file. A caller that expected data reports the file as corrupt.
         return status === 416 ? new Uint8Array(0) : undefined;
       },
+      length,
     ).catch(async (error: unknown) => {
       throw (await this.#isListed(name, error)) ? error : new StorageError('NotFound', `${what}: not there`);
     });

@@ -20,8 +20,17 @@ interface BucketClient {
   getFiles(query: object): Promise<[GcsFile[], { pageToken?: string } | null | undefined]>;
 }
 
+interface AuthClient {
+  request(options: { readonly signal?: AbortSignal }): Promise<unknown>;
+}
+
 interface StorageSdk {
-  readonly Storage: new (options: object) => { bucket(name: string): BucketClient };
+  readonly Storage: new (
+    options: object,
+  ) => {
+    readonly storageTransport?: { readonly authClient: AuthClient };
+    bucket(name: string): BucketClient;
+  };
 }
 
 /**
@@ -40,7 +49,8 @@ export function parseGoogleKey(json: string): object | undefined {
 
 export class GcsBucket implements Bucket {
   readonly #gcs: GCS;
-  readonly #bucket: BucketClient;
+  /** Returns a client whose requests end when the signal aborts. */
+  readonly #bucket: (signal: AbortSignal) => BucketClient;
 
   constructor(gcs: GCS) {
     const credentials = parseGoogleKey(gcs.credentialsBlob);
@@ -50,7 +60,7 @@ export class GcsBucket implements Bucket {
     }
     const { Storage } = requireSdk<StorageSdk>('@google-cloud/storage', 'Google Cloud Storage');
     this.#gcs = gcs;
-    this.#bucket = new Storage({
+    const options = {
       // An access token is never sent without TLS. Such an endpoint is an emulator, and a placeholder for an API key
       // keeps the SDK from looking for credentials.
       ...(/^http:/i.test(gcs.endpoint) ? { apiKey: 'unused' } : { credentials, useAuthWithCustomEndpoint: true }),
@@ -59,31 +69,48 @@ export class GcsBucket implements Bucket {
       // Requests for objects need no project. Without a value, the SDK would try to discover one.
       projectId: 'unused',
       retryOptions: { autoRetry: false, maxRetries: 0 },
-    }).bucket(gcs.bucket);
+    };
+    const shared = new Storage(options);
+    const auth = shared.storageTransport?.authClient;
+    // The SDK accepts no signal, and a request without a response would keep its socket and the process alive. All
+    // requests pass through the client for authentication, which is shared because it caches the access token.
+    this.#bucket = (signal) => {
+      if (auth === undefined) return shared.bucket(gcs.bucket);
+      const request: AuthClient['request'] = (given) =>
+        auth.request({ ...given, signal: given.signal ? AbortSignal.any([given.signal, signal]) : signal });
+      const authClient: unknown = Object.create(auth, { request: { value: request } });
+      return new Storage({ ...options, authClient }).bucket(gcs.bucket);
+    };
   }
 
   async put(send: Send, key: string, bytes: Buffer): Promise<void> {
     const { storageClass, predefinedAcl } = this.#gcs;
     const md5Hash = md5(bytes).toString('base64');
-    await send('put_object', () =>
-      this.#bucket.file(key).save(bytes, {
-        resumable: bytes.length > PART_BYTES,
-        predefinedAcl: predefinedAcl || undefined,
-        // The service rejects an upload that does not match `md5Hash`, so the SDK need not hash it again.
-        validation: false,
-        metadata: { md5Hash, contentType: 'application/octet-stream', storageClass: storageClass || undefined },
-      }),
+    await send('put_object', (signal) =>
+      this.#bucket(signal)
+        .file(key)
+        .save(bytes, {
+          resumable: bytes.length > PART_BYTES,
+          predefinedAcl: predefinedAcl || undefined,
+          // The service rejects an upload that does not match `md5Hash`, so the SDK need not hash it again.
+          validation: false,
+          metadata: { md5Hash, contentType: 'application/octet-stream', storageClass: storageClass || undefined },
+        }),
     );
   }
 
   async get(send: Send, key: string, offset: number, length: number | undefined): Promise<Uint8Array> {
     const range = length === undefined ? offset > 0 && { start: offset } : { start: offset, end: offset + length - 1 };
-    const [bytes] = await send('get_object', () => this.#bucket.file(key).download({ ...range, validation: false }));
+    const [bytes] = await send('get_object', (signal) =>
+      this.#bucket(signal)
+        .file(key)
+        .download({ ...range, validation: false }),
+    );
     return bytes;
   }
 
   async head(send: Send, key: string): Promise<void> {
-    await send('head_object', () => this.#bucket.file(key).getMetadata());
+    await send('head_object', (signal) => this.#bucket(signal).file(key).getMetadata());
   }
 
   async list(send: Send, prefix: string): Promise<StoredFile[]> {
@@ -91,7 +118,7 @@ export class GcsBucket implements Bucket {
     let pageToken: string | undefined;
     do {
       const query = { prefix, autoPaginate: false, maxResults: 1000, ...(pageToken !== undefined && { pageToken }) };
-      const [files, next] = await send('list_objects', () => this.#bucket.getFiles(query));
+      const [files, next] = await send('list_objects', (signal) => this.#bucket(signal).getFiles(query));
       for (const { name, metadata } of files) found.push({ name, sizeBytes: Number(metadata.size ?? 0) });
       pageToken = next?.pageToken;
     } while (pageToken);
@@ -99,7 +126,7 @@ export class GcsBucket implements Bucket {
   }
 
   async remove(send: Send, key: string): Promise<void> {
-    await send('delete_object', () => this.#bucket.file(key).delete());
+    await send('delete_object', (signal) => this.#bucket(signal).file(key).delete());
   }
 
   failureOf(error: unknown): Failure {

@@ -31,9 +31,10 @@ export async function resolveStorage(
       backend.value.profile,
       variables,
     );
-    // The region of a profile does not apply to an endpoint from elsewhere.
-    if (backend.value.endpoint === '')
-      Object.assign(backend.value, { endpoint, region: backend.value.region || region });
+    Object.assign(backend.value, {
+      endpoint: backend.value.endpoint || endpoint,
+      region: backend.value.region || region,
+    });
   }
   if (send === 'none') return { own, sent: withoutCredentials(own) };
   if (send === 'all') return { own, sent: await withDefaultCredentials(env, own, variables) };

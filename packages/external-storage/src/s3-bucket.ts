@@ -35,35 +35,64 @@ export function baseCredentials({ accessKey, secretAccessKey, sessionToken, prof
   return async () => ({ accessKeyId: accessKey, secretAccessKey, ...(sessionToken !== '' && { sessionToken }) });
 }
 
+/** Returns the bucket's region, if the service has rejected a request because it was made for another one. */
+function regionNamedBy(error: unknown): string | undefined {
+  const { $response, Region } = error as {
+    $response?: { statusCode: number; headers: Record<string, string> };
+    Region?: string;
+  };
+  const named = $response?.headers['x-amz-bucket-region'] ?? Region;
+  return [301, 307, 400].includes($response?.statusCode ?? 0) && /^[\w-]+$/.test(named ?? '') ? named : undefined;
+}
+
 export class S3Bucket implements Bucket {
   readonly #s3: S3;
   readonly #client: S3Client;
+  /** The region for which requests are signed. It changes if the service names another one. */
+  #region: string;
 
-  /** Trusts the certificate authorities that this process's `AWS_CA_BUNDLE` or profile names. */
+  /** Trusts the certificate authorities that this process's `AWS_CA_BUNDLE` or profile names, and defaults to their region. */
   static async open(disk: Disk, s3: S3): Promise<S3Bucket> {
-    const { caBundle } = await readAwsProfile(s3.profile, nodeVariables);
-    return new S3Bucket(s3, caBundle === '' ? undefined : fromUtf8(await disk.readFile(caBundle)));
+    const { caBundle, region } = await readAwsProfile(s3.profile, nodeVariables);
+    return new S3Bucket(
+      s3,
+      s3.region || region || 'us-east-1',
+      caBundle === '' ? undefined : fromUtf8(await disk.readFile(caBundle)),
+    );
   }
 
-  private constructor(s3: S3, ca: string | undefined) {
-    const region = s3.region || 'us-east-1';
+  private constructor(s3: S3, region: string, ca: string | undefined) {
+    this.#region = region;
     const base = baseCredentials(s3);
     const role = { RoleArn: s3.roleArn, RoleSessionName: 'tessera', ExternalId: s3.externalId || undefined };
     const clientConfig = { region, requestHandler: { ...TIMEOUTS, ...(ca !== undefined && { httpsAgent: { ca } }) } };
     this.#s3 = s3;
     this.#client = new S3Client({
       ...clientConfig,
+      region: async () => this.#region,
       ...(s3.endpoint !== '' && { endpoint: s3.endpoint }),
       credentials:
         s3.roleArn === '' ? base : fromTemporaryCredentials({ masterCredentials: base, params: role, clientConfig }),
       forcePathStyle: s3.forcePathStyle,
-      followRegionRedirects: true,
       // `CloudStorage` retries, because the SDK does not repeat a download that fails in the middle of its body.
       maxAttempts: 1,
       // Uploads carry Content-MD5. Many compatible services reject the SDK's newer default, a CRC-32 header.
       requestChecksumCalculation: 'WHEN_REQUIRED',
       responseChecksumValidation: 'WHEN_REQUIRED',
     });
+    // The SDK's own `followRegionRedirects` misses the response to a wrong signature, and forgets what it has learned.
+    this.#client.middlewareStack.add(
+      (next) => async (args) => {
+        const used = this.#region;
+        return await next(args).catch((error: unknown) => {
+          const named = regionNamedBy(error);
+          if (named === undefined || named === used) throw error;
+          this.#region = named;
+          return next(args);
+        });
+      },
+      { step: 'initialize', priority: 'high' },
+    );
   }
 
   async put(send: Send, key: string, bytes: Buffer): Promise<void> {
