@@ -2,7 +2,7 @@
 
 export { backup, type Progress } from './backup.ts';
 export { BackupError } from './backup-error.ts';
-export { openBackupStorage, type Place } from './backup-storage.ts';
+export { checkDestination, openBackupStorage, type Place } from './backup-storage.ts';
 export type { ChainOptions } from './chain.ts';
 export { compactStore } from './compact-store.ts';
 export { coverageText } from './describe.ts';

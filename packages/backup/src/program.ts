@@ -18,7 +18,7 @@ import {
 import { composeTimestamp, physicalMsOf } from '@tessera/codec';
 import { PdError } from '@tessera/pd-client';
 import { type Progress, backup as runBackup } from './backup.ts';
-import { openBackupStorage, type Place } from './backup-storage.ts';
+import { checkDestination, openBackupStorage, type Place } from './backup-storage.ts';
 import { flashback as runFlashback } from './flashback.ts';
 import { restoreChain } from './restore-cluster.ts';
 import { resolveSchedule } from './schedule/catalog.ts';
@@ -162,6 +162,7 @@ export async function backup(
     );
   }
   const place = await placeOf(storageUrl, options);
+  await checkDestination(place);
   const running = withClient(db, (client) =>
     runBackup(client, { ...place, raw, since, bytesPerSec, signal, progress }),
   );

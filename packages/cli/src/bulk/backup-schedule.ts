@@ -6,7 +6,13 @@ import { Command } from 'commander';
 import { UsageError } from '../failure.ts';
 import { timeText } from '../point-in-time.ts';
 import { json, print, printWarnings, terminal } from '../terminal.ts';
-import { bytesOf, openStorageUrl, STORAGE_URL, type StorageFlags, withSharedStorageOptions } from './backup-storage.ts';
+import {
+  bytesOf,
+  openDestination,
+  STORAGE_URL,
+  type StorageFlags,
+  withSharedStorageOptions,
+} from './backup-storage.ts';
 import { type DatabaseOptions, withDatabase, withDatabaseOptions } from './database.ts';
 import { SECRETS_WARNING } from './log-backup.ts';
 
@@ -61,7 +67,7 @@ function setCommand(): Command {
       keepMs: durationOf('--keep', flags.keep),
       bytesPerSec: bytesOf('--rate-limit', flags.rateLimit),
     };
-    const location = await openStorageUrl(url, flags, 'long-term');
+    const location = await openDestination(url, flags, 'long-term');
     const { backupStatus, revealsLogSecrets, setSchedule } = await import('@tessera/backup');
     await withDatabase(flags, async (client) => {
       // A default must not shorten the retention of a running schedule.

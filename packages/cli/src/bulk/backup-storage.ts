@@ -35,6 +35,13 @@ export async function openStorageUrl(text: string, flags: StorageFlags, send: Se
   return await openBackupStorage(text, key, flags.sendCredentialsToTikv === 'false' ? 'none' : send);
 }
 
+/** Like {@link openStorageUrl}, for a command that writes a backup. */
+export async function openDestination(text: string, flags: StorageFlags, send: SentCredentials): Promise<Place> {
+  const place = await openStorageUrl(text, flags, send);
+  await (await import('@tessera/backup')).checkDestination(place);
+  return place;
+}
+
 function keyIn(path: string): Uint8Array {
   const text = new TextDecoder().decode(readInput('key', path)).trim();
   const key = fromHex(text);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, renameSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { after, test } from 'node:test';
 import { openEmbedded } from '@tessera/embedded';
 import type { Command } from 'commander';
@@ -42,4 +42,25 @@ test('backup commands: a chain is listed, verified and restored, also with the d
   assert.equal(existsSync(target), false);
   assert.doesNotMatch(await run(restoreCommand(), '--embedded', target, '--no-check', full, incremental), /checksums/);
   assert.match(await run(restoreCommand(), '--embedded', target, '--over', full), /^2 pairs from 2 files/);
+});
+
+test('backup commands: a destination in the directory of a database is refused', async () => {
+  const [source, other] = [join(root, 'refused'), join(root, 'other')];
+  for (const directory of [source, other]) await (await openEmbedded(directory)).close();
+  for (const server of ['pd', 'store']) renameSync(join(other, server), join(root, `lone-${server}`));
+  symlinkSync(source, join(root, 'link'));
+  const before = readdirSync(source);
+  for (const destination of [
+    source,
+    relative('.', join(source, 'backups/monday')),
+    `local://${root}/link/new`,
+    join(root, 'lone-pd/backups'),
+    join(root, 'lone-store/db/backups'),
+  ]) {
+    for (const command of [[], ['log', 'start'], ['schedule', 'set']]) {
+      const running = backupCommand().parseAsync([...command, destination, '--embedded', source], { from: 'user' });
+      await assert.rejects(running, /is in the directory of a database/);
+    }
+  }
+  assert.deepEqual(readdirSync(source), before);
 });

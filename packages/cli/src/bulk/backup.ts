@@ -8,6 +8,7 @@ import { json, print, printWarnings } from '../terminal.ts';
 import { backupStatusCommand, scheduleCommand } from './backup-schedule.ts';
 import {
   bytesOf,
+  openDestination,
   openStorageUrl,
   STORAGE_URL,
   type StorageFlags,
@@ -72,7 +73,7 @@ export function backupCommand(): Command {
       throw new UsageError('--at and --since cannot be combined with --raw: a raw backup copies the current values');
     }
     const options = {
-      ...(await openStorageUrl(url, flags, 'all')),
+      ...(await openDestination(url, flags, 'all')),
       raw,
       compress,
       ts: timestampOf('--at', flags.at),

@@ -7,6 +7,7 @@ import { UsageError } from '../failure.ts';
 import { POINT_IN_TIME, parsePointInTime, timeText } from '../point-in-time.ts';
 import { json, print, printWarnings, terminal } from '../terminal.ts';
 import {
+  openDestination,
   openStorageUrl,
   STORAGE_URL,
   type StorageFlags,
@@ -82,7 +83,7 @@ function startCommand(): Command {
   return withSharedStorageOptions(withDatabaseOptions(command)).action(
     async (text: string, _: TaskFlags, self: Command) => {
       const options = flagsOf<TaskFlags>(self);
-      const opened = await openStorageUrl(text, options, 'long-term');
+      const opened = await openDestination(text, options, 'long-term');
       const { revealsLogSecrets, startLog } = await import('@tessera/backup');
       await withDatabase(options, async (client) => {
         const name = options.taskName ?? 'log';

@@ -16,6 +16,7 @@ export { createNodeLogger, type LogLevel, type NodeLogger, type NodeLoggerOption
 export { nodeMachine } from './machine.ts';
 export { nodeMemory } from './memory.ts';
 export type { NodeNetworkOptions } from './network.ts';
+export { realPathOf } from './real-path.ts';
 export { readSmallFile } from './small-file.ts';
 export { HEAP_SAMPLE_BYTES } from './thread-profiler.ts';
 export { inspectTls } from './tls-material.ts';
