@@ -240,3 +240,40 @@ test('copy: a range deletion during the snapshot moves the copy past it', () =>
     await deleting;
     assert.deepEqual((await contents(target)).slice(2000), ['state=deleting']);
   }));
+
+test('copy: a standby fails while its source has moved elsewhere, or has raw keys that cannot be followed', () =>
+  VirtualHost.run(async (host) => {
+    const [source, standby, next] = [await host.open('a'), await host.open('b'), await host.open('c')];
+    const follower = await follow(source, standby);
+    const expectFailure = async (failure: RegExp | undefined): Promise<void> => {
+      await host.sleep(20_000);
+      assert.match((await copyStatus(standby)).failure ?? '', failure ?? /^$/);
+      assert.match(await pdText(standby, '/metrics'), failure ? /copy_failing.* 1/ : /copy_failing.* 0/);
+      if (failure) assert.match(await pdText(standby, '/dashboard/api/overview'), failure);
+    };
+    await expectFailure(undefined);
+    await (await follow(source, next)).stop();
+    await run(source, next, 'cutover');
+    await expectFailure(/its source has moved to new/);
+    assert.match(follower.warnings.join(), /has moved to new/);
+    await reopen(source);
+    await expectFailure(undefined);
+    await source.raw.put('raw', 'key');
+    await expectFailure(/raw keys of API V1/);
+    await source.raw.delete('raw');
+    await expectFailure(undefined);
+    await follower.stop();
+  }));
+
+test('copy: a follower that cannot continue leaves the reason in the status', () =>
+  VirtualHost.run(async (host) => {
+    const [source, standby] = [await host.open('a', { apiVersion: 2 }), await host.open('b', { apiVersion: 2 })];
+    const { ended } = await follow(source, standby);
+    await requestPd(standby, 'POST', '/pd/api/v2/keyspaces', { name: 'mine' });
+    await requestPd(source, 'POST', '/pd/api/v2/keyspaces', { name: 'theirs' });
+    await assert.rejects(ended, /cannot keep its ID/);
+    for (const waitMs of [0, 20_000]) {
+      await host.sleep(waitMs);
+      assert.match((await copyStatus(standby)).failure ?? '', /cannot keep its ID/);
+    }
+  }));

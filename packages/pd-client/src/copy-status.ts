@@ -51,8 +51,12 @@ export interface IncomingCopy {
   readonly mustVerify: boolean;
   /** How far the target was behind the source at `savedTs`. */
   readonly lagMs: number;
-  /** The failure that the command is retrying. */
+  /** The failure that the command is retrying, or with which it has exited. */
   readonly error?: string | undefined;
+  /** Why the source no longer receives the writes of the applications. */
+  readonly sourceFailure?: string | undefined;
+  /** Set if the source has received raw keys of API V1, which cannot be followed. */
+  readonly hasRawKeys?: boolean | undefined;
   /** The target's timestamp when the record was saved. */
   readonly savedTs: string;
 }
@@ -101,6 +105,12 @@ export interface CopyStatus {
 /** A follower is normally less than a second behind, and a failover on either side adds a few. */
 const STALLED_LAG_MS = 60_000;
 
+/** Completes a sentence about a copy whose source cannot be followed, however small its lag is. */
+export function sourceFailureOf({ sourceFailure, hasRawKeys }: IncomingCopy): string | undefined {
+  if (sourceFailure !== undefined) return `is out of date: ${sourceFailure}`;
+  return hasRawKeys === true ? 'is incomplete: the source has raw keys of API V1, which cannot be followed' : undefined;
+}
+
 /** `nowMs` is the physical part of the database's current timestamp. */
 export function copyStatusOf(read: ReadKey, nowMs: number): CopyStatus {
   const incoming = recordAt<IncomingCopy>(read, INCOMING_KEY);
@@ -111,8 +121,12 @@ export function copyStatusOf(read: ReadKey, nowMs: number): CopyStatus {
   const lagMs = incoming.lagMs + silentMs;
   const subject = `The copy of ${incoming.source}`;
   let failure: string | undefined;
-  if (silentMs > COPY_STOPPED_MS) failure = `${subject} is not running: start "tessera copy" again`;
-  else if (incoming.error !== undefined) failure = `${subject} is failing: ${incoming.error}`;
+  const ofSource = sourceFailureOf(incoming);
+  if (ofSource !== undefined) failure = `${subject} ${ofSource}`;
+  else if (silentMs > COPY_STOPPED_MS) {
+    failure = `${subject} is not running: start "tessera copy" again`;
+    if (incoming.error !== undefined) failure += `. Its last failure was: ${incoming.error}`;
+  } else if (incoming.error !== undefined) failure = `${subject} is failing: ${incoming.error}`;
   else if (incoming.phase === 'following' && lagMs > STALLED_LAG_MS)
     failure = `${subject} is ${Math.round(lagMs / 1000)} s behind`;
   return { incoming, outgoing, lagMs, failure };

@@ -14,13 +14,14 @@ import {
 } from '@tessera/client';
 import { orAborted, sleep } from '@tessera/env';
 import { PdError } from '@tessera/pd-client';
-import { COPY_STOPPED_MS, FENCED_TEXT, type IncomingCopy } from '@tessera/pd-client/copy-status';
+import { COPY_STOPPED_MS, FENCED_TEXT, type IncomingCopy, sourceFailureOf } from '@tessera/pd-client/copy-status';
 import { BackupError } from '../backup-error.ts';
 import { BulkCluster } from '../bulk-cluster.ts';
 import { type AttemptResult, CopyAttempt, type CopyEvent, type CopyMode, CutoverError } from './copy-attempt.ts';
 import { incomingRecord, outgoingRecord, Superseded } from './copy-records.ts';
 import { CopyScope } from './copy-scope.ts';
 import { newCommandId, TargetLease } from './target-lease.ts';
+import { SourceWatch } from './watch-source.ts';
 
 /** A batch of this size makes SST files of a useful size, and holds about a second of the changes that a copy can apply. */
 const BUFFER_BYTES = 32 * 1024 * 1024;
@@ -29,6 +30,7 @@ const RETRY_MS_MAX = 5000;
 /** Without `--follow`, the command fails after this long without progress, as a backup does. */
 const FAILING_MS_MAX = 180_000;
 const STANDBY_POLL_MS = 1000;
+const SOURCE_POLL_MS = 2000;
 const WARNINGS_MAX = 100;
 
 export interface CopyOptions {
@@ -63,6 +65,7 @@ class CopyCommand {
   readonly #target: Client;
   readonly #options: CopyOptions;
   readonly #commandId: string;
+  readonly #sourceWatch: SourceWatch;
   readonly #sourceClients = new Map<number | undefined, Client>();
   readonly #warnings = new Set<string>();
   /** The ID of the copy, once this command has worked on it. */
@@ -78,6 +81,7 @@ class CopyCommand {
     this.#target = target;
     this.#options = options;
     this.#commandId = newCommandId(target);
+    this.#sourceWatch = new SourceWatch(source, target);
   }
 
   async run(): Promise<CopyResult> {
@@ -128,6 +132,7 @@ class CopyCommand {
       const context = { source, lease, scope, bufferBytes, sourceClientOf: this.#sourceClientOf };
       const options = { mode, targetName, report: this.#report, comparesAllKeys: this.#comparesAllKeys };
       await using attempt = new CopyAttempt(context, options);
+      if (mode === 'follow') void this.#watchSource(lease);
       const running = attempt.run();
       // A cutover must see the abort itself, to reopen the source.
       const result = await (mode === 'cutover' ? running : orAborted(running, lease.signal));
@@ -137,8 +142,24 @@ class CopyCommand {
       if (lease.phase === 'checking' && !lease.signal.aborted) {
         await lease.release(undefined);
         this.#copyId = undefined;
+      } else if (lease.phase !== undefined && mode === 'follow' && !lease.signal.aborted && !isTransient(error)) {
+        await Promise.allSettled([lease.update({ error: describeError(error) })]);
       }
       throw lease.signal.aborted && !(error instanceof CutoverError) ? lease.signal.reason : error;
+    }
+  }
+
+  /** Runs until the lease ends, and never rejects. The attempt itself reports a source that cannot be reached. */
+  async #watchSource(lease: TargetLease): Promise<void> {
+    const { signal } = lease;
+    while (!signal.aborted) {
+      const [checked] = await Promise.allSettled([this.#sourceWatch.check(signal)]);
+      if (checked.status === 'fulfilled' && !signal.aborted) {
+        lease.note(checked.value);
+        const message = sourceFailureOf(lease.record);
+        if (message !== undefined) this.#report({ kind: 'warning', message: `the copy ${message}` });
+      }
+      await Promise.allSettled([sleep(lease.cluster.clock, SOURCE_POLL_MS, signal)]);
     }
   }
 

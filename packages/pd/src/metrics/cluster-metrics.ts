@@ -108,7 +108,7 @@ export class ClusterMetrics {
     ]);
     this.#copyFailing = gauge(
       'tessera_pd_copy_failing',
-      '1 if the copy into this database is stopped, failing or over a minute behind',
+      '1 if the copy into this database is stopped, failing, over a minute behind, or its source has moved',
       ['source'],
     );
     this.#events = new Counter({
