@@ -45,7 +45,13 @@ import {
   removeCheckpoints,
   writeMeta,
 } from './manifest.ts';
-import { findOmittedKeys, type KeyKind, warnOfColumnFamilies, warnOfOmitted } from './omitted-keys.ts';
+import {
+  findOmittedKeys,
+  type KeyKind,
+  warnOfColumnFamilies,
+  warnOfOmitted,
+  warnOfPdContents,
+} from './omitted-keys.ts';
 import { RangeBackup, type RangeListener } from './range-backup.ts';
 import { checkNotDeletedAfter, rangesDeletedSince } from './range-deletions.ts';
 import { gapsOf, splitAt } from './ranges.ts';
@@ -258,7 +264,11 @@ class Backup {
       'are not in this backup, because raw keys cannot be read at an earlier timestamp',
       sets,
     ).concat(ofColumnFamilies);
-    if (failure !== undefined) warnings.push(`users and placement rules are not in this backup: ${failure}`);
+    warnings.push(...warnOfPdContents(metadata));
+    if (failure !== undefined)
+      warnings.push(
+        `resource groups, label rules, etcd keys, users and placement rules are not in this backup: ${failure}`,
+      );
     const known = dataSetsOf(inventory);
     const strays = files.filter((file) => !known.some((set) => overlapOf(set, file)));
     if (strays.length > 0) {

@@ -9,6 +9,7 @@ import {
   type Inventory,
   otherRawColumnFamilies,
 } from '@tessera/client/inventory';
+import { isOtherKey, LABEL_RULES, RESOURCE_GROUPS } from '@tessera/pd-client/application-keys';
 
 export type KeyKind = 'raw' | 'transactional';
 
@@ -41,7 +42,16 @@ export function listContents(sets: readonly DataSet[], metadata?: ClusterMetadat
   if (sets.length > NAMED_MAX) names.push(`${sets.length - NAMED_MAX} more sets of keys`);
   if (metadata !== undefined && metadata.users.length > 0) names.push('users');
   if (metadata !== undefined && metadata.placementGroups.length > 0) names.push('placement rules');
+  const keys = Object.keys(metadata?.keys ?? {});
+  if (keys.some((key) => key.startsWith(RESOURCE_GROUPS))) names.push('resource groups');
+  if (keys.some((key) => key.startsWith(LABEL_RULES))) names.push('region label rules');
+  if (keys.some(isOtherKey)) names.push('etcd keys of applications');
   return names.join(', ');
+}
+
+/** Returns a warning if PD holds something for applications that no backup or copy carries. */
+export function warnOfPdContents({ omitted = [] }: ClusterMetadata): string[] {
+  return omitted.map((what) => `the source's PD also has ${what}, which backups and copies do not include`);
 }
 
 /** Returns a warning about data that exists, and which `consequence`. Returns none if there is no such data. */

@@ -1,10 +1,11 @@
-/** Recreates in the target's PD what a backup has recorded: keyspaces, users and placement rules. */
+/** Recreates in the target's PD what a backup has recorded: keyspaces, users, placement rules and application keys. */
 import type { Client } from '@tessera/client';
-import { type ClusterMetadata, readClusterMetadata, requestPd } from '@tessera/client/inventory';
+import { type ClusterMetadata, readClusterMetadata, requestPd, TOO_MANY_KEYS } from '@tessera/client/inventory';
 import type { KeyspaceInfo } from '@tessera/pd-client';
 import { Keyspace, KeyspaceState } from '@tessera/proto/keyspacepb';
 import { BackupError } from './backup-error.ts';
-import { listContents } from './omitted-keys.ts';
+import { listContents, warnOfPdContents } from './omitted-keys.ts';
+import { hasRestoredKeys, restoreApplicationKeys } from './restore-application-keys.ts';
 
 /** Returns the ID of the new keyspace. An older PD cannot be asked to keep the ID. */
 export async function createKeyspace(
@@ -29,8 +30,9 @@ export async function createKeyspace(
 }
 
 /**
- * Adds the users and placement rules that the target lacks, and returns warnings. Both refer to key prefixes, so they
- * are restored only with `keepsKeys`: if every key has kept its prefix, and the target has no other data there.
+ * Adds the users and placement rules that the target lacks, sets the application keys, and returns warnings. They refer
+ * to key prefixes and keyspaces, so they are restored only with `keepsKeys`: if every key has kept its prefix, and the
+ * target has no other data there.
  */
 export async function restoreMetadata(
   client: Client,
@@ -38,13 +40,18 @@ export async function restoreMetadata(
   keepsKeys: boolean,
 ): Promise<string[]> {
   const list = listContents([], metadata);
-  if (list === '') return [];
-  if (!keepsKeys)
-    return [
-      `the ${list} of the backup were not restored, because their key prefixes may refer to other data in this target`,
-    ];
+  const warnings = warnOfPdContents(metadata);
+  if (!keepsKeys) {
+    const text = `the ${list} of the backup were not restored, because they may refer to other data in this target`;
+    return list === '' ? warnings : [...warnings, text];
+  }
+  const { keys, omitted } = metadata;
+  if (list === '' && !(await hasRestoredKeys(client))) return warnings;
   const existing = await readClusterMetadata(client);
-  const warnings: string[] = [];
+  if (keys !== undefined) {
+    const isComplete = omitted?.includes(TOO_MANY_KEYS) !== true;
+    warnings.push(...(await restoreApplicationKeys(client, keys, existing.keys ?? {}, isComplete)));
+  }
   const send = async (what: string, method: string, path: string, body?: unknown): Promise<string | undefined> => {
     const { status, text } = await requestPd(client, method, `/pd/api/v1/${path}`, body);
     if (status === 200) return text;

@@ -29,6 +29,7 @@ import {
 import { timestampText } from './describe.ts';
 import type { FileFlaw } from './files.ts';
 import { checkMetadata, flawsWithin, partsWithin, readLog, readLogKeyspaces, spanOf } from './log/log-manifest.ts';
+import { metadataAt } from './log/log-pd-keys.ts';
 import { RAW_FOLDER } from './manifest.ts';
 import { listContents } from './omitted-keys.ts';
 import { clip, gapsOf } from './ranges.ts';
@@ -137,7 +138,9 @@ async function planCluster(
       );
     }
   }
-  const metadata = last.meta.contents?.cluster;
+  let metadata: ClusterMetadata | undefined = last.meta.contents?.cluster;
+  if (metadata !== undefined && log !== undefined)
+    metadata = await metadataAt(log.storage, metadata, last.meta.endVersion, log.to, warnings);
   const rest = selected === undefined ? '' : listContents(unselected, metadata);
   if (rest !== '') warnings.push(`only keyspace "${selected?.name}" is restored, but the backup also has ${rest}`);
   if (unlogged.length > 0)

@@ -4,7 +4,7 @@
  *   API V1   transactional keys and raw keys, each over the whole key range
  *   API V2   for each keyspace, transactional keys ('x' + ID) and raw keys ('r' + ID),
  *            and the transactional keys of API V1 clients, which begin with 'm' or 't'
- *   PD       keyspaces, users and placement rules
+ *   PD       keyspaces, users, placement rules, resource groups, label rules and the keys of applications
  *
  * Tables are transactional keys: each transactional data set has its own catalog (`table/catalog.ts`). All transactional
  * keys lie in {@link ALL_KEYS}, where requests of API V1 reach their locks in either version. GC relies on that.
@@ -22,6 +22,14 @@ import {
 } from '@tessera/base';
 import { findEncodedEnd, keyspacePrefix, TIMESTAMP_BYTES } from '@tessera/codec';
 import { type KeyspaceInfo, listKeyspaces } from '@tessera/pd-client';
+import {
+  AFFINITY_RULES,
+  type ApplicationKeys,
+  OTHER_KEYS_BYTES_MAX,
+  readGroupsAndLabels,
+  readOtherKeys,
+  scanPrefix,
+} from '@tessera/pd-client/application-keys';
 import { type HttpResult, requestHttp } from '@tessera/pd-client/http';
 import type { Client } from './client.ts';
 import { RequestRejectedError } from './common/errors.ts';
@@ -42,6 +50,10 @@ export interface Inventory {
 export interface ClusterMetadata {
   readonly users: readonly { readonly name: string; readonly grants: unknown; readonly common_names: unknown }[];
   readonly placementGroups: readonly PlacementGroup[];
+  /** Resource groups, label rules and the keys of applications. Backups before 0.5.0 do not have them. */
+  readonly keys?: ApplicationKeys | undefined;
+  /** Names what else PD holds for applications, which cannot be carried to another cluster. */
+  readonly omitted?: readonly string[] | undefined;
 }
 
 export interface PlacementGroup {
@@ -51,6 +63,7 @@ export interface PlacementGroup {
   readonly rules: readonly { readonly id: string }[];
 }
 
+export const TOO_MANY_KEYS: string = `etcd keys of applications (more than ${OTHER_KEYS_BYTES_MAX >> 20} MiB)`;
 export const DEFAULT_KEYSPACE_ID = 0;
 const V1_PREFIXES_IN_V2 = ['m', 't'];
 const WRONG_API_VERSION = /api version in request does not match|ApiVersionNotMatched/i;
@@ -188,7 +201,18 @@ export async function readClusterMetadata(client: Client): Promise<ClusterMetada
     ...group,
     rules: (group.rules ?? []).filter(({ id }) => group.group_id !== 'pd' || id !== 'default'),
   }));
+  const { pd, clusterId } = client;
+  const others = await readOtherKeys(pd);
+  const omitted = others === undefined ? [TOO_MANY_KEYS] : [];
+  for (const [prefix, what] of [
+    [`/pd/${clusterId}/${AFFINITY_RULES}`, 'affinity groups'],
+    ['/tidb/cdc/', 'TiCDC changefeeds'],
+  ] as const) {
+    if ((await scanPrefix(pd, prefix).next()).done !== true) omitted.push(what);
+  }
   return {
+    keys: { ...(await readGroupsAndLabels(pd, clusterId)), ...others },
+    omitted,
     users: users.map(({ name, grants, common_names }) => ({ name, grants, common_names })),
     placementGroups: groups.filter(({ rules }) => rules.length > 0),
   };

@@ -23,14 +23,18 @@ export async function unaryOrEtcd<Q, QI, R, RI>(
   options: CallOptions,
 ): Promise<R> {
   try {
-    return await channel.unary(method, request, options);
+    const response = await channel.unary(method, request, options);
+    return method.path.startsWith('/etcdserverpb.') ? withoutClusterId(response) : response;
   } catch (error) {
     const name = ETCD_METHODS[method.path];
     if (name === undefined || !isUnimplementedStatus(error)) throw error;
     const { KV } = await import('@tessera/proto/etcdserverpb');
-    const equivalent = KV[name] as AnyMethod as Method<Q, QI, R & { header?: { revision: number } }, RI>;
-    const response = await channel.unary(equivalent, request, options);
-    // The cluster ID in etcd's header is that of etcd, not that of PD.
-    return { ...response, header: { clusterId: 0n, revision: response.header?.revision ?? 0 } };
+    return withoutClusterId(await channel.unary(KV[name] as AnyMethod as Method<Q, QI, R, RI>, request, options));
   }
+}
+
+/** The cluster ID in etcd's header is that of etcd, not that of PD. */
+function withoutClusterId<R>(response: R): R {
+  const { header } = response as { readonly header?: { readonly revision: number } };
+  return { ...response, header: { clusterId: 0n, revision: header?.revision ?? 0 } };
 }

@@ -86,6 +86,12 @@ export class PdClient {
     return this.#caller.call(method, request, options);
   }
 
+  /** Like {@link call}, for the methods of etcd and of the resource manager, whose messages lack PD's header. */
+  callWithoutHeader<Q, QI, R, RI>(method: Method<Q, QI, R, RI>, request: QI, options?: PdCallOptions): Promise<R> {
+    const typed = method as unknown as Method<Q, PdRequest, R & PdResponse, RI>;
+    return this.#caller.call(typed, request as PdRequest, options);
+  }
+
   // Cluster and stores
 
   async isBootstrapped(options?: PdCallOptions): Promise<boolean> {

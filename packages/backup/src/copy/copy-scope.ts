@@ -73,7 +73,7 @@ export class CopyScope {
     this.#inventory = inventory;
   }
 
-  /** Adds the keyspaces, users and placement rules that the target lacks. Returns warnings. */
+  /** Copies the keyspaces, and what else the source's PD holds for applications. Returns warnings. */
   async copyMetadata(): Promise<string[]> {
     await this.copyKeyspaces();
     return await restoreMetadata(this.#target, await readClusterMetadata(this.#source.client), true);

@@ -6,6 +6,7 @@
  *
  * TiDB's checkpoint advancer does the same. Both only ever move the checkpoint forward.
  */
+import { hash } from 'node:crypto';
 import {
   assert,
   compareBytes,
@@ -29,6 +30,7 @@ import {
   RangeDeletionJournal,
   rangeDeletionId,
 } from '@tessera/pd-client';
+import { readGroupsAndLabels } from '@tessera/pd-client/application-keys';
 import { StreamBackupTaskInfo } from '@tessera/proto/backup';
 import { LogBackup as Rpc } from '@tessera/proto/logbackup';
 import * as meta from '@tessera/proto/meta_storagepb';
@@ -82,6 +84,7 @@ export class Checkpoints {
   #copied = new Set<string>();
   /** The list of keyspaces that this store has last written to the log of this task. */
   #savedKeyspaces = '';
+  #savedPdKeys = '';
   readonly #failures: FailureLog;
 
   constructor(options: CheckpointsOptions) {
@@ -150,6 +153,15 @@ export class Checkpoints {
       if (keyspaces !== this.#savedKeyspaces) await storage.write(`v1/keyspaces/${least}.json`, utf8(keyspaces));
       this.#savedKeyspaces = keyspaces;
     }
+    // TiDB cannot use or drop a resource group that its schema has and PD lacks.
+    const pdKeys = JSON.stringify(await readGroupsAndLabels(pd, pd.clusterId));
+    if (pdKeys !== this.#savedPdKeys) {
+      await storage.write(
+        `v1/pd-keys/${least}-${task.checkpoint}-${hash('sha256', pdKeys).slice(0, 16)}.json`,
+        utf8(pdKeys),
+      );
+    }
+    this.#savedPdKeys = pdKeys;
     await storage.write(`v1/global_checkpoint/${store.storeId}.ts`, u64(least, true));
     // A task that has replaced this one may have the same name, and therefore the same key.
     if (!isSameTask(task, this.#options.backup.task)) return;
@@ -192,6 +204,7 @@ export class Checkpoints {
     if (before.length === 0) {
       this.#copied = new Set();
       this.#savedKeyspaces = '';
+      this.#savedPdKeys = '';
     }
     const reported: ReportedFrames[] = [];
     for (const range of ranges) reported.push(...(await this.#askAll(range)));

@@ -1,0 +1,42 @@
+/**
+ * Reads the resource groups and label rules that a log has recorded. If they have changed, the store that advances the
+ * checkpoint to TS first writes all of them to `v1/pd-keys/TS-PREVIOUS-HASH.json`. PREVIOUS is the checkpoint before
+ * that, and HASH is the start of the file's SHA-256.
+ */
+import { hash } from 'node:crypto';
+import { fromUtf8 } from '@tessera/base';
+import type { ClusterMetadata } from '@tessera/client/inventory';
+import type { ExternalStorage } from '@tessera/external-storage';
+import { type ApplicationKeys, isOtherKey } from '@tessera/pd-client/application-keys';
+
+/**
+ * Advances the metadata of a backup at `from` to the timestamp `to`. A change is only known to lie between
+ * two checkpoints, so the result also has what the next record adds: a surplus resource group harms no client.
+ */
+export async function metadataAt(
+  storage: ExternalStorage,
+  metadata: ClusterMetadata,
+  from: bigint,
+  to: bigint,
+  warnings: string[],
+): Promise<ClusterMetadata> {
+  const records = (await storage.list('v1/pd-keys/')).flatMap(({ name }) => {
+    const [, ts, previous, sha256] = /\/(\d+)-(\d+)-(\w+)\.json$/.exec(name) ?? [];
+    return ts && previous && sha256 ? [{ name, sha256, ts: BigInt(ts), previous: BigInt(previous) }] : [];
+  });
+  records.sort((a, b) => Number(a.ts - b.ts));
+  const read = async (record: (typeof records)[number] | undefined): Promise<ApplicationKeys | undefined> => {
+    if (record === undefined) return undefined;
+    const bytes = await storage.read(record.name);
+    if (hash('sha256', bytes).startsWith(record.sha256)) return JSON.parse(fromUtf8(bytes)) as ApplicationKeys;
+    warnings.push(
+      `${storage.url}/${record.name} is corrupt, so resource groups and label rules may be those of the backup`,
+    );
+    return undefined;
+  };
+  const current = await read(records.findLast(({ ts }) => ts > from && ts <= to));
+  const next = await read(records.find(({ ts, previous }) => ts > to && previous < to));
+  if (current === undefined && next === undefined) return metadata;
+  const kept = Object.entries(metadata.keys ?? {}).filter(([key]) => current === undefined || isOtherKey(key));
+  return { ...metadata, keys: { ...next, ...Object.fromEntries(kept), ...current } };
+}
