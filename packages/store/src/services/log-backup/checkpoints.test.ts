@@ -41,6 +41,7 @@ test('log backup: the checkpoint advances although every round has a new region 
       scanRegions: async () =>
         regions.map((region, i) => ({ region, leader: { storeId: i === 0 ? HERE : ELSEWHERE } })),
       updateServiceGcSafePoint: async () => {},
+      callWithoutHeader: async () => ({ kvs: [], more: false }),
       call: async (method: unknown, { key, value }: { key: Uint8Array; value: Uint8Array }) => {
         if (method === MetaStorage.Get) return { kvs: journal };
         assert.match(latin1(key), /checkpoint/);
