@@ -2,8 +2,8 @@
  * What all raw commands share: their names, their environment and the checks that run before the region is involved. A
  * failed check returns TiKV's error message, and the command decides which response field carries it.
  */
-import { toHex } from '@tessera/base';
-import { dataKey, isTxnKey, TIMESTAMP_BYTES } from '@tessera/codec';
+import { latin1, toHex } from '@tessera/base';
+import { CodecError, dataKey, decodeWriteRecord, isTxnKey, TIMESTAMP_BYTES, timestampOfKey } from '@tessera/codec';
 import { CF, type ColumnFamily } from '@tessera/engine';
 import { ApiCheck, keyTooLarge, type StorageApi } from '../common/api-check.ts';
 import type { kvrpcpb } from '../common/messages.ts';
@@ -119,6 +119,25 @@ export function checkPutKey(cf: string, key: Uint8Array): string | undefined {
   }
   if (!isReserved) return undefined;
   return `key ${toHex(key.subarray(0, 64))} has the encoding of a transactional key, which is reserved in cf ${cf}; use the default cf`;
+}
+
+/** TiDB's keys of databases and tables: `m`, then the name of a hash, which is `DBs` or `DB:` and an ID. */
+const TIDB_SCHEMA_KEY = /^mDB(s\0|:\d)/;
+
+/**
+ * `br restore point` replays TiDB's schema changes with `RawBatchPut`, as commit records in the write CF. Nothing but a
+ * valid record under such a key is exempt from {@link checkPutKey}.
+ */
+export function isSchemaRecord({ key, value }: kvrpcpb.KvPair): boolean {
+  if (!TIDB_SCHEMA_KEY.test(latin1(key.subarray(0, 5)))) return false;
+  const stored = dataKey(key);
+  if (!isTxnKey(stored, 0, stored.length - TIMESTAMP_BYTES)) return false;
+  try {
+    return decodeWriteRecord(value).startTs <= timestampOfKey(key);
+  } catch (error) {
+    if (error instanceof CodecError) return false;
+    throw error;
+  }
 }
 
 export function checkPutKeys(cf: string, keys: readonly Uint8Array[]): string | undefined {

@@ -20,6 +20,7 @@ import {
   checkPutKeys,
   checkRangeApi,
   expiryOf,
+  isSchemaRecord,
   type RawCommandKind,
   type RawEnv,
   rawColumnFamily,
@@ -81,6 +82,10 @@ function ttlsOf(request: kvrpcpb.RawBatchPutRequest, env: RawEnv): string | unde
   return 'The length of ttls does not equal to the length of pairs';
 }
 
+function keysExceptSchema({ pairs }: kvrpcpb.RawBatchPutRequest): Uint8Array[] {
+  return pairs.filter((pair) => !isSchemaRecord(pair)).map((pair) => pair.key);
+}
+
 export const rawBatchPut: RawWrite<kvrpcpb.RawBatchPutRequest> = {
   kind: 'raw_batch_put',
   isStamped: true,
@@ -91,7 +96,7 @@ export const rawBatchPut: RawWrite<kvrpcpb.RawBatchPutRequest> = {
         checkCf(request.cf, env) ??
         checkKeySizes(keys, env) ??
         ttlsOf(request, env) ??
-        checkPutKeys(request.cf, keys) ??
+        checkPutKeys(request.cf, request.cf === 'write' ? keysExceptSchema(request) : keys) ??
         (keys.length === 0 ? EMPTY_REQUEST : undefined),
     );
   },

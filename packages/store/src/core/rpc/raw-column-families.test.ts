@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { concatBytes, fromUtf8, utf8 } from '@tessera/base';
-import { encodeBytes } from '@tessera/codec';
+import { encodeBytes, encodeWriteRecord, versionedKey } from '@tessera/codec';
 import { DB, Debug } from '@tessera/proto/debugpb';
 import { Op } from '@tessera/proto/kvrpcpb';
 import { Tikv } from '@tessera/proto/tikvpb';
@@ -95,4 +95,26 @@ test('raw column families: a key with the encoding of a transactional key is rej
     assert.match((await call(Tikv.RawCompareAndSwap, { cf, ...pair, previousNotExist: true })).error, /reserved in cf/);
   }
   assert.equal(fromUtf8((await call(Tikv.KvGet, { key: utf8('k1'), version: 50n })).value), 'k1 at 20');
+});
+
+test('raw column families: BR can put commit records of the TiDB schema, and of no other keys', async (t) => {
+  const { call } = await open(t);
+  const schemaKey = concatBytes(utf8('m'), encodeBytes(utf8('DB:2')), encodeBytes(utf8('Table:9')));
+  const record = encodeWriteRecord({
+    kind: 'put',
+    startTs: 30n,
+    shortValue: utf8('table'),
+    hasOverlappedRollback: false,
+    gcFence: undefined,
+    lastChange: undefined,
+    txnSource: 0,
+  });
+  const put = async (userKey: Uint8Array, value: Uint8Array): Promise<string> => {
+    const key = versionedKey(encodeBytes(userKey), 40n);
+    return (await call(Tikv.RawBatchPut, { cf: 'write', pairs: [{ key, value }] })).error;
+  };
+  assert.match(await put(schemaKey, utf8('no record')), /reserved in cf/);
+  assert.match(await put(utf8('k1'), record), /reserved in cf/);
+  assert.equal(await put(schemaKey, record), '');
+  assert.equal(fromUtf8((await call(Tikv.KvGet, { key: schemaKey, version: 50n })).value), 'table');
 });
