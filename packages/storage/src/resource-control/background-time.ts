@@ -1,6 +1,9 @@
 /**
  * Limits the share of a store's time that background work gets. It gets what foreground requests leave of each second,
  * but at least a tenth, and never more than the resource groups' `utilization_limit`.
+ *
+ * One step of a backup can use the budget of many seconds. The backup pauses until that debt is paid, but background
+ * requests, such as those of DDL, continue on half of the share, and so prolong its next pause.
  */
 import type { Clock } from '@tessera/env';
 
@@ -18,6 +21,8 @@ export class BackgroundTime {
   usedMs = 0;
   readonly #clock: Clock;
   #leftMs = BURST_MS;
+  /** What requests may still use. Long steps do not count against it. */
+  #leftForRequestsMs = BURST_MS;
   #filledMs: number;
   #windowMs: number;
   #requestsMs = 0;
@@ -28,16 +33,17 @@ export class BackgroundTime {
     this.#windowMs = this.#filledMs;
   }
 
-  took(tookMs: number, isBackground: boolean): void {
+  took(tookMs: number, isBackground: boolean, isStep = false): void {
     if (!isBackground) this.#requestsMs += tookMs;
     else {
       this.usedMs += tookMs;
       this.#leftMs -= tookMs;
+      if (!isStep) this.#leftForRequestsMs -= tookMs;
     }
   }
 
-  /** Returns how long background work must wait, or 0 if it may continue. */
-  waitMs(): number {
+  /** Returns how long a background request, or with `isStep` other work, must wait, or 0 if it may continue. */
+  waitMs(isStep = false): number {
     const nowMs = this.#clock.monotonicMs();
     if (nowMs - this.#windowMs >= WINDOW_MS) {
       const busy = this.#requestsMs / (nowMs - this.#windowMs);
@@ -46,9 +52,13 @@ export class BackgroundTime {
       this.#requestsMs = 0;
     }
     const share = Math.min(this.share, this.#shareMax);
-    this.#leftMs = Math.min(BURST_MS, this.#leftMs + (nowMs - this.#filledMs) * share);
+    const earnedMs = (nowMs - this.#filledMs) * share;
+    const ofRequests = this.#leftMs < this.#leftForRequestsMs - BURST_MS ? 0.5 : 1;
+    this.#leftMs = Math.min(BURST_MS, this.#leftMs + earnedMs);
+    this.#leftForRequestsMs = Math.min(BURST_MS, this.#leftForRequestsMs + earnedMs * ofRequests);
     this.#filledMs = nowMs;
-    return this.#leftMs > 0 ? 0 : Math.max(1, Math.ceil((1 - this.#leftMs) / share));
+    const [leftMs, rate] = isStep ? [this.#leftMs, share] : [this.#leftForRequestsMs, share * ofRequests];
+    return leftMs > 0 ? 0 : Math.max(1, Math.ceil((1 - leftMs) / rate));
   }
 
   get #shareMax(): number {

@@ -145,3 +145,27 @@ test('resource control: a backup in a group with limited background work pauses 
   rig.clock.advance(200);
   await rested;
 });
+
+test('resource control: long steps of a background backup do not stall DDL, and both stay within the limit', async () => {
+  const rig = new Rig(group('default', 1000, { backgroundJobs: ['br', 'ddl'], backgroundPercent: 10 }));
+  const lane = rig.control.laneOf({ requestSource: 'br', resourceControlContext: undefined });
+  assert.ok(lane?.isBackground);
+  rig.send('default', 50_000, 0.2, { requestSource: 'internal_ddl' });
+  let [isResting, lastRunMs, longestMs, steps] = [false, 0, 0, 0];
+  while (rig.clock.monotonicMs() < 100_000) {
+    if (!isResting) {
+      isResting = true;
+      steps++;
+      void rig.control.rest(lane, 200).then(() => (isResting = false));
+    }
+    if (rig.iterate().length > 0) lastRunMs = rig.clock.monotonicMs();
+    longestMs = Math.max(longestMs, rig.clock.monotonicMs() - lastRunMs);
+    rig.clock.advance(2);
+    await undefined;
+  }
+  assert.ok(longestMs < 100, `a request waited ${longestMs} ms`);
+  assert.ok(
+    steps > 20 && rig.control.background.usedMs < 10_500,
+    `${steps} steps, ${rig.control.background.usedMs} ms`,
+  );
+});

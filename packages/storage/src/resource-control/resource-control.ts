@@ -99,10 +99,10 @@ export class ResourceControl {
     this.charge(lane, tookMs);
   }
 
-  /** Charges `lane` for `tookMs` of work. */
-  charge(lane: Lane, tookMs: number): void {
+  /** Charges `lane` for `tookMs` of work. `isStep` is set for work other than requests. */
+  charge(lane: Lane, tookMs: number, isStep = false): void {
     lane.group.charge(tookMs * UNITS_A_MS);
-    this.background.took(tookMs, lane.isBackground);
+    this.background.took(tookMs, lane.isBackground, isStep);
   }
 
   /**
@@ -110,8 +110,8 @@ export class ResourceControl {
    * start.
    */
   async rest(lane: Lane, tookMs: number): Promise<void> {
-    this.charge(lane, tookMs);
-    const waitMs = lane.isBackground ? this.background.waitMs() : 0;
+    this.charge(lane, tookMs, true);
+    const waitMs = lane.isBackground ? this.background.waitMs(true) : 0;
     if (waitMs > 0) await sleep(this.#clock, waitMs);
   }
 
