@@ -23,6 +23,7 @@ export const EXPECTED: Readonly<Record<string, string>> = {
     '1815 Emma\n1817 Persuasion\n2',
     "[\n  { author: 'Austen', books: 3, total: '25.40' },\n  { author: 'Shelley', books: 1, total: '12.00' }\n]",
   ].join('\n'),
+  'migrations.ts': "[ '001-products', '002-exact-price' ]\n{ id: 1, name: 'Pen', price: '2.50', slug: 'pen' }",
   'table-transactions.ts': "{ item: 'pen', count: 2 }",
   'watch.ts': "[ 'jobs', 1 ] print\n[ 'jobs', 2 ] mail",
   'watch-cache.ts': "[ 'London', 'New York' ]",

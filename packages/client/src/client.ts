@@ -17,7 +17,7 @@ import { copyArgument } from './common/copy-argument.ts';
 import type { DatabaseStamp } from './common/database-stamp.ts';
 import { InvalidArgumentError } from './common/errors.ts';
 import { type KeySpace, TXN_V1_KEYS, V1_KEYS, v2Keys } from './common/key-space.ts';
-import { OptionCheck } from './common/option-check.ts';
+import { checkArity, OptionCheck } from './common/option-check.ts';
 import { connectError, connectPd } from './connect-pd.ts';
 import type { Inspector } from './inspector.ts';
 import { applyProfile } from './profile.ts';
@@ -29,6 +29,8 @@ import type { RequestTrace } from './routing/request-trace.ts';
 import { type CallOptions, Router } from './routing/router.ts';
 import { StoreConnection } from './routing/store-connection.ts';
 import type { AnyDefinition, ColumnName, Columns, PrimaryKey, TableDefinition } from './table/definition.ts';
+import type { MigrationScope } from './table/migrate.ts';
+import type { MigrateOptions, Migration, MigrationInfo } from './table/migration-types.ts';
 import type { AnyTable, Table } from './table/table.ts';
 import type { TableInfo } from './table/table-info.ts';
 import { type TlsCertificates, tlsOptionsOf } from './tls-options.ts';
@@ -127,6 +129,8 @@ export type ClientEnv = Pick<Env, 'clock' | 'random' | 'network' | 'tasks' | 'lo
 
 /** The retry budget that client-go uses for one raw operation. */
 const DEFAULT_TIMEOUT_MS = 20_000;
+/** The transaction of a migration competes with a running application, and its failure prevents a start. */
+const MIGRATION_ATTEMPTS = 50;
 const DEFAULT_KEYSPACE = 'DEFAULT';
 const CONNECT_OPTIONS = new OptionCheck<ConnectOptions>({
   pdEndpoints: true,
@@ -377,6 +381,42 @@ export class Client {
   async tables(options?: CallOptions): Promise<TableInfo[]> {
     const { listTables } = await import('./table/table.ts');
     return await listTables(this, this.#txn, options);
+  }
+
+  /**
+   * Applies the migrations that the database has not recorded yet, in the order of the list, and returns the names of
+   * those that this call has completed. Each step applies exactly once, so every process may call it at startup.
+   * Rejects with {@link MigrationError}.
+   */
+  async migrate(migrations: readonly Migration[], options?: MigrateOptions): Promise<string[]> {
+    checkArity('migrate', arguments, 2);
+    const scope: MigrationScope<Transaction> = {
+      prefix: '',
+      transact: (work) => this.transaction((txn) => work(txn, txn), { maxAttempts: MIGRATION_ATTEMPTS }),
+    };
+    return await this.migrateIn(scope, migrations, options);
+  }
+
+  /** @internal Runs migrations in a table namespace, with the transactions of the key-value API. */
+  async migrateIn<Tx>(
+    scope: MigrationScope<Tx>,
+    migrations: readonly Migration<Tx>[],
+    options?: MigrateOptions,
+  ): Promise<string[]> {
+    const { migrate } = await import('./table/migrate.ts');
+    return await migrate(this, this.#txn, scope, migrations, options);
+  }
+
+  /** Lists the migrations that have been applied or begun, in that order. */
+  async migrations(): Promise<MigrationInfo[]> {
+    checkArity('migrations', arguments, 0);
+    return await this.migrationsIn('');
+  }
+
+  /** @internal Lists the migrations of the tables whose names have this prefix. */
+  async migrationsIn(prefix: string): Promise<MigrationInfo[]> {
+    const { listMigrations } = await import('./table/migrate.ts');
+    return await listMigrations(this, this.#txn, prefix);
   }
 
   /**

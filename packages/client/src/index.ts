@@ -10,28 +10,52 @@ export type { Bytes } from './routing/key-arguments.ts';
 export type { KvPair } from './routing/kv-pair.ts';
 export type { RequestTrace } from './routing/request-trace.ts';
 export type { CallOptions } from './routing/router.ts';
-export type { Condition } from './table/condition.ts';
+export type {
+  Aggregate,
+  Aggregates,
+  GroupRow,
+  NumericName,
+  Result as AggregateResult,
+  Results as AggregateResults,
+} from './table/aggregate.ts';
+export type { Condition, Test as ColumnTest } from './table/condition.ts';
 export {
   type AnyDefinition,
   type Changes,
+  type Collation,
+  type ColumnName,
   type Columns,
+  type ColumnType,
+  type Generator as ColumnGenerator,
+  type Indexes,
   type JsonColumn,
   type JsonValue,
   jsonColumn,
+  type Key as RowKey,
   type NewRow,
   type PrimaryKey,
   type Row,
   type TableDefinition,
   type TableTtl,
+  type ValueOf,
 } from './table/definition.ts';
 export type { IndexBuild } from './table/index-build.ts';
-export type { PageOptions, Query, QueryPlan, RowPage, Selection } from './table/query.ts';
+export type {
+  BackfillOptions,
+  MigrateOptions,
+  Migration,
+  MigrationInfo,
+  MigrationRow,
+  Migrator,
+  UpdateRowsOptions,
+} from './table/migration-types.ts';
+export type { Direction, JoinColumns, PageOptions, Query, QueryPlan, RowPage, Selection } from './table/query.ts';
 export type { AnyTable, Table } from './table/table.ts';
 export type { TableCheck, TableCheckOptions, TableProblem } from './table/table-check.ts';
 export * from './table/table-errors.ts';
 export type { IndexInfo, TableInfo } from './table/table-info.ts';
-export type { TableWriteOptions } from './table/table-options.ts';
-export type { TableChange, TableWatch, TableWatchOptions } from './table/table-watch.ts';
+export type { Returned, Returning, TableWriteOptions, UpsertOptions } from './table/table-options.ts';
+export type { RowChange, TableChange, TableWatch, TableWatchOptions } from './table/table-watch.ts';
 export type { TlsCertificates } from './tls-options.ts';
 export type { GcOptions, GcResult, ResolveLocksOptions } from './txn/gc.ts';
 export type { RunOptions } from './txn/run-transaction.ts';

@@ -92,7 +92,11 @@ export async function openEmbedded(directory: string, options: EmbeddedOptions =
       onClose: () => parts.disposeAsync(),
       ...given({ timeoutMs, maxInFlight, apiVersion, keyspace, signal }),
     });
-    onOwnerGone = () => client.forgetSafePoint();
+    client.core.schemaLeases.isOnlyClient = () => membership.isAlone;
+    onOwnerGone = () => {
+      client.forgetSafePoint();
+      void client.core.schemaLeases.revoke();
+    };
     if (servers !== undefined) void collector.run(client, 0);
     void tookOver.promise.then(() => collector.run(client, REATTACH_MS));
     void failed.promise.then((error) => closeAfterFailure(client, error, options));

@@ -16,13 +16,14 @@ test('table.watch: it reports old and new rows, not index entries, and resumes f
     indexes: { n: ['n'] },
   });
   const first = table.watch();
-  await first.startTs;
+  await first.ready;
   await table.insert({ id: 1, n: 1 });
   await table.delete(2);
   await table.update(1, { n: { increment: 1 } });
   await table.delete(1);
   const { value } = await first.next();
   assert.deepEqual([value?.kind, value?.old, value?.new], ['insert', undefined, { id: 1, n: 1 }]);
+  assert.deepEqual(value?.kind === 'insert' && [value.key, value.previous, value.value], [[1], undefined, value?.new]);
   await first.close();
   const changes: unknown[] = [];
   for await (const change of table.watch({ from: first.token as string })) {

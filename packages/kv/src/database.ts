@@ -7,6 +7,9 @@ import {
   type Client,
   ClosedError,
   type Columns,
+  type MigrateOptions,
+  type Migration,
+  type MigrationInfo,
   type PrimaryKey,
   type Table,
   type TableDefinition,
@@ -57,7 +60,10 @@ export interface TransactionOptions {
 }
 
 /** A table whose `within` also accepts the transactions of this API. */
-export type KvTable<T> = { within(tx: KvTransaction): T } & T;
+export type KvTable<T> = { within(tx: KvTransaction | Transaction | undefined): KvTable<T> } & T;
+
+/** A migration for {@link Database.migrate}. */
+export type KvMigration = Migration<KvTransaction>;
 
 const TRANSACTION: Rules<TransactionOptions> = {
   isolation: oneOf('snapshot', 'serializable'),
@@ -265,11 +271,33 @@ export class Database extends Entries implements AsyncDisposable {
     if (table.indexBuild !== undefined) {
       holdProcess(table.indexBuild.done).catch((error: unknown) => context.closing.aborted || context.report(error));
     }
-    const within = table.within.bind(table);
-    return Object.assign(table, {
-      within: (tx: KvTransaction | Transaction) =>
-        within(tx instanceof KvTransaction ? attemptOf(tx, context).source : tx),
-    });
+    const withinSource = table.within.bind(table);
+    const within = (tx: KvTransaction | Transaction): AnyTable => {
+      const view = withinSource(tx instanceof KvTransaction ? attemptOf(tx, context).source : tx);
+      view.within = within;
+      return view;
+    };
+    return Object.assign(table, { within });
+  }
+
+  /**
+   * Applies the migrations that the database has not recorded yet, in the order of the list, and returns the names of
+   * those that this call has completed. Each step applies exactly once, so every process may call it at startup. Each
+   * `tableNamespace` has its own record. Rejects with {@link MigrationError}.
+   */
+  async migrate(migrations: readonly KvMigration[], options?: MigrateOptions): Promise<string[]> {
+    checkArity('migrate', arguments, 2);
+    const transact = <T>(work: (txn: Transaction, tx: KvTransaction) => Promise<T>): Promise<T> =>
+      this.transaction((tx) => work(attemptOf(tx, this.#scope.context).source, tx));
+    return await this.withClient((client) =>
+      client.migrateIn({ prefix: this.#tablePrefix, transact }, migrations, options),
+    );
+  }
+
+  /** Lists the migrations that have been applied or begun, in that order. */
+  async migrations(): Promise<MigrationInfo[]> {
+    checkArity('migrations', arguments, 0);
+    return await this.withClient((client) => client.migrationsIn(this.#tablePrefix));
   }
 
   /** Adds the table namespace to a name. An invalid name is passed on, so that the client rejects it. */

@@ -23,13 +23,26 @@ export interface KvWatchOptions {
 /**
  * A change of an entry. `previous` is the value that was replaced, unless there was none or it had expired. `expire` is
  * reported when an expired entry is removed, some seconds after reads stopped returning it. `gap` means that entries
- * may have changed without being reported, for example in a restore, so the application must read them again.
+ * may have changed without being reported, for example in a restore, so the application must read them again. All
+ * changes of a transaction have the same `commitTs`.
  */
 export type KvChange<T> =
-  | (Entry<T> & { readonly kind: 'set'; readonly previous: T | undefined })
-  | { readonly kind: 'delete'; readonly key: KeyPart[]; readonly previous: T }
-  | { readonly kind: 'expire'; readonly key: KeyPart[] }
-  | { readonly kind: 'gap' };
+  | (Entry<T> & { readonly kind: 'set'; readonly previous: T | undefined; readonly commitTs: bigint })
+  | {
+      readonly kind: 'delete';
+      readonly key: KeyPart[];
+      readonly value?: undefined;
+      readonly previous: T;
+      readonly commitTs: bigint;
+    }
+  | {
+      readonly kind: 'expire';
+      readonly key: KeyPart[];
+      readonly value?: undefined;
+      readonly previous?: undefined;
+      readonly commitTs: bigint;
+    }
+  | { readonly kind: 'gap'; readonly value?: undefined; readonly previous?: undefined };
 
 const WATCH: Rules<KvWatchOptions> = { prefix: PREFIX, key: ANY, from: NAME, signal: SIGNAL };
 
@@ -55,7 +68,12 @@ export class KvWatch<T> implements AsyncIterableIterator<KvChange<T>, undefined>
 
   /** Resolves when the watch has started. Every later commit is reported, so read the current state after this. */
   get ready(): Promise<void> {
-    return holdProcess(this.#watch.startTs.then(() => {}));
+    return holdProcess(this.#watch.ready);
+  }
+
+  /** Resolves at the same time as `ready`, with the timestamp after which changes are delivered. */
+  get startTs(): Promise<bigint> {
+    return holdProcess(this.#watch.startTs);
   }
 
   /** The position after the last change that was read. Pass it as `from` to resume. */
@@ -69,11 +87,14 @@ export class KvWatch<T> implements AsyncIterableIterator<KvChange<T>, undefined>
       const result = await holdProcess(this.#watch.next());
       if (result.done) return result;
       const value = this.#decode(result.value);
-      if (value !== undefined) return { done: false, value };
+      if (value === undefined) continue;
+      // Released applications compare and serialize changes, and JSON cannot represent a bigint.
+      if (result.value.kind !== 'gap') Object.defineProperty(value, 'commitTs', { value: result.value.commitTs });
+      return { done: false, value: value as KvChange<T> };
     }
   }
 
-  #decode(change: Change): KvChange<T> | undefined {
+  #decode(change: Change): (Partial<KvChange<T>> & object) | undefined {
     if (change.kind === 'gap') return { kind: 'gap' };
     const key = this.#data.parts(change.key).slice(this.#baseLength);
     const old = change.previous;

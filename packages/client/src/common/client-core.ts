@@ -4,6 +4,7 @@ import type { Env } from '@tessera/env';
 import type { PdClient } from '@tessera/pd-client';
 import { CallOrder } from './call-order.ts';
 import { DatabaseClock } from './database-clock.ts';
+import { SchemaLeases } from './schema-leases.ts';
 import { Sweeper } from './sweeper.ts';
 import { uuidGenerator } from './uuid.ts';
 
@@ -11,6 +12,7 @@ export class ClientCore {
   readonly clock: DatabaseClock;
   readonly sweeper: Sweeper;
   readonly order: CallOrder;
+  readonly schemaLeases: SchemaLeases = new SchemaLeases();
   readonly newUuid: () => string;
   /** Aborted with ClosedError when the client closes. */
   readonly closed: AbortSignal;

@@ -1,16 +1,28 @@
 /**
- * Explicit migrations that change only the stored definition. Each returns `table` itself if it has been applied
- * before, so that every process of an application can run it at startup. Rows and index entries refer to ids, which a
- * migration neither changes nor reuses.
+ * Schema changes that affect only the stored definition. Each returns `table` itself if there is nothing to change.
+ * Rows and index entries refer to ids, which a change neither alters nor reuses.
  */
 import { InvalidArgumentError } from '../common/errors.ts';
 import { CONNECTIVES } from './condition.ts';
-import { findNamed, type StoredColumn, type StoredIndex, type StoredTable } from './stored-table.ts';
+import {
+  findNamed,
+  lastColumnId,
+  type StoredColumn,
+  type StoredIndex,
+  type StoredTable,
+  type StoredTtl,
+} from './stored-table.ts';
+
+/** Throws InvalidArgumentError if a migration is rewriting the table, which relies on a stable definition. */
+export function checkNotRewriting({ name, rewrite }: StoredTable): void {
+  if (rewrite === undefined) return;
+  throw new InvalidArgumentError(
+    `table ${name} cannot be altered until migration "${rewrite.migration}" has finished; migrate() resumes it`,
+  );
+}
 
 export function renameColumn(table: StoredTable, from: string, to: string): StoredTable {
-  if (CONNECTIVES.includes(to)) {
-    throw new InvalidArgumentError(`a column cannot be named "${to}", which is a reserved word in conditions`);
-  }
+  checkColumnName(to);
   const columns = renamed(table, 'column', table.columns, from, to);
   if (columns === table.columns) return table;
   const replace = (name: string): string => (name === from ? to : name);
@@ -21,6 +33,11 @@ export function renameColumn(table: StoredTable, from: string, to: string): Stor
     indexes: table.indexes.map((index) => ({ ...index, columns: index.columns.map(replace) })),
     ...(table.ttl && { ttl: { ...table.ttl, column: replace(table.ttl.column) } }),
   };
+}
+
+export function checkColumnName(name: string): void {
+  if (!CONNECTIVES.includes(name)) return;
+  throw new InvalidArgumentError(`a column cannot be named "${name}", which is a reserved word in conditions`);
 }
 
 export function renameIndex(table: StoredTable, from: string, to: string): StoredTable {
@@ -73,19 +90,45 @@ export function dropColumn(table: StoredTable, name: string): StoredTable {
   if (table.primaryKey.includes(name)) reject('it is in the primary key');
   if (index !== undefined) reject(`the index ${index.name} uses it; call dropIndex() first`);
   if (table.ttl?.column === name) reject('the ttl uses it; call dropTtl() first');
+  return withoutColumn(table, column);
+}
+
+export function withoutColumn(table: StoredTable, { id, name }: StoredColumn): StoredTable {
   return {
     ...table,
-    columns: table.columns.filter((one) => one !== column),
-    lastDroppedColumnId: Math.max(table.lastDroppedColumnId ?? 0, column.id),
+    columns: table.columns.filter((one) => one.id !== id),
+    lastDroppedColumnId: Math.max(table.lastDroppedColumnId ?? 0, id),
+    droppedColumns: [...(table.droppedColumns ?? []), name],
   };
+}
+
+/**
+ * Whether the column `name` may have taken the name of a dropped column, so that dropping it may be the repetition of
+ * an earlier call. Versions up to 0.4.0 did not record the names, so after their drops every renamed column may have.
+ */
+export function mayReplaceDropped(table: StoredTable, name: string): boolean {
+  const { columns, droppedColumns = [] } = table;
+  const column = columns.find((one) => one.name === name);
+  const hasUnnamedDrops = lastColumnId(table) > columns.length + droppedColumns.length;
+  const wasRenamed = (column?.formerNames?.length ?? 0) > 0;
+  return column !== undefined && (droppedColumns.includes(name) || (hasUnnamedDrops && wasRenamed));
+}
+
+export function setTtl(table: StoredTable, { column: name, seconds }: StoredTtl): StoredTable {
+  const column = existing(table, 'column', table.columns, name);
+  if (!column.type.startsWith('datetime')) {
+    throw new InvalidArgumentError(`the ttl column ${name} must be a datetime, not ${column.type}`);
+  }
+  const isSet = table.ttl?.column === column.name && table.ttl.seconds === seconds;
+  return isSet ? table : { ...table, ttl: { column: column.name, seconds } };
 }
 
 export function dropTtl(table: StoredTable): StoredTable {
   const { ttl, ...rest } = table;
-  return ttl === undefined ? table : rest;
+  return ttl === undefined ? table : { ...rest, hadTtl: true };
 }
 
-function existing<T extends StoredColumn | StoredIndex>(
+export function existing<T extends StoredColumn | StoredIndex>(
   table: StoredTable,
   what: string,
   all: readonly T[],

@@ -8,9 +8,9 @@ import type { StoreRange } from '../routing/fan-out.ts';
 import type { CallOptions } from '../routing/router.ts';
 import type { Snapshot } from '../txn/snapshot.ts';
 import type { Transaction } from '../txn/transaction.ts';
-import { migrated } from './migration.ts';
 import type { IndexState, StoredIndex, StoredTable } from './stored-table.ts';
 import type { TableClient } from './table-client.ts';
+import { migrated } from './table-definition.ts';
 import { TableChangedError } from './table-errors.ts';
 import { rangeOfPrefix, rowPrefix } from './table-keys.ts';
 
@@ -34,14 +34,22 @@ function keyOf(name: string): Uint8Array {
 export function openStored(client: TableClient, wanted: StoredTable, options: CallOptions): Promise<StoredTable> {
   return client.transaction(async (txn) => {
     const stored = await readStored(txn, wanted.name);
-    const table = stored === undefined ? await numbered(txn, wanted) : migrated(stored, wanted);
-    if (table !== stored) await txn.put(keyOf(wanted.name), JSON.stringify(table));
+    if (stored === undefined) return await createStored(txn, wanted);
+    const table = migrated(stored, wanted);
+    if (table !== stored) await writeStored(txn, table);
     return table;
   }, options);
 }
 
-async function numbered(txn: Transaction, table: StoredTable): Promise<StoredTable> {
-  return { ...table, id: await allocateTableIds(txn, 1) };
+/** Stores a new table under the next ID. */
+export async function createStored(txn: Transaction, wanted: StoredTable): Promise<StoredTable> {
+  const table = { ...wanted, id: await allocateTableIds(txn, 1) };
+  await writeStored(txn, table);
+  return table;
+}
+
+export function writeStored(txn: Transaction, table: StoredTable): Promise<void> {
+  return txn.put(keyOf(table.name), JSON.stringify(table));
 }
 
 /** Reserves `count` consecutive table IDs, and returns the first. */
@@ -64,7 +72,7 @@ export async function replaceStored(
   tables: readonly StoredTable[],
 ): Promise<void> {
   for (const name of removed) await txn.delete(keyOf(name));
-  for (const table of tables) await txn.put(keyOf(table.name), JSON.stringify(table));
+  for (const table of tables) await writeStored(txn, table);
 }
 
 export async function readStored(
@@ -115,7 +123,7 @@ export function changeTable(
   return client.transaction(async (txn) => {
     const before = await readExisting(txn, name, id);
     const after = change(before);
-    if (JSON.stringify(after) !== JSON.stringify(before)) await txn.put(keyOf(name), JSON.stringify(after));
+    if (JSON.stringify(after) !== JSON.stringify(before)) await writeStored(txn, after);
     return after;
   });
 }

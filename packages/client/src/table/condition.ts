@@ -22,11 +22,11 @@ type Comparisons<V> = {
   readonly in?: readonly V[];
 };
 
-interface Equality<V> {
+type Equality<V> = {
   readonly '='?: V;
   /** Not equal. `{ '<>': null }` matches rows in which the column is not null. */
   readonly '<>'?: V;
-}
+};
 
 /** The condition on one column. A plain value is shorthand for `=`. */
 export type Test<T extends string> = T extends `json${string}`

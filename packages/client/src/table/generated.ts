@@ -9,7 +9,7 @@ import { AbortedError } from '../common/errors.ts';
 import type { CallOptions } from '../routing/router.ts';
 import type { TxnEnv } from '../txn/txn-context.ts';
 import type { Layout } from './layout.ts';
-import type { TableClient } from './table-client.ts';
+import { LOCKING, type TableClient } from './table-client.ts';
 import { metadataKey, rangeOfPrefix, readOrderedInt } from './table-keys.ts';
 
 const BLOCK_MAX = 4096;
@@ -80,7 +80,7 @@ export class IdGenerator {
         await txn.put(key, String(next + size - 1n));
         return next;
       },
-      { ...options, pessimistic: true },
+      { ...options, ...LOCKING },
     );
     this.observe(first - 1n);
     this.#end = first + size;

@@ -11,7 +11,7 @@ import { readExisting } from './catalog.ts';
 import type { Index, IndexEntry } from './index-entry.ts';
 import type { Layout, Values } from './layout.ts';
 import { LEASE } from './live-table.ts';
-import type { TableClient } from './table-client.ts';
+import { LOCKING, type TableClient } from './table-client.ts';
 import { TableChangedError } from './table-errors.ts';
 
 /** Batches start small, so that a small table is never locked as a whole, and double up to the maximum. */
@@ -132,7 +132,7 @@ export function correct(
       });
       return findings;
     },
-    { pessimistic: true, maxAttempts: ATTEMPTS },
+    { ...LOCKING, maxAttempts: ATTEMPTS },
   );
 }
 

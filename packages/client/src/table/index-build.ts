@@ -41,15 +41,34 @@ export interface IndexBuild {
   readonly done: Promise<void>;
 }
 
+function pendingOf(table: StoredTable, names: readonly string[]): StoredIndex[] {
+  return table.indexes.filter(
+    (index) => index.state !== 'public' && names.some((name) => findNamed(table.indexes, name) === index),
+  );
+}
+
+/**
+ * Takes the first step of a build at once if that needs no wait, and returns the table as it is afterwards. In the
+ * background, the step would abort the first transactions of the application.
+ */
+export async function beginBuild(
+  { client, live, txn }: TableContext,
+  table: StoredTable,
+  names: readonly string[],
+): Promise<StoredTable> {
+  const deleting = pendingOf(table, names).filter(({ state }) => state === 'deleting');
+  if (deleting.length === 0 || !txn.core.schemaLeases.isOnlyClient()) return table;
+  await live.awaitLeases();
+  return await changeIndexStates(client, table, deleting, 'writing');
+}
+
 /** Starts to build those of the indexes `names` that are not public yet. Returns undefined if there are none. */
 export function buildIndexes(
   context: TableContext,
   table: StoredTable,
   names: readonly string[],
 ): IndexBuild | undefined {
-  const pending = table.indexes.filter(
-    (index) => index.state !== 'public' && names.some((name) => findNamed(table.indexes, name) === index),
-  );
+  const pending = pendingOf(table, names);
   if (pending.length === 0) return undefined;
   let isObserved = false;
   const build = {
@@ -69,7 +88,9 @@ export function buildIndexes(
     if (isObserved || error instanceof ClosedError) return;
     if (error instanceof DuplicateRowError) {
       const advice = 'remove the duplicates and open the table again, or drop the index with dropIndex()';
-      warnProgram(`a unique index could not be built and is not enforced: ${error.message}; ${advice}`);
+      warnProgram(
+        `a unique index could not be built, so only definitions that declare it enforce it: ${error.message}; ${advice}`,
+      );
     } else {
       const what = `the build of index ${build.indexes.join(', ')} of table ${table.name} failed`;
       warnProgram(`${what}: ${describeError(error)}; open the table again to resume it`);

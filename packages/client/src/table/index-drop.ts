@@ -6,6 +6,8 @@
  * The first step also marks the index as dropped and frees its name. The entries are deleted in transactions, not as a
  * range, because older snapshots may still read them.
  */
+import { warnOnce } from '../common/option-check.ts';
+import { checkNotRewriting } from './alter-table.ts';
 import { changeIndexStates, changeTable } from './catalog.ts';
 import { batchesOf } from './index-audit.ts';
 import { checkpointKey } from './index-build.ts';
@@ -18,11 +20,38 @@ import { indexPrefix, rangeOfPrefix } from './table-keys.ts';
 export async function dropIndex(client: TableClient, live: LiveTable, name: string): Promise<boolean> {
   let existed = false;
   const table = await changeTable(client, await live.refresh(), (before) => {
-    existed = before.indexes.some((index) => index.name === name);
-    return { ...before, indexes: before.indexes.map((index) => (index.name === name ? marked(index) : index)) };
+    checkNotRewriting(before);
+    const index = before.indexes.find((one) => one.name === name);
+    // An index that was renamed to the name of a dropped one is not the index that a repeated call means.
+    existed = index !== undefined && !(index.formerNames?.length && before.droppedIndexes?.includes(name));
+    if (index !== undefined && !existed) warnOfRepeatedDrop(before.name, 'index', name);
+    return existed ? withDroppedIndex(before, name) : before;
   });
+  await finishDrops(client, live, table);
+  await live.refresh();
+  return existed;
+}
+
+export function warnOfRepeatedDrop(table: string, what: 'column' | 'index', name: string): void {
+  warnOnce(
+    `table ${table}: ${what} ${name} was not dropped, because it may have replaced the ${what} that an earlier call ` +
+      'dropped. Remove the call, or drop it in a migration, which runs only once',
+  );
+}
+
+/** The first step of a drop. */
+export function withDroppedIndex(table: StoredTable, name: string): StoredTable {
+  return {
+    ...table,
+    indexes: table.indexes.map((index) => (index.name === name ? markedDropped(index) : index)),
+    droppedIndexes: [...new Set([...(table.droppedIndexes ?? []), name])],
+  };
+}
+
+/** Removes the indexes of `table` that are marked as dropped. Any number of clients may do so at the same time. */
+export async function finishDrops(client: TableClient, live: LiveTable, table: StoredTable): Promise<void> {
   const dropped = table.indexes.filter(({ isDropped }) => isDropped === true);
-  if (dropped.length === 0) return existed;
+  if (dropped.length === 0) return;
   const writing = dropped.filter(({ state }) => state === 'writing');
   if (writing.length > 0) {
     await live.awaitLeases();
@@ -36,11 +65,9 @@ export async function dropIndex(client: TableClient, live: LiveTable, name: stri
     await client.transaction((txn) => txn.delete(checkpointKey(table.id, id)));
   }
   await changeTable(client, table, (before) => without(before, dropped));
-  await live.refresh();
-  return existed;
 }
 
-function marked(index: StoredIndex): StoredIndex {
+export function markedDropped({ becomes: _, ...index }: StoredIndex): StoredIndex {
   return {
     ...index,
     formerNames: [],

@@ -7,7 +7,7 @@ import { readRows } from '@tessera/datum';
 import * as tipb from '@tessera/proto/tipb';
 import { DAG_REQUEST } from '../txn/plan-ranges.ts';
 import { Layout } from './layout.ts';
-import { tableOf } from './migration.ts';
+import { tableOf } from './table-definition.ts';
 import { rangeOfPrefix } from './table-keys.ts';
 
 const COLUMNS = {

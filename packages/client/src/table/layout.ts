@@ -1,7 +1,7 @@
 /** The storage layout of a table: its column and index IDs, and the encoding of rows as key-value pairs. */
 
 import { types } from 'node:util';
-import { concatBytes } from '@tessera/base';
+import { concatBytes, fromHex } from '@tessera/base';
 import { tablePrefix } from '@tessera/codec';
 import { ByteSink, readRow, type Value, writeKeyDatum, writeRow } from '@tessera/datum';
 import { isPlain } from '../common/copy-argument.ts';
@@ -11,9 +11,17 @@ import { Column } from './column.ts';
 import { timeOfMs } from './dates.ts';
 import type { Generator } from './definition.ts';
 import { Index, type IndexEntry, isIntHandle } from './index-entry.ts';
-import { findNamed, lastColumnId, type StoredColumn, type StoredTable } from './stored-table.ts';
+import {
+  findNamed,
+  isSameKind,
+  lastColumnId,
+  type StoredColumn,
+  type StoredIndex,
+  type StoredTable,
+  visibleColumns,
+} from './stored-table.ts';
 import { TableChangedError } from './table-errors.ts';
-import { orderedInt, readOrderedInt, rowPrefix } from './table-keys.ts';
+import { orderedInt, readOrderedInt, revisitPrefix, rowPrefix } from './table-keys.ts';
 
 /** The values of a row, in column order. */
 export type Values = readonly (Value | null)[];
@@ -48,6 +56,12 @@ export class Layout {
   readonly primary: readonly Column[];
   readonly indexes: readonly Index[];
   readonly publicIndexes: readonly Index[];
+  /** The unique indexes of the application's definition that are not complete, so their entries prove nothing. */
+  readonly unbuiltConstraints: readonly Index[];
+  /** See {@link StoredTable.epoch}. */
+  readonly epoch: number;
+  /** While a migration rewrites the table, writers list the rows that it must visit again under this prefix. */
+  readonly tracking: { readonly prefix: Uint8Array; readonly includesUpdates: boolean } | undefined;
   readonly generators: ReadonlyMap<Column, Generator>;
   readonly ttl: { readonly column: Column; readonly seconds: number } | undefined;
   /** Whether the primary key is a single integer, which the row key stores directly instead of as datums. */
@@ -58,15 +72,22 @@ export class Layout {
   /** The columns by their current and former names. */
   readonly #byName = new Map<string, Column>();
   readonly #defaults: ReadonlyMap<Column, unknown>;
+  /** The nullable columns that the application's definition declares as required. */
+  readonly #declaredRequired: readonly Column[];
+  /** The columns that a migration has made required or given a default, which a writer may not know. */
+  readonly #backfilled: readonly { readonly column: Column; readonly fallback: Value | null }[];
+  /** The hidden column whose value a write makes obsolete. */
+  readonly #cleared: Column | undefined;
   /** The columns that the value of a row holds. An integer handle is stored only in the key. */
   readonly #inValue: readonly Column[];
   readonly #lastColumnId: number;
   /** Rows are copied from this object, so that they share one hidden class and a column may be named `__proto__`. */
   readonly #template: PlainRow;
 
-  /** `declared` lists the columns of the application's definition, possibly by former names. The default is all. */
-  constructor(table: StoredTable, declared: readonly StoredColumn[] = table.columns, defaults: PlainRow = {}) {
-    const { id, name, columns, primaryKey, indexes, ttl } = table;
+  /** `definition` is that of the application, which may omit columns and use former names. The default is `table`. */
+  constructor(table: StoredTable, definition?: StoredTable, defaults: PlainRow = {}) {
+    const { id, name, columns, primaryKey, indexes, ttl, rewrite } = table;
+    const declared: readonly StoredColumn[] = definition?.columns ?? visibleColumns(table);
     this.id = id;
     this.name = name;
     const declaredNames = new Map(declared.map((column) => [findNamed(columns, column.name), column.name]));
@@ -88,7 +109,30 @@ export class Layout {
       (index) => new Index(id, this.primary, { ...index, columns: index.columns.map((column) => this.column(column)) }),
     );
     this.publicIndexes = this.indexes.filter(({ state }) => state === 'public');
-    this.#defaults = new Map(Object.entries(defaults).map(([column, value]) => [this.column(column), value]));
+    const declaredIndexes = definition?.indexes.map((index) => findNamed(indexes, index.name)) ?? indexes;
+    this.unbuiltConstraints = this.indexes.filter(({ isUnique, state }, i) => {
+      const stored = indexes[i] as StoredIndex;
+      return isUnique && state !== 'public' && declaredIndexes.includes(stored) && !stored.isDropped && !stored.becomes;
+    });
+    this.epoch = table.epoch ?? 0;
+    const isTracking = rewrite?.state === 'tracking';
+    this.tracking = isTracking
+      ? { prefix: revisitPrefix(id, rewrite.id), includesUpdates: rewrite.tracks === 'writes' }
+      : undefined;
+    this.#cleared = isTracking ? this.columns.find(({ place }) => columns[place]?.becomes !== undefined) : undefined;
+    this.#backfilled = columns.flatMap((stored, place) => {
+      const column = this.columns[place] as Column;
+      const row = stored.default === undefined ? undefined : fromHex(stored.default);
+      const fallback = (row && readRow(row, [column])[0]) ?? null;
+      return stored.wasNullable === true || fallback !== null ? [{ column, fallback }] : [];
+    });
+    this.#declaredRequired = this.shown.filter(({ isNullable }, i) => isNullable && !declared[i]?.type.endsWith('?'));
+    this.#defaults = new Map([
+      ...this.#backfilled.flatMap(({ column, fallback }) =>
+        fallback === null ? [] : [[column, () => column.fromStored(fallback)] as const],
+      ),
+      ...Object.entries(defaults).map(([column, value]) => [this.column(column), value] as const),
+    ]);
     this.#inValue = this.columns.filter((column) => !(this.hasIntHandles && column === this.primary[0]));
     this.#lastColumnId = lastColumnId(table);
     this.#template = Object.fromEntries(this.shown.map((column) => [column.name, null]));
@@ -112,12 +156,20 @@ export class Layout {
       const fallback = this.#defaults.get(column);
       assignments.values[column.place] = column.toStored(typeof fallback === 'function' ? fallback() : fallback);
     }
-    return assignments;
+    return this.#checkRequired(assignments);
   }
 
   /** Converts the changes of an update. A value of `undefined` is not a change. Throws InvalidArgumentError. */
   parseChanges(changes: PlainRow): Assignments {
-    return this.#parse(changes, true);
+    return this.#checkRequired(this.#parse(changes, true));
+  }
+
+  #checkRequired(assignments: Assignments): Assignments {
+    for (const { name, place } of this.#declaredRequired) {
+      if (assignments.values[place] !== null) continue;
+      throw new InvalidArgumentError(`column ${name}: the definition of table ${this.name} requires a value, not null`);
+    }
+    return assignments;
   }
 
   #parse(given: PlainRow, allowsIncrements: boolean): Assignments {
@@ -158,14 +210,36 @@ export class Layout {
     });
   }
 
+  /**
+   * Returns the row to write in place of `after`, with the changes that migrations demand. Throws TableChangedError if
+   * the write would leave a required column without a value.
+   */
+  completed(before: Values | undefined, after: Values): Values {
+    if (this.#backfilled.length === 0 && this.#cleared === undefined) return after;
+    const values = [...after];
+    if (this.#cleared !== undefined) values[this.#cleared.place] = null;
+    for (const { column, fallback } of this.#backfilled) {
+      const { place, isNullable } = column;
+      // A row that had no value before is still waiting for its backfill.
+      if (values[place] !== null || before?.[place] === null) continue;
+      if (before === undefined && !(isNullable && this.shown.includes(column))) values[place] = fallback;
+      if (values[place] !== null || isNullable) continue;
+      throw new TableChangedError(this.name, [
+        `a migration has made column ${column.name} required, and this write has no value for it`,
+      ]);
+    }
+    return values;
+  }
+
   /** Reorders values that were converted with an earlier layout of the table. */
   #translate({ layout, values }: Assignments): Assignments['values'] {
     const translated: Assignments['values'] = [];
     for (const { name, place, spelled } of layout.columns) {
       if (values[place] === undefined) continue;
       const column = this.#byName.get(name);
-      if (column === undefined || ![spelled, `${spelled}?`].includes(column.spelled)) {
-        throw new TableChangedError(this.name, [`column ${name} was dropped`]);
+      if (column === undefined) throw new TableChangedError(this.name, [`column ${name} was dropped`]);
+      if (!isSameKind(spelled, column.spelled)) {
+        throw new TableChangedError(this.name, [`column ${name} is ${column.spelled}, not ${spelled}`]);
       }
       translated[column.place] = values[place];
     }

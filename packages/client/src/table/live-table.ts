@@ -1,7 +1,7 @@
 /**
  * The cached definition of an open table. A definition that was read at one timestamp is leased for commits up to
  * {@link LEASE_MS} later, and a schema change waits that long between two steps. Two writers are therefore never more
- * than one step apart.
+ * than one step apart. The only client of an embedded database revokes its leases instead (`schema-leases.ts`).
  */
 import { LOGICAL_BITS } from '@tessera/codec';
 import { sleep } from '@tessera/env';
@@ -12,7 +12,8 @@ import { TransactionAbortedError } from '../txn/txn-errors.ts';
 import { readStored } from './catalog.ts';
 import type { Index } from './index-entry.ts';
 import { Layout, type PlainRow } from './layout.ts';
-import { acceptsType, findNamed, type StoredTable } from './stored-table.ts';
+import { RowSource } from './row-source.ts';
+import { acceptsType, findNamed, migrationConflict, type StoredTable, visibleColumns } from './stored-table.ts';
 import type { TableClient } from './table-client.ts';
 import { TableChangedError } from './table-errors.ts';
 
@@ -30,6 +31,8 @@ interface Known {
   readonly ts: bigint;
   /** The monotonic time before `ts` was requested. */
   readonly atMs: number;
+  /** The generation of the client's leases before `ts` was requested. */
+  readonly generation: number;
 }
 
 /** The application's definition. */
@@ -43,19 +46,37 @@ export class LiveTable {
   readonly #client: TableClient;
   readonly #txn: TxnContext;
   readonly #declared: Declared | undefined;
+  readonly #view: ((stored: StoredTable) => StoredTable) | undefined;
   #known: Known;
 
-  /** `declared` may be older than `stored`. Without it, the application sees the stored columns, as they change. */
-  constructor(client: TableClient, txn: TxnContext, stored: StoredTable, declared?: Declared) {
+  /**
+   * `declared` may be older than `stored`. Without it, the application sees the stored columns, as they change. `view`
+   * adapts each definition that is read, for a migration.
+   */
+  constructor(
+    client: TableClient,
+    txn: TxnContext,
+    stored: StoredTable,
+    declared?: Declared,
+    view?: (stored: StoredTable) => StoredTable,
+  ) {
+    this.#view = view;
     this.#client = client;
     this.#txn = txn;
     this.name = stored.name;
     this.#declared = declared;
-    this.#known = { stored, layout: this.#layoutOf(stored), sinceTs: 0n, ts: 0n, atMs: Number.NEGATIVE_INFINITY };
+    this.#known = {
+      stored,
+      layout: this.#layoutOf(stored),
+      sinceTs: 0n,
+      ts: 0n,
+      atMs: Number.NEGATIVE_INFINITY,
+      generation: 0,
+    };
   }
 
   #layoutOf(stored: StoredTable): Layout {
-    return new Layout(stored, this.#declared?.table.columns, this.#declared?.defaults);
+    return new Layout(stored, this.#declared?.table, this.#declared?.defaults);
   }
 
   /** The most recent definition, however old. */
@@ -64,8 +85,8 @@ export class LiveTable {
   }
 
   /**
-   * The most recent layout, however old. It is good for converting arguments, because the types of columns never
-   * change.
+   * The most recent layout, however old. It is good for converting arguments, because the types of the primary key
+   * never change, and a write checks those of the other columns again.
    */
   get cachedLayout(): Layout {
     return this.#known.layout;
@@ -73,7 +94,12 @@ export class LiveTable {
 
   /** The result of {@link layout} if that needs no request. */
   get leasedLayout(): Layout | undefined {
-    return this.#txn.env.clock.monotonicMs() - this.#known.atMs < LEASE_MS / 2 ? this.#known.layout : undefined;
+    const isFresh = this.#txn.env.clock.monotonicMs() - this.#known.atMs < LEASE_MS / 2;
+    return isFresh && !this.#isRevoked ? this.#known.layout : undefined;
+  }
+
+  get #isRevoked(): boolean {
+    return this.#known.generation !== this.#txn.core.schemaLeases.generation;
   }
 
   /** A layout for reads, and for writes whose transaction is limited by {@link commitLimit}. */
@@ -99,7 +125,7 @@ export class LiveTable {
   /** Whether the public indexes of `layout` are known to be complete in `snapshot`, without reading the catalog. */
   covers(layout: Layout, { ts }: Snapshot): boolean {
     const known = this.#known;
-    return layout === known.layout && ts >= known.sinceTs && ts <= known.ts + LEASE;
+    return layout === known.layout && ts >= known.sinceTs && ts <= known.ts + LEASE && !this.#isRevoked;
   }
 
   async #indexesAt(layout: Layout, snapshot: Snapshot, options: CallOptions): Promise<readonly Index[]> {
@@ -111,15 +137,25 @@ export class LiveTable {
 
   /**
    * The latest timestamp at which a transaction that wrote with `layout` may commit. Rejects with a retryable error if
-   * an index has changed its state since.
+   * an index or a rewrite has changed its state since.
    */
   async commitLimit(layout: Layout): Promise<bigint> {
     // Timestamps can outrun the monotonic clock: under fake timers, after a suspend, or when PD restarts.
     const hasJumped = this.#txn.core.clock.ageMs(this.#known.ts) >= LEASE_MS / 2;
     const known = await (hasJumped ? this.#read({}) : this.#leased({}));
     if (known.layout === layout || writesAlike(known.layout, layout)) return known.ts + LEASE;
-    const text = `the indexes of table ${this.name} changed during the transaction; run the transaction again`;
+    const text = `the schema of table ${this.name} changed during the transaction; run the transaction again`;
     throw new TransactionAbortedError(text, true);
+  }
+
+  /** Reads the rows that are committed in `snapshot` without an index, including those that have expired. */
+  rowsAt(layout: Layout, snapshot: Snapshot, options: CallOptions): RowSource {
+    return new RowSource(this.#txn, layout, [], { snapshot, writes: [], options }, undefined);
+  }
+
+  /** A snapshot with every commit that has been acknowledged. */
+  latestSnapshot(options: CallOptions): Promise<Snapshot> {
+    return this.#client.snapshot(undefined, options);
   }
 
   /** Reads the definition again. */
@@ -129,6 +165,8 @@ export class LiveTable {
 
   /** Resolves when no transaction can commit any longer with a definition that was replaced before this call. */
   async awaitLeases(): Promise<void> {
+    const { schemaLeases } = this.#txn.core;
+    if (schemaLeases.isOnlyClient()) return await schemaLeases.revoke();
     const { ts } = await this.#client.snapshot();
     do await sleep(this.#txn.env.clock, LEASE_MS / 4, this.#txn.background.signal);
     while ((await this.#client.snapshot()).ts <= ts + LEASE);
@@ -140,20 +178,22 @@ export class LiveTable {
 
   async #read(options: CallOptions): Promise<Known> {
     const atMs = this.#txn.env.clock.monotonicMs();
+    const { generation } = this.#txn.core.schemaLeases;
     const snapshot = await this.#client.snapshot(undefined, options);
-    const stored = await readStored(snapshot, this.name, options);
-    if (stored === undefined) throw new TableChangedError(this.name, ['it was dropped']);
+    const found = await readStored(snapshot, this.name, options);
+    if (found === undefined) throw new TableChangedError(this.name, ['it was dropped']);
+    const stored = this.#view?.(found) ?? found;
     const { ts } = snapshot;
     const known = this.#known;
     // An overlapping call has read a later definition.
     if (ts < known.ts) return known;
     if (known.ts > 0n && JSON.stringify(stored) === JSON.stringify(known.stored)) {
-      this.#known = { ...known, ts, atMs };
+      this.#known = { ...known, ts, atMs, generation };
     } else {
       // If the check fails, the next call must not use the old definition either.
       this.#known = { ...known, atMs: Number.NEGATIVE_INFINITY };
       this.#checkCompatible(stored);
-      this.#known = { stored, layout: this.#layoutOf(stored), sinceTs: ts, ts, atMs };
+      this.#known = { stored, layout: this.#layoutOf(stored), sinceTs: ts, ts, atMs, generation };
     }
     return this.#known;
   }
@@ -165,17 +205,20 @@ export class LiveTable {
     const before = this.#known.stored;
     const isRecreated = stored.id !== before.id;
     const declared = this.#declared?.table ?? (isRecreated ? before : stored);
-    const found = declared.columns.map(({ name, type }) => {
+    const columns = visibleColumns(declared);
+    const conflict = migrationConflict(stored, columns);
+    if (conflict !== undefined) throw new TableChangedError(this.name, [conflict]);
+    const found = columns.map(({ name, type }) => {
       const column = findNamed(stored.columns, name);
       return column !== undefined && acceptsType(column, type) ? column : undefined;
     });
     if (!isRecreated) {
-      const dropped = declared.columns.filter((_, i) => found[i] === undefined);
-      if (dropped.length === 0) return;
-      throw new TableChangedError(
-        this.name,
-        dropped.map(({ name }) => `column ${name} was dropped`),
-      );
+      const changes = columns.flatMap(({ name, type }, i) => {
+        const other = findNamed(stored.columns, name);
+        return found[i] ? [] : [other ? `column ${name} is ${other.type}, not ${type}` : `column ${name} was dropped`];
+      });
+      if (changes.length === 0) return;
+      throw new TableChangedError(this.name, changes);
     }
     const primaryKey = declared.primaryKey.map((name) => findNamed(stored.columns, name)?.name);
     const isCompatible =
@@ -186,8 +229,9 @@ export class LiveTable {
   }
 }
 
-/** Whether writers maintain the same index entries under both layouts. */
+/** Whether writers maintain the same index entries, and follow the same rules of migrations, under both layouts. */
 function writesAlike(a: Layout, b: Layout): boolean {
-  const states = ({ indexes }: Layout): string => indexes.map(({ id, state }) => `${id} ${state}`).join();
-  return a.id === b.id && states(a) === states(b);
+  const states = ({ indexes }: Layout): string =>
+    indexes.map(({ id, state }) => `${id} ${state === 'deleting'}`).join();
+  return a.id === b.id && a.epoch === b.epoch && states(a) === states(b);
 }

@@ -2,7 +2,7 @@
  * Writes rows and their index entries into a transaction, and enforces the primary key and unique constraints. A write
  * reads before it changes anything, so two writes of one transaction must not overlap (`Transaction.enqueue`).
  */
-import { equalBytes, fromLatin1, latin1 } from '@tessera/base';
+import { concatBytes, equalBytes, fromLatin1, latin1 } from '@tessera/base';
 import type { CallOptions } from '../routing/router.ts';
 import type { Transaction } from '../txn/transaction.ts';
 import type { Column } from './column.ts';
@@ -10,6 +10,7 @@ import type { Index, IndexEntry } from './index-entry.ts';
 import type { Layout, Values } from './layout.ts';
 import type { LiveTable } from './live-table.ts';
 import { DuplicateRowError } from './table-errors.ts';
+import { findCandidates, readForWrite, uniqueKeyOf } from './unique-scan.ts';
 
 export interface RowChange {
   readonly handle: Uint8Array;
@@ -35,6 +36,9 @@ export interface WriteResult {
   /** One outcome for each change. */
   readonly outcomes: readonly RowOutcome[];
 }
+
+/** The value of a key that lists a row for a rewrite. */
+export const REVISIT: Uint8Array = Uint8Array.of(0);
 
 const SKIPPED: RowOutcome = { before: undefined, after: undefined, wasExpired: false };
 
@@ -78,9 +82,52 @@ export async function writeRows(
       if (evictions.length > 0) continue;
     }
     for (const entry of entries) stageEntry(state, layout, entry);
+    for (const index of layout.unbuiltConstraints) {
+      await checkUnbuilt(state, layout, index, outcomes, nowMs, (rows) =>
+        findCandidates(txn, table, layout, index, rows, options),
+      );
+    }
     await state.write();
     txn.limitCommit(layout, () => table.commitLimit(layout));
     return { layout, outcomes: evictions.length === 0 ? outcomes : outcomes.slice(evictions.length) };
+  }
+}
+
+/**
+ * Enforces a unique constraint whose index is not complete, by searching the table for the values that rows have newly
+ * taken. Concurrent writers of one value conflict on its entry, so the entry is written in every state of the index.
+ */
+async function checkUnbuilt(
+  state: PendingState,
+  layout: Layout,
+  index: Index,
+  outcomes: readonly RowOutcome[],
+  nowMs: number,
+  search: (rows: readonly Values[]) => Promise<Uint8Array[]>,
+): Promise<void> {
+  const taken = new Map<string, Values>();
+  const written: Uint8Array[] = [];
+  for (const { before, after } of outcomes) {
+    if (after === undefined) continue;
+    written.push(layout.rowKey(layout.handleOf(after)));
+    const key = uniqueKeyOf(layout, index, after);
+    if (key !== undefined && key !== (before && uniqueKeyOf(layout, index, before))) taken.set(key, after);
+  }
+  if (taken.size === 0) return;
+  const entryKeys = Array.from(taken.keys(), fromLatin1);
+  await state.load(entryKeys);
+  for (const key of entryKeys) state.set(key, state.get(key));
+  const candidates = await search([...taken.values()]);
+  await state.load(candidates);
+  const owners = new Map<string | undefined, Uint8Array>();
+  for (const rowKey of [...candidates, ...written]) {
+    const value = state.get(rowKey);
+    const row = value && layout.readRow(rowKey, value);
+    const key = row && !layout.isExpired(row, nowMs) ? uniqueKeyOf(layout, index, row) : undefined;
+    if (key === undefined || !taken.has(key)) continue;
+    if (!equalBytes(owners.get(key) ?? rowKey, rowKey))
+      throw duplicate(layout, index.columns, taken.get(key) as Values);
+    owners.set(key, rowKey);
   }
 }
 
@@ -134,9 +181,15 @@ function stageRows(
     const stored = state.get(key);
     const before = stored && layout.readRow(key, stored);
     const wasExpired = before !== undefined && layout.isExpired(before, nowMs);
-    const after = change.after(layout, wasExpired ? undefined : before);
-    if (after === SKIP) return SKIPPED;
+    const visible = wasExpired ? undefined : before;
+    const changed = change.after(layout, visible);
+    if (changed === SKIP) return SKIPPED;
+    const after = changed && layout.completed(visible, changed);
     state.set(key, after && layout.rowValue(after));
+    const { tracking } = layout;
+    if (tracking !== undefined && after !== undefined && (visible === undefined || tracking.includesUpdates)) {
+      state.set(concatBytes(tracking.prefix, handle), REVISIT);
+    }
     for (const index of layout.indexes) {
       const removed = before && layout.entryOf(index, handle, before);
       const added = after && index.state !== 'deleting' ? layout.entryOf(index, handle, after) : undefined;
@@ -145,7 +198,7 @@ function stageRows(
       const isNeeded = index.state !== 'public' || state.isPessimistic || !areEqual(removed, added);
       if (isNeeded) entries.push({ index, handle, after, removed, added });
     }
-    return { before: wasExpired ? undefined : before, after, wasExpired };
+    return { before: visible, after, wasExpired };
   });
 }
 
@@ -194,10 +247,7 @@ class PendingState {
   /** A pessimistic transaction locks the keys. An optimistic one detects conflicts on them when it commits. */
   async load(keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
     if (keys.length === 0) return [];
-    const txn = this.#txn;
-    const values = txn.isPessimistic
-      ? await txn.batchGetForUpdate(keys, this.#options)
-      : await txn.batchGet(keys, this.#options);
+    const values = await readForWrite(this.#txn, keys, this.#options);
     for (const [i, key] of keys.entries()) this.#stored.set(latin1(key), values[i]);
     return values;
   }

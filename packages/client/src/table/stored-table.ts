@@ -11,6 +11,12 @@ export interface StoredColumn {
   /** A migration made the column nullable. Definitions may still declare it without `?`. */
   readonly wasRequired?: true;
   readonly generated?: Generator;
+  /** A migration made the column required. Definitions may still omit it, or declare it with `?`. */
+  readonly wasNullable?: true;
+  /** The value for inserts that omit the column, as a hexadecimal row that has only this column. */
+  readonly default?: string;
+  /** A migration is filling the column, which is hidden until it gets this name. */
+  readonly becomes?: string;
 }
 
 /**
@@ -34,6 +40,20 @@ export interface StoredIndex {
   readonly failure?: string;
   readonly isUnique: boolean;
   readonly columns: readonly string[];
+  /** The index covers a hidden column, and will replace the index with this name. */
+  readonly becomes?: string;
+}
+
+/** A step of a migration that is rewriting the rows of a table. See `row-rewrite.ts`. */
+export interface StoredRewrite {
+  /** The epoch of the table in which the rewrite began. */
+  readonly id: number;
+  readonly migration: string;
+  readonly state: 'tracking' | 'sealed' | 'ending';
+  /** The writes after which a row must be visited again. */
+  readonly tracks: 'inserts' | 'writes';
+  /** The id of the column that is being filled. */
+  readonly columnId?: number;
 }
 
 /** The catalog entry of a table. */
@@ -47,7 +67,21 @@ export interface StoredTable {
   readonly lastDroppedIndexId?: number;
   /** The largest id of a column that was dropped. Ids are not reused, because rows may still hold its values. */
   readonly lastDroppedColumnId?: number;
-  readonly ttl?: { readonly column: string; readonly seconds: number };
+  /** One name for each dropped column, except for those that versions up to 0.4.0 dropped. */
+  readonly droppedColumns?: readonly string[];
+  /** The names of the indexes that were dropped. */
+  readonly droppedIndexes?: readonly string[];
+  readonly ttl?: StoredTtl;
+  /** The TTL was dropped, so a definition that has one is older than the table. */
+  readonly hadTtl?: true;
+  readonly rewrite?: StoredRewrite;
+  /** Counts the state changes of rewrites. A transaction cannot commit rows that it wrote in another epoch. Absent: 0. */
+  readonly epoch?: number;
+}
+
+export interface StoredTtl {
+  readonly column: string;
+  readonly seconds: number;
 }
 
 /** Finds a column or an index by its current name or by a former one. */
@@ -57,7 +91,41 @@ export function findNamed<T extends StoredColumn | StoredIndex>(all: readonly T[
 
 /** Whether a definition may declare the stored column with `type`. */
 export function acceptsType(stored: StoredColumn, type: string): boolean {
-  return stored.type === type || (stored.wasRequired === true && stored.type === `${type}?`);
+  return stored.type === type || ((stored.wasRequired ?? stored.wasNullable) === true && isSameKind(stored.type, type));
+}
+
+/** Whether two types are equal, apart from allowing null. */
+export function isSameKind(a: string, b: string): boolean {
+  return a === b || a === `${b}?` || b === `${a}?`;
+}
+
+export function nullableOf(type: string): string {
+  return type.endsWith('?') ? type : `${type}?`;
+}
+
+/** The columns that applications can use. */
+export function visibleColumns({ columns }: StoredTable): StoredColumn[] {
+  return columns.filter(({ becomes }) => becomes === undefined);
+}
+
+/** The column that a migration is adding, or that will replace the visible column with its future name. */
+export function hiddenColumn({ columns }: StoredTable): (StoredColumn & { readonly becomes: string }) | undefined {
+  return columns.find((column): column is StoredColumn & { becomes: string } => column.becomes !== undefined);
+}
+
+/** Explains why one of `declared` cannot be used while a migration changes it. Returns undefined if all can. */
+export function migrationConflict(table: StoredTable, declared: readonly StoredColumn[]): string | undefined {
+  const { rewrite } = table;
+  const hidden = hiddenColumn(table);
+  if (rewrite === undefined || hidden === undefined) return undefined;
+  const replaced = findNamed(table.columns, hidden.becomes);
+  const isAffected =
+    replaced === undefined
+      ? declared.some(({ name }) => name === hidden.becomes)
+      : rewrite.state === 'sealed' && declared.some(({ name }) => findNamed(table.columns, name) === replaced);
+  if (!isAffected) return undefined;
+  const action = replaced === undefined ? 'adding' : 'changing the type of';
+  return `migration "${rewrite.migration}" is ${action} column ${hidden.becomes}; await migrate(), which finishes it`;
 }
 
 /** The largest column id that the table has ever used. */

@@ -16,6 +16,17 @@ export class DuplicateRowError extends TransactionError {
   }
 }
 
+/** A migration has failed, and `cause` is the reason. Its completed steps remain, and the next `migrate` resumes it. */
+export class MigrationError extends ClientError {
+  override name = 'MigrationError';
+  /** The name of the migration. */
+  readonly migration: string;
+  constructor(migration: string, reason: string, cause?: unknown) {
+    super('Client:Migration', `migration "${migration}" failed: ${reason}`, { cause });
+    this.migration = migration;
+  }
+}
+
 /** The stored table is incompatible with the application's definition, or has been dropped. */
 export class TableChangedError extends ClientError {
   override name = 'TableChangedError';

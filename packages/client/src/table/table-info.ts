@@ -1,6 +1,6 @@
 /** The public description of a stored table. */
 import type { AnyDefinition, ColumnName, Columns, Indexes } from './definition.ts';
-import type { StoredIndex, StoredTable } from './stored-table.ts';
+import { type StoredIndex, type StoredTable, visibleColumns } from './stored-table.ts';
 
 /** A stored table, as `client.tables()` and `table.describe()` report it. */
 export interface TableInfo {
@@ -17,13 +17,16 @@ export interface IndexInfo {
   readonly name: string;
   readonly columns: readonly string[];
   readonly unique: boolean;
-  /** Only a `ready` index is used by queries and guarantees uniqueness. */
+  /** Only a `ready` index is used by queries, and guarantees uniqueness whatever definition a writer has. */
   readonly state: 'ready' | 'building' | 'failed' | 'dropping';
   /** Why the build of a `failed` index failed. */
   readonly error?: string;
 }
 
-export function infoOf({ id, name, columns, primaryKey, indexes, ttl }: StoredTable): TableInfo {
+export function infoOf(table: StoredTable): TableInfo {
+  const { id, name, primaryKey, ttl } = table;
+  const columns = visibleColumns(table);
+  const indexes = table.indexes.filter(({ becomes }) => becomes === undefined);
   const indexesOf = (unique: boolean): Indexes<Columns> => {
     const kept = indexes.filter(({ isUnique, isDropped }) => isUnique === unique && isDropped !== true);
     return Object.fromEntries(kept.map((index) => [index.name, [...index.columns] as [ColumnName<Columns>]]));

@@ -30,6 +30,11 @@ export function metadataKey(tableId: number, name: string): Uint8Array {
   return concatBytes(tablePrefix(tableId), utf8(`_m${name}`));
 }
 
+/** The prefix of the keys that list, by handle, the rows that a rewrite must visit again. */
+export function revisitPrefix(tableId: number, rewriteId: number): Uint8Array {
+  return metadataKey(tableId, `revisit/${rewriteId}/`);
+}
+
 export function rowPrefix(tableId: number): Uint8Array {
   return concatBytes(tablePrefix(tableId), utf8('_r'));
 }

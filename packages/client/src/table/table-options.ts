@@ -18,10 +18,20 @@ export interface TableWriteOptions<R = false> extends CallOptions {
   readonly returning?: R;
 }
 
+/** Options of `table.upsert()`. */
+export interface UpsertOptions<R = false> extends TableWriteOptions<R> {
+  /**
+   * The name or the columns of the unique index that identifies the row to replace, which keeps its primary key.
+   * Default: the primary key.
+   */
+  readonly onConflict?: string | readonly string[] | undefined;
+}
+
 /** A row with the columns that `R` selects. */
 export type Returned<C extends Columns, R> = R extends readonly (infer N extends keyof C)[] ? Pick<Row<C>, N> : Row<C>;
 
 export const WRITE_RULES = { ...CALL_RULES, returning: true } as const;
+export const UPSERT_RULES = { ...WRITE_RULES, onConflict: true } as const;
 const NONE = {};
 
 /** Returns the checked options. `checkCall` has already judged a value that is not an object. */

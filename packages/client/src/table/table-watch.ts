@@ -1,6 +1,7 @@
 /** Watches the rows of a table, by decoding the changes of its row keys. */
 import type { Change } from '../watch/change.ts';
 import type { Watch, WatchOptions, WatchRange } from '../watch/watch.ts';
+import type { PlainRow } from './layout.ts';
 import type { LiveTable } from './live-table.ts';
 import { TableChangedError } from './table-errors.ts';
 
@@ -10,17 +11,39 @@ export type TableWatchOptions = Omit<WatchOptions, keyof WatchRange | 'previous'
 /**
  * The change of one row. All changes of a transaction have the same `commitTs`. A `gap` means that any rows may have
  * changed without being reported, for example by a restore, so read the table again.
+ *
+ * As in a watch of entries, `key` lists the parts of the primary key, `value` is the new row and `previous` the old one.
+ * `new` and `old` are other names of the same objects.
  */
 export type TableChange<R> =
-  | { readonly kind: 'insert'; readonly old: undefined; readonly new: R; readonly commitTs: bigint }
-  | { readonly kind: 'update'; readonly old: R; readonly new: R; readonly commitTs: bigint }
-  | { readonly kind: 'delete'; readonly old: R; readonly new: undefined; readonly commitTs: bigint }
-  | { readonly kind: 'gap'; readonly old: undefined; readonly new: undefined };
+  | RowChange<'insert', undefined, R>
+  | RowChange<'update', R, R>
+  | RowChange<'delete', R, undefined>
+  | {
+      readonly kind: 'gap';
+      readonly value?: undefined;
+      readonly previous?: undefined;
+      readonly old: undefined;
+      readonly new: undefined;
+    };
+
+/** A {@link TableChange} that is not a gap. */
+export interface RowChange<K, Before, After> {
+  readonly kind: K;
+  readonly key: unknown[];
+  readonly value: After;
+  readonly previous: Before;
+  readonly new: After;
+  readonly old: Before;
+  readonly commitTs: bigint;
+}
 
 /** A stream of row changes, created by `table.watch()`. It supports one reader at a time. */
 export class TableWatch<R> implements AsyncIterableIterator<TableChange<R>, undefined>, AsyncDisposable {
   /** Resolves with the timestamp after which changes are delivered. A query that starts later misses nothing. */
   readonly startTs: Promise<bigint>;
+  /** Resolves when the watch has started. Every later commit is reported, so read the current state after this. */
+  readonly ready: Promise<void>;
   readonly #watch: Watch<Change>;
   readonly #live: LiveTable;
   readonly #tableId: number;
@@ -30,6 +53,7 @@ export class TableWatch<R> implements AsyncIterableIterator<TableChange<R>, unde
   /** Use `table.watch`. */
   constructor(watch: Watch<Change>, live: LiveTable) {
     this.startTs = watch.startTs;
+    this.ready = watch.ready;
     this.#watch = watch;
     this.#live = live;
     this.#tableId = live.cachedLayout.id;
@@ -60,17 +84,22 @@ export class TableWatch<R> implements AsyncIterableIterator<TableChange<R>, unde
 
   /** Returns undefined for the deletion of a row that did not exist. */
   async #decode(change: Change): Promise<TableChange<R> | undefined> {
-    let layout = this.#live.cachedLayout;
+    // A migration that is rewriting the table may have replaced a column without adding another.
+    let layout = this.#live.cachedTable.rewrite === undefined ? this.#live.cachedLayout : await this.#live.layout();
     if (change.kind === 'gap' || (change.kind === 'put' && layout.lacksColumnsOf(change.value))) {
       layout = await this.#live.refresh();
     }
     if (layout.id !== this.#tableId) throw new TableChangedError(layout.name, ['it was dropped']);
     if (change.kind === 'gap') return { kind: 'gap', old: undefined, new: undefined };
     const { key, previous, commitTs } = change;
-    const rowOf = (value: Uint8Array): R => layout.rowOf(layout.readRow(key, value)) as R;
-    if (change.kind === 'delete') return previous && { kind: 'delete', old: rowOf(previous), new: undefined, commitTs };
-    if (previous === undefined) return { kind: 'insert', old: undefined, new: rowOf(change.value), commitTs };
-    return { kind: 'update', old: rowOf(previous), new: rowOf(change.value), commitTs };
+    const rowOf = (value: Uint8Array): PlainRow => layout.rowOf(layout.readRow(key, value));
+    const before = previous && rowOf(previous);
+    const after = change.kind === 'put' ? rowOf(change.value) : undefined;
+    const row = after ?? before;
+    if (row === undefined) return undefined;
+    const kind = after === undefined ? 'delete' : before === undefined ? 'insert' : 'update';
+    const parts = layout.primary.map(({ name }) => row[name]);
+    return { kind, key: parts, value: after, previous: before, new: after, old: before, commitTs } as TableChange<R>;
   }
 
   /** Closes the watch. Leaving a `for await` loop calls this method. */

@@ -3,21 +3,48 @@
 import { tablePrefix } from '@tessera/codec';
 import { isPlain } from '../common/copy-argument.ts';
 import { InvalidArgumentError } from '../common/errors.ts';
-import { CALL_RULES, checkArgument, checkArity, checkCall, LIST, NAME, show } from '../common/option-check.ts';
+import {
+  CALL_RULES,
+  checkArgument,
+  checkArity,
+  checkCall,
+  LIST,
+  NAME,
+  show,
+  warnOnce,
+} from '../common/option-check.ts';
 import type { CallOptions } from '../routing/router.ts';
 import { Snapshot } from '../txn/snapshot.ts';
 import type { Transaction } from '../txn/transaction.ts';
 import type { TxnContext } from '../txn/txn-context.ts';
-import { dropColumn, dropTtl, makeNullable, renameColumn, renameIndex } from './alter-table.ts';
+import {
+  checkNotRewriting,
+  dropColumn,
+  dropTtl,
+  makeNullable,
+  mayReplaceDropped,
+  renameColumn,
+  renameIndex,
+  setTtl,
+} from './alter-table.ts';
 import { changeTable, forgetStored, openStored, readStored, storedTables } from './catalog.ts';
-import type { AnyDefinition, Changes, ColumnName, Columns, Key, NewRow, PrimaryKey, Row } from './definition.ts';
+import type {
+  AnyDefinition,
+  Changes,
+  ColumnName,
+  Columns,
+  Key,
+  NewRow,
+  PrimaryKey,
+  Row,
+  TableTtl,
+} from './definition.ts';
 import { deleteExpired, startSweeper } from './expiry.ts';
 import { IdGenerator } from './generated.ts';
-import { buildIndexes, type IndexBuild } from './index-build.ts';
-import { dropIndex } from './index-drop.ts';
+import { beginBuild, buildIndexes, type IndexBuild } from './index-build.ts';
+import { dropIndex, warnOfRepeatedDrop } from './index-drop.ts';
 import type { Assignments, Layout, PlainRow } from './layout.ts';
 import { LiveTable } from './live-table.ts';
-import { tableOf } from './migration.ts';
 import { Query } from './query.ts';
 import { changedRows, changeOf } from './query-write.ts';
 import { NewRows } from './row-insert.ts';
@@ -26,6 +53,7 @@ import type { StoredTable } from './stored-table.ts';
 import { checkTable, type TableCheck, type TableCheckOptions } from './table-check.ts';
 import type { TableClient } from './table-client.ts';
 import { runWrite, type TableContext, timeOf } from './table-context.ts';
+import { tableOf, ttlOf, ttlWarning } from './table-definition.ts';
 import { TableChangedError } from './table-errors.ts';
 import { infoOf, type TableInfo } from './table-info.ts';
 import { rangeOfPrefix } from './table-keys.ts';
@@ -36,6 +64,8 @@ import {
   type Returning,
   returnedNames,
   type TableWriteOptions,
+  UPSERT_RULES,
+  type UpsertOptions,
   WRITE_RULES,
 } from './table-options.ts';
 import { TableWatch, type TableWatchOptions } from './table-watch.ts';
@@ -196,19 +226,20 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
   }
 
   /**
-   * Inserts one row or a list of rows, replacing those with the same primary keys. Columns that are not in this
-   * table's definition, because a later version of the application added them, keep their values.
+   * Inserts one row or a list of rows, replacing those with the same primary keys, or with the same values in the
+   * unique index `onConflict`. Columns that are not in this table's
+   * definition, because a later version of the application added them, keep their values.
    */
   upsert<const R extends Exclude<Returning<C>, false>>(
     rows: readonly NewRow<C, O>[],
-    options: TableWriteOptions<R> & { readonly returning: R },
+    options: UpsertOptions<R> & { readonly returning: R },
   ): Promise<Returned<C, R>[]>;
   upsert<const R extends Exclude<Returning<C>, false>>(
     row: NewRow<C, O>,
-    options: TableWriteOptions<R> & { readonly returning: R },
+    options: UpsertOptions<R> & { readonly returning: R },
   ): Promise<Returned<C, R>>;
-  upsert(rows: NewRow<C, O> | readonly NewRow<C, O>[], options?: TableWriteOptions): Promise<void>;
-  async upsert(rows: object, options?: TableWriteOptions<unknown>): Promise<unknown> {
+  upsert(rows: NewRow<C, O> | readonly NewRow<C, O>[], options?: UpsertOptions): Promise<void>;
+  async upsert(rows: object, options?: UpsertOptions<unknown>): Promise<unknown> {
     checkCall('upsert', arguments, 1, USE_ARRAY);
     return this.#put('upsert', rows, options);
   }
@@ -216,13 +247,16 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
   async #put(
     method: 'insert' | 'upsert',
     given: object,
-    unchecked: TableWriteOptions<unknown> | undefined,
+    unchecked: UpsertOptions<unknown> | undefined,
   ): Promise<unknown> {
     const context = this.#context;
-    const options = optionsOf(method, unchecked, WRITE_RULES, USE_ARRAY);
+    const options: UpsertOptions<unknown> =
+      method === 'insert'
+        ? optionsOf<TableWriteOptions<unknown>>(method, unchecked, WRITE_RULES, USE_ARRAY)
+        : optionsOf(method, unchecked, UPSERT_RULES, USE_ARRAY);
     const names = returnedNames(context.live.cachedLayout, options.returning);
     const isList = Array.isArray(given);
-    const rows = new NewRows(context, isList ? given : [given as PlainRow], method === 'insert');
+    const rows = new NewRows(context, isList ? given : [given as PlainRow], method === 'insert', options.onConflict);
     const result = await this.#call(method, options, (limits) =>
       this.#inOrder(
         'write',
@@ -350,12 +384,30 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
 
   /**
    * Drops a column, whose values can never be read again. Clients whose definition still has the column then fail with
-   * {@link TableChangedError}. Returns false if there is no such column.
+   * {@link TableChangedError}. Returns false if there is no such column. It also returns false, with a warning, if
+   * the column has taken the name of a dropped one, so that repeating the call destroys nothing. Only a migration can
+   * drop such a column.
    */
   async dropColumn(name: string): Promise<boolean> {
     checkArity('dropColumn', arguments, 1);
     checkArgument('dropColumn', 'name', name, NAME);
-    return this.#alter((table) => dropColumn(table, name));
+    return this.#alter((table) => {
+      if (!mayReplaceDropped(table, name)) return dropColumn(table, name);
+      warnOfRepeatedDrop(table.name, 'column', name);
+      return table;
+    });
+  }
+
+  /**
+   * Replaces the TTL, also by one that makes rows expire earlier, which a definition never does. Returns false if the
+   * table has this TTL already.
+   */
+  async setTtl(ttl: TableTtl): Promise<boolean> {
+    checkArity('setTtl', arguments, 1);
+    const checked = ttlOf(ttl);
+    const isChanged = await this.#alter((table) => setTtl(table, checked));
+    startSweeper(this.#context);
+    return isChanged;
   }
 
   /** Stops rows from expiring. Expired rows that were not deleted yet reappear. Returns false if there is no TTL. */
@@ -370,6 +422,7 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
     await changeTable(client, await live.refresh(), (before) => {
       const after = change(before);
       isChanged = after !== before;
+      if (isChanged) checkNotRewriting(before);
       return after;
     });
     // A handle that has dropped one of its own columns fails on its next use, but the migration has succeeded.
@@ -381,7 +434,7 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
 
   /**
    * Drops a secondary index or a unique constraint, complete or not, while the table is in use. It takes about ten
-   * seconds, and resumes if it is called again after an interruption. Returns false if there is no such index. Remove
+   * seconds if other clients may have the table open, and resumes if it is called again after an interruption. Returns false if there is no such index. Remove
    * the index from the definition first, or the next `client.table` builds it again.
    */
   async dropIndex(name: string): Promise<boolean> {
@@ -390,7 +443,7 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
     return dropIndex(this.#context.client, this.#context.live, name);
   }
 
-  /** Deletes the table with its rows and indexes. It waits a few seconds, until no other client can write to it. */
+  /** Deletes the table with its rows and indexes. It waits until no other client can write to it, for up to five seconds. */
   async drop(): Promise<void> {
     // A test hook passes its context, but a name or a row means that the caller wants to delete less than the table.
     if (typeof arguments[0] !== 'object' || isPlain(arguments[0]) || Array.isArray(arguments[0]))
@@ -430,18 +483,14 @@ export async function openTable(
     }
     const wanted = tableOf(definition);
     const stored = await openStored(client, wanted, limits);
+    const warning = ttlWarning(stored, wanted.ttl);
+    if (warning !== undefined) warnOnce(warning);
     const live = new LiveTable(client, txn, stored, { table: wanted, defaults: definition.defaults });
     await live.refresh(limits);
     const context = { client, txn, ids, live };
     if (stored.ttl !== undefined) startSweeper(context);
-    return new Table(
-      context,
-      buildIndexes(
-        context,
-        stored,
-        wanted.indexes.map(({ name }) => name),
-      ),
-    );
+    const names = wanted.indexes.map(({ name }) => name);
+    return new Table(context, buildIndexes(context, await beginBuild(context, stored, names), names));
   });
 }
 

@@ -3,6 +3,7 @@
  * which would otherwise be loaded on first use, at a virtual time that differs from run to run.
  */
 import '../table/local-plan.ts';
+import '../table/migrate.ts';
 import '../table/table.ts';
 
 export { Layout } from '../table/layout.ts';

@@ -68,6 +68,8 @@ export class Committer {
   #onePc: boolean;
   #minCommitTs: bigint;
   #maxCommitTs = 0n;
+  /** The prewrite requests that carry a commit limit. They are encoded again for each retry. */
+  #limitedRequests: { maxCommitTs?: bigint | undefined }[] | undefined;
   /** Whether a request may have been sent that commits the transaction without further requests. */
   #isCommitted = false;
   #mayBeCommitted: boolean;
@@ -113,12 +115,27 @@ export class Committer {
         await rollBack(this.#context, this.#plan.startTs, this.#lockedKeys());
       }
       throw isLost ? error.cause : error;
+    } finally {
+      if (this.#limitedRequests !== undefined) this.#context.core.schemaLeases.end(this);
     }
+  }
+
+  /** No timestamp is within the new limit, so the stores fall back to two phases, which request the limit again. */
+  revokeLimit(): void {
+    this.#maxCommitTs = 1n;
+    for (const request of this.#limitedRequests ?? []) request.maxCommitTs = 1n;
   }
 
   async #commit(): Promise<bigint> {
     const { startTs, causalConsistency, commitLimit } = this.#plan;
-    if (commitLimit !== undefined) this.#maxCommitTs = await commitLimit();
+    if (commitLimit !== undefined) {
+      const { schemaLeases } = this.#context.core;
+      const { generation } = schemaLeases;
+      this.#limitedRequests = [];
+      schemaLeases.begin(this);
+      this.#maxCommitTs = await commitLimit();
+      if (generation !== schemaLeases.generation) this.revokeLimit();
+    }
     if ((this.#asyncCommit || this.#onePc) && !causalConsistency) {
       const now =
         this.#context.tryTimestamp(this.#operation.limits) ?? (await this.#context.timestamp(this.#operation));
@@ -158,10 +175,14 @@ export class Committer {
   /** Enforces the commit limit in a two-phase commit. When the stores choose the timestamp, they enforce it. */
   async #checkLimit(commitTs: bigint): Promise<void> {
     if (this.#maxCommitTs === 0n || commitTs <= this.#maxCommitTs) return;
-    this.#maxCommitTs = (await this.#plan.commitLimit?.()) ?? 0n;
-    if (commitTs <= this.#maxCommitTs) return;
+    const { schemaLeases } = this.#context.core;
+    const { generation } = schemaLeases;
+    const limit = (await this.#plan.commitLimit?.()) ?? 0n;
+    // A revocation during the call concerns only later timestamps than this one.
+    if (generation === schemaLeases.generation) this.#maxCommitTs = limit;
+    if (commitTs <= limit) return;
     throw new TransactionAbortedError(
-      `the commit took too long: timestamp ${commitTs} exceeds the limit ${this.#maxCommitTs}; retry the transaction`,
+      `the commit took too long: timestamp ${commitTs} exceeds the limit ${limit}; retry the transaction`,
       true,
     );
   }
@@ -217,7 +238,9 @@ export class Committer {
   ): Promise<Prewritten | Moved> {
     const { router, commands, resolver, keys } = this.#context;
     for (;;) {
-      const output = await router.run(commands.prewrite, this.#prewriteRequest(items), place, limits);
+      const request = this.#prewriteRequest(items);
+      this.#limitedRequests?.push(request);
+      const output = await router.run(commands.prewrite, request, place, limits);
       if (!(output instanceof Locked)) return output;
       const [lock] = output.locks as [Lock];
       const waitMs = await resolver.resolve(output.locks, this.#operation);

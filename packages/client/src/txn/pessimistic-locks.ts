@@ -60,6 +60,7 @@ export class PessimisticLocks {
   readonly #startTs: bigint;
   readonly #extra: ContextExtra | undefined;
   readonly #heartbeat: Heartbeat;
+  readonly #ttlMs: number;
   readonly held = new Map<string, HeldLock>();
   primary: Uint8Array | undefined;
   /** The highest timestamp at which any key was locked. */
@@ -73,7 +74,14 @@ export class PessimisticLocks {
   /** The pending call for each key. */
   readonly #locking = new Map<string, Promise<unknown>>();
 
-  constructor(context: TxnContext, startTs: bigint, extra: ContextExtra | undefined, heartbeat: Heartbeat) {
+  constructor(
+    context: TxnContext,
+    startTs: bigint,
+    extra: ContextExtra | undefined,
+    heartbeat: Heartbeat,
+    ttlMs = MANAGED_TTL_MS,
+  ) {
+    this.#ttlMs = ttlMs;
     this.#context = context;
     this.#startTs = startTs;
     this.#extra = extra;
@@ -222,7 +230,7 @@ export class PessimisticLocks {
     const { primary } = this;
     if (primary !== undefined && !this.isHeld(primary)) {
       await runFirst(fanOut, pieces, ({ key }) => equalBytes(key, primary), limits);
-      this.#heartbeat.start(primary);
+      this.#heartbeat.start(primary, this.#ttlMs);
     }
     await runPieces(fanOut, pieces, limits);
     return values;
@@ -291,7 +299,7 @@ export class PessimisticLocks {
       })),
       primaryLock: this.primary as Uint8Array,
       startVersion: this.#startTs,
-      lockTtl: this.#context.core.clock.ageMs(this.#startTs) + MANAGED_TTL_MS,
+      lockTtl: this.#context.core.clock.ageMs(this.#startTs) + this.#ttlMs,
       forUpdateTs,
       isFirstLock: this.held.size === 0,
       waitTimeout: wish.lockWaitMs === 0 ? -1 : Math.max(1, Math.floor(Math.min(leftMs, 0x7fff_ffff))),

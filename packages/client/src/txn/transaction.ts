@@ -112,7 +112,7 @@ export class Transaction {
     this.#snapshot = new Snapshot(context, startTs, this.#extra, readingOf(options), reads && { reads });
     this.#buffer = new WriteBuffer(maxBytes);
     this.#heartbeat = new Heartbeat(context, startTs);
-    this.#locks = new PessimisticLocks(context, startTs, this.#extra, this.#heartbeat);
+    this.#locks = new PessimisticLocks(context, startTs, this.#extra, this.#heartbeat, options.lockTtlMs);
   }
 
   /** The current state. Unless it is 'active', reads, writes and `commit` reject with {@link TransactionEndedError}. */

@@ -75,6 +75,8 @@ export interface BeginOptions extends Omit<SnapshotOptions, 'staleRead' | 'isola
   readonly causalConsistency?: boolean;
   /** How long to wait for another transaction's lock. 0 fails immediately. Default: until the call's deadline. */
   readonly lockWaitMs?: number;
+  /** @internal How long pessimistic locks outlive their process. Default: 20 seconds. */
+  readonly lockTtlMs?: number;
   /** The maximum total size of the keys and values written. Default: 100 MiB. */
   readonly maxTxnBytes?: number;
 }
@@ -155,6 +157,7 @@ export const BEGIN_OPTIONS = new OptionCheck<
   onePc: true,
   causalConsistency: true,
   maxTxnBytes: true,
+  lockTtlMs: true,
   maxAttempts: true,
   serializable: USE_ISOLATION,
 });

@@ -46,6 +46,8 @@ export class Watch<C extends RawChange> implements AsyncIterableIterator<C, unde
   readonly startTs: Promise<bigint>;
   /** @deprecated Use {@link Watch.startTs}, which is the same promise. */
   readonly begun: Promise<bigint>;
+  /** Resolves when the watch has started. Every later commit is reported, so read the current state after this. */
+  readonly ready: Promise<void>;
   readonly #watcher: Promise<Watcher>;
   readonly #addStamp: (token: string) => string;
   #open: Watcher | undefined;
@@ -61,6 +63,8 @@ export class Watch<C extends RawChange> implements AsyncIterableIterator<C, unde
     // The reader receives the same error from `next`.
     this.startTs.catch(() => {});
     this.begun = this.startTs;
+    this.ready = this.startTs.then(() => {});
+    this.ready.catch(() => {});
   }
 
   /**

@@ -3,16 +3,20 @@
 import { isPlain } from '../common/copy-argument.ts';
 import { InvalidArgumentError } from '../common/errors.ts';
 import { advise, checkArgument, checkChoice, LIST, NAME, OptionCheck, rule } from '../common/option-check.ts';
-import { CONNECTIVES } from './condition.ts';
+import { checkColumnName } from './alter-table.ts';
 import type { AnyDefinition } from './definition.ts';
 import { Layout } from './layout.ts';
 import {
   acceptsType,
   findNamed,
+  hiddenColumn,
   lastColumnId,
+  migrationConflict,
   type StoredColumn,
   type StoredIndex,
   type StoredTable,
+  type StoredTtl,
+  visibleColumns,
 } from './stored-table.ts';
 import { TableChangedError } from './table-errors.ts';
 
@@ -52,10 +56,7 @@ export function tableOf(definition: AnyDefinition): StoredTable {
   for (const [option, value] of Object.entries({ columns, indexes, uniqueIndexes, generated }))
     checkArgument('table', option, value, RECORD);
   if (typeof primaryKey !== 'string') checkArgument('table', 'primaryKey', primaryKey, COLUMN_NAMES);
-  const reserved = CONNECTIVES.find((word) => word in columns);
-  if (reserved !== undefined) {
-    throw new InvalidArgumentError(`a column cannot be named "${reserved}", which is a reserved word in conditions`);
-  }
+  for (const column of Object.keys(columns)) checkColumnName(column);
   const all = [
     ...Object.entries(indexes).map(([index, names]) => ({ name: index, isUnique: false, columns: names })),
     ...Object.entries(uniqueIndexes).map(([index, names]) => ({ name: index, isUnique: true, columns: names })),
@@ -79,7 +80,7 @@ export function tableOf(definition: AnyDefinition): StoredTable {
   return table;
 }
 
-function ttlOf(ttl: unknown): NonNullable<StoredTable['ttl']> {
+export function ttlOf(ttl: unknown): StoredTtl {
   const { column, seconds = 0, ...unknown } = isPlain(ttl) ? ttl : ({} as Record<string, unknown>);
   const isDuration = typeof seconds === 'number' && Number.isFinite(seconds) && seconds >= 0;
   if (typeof column === 'string' && isDuration && Object.keys(unknown).length === 0) return { column, seconds };
@@ -133,11 +134,13 @@ function check({ primary, indexes }: Layout): void {
  * application does; the table keeps them. Throws {@link TableChangedError} on any other difference.
  */
 export function migrated(stored: StoredTable, wanted: StoredTable): StoredTable {
+  const conflict = migrationConflict(stored, wanted.columns);
+  if (conflict !== undefined) throw new TableChangedError(stored.name, [conflict]);
   const currentName = (name: string): string => findNamed(stored.columns, name)?.name ?? name;
   const wantedIndexes = wanted.indexes.map((index) => ({ ...index, columns: index.columns.map(currentName) }));
   const columns = compared(
     'column',
-    stored.columns,
+    visibleColumns(stored),
     wanted.columns,
     (one, { type }) => acceptsType(one, type),
     ({ type }) => type,
@@ -155,12 +158,21 @@ export function migrated(stored: StoredTable, wanted: StoredTable): StoredTable 
       ({ name }) => `column ${name} is new and must be nullable, because existing rows have no value for it`,
     ),
     ...columns.changes,
-    ...columns.omitted.filter(({ type }) => !type.endsWith('?')).map(({ name }) => `column ${name} is missing`),
+    ...columns.omitted
+      .filter(({ type, wasNullable }) => !type.endsWith('?') && wasNullable !== true)
+      .map(({ name }) => `column ${name} is missing`),
     ...indexes.changes,
   ];
   const [before, after] = [stored.primaryKey.join(', '), wanted.primaryKey.map(currentName).join(', ')];
   if (before !== after) changes.push(`the primary key is ${before}, not ${after}`);
+  const changing = hiddenColumn(stored)?.becomes;
+  for (const index of indexes.added.filter((one) => one.columns.some((name) => name === changing))) {
+    changes.push(
+      `index ${index.name} cannot be added while migration "${stored.rewrite?.migration}" changes its column`,
+    );
+  }
   if (changes.length > 0) throw new TableChangedError(stored.name, changes);
+  const ttl = wanted.ttl && { ...wanted.ttl, column: currentName(wanted.ttl.column) };
   const withGenerator = (column: StoredColumn): StoredColumn => {
     const generated = wanted.columns.find(({ name }) => currentName(name) === column.name)?.generated;
     return generated === undefined ? column : { ...column, generated };
@@ -175,9 +187,29 @@ export function migrated(stored: StoredTable, wanted: StoredTable): StoredTable 
         state: 'deleting' as const,
       })),
     ],
-    ...(wanted.ttl && { ttl: { ...wanted.ttl, column: currentName(wanted.ttl.column) } }),
+    ...(ttl && ttl.column !== changing && mayAdopt(stored, ttl) && { ttl }),
   };
   return JSON.stringify(table) === JSON.stringify(stored) ? stored : table;
+}
+
+/**
+ * A definition does not tell whether it is older or newer than the table. It may therefore set the first TTL of a
+ * table and extend it, but only `setTtl` makes rows expire earlier than they did under another definition.
+ */
+function mayAdopt({ ttl, hadTtl }: StoredTable, wanted: StoredTtl): boolean {
+  return ttl === undefined ? hadTtl !== true : ttl.column === wanted.column && ttl.seconds <= wanted.seconds;
+}
+
+/** Returns a warning if the table did not adopt the TTL of a definition. */
+export function ttlWarning({ name, columns, ttl }: StoredTable, wanted: StoredTtl | undefined): string | undefined {
+  if (wanted === undefined) return undefined;
+  if (findNamed(columns, wanted.column)?.name === ttl?.column && wanted.seconds === ttl?.seconds) return undefined;
+  const shown = (one: StoredTtl): string => `${one.seconds} s after ${one.column}`;
+  const kept = ttl === undefined ? 'its TTL was dropped' : `it keeps its TTL of ${shown(ttl)}`;
+  return (
+    `table ${name}: the TTL of the definition (${shown(wanted)}) is not applied, because it could delete rows after ` +
+    `a rollback; ${kept}. To apply it, call setTtl() in a migration`
+  );
 }
 
 function shownIndex({ isUnique, columns }: StoredIndex): string {

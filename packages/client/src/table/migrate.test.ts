@@ -1,0 +1,395 @@
+/** Named migrations, and the protection of data from repeated calls and older definitions. */
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import { tablePrefix } from '@tessera/codec';
+import { sleep } from '@tessera/env';
+import type { Client } from '../client.ts';
+import { TestCluster } from '../testing/test-cluster.ts';
+import { changeTable } from './catalog.ts';
+import type { Migration, Migrator } from './migration-types.ts';
+import { DuplicateRowError, MigrationError, TableChangedError } from './table-errors.ts';
+
+type Body = (client: Client, cluster: TestCluster, warnings: string[]) => Promise<void>;
+
+/** Runs a test while virtual time advances. */
+function tableTest(title: string, body: Body): void {
+  test(title, async (t: TestContext) => {
+    const warnings: string[] = [];
+    t.mock.method(process, 'emitWarning', (text: string) => void warnings.push(text));
+    const cluster = await TestCluster.start();
+    t.after(() => cluster.stop());
+    await cluster.until(body(await cluster.client(), cluster, warnings), 600_000);
+  });
+}
+
+const V1 = { name: 'products', columns: { id: 'int', name: 'text', price: 'int?' }, primaryKey: 'id' } as const;
+const withColumns = <const C extends object>(columns: C) => ({
+  ...V1,
+  columns: { ...V1.columns, ...columns } as Omit<typeof V1.columns, keyof C> & C,
+});
+const one = (up: (m: Migrator) => unknown, name = '001'): Migration[] => [{ name, up }];
+const range = (count: number): number[] => Array.from({ length: count }, (_, i) => i);
+const products = (count: number) => range(count).map((id) => ({ id, name: `p${id}`, price: id }));
+
+async function keyCount(client: Client, name: string): Promise<number> {
+  const { id } = await (await client.table(name)).describe();
+  let count = 0;
+  for await (const _ of (await client.snapshot()).scan({ prefix: tablePrefix(id) })) count++;
+  return count;
+}
+
+tableTest('migrate: migrations run once and in order, and an earlier release has nothing to run', async (client) => {
+  assert.deepEqual(await client.migrations(), []);
+  const list: Migration[] = [
+    { name: '001', up: (m) => m.createTable(V1) },
+    {
+      name: '002',
+      async up(m) {
+        const table = await client.table(V1);
+        await m.transaction((txn) => table.within(txn).insert(products(300)));
+        void m.updateRows('products', ({ price }) => ({ price: price * 100 }));
+        void m.renameColumn('products', 'price', 'cents');
+      },
+    },
+  ];
+  const results = await Promise.all([client.migrate(list), client.migrate(list)]);
+  assert.deepEqual(results.flat(), ['001', '002']);
+  assert.deepEqual([await client.migrate(list), await client.migrate(list.slice(0, 1))], [[], []]);
+  assert.equal(await (await client.table(V1)).sum('price'), 100 * 150 * 299);
+  assert.deepEqual(
+    (await client.migrations()).map(({ name, state, steps }) => [name, state, ...steps]),
+    [
+      ['001', 'applied', 'createTable(products)'],
+      ['002', 'applied', 'transaction()', 'updateRows(products)', 'renameColumn(products, price, cents)'],
+    ],
+  );
+  const renamed = [list[0], { ...list[1], name: '002-cents' }] as Migration[];
+  await assert.rejects(client.migrate(renamed), /has run migration "002", which is not in the list/);
+});
+
+tableTest('migrate: invalid lists and steps are rejected with their cause', async (client) => {
+  await client.table({ ...V1, indexes: { byName: ['name'] } });
+  const up = (): void => {};
+  await assert.rejects(client.migrate({ name: 'a', up } as never), /must be an array/);
+  await assert.rejects(client.migrate([{ up }] as never), /the name of migration 1/);
+  await assert.rejects(client.migrate([...one(up), ...one(up)]), /two migrations have the name "001"/);
+  await assert.rejects(client.migrate([{ name: 'a', up, down: up }] as never), /would never run/);
+  const steps: [RegExp, (m: Migrator) => Promise<void>][] = [
+    [/"prodcts" does not exist/, (m) => m.dropColumn('prodcts', 'price')],
+    [/existing rows need a value/, (m) => m.addColumn('products', 'stock', 'int')],
+    [/is not a valid int/, (m) => m.addColumn('products', 'stock', 'int', { default: 'x' as never })],
+    [/did you mean "backfill"/, (m) => m.addColumn('products', 'stock', 'int', { backfil: up } as never)],
+    [/because it exists/, (m) => m.addColumn('products', 'price', 'int?')],
+    [/unknown type "money"/, (m) => m.changeColumn('products', 'price', 'money' as never)],
+    [/it is int\? already/, (m) => m.changeColumn('products', 'price', 'int')],
+    [/in the primary key/, (m) => m.changeColumn('products', 'id', 'text')],
+    [/cannot contain json/, (m) => m.changeColumn('products', 'name', 'json')],
+    [/during its transaction/, (m) => m.transaction(() => m.dropTtl('products'))],
+    [/must be a datetime/, (m) => m.setTtl('products', { column: 'name' })],
+  ];
+  for (const [message, step] of steps) {
+    // A migration cannot hide the failure of a step.
+    await assert.rejects(client.migrate(one((m) => step(m).catch(up))), { name: 'MigrationError', message });
+    assert.match((await client.migrations())[0]?.error ?? '', message);
+  }
+  await assert.rejects(
+    client.migrate(one((m) => m.makeNullable('products', 'name').then(() => assert.fail('stop')))),
+    /stop/,
+  );
+  await assert.rejects(client.migrate(one((m) => m.dropTtl('products'))), /step 1 was recorded as makeNullable/);
+  await assert.rejects(client.migrate(one(up)), /but is now missing/);
+});
+
+tableTest('addColumn: the earlier release keeps working, and its inserts get the default', async (client) => {
+  const old = await client.table(V1);
+  await old.insert(products(3));
+  await client.migrate(
+    one(async (m) => {
+      await m.addColumn('products', 'stock', 'int', { default: 7, backfill: async ({ id }) => id + 100 });
+      await m.addColumn('products', 'note', 'text?', { default: 'none' });
+      await m.makeRequired('products', 'price', { default: 0 });
+    }),
+  );
+  const current = await client.table(withColumns({ stock: 'int', note: 'text?', price: 'int' }));
+  await old.insert({ id: 3, name: 'running' });
+  const rolledBack = await client.table(V1);
+  await rolledBack.upsert([0, 4].map((id) => ({ id, name: 'rolled back', price: 1 })));
+  await current.insert({ id: 5, name: 'new', price: 2, stock: 1, note: null });
+  assert.deepEqual(
+    (await current.all()).map(({ stock, note, price }) => [stock, note, price]),
+    [
+      [100, 'none', 1],
+      [101, 'none', 1],
+      [102, 'none', 2],
+      [7, 'none', 0],
+      [7, 'none', 1],
+      [1, null, 2],
+    ],
+  );
+  await assert.rejects(rolledBack.update(1, { price: null }), /not a valid int/);
+});
+
+tableTest('addColumn: without a default, the earlier release can do everything but insert', async (client) => {
+  const old = await client.table(V1);
+  await old.insert(products(1));
+  await client.migrate(one((m) => m.addColumn('products', 'slug', 'text', { backfill: ({ name }) => `/${name}` })));
+  await old.upsert({ id: 0, name: 'renamed' });
+  await assert.rejects(old.insert({ id: 1, name: 'x' }), /has made column slug required/);
+  assert.deepEqual(await (await client.table('products')).all(), [
+    { id: 0, name: 'renamed', price: null, slug: '/p0' },
+  ]);
+});
+
+tableTest('changeColumn: values and indexes are converted, and the former type is rejected', async (client) => {
+  const indexes = { indexes: { byName: ['name', 'price'] }, uniqueIndexes: { byPrice: ['price'] } } as const;
+  const old = await client.table({ ...V1, ...indexes });
+  await old.insert([...products(200), { id: 200, name: 'free' }]);
+  await client.migrate(
+    one((m) => m.changeColumn('products', 'price', 'decimal(8,2)?', (cents) => (cents / 100).toFixed(2))),
+  );
+  const current = await client.table({ ...withColumns({ price: 'decimal(8,2)?' }), ...indexes });
+  assert.equal(current.indexBuild, undefined);
+  assert.equal((await current.where({ price: '1.50' }).explain()).index, 'byPrice');
+  assert.deepEqual(await current.where({ price: '1.50' }).all(), [{ id: 150, name: 'p150', price: '1.50' }]);
+  assert.equal((await current.get(200))?.price, null);
+  await assert.rejects(current.insert({ id: 300, name: 'x', price: '1.5' }), DuplicateRowError);
+  assert.equal((await current.check()).ok, true);
+  assert.equal(await keyCount(client, 'products'), 3 * 201);
+  await assert.rejects(old.get(1), /column price is decimal\(8,2\)\?, not int\?/);
+  await assert.rejects(client.table(V1), TableChangedError);
+});
+
+tableTest('changeColumn: without a function, only exact conversions succeed', async (client) => {
+  client.core.schemaLeases.isOnlyClient = () => true;
+  const cases = [
+    ['int', 5, 'bigint', 5n],
+    ['int', 5, 'decimal(4,2)', '5.00'],
+    ['decimal(4,2)', '10.00', 'int', 10],
+    ['decimal(4,2)', '10.50', 'real', 10.5],
+    ['decimal(4,2)', '10.50', 'decimal(4,1)', '10.5'],
+    ['boolean', true, 'text', 'true'],
+    ['text', '100', 'int', 100],
+    ['text', '0100', 'int', undefined],
+    ['text', '0100', 'decimal(6,0)', undefined],
+    ['decimal(4,2)', '10.50', 'int', undefined],
+    ['bigint', 2n ** 60n + 1n, 'real', undefined],
+    ['int?', null, 'text', undefined],
+  ] as const;
+  const list: Migration[] = [];
+  for (const [i, [from, value, to, expected]] of cases.entries()) {
+    const name = `t${i}`;
+    await (await client.table({ name, columns: { id: 'int', v: from }, primaryKey: 'id' })).insert({
+      id: 1,
+      v: value,
+    } as never);
+    const migration = one((m) => m.changeColumn(name, 'v', to), name);
+    if (expected === undefined) await assert.rejects(client.migrate([...list, ...migration]), /the row with id 1: /);
+    else await client.migrate(list.concat(migration)).then(() => list.push(...migration));
+    assert.deepEqual(await (await client.table(name)).get(1), { id: 1, v: expected ?? value });
+  }
+});
+
+for (const isLate of [false, true]) {
+  tableTest(
+    `changeColumn: a failure leaves the table as it was (after the seal: ${isLate})`,
+    async (client, cluster) => {
+      const definition = { ...V1, uniqueIndexes: { byPrice: ['price'] } } as const;
+      const old = await (await cluster.client()).table(definition);
+      await old.insert(products(150));
+      const before = await old.describe();
+      const collide = (): Promise<void> => old.insert({ id: -1, name: 'collides', price: 1005 });
+      if (!isLate) await collide();
+      const failing = client.migrate(
+        one((m) => m.changeColumn('products', 'price', 'text?', (price) => `${price % 1000}`)),
+      );
+      if (isLate) {
+        // The handle's lease is still valid when the table is sealed.
+        const phase = async (): Promise<unknown> =>
+          (
+            await client.table('tessera_migrations').then(
+              (log) => log.get('001'),
+              () => {},
+            )
+          )?.['progress'];
+        while (!JSON.stringify((await phase()) ?? '').includes('sealed')) {
+          await old.describe().catch(() => {});
+          await sleep(cluster.env.clock, 1900);
+        }
+      }
+      if (isLate) await collide();
+      await assert.rejects(failing, { name: 'MigrationError', message: /already has a row with price 5$/ });
+      assert.deepEqual(await old.describe(), before);
+      assert.equal((await old.where({ price: 5 }).explain()).index, 'byPrice');
+      assert.equal(await keyCount(client, 'products'), 2 * 151);
+      await client.migrate(one((m) => m.changeColumn('products', 'price', 'bigint?')));
+      assert.equal((await (await client.table('products')).get(-1))?.['price'], 1005n);
+    },
+  );
+}
+
+tableTest('updateRows: after a failure it resumes at its batch, and the table cannot be altered', async (client) => {
+  const table = await client.table(V1);
+  await table.insert(products(300));
+  const cause = new Error('no price');
+  const failing = one((m) =>
+    m.updateRows('products', ({ id }) => (id === 200 ? Promise.reject(cause) : { price: { increment: 1 } })),
+  );
+  await assert.rejects(client.migrate(failing), (error) => error instanceof MigrationError && error.cause === cause);
+  const [{ state, current } = assert.fail()] = await client.migrations();
+  assert.deepEqual([state, current], ['failed', { step: 'updateRows(products)', rows: 128 }]);
+  await assert.rejects(table.dropColumn('price'), /until migration "001" has finished/);
+  await table.insert({ id: -1, name: 'before the cursor', price: -1 });
+  // Starting over after another step would change the first rows twice.
+  await assert.rejects(client.migrate(one((m) => m.dropTtl('products'))), /was recorded as updateRows/);
+  await client.migrate(one((m) => m.updateRows('products', () => ({ price: { increment: 1 } }))));
+  assert.deepEqual(
+    (await table.all()).filter(({ id, price }) => price !== id + 1),
+    [],
+  );
+  assert.equal(await keyCount(client, 'products'), 301);
+});
+
+tableTest('dropColumn: repeating the calls that replaced a column destroys nothing', async (client, _, warnings) => {
+  const both = await client.table(withColumns({ exact: 'decimal(8,2)?' }));
+  await both.insert({ id: 1, name: 'a', price: 5, exact: '5.00' });
+  const start = async (): Promise<boolean[]> => {
+    const table = await client.table('products');
+    return [await table.dropColumn('price'), await table.renameColumn('exact', 'price')];
+  };
+  assert.deepEqual(
+    [await start(), await start()],
+    [
+      [true, true],
+      [false, false],
+    ],
+  );
+  assert.match(warnings.join(), /column price was not dropped/);
+  // Version 0.4.0 did not record the names of dropped columns.
+  await changeTable(
+    client,
+    await both.describe().catch(async () => (await client.tables())[0] as never),
+    ({ droppedColumns: __, ...rest }) => rest,
+  );
+  assert.deepEqual(await start(), [false, false]);
+  assert.deepEqual(await (await client.table('products')).get(1), { id: 1, name: 'a', price: '5.00' });
+  await client.migrate(one((m) => m.dropColumn('products', 'price')));
+  assert.deepEqual(await (await client.table('products')).get(1), { id: 1, name: 'a' });
+});
+
+tableTest('ttl: a definition never makes rows expire earlier than another did', async (client, cluster, warnings) => {
+  const base = { name: 'logs', columns: { id: 'int', at: 'datetime', seen: 'datetime' }, primaryKey: 'id' } as const;
+  const open = (seconds: number, column: 'at' | 'seen' = 'at') => client.table({ ...base, ttl: { column, seconds } });
+  await client.table(base);
+  await open(10);
+  const table = await open(1000);
+  await table.insert({ id: 1, at: new Date(cluster.env.clock.wallMs() - 60_000), seen: new Date(0) });
+  for (const older of [await open(10), await open(2000, 'seen')]) {
+    assert.deepEqual([await older.deleteExpired(), await older.count()], [0, 1]);
+  }
+  assert.match(warnings.join(), /\(10 s after at\) is not applied.*keeps its TTL of 1000 s after at/);
+  await table.dropTtl();
+  assert.equal(await (await open(10)).deleteExpired(), 0);
+  await client.migrate(one((m) => m.setTtl('logs', { column: 'at', seconds: 10 })));
+  assert.equal(await table.deleteExpired(), 1);
+});
+
+tableTest(
+  'constraints: a handle enforces its unique index during the build, and after it fails',
+  async (client, cluster) => {
+    const old = await client.table(V1);
+    await old.insert(products(3));
+    const definition = { ...V1, uniqueIndexes: { byName: ['name'] } } as const;
+    const [table, other] = [await client.table(definition), await (await cluster.client()).table(definition)];
+    const exercise = async (id: number): Promise<void> => {
+      await assert.rejects(table.insert({ id, name: 'p1' }), DuplicateRowError);
+      await assert.rejects(table.update(2, { name: 'p1' }), DuplicateRowError);
+      await assert.rejects(table.insert([id, id + 1].map((key) => ({ id: key, name: 'twice' }))), DuplicateRowError);
+      for (const pessimistic of [false, true]) {
+        const name = `race ${id} ${pessimistic}`;
+        const race = [table, other].map((handle, i) =>
+          client.transaction((txn) => handle.within(txn).insert({ id: id + 2 * +pessimistic + i, name }), {
+            pessimistic,
+          }),
+        );
+        assert.deepEqual((await Promise.allSettled(race)).map(({ status }) => status).sort(), [
+          'fulfilled',
+          'rejected',
+        ]);
+      }
+      await client.transaction(async (txn) => {
+        await table.within(txn).insert({ id: id + 5, name: `own ${id}` });
+        await assert.rejects(table.within(txn).insert({ id: id + 6, name: `own ${id}` }), DuplicateRowError);
+      });
+      assert.equal((await table.upsert({ id: id + 7, name: 'p1' }, { onConflict: 'byName', returning: true })).id, 1);
+    };
+    await exercise(10);
+    await old.insert({ id: 9, name: 'p0' });
+    await Promise.all(
+      [table, other].map(({ indexBuild }) => assert.rejects(indexBuild?.done as Promise<void>, DuplicateRowError)),
+    );
+    await exercise(20);
+    await table.update(9, { price: 1 });
+    await table.update(9, { name: 'p9' });
+    await (await client.table(definition)).indexBuild?.done;
+    await exercise(30);
+    assert.equal((await table.check()).ok, true);
+  },
+);
+
+tableTest('constraints: a handle rejects null in a column that only its definition requires', async (client) => {
+  const table = await client.table(V1);
+  await table.insert(products(1));
+  await table.makeNullable('name');
+  await assert.rejects(table.insert({ id: 1 } as never), /requires a value/);
+  await assert.rejects(table.update(0, { name: null as never }), /requires a value/);
+  await (await client.table('products')).insert({ id: 1 });
+});
+
+tableTest(
+  'upsert: a unique index identifies the row, which keeps its key and generated values',
+  async (client, cluster) => {
+    const definition = {
+      name: 'users',
+      columns: {
+        id: 'int',
+        mail: 'text collate utf8mb4_general_ci?',
+        token: 'text',
+        visits: 'int',
+        until: 'datetime?',
+      },
+      primaryKey: 'id',
+      generated: { id: 'increment', token: 'uuid' },
+      uniqueIndexes: { byMail: ['mail'] },
+      indexes: { byVisits: ['visits'] },
+      ttl: { column: 'until' },
+    } as const;
+    const [users, other] = [await client.table(definition), await (await cluster.client()).table(definition)];
+    const options = { onConflict: 'byMail', returning: true } as const;
+    const ada = await users.upsert({ mail: 'ada', visits: 1 }, options);
+    const again = await users.upsert({ id: 77, mail: 'ADA', visits: 2 }, { ...options, onConflict: ['mail'] });
+    assert.deepEqual(again, { ...ada, mail: 'ADA', visits: 2 });
+    const rows = await users.upsert(
+      [{ mail: 'bo', visits: 1 }, { mail: 'bo', visits: 2 }, { visits: 3 }, { visits: 4 }],
+      options,
+    );
+    assert.deepEqual([rows[0]?.id === rows[1]?.id, await users.count()], [true, 4]);
+    await Promise.all(range(6).map((visits) => (visits % 2 ? users : other).upsert({ mail: 'cy', visits }, options)));
+    assert.equal(await users.count(), 5);
+    const expired = await users.insert({ mail: 'di', visits: 1, until: new Date(0) }, { returning: true });
+    assert.notEqual((await users.upsert({ mail: 'di', visits: 2 }, options)).id, expired.id);
+    await assert.rejects(users.upsert({ id: ada.id, mail: 'ed', visits: 1 }, options), DuplicateRowError);
+    await assert.rejects(users.upsert({ visits: 1 }, { onConflict: 'byVisits' }), /has byMail \(mail\)/);
+    assert.equal((await users.check()).ok, true);
+  },
+);
+
+tableTest('migrate: the locks of a killed runner expire long before other calls time out', async (client, cluster) => {
+  const { clock } = cluster.env;
+  const killed = await cluster.client();
+  await assert.rejects(killed.migrate(one((m) => killed.close().then(() => m.createTable(V1)))), {
+    name: 'ClosedError',
+  });
+  const startMs = clock.monotonicMs();
+  assert.deepEqual(await client.migrate(one((m) => m.createTable(V1))), ['001']);
+  assert.ok(clock.monotonicMs() - startMs < 8000);
+});

@@ -1,0 +1,117 @@
+/** The public types of named migrations. */
+import type { Transaction } from '../txn/transaction.ts';
+import type { ColumnName, Columns, ColumnType, PrimaryKey, TableDefinition, TableTtl, ValueOf } from './definition.ts';
+
+/** A row as a migration sees it. Its columns change from step to step, so annotate a callback to give them types. */
+// biome-ignore lint/suspicious/noExplicitAny: only `any` lets a callback declare the row type that it expects
+export type MigrationRow = any;
+
+/** A named change of tables and rows, which a database applies once. `Tx` is the type of its transactions. */
+export interface Migration<Tx = Transaction> {
+  /** Identifies the migration in the database. It must not change once the migration has been applied anywhere. */
+  readonly name: string;
+  /**
+   * Calls the steps. After an interruption it runs again, and completed steps are skipped, so it must call the same
+   * steps in the same order, and must change data only in steps.
+   */
+  up(m: Migrator<Tx>): unknown;
+}
+
+/** Where a new or required column gets its values. */
+export interface BackfillOptions<V = unknown> {
+  /**
+   * The value for inserts that omit the column, such as those of an earlier release of the application. It is stored
+   * with the table. Without `backfill`, existing rows get it too.
+   */
+  readonly default?: V;
+  /** Computes the value of an existing row. It may be called several times for one row. */
+  readonly backfill?: (row: MigrationRow) => V | Promise<V>;
+}
+
+/** Options of {@link Migrator.updateRows}. */
+export interface UpdateRowsOptions {
+  /**
+   * Whether a row is changed again if another client updates it during the step. Set it if the callback is idempotent.
+   * Default: false, which changes each row exactly once.
+   */
+  readonly revisit?: boolean;
+}
+
+/**
+ * The steps of a migration. Each is recorded in the same transaction as its effect, so it applies exactly once. Steps
+ * run in the order of the calls. Those that rewrite rows work in batches, while other clients use the table.
+ */
+export interface Migrator<Tx = Transaction> {
+  /** Creates a table, unless one with this name exists. */
+  createTable<const C extends Columns, const P extends PrimaryKey<C>, O extends ColumnName<C> = never>(
+    definition: TableDefinition<C, P, O>,
+  ): Promise<void>;
+  /** Adds a column. A required one needs `default`, `backfill` or both. Definitions without it keep working. */
+  addColumn<const T extends ColumnType>(
+    table: string,
+    column: string,
+    type: T,
+    options?: BackfillOptions<ValueOf<T>>,
+  ): Promise<void>;
+  /** Fills the nulls of a column, and rejects null from then on. */
+  makeRequired(table: string, column: string, options?: BackfillOptions): Promise<void>;
+  /**
+   * Changes the type of a column, and rebuilds its indexes. `convert` returns the new value; it is not called for null
+   * if the new type is nullable. Without it, the new type must be able to represent each value exactly. Definitions
+   * with the former type fail with {@link TableChangedError} from the end of the step.
+   */
+  changeColumn<const T extends ColumnType>(
+    table: string,
+    column: string,
+    type: T,
+    convert?: (value: MigrationRow, row: MigrationRow) => ValueOf<T> | Promise<ValueOf<T>>,
+  ): Promise<void>;
+  /**
+   * Updates every row, including those that are inserted meanwhile. `change` returns the changes as for
+   * `table.update`, or undefined. It is called again if its batch is retried, so it must have no side effects.
+   */
+  updateRows(
+    table: string,
+    change: (row: MigrationRow) => object | undefined | Promise<object | undefined>,
+    options?: UpdateRowsOptions,
+  ): Promise<void>;
+  /** Renames a column. Definitions with the former name keep working. */
+  renameColumn(table: string, from: string, to: string): Promise<void>;
+  /** Renames an index. Definitions with the former name keep working. */
+  renameIndex(table: string, from: string, to: string): Promise<void>;
+  /** Allows null in a column, after which definitions may omit it. */
+  makeNullable(table: string, column: string): Promise<void>;
+  /** Drops a column, whose values can never be read again. */
+  dropColumn(table: string, column: string): Promise<void>;
+  /** Drops a secondary index or a unique constraint, if the table has it. */
+  dropIndex(table: string, index: string): Promise<void>;
+  /** Replaces the TTL of a table, also by a shorter one. */
+  setTtl(table: string, ttl: TableTtl): Promise<void>;
+  /** Stops the rows of a table from expiring. */
+  dropTtl(table: string): Promise<void>;
+  /** Commits the writes of `work` exactly once, in one transaction. `work` runs again after a conflict. */
+  transaction(work: (tx: Tx) => unknown): Promise<void>;
+}
+
+/** Options of `migrate`. */
+export interface MigrateOptions {
+  /** Stops the call before its next step or batch. A later call resumes there. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** A migration that a database has begun or applied. */
+export interface MigrationInfo {
+  readonly name: string;
+  /** An `unfinished` migration is running, or was interrupted. */
+  readonly state: 'applied' | 'unfinished' | 'failed';
+  // biome-ignore lint/style/noRestrictedGlobals: a value, not the clock
+  readonly startedAt: Date;
+  // biome-ignore lint/style/noRestrictedGlobals: a value, not the clock
+  readonly finishedAt: Date | null;
+  /** The completed steps, such as `addColumn(issues, priority, int)`. */
+  readonly steps: readonly string[];
+  /** The step that is in progress, and the number of rows that it has visited. */
+  readonly current: { readonly step: string; readonly rows: number } | null;
+  /** Why a `failed` migration failed. */
+  readonly error: string | null;
+}
