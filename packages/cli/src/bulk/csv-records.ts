@@ -26,6 +26,8 @@ export interface CsvOptions {
    * by default. With `hasEmptyKeys`, a row of empty fields is a record if one of them is quoted.
    */
   readonly table?: { readonly hasEmptyKeys: boolean; readonly nullableStrings: readonly string[] } | undefined;
+  /** Called with the separator before the first record. */
+  readonly onSeparator?: ((separator: string) => void) | undefined;
   /** The remaining options are detected from the header if they are undefined. */
   readonly separator?: string | undefined;
   readonly trim?: boolean | undefined;
@@ -38,6 +40,7 @@ export async function* csvRecords(file: TextFile, options: CsvOptions): AsyncGen
   // Excel's convention: a first line such as `sep=;` specifies the separator.
   const declared = /^sep=(.)[\r\n]/i.exec(head)?.[1];
   const separator = options.separator ?? declared ?? detectSeparator(file.name, head, options.columns);
+  options.onSeparator?.(separator);
   let table: CsvTable | undefined;
   const above: CsvRow[] = [];
   for await (const rows of file.records(new CsvRowParser(file.name, separator, options.trim !== false))) {

@@ -8,9 +8,11 @@ import { isV1KeyInV2, needsKeyspace } from '../connect-detecting.ts';
 import { UsageError } from '../failure.ts';
 import { parsePositive } from '../options.ts';
 import { json, print, terminal } from '../terminal.ts';
+import type { NotationOptions } from './column-notations.ts';
 import { type DatabaseOptions, withDatabase, withDatabaseOptions } from './database.ts';
 import { FORMATS } from './formats.ts';
 import { ImportSource, type SourceOptions } from './import-source.ts';
+import { DATE_ORDERS, DECIMAL_SEPARATORS } from './local-values.ts';
 import { PairWriter } from './pair-writer.ts';
 import { progressBar } from './progress.ts';
 import { RECORD_LENGTH_MAX } from './text-file.ts';
@@ -18,7 +20,7 @@ import { RECORD_LENGTH_MAX } from './text-file.ts';
 /** A record must fit in a string, and V8 limits strings to just under twice this length. */
 const RECORD_SIZE_OPTION_MAX = 256 * 1024 * 1024;
 
-interface ImportFlags extends DatabaseOptions, SourceOptions {
+interface ImportFlags extends DatabaseOptions, SourceOptions, NotationOptions {
   readonly table?: string;
   readonly definition?: string;
   readonly skipColumns?: string;
@@ -43,6 +45,23 @@ export function importCommand(): Command {
     )
     .option('--definition <file>', 'create the --table from this output of tessera ctl table describe --json')
     .option('--skip-columns <names>', 'fields that are not columns of the --table, separated by commas')
+    .addOption(
+      new Option(
+        '--decimal-separator <name>',
+        'decimal separator in the CSV file of a --table (default: detected for each column)',
+      ).choices(DECIMAL_SEPARATORS),
+    )
+    .addOption(
+      new Option(
+        '--date-order <order>',
+        'order of day, month and year in the CSV file of a --table (default: detected for each column)',
+      ).choices(DATE_ORDERS),
+    )
+    .option(
+      '--century-start <year>',
+      'earliest year that a two-digit year in the CSV file of a --table can mean',
+      parseYear,
+    )
     .option('--raw', 'write with the raw KV API instead of transactions')
     .addOption(new Option('--format <format>', 'file format (default: from the file name)').choices(FORMATS))
     .option('--key <template>', 'key template with column names in braces, such as "user/{id}" (default: {key})')
@@ -70,6 +89,8 @@ export function importCommand(): Command {
     if (table !== undefined) return await (await import('./table-import.ts')).importTable(table, paths, options);
     if ((options.definition ?? options.skipColumns) !== undefined)
       throw new UsageError('--definition and --skip-columns require --table');
+    if ((options.decimalSeparator ?? options.dateOrder ?? options.centuryStart) !== undefined)
+      throw new UsageError('--decimal-separator, --date-order and --century-start require --table');
     const ttlSeconds = options.ttl === undefined ? undefined : parsePositive('--ttl', options.ttl);
     if (ttlSeconds !== undefined && options.raw !== true) throw new UsageError('--ttl requires --raw');
     const source = new ImportSource(paths, options);
@@ -141,6 +162,11 @@ function parseLines(text: string): [first: number, last: number][] {
     }
     return [Number(first), Number(last)];
   });
+}
+
+function parseYear(text: string): number {
+  if (/^[1-8]\d{3}$/.test(text)) return Number(text);
+  throw new UsageError(`--century-start expects a year such as 1950, got "${text}"`);
 }
 
 function parseRecordSize(text: string): number {

@@ -20,15 +20,17 @@ const VALUE_LENGTH_SHOWN = 60;
 export class Warnings {
   count = 0;
   readonly #isStrict: boolean;
+  readonly #isSilent: boolean;
 
-  /** With `isStrict`, the first warning is thrown as an error. */
-  constructor(isStrict: boolean) {
+  /** With `isStrict`, the first warning is thrown as an error. With `isSilent`, warnings are not printed. */
+  constructor(isStrict: boolean, isSilent = false) {
+    this.#isSilent = isSilent;
     this.#isStrict = isStrict;
   }
 
   add(message: string): void {
     if (this.#isStrict) throw new UsageError(message);
-    if (++this.count <= WARNINGS_SHOWN) terminal.err(`warning: ${message}\n`);
+    if (++this.count <= WARNINGS_SHOWN && !this.#isSilent) terminal.err(`warning: ${message}\n`);
   }
 
   /** Reports how many warnings were not printed. */

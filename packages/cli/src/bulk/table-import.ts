@@ -1,6 +1,8 @@
 /** `tessera import --table` upserts the records of data files as rows, in transactions that maintain the indexes. */
-import { readFileSync } from 'node:fs';
-import { basename } from 'node:path';
+import { createReadStream, createWriteStream, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { basename, join } from 'node:path';
+import { pipeline } from 'node:stream/promises';
 import { describeError } from '@tessera/base';
 import {
   type AnyDefinition,
@@ -11,6 +13,7 @@ import {
 } from '@tessera/client';
 import { UsageError } from '../failure.ts';
 import { json, print, terminal } from '../terminal.ts';
+import { FileNotations, type NotationOptions } from './column-notations.ts';
 import { csvRecords } from './csv-records.ts';
 import { type DatabaseOptions, withDatabase } from './database.ts';
 import { DuplicateKeys } from './duplicate-keys.ts';
@@ -27,7 +30,7 @@ import { TextFile } from './text-file.ts';
 const BATCH_ROWS = 500;
 const PARTIAL = 'some of the rows were imported; run the command again to import all of them';
 
-interface TableImportOptions extends DatabaseOptions, SourceOptions {
+interface TableImportOptions extends DatabaseOptions, SourceOptions, NotationOptions {
   readonly definition?: string;
   readonly skipColumns?: string;
   readonly dryRun?: boolean;
@@ -44,20 +47,26 @@ export async function importTable(name: string, paths: readonly string[], option
   checkOptions(paths, options);
   const sizeBytes = paths.reduce((sum, path) => sum + (path === '-' ? 0 : sizeOf(path)), 0);
   const given = options.definition === undefined ? undefined : { ...readDefinition(options.definition), name };
-  const printRows = async (definition: AnyDefinition): Promise<void> => {
-    for await (const rows of new RowSource(definition, paths, options).read()) {
-      for (const { row } of rows) print(JSON.stringify(jsonRow(row, definition.columns)));
-    }
+  const hasNotation = (options.decimalSeparator ?? options.dateOrder ?? options.centuryStart) !== undefined;
+  if (hasNotation && paths.every((path) => isJsonFile(path, options))) {
+    throw new UsageError('--decimal-separator, --date-order and --century-start apply only to CSV and TSV files');
+  }
+  using cleanup = new DisposableStack();
+  const sourceOf = async (definition: AnyDefinition, signal?: AbortSignal): Promise<RowSource> => {
+    const source = cleanup.use(new RowSource(definition, paths, options));
+    await source.survey(signal);
+    return source;
   };
-  if (options.dryRun === true && given !== undefined) return await printRows(given);
+  // A file that allows two readings must not even create the table.
+  const surveyed = given && (await sourceOf(given));
+  if (options.dryRun === true && surveyed !== undefined) return await surveyed.print();
   await withDatabase(
     { ...options, createIfMissing: given !== undefined, detectFor: 'transactional' },
     async (client, signal) => {
       const table = given === undefined ? await existingTable(client, name) : await client.table(given);
       await table.indexBuild?.done;
-      const definition = given ?? (await table.describe()).definition;
-      if (options.dryRun === true) return await printRows(definition);
-      const source = new RowSource(definition, paths, options);
+      const source = surveyed ?? (await sourceOf((await table.describe()).definition, signal));
+      if (options.dryRun === true) return await source.print();
       const bar = progressBar('import');
       const progress = { rows: 0 };
       try {
@@ -83,6 +92,10 @@ export async function importTable(name: string, paths: readonly string[], option
     },
     PARTIAL,
   );
+}
+
+function isJsonFile(path: string, { format = formatOfName(path) }: SourceOptions): boolean {
+  return format === 'jsonl' || format === 'json';
 }
 
 /** A batch that the table rejects is split until the row at fault is found, so that the error can name its line. */
@@ -131,6 +144,11 @@ class RowSource {
   readonly #columnOf = new Map<string, string | undefined>();
   /** The problems with values that were reported, each only once. */
   readonly #reported = new Set<string>();
+  /** For each CSV file, by its position among the paths. */
+  readonly #notations = new Map<number, FileNotations>();
+  /** The temporary copies of the pipes among the paths, which can be read only once. */
+  readonly #copies = new Map<number, string>();
+  #directory: string | undefined;
 
   constructor(definition: AnyDefinition, paths: readonly string[], options: TableImportOptions) {
     const { columns, primaryKey, generated = {}, defaults = {} } = definition;
@@ -145,19 +163,67 @@ class RowSource {
     for (const name of options.skipColumns?.split(',') ?? []) this.#columnOf.set(tidy(name), undefined);
   }
 
+  [Symbol.dispose](): void {
+    if (this.#directory !== undefined) rmSync(this.#directory, { recursive: true, force: true });
+  }
+
+  /** Reads the CSV files once to decide how their numbers and dates are written. Throws UsageError. */
+  async survey(signal: AbortSignal | undefined): Promise<void> {
+    const warnings = new Warnings(this.#options.strict === true, true);
+    for (const [index, path] of this.#paths.entries()) {
+      if (isJsonFile(path, this.#options)) continue;
+      if (path === '-' || statSync(path).isFIFO()) await this.#copy(index, path, signal);
+      const file = this.#open(index, path);
+      const notations = new FileNotations(file, this.#options);
+      const onSeparator = (separator: string): void => notations.setSeparator(separator);
+      for await (const records of this.#records(path, file, warnings, onSeparator)) {
+        signal?.throwIfAborted();
+        for (const { fields, line } of records) {
+          for (const [field, text] of fields) {
+            const name = this.#columnAt(file, line, field);
+            if (name !== undefined && text !== undefined)
+              notations.observe(name, this.#definition.columns[name] as string, line, text);
+          }
+        }
+      }
+      notations.decide();
+      this.#notations.set(index, notations);
+    }
+  }
+
+  async #copy(index: number, path: string, signal: AbortSignal | undefined): Promise<void> {
+    this.#directory ??= mkdtempSync(join(tmpdir(), 'tessera-import-'));
+    const copy = join(this.#directory, String(index));
+    await pipeline(path === '-' ? process.stdin : createReadStream(path), createWriteStream(copy), {
+      ...(signal && { signal }),
+    });
+    this.#copies.set(index, copy);
+  }
+
+  #open(index: number, path: string): TextFile {
+    const { encoding, maxRecordSize } = this.#options;
+    return new TextFile(path, { copy: this.#copies.get(index), encoding, recordLengthMax: maxRecordSize });
+  }
+
+  async print(): Promise<void> {
+    for await (const rows of this.read()) {
+      for (const { row } of rows) print(JSON.stringify(jsonRow(row, this.#definition.columns)));
+    }
+  }
+
   async *read(): AsyncGenerator<SourceRow[]> {
-    const { encoding, maxRecordSize, allowDuplicates } = this.#options;
+    const { allowDuplicates } = this.#options;
     using keys = allowDuplicates === true ? undefined : this.#duplicateKeys();
     for (const [index, path] of this.#paths.entries()) {
-      const file = new TextFile(path, { encoding, recordLengthMax: maxRecordSize });
+      const file = this.#open(index, path);
       const finishedBytes = this.readBytes;
       let isEmpty = true;
-      for await (const records of this.#records(path, file)) {
+      for await (const records of this.#records(path, file, this.warnings)) {
         this.readBytes = finishedBytes + file.readBytes;
         isEmpty &&= records.length === 0;
         yield records.map((record) => {
           const { line } = record;
-          const row = this.#rowOf(file, record);
+          const row = this.#rowOf(file, record, this.#notations.get(index));
           const key = this.#primaryKey.map((name) => row[name]);
           if (!key.includes(undefined)) keys?.add(Buffer.from(keyText(key)), { file: index, line, sizeBytes: 0 });
           return { row, file, line };
@@ -179,10 +245,15 @@ class RowSource {
     });
   }
 
-  #records(path: string, file: TextFile): AsyncIterable<readonly SourceRecord[]> {
+  #records(
+    path: string,
+    file: TextFile,
+    warnings: Warnings,
+    onSeparator?: (separator: string) => void,
+  ): AsyncIterable<readonly SourceRecord[]> {
     const { format = formatOfName(path), skipLines = [], separator, trim, escapeFormulas } = this.#options;
     const isSkipped = (line: number): boolean => skipLines.some(([first, last]) => first <= line && line <= last);
-    if (format === 'jsonl' || format === 'json') return file.records(new JsonParser(file, isSkipped));
+    if (isJsonFile(path, this.#options)) return file.records(new JsonParser(file, isSkipped));
     if (format === 'pairs' || (format === undefined && !/\.txt(\.gz|\.zst)?$/i.test(path))) {
       throw new UsageError(`specify the format of ${file.name} with --format csv, tsv, jsonl or json`);
     }
@@ -191,7 +262,8 @@ class RowSource {
     return csvRecords(file, {
       columns: this.#required.map(tidy),
       usesAllColumns: true,
-      warnings: this.warnings,
+      warnings,
+      onSeparator,
       isSkipped,
       table: {
         hasEmptyKeys: this.#primaryKey.every(isString),
@@ -205,7 +277,11 @@ class RowSource {
     });
   }
 
-  #rowOf(file: TextFile, record: SourceRecord): Readonly<Record<string, unknown>> {
+  #rowOf(
+    file: TextFile,
+    record: SourceRecord,
+    notations: FileNotations | undefined,
+  ): Readonly<Record<string, unknown>> {
     const { columns, generated = {} } = this.#definition;
     const warn = (problem: string): void => {
       if (this.#reported.size < this.#reported.add(problem).size)
@@ -228,10 +304,8 @@ class RowSource {
           throw new UsageError(`column ${shown(name)} is null, but is not nullable`);
         }
         const source = isJson && baseType(type) === 'json' ? memberOf(record.json as string, field) : text;
-        row.set(
-          name,
-          parseValue(name, type, source, (problem) => problems.push(problem)),
-        );
+        const note = (problem: string): void => void problems.push(problem);
+        row.set(name, parseValue(name, type, (source && notations?.plain(name, source, note)) ?? source, note));
       }
       const missing = this.#required.find((name) => !row.has(name));
       if (missing !== undefined)
@@ -241,6 +315,14 @@ class RowSource {
     }
     problems.forEach(warn);
     return Object.fromEntries(row);
+  }
+
+  #columnAt(file: TextFile, line: number, field: string): string | undefined {
+    try {
+      return this.#column(field);
+    } catch (error) {
+      throw error instanceof UsageError ? file.error(line, error.message) : error;
+    }
   }
 
   /** Matches a field to a column. Case and spacing are ignored if that leaves a single match. */

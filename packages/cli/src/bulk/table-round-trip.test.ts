@@ -79,7 +79,7 @@ test('tables: export and import restore every value, bad records name their line
 
   const file = join(root, 'bad.csv');
   for (const [text, message] of [
-    ['ID;n\na;7\nb;1.000\n', /line 3: column "n" has "1.000", which is not a valid int/],
+    ['ID;n\na;7\nb;1.000\n', /line 3: column "n" has "1.000", which could be 1 .* or 1000 /],
     ['id,n\na,7\nb,7\n', /line 3: table things already has a row with n 7/],
     ['id,day\na,2023-02-29\n', /line 2: column day: '2023-02-29' is not a valid date/],
     ['id,colour\na,red\n', /line 2: the table has no column "colour"/],

@@ -22,6 +22,8 @@ export interface Parser<T> {
 }
 
 export interface TextFileOptions {
+  /** A copy to read in place of the file. */
+  readonly copy?: string | undefined;
   readonly encoding?: string | undefined;
   /** The maximum length of a record, in UTF-16 code units. */
   readonly recordLengthMax?: number | undefined;
@@ -37,10 +39,10 @@ export class TextFile {
   #isAtEnd = false;
 
   /** The path `-` is standard input. */
-  constructor(path: string, { encoding, recordLengthMax = RECORD_LENGTH_MAX }: TextFileOptions = {}) {
+  constructor(path: string, { copy, encoding, recordLengthMax = RECORD_LENGTH_MAX }: TextFileOptions = {}) {
     this.name = path === '-' ? 'standard input' : basename(path);
     this.#recordLengthMax = recordLengthMax;
-    this.#chunks = decoded(decompressed(this.#read(path), this.name), this.name, encoding);
+    this.#chunks = decoded(decompressed(this.#read(copy ?? path), this.name), this.name, encoding);
   }
 
   async *#read(path: string): AsyncGenerator<Uint8Array> {

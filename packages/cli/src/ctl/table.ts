@@ -12,6 +12,7 @@ import { type CtlOptions, isJson, timeoutOf, withClient } from './session.ts';
 interface TableOptions extends CtlOptions {
   readonly embedded?: string;
   readonly repair?: boolean;
+  readonly tableNamespace?: string;
   readonly where?: string;
   readonly orderBy?: string;
   readonly desc?: boolean;
@@ -43,6 +44,9 @@ export function tableCommand(): Command {
     .option('--limit <rows>', 'maximum number of rows', parseCount(100_000), 100)
     .option('--cursor <cursor>', 'continue after the page that printed this cursor')
     .action((name: string, _, command: Command) => run(command, (client, options) => printRows(client, name, options)));
+  add('migrations', 'list the migrations that applications have applied or begun with migrate()')
+    .option('--table-namespace <name>', 'list those of the applications that set this tableNamespace')
+    .action((_, command: Command) => run(command, listMigrations));
   add('drop-index', 'drop an index, such as a unique index whose build failed; it takes about ten seconds')
     .argument('<table>', 'name of the table')
     .argument('<index>', 'name of the index')
@@ -109,6 +113,22 @@ async function listTables(client: Client, options: TableOptions): Promise<void> 
         ? 'There are no tables.'
         : formatTable(['NAME', 'ID', 'COLUMNS', 'PRIMARY KEY', 'INDEXES'], rows),
     );
+}
+
+async function listMigrations(client: Client, options: TableOptions): Promise<void> {
+  const migrations = await client.migrationsIn(
+    options.tableNamespace === undefined ? '' : `${options.tableNamespace}/`,
+  );
+  const rows = migrations.map(({ name, state, finishedAt, steps, current, error }) => [
+    name,
+    state,
+    finishedAt?.toISOString() ?? '',
+    String(steps.length),
+    error ?? (current === null ? '' : `at ${current.step}, after ${current.rows} rows`),
+  ]);
+  if (isJson(options)) print(json(migrations));
+  else if (rows.length === 0) print('No migration has been applied.');
+  else print(formatTable(['NAME', 'STATE', 'FINISHED', 'STEPS DONE', 'NOTES'], rows));
 }
 
 function describeTable({ definition, indexes }: TableInfo): string {

@@ -1,0 +1,112 @@
+import assert from 'node:assert/strict';
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, test } from 'node:test';
+import { runCli } from '../cli.ts';
+import { terminal } from '../terminal.ts';
+
+const ROOT = mkdtempSync(join(tmpdir(), 'tessera-notations-'));
+after(() => rmSync(ROOT, { recursive: true, force: true }));
+
+/** Imports one column, and returns its values or the error. */
+async function read(type: string, separator: string, cells: readonly string[], ...flags: string[]): Promise<unknown> {
+  const [file, definition] = [join(ROOT, 'data.csv'), join(ROOT, 'definition.json')];
+  writeFileSync(file, [`id${separator}v`, ...cells.map((cell, i) => `${i}${separator}"${cell}"`)].join('\r\n'));
+  writeFileSync(definition, JSON.stringify({ columns: { id: 'int', v: type }, primaryKey: 'id' }));
+  const original = { ...terminal };
+  let [out, err] = ['', ''];
+  terminal.out = (text) => void (out += text);
+  terminal.err = (text) => void (err += text);
+  try {
+    const code = await runCli(['import', file, '--table', 't', '--definition', definition, ...flags]);
+    return code === 0
+      ? out
+          .trim()
+          .split('\n')
+          .map((line) => JSON.parse(line).v)
+      : err;
+  } finally {
+    Object.assign(terminal, original);
+  }
+}
+
+type Case = readonly [
+  type: string,
+  separator: string,
+  cells: string[],
+  expected: unknown[] | RegExp,
+  ...flags: string[],
+];
+
+const CASES: readonly Case[] = [
+  ['decimal(9,2)', ';', ['1.234', '1234,50', '-0,99', '1.234.567,8'], ['1234', '1234.50', '-0.99', '1234567.8']],
+  ['decimal(9,2)', ',', ['1,234', '1,234.50', '(5.00)', '12,34,567.00'], ['1234', '1234.50', '-5.00', '1234567.00']],
+  ['decimal(9,2)', ';', ['1\u202f234,5 €', '\u22127,25 €', '3,10-'], ['1234.5', '-7.25', '-3.10']],
+  ['decimal(9,2)?', ';', ["1'234.50", '', 'NULL'], ['1234.50', null, null]],
+  ['real', ';', ['1,5E+03', '0,125', '1,250'], [1500, 0.125, 1.25]],
+  ['real', ',', ['1.234', '5.678'], [1.234, 5.678]],
+  ['real', '\t', ['1.234', '7'], [1.234, 7]],
+  ['real', ';', ['7', '1.234'], /line 3: .* 1.234 \(--decimal-separator point\) or 1234 \(--decimal-separator comma\)/],
+  ['real', ';', ['1.234'], [1234], '--decimal-separator', 'comma'],
+  ['real', ',', ['1,234'], /--decimal-separator/],
+  ['decimal(9,2)', ',', ['1.234'], /--decimal-separator/],
+  ['real', ';', ['1,5', '2.5'], /line 3: .*"2.5", whose notation does not agree with "1,5" in line 2/],
+  ['real', ';', ['1,5'], /does not agree with --decimal-separator point/, '--decimal-separator', 'point'],
+  ['real', ',', ['$5', '€5'], /another currency/],
+  ['real', ',', ['12%'], /not a valid real/],
+  ['real', ',', ['1,23,4'], /not a valid real/],
+  ['int', ',', ['1,000', '25'], [1000, 25]],
+  ['int', ';', ['1.234', '2.000', '3,00'], [1234, 2000, 3]],
+  ['int', ',', ['1.234'], /--decimal-separator/],
+  ['int', ',', ['1.5'], /not a valid int/],
+  ['int', ';', ['1,5'], /not a valid int/],
+  ['bigint', ',', ['9,007,199,254,740,993'], ['9007199254740993']],
+  ['date', ',', ['3/4/2026', '12/29/2026', '2026-01-02'], ['2026-03-04', '2026-12-29', '2026-01-02']],
+  ['date', ',', ['3/4/2026', '29/12/2026'], ['2026-04-03', '2026-12-29']],
+  [
+    'date',
+    ',',
+    ['1/1/2026', '3/4/2026'],
+    /line 3: .*2026-04-03 \(--date-order dmy\) or 2026-03-04 \(--date-order mdy\)/,
+  ],
+  ['date', ',', ['3/4/2026'], ['2026-03-04'], '--date-order', 'mdy'],
+  ['date', ',', ['5/5/2026'], ['2026-05-05']],
+  ['date', ',', ['13/4/2026', '4/13/2026'], /does not agree/],
+  ['date', ';', ['04.03.2026', '29.12.2026'], ['2026-03-04', '2026-12-29']],
+  [
+    'date',
+    ',',
+    ['4 Mar 2026', 'March 4th, 2026', 'Wed, 04-MAR-2026', '4. März 2026', '4 de marzo de 2026', '2026年3月4日'],
+    Array(6).fill('2026-03-04'),
+  ],
+  ['date', ',', ['29-Dec-26', '4-Mar-99'], ['2026-12-29', '1999-03-04']],
+  ['date', ',', ['29-Dec-26'], /two-digit years/, '--strict'],
+  ['date', ',', ['29-Dec-55'], /--century-start/],
+  ['date', ',', ['12/29/55', '1/2/20'], ['1955-12-29', '2020-01-02'], '--century-start', '1925'],
+  ['date', ',', ['30/2/2026'], /not a valid date/],
+  ['date', ',', ['46020'], /not a valid date/],
+  ['date', ',', ['12/29/2026 1:05 PM'], /not a valid date/],
+  [
+    'datetime',
+    ',',
+    ['12/29/2026 1:05 PM', '1/2/2026 12:00:07 AM'],
+    ['2026-12-29T13:05:00.000Z', '2026-01-02T00:00:07.000Z'],
+  ],
+  ['datetime', ';', ['29.12.2026 9:05:01,5 +01:00'], ['2026-12-29T08:05:01.500Z']],
+];
+
+test('import: each column of a spreadsheet is read in its one notation, or the option is named', async () => {
+  for (const [type, separator, cells, expected, ...flags] of CASES) {
+    const result = await read(type, separator, cells, '--dry-run', ...flags);
+    if (expected instanceof RegExp) assert.match(String(result), expected, `${type} ${cells}: ${result}`);
+    else assert.deepEqual(result, expected, `${type} ${cells}: ${result}`);
+  }
+});
+
+test('import: a file with two readings writes nothing, however late the doubtful value is', async () => {
+  const directory = join(ROOT, 'database');
+  const cells = [...Array<string>(60_000).fill('1/1/2026'), '1/2/2026'];
+  assert.match(String(await read('date', ',', cells, '--embedded', directory)), /line 60002: .*--date-order/);
+  assert.equal(existsSync(directory), false);
+});
