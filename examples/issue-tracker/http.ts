@@ -51,10 +51,10 @@ async function route(tracker: Tracker, request: IncomingMessage, response: Serve
 async function streamChanges(tracker: Tracker, response: ServerResponse): Promise<void> {
   const watch = tracker.watch();
   response.once('close', () => void watch.close());
-  await watch.startTs;
+  await watch.ready;
   response.writeHead(200, { 'content-type': 'text/event-stream' }).flushHeaders();
   for await (const change of watch) {
-    response.write(`data: ${JSON.stringify({ kind: change.kind, issue: change.new ?? change.old })}\n\n`);
+    response.write(`data: ${JSON.stringify({ kind: change.kind, issue: change.value ?? change.previous })}\n\n`);
   }
   response.end();
 }

@@ -83,7 +83,7 @@ async function useTracker(location: string, midway: () => Promise<unknown>): Pro
   assert.equal(updates.pop(), `update ${closed}`);
   assert.deepEqual(updates.sort(), ids.map((id) => `insert ${id}`).sort());
 
-  const shortLived = await (await openTracker(db, 50)).logIn('ada');
+  const shortLived = await (await openTracker(db, { sessionMs: 50 })).logIn('ada');
   await until(async () => (await request('GET', '/inbox', shortLived)).status === 401);
   await inbox(ada);
 }

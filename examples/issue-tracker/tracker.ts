@@ -1,20 +1,16 @@
 /**
  * The data of an issue tracker: issues in a table, sessions and inboxes in collections, and notifications in a queue.
+ * The table differs between the two releases of the application.
  */
 import { randomBytes } from 'node:crypto';
 import type { Database } from '@tessera/kv';
+import * as release1 from './release-1.ts';
+import * as release2 from './release-2.ts';
 
 export type Tracker = Awaited<ReturnType<typeof openTracker>>;
 
-export async function openTracker(db: Database, sessionMs = 3_600_000) {
-  const issues = await db.table({
-    name: 'issues',
-    columns: { id: 'int', title: 'text', author: 'text', assignee: 'text', status: 'text', createdAt: 'datetime' },
-    primaryKey: 'id',
-    generated: { id: 'increment' },
-    defaults: { status: 'open', createdAt: () => new Date() },
-    indexes: { byAssignee: ['assignee', 'status', 'id'] },
-  });
+export async function openTracker(db: Database, { release = 2 as 1 | 2, sessionMs = 3_600_000 } = {}) {
+  const issues = await (release === 1 ? release1 : release2).openIssues(db);
   const sessions = db.collection<string>('sessions', { ttlMs: sessionMs });
   const inboxes = db.collection<string>('inboxes');
   const notifications = db.queue<{ user: string; text: string }>('notifications', { leaseMs: 10_000 });
@@ -40,7 +36,7 @@ export async function openTracker(db: Database, sessionMs = 3_600_000) {
     /** The issue and its notification are committed together, or not at all. */
     create: (author: string, title: string, assignee: string) =>
       db.transaction(async (tx) => {
-        const issue = await issues.within(tx).insert({ title, author, assignee }, { returning: true });
+        const issue = await issues.create(tx, title, author, assignee);
         await notifications.within(tx).enqueue({ user: assignee, text: `${author} assigned #${issue.id} to you` });
         return issue;
       }),
@@ -48,15 +44,12 @@ export async function openTracker(db: Database, sessionMs = 3_600_000) {
     /** Returns undefined if there is no such open issue. */
     close: (user: string, id: number) =>
       db.transaction(async (tx) => {
-        const open = issues.within(tx).where({ id, status: 'open' });
-        const [issue] = await open.update({ status: 'closed' }, { returning: true });
+        const [issue] = await issues.close(tx, id);
         if (issue) await notifications.within(tx).enqueue({ user: issue.author, text: `${user} closed #${id}` });
         return issue;
       }),
 
-    /** Reads one page from the index, newest first. */
-    search: (assignee: string, status: string, cursor: string | null) =>
-      issues.where({ assignee, status }).orderBy('id', 'desc').page({ limit: 5, cursor }),
+    search: issues.search,
 
     /** The latest notifications of a user. Job IDs sort by time. */
     async inbox(user: string): Promise<string[]> {
@@ -64,6 +57,6 @@ export async function openTracker(db: Database, sessionMs = 3_600_000) {
       return entries.map(({ value }) => value);
     },
 
-    watch: () => issues.watch(),
+    watch: issues.watch,
   };
 }
