@@ -1,6 +1,7 @@
 /** Rows and indexes must agree however calls, definitions and index builds interleave. */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
+import { sleep } from '@tessera/env';
 import type { Client } from '../client.ts';
 import { TestCluster } from '../testing/test-cluster.ts';
 import { TxnTooLargeError } from '../txn/txn-errors.ts';
@@ -209,3 +210,33 @@ test('dropIndex: it removes an index, failed or complete, while older snapshots 
   assert.equal(await run(changed.where({ b: 0 }).count()), 2);
   assert.equal((await run(changed.check())).entries, 2);
 });
+
+for (const isSameClient of [true, false]) {
+  test(`index build: a commit in flight cannot bypass a build that does not wait (same client: ${isSameClient})`, async (context) => {
+    const cluster = await TestCluster.start();
+    context.after(() => cluster.stop());
+    const writer = await cluster.client();
+    const builder = isSameClient ? writer : await cluster.client();
+    builder.core.schemaLeases.isOnlyClient = () => true;
+    const table = await writer.table(PLAIN);
+    const txn = await writer.begin();
+    await table.within(txn).insert({ id: 1, a: 1 });
+    let isDelayed = true;
+    cluster.inject = ({ kind, request }) =>
+      isDelayed && kind === 'prewrite' && (request as { startVersion: bigint }).startVersion === txn.startTs
+        ? { message: 'stale command', staleCommand: {} }
+        : undefined;
+    const commit = txn.commit();
+    commit.catch(() => {});
+    const pass = (ms: number): Promise<void> => cluster.until(sleep(cluster.env.clock, ms));
+    await pass(10);
+    // A handle does this when its owner is gone. The next owner does not know it yet.
+    if (!isSameClient) void writer.core.schemaLeases.revoke();
+    const built = builder.table(INDEXED).then(({ indexBuild }) => indexBuild?.done);
+    await pass(100);
+    isDelayed = false;
+    await assert.rejects(cluster.until(commit), { code: 'Client:TransactionAborted', retryable: true });
+    await cluster.until(built);
+    assert.deepEqual((await cluster.until(table.check())).problems, []);
+  });
+}

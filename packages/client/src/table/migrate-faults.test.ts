@@ -51,6 +51,15 @@ interface Expected {
   readonly writtenBy: number;
 }
 
+/** Checks the effects of the steps that have ended by `epoch`. */
+function checkRewritten(row: Record<string, unknown>, { name, insertedBy, writtenBy }: Expected, epoch: number): void {
+  const { bonus, length } = row;
+  const mayLackBonus = epoch <= BONUS_SEALED || insertedBy >= BONUS_SEALED;
+  assert.ok(bonus === 1000 || (bonus === 0 && mayLackBonus), `bonus ${bonus}`);
+  if (epoch <= LENGTH_SEALED) return;
+  assert.ok(writtenBy < LENGTH_SEALED ? length === name.length : typeof length === 'number', `length ${length}`);
+}
+
 class World {
   readonly cluster: TestCluster;
   readonly prng: Prng;
@@ -95,6 +104,9 @@ class World {
       const write = (to: typeof table): Promise<unknown> =>
         before === undefined ? to.insert({ id, ...row, bonus: 0 }) : isDeleted ? to.delete(id) : to.update(id, row);
       try {
+        // The write would hide a step that has missed the row.
+        const { epoch = 0 } = await readExisting(await client.snapshot(), 'items');
+        if (before !== undefined) checkRewritten((await (await client.table('items')).get(id)) ?? {}, before, epoch);
         if (prng.chance(0.6)) await write(table);
         else {
           await using txn = await client.begin({ pessimistic: prng.chance(0.5) });
@@ -118,10 +130,9 @@ class World {
     const rows = await table.all();
     assert.deepEqual(new Set(rows.map(({ id }) => id)), new Set(this.#model.keys()));
     for (const row of rows) {
-      const { name, code, insertedBy, writtenBy } = this.#model.get(row.id) as Expected;
-      assert.deepEqual([row.name, row.code], [name, `#${code}`]);
-      assert.ok(row.bonus === 1000 || (row.bonus === 0 && insertedBy >= BONUS_SEALED), `bonus ${row.bonus}`);
-      assert.ok(writtenBy < LENGTH_SEALED ? row.length === name.length : row.length !== null, `length ${row.length}`);
+      const expected = this.#model.get(row.id) as Expected;
+      assert.deepEqual([row.name, row.code], [expected.name, `#${expected.code}`]);
+      checkRewritten(row, expected, Number.POSITIVE_INFINITY);
     }
     assert.equal((await (await client.table(RUNS)).get(1))?.count, 1);
     assert.deepEqual([table.indexBuild, (await table.check()).problems], [undefined, []]);
