@@ -1,7 +1,15 @@
 /** Missing and corrupt files in the storage of a schedule, and retention during a restore, on virtual time. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { backupStatus, flushLog, type Place, resolveSchedule, restoreChain, verifyChain } from '@tessera/backup';
+import {
+  backupStatus,
+  type ChainOptions,
+  flushLog,
+  type Place,
+  resolveSchedule,
+  restoreChain,
+  verifyChain,
+} from '@tessera/backup';
 import { physicalMsOf } from '@tessera/codec';
 import { StorageError } from '@tessera/external-storage';
 import { type ModelCluster, type Open, Simulation, simulate } from './backup-model-cluster.ts';
@@ -138,6 +146,28 @@ test('backup damage: a lost range deletion is noticed even if the link to it is 
     await rig.increment();
     for (const name of await rig.files('log metadata')) if (!before.includes(name)) await rig.root.storage.remove(name);
     await assert.rejects(verifyChain(await resolveSchedule({ backups: [rig.root], to })), /is missing/);
+  }));
+
+test('backup damage: the end of a log survives any damage to one of its checkpoint files', () =>
+  simulate(async (simulation, open) => {
+    const rig = await Rig.create(simulation, open);
+    await rig.source.close();
+    const end = async (): Promise<unknown> =>
+      (await resolveSchedule<ChainOptions>({ backups: [rig.root] })).log?.manifest?.checkpoint;
+    const expected = await end();
+    assert.ok(expected);
+    const files = (await rig.root.storage.list('log-')).filter(({ name }) => /_checkpoint\/[1-9]/.test(name));
+    assert.equal(files.length, 2);
+    for (const { name } of files) {
+      const bytes = await rig.root.storage.read(name);
+      for (const how of ['flip', 'truncate', 'remove'] as const) {
+        for (let at = 0; at < bytes.length; at++) {
+          await damageFile(rig.root, name, how, at / bytes.length);
+          assert.equal(await end(), expected, `${how} ${name} at ${at}`);
+          await rig.root.storage.write(name, bytes);
+        }
+      }
+    }
   }));
 
 for (const isReadOnly of [false, true]) {

@@ -10,6 +10,7 @@ export {
   type StoredFile,
 } from './external-storage.ts';
 export { openRemoteStorage } from './local-storage.ts';
+export { readLogCheckpoints, writeLogCheckpoint } from './log-checkpoint.ts';
 export { type CompressedPart, compressLogPart, type LogPart, readLogPart } from './log-file.ts';
 export { NO_STORAGE, openStorage } from './open-storage.ts';
 export { resolveStorage, type SentCredentials } from './resolve-storage.ts';

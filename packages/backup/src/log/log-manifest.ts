@@ -7,7 +7,13 @@ import { createHash } from 'node:crypto';
 import type { KeyRange } from '@tessera/base';
 import { equalBytes } from '@tessera/base';
 import { encodeBytes, laterTs } from '@tessera/codec';
-import { type ExternalStorage, type LogPart, StorageError, type StoredFile } from '@tessera/external-storage';
+import {
+  type ExternalStorage,
+  type LogPart,
+  readLogCheckpoints,
+  StorageError,
+  type StoredFile,
+} from '@tessera/external-storage';
 import type { KeyspaceInfo, RangeDeletion } from '@tessera/pd-client';
 import { DecodeError } from '@tessera/proto';
 import { type DataFileInfo, FileType, Metadata } from '@tessera/proto/backup';
@@ -20,7 +26,6 @@ import { runConcurrently } from '../run-concurrently.ts';
 import { hasDataFile, isMisspelled, type LogFlaw, locateFlaws, parseFlushName } from './lost-flushes.ts';
 
 const LOG_METADATA = 'v1/backupmeta/';
-export const CHECKPOINTS = 'v1/global_checkpoint/';
 const KEYSPACES = 'v1/keyspaces/';
 export const HEADS = 'v1/heads/';
 const FILES_AT_ONCE = 8;
@@ -72,10 +77,9 @@ export async function readLog(storage: ExternalStorage): Promise<LogManifest> {
   const cutAt = await readTruncation(storage);
   let checkpoint = startVersion;
   const checkpointFlaws: FileFlaw[] = [];
-  for (const { name } of await listOwn(storage, CHECKPOINTS, /^\d+\.ts$/)) {
-    const bytes = await storage.read(name);
-    if (bytes.length === 8) checkpoint = laterTs(checkpoint, Buffer.from(bytes).readBigUInt64LE());
-    else checkpointFlaws.push({ name, flaw: `the file is corrupt: it has ${bytes.length} bytes instead of 8` });
+  for (const { name, ts } of await readLogCheckpoints(storage)) {
+    if (ts === undefined) checkpointFlaws.push({ name, flaw: 'the file is corrupt' });
+    else checkpoint = laterTs(checkpoint, ts);
   }
   const { flushes, lost } = await readFlushes(storage, cutAt, ranges.length > 0);
   const flaws = await locateFlaws(storage, lost, flushes);

@@ -10,12 +10,19 @@ import { utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { physicalMsOf } from '@tessera/codec';
 import type { Env } from '@tessera/env';
-import { ifDenied, openStorage, parentOf, subfolder } from '@tessera/external-storage';
+import {
+  ifDenied,
+  openStorage,
+  parentOf,
+  readLogCheckpoints,
+  subfolder,
+  writeLogCheckpoint,
+} from '@tessera/external-storage';
 import { type BackupSchedule, SCHEDULE_TASK, type ScheduleProgress } from '@tessera/pd-client/backup-status';
 import { backup } from '../backup.ts';
 import { BackupError } from '../backup-error.ts';
 import type { Place } from '../backup-storage.ts';
-import { CHECKPOINTS, readTruncation, TRUNCATED_FILE } from '../log/log-manifest.ts';
+import { readTruncation, TRUNCATED_FILE } from '../log/log-manifest.ts';
 import { backupStatus, flushLog, readLogTask } from '../log/log-tasks.ts';
 import { truncateLog } from '../log/truncate-log.ts';
 import { type Catalog, type FullBackup, readCatalog } from './catalog.ts';
@@ -132,18 +139,13 @@ async function removeFullsBefore(root: Place, oldest: string, nowMs: number): Pr
   return leased;
 }
 
-/** Rewrites the two kinds of files of a log that have no checksum, if they contradict the `checkpoint` in PD. */
+/** Rewrites the checkpoint files and the truncation mark of a log, if they contradict the `checkpoint` in PD. */
 async function repairLog(client: Client, { storage }: Place, checkpoint: bigint): Promise<void> {
-  const bytes = Buffer.alloc(8);
-  bytes.writeBigUInt64LE(checkpoint);
-  let isReached = false;
-  for (const { name } of (await storage.list(CHECKPOINTS)).filter((file) => /\/\d+\.ts$/.test(file.name))) {
-    const found = Buffer.from(await storage.read(name));
-    const ts = found.length === 8 ? found.readBigUInt64LE() : undefined;
-    if (ts === undefined || ts > (await client.pd.getTimestamp())) await storage.write(name, bytes);
-    else isReached ||= ts >= checkpoint;
-  }
-  if (!isReached) await storage.write(`${CHECKPOINTS}0.ts`, bytes);
+  const found = await readLogCheckpoints(storage);
+  const now = await client.pd.getTimestamp();
+  const wrong = found.filter(({ ts }) => ts === undefined || ts > now).map(({ storeId }) => storeId);
+  const isReached = wrong.length > 0 || found.some(({ ts = 0n }) => ts >= checkpoint);
+  for (const storeId of isReached ? wrong : [0]) await writeLogCheckpoint(storage, storeId, checkpoint);
   const cutAt = await readTruncation(storage).catch((error: unknown) => {
     if (!(error instanceof BackupError)) throw error;
   });

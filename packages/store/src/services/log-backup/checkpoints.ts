@@ -19,7 +19,7 @@ import {
   utf8,
 } from '@tessera/base';
 import type { Clock, Disk, Timer } from '@tessera/env';
-import { openStorage, StorageError } from '@tessera/external-storage';
+import { openStorage, StorageError, writeLogCheckpoint } from '@tessera/external-storage';
 import type { GrpcClient } from '@tessera/grpc';
 import {
   holdAllKeyspaces,
@@ -162,7 +162,7 @@ export class Checkpoints {
       );
     }
     this.#savedPdKeys = pdKeys;
-    await storage.write(`v1/global_checkpoint/${store.storeId}.ts`, u64(least, true));
+    await writeLogCheckpoint(storage, store.storeId, least);
     // A task that has replaced this one may have the same name, and therefore the same key.
     if (!isSameTask(task, this.#options.backup.task)) return;
     await pd.call(meta.MetaStorage.Put, { key: utf8(checkpointKey(task.name)), value: u64(least) });
