@@ -78,6 +78,18 @@ export class SimDisk implements Disk {
     this.#directories = directories;
   }
 
+  /** Returns an independent disk with the same files, all of them synced. */
+  copy(): SimDisk {
+    const names = new Map<string, Inode>();
+    for (const [name, { cached }] of this.#names) {
+      const inode = new Inode();
+      inode.write({ position: 0, bytes: cached.slice() });
+      inode.sync();
+      names.set(name, inode);
+    }
+    return new SimDisk(names, new Set(this.#directories));
+  }
+
   /** Returns the disk that the next process sees after a kill. It has all writes, synced or not. */
   kill(): SimDisk {
     this.off = true;

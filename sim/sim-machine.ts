@@ -107,6 +107,12 @@ export abstract class SimMachine {
     if (limitBytes !== undefined) this.#disk.faults.limitBytes = limitBytes;
   }
 
+  /** Kills the process, and replaces the disk with an earlier copy. */
+  putBack(copy: SimDisk): void {
+    this.#end('kill');
+    this.#disk = copy;
+  }
+
   /** Kills the process but not the machine. The next process sees all writes, synced or not. */
   kill(): void {
     const { faults } = this.#disk;

@@ -104,7 +104,7 @@ const FOLDER_LAYERS: Readonly<Record<string, readonly string[]>> = {
     'core/pd',
     'core/boot',
     'core/coprocessor',
-    'core/range-deletion',
+    'core/history',
     'core/deadlock',
     'core/rpc',
     'core/service-host.ts',

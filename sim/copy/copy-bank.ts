@@ -8,9 +8,9 @@
  *   - The keys of an import are present once a transaction has announced it.
  */
 
-import { PairLoader } from '@tessera/backup';
-import { fromUtf8, must, type Prng, utf8 } from '@tessera/base';
+import { fromUtf8, must, type Prng } from '@tessera/base';
 import type { Client } from '@tessera/client';
+import { importAt } from '../../tests/support/irregular-history.ts';
 import { CheckFailure } from '../check-failure.ts';
 
 const ACCOUNTS = 12;
@@ -27,6 +27,7 @@ export class CopyBank {
   /** The newest counters that a reader of the target has seen. */
   readonly #seen = new Map<string, number>();
   #imports = 0;
+  #openedTs = 0n;
   /** A deletion with an unknown outcome may take effect at any later time. */
   #isScratchUncertain = false;
 
@@ -51,6 +52,7 @@ export class CopyBank {
   }
 
   async open(client: Client): Promise<void> {
+    this.#openedTs = await client.pd.getTimestamp();
     await client.transaction(async (txn) => {
       for (let i = 0; i < ACCOUNTS; i++) await txn.put(this.#key(`account/${i}`), `${BALANCE}`);
       for (let i = 0; i < STATIC_KEYS; i++) await txn.put(this.#key(`static/${i}`), 's'.repeat(i % 2 === 0 ? 10 : 300));
@@ -88,12 +90,10 @@ export class CopyBank {
     ];
     if (prng.chance(0.05)) {
       const id = ++this.#imports;
-      const pairs = Array.from({ length: IMPORT_KEYS }, (_, i) => ({
-        key: utf8(this.#key(`import/${id}/${i}`)),
-        value: utf8('i'),
-      }));
-      const loader = new PairLoader(client, { waitLimitMs: 3000 });
-      await loader.load(pairs).finally(() => loader.close());
+      const pairs = Array.from({ length: IMPORT_KEYS }, (_, i) => [this.#key(`import/${id}/${i}`), 'i'] as const);
+      // An import of TiDB has the timestamp at which its job began, and the copy has long passed that.
+      const commitTs = prng.chance(0.5) ? this.#openedTs : (await client.pd.getTimestamps(2)) + 1n;
+      await importAt(client, commitTs, pairs, { waitLimitMs: 3000 });
       await client.transaction((txn) => txn.put(this.#key(`imported/${id}`), '1'));
     } else if (this.#isScratchUncertain) return;
     else if (prng.chance(0.07)) {
@@ -113,10 +113,10 @@ export class CopyBank {
     }
   }
 
-  /** Returns all keys of the bank at the current timestamp, without their prefix. */
-  async read(client: Client): Promise<Map<string, string>> {
+  /** Returns all keys of the bank without their prefix. The default timestamp is the current one. */
+  async read(client: Client, ts?: bigint): Promise<Map<string, string>> {
     const all = new Map<string, string>();
-    for await (const { key, value } of (await client.snapshot()).scan({ start: this.#key('a'), end: this.#key('z') }))
+    for await (const { key, value } of (await client.snapshot(ts)).scan({ start: this.#key('a'), end: this.#key('z') }))
       all.set(fromUtf8(key).slice(this.#prefix.length), fromUtf8(value));
     return all;
   }

@@ -1,11 +1,11 @@
 /**
  * One seed of `tessera copy --follow` between two clusters, with faults on both sides and in the command. A reader checks
  * the target throughout, and an intruder tries to write to it. The run ends with a cutover under load and under faults,
- * or with the loss of the source and a promotion.
+ * or with a promotion after the source was lost or put back from a cold copy.
  */
 import { copyStatus, promote } from '@tessera/backup/copy';
 import { concatBytes, describeError, fromUtf8, must, Prng, TesseraError, utf8 } from '@tessera/base';
-import { type Client, DeadlineExceededError, RequestRejectedError } from '@tessera/client';
+import { type Client, DeadlineExceededError, RequestRejectedError, SnapshotTooOldError } from '@tessera/client';
 import { requestPd } from '@tessera/client/inventory';
 import { encodeBytes } from '@tessera/codec';
 import { sleep } from '@tessera/env';
@@ -81,6 +81,9 @@ class CopyRun {
   /** The newest timestamp that an application has received from the source while it accepted writes. */
   #sourceTs = 0n;
   #isEnding = false;
+  /** A timestamp of the target from before the copy. */
+  #emptyTargetTs = 0n;
+  #hasForked = false;
   readonly #followers: { readonly machine: ClientMachine; readonly ended: Promise<unknown> }[] = [];
 
   constructor(clusters: TwoClusters, source: Client, target: Client) {
@@ -96,11 +99,13 @@ class CopyRun {
     if (apiVersion === 2) await clusters.wait('opening the bank', this.#addBank(undefined, 'm'));
     this.#startWorkers();
     await clusters.pass(1000);
+    this.#emptyTargetTs = await clusters.wait('a timestamp', this.#target.pd.getTimestamp());
     this.#follow();
     await clusters.pass(faultsMs);
-    const isPromoted = prng.chance(0.3);
-    if (isPromoted) await this.#promote();
-    else await this.#cutOver();
+    const ending = prng.pick(['cutover', 'cutover', 'cutover', 'promotion', 'fork'] as const);
+    const isPromoted = ending !== 'cutover';
+    if (ending === 'fork') await this.#fork();
+    await (isPromoted ? this.#promote() : this.#cutOver());
     await clusters.pass(2000);
     this.#isRunning = false;
     await clusters.pass(180_000, () => this.#workers === 0);
@@ -111,7 +116,7 @@ class CopyRun {
     );
     const transfers = this.#banks.reduce((sum, { bank }) => sum + bank.transfers, 0);
     const counts = `${transfers} transfers, ${this.#checks} checks of the target, ${clusters.copiers.length} commands`;
-    return `API V${apiVersion}, ${isPromoted ? 'promotion' : 'cutover'}, ${counts}, ${Math.round(clusters.scheduler.nowMs)} ms`;
+    return `API V${apiVersion}, ${ending}, ${counts}, ${Math.round(clusters.scheduler.nowMs)} ms`;
   }
 
   /** Repeats `step` until the run ends. Faults make calls fail, so those errors are ignored. */
@@ -200,7 +205,9 @@ class CopyRun {
     const running = clusters.runCopy('follow');
     const machine = must(clusters.copiers.at(-1), 'the command has started');
     const ended = running.catch((error: unknown) =>
-      error instanceof DeadlineExceededError ? machine.kill() : clusters.fail(error),
+      error instanceof DeadlineExceededError || (this.#hasForked && /another timeline/.test(describeError(error)))
+        ? machine.kill()
+        : clusters.fail(error),
     );
     this.#followers.push({ machine, ended });
   }
@@ -226,6 +233,31 @@ class CopyRun {
     clusters.note(`the cutover is complete, and writes were paused for ${pausedMs} ms`);
   }
 
+  /**
+   * Puts the source back while a follower runs. If the target has a transaction that was undone, following the new
+   * timeline would make its counters go back, which its reader checks.
+   */
+  async #fork(): Promise<void> {
+    const clusters = this.#clusters;
+    [this.#isEnding, this.#hasFaults] = [true, false];
+    await clusters.pass(10_000);
+    this.#follow();
+    await clusters.pass(120_000, () => this.#isConsistent);
+    await clusters.pass(10_000);
+    const position = async (): Promise<bigint> =>
+      BigInt((await clusters.wait('the status', copyStatus(this.#target))).incoming?.pendingTs ?? 0);
+    const putBack = clusters.copySource();
+    const copiedTs = await clusters.wait('a timestamp', this.#source.pd.getTimestamp());
+    await clusters.pass(clusters.prng.pick([100, 1500, 8000]));
+    const hasUndone = (await position()) > copiedTs;
+    this.#hasForked = true;
+    await putBack();
+    await clusters.pass(40_000);
+    const { failure, incoming } = await clusters.wait('the status', copyStatus(this.#target));
+    if (hasUndone && (failure === undefined || !/another timeline/.test(incoming?.error ?? '')))
+      throw new CheckFailure('fork', `the standby of a source that was put back reports: ${failure}`);
+  }
+
   async #promote(): Promise<void> {
     const clusters = this.#clusters;
     await clusters.pass(120_000, () => this.#isConsistent);
@@ -243,6 +275,9 @@ class CopyRun {
       throw new CheckFailure('timestamps', 'the target issues timestamps that the source has issued');
     for (const { bank, source, target } of this.#banks) {
       const all = await bank.read(target);
+      const past = await bank.read(target, this.#emptyTargetTs).catch((thrown: unknown) => thrown);
+      if (!(past instanceof SnapshotTooOldError))
+        throw new CheckFailure('history', `a read of the target before the copy gave ${past}`);
       bank.check(all);
       if (!isPromoted) {
         bank.checkNothingLost(all);

@@ -177,6 +177,19 @@ export class TwoClusters {
     }
   }
 
+  /** Copies the disks of the running source. Returns a function that restarts it from that copy. */
+  copySource(): () => Promise<void> {
+    const { machines } = this.source;
+    const copies = machines.map((machine) => [machine, machine.disk.copy()] as const);
+    this.note('the disks of the source are copied');
+    return async () => {
+      this.note('the source is put back');
+      for (const [machine, copy] of copies) machine.putBack(copy);
+      await this.pass(this.prng.int(1, 5000));
+      await this.wait('the start', Promise.all(machines.map((machine) => this.#start(machine))));
+    };
+  }
+
   loseSource(): void {
     this.note('the source is lost');
     for (const machine of this.source.machines) {

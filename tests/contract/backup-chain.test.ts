@@ -102,19 +102,20 @@ test('an incremental backup holds the GC safe point at its start, and fails if G
     );
   }));
 
-test('an incremental backup is rejected after a restore has added versions that are older than its start', () =>
+test('an incremental backup has the versions that a restore has added, although they are older than its start', () =>
   simulate(async (simulation, open) => {
     const [old, client] = [(await open('V1')).client(), (await open('V1')).client()];
     await put(old, { a: '1' });
     const archive = simulation.newLocation('archive');
     await backup(old, archive);
     await simulation.sleep(1000);
-    const since = (await backup(client, simulation.newLocation('full'))).meta.endVersion;
+    const [full, incremental] = [simulation.newLocation('full'), simulation.newLocation('incremental')];
+    const since = (await backup(client, full)).meta.endVersion;
     await restore(client, archive);
-    await assert.rejects(
-      backup(client, { ...simulation.newLocation('incremental'), since }),
-      /a restore wrote to this/,
-    );
+    await backup(client, { ...incremental, since });
+    const target = await open('V1');
+    await restoreChain(target.client(), { backups: [full, incremental] });
+    assert.deepEqual(await target.scan(0, false), new Map([['a', '1']]));
   }));
 
 test('a backup reports the kind of keys that it omits, and fails if its files are not where the client looks', () =>

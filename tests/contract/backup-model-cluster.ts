@@ -12,6 +12,7 @@ import { createMemoryEnv, ManualClock, MemoryDisk } from '@tessera/env/memory';
 import { openStorage, storageOf } from '@tessera/external-storage';
 import { GrpcServer } from '@tessera/grpc';
 import { createPd, parsePdConfig } from '@tessera/pd';
+import { PdClient } from '@tessera/pd-client';
 import { createStore, parseStoreConfig } from '@tessera/store';
 
 export type Api = 'V1' | 'V1ttl' | 'V2';
@@ -113,6 +114,8 @@ export class ModelCluster {
 
   readonly #stores: number;
   #servers = new AsyncDisposableStack();
+  /** While set, the last store receives no notifications of PD's keys, and these are waiting. */
+  #delayed: (() => void)[] | undefined;
 
   /** With 0 `stores`, the cluster is an embedded database. */
   constructor(simulation: Simulation, api: Api, stores = 0) {
@@ -161,9 +164,34 @@ export class ModelCluster {
         'storage.enable-ttl': this.api !== 'V1',
         'pd.endpoints': [PD],
       };
+      using _ = i === this.#stores - 1 ? this.#interceptNotifications() : undefined;
       const store = await createStore(env, parseStoreConfig('', settings), { processMetrics: false });
       this.#servers.defer(() => store.close());
     }
+  }
+
+  /** Makes {@link delayNotifications} apply to the store that starts before the result is disposed. */
+  #interceptNotifications(): Disposable {
+    const { follow } = PdClient.prototype;
+    const deliver = (task: () => void): unknown => (this.#delayed === undefined ? task() : this.#delayed.push(task));
+    PdClient.prototype.follow = function (prefix, take, signal) {
+      const later: typeof take = (pairs) => {
+        const copies = pairs.map((pair) => ({ ...pair, key: pair.key.slice(), value: pair.value.slice() }));
+        deliver(() => take(copies));
+      };
+      return follow.call(this, prefix, later, signal);
+    };
+    return { [Symbol.dispose]: () => void Object.assign(PdClient.prototype, { follow }) };
+  }
+
+  /** Keeps one store from learning of changes to the log backup task, until the returned function is called. */
+  delayNotifications(): () => void {
+    const delayed: (() => void)[] = [];
+    this.#delayed = delayed;
+    return () => {
+      this.#delayed = undefined;
+      for (const task of delayed) task();
+    };
   }
 
   /** Returns another client, which is closed with the cluster. */
@@ -193,10 +221,19 @@ export class ModelCluster {
   }
 
   /** Restarts from what was synced to disk. The old process cannot reach the backup storage while it shuts down. */
-  async crash(): Promise<void> {
+  crash(): Promise<void> {
+    return this.putBack(this.#disk);
+  }
+
+  /** Returns a copy of all directories, as a snapshot of the volume would have them. */
+  coldCopy(): MemoryDisk {
+    return this.#disk.afterCrash();
+  }
+
+  async putBack(copy: MemoryDisk): Promise<void> {
     this.#power.isOn = false;
     this.#power = { isOn: true };
-    this.#disk = this.#disk.afterCrash();
+    this.#disk = copy.afterCrash();
     await this.close();
     await this.open();
   }

@@ -1,23 +1,27 @@
 /**
  * The part of the backup model that damages the files of a schedule. A source runs a random history under a schedule,
- * while files are flipped, truncated and removed. Then:
+ * with range deletions, late imports and forks, while files are flipped, truncated and removed. Then:
  *
  * - whatever time is requested, and whether or not the schedule has noticed the damage, a restore yields the state
  *   that the source had at that time, or fails and leaves the target empty;
  * - after the schedule's next run, every time that the status shows restores, and the present is restorable again.
  */
 import assert from 'node:assert/strict';
+import { isDeepStrictEqual } from 'node:util';
 import {
   backupStatus,
   cipherOfKey,
   flushLog,
   type Place,
+  pauseLog,
   resolveSchedule,
   restoreChain,
+  resumeLog,
   setSchedule,
 } from '@tessera/backup';
 import { ignoreFault } from '@tessera/base';
 import { composeTimestamp, physicalMsOf } from '@tessera/codec';
+import { importAt } from '../support/irregular-history.ts';
 import { LOG_FLUSH_MS, ModelCluster, type Simulation } from './backup-model-cluster.ts';
 
 const HOUR_MS = 3_600_000;
@@ -46,7 +50,7 @@ export async function damageFile({ storage }: Place, name: string, how: Damage, 
 export async function runScheduleNow(
   simulation: Simulation,
   source: ModelCluster,
-  options: Place & { readonly everyMs: number; readonly keepMs: number },
+  options: Parameters<typeof setSchedule>[1],
 ): Promise<void> {
   await setSchedule(source.plainClient, options);
   for (;;) {
@@ -61,6 +65,8 @@ export async function runScheduleNow(
 /** The source had these contents from `fromTs` until the next state's `fromTs`. */
 interface State {
   readonly fromTs: bigint;
+  /** If a request has no single timestamp, the previous state may last until this one. */
+  readonly certainTs?: bigint;
   readonly contents: ReadonlyMap<string, string>;
 }
 
@@ -70,6 +76,9 @@ export class DamageModel {
   readonly #source: ModelCluster;
   readonly #root: Place;
   readonly #states: State[] = [{ fromTs: 0n, contents: new Map() }];
+  /** The times that a fork has undone, which may also be restored as the new timeline sees them. */
+  readonly #undone: (State & { readonly untilTs: bigint })[] = [];
+  #hasIrregularGap = false;
   #target: ModelCluster | undefined;
 
   constructor(simulation: Simulation, stores: number, record: (event: string, detail?: string) => void) {
@@ -91,6 +100,7 @@ export class DamageModel {
       for (let i = 0; i < STEPS; i++) {
         await simulation.run(this.#write());
         await simulation.run(simulation.sleep(prng.int(1, 2 * LOG_FLUSH_MS)));
+        if (prng.chance(0.25)) await simulation.run(this.#disturb());
         if (i > 2 && prng.chance(0.1)) await simulation.run(this.#damage());
       }
       await simulation.run(this.#check());
@@ -112,6 +122,62 @@ export class DamageModel {
       else contents.set(key, value);
     }
     this.#states.push({ fromTs: await txn.commit(), contents });
+  }
+
+  async #disturb(): Promise<void> {
+    const { prng } = this.#simulation;
+    const kind = prng.pick(['range deletion', 'unlogged range deletion', 'late import', 'fork'] as const);
+    this.#record(`schedule: ${kind}`);
+    if (kind === 'fork') return await this.#fork();
+    const client = this.#source.client();
+    if (kind === 'unlogged range deletion') {
+      this.#hasIrregularGap = true;
+      await pauseLog(client);
+      await this.#write();
+      await this.#simulation.sleep(50);
+    }
+    const contents = new Map(this.#states.at(-1)?.contents);
+    const fromTs = await client.pd.getTimestamp();
+    if (kind === 'late import') {
+      const key = `key-${prng.int(0, KEYS)}-${this.#states.length}`;
+      await importAt(client, this.#states[1]?.fromTs ?? 0n, [[key, 'late']]);
+      contents.set(key, 'late');
+    } else {
+      const end = `key-${prng.int(1, KEYS)}`;
+      await client.deleteRange('key-', end);
+      for (const key of [...contents.keys()]) if (key < end) contents.delete(key);
+    }
+    this.#states.push({ fromTs, certainTs: await client.pd.getTimestamp(), contents });
+    if (kind !== 'unlogged range deletion') return;
+    await resumeLog(client);
+    await flushLog(client);
+  }
+
+  async #fork(): Promise<void> {
+    const simulation = this.#simulation;
+    const now = (): Promise<bigint> => this.#source.client().pd.getTimestamp();
+    const { contents } = this.#states.at(-1) as State;
+    const [fromTs, copy] = [await now(), this.#source.coldCopy()];
+    for (let n = simulation.prng.int(1, 4); n > 0; n--) {
+      await this.#write();
+      await simulation.sleep(simulation.prng.pick([1, 1000, 12_000]));
+    }
+    const lastTs = await now();
+    await simulation.sleep(1);
+    await this.#source.putBack(copy);
+    const untilTs = await now();
+    this.#undone.push({ fromTs, untilTs, contents });
+    this.#states.push({ fromTs: lastTs, certainTs: untilTs, contents });
+    this.#hasIrregularGap = true;
+    // The schedule replaces a forked log in its next run.
+    await simulation.sleep(12_000);
+  }
+
+  #possibleAt(ts: bigint): State['contents'][] {
+    const at = this.#states.findLastIndex(({ fromTs }) => fromTs <= ts);
+    const isUncertain = ts < (this.#states[at]?.certainTs ?? 0n);
+    const undone = this.#undone.filter(({ fromTs, untilTs }) => fromTs <= ts && ts < untilTs);
+    return [...this.#states.slice(isUncertain ? at - 1 : at, at + 1), ...undone].map(({ contents }) => contents);
   }
 
   /** Sometimes two adjacent files are damaged, because each metadata file has the link to its predecessor. */
@@ -151,8 +217,8 @@ export class DamageModel {
     const { intervals, restorable, failures } = await backupStatus(client);
     this.#record('status', JSON.stringify({ intervals, failures }));
     assert.equal(restorable?.toMs, physicalMsOf(checkpoint), 'the present is restorable again');
-    if (intervals.length > 1) {
-      assert.notDeepEqual(failures, [], 'a gap is reported as a failure');
+    if (intervals.length > 1 && !this.#hasIrregularGap) {
+      assert.notDeepEqual(failures, [], 'a gap that damage has caused is reported as a failure');
       this.#record('gap in the status');
     }
     for (const { fromMs, toMs } of intervals) {
@@ -176,7 +242,8 @@ export class DamageModel {
       assert.deepEqual(await target.scan(0, false), new Map());
       return;
     }
-    assert.deepEqual(await target.scan(0, false), this.#states.findLast(({ fromTs }) => fromTs <= to)?.contents);
+    const [found, possible] = [await target.scan(0, false), this.#possibleAt(to)];
+    if (!possible.some((contents) => isDeepStrictEqual(found, contents))) assert.deepEqual(found, possible.at(-1));
     this.#target = undefined;
     await target.close();
   }

@@ -15,10 +15,12 @@ import {
   backup as takeBackup,
   truncateLog,
 } from '@tessera/backup';
-import { EMPTY_BYTES, type Prng, utf8 } from '@tessera/base';
+import { concatBytes, EMPTY_BYTES, type Prng, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { encodeBytes } from '@tessera/codec';
+import { encodeBytes, TS_MAX, tablePrefix } from '@tessera/codec';
+import type { MemoryDisk } from '@tessera/env/memory';
 import { PD } from '@tessera/proto/pdpb';
+import { destroyRange, importAt } from '../support/irregular-history.ts';
 import { commit, prewrite } from '../support/manual-transaction.ts';
 import { LOG_FLUSH_MS, type ModelCluster, type Simulation, V1_CLIENT } from './backup-model-cluster.ts';
 
@@ -72,6 +74,27 @@ export interface SourceOptions {
   readonly record: (event: string, detail?: string) => void;
 }
 
+/** The cluster was put back at `atTs` from a copy that was taken at `afterTs`. The times in between were undone. */
+interface Fork {
+  readonly afterTs: bigint;
+  readonly atTs: bigint;
+}
+
+/** Something that makes a flashback to an earlier time impossible, or may. */
+interface Obstacle {
+  readonly scope: Scope;
+  readonly ts: bigint;
+  /** Whether a flashback to this point must be rejected. If not, it may be. */
+  readonly blocks: (point: Point) => boolean;
+}
+
+interface ColdCopy {
+  readonly disk: MemoryDisk;
+  readonly point: Point;
+  readonly safePoint: bigint;
+  readonly runningLog: ModelLog | undefined;
+}
+
 const KEYS = 24;
 /** Longer than a short value, so that it is stored in the default column family. */
 const LONG_VALUE_BYTES = 700;
@@ -84,9 +107,10 @@ export class ModelSource {
   readonly #options: SourceOptions;
   readonly #prng: Prng;
   readonly #contents = new Map<Scope, Map<string, { readonly value: string; readonly expiresMs: number }>>();
-  readonly #points: Point[] = [];
-  /** A timestamp just before the latest range deletion of each scope. */
-  readonly #lastRangeDeletion = new Map<Scope, bigint>();
+  #points: Point[] = [];
+  #obstacles: Obstacle[] = [];
+  readonly #forks: Fork[] = [];
+  #coldCopy: ColdCopy | undefined;
   #runningLog: ModelLog | undefined;
   #safePoint = 0n;
   #values = 0;
@@ -115,8 +139,20 @@ export class ModelSource {
       [3, () => this.#point()],
       [1, () => (this.#runningLog === undefined || this.#prng.chance(0.3) ? this.toggleLog() : this.#truncateLog())],
       [1, () => this.#slowTransaction()],
+      [2, () => this.#importLate()],
+      [this.#coldCopy === undefined ? 2 : 4, () => this.#copyOrPutBack()],
+      [1, () => this.#replaceLog()],
     ];
     await this.#prng.pick(steps.flatMap(([weight, run]) => Array.from({ length: weight }, () => run)))();
+  }
+
+  /** Whether something at `laterTs` continues the timeline that the cluster was on at `earlierTs`. */
+  continues(earlierTs: bigint, laterTs: bigint): boolean {
+    return !this.#forks.some(({ afterTs, atTs }) => afterTs < earlierTs && earlierTs < atTs && atTs < laterTs);
+  }
+
+  #isUndone(ts: bigint): boolean {
+    return !this.continues(ts, TS_MAX);
   }
 
   /** Stops the log, verifies all logs, and checks that the model describes the source itself. */
@@ -193,7 +229,9 @@ export class ModelSource {
     const [start, last] = [this.#key(), this.#key()].sort() as [string, string];
     const end = `${last}~`;
     this.#options.record('range deletion', `${describeScope(scope)} [${start}, ${end})`);
-    this.#lastRangeDeletion.set(scope, await client.pd.getTimestamp());
+    const blocks = ({ contents }: Point): boolean =>
+      [...(contents.get(scope)?.keys() ?? [])].some((key) => key >= start && key < end);
+    this.#obstacles.push({ scope, ts: await client.pd.getTimestamp(), blocks });
     await (scope.isRaw ? client.raw : client).deleteRange(start, end);
     for (const key of [...(this.#contents.get(scope)?.keys() ?? [])]) {
       if (key >= start && key < end) this.#set(scope, key, undefined);
@@ -210,17 +248,38 @@ export class ModelSource {
     for (const [key, value] of pairs) this.#set(scope, key, value);
   }
 
+  /** New keys arrive with the timestamp of an earlier point or backup, or with one just before it. */
+  async #importLate(): Promise<void> {
+    const scope = this.#partialScope();
+    const earlier = [...this.#points, ...this.backups].filter(({ ts }) => !this.#isUndone(ts));
+    if (scope.isRaw || earlier.length === 0) return;
+    const commitTs = this.#prng.pick(earlier).ts - BigInt(this.#prng.int(0, 2));
+    // Each key lies between existing ones, which the range of the ingestion then includes.
+    const pairs = Array.from({ length: 3 }, () => [`${this.#key()}-late-${this.#values}`, this.#value()] as const);
+    this.#options.record('late import', `${describeScope(scope)} at ${commitTs} ${pairs.map(([key]) => key)}`);
+    const client = this.#client(scope);
+    const ts = await client.pd.getTimestamp();
+    await importAt(client, commitTs, pairs);
+    this.#obstacles.push({ scope, ts, blocks: (point) => point.ts >= commitTs });
+    for (const [key, value] of pairs) this.#set(scope, key, value);
+  }
+
   async #flashback(): Promise<void> {
     const scope = this.#partialScope();
     const points = this.#points.filter(({ ts }) => ts > this.#safePoint);
     if (scope.isRaw || points.length === 0) return;
-    const { ts, contents } = this.#prng.pick(points);
-    if (ts < (this.#lastRangeDeletion.get(scope) ?? 0n)) {
-      await assert.rejects(flashback(this.#client(scope), { version: ts }), /range deletion/);
+    const point = this.#prng.pick(points);
+    const { ts, contents } = point;
+    const obstacles = this.#obstacles.filter((one) => one.scope === scope && ts < one.ts);
+    const failure = await flashback(this.#client(scope), { version: ts }).then(() => undefined, String);
+    if (failure !== undefined) {
+      assert.match(failure, /range deletion|an import or a restore has since/);
+      assert.ok(obstacles.length > 0, `a flashback to ${ts} was rejected without a cause: ${failure}`);
+      this.#options.record('flashback rejected');
       return;
     }
+    assert.ok(!obstacles.some(({ blocks }) => blocks(point)), `a flashback to ${ts} was accepted`);
     this.#options.record('flashback', `${describeScope(scope)} to ${ts}`);
-    await flashback(this.#client(scope), { version: ts });
     this.#contents.set(scope, new Map(contents.get(scope)));
   }
 
@@ -303,6 +362,61 @@ export class ModelSource {
     await this.#options.cluster.crash();
   }
 
+  /** Takes a copy of all directories, or puts the cluster back from that copy. */
+  async #copyOrPutBack(): Promise<void> {
+    const { cluster, record } = this.#options;
+    const copy = this.#coldCopy;
+    this.#coldCopy = undefined;
+    if (copy === undefined) {
+      const point = this.#snapshot(await cluster.client().pd.getTimestamp());
+      this.#coldCopy = { disk: cluster.coldCopy(), point, safePoint: this.#safePoint, runningLog: this.#runningLog };
+      record('cold copy', `${point.ts}`);
+      return;
+    }
+    // The new timeline begins in a later millisecond than the old one has ended.
+    await this.#options.simulation.sleep(1);
+    await cluster.putBack(copy.disk);
+    const afterTs = copy.point.ts;
+    this.#forks.push({ afterTs, atTs: await cluster.client().pd.getTimestamp() });
+    for (const [scope, contents] of copy.point.contents) this.#contents.set(scope, new Map(contents));
+    this.#points = this.#points.filter(({ ts }) => ts <= afterTs);
+    this.#obstacles = this.#obstacles.filter(({ ts }) => ts <= afterTs);
+    [this.#safePoint, this.#runningLog] = [copy.safePoint, copy.runningLog];
+    record('fork', `back to ${afterTs}`);
+    if (this.#runningLog === undefined || !(await flushLog(cluster.client())).hasForked) return;
+    record('forked log');
+    await stopLog(cluster.client());
+    this.#runningLog = undefined;
+  }
+
+  /** Replaces the log while one store does not hear of it. Several commands start the new one at once. */
+  async #replaceLog(): Promise<void> {
+    const { cluster, simulation, record } = this.#options;
+    if (this.#runningLog === undefined) return;
+    await this.#point();
+    const deliver = cluster.delayNotifications();
+    await this.toggleLog();
+    await this.toggleLog(3);
+    const scope = this.#partialScope();
+    await this.backup(scope, 0n, false);
+    await this.write(scope);
+    await simulation.sleep(this.#prng.int(0, 30_000));
+    deliver();
+    await this.#point();
+    record('replaced log');
+  }
+
+  /** Destroys a range that had no keys before, and a table of TiDB that was dropped long ago. */
+  async #dropTables(scope: Scope): Promise<void> {
+    const client = this.#client(scope);
+    const blocks = (): boolean => false;
+    this.#obstacles.push({ scope, ts: await client.pd.getTimestamp(), blocks });
+    await client.transaction((txn) => txn.put('n-temporary', 'value'));
+    await client.deleteRange('n-', 'n.');
+    await destroyRange(client, tablePrefix(7), concatBytes(tablePrefix(7), utf8('_s')));
+    this.#options.record('drop beside a backup');
+  }
+
   // ---- backups
 
   #snapshot(ts: bigint): Point {
@@ -321,12 +435,12 @@ export class ModelSource {
     this.#options.record('point', `${point.ts}`);
   }
 
-  async backup(scope: Scope, since = 0n): Promise<ModelBackup> {
+  async backup(scope: Scope, since = 0n, mayInterrupt = true): Promise<ModelBackup> {
     const { simulation, cipher, record } = this.#options;
     const location = simulation.newLocation(since === 0n ? 'full' : 'incremental', cipher);
     const contents = new Map(this.#contents.get(scope));
     const options = { ...location, raw: scope.isRaw, since };
-    if (!scope.isRaw && this.#prng.chance(0.25)) {
+    if (!scope.isRaw && mayInterrupt && this.#prng.chance(0.3)) {
       // The backup is interrupted. It must resume at its first timestamp, whatever happens in the meantime.
       const stop = new AbortController();
       const progress = (): void => stop.abort(new Error('interrupted'));
@@ -336,7 +450,12 @@ export class ModelSource {
       );
       record('interrupted backup');
       await this.write(scope);
-      await this.#prng.pick([() => this.#crash(), () => this.#collectGarbage(), () => this.#split()])();
+      await this.#prng.pick([
+        () => this.#crash(),
+        () => this.#collectGarbage(),
+        () => this.#split(),
+        () => this.#dropTables(scope),
+      ])();
     }
     const { meta } = await takeBackup(this.#client(scope), options);
     const backup = { source: this, scope, location, since, ts: meta.endVersion as bigint, contents };
@@ -348,7 +467,7 @@ export class ModelSource {
   async wholeBackup(): Promise<void> {
     const { simulation, cluster, cipher, record } = this.#options;
     const previous = this.wholeBackups.at(-1)?.ts ?? 0n;
-    const since = previous >= this.#safePoint && this.#prng.chance(0.7) ? previous : 0n;
+    const since = previous >= this.#safePoint && !this.#isUndone(previous) && this.#prng.chance(0.7) ? previous : 0n;
     const location = simulation.newLocation('whole', cipher);
     const { meta, warnings } = await takeBackup(cluster.plainClient, { ...location, since });
     assert.deepEqual(warnings, []);
@@ -363,6 +482,14 @@ export class ModelSource {
       return;
     }
     const { ts: since } = this.#prng.chance(0.7) ? (earlier.at(-1) as ModelBackup) : this.#prng.pick(earlier);
+    if (this.#isUndone(since)) {
+      // If the other timeline was short, only a restore can tell.
+      await this.backup(scope, since, false).catch((error: unknown) => {
+        assert.match(String(error), since < this.#safePoint ? /another timeline|GC safe point/ : /another timeline/);
+        this.#options.record('incremental backup rejected after a fork');
+      });
+      return;
+    }
     if (since >= this.#safePoint) {
       await this.backup(scope, since);
       return;
@@ -374,7 +501,7 @@ export class ModelSource {
     await this.backup(scope);
   }
 
-  async toggleLog(): Promise<void> {
+  async toggleLog(starts = 1): Promise<void> {
     const { simulation, cluster, cipher, scopes, record } = this.#options;
     if (this.#runningLog !== undefined) {
       const { checkpoint } = await stopLog(cluster.client());
@@ -386,9 +513,15 @@ export class ModelSource {
     // Raw keys have no versions in API V1, so a log cannot cover them.
     if (cluster.api !== 'V2' && scopes[0]?.isRaw === true) return;
     const keyspace = cluster.api === 'V2' && this.#prng.chance(0.5) ? this.#partialScope().keyspace : undefined;
-    const location = simulation.newLocation('log', cipher);
     const allKeyspaces = keyspace === undefined;
-    const { startTs } = await startLog(cluster.client(keyspace), { ...location, name: 'log', allKeyspaces });
+    const start = async () => {
+      const location = simulation.newLocation('log', cipher);
+      return { location, ...(await startLog(cluster.client(keyspace), { ...location, name: 'log', allKeyspaces })) };
+    };
+    const results = await Promise.allSettled(Array.from({ length: starts }, start));
+    const [winner, ...others] = results.filter((result) => result.status === 'fulfilled');
+    assert.ok(winner !== undefined && others.length === 0, `${results.map((one) => Object(one).reason ?? 'started')}`);
+    const { location, startTs } = winner.value;
     this.#runningLog = { source: this, location, keyspace, startTs, points: [] };
     this.logs.push(this.#runningLog);
     record('log start', `${location.storage.url} keyspace ${keyspace ?? 'all'} at ${startTs}`);

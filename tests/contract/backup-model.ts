@@ -12,7 +12,7 @@
 import assert from 'node:assert/strict';
 import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
-import { cipherOfKey, type Place, restoreChain, verifyChain } from '@tessera/backup';
+import { cipherOfKey, flashback, type Place, restoreChain, verifyChain } from '@tessera/backup';
 import type { Prng } from '@tessera/base';
 import {
   type Api,
@@ -81,6 +81,7 @@ function faultsOf({ backups, log }: Chain): string[] {
     if (backup.scope !== previous.scope) faults.push('different key range');
     if (backup.since > previous.ts) faults.push('gap');
     if (backup.ts < previous.ts) faults.push('out of order');
+    if (!previous.source.continues(previous.ts, backup.ts)) faults.push('another timeline');
   }
   if (log === undefined) return faults;
   const last = backups.at(-1) as ModelBackup;
@@ -88,6 +89,7 @@ function faultsOf({ backups, log }: Chain): string[] {
   if ((log.log.keyspace ?? last.scope.keyspace) !== last.scope.keyspace) faults.push('does not cover');
   if (log.log.startTs > last.ts) faults.push('starts at');
   if (log.point.ts < last.ts) faults.push('is before');
+  if (!last.source.continues(last.ts, log.point.ts)) faults.push('another timeline');
   return faults;
 }
 
@@ -230,6 +232,7 @@ export class BackupModel {
       await this.#restore(target, keyspace, rest);
       const contents = chain.log?.point.contents.get(last.scope) ?? last.contents;
       await this.#compare(target, { keyspace, isRaw: last.scope.isRaw }, contents, 'the restored cluster');
+      if (!last.scope.isRaw) await this.#checkPast(target, keyspace, chain);
       this.#record(backups.length > 1 ? 'restored increments' : 'restored full backup');
       if (chain.log !== undefined) this.#record('restored log');
     } else {
@@ -250,9 +253,29 @@ export class BackupModel {
     else await target.close();
   }
 
+  /** A read of the target at the time of an earlier backup or point is refused, or gives the contents of that time. */
+  async #checkPast(target: ModelCluster, keyspace: number, { backups, log }: Chain): Promise<void> {
+    const { source, scope, ts: backupTs } = backups.at(-1) as ModelBackup;
+    const earlier = source.backups.filter((one) => one.scope === scope && one.ts < backupTs);
+    const points = (log?.log.points ?? []).filter(
+      ({ ts }) => ts < (log?.point.ts ?? 0n) && source.continues(ts, log?.point.ts ?? 0n),
+    );
+    const states = [...earlier, ...points.map(({ ts, contents }) => ({ ts, contents: contents.get(scope) }))];
+    if (states.length === 0) return;
+    const { ts, contents } = this.#prng.pick(states);
+    const client = target.client(keyspace);
+    const failure = await flashback(client, { version: ts }).then(() => undefined, String);
+    assert.match(failure ?? '', /without its history|an import or a restore has since|range deletion|^$/);
+    if (failure === undefined)
+      await this.#compare(target, { keyspace, isRaw: false }, contents ?? new Map(), 'the flashback');
+    if (ts < backupTs) await assert.rejects((await client.snapshot(ts)).get('my-00'), /restored or copied/);
+    this.#record(ts < backupTs ? 'missing history' : 'flashback into a restored log');
+  }
+
   /** Restores backups of the whole cluster, sometimes after GC has run in the target, and compares every scope. */
   async #checkWholeChain(): Promise<void> {
-    const { wholeBackups: all, logs } = this.#sources[0] as ModelSource;
+    const source = this.#sources[0] as ModelSource;
+    const { wholeBackups: all, logs } = source;
     const end = this.#prng.int(0, all.length);
     const backups = all.slice(
       all.findLastIndex(({ since }, i) => i <= end && since === 0n),
@@ -261,7 +284,9 @@ export class BackupModel {
     const last = backups.at(-1) as WholeBackup;
     const ends = logs
       .filter(({ keyspace, startTs }) => keyspace === undefined && startTs <= last.ts)
-      .flatMap((log) => log.points.filter(({ ts }) => ts > last.ts).map((point) => ({ log, point })));
+      .flatMap((log) =>
+        log.points.filter(({ ts }) => ts > last.ts && source.continues(last.ts, ts)).map((point) => ({ log, point })),
+      );
     const log = ends.length > 0 && this.#prng.chance(0.7) ? this.#prng.pick(ends) : undefined;
     const target = await this.#openCluster(this.#servers.stores);
     if (target.api !== 'V1ttl' && this.#prng.chance(0.5)) {

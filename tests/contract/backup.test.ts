@@ -99,7 +99,8 @@ test('backup: a full backup during concurrent writes restores exactly, and so do
   assert.deepEqual(await pairsAt(target, ts), await pairsAt(source, ts));
   await restore(target, changes);
   assert.deepEqual(await pairsAt(target, now), await pairsAt(source, now));
-  assert.notDeepEqual(await pairsAt(target, now), await pairsAt(target, ts));
+  assert.notDeepEqual(await pairsAt(target, now), await pairsAt(source, ts));
+  await assert.rejects(pairsAt(target, now - 1n), { name: 'SnapshotTooOldError' });
   // The restored database is fully usable.
   await target.transaction(async (txn) => txn.put('new', 'one'));
   await assert.rejects(restore(target, { ...full, cipher }), /the target is not empty/);

@@ -23,16 +23,23 @@ import {
 import { physicalMsOf } from '@tessera/codec';
 import type { Random } from '@tessera/env';
 import { type ExternalStorage, subfolder } from '@tessera/external-storage';
-import { restoresSince } from '@tessera/pd-client';
 import { LAST_BACKUP_KEY } from '@tessera/pd-client/backup-status';
+import { HistoryJournal, type Restart } from '@tessera/pd-client/history';
 import type { BackupMeta, CipherInfoInit, File, StorageBackend } from '@tessera/proto/backup';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import { BackupError } from './backup-error.ts';
-import { announceBackup } from './backup-marker.ts';
 import { BulkCluster, Retry } from './bulk-cluster.ts';
 import { Checkpoints } from './checkpoints.ts';
-import { rangesText, timestampText } from './describe.ts';
+import { rangesText } from './describe.ts';
 import { findMissingFiles, type Progress, summarizeFlaws, type Totals, totalsOf } from './files.ts';
+import {
+  checkSnapshot,
+  describeFork,
+  forkOf,
+  hasLateVersions,
+  rangesRewrittenSince,
+  SnapshotLostError,
+} from './history-checks.ts';
 import {
   type Contents,
   LOCK_FILE,
@@ -53,8 +60,7 @@ import {
   warnOfPdContents,
 } from './omitted-keys.ts';
 import { RangeBackup, type RangeListener } from './range-backup.ts';
-import { checkNotDeletedAfter, rangesDeletedSince } from './range-deletions.ts';
-import { gapsOf, splitAt } from './ranges.ts';
+import { gapsOf, splitAt, unionOf } from './ranges.ts';
 import { checkApiVersion } from './raw-api.ts';
 import { SafePoint } from './safe-point.ts';
 
@@ -155,16 +161,22 @@ class Backup {
   readonly #cluster: BulkCluster;
   readonly #options: BackupOptions;
   readonly #scope: Scope;
+  readonly #journal: HistoryJournal;
   readonly #done: Checkpoints;
   #ts = 0n;
-  /** The ranges that an incremental backup contains in full, because they were deleted after its start. */
+  #markTs = 0n;
+  /** The restarts of the cluster since the start of an incremental backup. */
+  #restarts: readonly Restart[] = [];
+  /** The ranges that an incremental backup contains in full (see `RewrittenRanges`). */
   #deletedRanges: readonly KeyRange[] = [];
+  #ingestedRanges: readonly KeyRange[] = [];
   /** The format of the keys in the files, as the stores report it. */
   #apiVersion: number;
 
   constructor(cluster: BulkCluster, options: BackupOptions, scope: Scope) {
     this.#scope = scope;
     this.#cluster = cluster;
+    this.#journal = new HistoryJournal(cluster.client.pd);
     this.#options = options;
     this.#apiVersion = options.apiVersion ?? cluster.client.context.apiVersion;
     this.#done = new Checkpoints(options, cluster.clock, () => this.#meta());
@@ -174,17 +186,21 @@ class Backup {
     const { storage, cipher, random, raw = false } = this.#options;
     const { client } = this.#cluster;
     const resumed = await this.#begin();
-    await this.#checkNoRestoreSince();
+    await this.#checkTimeline();
     await using safePoint = raw ? undefined : await this.#holdSafePoint();
-    await this.#checkNotDeleted(safePoint, resumed ? NEW_BACKUP : 'Use a later timestamp.');
+    await this.#checkSnapshot(safePoint, resumed ? NEW_BACKUP : 'Use a later timestamp.');
     const { since = 0n } = this.#options;
-    if (!resumed && since > 0n) this.#deletedRanges = await rangesDeletedSince(client, this.#range(), since);
+    if (since > 0n) {
+      const { deleted, ingested } = await rangesRewrittenSince(client, this.#range(), raw, since);
+      // The finished parts of a resumed backup have only the deleted ranges of its first attempt in full.
+      if (!resumed) this.#deletedRanges = deleted;
+      this.#ingestedRanges = ingested;
+    }
     // The destination is locked only now, so that a rejected backup leaves it free.
     if (!resumed) {
       await storage.write(LOCK_FILE, LOCK_TEXT);
       await this.#done.save();
     }
-    if (!raw) await announceBackup(client);
     // The keyspaces are listed after the timestamp was chosen, so none with data at that timestamp is missing.
     const inventory = await readInventory(client);
     const saving = this.#done.saveNowAndThen();
@@ -195,8 +211,8 @@ class Backup {
     }
     // The safe point expires if PD is unreachable for long, and GC may then have run while the stores were reading.
     await safePoint?.renew();
-    await this.#checkNotDeleted(safePoint, NEW_BACKUP);
-    await this.#checkNoRestoreSince();
+    await this.#checkSnapshot(safePoint, NEW_BACKUP);
+    await this.#checkTimeline();
     const files = this.#done.parts.flatMap((part) => part.files);
     const missing = await findMissingFiles(storage, files);
     if (missing.length > 0) {
@@ -208,7 +224,8 @@ class Backup {
     }
     const rawFiles = await this.#backUpRawKeys(inventory);
     const all = [...files, ...(rawFiles ?? [])];
-    const { contents, omitted, warnings } = await this.#describe(all, rawFiles !== undefined);
+    const { contents, omitted, warnings: ofContents } = await this.#describe(all, rawFiles !== undefined);
+    const warnings = [...ofContents, ...(await this.#warnOfHistory())];
     const meta = { ...this.#meta(), files, contents, finishedTs: await client.pd.getTimestamp() };
     await writeMeta(storage, META_FILE, meta, cipher, random);
     await removeCheckpoints(storage);
@@ -299,6 +316,7 @@ class Backup {
     if (first !== undefined) {
       this.#ts = first.endVersion;
       this.#checkSameBackup(first);
+      this.#markTs = first.markTs;
       this.#deletedRanges = first.deletedRanges;
       this.#done.resume(found);
       this.#apiVersion = found.at(-1)?.apiVersion ?? this.#apiVersion;
@@ -308,7 +326,8 @@ class Backup {
       const text = `${storage.url} is locked by another backup (${LOCK_FILE}): choose another destination`;
       throw new BackupError('Backup:Refused', text);
     }
-    const now = await this.#cluster.client.pd.getTimestamp();
+    const now = await this.#journal.mark();
+    this.#markTs = now;
     this.#ts = ts ?? now;
     if (this.#ts > now) {
       throw new BackupError('Backup:Refused', `backup timestamp ${ts} is in the future (the cluster is at ${now})`);
@@ -348,22 +367,39 @@ class Backup {
     });
   }
 
-  /** A restore keeps the original commit timestamps, so an incremental backup would not see its keys as changes. */
-  async #checkNoRestoreSince(): Promise<void> {
+  /** Rejects unless the previous backup, and the finished parts of this one, are on the cluster's timeline. */
+  async #checkTimeline(): Promise<void> {
+    const { since = 0n } = this.#options;
+    const restarts = await this.#journal.restartsSince(since > 0n ? since : this.#ts);
+    const ofBase = forkOf(restarts, { ts: since, markTs: 0n });
+    if (ofBase !== undefined) {
+      const text = `timestamp ${since} is on another timeline, because ${describeFork(ofBase)}`;
+      throw new BackupError('Backup:Refused', `${text}. An incremental backup would mix both: take a full backup`);
+    }
+    const ofParts = forkOf(restarts, { ts: this.#ts, markTs: this.#markTs });
+    if (ofParts !== undefined) {
+      const text = `cannot back up the snapshot at timestamp ${this.#ts}, which is on another timeline`;
+      throw new SnapshotLostError(`${text}: ${describeFork(ofParts)}. ${NEW_BACKUP}`);
+    }
+    if (since > 0n) this.#restarts = restarts;
+  }
+
+  async #warnOfHistory(): Promise<string[]> {
     const { since = 0n, raw = false } = this.#options;
-    if (since === 0n) return;
-    const restores = await restoresSince(this.#cluster.client.pd, raw, since);
-    const restore = restores.find((range) => overlapOf(range, this.#range()));
-    if (restore === undefined) return;
-    const text = `a restore wrote to this cluster at ${timestampText(restore.ts)}, after the previous backup`;
-    throw new BackupError('Backup:Refused', `${text}. An incremental backup would omit those keys: take a full backup`);
+    const spots = since === 0n ? [] : await this.#journal.blindSpots(since);
+    const warnings = spots.map(({ text }) => `a full backup is safer than this incremental one, because ${text}`);
+    if (!raw && (await hasLateVersions(this.#cluster.client, this.#range(), this.#ts)))
+      warnings.push(
+        'an import or a restore ran after the backup timestamp, so this backup may have a part of its keys',
+      );
+    return warnings;
   }
 
   /** A backup that fails this check can never be resumed, so its safe point is released. Raw backups have none. */
-  async #checkNotDeleted(safePoint: SafePoint | undefined, advice: string): Promise<void> {
+  async #checkSnapshot(safePoint: SafePoint | undefined, advice: string): Promise<void> {
     if (safePoint === undefined) return;
     const texts = { what: 'cannot back up the snapshot at', advice };
-    await checkNotDeletedAfter(this.#cluster.client, this.#range(), this.#ts, texts).catch(async (error: unknown) => {
+    await checkSnapshot(this.#cluster.client, this.#range(), this.#ts, texts).catch(async (error: unknown) => {
       if (error instanceof BackupError) await safePoint.end(false);
       throw error;
     });
@@ -388,7 +424,13 @@ class Backup {
         progress?.({ ...state });
       },
     };
-    const request = { ...this.#options, raw, since, ts: this.#ts, fullRanges: this.#deletedRanges };
+    const request = {
+      ...this.#options,
+      raw,
+      since,
+      ts: this.#ts,
+      fullRanges: unionOf([...this.#deletedRanges, ...this.#ingestedRanges]),
+    };
     const sets = dataSetsOf(inventory).filter(({ isRaw }) => isRaw === raw);
     const remaining = gapsOf(this.#range(), parts).flatMap((gap) => splitAt(gap, sets));
     await new RangeBackup(this.#cluster, request, listener).run(remaining);
@@ -408,6 +450,8 @@ class Backup {
       startVersion: since,
       endVersion: this.#ts,
       deletedRanges: this.#deletedRanges,
+      markTs: this.#markTs,
+      restarts: this.#restarts,
     };
   }
 }

@@ -14,6 +14,7 @@ import type { CipherInfoInit, StorageBackend } from '@tessera/proto/backup';
 import { BackupError } from './backup-error.ts';
 import { coverageText, KEYSPACE_PREFIX_BYTES, rangesText, timestampText } from './describe.ts';
 import { checkFiles, type FileFlaw, findMissingFiles, type Progress } from './files.ts';
+import { checkSameTimeline, positionOf } from './history-checks.ts';
 import { checkLogParts } from './log/check-log.ts';
 import { isLog, type LogManifest, type LogSpan, partsWithin, spanWithin } from './log/log-manifest.ts';
 import { isLogManifest, type Manifest, readMeta } from './manifest.ts';
@@ -102,6 +103,8 @@ export function chainOf(backups: readonly ChainBackup[], chainLog: ChainLog | un
 
   const { place, storage, cipher, manifest: log, to: ts } = chainLog;
   checkLogMatches(last, storage.url, log);
+  const restarts = log.restarts.filter(({ endTs }) => endTs <= ts);
+  checkSameTimeline(restarts, positionOf(last.meta), last.storage.url, `the log ${storage.url}`);
   const { endVersion, finishedTs, isRawKv } = last.meta;
   const span = spanWithin(storage, log, endVersion, ts, isRawKv);
   if (isRawKv && ts < finishedTs) {
@@ -126,6 +129,7 @@ function checkContinues(previous: ChainBackup, { storage: { url }, meta }: Chain
     reject(`${text} (${contentsText(before)}): use backups of the same keyspace and kind of keys`);
   }
   checkOrder(url, meta, previousUrl, before.endVersion, before.endVersion);
+  checkSameTimeline(meta.restarts, positionOf(before), previousUrl, url);
 }
 
 /** Checks an incremental backup against a base that is complete up to `completeTs` and has nothing after `newestTs`. */

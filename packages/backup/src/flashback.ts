@@ -12,6 +12,7 @@
 import { earlierEnd, endsNoLater, type KeyRange, laterStart, overlapOf } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { type DataSet, readInventory } from '@tessera/client/inventory';
+import { HistoryJournal } from '@tessera/pd-client/history';
 import {
   FlashbackToVersionRequest,
   type FlashbackToVersionResponse,
@@ -22,8 +23,8 @@ import { Tikv } from '@tessera/proto/tikvpb';
 import type { Progress } from './backup.ts';
 import { BackupError } from './backup-error.ts';
 import { BulkCluster, type LedRegion, Retry } from './bulk-cluster.ts';
+import { checkPastState } from './history-checks.ts';
 import { findOmittedKeys, warnOfOmitted } from './omitted-keys.ts';
-import { checkNotDeletedAfter } from './range-deletions.ts';
 import { SafePoint } from './safe-point.ts';
 
 const REGIONS_AT_ONCE = 8;
@@ -43,7 +44,7 @@ export interface FlashbackResult {
   readonly regions: number;
   /** The timestamp from which the old values are visible. */
   readonly commitTs: bigint;
-  /** Present if no range was given and the database has keys that were not reverted. */
+  /** Present if the database has keys that were not reverted, or may have. */
   readonly warnings?: readonly string[];
 }
 
@@ -51,14 +52,16 @@ export async function flashback(client: Client, options: FlashbackOptions): Prom
   const cluster = new BulkCluster(client);
   try {
     const result = await new Flashback(cluster, options).run();
-    if (options.range !== undefined) return result;
-    // The regions of an interrupted flashback reject reads, so the other keys can be listed only now.
-    const isCovered = (set: DataSet): boolean =>
-      !set.isRaw && overlapOf(set, client.context.range(false)) !== undefined;
-    const warnings = warnOfOmitted(
-      'were not reverted',
-      await findOmittedKeys(client, await readInventory(client), isCovered),
-    );
+    const warnings = (await new HistoryJournal(client.pd).blindSpots(options.version))
+      .filter(({ kind }) => kind === 'ingestion')
+      .map(({ text }) => `keys that were imported after the flashback timestamp may remain, because ${text}`);
+    if (options.range === undefined) {
+      // The regions of an interrupted flashback reject reads, so the other keys can be listed only now.
+      const isCovered = (set: DataSet): boolean =>
+        !set.isRaw && overlapOf(set, client.context.range(false)) !== undefined;
+      const omitted = await findOmittedKeys(client, await readInventory(client), isCovered);
+      warnings.push(...warnOfOmitted('were not reverted', omitted));
+    }
     return warnings.length === 0 ? result : { ...result, warnings };
   } finally {
     cluster.close();
@@ -110,7 +113,7 @@ class Flashback {
       );
     }
     await using safePoint = await SafePoint.hold(this.#cluster.client, version, { range: this.#range });
-    await checkNotDeletedAfter(this.#cluster.client, this.#range, version, {
+    await checkPastState(this.#cluster.client, this.#range, version, {
       what: 'cannot flash back to',
       advice: 'Choose a later timestamp or a prefix outside this range, or restore a backup.',
     }).catch(async (error: unknown) => {
@@ -123,8 +126,8 @@ class Flashback {
     // Reads are rejected from now on, so this timestamp is above all of them.
     const commitTs = await pd.getTimestamp();
     await this.#all(ranges, (found, range) => this.#finish(found, range, startTs, commitTs));
-    // A deletion may have reached a region between the first check and the region's preparation.
-    await checkNotDeletedAfter(this.#cluster.client, this.#range, version, {
+    // A deletion or an ingestion may have reached a region between the first check and the region's preparation.
+    await checkPastState(this.#cluster.client, this.#range, version, {
       what: 'the flashback has finished, but could not return all keys to',
       advice: 'Restore this range from a backup.',
     }).finally(() => safePoint.end(false));

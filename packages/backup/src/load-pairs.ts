@@ -10,7 +10,6 @@ import type { ClientStream, GrpcClient } from '@tessera/grpc';
 import { ImportSST, type SSTMeta } from '@tessera/proto/import_sstpb';
 import type { Region } from '@tessera/proto/metapb';
 import { BackupError } from './backup-error.ts';
-import { repeatIfBackupStarts } from './backup-marker.ts';
 import { BulkCluster, Retry } from './bulk-cluster.ts';
 import { type FinishedTable, type Pair, type PairForm, PIECE_BYTES_MAX, tablesOf } from './pair-ssts.ts';
 import { readRawApi } from './raw-api.ts';
@@ -72,13 +71,9 @@ export class PairLoader {
       await last;
       return built.map(({ meta }) => meta);
     };
-    const load = async (): Promise<void> => {
-      const form = await this.#form();
-      const prepare = (region: Region, uuid: Uint8Array) => this.#build(region, uuid, sorted, form);
-      await this.#loader.load(range, { prepare, bring }, this.#options.signal);
-    };
-    // Raw backups are never incremental, so the next one has these keys in any case.
-    await (isRaw ? load() : repeatIfBackupStarts(client, load));
+    const form = await this.#form();
+    const prepare = (region: Region, uuid: Uint8Array) => this.#build(region, uuid, sorted, form);
+    await this.#loader.load(range, { prepare, bring }, this.#options.signal);
   }
 
   async #form(): Promise<PairForm> {

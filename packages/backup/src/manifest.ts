@@ -16,6 +16,7 @@ import type { ClusterMetadata } from '@tessera/client/inventory';
 import type { Random } from '@tessera/env';
 import { type ExternalStorage, StorageError, type StoredFile } from '@tessera/external-storage';
 import type { KeyspaceInfo } from '@tessera/pd-client';
+import type { Restart } from '@tessera/pd-client/history';
 import { DecodeError } from '@tessera/proto';
 import { BackupMeta, type BackupMetaInit, type CipherInfoInit, type File, MetaFile } from '@tessera/proto/backup';
 import { EncryptionMethod } from '@tessera/proto/encryptionpb';
@@ -48,6 +49,8 @@ interface Extras {
   readonly contents: Contents | undefined;
   readonly finishedTs: bigint;
   readonly deletedRanges: readonly KeyRange[];
+  readonly markTs: bigint;
+  readonly restarts: readonly Restart[];
 }
 
 export type ManifestInit = BackupMetaInit & Partial<Extras>;
@@ -129,9 +132,9 @@ function decode(bytes: Uint8Array): Manifest | undefined {
     const meta = BackupMeta.decode(bytes);
     // Random bytes occasionally decode, but not to a manifest with a cluster id or files.
     if (meta.clusterId === 0n && meta.files.length === 0) return undefined;
-    const { finishedTs, deletedRanges, contentsJson } = ManifestExtras.decode(bytes);
+    const { contentsJson, ...extras } = ManifestExtras.decode(bytes);
     const contents = contentsJson === '' ? undefined : (JSON.parse(contentsJson) as Contents);
-    return Object.assign(meta, { finishedTs, deletedRanges, contents });
+    return Object.assign(meta, { ...extras, contents });
   } catch (error) {
     if (!(error instanceof DecodeError || error instanceof SyntaxError)) throw error;
     return undefined;

@@ -33,7 +33,7 @@ export interface RangeRequest {
   readonly ts: bigint;
   /** If not zero, only the changes after this timestamp are included, deletions too. */
   readonly since: bigint;
-  /** Disjoint ranges that are backed up in full, regardless of `since`. */
+  /** Disjoint ranges in which the newest version of each key is included, however old it is, and even if it deletes. */
   readonly fullRanges?: readonly KeyRange[] | undefined;
   /** The API version that raw keys are written in. The default is that of the cluster. */
   readonly apiVersion?: number | undefined;
@@ -140,7 +140,7 @@ export class RangeBackup {
         storageBackend: place,
         isRawKv: raw,
         cf: 'default',
-        startVersion: fullRanges.some((full) => overlapOf(full, range) !== undefined) ? 0n : since,
+        startVersion: fullRanges.some((full) => overlapOf(full, range) !== undefined) ? 1n : since,
         endVersion: raw ? 0n : ts,
         cipherInfo: cipher,
         compressionType: compress ? CompressionType.ZSTD : CompressionType.UNKNOWN,

@@ -1,14 +1,10 @@
 /**
- * What range deletions mean for backups, restores and flashback. A range deletion destroys all versions and writes
- * none, so these commands learn about it only from the journal that stores keep in PD (`RangeDeletionJournal`).
- *
- *   reading at a timestamp before it   impossible: the command fails
- *   incremental backup across it       the range is backed up in full, and the restore deletes it first
- *   log restore across it              the restore deletes the range, and skips the changes that it destroyed
+ * Repeats range deletions in a restore. A range deletion destroys all versions and writes none, so a log has a copy of
+ * its record from the history journal. The restore deletes the range, and skips the changes that it destroyed.
  */
 import { compareBytes, earlierEnd, type KeyRange, overlapOf } from '@tessera/base';
-import type { Client } from '@tessera/client';
-import { isSuperseded, type RangeDeletion, RangeDeletionJournal } from '@tessera/pd-client';
+import { laterTs, TS_MAX } from '@tessera/codec';
+import { isSuperseded, type RangeDeletion, uncertainAfter } from '@tessera/pd-client/history';
 import { Tikv } from '@tessera/proto/tikvpb';
 import { BackupError } from './backup-error.ts';
 import { type BulkCluster, Retry } from './bulk-cluster.ts';
@@ -16,27 +12,6 @@ import { timestampText } from './describe.ts';
 import { clip, gapsOf, unionOf } from './ranges.ts';
 
 const DELETE_TIMEOUT_MS = 60_000;
-
-/** Rejects if a range deletion has destroyed versions that a read of `range` at `ts` would return. */
-export async function checkNotDeletedAfter(
-  client: Client,
-  range: KeyRange,
-  ts: bigint,
-  { what, advice }: { readonly what: string; readonly advice: string },
-): Promise<void> {
-  const deletions = clip(await new RangeDeletionJournal(client.pd).since(ts), range).filter((one) => one.ts > ts);
-  const last = deletions.at(-1);
-  if (last === undefined) return;
-  const verb = last.completed ? 'destroyed' : 'may have destroyed';
-  const more = deletions.length > 1 ? ` (${deletions.length} range deletions in total)` : '';
-  const cause = `the ${describe(last)} ${verb} all earlier versions of these keys${more}`;
-  throw new BackupError('Backup:Refused', `${what} timestamp ${ts}: ${cause}. ${advice}`);
-}
-
-/** Returns the parts of `range` that may have been deleted after `since`, sorted and disjoint. */
-export async function rangesDeletedSince(client: Client, range: KeyRange, since: bigint): Promise<KeyRange[]> {
-  return unionOf(clip(await new RangeDeletionJournal(client.pd).since(since), range));
-}
 
 /** A range in which the logged changes up to `ts` were destroyed. */
 export interface DestroyedChanges extends KeyRange {
@@ -48,6 +23,33 @@ export interface LogDeletionPlan {
   readonly toDelete: readonly KeyRange[];
   /** Disjoint ranges, each with the timestamp of its last deletion. */
   readonly destroyed: readonly DestroyedChanges[];
+}
+
+/** The times strictly between `after` and `until` cannot be restored because of the deletion. */
+export interface UncertainTimes {
+  readonly deletion: RangeDeletion;
+  readonly after: bigint;
+  readonly until: bigint;
+}
+
+/** Returns the times that a restore from the backup timestamp `from` cannot reach with these logged deletions. */
+export function uncertainTimes(deletions: readonly RangeDeletion[], from: bigint): UncertainTimes[] {
+  return deletions.flatMap((deletion) => {
+    const after = uncertainAfter(deletion);
+    if (after === undefined || deletion.endTs <= from) return [];
+    const isOver = (ts: bigint): boolean =>
+      isSuperseded(
+        deletion,
+        deletions.filter((other) => other.ts <= ts),
+      );
+    const until = deletion.completed
+      ? deletion.ts
+      : (deletions
+          .map(({ ts }) => ts)
+          .sort((a, b) => Number(a - b))
+          .find(isOver) ?? TS_MAX);
+    return [{ deletion, after: laterTs(after, from), until }];
+  });
 }
 
 /**
@@ -62,15 +64,16 @@ export function planLogDeletions(
 ): LogDeletionPlan {
   const deletions = clip(logged, range);
   const applied = deletions.filter(({ completed, ts }) => completed && ts <= to).sort((a, b) => Number(b.ts - a.ts));
-  for (const deletion of deletions) {
-    const { completed, ts, endTs, loggedTs } = deletion;
-    const isCertain = (completed && ts <= to) || endTs <= from || to <= loggedTs || to === from;
-    if (isCertain || isSuperseded(deletion, applied)) continue;
-    const before = loggedTs > from ? loggedTs : from;
+  for (const { deletion, after: before, until } of uncertainTimes(deletions, from)) {
+    if (to <= before || to >= until) continue;
+    const { completed, ts, endTs } = deletion;
     const problem = completed
       ? `destroyed changes that the log had not stored yet. Restore to ${before} or earlier, or to ${ts} or later`
       : `has an unknown outcome. Restore to ${before} or earlier, or from a full backup taken after ${endTs}`;
-    throw new BackupError('Backup:Refused', `cannot restore to timestamp ${to}: the ${describe(deletion)} ${problem}.`);
+    throw new BackupError(
+      'Backup:Refused',
+      `cannot restore to timestamp ${to}: the ${describeDeletion(deletion)} ${problem}.`,
+    );
   }
   // Deletions before `from` count too: raw keys are applied from slightly before the backup timestamp.
   const destroyed: DestroyedChanges[] = [];
@@ -135,7 +138,7 @@ async function deleteInFirstRegion(cluster: BulkCluster, range: KeyRange, isRaw:
   return endKey;
 }
 
-function describe({ startKey, endKey, ts }: RangeDeletion): string {
+export function describeDeletion({ startKey, endKey, ts }: RangeDeletion): string {
   return `range deletion of [${quote(startKey)}, ${endKey.length === 0 ? 'end' : quote(endKey)}) at ${timestampText(ts)}`;
 }
 

@@ -15,9 +15,11 @@ import { BackupError } from './backup-error.ts';
 import { type Chain, type ChainBackup, checkOrder, contentsText } from './chain.ts';
 import { checkEmpty, clearRanges, isPristine } from './check-empty.ts';
 import { rangesText, timestampText } from './describe.ts';
+import { checkSameTimeline } from './history-checks.ts';
 import { checkNoLogRunning, holdGcForLog, restoreLog } from './log/restore-log.ts';
 import { PrefixMove, type Slice } from './prefix-move.ts';
 import { dryRun } from './range-backup.ts';
+import { clip } from './ranges.ts';
 import { checkRawApi } from './raw-api.ts';
 import { BackupRestore, type RestoreOptions } from './restore.ts';
 import type { PlanPart } from './restore-plan.ts';
@@ -90,7 +92,9 @@ export class ChainRestore {
     await this.#checkCluster();
     const record = await this.#records.read();
     const isResumed = record !== undefined && this.#isInterruptedBy(record);
-    const state: State = isResumed ? record : await this.#checkTarget(record);
+    // No restore brings back the history that an earlier one has left out.
+    const historyTs = record?.historyTs ?? record?.newestTs ?? 0n;
+    const state: State = { ...(isResumed ? record : await this.#checkTarget(record)), historyTs };
     this.#remainingAfter(state, isResumed);
     const earlier = record !== undefined && this.#isSameSource(record) ? record : undefined;
     const isOwn = clusterId === client.clusterId && this.#source.move === undefined;
@@ -123,13 +127,19 @@ export class ChainRestore {
     const step = async (
       from: bigint,
       to: bigint,
+      history: { readonly historyTs: bigint; readonly markTs?: bigint },
       work: (slice: Slice | undefined) => Promise<unknown>,
     ): Promise<void> => {
-      const { newestTs, completeTs: before } = progress.state;
+      const { newestTs, historyTs = 0n, completeTs: before } = progress.state;
       // An incremental backup first clears the ranges that were deleted since its start. If it overlaps what has been
       // restored, the target is incomplete from that start on until the backup has been loaded.
       const completeTs = from < before && from > 0n ? from : before;
-      await save({ newestTs: laterTs(to, newestTs), completeTs });
+      await save({
+        ...history,
+        historyTs: laterTs(historyTs, history.historyTs),
+        newestTs: laterTs(to, newestTs),
+        completeTs,
+      });
       for (const slice of this.#isEmpty ? [] : (merge?.slices ?? [undefined])) await work(slice);
       // With allowNonEmpty the chain may have a gap, and the target is then complete only up to the gap.
       if (from <= completeTs && to > completeTs) await save({ completeTs: to });
@@ -139,7 +149,8 @@ export class ChainRestore {
       this.#isEmpty && this.#options.checksum !== false && last.meta.startVersion === 0n,
     ];
     for (const backup of remaining) {
-      await step(backup.meta.startVersion, backup.meta.endVersion, async (slice) => {
+      const { startVersion, endVersion, markTs } = backup.meta;
+      await step(startVersion, endVersion, { historyTs: endVersion, markTs }, async (slice) => {
         const result = await this.#restoreOf(backup, slice).run();
         resumed ||= result.resumed;
         checked ||= result.checked;
@@ -148,7 +159,10 @@ export class ChainRestore {
     if (log !== undefined) {
       const { endVersion: from, isRawKv: raw } = last.meta;
       const options = { ...log, raw, from, to: ts, signal: this.#options.signal, progress: this.#options.progress };
-      await step(from, ts, (slice = this.#source) => restoreLog(this.#client, { ...options, slice }));
+      // The log has every version, except those that range deletions have destroyed.
+      const deletions = clip(log.span.deletions, this.#source).filter((one) => !one.isGarbage && one.ts <= ts);
+      const historyTs = deletions.reduce((latest, one) => laterTs(latest, one.ts), from);
+      await step(from, ts, { historyTs }, (slice = this.#source) => restoreLog(this.#client, { ...options, slice }));
     }
     await merge?.publish();
     return { resumed, checked };
@@ -292,6 +306,12 @@ export class ChainRestore {
       text += ` (${record.ranges}): use the incremental backups of the same keyspace`;
     } else {
       checkOrder(url, meta, 'the data restored so far', record.completeTs, record.newestTs);
+      checkSameTimeline(
+        meta.restarts,
+        { ts: record.newestTs, markTs: record.markTs ?? 0n },
+        'the data restored so far',
+        url,
+      );
       return;
     }
     throw new BackupError('Backup:Refused', text);

@@ -3,11 +3,12 @@
 import type { KeyRange } from '@tessera/base';
 import { equalBytes, toHex } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { decodeBytes, decodeRawValue, physicalMsOf } from '@tessera/codec';
+import { decodeBytes, decodeRawValue, laterTs, physicalMsOf } from '@tessera/codec';
 import type { File } from '@tessera/proto/backup';
 import { BackupError } from './backup-error.ts';
 import type { ChainBackup } from './chain.ts';
 import { scanBoundsOf } from './check-empty.ts';
+import { historyStart } from './history-checks.ts';
 import { dryRun } from './range-backup.ts';
 import { readSst } from './read-sst.ts';
 import { SafePoint } from './safe-point.ts';
@@ -42,10 +43,11 @@ export async function checkRestored(
   throw new BackupError('Backup:Failed', `checksum mismatch after the restore: ${mismatch}. ${ADVICE}`);
 }
 
-/** Reads at the backup timestamp, which excludes concurrent writes, unless GC has already passed that timestamp. */
+/** Reads at the backup timestamp, which excludes concurrent writes, unless the history there is gone. */
 async function readBack(client: Client, { meta }: ChainBackup, ranges: readonly KeyRange[]): Promise<File[]> {
   const { isRawKv: raw, apiVersion } = meta;
   let ts = meta.endVersion;
+  for (const range of raw ? [] : ranges) ts = laterTs(ts, await historyStart(client, range));
   const hold = (): Promise<SafePoint> => SafePoint.hold(client, ts, { id: `checksum-${ts}` });
   const safePoint = raw
     ? undefined

@@ -4,6 +4,7 @@
  *   the manifests (restore-plan.ts) -> each data set of the target (restore-chain.ts) -> every file
  *   -> create the missing keyspaces -> load each data set -> users and placement rules (restore-metadata.ts)
  */
+import { ignoreFault } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import {
   type DataSet,
@@ -15,7 +16,9 @@ import {
 } from '@tessera/client/inventory';
 import type { KeyspaceInfo } from '@tessera/pd-client';
 import { BackupError } from './backup-error.ts';
+import { BulkCluster } from './bulk-cluster.ts';
 import { type ChainOptions, type CheckOptions, checkChainFiles, type Location } from './chain.ts';
+import { refreshFences } from './copy/fence.ts';
 import { summarizeFlaws, type Totals, totalsOf } from './files.ts';
 import type { Manifest } from './manifest.ts';
 import { listContents } from './omitted-keys.ts';
@@ -146,6 +149,9 @@ class ClusterRestore {
       warnings.push(...(await restoreMetadata(this.#client, metadata, keepsKeys)));
     }
     for (const restore of restores.toReversed()) await restore.finish();
+    // From now on every store must reject earlier reads. One that does not respond is notified by PD.
+    using cluster = new BulkCluster(this.#client);
+    await refreshFences(cluster, 'target').catch(ignoreFault);
     const { last, ts } = parts[0].chain;
     return {
       meta: last.meta,

@@ -1,13 +1,11 @@
 /**
  * What has been restored into a cluster. The record is kept in the target's PD, one for each keyspace and kind of keys,
- * so that a later command can check that its incremental backup continues exactly this chain.
- *
- *   /tessera/restore/txn[-PREFIX]    JSON, with timestamps as decimal strings
- *   /tessera/restore/raw[-PREFIX]
+ * so that a later command can check that its incremental backup continues exactly this chain. It is also the
+ * restore's entry in the history journal (`restores.ts` in pd-client).
  */
-import { fromUtf8, toHex, utf8 } from '@tessera/base';
+import { fromUtf8, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { RESTORE_RECORDS } from '@tessera/pd-client';
+import { restoreKey } from '@tessera/pd-client/history';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 
 export interface RestoreRecord {
@@ -20,6 +18,10 @@ export interface RestoreRecord {
   readonly completeTs: bigint;
   /** The target has nothing newer than this timestamp from the source. */
   readonly newestTs: bigint;
+  /** Reads before this timestamp would omit keys. Without it, that is `newestTs`. */
+  readonly historyTs?: bigint | undefined;
+  /** The mark of the newest backup that has been restored. */
+  readonly markTs?: bigint | undefined;
   /** False while the command runs, and after it was interrupted. */
   readonly isFinished: boolean;
   /** Whether the data set was restored as a part of a whole cluster. */
@@ -38,7 +40,15 @@ export interface RestoreRecord {
   readonly writtenTs: bigint;
 }
 
-const BIGINT_FIELDS: ReadonlySet<string> = new Set(['clusterId', 'baseTs', 'completeTs', 'newestTs', 'writtenTs']);
+const BIGINT_FIELDS: ReadonlySet<string> = new Set([
+  'clusterId',
+  'baseTs',
+  'completeTs',
+  'newestTs',
+  'historyTs',
+  'markTs',
+  'writtenTs',
+]);
 
 export class RestoreRecords {
   readonly #client: Client;
@@ -46,9 +56,8 @@ export class RestoreRecords {
 
   /** `keyPrefix` is the prefix of the data set in the target. */
   constructor(client: Client, isRaw: boolean, keyPrefix: Uint8Array) {
-    const prefix = toHex(keyPrefix);
     this.#client = client;
-    this.#key = utf8(`${RESTORE_RECORDS}${isRaw ? 'raw' : 'txn'}${prefix === '' ? '' : `-${prefix}`}`);
+    this.#key = utf8(restoreKey(isRaw, keyPrefix));
   }
 
   async read(): Promise<RestoreRecord | undefined> {

@@ -105,10 +105,15 @@ export class SafePoint implements AsyncDisposable {
     });
   }
 
-  /** With `keep`, the safe point stays until it expires, so that an interrupted operation can be resumed. */
-  async end(keep: boolean): Promise<void> {
+  /** The safe point stays until it expires. */
+  stopRenewing(): void {
     this.#isOver = true;
     this.#timer?.cancel();
+  }
+
+  /** With `keep`, the safe point stays until it expires, so that an interrupted operation can be resumed. */
+  async end(keep: boolean): Promise<void> {
+    this.stopRenewing();
     if (keep) return;
     const { pd } = this.#client;
     // Whatever cannot be released now expires later.

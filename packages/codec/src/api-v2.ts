@@ -32,6 +32,12 @@ export function tablePrefix(tableId: number): Uint8Array {
   return key;
 }
 
+/** Whether a user key belongs to a TiDB table, inside or outside of a keyspace. Table IDs are positive. */
+export function isTidbTableKey(key: Uint8Array): boolean {
+  const at = keyModeOf(key) === 'txn' ? 4 : 0;
+  return key.length >= at + 9 && key[at] === 0x74 && key[at + 1] === 0x80;
+}
+
 export function keyspacePrefix(mode: 'raw' | 'txn', keyspaceId: number): Uint8Array {
   return new Uint8Array([mode === 'raw' ? RAW_KEY_BYTE : 0x78, keyspaceId >>> 16, keyspaceId >>> 8, keyspaceId]);
 }

@@ -23,3 +23,7 @@ export function logicalOf(timestamp: bigint): number {
 export function laterTs(a: bigint, b: bigint): bigint {
   return a > b ? a : b;
 }
+
+export function earlierTs(a: bigint, b: bigint): bigint {
+  return a < b ? a : b;
+}

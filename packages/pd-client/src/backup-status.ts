@@ -6,8 +6,10 @@
  *   /tessera/backup/scheduler          present if PD can run a schedule
  *   /tessera/backup/schedule           {@link BackupSchedule} as JSON, written by the command
  *   /tessera/backup/schedule-progress  {@link ScheduleProgress} as JSON, written by the PD leader
+ *   /tessera/backup/uncertain/TS-END   empty; a range deletion has made times after TS uncertain. The schedule removes
+ *                                      the key when its progress accounts for that
  */
-import { fromUtf8 } from '@tessera/base';
+import { fromLatin1, fromUtf8 } from '@tessera/base';
 import { physicalMsOf } from '@tessera/codec';
 import { type StorageBackend, StreamBackupError, StreamBackupTaskInfo } from '@tessera/proto/backup';
 
@@ -17,10 +19,14 @@ export const SCHEDULER_KEY = '/tessera/backup/scheduler';
 export const PROGRESS_KEY = '/tessera/backup/schedule-progress';
 /** The Unix time in milliseconds, as a decimal string, at which the last backup finished. */
 export const LAST_BACKUP_KEY = '/tessera/backup/last';
+const UNCERTAIN_PREFIX = '/tessera/backup/uncertain/';
 /** The prefixes of all keys that {@link backupStatusOf} reads. */
 export const BACKUP_PREFIXES = [LOG_PREFIX, '/tessera/backup/'] as const;
 /** The name of the log backup that belongs to the schedule. */
 export const SCHEDULE_TASK = 'schedule';
+
+/** The error code with which a store reports that the log is on another timeline than the cluster. */
+export const LOG_FORKED = 'KV:LogBackup:Forked';
 
 /** This is five times the default flush interval, and longer than it takes to resolve abandoned locks. */
 const STALL_MS = 15 * 60_000;
@@ -35,6 +41,8 @@ export interface LogTaskState {
   /** The log is complete up to this timestamp. */
   readonly checkpoint: bigint;
   readonly paused: boolean;
+  /** Set if the log has stopped, because the cluster was put back to an earlier state. */
+  readonly hasForked: boolean;
   /** The last error of each store, even if the log has advanced since. */
   readonly errors: readonly { readonly storeId: number; readonly message: string; readonly atMs: number }[];
 }
@@ -84,6 +92,8 @@ export interface BackupStatus {
   readonly intervals: readonly { readonly fromMs: number; readonly toMs: number }[];
   /** The newest of the `intervals`. */
   readonly restorable: BackupStatus['intervals'][number] | undefined;
+  /** Whether something has happened that the schedule must handle at once. */
+  readonly needsRun: boolean;
   readonly failures: readonly { readonly kind: 'log' | 'full'; readonly message: string }[];
 }
 
@@ -95,13 +105,22 @@ export function logTasksOf(keys: BackupKeys): LogTaskState[] {
     const { startTs, storage: place } = StreamBackupTaskInfo.decode(value);
     const known = keys.get(`${LOG_PREFIX}checkpoint/${name}/central_global`);
     const checkpoint = known?.length === 8 ? Buffer.from(known).readBigUInt64BE() : 0n;
-    const errors = under(`last-error/${name}/`).map(([, bytes]) => {
-      const { storeId, errorMessage: message, happenAt: atMs } = StreamBackupError.decode(bytes);
-      return { storeId, message, atMs };
-    });
+    const reported = under(`last-error/${name}/`).map(([, bytes]) => StreamBackupError.decode(bytes));
+    const errors = reported.map(({ storeId, errorMessage: message, happenAt: atMs }) => ({ storeId, message, atMs }));
+    const hasForked = reported.some(({ errorCode }) => errorCode === LOG_FORKED);
     const paused = keys.has(`${LOG_PREFIX}pause/${name}`);
-    return { name, place, startTs, paused, errors, checkpoint: checkpoint > startTs ? checkpoint : startTs };
+    return { name, place, startTs, paused, hasForked, errors, checkpoint: checkpoint > startTs ? checkpoint : startTs };
   });
+}
+
+export function uncertainTimesRecord(afterTs: bigint, endTs: bigint): { readonly key: Uint8Array } {
+  return { key: fromLatin1(`${UNCERTAIN_PREFIX}${afterTs}-${endTs}`) };
+}
+
+export function uncertainTimesOf(keys: BackupKeys): { readonly key: string; readonly afterTs: bigint }[] {
+  return [...keys.keys()]
+    .filter((key) => key.startsWith(UNCERTAIN_PREFIX))
+    .map((key) => ({ key, afterTs: BigInt(/(\d+)-\d+$/.exec(key)?.[1] ?? 0) }));
 }
 
 export function backupStatusOf(keys: BackupKeys, nowMs: number): BackupStatus {
@@ -131,7 +150,12 @@ export function backupStatusOf(keys: BackupKeys, nowMs: number): BackupStatus {
     if (progress?.corruption !== undefined)
       failures.push({ kind: 'full', message: `The scheduled backups are damaged: ${progress.corruption}` });
   }
-  const endMs = hasLog ? physicalMsOf(task.checkpoint) : 0;
+  const uncertain = uncertainTimesOf(keys);
+  // After a fork, this PD does not know what the other timeline has done to the files.
+  const endMs =
+    hasLog && !task.hasForked
+      ? Math.min(physicalMsOf(task.checkpoint), ...uncertain.map(({ afterTs }) => physicalMsOf(afterTs)))
+      : 0;
   const intervals = intervalsOf(progress)
     .map(({ fromMs, toMs = endMs }) => ({ fromMs, toMs: Math.min(toMs, endMs) }))
     .filter(({ fromMs, toMs }) => fromMs <= toMs);
@@ -141,6 +165,7 @@ export function backupStatusOf(keys: BackupKeys, nowMs: number): BackupStatus {
     progress,
     intervals,
     restorable: intervals.at(-1),
+    needsRun: hasLog && (task.hasForked || uncertain.length > 0),
     failures,
   };
 }
@@ -153,10 +178,13 @@ function intervalsOf({
   return fromMs === undefined || restorable.at(-1)?.fromMs === fromMs ? restorable : [{ fromMs }];
 }
 
-function logFailureOf({ name, checkpoint, errors, paused }: LogTaskState, nowMs: number): string | undefined {
+function logFailureOf(
+  { name, checkpoint, errors, paused, hasForked }: LogTaskState,
+  nowMs: number,
+): string | undefined {
   const checkpointMs = physicalMsOf(checkpoint);
   // An error is over once the checkpoint has passed it.
-  const error = paused ? undefined : errors.find(({ atMs }) => atMs >= checkpointMs);
+  const error = paused ? undefined : errors.find(({ atMs }) => hasForked || atMs >= checkpointMs);
   if (error !== undefined) return `The log backup "${name}" is failing on store ${error.storeId}: ${error.message}`;
   if (nowMs - checkpointMs <= STALL_MS) return undefined;
   return `The log backup "${name}" ${paused ? 'is paused and ' : ''}has not advanced for ${minutes(nowMs - checkpointMs)}`;

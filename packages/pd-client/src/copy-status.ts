@@ -43,6 +43,8 @@ export interface IncomingCopy {
   readonly appliedTs: string;
   /** The target may have transactions up to this timestamp, so the next batch must not end before it. */
   readonly pendingTs: string;
+  /** The mark in the source's history journal that was made before the last batch. */
+  readonly markTs?: string | undefined;
   /** The target has all changes of raw keys up to this timestamp. */
   readonly rawTs: string;
   /** The key in hex at which loading continues. It is absent once the snapshot has been loaded. */

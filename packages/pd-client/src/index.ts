@@ -7,12 +7,4 @@ export { type KeyspaceInfo, listKeyspaces } from './keyspaces.ts';
 export type { PdCallOptions, PdClientOptions, PdEnv } from './options.ts';
 export { PdClient } from './pd-client.ts';
 export type { PdRegion, PdStore, ServiceSafePoint } from './pd-types.ts';
-export {
-  isSuperseded,
-  RANGE_DELETION_WINDOW,
-  type RangeDeletion,
-  RangeDeletionJournal,
-  rangeDeletionId,
-} from './range-deletions.ts';
 export type { RegionHeartbeatEvents, RegionHeartbeats } from './region-heartbeats.ts';
-export { RESTORE_RECORDS, restoresSince } from './restores.ts';

@@ -3,8 +3,10 @@
  * commands to stores. They are built from the applied state when leadership begins, and are stopped together.
  */
 import { describeError, must, OnDemand } from '@tessera/base';
+import { composeTimestamp } from '@tessera/codec/timestamp';
 import type { Env, HttpResponse } from '@tessera/env';
 import { GrpcError, MethodTable, Status } from '@tessera/grpc';
+import { recordOfRestart } from '@tessera/pd-client/history';
 import type { ProfilePages } from '@tessera/profiling';
 import type { DiagnosticsParts } from '@tessera/profiling/diagnostics';
 import * as pdpb from '@tessera/proto/pdpb';
@@ -42,7 +44,7 @@ import { AutoCompactor } from './state/auto-compactor.ts';
 import { Keys } from './state/keys.ts';
 import { LeaderLog } from './state/leader-log.ts';
 import { LeaseClock } from './state/lease-clock.ts';
-import { PdStorage, readU64, u64Bytes } from './state/pd-storage.ts';
+import { PdStorage, readU64, u64Bytes, type Write } from './state/pd-storage.ts';
 import type { WatchHub } from './state/watch-hub.ts';
 import type { Trust } from './trust.ts';
 import { UserStore } from './users/user-store.ts';
@@ -256,22 +258,29 @@ function storeRules(settings: Settings): ReturnType<ClusterOptions['rules']> {
   };
 }
 
-/** The upper bound of the timestamp window is stored in nanoseconds, as in TiKV PD. */
+/**
+ * The upper bound of the timestamp window is stored in nanoseconds, as in TiKV PD. The first window of a leader is saved
+ * together with the record of its start.
+ */
 function createTso({ env, config, group, metrics, log }: MemberParts, storage: PdStorage, keys: Keys): Tso {
   const loggedMs = new Map<string, number>();
   const savedCatchUpMs = (): number => Number(readU64(storage.get(keys.timestampCatchUp)) ?? 0n);
+  const savedLimitMs = Number((readU64(storage.get(keys.timestamp)) ?? 0n) / 1_000_000n);
   const tso: Tso = new Tso(
     {
       clock: env.clock,
       lease: group.log.lease,
       saveIntervalMs: config['tso-save-interval'],
       save: (limitMs, done) => {
-        const writes = [{ key: keys.timestamp, value: u64Bytes(BigInt(limitMs) * 1_000_000n) }];
+        const writes: Write[] = [...restart, { key: keys.timestamp, value: u64Bytes(BigInt(limitMs) * 1_000_000n) }];
         // Another member has another wall clock, so it must derive its own offset.
         const catchUpMs = group.log.isOnlyVoter ? tso.catchUpMs : 0;
         if (catchUpMs !== savedCatchUpMs())
           writes.push({ key: keys.timestampCatchUp, value: u64Bytes(BigInt(catchUpMs)) });
-        storage.writeThen(writes, done);
+        storage.writeThen(writes, (isSaved) => {
+          if (isSaved) restart = [];
+          done(isSaved);
+        });
       },
       onEvent: (event) => {
         metrics.tsoEvent(event);
@@ -283,8 +292,10 @@ function createTso({ env, config, group, metrics, log }: MemberParts, storage: P
         log.warn?.('timestamp oracle', { event });
       },
     },
-    Number((readU64(storage.get(keys.timestamp)) ?? 0n) / 1_000_000n),
+    savedLimitMs,
     savedCatchUpMs(),
   );
+  const [limitTs, firstTs] = [composeTimestamp(savedLimitMs, 0), composeTimestamp(tso.physicalMs, 0)];
+  let restart = recordOfRestart((prefix) => storage.list(prefix), limitTs, firstTs);
   return tso;
 }

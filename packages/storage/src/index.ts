@@ -3,6 +3,7 @@
 export { CausalTs, type CausalTsConfig, type CausalTsRenewal, defaultCausalTsConfig } from './causal-ts/causal-ts.ts';
 export type { StorageApi } from './common/api-check.ts';
 export { EMPTY_CONTEXT } from './common/empty-context.ts';
+export { MissingHistory } from './common/missing-history.ts';
 export * from './common/raft-kv.ts';
 export * from './common/region-check.ts';
 export * from './common/region-errors.ts';
@@ -13,6 +14,7 @@ export { type MvccPolicySettings, policy as mvccPolicy } from './gc/mvcc-policy.
 export { checksumRetained, type GarbageHorizon, type RetainedChecksum } from './gc/retained-data.ts';
 export type { DeadlockDetector, DetectorLink } from './lock-wait/deadlock-detector.ts';
 export * as mvcc from './mvcc/index.ts';
+export { isSchemaRecord } from './raw/raw-command.ts';
 export { RawStorage, type RawStorageOptions } from './raw/raw-storage.ts';
 export type { WriteOutcome } from './raw/writes.ts';
 export type { LongTask, TaskLimits } from './read-pool/long-tasks.ts';

@@ -22,7 +22,8 @@ export function openDataServices(
 ): ChangeFeed {
   const feed = openChangeFeed(host, resolvedTs);
   if (isRecovering) openRecovery(host);
-  openImport(host, imports, openLogBackup(host, resolvedTs));
+  openLogBackup(host, resolvedTs);
+  openImport(host, imports, feed);
   openBackup(host);
   return feed;
 }

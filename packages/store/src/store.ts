@@ -5,7 +5,7 @@
 import { certificateMetrics, encodeNotices, expiriesOf } from '@tessera/access/notices';
 import { describeError, must, redactingLogger } from '@tessera/base';
 import { warnOfUnapplied } from '@tessera/base/config';
-import { type Env, withDescriptorRetries } from '@tessera/env';
+import { type Env, endsWithin, withDescriptorRetries } from '@tessera/env';
 import { checkStoreConfig } from './config/config.ts';
 import type { StoreConfig } from './config/items.ts';
 import { followLogLevel } from './config/log-level.ts';
@@ -63,6 +63,9 @@ import { SelfRepair } from './services/repair/self-repair.ts';
 import { openResolvedTs } from './services/resolved-ts/resolved-ts.ts';
 import { openSpaceReclaimer } from './services/space-reclaimer/space-reclaimer.ts';
 import type { Store } from './store-api.ts';
+
+/** If PD fails while a store starts, the store continues after this time with the restores that it has saved. */
+const RESTORES_WAIT_MS = 2000;
 
 /** Behaves as `createStore`, with the optional services that the caller supplies. */
 export async function assembleStore(
@@ -165,7 +168,12 @@ async function openStore(
   const service = openServices(storeContext, replication, imports, modules);
   await service.optional.startDataServices();
   const { fence } = service.context;
-  if (!isPdDown) await fence.poll();
+  const following = new AbortController();
+  parts.defer(() => following.abort());
+  const restoresKnown = service.storages.journal.followRestores(
+    AbortSignal.any([following.signal, bootOptions.signal]),
+  );
+  if (!isPdDown) await Promise.all([fence.poll(), endsWithin(env.clock, RESTORES_WAIT_MS, restoresKnown)]);
 
   const listener = await listenGrpc(env, config, certificates, (socket) => service.server.onSocket(socket));
   const serving = { clock: env.clock, ...service };

@@ -11,13 +11,15 @@
  * Saving the phase `done` is the commit point. A failure before it reopens the source, and so does the next attempt
  * after a crash.
  */
-import { ALL_KEYS, assert, describeError, type KeyRange } from '@tessera/base';
+import { ALL_KEYS, describeError, EMPTY_BYTES, type KeyRange, must } from '@tessera/base';
 import { composeTimestamp, physicalMsOf } from '@tessera/codec';
 import { endsWithin, orAborted } from '@tessera/env';
 import type { IncomingCopy } from '@tessera/pd-client/copy-status';
+import { HistoryJournal } from '@tessera/pd-client/history';
 import { BackupError } from '../backup-error.ts';
 import { rangesText } from '../describe.ts';
 import type { Progress } from '../files.ts';
+import { historyStart } from '../history-checks.ts';
 import { gapsOf } from '../ranges.ts';
 import { SafePoint } from '../safe-point.ts';
 import { type Comparison, checksumOf, compareChecksums, comparedRanges } from './compare-checksums.ts';
@@ -26,9 +28,10 @@ import { outgoingRecord } from './copy-records.ts';
 import { refreshFences, requireFences } from './fence.ts';
 import { loadSnapshot } from './load-snapshot.ts';
 import { RawFollower } from './raw-follower.ts';
+import { SourceTimeline } from './source-timeline.ts';
 import { TxnFollower } from './txn-follower.ts';
 
-/** Stores remember imports for ten minutes. After half of that without reading the feed, the checksums are compared. */
+/** After this long without reading the feed, the checksums are compared, because not every source records imports. */
 const VERIFY_AFTER_MS = 5 * 60_000;
 /** A copy that lags further stops holding the source's GC, and later compares all keys instead. */
 const GC_HOLD_MS_MAX = 24 * 3600_000;
@@ -83,6 +86,7 @@ export class CopyAttempt implements AsyncDisposable {
   readonly #context: CopyContext;
   readonly #options: AttemptOptions;
   readonly #raw: RawFollower;
+  readonly #timeline: SourceTimeline;
   #follower: TxnFollower | undefined;
   #hold: SafePoint | undefined;
   #maintainedMs = 0;
@@ -92,10 +96,15 @@ export class CopyAttempt implements AsyncDisposable {
     this.#context = context;
     this.#options = options;
     this.#raw = new RawFollower(context);
+    this.#timeline = new SourceTimeline(context);
   }
 
   get #appliedTs(): bigint {
     return BigInt(this.#context.lease.record.appliedTs);
+  }
+
+  get #resumedFollower(): TxnFollower {
+    return must(this.#follower, 'changes are applied only after the attempt has resumed');
   }
 
   /** In the mode `follow`, it only ever rejects. */
@@ -119,21 +128,27 @@ export class CopyAttempt implements AsyncDisposable {
 
   /** The stores have confirmed the fence, so a target that is empty now stays empty. */
   async #begin(): Promise<void> {
-    const { source, lease, scope } = this.#context;
+    const { lease, scope } = this.#context;
     await scope.checkTargetEmpty(lease.signal);
-    await lease.update({ phase: 'loading', ...startAt(await source.client.pd.getTimestamp()), nextKey: '' });
+    await this.#recordMissingHistory();
+    await lease.update({ phase: 'loading', ...startAt(await this.#timeline.journal.mark()), nextKey: '' });
     lease.setAge(0);
   }
 
   /** Holds the source's GC at the applied timestamp, or starts over from the present if that is no longer possible. */
   async #resume(): Promise<void> {
     const { source, lease, scope } = this.#context;
+    const isSameTimeline = await this.#timeline.resume();
     await this.#reopenSource();
-    const now = await source.client.pd.getTimestamp();
+    const now = await this.#timeline.journal.mark();
+    for (const spot of await this.#timeline.journal.blindSpots(this.#appliedTs))
+      this.#warn(`the target may differ from the source until the next verification: ${spot.text}`);
     lease.setAge(physicalMsOf(now) - physicalMsOf(this.#appliedTs));
     if (lease.lagMs > VERIFY_AFTER_MS) lease.note({ mustVerify: true });
     const isLoading = lease.record.phase === 'loading';
-    const isUsable = !this.#options.comparesAllKeys && (isLoading || lease.lagMs < GC_HOLD_MS_MAX);
+    const isReadable =
+      !isLoading || (isSameTimeline && (await historyStart(source.client, ALL_KEYS)) <= this.#appliedTs);
+    const isUsable = isReadable && !this.#options.comparesAllKeys && (isLoading || lease.lagMs < GC_HOLD_MS_MAX);
     const isHeld = isUsable && (await this.#tryHoldGc(this.#oldestNeededTs(lease.record)));
     if (!isHeld) {
       this.#warn('the changes since the last run are no longer available, so all keys are compared with the source');
@@ -145,7 +160,7 @@ export class CopyAttempt implements AsyncDisposable {
     this.#maintainedMs = source.clock.monotonicMs();
     // While loading, no state has to be preserved, and the verification finds the ranges that were read earlier.
     if (!isHeld && isLoading) await lease.update(startAt(now));
-    this.#follower = new TxnFollower(this.#context, isHeld ? this.#appliedTs : now);
+    this.#follower = new TxnFollower(this.#context, this.#timeline, isHeld ? this.#appliedTs : now);
     if (isHeld || isLoading) return;
     await this.#raw.synchronize();
     lease.note({ rawTs: startAt(now).rawTs });
@@ -171,7 +186,8 @@ export class CopyAttempt implements AsyncDisposable {
       ifTooOld,
     );
     if (hold === undefined) return false;
-    await (lease.signal.aborted ? hold : this.#hold)?.end(true);
+    const obsolete = lease.signal.aborted ? hold : this.#hold;
+    obsolete?.stopRenewing();
     this.#hold = hold;
     return true;
   }
@@ -190,8 +206,7 @@ export class CopyAttempt implements AsyncDisposable {
   async #applyBatch(minTs = 0n): Promise<void> {
     const { source, lease } = this.#context;
     const beganMs = source.clock.monotonicMs();
-    assert(this.#follower !== undefined, 'a batch is applied only after the attempt has resumed');
-    const ts = await this.#follower.applyBatch(minTs);
+    const ts = await this.#resumedFollower.applyBatch(minTs);
     const now = await source.client.pd.getTimestamp();
     lease.setAge(physicalMsOf(now) - physicalMsOf(ts));
     lease.note({ error: undefined });
@@ -234,15 +249,24 @@ export class CopyAttempt implements AsyncDisposable {
         'some checksums differ, as they do after an import or a range deletion, so those ranges are copied again',
       );
       await lease.update({ mustVerify: true });
-      this.#follower?.markDirty(ranges);
+      this.#resumedFollower.markDirty(ranges);
       await this.#applyBatch();
     }
     // A range deletion also removes keys from earlier snapshots, so equal checksums do not prove a state of the source.
-    if (await this.#follower?.isBeforeDeletion()) await this.#applyBatch();
+    if (await this.#resumedFollower.isBeforeDeletion()) await this.#applyBatch();
     await this.#copyMetadata();
+    if (lease.phase === 'loading') await this.#recordMissingHistory();
     await lease.update({ phase: 'following', mustVerify: false, error: undefined });
     this.#options.report({ kind: 'verified', ...totals });
     return totals;
+  }
+
+  /** Until now, the target has not had a state of the source. Its stores reject earlier reads from here on. */
+  async #recordMissingHistory(): Promise<void> {
+    const { cluster } = this.#context.lease;
+    const { pd } = cluster.client;
+    await new HistoryJournal(pd).recordMissingHistory(EMPTY_BYTES, await pd.getTimestamp());
+    await refreshFences(cluster, 'target');
   }
 
   async #compare(ranges: readonly KeyRange[], targetTs?: bigint): Promise<Comparison> {
@@ -277,8 +301,8 @@ export class CopyAttempt implements AsyncDisposable {
 
     const outgoing = outgoingRecord(source);
     await outgoing.load();
-    // This proves that no other command has taken over and fenced the source since the record was read.
-    await lease.update({});
+    // No other command may have taken over and fenced the source since the record was read.
+    await lease.confirmOwnership();
     const pausedAtMs = clock.monotonicMs();
     const drain = async (): Promise<void> => {
       await requireFences(source, 'source');
@@ -360,7 +384,7 @@ export class CopyAttempt implements AsyncDisposable {
     const { source, lease } = this.#context;
     const outgoing = outgoingRecord(source, lease.signal);
     if ((await outgoing.load())?.targetId !== `${lease.cluster.client.clusterId}`) return;
-    await lease.update({});
+    await lease.confirmOwnership();
     await outgoing.save(undefined);
     await refreshFences(source, 'source');
     this.#warn(
@@ -382,11 +406,16 @@ export class CopyAttempt implements AsyncDisposable {
 
 const TXN_KEY_BYTE = 0x78;
 
-type Position = Pick<IncomingCopy, 'appliedTs' | 'pendingTs' | 'rawTs'>;
+type Position = Pick<IncomingCopy, 'appliedTs' | 'pendingTs' | 'markTs' | 'rawTs'>;
 
-/** Returns the position of a copy whose snapshot is at `ts`. */
+/** Returns the position of a copy whose snapshot is at the mark `ts`. */
 function startAt(ts: bigint): Position {
-  return { appliedTs: `${ts}`, pendingTs: `${ts}`, rawTs: `${composeTimestamp(physicalMsOf(ts) - RAW_AHEAD_MS, 0)}` };
+  return {
+    appliedTs: `${ts}`,
+    pendingTs: `${ts}`,
+    markTs: `${ts}`,
+    rawTs: `${composeTimestamp(physicalMsOf(ts) - RAW_AHEAD_MS, 0)}`,
+  };
 }
 
 function ifTooOld(error: unknown): undefined {

@@ -107,6 +107,11 @@ export class TargetLease implements Disposable {
     return this.#enqueue(() => this.#save(this.record));
   }
 
+  /** Rejects if another command has taken over. Saving the record proves that none has. */
+  confirmOwnership(): Promise<void> {
+    return this.update({});
+  }
+
   /** Notes progress that may be lost in a crash. The next save includes it. */
   note(changes: Partial<IncomingCopy>): void {
     this.#record = { ...this.record, ...changes };

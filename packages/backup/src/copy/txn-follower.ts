@@ -4,7 +4,7 @@
  *
  *   1. Read the change feed up to a resolved timestamp, the end of the batch.
  *   2. Compare each dirty range (a gap in the feed, or a checksum mismatch) with the source at that timestamp.
- *   3. Save the end as `pendingTs`, and commit.
+ *   3. Confirm that the source is still on the same timeline, save the end as `pendingTs`, and commit.
  *
  * The transaction is pipelined, so a batch of any size needs bounded memory. After a crash, the target is at
  * `appliedTs` or at `pendingTs`. The next batch starts at the former and ends at or after the latter, which gives the
@@ -17,12 +17,13 @@ import { assert, type KeyRange, overlapOf } from '@tessera/base';
 import type { DeleteChange, PutChange } from '@tessera/client';
 import type { ChangeReader, PipelinedTransaction } from '@tessera/client/replication';
 import { keyspaceIdAt, laterTs } from '@tessera/codec';
-import { isSuperseded, RangeDeletionJournal, rangeDeletionId } from '@tessera/pd-client';
+import { isSuperseded, recordId } from '@tessera/pd-client/history';
 import { scanBoundsOf } from '../check-empty.ts';
 import { unionOf } from '../ranges.ts';
 import { SafePoint } from '../safe-point.ts';
 import type { CopyContext } from './copy-context.ts';
 import { differences, scanPages } from './scan-pages.ts';
+import type { SourceTimeline } from './source-timeline.ts';
 
 /** The memory of a change in addition to its key and value. */
 const CHANGE_BYTES = 200;
@@ -36,7 +37,7 @@ interface DirtyRange extends KeyRange {
 
 export class TxnFollower implements Disposable {
   readonly #context: CopyContext;
-  readonly #journal: RangeDeletionJournal;
+  readonly #timeline: SourceTimeline;
   #feed: ChangeReader | undefined;
   /** The timestamp after which the next batch starts. */
   #fromTs: bigint;
@@ -48,9 +49,9 @@ export class TxnFollower implements Disposable {
   /** The transactions of the open batch, by keyspace. */
   readonly #batch = new Map<number | undefined, PipelinedTransaction>();
 
-  constructor(context: CopyContext, fromTs: bigint) {
+  constructor(context: CopyContext, timeline: SourceTimeline, fromTs: bigint) {
     this.#context = context;
-    this.#journal = new RangeDeletionJournal(context.source.client.pd, { signal: context.lease.signal });
+    this.#timeline = timeline;
     this.#fromTs = fromTs;
     this.#resolvedTs = fromTs;
   }
@@ -73,7 +74,9 @@ export class TxnFollower implements Disposable {
       await this.#copyDirtyRanges(endTs);
       isComplete = await this.#followsDeletions(endTs, knownDeletions);
     }
-    if (this.#batch.size > 0) await lease.update({ pendingTs: `${endTs}` });
+    const markTs = this.#batch.size > 0 ? await this.#timeline.journal.mark() : undefined;
+    await this.#timeline.confirm();
+    if (markTs !== undefined) await lease.update({ pendingTs: `${endTs}`, markTs: `${markTs}` });
     for (const txn of this.#batch.values()) await txn.commit();
     this.#batch.clear();
     assert(endTs >= BigInt(lease.record.appliedTs), 'the applied timestamp of a copy must not go back');
@@ -142,16 +145,19 @@ export class TxnFollower implements Disposable {
 
   /** Whether a range deletion may have taken effect after the last batch. */
   async isBeforeDeletion(): Promise<boolean> {
-    return this.#context.scope.transactional.length > 0 && (await this.#journal.since(this.#fromTs)).length > 0;
+    return (
+      this.#context.scope.transactional.length > 0 &&
+      (await this.#timeline.journal.deletions.since(this.#fromTs)).length > 0
+    );
   }
 
   /** Marks the ranges of new deletions as dirty. Returns false if one of them may have taken effect after `ts`. */
   async #followsDeletions(ts: bigint, known: Set<string>): Promise<boolean> {
-    const all = await this.#journal.since(this.#fromTs);
+    const all = await this.#timeline.journal.deletions.since(this.#fromTs);
     const deletions = all.filter((one) => one.completed || !isSuperseded(one, all));
     if (deletions.some(({ endTs }) => endTs > ts)) return false;
-    const found = deletions.filter((one) => !known.has(rangeDeletionId(one)));
-    for (const one of found) known.add(rangeDeletionId(one));
+    const found = deletions.filter((one) => !known.has(recordId(one)));
+    for (const one of found) known.add(recordId(one));
     this.markDirty(found);
     return true;
   }

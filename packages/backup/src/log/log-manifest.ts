@@ -14,7 +14,8 @@ import {
   StorageError,
   type StoredFile,
 } from '@tessera/external-storage';
-import type { KeyspaceInfo, RangeDeletion } from '@tessera/pd-client';
+import type { KeyspaceInfo } from '@tessera/pd-client';
+import { type RangeDeletion, type Restart, readLogRestarts } from '@tessera/pd-client/history';
 import { DecodeError } from '@tessera/proto';
 import { type DataFileInfo, FileType, Metadata } from '@tessera/proto/backup';
 import { LogChain, LogRangeDeletions, LogTables } from '@tessera/proto/tesserapb';
@@ -62,6 +63,8 @@ export interface LogManifest {
   readonly startTs: bigint;
   readonly checkpoint: bigint;
   readonly flushes: readonly LogFlush[];
+  /** The restarts of the cluster that the log has passed. */
+  readonly restarts: readonly Restart[];
   /** Metadata files that are missing or corrupt. */
   readonly flaws: readonly LogFlaw[];
   /** Checkpoint files that are corrupt. The log may be complete beyond `checkpoint`. */
@@ -84,7 +87,8 @@ export async function readLog(storage: ExternalStorage): Promise<LogManifest> {
   const { flushes, lost } = await readFlushes(storage, cutAt, ranges.length > 0);
   const flaws = await locateFlaws(storage, lost, flushes);
   const startTs = laterTs(cutAt, startVersion);
-  return { clusterId, apiVersion, ranges, startTs, checkpoint, flushes, flaws, checkpointFlaws };
+  const restarts = await readLogRestarts(storage);
+  return { clusterId, apiVersion, ranges, startTs, checkpoint, flushes, restarts, flaws, checkpointFlaws };
 }
 
 /** `hasChecksums` is false for a log that was started before stores wrote checksums. */
@@ -126,7 +130,7 @@ async function readFlushes(
   for (const name of links) {
     const flush = parseFlushName(name);
     if (flush === undefined || read.has(name) || isMisspelled(name, read.keys())) continue;
-    if (flush.maxTs <= cutAt && !(await hasDataFile(storage, flush))) continue;
+    if (flush.maxTs <= cutAt && !(await hasDataFile(storage, flush, flushes))) continue;
     // A running log may have advanced since the listing. Such files are above the checkpoint that was read before.
     if (!(await storage.exists(name))) lost.push({ name, flaw: 'the file is missing' });
   }

@@ -2,7 +2,7 @@
  * Starts, stops and reports log backups. A task is a few keys in PD, in the layout of BR (`br/pkg/streamhelper`). The
  * stores watch these keys and do the work (`packages/store/src/services/log-backup`).
  */
-import { ALL_KEYS, EMPTY_BYTES, fromLatin1, ignoreFault, latin1, prefixEnd, utf8 } from '@tessera/base';
+import { ALL_KEYS, EMPTY_BYTES, fromUtf8, ignoreFault, latin1, prefixEnd, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { type DataSet, readInventory } from '@tessera/client/inventory';
 import { encodeBytes, highestSafePoint, physicalMsOf } from '@tessera/codec';
@@ -18,7 +18,10 @@ import {
   type LogTaskState,
   logTasksOf,
 } from '@tessera/pd-client/backup-status';
+import { HistoryJournal } from '@tessera/pd-client/history';
+import { changeIf, changeLogTask, type LogTaskIdentity, logKey, putLogKey } from '@tessera/pd-client/log-task-keys';
 import { type CipherInfoInit, CompressionType, type StorageBackend, StreamBackupTaskInfo } from '@tessera/proto/backup';
+import { Compare_CompareTarget, type CompareInit, type RequestOpInit } from '@tessera/proto/etcdserverpb';
 import { LogBackup } from '@tessera/proto/logbackup';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import { BackupError } from '../backup-error.ts';
@@ -34,7 +37,13 @@ const LAST_KEY: Uint8Array = new Uint8Array(32).fill(0xff);
 const FLUSH_TIMEOUT_MS = 120_000;
 const WAIT_MS = 500;
 const WAITS_MAX = 240;
+/** Holds the start timestamp of the command that is starting a log, so that only one of them writes anything. */
+const STARTING_KEY: Uint8Array = utf8('/tessera/backup/log-start');
+/** A start that has not finished after this time (one minute) counts as interrupted. */
+const START_DURATION = 60_000n << 18n;
 const NEVER = 2n ** 64n - 1n;
+
+type RunningTask = LogTaskState & LogTaskIdentity;
 
 export interface StartLogOptions {
   readonly name: string;
@@ -47,25 +56,26 @@ export interface StartLogOptions {
   readonly cipher?: CipherInfoInit | undefined;
 }
 
-class Keys {
-  readonly #client: Client;
+/** A path that ends with a slash removes all keys with that prefix. */
+function remove(path: string): RequestOpInit {
+  const key = logKey(path);
+  return {
+    request: {
+      kind: 'requestDeleteRange',
+      value: { key, rangeEnd: path.endsWith('/') ? prefixEnd(key) : EMPTY_BYTES },
+    },
+  };
+}
 
-  constructor(client: Client) {
-    this.#client = client;
-  }
+/** Removes everything of a task except its definition. */
+function removeState(name: string): RequestOpInit[] {
+  const kinds = ['ranges', 'checkpoint', 'storage-checkpoint', 'last-error'];
+  return [...kinds.map((kind) => remove(`${kind}/${name}/`)), remove(`pause/${name}`)];
+}
 
-  put(path: string, value: Uint8Array): Promise<unknown> {
-    return this.#client.pd.call(MetaStorage.Put, { key: fromLatin1(`${LOG_PREFIX}${path}`), value });
-  }
-
-  /** A path that ends with a slash removes all keys with that prefix. */
-  remove(path: string): Promise<unknown> {
-    const key = fromLatin1(`${LOG_PREFIX}${path}`);
-    return this.#client.pd.call(MetaStorage.Delete, {
-      key,
-      rangeEnd: path.endsWith('/') ? prefixEnd(key) : EMPTY_BYTES,
-    });
-  }
+/** Returns the ID of the task, or 0 if there is none. */
+async function taskId({ pd }: Client, name: string): Promise<number> {
+  return (await pd.call(MetaStorage.Get, { key: logKey(`info/${name}`) })).kvs[0]?.createRevision ?? 0;
 }
 
 export async function readBackupKeys({ pd }: Client): Promise<BackupKeys> {
@@ -91,10 +101,11 @@ export async function readLogTask(client: Client, name: string): Promise<StreamB
   return value && StreamBackupTaskInfo.decode(value);
 }
 
-async function taskNamed(client: Client, name: string | undefined): Promise<LogTaskState> {
+async function taskNamed(client: Client, name: string | undefined): Promise<RunningTask> {
   const tasks = await logTasks(client);
   const task = name === undefined ? tasks[0] : tasks.find((one) => one.name === name);
-  if (task !== undefined) return task;
+  const id = task === undefined ? 0 : await taskId(client, task.name);
+  if (task !== undefined && id !== 0) return { ...task, id };
   throw new BackupError(
     'Backup:Refused',
     name === undefined ? 'no log backup is running' : `there is no log backup "${name}"`,
@@ -106,12 +117,53 @@ export async function startLog(
   client: Client,
   options: StartLogOptions,
 ): Promise<{ readonly startTs: bigint; readonly warnings: readonly string[] }> {
-  const { name, storage } = options;
+  const { name } = options;
   if (!/^[\w.-]{1,100}$/.test(name))
     throw new BackupError(
       'Backup:Refused',
       `"${name}" is not a valid task name: use up to 100 letters, digits, "-", "_" and "."`,
     );
+  const startTs = await client.pd.getTimestamp();
+  const isClaimed = await claimStart(client, startTs);
+  const release = { request: { kind: 'requestDeleteRange', value: { key: STARTING_KEY } } } as const;
+  try {
+    const { keys, warnings } = await prepareLog(client, options, startTs);
+    await changeIf(client.pd, isClaimed, [...keys, release]);
+    if ((await readLogTask(client, name))?.startTs === startTs) return { startTs, warnings };
+    throw new BackupError('Backup:Refused', 'another command has started a log backup meanwhile');
+  } catch (error) {
+    await changeIf(client.pd, isClaimed, [release]).catch(ignoreFault);
+    throw error;
+  }
+}
+
+/** Takes the exclusive right to start a log. Returns the condition that this command still has it. */
+async function claimStart({ pd }: Client, startTs: bigint): Promise<CompareInit> {
+  const key = STARTING_KEY;
+  const read = async () => (await pd.call(MetaStorage.Get, { key })).kvs[0];
+  const isAt = (value: number): CompareInit => ({
+    key,
+    target: Compare_CompareTarget.MOD,
+    targetUnion: { kind: 'modRevision', value },
+  });
+  const other = await read();
+  if (other === undefined || BigInt(fromUtf8(other.value)) + START_DURATION < startTs) {
+    const claim = { request: { kind: 'requestPut', value: { key, value: utf8(`${startTs}`) } } } as const;
+    await changeIf(pd, isAt(other?.modRevision ?? 0), [claim]);
+    const own = await read();
+    if (own !== undefined && fromUtf8(own.value) === `${startTs}`) return isAt(own.modRevision);
+  }
+  const text = 'another command is starting a log backup, and a cluster has one log backup at a time';
+  throw new BackupError('Backup:Refused', `${text}. If that command was interrupted, try again in a minute`);
+}
+
+/** Holds GC and writes the manifest. Returns the keys that start the task. */
+async function prepareLog(
+  client: Client,
+  options: StartLogOptions,
+  startTs: bigint,
+): Promise<{ readonly keys: RequestOpInit[]; readonly warnings: readonly string[] }> {
+  const { name, storage } = options;
   const [running] = await logTasks(client);
   if (running !== undefined)
     throw new BackupError(
@@ -128,7 +180,6 @@ export async function startLog(
   const isCovered = ({ isRaw, keyspace }: DataSet): boolean =>
     isV2 ? isWhole || keyspace?.id === context.keyspaceId : !isRaw;
   const omitted = await findOmittedKeys(client, await readInventory(client), isCovered);
-  const startTs = await client.pd.getTimestamp();
   await client.pd.updateServiceGcSafePoint(utf8(safePointId(name)), SAFE_POINT_SECONDS, startTs - 1n);
   const apiVersion = isV2 ? 2 : 0;
   if (isV2) await holdAllKeyspaces(client.pd, safePointId(name), SAFE_POINT_SECONDS, startTs);
@@ -137,24 +188,31 @@ export async function startLog(
   await storage.write(LOCK_FILE, LOCK_TEXT);
   // As in BR, the manifest of a log is never encrypted. It describes the log and contains no user data.
   await writeMeta(storage, META_FILE, { ...meta, rawRanges: ranges }, undefined, context.env.random);
-  const keys = new Keys(client);
-  // A start that was interrupted may have left other ranges behind.
-  await keys.remove(`ranges/${name}/`);
-  for (const { startKey, endKey } of ranges) {
+  const ofRanges = ranges.map(({ startKey, endKey }) => {
     const start = startKey.length === 0 ? startKey : encodeBytes(startKey);
-    await keys.put(`ranges/${name}/${latin1(start)}`, endKey.length === 0 ? LAST_KEY : encodeBytes(endKey));
-  }
-  // This key is written last, because the stores start the task when it appears.
-  await writeLogTask(client, options, startTs);
-  return { startTs, warnings: warnOfOmitted('this log does not cover', omitted) };
+    return putLogKey(`ranges/${name}/${latin1(start)}`, endKey.length === 0 ? LAST_KEY : encodeBytes(endKey));
+  });
+  const spots = (await new HistoryJournal(client.pd).blindSpots(startTs)).filter(({ kind }) => kind === 'fork');
+  const ofForks = spots.map(({ text }) => `stop this log before you restore a cold copy, because ${text}`);
+  // BR leaves keys behind if it is interrupted. A transaction must not both delete and put a key.
+  await changeLogTask(client.pd, { name, id: 0 }, removeState(name));
+  return {
+    keys: [...ofRanges, definitionOf(options, startTs)],
+    warnings: [...warnOfOmitted('this log does not cover', omitted), ...ofForks],
+  };
 }
 
-/** Writes the definition of a task. For a running task, the stores switch to the new credentials. */
-export async function writeLogTask(
-  client: Client,
-  { name, place, cipher }: StartLogOptions,
-  startTs: bigint,
-): Promise<void> {
+/** Replaces the definition of a running task. The stores switch to the new credentials. */
+export async function redefineLog(client: Client, options: StartLogOptions): Promise<void> {
+  const task = await taskNamed(client, options.name);
+  if (!(await changeLogTask(client.pd, task, [definitionOf(options, task.startTs)]))) throw replaced(task);
+}
+
+function replaced({ name }: RunningTask): BackupError {
+  return new BackupError('Backup:Refused', `another command has stopped the log backup "${name}" meanwhile`);
+}
+
+function definitionOf({ name, place, cipher }: StartLogOptions, startTs: bigint): RequestOpInit {
   const info: Parameters<typeof StreamBackupTaskInfo.encode>[0] = {
     name,
     storage: place,
@@ -164,7 +222,7 @@ export async function writeLogTask(
     compressionType: CompressionType.ZSTD,
     ...(cipher !== undefined && { securityConfig: { encryption: { kind: 'plaintextDataKey', value: cipher } } }),
   };
-  await new Keys(client).put(`info/${name}`, StreamBackupTaskInfo.encode(info));
+  return putLogKey(`info/${name}`, StreamBackupTaskInfo.encode(info));
 }
 
 /** Whether PD returns storage credentials or an encryption key of a task to this client, as a PD without users does. */
@@ -173,15 +231,13 @@ export async function revealsLogSecrets(client: Client, name: string): Promise<b
   return secretsOf(storage?.backend).length > 0 || securityConfig?.encryption !== undefined;
 }
 
-/** The log ends at the returned checkpoint. Unless the task is paused, that is not before the time of the call. */
+/** The log ends at the returned checkpoint. Unless the task is paused or has forked, that is not before the time of the call. */
 export async function stopLog(client: Client, name?: string): Promise<LogTaskState> {
   const task = await taskNamed(client, name);
-  const last = task.paused ? task : await flushLog(client, task.name);
-  const keys = new Keys(client);
-  await keys.remove(`info/${task.name}`);
-  for (const kind of ['ranges', 'checkpoint', 'storage-checkpoint', 'last-error'])
-    await keys.remove(`${kind}/${task.name}/`);
-  await keys.remove(`pause/${task.name}`);
+  const last = await flushLog(client, task.name);
+  await changeLogTask(client.pd, task, [remove(`info/${task.name}`), ...removeState(task.name)]);
+  // A successor with the same name has the same safe point.
+  if ((await taskId(client, task.name)) !== 0) return last;
   await client.pd.updateServiceGcSafePoint(utf8(safePointId(task.name)), 0n, 0n).catch(ignoreFault);
   await holdAllKeyspaces(client.pd, safePointId(task.name), 0n, 0n);
   return last;
@@ -189,13 +245,14 @@ export async function stopLog(client: Client, name?: string): Promise<LogTaskSta
 
 /** Makes all stores flush, and waits until the log is complete up to the time of the call. */
 export async function flushLog(client: Client, name?: string): Promise<LogTaskState> {
-  const { name: task } = await taskNamed(client, name);
+  const task = await taskNamed(client, name);
   const now = await client.pd.getTimestamp();
   const cluster = new BulkCluster(client);
   try {
     for (let waits = 0; ; waits++) {
-      const state = await taskNamed(client, task);
-      if (state.checkpoint >= now || state.paused) return state;
+      const { id, ...state } = await taskNamed(client, task.name);
+      if (id !== task.id) throw replaced(task);
+      if (state.checkpoint >= now || state.paused || state.hasForked) return state;
       if (waits >= WAITS_MAX) {
         const why = state.errors.map(({ storeId, message }) => `store ${storeId}: ${message}`).join('; ');
         throw new BackupError(
@@ -227,21 +284,22 @@ async function flushStores(client: Client, cluster: BulkCluster): Promise<void> 
 
 export async function pauseLog(client: Client, name?: string): Promise<LogTaskState> {
   const task = await taskNamed(client, name);
-  await new Keys(client).put(`pause/${task.name}`, EMPTY_BYTES);
+  if (!(await changeLogTask(client.pd, task, [putLogKey(`pause/${task.name}`, EMPTY_BYTES)]))) throw replaced(task);
   return task;
 }
 
 /** The stores catch up with the changes made during the pause, unless GC has removed them. */
 export async function resumeLog(client: Client, name?: string): Promise<LogTaskState> {
   const task = await taskNamed(client, name);
-  if (highestSafePoint(await gcSafePoints(client.pd, true)) > task.checkpoint) {
-    const text =
-      'GC has removed versions that it had not logged yet. Stop it, start a new log, and take a new full backup';
-    throw new BackupError('Backup:Refused', `cannot resume the log backup "${task.name}": ${text}`);
+  if (task.hasForked || highestSafePoint(await gcSafePoints(client.pd, true)) > task.checkpoint) {
+    const cause = task.hasForked
+      ? 'the cluster was put back to an earlier state'
+      : 'GC has removed versions that it had not logged yet';
+    const text = `cannot resume the log backup "${task.name}": ${cause}`;
+    throw new BackupError('Backup:Refused', `${text}. Stop it, start a new log, and take a new full backup`);
   }
-  const keys = new Keys(client);
-  await keys.remove(`last-error/${task.name}/`);
-  await keys.remove(`pause/${task.name}`);
+  if (!(await changeLogTask(client.pd, task, [remove(`last-error/${task.name}/`), remove(`pause/${task.name}`)])))
+    throw replaced(task);
   return task;
 }
 

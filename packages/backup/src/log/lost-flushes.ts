@@ -45,19 +45,34 @@ function dataFilePrefix({ maxTs, storeId, minTs }: FlushName): string {
   return `${hourFolder(maxTs)}${storeId}/${minTs}-`;
 }
 
-/** Truncation removes the data file together with the metadata, so one that remains shows that the metadata is lost. */
-export async function hasDataFile(storage: ExternalStorage, flush: FlushName): Promise<boolean> {
-  return (await storage.list(dataFilePrefix(flush))).length > 0;
+/** A flush whose metadata could be read. */
+interface IntactFlush {
+  readonly name: string;
+  readonly files: LogFlaw['files'];
 }
 
-/** `intact` are the flushes whose metadata could be read. */
+function usedFiles(intact: readonly IntactFlush[]): Set<string> {
+  return new Set(intact.flatMap(({ files }) => files.map(({ path }) => path)));
+}
+
+/** Truncation removes the data file together with the metadata, so one that remains shows that the metadata is lost. */
+export async function hasDataFile(
+  storage: ExternalStorage,
+  flush: FlushName,
+  intact: readonly IntactFlush[],
+): Promise<boolean> {
+  const used = usedFiles(intact);
+  // Ingestions into one range can have the same oldest version, and therefore the same prefix.
+  return (await storage.list(dataFilePrefix(flush))).some(({ name }) => !used.has(name));
+}
+
 export async function locateFlaws(
   storage: ExternalStorage,
   flaws: readonly FileFlaw[],
-  intact: readonly { readonly name: string; readonly files: LogFlaw['files'] }[],
+  intact: readonly IntactFlush[],
 ): Promise<LogFlaw[]> {
   if (flaws.length === 0) return [];
-  const used = new Set(intact.flatMap(({ files }) => files.map(({ path }) => path)));
+  const used = usedFiles(intact);
   const unused = (await storage.list('v1/')).filter(({ name }) => name.endsWith('.log') && !used.has(name));
   const prefixes = flaws.flatMap(({ name }) => parseFlushName(name) ?? []).map(dataFilePrefix);
   const orphans = unused.filter(({ name }) => !prefixes.some((prefix) => name.startsWith(prefix)));

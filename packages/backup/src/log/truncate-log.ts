@@ -2,7 +2,7 @@
 import { utf8 } from '@tessera/base';
 import { RAW_KEY_BYTE } from '@tessera/codec';
 import type { ExternalStorage } from '@tessera/external-storage';
-import { RANGE_DELETION_WINDOW } from '@tessera/pd-client';
+import { LOG_RESTARTS, OUTCOME_WINDOW, restartName } from '@tessera/pd-client/history';
 import { BackupError } from '../backup-error.ts';
 import { timestampText } from '../describe.ts';
 import {
@@ -52,7 +52,7 @@ export async function truncateLog(
   let files = 0;
   let bytes = 0;
   // A deletion shortly before `until` can still supersede an unknown outcome, or apply to older raw versions.
-  const isRecent = (endTs: bigint): boolean => endTs + RANGE_DELETION_WINDOW > until;
+  const isRecent = (endTs: bigint): boolean => endTs + OUTCOME_WINDOW > until;
   const expiredFlaws = log.flaws.filter(({ maxTs }) => maxTs < rawValuesFrom && !isRecent(maxTs));
   // The link to a missing file is the only evidence that it existed.
   const lost = new Set(log.flaws.filter((flaw) => !expiredFlaws.includes(flaw)).map(({ name }) => name));
@@ -72,5 +72,7 @@ export async function truncateLog(
       bytes += length;
     }
   }
+  for (const restart of log.restarts)
+    if (restart.endTs < until) await storage.remove(LOG_RESTARTS + restartName(restart));
   return { files, bytes };
 }

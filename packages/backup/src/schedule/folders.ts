@@ -3,7 +3,7 @@
  *
  *   schedule.json                 the cluster that owns the storage, and a hash of the encryption key
  *   full-20260131T140500123Z/     a full backup of the whole cluster, named after the time of its first attempt
- *   log-20260101T090000456Z/      a log backup. There is a new one whenever the schedule is stopped and set again
+ *   log-20260101T090000456Z/      a log backup. There is a new one when the schedule is set again, and after a fork
  */
 import { EMPTY_BYTES } from '@tessera/base';
 import type { Location } from '../chain.ts';
@@ -27,7 +27,7 @@ export function isFullFolder(url: string): boolean {
 
 /** The names of the files that backups and logs consist of. Retention removes no others. */
 const OWN_FILE =
-  /^(raw\/)?(backupmeta|backup\.lock|checkpoint\/\d+|restore\/(lease-)?[\dA-Fa-f-]+|expired|\d+[/_]\w+\.sst)$|^v1\/(.+\.(log|meta|ts)|checked_checkpoint\/\d+|heads\/[\w-]+|(keyspaces|pd-keys)\/[\w-]+\.json)$|^v1_stream_\w+\.txt$/;
+  /^(raw\/)?(backupmeta|backup\.lock|checkpoint\/\d+|restore\/(lease-)?[\dA-Fa-f-]+|expired|\d+[/_]\w+\.sst)$|^v1\/(.+\.(log|meta|ts)|checked_checkpoint\/\d+|(heads|marks|restarts)\/[\w-]+|(keyspaces|pd-keys)\/[\w-]+\.json)$|^v1_stream_\w+\.txt$/;
 
 export interface Folder {
   readonly name: string;

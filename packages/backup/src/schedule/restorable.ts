@@ -3,14 +3,16 @@
  * a restore tries them all (`catalog.ts`). `gapsAfter` lists every reason for which one does not.
  *
  *   full backups   A          B          C
- *   log            -------x------------------>     x: a corrupt file
+ *   log            -------x------------------>     x: a corrupt file, or a range deletion with an unknown outcome
  *   restorable     [------)   [-------------->
  */
 import { allRawKeys } from '@tessera/client/inventory';
 import { laterTs, physicalMsOf } from '@tessera/codec';
 import type { RestorableInterval } from '@tessera/pd-client/backup-status';
+import { forkOf, positionOf } from '../history-checks.ts';
 import { flawsWithin, partsWithin, spanOf } from '../log/log-manifest.ts';
 import { NEVER } from '../log/lost-flushes.ts';
+import { uncertainTimes } from '../range-deletions.ts';
 import { type Catalog, type FullBackup, logAfter, type ScheduledLog } from './catalog.ts';
 
 /** The timestamps from `from` to `to`, inclusive. */
@@ -21,8 +23,8 @@ interface Times {
 
 /** The times that a restore from one full backup cannot reach. */
 export interface Gap extends Times {
-  /** The file or folder that is missing or corrupt, relative to the schedule's storage. */
-  readonly file: string;
+  /** If the cause is damage, the file or folder that is missing or corrupt, relative to the schedule's storage. */
+  readonly file?: string;
 }
 
 export interface Restorable {
@@ -53,6 +55,20 @@ export function restorableTimes(catalog: Catalog, corrupt: ReadonlySet<string>, 
 }
 
 function gapsAfter(full: FullBackup, log: ScheduledLog, corrupt: ReadonlySet<string>): Gap[] {
+  const { flushes, restarts } = log.manifest;
+  const deletions = flushes.flatMap((flush) => flush.deletions);
+  const fork = forkOf(restarts, positionOf(full));
+  return [
+    ...damageAfter(full, log, corrupt),
+    ...uncertainTimes(deletions, full.endVersion).map(({ after, until }) => ({
+      from: after + 1n,
+      to: until === NEVER ? NEVER : until - 1n,
+    })),
+    ...(fork === undefined ? [] : [{ from: fork.endTs, to: NEVER }]),
+  ];
+}
+
+function damageAfter(full: FullBackup, log: ScheduledLog, corrupt: ReadonlySet<string>): Gap[] {
   const sst = full.sstFiles.find(({ name }) => corrupt.has(name));
   if (sst !== undefined) return [{ from: 0n, to: NEVER, file: sst.name }];
   const { manifest } = log;

@@ -1,6 +1,7 @@
 /**
- * One run of the backup schedule: verification, a full backup if one is due or heals a gap, and then retention. The run derives its state from the
- * storage, so a new PD leader continues wherever the previous one stopped.
+ * One run of the backup schedule: a new log if the timeline has forked, verification, a full backup if one is due or
+ * heals a gap, and then retention. The run derives its state from the storage, so a new PD leader continues wherever
+ * the previous one stopped.
  *
  *   full backups   A        B        C        D
  *   log            -------------------------------->
@@ -18,12 +19,21 @@ import {
   subfolder,
   writeLogCheckpoint,
 } from '@tessera/external-storage';
-import { type BackupSchedule, SCHEDULE_TASK, type ScheduleProgress } from '@tessera/pd-client/backup-status';
+import {
+  type BackupSchedule,
+  backupStatusOf,
+  SCHEDULE_TASK,
+  type ScheduleProgress,
+  uncertainTimesOf,
+} from '@tessera/pd-client/backup-status';
+import { HistoryJournal, isLogForked } from '@tessera/pd-client/history';
+import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import { backup } from '../backup.ts';
 import { BackupError } from '../backup-error.ts';
 import type { Place } from '../backup-storage.ts';
+import { forkOf, positionOf, SnapshotLostError } from '../history-checks.ts';
 import { readTruncation, TRUNCATED_FILE } from '../log/log-manifest.ts';
-import { backupStatus, flushLog, readLogTask } from '../log/log-tasks.ts';
+import { flushLog, pauseLog, readBackupKeys, readLogTask, startLog, stopLog } from '../log/log-tasks.ts';
 import { truncateLog } from '../log/truncate-log.ts';
 import { type Catalog, type FullBackup, readCatalog } from './catalog.ts';
 import { expireFolder, folderName, listFolders, OWNER_FILE, removeFolder } from './folders.ts';
@@ -35,6 +45,9 @@ import { scrub } from './scrub.ts';
 const VERIFY_MS = 3_600_000;
 /** An older unfinished backup is started again, so that one which keeps failing does not hold GC back indefinitely. */
 const RESUME_MS_MAX = 24 * 3_600_000;
+
+/** A full backup that a range deletion has spoiled is started again at once, up to this number of attempts. */
+const ATTEMPTS_MAX = 3;
 
 type Report = (progress: Partial<ScheduleProgress>) => Promise<void>;
 
@@ -59,12 +72,22 @@ export async function runSchedule(
     );
   }
   const now = async (): Promise<number> => physicalMsOf(await client.pd.getTimestamp());
-  const isContinued = ({ endVersion }: FullBackup): boolean => endVersion >= task.startTs;
+  const isContinued = (full: FullBackup): boolean =>
+    full.endVersion >= task.startTs && forkOf(restarts, positionOf(full)) === undefined;
   const dueMs = (newest: FullBackup | undefined): number =>
     newest && isContinued(newest) ? physicalMsOf(newest.endVersion) + schedule.everyMs : 0;
 
-  const { progress = {}, log } = await backupStatus(client);
-  await repairLog(client, subfolder(root, logFolder), log?.checkpoint ?? task.startTs);
+  const journal = new HistoryJournal(client.pd);
+  const keys = await readBackupKeys(client);
+  const { progress = {}, log } = backupStatusOf(keys, await now());
+  const logged = log?.checkpoint ?? task.startTs;
+  if (log?.hasForked === true || (await isLogForked(journal, subfolder(root, logFolder).storage, logged))) {
+    await report({ restorable: [], restorableFromMs: undefined });
+    await startNewTimeline(client, root, await now());
+    return await runSchedule(env, client, schedule, report, signal);
+  }
+  const restarts = await journal.restartsSince(task.startTs);
+  await repairLog(client, subfolder(root, logFolder), logged);
   let catalog = await readCatalog(root);
   const { state, missing } = await scrub(root, catalog, progress, { ...schedule, clock: env.clock, signal });
   const corrupt = new Set([...missing, ...(state.corruptFiles ?? [])]);
@@ -74,6 +97,8 @@ export async function runSchedule(
     return found.restorable;
   };
   const newest = (await publish(catalog))?.at(-1);
+  // The catalog was read after these keys, so the published times account for their deletions.
+  for (const { key } of uncertainTimesOf(keys)) await client.pd.call(MetaStorage.Delete, { key: utf8(key) });
   // A gap that reaches to the present ends with the next full backup, unless the log itself cannot be read.
   const heals = (newest === undefined || newest.toMs !== undefined) && catalog.logs.at(-1)?.name === logFolder;
   const last = catalog.fulls.at(-1);
@@ -87,8 +112,11 @@ export async function runSchedule(
 
   const keepFromMs = Math.min((await now()) - schedule.keepMs, physicalMsOf(checkpoint));
   const oldest = catalog.fulls.findLast(
-    ({ finishedTs, sstFiles, isExpired }) =>
-      physicalMsOf(finishedTs) < keepFromMs && !isExpired && !sstFiles.some(({ name }) => corrupt.has(name)),
+    (full) =>
+      physicalMsOf(full.finishedTs) < keepFromMs &&
+      !full.isExpired &&
+      forkOf(restarts, positionOf(full)) === undefined &&
+      !full.sstFiles.some(({ name }) => corrupt.has(name)),
   );
   if (oldest !== undefined) {
     const isKept = ({ name }: { readonly name: string }): boolean =>
@@ -108,6 +136,13 @@ export async function runSchedule(
   return Math.min(dueMs(catalog.fulls.at(-1)), (await now()) + VERIFY_MS);
 }
 
+/** Leaves the old log as it is, so that its timeline stays restorable for as long as retention keeps it. */
+async function startNewTimeline(client: Client, root: Place, nowMs: number): Promise<void> {
+  await pauseLog(client, SCHEDULE_TASK);
+  await stopLog(client, SCHEDULE_TASK);
+  await startLog(client, { ...subfolder(root, folderName('log', nowMs)), name: SCHEDULE_TASK, allKeyspaces: true });
+}
+
 /** Returns what the status shows of a catalog. A corrupt file that no restore needs is not a failure. */
 function assess(catalog: Catalog, corrupt: ReadonlySet<string>, runningLog: string): Partial<ScheduleProgress> {
   const { intervals, gaps } = restorableTimes(catalog, corrupt, runningLog);
@@ -117,7 +152,7 @@ function assess(catalog: Catalog, corrupt: ReadonlySet<string>, runningLog: stri
         ? `${name} is corrupt (${flaw}): stop the schedule and set it again`
         : `${name} is corrupt (${flaw})`,
     ),
-    ...new Set(gaps.map(({ file }) => `${file} is missing or corrupt`)),
+    ...new Set(gaps.flatMap(({ file }) => (file === undefined ? [] : [`${file} is missing or corrupt`]))),
   ];
   const [newest, last] = [intervals.at(-1), catalog.fulls.at(-1)];
   return {
@@ -174,5 +209,15 @@ async function takeFull(
       await removeFolder(root, last).catch(ifDenied);
     }
   }
-  await run(folderName('full', nowMs));
+  for (let attempt = 1; ; attempt++) {
+    const name = folderName('full', physicalMsOf(await client.pd.getTimestamp()));
+    try {
+      await run(name);
+      return;
+    } catch (error) {
+      if (!(error instanceof SnapshotLostError) || attempt === ATTEMPTS_MAX) throw error;
+      const failed = (await listFolders(root, 'full')).find((folder) => folder.name === name);
+      if (failed !== undefined) await removeFolder(root, failed).catch(ifDenied);
+    }
+  }
 }

@@ -15,7 +15,7 @@ import {
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import { BackupError } from '../backup-error.ts';
 import type { Location } from '../chain.ts';
-import { backupStatus, pauseLog, readBackupKeys, startLog, stopLog, writeLogTask } from '../log/log-tasks.ts';
+import { backupStatus, pauseLog, readBackupKeys, redefineLog, startLog, stopLog } from '../log/log-tasks.ts';
 import { LOCK_FILE, META_FILE } from '../manifest.ts';
 import { folderName, OWNER_FILE } from './folders.ts';
 
@@ -52,7 +52,7 @@ export async function setSchedule(client: Client, options: ScheduleOptions): Pro
   if (task === undefined) {
     await client.pd.call(MetaStorage.Delete, { key: utf8(PROGRESS_KEY) });
     ({ warnings } = await startLog(client, { ...log, allKeyspaces: true }));
-  } else await writeLogTask(client, log, task.startTs);
+  } else await redefineLog(client, log);
   const schedule: BackupSchedule = { url, everyMs, keepMs, bytesPerSec, setMs };
   await client.pd.call(MetaStorage.Put, { key: utf8(SCHEDULE_KEY), value: utf8(JSON.stringify(schedule)) });
   return warnings;

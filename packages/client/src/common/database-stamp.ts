@@ -6,7 +6,8 @@
  * timestamp of its page in hex, which is compared with PD's records of restores. A watch reports a gap instead.
  */
 import { crc32, isBeforeEnd, utf8 } from '@tessera/base';
-import { type PdCallOptions, type PdClient, PdError, restoresSince } from '@tessera/pd-client';
+import { type PdCallOptions, type PdClient, PdError } from '@tessera/pd-client';
+import { HistoryJournal } from '@tessera/pd-client/history';
 import { type ClientError, InvalidArgumentError } from './errors.ts';
 import type { KeySpace } from './key-space.ts';
 
@@ -44,7 +45,8 @@ export class DatabaseStamp {
   async checkNotRestored(cursor: string, options: PdCallOptions = {}): Promise<void> {
     const readTs = STAMP.exec(cursor)?.[2];
     if (readTs === undefined) return;
-    const restores = await restoresSince(this.#pd, false, BigInt(`0x${readTs}`), options).catch((error: unknown) => {
+    const journal = new HistoryJournal(this.#pd, options);
+    const restores = await journal.restoresSince(BigInt(`0x${readTs}`), false).catch((error: unknown) => {
       // A PD of an earlier version denies these records to users who are not administrators.
       if (error instanceof PdError && (error.kind === 'unimplemented' || /permission denied/i.test(error.message))) {
         return [];

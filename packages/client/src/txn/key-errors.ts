@@ -89,6 +89,9 @@ export function keyFailure(name: string, keys: KeySpace, error: kvrpcpb.KeyError
   const [, readTs, safePoint] = /^GC life time .* read at (\d+), GC safe point (\d+)$/.exec(error.abort) ?? [];
   if (readTs !== undefined && safePoint !== undefined)
     return new SnapshotTooOldError(BigInt(readTs), BigInt(safePoint));
+  const [, oldTs, historyTs] = /earlier history: read at (\d+), history begins at (\d+)$/.exec(error.abort) ?? [];
+  if (oldTs !== undefined && historyTs !== undefined)
+    return new SnapshotTooOldError(BigInt(oldTs), BigInt(historyTs), error.abort);
   const text = error.retryable || error.abort || reasonOf(error);
   // TiDB and client-go recognize these by name: the lock was lost in a leader change, and the transaction can be
   // retried.

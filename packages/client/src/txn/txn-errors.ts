@@ -142,8 +142,8 @@ export class TransactionAbortedError extends TransactionError {
 /** The timestamp is before the GC safe point, so the versions that it needs may have been garbage-collected. */
 export class SnapshotTooOldError extends TransactionError {
   override name = 'SnapshotTooOldError';
-  constructor(ts: bigint, safePoint: bigint) {
-    super('Client:SnapshotTooOld', `timestamp ${ts} is before the GC safe point ${safePoint}`, false, {
+  constructor(ts: bigint, safePoint: bigint, message = `timestamp ${ts} is before the GC safe point ${safePoint}`) {
+    super('Client:SnapshotTooOld', message, false, {
       details: { ts, safePoint },
     });
   }

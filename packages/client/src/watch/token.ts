@@ -28,7 +28,8 @@ export function placeOf(from: bigint | Date | string): Place {
     const ms = from instanceof Date ? from.getTime() : Number.NaN;
     if (Number.isNaN(ms))
       throw new InvalidArgumentError(`${from} is not a timestamp (bigint), a Date or a watch token`);
-    return { ts: composeTimestamp(ms, 0) };
+    // The oracle never issues this timestamp, so stores do not take it for a position on another timeline.
+    return { ts: ms > 0 ? composeTimestamp(ms, 0) - 1n : 0n };
   }
   const [, ts, hex] = /^(\d{1,20})(?:\/([0-9A-F]*))?$/.exec(from) ?? [];
   const key = hex === undefined ? undefined : fromHex(hex);

@@ -42,12 +42,16 @@ export function openBackupScheduler(parts: BackupSchedulerParts, scope: Scope): 
   if (storage.get(SCHEDULER_KEY) === undefined)
     storage.writeThen([{ key: SCHEDULER_KEY, value: '1' }], () => undefined);
   let running: { readonly setMs: number; readonly stop: AbortController } | undefined;
+  // The cluster may have been put back from a cold copy, so a new leader does not trust the recorded progress.
+  let hasRun = false;
   scope.atEnd(() => running?.stop.abort());
   scope.every(TICK_MS, () => {
-    const { schedule, progress } = backupStatus({ storage, clock });
+    const { schedule, progress, needsRun } = backupStatus({ storage, clock });
     if (running !== undefined && running.setMs !== schedule?.setMs) running.stop.abort();
     if (running !== undefined || schedule === undefined) return;
-    if (progress?.setMs === schedule.setMs && clock.wallMs() < progress.nextRunMs) return;
+    const isUrgent = !hasRun || (needsRun && progress?.error === undefined);
+    if (!isUrgent && progress?.setMs === schedule.setMs && clock.wallMs() < progress.nextRunMs) return;
+    hasRun = true;
     running = { setMs: schedule.setMs, stop: new AbortController() };
     void runOnce(parts, schedule, running.stop.signal)
       .catch((error: unknown) =>

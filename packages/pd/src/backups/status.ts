@@ -22,6 +22,7 @@ export function backupStatus({ storage, clock }: { readonly storage: PdStorage; 
       progress: undefined,
       intervals: [],
       restorable: undefined,
+      needsRun: false,
       failures: [failure],
     };
   }

@@ -813,6 +813,8 @@ export interface ManifestExtrasInit {
   readonly finishedTs?: bigint | undefined;
   readonly deletedRanges?: readonly DeletedRangeInit[] | undefined;
   readonly contentsJson?: string | undefined;
+  readonly markTs?: bigint | undefined;
+  readonly restarts?: readonly RestartInit[] | undefined;
 }
 
 export class ManifestExtras {
@@ -820,11 +822,15 @@ export class ManifestExtras {
   declare finishedTs: bigint;
   declare deletedRanges: readonly DeletedRange[];
   declare contentsJson: string;
+  declare markTs: bigint;
+  declare restarts: readonly Restart[];
 
   constructor() {
     this.finishedTs = 0n;
     this.deletedRanges = EMPTY_LIST;
     this.contentsJson = '';
+    this.markTs = 0n;
+    this.restarts = EMPTY_LIST;
   }
 
   static merge(m: ManifestExtras, r: Reader): ManifestExtras {
@@ -834,6 +840,8 @@ export class ManifestExtras {
         case 1011: { if (tag !== 8088) break; m.finishedTs = r.uint64Big(); continue; }
         case 1012: { if (tag !== 8098) break; const outer = r.enter(); if (m.deletedRanges === EMPTY_LIST) m.deletedRanges = []; (m.deletedRanges as DeletedRange[]).push(DeletedRange.merge(new DeletedRange(), r)); r.leave(outer); continue; }
         case 1013: { if (tag !== 8106) break; m.contentsJson = r.string(); continue; }
+        case 1014: { if (tag !== 8112) break; m.markTs = r.uint64Big(); continue; }
+        case 1015: { if (tag !== 8122) break; const outer = r.enter(); if (m.restarts === EMPTY_LIST) m.restarts = []; (m.restarts as Restart[]).push(Restart.merge(new Restart(), r)); r.leave(outer); continue; }
       }
       r.skip(tag);
     }
@@ -844,11 +852,14 @@ export class ManifestExtras {
     { const v = m.finishedTs; if (v !== undefined && v !== 0n) { w.tag(8088); w.big(v); } }
     { const v = m.deletedRanges; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(8098); const at = w.begin(); DeletedRange.write(v[i] as DeletedRangeInit, w); w.end(at); } } }
     { const v = m.contentsJson; if (v !== undefined && v !== '') { w.tag(8106); w.string(v); } }
+    { const v = m.markTs; if (v !== undefined && v !== 0n) { w.tag(8112); w.big(v); } }
+    { const v = m.restarts; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(8122); const at = w.begin(); Restart.write(v[i] as RestartInit, w); w.end(at); } } }
   }
 
   static shapeOf(n: number): FieldShape {
     switch (n) {
       case 1012: return DeletedRange;
+      case 1015: return Restart;
       default: return undefined;
     }
   }
@@ -1009,6 +1020,8 @@ export interface RangeDeletionInit {
   readonly endTs?: bigint | undefined;
   readonly loggedTs?: bigint | undefined;
   readonly completed?: boolean | undefined;
+  readonly emptyUntilTs?: bigint | undefined;
+  readonly isGarbage?: boolean | undefined;
 }
 
 export class RangeDeletion {
@@ -1019,6 +1032,8 @@ export class RangeDeletion {
   declare endTs: bigint;
   declare loggedTs: bigint;
   declare completed: boolean;
+  declare emptyUntilTs: bigint;
+  declare isGarbage: boolean;
 
   constructor() {
     this.startKey = EMPTY_BYTES;
@@ -1027,6 +1042,8 @@ export class RangeDeletion {
     this.endTs = 0n;
     this.loggedTs = 0n;
     this.completed = false;
+    this.emptyUntilTs = 0n;
+    this.isGarbage = false;
   }
 
   static merge(m: RangeDeletion, r: Reader): RangeDeletion {
@@ -1039,6 +1056,8 @@ export class RangeDeletion {
         case 4: { if (tag !== 32) break; m.endTs = r.uint64Big(); continue; }
         case 5: { if (tag !== 40) break; m.loggedTs = r.uint64Big(); continue; }
         case 6: { if (tag !== 48) break; m.completed = r.bool(); continue; }
+        case 7: { if (tag !== 56) break; m.emptyUntilTs = r.uint64Big(); continue; }
+        case 8: { if (tag !== 64) break; m.isGarbage = r.bool(); continue; }
       }
       r.skip(tag);
     }
@@ -1052,6 +1071,8 @@ export class RangeDeletion {
     { const v = m.endTs; if (v !== undefined && v !== 0n) { w.tag(32); w.big(v); } }
     { const v = m.loggedTs; if (v !== undefined && v !== 0n) { w.tag(40); w.big(v); } }
     { const v = m.completed; if (v !== undefined && v) { w.tag(48); w.bool(v); } }
+    { const v = m.emptyUntilTs; if (v !== undefined && v !== 0n) { w.tag(56); w.big(v); } }
+    { const v = m.isGarbage; if (v !== undefined && v) { w.tag(64); w.bool(v); } }
   }
 
   static shapeOf(): FieldShape { return undefined; }
@@ -1066,6 +1087,135 @@ export class RangeDeletion {
 
   static encode(m: RangeDeletionInit): Uint8Array {
     return encodeWith(RangeDeletion.write, m);
+  }
+}
+
+export interface IngestionInit {
+  readonly startKey?: Uint8Array | undefined;
+  readonly endKey?: Uint8Array | undefined;
+  readonly ts?: bigint | undefined;
+  readonly endTs?: bigint | undefined;
+  readonly oldestTs?: bigint | undefined;
+  readonly completed?: boolean | undefined;
+  readonly logTaskId?: number | undefined;
+  readonly hasDeletes?: boolean | undefined;
+}
+
+export class Ingestion {
+  static readonly typeName = 'tesserapb.Ingestion';
+  declare startKey: Uint8Array;
+  declare endKey: Uint8Array;
+  declare ts: bigint;
+  declare endTs: bigint;
+  declare oldestTs: bigint;
+  declare completed: boolean;
+  declare logTaskId: number;
+  declare hasDeletes: boolean;
+
+  constructor() {
+    this.startKey = EMPTY_BYTES;
+    this.endKey = EMPTY_BYTES;
+    this.ts = 0n;
+    this.endTs = 0n;
+    this.oldestTs = 0n;
+    this.completed = false;
+    this.logTaskId = 0;
+    this.hasDeletes = false;
+  }
+
+  static merge(m: Ingestion, r: Reader): Ingestion {
+    while (r.position < r.limit) {
+      const tag = r.tag();
+      switch (tag >>> 3) {
+        case 1: { if (tag !== 10) break; m.startKey = r.bytes(); continue; }
+        case 2: { if (tag !== 18) break; m.endKey = r.bytes(); continue; }
+        case 3: { if (tag !== 24) break; m.ts = r.uint64Big(); continue; }
+        case 4: { if (tag !== 32) break; m.endTs = r.uint64Big(); continue; }
+        case 5: { if (tag !== 40) break; m.oldestTs = r.uint64Big(); continue; }
+        case 6: { if (tag !== 48) break; m.completed = r.bool(); continue; }
+        case 7: { if (tag !== 56) break; m.logTaskId = r.uint64(); continue; }
+        case 8: { if (tag !== 64) break; m.hasDeletes = r.bool(); continue; }
+      }
+      r.skip(tag);
+    }
+    return m;
+  }
+
+  static write(m: IngestionInit, w: Writer): void {
+    { const v = m.startKey; if (v !== undefined && v.length > 0) { w.tag(10); w.bytes(v); } }
+    { const v = m.endKey; if (v !== undefined && v.length > 0) { w.tag(18); w.bytes(v); } }
+    { const v = m.ts; if (v !== undefined && v !== 0n) { w.tag(24); w.big(v); } }
+    { const v = m.endTs; if (v !== undefined && v !== 0n) { w.tag(32); w.big(v); } }
+    { const v = m.oldestTs; if (v !== undefined && v !== 0n) { w.tag(40); w.big(v); } }
+    { const v = m.completed; if (v !== undefined && v) { w.tag(48); w.bool(v); } }
+    { const v = m.logTaskId; if (v !== undefined && v !== 0) { w.tag(56); w.unsigned(v); } }
+    { const v = m.hasDeletes; if (v !== undefined && v) { w.tag(64); w.bool(v); } }
+  }
+
+  static shapeOf(): FieldShape { return undefined; }
+
+  static read(r: Reader): Ingestion {
+    return Ingestion.merge(new Ingestion(), r);
+  }
+
+  static decode(bytes: Uint8Array): Ingestion {
+    return Ingestion.merge(new Ingestion(), new Reader(bytes));
+  }
+
+  static encode(m: IngestionInit): Uint8Array {
+    return encodeWith(Ingestion.write, m);
+  }
+}
+
+export interface RestartInit {
+  readonly markedTs?: bigint | undefined;
+  readonly ts?: bigint | undefined;
+  readonly endTs?: bigint | undefined;
+}
+
+export class Restart {
+  static readonly typeName = 'tesserapb.Restart';
+  declare markedTs: bigint;
+  declare ts: bigint;
+  declare endTs: bigint;
+
+  constructor() {
+    this.markedTs = 0n;
+    this.ts = 0n;
+    this.endTs = 0n;
+  }
+
+  static merge(m: Restart, r: Reader): Restart {
+    while (r.position < r.limit) {
+      const tag = r.tag();
+      switch (tag >>> 3) {
+        case 1: { if (tag !== 8) break; m.markedTs = r.uint64Big(); continue; }
+        case 2: { if (tag !== 16) break; m.ts = r.uint64Big(); continue; }
+        case 3: { if (tag !== 24) break; m.endTs = r.uint64Big(); continue; }
+      }
+      r.skip(tag);
+    }
+    return m;
+  }
+
+  static write(m: RestartInit, w: Writer): void {
+    { const v = m.markedTs; if (v !== undefined && v !== 0n) { w.tag(8); w.big(v); } }
+    { const v = m.ts; if (v !== undefined && v !== 0n) { w.tag(16); w.big(v); } }
+    { const v = m.endTs; if (v !== undefined && v !== 0n) { w.tag(24); w.big(v); } }
+  }
+
+  static shapeOf(): FieldShape { return undefined; }
+
+  static read(r: Reader): Restart {
+    return Restart.merge(new Restart(), r);
+  }
+
+  static decode(bytes: Uint8Array): Restart {
+    return Restart.merge(new Restart(), new Reader(bytes));
+  }
+
+  static encode(m: RestartInit): Uint8Array {
+    return encodeWith(Restart.write, m);
   }
 }
 

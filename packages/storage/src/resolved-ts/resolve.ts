@@ -7,14 +7,14 @@
  */
 import { copyBytes } from '@tessera/base';
 import { type AnyLock, decodeLock, type LockRecord } from '@tessera/codec';
-import { CF } from '@tessera/engine';
-import type { MvccReader } from '../mvcc/mvcc-reader.ts';
+import { CF, type DataRange, type EngineSnapshot, type KvEngine, runRead } from '@tessera/engine';
+import { MvccReader } from '../mvcc/mvcc-reader.ts';
 import { txnIterator } from '../mvcc/txn-iterator.ts';
 
 /** The number of locks examined per step. */
 const STEP_LOCKS = 4096;
 
-export interface LocksStep {
+interface LocksStep {
   /** The oldest start timestamp among the locks that will write data, if any. */
   readonly oldest: bigint | undefined;
   /** The data key to continue from, or undefined at the end. */
@@ -26,7 +26,7 @@ function changesData(lock: AnyLock): lock is LockRecord {
   return lock.kind === 'put' || lock.kind === 'delete';
 }
 
-export function oldestLock(reader: MvccReader, lower: Uint8Array, upper: Uint8Array): LocksStep {
+function oldestLock(reader: MvccReader, lower: Uint8Array, upper: Uint8Array): LocksStep {
   using cursor = txnIterator(reader.snapshot, CF.lock, { lower, upper });
   let oldest: bigint | undefined;
   cursor.seekToFirst();
@@ -36,4 +36,24 @@ export function oldestLock(reader: MvccReader, lower: Uint8Array, upper: Uint8Ar
     if (changesData(lock) && (oldest === undefined || lock.startTs < oldest)) oldest = lock.startTs;
   }
   return { oldest, next: undefined };
+}
+
+/** Returns the minimum of `bound` and the start of the oldest lock in the range that will write data. */
+export async function unlockedUntil(
+  engine: KvEngine,
+  snapshot: EngineSnapshot,
+  { lower, upper }: DataRange,
+  bound: bigint,
+): Promise<bigint> {
+  let settled = bound;
+  for (let from: Uint8Array | undefined = lower; from !== undefined; ) {
+    const start: Uint8Array = from;
+    const { oldest, next } = await runRead(engine, snapshot, () => {
+      using reader = new MvccReader(snapshot);
+      return oldestLock(reader, start, upper);
+    });
+    if (oldest !== undefined && oldest < settled) settled = oldest;
+    from = next;
+  }
+  return settled;
 }

@@ -143,6 +143,7 @@ export class ImmediateReads {
   }
 
   #snapshot(context: kvrpcpb.Context, ts: bigint): RegionSnapshot | undefined {
+    if (this.#options.missingHistory.concerns(ts)) return undefined;
     const grant = this.#options.kv.read(context, undefined, ts);
     if (grant.kind === 'wait') grant.onReady(ignore);
     return grant.kind === 'snapshot' ? grant : undefined;

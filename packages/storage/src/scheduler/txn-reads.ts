@@ -10,6 +10,7 @@ import { BlockMiss, retryRead } from '@tessera/engine';
 import type { StorageApi } from '../common/api-check.ts';
 import { EMPTY_CONTEXT } from '../common/empty-context.ts';
 import { kvrpcpb } from '../common/messages.ts';
+import type { MissingHistory } from '../common/missing-history.ts';
 import type { ReadGrant, ReadWait, RegionRejection, RegionSnapshot } from '../common/raft-kv.ts';
 import { markReads } from '../common/read-mark.ts';
 import { corruptReplica, dataIsNotReady, deadlineExceeded } from '../common/region-errors.ts';
@@ -71,6 +72,7 @@ export interface TxnReadOptions extends DriverOptions {
   /** Whether this store leads the region. */
   leads(regionId: number): boolean;
   readonly undetermined: UndeterminedRequests;
+  readonly missingHistory: MissingHistory;
 }
 
 export class TxnReads {
@@ -98,16 +100,20 @@ export class TxnReads {
     stats.arrived('get', context?.priority ?? 0);
     const error =
       checkGetApi(context, api, request.key) ??
-      this.#gcAbove(request.version)?.rejectionOf(request.version, request.key);
+      (this.#isOld(request.version) ? this.#rejectionOf(request.version, request.key) : undefined);
     if (error !== undefined) reply.done({ error });
     else if (this.#exceedsLimit(request.version, context)) this.#getLater(request, reply);
     else this.#get(request, reply);
   }
 
-  /** Returns the GC worker if a safe point is above `readTs`. A command without a timestamp has 0. */
-  #gcAbove(readTs: bigint): GcWorker | undefined {
-    const gc = this.#gc();
-    return gc?.hasPassed(readTs) === true && readTs > 0n ? gc : undefined;
+  /** Whether any key may lack versions that a read at `readTs` needs. A command without a timestamp has 0. */
+  #isOld(readTs: bigint): boolean {
+    return (this.#gc()?.hasPassed(readTs) === true || this.#options.missingHistory.concerns(readTs)) && readTs > 0n;
+  }
+
+  #rejectionOf(readTs: bigint, key: Uint8Array): kvrpcpb.KeyErrorInit | undefined {
+    const missing = this.#options.missingHistory.rejectionOf(readTs, key);
+    return missing === undefined ? this.#gc()?.rejectionOf(readTs, key) : { abort: missing };
   }
 
   // Closures are kept in separate methods, because capturing a parameter slows down every call of the enclosing method.
@@ -247,7 +253,9 @@ export class TxnReads {
     // The keys of one request belong to one keyspace.
     const error =
       command.checkApi(request, api) ??
-      this.#gcAbove(readTs)?.rejectionOf(readTs, command.ranges(request)[0]?.startKey ?? EMPTY_BYTES);
+      (this.#isOld(readTs)
+        ? this.#rejectionOf(readTs, command.ranges(request)[0]?.startKey ?? EMPTY_BYTES)
+        : undefined);
     const raised = command.raises?.(request) ?? readTs;
     if (error !== undefined) reply.done(command.failed(error));
     else if (this.#exceedsLimit(raised, context))

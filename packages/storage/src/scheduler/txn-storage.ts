@@ -4,19 +4,19 @@
  */
 
 import { describeError } from '@tessera/base';
-import { dataKey } from '@tessera/codec';
-import { runRead } from '@tessera/engine';
+import { dataKey, earlierTs } from '@tessera/codec';
+import type { DataRange, KvEngine } from '@tessera/engine';
 import type { StorageApi } from '../common/api-check.ts';
 import type { kvrpcpb, metapb } from '../common/messages.ts';
+import { MissingHistory } from '../common/missing-history.ts';
 import type { RaftKv, RegionSnapshot } from '../common/raft-kv.ts';
 import { schedulerIsBusy } from '../common/region-errors.ts';
 import type { Reply } from '../common/reply.ts';
 import { DeadlockDetector } from '../lock-wait/deadlock-detector.ts';
 import { LockWaits } from '../lock-wait/lock-waits.ts';
 import { readViewOf } from '../mvcc/lock-info.ts';
-import { MvccReader } from '../mvcc/mvcc-reader.ts';
 import type { DriverOptions, RegionErrorResponse } from '../read-pool/driver.ts';
-import { oldestLock } from '../resolved-ts/resolve.ts';
+import { unlockedUntil } from '../resolved-ts/resolve.ts';
 import { ConcurrencyManager } from '../txn/concurrency-manager.ts';
 import { lockRaises } from '../txn/pessimistic-lock.ts';
 import { CommandJob } from './command-job.ts';
@@ -60,6 +60,7 @@ const BRINGS_KEYS: ReadonlySet<TxnCommandKind> = new Set(['prewrite', 'flush', '
 
 export class TxnStorage {
   readonly concurrency = new ConcurrencyManager();
+  readonly missingHistory = new MissingHistory();
   readonly detector: DeadlockDetector;
   gc: GcWorker | undefined;
   /**
@@ -113,6 +114,7 @@ export class TxnStorage {
       safeTs: (regionId) => this.safeTs(regionId),
       leads: (regionId) => this.#regions.of(regionId).term !== 0,
       undetermined: this.#undetermined,
+      missingHistory: this.missingHistory,
     };
     this.#reads = new TxnReads(readOptions, () => this.gc);
     this.immediate = new ImmediateReads(readOptions);
@@ -166,18 +168,7 @@ export class TxnStorage {
   async resolve(region: RegionSnapshot, bound: bigint): Promise<bigint | undefined> {
     region.retain();
     try {
-      const { lower, upper } = rangeOfRegion(region.region);
-      let settled = bound;
-      for (let from: Uint8Array | undefined = lower; from !== undefined; ) {
-        const start: Uint8Array = from;
-        const { oldest, next } = await runRead(region.engine, region.data, () => {
-          using reader = new MvccReader(region.data);
-          return oldestLock(reader, start, upper);
-        });
-        if (oldest !== undefined && oldest < settled) settled = oldest;
-        from = next;
-      }
-      return settled;
+      return await unlockedUntil(region.engine, region.data, rangeOfRegion(region.region), bound);
     } catch (error) {
       this.#options.log.warn?.('failed to scan a region for locks; its resolved timestamp does not advance', {
         region: region.region.id,
@@ -187,6 +178,14 @@ export class TxnStorage {
     } finally {
       region.release();
     }
+  }
+
+  /** Like {@link settle} and {@link resolve} together, for any range of this store's engine. */
+  async resolveRange(engine: KvEngine, range: DataRange, ts: bigint): Promise<bigint> {
+    this.concurrency.updateMaxTs(ts);
+    const bound = earlierTs(ts, this.concurrency.oldestInRange(range.lower, range.upper) ?? ts);
+    using snapshot = engine.snapshot();
+    return await unlockedUntil(engine, snapshot, range, bound);
   }
 
   /** The memory used by in-memory pessimistic locks. */
@@ -333,7 +332,9 @@ export class TxnStorage {
     request: kvrpcpb.PrepareFlashbackToVersionRequest,
     reply: Reply<kvrpcpb.PrepareFlashbackToVersionResponseInit>,
   ): void {
-    prepareFlashback(this.#scheduler, this.#api, request, reply);
+    const error = this.missingHistory.rejectionOf(request.version, request);
+    if (error === undefined) prepareFlashback(this.#scheduler, this.#api, request, reply);
+    else reply.done({ error });
   }
 
   flashback(request: kvrpcpb.FlashbackToVersionRequest, reply: Reply<kvrpcpb.FlashbackToVersionResponseInit>): void {

@@ -30,6 +30,8 @@ export interface ClusterFacts {
   readonly needsPd?: string | undefined;
   /** Why the store rejects writes (`write-fence.ts`). */
   readonly readOnly?: string | undefined;
+  /** Maps key prefixes in hex to the timestamp before which they have no history (`store-journal.ts`). */
+  readonly historyStarts?: Readonly<Record<string, string>>;
 }
 
 const NO_FACTS: ClusterFacts = { address: '', startSeconds: 0, stores: [] };

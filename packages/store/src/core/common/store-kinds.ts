@@ -3,6 +3,7 @@
  * other, because implementations differ in their formats and in how long they honor a leader's lease (see
  * `remote-stores.ts` in raftstore).
  */
+import { VERSION } from '@tessera/base/version';
 import type { Store } from '@tessera/proto/metapb';
 import type { StoreKind } from '@tessera/raftstore';
 import type { KnownStore } from './cluster-state.ts';
@@ -10,8 +11,9 @@ import type { KnownStore } from './cluster-state.ts';
 /** TiKV reports the commit that it was built from as its git hash. Tessera's first release left the field empty. */
 const OURS = 'tessera';
 
+/** The release shows readers of the history journal that this store writes to it. */
 export function gitHashForPd(gitHash: string): string {
-  return gitHash === '' ? OURS : `${OURS}-${gitHash}`;
+  return `${OURS}-${VERSION}${gitHash === '' ? '' : `-${gitHash}`}`;
 }
 
 export function kindOfStore({ gitHash }: Pick<Store, 'gitHash'>): StoreKind {

@@ -80,9 +80,10 @@ export class WriteFence {
     });
   }
 
-  register(server: GrpcServerApi): void {
+  /** `refreshMore` reads what else a restore or a copy has recorded in PD. */
+  register(server: GrpcServerApi, refreshMore: () => Promise<void>): void {
     server.unary(Tessera.RefreshWriteFence, (call) => {
-      this.#refresh().then(
+      Promise.all([this.#refresh(), refreshMore()]).then(
         () => {
           const confirm = (): void => call.reply(RefreshWriteFenceResponse, {});
           if (this.#state === undefined || this.#writesInFlight === 0) confirm();

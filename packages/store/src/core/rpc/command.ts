@@ -9,8 +9,9 @@ import { RawChecksumResponse, UnsafeDestroyRangeResponse } from '@tessera/proto/
 import { QUERY_KINDS, type QueryKind } from '@tessera/raftstore';
 import type { FlowControlledKv, RawStorage, Reply, ResourceControl, TxnStorage } from '@tessera/storage';
 import type { PushDown } from '../coprocessor/push-down.ts';
+import type { IngestionRecorder } from '../history/ingestion-recorder.ts';
+import type { RangeDeleter } from '../history/range-deleter.ts';
 import { REQUEST_TYPES, type RequestType } from '../metrics/request-metrics.ts';
-import type { RangeDeleter } from '../range-deletion/range-deleter.ts';
 import { type CommandKind, denial } from './denial.ts';
 import { diskFullRule } from './disk-full.ts';
 import type { ExecDetails } from './exec-details.ts';
@@ -36,6 +37,7 @@ export interface Storages {
 export interface CommandTargets extends Storages {
   /** Runs the range deletions of `storage` and `txn`, and records them in PD. */
   readonly ranges: RangeDeleter;
+  readonly ingestions: IngestionRecorder;
 }
 
 export interface Command {

@@ -3,6 +3,7 @@ import type { GrpcServer } from '@tessera/grpc';
 import { PeerStreams } from '../common/peer-streams.ts';
 import { WriteFence } from '../common/write-fence.ts';
 import { connectDeadlockDetection } from '../deadlock/deadlock-detection.ts';
+import type { StoreJournal } from '../history/store-journal.ts';
 import { RequestMetrics } from '../metrics/request-metrics.ts';
 import { registerRaftService } from '../raft/raft-service.ts';
 import type { Replicated } from '../raft/replicate.ts';
@@ -11,7 +12,7 @@ import type { CommandTargets } from './command.ts';
 import { Forwarder } from './forwarder.ts';
 import { newGrpcServer } from './grpc-server.ts';
 import { Health } from './health.ts';
-import { openRangeDeleter } from './open-range-deleter.ts';
+import { openHistory } from './open-history.ts';
 import { openSlowLog } from './open-slow-log.ts';
 import type { ServiceContext } from './service-context.ts';
 import { type OpenedStorages, openStorages } from './storages.ts';
@@ -21,7 +22,7 @@ export interface Rpc {
   readonly server: GrpcServer;
   readonly context: ServiceContext;
   readonly peerStreams: PeerStreams;
-  readonly storages: OpenedStorages & CommandTargets;
+  readonly storages: OpenedStorages & CommandTargets & { readonly journal: StoreJournal };
 }
 
 export function openRpc(storeContext: StoreContext, replication: Replicated): Rpc {
@@ -38,12 +39,12 @@ export function openRpc(storeContext: StoreContext, replication: Replicated): Rp
   });
   parts.defer(async () => forwarder.close());
   const opened = openStorages(storeContext, replication, parts);
-  const storages = { ...opened, ranges: openRangeDeleter(storeContext, replication, opened) };
+  const storages = { ...opened, ...openHistory(storeContext, replication, opened) };
   users?.stores.serveLocally(ident.storeId, storages.txn);
   const server = newGrpcServer(env, config, log, users?.grpc, storeContext.certificates?.allowedNames);
   const fence = new WriteFence({ clock, log, pd, clusterState: storeContext.clusterState });
   parts.defer(async () => fence.close());
-  fence.register(server);
+  fence.register(server, () => storages.journal.refreshRestores());
   const context: ServiceContext = {
     clusterId: ident.clusterId,
     storeId: ident.storeId,

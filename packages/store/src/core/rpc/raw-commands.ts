@@ -1,15 +1,25 @@
 /** The raw commands. */
+import type { RawBatchPutRequest, RawBatchPutResponseInit } from '@tessera/proto/kvrpcpb';
 import { Tessera } from '@tessera/proto/tesserapb';
 import { Tikv } from '@tessera/proto/tikvpb';
-import { type BatchCommand, type Command, command, inBatch } from './command.ts';
+import type { Reply } from '@tessera/storage';
+import { type BatchCommand, type Command, type CommandTargets, command, inBatch } from './command.ts';
+
+function putRecords(
+  { storage, ingestions }: CommandTargets,
+  request: RawBatchPutRequest,
+  reply: Reply<RawBatchPutResponseInit>,
+): void {
+  ingestions.putRecords(request, reply, (inner) => storage.batchPut(request, inner));
+}
 
 const get = command('raw_get', Tikv.RawGet, ({ storage }, request, reply) => storage.get(request, reply));
 const batchGet = command('raw_batch_get', Tikv.RawBatchGet, ({ storage }, request, reply) =>
   storage.batchGet(request, reply),
 );
 const put = command('raw_put', Tikv.RawPut, ({ storage }, request, reply) => storage.put(request, reply));
-const batchPut = command('raw_batch_put', Tikv.RawBatchPut, ({ storage }, request, reply) =>
-  storage.batchPut(request, reply),
+const batchPut = command('raw_batch_put', Tikv.RawBatchPut, (targets, request, reply) =>
+  request.cf === 'write' ? putRecords(targets, request, reply) : targets.storage.batchPut(request, reply),
 );
 const del = command('raw_delete', Tikv.RawDelete, ({ storage }, request, reply) => storage.delete(request, reply));
 const batchDelete = command('raw_batch_delete', Tikv.RawBatchDelete, ({ storage }, request, reply) =>

@@ -94,6 +94,10 @@ export class BackupService {
     if (refusal !== undefined) throw new BackupError(undefined, refusal.message);
     const { startKey, endKey, subRanges } = request;
     const ranges = subRanges.length === 0 ? [{ startKey, endKey }] : subRanges;
+    for (const range of request.isRawKv ? [] : ranges) {
+      const missing = this.#options.txn.missingHistory.rejectionOf(request.endVersion, range);
+      if (missing !== undefined) throw new BackupError(undefined, missing);
+    }
     const parts = ranges.flatMap((range) => this.#partsOf(range, plan));
     log.info?.('backup started', { regions: parts.length, storage: plan.storage.url, ts: request.endVersion });
     const next = parts[Symbol.iterator]();

@@ -24,7 +24,7 @@ export interface RegionBackupContext {
   readonly storeId: number;
   readonly kv: RaftKv;
   readonly engine: KvEngine;
-  readonly txn: Pick<TxnStorage, 'checkMemoryLocks' | 'concurrency'>;
+  readonly txn: Pick<TxnStorage, 'checkMemoryLocks' | 'concurrency' | 'missingHistory'>;
   readonly clock: Clock;
   readonly tasks: Tasks;
   readonly background: BackgroundMetrics;

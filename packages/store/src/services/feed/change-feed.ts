@@ -9,11 +9,11 @@
  * locate the region again, and continue from their last resolved timestamp. The errors and the order of the checks are
  * TiKV's (`endpoint.rs` of its cdc component).
  */
-import { type Logger, rangeCovers } from '@tessera/base';
-import { dataEndKey, dataKey, type RawApi } from '@tessera/codec';
+import { EMPTY_BYTES, type KeyRange, type Logger, rangeCovers } from '@tessera/base';
+import { dataEndKey, dataKey, logicalOf, type RawApi } from '@tessera/codec';
 import type { Clock } from '@tessera/env';
 import { type GrpcServerApi, type ServerCall, Status, type StreamReceiver } from '@tessera/grpc';
-import { type PdClient, restoresSince } from '@tessera/pd-client';
+import { type HistoryJournal, isForeignTs, type RangeRecord, type Restart } from '@tessera/pd-client/history';
 import * as cdcpb from '@tessera/proto/cdcpb';
 import type { SSTMeta } from '@tessera/proto/import_sstpb';
 import { ExtraOp } from '@tessera/proto/kvrpcpb';
@@ -21,17 +21,15 @@ import type { Region } from '@tessera/proto/metapb';
 import type { Observer, RaftStoreApi, RegionKv } from '@tessera/raftstore';
 import { epochNotMatch, notLeader, type RegionSnapshot, type TxnStorage } from '@tessera/storage';
 import { FailureLog, type Isolated, isolate } from '../../core/common/isolation.ts';
-import { overlapsRegion, type RangeDeleter } from '../../core/range-deletion/range-deleter.ts';
+import { overlapsRegion, type RangeDeleter } from '../../core/history/range-deleter.ts';
 import type { ResolvedTs } from '../resolved-ts/resolved-ts.ts';
-import { gapRow } from './change-row.ts';
 import { FeedStream, featuresOf } from './feed-stream.ts';
 import { scanLocks } from './incremental-scan.ts';
-import type { LoadedFile } from './loaded-file.ts';
-import { LoadedRanges, rangeOfTable } from './loaded-ranges.ts';
 import { feedError, scanError } from './region-error.ts';
 import { RegionFeed } from './region-feed.ts';
 import { ResolveRounds } from './resolve-rounds.ts';
 import { type ScanConfig, ScanQueue } from './scan-queue.ts';
+import { rangeOfSst } from './sst-range.ts';
 import { type FeedKind, Subscription } from './subscription.ts';
 
 export interface ChangeFeedConfig extends ScanConfig {
@@ -51,7 +49,7 @@ export interface ChangeFeedOptions {
   readonly kv: RegionKv;
   readonly txn: TxnStorage;
   readonly ranges: RangeDeleter;
-  readonly pd: PdClient;
+  readonly journal: HistoryJournal;
   readonly resolvedTs: ResolvedTs;
   /** Returns a timestamp below all later writes. */
   readonly timestamp: () => Promise<bigint>;
@@ -59,14 +57,13 @@ export interface ChangeFeedOptions {
   readonly heldBytes: () => number;
   readonly config: Readonly<ChangeFeedConfig>;
   readonly streams: Set<{ stop(): void }>;
-  readonly loadedFile: LoadedFile;
   defer(task: () => void): void;
 }
 
 /** An unresponsive store must not delay the resolved timestamps of other regions for longer than this. */
 const CONFIRM_TIMEOUT_MS = 1000;
-/** The number of bits below the milliseconds of a timestamp. */
-const LOGICAL_BITS = 18n;
+/** A watch of raw keys starts this long (3 s) before the present, because stores prefetch their timestamps. */
+const RAW_AHEAD = 3000n << 18n;
 /** The suffix of the version that Tessera's client sends. */
 const OWN_CLIENT = '+tessera';
 const SILENT: StreamReceiver = { message: () => {}, halfClosed: () => {} };
@@ -76,7 +73,6 @@ export class ChangeFeed implements Observer, Isolated {
   readonly #feeds = new Map<number, RegionFeed>();
   readonly #streams = new Set<FeedStream>();
   readonly #scans: ScanQueue;
-  readonly #loaded = new LoadedRanges();
   readonly #rounds: ResolveRounds;
   readonly #failures: FailureLog;
   #closed = false;
@@ -90,7 +86,6 @@ export class ChangeFeed implements Observer, Isolated {
       isolate(this, () => {
         for (const feed of this.#feeds.values()) if (overlapsRegion(range, feed.region)) feed.rangeDeleted(range);
       });
-    void options.loadedFile.read().then((ranges) => this.#loaded.restore(ranges));
     this.#rounds = new ResolveRounds({
       clock: options.clock,
       intervalMs: () => options.config.minTsIntervalMs,
@@ -100,7 +95,7 @@ export class ChangeFeed implements Observer, Isolated {
     this.#scans = new ScanQueue({
       ...options,
       failures: this.#failures,
-      loadDeletions: (subscription) => this.#loadDeletions(subscription),
+      loadGaps: (subscription) => this.#loadGaps(subscription),
       join: (subscription, snapshot) => this.#join(subscription, snapshot),
       leave: (subscription, error) => this.#leave(subscription, error),
     });
@@ -224,34 +219,29 @@ export class ChangeFeed implements Observer, Isolated {
     }
     feed.subscriptions.add(subscription);
     subscription.begin(region, appliedIndex);
-    this.#reportIngestions(subscription);
   }
 
-  /** Reports the SST ingestions since the subscriber's checkpoint, which it may have missed between two leaders. */
-  #reportIngestions(subscription: Subscription): void {
-    const { kind, checkpointTs, output } = subscription.options;
-    if (kind === 'live-raw') return;
-    const loaded = this.#loaded.since(Number(checkpointTs >> LOGICAL_BITS));
-    const rows = loaded
-      .map(({ startKey, endKey }) => gapRow(startKey, endKey))
-      .filter((row) => subscription.wants(row));
-    if (rows.length > 0) output.rows(subscription, 0, rows);
-  }
-
-  /** Deletions that this store executes after the subscription has joined arrive through `onDeleted`. */
-  async #loadDeletions(subscription: Subscription): Promise<void> {
-    const { ranges, timestamp, pd } = this.#options;
+  /** What this store executes after the subscription has joined arrives through `onDeleted` and {@link arrived}. */
+  async #loadGaps(subscription: Subscription): Promise<void> {
+    const { journal, timestamp } = this.#options;
     const { checkpointTs, kind } = subscription.options;
-    const [deletions, restores] = await Promise.all([
-      ranges.journal.since(checkpointTs),
-      restoresSince(pd, kind === 'raw', checkpointTs),
+    const [deletions, ingestions, restores, restarts] = await Promise.all([
+      journal.deletions.since(checkpointTs),
+      journal.ingestions.since(checkpointTs),
+      journal.restoresSince(checkpointTs, kind === 'raw'),
+      journal.restartsSince(checkpointTs),
     ]);
-    // A restore writes versions that are older than the checkpoint, so it causes a gap as a deletion does.
-    for (const { startKey, endKey, ts } of restores) subscription.rangeDeleted(startKey, endKey, ts);
-    // A former leader's deletion with an unknown outcome has been applied here by now, or never will be.
-    const now = deletions.every(({ completed }) => completed) ? 0n : await timestamp();
-    for (const { startKey, endKey, endTs, completed } of deletions) {
-      subscription.rangeDeleted(startKey, endKey, completed || endTs < now ? endTs : now);
+    // The subscriber has seen changes that this timeline does not have.
+    const fork = restarts.find((one) => isLeftBehind(one, subscription));
+    if (fork !== undefined) subscription.addGap(EMPTY_BYTES, EMPTY_BYTES, fork.endTs);
+    for (const { startKey, endKey, writtenTs } of restores) subscription.addGap(startKey, endKey, writtenTs);
+    // A former leader's request with an unknown outcome has been applied here by now, or never will be.
+    const isReported = (one: RangeRecord): boolean =>
+      restores.some((restore) => one.endTs <= restore.writtenTs && rangeCovers(restore, one));
+    const records = [...deletions, ...ingestions].filter((one) => !isReported(one));
+    const now = records.every(({ completed }) => completed) ? 0n : await timestamp();
+    for (const { startKey, endKey, endTs, completed } of records) {
+      subscription.addGap(startKey, endKey, completed || endTs < now ? endTs : now);
     }
   }
 
@@ -350,14 +340,13 @@ export class ChangeFeed implements Observer, Isolated {
     }
   }
 
-  /**
-   * Ingested versions can be older than the resolved timestamp, so subscribers receive a gap and read the range again.
-   */
   ingested({ id }: Region, tables: readonly SSTMeta[]): void {
-    const ranges = tables.map(rangeOfTable);
-    this.#loaded.add(this.#options.clock.wallMs(), ranges);
-    this.#options.loadedFile.write(this.#loaded.all);
-    for (const { startKey, endKey } of ranges) this.#feeds.get(id)?.missed(startKey, endKey);
+    for (const table of tables) this.arrived(id, rangeOfSst(table));
+  }
+
+  /** These versions can be older than the resolved timestamp, so subscribers receive a gap and read the range again. */
+  arrived(regionId: number, { startKey, endKey }: KeyRange): void {
+    this.#feeds.get(regionId)?.missed(startKey, endKey);
   }
 
   leaderChanged(region: Region, peerId: number, leader: number): void {
@@ -376,6 +365,12 @@ export class ChangeFeed implements Observer, Isolated {
   failed(): void {
     for (const feed of [...this.#feeds.values()]) feed.end({ regionNotFound: { regionId: feed.regionId } });
   }
+}
+
+/** Whether the subscriber's checkpoint is on another timeline. A watch that starts at a date has no such position. */
+function isLeftBehind(restart: Restart, { options: { checkpointTs, kind } }: Subscription): boolean {
+  if (logicalOf(checkpointTs + 1n) === 0 || !isForeignTs(restart, checkpointTs)) return false;
+  return kind !== 'raw' || checkpointTs + RAW_AHEAD < restart.endTs;
 }
 
 /** Returns undefined for a kind of feed that the store does not support. TiKV rejects the same requests. */

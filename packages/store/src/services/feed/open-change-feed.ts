@@ -4,10 +4,9 @@ import { apiOf } from '../../config/storage-api.ts';
 import type { ServiceHost } from '../../core/service-host.ts';
 import type { ResolvedTs } from '../resolved-ts/resolved-ts.ts';
 import { ChangeFeed, type ChangeFeedConfig } from './change-feed.ts';
-import { LoadedFile } from './loaded-file.ts';
 
 export function openChangeFeed(host: ServiceHost, resolvedTs: ResolvedTs): ChangeFeed {
-  const { env, pd, online, log: parent, observers, ident, encryption, server, storages, parts } = host;
+  const { env, online, log: parent, observers, ident, server, storages, parts } = host;
   const { store, kv } = host.replication;
   const config: ChangeFeedConfig = {
     minTsIntervalMs: 0,
@@ -23,15 +22,13 @@ export function openChangeFeed(host: ServiceHost, resolvedTs: ResolvedTs): Chang
     config.scanBytesPerSecond = changed['cdc.incremental-scan-speed-limit'];
     config.bufferBytesMax = changed['cdc.sink-memory-quota'];
   });
-  const { txn, flow, ranges, timestamp } = storages;
+  const { txn, flow, ranges, journal, timestamp } = storages;
   const log = parent.child({ name: 'change-feed' });
-  const loadedFile = new LoadedFile(encryption.disk, `${online.current['storage.data-dir']}/loaded-ranges.json`, log);
   const feed = new ChangeFeed({
     clock: env.clock,
     log,
     clusterId: ident.clusterId,
-    loadedFile,
-    pd,
+    journal,
     api: apiOf(online.current),
     store,
     kv,
@@ -46,9 +43,6 @@ export function openChangeFeed(host: ServiceHost, resolvedTs: ResolvedTs): Chang
   });
   feed.register(server);
   observers.addIsolated(feed);
-  parts.defer(async () => {
-    feed.close();
-    await loadedFile.finished();
-  });
+  parts.defer(async () => feed.close());
   return feed;
 }

@@ -25,7 +25,7 @@ import type { Region } from '@tessera/proto/metapb';
 import type { ChangeListener } from '@tessera/raftstore';
 import { mvcc, type RegionRejection, type RegionSnapshot } from '@tessera/storage';
 import { isolate } from '../../core/common/isolation.ts';
-import type { DeletedRange } from '../../core/range-deletion/range-deleter.ts';
+import type { DeletedRange } from '../../core/history/range-deleter.ts';
 import { type ChangeRow, gapRow } from './change-row.ts';
 import { readRawChanges } from './raw-changes.ts';
 import type { Subscription } from './subscription.ts';
@@ -134,9 +134,9 @@ export class RegionFeed implements ChangeListener {
   rangeDeleted(range: DeletedRange): void {
     const { startKey, endKey, lower, upper, ts, isReplicated } = range;
     for (const subscription of this.subscriptions) {
-      if (subscription.options.kind !== 'live-raw') subscription.rangeDeleted(startKey, endKey, ts);
+      if (subscription.options.kind !== 'live-raw') subscription.addGap(startKey, endKey, ts);
       // Raw keys of API V1 are not encoded. Their subscribers see replicated deletions in the raft entry.
-      else if (!isReplicated) subscription.rangeDeleted(lower.subarray(1), upper.subarray(1), ts);
+      else if (!isReplicated) subscription.addGap(lower.subarray(1), upper.subarray(1), ts);
     }
     if (!isReplicated && !this.#ended) this.#add({ kind: 'destroyed', range });
     this.options.changesDelivered();

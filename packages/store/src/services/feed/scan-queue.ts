@@ -31,8 +31,8 @@ export interface ScanQueueOptions {
   /** From this call on, the subscription receives the writes that follow the snapshot. */
   join(subscription: Subscription, snapshot: RegionSnapshot): void;
   leave(subscription: Subscription, error: ErrorInit): void;
-  /** Passes the range deletions since its checkpoint to a subscription that has joined. */
-  loadDeletions(subscription: Subscription): Promise<void>;
+  /** Passes the irregular history since its checkpoint to a subscription that has joined. */
+  loadGaps(subscription: Subscription): Promise<void>;
 }
 
 /** Scans yield to other requests after running this long. */
@@ -139,7 +139,7 @@ export class ScanQueue {
     if (options.kind !== 'live-raw') {
       const { checkpointTs: since, oldValues } = options;
       const raw = options.kind === 'raw';
-      if (options.supportsGapEvents) await this.#options.loadDeletions(subscription);
+      if (options.supportsGapEvents) await this.#options.loadGaps(subscription);
       if (subscription.ended) return;
       const scan = new IncrementalScan(region, { ...rangeOf(subscription, region), since, oldValues, raw });
       while (!scan.done) {

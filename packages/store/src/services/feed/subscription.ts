@@ -52,8 +52,8 @@ export class Subscription {
   readonly #end: Uint8Array;
   /** Whether the subscribed range covers the whole region. */
   #isWhole = false;
-  /** Gap rows for range deletions. Each waits until the resolved timestamp reaches its `commitTs`. */
-  #deletions: ChangeRow[] = [];
+  /** Each gap row waits until the resolved timestamp reaches its `commitTs`. */
+  #gaps: ChangeRow[] = [];
 
   constructor(options: SubscriptionOptions) {
     this.options = options;
@@ -84,22 +84,22 @@ export class Subscription {
     return compareBytes(row.key, this.#start) >= 0 && isBeforeEnd(row.key, this.#end);
   }
 
-  /** Reports a range deletion as a gap, after all changes up to `ts`, so that no destroyed version can follow it. */
-  rangeDeleted(start: Uint8Array, end: Uint8Array, ts: bigint): void {
+  /** Reports a gap after all changes up to `ts`, so that no version that a range deletion has destroyed can follow it. */
+  addGap(start: Uint8Array, end: Uint8Array, ts: bigint): void {
     let delivered = this.options.checkpointTs;
     if (this.resolvedTs > delivered) delivered = this.resolvedTs;
     const row = gapRow(start, end, ts > delivered ? ts : delivered + 1n);
-    if (this.wants(row)) this.#deletions.push(row);
+    if (this.wants(row)) this.#gaps.push(row);
   }
 
-  /** Sends the resolved timestamp, after the range deletions that it passes. */
+  /** Sends the resolved timestamp, after the gaps that it passes. */
   resolve(ts: bigint): void {
     assert(this.state === 'live', 'a subscription is resolved only after its initial scan');
     const { output, regionId } = this.options;
     if (ts > this.resolvedTs) this.resolvedTs = ts;
-    if (this.#deletions.length > 0) {
-      const due = this.#deletions.filter(({ commitTs }) => commitTs <= this.resolvedTs);
-      this.#deletions = this.#deletions.filter(({ commitTs }) => commitTs > this.resolvedTs);
+    if (this.#gaps.length > 0) {
+      const due = this.#gaps.filter(({ commitTs }) => commitTs <= this.resolvedTs);
+      this.#gaps = this.#gaps.filter(({ commitTs }) => commitTs > this.resolvedTs);
       if (due.length > 0 && !output.rows(this, 0, due)) {
         this.end({ congested: { regionId } });
         return;

@@ -2,7 +2,7 @@
  * ImportSST/Apply writes the changes of a log backup to one region, through raft like any other write (`do_apply` in
  * TiKV's `sst_service.rs`). Versions keep their timestamps, so applying a file twice has no further effect.
  */
-import { compareBytes, concatBytes, EMPTY_BYTES, isBeforeEnd } from '@tessera/base';
+import { compareBytes, concatBytes, EMPTY_BYTES, isBeforeEnd, type KeyRange } from '@tessera/base';
 import {
   dataKey,
   decodeWriteRecord,
@@ -19,6 +19,8 @@ import { openStorage, readLogPart } from '@tessera/external-storage';
 import type { ApplyRequest, KVMeta, RangeInit, RewriteRule } from '@tessera/proto/import_sstpb';
 import type { Context } from '@tessera/proto/kvrpcpb';
 import { EMPTY_CONTEXT, type RaftKv, type RegionError } from '@tessera/storage';
+import { ArrivingVersions, rangeOfVersions } from '../../core/history/arriving-versions.ts';
+import type { IngestionRecorder } from '../../core/history/ingestion-recorder.ts';
 import type { BackgroundMetrics } from '../../core/metrics/background-metrics.ts';
 import { type RecordRules, recordValidator } from './sst-validation.ts';
 
@@ -35,6 +37,9 @@ export interface ApplyLogContext {
   readonly clock: Clock;
   readonly kv: RaftKv;
   readonly rules: RecordRules;
+  readonly recorder: IngestionRecorder;
+  /** Reports versions that change feeds cannot deliver. */
+  readonly arrived: (regionId: number, range: KeyRange) => void;
   readonly throttle: (bytes: number) => Promise<void>;
   readonly background: BackgroundMetrics;
 }
@@ -81,11 +86,14 @@ class LogWriter {
   readonly #batch = new WriteBatch();
   #first: Uint8Array | undefined;
   #last: Uint8Array = EMPTY_BYTES;
+  /** The versions in the batch. */
+  #versions: ArrivingVersions;
 
   constructor(dependencies: ApplyLogContext, context: Context, onlyDeletions: boolean) {
     this.#onlyDeletions = onlyDeletions;
     this.#dependencies = dependencies;
     this.#context = context;
+    this.#versions = new ArrivingVersions(dependencies.rules.api);
   }
 
   async add(events: Uint8Array, file: KVMeta, rule: RewriteRule | undefined): Promise<void> {
@@ -106,6 +114,7 @@ class LogWriter {
       if (this.#onlyDeletions && (isDelete || !this.#hidesKey(cf === CF.write, key, value))) continue;
       if (isDelete) this.#batch.delete(cf, stored);
       else this.#batch.put(cf, stored, value);
+      this.#versions.add(cf, stored, stored.length, !isDelete, value, 0, value.length);
       if (this.#first === undefined || compareBytes(key, this.#first) < 0) this.#first = key.slice();
       if (compareBytes(key, this.#last) > 0) this.#last = key.slice();
       if (this.#batch.sizeBytes >= BATCH_BYTES) await this.#write();
@@ -124,19 +133,26 @@ class LogWriter {
     return this.#first === undefined ? undefined : { start: this.#first, end: this.#last };
   }
 
-  #write(): Promise<void> {
-    const { kv, clock, background } = this.#dependencies;
+  async #write(): Promise<void> {
+    const { kv, clock, background, recorder, arrived } = this.#dependencies;
     const { sizeBytes } = this.#batch;
     const beganMs = clock.monotonicMs();
-    return new Promise((resolve, reject) => {
-      const written = (error: RegionError | undefined): void => {
-        background.imports.logWritten(sizeBytes, clock.monotonicMs() - beganMs);
-        if (error === undefined) resolve();
-        else reject(new RegionRefused(error));
-      };
-      kv.write(this.#context, this.#batch, { written });
-      this.#batch.clear();
-    });
+    const write = (): Promise<RegionError | undefined> =>
+      new Promise((written) => kv.write(this.#context, this.#batch, { written }));
+    let error: RegionError | undefined;
+    const { summary } = this.#versions;
+    if (this.#first === undefined || summary === undefined) error = await write();
+    else {
+      const { regionId } = this.#context;
+      const range = rangeOfVersions(this.#first, this.#last);
+      error = await recorder.run({ ...range, ...summary, regionId }, () =>
+        write().finally(() => arrived(regionId, range)),
+      );
+    }
+    this.#batch.clear();
+    this.#versions = new ArrivingVersions(this.#dependencies.rules.api);
+    background.imports.logWritten(sizeBytes, clock.monotonicMs() - beganMs);
+    if (error !== undefined) throw new RegionRefused(error);
   }
 }
 

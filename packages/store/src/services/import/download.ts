@@ -53,7 +53,10 @@ export async function download(
     const range = await fit(dependencies, request, fetched, table.path);
     dependencies.background.imports.rewritten(dependencies.clock.monotonicMs() - fetchedMs);
     if (range === undefined) await table.discard();
-    else await table.keep(await dependencies.validator.validateFile(table.path, fetched.cf));
+    else {
+      const isRestored = !request.isRawKv && (request.rewriteRule?.newTimestamp ?? 0n) === 0n;
+      await table.keep({ ...(await dependencies.validator.validateFile(table.path, fetched.cf)), isRestored });
+    }
     return range;
   } catch (error) {
     await table.discard();

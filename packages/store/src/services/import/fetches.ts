@@ -19,8 +19,6 @@ export interface FetchOptions extends Omit<FetchContext, 'throttle'> {
   readonly throttle: () => FetchContext['throttle'];
   /** Removes the files of a download that the client has repeated. */
   readonly removeReplaced: (files: readonly sst.SSTMeta[]) => Promise<void>;
-  /** Called after a part of a log has been written. The response waits for it. */
-  readonly applied?: () => Promise<unknown>;
   /** Called when a request has completed, for metrics. */
   readonly ended: (call: ServerCall, isOk: boolean) => void;
 }
@@ -77,13 +75,11 @@ export function registerFetches(server: GrpcServerApi, options: FetchOptions): v
       const reject = (reason: string): never => {
         throw new ImportError(reason);
       };
-      const range = await options.fence.run(
+      return await options.fence.run(
         request.context?.requestSource,
         () => applyLog(dependencies, request, onlyDeletions),
         reject,
       );
-      await options.applied?.();
-      return range;
     }).then(
       (range) => done(call, sst.ApplyResponse, { range }),
       (error) => {

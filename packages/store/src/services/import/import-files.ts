@@ -9,7 +9,7 @@
  * A file is read again before it is used, because it may have been corrupted on disk since it was validated.
  */
 import { assert, type Logger, reportUnexpected, TesseraError, toHex } from '@tessera/base';
-import { type ColumnFamily, columnFamilyByName, type ExternalSst, type SstSummary } from '@tessera/engine';
+import { type ColumnFamily, columnFamilyByName, type ExternalSst } from '@tessera/engine';
 import { type Disk, makeDurableDirectory } from '@tessera/env';
 import { SSTMeta } from '@tessera/proto/import_sstpb';
 import type { ImportedTables } from '@tessera/raftstore';
@@ -158,7 +158,7 @@ export class ImportFiles implements ImportedTables {
    * Verifies a pinned file before its ingestion is proposed. Returns undefined if it is missing or was ingested before.
    * A corrupt file is removed, so that the client can send it again, and the call rejects.
    */
-  async verify(meta: SSTMeta, validator: SstValidator): Promise<SstSummary | undefined> {
+  async verify(meta: SSTMeta, validator: SstValidator): Promise<ValidatedSst | undefined> {
     const name = tableFileName(meta);
     if (this.#ingested.has(name) || this.#removing.has(name) || this.#writing.has(name)) return undefined;
     const path = await this.#find(meta);
@@ -168,7 +168,7 @@ export class ImportFiles implements ImportedTables {
       if (unchanged !== undefined) return unchanged;
       const validated = await validator.validateFile(path, columnFamilyOf(meta));
       this.#validated.set(name, validated);
-      return validated.summary;
+      return validated;
     } catch (error) {
       if (error instanceof ImportError && !this.#ingested.has(name)) await this.#remove(meta);
       throw error;
@@ -187,16 +187,16 @@ export class ImportFiles implements ImportedTables {
       this.#ingested.delete(name);
       throw new ImportError(`the SST file ${name} is missing on this store`);
     }
-    return { cf: columnFamilyOf(meta), path, checked: await this.#unchanged(name, path) };
+    return { cf: columnFamilyOf(meta), path, checked: (await this.#unchanged(name, path))?.summary };
   }
 
-  /** Returns the summary of a file that this process has validated, and rejects if the file has changed since. */
-  async #unchanged(name: string, path: string): Promise<SstSummary | undefined> {
+  /** Returns the result of this process's validation of a file, and rejects if the file has changed since. */
+  async #unchanged(name: string, path: string): Promise<ValidatedSst | undefined> {
     const validated = this.#validated.get(name);
     if (validated === undefined) return undefined;
     const found = await fileCrc32(this.#disk, path);
     if (found !== validated.crc32) throw corruptFile(path, `crc32 ${found}, expect ${validated.crc32}`);
-    return validated.summary;
+    return validated;
   }
 
   async #find(meta: SSTMeta): Promise<string | undefined> {

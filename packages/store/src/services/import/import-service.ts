@@ -36,12 +36,6 @@ export interface ImportServiceOptions
   level0FilesMax(): number;
   /** Called when the store enters or leaves import mode. */
   modeChanged(isImporting: boolean): void;
-  /** Returns the reason why the region currently accepts no SST files, if there is one. */
-  refusalOf(regionId: number): string | undefined;
-  /**
-   * Called after an ingestion, before the response. A returned message fails the request, so the client loads again.
-   */
-  ingested(regionId: number, tables: readonly sst.SSTMeta[]): Promise<string | undefined>;
   /** The calls that a stopping store does not wait for. */
   readonly streams: { add(call: ServerCall): void; delete(call: ServerCall): void };
 }
@@ -242,21 +236,17 @@ export class ImportService {
         call.reply(sst.IngestResponse, { error: errorMessage(error).storeError });
         return;
       }
-      const regionId = context?.regionId ?? 0;
-      const refusal = this.#options.refusalOf(regionId);
       const ingest = (): Promise<IngestResult> => this.#ingests.ingest(context ?? EMPTY_CONTEXT, metas);
       const reject = (message: string): IngestResult => ({ error: { message } });
-      const result =
-        refusal === undefined ? await this.#options.fence.run(context?.requestSource, ingest, reject) : reject(refusal);
-      if ('error' in result) {
+      const result = await this.#options.fence.run(context?.requestSource, ingest, reject);
+      if (result.error !== undefined) {
         call.reply(sst.IngestResponse, result);
         return;
       }
       const { background, clock } = this.#options;
       const sizes = metas.map(({ length }) => length);
       background.imports.ingested(sizes, clock.monotonicMs() - call.receivedMs);
-      const message = await this.#options.ingested(regionId, result.ingested);
-      call.reply(sst.IngestResponse, { error: message === undefined ? undefined : { message } });
+      call.reply(sst.IngestResponse, {});
     });
   }
 

@@ -13,6 +13,8 @@ import { APIVersion, type Context } from '@tessera/proto/kvrpcpb';
 import type { Region } from '@tessera/proto/metapb';
 import type { RegionKv } from '@tessera/raftstore';
 import { keyInRegion, keyNotInRegion, type RegionError, type StorageApi } from '@tessera/storage';
+import { rangeOfVersions } from '../../core/history/arriving-versions.ts';
+import { type Arrival, combineArrivals, type IngestionRecorder } from '../../core/history/ingestion-recorder.ts';
 import { holdRegion } from '../../core/raft/region-read.ts';
 import { ImportError } from './import-error.ts';
 import type { ImportFiles } from './import-files.ts';
@@ -23,6 +25,7 @@ export interface IngestOptions {
   readonly engine: KvEngine;
   readonly files: ImportFiles;
   readonly validator: SstValidator;
+  readonly recorder: IngestionRecorder;
   readonly api: StorageApi;
   /** Returns the region as this store has applied it, or undefined if it has no replica here. */
   regionOf(regionId: number): Region | undefined;
@@ -30,7 +33,7 @@ export interface IngestOptions {
   level0FilesMax(): number;
 }
 
-export type IngestResult = { readonly error: RegionError } | { readonly ingested: readonly SSTMeta[] };
+export type IngestResult = { readonly error?: RegionError | undefined };
 
 /** The message is TiKV's, including its spelling. */
 const FILE_MISSING: RegionError = { message: 'The file which would be ingested doest not exist.', staleCommand: {} };
@@ -60,7 +63,7 @@ export class Ingests {
   }
 
   async #propose(context: Context, metas: readonly SSTMeta[]): Promise<IngestResult> {
-    const { kv, files, validator, regionOf } = this.#options;
+    const { kv, files, validator, recorder, regionOf } = this.#options;
     // A leader that has applied all earlier terms knows which files have been ingested.
     const held = await holdRegion(kv, context);
     if (held.kind === 'refused') return { error: held.error };
@@ -68,24 +71,30 @@ export class Ingests {
     // If the region changes after this point, the epoch check rejects the proposal.
     const region = regionOf(context.regionId);
     const verified: SSTMeta[] = [];
+    const arrivals: Arrival[] = [];
     for (const meta of metas) {
-      const summary = await files.verify(meta, validator).catch((error: unknown) => {
+      const validated = await files.verify(meta, validator).catch((error: unknown) => {
         if (error instanceof ImportError) return error;
         throw error;
       });
-      if (summary === undefined) return { error: FILE_MISSING };
-      if (summary instanceof ImportError) return { error: { message: summary.message } };
+      if (validated === undefined) return { error: FILE_MISSING };
+      if (validated instanceof ImportError) return { error: { message: validated.message } };
+      const { summary, isRestored } = validated;
       const [first, last] = [fromLatin1(summary.smallest).subarray(1), fromLatin1(summary.largest).subarray(1)];
       this.#checkApi(meta, first, last);
       for (const key of [first, last]) {
         if (region !== undefined && !keyInRegion(key, region)) return { error: keyNotInRegion(key, region) };
       }
       verified.push(covering(meta, first, last));
+      if (summary.versions === undefined) continue;
+      arrivals.push({ ...rangeOfVersions(first, last), ...summary.versions, regionId: context.regionId, isRestored });
     }
     if (metas.some((meta) => files.wasIngested(meta))) return { error: FILE_MISSING };
-    if (verified.length === 0) return { ingested: [] };
-    const error = await new Promise<RegionError | undefined>((written) => kv.ingest(context, verified, { written }));
-    return error === undefined ? { ingested: verified } : { error };
+    if (verified.length === 0) return {};
+    const write = (): Promise<RegionError | undefined> =>
+      new Promise((written) => kv.ingest(context, verified, { written }));
+    const error = await (arrivals.length === 0 ? write() : recorder.run(arrivals.reduce(combineArrivals), write));
+    return { error };
   }
 
   #checkApi(meta: SSTMeta, first: Uint8Array, last: Uint8Array): void {

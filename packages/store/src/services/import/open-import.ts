@@ -5,8 +5,9 @@ import { family } from '@tessera/profiling/metrics';
 import { DiskUsage } from '@tessera/proto/disk_usage';
 import { engineKeyBytesMax } from '../../config/engine-options.ts';
 import { apiOf } from '../../config/storage-api.ts';
+import { isolate } from '../../core/common/isolation.ts';
 import type { ServiceHost } from '../../core/service-host.ts';
-import type { LogBackup } from '../log-backup/log-backup.ts';
+import type { ChangeFeed } from '../feed/change-feed.ts';
 import { CleanUp } from './clean-up.ts';
 import { DiskSpaceNotEnough } from './import-error.ts';
 import type { ImportFiles } from './import-files.ts';
@@ -14,7 +15,7 @@ import { ImportService } from './import-service.ts';
 import { SstBufferPool } from './sst-buffer-pool.ts';
 import { SstValidator } from './sst-validation.ts';
 
-export function openImport(host: ServiceHost, imports: ImportFiles, logBackup: LogBackup | undefined): void {
+export function openImport(host: ServiceHost, imports: ImportFiles, feed: ChangeFeed): void {
   const { env, encryption, online, log: parent, parts, background, server, peerStreams, storages } = host;
   const { store, kv, engine } = host.replication;
   const { clock, tasks, helpers, memory } = env;
@@ -26,9 +27,6 @@ export function openImport(host: ServiceHost, imports: ImportFiles, logBackup: L
   const flush = (): Promise<void> => engine.flush({ inBackground: true });
   const buffers = new SstBufferPool(disk);
   const rules = { api: apiOf(online.current), keyBytesMax: engineKeyBytesMax(online.current) };
-  // Raw writes in API V2 use prefetched timestamps. Those may be older than an imported version, which would then hide
-  // every write to its key that follows the import.
-  const flushCausalTs = async (): Promise<unknown> => rules.api === 'V2' && (await storages.timestamp());
   const cleanUp = new CleanUp(
     { clock, log, files: imports, buffers, replicaOf, isDiskFull, flush },
     online.current['raftstore.cleanup-import-sst-interval'],
@@ -57,12 +55,8 @@ export function openImport(host: ServiceHost, imports: ImportFiles, logBackup: L
       if (isDiskFull()) throw new DiskSpaceNotEnough();
     },
     removeReplaced: (files) => cleanUp.removeReplaced(files),
-    refusalOf: (regionId) => logBackup?.rejectionOfSsts(regionId),
-    ingested: async (regionId, metas) => {
-      await flushCausalTs();
-      return await logBackup?.takeTables(regionId, metas);
-    },
-    applied: flushCausalTs,
+    recorder: storages.ingestions,
+    arrived: (regionId, range) => isolate(feed, () => feed.arrived(regionId, range)),
     modeTimeoutMs: online.current['import.import-mode-timeout'],
     level0FilesMax: () => online.current['storage.flow-control.l0-files-threshold'],
     modeChanged: (isImporting) => {

@@ -27,6 +27,7 @@ import {
 } from '@tessera/engine';
 import type { Disk, Tasks } from '@tessera/env';
 import type { StorageApi } from '@tessera/storage';
+import { ArrivingVersions, type VersionSummary } from '../../core/history/arriving-versions.ts';
 import { ImportError } from './import-error.ts';
 
 const READ_BYTES = 256 * 1024;
@@ -39,9 +40,15 @@ export interface RecordRules {
   readonly keyBytesMax: number;
 }
 
+export interface ImportedSst extends SstSummary {
+  readonly versions: VersionSummary | undefined;
+}
+
 /** The result of a successful validation. */
 export interface ValidatedSst {
-  readonly summary: SstSummary;
+  readonly summary: ImportedSst;
+  /** Set if the file is from a backup, and its versions have kept their timestamps. */
+  readonly isRestored?: boolean;
   /** The checksum of the whole file. Comparing it is a cheap way to confirm that the file has not changed since. */
   readonly crc32: number;
 }
@@ -61,13 +68,27 @@ export class SstValidator {
   async validateFile(path: string, cf: ColumnFamily): Promise<ValidatedSst> {
     // The checksum comes first, so that a change during the validation is detected by the next comparison.
     const checksum = await fileCrc32(this.#disk, path);
-    const check = checkTableFile(this.#disk, path, this.#tasks, recordValidator(this.#rules, cf));
-    return { summary: await summaryOf(path, check), crc32: checksum };
+    const summary = await this.#check(path, cf, (visit) => checkTableFile(this.#disk, path, this.#tasks, visit));
+    return { summary, crc32: checksum };
   }
 
   /** Validates a file that is still in memory. `path` is used in error messages only. */
-  validateBytes(bytes: Uint8Array, path: string, cf: ColumnFamily): Promise<SstSummary> {
-    return summaryOf(path, checkTable(bytes, path, this.#tasks, recordValidator(this.#rules, cf)));
+  validateBytes(bytes: Uint8Array, path: string, cf: ColumnFamily): Promise<ImportedSst> {
+    return this.#check(path, cf, (visit) => checkTable(bytes, path, this.#tasks, visit));
+  }
+
+  async #check(
+    path: string,
+    cf: ColumnFamily,
+    check: (visit: EntryVisitor) => Promise<SstSummary>,
+  ): Promise<ImportedSst> {
+    const validate = recordValidator(this.#rules, cf);
+    const versions = new ArrivingVersions(this.#rules.api);
+    const visit: EntryVisitor = (key, keyLength, isPut, value, start, end) => {
+      validate(key, keyLength, isPut, value, start, end);
+      versions.add(cf, key, keyLength, isPut, value, start, end);
+    };
+    return { ...(await summaryOf(path, check(visit))), versions: versions.summary };
   }
 }
 

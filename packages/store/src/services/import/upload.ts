@@ -4,7 +4,7 @@
  * back.
  */
 import { crc32, ignoreFault } from '@tessera/base';
-import type { ColumnFamily, SstSummary } from '@tessera/engine';
+import type { ColumnFamily } from '@tessera/engine';
 import type { Disk, DiskFile } from '@tessera/env';
 import type { ServerCall } from '@tessera/grpc';
 import { type SSTMeta, UploadRequest, UploadResponse } from '@tessera/proto/import_sstpb';
@@ -12,7 +12,7 @@ import type { StreamWork } from './client-stream.ts';
 import { ImportError } from './import-error.ts';
 import { columnFamilyOf, type ImportFiles, type NewTable } from './import-files.ts';
 import type { SstBufferPool } from './sst-buffer-pool.ts';
-import { corruptFile, type SstValidator } from './sst-validation.ts';
+import { corruptFile, type ImportedSst, type SstValidator } from './sst-validation.ts';
 
 /** Chunks are combined up to this size, because one file write costs as much as copying a quarter of it. */
 const WRITE_BYTES = 512 * 1024;
@@ -31,7 +31,7 @@ interface Target {
   /** `data` is borrowed until the promise resolves. Returns undefined if there is nothing to wait for. */
   add(data: Uint8Array): Promise<void> | undefined;
   /** Syncs the file. Resolves to its summary if it was validated in memory. */
-  finish(): Promise<SstSummary | undefined>;
+  finish(): Promise<ImportedSst | undefined>;
   /** Must be called exactly once, at the end. */
   release(): void;
 }
@@ -137,7 +137,7 @@ class BufferedFile implements Target {
     this.#bytes += data.length;
   }
 
-  async finish(): Promise<SstSummary> {
+  async finish(): Promise<ImportedSst> {
     const bytes = this.#buffer.subarray(0, this.#bytes);
     const writing = this.#write(bytes);
     // A failed write is reported below. The buffer must not be released while the disk still reads from it.

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { EMPTY_BYTES, latin1, silentLogger, utf8 } from '@tessera/base';
+import { EMPTY_BYTES, latin1, must, silentLogger, utf8 } from '@tessera/base';
 import { createMemoryEnv } from '@tessera/env/memory';
 import { storageOf } from '@tessera/external-storage';
 import { StreamBackupTaskInfo } from '@tessera/proto/backup';
-import { MetaStorage } from '@tessera/proto/meta_storagepb';
+import { KV, type PutRequest, TxnRequest, type TxnRequestInit } from '@tessera/proto/etcdserverpb';
 import { Region } from '@tessera/proto/metapb';
 import { RangeDeletion } from '@tessera/proto/tesserapb';
 import { Checkpoints, type CheckpointsOptions } from './checkpoints.ts';
@@ -23,9 +23,11 @@ test('log backup: the checkpoint advances although every round has a new region 
   const checkpoints = new Map<number, bigint>();
   const info = StreamBackupTaskInfo.decode(StreamBackupTaskInfo.encode({ startTs: 10n, storage: storageOf('/log') }));
   const ranges = [{ startKey: EMPTY_BYTES, endKey: EMPTY_BYTES }];
-  const backup = { task: { name: 'log', info, ranges, paused: false, checkpoint: 10n } satisfies LogTask as LogTask };
+  const backup = {
+    task: { id: 1, name: 'log', info, ranges, paused: false, checkpoint: 10n } satisfies LogTask as LogTask,
+  };
   let isAway = false;
-  const journal: { readonly value: Uint8Array }[] = [];
+  const deletions: RangeDeletion[] = [];
   const copied: bigint[] = [];
   const parts = {
     clock,
@@ -35,18 +37,22 @@ test('log backup: the checkpoint advances although every round has a new region 
     store: { storeId: HERE, replicas: { all: () => [{ region: regions[0], isLeader: true }] } },
     backup: Object.assign(backup, {
       checkpointOf: (id: number) => checkpoints.get(id),
-      writeDeletions: async (deletions: readonly RangeDeletion[]) => void copied.push(...deletions.map(({ ts }) => ts)),
+      writeDeletions: async (_: LogTask, fresh: readonly RangeDeletion[]) =>
+        void copied.push(...fresh.map(({ ts }) => ts)),
     }),
+    journal: { deletions: { since: async () => deletions }, restartsSince: async () => [] },
     pd: {
       scanRegions: async () =>
         regions.map((region, i) => ({ region, leader: { storeId: i === 0 ? HERE : ELSEWHERE } })),
       updateServiceGcSafePoint: async () => {},
-      callWithoutHeader: async () => ({ kvs: [], more: false }),
-      call: async (method: unknown, { key, value }: { key: Uint8Array; value: Uint8Array }) => {
-        if (method === MetaStorage.Get) return { kvs: journal };
+      callWithoutHeader: async (method: unknown, request: TxnRequestInit) => {
+        if (method !== KV.Txn) return { kvs: [], more: false };
+        const { compare, success } = TxnRequest.decode(TxnRequest.encode(request));
+        const succeeded = compare[0]?.targetUnion?.value === backup.task.id;
+        const { key, value } = must(success[0]?.request, 'a write').value as PutRequest;
         assert.match(latin1(key), /checkpoint/);
-        backup.task = { ...backup.task, checkpoint: Buffer.from(value).readBigUInt64BE() };
-        return {};
+        if (succeeded) backup.task = { ...backup.task, checkpoint: Buffer.from(value).readBigUInt64BE() };
+        return { succeeded };
       },
     },
     clientOf: async () => {
@@ -71,16 +77,16 @@ test('log backup: the checkpoint advances although every round has a new region 
   isAway = false;
   assert.equal(await round(0n, 60n), 50n);
   // A range deletion in progress holds the checkpoint back until its window has passed. It is then copied once.
-  journal.push({ value: RangeDeletion.encode({ loggedTs: 65n, ts: 66n, endTs: 80n }) });
+  deletions.push(RangeDeletion.decode(RangeDeletion.encode({ loggedTs: 65n, ts: 66n, endTs: 80n })));
   assert.deepEqual([await round(70n, 70n), copied], [65n, []]);
   assert.deepEqual([await round(90n, 90n), await round(95n, 95n), copied], [90n, 95n, [66n]]);
   // The task is restarted with the same timestamp in another storage, which is still empty.
   const elsewhere = Object.assign(new StreamBackupTaskInfo(), info, { storage: storageOf('/other') });
-  backup.task = { ...backup.task, info: elsewhere, checkpoint: 10n };
+  backup.task = { ...backup.task, id: 2, info: elsewhere, checkpoint: 10n };
   assert.equal(await round(0n, 0n), 10n);
   // The result of a round during which the task is replaced does not apply to the new task.
   parts.pd.updateServiceGcSafePoint = async () => {
-    backup.task = { ...backup.task, info };
+    backup.task = { ...backup.task, id: 3, info };
   };
   assert.equal(await round(99n, 99n), 10n);
   joined.close();

@@ -4,7 +4,8 @@
  * safe point at it. The progress by key (covered.ts) is only in memory, so a store that takes over starts at the
  * checkpoint.
  *
- * TiDB's checkpoint advancer does the same. Both only ever move the checkpoint forward.
+ * TiDB's checkpoint advancer does the same. Both only ever move the checkpoint forward. Every checkpoint that this file
+ * requests or saves names its task, so that a store which learns late of a replacement cannot mix up the two.
  */
 import { hash } from 'node:crypto';
 import {
@@ -13,7 +14,7 @@ import {
   describeError,
   EMPTY_BYTES,
   endsNoLater,
-  equalBytes,
+  ignoreFault,
   type KeyRange,
   type Logger,
   utf8,
@@ -21,25 +22,26 @@ import {
 import type { Clock, Disk, Timer } from '@tessera/env';
 import { openStorage, StorageError, writeLogCheckpoint } from '@tessera/external-storage';
 import type { GrpcClient } from '@tessera/grpc';
-import {
-  holdAllKeyspaces,
-  isSuperseded,
-  listKeyspaces,
-  type PdClient,
-  type RangeDeletion,
-  RangeDeletionJournal,
-  rangeDeletionId,
-} from '@tessera/pd-client';
+import { holdAllKeyspaces, listKeyspaces, type PdClient } from '@tessera/pd-client';
 import { readGroupsAndLabels } from '@tessera/pd-client/application-keys';
-import { StreamBackupTaskInfo } from '@tessera/proto/backup';
+import { SCHEDULE_TASK, uncertainTimesRecord } from '@tessera/pd-client/backup-status';
+import {
+  type HistoryJournal,
+  isSuperseded,
+  LOG_RESTARTS,
+  type RangeDeletion,
+  recordId,
+  restartName,
+  uncertainAfter,
+} from '@tessera/pd-client/history';
 import { LogBackup as Rpc } from '@tessera/proto/logbackup';
-import * as meta from '@tessera/proto/meta_storagepb';
+import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import type { Region } from '@tessera/proto/metapb';
 import type { RaftStoreApi } from '@tessera/raftstore';
 import { FailureLog } from '../../core/common/isolation.ts';
 import { evenSteps, leastStep, risen, type Step, stepsOf } from './covered.ts';
 import type { LogBackup } from './log-backup.ts';
-import { checkpointKey, isSameTask, type LogTask, reportLogError, u64 } from './log-task.ts';
+import { type LogTask, reportLogError, saveCheckpoint } from './log-task.ts';
 
 const PAGE = 256;
 const CALL_TIMEOUT_MS = 10_000;
@@ -54,6 +56,7 @@ export interface CheckpointsOptions {
   readonly log: Logger;
   readonly disk: Disk;
   readonly pd: PdClient;
+  readonly journal: HistoryJournal;
   readonly store: RaftStoreApi;
   readonly backup: LogBackup;
   readonly config: { readonly checkpointIntervalMs: number };
@@ -74,11 +77,7 @@ export class Checkpoints {
   /** The last safe point that was requested, and when. */
   #held: { readonly task: string; readonly ts: bigint; readonly atMs: number } | undefined;
 
-  /**
-   * The progress of the task with this encoded info. The name is not enough to identify a task, because BR can restart
-   * one with the same name and timestamp in another storage.
-   */
-  #covered: { readonly info: Uint8Array; readonly steps: readonly Step[] } | undefined;
+  #covered: { readonly taskId: number; readonly steps: readonly Step[] } | undefined;
 
   /** The range deletions after the checkpoint that this store has already copied to the log of this task. */
   #copied = new Set<string>();
@@ -97,7 +96,13 @@ export class Checkpoints {
     this.#timer?.cancel();
   }
 
-  /** Schedules a round shortly. Called when a task has started, and after each flush. */
+  /** Called when a task has started or stopped. BR leaves the safe point of a stopped task to the stores. */
+  taskChanged(): void {
+    this.soon();
+    void this.#releaseGarbage();
+  }
+
+  /** Schedules a round shortly. Called after each flush. */
   soon(): void {
     const nowMs = this.#options.clock.monotonicMs();
     if (this.#dueMs - nowMs > SOON_MS) this.#arm(SOON_MS);
@@ -115,18 +120,23 @@ export class Checkpoints {
     if (this.#running) return;
     this.#running = true;
     const { backup, config, pd, store, clock } = this.#options;
+    const { task } = backup;
     try {
-      const { task } = backup;
       if (task !== undefined && this.#isFirst()) await this.#advance(task);
       this.#failures.clear(0);
     } catch (error) {
       if (!this.#closed) this.#failures.report(0, 'failed to advance the log backup checkpoint', error);
       // Without changes to flush, this is the only write that notices a broken storage.
-      if (error instanceof StorageError && backup.task !== undefined) {
-        await reportLogError(pd, backup.task.name, store.storeId, describeError(error), clock.wallMs());
+      if (error instanceof StorageError && !backup.hasForked) {
+        await reportLogError(pd, task, {
+          storeId: store.storeId,
+          errorMessage: describeError(error),
+          happenAt: clock.wallMs(),
+        });
       }
     } finally {
       this.#running = false;
+      void this.#releaseGarbage();
       this.#arm(config.checkpointIntervalMs);
     }
   }
@@ -139,7 +149,7 @@ export class Checkpoints {
   }
 
   async #advance(task: LogTask): Promise<void> {
-    const { pd, store, disk, clock } = this.#options;
+    const { pd, journal, store, disk, clock } = this.#options;
     const flushedTs = (task.paused ? undefined : await this.#least(task)) ?? 0n;
     const least = flushedTs > task.checkpoint ? await this.#copyDeletions(task, flushedTs) : 0n;
     assert(least <= flushedTs, 'the checkpoint never passes what all regions have flushed');
@@ -147,6 +157,9 @@ export class Checkpoints {
     await this.#holdGarbage(task.name, isNews ? least : task.checkpoint);
     if (!isNews) return;
     const storage = openStorage({ disk, clock }, task.info.storage);
+    // A restore must not combine this log with a backup from another timeline.
+    for (const restart of await journal.restartsSince(task.checkpoint))
+      await storage.write(LOG_RESTARTS + restartName(restart), EMPTY_BYTES);
     if (this.#options.hasKeyspaces) {
       // A restore needs the names of the keyspaces that were created after its backup.
       const keyspaces = JSON.stringify(await listKeyspaces(pd));
@@ -163,9 +176,7 @@ export class Checkpoints {
     }
     this.#savedPdKeys = pdKeys;
     await writeLogCheckpoint(storage, store.storeId, least);
-    // A task that has replaced this one may have the same name, and therefore the same key.
-    if (!isSameTask(task, this.#options.backup.task)) return;
-    await pd.call(meta.MetaStorage.Put, { key: utf8(checkpointKey(task.name)), value: u64(least) });
+    await saveCheckpoint(pd, task, least);
   }
 
   /**
@@ -174,23 +185,28 @@ export class Checkpoints {
    * there.
    */
   async #copyDeletions(task: LogTask, flushedTs: bigint): Promise<bigint> {
-    const { pd, backup } = this.#options;
-    const deletions = await new RangeDeletionJournal(pd).since(task.checkpoint);
+    const { pd, journal, backup } = this.#options;
+    const deletions = await journal.deletions.since(task.checkpoint);
     const copied = new Set<string>();
     const fresh: RangeDeletion[] = [];
     let checkpoint = flushedTs;
     for (const deletion of deletions) {
-      const id = rangeDeletionId(deletion);
+      const id = recordId(deletion);
       const isCopied = this.#copied.has(id);
       if (isCopied || deletion.completed || deletion.endTs <= flushedTs || isSuperseded(deletion, deletions)) {
         copied.add(id);
         if (!isCopied) fresh.push(deletion);
-      } else if (deletion.loggedTs < checkpoint) {
+      } else if (!deletion.isGarbage && deletion.loggedTs < checkpoint) {
         // The deletion is in progress. The checkpoint waits for its outcome, or for the end of its window.
         checkpoint = deletion.loggedTs;
       }
     }
-    if (fresh.length > 0) await backup.writeDeletions(fresh, task.checkpoint);
+    if (fresh.length > 0) await backup.writeDeletions(task, fresh);
+    // The status of a schedule must not promise these times, so they are announced before the checkpoint passes them.
+    for (const deletion of task.name === SCHEDULE_TASK ? fresh : []) {
+      const afterTs = uncertainAfter(deletion);
+      if (afterTs !== undefined) await pd.call(MetaStorage.Put, uncertainTimesRecord(afterTs, deletion.endTs));
+    }
     this.#copied = copied;
     return checkpoint;
   }
@@ -198,24 +214,23 @@ export class Checkpoints {
   /** Returns the minimum checkpoint over all keys of the task. */
   async #least(task: LogTask): Promise<bigint | undefined> {
     const { ranges, checkpoint } = task;
-    const info = StreamBackupTaskInfo.encode(task.info);
     const known = this.#covered;
-    const before = known !== undefined && equalBytes(known.info, info) ? known.steps : [];
+    const before = known?.taskId === task.id ? known.steps : [];
     if (before.length === 0) {
       this.#copied = new Set();
       this.#savedKeyspaces = '';
       this.#savedPdKeys = '';
     }
     const reported: ReportedFrames[] = [];
-    for (const range of ranges) reported.push(...(await this.#askAll(range)));
+    for (const range of ranges) reported.push(...(await this.#askAll(task, range)));
     reported.sort((a, b) => compareBytes(a.startKey, b.startKey));
     const steps = risen(risen(before, evenSteps(checkpoint)), stepsOf(reported));
-    this.#covered = { info, steps };
+    this.#covered = { taskId: task.id, steps };
     return leastStep(steps, ranges);
   }
 
   /** Queries the leaders of all regions in a range for their checkpoints. */
-  async #askAll({ startKey, endKey }: KeyRange): Promise<readonly ReportedFrames[]> {
+  async #askAll(task: LogTask, { startKey, endKey }: KeyRange): Promise<readonly ReportedFrames[]> {
     const reported: ReportedFrames[] = [];
     for (let from: Uint8Array | undefined = startKey; from !== undefined; ) {
       const page = await this.#options.pd.scanRegions(from, endKey, PAGE);
@@ -223,7 +238,7 @@ export class Checkpoints {
       for (const { region, leader } of page) {
         if (leader !== undefined) byStore.set(leader.storeId, [...(byStore.get(leader.storeId) ?? []), region]);
       }
-      reported.push(...(await Promise.all([...byStore].map((asked) => this.#ask(...asked)))).flat());
+      reported.push(...(await Promise.all([...byStore].map((asked) => this.#ask(task, ...asked)))).flat());
       const last = page.at(-1)?.region.endKey ?? EMPTY_BYTES;
       const isEnd = endsNoLater(endKey, last);
       from = isEnd || page.length < PAGE ? undefined : last;
@@ -235,17 +250,18 @@ export class Checkpoints {
    * Omits regions without a checkpoint, which have changed or have a new leader, and all regions of an unreachable
    * store.
    */
-  async #ask(storeId: number, regions: readonly Region[]): Promise<readonly ReportedFrames[]> {
+  async #ask(task: LogTask, storeId: number, regions: readonly Region[]): Promise<readonly ReportedFrames[]> {
     const { store, backup, clientOf, log } = this.#options;
     const versionOf = ({ regionEpoch }: Region): number => regionEpoch?.version ?? 0;
     let checkpoints: readonly (bigint | undefined)[] = [];
-    if (storeId === store.storeId) checkpoints = regions.map((one) => backup.checkpointOf(one.id, versionOf(one)));
-    else {
+    if (storeId === store.storeId) {
+      if (backup.task?.id === task.id) checkpoints = regions.map((one) => backup.checkpointOf(one.id, versionOf(one)));
+    } else {
       try {
         const client = await clientOf(storeId);
         const wanted = regions.map((one) => ({ id: one.id, epochVersion: versionOf(one) }));
         const limit = { timeoutMs: CALL_TIMEOUT_MS };
-        const answer = await client.unary(Rpc.GetLastFlushTSOfRegion, { regions: wanted }, limit);
+        const answer = await client.unary(Rpc.GetLastFlushTSOfRegion, { regions: wanted, taskId: task.id }, limit);
         checkpoints = answer.checkpoints.map(({ err, checkpoint }) => (err === undefined ? checkpoint : undefined));
       } catch (error) {
         log.warn?.('failed to get the log backup checkpoints of a store', {
@@ -264,14 +280,22 @@ export class Checkpoints {
     const nowMs = this.#options.clock.monotonicMs();
     const held = this.#held;
     if (held?.task === task && held.ts === ts && nowMs - held.atMs < SAFE_POINT_MS) return;
-    const serviceId = utf8(safePointId(task));
-    await this.#options.pd.updateServiceGcSafePoint(serviceId, BigInt(SAFE_POINT_SECONDS), ts - 1n);
-    if (this.#options.hasKeyspaces)
-      await holdAllKeyspaces(this.#options.pd, safePointId(task), BigInt(SAFE_POINT_SECONDS), ts);
+    this.#held = { task, ts, atMs: Number.NEGATIVE_INFINITY };
+    await this.#setSafePoint(task, BigInt(SAFE_POINT_SECONDS), ts);
     this.#held = { task, ts, atMs: nowMs };
   }
-}
 
-function safePointId(task: string): string {
-  return `backup-stream-${task}`;
+  /** Releases the safe point of a task that has stopped. If that fails, it expires. */
+  async #releaseGarbage(): Promise<void> {
+    const held = this.#held;
+    if (held === undefined || this.#running || this.#closed || held.task === this.#options.backup.task?.name) return;
+    this.#held = undefined;
+    await this.#setSafePoint(held.task, 0n, 1n).catch(ignoreFault);
+  }
+
+  async #setSafePoint(task: string, ttlSeconds: bigint, ts: bigint): Promise<void> {
+    const { pd, hasKeyspaces } = this.#options;
+    await pd.updateServiceGcSafePoint(utf8(`backup-stream-${task}`), ttlSeconds, ts - 1n);
+    if (hasKeyspaces) await holdAllKeyspaces(pd, `backup-stream-${task}`, ttlSeconds, ts);
+  }
 }

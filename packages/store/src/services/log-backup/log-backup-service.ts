@@ -1,8 +1,13 @@
 /**
  * The `logbackup.LogBackup` service, which reports the checkpoints of the regions that this store leads. Its callers
  * are other stores, BR, and TiDB's checkpoint advancer.
+ *
+ * A checkpoint belongs to one task. Another store names the task that it means. Other callers mean the task that is
+ * running now, so this store first confirms with PD that it has not missed a replacement.
  */
+import { ignoreFault } from '@tessera/base';
 import type { GrpcServerApi, ServerCall } from '@tessera/grpc';
+import type { PdClient } from '@tessera/pd-client';
 import {
   FlushNowResponse,
   GetLastFlushTSOfRegionRequest,
@@ -12,27 +17,41 @@ import {
 } from '@tessera/proto/logbackup';
 import { regionNotFound } from '@tessera/storage';
 import type { FlushedRegion, LogBackup } from './log-backup.ts';
+import { isCurrent, type LogTask } from './log-task.ts';
 
 export class LogBackupService {
   readonly #backup: LogBackup;
+  readonly #pd: PdClient;
   /** The streams that a stopping store does not wait for. */
   readonly #streams: { add(call: ServerCall): void; delete(call: ServerCall): void };
   readonly #subscribers = new Set<ServerCall>();
 
-  constructor(backup: LogBackup, streams: { add(call: ServerCall): void; delete(call: ServerCall): void }) {
+  constructor(
+    backup: LogBackup,
+    pd: PdClient,
+    streams: { add(call: ServerCall): void; delete(call: ServerCall): void },
+  ) {
     this.#backup = backup;
+    this.#pd = pd;
     this.#streams = streams;
   }
 
   register(server: GrpcServerApi): void {
     server.unary(Rpc.GetLastFlushTSOfRegion, (call, bytes) => {
-      const { regions } = GetLastFlushTSOfRegionRequest.decode(bytes);
-      const checkpoints = regions.map(({ id, epochVersion }) => {
-        const region = { id, epochVersion };
-        const checkpoint = this.#backup.checkpointOf(id, epochVersion) ?? 0n;
-        return checkpoint === 0n ? { region, err: regionNotFound(id) } : { region, checkpoint };
-      });
-      call.reply(GetLastFlushTSOfRegionResponse, { checkpoints });
+      const { regions, taskId } = GetLastFlushTSOfRegionRequest.decode(bytes);
+      const { task } = this.#backup;
+      const known = regions.map(({ id, epochVersion }) => ({
+        region: { id, epochVersion },
+        checkpoint: this.#backup.checkpointOf(id, epochVersion) ?? 0n,
+      }));
+      const respond = (isMeant: boolean): void => {
+        const checkpoints = known.map(({ region, checkpoint }) =>
+          isMeant && checkpoint > 0n ? { region, checkpoint } : { region, err: regionNotFound(region.id) },
+        );
+        call.reply(GetLastFlushTSOfRegionResponse, { checkpoints });
+      };
+      if (task === undefined || taskId !== 0) respond(taskId === task?.id);
+      else void this.#confirm(task).then(respond);
     });
     server.unary(Rpc.FlushNow, (call) => {
       const taskName = this.#backup.task?.name;
@@ -56,9 +75,13 @@ export class LogBackupService {
     });
   }
 
-  flushed(regions: readonly FlushedRegion[]): void {
-    if (regions.length === 0) return;
+  async flushed(task: LogTask, regions: readonly FlushedRegion[]): Promise<void> {
+    if (regions.length === 0 || this.#subscribers.size === 0 || !(await this.#confirm(task))) return;
     const events = regions.map(({ region: { startKey, endKey }, checkpoint }) => ({ startKey, endKey, checkpoint }));
     for (const call of this.#subscribers) call.send(SubscribeFlushEventResponse, { events });
+  }
+
+  async #confirm(task: LogTask): Promise<boolean> {
+    return (await isCurrent(this.#pd, task).catch(ignoreFault)) === true;
   }
 }

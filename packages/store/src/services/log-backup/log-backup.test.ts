@@ -12,10 +12,10 @@ import type { LogTask } from './log-task.ts';
 
 const ignore = (): void => undefined;
 
-function taskIn(path: string): LogTask {
+function taskIn(path: string, id: number): LogTask {
   const info = StreamBackupTaskInfo.decode(StreamBackupTaskInfo.encode({ startTs: 10n, storage: storageOf(path) }));
   const ranges = [{ startKey: EMPTY_BYTES, endKey: EMPTY_BYTES }];
-  return { name: 'log', info, ranges, paused: false, checkpoint: 10n };
+  return { id, name: 'log', info, ranges, paused: false, checkpoint: 10n };
 }
 
 test('log backup: a flush during which the task is replaced writes to the storage of the new task', async () => {
@@ -36,6 +36,7 @@ test('log backup: a flush during which the task is replaced writes to the storag
     ...env,
     log: silentLogger,
     pd: { getTimestamp: async () => 40n },
+    journal: { mark: async () => 41n, restartsSince: async () => [], ingestions: { since: async () => [] } },
     store: {
       storeId: 1,
       replicas: { all: () => [peer], get: () => peer },
@@ -46,15 +47,15 @@ test('log backup: a flush during which the task is replaced writes to the storag
     config: { flushIntervalMs: 60_000, bufferBytes: 1 << 20, scanBytesPerSecond: 1 << 30 },
     metrics: { scanned: ignore, flushed: ignore },
   } as unknown as LogBackupOptions);
-  const start = async (path: string): Promise<void> => {
-    backup.subscribe(taskIn(path));
+  const start = async (path: string, id: number): Promise<void> => {
+    backup.subscribe(taskIn(path, id));
     for (let i = 0; i < 50; i++) await new Promise((resolve) => setImmediate(resolve));
     assert.ok(backup.state.bytes > 0, 'the scan has found the commit');
   };
 
-  await start('/old');
+  await start('/old', 1);
   const flushed = backup.flush();
-  await start('/new');
+  await start('/new', 2);
   quorum.resolve(new Map([[1, 30n]]));
   assert.equal(await flushed, undefined);
   assert.equal(await env.disk.stat('/old/v1/backupmeta'), undefined);

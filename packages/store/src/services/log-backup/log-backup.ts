@@ -7,24 +7,29 @@
  *
  * The store keeps none of this on disk. Changes that are lost in a crash, a leader change, a split or a failed write
  * are after the task's checkpoint, so the next leader's scan finds them. GC does not pass the checkpoint
- * (checkpoints.ts).
+ * (checkpoints.ts). Ingested versions can be older, so the scan also logs the ranges that the history journal lists.
+ *
+ * A store writes nothing until it knows that the log is on the cluster's timeline.
  */
-import { assert, describeError, type Logger } from '@tessera/base';
+import { assert, describeError, type KeyRange, type Logger, overlapOf } from '@tessera/base';
+import { earlierTs, keyAtBoundary } from '@tessera/codec';
 import type { DataRange } from '@tessera/engine';
 import { type Clock, type Disk, type Random, sleep, type Tasks, type Timer } from '@tessera/env';
-import type { PdClient, RangeDeletion } from '@tessera/pd-client';
-import type { SSTMeta } from '@tessera/proto/import_sstpb';
+import type { PdClient } from '@tessera/pd-client';
+import { LOG_FORKED } from '@tessera/pd-client/backup-status';
+import type { HistoryJournal, RangeDeletion } from '@tessera/pd-client/history';
 import { Context } from '@tessera/proto/kvrpcpb';
 import type { Region } from '@tessera/proto/metapb';
 import { type Observer, type RaftStoreApi, RateLimiter, type RegionKv, type Replica } from '@tessera/raftstore';
 import { flashbackContext } from '@tessera/storage';
 import { FailureLog, type Isolated, isolate } from '../../core/common/isolation.ts';
+import type { IngestionLog } from '../../core/history/ingestion-recorder.ts';
+import { type LoggedRange, overlapsRegion } from '../../core/history/range-deleter.ts';
 import { holdRegion } from '../../core/raft/region-read.ts';
-import { overlapsRegion } from '../../core/range-deletion/range-deleter.ts';
 import type { ResolvedTs } from '../resolved-ts/resolved-ts.ts';
 import type { LogBackupMetrics, LogBackupState } from './log-backup-metrics.ts';
 import { greatestTs, type LogFiles, leastTs, openLogFiles } from './log-files.ts';
-import { logTables } from './log-ssts.ts';
+import { logIngestion } from './log-ssts.ts';
 import { isSameTask, isWanted, type LogTask, reportLogError } from './log-task.ts';
 import { type RawClock, settledWithRaw } from './raw-clock.ts';
 import { type LoggedChanges, RegionLog } from './region-log.ts';
@@ -47,6 +52,7 @@ export interface LogBackupOptions {
   /** The disk for a log storage that is a local directory. */
   readonly disk: Disk;
   readonly pd: PdClient;
+  readonly journal: HistoryJournal;
   readonly store: RaftStoreApi;
   readonly kv: RegionKv;
   readonly resolvedTs: ResolvedTs;
@@ -71,14 +77,22 @@ const RETRY_MS = 5000;
 /** The longest time that a range deletion waits for the log. Client requests time out after about ten seconds. */
 const DELETION_WAIT_MS = 2000;
 const SCAN_POLL_MS = 20;
+const FORKED_TEXT =
+  'the cluster was put back to an earlier state, and the log continues the history that was undone. It can still be ' +
+  'restored. Stop this log, start one in another location, and take a full backup';
 
-export class LogBackup implements Observer, Isolated {
+export class LogBackup implements Observer, Isolated, IngestionLog {
   readonly #options: LogBackupOptions;
   readonly #regions = new Map<number, RegionLog>();
   readonly #waiting = new Set<number>();
   readonly #limiter: RateLimiter;
   #scans = 0;
   #files: LogFiles | undefined;
+  /** Resolves when the timeline of `#files` has been checked, with whether they may be written. */
+  #timeline: Promise<boolean> | undefined;
+  /** The ingestions in progress, which the checkpoints of their regions must not pass. */
+  readonly #holds = new Set<{ readonly regionId: number; readonly ts: bigint }>();
+  #hasForked = false;
   #bytes = 0;
   #timer: Timer | undefined;
   #retry: Timer | undefined;
@@ -87,12 +101,17 @@ export class LogBackup implements Observer, Isolated {
   readonly #failures: FailureLog;
   task: LogTask | undefined;
   /** Called after a flush, with the regions whose checkpoints have advanced. */
-  flushed: (regions: readonly FlushedRegion[]) => void = () => {};
+  flushed: (task: LogTask, regions: readonly FlushedRegion[]) => void = () => {};
 
   constructor(options: LogBackupOptions) {
     this.#options = options;
     this.#failures = new FailureLog(options.log);
     this.#limiter = new RateLimiter(options.clock, options.config.scanBytesPerSecond);
+  }
+
+  /** Whether the task has stopped because its log is on another timeline. */
+  get hasForked(): boolean {
+    return this.#hasForked;
   }
 
   get state(): LogBackupState {
@@ -110,7 +129,6 @@ export class LogBackup implements Observer, Isolated {
     return log?.region.regionEpoch?.version === regionVersion ? log.checkpoint : undefined;
   }
 
-  /** Returns the reason why SST files cannot be ingested into the region now, because they could not be logged. */
   rejectionOfSsts(regionId: number): string | undefined {
     const { task } = this;
     const region = this.#options.store.replicas.get(regionId)?.region;
@@ -119,30 +137,65 @@ export class LogBackup implements Observer, Isolated {
     return `cannot ingest SST files because the log backup "${task.name}" ${why}`;
   }
 
-  /** Logs SST files that were ingested into a region led here. Resolves with an error message if that failed. */
-  async takeTables(regionId: number, tables: readonly SSTMeta[]): Promise<string | undefined> {
+  holdCheckpoint(regionId: number, ts: bigint): Disposable {
+    const hold = { regionId, ts };
+    this.#holds.add(hold);
+    return { [Symbol.dispose]: () => void this.#holds.delete(hold) };
+  }
+
+  async takeIngestion(regionId: number, range: KeyRange): Promise<number> {
     const { task } = this;
     const peer = this.#options.store.replicas.get(regionId);
-    if (task === undefined || (peer !== undefined && !isWanted(task, peer.region))) return undefined;
+    if (task === undefined || (peer !== undefined && !isWanted(task, peer.region))) return 0;
     try {
-      if (this.#files === undefined || peer === undefined)
-        throw new Error('the task has stopped, or the region has left this store');
-      return await logTables(this.#options, this.#files, peer, tables, task.checkpoint);
-    } catch (error) {
-      // The new scan logs the ingested versions that are newer than the checkpoint, or holds the checkpoint back.
-      this.#abortRegion(regionId, error);
-      return `the SST files were ingested, but could not be added to the log backup "${task.name}": ${describeError(error)}`;
+      if (peer === undefined) throw new Error('the region has left this store');
+      await logIngestion(this.#options, await this.#writableFiles(), peer, range, task.checkpoint);
+      return task.id;
+    } catch (cause) {
+      // The new scan finds the ingestion in the history journal.
+      this.#abortRegion(regionId, cause);
+      const text = `the SST files were ingested, but could not be added to the log backup "${task.name}"`;
+      throw new Error(text, { cause });
     }
+  }
+
+  /** Rejects unless the task that is running at the time of the call may be written. */
+  async #writableFiles(): Promise<LogFiles> {
+    const [files, task] = [this.#files, this.task];
+    if (files === undefined || task === undefined) throw new Error('no log backup is running on this store');
+    this.#timeline ??= this.#checkTimeline(files, task);
+    if (!(await this.#timeline)) throw new Error(FORKED_TEXT);
+    return files;
+  }
+
+  async #checkTimeline(files: LogFiles, task: LogTask): Promise<boolean> {
+    const hasForked = await files.hasForked(task.checkpoint).catch((error: unknown) => {
+      if (files === this.#files) this.#timeline = undefined;
+      throw error;
+    });
+    if (!hasForked || files !== this.#files) return !hasForked;
+    this.#stopWriting();
+    this.#hasForked = true;
+    const { pd, clock, store } = this.#options;
+    const error = { storeId: store.storeId, errorCode: LOG_FORKED, errorMessage: FORKED_TEXT };
+    this.#failures.report(0, 'the log backup is on another timeline', new Error(FORKED_TEXT));
+    // Nothing else tells the operator, so this is repeated until PD has it.
+    while (this.task?.id === task.id && !this.#closed) {
+      if (await reportLogError(pd, task, { ...error, happenAt: clock.wallMs() })) break;
+      await sleep(clock, RETRY_MS);
+    }
+    return false;
   }
 
   /**
    * Flushes the regions of a range that is about to be deleted, because a later scan would not find its versions.
-   * Resolves with the timestamp up to which the log holds all changes of the range. Never rejects.
+   * Never rejects.
    */
-  async flushRange(range: DataRange): Promise<bigint> {
+  async flushRange(range: DataRange): Promise<LoggedRange> {
     const { task } = this;
     const { store, clock } = this.#options;
-    if (task === undefined) return 0n;
+    if (task === undefined) return { checkpoint: 0n, isCurrent: false };
+    let isCurrent = false;
     const regionIds = (): number[] =>
       [...store.replicas.all()]
         .filter(({ region, initialized }) => initialized && overlapsRegion(range, region) && isWanted(task, region))
@@ -160,21 +213,27 @@ export class LogBackup implements Observer, Isolated {
         while (!isLate && !this.#closed && regionIds().some(isScanning)) await sleep(clock, SCAN_POLL_MS);
         // A flush that is already running may have taken its changes too early.
         await this.#flushing;
-        await this.flush();
+        const logs = regionIds().map((id) => (this.#regions.get(id)?.isScanned ? this.#regions.get(id) : undefined));
+        isCurrent = (await this.flush()) === undefined && logs.every((log) => log?.isOver === false);
       };
       void flush().then(waited.resolve, waited.resolve);
       await waited.promise;
       timer.cancel();
     }
     const flushed = leastTs(regionIds().map((id) => this.#regions.get(id)?.checkpoint ?? 0n));
-    return greatestTs([flushed, task.checkpoint]);
+    return { checkpoint: greatestTs([flushed, task.checkpoint]), isCurrent };
   }
 
   /** Stores records of range deletions in the log. Rejects if the log storage cannot be written. */
-  async writeDeletions(deletions: readonly RangeDeletion[], resolvedTs: bigint): Promise<void> {
-    const files = this.#files;
-    if (files === undefined) throw new Error('no log backup is running on this store');
-    await files.write({ changes: [], deletions, flushTs: await this.#options.pd.getTimestamp(), resolvedTs });
+  async writeDeletions(task: LogTask, deletions: readonly RangeDeletion[]): Promise<void> {
+    if (task.id !== this.task?.id) throw new Error('the log backup task has been replaced');
+    const files = await this.#writableFiles();
+    await files.write({
+      changes: [],
+      deletions,
+      flushTs: await this.#options.pd.getTimestamp(),
+      resolvedTs: task.checkpoint,
+    });
   }
 
   /** Discards all buffered changes. The regions are scanned again from the task's checkpoint. */
@@ -189,10 +248,8 @@ export class LogBackup implements Observer, Isolated {
     const before = this.task;
     this.task = task;
     if (isSameTask(before, task) && before?.paused === task?.paused) return;
-    this.#timer?.cancel();
-    this.#dropAll();
+    this.#stopWriting();
     this.#failures.clearAll();
-    this.#files = undefined;
     if (task === undefined || task.paused || this.#closed) return;
     try {
       this.#files = openLogFiles(this.#options, task.info);
@@ -203,6 +260,16 @@ export class LogBackup implements Observer, Isolated {
     this.#options.log.info?.('a log backup begins on this store', { task: task.name, since: task.checkpoint });
     this.#followAll();
     this.#arm();
+    // A fork is reported now and not at the first flush, which repeats the check if it fails here.
+    this.#writableFiles().catch(() => {});
+  }
+
+  #stopWriting(): void {
+    this.#timer?.cancel();
+    this.#dropAll();
+    this.#files = undefined;
+    this.#timeline = undefined;
+    this.#hasForked = false;
   }
 
   close(): void {
@@ -300,11 +367,22 @@ export class LogBackup implements Observer, Isolated {
         if (this.#bytes > this.#options.config.bufferBytes) await this.flush();
         await new Promise<void>((resolve) => this.#options.tasks.defer(resolve));
       }
+      await this.#logMissedIngestions(peer, task, log);
       log.isScanned = !log.isOver;
       metrics.scanned(clock.monotonicMs() - beganMs, scannedBytes);
       if (log.isScanned) this.#failures.clear(region.id);
     } finally {
       snapshot.release();
+    }
+  }
+
+  /** An earlier leader may have crashed after an ingestion, or may not have known the task yet. */
+  async #logMissedIngestions(peer: Replica, task: LogTask, log: RegionLog): Promise<void> {
+    const own = { startKey: keyAtBoundary(log.region.startKey), endKey: keyAtBoundary(log.region.endKey) };
+    for (const ingestion of await this.#options.journal.ingestions.since(task.checkpoint)) {
+      const range = ingestion.logTaskId === task.id ? undefined : overlapOf(ingestion, own);
+      if (range === undefined || log.isOver) continue;
+      await logIngestion(this.#options, await this.#writableFiles(), peer, range, task.checkpoint);
     }
   }
 
@@ -351,9 +429,10 @@ export class LogBackup implements Observer, Isolated {
   }
 
   async #flush(): Promise<string | undefined> {
-    const files = this.#files;
-    if (files === undefined) return 'no log backup is running on this store';
+    const { task } = this;
+    if (task === undefined || this.#files === undefined) return 'no log backup is running on this store';
     try {
+      const files = await this.#writableFiles();
       const { pd, resolvedTs, clock, metrics, rawClock, store } = this.#options;
       const scanned = new Set([...this.#regions.values()].filter(({ isScanned }) => isScanned));
       const rawTs = await rawClock?.timestamp();
@@ -368,7 +447,8 @@ export class LogBackup implements Observer, Isolated {
         let checkpoint = settled.get(regionId);
         if (rawClock !== undefined && rawTs !== undefined && checkpoint !== undefined)
           checkpoint = settledWithRaw(rawClock, store.replicas.hasNoWritesInFlight(regionId), log, checkpoint, rawTs);
-        if (checkpoint !== undefined && scanned.has(log)) moved.push({ log, checkpoint });
+        if (checkpoint !== undefined && scanned.has(log))
+          moved.push({ log, checkpoint: this.#held(regionId, checkpoint) });
         this.#bytes -= log.sizeBytes;
         assert(this.#bytes >= 0, 'every buffered change was counted');
         changes.push(log.take());
@@ -388,7 +468,7 @@ export class LogBackup implements Observer, Isolated {
         log.checkpoint = checkpoint;
         flushedRegions.push({ region: log.region, checkpoint });
       }
-      this.flushed(flushedRegions);
+      this.flushed(task, flushedRegions);
       return undefined;
     } catch (error) {
       // The buffers that were taken are lost, but a new scan finds their changes in the regions.
@@ -399,13 +479,22 @@ export class LogBackup implements Observer, Isolated {
     }
   }
 
+  #held(regionId: number, checkpoint: bigint): bigint {
+    return [...this.#holds].reduce(
+      (ts, hold) => (hold.regionId === regionId ? earlierTs(ts, hold.ts) : ts),
+      checkpoint,
+    );
+  }
+
   /** Logs the error once, and stores it in PD for `backup log status`. Region id 0 stands for the whole task. */
   async #reportError(error: unknown, regionId = 0): Promise<void> {
+    // The report of a fork must not be replaced by its consequences.
+    if (this.#hasForked) return;
     const { pd, clock, store, metrics } = this.#options;
     const message = `${regionId === 0 ? '' : `region ${regionId}: `}${describeError(error)}`;
     metrics.failed();
     this.#failures.report(regionId, 'the log backup failed and will be retried from its checkpoint', error);
-    await reportLogError(pd, this.task?.name ?? '', store.storeId, message, clock.wallMs());
+    await reportLogError(pd, this.task, { storeId: store.storeId, errorMessage: message, happenAt: clock.wallMs() });
   }
 
   // ---- region events

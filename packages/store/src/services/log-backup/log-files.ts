@@ -26,7 +26,7 @@ import {
 } from '@tessera/codec';
 import type { Clock, Disk, Random, Tasks } from '@tessera/env';
 import { compressLogPart, type ExternalStorage, openStorage } from '@tessera/external-storage';
-import type { RangeDeletion } from '@tessera/pd-client';
+import { type HistoryJournal, isLogForked, LOG_MARKS, type RangeDeletion } from '@tessera/pd-client/history';
 import {
   type CipherInfoInit,
   type CompressionType,
@@ -39,6 +39,7 @@ import {
 } from '@tessera/proto/backup';
 import type { Region } from '@tessera/proto/metapb';
 import { LogChain, LogRangeDeletions, LogTables } from '@tessera/proto/tesserapb';
+import { u64 } from './log-task.ts';
 import type { LoggedChanges } from './region-log.ts';
 
 /** A part of this size is compressed in a few milliseconds. The store yields between parts. */
@@ -59,6 +60,7 @@ export interface LogFilesContext {
   readonly storeId: number;
   readonly random: Random;
   readonly tasks: Tasks;
+  readonly journal: HistoryJournal;
 }
 
 export interface LogFlush {
@@ -94,14 +96,14 @@ interface LogFilesParts extends Omit<LogFilesContext, 'storeId'> {
 
 /** Throws if the task has settings that are not supported. */
 export function openLogFiles(
-  { disk, clock, random, tasks, store }: LogFilesParts,
+  { disk, clock, random, tasks, store, journal }: LogFilesParts,
   { securityConfig, storage, compressionType }: StreamBackupTaskInfo,
 ): LogFiles {
   const security = securityConfig?.encryption;
   if (security?.kind === 'masterKeyConfig')
     throw new Error('log backup encryption with a master key is not supported: use a data key');
   const place = { storage: openStorage({ disk, clock }, storage), compressionType, cipher: security?.value };
-  return new LogFiles({ storeId: store.storeId, random, tasks }, place);
+  return new LogFiles({ storeId: store.storeId, random, tasks, journal }, place);
 }
 
 export class LogFiles {
@@ -115,6 +117,11 @@ export class LogFiles {
   constructor(dependencies: LogFilesContext, place: LogPlace) {
     this.#dependencies = dependencies;
     this.#place = place;
+  }
+
+  /** Whether a store has written to this log on another timeline. */
+  hasForked(checkpoint: bigint): Promise<boolean> {
+    return isLogForked(this.#dependencies.journal, this.#place.storage, checkpoint);
   }
 
   /** The flush is durable when this resolves. Flushes are serialized, because each names its predecessor. */
@@ -138,9 +145,10 @@ export class LogFiles {
     }
     if (parts.length === 0 && deletions.length === 0) return;
     const { storage } = this.#place;
+    const { storeId, journal } = this.#dependencies;
+    await storage.write(`${LOG_MARKS}${storeId}`, u64(await journal.mark()));
     const fileGroups = parts.length === 0 ? [] : [await this.#writeParts(parts, resolvedTs, ingestedTs)];
     this.#last ??= await this.#lastWritten();
-    const { storeId } = this.#dependencies;
     const deletedTs = deletions.map(({ ts }) => ts);
     const minTs = leastTs([...fileGroups.map((group) => group.minTs ?? 0n), ...deletedTs]);
     const maxTs = greatestTs([...fileGroups.map((group) => group.maxTs ?? 0n), ...deletions.map(({ endTs }) => endTs)]);

@@ -1,15 +1,13 @@
 /**
  * Adds the contents of ingested SST files to the log backup. (BR instead rejects ingestion while a log is running.) The
  * leader reads the files' range from the region, with versions of any age, and writes it as a unit that carries the
- * ingestion timestamp. The ingestion is acknowledged only after that, so a crash can lose only unacknowledged files.
+ * ingestion timestamp. The ingestion is acknowledged only after that, and after a crash the next leader repeats it.
  */
-import { compareBytes, type KeyRange, laterEnd } from '@tessera/base';
+import type { KeyRange } from '@tessera/base';
 import { DATA_END_KEY, txnDataKey } from '@tessera/codec';
 import type { Tasks } from '@tessera/env';
 import type { PdClient } from '@tessera/pd-client';
-import type { SSTMeta } from '@tessera/proto/import_sstpb';
 import type { RegionKv, Replica } from '@tessera/raftstore';
-import { rangeOfTable } from '../feed/loaded-ranges.ts';
 import type { LogFiles } from './log-files.ts';
 import type { RawClock } from './raw-clock.ts';
 import { RegionLog } from './region-log.ts';
@@ -18,7 +16,7 @@ import { scanRegion } from './region-scan.ts';
 /** The maximum size of buffered changes. Their compressed copy needs additional memory. */
 const FLUSH_BYTES = 16 * 1024 * 1024;
 
-export interface TableContext {
+export interface IngestionContext {
   readonly tasks: Tasks;
   readonly pd: PdClient;
   readonly kv: RegionKv;
@@ -26,13 +24,13 @@ export interface TableContext {
 }
 
 /** Rejects if the log storage cannot be written. The log already holds every change up to `resolvedTs`. */
-export async function logTables(
-  { tasks, pd, kv, rawClock }: TableContext,
+export async function logIngestion(
+  { tasks, pd, kv, rawClock }: IngestionContext,
   files: LogFiles,
   peer: Replica,
-  tables: readonly SSTMeta[],
+  { startKey, endKey }: KeyRange,
   resolvedTs: bigint,
-): Promise<undefined> {
+): Promise<void> {
   const snapshot = kv.localSnapshot(peer.region.id);
   if (snapshot.kind === 'refused') throw new Error(snapshot.error.message);
   snapshot.retain();
@@ -41,27 +39,13 @@ export async function logTables(
     const log = new RegionLog(peer.region, { hasRawVersions: rawClock !== undefined });
     const write = (): Promise<void> =>
       files.write({ changes: [log.take()], flushTs: ingestedTs, resolvedTs, ingestedTs });
-    for (const { startKey, endKey } of joined(tables.map(rangeOfTable))) {
-      const range = { lower: txnDataKey(startKey), upper: endKey.length === 0 ? DATA_END_KEY : txnDataKey(endKey) };
-      for await (const _ of scanRegion(snapshot, log, { since: 0n, raw: rawClock !== undefined, range })) {
-        if (log.sizeBytes >= FLUSH_BYTES) await write();
-        await new Promise<void>((resolve) => tasks.defer(resolve));
-      }
+    const range = { lower: txnDataKey(startKey), upper: endKey.length === 0 ? DATA_END_KEY : txnDataKey(endKey) };
+    for await (const _ of scanRegion(snapshot, log, { since: 0n, raw: rawClock !== undefined, range })) {
+      if (log.sizeBytes >= FLUSH_BYTES) await write();
+      await new Promise<void>((resolve) => tasks.defer(resolve));
     }
     await write();
   } finally {
     snapshot.release();
   }
-}
-
-/** Merges overlapping ranges. The files of different column families have the same range. */
-function joined(ranges: readonly KeyRange[]): KeyRange[] {
-  const all: KeyRange[] = [];
-  for (const range of ranges.toSorted((a, b) => compareBytes(a.startKey, b.startKey))) {
-    const last = all.at(-1);
-    const isApart = last === undefined || (last.endKey.length > 0 && compareBytes(range.startKey, last.endKey) > 0);
-    if (isApart) all.push(range);
-    else all[all.length - 1] = { startKey: last.startKey, endKey: laterEnd(last.endKey, range.endKey) };
-  }
-  return all;
 }

@@ -8,15 +8,14 @@
  *   /tidb/br-stream/checkpoint/TASK/central_global   u64, big-endian: the log is complete up to this timestamp
  *   /tidb/br-stream/last-error/TASK/STORE            backup.StreamBackupError
  */
-import { equalBytes, fromLatin1, ignoreFault, latin1, rangesOverlap, utf8 } from '@tessera/base';
+import { equalBytes, fromLatin1, ignoreFault, latin1, rangesOverlap } from '@tessera/base';
 import type { PdClient } from '@tessera/pd-client';
 import { LOG_PREFIX } from '@tessera/pd-client/backup-status';
+import { changeLogTask, type LogTaskIdentity, putLogKey } from '@tessera/pd-client/log-task-keys';
 import { StreamBackupError, StreamBackupTaskInfo } from '@tessera/proto/backup';
-import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import type { Region } from '@tessera/proto/metapb';
 
-export interface LogTask {
-  readonly name: string;
+export interface LogTask extends LogTaskIdentity {
   readonly info: StreamBackupTaskInfo;
   readonly ranges: readonly { readonly startKey: Uint8Array; readonly endKey: Uint8Array }[];
   readonly paused: boolean;
@@ -27,16 +26,18 @@ export interface LogTask {
 interface Pair {
   readonly key: Uint8Array;
   readonly value: Uint8Array;
+  readonly createRevision: number;
 }
 
 /** Parses all entries under the prefix, and returns the tasks sorted by name. */
 export function tasksOf(pairs: readonly Pair[]): LogTask[] {
   const byKey = new Map(pairs.map(({ key, value }) => [latin1(key).slice(LOG_PREFIX.length), value.slice()]));
   const tasks: LogTask[] = [];
-  for (const [path, value] of byKey) {
+  for (const { key: infoKey, value, createRevision: id } of pairs) {
+    const path = latin1(infoKey).slice(LOG_PREFIX.length);
     if (!path.startsWith('info/')) continue;
     const name = path.slice('info/'.length);
-    const info = StreamBackupTaskInfo.decode(value);
+    const info = StreamBackupTaskInfo.decode(value.slice());
     const ranges: LogTask['ranges'][number][] = [];
     const prefix = `ranges/${name}/`;
     for (const [key, endKey] of byKey) {
@@ -45,6 +46,7 @@ export function tasksOf(pairs: readonly Pair[]): LogTask[] {
     const known = byKey.get(`checkpoint/${name}/central_global`);
     const checkpoint = known?.length === 8 ? new DataView(known.slice().buffer).getBigUint64(0) : 0n;
     tasks.push({
+      id,
       name,
       info,
       ranges,
@@ -55,12 +57,13 @@ export function tasksOf(pairs: readonly Pair[]): LogTask[] {
   return tasks.sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-export function checkpointKey(task: string): string {
-  return `${LOG_PREFIX}checkpoint/${task}/central_global`;
+export function saveCheckpoint(pd: PdClient, task: LogTask, ts: bigint): Promise<boolean> {
+  return changeLogTask(pd, task, [putLogKey(`checkpoint/${task.name}/central_global`, u64(ts))]);
 }
 
-function errorKey(task: string, storeId: number): string {
-  return `${LOG_PREFIX}last-error/${task}/${storeId}`;
+/** Asks PD whether the task still runs. A store may learn late that it was replaced. */
+export function isCurrent(pd: PdClient, task: LogTask): Promise<boolean> {
+  return changeLogTask(pd, task, []);
 }
 
 export function u64(value: bigint, littleEndian = false): Uint8Array {
@@ -74,21 +77,24 @@ export function isWanted({ ranges }: LogTask, region: Region): boolean {
   return ranges.some((range) => rangesOverlap(range, region));
 }
 
-/** Stores an error in PD, where BR and `backup log status` read it. Never rejects. */
+/** Stores an error in PD, where BR and `backup log status` read it. Resolves with whether it did. */
 export async function reportLogError(
   pd: PdClient,
-  task: string,
-  storeId: number,
-  errorMessage: string,
-  wallMs: number,
-): Promise<void> {
-  const happenAt = Math.floor(wallMs);
-  const value = StreamBackupError.encode({ happenAt, errorCode: 'KV:LogBackup:Io', errorMessage, storeId });
-  await pd.call(MetaStorage.Put, { key: utf8(errorKey(task, storeId)), value }).catch(ignoreFault);
+  task: LogTask | undefined,
+  error: Pick<StreamBackupError, 'storeId' | 'errorMessage' | 'happenAt'> & { readonly errorCode?: string },
+): Promise<boolean> {
+  if (task === undefined) return false;
+  const value = StreamBackupError.encode({
+    errorCode: 'KV:LogBackup:Io',
+    ...error,
+    happenAt: Math.floor(error.happenAt),
+  });
+  const put = putLogKey(`last-error/${task.name}/${error.storeId}`, value);
+  return (await changeLogTask(pd, task, [put]).catch(ignoreFault)) === true;
 }
 
-/** The name does not identify a task, because a task can be restarted under the same name in another storage. */
+/** The definition of a task changes when it gets new credentials. */
 export function isSameTask(a: LogTask | undefined, b: LogTask | undefined): boolean {
   const definitionOf = (task: LogTask | undefined): Uint8Array => StreamBackupTaskInfo.encode(task?.info ?? {});
-  return a?.name === b?.name && equalBytes(definitionOf(a), definitionOf(b));
+  return a?.id === b?.id && equalBytes(definitionOf(a), definitionOf(b));
 }

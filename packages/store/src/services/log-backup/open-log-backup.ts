@@ -10,11 +10,11 @@ import { LogBackupMetrics } from './log-backup-metrics.ts';
 import { LogBackupService } from './log-backup-service.ts';
 import { tasksOf } from './log-task.ts';
 
-/** Returns undefined if `log-backup.enable` is off. The log backup is closed with the store's parts. */
-export function openLogBackup(host: ServiceHost, resolvedTs: ResolvedTs): LogBackup | undefined {
+/** Does nothing if `log-backup.enable` is off. The log backup is closed with the store's parts. */
+export function openLogBackup(host: ServiceHost, resolvedTs: ResolvedTs): void {
   const { env, online, log: parent, pd, observers, parts, background, server, peerStreams, storages } = host;
   const { store, kv, clientOf } = host.replication;
-  if (!online.current['log-backup.enable']) return undefined;
+  if (!online.current['log-backup.enable']) return;
   const config: LogBackupConfig = {
     enable: true,
     flushIntervalMs: 0,
@@ -31,7 +31,7 @@ export function openLogBackup(host: ServiceHost, resolvedTs: ResolvedTs): LogBac
   const { clock, tasks, random, disk } = env;
   const log = parent.child({ name: 'log-backup' });
   const metrics = new LogBackupMetrics();
-  const { timestamp, flow } = storages;
+  const { timestamp, flow, journal } = storages;
   const hasVersions = online.current['storage.api-version'] === 2;
   const rawClock = hasVersions ? { timestamp, heldBytes: () => flow.waitingBytes } : undefined;
   const backup = new LogBackup({
@@ -41,6 +41,7 @@ export function openLogBackup(host: ServiceHost, resolvedTs: ResolvedTs): LogBac
     disk,
     log,
     pd,
+    journal,
     store,
     kv,
     resolvedTs,
@@ -54,19 +55,21 @@ export function openLogBackup(host: ServiceHost, resolvedTs: ResolvedTs): LogBac
     log,
     disk,
     pd,
+    journal,
     store,
     backup,
     config,
     clientOf,
     hasKeyspaces: hasVersions,
   });
-  const service = new LogBackupService(backup, peerStreams);
+  const service = new LogBackupService(backup, pd, peerStreams);
   service.register(server);
-  backup.flushed = (regions) => {
-    service.flushed(regions);
+  backup.flushed = (task, regions) => {
+    void service.flushed(task, regions);
     checkpoints.soon();
   };
   observers.addIsolated(backup);
+  storages.ingestions.logBackup = backup;
   storages.ranges.flushLog = (range) => backup.flushRange(range);
   const stop = new AbortController();
   void pd.follow(
@@ -75,7 +78,7 @@ export function openLogBackup(host: ServiceHost, resolvedTs: ResolvedTs): LogBac
       // As with BR, only one task runs at a time.
       const before = backup.task;
       isolate(backup, () => backup.subscribe(tasksOf(pairs)[0]));
-      if (before === undefined) checkpoints.soon();
+      if (before?.id !== backup.task?.id) checkpoints.taskChanged();
     },
     stop.signal,
   );
@@ -84,5 +87,4 @@ export function openLogBackup(host: ServiceHost, resolvedTs: ResolvedTs): LogBac
     checkpoints.close();
     backup.close();
   });
-  return backup;
 }

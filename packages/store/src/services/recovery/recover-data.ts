@@ -27,7 +27,14 @@ const POLL_MS = 100;
  */
 const CAMPAIGN_MS = 500;
 
-export function openRecovery({ env, log: parent, replication, server, peerStreams: streams }: ServiceHost): void {
+export function openRecovery({
+  env,
+  log: parent,
+  replication,
+  server,
+  peerStreams: streams,
+  storages,
+}: ServiceHost): void {
   const { store, engine } = replication;
   const log = parent.child({ name: 'recovery' });
   log.warn?.(
@@ -70,10 +77,15 @@ export function openRecovery({ env, log: parent, replication, server, peerStream
           call.send(rd.ResolveKvDataResponse, { storeId: store.storeId, resolvedKeyCount, currentCommitTs });
       };
       log.info?.('removing data written after the recovery timestamp', { after: resolvedTs });
-      removeNewer({ engine, tasks: env.tasks, beforeWrite: () => store.beforeWrite() }, resolvedTs, written).then(
-        () => call.finish(),
-        (error) => call.fail(error),
-      );
+      const remove = (): Promise<unknown> =>
+        removeNewer({ engine, tasks: env.tasks, beforeWrite: () => store.beforeWrite() }, resolvedTs, written);
+      storages.journal
+        .recordRollback(resolvedTs)
+        .then(remove)
+        .then(
+          () => call.finish(),
+          (error) => call.fail(error),
+        );
     },
     halfClosed: () => {},
   }));

@@ -1,44 +1,44 @@
 /**
- * Executes range deletions so that backups, watches and flashback learn about them (see `RangeDeletionJournal`):
+ * Executes range deletions so that backups, watches and flashback learn about them (see `HistoryJournal`):
  *
  *   1. The log backup flushes, because it can no longer scan the range afterwards.
- *   2. An intent is recorded in PD. If the store crashes from here on, the intent remains as "outcome unknown".
+ *   2. An intent is recorded in PD, with the age of the range's contents. If the store crashes from here on, the intent
+ *      remains as "outcome unknown".
  *   3. Writes into the range are fenced, and a timestamp `ts` is taken. Every existing version is at or below it.
- *   4. The range is deleted.
+ *   4. The log backup flushes again, so that it can restore every time before `ts`. The range is deleted.
  *   5. A timestamp `endTs` is taken and the fence is lifted. Every later version is at or above it.
  *   6. Change feeds are notified, and the completed record replaces the intent.
  *
  * Nothing is deleted unless the intent is durable. The raft entry is an ordinary range deletion, so that followers of
  * any release can apply it. Raw keys of API V1 have no versions to back up or to watch from, and need no record.
+ *
+ * TiDB sends UnsafeDestroyRange for a table or an index only after the GC safe point has passed its DROP. Such a range is
+ * garbage that no reader needs, so the log does not flush for it.
  */
 import { assert, compareBytes, describeError, isBeforeEnd, type Logger } from '@tessera/base';
-import { DATA_END_KEY, dataEndKey, dataKey, lowestSafePoint, txnDataKey } from '@tessera/codec';
-import type { DataRange } from '@tessera/engine';
+import { DATA_END_KEY, dataEndKey, dataKey, isTidbTableKey, keyModeOf, laterTs, txnDataKey } from '@tessera/codec';
+import type { DataRange, KvEngine } from '@tessera/engine';
 import { BATCH_PUT, compareRanges, type WriteBatch } from '@tessera/engine';
-import {
-  gcSafePoints,
-  type PdClient,
-  RANGE_DELETION_WINDOW,
-  type RangeDeletion,
-  RangeDeletionJournal,
-} from '@tessera/pd-client';
+import type { Tasks } from '@tessera/env';
+import { OUTCOME_WINDOW, type RangeDeletion } from '@tessera/pd-client/history';
 import type { ErrorInit } from '@tessera/proto/errorpb';
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import type { Region } from '@tessera/proto/metapb';
 import type { RegionKv } from '@tessera/raftstore';
 import type { RawStorage, Reply, TxnStorage } from '@tessera/storage';
+import { holdRegion } from '../raft/region-read.ts';
+import { emptyUntil } from './range-survey.ts';
+import { hadNoEffect, type StoreJournal } from './store-journal.ts';
 
-/** The calls between the intent and the deletion must fit well into `RANGE_DELETION_WINDOW`. */
-const PD_CALL = { timeoutMs: 5000 };
-/** The first deletion after this interval (one minute) prunes the journal. */
-const PRUNE_INTERVAL = 60_000n << 18n;
 /** Every write to the store is compared with each fenced range. Further deletions are rejected with ServerIsBusy. */
 const ACTIVE_MAX = 1024;
 
 export interface RangeDeleterOptions {
   readonly log: Logger;
-  readonly pd: PdClient;
+  readonly tasks: Tasks;
+  readonly journal: StoreJournal;
   readonly kv: RegionKv;
+  readonly engine: KvEngine;
   readonly txn: TxnStorage;
   readonly storage: RawStorage;
   /** Whether raw keys have versions, as in API V2. */
@@ -58,6 +58,16 @@ export interface DeletedRange extends DataRange {
   /** False for UnsafeDestroyRange, which listeners of raft entries do not see. */
   readonly isReplicated: boolean;
 }
+
+/** What the log backup holds of a range. */
+export interface LoggedRange {
+  /** The log holds all changes up to this timestamp. */
+  readonly checkpoint: bigint;
+  /** Whether the log holds every version that had been applied to the range when the flush began. */
+  readonly isCurrent: boolean;
+}
+
+const NOT_LOGGED: LoggedRange = { checkpoint: 0n, isCurrent: false };
 
 interface Request {
   readonly context: kvrpcpb.Context | undefined;
@@ -79,19 +89,16 @@ interface Active extends DataRange {
 }
 
 export class RangeDeleter {
-  readonly journal: RangeDeletionJournal;
-  /** Set by the log backup. Resolves with the timestamp up to which the log holds all changes of the range. */
-  flushLog: (range: DataRange) => Promise<bigint> = async () => 0n;
+  /** Set by the log backup. */
+  flushLog: (range: DataRange) => Promise<LoggedRange> = async () => NOT_LOGGED;
   /** Set by the change feed. */
   onDeleted: (range: DeletedRange) => void = () => {};
   readonly #options: RangeDeleterOptions;
   readonly #active = new Set<Active>();
   readonly #fenced = new Set<DataRange>();
-  #prunedTs = 0n;
 
   constructor(options: RangeDeleterOptions) {
     this.#options = options;
-    this.journal = new RangeDeletionJournal(options.pd, PD_CALL);
   }
 
   deleteRange(request: kvrpcpb.DeleteRangeRequest, reply: Reply<Response>): void {
@@ -139,7 +146,7 @@ export class RangeDeleter {
   /** Never rejects. */
   async #delete(request: Request, isReplicated: boolean, execute: Execute, receivedMs: number): Promise<Response> {
     const { startKey, endKey } = request;
-    const { pd, log } = this.#options;
+    const { journal, log, hasRawVersions } = this.#options;
     const [lower, upper] = [txnDataKey(startKey), endKey.length === 0 ? DATA_END_KEY : txnDataKey(endKey)];
     const active: Active = { lower, upper, intentTs: undefined };
     this.#active.add(active);
@@ -148,20 +155,26 @@ export class RangeDeleter {
     let outcome: Outcome = 'rejected';
     let response: Response | undefined;
     try {
-      const loggedTs = await this.flushLog(active);
-      const intentTs = await pd.getTimestamp(PD_CALL);
+      const isGarbage = !isReplicated && isTidbTableKey(startKey) && isTidbTableKey(endKey);
+      // The survey of locks and commit records says nothing about raw keys.
+      const isSurveyed = !isGarbage && !(hasRawVersions && keyModeOf(startKey) === 'raw');
+      let { checkpoint: loggedTs } = isGarbage ? NOT_LOGGED : await this.flushLog(active);
+      const intentTs = await this.#timestamp();
       active.intentTs = intentTs;
-      intent = { startKey, endKey, ts: intentTs, endTs: intentTs + RANGE_DELETION_WINDOW, loggedTs, completed: false };
-      await this.journal.put(intent);
+      const emptyUntilTs = isSurveyed ? await this.#emptyUntil(active, intentTs, isReplicated && request.context) : 0n;
+      const window = { ts: intentTs, endTs: intentTs + OUTCOME_WINDOW };
+      intent = { startKey, endKey, ...window, loggedTs, emptyUntilTs, isGarbage, completed: false };
+      await journal.deletions.put(intent);
       this.#fence(active, true);
       const ts = await this.#timestamp();
+      if (loggedTs > 0n) loggedTs = laterTs(loggedTs, await this.#flushFenced(active, ts, isSurveyed));
       outcome = 'unknown';
       let endTs = ts + 1n;
       try {
         ({ response, outcome } = await run(execute, receivedMs, isReplicated));
         if (outcome === 'deleted') {
           endTs = (await this.#timestamp()) + 1n;
-          completed = { ...intent, ts, endTs, completed: true };
+          completed = { ...intent, ts, endTs, loggedTs, completed: true };
         }
       } finally {
         if (outcome !== 'rejected') this.onDeleted({ lower, upper, startKey, endKey, ts: endTs, isReplicated });
@@ -174,34 +187,43 @@ export class RangeDeleter {
       this.#active.delete(active);
     }
     if (intent !== undefined && (outcome === 'rejected' || completed !== undefined)) {
-      await this.#replaceIntent(intent, completed);
+      await journal.settle(journal.deletions, intent, completed);
     }
     return response;
   }
 
   /** Takes a timestamp, and makes later one-phase and async commits on this store exceed it. */
   async #timestamp(): Promise<bigint> {
-    assert(this.#options.kv.fence !== undefined, 'the timestamps of a range deletion are taken behind its fence');
     const ts = await this.#options.timestamp();
     this.#options.txn.concurrency.updateMaxTs(ts);
     return ts;
   }
 
-  /** Never rejects: an intent that remains is safe, because readers treat its outcome as unknown. */
-  async #replaceIntent(intent: RangeDeletion, completed: RangeDeletion | undefined): Promise<void> {
-    const { pd, log } = this.#options;
-    try {
-      if (completed !== undefined) await this.journal.put(completed);
-      await this.journal.remove(intent);
-      if (intent.ts - this.#prunedTs < PRUNE_INTERVAL) return;
-      this.#prunedTs = intent.ts;
-      await this.journal.prune(
-        lowestSafePoint(await gcSafePoints(pd, this.#options.hasRawVersions, PD_CALL)),
-        intent.ts,
-      );
-    } catch (error) {
-      log.warn?.('failed to update the journal of range deletions in PD', { error: describeError(error) });
-    }
+  /**
+   * Returns a timestamp up to which the range has no committed version and can get none, or 0. With a context, the
+   * region confirms that this store has applied all of its writes.
+   */
+  async #emptyUntil(range: DataRange, ts: bigint, context: kvrpcpb.Context | undefined | false): Promise<bigint> {
+    const { kv, engine, txn } = this.#options;
+    const held = context ? await holdRegion(kv, context) : undefined;
+    if (held?.kind === 'refused') return 0n;
+    held?.release();
+    // A lock that is committed in between is found by the second step.
+    const unlockedTs = await txn.resolveRange(engine, range, ts);
+    using snapshot = engine.snapshot();
+    return await emptyUntil(this.#options, snapshot, range, unlockedTs, (at) => txn.gc?.hasPassed(at) === true);
+  }
+
+  /**
+   * Returns the timestamp up to which the log holds all changes of a fenced range. Locks elsewhere in the region hold
+   * its checkpoint back, but only those in the range can lose a commit.
+   */
+  async #flushFenced(range: DataRange, ts: bigint, isTransactional: boolean): Promise<bigint> {
+    const { engine, txn } = this.#options;
+    assert(this.#fenced.has(range), 'no version is added to the range after the last flush');
+    const unlockedTs = await txn.resolveRange(engine, range, ts);
+    const { checkpoint, isCurrent } = await this.flushLog(range);
+    return isCurrent && isTransactional ? laterTs(checkpoint, unlockedTs) : checkpoint;
   }
 
   #fence(range: DataRange, isFenced: boolean): void {
@@ -240,11 +262,7 @@ function run(
     let isImmediate = true;
     const done = (response: Response): void => {
       const { error = '', regionError } = response;
-      // These errors are returned only before the proposal, or by an entry that was applied without effect.
-      const isRejected =
-        isImmediate ||
-        (isReplicated && error !== '') ||
-        (regionError?.epochNotMatch ?? regionError?.keyNotInRegion ?? regionError?.serverIsBusy) !== undefined;
+      const isRejected = isImmediate || (isReplicated && error !== '') || hadNoEffect(regionError);
       const isDeleted = error === '' && regionError === undefined;
       resolve({ response, outcome: isDeleted ? 'deleted' : isRejected ? 'rejected' : 'unknown' });
     };

@@ -2,8 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { compareBytes, latin1, utf8 } from '@tessera/base';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
-import type { PdClient } from './pd-client.ts';
-import { isSuperseded, RANGE_DELETION_WINDOW, type RangeDeletion, RangeDeletionJournal } from './range-deletions.ts';
+import type { PdClient } from '../pd-client.ts';
+import { HistoryJournal } from './journal.ts';
+import { isSuperseded, OUTCOME_WINDOW, type RangeDeletion, type RangeRecords } from './range-records.ts';
 
 interface Request {
   readonly key: Uint8Array;
@@ -12,21 +13,33 @@ interface Request {
   readonly limit?: number;
 }
 
-function openJournal(): RangeDeletionJournal {
+function openJournal(): RangeRecords<RangeDeletion> {
   const stored = new Map<string, Uint8Array>();
   const call = async (method: unknown, { key, value, rangeEnd, limit = 0 }: Request): Promise<object> => {
     const start = latin1(key);
     if (method === MetaStorage.Put) return stored.set(start, value);
-    const end = rangeEnd === undefined ? `${start}\0` : latin1(rangeEnd);
+    const end = !rangeEnd?.length ? `${start}\0` : latin1(rangeEnd);
     const keys = [...stored.keys()].filter((one) => one >= start && one < end).sort();
     if (method === MetaStorage.Delete) for (const one of keys) stored.delete(one);
-    return { kvs: keys.slice(0, limit).map((one) => ({ value: stored.get(one) })), more: keys.length > limit };
+    return {
+      kvs: keys.slice(0, limit).map((one) => ({ key: utf8(one), value: stored.get(one) })),
+      more: keys.length > limit,
+    };
   };
-  return new RangeDeletionJournal({ call } as unknown as PdClient);
+  return new HistoryJournal({ call } as unknown as PdClient).deletions;
 }
 
 function deletion(start: string, end: string, ts: bigint, completed = true): RangeDeletion {
-  return { startKey: utf8(start), endKey: utf8(end), ts, endTs: ts + 2n, loggedTs: ts - 1n, completed };
+  return {
+    startKey: utf8(start),
+    endKey: utf8(end),
+    ts,
+    endTs: ts + 2n,
+    loggedTs: ts - 1n,
+    emptyUntilTs: ts - 3n,
+    isGarbage: false,
+    completed,
+  };
 }
 
 test('range deletion journal: records up to the GC safe point are pruned', async () => {
@@ -43,15 +56,16 @@ test('range deletion journal: without GC it stays bounded, and still covers ever
   const all = Array.from({ length: 4200 }, (_, i) => deletion(`k${i}`, `k${i}!`, BigInt(10 * i + 10)));
   for (const one of all) await journal.put(one);
   assert.equal((await journal.since(0n)).length, all.length);
-  await journal.prune(0n, 2n * RANGE_DELETION_WINDOW);
+  await journal.prune(0n, 2n * OUTCOME_WINDOW);
   const kept = await journal.since(0n);
   assert.ok(kept.length < 2100);
   for (const one of all.filter((_, i) => i % 37 === 0)) {
-    const covers = ({ startKey, endKey, ts, endTs, loggedTs }: RangeDeletion): boolean =>
+    const covers = ({ startKey, endKey, ts, endTs, loggedTs, emptyUntilTs }: RangeDeletion): boolean =>
       compareBytes(startKey, one.startKey) <= 0 &&
       compareBytes(endKey, one.endKey) >= 0 &&
       ts >= one.ts &&
       endTs >= one.endTs &&
+      emptyUntilTs <= one.emptyUntilTs &&
       loggedTs <= one.loggedTs;
     assert.ok(kept.some(covers), `the deletion at ${one.ts} is not covered`);
   }

@@ -11,7 +11,7 @@ test('feed: an SST ingestion is reported as a gap even after the store has resta
   const bulk = await BulkClient.open({}, { disk: new MemoryDisk() });
   try {
     const { clock } = bulk.cluster.env;
-    const checkpointTs = composeTimestamp(clock.wallMs(), 0);
+    const checkpointTs = composeTimestamp(1, 0);
     const meta = bulk.meta({ range: { start: encodeBytes(utf8('b')), end: encodeBytes(utf8('b')) } });
     assert.equal(await bulk.ingest(await bulk.write(10n, [{ key: utf8('b'), value: utf8('old') }], meta)), undefined);
     await bulk.restart();

@@ -1,0 +1,65 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { EMPTY_BYTES, utf8 } from '@tessera/base';
+import { INCOMING_KEY } from '../copy-status.ts';
+import { isForeignTs, isLostMark, MARKS, RESTARTS, recordOfRestart, restartOfName } from './forks.ts';
+import { digits } from './meta-keys.ts';
+import { RESTORE_PREFIX, restoresOf } from './restores.ts';
+
+function openPd(stored = new Map<string, Uint8Array>()) {
+  const list = (prefix: string) =>
+    [...stored.keys()]
+      .filter((key) => key.startsWith(prefix))
+      .sort()
+      .map((key) => ({ key, value: stored.get(key) as Uint8Array }));
+  const start = (limitTs: bigint, firstTs: bigint): void => {
+    for (const { key, value } of recordOfRestart(list, limitTs, firstTs)) {
+      if (value === undefined) stored.delete(key);
+      else stored.set(key, value);
+    }
+  };
+  return { stored, list, start, restarts: () => list(RESTARTS).flatMap(({ key }) => restartOfName(key) ?? []) };
+}
+
+test('forks: a restart shows the marks and timestamps that this timeline never had', () => {
+  const pd = openPd();
+  pd.start(0n, 10n);
+  assert.deepEqual(pd.restarts(), []);
+  for (const ts of [12n, 15n]) pd.stored.set(MARKS + digits(ts), EMPTY_BYTES);
+  pd.start(20n, 30n);
+  const [restart] = pd.restarts();
+  assert.ok(restart !== undefined);
+  const all = [0n, 15n, 16n, 19n, 20n, 29n, 30n];
+  assert.deepEqual(
+    all.filter((ts) => isLostMark(restart, ts)),
+    [16n, 19n, 20n, 29n],
+  );
+  assert.deepEqual(
+    all.filter((ts) => isForeignTs(restart, ts)),
+    [20n, 29n],
+  );
+});
+
+test('forks: only the newest restarts are kept', () => {
+  const pd = openPd();
+  for (let ts = 1n; ts <= 1030n; ts++) pd.start(ts, ts);
+  assert.deepEqual([pd.restarts().length, pd.restarts()[0]?.ts], [1024, 7n]);
+});
+
+test('history: the restore and the copy of release 0.4.0 count as missing history after an upgrade', () => {
+  const restore =
+    '{"clusterId":"7","baseTs":"40","completeTs":"50","newestTs":"50","isFinished":true,"writtenTs":"60"}';
+  const copy = '{"id":"70","phase":"done","outcome":"cutover","format":1,"savedTs":"80"}';
+  const pd = openPd(
+    new Map([
+      [`${RESTORE_PREFIX}txn-78000001`, utf8(restore)],
+      [INCOMING_KEY, utf8(copy)],
+    ]),
+  );
+  pd.start(90n, 100n);
+  const found = restoresOf(pd.list(RESTORE_PREFIX)).map(({ startKey, historyTs }) => [[...startKey], historyTs]);
+  assert.deepEqual(found, [
+    [[], 80n],
+    [[0x78, 0, 0, 1], 50n],
+  ]);
+});

@@ -1,0 +1,109 @@
+/**
+ * The record of where a cluster's history is irregular. Backups, logs, copies, watches and flashback rely on one
+ * complete history, in which every version appears at its commit timestamp. They read the exceptions here:
+ *
+ *   what happened                           written by                     file
+ *   a range was destroyed                   the store                      range-records.ts
+ *   versions arrived with old timestamps    the store                      range-records.ts
+ *   the history before a time is missing    a restore, a copy, the store   restores.ts
+ *   the timeline may have forked            PD, a volume recovery          forks.ts
+ *
+ * The journal is in PD's meta storage, where it is independent of leaders, splits, merges and snapshots. Servers of TiKV
+ * write nothing to it, so a reader calls {@link HistoryJournal.blindSpots} to learn what it cannot know.
+ */
+import { EMPTY_BYTES, fromUtf8 } from '@tessera/base';
+import type { PdCallOptions } from '../options.ts';
+import type { PdClient } from '../pd-client.ts';
+import { MARKS, RESTARTS, type Restart, restartName, restartOfName, START_KEY } from './forks.ts';
+import { digits, MetaKeys } from './meta-keys.ts';
+import { DELETIONS, INGESTIONS, type Ingestion, type RangeDeletion, RangeRecords } from './range-records.ts';
+import { missingHistoryRecord, RESTORE_PREFIX, type Restore, restoresOf } from './restores.ts';
+
+/** Older marks are removed at this interval, which is one minute. */
+const MARKS_INTERVAL = 60_000n << 18n;
+/** Stores that record ingestions have their release in the git hash that they register. */
+const RECORDING_STORE = /^tessera-\d+\.\d+\./;
+
+/** Something that may have happened to the cluster without a record. */
+export interface BlindSpot {
+  readonly kind: 'fork' | 'ingestion';
+  readonly text: string;
+}
+
+type Pd = Pick<PdClient, 'call' | 'getTimestamp' | 'getAllStores'>;
+
+export class HistoryJournal {
+  readonly deletions: RangeRecords<RangeDeletion>;
+  readonly ingestions: RangeRecords<Ingestion>;
+  readonly #pd: Pd;
+  readonly #options: PdCallOptions;
+  readonly #keys: MetaKeys;
+  #marksRemovedTs = 0n;
+
+  constructor(pd: Pd, options: PdCallOptions = {}) {
+    this.#pd = pd;
+    this.#options = options;
+    this.#keys = new MetaKeys(pd, options);
+    this.deletions = new RangeRecords(this.#keys, DELETIONS);
+    this.ingestions = new RangeRecords(this.#keys, INGESTIONS);
+  }
+
+  /** Returns the restores of raw or transactional keys that have written to the cluster after `ts`. */
+  async restoresSince(ts: bigint, isRaw: boolean): Promise<Restore[]> {
+    const all = restoresOf(await this.#keys.list(RESTORE_PREFIX + (isRaw ? 'raw' : 'txn')));
+    return all.filter(({ writtenTs }) => writtenTs > ts);
+  }
+
+  /** Records that the transactional keys with the prefix have no history before `historyTs`. */
+  async recordMissingHistory(keyPrefix: Uint8Array, historyTs: bigint): Promise<void> {
+    const { key, value } = missingHistoryRecord(keyPrefix, historyTs, await this.#pd.getTimestamp(this.#options));
+    await this.#keys.put(key, value);
+  }
+
+  /** Returns the restarts that can concern a position at or after `ts`, oldest first. */
+  async restartsSince(ts: bigint): Promise<Restart[]> {
+    return (await this.#keys.list(RESTARTS, digits(ts + 1n))).flatMap(({ key }) => restartOfName(key) ?? []);
+  }
+
+  /** Records that everything after `ts` is being removed from the cluster. */
+  async recordRollback(ts: bigint): Promise<void> {
+    const restart = { markedTs: ts, ts: ts + 1n, endTs: await this.#pd.getTimestamp(this.#options) };
+    await this.#keys.put(RESTARTS + restartName(restart), EMPTY_BYTES);
+  }
+
+  /** Leaves a mark and returns its timestamp. A timeline that has the mark has all that was committed before it. */
+  async mark(): Promise<bigint> {
+    for (let ts = await this.#pd.getTimestamp(this.#options); ; ) {
+      await this.#keys.put(MARKS + digits(ts), EMPTY_BYTES);
+      // A PD that has started meanwhile may not have counted the mark. It records its start before this timestamp.
+      const nextTs = await this.#pd.getTimestamp(this.#options);
+      if ((await this.restartsSince(ts)).length > 0) {
+        ts = nextTs;
+        continue;
+      }
+      if (ts - this.#marksRemovedTs > MARKS_INTERVAL) {
+        await this.#keys.remove(MARKS, MARKS + digits(ts));
+        this.#marksRemovedTs = ts;
+      }
+      return ts;
+    }
+  }
+
+  /** Returns what the journal cannot show of the time since `ts`. */
+  async blindSpots(ts: bigint): Promise<BlindSpot[]> {
+    const [[start], stores] = await Promise.all([
+      this.#keys.list(START_KEY),
+      this.#pd.getAllStores({ ...this.#options, excludeTombstoneStores: true }),
+    ]);
+    const silent = stores.filter(({ gitHash }) => !RECORDING_STORE.test(gitHash)).map(({ id }) => id);
+    const spots: BlindSpot[] = [];
+    if (start === undefined) {
+      spots.push({ kind: 'fork', text: 'this PD does not record whether the cluster was put back from a cold copy' });
+    } else if (ts < BigInt(fromUtf8(start.value))) {
+      spots.push({ kind: 'ingestion', text: 'the cluster did not record imports before its upgrade' });
+    }
+    if (silent.length > 0)
+      spots.push({ kind: 'ingestion', text: `store ${silent.join(', ')} does not record imports` });
+    return spots;
+  }
+}

@@ -1,0 +1,49 @@
+/** The operations on PD's meta storage that the parts of the history journal share. */
+import { fromLatin1, latin1, prefixEnd } from '@tessera/base';
+import { MetaStorage } from '@tessera/proto/meta_storagepb';
+import type { PdCallOptions } from '../options.ts';
+import type { PdClient } from '../pd-client.ts';
+
+const PAGE_KEYS = 256;
+
+/** A key is a latin1 string. */
+export interface StoredPair {
+  readonly key: string;
+  readonly value: Uint8Array;
+}
+
+/** Timestamps in keys have a fixed width, so that the keys sort by time. */
+export function digits(ts: bigint): string {
+  return ts.toString().padStart(20, '0');
+}
+
+export class MetaKeys {
+  readonly #pd: Pick<PdClient, 'call'>;
+  readonly #options: PdCallOptions;
+
+  constructor(pd: Pick<PdClient, 'call'>, options: PdCallOptions) {
+    this.#pd = pd;
+    this.#options = options;
+  }
+
+  /** Returns the pairs with the prefix in order, beginning at `prefix + from`. */
+  async list(prefix: string, from = ''): Promise<StoredPair[]> {
+    const found: StoredPair[] = [];
+    const rangeEnd = prefixEnd(fromLatin1(prefix));
+    for (let next = prefix + from; ; next = `${found.at(-1)?.key}\0`) {
+      const request = { key: fromLatin1(next), rangeEnd, limit: PAGE_KEYS };
+      const { kvs, more } = await this.#pd.call(MetaStorage.Get, request, this.#options);
+      for (const { key, value } of kvs) found.push({ key: latin1(key), value: new Uint8Array(value) });
+      if (!more || kvs.length === 0) return found;
+    }
+  }
+
+  async put(key: string, value: Uint8Array): Promise<void> {
+    await this.#pd.call(MetaStorage.Put, { key: fromLatin1(key), value }, this.#options);
+  }
+
+  /** Removes one key, or the keys in `[key, end)`. */
+  async remove(key: string, end = ''): Promise<void> {
+    await this.#pd.call(MetaStorage.Delete, { key: fromLatin1(key), rangeEnd: fromLatin1(end) }, this.#options);
+  }
+}

@@ -1,0 +1,39 @@
+/** Changes the keys of a log backup task with etcd transactions, which every PD serves. */
+import { fromLatin1 } from '@tessera/base';
+import { Compare_CompareTarget, type CompareInit, KV, type RequestOpInit } from '@tessera/proto/etcdserverpb';
+import { LOG_PREFIX } from './backup-status.ts';
+import type { PdClient } from './pd-client.ts';
+
+/** The ID of a task is the revision at which PD created it. Unlike the name, it is never used again. */
+export interface LogTaskIdentity {
+  readonly name: string;
+  /** 0 stands for the absence of a task with this name. */
+  readonly id: number;
+}
+
+/** Applies the changes if the condition holds. After a lost response, the retry sees the first attempt's effect. */
+export async function changeIf(
+  pd: PdClient,
+  condition: CompareInit,
+  success: readonly RequestOpInit[],
+): Promise<boolean> {
+  return (await pd.callWithoutHeader(KV.Txn, { compare: [condition], success })).succeeded;
+}
+
+/** Applies the changes unless the task has been stopped or replaced. Returns whether it did. */
+export function changeLogTask(
+  pd: PdClient,
+  task: LogTaskIdentity,
+  changes: readonly RequestOpInit[],
+): Promise<boolean> {
+  const targetUnion = { kind: 'createRevision', value: task.id } as const;
+  return changeIf(pd, { key: logKey(`info/${task.name}`), target: Compare_CompareTarget.CREATE, targetUnion }, changes);
+}
+
+export function logKey(path: string): Uint8Array {
+  return fromLatin1(LOG_PREFIX + path);
+}
+
+export function putLogKey(path: string, value: Uint8Array): RequestOpInit {
+  return { request: { kind: 'requestPut', value: { key: logKey(path), value } } };
+}

@@ -1,0 +1,33 @@
+/** Requests that make a cluster's history irregular, as TiDB and its tools send them. */
+import assert from 'node:assert/strict';
+import { type LoadOptions, PairLoader } from '@tessera/backup';
+import { utf8 } from '@tessera/base';
+import type { Client } from '@tessera/client';
+import { GrpcClient } from '@tessera/grpc';
+import { Tikv } from '@tessera/proto/tikvpb';
+
+/** Ingests pairs with a commit timestamp of the past, as IMPORT INTO and ADD INDEX do. */
+export async function importAt(
+  client: Client,
+  commitTs: bigint,
+  pairs: Iterable<readonly [string, string]>,
+  options?: LoadOptions,
+): Promise<void> {
+  const loader = new PairLoader(client, options);
+  const { pd } = client;
+  // The loader requests its timestamp before it awaits anything else.
+  pd.getTimestamps = async () => commitTs - 1n;
+  const loading = loader.load([...pairs].map(([key, value]) => ({ key: utf8(key), value: utf8(value) })));
+  Reflect.deleteProperty(pd, 'getTimestamps');
+  await loading.finally(() => loader.close());
+}
+
+/** Sends UnsafeDestroyRange to every store, as TiDB's GC does for a dropped table. */
+export async function destroyRange({ pd, context }: Client, start: Uint8Array, end: Uint8Array): Promise<void> {
+  const [startKey, endKey] = [context.withPrefix(start, false), context.withPrefix(end, false)];
+  for (const { address } of await pd.getAllStores()) {
+    const store = new GrpcClient({ ...context.env, host: '127.0.0.1', port: Number(address.split(':')[1]) });
+    const { error } = await store.unary(Tikv.UnsafeDestroyRange, { startKey, endKey }).finally(() => store.close());
+    assert.equal(error, '');
+  }
+}
