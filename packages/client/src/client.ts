@@ -10,7 +10,7 @@ import { silentLogger } from '@tessera/base';
 import type { Env, TlsOptions } from '@tessera/env';
 import { createNodeEnv, warnProgram } from '@tessera/env/node';
 import type { DirectStore, Metadata } from '@tessera/grpc';
-import type { PdClient } from '@tessera/pd-client';
+import type { PdClient, TsoTime } from '@tessera/pd-client';
 import { ClientContext } from './client-context.ts';
 import type { ClientCore } from './common/client-core.ts';
 import { copyArgument } from './common/copy-argument.ts';
@@ -105,7 +105,11 @@ export interface ConnectOptions {
    *
    * @internal
    */
-  readonly direct?: { readonly store: DirectStore; readonly tso: (count: number) => bigint | undefined };
+  readonly direct?: {
+    readonly store: DirectStore;
+    readonly tso: (count: number) => bigint | undefined;
+    readonly tsoTime?: () => TsoTime | undefined;
+  };
   /**
    * Set by the console: gRPC metadata for every request to a store, which names the user on whose behalf it acts.
    *
@@ -174,7 +178,8 @@ export async function connect(given: Partial<ConnectOptions> = {}): Promise<Clie
     warnProgram(`keyspace "${keyspace}" needs apiVersion: 2 and is ignored; ${reason}`);
   }
   const tls = tlsOptionsOf(options.tls);
-  const pd = await connectPd(env, { ...options, tls, name, timeoutMs, directTso: options.direct?.tso });
+  const { tso: directTso, tsoTime: directTsoTime } = options.direct ?? {};
+  const pd = await connectPd(env, { ...options, tls, name, timeoutMs, directTso, directTsoTime });
   try {
     const keySpaces = apiVersion === 2 ? await loadKeySpaces(pd, keyspace) : V1_KEY_SPACES;
     const aloneSince = options.isAlone === true && (await isInProcess(env)) ? await pd.getTimestamp() : 0n;

@@ -24,12 +24,13 @@ export interface ConnectPdOptions {
   readonly signal?: AbortSignal | undefined;
   /** The timestamp oracle of a PD in the same process. */
   readonly directTso?: PdClientOptions['directTso'];
+  readonly directTsoTime?: PdClientOptions['directTsoTime'];
 }
 
 /** Waits up to `timeoutMs` for a PD leader, and rejects with {@link ClientError}. */
 export async function connectPd(
   env: Pick<Env, 'clock' | 'random' | 'network' | 'tasks' | 'log'>,
-  { pdEndpoints, tls, token, timeoutMs, name, signal, directTso }: ConnectPdOptions,
+  { pdEndpoints, tls, token, timeoutMs, name, signal, directTso, directTsoTime }: ConnectPdOptions,
 ): Promise<PdClient> {
   if (pdEndpoints.length === 0) throw new InvalidArgumentError('pdEndpoints must not be empty');
   for (const endpoint of pdEndpoints) {
@@ -44,7 +45,7 @@ export async function connectPd(
     throw new InvalidArgumentError('token must consist of printable ASCII characters without spaces');
   }
   try {
-    const options = { endpoints: pdEndpoints, tls, token, callerId: name, directTso };
+    const options = { endpoints: pdEndpoints, tls, token, callerId: name, directTso, directTsoTime };
     return await PdClient.connect(env, options, { timeoutMs, signal });
   } catch (error) {
     throw connectError(error);

@@ -111,9 +111,11 @@ export async function openEmbedded(directory: string, options: EmbeddedOptions =
 /** The direct path of an attached handle declines every request until the handle becomes the owner. */
 function directPath(membership: Membership, entryBytesMax: number): NonNullable<ConnectOptions['direct']> {
   const { servers } = membership;
-  if (servers !== undefined) return { store: servers.store.direct, tso: servers.pd.tryTimestamps };
+  if (servers !== undefined)
+    return { store: servers.store.direct, tso: servers.pd.tryTimestamps, tsoTime: servers.pd.tsoTime };
   return {
     tso: (count) => membership.servers?.pd.tryTimestamps(count),
+    tsoTime: () => membership.servers?.pd.tsoTime(),
     store: {
       entryBytesMax,
       call: (method, request, receiver) => membership.servers?.store.direct.call(method, request, receiver) ?? false,

@@ -17,8 +17,8 @@ export interface Clock {
    * durations.
    */
   wallMs(): number;
-  /** The time that the application's `Date` shows, if that can differ from `wallMs`, as it does under fake timers. */
-  readonly calendarMs?: () => number;
+  /** What the application's `Date` showed minus the last result of `wallMs`. They differ under fake timers. */
+  readonly calendarOffsetMs?: () => number;
   /** Milliseconds (with fractions) since an arbitrary start; never goes back. Leases and deadlines use it. */
   monotonicMs(): number;
   /** Runs `callback` once, not before `delayMs`. Timers are too expensive to set one per request. */

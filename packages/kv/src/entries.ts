@@ -62,7 +62,7 @@ export class Entries<Value = unknown, Input = Value> {
   async getEntry<T extends Value = Value>(key: Key, options: GetOptions = {}): Promise<Entry<T> | undefined> {
     checkArity('getEntry', arguments, 2);
     const { storedKey, record } = await this.#read('getEntry', key, options);
-    return record && entryOf<T>([...partsOf(key)], storedKey, record);
+    return record && entryOf<T>(this.#scope.context, [...partsOf(key)], storedKey, record);
   }
 
   #read(operation: string, key: Key, options: GetOptions): Promise<{ storedKey: Uint8Array; record?: Uint8Array }> {

@@ -15,7 +15,7 @@ import {
   type Reader,
 } from '@tessera/client/kv-format';
 import { ANY, COUNT, checkArity, checkOptions, FLAG, PREFIX, type Rules, show } from './options.ts';
-import { Attempt, readTsOf, type Scope } from './scope.ts';
+import { Attempt, type Context, readTsOf, type Scope } from './scope.ts';
 
 /** A key and its value. */
 export interface Entry<T> {
@@ -54,10 +54,11 @@ const LIST: Rules<ListOptions> = { prefix: PREFIX, start: ANY, end: ANY, reverse
 /** The client's default page size for scans. */
 const BATCH = 256;
 
-export function entryOf<T>(key: KeyPart[], storedKey: Uint8Array, record: Uint8Array): Entry<T> {
+export function entryOf<T>({ client }: Context, key: KeyPart[], storedKey: Uint8Array, record: Uint8Array): Entry<T> {
   const value = decodeValue<T>(storedKey, record);
   const expiresMs = expiryOf(record);
-  return expiresMs === undefined ? { key, value } : { key, value, expiresAt: new Date(expiresMs) };
+  if (expiresMs === undefined) return { key, value };
+  return { key, value, expiresAt: new Date(client.core.clock.toCalendarMs(expiresMs)) };
 }
 
 /** The entries of a range, returned by `list`. Each iteration or call reads them from one consistent snapshot. */
@@ -155,7 +156,7 @@ export class Listing<T> implements AsyncIterable<Entry<T>> {
             if (reverse) end = key;
             else start = successor(key);
             if (!isLive(value, first.nowMs)) continue;
-            entries.push(entryOf(data.parts(key).slice(this.#base.length), key, value));
+            entries.push(entryOf(this.#scope.context, data.parts(key).slice(this.#base.length), key, value));
             if (--left === 0) break;
           }
         };

@@ -9,7 +9,15 @@
  */
 
 import { AbortedError, InvalidArgumentError } from '@tessera/client';
-import { decodeValue, encodeValue, isLive, type Key, type KeyPart, partsOf } from '@tessera/client/kv-format';
+import {
+  decodeValue,
+  encodeValue,
+  isLive,
+  type Key,
+  type KeyPart,
+  leaseEndMs,
+  partsOf,
+} from '@tessera/client/kv-format';
 import { sleep } from '@tessera/env';
 import { LockTimeoutError } from './errors.ts';
 import { Lease } from './lease.ts';
@@ -95,7 +103,7 @@ export class Lock implements AsyncDisposable {
       async (attempt) => {
         const old = await this.#record(attempt);
         if (old === undefined) throw lease.lost();
-        await attempt.put(key, encodeValue(token), attempt.nowMs + leaseMs, old);
+        await attempt.put(key, encodeValue(token), leaseEndMs(attempt, leaseMs), old);
         attempt.afterCommit.push(() => lease.renewed(sinceMs));
       },
       [key],
@@ -153,7 +161,7 @@ export async function tryLock(scope: Scope, lockName: Key, options: TryLockOptio
       const old = await attempt.source.get(key);
       if (isLive(old, attempt.nowMs)) return undefined;
       const token = attempt.source.startTs;
-      await attempt.put(key, encodeValue(token), attempt.nowMs + leaseMs, old);
+      await attempt.put(key, encodeValue(token), leaseEndMs(attempt, leaseMs), old);
       await attempt.source.delete(fence);
       const lock = new Lock(new AutoScope(context), { name, key, fence, token, leaseMs, lease });
       attempt.afterCommit.push(() => lease.start(options.autoRenew === false ? undefined : () => lock.renew()));

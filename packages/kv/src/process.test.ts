@@ -110,3 +110,51 @@ test('fake timers: @sinonjs/fake-timers', async () => {
     clock.uninstall();
   }
 });
+
+for (const [title, now] of [
+  ['zero', () => 0],
+  ['the real time', () => Date.now()],
+] as const) {
+  test(`fake timers: the first tick counts if they are enabled after open, at ${title}`, async (t) => {
+    await using db = await open(':memory:');
+    await db.set('short', 1, { ttlMs: 3_600_000 });
+    await db.set('long', 2, { ttlMs: 7_200_000 });
+    t.mock.timers.enable({ apis: ['Date'], now: now() });
+    t.mock.timers.tick(3_600_000);
+    assert.deepEqual(await db.getMany(['short', 'long']), [undefined, 2]);
+  });
+}
+
+test('fake timers: the first tick of @sinonjs/fake-timers counts at any date', async () => {
+  await using db = await open(':memory:');
+  await db.set('short', 1, { ttlMs: 3_600_000 });
+  await db.set('long', 2, { ttlMs: 7_200_000 });
+  const fakes = createRequire(import.meta.url)('@sinonjs/fake-timers');
+  const clock = fakes.install({ toFake: ['Date'], now: Date.parse('2024-01-01') });
+  try {
+    clock.tick(3_600_000);
+    assert.deepEqual(await db.getMany(['short', 'long']), [undefined, 2]);
+  } finally {
+    clock.uninstall();
+  }
+});
+
+test('fake timers: every time that the API returns is on the scale of the fake date', async (t) => {
+  t.mock.timers.enable({ apis: ['Date'], now: Date.parse('2024-01-01') });
+  await using db = await open(':memory:');
+  const queue = db.queue('q');
+  await using watch = db.watch();
+  await watch.ready;
+  await db.set('entry', 1, { ttlMs: 60_000 });
+  const id = await queue.enqueue(1, { delayMs: 60_000 });
+  await queue.repeat('cron', 1, { cron: '1 0 * * *' });
+  await queue.repeat('interval', 1, { everyMs: 60_000 });
+  const times = [
+    (await db.getEntry('entry'))?.expiresAt,
+    (await db.list().toArray())[0]?.expiresAt,
+    ((await watch.next()).value as { expiresAt?: Date }).expiresAt,
+    (await queue.get(id))?.dueAt,
+    ...(await queue.repeats()).map(({ nextAt }) => nextAt),
+  ];
+  assert.deepEqual(times.map(Number), Array(6).fill(Date.now() + 60_000));
+});

@@ -2,7 +2,7 @@
  * Where an operation runs: in a snapshot or transaction of its own ({@link AutoScope}), or as one step of the
  * application's transaction ({@link Attempt}). Entries, locks and queues are written once against this interface.
  *
- * The only clock for expiry is the physical part of the snapshot's or transaction's timestamp.
+ * The only clock for expiry is the database's steady time at the snapshot's or transaction's timestamp.
  */
 
 import { tracingChannel } from 'node:diagnostics_channel';
@@ -23,7 +23,6 @@ import {
   type Reader,
   withExpiry,
 } from '@tessera/client/kv-format';
-import { physicalMsOf } from '@tessera/codec';
 import type { Clock, Random } from '@tessera/env';
 import { holdProcess } from '@tessera/env/application';
 import { warnOfArguments } from './options.ts';
@@ -100,8 +99,9 @@ export class AutoScope implements Scope {
   }
 
   async reader(): Promise<Reader> {
-    const source = await this.context.client.snapshot();
-    return { source, nowMs: physicalMsOf(source.ts) };
+    const { client } = this.context;
+    const source = await client.snapshot();
+    return { source, nowMs: client.core.clock.steadyMs(source.ts) };
   }
 
   write<T>(
@@ -147,7 +147,7 @@ export class Attempt implements Scope, JobTransaction {
   constructor(context: Context, txn: Transaction) {
     this.context = context;
     this.source = txn;
-    this.nowMs = physicalMsOf(txn.startTs);
+    this.nowMs = context.client.core.clock.steadyMs(txn.startTs);
   }
 
   read<T>(span: Span, work: (reader: Reader) => Promise<T>): Promise<T> {
@@ -178,7 +178,7 @@ export class Attempt implements Scope, JobTransaction {
   }
 
   get calendarMs(): number {
-    return this.context.client.core.clock.calendarMs(this.source.startTs);
+    return this.context.client.core.clock.toCalendarMs(this.nowMs);
   }
 
   onJobDue(queue: string, dueMs: number): void {

@@ -2,7 +2,6 @@
 import { successor } from '@tessera/base';
 import { type Change, InvalidArgumentError, type Watch } from '@tessera/client';
 import { decodeValue, isLive, type Key, type KeyPart, partsOf, type Section } from '@tessera/client/kv-format';
-import { physicalMsOf } from '@tessera/codec';
 import { holdProcess } from '@tessera/env/application';
 import { type Entry, entryOf } from './listing.ts';
 import { ANY, checkOptions, given, NAME, PREFIX, type Rules, SIGNAL } from './options.ts';
@@ -49,11 +48,13 @@ const WATCH: Rules<KvWatchOptions> = { prefix: PREFIX, key: ANY, from: NAME, sig
 /** The committed changes of entries, in commit order. A loop that waits for a change keeps the process alive. */
 export class KvWatch<T> implements AsyncIterableIterator<KvChange<T>, undefined>, AsyncDisposable {
   readonly #watch: Watch<Change>;
+  readonly #context: Context;
   readonly #data: Section;
   readonly #baseLength: number;
 
   /** @internal */
-  constructor({ client, layout }: Context, base: readonly KeyPart[], options: KvWatchOptions) {
+  constructor(context: Context, base: readonly KeyPart[], options: KvWatchOptions) {
+    const { client, layout } = context;
     checkOptions('watch', options, WATCH);
     const { prefix, key, from, signal } = options;
     if (prefix !== undefined && key !== undefined)
@@ -62,6 +63,7 @@ export class KvWatch<T> implements AsyncIterableIterator<KvChange<T>, undefined>
     const range =
       only === undefined ? layout.data.range([...base, ...(prefix ?? [])]) : { start: only, end: successor(only) };
     this.#watch = client.watch({ ...range, previous: true, ...given({ from, signal }) });
+    this.#context = context;
     this.#data = layout.data;
     this.#baseLength = base.length;
   }
@@ -98,8 +100,10 @@ export class KvWatch<T> implements AsyncIterableIterator<KvChange<T>, undefined>
     if (change.kind === 'gap') return { kind: 'gap' };
     const key = this.#data.parts(change.key).slice(this.#baseLength);
     const old = change.previous;
-    const previous = isLive(old, physicalMsOf(change.commitTs)) ? decodeValue<T>(change.key, old) : undefined;
-    if (change.kind === 'put') return { kind: 'set', ...entryOf<T>(key, change.key, change.value), previous };
+    const committedMs = this.#context.client.core.clock.estimateSteadyMs(change.commitTs);
+    const previous = isLive(old, committedMs) ? decodeValue<T>(change.key, old) : undefined;
+    if (change.kind === 'put')
+      return { kind: 'set', ...entryOf<T>(this.#context, key, change.key, change.value), previous };
     if (previous !== undefined) return { kind: 'delete', key, previous };
     return old === undefined ? undefined : { kind: 'expire', key };
   }

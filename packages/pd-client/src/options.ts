@@ -1,6 +1,7 @@
 /** Options of the PD client and of individual calls. */
 import type { Env, TlsOptions } from '@tessera/env';
 import type { Token } from '@tessera/grpc';
+import type { TsoTime } from './tso-time.ts';
 
 /** The ports this package needs. */
 export type PdEnv = Pick<Env, 'clock' | 'random' | 'network' | 'tasks' | 'log'>;
@@ -26,6 +27,8 @@ export interface PdClientOptions {
   readonly callerId?: string | undefined;
   /** The timestamp oracle of a PD in the same process. It is tried before the Tso RPC. */
   readonly directTso?: DirectTso | undefined;
+  /** @internal Describes the latest timestamp of `directTso`. */
+  readonly directTsoTime?: (() => TsoTime | undefined) | undefined;
 }
 
 export interface PdCallOptions {

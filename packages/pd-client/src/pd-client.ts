@@ -20,13 +20,15 @@ import { Members } from './members.ts';
 import { DEFAULT_ATTEMPT_TIMEOUT_MS, type PdCallOptions, type PdClientOptions, type PdEnv } from './options.ts';
 import type { PdRegion, PdStore, ServiceSafePoint } from './pd-types.ts';
 import { type RegionHeartbeatEvents, RegionHeartbeats } from './region-heartbeats.ts';
-import { TsoClient, type TsoLead, type TsoStats } from './tso.ts';
+import { TsoClient, type TsoStats } from './tso.ts';
+import type { TsoTime } from './tso-time.ts';
 
 export class PdClient {
   readonly #env: PdEnv;
   readonly #members: Members;
   readonly #caller: Caller;
   readonly #tso: TsoClient;
+  readonly #directTime: PdClientOptions['directTsoTime'];
   readonly #heartbeats: RegionHeartbeats[] = [];
   readonly #buckets: BucketReports;
 
@@ -37,6 +39,7 @@ export class PdClient {
     this.#buckets = new BucketReports(this.#members, this.#caller);
     const attemptTimeoutMs = options.attemptTimeoutMs ?? DEFAULT_ATTEMPT_TIMEOUT_MS;
     this.#tso = new TsoClient(env, this.#members, this.#caller, attemptTimeoutMs, options.directTso);
+    this.#directTime = options.directTsoTime;
   }
 
   /** Returns a client that connects with its first call. `options.clusterId` guards against the wrong cluster. */
@@ -231,9 +234,9 @@ export class PdClient {
     return this.#tso.tryNext(1);
   }
 
-  /** @internal Describes the latest timestamp. It is undefined if a PD in this process granted that directly. */
-  get tsoLead(): TsoLead | undefined {
-    return this.#tso.lead;
+  /** @internal Describes the latest timestamp, if there is one. */
+  get tsoTime(): TsoTime | undefined {
+    return this.#tso.time ?? this.#directTime?.();
   }
 
   /** Allocates `count` consecutive timestamps, at most 10,000, and returns the first. */

@@ -18,6 +18,7 @@ import { type Caller, RETRY, toPdError } from './caller.ts';
 import { PdError } from './errors.ts';
 import type { Members } from './members.ts';
 import type { DirectTso, PdEnv } from './options.ts';
+import { type TsoTime, timeOf } from './tso-time.ts';
 
 /** client-go's batch limit. PD issues at most 2^18 timestamps per physical tick. */
 const MAX_BATCH = 10_000;
@@ -55,14 +56,6 @@ export interface TsoStats {
   readonly waiting: number;
 }
 
-/** How a timestamp relates to the clock of PD. TiKV's PD reports neither value, so they are 0 and false. */
-export interface TsoLead {
-  /** The physical part of the timestamp minus PD's calendar time. */
-  readonly leadMs: number;
-  /** Whether the timestamps run ahead because PD's clock was set back. */
-  readonly isClockBehind: boolean;
-}
-
 export class TsoClient {
   readonly #env: PdEnv;
   readonly #members: Members;
@@ -82,7 +75,7 @@ export class TsoClient {
   #recovering = false;
   #watchdog: Timer | undefined;
   #last = 0n;
-  #lead: TsoLead | undefined;
+  #time: TsoTime | undefined;
   #requests = 0;
   #timestamps = 0;
   readonly #direct: DirectTso | undefined;
@@ -100,8 +93,8 @@ export class TsoClient {
     this.#attemptTimeoutMs = attemptTimeoutMs;
   }
 
-  get lead(): TsoLead | undefined {
-    return this.#lead;
+  get time(): TsoTime | undefined {
+    return this.#time;
   }
 
   get stats(): TsoStats {
@@ -120,7 +113,7 @@ export class TsoClient {
     const first = this.#direct?.(count);
     if (first === undefined) return undefined;
     this.#timestamps += count;
-    this.#lead = undefined;
+    this.#time = undefined;
     return first;
   }
 
@@ -244,7 +237,8 @@ export class TsoClient {
   }
 
   /** Distributes a response to its callers. The response contains the largest timestamp of the batch. */
-  #grant({ timestamp, count, leadMs, isClockBehind }: pdpb.TsoResponse): void {
+  #grant(response: pdpb.TsoResponse): void {
+    const { timestamp, count } = response;
     const [request] = this.#inFlight;
     if (timestamp === undefined || count !== request?.count) {
       throw new PdError('failed', `requested ${request?.count ?? 0} timestamps from PD, but got ${count}`);
@@ -253,7 +247,7 @@ export class TsoClient {
     let next = largest - BigInt(count - 1);
     if (next <= this.#last) throw new PdError('failed', `PD's timestamps went backward: ${next} after ${this.#last}`);
     this.#last = largest;
-    this.#lead = { leadMs, isClockBehind };
+    this.#time = timeOf(timestamp.physical, response);
     this.#timestamps += count;
     this.#inFlight.shift();
     this.#sent -= request.callers;

@@ -1,4 +1,5 @@
 /** The published types of a PD member. They are separate so that their declarations import none of its components. */
+import type { TsoTime } from '@tessera/pd-client';
 import type { RunBackupSchedule } from './backups/scheduler.ts';
 import type { PdObserver } from './observer.ts';
 
@@ -15,6 +16,8 @@ export interface Pd {
    * @internal
    */
   tryTimestamps(count: number): bigint | undefined;
+  /** @internal Describes the latest timestamp, as a response of the Tso RPC does. */
+  tsoTime(): TsoTime | undefined;
   /** Closes open calls, persists all proposals and unlocks the data directory. Idempotent; never rejects. */
   close(): Promise<void>;
 }

@@ -194,7 +194,8 @@ async function openPd(env: Env, config: PdConfig, options: PdOptions, management
     await stopped;
   };
   const tryTimestamps = (count: number): bigint | undefined => leadership.leading?.pd.tso.tryRequest(count);
-  return { clientUrl: port.url, clusterId, tryTimestamps, stopped, close };
+  const tsoTime: Pd['tsoTime'] = () => leadership.leading?.pd.tso;
+  return { clientUrl: port.url, clusterId, tryTimestamps, tsoTime, stopped, close };
 }
 
 async function takeProfiles(

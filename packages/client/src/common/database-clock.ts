@@ -1,9 +1,9 @@
 /**
  * The time of the database, which decides all expiry. The clock of the client's machine plays no part in it.
  *
- * Durations (entry TTLs, leases and delays) are measured in the physical part of timestamps, which never goes back.
- * Dates (row TTLs and cron schedules) are compared with the calendar time of PD. The two are equal, except that
- * timestamps lead for a few seconds after a restart of PD, and for long after its clock was set back.
+ * Durations (entry TTLs, leases and delays) are measured in PD's steady time. That is the physical part of timestamps,
+ * without the step of a few seconds that they take when PD restarts. Dates (row TTLs, cron schedules and every `Date`
+ * that the API returns) are on PD's calendar. The two scales are equal unless PD's clock was set back or is faked.
  */
 import { physicalMsOf } from '@tessera/codec';
 import type { Clock } from '@tessera/env';
@@ -15,14 +15,14 @@ const WARNED_LEAD_MS = 10_000;
 const CHECK_INTERVAL_MS = 1000;
 
 export class DatabaseClock {
-  readonly #pd: Pick<PdClient, 'tsoLead'>;
+  readonly #pd: Pick<PdClient, 'tsoTime'>;
   readonly #local: Clock;
   #latestTs = 0n;
   /** The monotonic time at which `#latestTs` arrived. */
   #latestAtMs = Number.NEGATIVE_INFINITY;
   #nextCheckMs = Number.NEGATIVE_INFINITY;
 
-  constructor(pd: Pick<PdClient, 'tsoLead'>, local: Clock) {
+  constructor(pd: Pick<PdClient, 'tsoTime'>, local: Clock) {
     this.#pd = pd;
     this.#local = local;
   }
@@ -42,23 +42,40 @@ export class DatabaseClock {
     return Math.max(0, physicalMsOf(this.#latestTs) - physicalMsOf(ts) + sinceLatestMs);
   }
 
-  /** Returns PD's calendar time at the recent timestamp `ts`, in Unix milliseconds. */
-  calendarMs(ts: bigint): number {
-    return physicalMsOf(ts) - (this.#pd.tsoLead?.leadMs ?? this.#localLeadMs());
+  /** HOT: returns the steady time at `ts`, which must not be later than the latest timestamp that PD has granted. */
+  steadyMs(ts: bigint): number {
+    return this.#steadyMs(ts, 0);
   }
 
-  /** A PD in this process reads the same clock as the client. */
-  #localLeadMs(): number {
-    const calendarMs = this.#local.calendarMs?.();
-    const wallMs = Math.floor(this.#local.wallMs());
-    return Math.max(physicalMsOf(this.#latestTs), wallMs) - Math.floor(calendarMs ?? wallMs);
+  /** Like {@link steadyMs}, for a timestamp that another client may have obtained since. */
+  estimateSteadyMs(ts: bigint): number {
+    return this.#steadyMs(ts, this.#local.monotonicMs() - this.#latestAtMs);
+  }
+
+  #steadyMs(ts: bigint, sinceLatestMs: number): number {
+    const time = this.#pd.tsoTime;
+    const isAhead = time !== undefined && time.steadyMs < time.physicalMs;
+    return isAhead ? Math.min(physicalMsOf(ts), time.steadyMs + sinceLatestMs) : physicalMsOf(ts);
+  }
+
+  /** Returns PD's calendar time at the recent timestamp `ts`, in Unix milliseconds. */
+  calendarMs(ts: bigint): number {
+    return this.toCalendarMs(this.steadyMs(ts));
+  }
+
+  /** Converts a steady time, such as a stored expiry, to the calendar. */
+  toCalendarMs(steadyMs: number): number {
+    const time = this.#pd.tsoTime;
+    return time === undefined ? steadyMs : steadyMs + time.calendarMs - time.steadyMs;
   }
 
   #checkLead(): void {
     this.#nextCheckMs = this.#latestAtMs + CHECK_INTERVAL_MS;
-    const reported = this.#pd.tsoLead;
-    const leadMs = reported?.leadMs ?? physicalMsOf(this.#latestTs) - this.#local.wallMs();
-    if (reported?.isClockBehind === false || leadMs < WARNED_LEAD_MS) return;
+    const time = this.#pd.tsoTime;
+    if (time?.isClockBehind !== true) return;
+    // A fake date of the application is no reason for a warning.
+    const leadMs = time.physicalMs - time.calendarMs + (this.#local.calendarOffsetMs?.() ?? 0);
+    if (leadMs < WARNED_LEAD_MS) return;
     this.#nextCheckMs = Number.POSITIVE_INFINITY;
     warnProgram(
       `the database's timestamps are ${Math.round(leadMs / 1000)} s ahead of its clock, which was set back ` +

@@ -13,6 +13,7 @@
  * the next one, so there is no scheduler, and occurrences neither overlap nor pile up.
  */
 import { isDeepStrictEqual } from 'node:util';
+import { physicalMsOf } from '@tessera/codec';
 import { InvalidArgumentError } from '../common/errors.ts';
 import { show } from '../common/option-check.ts';
 import type { Transaction } from '../txn/transaction.ts';
@@ -92,7 +93,12 @@ export class JobStore {
         await this.#bury(txn, id, old, 'the lease expired before the job was acknowledged');
         continue;
       }
-      const state = { ...old, dueMs: nowMs + policy.leaseMs, attempts: old.attempts + 1, token: source.startTs };
+      const state = {
+        ...old,
+        dueMs: leaseEndMs(txn, policy.leaseMs),
+        attempts: old.attempts + 1,
+        token: source.startTs,
+      };
       await this.#schedule(txn, id, old, state);
       if (claimed.push({ id, value: decodeValue(keys[1], body), state, wasDueMs: old.dueMs }) >= limit) break;
     }
@@ -106,7 +112,7 @@ export class JobStore {
   }
 
   renew(txn: JobTransaction, id: string, old: JobRecord): Promise<void> {
-    return this.#schedule(txn, id, old, { ...old, dueMs: txn.nowMs + this.policy.leaseMs });
+    return this.#schedule(txn, id, old, { ...old, dueMs: leaseEndMs(txn, this.policy.leaseMs) });
   }
 
   /** Undoes a claim, including its attempt and the job's position in the queue. */
@@ -235,6 +241,14 @@ export class JobStore {
     ]);
     if (state.token === null && state.dueMs <= txn.nowMs) txn.onJobDue?.(this.name, state.dueMs);
   }
+}
+
+/**
+ * Returns the end of a lease that begins in `txn`. It counts from the timestamp, which is ahead of the steady time for
+ * a few seconds after a restart, because older clients compare the end with their timestamps.
+ */
+export function leaseEndMs({ source }: Pick<JobTransaction, 'source'>, leaseMs: number): number {
+  return physicalMsOf(source.startTs) + leaseMs;
 }
 
 function nowOf({ nowMs, calendarMs }: JobTransaction): Instant {

@@ -70,6 +70,7 @@ const BATCH = 256;
 export class QueueReader {
   readonly #records: QueueRecords;
   readonly #reader: Reader;
+  readonly #clock: ClientCore['clock'];
   readonly #batchSize: number;
   readonly #keysMax: number;
 
@@ -77,6 +78,7 @@ export class QueueReader {
   constructor(records: QueueRecords, reader: Reader, core: ClientCore, keysMax = Infinity) {
     this.#records = records;
     this.#reader = reader;
+    this.#clock = core.clock;
     this.#batchSize = core.batchSize(BATCH);
     this.#keysMax = keysMax;
   }
@@ -129,7 +131,7 @@ export class QueueReader {
       const values = await records.getAll(reader, 'template', names);
       for (const [i, name] of names.entries()) {
         const { recurrence, at } = repeats[i] as RepeatRecord;
-        found.push({ name, value: values[i] as T, ...recurrence, nextAt: new Date(at.calendarMs) });
+        found.push({ name, value: values[i] as T, ...recurrence, nextAt: this.#dateOf(at.timestampMs) });
       }
     }
     return found;
@@ -176,7 +178,11 @@ export class QueueReader {
   #summaryOf(id: string, { dueMs, token, ...rest }: Partial<JobRecord> & { readonly attempts: number }): Summary {
     if (dueMs === undefined) return { id, state: 'dead', ...rest };
     const state = dueMs <= this.#reader.nowMs ? 'waiting' : token === null ? 'delayed' : 'active';
-    return { id, state, ...rest, dueAt: new Date(dueMs) };
+    return { id, state, ...rest, dueAt: this.#dateOf(dueMs) };
+  }
+
+  #dateOf(steadyMs: number): Date {
+    return new Date(this.#clock.toCalendarMs(steadyMs));
   }
 
   async #withValues<T>(summaries: readonly Summary[]): Promise<JobInfo<T>[]> {

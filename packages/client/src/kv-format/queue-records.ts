@@ -7,7 +7,7 @@ import type { Instant, Recurrence } from './recurrence.ts';
 import { UnreadableEntryError } from './unreadable-entry.ts';
 import { decodeValue } from './value-codec.ts';
 
-/** A snapshot or transaction, and the physical part of its timestamp. */
+/** A snapshot or transaction, and the database's steady time at its timestamp. */
 export interface Reader {
   readonly source: Pick<Snapshot, 'get' | 'batchGet' | 'scan'>;
   readonly nowMs: number;

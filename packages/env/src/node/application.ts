@@ -30,30 +30,54 @@ function setTimer(delayMs: number, callback: () => void): Timer {
   return { cancel: () => real.clearTimeout(handle) };
 }
 
+/** A fake date before this one was counted from zero, which is the default of `node:test`. */
+const FAKE_EPOCH_END_MS = 10 * 365 * 86_400_000;
+
+/**
+ * Returns how far a test has advanced a fake `Date` that has just been noticed. The fakes of Jest, Vitest and Sinon
+ * record their ticks. Any other fake is assumed to have started at zero or at the real time.
+ */
+function elapsedOnFake(readingMs: number, realMs: number): number {
+  const ticked = (Date as { clock?: { hrtime?: () => [number, number] } }).clock?.hrtime?.();
+  const sinceZeroMs = readingMs < FAKE_EPOCH_END_MS ? readingMs : 0;
+  const tickedMs = ticked === undefined ? sinceZeroMs : ticked[0] * 1000 + Math.floor(ticked[1] / 1e6);
+  return Math.max(0, tickedMs, readingMs - realMs);
+}
+
 /**
  * Returns a wall clock that stands still while a test fakes `Date`, and advances by as much as the test advances the
- * fake. It ignores the absolute value of the fake, which is often 1970, and never moves back because of it.
+ * fake. It never moves back because of a fake, and ignores what happened to one before this clock was created.
  */
-function wallClock(): () => number {
+function clockFollowingFakes(): Pick<Clock, 'wallMs' | 'calendarOffsetMs'> {
+  const isReal = (): boolean => Date === RealDate && Date.now === real.now;
   let offsetMs = 0;
-  let fake: { readingMs: number; wallMs: number } | undefined;
-  return () => {
-    if (Date === RealDate && Date.now === real.now) {
-      if (fake !== undefined) offsetMs = Math.max(offsetMs, fake.wallMs - real.now());
+  let calendarOffsetMs = 0;
+  let fake = isReal() ? undefined : { now: Date.now, readingMs: Date.now(), wallMs: real.now() };
+  const wallMs = (): number => {
+    if (fake !== undefined && fake.now !== Date.now) {
+      offsetMs = Math.max(offsetMs, fake.wallMs - real.now());
       fake = undefined;
+    }
+    if (isReal()) {
+      calendarOffsetMs = 0 - offsetMs;
       return real.now() + offsetMs;
     }
     const readingMs = Date.now();
-    fake ??= { readingMs, wallMs: real.now() + offsetMs };
+    if (fake === undefined) {
+      const realMs = real.now();
+      fake = { now: Date.now, readingMs, wallMs: realMs + offsetMs + elapsedOnFake(readingMs, realMs) };
+    }
     if (readingMs > fake.readingMs) fake.wallMs += readingMs - fake.readingMs;
     fake.readingMs = readingMs;
+    calendarOffsetMs = readingMs - fake.wallMs;
     return fake.wallMs;
   };
+  return { wallMs, calendarOffsetMs: () => calendarOffsetMs };
 }
 
 /** `followsFakeDate` suits a database in this process. The client of a cluster must use the real time, as PD does. */
 export function createApplicationEnv(followsFakeDate: boolean): Env {
-  const time = followsFakeDate ? { wallMs: wallClock(), calendarMs: () => Date.now() } : { wallMs: real.now };
+  const time = followsFakeDate ? clockFollowingFakes() : { wallMs: real.now };
   const clock: Clock = { ...time, monotonicMs, setTimer };
   const tasks = { defer: (task: () => void): void => void real.setImmediate(task) };
   return { ...createNodeEnv({ log: silentLogger, network: { unref: true } }), clock, tasks };

@@ -243,3 +243,18 @@ test('tso: repairing a clock that was behind does not move timestamps into the f
     assert.ok(fixture.now() - fixture.clock.wallMs() <= 6000);
   }
 });
+
+test('tso: the steady time takes no step at a restart, whether or not the wall clock was set back', () => {
+  for (const setBackMs of [0, 1000, DAY_MS]) {
+    const fixture = new Fixture();
+    fixture.now();
+    fixture.clock.advance(100);
+    fixture.clock.setWallMs(fixture.clock.wallMs() - setBackMs);
+    fixture.restart();
+    assert.equal(fixture.now(), START_MS + 3000);
+    assert.equal(fixture.tso.steadyMs, START_MS + (setBackMs === 0 ? 100 : 0));
+    fixture.clock.advance(2000);
+    fixture.now();
+    assert.equal(fixture.tso.steadyMs - START_MS, { 0: 2100, 1000: 1100, [DAY_MS]: 1980 }[setBackMs]);
+  }
+});

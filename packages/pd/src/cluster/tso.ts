@@ -10,6 +10,8 @@
  *   counter is exhausted, and no faster than the monotonic clock, so clients cannot drive it into the future.
  * - If it is further ahead, the wall clock was set back. TTLs and leases are measured in timestamps and must keep
  *   elapsing, so `physical` then follows the wall clock plus an offset, which shrinks slowly until it is zero.
+ * - A restart moves `physical` ahead by up to one window, although no time has passed. The steady time leaves that step
+ *   out, and is otherwise equal to `physical`. Clients judge expiry by it, so a restart shortens no lease.
  *
  * Requests that cannot be served wait in FIFO order for the window to be saved or for the next millisecond.
  * HOT: a granted request allocates nothing.
@@ -79,6 +81,10 @@ export class Tso {
   #changedMs: number;
   /** The wall clock plus the offset, at the last request. */
   #targetMs = 0;
+  #steadyMs: number;
+  /** Monotonic time of the last change of `#steadyMs`. */
+  #steadyChangedMs: number;
+  #calendarMs = 0;
   #catchUpMs: number;
   #saving = false;
   #confirming = false;
@@ -99,7 +105,25 @@ export class Tso {
     this.#grantedMs = savedLimitMs - 1;
     this.#catchUpMs = savedCatchUpMs;
     this.#changedMs = options.clock.monotonicMs();
+    // This is the time at which the window was saved, which has certainly been reached.
+    this.#steadyMs = savedLimitMs - options.saveIntervalMs;
+    this.#steadyChangedMs = this.#changedMs;
     this.#physicalMs = Math.max(savedLimitMs, this.#target(this.#changedMs));
+  }
+
+  /** The steady time of the last request. It never goes back while this oracle runs, and never exceeds `physical`. */
+  get steadyMs(): number {
+    return this.#steadyMs;
+  }
+
+  /** The date that PD's clock showed at the last request, in Unix milliseconds. */
+  get calendarMs(): number {
+    return this.#calendarMs;
+  }
+
+  /** Whether the timestamps run ahead because the wall clock was set back. */
+  get isClockBehind(): boolean {
+    return this.#catchUpMs > 0;
   }
 
   /** The wall-clock time at which the offset reaches zero, or 0 if there is no offset. */
@@ -186,6 +210,7 @@ export class Tso {
   /** Advances `physical` with the wall clock or, if the counter is exhausted, with the monotonic clock. */
   #advance(count: number, nowMs: number): void {
     this.#targetMs = this.#target(nowMs);
+    this.#raiseSteady(this.#targetMs, nowMs);
     const aheadMs = this.#targetMs - this.#physicalMs;
     if (aheadMs > 0) {
       if (aheadMs > nowMs - this.#changedMs + CLOCK_JUMP_MS) this.#options.onEvent?.('clock_jump');
@@ -198,6 +223,7 @@ export class Tso {
   /** Returns the wall clock plus the offset, and adjusts the offset if the wall clock has stepped. */
   #target(nowMs: number): number {
     const wallMs = Math.floor(this.#clock.wallMs());
+    this.#calendarMs = wallMs + (this.#clock.calendarOffsetMs?.() ?? 0);
     const expectedMs = this.#physicalMs + Math.floor(nowMs - this.#changedMs);
     let offsetMs = 0;
     if (this.#catchUpMs > 0) {
@@ -207,9 +233,16 @@ export class Tso {
       if (offsetMs <= 0 || wallMs + offsetMs - expectedMs > offsetMs / 2) this.#catchUpMs = offsetMs = 0;
     }
     if (this.#physicalMs - wallMs - offsetMs <= this.#options.saveIntervalMs + LEAD_SLACK_MS) return wallMs + offsetMs;
-    this.#catchUpMs = wallMs + (expectedMs - wallMs) * SLEW_DIVISOR;
+    const steadyMs = this.#steadyMs + Math.floor(nowMs - this.#steadyChangedMs);
+    this.#catchUpMs = wallMs + (steadyMs - wallMs) * SLEW_DIVISOR;
     this.#options.onEvent?.('clock_back');
-    return expectedMs;
+    return steadyMs;
+  }
+
+  #raiseSteady(steadyMs: number, nowMs: number): void {
+    if (steadyMs <= this.#steadyMs) return;
+    this.#steadyMs = steadyMs;
+    this.#steadyChangedMs = nowMs;
   }
 
   #set(physicalMs: number, nowMs: number): void {
@@ -271,6 +304,7 @@ export class Tso {
   reset(physicalMs: number, logical: number): boolean {
     if (physicalMs < this.#physicalMs || (physicalMs === this.#physicalMs && logical <= this.#logical)) return false;
     if (physicalMs > this.#physicalMs) this.#set(physicalMs, this.#clock.monotonicMs());
+    this.#raiseSteady(physicalMs, this.#clock.monotonicMs());
     this.#logical = logical;
     return true;
   }

@@ -2,7 +2,6 @@
 import { inspect } from 'node:util';
 import type { Client } from '@tessera/client';
 import type { QueueRecords, Reader } from '@tessera/client/kv-format';
-import { physicalMsOf } from '@tessera/codec';
 import type { JobChange, QueueJobs, QueueSummary, Queues } from '@tessera/dashboard/api';
 import type { PdContext } from '../context.ts';
 import { HttpError, type RouteRequest, type Router } from '../port/router.ts';
@@ -89,7 +88,7 @@ async function changeJob(client: Client, request: RouteRequest): Promise<void> {
   const isFound = await client.transaction((source) => {
     const { startTs } = source;
     return store[action](
-      { source, nowMs: physicalMsOf(startTs), calendarMs: client.core.clock.calendarMs(startTs) },
+      { source, nowMs: client.core.clock.steadyMs(startTs), calendarMs: client.core.clock.calendarMs(startTs) },
       id,
     );
   });
@@ -105,7 +104,7 @@ async function queueParam({ query }: RouteRequest): Promise<QueueRecords> {
 
 async function readerOf(client: Client): Promise<Reader> {
   const source = await client.snapshot();
-  return { source, nowMs: physicalMsOf(source.ts) };
+  return { source, nowMs: client.core.clock.steadyMs(source.ts) };
 }
 
 function textOf(value: unknown): string {

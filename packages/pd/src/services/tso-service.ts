@@ -31,6 +31,7 @@ class TsoStream implements StreamReceiver, TsoConsumer {
     timestamp: { physical: number; logical: number };
     leadMs: number;
     isClockBehind: boolean;
+    steadyMs: number;
   };
   #waiting = 0;
   /** The arrival time of the oldest waiting request. */
@@ -47,6 +48,7 @@ class TsoStream implements StreamReceiver, TsoConsumer {
       timestamp: { physical: 0, logical: 0 },
       leadMs: 0,
       isClockBehind: false,
+      steadyMs: 0,
     };
   }
 
@@ -68,9 +70,10 @@ class TsoStream implements StreamReceiver, TsoConsumer {
     this.#response.count = count;
     this.#response.timestamp.physical = physicalMs;
     this.#response.timestamp.logical = logical;
-    const { clock, tso } = this.#pd;
-    this.#response.leadMs = physicalMs - Math.floor(clock.calendarMs?.() ?? Math.min(clock.wallMs(), physicalMs));
-    this.#response.isClockBehind = tso.catchUpMs > 0;
+    const { tso } = this.#pd;
+    this.#response.leadMs = physicalMs - tso.calendarMs;
+    this.#response.isClockBehind = tso.isClockBehind;
+    this.#response.steadyMs = tso.steadyMs;
     this.#call.send(pdpb.TsoResponse, this.#response);
     this.#pd.metrics.times.tsoGranted(this.#pd.clock.monotonicMs() - this.#sinceMs);
     this.#responded();

@@ -901,6 +901,7 @@ export interface PessimisticLockResponseInit {
   readonly notFounds?: readonly boolean[] | undefined;
   readonly execDetailsV2?: ExecDetailsV2Init | undefined;
   readonly results?: readonly PessimisticLockKeyResultInit[] | undefined;
+  readonly waiters?: number | undefined;
 }
 
 export class PessimisticLockResponse {
@@ -915,6 +916,7 @@ export class PessimisticLockResponse {
   declare notFounds: readonly boolean[];
   declare execDetailsV2: ExecDetailsV2 | undefined;
   declare results: readonly PessimisticLockKeyResult[];
+  declare waiters: number;
 
   constructor() {
     this.regionError = undefined;
@@ -925,6 +927,7 @@ export class PessimisticLockResponse {
     this.notFounds = EMPTY_LIST;
     this.execDetailsV2 = undefined;
     this.results = EMPTY_LIST;
+    this.waiters = 0;
   }
 
   static merge(m: PessimisticLockResponse, r: Reader): PessimisticLockResponse {
@@ -947,6 +950,7 @@ export class PessimisticLockResponse {
         }
         case 7: { if (tag !== 58) break; const outer = r.enter(); m.execDetailsV2 = ExecDetailsV2.merge(m.execDetailsV2 ?? new ExecDetailsV2(), r); r.leave(outer); continue; }
         case 8: { if (tag !== 66) break; const outer = r.enter(); if (m.results === EMPTY_LIST) m.results = []; (m.results as PessimisticLockKeyResult[]).push(PessimisticLockKeyResult.merge(new PessimisticLockKeyResult(), r)); r.leave(outer); continue; }
+        case 10001: { if (tag !== 80008) break; m.waiters = r.uint32(); continue; }
       }
       r.skip(tag);
     }
@@ -962,6 +966,7 @@ export class PessimisticLockResponse {
     { const v = m.notFounds; if (v !== undefined && v.length > 0) { w.tag(50); const at = w.begin(); for (let i = 0; i < v.length; i++) w.bool(v[i] as boolean); w.end(at); } }
     { const v = m.execDetailsV2; if (v !== undefined) { w.tag(58); const at = w.begin(); ExecDetailsV2.write(v, w); w.end(at); } }
     { const v = m.results; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(66); const at = w.begin(); PessimisticLockKeyResult.write(v[i] as PessimisticLockKeyResultInit, w); w.end(at); } } }
+    { const v = m.waiters; if (v !== undefined && v !== 0) { w.tag(80008); w.unsigned(v); } }
   }
 
   static shapeOf(n: number): FieldShape {

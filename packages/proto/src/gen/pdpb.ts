@@ -739,6 +739,7 @@ export interface TsoResponseInit {
   readonly timestamp?: TimestampInit | undefined;
   readonly leadMs?: number | undefined;
   readonly isClockBehind?: boolean | undefined;
+  readonly steadyMs?: number | undefined;
 }
 
 export class TsoResponse {
@@ -748,6 +749,7 @@ export class TsoResponse {
   declare timestamp: Timestamp | undefined;
   declare leadMs: number;
   declare isClockBehind: boolean;
+  declare steadyMs: number;
 
   constructor() {
     this.header = undefined;
@@ -755,6 +757,7 @@ export class TsoResponse {
     this.timestamp = undefined;
     this.leadMs = 0;
     this.isClockBehind = false;
+    this.steadyMs = 0;
   }
 
   static merge(m: TsoResponse, r: Reader): TsoResponse {
@@ -766,6 +769,7 @@ export class TsoResponse {
         case 3: { if (tag !== 26) break; const outer = r.enter(); m.timestamp = Timestamp.merge(m.timestamp ?? new Timestamp(), r); r.leave(outer); continue; }
         case 10101: { if (tag !== 80809) break; m.leadMs = r.double(); continue; }
         case 10102: { if (tag !== 80816) break; m.isClockBehind = r.bool(); continue; }
+        case 10103: { if (tag !== 80825) break; m.steadyMs = r.double(); continue; }
       }
       r.skip(tag);
     }
@@ -778,6 +782,7 @@ export class TsoResponse {
     { const v = m.timestamp; if (v !== undefined) { w.tag(26); const at = w.begin(); Timestamp.write(v, w); w.end(at); } }
     { const v = m.leadMs; if (v !== undefined && v !== 0) { w.tag(80809); w.double(v); } }
     { const v = m.isClockBehind; if (v !== undefined && v) { w.tag(80816); w.bool(v); } }
+    { const v = m.steadyMs; if (v !== undefined && v !== 0) { w.tag(80825); w.double(v); } }
   }
 
   static shapeOf(n: number): FieldShape {
