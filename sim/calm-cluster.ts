@@ -3,7 +3,7 @@
  * minutes.
  */
 import { must, Prng, silentLogger } from '@tessera/base';
-import { type Client, connect } from '@tessera/client';
+import { type Client, type ClientEnv, connect } from '@tessera/client';
 import type { Network } from '@tessera/env';
 import type { PdConfig } from '@tessera/pd';
 import type { StoreConfig } from '@tessera/store';
@@ -51,6 +51,7 @@ export class CalmCluster {
   readonly pds: readonly ProductPd[];
   readonly #stores: ProductStore[] = [];
   #client: Client | undefined;
+  #clientMachines = 0;
   #failure: unknown;
 
   private constructor({ seed, pd, pds, stores }: CalmOptions) {
@@ -85,11 +86,26 @@ export class CalmCluster {
     await cluster.pdComesBack();
     const registry = new StoreRegistry();
     for (const store of cluster.#stores.slice(0, options.started)) await cluster.wait(store.start(registry));
-    const clock = new SimClock(new MachineClock(cluster.scheduler, 1, 0), cluster.#process);
-    const tasks = { defer: (task: () => void): void => cluster.#process.after(0, 'task', task) };
-    const env = { clock, tasks, network: cluster.#network, random: cluster.prng, log: silentLogger };
+    const env = cluster.#envOf(cluster.#network, cluster.#process);
     cluster.#client = await cluster.wait(connect({ pdEndpoints: pdEndpoints(options.pds), env }));
     return cluster;
+  }
+
+  #envOf(network: Network, process: SimProcess): ClientEnv {
+    const clock = new SimClock(new MachineClock(this.scheduler, 1, 0), process);
+    const tasks = { defer: (task: () => void): void => process.after(0, 'task', task) };
+    return { clock, tasks, network, random: this.prng, log: silentLogger };
+  }
+
+  /** Starts a process on a further machine, whose round trips to all servers take `roundTripMs` longer. */
+  addClientMachine(roundTripMs: number): { readonly env: ClientEnv; readonly process: SimProcess } {
+    const id = CLIENT_ID + ++this.#clientMachines;
+    for (const server of [...this.pds, ...this.#stores]) {
+      this.#links.slow(id, server.id, roundTripMs / 2, Infinity);
+      this.#links.slow(server.id, id, roundTripMs / 2, Infinity);
+    }
+    const process = new SimProcess(this.scheduler);
+    return { env: this.#envOf(this.#internet.networkOf(id, process), process), process };
   }
 
   get client(): Client {

@@ -1,4 +1,4 @@
-/** How commands open the directory of an embedded database. They share it with any application that has it open. */
+/** How commands open the directory of an embedded database. They share it with any application, and let that own it. */
 import { existsSync } from 'node:fs';
 import { totalmem } from 'node:os';
 import { join } from 'node:path';
@@ -20,7 +20,12 @@ export interface DirectoryOptions extends EmbeddedOptions {
 export async function openDirectory(directory: string, options: DirectoryOptions = {}): Promise<Client> {
   const { createIfMissing = false, advice = 'check the path', storeConfigFile, ...embedded } = options;
   if (!createIfMissing) checkDatabaseExists(directory, advice);
-  const shared = { exclusive: false, ...(await readStoreConfig(storeConfigFile)) };
+  const shared = {
+    exclusive: false,
+    preferAttached: embedded.exclusive !== true,
+    keepsOwner: true,
+    ...(await readStoreConfig(storeConfigFile)),
+  };
   const { openEmbedded } = await import('@tessera/embedded');
   const { keyspace } = embedded;
   if (!createIfMissing && keyspace !== undefined) {

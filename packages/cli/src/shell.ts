@@ -81,6 +81,8 @@ async function runShell(given: string | undefined, flags: ShellOptions, command:
     namespace,
     keyspace: detects ? await detectKeyspace(location, credentials) : keyspace,
     keepVersionsMs,
+    preferAttached: true,
+    keepsOwner: true,
     ...credentials,
     ...(await readStoreConfig(options.storeConfig)),
   }).catch(explainMasterKey);

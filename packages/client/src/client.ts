@@ -182,7 +182,10 @@ export async function connect(given: Partial<ConnectOptions> = {}): Promise<Clie
   const pd = await connectPd(env, { ...options, tls, name, timeoutMs, directTso, directTsoTime });
   try {
     const keySpaces = apiVersion === 2 ? await loadKeySpaces(pd, keyspace) : V1_KEY_SPACES;
-    const aloneSince = options.isAlone === true && (await isInProcess(env)) ? await pd.getTimestamp() : 0n;
+    const aloneSince =
+      options.isAlone === true && (options.direct !== undefined || (await isInProcess(env)))
+        ? await pd.getTimestamp()
+        : 0n;
     return new Client(env, pd, keySpaces, {
       ...options,
       timeoutMs,

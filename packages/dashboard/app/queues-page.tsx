@@ -57,6 +57,7 @@ export function QueuesPage({ route }: { readonly route: Route }): JSX.Element {
             <tr key={i}>
               <th scope="row">
                 <a href={linkTo('queues', { ...scope, namespace: one.namespace, queue: one.name })}>{one.name}</a>
+                {one.isPaused ? ' (paused)' : null}
               </th>
               <td>{one.namespace}</td>
               {STATES.map(({ value }) => (
@@ -138,7 +139,7 @@ function Jobs(props: {
               <td>{job.dueMs === undefined ? '' : time(job.dueMs)}</td>
               <td>{job.attempts}</td>
               <td class="value">{job.value}</td>
-              <td class="value">{job.error}</td>
+              <td class="value">{job.failedMs === undefined ? job.error : `${time(job.failedMs)}: ${job.error}`}</td>
               <td>
                 {job.state === 'dead' ? (
                   <>

@@ -399,6 +399,8 @@ export interface QueueSummary {
   readonly counts: Readonly<Record<JobState, number>>;
   /** The states whose counts are lower bounds, because the console stopped counting. */
   readonly capped: readonly JobState[];
+  /** It is absent unless the queue is paused. */
+  readonly isPaused?: true;
 }
 
 export interface Queues {
@@ -416,6 +418,8 @@ export interface QueueJobs {
     readonly attempts: number;
     readonly dueMs: number | undefined;
     readonly error: string | undefined;
+    /** When a dead job failed for the last time. */
+    readonly failedMs: number | undefined;
   }[];
   readonly next: string | undefined;
   readonly repeats: readonly { readonly name: string; readonly schedule: string; readonly nextMs: number }[];

@@ -1,4 +1,5 @@
 /** An attached handle's session with one owner, and its way to that owner's in-memory network. */
+import { assert } from '@tessera/base';
 import { type Clock, endsWithin, type Network, NetworkError, type Owner, type Socket, type Timer } from '@tessera/env';
 import { HEARTBEAT_MS, type HttpReply, MessageSocket, type Status, send } from './protocol.ts';
 
@@ -22,8 +23,19 @@ export class Attachment {
       this.#notify();
     };
     this.#session = new MessageSocket(socket, onStatus, () => this.close());
-    send(this.#session, { kind: 'session', keepVersionsMs: keepVersionsMs?.toString() });
+    send(this.#session, { kind: 'session', keepVersionsMs: keepVersionsMs?.toString(), knowsTerms: true });
     this.#tick();
+  }
+
+  /** Reports the keys of `storeConfig` that this handle has set, so that no handover changes them. */
+  confirmMembership(configuredKeys: readonly string[]): void {
+    if (this.#status?.terms !== undefined) send(this.#session, { kind: 'member', configuredKeys });
+  }
+
+  /** The owner closes the session when it has released the directory. */
+  requestHandover(): void {
+    assert(this.#status?.terms !== undefined, 'only an owner that has stated its terms can hand over');
+    send(this.#session, { kind: 'handover' });
   }
 
   get ownerName(): string {

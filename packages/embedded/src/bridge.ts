@@ -1,26 +1,53 @@
 /** The owner's side of sharing: it connects the sockets of attached handles to its in-memory network. */
 import { VERSION } from '@tessera/base/version';
 import type { Clock, Socket, Timer } from '@tessera/env';
-import { HEARTBEAT_MS, MessageSocket, PROTOCOL_VERSION, type Request, send } from './protocol.ts';
+import type { EmbeddedOptions } from './options.ts';
+import {
+  HEARTBEAT_MS,
+  MessageSocket,
+  PROTOCOL_VERSION,
+  type Request,
+  type Status,
+  send,
+  type Terms,
+} from './protocol.ts';
 import type { Servers } from './servers.ts';
+
+/** What an attached handle needs from the owner. */
+interface Session {
+  readonly keepVersionsMs: number | undefined;
+  /** The keys of `storeConfig` that the handle has set. An older handle does not report them, so it relies on all. */
+  configuredKeys: readonly string[] | 'all';
+}
 
 export class Bridge {
   readonly #clock: Clock;
+  readonly #options: EmbeddedOptions;
   readonly #isExclusive: boolean;
+  readonly #configuredKeys: readonly string[];
   readonly #sockets = new Set<Socket>();
-  /** The attached handles, each with the time for which it wants old versions to be kept. */
-  readonly #sessions = new Map<Socket, number | undefined>();
+  readonly #sessions = new Map<Socket, Session>();
+  readonly #handover = Promise.withResolvers<void>();
+  #isHandingOver = false;
   #servers: Servers | undefined;
   #heartbeat: Timer | undefined;
 
-  constructor(clock: Clock, isExclusive: boolean) {
+  /** `options` are those that the application has passed, without inherited settings. */
+  constructor(clock: Clock, options: EmbeddedOptions) {
     this.#clock = clock;
-    this.#isExclusive = isExclusive;
+    this.#options = options;
+    this.#isExclusive = options.exclusive ?? true;
+    this.#configuredKeys = Object.keys(options.storeConfig ?? {});
   }
 
   /** The option `keepVersionsMs` of every attached handle. */
   get retentionsMs(): (number | undefined)[] {
-    return [...this.#sessions.values()];
+    return Array.from(this.#sessions.values(), ({ keepVersionsMs }) => keepVersionsMs);
+  }
+
+  /** Resolves when an attached handle wants to be the owner. */
+  get handoverRequested(): Promise<void> {
+    return this.#handover.promise;
   }
 
   /** Starts to admit handles, or stops if `servers` is undefined. Existing connections are not affected. */
@@ -40,10 +67,19 @@ export class Bridge {
 
   #handle(socket: Socket, request: Request): void {
     const servers = this.#servers;
+    const session = this.#sessions.get(socket);
     if (request.kind === 'session') {
-      const { keepVersionsMs } = request;
-      this.#sessions.set(socket, typeof keepVersionsMs === 'string' ? Number(keepVersionsMs) : undefined);
+      const { keepVersionsMs, knowsTerms } = request;
+      this.#sessions.set(socket, {
+        keepVersionsMs: typeof keepVersionsMs === 'string' ? Number(keepVersionsMs) : undefined,
+        configuredKeys: knowsTerms === true ? [] : 'all',
+      });
       this.#broadcast();
+    } else if (request.kind === 'member' && session !== undefined && Array.isArray(request.configuredKeys)) {
+      session.configuredKeys = request.configuredKeys;
+    } else if (request.kind === 'handover' && session !== undefined && !this.#isExclusive) {
+      this.#isHandingOver = true;
+      this.#handover.resolve();
     } else if (request.kind === 'http' && servers !== undefined) {
       forward(servers, socket, request).catch(() => socket.destroy());
     } else if (request.kind !== 'stream' || servers?.network.accept(request.port, socket) !== true) socket.destroy();
@@ -53,10 +89,28 @@ export class Bridge {
     this.#heartbeat?.cancel();
     if (this.#sessions.size === 0) return;
     const settings = this.#servers?.settings;
-    const status = { protocol: PROTOCOL_VERSION, version: VERSION, isExclusive: this.#isExclusive, settings };
+    const status: Status = {
+      protocol: PROTOCOL_VERSION,
+      version: VERSION,
+      isExclusive: this.#isExclusive,
+      settings,
+      terms: this.#terms(),
+    };
     // A paused handle must not make messages accumulate.
     for (const socket of this.#sessions.keys()) if (socket.bufferedBytes === 0) send(socket, status);
     this.#heartbeat = this.#clock.setTimer(HEARTBEAT_MS, () => this.#broadcast());
+  }
+
+  #terms(): Terms {
+    const all = Object.keys(this.#servers?.settings.storeConfig ?? {});
+    const ofSessions = [...this.#sessions.values()].flatMap(({ configuredKeys: keys }) =>
+      keys === 'all' ? all : keys,
+    );
+    return {
+      prefersAttached: this.#options.preferAttached ?? false,
+      configuredKeys: [...new Set([...this.#configuredKeys, ...ofSessions])],
+      isHandingOver: this.#isHandingOver,
+    };
   }
 
   /** Closes all connections, which makes the attached handles compete for the directory. */

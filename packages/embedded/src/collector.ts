@@ -21,6 +21,8 @@ export class Collector {
   readonly #onError: (error: unknown) => void;
   readonly #closing = new AbortController();
   #client: Client | undefined;
+  /** Stops the periodic passes. */
+  #running: AbortController | undefined;
   /** The tail of the queue of passes. It never rejects. */
   #passes: Promise<void> = Promise.resolve();
 
@@ -35,9 +37,12 @@ export class Collector {
     if (this.#membership.servers?.store.reclaimer?.hasLargeLog === true) await this.#whileIdle(OPEN_MS_MAX);
   }
 
-  /** Collects after `delayMs` and then periodically, until `close` is called. Never rejects. */
+  /** Collects after `delayMs` and then periodically, until `close` or `run` is called. Never rejects. */
   async run(client: Client, delayMs: number): Promise<void> {
-    const { signal } = this.#closing;
+    this.#running?.abort();
+    this.#running = new AbortController();
+    const { signal } = this.#running;
+    if (this.#closing.signal.aborted) return;
     this.#client = client;
     if (this.#env.disk.remote !== undefined) beforeExit(() => this.#whileIdle(CLOSE_MS_MAX), signal);
     for (let pauseMs = delayMs; !signal.aborted; pauseMs = INTERVAL_MS) {
@@ -47,13 +52,14 @@ export class Collector {
         if (keepMs < Infinity) await client.gc({ keepMs });
         if (pauseMs > 0) await this.#enqueue(async () => servers?.store.reclaimer?.run(false));
       } catch (error) {
-        this.#report(error);
+        if (!signal.aborted) this.#report(error);
       }
     }
   }
 
   #report(error: unknown): void {
-    if (!this.#closing.signal.aborted) this.#onError(error);
+    // A handover stops the store in the middle of a pass.
+    if (!this.#closing.signal.aborted && this.#membership.servers !== undefined) this.#onError(error);
   }
 
   #enqueue(pass: () => Promise<void>): Promise<void> {
@@ -86,6 +92,7 @@ export class Collector {
 
   async close(): Promise<void> {
     this.#closing.abort();
+    this.#running?.abort();
     // A failed opening does no further work.
     if (this.#client !== undefined) await this.#whileIdle(CLOSE_MS_MAX);
   }

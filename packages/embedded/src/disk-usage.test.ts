@@ -126,3 +126,17 @@ scenario("PD's journal is compacted early, and its current snapshot has the only
     markers.map((name) => `${name}.snap`),
   );
 });
+
+for (const options of [{ enableTtl: true }, { apiVersion: 2 }] as const) {
+  scenario(`short runs write raw values that expire (${Object.keys(options)})`, async (app) => {
+    for (let run = 0; run < 8; run++) {
+      await using db = await app.open(options);
+      const pairs = Array.from(
+        { length: 40 },
+        (_, i) => [`${run}/${i}`, app.env.random.fill(new Uint8Array(100_000))] as const,
+      );
+      await db.raw.batchPut(pairs, { ttlSeconds: 60 });
+    }
+    await app.checkSize();
+  });
+}

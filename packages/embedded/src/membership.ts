@@ -1,15 +1,21 @@
 /**
  * A handle's role among all handles of a directory, and the network through which its client reaches the servers.
  *
- *   electing --> owner      runs the servers until the handle closes
- *     ^   \----> attached   uses the owner's servers
- *     +-------------/       the owner has closed or died
+ *   electing --claim---> owner     --hand over-->  electing     another handle has requested the directory
+ *   electing --attach--> attached  --detach----->  electing     the owner has closed, died or handed over
+ *   any role --close---> closed
+ *
+ * Invariants:
+ * 1. Servers run only in the role `owner`, between the claim of the directory and its release.
+ * 2. A handle starts the servers with the settings of its predecessors, and its own `storeConfig` on top of them.
+ * 3. A handle requests a handover only to change keys of `storeConfig` that no open handle has set, or to relieve an owner
+ *    that prefers to be attached. Keys stay set and a willing owner needs no relief, so a series of handovers ends.
  *
  * The client sees one cluster at fixed addresses. To the client, a change of the owner is a restart of that cluster.
  * New connections wait for the election instead of failing, so the client's backoff does not add to the outage.
  */
 import { join } from 'node:path';
-import { describeError } from '@tessera/base';
+import { assert, describeError } from '@tessera/base';
 import { VERSION } from '@tessera/base/version';
 import { type Claim, type Env, type Network, NetworkError, type Ownership, orAborted, sleep } from '@tessera/env';
 import { memoryOwnership } from '@tessera/env/memory';
@@ -18,8 +24,8 @@ import { readIdent } from '@tessera/store/ident';
 import { Attachment } from './attachment.ts';
 import { Bridge } from './bridge.ts';
 import { EmbeddedError, type EmbeddedOptions } from './options.ts';
-import { HEARTBEAT_MS, PROTOCOL_VERSION, type Settings } from './protocol.ts';
-import { conflictWith, type Servers, startServers } from './servers.ts';
+import { HEARTBEAT_MS, PROTOCOL_VERSION, type Settings, type Status } from './protocol.ts';
+import { conflictsWith, type Servers, startServers, withAbsolutePaths } from './servers.ts';
 
 type Role =
   | { readonly kind: 'electing'; readonly problem?: string }
@@ -27,12 +33,18 @@ type Role =
   | { readonly kind: 'attached'; readonly attachment: Attachment }
   | { readonly kind: 'closed' };
 
+type OwnerRole = Role & { readonly kind: 'owner' };
+
 const POLL_MS = 10;
 /** An owner publishes its socket right after it takes the lock. This allows for a starved process. */
 const UNREACHABLE_MS = 3000;
 const DEFAULT_TIMEOUT_MS = 20_000;
 /** The pause after a failed takeover, in which other handles can try. */
 const RETRY_MS = 500;
+/** How long the other handles leave the directory to the one that has requested it. */
+const HANDOVER_MS = 1000;
+/** How long a handle with `preferAttached` leaves a free directory to the others. */
+const RELUCTANCE_MS = 100;
 
 export interface MembershipEvents {
   /** The next owner does not know this handle yet, and may collect old versions without the usual delay. */
@@ -52,11 +64,15 @@ export class Membership {
   #role: Role = { kind: 'electing' };
   #following: Promise<void> | undefined;
   #hasFailed = false;
+  /** The settings of the latest owner that this handle has seen, which may be itself. */
+  #settings: Settings | undefined;
+  #hasRequestedHandover = false;
 
   constructor(env: Env, directory: string, options: EmbeddedOptions, events: MembershipEvents) {
     this.#env = env;
     this.#directory = directory;
-    this.#options = options;
+    // The working directory may change before this handle becomes the owner.
+    this.#options = { ...options, storeConfig: withAbsolutePaths(env, options.storeConfig) };
     this.#events = events;
     this.#ownership = nodeOwnership(env.disk) ?? memoryOwnership(env);
   }
@@ -74,34 +90,57 @@ export class Membership {
   /** The longest retention that any handle has requested, or Infinity if none has. Only the owner knows it. */
   get keepVersionsMs(): number {
     if (this.#role.kind !== 'owner') return Infinity;
+    // API V1 with TTL has no versions, and rejects the requests of a garbage collection.
+    const { apiVersion, enableTtl } = this.#role.servers.settings;
+    if (apiVersion === 1 && enableTtl) return Infinity;
     const requested = [this.#options.keepVersionsMs, ...this.#role.bridge.retentionsMs].filter(
       (ms) => ms !== undefined,
     );
     return requested.length === 0 ? Infinity : Math.max(...requested);
   }
 
+  /** Whether this handle has taken the directory from a running owner, whose handles are about to attach. */
+  get hasRequestedHandover(): boolean {
+    return this.#hasRequestedHandover;
+  }
+
   /** Becomes the owner or attaches to it. Call `close` even if this fails. */
   async join(): Promise<Settings> {
-    const settings = await this.#elect(this.#options);
-    if (this.#role.kind !== 'attached') return settings;
-    const conflict = conflictWith(settings, this.#env, this.#directory, this.#options);
-    if (conflict !== undefined) {
-      const owner = this.#role.attachment.ownerName;
-      const message = `${this.#directory} is open in ${owner} with ${conflict}; use the same options, or close it there first`;
-      throw new EmbeddedError('Embedded:Incompatible', message, undefined);
-    }
-    this.#following = this.#follow(settings);
+    const settings = await this.#elect(this.#options.signal, 0);
+    const role = this.#role;
+    if (role.kind === 'attached') this.#checkCompatible(role.attachment, settings);
+    if (this.#options.exclusive === false) this.#following = this.#follow(settings.clusterId);
     return settings;
   }
 
-  async #elect(options: EmbeddedOptions): Promise<Settings> {
-    const { signal, exclusive = true } = options;
-    for (let waitedMs = 0; waitedMs < UNREACHABLE_MS; waitedMs += POLL_MS) {
+  #checkCompatible({ ownerName, status }: Attachment, settings: Settings): void {
+    const conflicts = conflictsWith(settings, this.#env, this.#directory, this.#options);
+    const conflict = conflicts.find(({ key = '' }) => status?.terms?.configuredKeys.includes(key)) ?? conflicts[0];
+    if (conflict === undefined) return;
+    const message = `${this.#directory} is open in ${ownerName} with ${conflict.description}; use the same options, or close it there first`;
+    throw new EmbeddedError('Embedded:Incompatible', message, undefined);
+  }
+
+  #become(role: Role): void {
+    const { kind } = this.#role;
+    assert(kind !== 'closed' || role.kind === 'closed', 'a closed handle stays closed');
+    assert(kind === 'electing' || role.kind === 'electing' || role.kind === 'closed', 'a role is won in an election');
+    this.#role = role;
+  }
+
+  /** Claims the directory or attaches to its owner. For the first `yieldMs`, it only tries to attach. */
+  async #elect(signal: AbortSignal | undefined, yieldMs: number): Promise<Settings> {
+    const { exclusive = true } = this.#options;
+    let claimsAfterMs = yieldMs;
+    for (let waitedMs = 0; waitedMs < yieldMs + UNREACHABLE_MS; waitedMs += POLL_MS) {
       signal?.throwIfAborted();
-      const settings = (await this.#own(options)) ?? (exclusive ? undefined : await this.#attach(options));
-      if (settings !== undefined) return settings;
+      const owned = waitedMs < claimsAfterMs ? undefined : await this.#claim(signal);
+      if (owned !== undefined) return owned;
       if (exclusive) throw this.#locked('in this or another process; close it there first');
-      await sleep(this.#env.clock, POLL_MS, signal);
+      const attached = await this.#attach(signal);
+      if (attached === 'handed over') claimsAfterMs = 0;
+      else if (attached !== undefined) return attached;
+      else await sleep(this.#env.clock, POLL_MS, signal);
     }
     throw this.#locked(
       'in another process that accepts no connections: it runs Tessera 0.3.0 or older, or on another machine, or the ' +
@@ -114,25 +153,26 @@ export class Membership {
   }
 
   /** Resolves with undefined if the directory has another owner. */
-  async #own(options: EmbeddedOptions): Promise<Settings | undefined> {
-    const bridge = new Bridge(this.#env.clock, options.exclusive ?? true);
-    const fail = (error: Error): void => {
-      this.#hasFailed = true;
-      this.#events.onFailure(error);
-    };
-    const onLost = ({ message }: Error): void => fail(new EmbeddedError('Embedded:Lost', message, undefined));
+  async #claim(signal: AbortSignal | undefined): Promise<Settings | undefined> {
+    const bridge = new Bridge(this.#env.clock, this.#options);
+    const onLost = ({ message }: Error): void => this.#fail(new EmbeddedError('Embedded:Lost', message, undefined));
     let claim: Claim | undefined;
     try {
       claim = await this.#ownership.claim(this.#directory, { onSocket: (socket) => bridge.accept(socket), onLost });
       if (claim === undefined) return undefined;
-      const servers = await startServers({ ...this.#env, disk: claim.disk }, this.#directory, options);
+      const servers = await startServers(
+        { ...this.#env, disk: claim.disk },
+        this.#directory,
+        this.#serverOptions(signal),
+      );
       // A helper thread may notice the loss of the directory first, and stop the store with a disk error.
       void servers.failed.then((error) => {
         const loss = claim?.findLoss();
-        if (loss === undefined) fail(error);
+        if (loss === undefined) this.#fail(error);
         else onLost(loss);
       });
-      this.#role = { kind: 'owner', claim, bridge, servers };
+      this.#settings = servers.settings;
+      this.#become({ kind: 'owner', claim, bridge, servers });
       bridge.serve(servers);
       return servers.settings;
     } finally {
@@ -143,16 +183,21 @@ export class Membership {
     }
   }
 
+  #serverOptions(signal: AbortSignal | undefined): EmbeddedOptions {
+    const own = { ...this.#options, ...(signal && { signal }) };
+    if (this.#settings === undefined) return own;
+    const { apiVersion, enableTtl, storeConfig } = this.#settings;
+    return { ...own, apiVersion, enableTtl, storeConfig: { ...storeConfig, ...own.storeConfig } };
+  }
+
   /** Resolves with undefined if there is no owner, or if it goes away before it serves. */
-  async #attach({
-    signal,
-    keepVersionsMs,
-    timeoutMs = DEFAULT_TIMEOUT_MS,
-  }: EmbeddedOptions): Promise<Settings | undefined> {
+  async #attach(signal: AbortSignal | undefined): Promise<Settings | 'handed over' | undefined> {
+    const { keepVersionsMs, storeConfig = {}, timeoutMs = DEFAULT_TIMEOUT_MS } = this.#options;
     const owner = await this.#ownership.find(this.#directory);
     const socket = await owner?.connect();
     if (owner === undefined || socket === undefined) return undefined;
     const attachment = new Attachment(this.#env.clock, owner, socket, keepVersionsMs);
+    let isWaitingForHandover = false;
     try {
       for (; !attachment.isClosed; await orAborted(attachment.changed(), signal)) {
         if (attachment.silenceMs > timeoutMs + HEARTBEAT_MS) {
@@ -170,14 +215,29 @@ export class Membership {
             `exclusively in ${owner.name}; close it there, or open it there with { exclusive: false }`,
           );
         }
-        if (status.settings === undefined) continue;
-        this.#role = { kind: 'attached', attachment };
-        return status.settings;
+        const { settings } = status;
+        if (settings === undefined || isWaitingForHandover) continue;
+        this.#settings = { ...settings, storeConfig: { ...this.#settings?.storeConfig, ...settings.storeConfig } };
+        if (this.#shouldReplaceOwner(status, settings)) {
+          attachment.requestHandover();
+          this.#hasRequestedHandover = isWaitingForHandover = true;
+          continue;
+        }
+        attachment.confirmMembership(Object.keys(storeConfig));
+        this.#become({ kind: 'attached', attachment });
+        return settings;
       }
-      return undefined;
+      return isWaitingForHandover ? 'handed over' : undefined;
     } finally {
       if (this.#role.kind !== 'attached') attachment.close();
     }
+  }
+
+  #shouldReplaceOwner({ terms }: Status, settings: Settings): boolean {
+    if (terms === undefined || this.#options.keepsOwner === true) return false;
+    const conflicts = conflictsWith(settings, this.#env, this.#directory, this.#options);
+    if (conflicts.some(({ key }) => key === undefined || terms.configuredKeys.includes(key))) return false;
+    return conflicts.length > 0 || (terms.prefersAttached && this.#options.preferAttached !== true);
   }
 
   #describeSilence({ ownerName, silenceMs }: Attachment): string {
@@ -185,32 +245,57 @@ export class Membership {
     return `the owner of ${this.#directory}, ${ownerName}, has not responded for ${silenceMs} ms: ${causes}`;
   }
 
-  /** Repeats the election whenever the owner goes away, until this handle is the owner or closes. Never rejects. */
-  async #follow({ apiVersion, enableTtl, storeConfig, clusterId }: Settings): Promise<void> {
+  /** Repeats the election whenever the owner changes, until this handle closes. Never rejects. */
+  async #follow(clusterId: string): Promise<void> {
     const { signal } = this.#closing;
-    const options = { ...this.#options, apiVersion, enableTtl, storeConfig, signal };
-    while (!signal.aborted) {
+    for (let yieldMs = 0; !signal.aborted; ) {
       const role = this.#role;
-      if (role.kind === 'owner') return this.#events.onTakeover();
-      if (role.kind === 'attached') {
-        if (role.attachment.isClosed) this.#role = { kind: 'electing' };
-        else await role.attachment.changed();
-        continue;
-      }
-      this.#events.onOwnerGone();
-      try {
-        const ident = await readIdent(this.#env.disk, join(this.#directory, 'store'));
-        if (ident?.clusterId.toString() !== clusterId) {
-          const message = `${this.#directory} was removed or replaced while it was open`;
-          return this.#events.onFailure(new EmbeddedError('Embedded:Lost', message, undefined));
-        }
-        await this.#elect(options);
-      } catch (error) {
-        // The cause may pass, as a lack of descriptors or an exclusive owner does. Calls that time out report it.
-        this.#role = { kind: 'electing', problem: `cannot take over ${this.#directory}: ${describeError(error)}` };
-        await sleep(this.#env.clock, RETRY_MS, signal).catch(() => {});
-      }
+      if (role.kind === 'owner') yieldMs = await this.#handOverOnRequest(role);
+      else if (role.kind === 'attached') yieldMs = await this.#detachWhenOwnerGoes(role.attachment);
+      else if (this.#hasFailed) return;
+      else await this.#electAgain(clusterId, yieldMs);
     }
+  }
+
+  /** Resolves with the time for which the next election leaves the directory to other handles. */
+  async #handOverOnRequest(role: OwnerRole): Promise<number> {
+    const { signal } = this.#closing;
+    await orAborted(role.bridge.handoverRequested, signal).catch(() => {});
+    if (signal.aborted) return 0;
+    this.#become({ kind: 'electing' });
+    await this.#stopServers(role).catch((error: Error) => this.#fail(error));
+    return HANDOVER_MS;
+  }
+
+  /** Resolves with the time for which the next election leaves the directory to other handles. */
+  async #detachWhenOwnerGoes(attachment: Attachment): Promise<number> {
+    while (!attachment.isClosed) await attachment.changed();
+    this.#become({ kind: 'electing' });
+    if (attachment.status?.terms?.isHandingOver === true) return HANDOVER_MS;
+    return this.#options.preferAttached === true ? RELUCTANCE_MS : 0;
+  }
+
+  async #electAgain(clusterId: string, yieldMs: number): Promise<void> {
+    const { signal } = this.#closing;
+    this.#events.onOwnerGone();
+    try {
+      const ident = await readIdent(this.#env.disk, join(this.#directory, 'store'));
+      if (ident?.clusterId.toString() !== clusterId) {
+        const message = `${this.#directory} was removed or replaced while it was open`;
+        return this.#fail(new EmbeddedError('Embedded:Lost', message, undefined));
+      }
+      await this.#elect(signal, yieldMs);
+      if (this.#role.kind === 'owner') this.#events.onTakeover();
+    } catch (error) {
+      // The cause may pass, as a lack of descriptors or an exclusive owner does. Calls that time out report it.
+      this.#become({ kind: 'electing', problem: `cannot take over ${this.#directory}: ${describeError(error)}` });
+      await sleep(this.#env.clock, RETRY_MS, signal).catch(() => {});
+    }
+  }
+
+  #fail(error: Error): void {
+    this.#hasFailed = true;
+    this.#events.onFailure(error);
   }
 
   readonly network: Network = {
@@ -259,10 +344,15 @@ export class Membership {
     if (this.#role.kind === 'attached') this.#role.attachment.close();
     await this.#following;
     const role = this.#role;
-    this.#role = { kind: 'closed' };
+    this.#become({ kind: 'closed' });
     // An election may have finished in the meantime.
     if (role.kind === 'attached') role.attachment.close();
-    if (role.kind !== 'owner') return;
+    if (role.kind === 'owner') await this.#stopServers(role);
+  }
+
+  /** The connections close last, so that the attached handles find the directory free. */
+  async #stopServers(role: OwnerRole): Promise<void> {
+    assert(this.#role !== role, 'the direct path declines requests before the servers stop');
     role.bridge.serve(undefined);
     try {
       await role.servers.close();

@@ -1,12 +1,14 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { chown, lstat, mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { after, test } from 'node:test';
 import { ClosedError } from '@tessera/client';
+import { createMemoryEnv, withTime } from '@tessera/env/memory';
 import { EmbeddedError, openEmbedded } from './index.ts';
 
 const ROOT = await mkdtemp(join(tmpdir(), 'tessera-embedded-'));
@@ -111,10 +113,35 @@ test('embedded: an aborted open stops promptly at any stage and releases the dir
   }
 });
 
-test('embedded: raw values expire after their TTL', async () => {
-  await using db = await openEmbedded(join(ROOT, 'ttl'), { enableTtl: true });
-  await db.raw.put('k', 'v', { ttlSeconds: 100 });
-  assert.ok(((await db.raw.getTtl('k')) ?? 0) > 90);
+test('embedded: raw values expire after their TTL', () => {
+  const env = createMemoryEnv();
+  const advance = (ms: number): void => env.clock.setWallMs(env.clock.wallMs() + ms);
+  const run = async (): Promise<void> => {
+    await using db = await openEmbedded('/ttl', { env, enableTtl: true });
+    await db.raw.put('k', 'v', { ttlSeconds: 100 });
+    advance(98_000);
+    assert.equal(text(await db.raw.get('k')), 'v');
+    advance(3000);
+    assert.equal(await db.raw.get('k'), undefined);
+  };
+  return withTime(env.clock, run(), 1);
+});
+
+test('embedded: the files that root creates belong to the owner of the directory', {
+  skip: process.getuid?.() !== 0 && 'needs root',
+}, async () => {
+  const [directory, user] = [join(ROOT, 'of-another-user'), 65_534];
+  await mkdir(directory);
+  await chown(directory, user, user);
+  {
+    // The small memtable makes a helper thread write files too.
+    await using db = await openEmbedded(directory, { storeConfig: { 'rocksdb.defaultcf.write-buffer-size': '1MiB' } });
+    for (let i = 0; i < 40; i++) await db.raw.put(`k${i}`, randomBytes(100_000));
+  }
+  const names = await readdir(directory, { recursive: true });
+  assert.ok(names.some((name) => name.endsWith('.sst')));
+  for (const name of names)
+    assert.partialDeepStrictEqual({ name, ...(await lstat(join(directory, name))) }, { name, uid: user, gid: user });
 });
 
 test('embedded: API V2 supports raw TTL alongside transactions, and isolates keyspaces', async () => {

@@ -20,7 +20,7 @@ import { consoleAddressOf, consoleOptionsOf, serveConsole, standByForConsole } f
 import { checkNotForeign } from './foreign-directory.ts';
 import { Membership } from './membership.ts';
 import { EmbeddedError, type EmbeddedOptions, given } from './options.ts';
-import { absolutePath, PD_ADDRESS } from './servers.ts';
+import { absolutePath, PD_ADDRESS, type Servers } from './servers.ts';
 
 const OPTIONS = new OptionCheck<EmbeddedOptions>({
   timeoutMs: true,
@@ -35,6 +35,8 @@ const OPTIONS = new OptionCheck<EmbeddedOptions>({
   onFailure: true,
   onError: true,
   exclusive: true,
+  preferAttached: true,
+  keepsOwner: true,
   log: true,
   env: true,
   transport: true,
@@ -51,15 +53,14 @@ const REATTACH_MS = 5000;
 export async function openEmbedded(directory: string, options: EmbeddedOptions = {}): Promise<Client> {
   OPTIONS.check('openEmbedded', options);
   const consoleOptions = consoleOptionsOf(options.console);
-  if (typeof (options.exclusive ?? true) !== 'boolean') {
-    throw new InvalidArgumentError(`openEmbedded: exclusive must be true or false, not "${String(options.exclusive)}"`);
-  }
+  checkSharing(options);
+  const isShared = options.exclusive === false;
   const env = options.env ?? createNodeEnv({ log: options.log ?? silentLogger });
   const { timeoutMs, maxInFlight, keyspace, signal, transport = nodeVariables['TESSERA_TEST_TRANSPORT'] } = options;
   const { onError = (error) => env.log.warn?.('background work failed', { error: describeError(error) }) } = options;
   const parts = new AsyncDisposableStack();
   const failed = Promise.withResolvers<Error>();
-  const tookOver = Promise.withResolvers<void>();
+  const connected = Promise.withResolvers<{ client: Client; collector: Collector }>();
   let onOwnerGone = (): void => {};
   try {
     signal?.throwIfAborted();
@@ -67,13 +68,16 @@ export async function openEmbedded(directory: string, options: EmbeddedOptions =
     await checkNotForeign(env.disk, directory);
     const membership = new Membership(env, absolutePath(env, directory), options, {
       onFailure: failed.resolve,
-      onTakeover: tookOver.resolve,
+      onTakeover: () => void connected.promise.then(({ client, collector }) => collector.run(client, REATTACH_MS)),
       onOwnerGone: () => onOwnerGone(),
     });
     parts.defer(() => membership.close());
     const { apiVersion, entryBytesMax, consoleAddress } = await membership.join();
     const { servers } = membership;
-    const network = servers?.network ?? membership.network;
+    // The owner of a shared directory may hand it over, so its client must not be tied to these servers.
+    const fixed = isShared ? undefined : servers;
+    const network = fixed?.network ?? membership.network;
+    const isFirst = servers !== undefined && !membership.hasRequestedHandover;
     if (servers === undefined && apiVersion === 2 && keyspace !== undefined) await ensureKeyspace(network, keyspace);
     if (consoleOptions !== undefined) {
       const isServed =
@@ -83,12 +87,12 @@ export async function openEmbedded(directory: string, options: EmbeddedOptions =
     }
     const collector = new Collector(env, membership, onError);
     parts.defer(() => collector.close());
-    await collector.recover();
+    if (isFirst) await collector.recover();
     const client = await connect({
       pdEndpoints: [PD_ADDRESS],
       env: { ...env, network },
-      isAlone: servers !== undefined,
-      ...(transport !== 'grpc' && { direct: directPath(membership, entryBytesMax) }),
+      isAlone: isFirst,
+      ...(transport !== 'grpc' && { direct: directPath(fixed, membership, entryBytesMax) }),
       onClose: () => parts.disposeAsync(),
       ...given({ timeoutMs, maxInFlight, apiVersion, keyspace, signal }),
     });
@@ -97,8 +101,8 @@ export async function openEmbedded(directory: string, options: EmbeddedOptions =
       client.forgetSafePoint();
       void client.core.schemaLeases.revoke();
     };
-    if (servers !== undefined) void collector.run(client, 0);
-    void tookOver.promise.then(() => collector.run(client, REATTACH_MS));
+    if (servers !== undefined) void collector.run(client, isFirst ? 0 : REATTACH_MS);
+    connected.resolve({ client, collector });
     void failed.promise.then((error) => closeAfterFailure(client, error, options));
     return client;
   } catch (error) {
@@ -108,9 +112,22 @@ export async function openEmbedded(directory: string, options: EmbeddedOptions =
   }
 }
 
-/** The direct path of an attached handle declines every request until the handle becomes the owner. */
-function directPath(membership: Membership, entryBytesMax: number): NonNullable<ConnectOptions['direct']> {
-  const { servers } = membership;
+function checkSharing(options: EmbeddedOptions): void {
+  for (const name of ['exclusive', 'preferAttached'] as const) {
+    if (typeof (options[name] ?? true) === 'boolean') continue;
+    throw new InvalidArgumentError(`openEmbedded: ${name} must be true or false, not "${String(options[name])}"`);
+  }
+  if (options.preferAttached === true && options.exclusive !== false) {
+    throw new InvalidArgumentError('preferAttached needs a shared directory; pass exclusive: false');
+  }
+}
+
+/** Without fixed `servers`, the direct path declines every request while the handle is not the owner. */
+function directPath(
+  servers: Servers | undefined,
+  membership: Membership,
+  entryBytesMax: number,
+): NonNullable<ConnectOptions['direct']> {
   if (servers !== undefined)
     return { store: servers.store.direct, tso: servers.pd.tryTimestamps, tsoTime: servers.pd.tsoTime };
   return {

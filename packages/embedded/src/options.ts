@@ -12,6 +12,13 @@ export interface EmbeddedOptions extends Pick<ConnectOptions, 'timeoutMs' | 'max
    */
   readonly exclusive?: boolean;
   /**
+   * Runs the database in this handle only while no handle without this option is open, and hands it over when one
+   * opens. Use it in a process that may block its event loop. It needs `exclusive: false`. Default: false.
+   */
+  readonly preferAttached?: boolean;
+  /** @internal Set by commands, which must never restart the servers of an application with their own `storeConfig`. */
+  readonly keepsOwner?: boolean;
+  /**
    * The API version. Default: the version recorded in the directory, or 1 for a new directory. It cannot be changed
    * once the database contains data.
    */

@@ -5,6 +5,11 @@
  *   session   lasts as long as the handle is attached; the owner sends its {@link Status} at once and then periodically
  *   stream    the remaining bytes belong to a connection to a port of the owner's in-memory network
  *   http      one HTTP request on that network, followed by its {@link HttpReply}
+ *
+ * If the status has `terms`, the owner also accepts these messages in a session:
+ *
+ *   member    the handle has accepted the settings, and relies on the keys of `storeConfig` that it has set
+ *   handover  the handle wants to be the owner; the owner stops its servers, and lets that handle claim the directory
  */
 import { fromUtf8, utf8 } from '@tessera/base';
 import type { Socket, SocketEvents } from '@tessera/env';
@@ -20,7 +25,9 @@ type Headers = Readonly<Record<string, string>>;
 
 export type Request =
   /** `keepVersionsMs` is a string because JSON has no Infinity. */
-  | { readonly kind: 'session'; readonly keepVersionsMs: string | undefined }
+  | { readonly kind: 'session'; readonly keepVersionsMs: string | undefined; readonly knowsTerms?: true }
+  | { readonly kind: 'member'; readonly configuredKeys: readonly string[] }
+  | { readonly kind: 'handover' }
   | { readonly kind: 'stream'; readonly port: number }
   | {
       readonly kind: 'http';
@@ -48,6 +55,16 @@ export interface Settings {
   readonly consoleAddress: string | undefined;
 }
 
+/** What a handle needs to know to decide whether it should replace the owner. */
+export interface Terms {
+  /** Whether the owner has the option `preferAttached`. */
+  readonly prefersAttached: boolean;
+  /** The keys of `storeConfig` on whose current values an open handle relies. */
+  readonly configuredKeys: readonly string[];
+  /** Whether a handle has requested the directory, so that the others should not compete for it. */
+  readonly isHandingOver: boolean;
+}
+
 export interface Status {
   /** `protocol` and `version` must keep their meaning in all versions of the protocol. */
   readonly protocol: number;
@@ -55,6 +72,8 @@ export interface Status {
   readonly isExclusive: boolean;
   /** Absent while the owner is starting or closing. */
   readonly settings: Settings | undefined;
+  /** Absent if the owner is of a version that cannot hand the directory over. */
+  readonly terms?: Terms;
 }
 
 export function send(socket: Socket, message: Request | Status | HttpReply): void {

@@ -127,7 +127,7 @@ export function absolutePath({ disk }: Env, path: string): string {
   return disk.remote === undefined ? path : resolve(path);
 }
 
-function withAbsolutePaths(env: Env, storeConfig: EmbeddedOptions['storeConfig']): Record<string, unknown> {
+export function withAbsolutePaths(env: Env, storeConfig: EmbeddedOptions['storeConfig']): Record<string, unknown> {
   const entries = Object.entries(storeConfig ?? {}).map(([key, value]) => {
     const isPath = /[.-](path|dir|file|filename)$/.test(key) && typeof value === 'string' && value !== '';
     return [key, isPath ? absolutePath(env, value) : value];
@@ -158,28 +158,29 @@ async function startStore(env: Env, directory: string, options: EmbeddedOptions)
   return { store, config, hasHiddenV1Data };
 }
 
-/**
- * Describes the first of `options` that the running servers do not honor, or returns undefined. Throws ConfigError for
- * options with which no servers could be started.
- */
-export function conflictWith(
-  running: Settings,
-  env: Env,
-  directory: string,
-  options: EmbeddedOptions,
-): string | undefined {
+/** An option that the running servers do not honor. */
+export interface Conflict {
+  readonly description: string;
+  /** The key of `storeConfig`, if a restart of the servers can change it. */
+  readonly key?: string;
+}
+
+/** Throws ConfigError for options with which no servers could be started. */
+export function conflictsWith(running: Settings, env: Env, directory: string, options: EmbeddedOptions): Conflict[] {
   for (const name of ['apiVersion', 'enableTtl'] as const) {
-    if ((options[name] ?? running[name]) !== running[name]) return `${name} ${running[name]}, not ${options[name]}`;
+    if ((options[name] ?? running[name]) === running[name]) continue;
+    return [{ description: `${name} ${running[name]}, not ${options[name]}` }];
   }
   pdConfigOf(directory, options);
   const keys = Object.keys(options.storeConfig ?? {}) as (keyof StoreConfig)[];
-  if (keys.length === 0) return undefined;
+  if (keys.length === 0) return [];
   const actual = storeConfigOf(env, directory, running);
   const wanted = storeConfigOf(env, directory, {
     ...running,
     storeConfig: { ...running.storeConfig, ...options.storeConfig },
   });
-  // The message omits the values, which may be secrets.
-  const key = keys.find((key) => !isDeepStrictEqual(actual[key], wanted[key]));
-  return key && `another value of storeConfig['${key}']`;
+  // The description omits the values, which may be secrets.
+  return keys
+    .filter((key) => !isDeepStrictEqual(actual[key], wanted[key]))
+    .map((key) => ({ key, description: `another value of storeConfig['${key}']` }));
 }

@@ -124,3 +124,77 @@ scenario('the owner closes a connection that sends a malformed request', async (
   }
   assert.equal(await read(db, 'key'), '');
 });
+
+/** Only the owner's process has an oracle that grants timestamps without a request. */
+const owners = (...handles: Client[]): boolean[] => handles.map((db) => db.pd.tryTimestamp() !== undefined);
+const CACHE = 'storage.block-cache.capacity';
+
+scenario('a handle that prefers to be attached owns the directory only while no other is willing', async (open) => {
+  const direct = { transport: 'direct' } as const;
+  const worker = await open({ ...direct, preferAttached: true });
+  const other = await open({ ...direct, preferAttached: true });
+  const expect = async (handles: Client[], expected: boolean[]): Promise<void> => {
+    for (const db of handles) await db.transaction((txn) => txn.put('key', 'value'));
+    assert.deepEqual(owners(...handles), expected);
+  };
+  await expect([worker, other], [true, false]);
+  await other.close();
+  const [first, second] = [await open(direct), await open(direct)];
+  await expect([worker, first, second], [false, true, false]);
+  await first.close();
+  await expect([worker, second], [false, true]);
+  await second.close();
+  await expect([worker], [true]);
+  await assert.rejects(open({ exclusive: true, preferAttached: true }), /needs a shared directory/);
+});
+
+scenario('an application applies its storeConfig although a script was there first', async (open, { clock }) => {
+  const script = await open({ transport: 'direct' });
+  const bystander = await open();
+  const watch = script.watch({ prefix: 'new', from: (await script.snapshot()).ts });
+  const change = watch.next();
+  const txn = await script.begin();
+  await txn.put('new', '1');
+  const options = { storeConfig: { [CACHE]: '64MiB' }, transport: 'direct' } as const;
+  const applications = await Promise.all([open(options), open(options)]);
+  await txn.commit();
+  assert.partialDeepStrictEqual((await change).value, { kind: 'put', value: utf8('1') });
+  for (const db of [bystander, ...applications]) assert.equal(await read(db, 'new'), '1');
+  assert.deepEqual([owners(script), owners(...applications).sort()], [[false], [false, true]]);
+  const changed = { storeConfig: { [CACHE]: '32MiB' } };
+  await assert.rejects(open(changed), { code: 'Embedded:Incompatible' });
+
+  // The script inherits the setting but does not rely on it, so the next release of the application can change it.
+  await Promise.all([bystander, ...applications].map((db) => db.close()));
+  await read(script, 'new');
+  await (await open({ ...options, keepsOwner: true })).close();
+  await assert.rejects(open({ ...changed, keepsOwner: true }), { code: 'Embedded:Incompatible' });
+  const worker = await open({ ...changed, preferAttached: true, transport: 'direct' });
+  await sleep(clock, 2000);
+  for (const db of [script, worker]) assert.equal(await read(db, 'new'), '1');
+  assert.deepEqual(owners(script, worker), [true, false]);
+  await assert.rejects(open(options), { code: 'Embedded:Incompatible' });
+});
+
+scenario('each acknowledged append is applied once while the directory is handed over', async (open, { clock }) => {
+  const worker = await open({ preferAttached: true });
+  const acknowledged: string[] = [];
+  let isDone = false;
+  const append = async (db: Client, id: string): Promise<void> => {
+    await db.transaction(async (txn) => txn.put(id[0] as string, `${text(await txn.get(id[0] as string))} ${id}`));
+    acknowledged.push(id);
+  };
+  const work = async (name: string): Promise<void> => {
+    for (let i = 0; !isDone; i++) await append(worker, `${name}${i}`);
+  };
+  const working = Promise.all([...'abc'].map(work));
+  for (let round = 0; round < 5; round++) {
+    await sleep(clock, 500);
+    await using db = await open();
+    await append(db, `a-visitor${round}`);
+  }
+  isDone = true;
+  await working;
+  const logs = await Promise.all([...'abc'].map((key) => read(worker, key)));
+  assert.deepEqual(logs.join('').trim().split(' ').sort(), acknowledged.sort());
+});

@@ -139,15 +139,10 @@ export class Consumer<T> implements AsyncDisposable {
       this.#notifiedMs = Infinity;
       let taken = 0;
       try {
-        for (const { job, delivery } of await takeJobs<T>(this.#scope, this.#store, {
-          limit,
-          fromMs,
-          autoRenew: true,
-        })) {
-          taken++;
-          fromMs = delivery.claimed.wasDueMs;
-          this.#start(job, delivery, timeoutMs);
-        }
+        const { jobs, resumeMs } = await takeJobs<T>(this.#scope, this.#store, { limit, fromMs, autoRenew: true });
+        taken = jobs.length;
+        fromMs = resumeMs;
+        for (const { job, delivery } of jobs) this.#start(job, delivery, timeoutMs);
       } catch (error) {
         if (isClosed(error)) break;
         // Losing every race for the oldest jobs to other consumers is not a failure.
@@ -202,14 +197,14 @@ export class Consumer<T> implements AsyncDisposable {
     const { kind } = outcome;
     delivery.lease.end();
     if (kind === 'timed out' || (kind === 'threw' && !isClosed(outcome.error) && !isCancellation(outcome.error)))
-      report(outcome.error);
+      report(outcome.error, job);
     let settling: Promise<void> | undefined;
     if (!delivery.isSettled)
       settling = kind === 'returned' ? job.ack() : kind === 'abandoned' ? job.release() : job.fail(outcome.error);
     // This comes after the call above, so that a handler which reacts with `fail` or `ack` is too late.
     if (kind === 'timed out' || kind === 'abandoned') delivery.lease.interrupt(outcome.error);
     // If this fails, the lease expires and the job is delivered again.
-    await settling?.catch((error: unknown) => delivery.isSettled || report(error));
+    await settling?.catch((error: unknown) => delivery.isSettled || report(error, job));
   }
 }
 

@@ -329,7 +329,8 @@ scenario('queue: delays, retries, lost leases and dead jobs', async (db) => {
   await pause(300);
   assert.equal(await queue.take(), undefined);
   const error = 'the lease expired before the job was acknowledged';
-  assert.deepEqual(await queue.dead(), [{ id, value: 'late', attempts: 3, error }]);
+  const failedAt = (await queue.get(id))?.failedAt ?? assert.fail('no time of the failure');
+  assert.deepEqual(await queue.dead(), [{ id, value: 'late', attempts: 3, error, failedAt }]);
   assert.deepEqual([await queue.revive(id), await queue.discard(id), (await queue.take())?.attempt], [true, false, 1]);
 });
 

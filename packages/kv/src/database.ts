@@ -122,8 +122,8 @@ export class Collection<Value = unknown, Input = Value> extends Entries<Value, I
   }
 }
 
-/** How long `close` waits for the removal of expired entries that is in progress. */
-const SWEEP_MS_MAX = 2000;
+/** @internal How long `close` and the exit of the process wait for the removal of expired data that is in progress. */
+export const SWEEP_MS_MAX = 2000;
 
 const scopes = new WeakMap<Database, AutoScope>();
 
@@ -343,7 +343,7 @@ export class Database extends Entries implements AsyncDisposable {
     this.#closing.abort(new ClosedError());
     try {
       await Promise.all(stopped);
-      await client.core.sweeper.finish('entries', Math.min(timeoutMs, SWEEP_MS_MAX));
+      await client.core.sweeper.finishAll(Math.min(timeoutMs, SWEEP_MS_MAX));
       await client.drain();
       await client.close();
     } finally {

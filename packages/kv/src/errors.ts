@@ -69,3 +69,11 @@ export class JobTimeoutError extends ClientError {
     );
   }
 }
+
+/** A queue handler throws this to make its job a dead job at once, because further attempts would fail too. */
+export class PermanentJobError extends ClientError {
+  override name = 'PermanentJobError';
+  constructor(message: string, options?: { readonly cause?: unknown }) {
+    super('Client:PermanentJob', message, options);
+  }
+}

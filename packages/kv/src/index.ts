@@ -119,5 +119,5 @@ export type { Lock, TryLockOptions, WaitLockOptions } from './lock.ts';
 export { type OpenOptions, open } from './open.ts';
 export type { DeadJob, EnqueueOptions, Queue, QueueOptions, RepeatOptions } from './queue.ts';
 export type { Schema, SchemaResult } from './schema.ts';
-export type { Span, TransactionHandle } from './scope.ts';
+export type { FailedJob, Span, TransactionHandle } from './scope.ts';
 export type { KvChange, KvWatch, KvWatchOptions } from './watch.ts';

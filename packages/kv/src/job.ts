@@ -1,6 +1,8 @@
 /** One delivery of a job to a consumer. */
 
-import type { Claimed, JobRecord, JobStore } from '@tessera/client/kv-format';
+import { types } from 'node:util';
+import type { Claimed, JobFailure, JobRecord, JobStore } from '@tessera/client/kv-format';
+import { PermanentJobError } from './errors.ts';
 import { Lease } from './lease.ts';
 import { checkArity, show } from './options.ts';
 import { type Attempt, AutoScope, attemptOf, checkNoArguments, type Scope, type TransactionHandle } from './scope.ts';
@@ -22,6 +24,8 @@ export interface Delivery {
 export class Job<T> {
   /** The ID that `enqueue` returned. It is the same in every delivery, so it can serve as an idempotency key. */
   readonly id: string;
+  /** The name of the job's queue. */
+  readonly queue: string;
   readonly value: T;
   /** The number of this delivery, starting at 1. */
   readonly attempt: number;
@@ -35,6 +39,7 @@ export class Job<T> {
     this.#scope = scope;
     this.#delivery = delivery;
     this.id = delivery.claimed.id;
+    this.queue = delivery.store.name;
     this.value = delivery.claimed.value as T;
     this.attempt = delivery.claimed.state.attempts;
     this.signal = delivery.lease.signal;
@@ -59,14 +64,17 @@ export class Job<T> {
   }
 
   /**
-   * Schedules the job for another attempt after a backoff. After `maxAttempts`, it becomes a dead job instead. While
-   * the database is closing, the job is released, because the shutdown is the likely cause of the failure.
+   * Schedules the job for another attempt after a backoff. After `maxAttempts`, or with a {@link PermanentJobError}, it
+   * becomes a dead job instead. While the database is closing, any other failure releases the job, because the shutdown
+   * is its likely cause.
    */
   async fail(error?: unknown): Promise<void> {
     checkArity('fail', arguments, 1);
-    if (this.#scope.context.closing.aborted) return this.release();
-    const reason = error instanceof Error ? String(error) : typeof error === 'string' ? error : show(error);
-    return this.#settle('job.fail', (attempt, state) => this.#delivery.store.fail(attempt, this.id, state, reason));
+    const isPermanent = error instanceof PermanentJobError;
+    if (this.#scope.context.closing.aborted && !isPermanent) return this.release();
+    const { store } = this.#delivery;
+    const failure = failureOf(error);
+    return this.#settle('job.fail', (attempt, state) => store.fail(attempt, this.id, state, failure, isPermanent));
   }
 
   /** Extends the lease to `leaseMs` from now. `consume` does this automatically. */
@@ -116,20 +124,62 @@ export class Job<T> {
   }
 }
 
-/** Leases up to `limit` jobs that became due at or after `fromMs`. */
+/** The limit also ends a chain of causes that is circular. */
+const CAUSES_MAX = 8;
+
+function failureOf(error: unknown): JobFailure {
+  const causes: string[] = [];
+  for (let cause = causeOf(error); cause !== undefined && causes.length < CAUSES_MAX; cause = causeOf(cause)) {
+    causes.push(stackOf(cause) ?? textOf(cause));
+  }
+  const stack = stackOf(error);
+  return {
+    error: textOf(error),
+    ...(stack !== undefined && { stack }),
+    ...(causes.length > 0 && { cause: causes.join('\nCaused by: ') }),
+  };
+}
+
+/** Errors from another context, as under Jest, are not instances of this context's `Error`. */
+function isError(value: unknown): value is Error {
+  return value instanceof Error || types.isNativeError(value);
+}
+
+function textOf(error: unknown): string {
+  return isError(error) ? String(error) : typeof error === 'string' ? error : show(error);
+}
+
+function stackOf(error: unknown): string | undefined {
+  return isError(error) && typeof error.stack === 'string' ? error.stack : undefined;
+}
+
+function causeOf(error: unknown): unknown {
+  return isError(error) ? error.cause : undefined;
+}
+
+export interface Taken<T> {
+  readonly jobs: readonly { readonly job: Job<T>; readonly delivery: Delivery }[];
+  /** The `fromMs` with which the next call can continue. */
+  readonly resumeMs: number;
+}
+
+/** Leases up to `limit` jobs that have a priority, or became due at or after `fromMs`. */
 export function takeJobs<T>(
   scope: Scope,
   store: JobStore,
   { limit, fromMs, autoRenew }: { limit: number; fromMs: number; autoRenew: boolean },
-): Promise<{ job: Job<T>; delivery: Delivery }[]> {
+): Promise<Taken<T>> {
   const { context } = scope;
-  return scope.write({ operation: 'queue.take', key: [store.name] }, async (attempt) =>
-    (await store.claim(attempt, limit, fromMs)).map((claimed) => {
+  const take = async (attempt: Attempt): Promise<Taken<T>> => {
+    const { claimed: all, resumeMs } = await store.claim(attempt, limit, fromMs);
+    const jobs = all.map((claimed) => {
       const lease = new Lease(context, `job ${claimed.id} of the queue ${show(store.name)}`, store.policy.leaseMs);
       const delivery = { store, claimed, lease, isSettled: false, ownedUntilMs: claimed.state.dueMs };
       const job = new Job<T>(new AutoScope(context), delivery);
       attempt.afterCommit.push(() => lease.start(autoRenew ? () => job.renew() : undefined));
       return { job, delivery };
-    }),
-  );
+    });
+    return { jobs, resumeMs };
+  };
+  return scope.write({ operation: 'queue.take', key: [store.name] }, take, undefined, { expectedKey: store.topic });
 }

@@ -3,7 +3,15 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '@tessera/base';
 import { sleep } from '@tessera/env';
-import { ClientError, type Database, type Entries, type Job, type JobState, KeyExistsError } from './index.ts';
+import {
+  ClientError,
+  type Database,
+  type Entries,
+  type Job,
+  type JobState,
+  KeyExistsError,
+  PermanentJobError,
+} from './index.ts';
 import { VirtualCluster } from './testing/virtual-cluster.ts';
 
 const FIRST = Number(process.env['KV_SEED'] ?? 1);
@@ -122,33 +130,49 @@ async function entriesHistory(cluster: VirtualCluster, below: (n: number) => num
   assert.equal(await cluster.storedSections(handles[0]), 'd'.repeat(permanent.length));
 }
 
+interface ModelJob {
+  readonly state: JobState;
+  readonly attempts: number;
+  readonly dedupeKey: string | undefined;
+  readonly priority: number;
+  readonly job?: Job<unknown>;
+}
+
 async function queueHistory(cluster: VirtualCluster, below: (n: number) => number): Promise<void> {
   const db = await cluster.open();
   const queue = db.queue('q', { leaseMs: 1e9, backoffMs: 0, maxAttempts: 2 });
-  const model = new Map<
-    string,
-    { state: JobState; attempts: number; dedupeKey?: string | undefined; job?: Job<unknown> }
-  >();
+  const model = new Map<string, ModelJob>();
+  let isPaused = false;
   const inState = (state?: JobState) => [...model].filter(([, one]) => one.state === (state ?? one.state));
+  const holderOf = (key: string | undefined): string | undefined =>
+    key && inState().find(([, one]) => one.dedupeKey === key && one.state !== 'dead')?.[0];
   const act = async (): Promise<void> => {
-    const kind = below(10);
-    const candidates = inState(kind < 8 ? 'active' : undefined);
+    const kind = below(13);
+    const candidates = inState(kind < 8 ? 'active' : kind < 11 && below(4) > 0 ? 'dead' : undefined);
     const [id, old] = candidates[below(candidates.length)] ?? [];
-    if (kind < 2) {
-      const [dedupeKey, delayMs] = [['a', 'b'][below(4)], below(4) === 0 ? 1e9 : 0];
-      const holder = dedupeKey && inState().find(([, one]) => one.dedupeKey === dedupeKey)?.[0];
-      const added = await queue.enqueue(null, { dedupeKey, delayMs });
+    if (kind < 2 || kind === 11) {
+      const [dedupeKey, delayMs, priority] = [['a', 'b'][below(3)], below(4) === 0 ? 1e9 : 0, below(3)];
+      const holder = holderOf(dedupeKey);
+      const added = await queue.enqueue(null, { dedupeKey, delayMs, priority });
       assert.equal(model.has(added) ? added : undefined, holder);
       if (holder === undefined)
-        model.set(added, { state: delayMs > 0 ? 'delayed' : 'waiting', attempts: 0, dedupeKey });
+        model.set(added, { state: delayMs > 0 ? 'delayed' : 'waiting', attempts: 0, dedupeKey, priority });
+    } else if (kind === 12) {
+      const pauses = below(3) === 0;
+      assert.equal(await (pauses ? queue.pause() : queue.resume()), pauses !== isPaused);
+      isPaused = pauses;
+      assert.equal(await queue.isPaused(), isPaused);
     } else if (kind < 4 || id === undefined || old === undefined) {
+      // The listing is in the order of due times, and the sort is stable.
+      const due = (await queue.list({ state: 'waiting' })).jobs.map(({ id }) => id);
+      const [first] = due.sort((a, b) => (model.get(b)?.priority ?? 0) - (model.get(a)?.priority ?? 0));
       const job = await queue.take();
+      assert.equal(job?.id, isPaused ? undefined : first);
       const taken = job && model.get(job.id);
-      assert.equal(taken?.state, inState('waiting')[0]?.[1].state);
       if (job && taken) model.set(job.id, { ...taken, state: 'active', attempts: taken.attempts + 1, job });
     } else if (kind < 6) {
-      await old.job?.fail('failed');
-      model.set(id, old.attempts === 2 ? { state: 'dead', attempts: 2 } : { ...old, state: 'waiting' });
+      await old.job?.fail(kind === 4 ? 'failed' : new PermanentJobError('failed'));
+      model.set(id, { ...old, state: kind === 5 || old.attempts === 2 ? 'dead' : 'waiting' });
     } else if (kind === 6) {
       await old.job?.release();
       model.set(id, { ...old, state: 'waiting', attempts: old.attempts - 1 });
@@ -158,11 +182,15 @@ async function queueHistory(cluster: VirtualCluster, below: (n: number) => numbe
     } else if (kind === 8) {
       assert.deepEqual([await queue.cancel(id), await queue.discard(id)], [old.state !== 'dead', old.state === 'dead']);
       model.delete(id);
-    } else if (await queue.revive(id)) model.set(id, { state: 'waiting', attempts: 0 });
+    } else {
+      const canRevive = old.state === 'dead' && holderOf(old.dedupeKey) === undefined;
+      assert.equal(await queue.revive(id), canRevive);
+      if (canRevive) model.set(id, { ...old, state: 'waiting', attempts: 0 });
+    }
     if (id !== undefined) assert.equal((await queue.get(id))?.state, model.get(id)?.state);
   };
   const states = ['waiting', 'delayed', 'active', 'dead'] as const;
-  for (let i = 0; i < 100; i++) {
+  for (let i = 0; i < 150; i++) {
     await act();
     assert.deepEqual(await queue.counts(), Object.fromEntries(states.map((state) => [state, inState(state).length])));
     const state = states[below(5)];
@@ -170,15 +198,49 @@ async function queueHistory(cluster: VirtualCluster, below: (n: number) => numbe
     let cursor: string | undefined;
     do {
       const page = await queue.list({ state, limit: 1 + below(3), cursor });
-      found.push(...page.jobs.map((one) => `${one.id} ${one.state} ${one.attempts} ${one.dedupeKey}`));
+      found.push(
+        ...page.jobs.map((one) => `${one.id} ${one.state} ${one.attempts} ${one.dedupeKey} ${one.priority ?? 0}`),
+      );
       cursor = page.cursor;
     } while (cursor !== undefined);
     assert.deepEqual(
       found.sort(),
-      inState(state).map(([id, one]) => `${id} ${one.state} ${one.attempts} ${one.dedupeKey}`),
+      inState(state).map(([id, one]) => `${id} ${one.state} ${one.attempts} ${one.dedupeKey} ${one.priority}`),
     );
   }
+  await queue.resume();
   for (const id of model.keys()) assert.ok((await queue.cancel(id)) || (await queue.discard(id)));
+  assert.equal(await cluster.storedSections(db), '');
+}
+
+/** Occurrences of one repeating job die and are revived, and the job is deleted and created again while they run. */
+async function repeatHistory(cluster: VirtualCluster, below: (n: number) => number): Promise<void> {
+  const db = await cluster.open();
+  const policy = { leaseMs: 1e9, backoffMs: 0, maxAttempts: 2 };
+  const [queue, other] = [db.queue('q', policy), (await cluster.open()).queue('q', policy)];
+  let running: Job<unknown> | undefined;
+  for (let i = 0; i < 100; i++) {
+    const kind = below(10);
+    if (kind < 4) {
+      await sleep(cluster.env.clock, 20);
+      const { waiting } = await queue.counts();
+      const taken = (await Promise.all([queue.take(), other.take()])).filter((job) => job !== undefined);
+      assert.equal(taken.length, running === undefined && waiting > 0 ? 1 : 0);
+      running ??= taken[0];
+    } else if (kind < 6) {
+      await (below(3) === 0
+        ? running?.ack()
+        : running?.fail(below(3) === 0 ? 'failed' : new PermanentJobError('failed')));
+      running = undefined;
+    } else if (kind < 8) for (const { id } of await queue.dead()) assert.ok(await queue.revive(id));
+    else {
+      if (kind === 8) await queue.cancelRepeat('r');
+      await queue.repeat('r', null, { everyMs: 10, priority: below(2) });
+    }
+    for (const { repeat } of (await queue.list()).jobs) assert.equal(repeat, 'r');
+  }
+  await queue.cancelRepeat('r');
+  for (const { id } of (await queue.list()).jobs) assert.ok((await queue.cancel(id)) || (await queue.discard(id)));
   assert.equal(await cluster.storedSections(db), '');
 }
 
@@ -208,7 +270,7 @@ async function crashHistory(cluster: VirtualCluster, below: (n: number) => numbe
       await tx.set(['enqueued', n], true);
       await jobsOf(db)
         .within(tx)
-        .enqueue(n, { delayMs: below(2) * 200 });
+        .enqueue(n, { delayMs: below(2) * 200, priority: n % 3 });
     });
     acknowledged.push(n);
     await pause(800);
@@ -285,6 +347,7 @@ for (const seed of SEEDS) {
   for (const [title, history] of [
     ['entries with TTL match a map', entriesHistory],
     ['the counts and listings of a queue match a map', queueHistory],
+    ['the occurrences of a repeating job never overlap', repeatHistory],
     ['jobs take effect once and lock owners exclude each other despite crashes', crashHistory],
   ] as const) {
     test(`model: ${title} (seed ${seed}, batches of ${batchSize})`, async () => {

@@ -5,12 +5,12 @@ import { type Client, type ConnectOptions, connect, InvalidArgumentError } from 
 import { Layout } from '@tessera/client/kv-format';
 import type { ConsoleOptions } from '@tessera/embedded';
 import { type Env, InlineHelpers } from '@tessera/env';
-import { createApplicationEnv, holdProcess } from '@tessera/env/application';
+import { beforeExit, createApplicationEnv, holdProcess } from '@tessera/env/application';
 import { warnProgram } from '@tessera/env/node';
-import { Database } from './database.ts';
+import { Database, SWEEP_MS_MAX } from './database.ts';
 import { type Location, parseLocation, profileLocation } from './location.ts';
-import { ANY, checkOptions, DURATION, FUNCTION, given, NAME, type Rules, rule, SIGNAL } from './options.ts';
-import { AutoScope } from './scope.ts';
+import { ANY, checkOptions, DURATION, FLAG, FUNCTION, given, NAME, type Rules, rule, SIGNAL } from './options.ts';
+import { AutoScope, type Context, type FailedJob } from './scope.ts';
 import { sweep } from './sweeper.ts';
 
 /** Options of {@link open}. Those that apply only to a cluster or only to an embedded database are otherwise unused. */
@@ -35,6 +35,13 @@ export interface OpenOptions {
   /** Rejects every other attempt to open the directory, instead of sharing the database with it. Default: false. */
   readonly exclusive?: boolean | undefined;
   /**
+   * Runs the database of a shared directory in this process only while no handle without this option is open. Use it in
+   * a process that may block its event loop, such as a queue worker. Default: false.
+   */
+  readonly preferAttached?: boolean | undefined;
+  /** @internal Set by the shell, which must never restart the database of an application with its own `storeConfig`. */
+  readonly keepsOwner?: boolean | undefined;
+  /**
    * The path of a connection profile, which supplies the endpoints, credentials and keyspace of a cluster. A URL and the
    * other options override its values. It cannot be combined with a directory.
    */
@@ -50,8 +57,8 @@ export interface OpenOptions {
    * http://127.0.0.1:2389/dashboard. Default: false.
    */
   readonly console?: boolean | ConsoleOptions | undefined;
-  /** Receives the errors of queue handlers and other background work. Default: a process warning. */
-  readonly onError?: ((error: unknown) => void) | undefined;
+  /** Receives the errors of background work, and those of queue handlers with their job. Default: a process warning. */
+  readonly onError?: ((error: unknown, job?: FailedJob) => void) | undefined;
   /** Cancels the opening. */
   readonly signal?: AbortSignal | undefined;
   /** @internal Replaces Node's clock, disk and network, for tests. */
@@ -67,6 +74,8 @@ const OPEN: Rules<OpenOptions> = {
   keepVersionsMs: (value) =>
     typeof value === 'number' && value >= KEEP_MS ? undefined : `at least ${KEEP_MS} (10 minutes)`,
   exclusive: (value) => (typeof value === 'boolean' ? undefined : 'true or false'),
+  preferAttached: FLAG,
+  keepsOwner: FLAG,
   profile: NAME,
   tls: ANY,
   token: rule(
@@ -116,6 +125,8 @@ export async function open(...args: readonly unknown[]): Promise<Database> {
   const { sweeper } = client.core;
   sweeper.reportTo(report);
   sweeper.schedule('entries', { run: () => sweep(scope) });
+  await holdProcess(sweeper.finishFirstRun('entries'));
+  if (options.env === undefined) beforeExit(() => sweeper.finishAll(SWEEP_MS_MAX), closing.signal);
   const { keepVersionsMs: keepMs = Infinity } = options;
   if (target.kind === 'cluster' && keepMs < Infinity) {
     sweeper.schedule('gc', { run: () => client.gc({ keepMs }), intervalMs: KEEP_MS });
@@ -140,7 +151,16 @@ async function openClient(
   options: OpenOptions,
   report: (error: unknown) => void,
 ): Promise<Client> {
-  const { timeoutMs, signal, tls, token, storeConfig, keepVersionsMs = KEEP_MS, exclusive = false } = options;
+  const {
+    timeoutMs,
+    signal,
+    tls,
+    token,
+    storeConfig,
+    keepVersionsMs = KEEP_MS,
+    exclusive = false,
+    preferAttached = false,
+  } = options;
   const keyspace = setting('keyspace', target, options);
   const common = given({ timeoutMs, signal, keyspace, apiVersion: keyspace === undefined ? undefined : (2 as const) });
   if (target.kind === 'cluster') {
@@ -150,12 +170,13 @@ async function openClient(
   const { openEmbedded } = await import('@tessera/embedded');
   const embedded = {
     ...common,
-    ...given({ storeConfig, console: options.console }),
+    ...given({ storeConfig, console: options.console, keepsOwner: options.keepsOwner }),
     keepVersionsMs,
     onFailure: report,
     onError: report,
   };
-  if (target.kind === 'directory') return await openEmbedded(target.path, { ...embedded, env, exclusive });
+  if (target.kind === 'directory')
+    return await openEmbedded(target.path, { ...embedded, env, exclusive, preferAttached });
   const { MemoryDisk } = await import('@tessera/env/memory');
   // Worker threads cannot reach an in-memory disk.
   const inMemory = { ...env, disk: new MemoryDisk({ clock: env.clock }), helpers: new InlineHelpers(env.tasks) };
@@ -163,15 +184,23 @@ async function openClient(
 }
 
 /** Background loops call the result, so it never throws. */
-function reporter(onError: OpenOptions['onError']): (error: unknown) => void {
-  const warn = (error: unknown): void =>
-    warnProgram(`background work failed: ${describeError(error)}; pass onError to open() to handle such errors`);
-  return (error) => {
+function reporter(onError: OpenOptions['onError']): Context['report'] {
+  const warn = (error: unknown, job?: FailedJob): void => {
+    const what = job === undefined ? 'background work' : `job ${job.id} of the queue "${job.queue}"`;
+    warnProgram(`${what} failed: ${describeError(error)}; pass onError to open() to handle such errors`);
+  };
+  return (error, job) => {
+    const report = onError ?? warn;
     try {
-      // The callback may be an async function.
-      Promise.resolve((onError ?? warn)(error)).catch(warn);
+      // The callback may be an async function, or one that prints all its arguments.
+      const result = job === undefined ? report(error) : report(error, summaryOf(job));
+      Promise.resolve(result).catch(warn);
     } catch (thrown) {
       warn(thrown);
     }
   };
+}
+
+function summaryOf({ id, queue, value, attempt }: FailedJob): FailedJob {
+  return { id, queue, value, attempt };
 }

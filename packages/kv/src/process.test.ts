@@ -158,3 +158,22 @@ test('fake timers: every time that the API returns is on the scale of the fake d
   ];
   assert.deepEqual(times.map(Number), Array(6).fill(Date.now() + 60_000));
 });
+
+test('process: runs that exit at once still delete the expired entries and rows of earlier runs', async () => {
+  const directory = join(ROOT, 'short-runs');
+  const program = `
+    const db = await (await import(${JSON.stringify(import.meta.resolve('./index.ts'))})).open(process.argv[1]);
+    const table = await db.table({ name: 't', columns: { id: 'text', at: 'datetime' }, primaryKey: 'id', ttl: { column: 'at' } });
+    if (process.argv[2] === 'write') {
+      await db.set(db.newId(), 1, { ttlMs: 1 });
+      await table.insert({ id: db.newId(), at: new Date(0) });
+    }`;
+  for (const step of ['write', 'write', 'exit']) {
+    await promisify(execFile)(process.execPath, ['--input-type=module', '-e', program, directory, step]);
+  }
+  // This handle has another namespace and opens the table by name, so it sweeps neither.
+  await using db = await open(directory, { namespace: 'observer' });
+  assert.equal(await (await db.table('t')).deleteExpired(), 0);
+  for await (const _ of (await db.client.snapshot()).scan({ prefix: Uint8Array.of(0xf5) }))
+    assert.fail('an entry is left');
+});

@@ -3,7 +3,14 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { nextOccurrence } from '@tessera/client/kv-format';
-import { JobCancelledError, JobTimeoutError, LeaseLostError, open } from './index.ts';
+import {
+  type FailedJob,
+  JobCancelledError,
+  JobTimeoutError,
+  LeaseLostError,
+  open,
+  PermanentJobError,
+} from './index.ts';
 import { startScenarios } from './testing/scenarios.ts';
 
 const { cluster, pause, scenario } = await startScenarios();
@@ -57,6 +64,65 @@ scenario('queue: a handler that times out fails its attempt and frees its slot',
   assert.ok(signals[0]?.reason instanceof JobTimeoutError && cluster.errors.pop() === signals[0].reason);
   assert.equal(signals[1]?.aborted, false);
   assert.match((await queue.dead())[0]?.error ?? '', /did not finish within 200 ms/);
+});
+
+scenario(
+  'queue: a permanent failure is reported with its job, and recorded with its stack, cause and time',
+  async () => {
+    const reported: [unknown, FailedJob | undefined][] = [];
+    await using db = await cluster.open({
+      namespace: 'permanent',
+      onError: (error, job) => reported.push([error, job]),
+    });
+    const queue = db.queue('mails');
+    const id = await queue.enqueue('ada');
+    const error = new PermanentJobError('no such address', { cause: new TypeError('bounced', { cause: 550 }) });
+    const startMs = clock.wallMs();
+    queue.consume(() => Promise.reject(error));
+    await pause(500);
+    assert.deepEqual(reported, [[error, { id, queue: 'mails', value: 'ada', attempt: 1 }]]);
+    const [{ failedAt, cause = '', ...dead } = assert.fail('no dead job')] = await queue.dead();
+    assert.deepEqual(dead, { id, value: 'ada', attempts: 1, error: String(error), stack: error.stack });
+    assert.match(cause, /^TypeError: bounced\n +at .*\nCaused by: 550$/s);
+    assert.ok(Number(failedAt) >= startMs && Number(failedAt) <= clock.wallMs());
+    assert.partialDeepStrictEqual(await queue.get(id), { state: 'dead', stack: error.stack, cause, failedAt });
+  },
+);
+
+scenario('queue: a consumer honors the pause of another process, and then the priorities', async (db, another) => {
+  const [queue, remote] = [db.queue('q'), (await another()).queue('q')];
+  await remote.pause();
+  const handled: unknown[] = [];
+  queue.consume(({ value }) => handled.push(value));
+  await remote.enqueue('first');
+  await remote.enqueue('later', { priority: 9, delayMs: 60_000 });
+  await remote.enqueue('delayed', { priority: 2, delayMs: 100 });
+  for (const priority of [1, 0, 3, 1]) await remote.enqueue(priority, { priority });
+  await pause(1000);
+  assert.deepEqual(handled, []);
+  await remote.resume();
+  await pause(500);
+  assert.deepEqual(handled, [3, 'delayed', 1, 1, 'first', 0]);
+  for (const priority of [-1, 0.5, Number.NaN, '1' as never]) {
+    await assert.rejects(queue.enqueue(1, { priority }), /priority must be a non-negative integer/);
+  }
+});
+
+scenario('repeat: a revived occurrence runs next, although the schedule never rests', async (db) => {
+  const queue = db.queue('q');
+  await queue.repeat('r', 1, { everyMs: 1 });
+  await pause(20);
+  const first = (await queue.take()) ?? assert.fail('no job');
+  await first.fail(new PermanentJobError('failed'));
+  const handled: string[] = [];
+  queue.consume(({ id }) => handled.push(id) && pause(300), { concurrency: 4 });
+  await pause(400);
+  const before = handled.length;
+  await queue.revive(first.id);
+  await pause(50);
+  assert.equal(handled.length, before);
+  await pause(300);
+  assert.equal(handled[before], first.id);
 });
 
 scenario('queue: a shutdown renews leases until its deadline, and costs no attempt', async (db, another) => {

@@ -23,9 +23,11 @@ import {
   checkOptions,
   DELAY,
   DURATION,
+  given,
   NAME,
   oneOf,
   type Rules,
+  rule,
   SCHEMA,
   show,
 } from './options.ts';
@@ -50,6 +52,8 @@ export interface EnqueueOptions {
   readonly delayMs?: number | undefined;
   /** While a waiting, delayed or active job has this key, `enqueue` adds nothing and returns the ID of that job. */
   readonly dedupeKey?: string | undefined;
+  /** A non-negative integer. Due jobs with a higher priority are delivered first. Default: 0. */
+  readonly priority?: number | undefined;
 }
 
 /** Options of {@link Queue.repeat}. Pass either `cron` or `everyMs`. */
@@ -60,19 +64,29 @@ export interface RepeatOptions {
   readonly timezone?: string | undefined;
   /** A fixed interval. The first occurrence is due after one interval. */
   readonly everyMs?: number | undefined;
+  /** The priority of each occurrence, as in {@link EnqueueOptions}. Default: 0. */
+  readonly priority?: number | undefined;
 }
 
-/** A job that was delivered `maxAttempts` times without being acknowledged. */
+/** A job that was delivered `maxAttempts` times without being acknowledged, or that failed permanently. */
 export interface DeadJob<T> {
   readonly id: string;
   readonly value: T;
   readonly attempts: number;
   /** The reason why the last attempt failed. */
   readonly error: string;
+  /** The stack trace of the error, if it had one. */
+  readonly stack?: string;
+  /** The chain of causes of the error, each with its stack trace. */
+  readonly cause?: string;
+  /** When the job became dead. It is absent if an older version recorded the failure. */
+  // biome-ignore lint/style/noRestrictedGlobals: a Date is a value of the user here, not the clock
+  readonly failedAt?: Date;
 }
 
-const ENQUEUE: Rules<EnqueueOptions> = { delayMs: DELAY, dedupeKey: NAME };
-const REPEAT: Rules<RepeatOptions> = { cron: NAME, timezone: NAME, everyMs: DURATION };
+const PRIORITY = rule((value) => Number.isSafeInteger(value) && (value as number) >= 0, 'a non-negative integer');
+const ENQUEUE: Rules<EnqueueOptions> = { delayMs: DELAY, dedupeKey: NAME, priority: PRIORITY };
+const REPEAT: Rules<RepeatOptions> = { cron: NAME, timezone: NAME, everyMs: DURATION, priority: PRIORITY };
 const LIST: Rules<JobListOptions> = { state: oneOf(...JOB_STATES), limit: COUNT, cursor: ANY };
 const QUEUE: Rules<QueueOptions> = { schema: SCHEMA, leaseMs: DURATION, maxAttempts: COUNT, backoffMs: DELAY };
 
@@ -102,12 +116,12 @@ export class Queue<Value = unknown, Input = Value> {
     checkArity('enqueue', arguments, 2);
     checkOptions('enqueue', options, ENQUEUE);
     const { name, records } = this.#store;
-    const { dedupeKey } = options;
+    const { dedupeKey, priority } = options;
     const record = encodeValid(this.#options.schema, value, () => `the queue ${show(name)}`);
     const delayMs = Math.ceil(options.delayMs ?? 0);
     return await this.#scope.write(
       { operation: 'queue.enqueue', key: [name] },
-      async (attempt) => this.#store.enqueue(attempt, await record, delayMs, dedupeKey),
+      async (attempt) => this.#store.enqueue(attempt, await record, delayMs, given({ dedupeKey, priority })),
       dedupeKey === undefined ? undefined : [records.key('unique', dedupeKey)],
     );
   }
@@ -120,11 +134,12 @@ export class Queue<Value = unknown, Input = Value> {
     checkArity('repeat', arguments, 3);
     checkArgument('repeat', 'the name', name, NAME);
     const recurrence = recurrenceOf(options);
+    const { priority } = options;
     const store = this.#store;
     const record = encodeValid(this.#options.schema, value, () => `the queue ${show(store.name)}`);
     await this.#scope.write(
       { operation: 'queue.repeat', key: [store.name] },
-      async (attempt) => store.repeat(attempt, name, await record, recurrence),
+      async (attempt) => store.repeat(attempt, name, await record, recurrence, priority),
       [store.records.key('repeat', name)],
     );
   }
@@ -157,10 +172,39 @@ export class Queue<Value = unknown, Input = Value> {
     throw new InvalidArgumentError('consume cannot be part of a transaction; use take, or job.within(tx).ack()');
   }
 
-  /** Leases the job that has been due longest, or returns undefined if none is due. Call its `ack` or `fail`. */
+  /** Leases the next job by priority and due time, or returns undefined if none is due. Call its `ack` or `fail`. */
   async take(): Promise<Job<Value> | undefined> {
     checkArity('take', arguments, 0);
-    return (await takeJobs<Value>(this.#scope, this.#store, { limit: 1, fromMs: 0, autoRenew: false }))[0]?.job;
+    return (await takeJobs<Value>(this.#scope, this.#store, { limit: 1, fromMs: 0, autoRenew: false })).jobs[0]?.job;
+  }
+
+  /**
+   * Stops the delivery of jobs in all processes until `resume` is called. Running jobs finish, and `enqueue` keeps
+   * working. Returns false if the queue was already paused.
+   */
+  async pause(): Promise<boolean> {
+    checkArity('pause', arguments, 0);
+    return this.#switch('pause');
+  }
+
+  /** Continues the delivery of jobs. Returns false if the queue was not paused. */
+  async resume(): Promise<boolean> {
+    checkArity('resume', arguments, 0);
+    return this.#switch('resume');
+  }
+
+  /** Returns whether the queue is paused. */
+  async isPaused(): Promise<boolean> {
+    checkArity('isPaused', arguments, 0);
+    const { name, records } = this.#store;
+    const span = { operation: 'queue.isPaused', key: [name] };
+    return this.#scope.read(span, (reader) => records.isPaused(reader), [records.key('paused')]);
+  }
+
+  #switch(action: 'pause' | 'resume'): Promise<boolean> {
+    const store = this.#store;
+    const span = { operation: `queue.${action}`, key: [store.name] };
+    return this.#scope.write(span, (attempt) => store[action](attempt), [store.records.key('paused')]);
   }
 
   /** Counts the jobs in each state, in one snapshot. It takes time in proportion to their number. */
@@ -205,10 +249,19 @@ export class Queue<Value = unknown, Input = Value> {
     checkOptions('dead', options, { limit: COUNT });
     const { limit } = options;
     const { jobs } = await this.#read('dead', (reader) => reader.list<Value>({ state: 'dead', limit }));
-    return jobs.map(({ id, value, attempts, error = '' }) => ({ id, attempts, error, value }));
+    return jobs.map(({ id, value, attempts, error = '', stack, cause, failedAt }) => ({
+      id,
+      attempts,
+      error,
+      value,
+      ...given({ stack, cause, failedAt }),
+    }));
   }
 
-  /** Enqueues a dead job again, with a new count of attempts. Returns false if there is no such dead job. */
+  /**
+   * Enqueues a dead job again, with its ID, priority and `dedupeKey`, and a new count of attempts. Returns false if there
+   * is no such dead job, or if another job has taken its `dedupeKey` meanwhile, in which case it stays dead.
+   */
   async revive(id: string): Promise<boolean> {
     checkArity('revive', arguments, 1);
     return this.#change(id, 'revive');

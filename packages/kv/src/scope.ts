@@ -42,6 +42,16 @@ export function traced<T>(span: Span, work: () => Promise<T>): Promise<T> {
   return channel.hasSubscribers ? channel.tracePromise(work, span) : work();
 }
 
+/** The job that `onError` receives with an error of its handler or of its acknowledgment. */
+export interface FailedJob {
+  readonly id: string;
+  /** The name of the job's queue. */
+  readonly queue: string;
+  readonly value: unknown;
+  /** The number of this delivery, starting at 1. */
+  readonly attempt: number;
+}
+
 /** What all objects of one open database share. */
 export interface Context {
   readonly client: Client;
@@ -50,8 +60,8 @@ export interface Context {
   readonly random: Random;
   /** Aborted with ClosedError when the database starts to close. */
   readonly closing: AbortSignal;
-  /** Reports a failure of background work. */
-  readonly report: (error: unknown) => void;
+  /** Reports a failure of background work, with the job that it concerns. */
+  readonly report: (error: unknown, job?: FailedJob) => void;
   readonly consumers: Set<LocalConsumer>;
 }
 
@@ -67,7 +77,12 @@ export interface Scope {
   /** The call takes effect after the earlier calls that named one of the same stored `keys`. */
   read<T>(span: Span, work: (reader: Reader) => Promise<T>, keys?: readonly Uint8Array[]): Promise<T>;
   /** Like `read`, but `work` may run several times. */
-  write<T>(span: Span, work: (attempt: Attempt) => Promise<T>, keys?: readonly Uint8Array[]): Promise<T>;
+  write<T>(
+    span: Span,
+    work: (attempt: Attempt) => Promise<T>,
+    keys?: readonly Uint8Array[],
+    options?: Pick<RunOptions, 'expectedKey'>,
+  ): Promise<T>;
 }
 
 /** The writes that are normally meant to be part of a surrounding transaction. Locks and renewals are not. */
@@ -111,10 +126,14 @@ export class AutoScope implements Scope {
     options?: RunOptions,
   ): Promise<T> {
     if (DATA_WRITES.test(span.operation)) this.context.client.core.noteStandaloneWrite(`${span.operation}()`);
-    return this.#run('write', span, keys, () => this.#commit(work, options));
+    return this.#run('write', span, keys, () => this.#commit(work, keys?.[0], options));
   }
 
-  async #commit<T>(work: (attempt: Attempt) => Promise<T>, options: RunOptions | undefined): Promise<T> {
+  async #commit<T>(
+    work: (attempt: Attempt) => Promise<T>,
+    expectedKey: Uint8Array | undefined,
+    options: RunOptions | undefined,
+  ): Promise<T> {
     const { client } = this.context;
     const { attempt, result } = await client.transaction(
       async (txn) => {
@@ -123,7 +142,7 @@ export class AutoScope implements Scope {
         await attempt.finish();
         return { attempt, result };
       },
-      { maxAttempts: ATTEMPTS, ...options },
+      { maxAttempts: ATTEMPTS, expectedKey, ...options },
     );
     for (const callback of attempt.afterCommit) callback();
     // A process that exited now would leave locks on the secondary keys, which delay other clients.

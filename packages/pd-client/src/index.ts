@@ -8,5 +8,4 @@ export type { PdCallOptions, PdClientOptions, PdEnv } from './options.ts';
 export { PdClient } from './pd-client.ts';
 export type { PdRegion, PdStore, ServiceSafePoint } from './pd-types.ts';
 export type { RegionHeartbeatEvents, RegionHeartbeats } from './region-heartbeats.ts';
-export { RESTORE_RECORDS, restoresSince } from './restores.ts';
 export type { TsoTime } from './tso-time.ts';

@@ -1,14 +1,17 @@
-/** Runs the periodic cleanup of a client until it closes: expired entries, expired rows and garbage collection. */
+/**
+ * Runs the periodic cleanup of a client until it closes: expired entries, expired rows and garbage collection. Each sweep
+ * runs at once when it is scheduled, so that short-lived processes reclaim space too.
+ */
 import { describeError, reportUnexpected, TesseraError } from '@tessera/base';
 import { type Env, endsWithin, sleep } from '@tessera/env';
 
 const INTERVAL_MS = 5000;
+/** This is enough to delete a few thousand records, and too short to be noticed at startup. */
+const FIRST_RUN_MS = 100;
 
 export interface Sweep {
   /** Resolves to false if there will never be anything to do again. After a rejection, it runs again as usual. */
   run(): Promise<unknown>;
-  /** The delay of the first run. Default: none, so that short-lived processes reclaim space too. */
-  readonly delayMs?: number;
   /** The minimum pause between two runs. Default: 5 seconds. */
   readonly intervalMs?: number | undefined;
   /** The minimum pause as a multiple of the last run's duration, for a sweep whose cost grows with the live data. */
@@ -36,18 +39,27 @@ export class Sweeper {
   schedule(name: string, sweep: Sweep): void {
     const isRunning = this.#sweeps.has(name);
     this.#sweeps.set(name, sweep);
-    if (!isRunning) void this.#repeat(name, sweep.delayMs ?? 0);
+    if (!isRunning) void this.#repeat(name);
   }
 
-  /** Waits up to `limitMs` for the current run of a sweep, which a short-lived process would otherwise never finish. */
-  async finish(name: string, limitMs: number): Promise<void> {
+  /** Waits briefly for a sweep that was just scheduled, so that it makes progress even if the process exits at once. */
+  finishFirstRun(name: string): Promise<void> {
     const running = this.#running.get(name);
-    if (running !== undefined) await endsWithin(this.#env.clock, limitMs, Promise.allSettled([running]));
+    return this.#finish(running === undefined ? [] : [running], FIRST_RUN_MS);
   }
 
-  async #repeat(name: string, delayMs: number): Promise<void> {
+  /** Waits up to `limitMs` for the runs in progress, which a short-lived process would otherwise never finish. */
+  finishAll(limitMs: number): Promise<void> {
+    return this.#finish([...this.#running.values()], limitMs);
+  }
+
+  async #finish(runs: readonly Promise<unknown>[], limitMs: number): Promise<void> {
+    if (runs.length > 0) await endsWithin(this.#env.clock, limitMs, Promise.allSettled(runs));
+  }
+
+  async #repeat(name: string): Promise<void> {
     const { clock, log } = this.#env;
-    for (let pauseMs = delayMs; ; ) {
+    for (let pauseMs = 0; ; ) {
       // The sleep rejects only when the client closes.
       if (pauseMs > 0) await sleep(clock, pauseMs, this.#closed).catch(() => {});
       if (this.#closed.aborted) break;

@@ -5,7 +5,7 @@ import type { ClientCore } from '../common/client-core.ts';
 import { InvalidArgumentError } from '../common/errors.ts';
 import { show } from '../common/option-check.ts';
 import { cursorOf, parseCursor } from './key-codec.ts';
-import type { JobRecord, QueueRecords, Reader, RepeatRecord } from './queue-records.ts';
+import type { DeadRecord, JobRecord, QueueRecords, Reader, RepeatRecord } from './queue-records.ts';
 
 /**
  * A job is `waiting` if it can be delivered now, which includes a job whose lease has expired. It is `delayed` until a
@@ -29,7 +29,15 @@ export interface JobInfo<T> {
   readonly dueAt?: Date;
   /** The reason why the last attempt failed. */
   readonly error?: string;
-  /** The deduplication key that the job holds. */
+  /** The stack trace of the error that made the job dead. */
+  readonly stack?: string;
+  /** The chain of causes of that error, each with its stack trace. */
+  readonly cause?: string;
+  /** When the job became dead. */
+  readonly failedAt?: Date;
+  /** The priority, unless it is 0. */
+  readonly priority?: number;
+  /** The deduplication key. A dead job does not hold it until it is revived. */
   readonly dedupeKey?: string;
   /** The name of the repeating job of which this is an occurrence. */
   readonly repeat?: string;
@@ -59,6 +67,8 @@ export interface RepeatInfo<T> {
   readonly cron?: string;
   readonly timezone?: string;
   readonly everyMs?: number;
+  /** The priority of the occurrences, unless it is 0. */
+  readonly priority?: number;
   /** The time of the pending occurrence. */
   readonly nextAt: Date;
 }
@@ -130,8 +140,14 @@ export class QueueReader {
       const repeats = await records.getAll(reader, 'repeat', names);
       const values = await records.getAll(reader, 'template', names);
       for (const [i, name] of names.entries()) {
-        const { recurrence, at } = repeats[i] as RepeatRecord;
-        found.push({ name, value: values[i] as T, ...recurrence, nextAt: this.#dateOf(at.timestampMs) });
+        const { recurrence, at, priority = 0 } = repeats[i] as RepeatRecord;
+        found.push({
+          name,
+          value: values[i] as T,
+          ...recurrence,
+          ...(priority > 0 && { priority }),
+          nextAt: this.#dateOf(at.timestampMs),
+        });
       }
     }
     return found;
@@ -175,8 +191,12 @@ export class QueueReader {
     return summaries;
   }
 
-  #summaryOf(id: string, { dueMs, token, ...rest }: Partial<JobRecord> & { readonly attempts: number }): Summary {
-    if (dueMs === undefined) return { id, state: 'dead', ...rest };
+  #summaryOf(id: string, record: JobRecord | DeadRecord): Summary {
+    if (!('dueMs' in record)) {
+      const { failedAtMs, ...rest } = record;
+      return { id, state: 'dead', ...rest, ...(failedAtMs !== undefined && { failedAt: new Date(failedAtMs) }) };
+    }
+    const { dueMs, token, ...rest } = record;
     const state = dueMs <= this.#reader.nowMs ? 'waiting' : token === null ? 'delayed' : 'active';
     return { id, state, ...rest, dueAt: this.#dateOf(dueMs) };
   }

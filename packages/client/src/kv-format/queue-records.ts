@@ -24,6 +24,25 @@ export interface JobRecord {
   readonly dedupeKey?: string;
   /** The name of the repeating job of which this is an occurrence. */
   readonly repeat?: string;
+  /** It is absent for the default, 0. */
+  readonly priority?: number;
+}
+
+/** What a job keeps through all its transitions. */
+export type JobIdentity = Pick<JobRecord, 'dedupeKey' | 'repeat' | 'priority'>;
+
+/** Why an attempt failed. */
+export interface JobFailure {
+  readonly error: string;
+  readonly stack?: string;
+  /** The chain of causes, each with its stack. */
+  readonly cause?: string;
+}
+
+export interface DeadRecord extends JobIdentity, JobFailure {
+  readonly attempts: number;
+  /** The calendar time of the last failure. */
+  readonly failedAtMs?: number;
 }
 
 export interface RepeatRecord {
@@ -31,15 +50,19 @@ export interface RepeatRecord {
   /** The job of the pending occurrence, and the time for which it was scheduled. */
   readonly jobId: string;
   readonly at: Instant;
+  readonly priority?: number;
 }
 
 /** The value of each kind of key. */
 interface Records {
   readonly body: unknown;
-  readonly dead: { readonly attempts: number; readonly error: string };
+  readonly dead: DeadRecord;
   readonly due: never;
   readonly job: JobRecord;
+  readonly paused: never;
+  readonly rank: never;
   readonly repeat: RepeatRecord;
+  readonly running: string;
   readonly template: unknown;
   readonly unique: string;
 }
@@ -75,6 +98,10 @@ export class QueueRecords {
     const key = this.key(kind, id);
     const record = await source.get(key);
     return record && decodeValue<Records[K]>(key, record);
+  }
+
+  async isPaused({ source }: Reader): Promise<boolean> {
+    return (await source.get(this.key('paused'))) !== undefined;
   }
 
   /** Reads records that must exist. */

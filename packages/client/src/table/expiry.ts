@@ -14,8 +14,6 @@ import { TableChangedError } from './table-errors.ts';
 import { openReader } from './table-read.ts';
 
 const BATCH_ROWS = 256;
-/** The first sweep comes early, so that short-lived processes reclaim space too. */
-const FIRST_SWEEP_MS = 2000;
 const SWEEP_INTERVAL_MS = 30_000;
 /**
  * The pause is at least this multiple of the last sweep's duration, which limits the load of scanning a large table.
@@ -63,7 +61,7 @@ export async function deleteExpired(
 }
 
 /** Sweeps a table periodically until the client closes, the table is dropped, or it no longer has a TTL. */
-export function startSweeper(context: TableContext): void {
+export function startSweeper(context: TableContext): Promise<void> {
   const run = async (): Promise<boolean> => {
     try {
       await deleteExpired(context, {}, false);
@@ -77,8 +75,8 @@ export function startSweeper(context: TableContext): void {
   const name = `table ${context.live.cachedLayout.id}`;
   context.txn.core.sweeper.schedule(name, {
     run,
-    delayMs: FIRST_SWEEP_MS,
     intervalMs: SWEEP_INTERVAL_MS,
     pauseFactor: PAUSE_FACTOR,
   });
+  return context.txn.core.sweeper.finishFirstRun(name);
 }

@@ -406,7 +406,7 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
     checkArity('setTtl', arguments, 1);
     const checked = ttlOf(ttl);
     const isChanged = await this.#alter((table) => setTtl(table, checked));
-    startSweeper(this.#context);
+    await startSweeper(this.#context);
     return isChanged;
   }
 
@@ -488,7 +488,7 @@ export async function openTable(
     const live = new LiveTable(client, txn, stored, { table: wanted, defaults: definition.defaults });
     await live.refresh(limits);
     const context = { client, txn, ids, live };
-    if (stored.ttl !== undefined) startSweeper(context);
+    if (stored.ttl !== undefined) await startSweeper(context);
     const names = wanted.indexes.map(({ name }) => name);
     return new Table(context, buildIndexes(context, await beginBuild(context, stored, names), names));
   });

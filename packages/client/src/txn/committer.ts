@@ -27,9 +27,11 @@ import {
   runPieces,
 } from '../routing/fan-out.ts';
 import type { Heartbeat } from './heartbeat.ts';
-import { type CommitTsTooSmall, type Lock, Locked } from './key-errors.ts';
+import { type CommitTsTooSmall, type Lock, Locked, turnTaken } from './key-errors.ts';
 import { leavesLock, lockTtlMs, MUTATION, type Mutation, RENEWED_FROM_BYTES, SHORTEST_TTL_MS } from './mutations.ts';
 import type { Operation } from './operation.ts';
+import { contendedKeyOf, removeTicketLock } from './turn-ticket.ts';
+import type { Turn } from './turns.ts';
 import type { Prewritten } from './txn-commands.ts';
 import type { TxnContext } from './txn-context.ts';
 import { KeyLockedError, TransactionAbortedError } from './txn-errors.ts';
@@ -56,6 +58,10 @@ export interface CommitPlan {
   readonly validate: ((commitTs: bigint) => Promise<void>) | undefined;
   readonly extra: ContextExtra | undefined;
   readonly heartbeat: Heartbeat;
+  /** The turn in which the transaction runs (`turns.ts`). */
+  readonly turn: Turn | undefined;
+  /** Whether the commit fails instead of waiting when another client has its turn on a key. */
+  readonly mayGiveWay: boolean;
 }
 
 export class Committer {
@@ -237,17 +243,40 @@ export class Committer {
     limits: OperationLimits,
   ): Promise<Prewritten | Moved> {
     const { router, commands, resolver, keys } = this.#context;
+    const ticket = this.#plan.turn?.ticket;
+    const notice = ticket?.notice;
+    // The prewrite directly follows this request, so that hardly any other writer can come between them.
+    if (notice !== undefined && items.some(({ key }) => equalBytes(key, notice))) ticket?.withdrawNotice();
     for (;;) {
       const request = this.#prewriteRequest(items);
       this.#limitedRequests?.push(request);
       const output = await router.run(commands.prewrite, request, place, limits);
       if (!(output instanceof Locked)) return output;
+      if (await this.#clearNotice(output.locks)) continue;
       const [lock] = output.locks as [Lock];
       const waitMs = await resolver.resolve(output.locks, this.#operation);
       const late = (): ClientError => new KeyLockedError('commit', keys.userKey(lock.key), lock.startTs);
       if (waitMs > 0) await this.#operation.pause('txnLock', 'a key is locked', late, waitMs);
       else await this.#operation.pause('txnLockGone', 'blocked by a lock', late);
     }
+  }
+
+  /**
+   * Handles a notice among `locks`. One for the key on which this transaction has its turn is left over from an earlier
+   * turn, and is removed. To any other, the transaction gives way if it can.
+   */
+  async #clearNotice(locks: readonly Lock[]): Promise<boolean> {
+    const { turn, mayGiveWay, startTs } = this.#plan;
+    for (const lock of locks) {
+      const key = contendedKeyOf(lock);
+      if (key === undefined) continue;
+      if (turn?.ticket !== undefined && equalBytes(key, turn.line.key)) {
+        await removeTicketLock(this.#context, lock.key, lock.startTs);
+        return true;
+      }
+      if (mayGiveWay) throw turnTaken(this.#context.keys.userKey(lock.key), startTs, lock.startTs, key);
+    }
+    return false;
   }
 
   #prewriteRequest(items: readonly Mutation[]): kvrpcpb.PrewriteRequestInit & { context?: kvrpcpb.ContextInit } {

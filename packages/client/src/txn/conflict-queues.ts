@@ -25,6 +25,8 @@ const SLICE_MS_MAX = 2000;
 const LOSSES_OF_RANGE = 3;
 /** Bounds the cost of queueing a large transaction. */
 const QUEUED_KEYS_MAX = 256;
+/** A winner that has been forgotten is mistaken for another client, which costs only a few needless turns. */
+const REMEMBERED_COMMITS = 256;
 
 /** The key or prefix on which a transaction lost a conflict and now queues. */
 export interface Claim {
@@ -122,6 +124,9 @@ export class ConflictQueues {
   readonly #queues = new Map<string, Queue>();
   /** The queues of prefixes, of which there are few. */
   readonly #ranges = new Set<Queue>();
+  /** A ring of the start timestamps of this client's latest commits. */
+  readonly #committed = new BigUint64Array(REMEMBERED_COMMITS);
+  #commits = 0;
   #sequence = 0;
 
   constructor(clock: Clock) {
@@ -130,6 +135,16 @@ export class ConflictQueues {
 
   contender(): Contender {
     return new Contender(this, this.#sequence++);
+  }
+
+  /** HOT: records that a transaction of this client is about to commit. */
+  noteCommit(startTs: bigint): void {
+    this.#committed[this.#commits++ % REMEMBERED_COMMITS] = startTs;
+  }
+
+  /** Whether the winner of a conflict is known to be a transaction of this client. */
+  isOwn(startTs: bigint): boolean {
+    return startTs > 0n && this.#committed.includes(startTs);
   }
 
   /** Whether no transaction is queued. */

@@ -119,6 +119,17 @@ function refused(name: string, text: string): RefusedError {
   return new RefusedError(`${name}: ${text}`);
 }
 
+/** Another client has its turn on a key that a transaction writes. `client.transaction` then waits for its own. */
+export function turnTaken(
+  key: Uint8Array,
+  startTs: bigint,
+  conflictStartTs: bigint,
+  contendedKey: Uint8Array,
+): WriteConflictError {
+  const conflict = { key, primary: key, startTs, conflictStartTs, conflictCommitTs: 0n, reason: 'Optimistic' };
+  return Object.assign(new WriteConflictError(conflict), { contendedKey });
+}
+
 function toConflict(keys: KeySpace, conflict: kvrpcpb.WriteConflict): Conflict {
   const { startTs, conflictTs, conflictCommitTs, reason } = conflict;
   return {

@@ -38,6 +38,15 @@ export class ReadSet {
     return this.#plans;
   }
 
+  get hasRanges(): boolean {
+    return this.#ranges.length > 0 || this.#plans.length > 0;
+  }
+
+  /** Returns the ranges of scans and of plans. */
+  allRanges(): StoreRange[] {
+    return [...this.#ranges, ...this.#plans.flatMap(({ ranges }) => ranges)];
+  }
+
   addKeys(keys: readonly Uint8Array[]): void {
     for (const key of keys) {
       const name = latin1(key);

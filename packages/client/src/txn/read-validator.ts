@@ -155,9 +155,7 @@ export class ReadValidator {
 
   #conflict(key: Uint8Array, otherTs = 0n): ReadConflictError {
     const { reads, startTs } = this.#validation;
-    const range = [...reads.ranges, ...reads.plans.flatMap(({ ranges }) => ranges)].find(
-      ({ start, end }) => compareBytes(start, key) <= 0 && isBeforeEnd(key, end),
-    );
+    const range = reads.allRanges().find(({ start, end }) => compareBytes(start, key) <= 0 && isBeforeEnd(key, end));
     return new ReadConflictError(this.#context.keys.userKey(key), startTs, otherTs, range?.start ?? key);
   }
 }

@@ -1,12 +1,17 @@
-/** Runs a function in a transaction, and retries it after conflicts until it commits or the attempts are exhausted. */
+/**
+ * Runs a function in a transaction, and retries it after conflicts until it commits or the attempts are exhausted.
+ * A retry waits for the other transactions of its client (`conflict-queues.ts`), or for those of all clients (`turns.ts`).
+ */
 
+import { equalBytes } from '@tessera/base';
 import { sleep } from '@tessera/env';
 import { backoffMs } from '@tessera/pd-client';
 import { AbortedError, InvalidArgumentError } from '../common/errors.ts';
 import { checkArgument, FUNCTION } from '../common/option-check.ts';
 import type { Claim, Contender } from './conflict-queues.ts';
 import type { Transaction } from './transaction.ts';
-import type { TxnContext, TxnEnv } from './txn-context.ts';
+import type { Line, Turn } from './turns.ts';
+import type { TxnContext } from './txn-context.ts';
 import { ReadConflictError, TransactionError, WriteConflictError } from './txn-errors.ts';
 import type { BeginOptions } from './txn-options.ts';
 
@@ -14,34 +19,49 @@ import type { BeginOptions } from './txn-options.ts';
 export interface RunOptions extends BeginOptions {
   /** The maximum number of attempts, after which the last error is thrown. Default: 10. */
   readonly maxAttempts?: number;
+  /** @internal A key or topic that the transaction will involve. If it is contended, even the first attempt waits. */
+  readonly expectedKey?: Uint8Array | undefined;
 }
 
 const DEFAULT_ATTEMPTS = 10;
 /** The backoff lets the winner finish, so that the losers do not all conflict with each other again. */
 const PAUSE = { baseMs: 2, capMs: 500, jitter: 'equal' } as const;
+/** A transaction that lost in its turn holds the next one for this long, so that the winner's sampling finds it. */
+const PAUSE_IN_TURN = { baseMs: 4, capMs: 64, jitter: 'equal' } as const;
+/** Bounds the search for the key on which a large transaction keeps losing. */
+const CANDIDATES_MAX = 256;
 
 export async function runTransaction<T>(
   context: TxnContext,
   begin: () => Promise<Transaction>,
   work: (txn: Transaction) => Promise<T>,
-  { maxAttempts = DEFAULT_ATTEMPTS, signal }: RunOptions,
+  options: RunOptions,
 ): Promise<T> {
+  const { maxAttempts = DEFAULT_ATTEMPTS, expectedKey } = options;
   checkArgument('transaction', 'the first argument', work, FUNCTION);
   if (!(maxAttempts >= 1)) throw new InvalidArgumentError(`maxAttempts must be at least 1, not ${maxAttempts}`);
-  const contender = context.conflicts.contender();
+  const { conflicts, turns, env } = context;
+  const contender = conflicts.contender();
+  let retries: Retries | undefined;
   try {
+    if (expectedKey !== undefined && !turns.isEmpty) {
+      retries = new Retries(context, contender, options);
+      await retries.waitIfContended(context.keys.storeKey(expectedKey));
+    }
     for (let attempt = 1; ; attempt++) {
+      const beganMs = env.clock.monotonicMs();
       const txn = await begin();
-      const beganMs = context.env.clock.monotonicMs();
-      /** The key on which this attempt lost a conflict, or on which other transactions are queued. */
-      let lost: Claim | undefined;
+      const turn = retries?.turn;
+      const mayGiveWay = attempt < maxAttempts && !txn.isPessimistic;
+      txn.takePart(turn, mayGiveWay);
+      let obstacle: Obstacle | undefined;
       try {
         const result = await work(txn);
-        // A transaction yields to the queue only on its first attempt.
-        const mayGiveWay = attempt === 1 && maxAttempts > 1 && txn.state === 'active' && !txn.isPessimistic;
-        if (mayGiveWay && !context.conflicts.isEmpty) lost = context.conflicts.contended(txn.bufferedWrites());
-        if (lost === undefined) {
+        if (mayGiveWay && turn === undefined && txn.state === 'active') obstacle = queueAhead(context, txn, attempt);
+        if (obstacle === undefined) {
+          conflicts.noteCommit(txn.startTs);
           if (txn.state === 'active') await txn.commit();
+          if (turn === undefined && txn.hasTopics) turns.sample(txn);
           return result;
         }
         await txn.rollback();
@@ -49,32 +69,124 @@ export async function runTransaction<T>(
         await txn.rollback();
         const isRetryable = error instanceof TransactionError && error.retryable;
         if (!isRetryable || attempt >= maxAttempts) throw error;
-        if (error instanceof ReadConflictError) lost = contender.lose(error.queueKey);
-        else if (error instanceof WriteConflictError) lost = contender.lose(context.keys.storeKey(error.conflict.key));
+        obstacle = { kind: 'error', error };
       }
-      contender.measure(context.env.clock.monotonicMs() - beganMs);
-      await pause(context.env, contender, txn, lost, attempt, signal);
+      retries ??= new Retries(context, contender, options);
+      await retries.waitAfter(txn, obstacle, attempt, env.clock.monotonicMs() - beganMs);
     }
   } finally {
+    retries?.turn?.end();
     contender.end();
   }
 }
 
-async function pause(
-  { clock, random }: TxnEnv,
-  contender: Contender,
-  txn: Transaction,
-  lost: Claim | undefined,
-  attempt: number,
-  signal: AbortSignal | undefined,
-): Promise<void> {
-  try {
-    // A transaction that lost although it was first in the queue is competing with other clients, so it backs off.
-    const lostSlices = lost === undefined ? attempt : contender.slices;
-    contender.backoffMs = lostSlices > 0 ? backoffMs(PAUSE, lostSlices - 1, random) : 0;
-    if (lost !== undefined) await contender.waitForSlice(lost, signal, txn.bufferedWrites());
-    if (lostSlices > 0) await sleep(clock, contender.backoffMs, signal);
-  } catch (error) {
-    throw new AbortedError('transaction was aborted', { cause: error });
+/** Why an attempt did not commit. */
+type Obstacle =
+  | { readonly kind: 'error'; readonly error: TransactionError }
+  | { readonly kind: 'line'; readonly line: Line }
+  | { readonly kind: 'queue'; readonly claim: Claim };
+
+/** HOT: returns the waiting transactions that `txn` must not overtake. */
+function queueAhead({ conflicts, turns }: TxnContext, txn: Transaction, attempt: number): Obstacle | undefined {
+  const line = turns.isEmpty || txn.isReadOnly ? undefined : turns.find((key) => txn.involves(key));
+  if (line !== undefined) return { kind: 'line', line };
+  // A transaction yields to the queue of its own client only on its first attempt.
+  const claim = attempt > 1 || conflicts.isEmpty ? undefined : conflicts.contended(txn.bufferedWrites());
+  return claim && { kind: 'queue', claim };
+}
+
+/** The waits between the attempts of one call. They reject with AbortedError only. */
+class Retries {
+  /** The turn of the next or current attempt. */
+  turn: Turn | undefined;
+  readonly #context: TxnContext;
+  readonly #contender: Contender;
+  readonly #options: RunOptions;
+  #previous: Transaction | undefined;
+  /** The shortest attempt so far, which is the one that has waited least for other transactions. */
+  #attemptMs = Number.POSITIVE_INFINITY;
+  #lostTurns = 0;
+
+  constructor(context: TxnContext, contender: Contender, options: RunOptions) {
+    this.#context = context;
+    this.#contender = contender;
+    this.#options = options;
   }
+
+  async waitIfContended(storeKey: Uint8Array): Promise<void> {
+    const line = this.#context.turns.find((key) => equalBytes(key, storeKey));
+    this.turn = await line?.waitForTurn(0, this.#options).catch(aborted);
+  }
+
+  async waitAfter(txn: Transaction, obstacle: Obstacle, attempt: number, attemptMs: number): Promise<void> {
+    const { turn } = this;
+    turn?.end();
+    this.turn = undefined;
+    this.#attemptMs = Math.min(this.#attemptMs, attemptMs);
+    this.#contender.measure(attemptMs);
+    await this.#wait(txn, obstacle, attempt, turn).catch(aborted);
+    this.#previous = txn;
+  }
+
+  #wait(txn: Transaction, obstacle: Obstacle, attempt: number, lostTurn: Turn | undefined): Promise<void> {
+    if (obstacle.kind === 'line') return this.#waitInLine(obstacle.line);
+    if (obstacle.kind === 'queue') return this.#waitInQueue(txn, obstacle.claim, this.#contender.slices);
+    const { error } = obstacle;
+    if (!(error instanceof WriteConflictError)) return this.#waitInQueue(txn, undefined, attempt);
+    const { conflicts, turns, keys } = this.#context;
+    const lostKey = keys.storeKey(error.conflict.key);
+    if (error.contendedKey !== undefined) {
+      const line = turns.open(error.contendedKey, lostKey);
+      return line === undefined ? this.#waitInQueue(txn, undefined, attempt) : this.#waitInLine(line);
+    }
+    const claim = this.#contender.lose(error instanceof ReadConflictError ? error.queueKey : lostKey);
+    // A single conflict is no reason to take turns. This transaction has lost before, and has waited.
+    const hasWaited = lostTurn !== undefined || this.#contender.slices > 0;
+    const hasRival = hasWaited && !txn.isPessimistic && !conflicts.isOwn(error.conflict.conflictStartTs);
+    const key = hasRival ? this.#contendedKey(txn, error, lostKey) : undefined;
+    const line = key && turns.open(key);
+    if (line === undefined) return this.#waitInQueue(txn, claim, this.#contender.slices);
+    if (lostTurn !== undefined) this.#lostTurns++;
+    return this.#waitInLine(line, error instanceof ReadConflictError ? lostKey : key);
+  }
+
+  /** Returns the key or topic on which all rivals can agree, or undefined if the attempts had nothing in common. */
+  #contendedKey(txn: Transaction, error: WriteConflictError, lostKey: Uint8Array): Uint8Array | undefined {
+    if (error instanceof ReadConflictError) return error.queueKey;
+    const previous = this.#previous;
+    if (previous === undefined || previous.involves(lostKey)) return txn.explicitTopic ?? lostKey;
+    const [topic] = txn.topics();
+    if (topic !== undefined) return topic;
+    // A store reports only one key of a conflict. A shared counter is among the keys that every attempt writes.
+    const candidates: Uint8Array[] = [];
+    for (const { key } of txn.bufferedWrites()) {
+      if (previous.involves(key) && candidates.push(key) === CANDIDATES_MAX) break;
+    }
+    return candidates[this.#lostTurns % candidates.length];
+  }
+
+  /** With `notice`, the transaction has lost to a client that may not take turns yet. */
+  async #waitInLine(line: Line, notice?: Uint8Array): Promise<void> {
+    const { clock, random } = this.#context.env;
+    // The line orders the transactions of this client too.
+    this.#contender.end();
+    this.turn = await line.waitForTurn(this.#attemptMs, this.#options);
+    if (notice === undefined) return;
+    await this.turn.ticket?.postNotice(notice);
+    if (this.#lostTurns === 0) return;
+    await sleep(clock, backoffMs(PAUSE_IN_TURN, this.#lostTurns - 1, random), this.#options.signal);
+  }
+
+  async #waitInQueue(txn: Transaction, claim: Claim | undefined, losses: number): Promise<void> {
+    const { clock, random } = this.#context.env;
+    const { signal } = this.#options;
+    const contender = this.#contender;
+    contender.backoffMs = losses > 0 ? backoffMs(PAUSE, losses - 1, random) : 0;
+    if (claim !== undefined) await contender.waitForSlice(claim, signal, txn.bufferedWrites());
+    if (losses > 0) await sleep(clock, contender.backoffMs, signal);
+  }
+}
+
+function aborted(cause: unknown): never {
+  throw new AbortedError('transaction was aborted', { cause });
 }

@@ -8,7 +8,7 @@
  * nor rolled back keeps its locks until its client is closed.
  */
 
-import { copyBytes, latin1, prefixEnd } from '@tessera/base';
+import { copyBytes, equalBytes, latin1, prefixEnd } from '@tessera/base';
 import { InvalidArgumentError, UndeterminedError } from '../common/errors.ts';
 import { checkArgument, checkCall, LIST } from '../common/option-check.ts';
 import type { ContextExtra } from '../routing/call.ts';
@@ -23,6 +23,7 @@ import type { Operation } from './operation.ts';
 import { type LockWish, PessimisticLocks } from './pessimistic-locks.ts';
 import { ReadSet } from './read-set.ts';
 import { Snapshot } from './snapshot.ts';
+import type { Turn } from './turns.ts';
 import type { TxnContext } from './txn-context.ts';
 import { AlreadyExistsError, ReadConflictError, TransactionEndedError } from './txn-errors.ts';
 import {
@@ -95,6 +96,9 @@ export class Transaction {
   /** Resolves when the last call of {@link Transaction.enqueue} has settled. */
   #queue: Promise<unknown> | undefined;
   #state: TransactionState = 'active';
+  #turn: Turn | undefined;
+  #mayGiveWay = false;
+  #topic: Uint8Array | undefined;
 
   /** Use `client.begin`. */
   constructor(context: TxnContext, startTs: bigint, options: BeginOptions) {
@@ -130,6 +134,46 @@ export class Transaction {
   /** @internal The writes so far, with their store keys. They remain available after the end. */
   *bufferedWrites(): Iterable<PendingWrite> {
     for (const name of this.#buffer.names()) yield this.#buffer.named(name) as PendingWrite;
+  }
+
+  // Turns (`turns.ts`)
+
+  /** @internal Sets the turn in which this attempt runs, and whether it is retried if another client has the turn. */
+  takePart(turn: Turn | undefined, mayGiveWay: boolean): void {
+    this.#turn = turn;
+    this.#mayGiveWay = mayGiveWay;
+  }
+
+  /** @internal Names what this transaction contends for, if its rivals lose on other keys each time. */
+  contendFor(topic: Uint8Array): void {
+    this.#topic ??= this.#context.keys.storeKey(topic);
+  }
+
+  /** @internal The store key that was passed to {@link contendFor}. */
+  get explicitTopic(): Uint8Array | undefined {
+    return this.#topic;
+  }
+
+  /** @internal Whether the commit has nothing to write or check. */
+  get isReadOnly(): boolean {
+    return this.#buffer.size === 0 && this.#locks.held.size === 0;
+  }
+
+  /** @internal Whether the transaction can lose a conflict on one of its topics. */
+  get hasTopics(): boolean {
+    return (this.#topic !== undefined || (this.#reads?.hasRanges ?? false)) && !this.isReadOnly;
+  }
+
+  /** @internal The explicit topic, or else the start of each range that a serializable transaction has read. */
+  topics(): readonly Uint8Array[] {
+    return this.#topic === undefined ? (this.#reads?.allRanges().map(({ start }) => start) ?? []) : [this.#topic];
+  }
+
+  /** @internal Whether a change of this store key would make the commit fail, or it is one of the topics. */
+  involves(key: Uint8Array): boolean {
+    const name = latin1(key);
+    if (this.#buffer.named(name) !== undefined || this.#locks.held.has(name)) return true;
+    return this.#reads?.keys.has(name) === true || this.topics().some((topic) => equalBytes(topic, key));
   }
 
   // Reads
@@ -390,6 +434,8 @@ export class Transaction {
       validate: reads && ((commitTs: bigint) => this.#validate(reads, commitTs, mutations, options)),
       extra: this.#extra,
       heartbeat: this.#heartbeat,
+      turn: this.#turn,
+      mayGiveWay: this.#mayGiveWay,
     };
     try {
       const commitTs = await new Committer(this.#context, plan, this.#operation('commit', options)).run();

@@ -71,6 +71,8 @@ export interface PessimisticallyLocked {
   readonly values: readonly (Uint8Array | undefined)[];
   /** If not 0, the key was locked despite a commit at this timestamp, which is newer than that of the request. */
   readonly conflictTs: bigint;
+  /** The number of requests that still wait for the first key. TiKV and older stores report none. */
+  readonly waiters: number;
 }
 
 export interface CheckedStatus {
@@ -238,16 +240,18 @@ function writeCommands(keys: KeySpace, slab: ValueSlab) {
     kind: 'pessimisticLock',
     method: tikvpb.Tikv.KvPessimisticLock,
     effect: 'write',
-    output: ({ errors, values, notFounds, results }) => {
+    output: ({ errors, values, notFounds, results, waiters }) => {
       const failure = keyErrors('KvPessimisticLock', keys, errors);
       if (failure !== undefined) return failure;
       const [fair] = results;
       if (fair !== undefined) {
-        return { values: [fair.existence ? slab.copy(fair.value) : undefined], conflictTs: fair.lockedWithConflictTs };
+        const value = fair.existence ? slab.copy(fair.value) : undefined;
+        return { values: [value], conflictTs: fair.lockedWithConflictTs, waiters };
       }
       return {
         values: values.map((value, i) => (notFounds[i] === true ? undefined : slab.copy(value))),
         conflictTs: 0n,
+        waiters,
       };
     },
   };

@@ -17,6 +17,7 @@ import { ImmediateReads } from './immediate-reads.ts';
 import { LockResolver } from './lock-resolver.ts';
 import { Operation } from './operation.ts';
 import { SafePoints } from './safe-points.ts';
+import { Turns } from './turns.ts';
 import { type TxnCommands, txnCommands } from './txn-commands.ts';
 
 export type TxnEnv = Pick<Env, 'clock' | 'random' | 'log'> & Partial<Pick<Env, 'network'>>;
@@ -37,6 +38,7 @@ export class TxnContext {
   readonly stamp: DatabaseStamp;
   readonly safePoints: SafePoints;
   readonly conflicts: ConflictQueues;
+  readonly turns: Turns;
   /** The keyspace ID in API V2, otherwise undefined. */
   readonly keyspaceId: number | undefined;
   /** If this is the only client, transactions that began before this timestamp are dead. Otherwise it is 0n. */
@@ -68,6 +70,7 @@ export class TxnContext {
     this.core = new ClientCore(env, pd, router.limits({}).timeoutMs, this.background.signal);
     this.resolver = new LockResolver(this);
     this.conflicts = new ConflictQueues(env.clock);
+    this.turns = new Turns(this);
     this.safePoints = new SafePoints(pd, env.clock, this.core.clock, keyspaceId);
   }
 

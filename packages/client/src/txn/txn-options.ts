@@ -148,7 +148,8 @@ export const TXN_PUT_OPTIONS = new OptionCheck<LockOptions>(LOCK, {
 });
 export const SNAPSHOT_OPTIONS = new OptionCheck<SnapshotOptions & CallOptions>({ ...CALL_RULES, ...READ });
 export const BEGIN_OPTIONS = new OptionCheck<
-  BeginOptions & Omit<SnapshotOptions, 'isolation'> & { maxAttempts?: number; serializable?: never }
+  BeginOptions &
+    Omit<SnapshotOptions, 'isolation'> & { maxAttempts?: number; expectedKey?: Uint8Array; serializable?: never }
 >({
   ...LOCK,
   ...READ,
@@ -159,5 +160,6 @@ export const BEGIN_OPTIONS = new OptionCheck<
   maxTxnBytes: true,
   lockTtlMs: true,
   maxAttempts: true,
+  expectedKey: true,
   serializable: USE_ISOLATION,
 });

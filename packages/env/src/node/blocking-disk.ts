@@ -22,6 +22,7 @@ import {
 } from 'node:fs';
 import { DiskError, errnoOf } from '../faults.ts';
 import type { Disk, DiskFile, FileStat } from '../ports.ts';
+import { inheritOwner } from './inherit-owner.ts';
 import { lockDirectory } from './lock.ts';
 import { makeDirectorySync } from './make-directory.ts';
 import { DIRECTORY_SYNC_FLAGS, OPEN_FLAGS, sortedNames } from './names.ts';
@@ -134,11 +135,11 @@ function syncDirectoryEntry(path: string): void {
 }
 
 const blockingDisk: Disk = {
-  open: async (path, mode) =>
-    new BlockingFile(
-      path,
-      named('open', path, () => openSync(path, OPEN_FLAGS[mode], 0o644)),
-    ),
+  open: async (path, mode) => {
+    const descriptor = named('open', path, () => openSync(path, OPEN_FLAGS[mode], 0o644));
+    if (mode === 'create' || mode === 'open-or-create') inheritOwner(path);
+    return new BlockingFile(path, descriptor);
+  },
   readFile: async (path) => plainBytes(named('read', path, () => readFileSync(path))),
   stat: async (path) => named('stat', path, () => statOrAbsent(path)),
   list: async (path) => named('list', path, () => sortedNames(readdirSync(path))),

@@ -5,6 +5,7 @@ import { type FileHandle, link, open, readdir, readFile, rename, rmdir, stat, st
 import { DiskError, errnoOf } from '../faults.ts';
 import type { Disk, DiskFile, FileStat } from '../ports.ts';
 import { DurableWrites, deviceMemory } from './durable-writes.ts';
+import { inheritOwner } from './inherit-owner.ts';
 import { InlineReads } from './inline-reads.ts';
 import { lockDirectory } from './lock.ts';
 import { makeDirectory } from './make-directory.ts';
@@ -126,7 +127,11 @@ async function syncDirectoryEntry(path: string): Promise<void> {
 export const nodeDisk: Disk = {
   remote: { module: new URL('./blocking-disk.ts', import.meta.url).href, settings: undefined },
   memory: deviceMemory,
-  open: async (path, mode) => new NodeFile(path, await named('open', path, open(path, OPEN_FLAGS[mode], 0o644))),
+  open: async (path, mode) => {
+    const handle = await named('open', path, open(path, OPEN_FLAGS[mode], 0o644));
+    if (mode === 'create' || mode === 'open-or-create') inheritOwner(path);
+    return new NodeFile(path, handle);
+  },
   readFile: async (path) => plainBytes(await named('read', path, readFile(path))),
   stat: (path) => named('stat', path, statOrAbsent(path)),
   list: async (path) => sortedNames(await named('list', path, readdir(path))),

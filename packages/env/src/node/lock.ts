@@ -13,6 +13,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { DiskError } from '../faults.ts';
+import { inheritOwner } from './inherit-owner.ts';
 
 const SQLITE_BUSY = 5;
 const SQLITE_READONLY = 8;
@@ -59,6 +60,7 @@ export function lockDirectory(directory: string): DirectoryLock {
   let database: Database | undefined;
   try {
     database = openDatabase(path);
+    inheritOwner(path);
     // Without this the transaction would leave a LOCK-journal file behind a killed process.
     database.exec('PRAGMA journal_mode = MEMORY; BEGIN EXCLUSIVE');
   } catch (error) {

@@ -6,6 +6,7 @@ import { mkdirSync, statSync } from 'node:fs';
 import { mkdir, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { errnoOf } from '../faults.ts';
+import { inheritOwner } from './inherit-owner.ts';
 
 export async function makeDirectory(path: string): Promise<void> {
   try {
@@ -22,6 +23,7 @@ export async function makeDirectory(path: string): Promise<void> {
       if (errnoOf(again, '') !== 'EEXIST') throw again;
     });
   }
+  inheritOwner(path);
 }
 
 /** The synchronous version of {@link makeDirectory}, for threads that may block. */
@@ -41,6 +43,7 @@ export function makeDirectorySync(path: string): void {
       if (errnoOf(again, '') !== 'EEXIST') throw again;
     }
   }
+  inheritOwner(path);
 }
 
 function isDirectory(path: string): boolean {

@@ -43,10 +43,12 @@ async function listQueues(client: Client): Promise<Queues> {
     const section = new Layout(namespace).queues;
     for await (const name of section.names(reader.source)) {
       if (queues.length === QUEUES_MAX) return { queues, isPartial: true };
-      const counts = await new QueueReader(new QueueRecords(section, name), reader, client.core, KEYS_MAX).counts();
+      const records = new QueueRecords(section, name);
+      const counts = await new QueueReader(records, reader, client.core, KEYS_MAX).counts();
       // Delayed and active jobs are counted by one scan.
       const scanned = { ...counts, delayed: counts.delayed + counts.active, active: counts.delayed + counts.active };
-      queues.push({ namespace, name, counts, capped: JOB_STATES.filter((state) => scanned[state] >= KEYS_MAX) });
+      const capped = JOB_STATES.filter((state) => scanned[state] >= KEYS_MAX);
+      queues.push({ namespace, name, counts, capped, ...((await records.isPaused(reader)) && { isPaused: true }) });
     }
   }
   return { queues, isPartial: false };
@@ -61,13 +63,14 @@ async function listJobs(client: Client, request: RouteRequest): Promise<QueueJob
   const reader = new QueueReader(await queueParam(request), await readerOf(client), client.core, KEYS_MAX);
   const { jobs, cursor } = await reader.list({ state, limit: PAGE_JOBS, cursor: request.query.get('cursor') });
   return {
-    jobs: jobs.map(({ id, state, value, attempts, dueAt, error }) => ({
+    jobs: jobs.map(({ id, state, value, attempts, dueAt, error, failedAt }) => ({
       id,
       state,
       value: textOf(value),
       attempts,
       dueMs: dueAt?.getTime(),
       error,
+      failedMs: failedAt?.getTime(),
     })),
     next: cursor,
     repeats: (await reader.repeats()).map(({ name, cron, timezone, everyMs = 0, nextAt }) => ({
@@ -92,7 +95,9 @@ async function changeJob(client: Client, request: RouteRequest): Promise<void> {
       id,
     );
   });
-  if (!isFound) throw new HttpError(409, `job ${id} no longer exists, or its state has changed`);
+  if (isFound) return;
+  const duplicate = action === 'revive' ? ', or another job has its deduplication key' : '';
+  throw new HttpError(409, `job ${id} no longer exists, or its state has changed${duplicate}`);
 }
 
 async function queueParam({ query }: RouteRequest): Promise<QueueRecords> {

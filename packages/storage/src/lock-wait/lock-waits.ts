@@ -183,6 +183,12 @@ export class LockWaits {
     waiter.request.fail({ locked: { ...queue.lock, durationToLastUpdateMs } });
   }
 
+  /** Returns the number of requests that wait for a user key. */
+  waitersFor(userKey: Uint8Array | undefined): number {
+    if (this.#waiting === 0 || userKey === undefined) return 0;
+    return this.#queues.get(latin1(txnDataKey(userKey)))?.size ?? 0;
+  }
+
   /** Whether no request waits for a key, and no key is reserved. */
   get isIdle(): boolean {
     return this.#queues.size === 0;

@@ -117,7 +117,8 @@ export class PessimisticLockJob extends TxnJob implements WaitingRequest {
       waits.park(this, outcome.key, outcome.lock);
       return;
     }
-    this.#reply.done(outcome.response);
+    const waiters = waits.waitersFor(this.keys[0]);
+    this.#reply.done(waiters === 0 ? outcome.response : { ...outcome.response, waiters });
     const [error] = outcome.response.errors ?? [];
     // If another transaction holds the key, the remaining waiters keep waiting.
     if (error !== undefined && error.locked === undefined) this.#passOn();

@@ -8,17 +8,22 @@
  */
 
 import {
+  CodecError,
+  DATA_PREFIX,
   decodeWriteRecord,
   type GcSafePoints,
   isTxnKey,
   isVersionOf,
   keyspaceIdAt,
+  liveValueLength,
+  type RawApi,
   safePointOf,
   TIMESTAMP_BYTES,
   timestampOfKey,
   versionedKey,
 } from '@tessera/codec';
 import { CF, type EngineSnapshot, LsmEngine, runRead, type StoredSample } from '@tessera/engine';
+import type { Clock } from '@tessera/env';
 import { gcSafePoints } from '@tessera/pd-client';
 import type { Replication } from '../../core/raft/replication.ts';
 import type { DiskGuard } from '../../core/resources/disk-guard.ts';
@@ -41,13 +46,14 @@ const RAW_MODE = 0x72;
 export interface SpaceReclaimerParts extends Replication {
   readonly engine: LsmEngine;
   readonly space: DiskGuard;
-  readonly isApiV2: boolean;
+  readonly api: RawApi;
+  readonly clock: Clock;
   /** Fetches the current safe points from PD. */
   safePoints(): Promise<GcSafePoints>;
 }
 
 export function openSpaceReclaimer(
-  { pd, online, replication }: ServiceHost,
+  { env, pd, online, replication }: ServiceHost,
   space: DiskGuard,
 ): SpaceReclaimer | undefined {
   const { engine } = replication;
@@ -57,7 +63,8 @@ export function openSpaceReclaimer(
     ...replication,
     engine,
     space,
-    isApiV2,
+    api: isApiV2 ? 'V2' : online.current['storage.enable-ttl'] ? 'V1ttl' : 'V1',
+    clock: env.clock,
     safePoints: () => gcSafePoints(pd, isApiV2, {}),
   });
 }
@@ -128,23 +135,37 @@ export class SpaceReclaimer {
 
   /** This is only an estimate. The compaction filter decides what is dropped. */
   #isGarbage(snapshot: EngineSnapshot, { cf, key, isShadowed }: StoredSample): boolean {
-    if (isShadowed || snapshot.get(cf, key) === undefined) return true;
+    const { api } = this.#parts;
+    const value = isShadowed ? undefined : snapshot.get(cf, key);
+    if (value === undefined) return true;
+    if (api === 'V1ttl') return cf === CF.default && key[0] === DATA_PREFIX && this.#hasExpired(value);
     const dataKey = key.subarray(0, -TIMESTAMP_BYTES);
     if ((cf !== CF.default && cf !== CF.write) || !isTxnKey(dataKey, 0, dataKey.length)) return false;
     const safePoint = safePointOf(this.#parts.gc.effectiveSafePoints, keyspaceIdAt(key, 1));
     const ts = timestampOfKey(key);
     if (ts > safePoint) return false;
-    const isRaw = this.#parts.isApiV2 && key[1] === RAW_MODE;
+    const isRaw = api === 'V2' && key[1] === RAW_MODE;
     using versions = snapshot.iterator(isRaw ? cf : CF.write);
     // Find the version that a read at the safe point returns.
     for (versions.seek(versionedKey(dataKey, safePoint)); versions.valid; versions.next()) {
       if (!isVersionOf(versions.key(), dataKey)) break;
       const commitTs = timestampOfKey(versions.key());
-      if (isRaw) return ts < commitTs;
+      if (isRaw) return ts < commitTs || this.#hasExpired(versions.value());
       const { kind, startTs } = decodeWriteRecord(versions.value());
       if (kind === 'delete') return cf === CF.write || ts < startTs;
       if (kind === 'put') return cf === CF.write ? ts !== commitTs : ts < startTs;
     }
     return cf === CF.write;
+  }
+
+  #hasExpired(rawValue: Uint8Array): boolean {
+    const { api, clock } = this.#parts;
+    try {
+      return liveValueLength(api, rawValue, Math.floor(clock.wallMs() / 1000)) < 0;
+    } catch (error) {
+      // The compaction filter keeps a value that it cannot parse.
+      if (error instanceof CodecError) return false;
+      throw error;
+    }
   }
 }
