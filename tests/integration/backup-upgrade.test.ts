@@ -1,0 +1,149 @@
+/** Backups, logs, schedules and copies that release 0.4.0 began continue after its servers have been upgraded. */
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, test } from 'node:test';
+import { toHex } from '@tessera/base';
+import { type Client, connect } from '@tessera/client';
+import { openEmbedded } from '@tessera/embedded';
+import { Cluster, pause } from '../support/cluster.ts';
+import { hasRelease, RELEASES, unpackRelease } from '../support/release.ts';
+import { killAll, MAIN, Program } from './program.ts';
+
+const skip = hasRelease(RELEASES['0.4.0']) ? false : 'release 0.4.0 is not in this checkout: its history is shallow';
+const directory = mkdtempSync(join(tmpdir(), 'tessera-backup-upgrade-'));
+const old = skip === false ? unpackRelease(RELEASES['0.4.0'], join(directory, 'release')) : MAIN;
+const storeConfig = '[log-backup]\nmax-flush-interval = "1s"\nmin-ts-interval = "1s"\n';
+const WAIT_MS = 180_000;
+
+after(() => {
+  killAll();
+  rmSync(directory, { recursive: true, force: true });
+});
+
+function startOld(name: string): Promise<Cluster> {
+  return Cluster.start({ directory: join(directory, name), stores: 1, storeConfig, mainOf: () => old });
+}
+
+async function upgrade(cluster: Cluster): Promise<void> {
+  for (const member of [...cluster.stores, ...cluster.pds]) {
+    member.main = undefined;
+    await member.stop('SIGTERM');
+    await member.start();
+  }
+}
+
+async function succeed(main: string, ...args: string[]): Promise<string> {
+  const { code, out, err } = await new Program(args, [], main).finished;
+  assert.equal(code, 0, `${args.join(' ')}: ${out}${err}`);
+  return out;
+}
+
+/** Repeats an assertion until it holds. */
+async function eventually(check: () => Promise<unknown>): Promise<void> {
+  for (const deadlineMs = performance.now() + WAIT_MS; ; await pause(300)) {
+    try {
+      await check();
+      return;
+    } catch (error) {
+      if (performance.now() > deadlineMs) throw error;
+    }
+  }
+}
+
+async function pairsOf(client: Client): Promise<string[]> {
+  const pairs: string[] = [];
+  for await (const { key, value } of (await client.snapshot()).scan()) pairs.push(`${toHex(key)}=${toHex(value)}`);
+  return pairs;
+}
+
+/** Adds, overwrites and deletes keys, and returns the resulting state with a timestamp at which it held. */
+async function change(client: Client, round: number): Promise<{ ts: string; pairs: string[] }> {
+  await client.transaction(async (txn) => {
+    for (let i = 0; i < 20; i++) await txn.put(`key/${round * 10 + i}`, `round ${round}`);
+    await txn.delete(`key/${round * 10 - 5}`);
+  });
+  return { ts: String(await client.pd.getTimestamp()), pairs: await pairsOf(client) };
+}
+
+let restores = 0;
+
+async function restored(...args: string[]): Promise<string[]> {
+  const target = join(directory, `restored-${restores++}`);
+  await succeed(MAIN, 'restore', '--embedded', target, ...args);
+  const db = await openEmbedded(target);
+  try {
+    return await pairsOf(db);
+  } finally {
+    await db.close();
+  }
+}
+
+test('upgrade from 0.4.0: a log and a chain of incremental backups continue', { skip }, async () => {
+  const cluster = await startOld('logged');
+  const client = await connect({ pdEndpoints: cluster.pdEndpoints, timeoutMs: 60_000 });
+  const pd = ['--pd', cluster.pd.address];
+  const [log, full, next] = ['log', 'full', 'next'].map((name) => join(directory, name));
+  try {
+    await succeed(old, 'backup', 'log', 'start', ...pd, log);
+    await change(client, 1);
+    const { ts: since } = JSON.parse(await succeed(old, 'backup', ...pd, full, '--json'));
+    const before = await change(client, 2);
+    await upgrade(cluster);
+    const later = await change(client, 3);
+
+    await succeed(MAIN, 'backup', ...pd, next, '--since', since);
+    await succeed(MAIN, 'backup', 'log', 'status', ...pd);
+    await succeed(MAIN, 'backup', 'log', 'stop', ...pd);
+
+    assert.deepEqual(await restored(full, next), later.pairs);
+    for (const { ts, pairs } of [before, later]) assert.deepEqual(await restored(full, '--log', log, '--to', ts), pairs);
+  } finally {
+    await client.close();
+    await cluster.stop('SIGKILL');
+  }
+});
+
+test('upgrade from 0.4.0: a schedule and a standby continue', { skip }, async () => {
+  const [primary, standby] = [await startOld('primary'), await startOld('standby')];
+  const client = await connect({ pdEndpoints: primary.pdEndpoints, timeoutMs: 60_000 });
+  const reader = await connect({ pdEndpoints: standby.pdEndpoints, timeoutMs: 60_000 });
+  const pd = ['--pd', primary.pd.address];
+  const ends = [primary, standby].map((cluster) => `tessera://${cluster.pd.address}`);
+  const place = join(directory, 'schedule');
+  const copied = ({ pairs }) => eventually(async () => assert.deepEqual(await pairsOf(reader), pairs));
+  try {
+    const beforeCopy = await change(client, 1);
+    await change(client, 2);
+    const oldFollower = new Program(['copy', ...ends, '--follow'], [], old);
+    await succeed(old, 'backup', 'schedule', 'set', place, ...pd, '--every', '1d', '--keep', '7d');
+    await eventually(async () => assert.ok(JSON.parse(await succeed(old, 'backup', 'status', ...pd, '--json')).restorable));
+    const before = await change(client, 3);
+    await copied(before);
+
+    await upgrade(standby);
+    await upgrade(primary);
+    await copied(await change(client, 4));
+    await oldFollower.stop('SIGTERM');
+    const later = await change(client, 5);
+    const follower = new Program(['copy', ...ends, '--follow']);
+    await copied(later);
+
+    await eventually(() => succeed(MAIN, 'verify', place, '--to', later.ts));
+    const status = JSON.parse(await succeed(MAIN, 'backup', 'status', ...pd, '--json'));
+    assert.equal(status.intervals.length, 1, JSON.stringify(status));
+    for (const { ts, pairs } of [before, later]) assert.deepEqual(await restored(place, '--to', ts), pairs);
+
+    await succeed(MAIN, 'copy', 'cutover', ...ends);
+    assert.equal((await follower.finished).code, 0);
+    const flashback = ['ctl', 'flashback', '--pd', standby.pd.address, '--to', beforeCopy.ts, '--yes'];
+    const refused = await new Program(flashback).finished;
+    assert.notEqual(refused.code, 0);
+    assert.match(refused.err, /cop(y|ied)/);
+    assert.deepEqual(await pairsOf(reader), later.pairs);
+  } finally {
+    await Promise.all([client.close(), reader.close()]);
+    await Promise.all([primary.stop('SIGKILL'), standby.stop('SIGKILL')]);
+  }
+});
