@@ -393,3 +393,21 @@ tableTest('migrate: the locks of a killed runner expire long before other calls 
   assert.deepEqual(await client.migrate(one((m) => m.createTable(V1))), ['001']);
   assert.ok(clock.monotonicMs() - startMs < 8000);
 });
+
+tableTest(
+  'migrate: it resumes after an outage that is longer than the timeout of a request',
+  async (client, cluster) => {
+    await (await client.table(V1)).insert(products(200));
+    let hasFailed = false;
+    const change = ({ id }: { id: number }): object => {
+      if (id === 150 && !hasFailed) {
+        hasFailed = true;
+        const endMs = cluster.env.clock.monotonicMs() + 25_000;
+        cluster.inject = () => (cluster.env.clock.monotonicMs() < endMs ? 'silent' : undefined);
+      }
+      return { price: { increment: 1 } };
+    };
+    assert.deepEqual(await client.migrate(one((m) => m.updateRows('products', change))), ['001']);
+    assert.equal(await (await client.table(V1)).sum('price'), 100 * 201);
+  },
+);

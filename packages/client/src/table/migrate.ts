@@ -6,7 +6,7 @@
  */
 import { types } from 'node:util';
 import { copyArgument } from '../common/copy-argument.ts';
-import { InvalidArgumentError } from '../common/errors.ts';
+import { DeadlineExceededError, InvalidArgumentError, UndeterminedError } from '../common/errors.ts';
 import {
   ANY,
   CALL_RULES,
@@ -34,8 +34,10 @@ import { LOCKING, type TableClient } from './table-client.ts';
 import { tableOf, ttlOf } from './table-definition.ts';
 import { MigrationError } from './table-errors.ts';
 
-/** A waiting runner checks this often whether anything is still pending. */
+/** A waiting runner begins a new transaction this often, because the wait may be longer than any timeout. */
 const LOCK_WAIT_MS = 1000;
+/** A request times out if the process was paused, or the database was unavailable. The record makes a retry safe. */
+const TIMEOUTS_MAX = 3;
 const MIGRATIONS = rule(Array.isArray, "an array such as [{ name: '001-priority', async up(m) { ... } }]");
 const BACKFILL_RULES = { default: ANY, backfill: FUNCTION } as const;
 
@@ -72,15 +74,17 @@ export async function migrate<Tx>(
       if (await run.run(() => migration.up(migratorOf(run, scope.prefix)))) applied.push(migration.name);
     }
   };
-  do {
+  for (let timeouts = 0; ; ) {
     try {
       await runPending(await client.begin(LOCKING));
+      return applied;
     } catch (error) {
-      if (!(error instanceof LockWaitTimeoutError || (error instanceof TransactionError && error.retryable)))
-        throw error;
+      const cause = error instanceof MigrationError ? error.cause : error;
+      const isQueued = error instanceof LockWaitTimeoutError || (error instanceof TransactionError && error.retryable);
+      const isTimeout = cause instanceof DeadlineExceededError || cause instanceof UndeterminedError;
+      if (!isQueued && !(isTimeout && ++timeouts < TIMEOUTS_MAX)) throw error;
     }
-  } while (pendingOf(migrations, await log.records()).length > 0);
-  return applied;
+  }
 }
 
 /** See `client.migrations`. */
