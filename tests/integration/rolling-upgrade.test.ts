@@ -86,9 +86,12 @@ async function upgradeFrom(commit: string): Promise<void> {
     }
     await cluster.replicated(3, REPLICATED_MS);
 
-    for (const member of [first, second, cluster.pd]) {
+    const upgrades = [first, second, cluster.pd].map((member) => ({ member, main: undefined }));
+    const downgrades = [cluster.pd, third, second, first].map((member) => ({ member, main: old }));
+    // The manual promises a downgrade only to the previous release.
+    for (const { member, main } of commit === RELEASES['0.4.0'] ? [...upgrades, ...downgrades] : upgrades) {
       const before = load.count;
-      member.main = undefined;
+      member.main = main;
       await member.stop('SIGTERM');
       await member.start();
       await cluster.replicated(3, REPLICATED_MS);
