@@ -97,9 +97,9 @@ class CopyRun {
     const { prng, apiVersion } = clusters;
     await clusters.wait('opening the bank', this.#addBank(apiVersion === 2 ? 0 : undefined, ''));
     if (apiVersion === 2) await clusters.wait('opening the bank', this.#addBank(undefined, 'm'));
+    this.#emptyTargetTs = await clusters.wait('a timestamp', this.#target.pd.getTimestamp());
     this.#startWorkers();
     await clusters.pass(1000);
-    this.#emptyTargetTs = await clusters.wait('a timestamp', this.#target.pd.getTimestamp());
     this.#follow();
     await clusters.pass(faultsMs);
     const ending = prng.pick(['cutover', 'cutover', 'cutover', 'promotion', 'fork'] as const);
