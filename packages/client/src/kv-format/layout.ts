@@ -14,7 +14,7 @@ import { decodeKey, encodeKey, type KeyPart } from './key-codec.ts';
 import { UnreadableEntryError } from './unreadable-entry.ts';
 
 const MAGIC = Uint8Array.of(0xf5, 0x6b, 0x76);
-/** A transaction allows keys of 7 KiB, which leaves space for the namespace and the expiry index. */
+/** A store allows keys of 8 KiB by default, which leaves space for the namespace and the expiry index. */
 const KEY_BYTES_MAX = 4096;
 
 /** Returns the prefix of all stored keys of a namespace. */
