@@ -70,7 +70,8 @@ class Call implements Expression {
   readonly type: FieldType;
   readonly constant = undefined;
   readonly columnOffset = undefined;
-  readonly #args: readonly Expression[];
+  /** The arguments that are evaluated for each batch, and the types in which the function takes them. */
+  readonly #args: readonly { readonly arg: Expression; readonly wanted: EvalType }[];
   readonly #definition: FunctionDefinition;
   readonly #run: RowFunction;
   readonly #runAll: BatchFunction | undefined;
@@ -83,7 +84,6 @@ class Call implements Expression {
     budget: Budget,
   ) {
     this.type = type;
-    this.#args = args;
     this.#definition = definition;
     const call = {
       returns: type,
@@ -92,6 +92,9 @@ class Call implements Expression {
       args: args.map((one) => one.type),
       constant: (index: number) => args[index]?.constant,
     };
+    this.#args = args.flatMap((arg, i) =>
+      definition.prepares?.(call, i) === true ? [] : [{ arg, wanted: wantedType(definition, i, args.length) }],
+    );
     this.#run = definition.bind(call);
     this.#runAll = definition.bindAll?.(call);
   }
@@ -101,10 +104,8 @@ class Call implements Expression {
     const { budget } = context;
     const scratchBefore = budget.scratchBytes;
     const vectors: Vector[] = [];
-    for (const arg of this.#args) {
-      const wanted = wantedType(this.#definition, vectors.length, this.#args.length);
+    for (const { arg, wanted } of this.#args)
       vectors.push(adapted(yield* arg.evaluate(context, batch), arg.type, wanted));
-    }
     const count = batch.rows.length;
     const scratchOfArguments = budget.scratchBytes;
     const result = this.#runAll?.(vectors, count) ?? (yield* this.#evaluateRows(context, vectors, count));

@@ -51,6 +51,8 @@ export interface FunctionDefinition {
   readonly takesAll?: boolean;
   /** Whether the arguments are passed as one array. The array is reused for the next row. */
   readonly takesList: boolean;
+  /** Whether {@link bind} has prepared a constant argument, which is then left out of the list for each row. */
+  readonly prepares?: (call: FunctionCall, index: number) => boolean;
   /** Returns the implementation for a call. Throws {@link QueryError} if the call is invalid. */
   bind(call: FunctionCall): RowFunction;
   /** Optionally returns a faster implementation that processes a whole batch. */

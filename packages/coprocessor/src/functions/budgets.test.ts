@@ -10,7 +10,6 @@ import { LimitError } from '@tessera/datum/limits';
 import type { Value } from '@tessera/datum/value';
 import { payloadBytes } from '@tessera/datum/value-size';
 import fc from 'fast-check';
-import { RE2JS } from 're2js';
 import { SubstringSearch } from '../data/substring-search.ts';
 import {
   adversarialArguments,
@@ -20,7 +19,6 @@ import {
   supportedSignatures,
   sweptCalls,
 } from '../testing/function-sweep.ts';
-import { RegexpMachine } from './regexp-machine.ts';
 
 type Argument = Value | string;
 const valuesOf = (args: readonly Argument[]): Value[] => args.map((arg) => (typeof arg === 'string' ? utf8(arg) : arg));
@@ -88,7 +86,8 @@ test('functions: a call with a quadratic worst case yields after every slice', (
     RegexpReplaceSig: [a(20_000), 'a.*b|a', ''],
     JsonContainsSig: [parseJson(`[${numbers}]`), parseJson(`[${numbers}]`)],
     JsonDepthSig: [nestedArrays(64, 2)],
-    InString: [`${a(20_000)} `, ...numbers.map(String)],
+    // Only short constants are hashed.
+    InString: [`${a(20_000)} `, ...numbers.map((i) => `${i}${a(2000)}`)],
   };
   for (const [name, args] of Object.entries(calls)) {
     const { result, sliceUnitsMax } = measure(name, valuesOf(args), { slicesMax: 20 });
@@ -182,55 +181,6 @@ test('LIKE: it agrees with the equivalent regular expression', () => {
         assert.equal(call('LikeSig', [text, pattern, 92n]), new RegExp(`^${source}$`).test(text) ? 1n : 0n);
       },
     ),
-    { numRuns: 1000 },
-  );
-});
-
-test('regular expressions: the resumable matcher finds the same groups as the library', () => {
-  const atoms = fc.constantFrom(
-    'a',
-    'b',
-    'ab',
-    '.',
-    '\u00e4',
-    '[ab]',
-    '[^a]',
-    '^',
-    '$',
-    '\\b',
-    '\\B',
-    '(?i:A)',
-    '(?m:^)',
-    '(?m:$)',
-    '(?s:.)',
-  );
-  const { pattern } = fc.letrec<{ pattern: string }>((tie) => ({
-    pattern: fc.oneof(
-      { maxDepth: 3 },
-      atoms,
-      fc.tuple(tie('pattern'), fc.constantFrom('', '', '|'), tie('pattern')).map((parts) => parts.join('')),
-      fc
-        .tuple(tie('pattern'), fc.constantFrom('', '*', '+', '?', '*?', '{1,2}'))
-        .map(([inner, count]) => `(${inner})${count}`),
-    ),
-  }));
-  fc.assert(
-    fc.property(pattern, strings(8, 'a', 'b', ' ', '\n', '\u00e4'), fc.nat(3), (source, text, skip) => {
-      const regexp = RE2JS.compile(source);
-      const matcher = regexp.matcher(text);
-      const from = Math.min(skip, text.length);
-      const offset = (index: number): number => (index < 0 ? -1 : Buffer.byteLength(text.slice(0, index)));
-      const expected = matcher.find(from)
-        ? Array.from({ length: regexp.groupCount() + 1 }, (_, i) => [
-            offset(matcher.start(i)),
-            offset(matcher.end(i)),
-          ]).flat()
-        : undefined;
-      const find = (needsOffsets: boolean) =>
-        complete(new RegexpMachine(regexp).find(utf8(text), offset(from), needsOffsets, new Budget()));
-      assert.deepEqual(find(true), expected);
-      assert.equal(find(false) === undefined, expected === undefined);
-    }),
     { numRuns: 1000 },
   );
 });

@@ -1,38 +1,12 @@
-/** IN, INTERVAL, GREATEST and LEAST. */
+/** INTERVAL, GREATEST and LEAST. */
 
 import { ITEM_UNITS } from '@tessera/datum/budget';
 import { compareValues } from '@tessera/datum/compare-values';
-import { type EvalType, FieldType, TypeFlag } from '@tessera/datum/field-type';
+import type { EvalType } from '@tessera/datum/field-type';
 import type { Value } from '@tessera/datum/value';
 import { payloadBytes } from '@tessera/datum/value-size';
-import { defineList, type FunctionCall, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
-import { comparatorOf } from './comparator.ts';
+import { defineList, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
 import { forTypes } from './value-types.ts';
-
-/** The result is NULL if the value is not found and the list contains a NULL. */
-function isIn(type: EvalType): FunctionDefinition {
-  return defineList({ rest: [type], least: 1 }, 'Int', (call: FunctionCall) => {
-    // Each item may be signed or unsigned.
-    const [first = call.returns] = call.args;
-    const bySign = [0, TypeFlag.unsigned].map((flag) =>
-      comparatorOf(type, { ...call, args: [first, new FieldType({ flag })] }),
-    );
-    const comparators = call.args.map(({ isUnsigned }) => bySign[isUnsigned ? 1 : 0]);
-    return function* ({ budget }, values) {
-      const searched = values[0] ?? null;
-      if (searched === null) return null;
-      const units = ITEM_UNITS + payloadBytes(searched);
-      let absent: bigint | null = 0n;
-      for (let i = 1; i < values.length; i++) {
-        const item = values[i] as Value | null;
-        if (item === null) absent = null;
-        else if (comparators[i]?.(searched, item) === 0) return 1n;
-        if (budget.spend(units + payloadBytes(item))) yield;
-      }
-      return absent;
-    };
-  });
-}
 
 /** Returns the number of sorted bounds that are less than or equal to the value, or -1 for NULL. */
 function interval(type: EvalType): FunctionDefinition {
@@ -72,7 +46,6 @@ function extremum(type: EvalType, sign: 1 | -1): FunctionDefinition {
 }
 
 export const choiceFunctions: FunctionTable = {
-  ...forTypes((type, name) => ({ [`In${name}`]: isIn(type) })),
   ...forTypes(
     (type, name) => ({ [`Greatest${name}`]: extremum(type, 1), [`Least${name}`]: extremum(type, -1) }),
     ['Int', 'Real', 'Decimal', 'String', 'Time', 'Duration'],

@@ -18,6 +18,7 @@ import { controlFunctions } from './control.ts';
 import { dateIntervalFunctions } from './date-interval.ts';
 import { datePartFunctions } from './date-parts.ts';
 import { digestFunctions } from './digest.ts';
+import { inListFunctions } from './in-list.ts';
 import { intArithmeticFunctions } from './int-arithmetic.ts';
 import { jsonFunctions } from './json.ts';
 import { logicFunctions } from './logic.ts';
@@ -42,6 +43,7 @@ const TABLES: readonly FunctionTable[] = [
   choiceFunctions,
   compareFunctions,
   controlFunctions,
+  inListFunctions,
   intArithmeticFunctions,
   jsonFunctions,
   logicFunctions,

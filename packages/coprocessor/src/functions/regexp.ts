@@ -1,115 +1,49 @@
-/**
- * The regular expression functions. re2js parses and compiles a pattern, and `regexp-machine.ts` runs it without
- * backtracking, so no pattern takes exponential time.
- */
+/** The regular expression functions. `../regexp/` runs a pattern without backtracking, so none takes exponential time. */
 
 import { type Budget, ITEM_UNITS, type Work } from '@tessera/datum/budget';
 import { collationOf } from '@tessera/datum/collation';
-import { ErrorNumber, EvaluationError } from '@tessera/datum/eval-error';
+import { ErrorNumber, EvaluationError, QueryError } from '@tessera/datum/eval-error';
 import type { EvalType } from '@tessera/datum/field-type';
-import { checkLimit, LimitError } from '@tessera/datum/limits';
-import { characterAt, checkedUtf8, countCharacters, offsetOfCharacter, strictText, widthOf } from '@tessera/datum/utf8';
+import { checkLimit } from '@tessera/datum/limits';
+import { checkedUtf8, countCharacters, offsetOfCharacter, strictText } from '@tessera/datum/utf8';
 import type { Value } from '@tessera/datum/value';
 import { ValueWriter } from '@tessera/datum/value-writer';
-import { RE2JS } from 're2js';
 import { defineList, type FunctionCall, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
-import { type Captures, RegexpMachine } from './regexp-machine.ts';
+import { type Captures, RegexpMachine } from '../regexp/machine.ts';
+import { type Pattern, parsePattern } from '../regexp/parser.ts';
+import { compile, sizeOf } from '../regexp/program.ts';
+import { PatternError } from '../regexp/scanner.ts';
 
 function wrong(reason: string): EvaluationError {
   return new EvaluationError(ErrorNumber.regexp, reason);
 }
 
-const FLAGS = new Map([
-  ['i', RE2JS.CASE_INSENSITIVE],
-  ['m', RE2JS.MULTILINE],
-  ['s', RE2JS.DOTALL],
-]);
-
-function flagsOf(letters: string, ignoresCase: boolean): number {
-  let flags = ignoresCase ? RE2JS.CASE_INSENSITIVE : 0;
+function flagsOf(letters: string, ignoresCase: boolean): string {
+  const flags = new Set(ignoresCase ? 'i' : '');
   for (const letter of letters) {
-    const flag = FLAGS.get(letter);
-    if (flag === undefined && letter !== 'c') throw wrong(`Invalid match type: ${letter} in regexp`);
-    flags = letter === 'c' ? flags & ~RE2JS.CASE_INSENSITIVE : flags | (flag as number);
+    if (letter === 'c') flags.delete('i');
+    else if ('ims'.includes(letter)) flags.add(letter);
+    else throw wrong(`Invalid match type: ${letter} in regexp`);
   }
-  return flags;
+  return [...flags].join('');
 }
 
-/** The Unicode definitions of the Perl classes. In RE2 these classes match only ASCII. */
-const CLASSES: Readonly<Record<string, string>> = {
-  d: '\\p{Nd}',
-  w: '\\p{L}\\p{M}\\p{Nl}\\p{Nd}\\p{Pc}\\x{200c}\\x{200d}',
-  s: '\\t-\\r \\x{85}\\p{Z}',
-};
-
-function withUnicodeClasses(pattern: string): string {
-  let isInClass = false;
-  return pattern.replace(/\\(.)|[[\]]/gsu, (token, letter?: string) => {
-    if (letter === undefined) {
-      isInClass = token === '[';
-      return token;
-    }
-    const found = CLASSES[letter.toLowerCase()];
-    if (found === undefined || (isInClass && letter !== letter.toLowerCase())) return token;
-    if (isInClass) return found;
-    return letter === letter.toLowerCase() ? `[${found}]` : `[^${found}]`;
-  });
-}
-
-/** Splits a pattern into quoted literals, escapes, classes, counted repetitions, flag groups, and single characters. */
-const TOKEN =
-  /\\Q(.*?)(?:\\E|$)|\\[pPx]\{[^}]*\}?|\\.|\[\^?\]?(?:\[:\^?[a-z]+:\]|\\.|[^\]])*\]?|\{(\d+)(?:,(\d*))?\}|(\(\?[a-zA-Z-]*\))|./gsu;
-/** Parsing a Unicode class costs about as much as compiling this many instructions. */
-const UNICODE_CLASS_SIZE = 100;
-/** Case folding visits each character of a range, so a range beyond ASCII can be as expensive as this. */
-const FOLDED_RANGE_SIZE = 2000;
-/** The cost of a folded range that ends below U+0800. */
-const SHORT_FOLDED_RANGE_SIZE = 100;
-
-/** Estimates the cost of compiling a pattern, in instructions, because the compiler cannot be interrupted. */
-function sizeOf(pattern: string, flags: number): number {
-  const mayFold = (flags & RE2JS.CASE_INSENSITIVE) !== 0 || /\(\?[a-zA-Z]*i/.test(pattern);
-  const groupStarts: number[] = [];
-  let size = 0;
-  let classes = 0;
-  /** The size of the item to which a repetition would apply. */
-  let item = 0;
-  for (const [token, quoted, least, most, flagGroup] of pattern.matchAll(TOKEN)) {
-    if (least !== undefined) {
-      // RE2 rejects counts above 1,000 while it parses.
-      const copies = Math.min(1000, Math.max(1, Number(least), Number(most ?? 0)));
-      size += item * (copies - 1) + copies;
-      item = item * copies + copies;
-    } else if (flagGroup === undefined && quoted !== '') {
-      size += quoted?.length ?? 1;
-      if (token === '(') groupStarts.push(size);
-      item = token === ')' ? size - (groupStarts.pop() ?? 0) + 1 : /^[*+?]$/.test(token) ? item + 1 : 1;
-      classes += UNICODE_CLASS_SIZE * (token.match(/\\[pP]/g)?.length ?? 0);
-      if (mayFold) classes += SHORT_FOLDED_RANGE_SIZE * (token.match(/-[\u0080-\u07ff]/g)?.length ?? 0);
-      if (mayFold) classes += FOLDED_RANGE_SIZE * (token.match(/-(?:\\x\{|[^\0-\u07ff])/gu)?.length ?? 0);
-    }
-  }
-  return size + classes;
-}
-
-function compile(pattern: Uint8Array, letters: Uint8Array, ignoresCase: boolean, budget: Budget): RegexpMachine {
+function parse(pattern: Uint8Array, letters: Uint8Array, ignoresCase: boolean): Pattern {
   if (pattern.length === 0) throw wrong('Empty pattern is invalid in regexp');
   checkLimit('regexpBytes', Math.max(pattern.length, letters.length));
   const flags = flagsOf(strictText(letters), ignoresCase);
   try {
-    const source = withUnicodeClasses(strictText(pattern));
-    const size = sizeOf(source, flags);
-    checkLimit('regexpSize', size);
-    budget.spend(COMPILE_UNITS * (8 + size));
-    return new RegexpMachine(RE2JS.compile(source, flags));
+    return parsePattern(strictText(pattern), flags);
   } catch (error) {
-    if (error instanceof LimitError) throw error;
-    throw wrong(`Invalid regexp pattern: ${(error as Error).message}`);
+    if (!(error instanceof PatternError || error instanceof QueryError)) throw error;
+    throw wrong(`Invalid regexp pattern: ${error.message}`);
   }
 }
 
 /** The work of compiling one instruction. */
 const COMPILE_UNITS = 256;
+/** The memory of one instruction and of its thread in a search. */
+const INSTRUCTION_BYTES = 256;
 
 type Compiled = (values: readonly (Value | null)[]) => RegexpMachine | null;
 
@@ -124,29 +58,19 @@ function patternOf({ args, returns, constant, budget }: FunctionCall, flagsAt: n
     const pattern = values[1];
     const letters = args.length > flagsAt ? values[flagsAt] : new Uint8Array(0);
     if (!(pattern instanceof Uint8Array) || !(letters instanceof Uint8Array)) return null;
-    const machine = compile(pattern, letters, ignoresCase, budget);
-    if (isConstant) {
-      budget.hold(machine.bytes);
-      cached = machine;
-    } else budget.allocate(machine.bytes);
+    const parsed = parse(pattern, letters, ignoresCase);
+    const size = sizeOf(parsed);
+    checkLimit('regexpSize', size);
+    budget.spend(COMPILE_UNITS * (8 + size));
+    if (isConstant) budget.hold(size * INSTRUCTION_BYTES);
+    else budget.allocate(size * INSTRUCTION_BYTES);
+    const machine = new RegexpMachine(compile(parsed));
+    if (isConstant) cached = machine;
     return machine;
   };
   // TiKV rejects an invalid constant pattern with the plan. Once the slice is used up, compilation waits for a row.
   if (isConstant && !budget.spend(0)) build(constants);
   return build;
-}
-
-/** Finds the match that follows `previous`, or the first match. */
-function* nextMatch(
-  machine: RegexpMachine,
-  text: Uint8Array,
-  previous: Captures | undefined,
-  budget: Budget,
-): Work<Captures | undefined> {
-  const [start, end = 0] = previous ?? [];
-  if (start === text.length) return undefined;
-  if (budget.spend(ITEM_UNITS)) yield;
-  return yield* machine.find(text, start === end ? end + widthOf(characterAt(text, end)) : end, true, budget);
 }
 
 function* nth(
@@ -155,9 +79,9 @@ function* nth(
   occurrence: bigint,
   budget: Budget,
 ): Work<Captures | undefined> {
-  let match = yield* nextMatch(machine, text, undefined, budget);
+  let match = yield* machine.next(text, undefined, budget);
   for (let left = Number(occurrence); left > 1 && match !== undefined; left--)
-    match = yield* nextMatch(machine, text, match, budget);
+    match = yield* machine.next(text, match, budget);
   return match;
 }
 
@@ -247,7 +171,7 @@ const replace: Run = function* (machine, text, [replacement, from = 1n, occurren
     out.bytes(rest, last, match[0]);
     yield* expand(replacement as Uint8Array, rest, match, out, budget);
     last = match[1] as number;
-    match = occurrence === 0n ? yield* nextMatch(machine, rest, match, budget) : undefined;
+    match = occurrence === 0n ? yield* machine.next(rest, match, budget) : undefined;
   }
   out.bytes(rest, last);
   return out.take();

@@ -1,0 +1,53 @@
+/**
+ * `crate-answers.json` has what `Regex::captures_iter` of the Rust crate `regex` 1.12.3 returned for generated patterns. Each
+ * row is a pattern, followed by pairs of a text and its matches. A pattern without any pair is one that the crate rejects.
+ */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { test } from 'node:test';
+import { utf8 } from '@tessera/base';
+import { Budget, complete } from '@tessera/datum/budget';
+import { type Captures, RegexpMachine } from './machine.ts';
+import { parsePattern } from './parser.ts';
+import { compile, sizeOf } from './program.ts';
+import { PatternError } from './scanner.ts';
+
+/** Lists the byte ranges of the groups that took part in each match. */
+function matchesOf(machine: RegexpMachine, text: string): string {
+  const matches: string[] = [];
+  const next = (previous?: Captures) => complete(machine.next(utf8(text), previous, new Budget()));
+  for (let match = next(); match !== undefined; match = next(match)) {
+    const groups = match.flatMap((start, i) =>
+      i % 2 === 0 && start >= 0 ? [`${i / 2}:${start}-${match[i + 1]}`] : [],
+    );
+    matches.push(groups.join());
+  }
+  assert.equal(complete(machine.find(utf8(text), 0, false, new Budget())) !== undefined, matches.length > 0);
+  return matches.join(' ');
+}
+
+test('regexp: syntax, classes, groups and the iteration over matches agree with the regex crate', () => {
+  const rows: string[][] = JSON.parse(readFileSync(new URL('crate-answers.json', import.meta.url), 'utf8'));
+  assert.ok(rows.length > 1000);
+  for (const [pattern = '', ...answers] of rows) {
+    if (answers.length === 0) {
+      assert.throws(() => parsePattern(pattern, ''), PatternError, pattern);
+      continue;
+    }
+    const machine = new RegexpMachine(compile(parsePattern(pattern, '')));
+    for (let i = 0; i < answers.length; i += 2)
+      assert.equal(matchesOf(machine, answers[i] ?? ''), answers[i + 1], JSON.stringify([pattern, answers[i]]));
+  }
+});
+
+test('regexp: the estimated size is at least the number of instructions', () => {
+  for (const source of ['.{1,2000}', '(a|b*){3,}', '(?:){999999}', '((a{2}){0,3}|$)+?', '(?:a?)*', 'a{0}']) {
+    const pattern = parsePattern(source, '');
+    assert.ok(sizeOf(pattern) + 1 >= compile(pattern).instructions.length, source);
+  }
+});
+
+test('regexp: deep nesting is rejected before it can exhaust the stack or the memory', () => {
+  for (const source of ['('.repeat(8000), '['.repeat(8000), `a${'{1}'.repeat(4000)}`, `[a${'~~b'.repeat(200)}]`])
+    assert.throws(() => parsePattern(source, ''), /nested more than 250|too complex/);
+});
