@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import {
   backupStatus,
   type ChainOptions,
+  findScheduleFlaws,
   flushLog,
   type Place,
   resolveSchedule,
@@ -146,6 +147,29 @@ test('backup damage: a lost range deletion is noticed even if the link to it is 
     await rig.increment();
     for (const name of await rig.files('log metadata')) if (!before.includes(name)) await rig.root.storage.remove(name);
     await assert.rejects(verifyChain(await resolveSchedule({ backups: [rig.root], to })), /is missing/);
+  }));
+
+test('backup damage: the loss of the last metadata file is noticed even if the link to it is lost too', () =>
+  simulate(async (simulation, open) => {
+    const rig = await Rig.create(simulation, open);
+    await rig.source.close();
+    for (const name of await rig.files('log link')) await rig.root.storage.remove(name);
+    assert.deepEqual(await rig.restorable(), [0, 1, 2, 3, 4]);
+    await rig.root.storage.remove((await rig.files('log metadata')).at(-1) as string);
+    assert.deepEqual(await rig.restorable(), [0, 1, 2, 3]);
+  }));
+
+test('backup damage: a check of a whole schedule names every file, also those that the latest time does not need', () =>
+  simulate(async (simulation, open) => {
+    const rig = await Rig.create(simulation, open);
+    const [data, sst] = [(await rig.files('log data'))[0] as string, (await rig.files('SST file'))[0] as string];
+    assert.deepEqual(await findScheduleFlaws(rig.root), []);
+    await damageFile(rig.root, data, 'remove');
+    await damageFile(rig.root, sst, 'flip');
+    assert.deepEqual(
+      (await findScheduleFlaws(rig.root)).map(({ name }) => name),
+      [data, sst],
+    );
   }));
 
 test('backup damage: the end of a log survives any damage to one of its checkpoint files', () =>

@@ -99,6 +99,10 @@ for (const api of ['V1', 'V2'] as const) {
       await restoreChain(merged.plainClient, { backups: [full, next], allowNonEmpty: true });
       assert.deepEqual(await contents(merged), { ...expected, 'k2-own': 'v' });
       await assert.rejects(flashback(source.client(), { version: since }), /an import or a restore has since added/);
+      await assert.rejects(
+        backup(client, { ...simulation.newLocation('past'), ts: since }),
+        /most recently in \[".*k1/,
+      );
     }));
 }
 
@@ -275,6 +279,15 @@ for (const pauseMs of [0, 10_000]) {
         restored(open, { backups: [undone, mixed] }),
       );
       await assert.rejects(joined, /another timeline/);
+      if (pauseMs > 0) {
+        await assert.rejects(
+          flashback(client, { version: must(undoneTs, 'the backup has a timestamp') }),
+          /another timeline/,
+        );
+        const time = composeTimestamp(physicalMsOf(undoneTs ?? 0n), 0);
+        const { warnings } = await backup(client, { ...simulation.newLocation('time'), ts: time });
+        assert.match(warnings.join(), /has since been put back/);
+      }
       if (pauseMs > 0) assert.match((await nextChanges(client.watch({ from: token }), 1)).join(), /^gap \.\./);
     }));
 }
@@ -333,6 +346,7 @@ test('history: after a fork a schedule starts a new timeline, and both remain re
     assert.deepEqual([failures, intervals.length, intervals[0]?.toMs], [[], 2, physicalMsOf(checkpoint)]);
     assert.deepEqual(await restored(open, { backups: [root] }), { a: '90', c: '10' });
     assert.deepEqual(await restored(open, { backups: [root], to: checkpoint }), { a: '30', b: '70' });
+    await assert.rejects(restored(open, { backups: [root], to: checkpoint + 1n }), /The next restorable time is/);
   }));
 
 // ---- the identity of a task

@@ -84,7 +84,7 @@ test('upgrade from 0.4.0: a log and a chain of incremental backups continue', { 
   const cluster = await startOld('logged');
   const client = await connect({ pdEndpoints: cluster.pdEndpoints, timeoutMs: 60_000 });
   const pd = ['--pd', cluster.pd.address];
-  const [log, full, next] = ['log', 'full', 'next'].map((name) => join(directory, name));
+  const [log, full, next] = [join(directory, 'log'), join(directory, 'full'), join(directory, 'next')];
   try {
     await succeed(old, 'backup', 'log', 'start', ...pd, log);
     await change(client, 1);
@@ -98,7 +98,8 @@ test('upgrade from 0.4.0: a log and a chain of incremental backups continue', { 
     await succeed(MAIN, 'backup', 'log', 'stop', ...pd);
 
     assert.deepEqual(await restored(full, next), later.pairs);
-    for (const { ts, pairs } of [before, later]) assert.deepEqual(await restored(full, '--log', log, '--to', ts), pairs);
+    for (const { ts, pairs } of [before, later])
+      assert.deepEqual(await restored(full, '--log', log, '--to', ts), pairs);
   } finally {
     await client.close();
     await cluster.stop('SIGKILL');
@@ -112,13 +113,16 @@ test('upgrade from 0.4.0: a schedule and a standby continue', { skip }, async ()
   const pd = ['--pd', primary.pd.address];
   const ends = [primary, standby].map((cluster) => `tessera://${cluster.pd.address}`);
   const place = join(directory, 'schedule');
-  const copied = ({ pairs }) => eventually(async () => assert.deepEqual(await pairsOf(reader), pairs));
+  const copied = ({ pairs }: { pairs: string[] }) =>
+    eventually(async () => assert.deepEqual(await pairsOf(reader), pairs));
   try {
     const beforeCopy = await change(client, 1);
     await change(client, 2);
     const oldFollower = new Program(['copy', ...ends, '--follow'], [], old);
     await succeed(old, 'backup', 'schedule', 'set', place, ...pd, '--every', '1d', '--keep', '7d');
-    await eventually(async () => assert.ok(JSON.parse(await succeed(old, 'backup', 'status', ...pd, '--json')).restorable));
+    await eventually(async () =>
+      assert.ok(JSON.parse(await succeed(old, 'backup', 'status', ...pd, '--json')).restorable),
+    );
     const before = await change(client, 3);
     await copied(before);
 

@@ -33,12 +33,14 @@ import { Checkpoints } from './checkpoints.ts';
 import { rangesText } from './describe.ts';
 import { findMissingFiles, type Progress, summarizeFlaws, type Totals, totalsOf } from './files.ts';
 import {
+  checkPastState,
   checkSnapshot,
   describeFork,
   forkOf,
-  hasLateVersions,
+  lateIngestion,
   rangesRewrittenSince,
   SnapshotLostError,
+  warnOfDowntime,
 } from './history-checks.ts';
 import {
   type Contents,
@@ -186,9 +188,12 @@ class Backup {
     const { storage, cipher, random, raw = false } = this.#options;
     const { client } = this.#cluster;
     const resumed = await this.#begin();
-    await this.#checkTimeline();
+    const advice = resumed ? NEW_BACKUP : 'Use a later timestamp.';
+    await this.#checkTimeline(advice);
     await using safePoint = raw ? undefined : await this.#holdSafePoint();
-    await this.#checkSnapshot(safePoint, resumed ? NEW_BACKUP : 'Use a later timestamp.');
+    // An import that overlaps a backup of the present only causes a warning, or no backup could succeed beside it.
+    const check = resumed || this.#options.ts === undefined ? checkSnapshot : checkPastState;
+    await this.#checkSnapshot(safePoint, advice, check);
     const { since = 0n } = this.#options;
     if (since > 0n) {
       const { deleted, ingested } = await rangesRewrittenSince(client, this.#range(), raw, since);
@@ -212,7 +217,7 @@ class Backup {
     // The safe point expires if PD is unreachable for long, and GC may then have run while the stores were reading.
     await safePoint?.renew();
     await this.#checkSnapshot(safePoint, NEW_BACKUP);
-    await this.#checkTimeline();
+    await this.#checkTimeline(NEW_BACKUP);
     const files = this.#done.parts.flatMap((part) => part.files);
     const missing = await findMissingFiles(storage, files);
     if (missing.length > 0) {
@@ -368,7 +373,7 @@ class Backup {
   }
 
   /** Rejects unless the previous backup, and the finished parts of this one, are on the cluster's timeline. */
-  async #checkTimeline(): Promise<void> {
+  async #checkTimeline(advice: string): Promise<void> {
     const { since = 0n } = this.#options;
     const restarts = await this.#journal.restartsSince(since > 0n ? since : this.#ts);
     const ofBase = forkOf(restarts, { ts: since, markTs: 0n });
@@ -379,7 +384,7 @@ class Backup {
     const ofParts = forkOf(restarts, { ts: this.#ts, markTs: this.#markTs });
     if (ofParts !== undefined) {
       const text = `cannot back up the snapshot at timestamp ${this.#ts}, which is on another timeline`;
-      throw new SnapshotLostError(`${text}: ${describeFork(ofParts)}. ${NEW_BACKUP}`);
+      throw new SnapshotLostError(`${text}: ${describeFork(ofParts)}. ${advice}`);
     }
     if (since > 0n) this.#restarts = restarts;
   }
@@ -388,18 +393,18 @@ class Backup {
     const { since = 0n, raw = false } = this.#options;
     const spots = since === 0n ? [] : await this.#journal.blindSpots(since);
     const warnings = spots.map(({ text }) => `a full backup is safer than this incremental one, because ${text}`);
-    if (!raw && (await hasLateVersions(this.#cluster.client, this.#range(), this.#ts)))
+    if (!raw && (await lateIngestion(this.#cluster.client, this.#range(), this.#ts)) !== undefined)
       warnings.push(
         'an import or a restore ran after the backup timestamp, so this backup may have a part of its keys',
       );
-    return warnings;
+    return [...warnings, ...(await warnOfDowntime(this.#cluster.client, this.#ts))];
   }
 
   /** A backup that fails this check can never be resumed, so its safe point is released. Raw backups have none. */
-  async #checkSnapshot(safePoint: SafePoint | undefined, advice: string): Promise<void> {
+  async #checkSnapshot(safePoint: SafePoint | undefined, advice: string, check = checkSnapshot): Promise<void> {
     if (safePoint === undefined) return;
     const texts = { what: 'cannot back up the snapshot at', advice };
-    await checkSnapshot(this.#cluster.client, this.#range(), this.#ts, texts).catch(async (error: unknown) => {
+    await check(this.#cluster.client, this.#range(), this.#ts, texts).catch(async (error: unknown) => {
       if (error instanceof BackupError) await safePoint.end(false);
       throw error;
     });

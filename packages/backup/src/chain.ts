@@ -30,6 +30,8 @@ export interface Location {
 }
 
 export interface ChainOptions {
+  /** The storage of the schedule from which the chain was selected. */
+  readonly schedule?: Location;
   /** Oldest first. The first one is incremental if its base has been restored earlier. */
   readonly backups: readonly Location[];
   /** The manifest is present if the caller has already read it. */

@@ -23,7 +23,7 @@ import { Tikv } from '@tessera/proto/tikvpb';
 import type { Progress } from './backup.ts';
 import { BackupError } from './backup-error.ts';
 import { BulkCluster, type LedRegion, Retry } from './bulk-cluster.ts';
-import { checkPastState } from './history-checks.ts';
+import { checkPastState, warnOfDowntime } from './history-checks.ts';
 import { findOmittedKeys, warnOfOmitted } from './omitted-keys.ts';
 import { SafePoint } from './safe-point.ts';
 
@@ -55,6 +55,7 @@ export async function flashback(client: Client, options: FlashbackOptions): Prom
     const warnings = (await new HistoryJournal(client.pd).blindSpots(options.version))
       .filter(({ kind }) => kind === 'ingestion')
       .map(({ text }) => `keys that were imported after the flashback timestamp may remain, because ${text}`);
+    warnings.push(...(await warnOfDowntime(client, options.version)));
     if (options.range === undefined) {
       // The regions of an interrupted flashback reject reads, so the other keys can be listed only now.
       const isCovered = (set: DataSet): boolean =>
@@ -115,7 +116,7 @@ class Flashback {
     await using safePoint = await SafePoint.hold(this.#cluster.client, version, { range: this.#range });
     await checkPastState(this.#cluster.client, this.#range, version, {
       what: 'cannot flash back to',
-      advice: 'Choose a later timestamp or a prefix outside this range, or restore a backup.',
+      advice: 'Choose a later timestamp or a prefix that is not affected, or restore a backup.',
     }).catch(async (error: unknown) => {
       await safePoint.end(false);
       throw error;

@@ -3,18 +3,25 @@
  *
  *                                        snapshot or flashback before it   incremental backup across it
  *   a range deletion                     fails, if the range had data      has the range in full
- *   an ingestion with old timestamps     flashback fails                   has the range in full
+ *   an ingestion with old timestamps     fails, unless it is running       has the range in full
  *   a restore or a copy                  fails                             has the range in full
- *   a fork                               has nothing to do with it         fails, or its restore does
+ *   a fork                               fails, if it was undone           fails, or its restore does
  */
 import { type KeyRange, rangesOverlap } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { laterTs, logicalOf } from '@tessera/codec';
-import { HistoryJournal, isForeignTs, isLostMark, type Restart, takesFromSnapshot } from '@tessera/pd-client/history';
+import {
+  HistoryJournal,
+  type Ingestion,
+  isForeignTs,
+  isLostMark,
+  type Restart,
+  takesFromSnapshot,
+} from '@tessera/pd-client/history';
 import { BackupError } from './backup-error.ts';
 import { timestampText } from './describe.ts';
 import type { Manifest } from './manifest.ts';
-import { describeDeletion } from './range-deletions.ts';
+import { describeDeletion, describeRange } from './range-deletions.ts';
 import { clip, unionOf } from './ranges.ts';
 
 /** The cluster cannot supply the state at a timestamp. A later timestamp may work. */
@@ -54,17 +61,21 @@ export async function checkSnapshot(client: Client, range: KeyRange, ts: bigint,
   reject(ts, `the ${describeDeletion(last)} ${verb} all earlier versions of these keys${more}`, texts);
 }
 
-/** Whether versions up to `ts` have arrived in the range after `ts`, so that its snapshot has changed since then. */
-export async function hasLateVersions({ pd }: Client, range: KeyRange, ts: bigint): Promise<boolean> {
+/** Returns the last ingestion that added versions up to `ts` after `ts`, and so has changed the snapshot at that time. */
+export async function lateIngestion({ pd }: Client, range: KeyRange, ts: bigint): Promise<Ingestion | undefined> {
   const ingestions = await new HistoryJournal(pd).ingestions.since(ts);
-  return ingestions.some((one) => one.oldestTs <= ts && rangesOverlap(one, range));
+  return ingestions.findLast((one) => one.oldestTs <= ts && rangesOverlap(one, range));
 }
 
-/** Like {@link checkSnapshot}, but also rejects if the snapshot has keys that the database did not have at the time. */
+/** Like {@link checkSnapshot}, but also rejects if the snapshot differs from what the database had at the time. */
 export async function checkPastState(client: Client, range: KeyRange, ts: bigint, texts: Texts): Promise<void> {
   await checkSnapshot(client, range, ts, texts);
-  if (await hasLateVersions(client, range, ts))
-    reject(ts, 'an import or a restore has since added keys with earlier timestamps, which would remain', texts);
+  const fork = forkOf(await new HistoryJournal(client.pd).restartsSince(ts), { ts, markTs: 0n });
+  if (fork !== undefined) reject(ts, `it is on another timeline, because ${describeFork(fork)}`, texts);
+  const late = await lateIngestion(client, range, ts);
+  if (late === undefined) return;
+  const where = `in ${describeRange(late)} at ${timestampText(late.ts)}`;
+  reject(ts, `an import or a restore has since added keys with earlier timestamps, most recently ${where}`, texts);
 }
 
 /** The ranges in which a scan for recent commits would not find all changes. Each list is sorted and disjoint. */
@@ -113,6 +124,14 @@ export function forkOf(restarts: readonly Restart[], { ts, markTs }: Position): 
 
 export function describeFork({ endTs }: Restart): string {
   return `the cluster was put back to an earlier state at ${timestampText(endTs)}`;
+}
+
+/** A time at which the cluster was stopped cannot be distinguished from one that a fork has undone. */
+export async function warnOfDowntime({ pd }: Client, ts: bigint): Promise<string[]> {
+  const restart = (await new HistoryJournal(pd).restartsSince(ts)).find((one) => isForeignTs(one, ts));
+  if (restart === undefined) return [];
+  const text = 'the database was stopped at that time, or has since been put back to an earlier copy';
+  return [`${text}, so this is its state as of ${timestampText(restart.ts)}`];
 }
 
 /** Rejects if `later`, which has the restarts, does not continue the timeline of `earlier`. */

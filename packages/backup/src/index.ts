@@ -31,4 +31,5 @@ export { type RestoreResult, restore, restoreChain } from './restore-cluster.ts'
 export { readPlan, verifyChain, withFallbacks } from './restore-plan.ts';
 export { resolveSchedule } from './schedule/catalog.ts';
 export { runSchedule } from './schedule/run-schedule.ts';
+export { findScheduleFlaws } from './schedule/scrub.ts';
 export { setSchedule, stopSchedule } from './schedule/set-schedule.ts';

@@ -138,8 +138,12 @@ async function deleteInFirstRegion(cluster: BulkCluster, range: KeyRange, isRaw:
   return endKey;
 }
 
-export function describeDeletion({ startKey, endKey, ts }: RangeDeletion): string {
-  return `range deletion of [${quote(startKey)}, ${endKey.length === 0 ? 'end' : quote(endKey)}) at ${timestampText(ts)}`;
+export function describeDeletion(deletion: RangeDeletion): string {
+  return `range deletion of ${describeRange(deletion)} at ${timestampText(deletion.ts)}`;
+}
+
+export function describeRange({ startKey, endKey }: KeyRange): string {
+  return `[${quote(startKey)}, ${endKey.length === 0 ? 'end' : quote(endKey)})`;
 }
 
 function quote(key: Uint8Array): string {

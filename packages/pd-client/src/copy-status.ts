@@ -126,8 +126,8 @@ export function copyStatusOf(read: ReadKey, nowMs: number): CopyStatus {
   const ofSource = sourceFailureOf(incoming);
   if (ofSource !== undefined) failure = `${subject} ${ofSource}`;
   else if (silentMs > COPY_STOPPED_MS) {
-    failure = `${subject} is not running: start "tessera copy" again`;
-    if (incoming.error !== undefined) failure += `. Its last failure was: ${incoming.error}`;
+    const cause = incoming.error === undefined ? ':' : `. Its last failure was: ${incoming.error}. Resolve that, and`;
+    failure = `${subject} is not running${cause} start "tessera copy" again`;
   } else if (incoming.error !== undefined) failure = `${subject} is failing: ${incoming.error}`;
   else if (incoming.phase === 'following' && lagMs > STALLED_LAG_MS)
     failure = `${subject} is ${Math.round(lagMs / 1000)} s behind`;

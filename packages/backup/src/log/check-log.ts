@@ -57,7 +57,7 @@ export async function checkLogParts(
         if (part.info.type === FileType.Put) inspect(part, new LogEventCursor(events));
       } catch (error) {
         if (!(error instanceof StorageError)) throw error;
-        if (!flaws.has(part.name)) flaws.set(part.name, describeError(error).replace(`${part.name} `, ''));
+        if (!flaws.has(part.name)) flaws.set(part.name, describeError(error).split(`${part.name} `).at(-1) ?? '');
       }
       done++;
       bytes += part.length;

@@ -24,7 +24,7 @@ import { timestampText } from '../describe.ts';
 import { type FileFlaw, summarizeFlaws } from '../files.ts';
 import { isLogManifest, readMeta } from '../manifest.ts';
 import { runConcurrently } from '../run-concurrently.ts';
-import { hasDataFile, isMisspelled, type LogFlaw, locateFlaws, parseFlushName } from './lost-flushes.ts';
+import { findLostEnds, hasDataFile, isMisspelled, type LogFlaw, locateFlaws, parseFlushName } from './lost-flushes.ts';
 
 const LOG_METADATA = 'v1/backupmeta/';
 const KEYSPACES = 'v1/keyspaces/';
@@ -84,8 +84,10 @@ export async function readLog(storage: ExternalStorage): Promise<LogManifest> {
     if (ts === undefined) checkpointFlaws.push({ name, flaw: 'the file is corrupt' });
     else checkpoint = laterTs(checkpoint, ts);
   }
-  const { flushes, lost } = await readFlushes(storage, cutAt, ranges.length > 0);
+  const { flushes, lost, headless } = await readFlushes(storage, cutAt, ranges.length > 0);
   const flaws = await locateFlaws(storage, lost, flushes);
+  const located = [...flushes, ...flaws];
+  flaws.push(...(await findLostEnds(storage, headless, located)));
   const startTs = laterTs(cutAt, startVersion);
   const restarts = await readLogRestarts(storage);
   return { clusterId, apiVersion, ranges, startTs, checkpoint, flushes, restarts, flaws, checkpointFlaws };
@@ -96,7 +98,7 @@ async function readFlushes(
   storage: ExternalStorage,
   cutAt: bigint,
   hasChecksums: boolean,
-): Promise<{ readonly flushes: LogFlush[]; readonly lost: FileFlaw[] }> {
+): Promise<{ readonly flushes: LogFlush[]; readonly lost: FileFlaw[]; readonly headless: ReadonlySet<bigint> }> {
   const names = (await listOwn(storage, LOG_METADATA, /^[\w-]+\.meta$/)).map(({ name }) => name);
   const read = new Map<string, LogFlush | undefined>();
   await runConcurrently(names, FILES_AT_ONCE, async (name) => {
@@ -134,7 +136,11 @@ async function readFlushes(
     // A running log may have advanced since the listing. Such files are above the checkpoint that was read before.
     if (!(await storage.exists(name))) lost.push({ name, flaw: 'the file is missing' });
   }
-  return { flushes, lost };
+  const writers = new Set(
+    flushes.flatMap(({ name, hasChecksum }) => (hasChecksum ? (parseFlushName(name)?.storeId ?? []) : [])),
+  );
+  const headless = new Set([...writers].filter((id) => !heads.some(({ name }) => name === `${HEADS}${id}`)));
+  return { flushes, lost, headless };
 }
 
 /** Lists a folder without the objects that other tools have added, such as folder markers and `.DS_Store`. */

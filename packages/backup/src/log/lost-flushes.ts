@@ -10,6 +10,7 @@ import type { ExternalStorage } from '@tessera/external-storage';
 import type { FileFlaw } from '../files.ts';
 
 export const NEVER: bigint = 2n ** 64n - 1n;
+const DATA_FILE = /\/(\d+)\/(\d+)-[\w-]+\.log$/;
 
 /** A flaw of a file that describes the changes from `minTs` to `maxTs`, inclusive. */
 export interface LogFlaw extends FileFlaw {
@@ -66,6 +67,24 @@ export async function hasDataFile(
   return (await storage.list(dataFilePrefix(flush))).some(({ name }) => !used.has(name));
 }
 
+/**
+ * A store's head names its last metadata file. If both are lost, only the data files that nothing refers to show it.
+ * `storeIds` are the stores that have written metadata and have no head.
+ */
+export async function findLostEnds(
+  storage: ExternalStorage,
+  storeIds: ReadonlySet<bigint>,
+  intact: readonly IntactFlush[],
+): Promise<LogFlaw[]> {
+  if (storeIds.size === 0) return [];
+  const used = usedFiles(intact);
+  return (await storage.list('v1/')).flatMap(({ name }) => {
+    const [, storeId, minTs] = DATA_FILE.exec(name) ?? [];
+    if (storeId === undefined || minTs === undefined || used.has(name) || !storeIds.has(BigInt(storeId))) return [];
+    return { name, flaw: 'its metadata is missing', minTs: BigInt(minTs), maxTs: NEVER, minStartTs: 0n, files: [] };
+  });
+}
+
 export async function locateFlaws(
   storage: ExternalStorage,
   flaws: readonly FileFlaw[],
@@ -89,7 +108,7 @@ export async function locateFlaws(
     const previous = others.findLast(({ storeId, flushTs }) => storeId === flush.storeId && flushTs < flush.flushTs);
     const firstFolder = hourFolder(previous?.minTs ?? 0n);
     for (const { name } of orphans) {
-      const [, storeId, digits] = /\/(\d+)\/(\d+)-[\w-]+\.log$/.exec(name) ?? [];
+      const [, storeId, digits] = DATA_FILE.exec(name) ?? [];
       if (storeId !== `${flush.storeId}` || digits === undefined) continue;
       if (name < firstFolder || BigInt(digits) > flush.flushTs) continue;
       if (BigInt(digits) < minTs) minTs = BigInt(digits);

@@ -114,6 +114,17 @@ export async function resolveSchedule<T extends ChainOptions>(options: T): Promi
         : `has no full backup and log that reach back to ${timestampText(to)}`;
     throw new BackupError('Backup:Refused', `${storage.url} ${text}: "tessera list" shows its backups`);
   }
+  if (to !== undefined && first.log !== undefined) checkNotBetweenLogs(storage.url, catalog, first.log, to);
   const warnings = catalog.unreadable.map(({ name, flaw }) => `${storage.url}/${name} was not used: ${flaw}`);
-  return { ...options, ...first, fallbacks, warnings };
+  return { ...options, ...first, fallbacks, warnings, schedule: root };
+}
+
+/** Rejects a time after the end of a log that another one has replaced, because waiting would not help. */
+function checkNotBetweenLogs(url: string, { fulls, logs }: Catalog, log: Location, to: bigint): void {
+  const ended = logs.slice(0, -1).find((one) => one === log)?.manifest;
+  if (ended === undefined || to <= ended.checkpoint || ended.checkpointFlaws.length > 0) return;
+  const next = fulls.find(({ finishedTs }) => finishedTs > to);
+  const times = `its log ends at ${timestampText(ended.checkpoint)}, where the schedule was stopped or the cluster was put back`;
+  const later = next === undefined ? '' : `. The next restorable time is ${timestampText(next.finishedTs)}`;
+  throw new BackupError('Backup:Refused', `${url} cannot restore ${timestampText(to)}: ${times}${later}`);
 }

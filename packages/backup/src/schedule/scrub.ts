@@ -5,9 +5,9 @@
 import { type Clock, sleep } from '@tessera/env';
 import type { ScheduleProgress } from '@tessera/pd-client/backup-status';
 import type { Location } from '../chain.ts';
-import { findMissingFiles, isIntact } from '../files.ts';
+import { type FileFlaw, findMissingFiles, isIntact } from '../files.ts';
 import { checkLogParts } from '../log/check-log.ts';
-import type { Catalog } from './catalog.ts';
+import { type Catalog, readCatalog } from './catalog.ts';
 
 /** With a run every hour, this verifies about 100 GiB a day. */
 const BYTES_MAX = 4 * 1024 ** 3;
@@ -63,6 +63,20 @@ export async function scrub(
     if (bytes >= bytesMax || clock.monotonicMs() >= endMs) break;
   }
   return { state: { corruptFiles: [...corrupt], verifiedUpTo }, missing: [...missing] };
+}
+
+/** Reads the whole storage of a schedule, and returns every missing or corrupt file that it keeps for restores. */
+export async function findScheduleFlaws(root: Location): Promise<FileFlaw[]> {
+  const catalog = await readCatalog(root);
+  const flaws = catalog.logs.flatMap(({ name: folder, manifest }) =>
+    [...manifest.checkpointFlaws, ...manifest.flaws].map(({ name, flaw }) => ({ name: `${folder}/${name}`, flaw })),
+  );
+  const files = filesOf(root, catalog);
+  const missing = await findMissingFiles(root.storage, files);
+  const absent = new Set(missing.map(({ name }) => name));
+  for (const { name, isIntact } of files)
+    if (!absent.has(name) && !(await isIntact())) flaws.push({ name, flaw: 'the file is corrupt' });
+  return [...missing, ...flaws];
 }
 
 /** Returns the data files, sorted by name. */

@@ -167,15 +167,26 @@ export function verifyCommand(): Command {
   );
   return withStorageOptions(command).action(async (urls: string[], flags: ChainFlags) => {
     const options = await openChain(urls, flags, 'none');
-    const { BackupError, checkLog, isLog, readLog, verifyChain } = await import('@tessera/backup');
+    const { BackupError, checkLog, findScheduleFlaws, isLog, readLog, verifyChain } = await import('@tessera/backup');
     const { storage, cipher } = options.backups[0] as Place;
-    const { files, flaws, warnings } = await withProgress('verify', async (progress) => {
+    const {
+      files,
+      flaws,
+      warnings: ofChain,
+    } = await withProgress('verify', async (progress) => {
       const isLogAlone = urls.length === 1 && options.log === undefined && (await isLog(storage));
       if (!isLogAlone) return await verifyChain({ ...options, progress });
       const log = await readLog(storage);
       const found: readonly FileFlaw[] = await checkLog(storage, log, cipher, progress);
       return { files: log.flushes.reduce((sum, flush) => sum + flush.files.length + 1, 0), flaws: found, warnings: [] };
     });
+    // The result for a schedule is that of its latest time. Its other files matter only to earlier times.
+    const others =
+      options.schedule !== undefined && options.to === undefined ? await findScheduleFlaws(options.schedule) : [];
+    const warnings = [
+      ...ofChain,
+      ...others.map(({ name, flaw }) => `some times may not be restorable: ${name}: ${flaw}`),
+    ];
     printWarnings(warnings);
     if (flags.json === true) print(json({ files, flaws, ...(warnings.length > 0 && { warnings }) }));
     else for (const { name, flaw } of flaws) print(`${name}: ${flaw}`);
