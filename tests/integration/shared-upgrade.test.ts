@@ -61,3 +61,22 @@ for (const owner of ['old', 'new']) {
     assert.equal(await second.increment('n'), 151);
   });
 }
+
+test('shared upgrade: the old release cannot write what a migration would lose', { skip }, async () => {
+  const directory = join(ROOT, 'migrated');
+  await using newDb = await open(directory);
+  await using oldDb = await openOld(directory);
+  const older = await oldDb.table({ name: 'rows', columns: { id: 'int', n: 'int' }, primaryKey: ['id'] });
+  await older.insert({ id: 1, n: 1 });
+  let duringRewrite: Promise<unknown> | undefined;
+  const backfill = async (row: { n: number }): Promise<number> => {
+    await (duringRewrite ??= older.insert({ id: 2, n: 2 }).catch((error: unknown) => error));
+    return 2 * row.n;
+  };
+
+  await newDb.migrate([{ name: 'twice', up: (m) => m.addColumn('rows', 'twice', 'int', { default: 0, backfill }) }]);
+
+  assert.match(String(await duringRewrite), /needs Tessera 0\.5\.0/);
+  await assert.rejects(older.insert({ id: 3, n: 3 }), /needs Tessera 0\.5\.0/);
+  assert.deepEqual(await (await newDb.table('rows')).where({}).all(), [{ id: 1, n: 1, twice: 2 }]);
+});

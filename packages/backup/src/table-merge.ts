@@ -7,6 +7,7 @@ import type { Client } from '@tessera/client';
 import {
   allocateTableIds,
   DEFINITION_PREFIX,
+  decodeStored,
   hasCatalog,
   replaceStored,
   type StoredTable,
@@ -158,7 +159,7 @@ async function readDefinitions({ backups, log, ts }: Chain, prefix: Uint8Array):
     if (record.kind === 'delete') definitions.set(name, undefined);
     else if (value === undefined)
       throw new BackupError('Backup:Damaged', `the backup lacks the definition of table "${name}"`);
-    else definitions.set(name, JSON.parse(fromUtf8(value)) as StoredTable);
+    else definitions.set(name, decodeStored(value));
   }
   return definitions;
 }

@@ -283,7 +283,7 @@ export function spanWithin(
   } else if (to < from || to > log.checkpoint) {
     const end = `the log ${storage.url} is complete up to ${timestampText(log.checkpoint)}`;
     text = `${end}, which is before ${to < from ? backup : `the target timestamp ${timestampText(to)}`}`;
-    text += `: wait for the log to advance, or choose an earlier ${to < from ? 'backup' : 'timestamp'}`;
+    text += `: wait for the log to advance if it is still running, or choose an earlier ${to < from ? 'backup' : 'timestamp'}`;
   }
   if (text !== undefined) throw new BackupError('Backup:Refused', text);
   const span = spanOf(log, from, to, isRaw);

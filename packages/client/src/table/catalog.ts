@@ -48,8 +48,22 @@ export async function createStored(txn: Transaction, wanted: StoredTable): Promi
   return table;
 }
 
+/**
+ * Versions up to 0.4.0 neither track their writes during a rewrite nor fill a column that a migration has made required.
+ * They reject a table whose primary key names an unknown column, and their error shows this name.
+ */
+const OLD_CLIENT_FENCE = '(a migration of this table needs Tessera 0.5.0 or later: upgrade this client)';
+
 export function writeStored(txn: Transaction, table: StoredTable): Promise<void> {
-  return txn.put(keyOf(table.name), JSON.stringify(table));
+  const isFenced =
+    table.rewrite !== undefined || table.columns.some((one) => one.wasNullable ?? one.default !== undefined);
+  const primaryKey = isFenced ? [...table.primaryKey, OLD_CLIENT_FENCE] : table.primaryKey;
+  return txn.put(keyOf(table.name), JSON.stringify({ ...table, primaryKey }));
+}
+
+export function decodeStored(value: Uint8Array): StoredTable {
+  const table = JSON.parse(fromUtf8(value)) as StoredTable;
+  return { ...table, primaryKey: table.primaryKey.filter((name) => name !== OLD_CLIENT_FENCE) };
 }
 
 /** Reserves `count` consecutive table IDs, and returns the first. */
@@ -81,7 +95,7 @@ export async function readStored(
   options: CallOptions = {},
 ): Promise<StoredTable | undefined> {
   const stored = await from.get(keyOf(name), options);
-  return stored && (JSON.parse(fromUtf8(stored)) as StoredTable);
+  return stored && decodeStored(stored);
 }
 
 /** The definitions of all tables, ordered by name. */
@@ -89,7 +103,7 @@ export async function storedTables(client: TableClient, options: CallOptions): P
   const snapshot = await client.snapshot(undefined, options);
   const tables: StoredTable[] = [];
   for await (const { value } of snapshot.scan({ ...options, ...rangeOfPrefix(keyOf('')) })) {
-    tables.push(JSON.parse(fromUtf8(value)) as StoredTable);
+    tables.push(decodeStored(value));
   }
   return tables;
 }

@@ -159,6 +159,14 @@ tableTest('changeColumn: values and indexes are converted, and the former type i
   await assert.rejects(client.table(V1), TableChangedError);
 });
 
+tableTest('changeColumn: a function that returns nothing erases no value', async (client) => {
+  const table = await client.table(V1);
+  await table.insert(products(2));
+  const migration = one((m) => m.changeColumn('products', 'price', 'text?', (() => {}) as never));
+  await assert.rejects(client.migrate(migration), /the row with id 0: .*convert returned undefined/);
+  assert.equal((await table.get(1))?.price, 1);
+});
+
 tableTest('changeColumn: without a function, only exact conversions succeed', async (client) => {
   client.core.schemaLeases.isOnlyClient = () => true;
   const cases = [

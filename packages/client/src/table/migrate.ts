@@ -187,8 +187,12 @@ function migratorOf<Tx>(run: MigrationRun<Tx>, prefix: string): Migrator<Tx> {
       return add('changeColumn', arguments, { table, column, type }, 1, (name, qualified) => {
         if (convert !== undefined) checkArgument('changeColumn', 'convert', convert, FUNCTION);
         const { isNullable } = new Column(0, column, type, 0);
-        const compute = (row: object, value: unknown): unknown =>
-          value === null && isNullable ? null : convert === undefined ? cast(value, type) : convert(value, row);
+        const compute = async (row: object, value: unknown): Promise<unknown> => {
+          if (value === null && isNullable) return null;
+          const converted = convert === undefined ? cast(value, type) : await convert(value, row);
+          if (converted !== undefined) return converted;
+          throw new InvalidArgumentError('convert returned undefined; return the new value, or null to erase it');
+        };
         const target: Target = { kind: 'change', name: column, type };
         return { kind: 'rewrite', name, table: qualified, tracks: 'writes', plan: { target, compute } };
       });

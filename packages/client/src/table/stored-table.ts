@@ -125,7 +125,7 @@ export function migrationConflict(table: StoredTable, declared: readonly StoredC
       : rewrite.state === 'sealed' && declared.some(({ name }) => findNamed(table.columns, name) === replaced);
   if (!isAffected) return undefined;
   const action = replaced === undefined ? 'adding' : 'changing the type of';
-  return `migration "${rewrite.migration}" is ${action} column ${hidden.becomes}; await migrate(), which finishes it`;
+  return `migration "${rewrite.migration}" is ${action} column ${hidden.becomes}; await migrate() with a list that has this migration, which finishes it`;
 }
 
 /** The largest column id that the table has ever used. */
