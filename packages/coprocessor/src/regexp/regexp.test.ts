@@ -1,5 +1,5 @@
 /**
- * `crate-answers.json` has what `Regex::captures_iter` of the Rust crate `regex` 1.12.3 returned for generated patterns. Each
+ * `crate-answers.jsonl` has what `Regex::captures_iter` of the Rust crate `regex` 1.12.3 returned for generated patterns. Each
  * row is a pattern, followed by pairs of a text and its matches. A pattern without any pair is one that the crate rejects.
  */
 import assert from 'node:assert/strict';
@@ -27,7 +27,8 @@ function matchesOf(machine: RegexpMachine, text: string): string {
 }
 
 test('regexp: syntax, classes, groups and the iteration over matches agree with the regex crate', () => {
-  const rows: string[][] = JSON.parse(readFileSync(new URL('crate-answers.json', import.meta.url), 'utf8'));
+  const lines = readFileSync(new URL('crate-answers.jsonl', import.meta.url), 'utf8').trim();
+  const rows = lines.split('\n').map((line): string[] => JSON.parse(line));
   assert.ok(rows.length > 1000);
   for (const [pattern = '', ...answers] of rows) {
     if (answers.length === 0) {
