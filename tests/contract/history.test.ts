@@ -349,6 +349,34 @@ test('history: after a fork a schedule starts a new timeline, and both remain re
     await assert.rejects(restored(open, { backups: [root], to: checkpoint + 1n }), /The next restorable time is/);
   }));
 
+test('history: a schedule starts a third log if the cluster returns to the timeline that was undone', () =>
+  simulate(async (simulation, open) => {
+    const source = await open('V1', {}, 1);
+    const root = simulation.newLocation('schedule');
+    const logged = async (pairs: Record<string, string>): Promise<bigint> => {
+      await simulation.sleep(20_000);
+      await put(source, pairs);
+      await simulation.sleep(10);
+      return (await flushLog(source.client())).checkpoint;
+    };
+    await runScheduleNow(simulation, source, { ...root, ...PERIODS });
+    const cold = source.coldCopy();
+    const first = await logged({ a: '1' });
+    const original = source.coldCopy();
+    await source.putBack(cold);
+    const second = await logged({ b: '2' });
+    await source.putBack(original);
+    await logged({ c: '3' });
+
+    assert.deepEqual(await restored(open, { backups: [root] }), { a: '1', c: '3' });
+    assert.deepEqual(await restored(open, { backups: [root], to: first }), { a: '1' });
+    assert.deepEqual(await restored(open, { backups: [root], to: second }), { b: '2' });
+    const { failures, intervals } = await backupStatus(source.client());
+    assert.deepEqual(failures, []);
+    for (const { fromMs, toMs } of intervals)
+      for (const ms of [fromMs, toMs]) await restored(open, { backups: [root], to: composeTimestamp(ms, 0) });
+  }));
+
 // ---- the identity of a task
 
 test('history: of several concurrent starts of a log backup, one wins and the others write nothing', () =>

@@ -91,6 +91,7 @@ export async function resolveSchedule<T extends ChainOptions>(options: T): Promi
   const newestLog = catalog.logs.at(-1)?.name ?? '';
   const lostLog = catalog.unreadable.find(({ name }) => name.startsWith('log-') && name > newestLog);
   const chains: Pick<ChainOptions, 'backups' | 'log' | 'to'>[] = [];
+  let ended: ScheduledLog | undefined;
   for (const full of catalog.fulls.toReversed()) {
     const { endVersion, finishedTs, location } = full;
     if (to !== undefined && to !== endVersion && to < finishedTs) continue;
@@ -99,6 +100,7 @@ export async function resolveSchedule<T extends ChainOptions>(options: T): Promi
     // Without a target time, a fallback must not quietly lose the changes of a whole log.
     if (to === undefined && chains.length > 0 && (isAlone || log !== catalog.logs.at(-1))) break;
     if (isAlone) chains.push({ backups: [location], log: undefined, to: undefined });
+    else if (log !== undefined && to !== undefined && hasEndedBefore(catalog, log, to)) ended ??= log;
     else if (log !== undefined) chains.push({ backups: [location], log, to });
   }
   const cause = lostLog ?? catalog.unreadable.at(-1);
@@ -107,6 +109,12 @@ export async function resolveSchedule<T extends ChainOptions>(options: T): Promi
     const advice = '"tessera list" shows the full backups, each of which can be restored from its folder';
     throw new BackupError('Backup:Damaged', `${storage.url}/${cause.name} is corrupt: ${cause.flaw}. ${advice}`);
   }
+  if (first === undefined && ended !== undefined && to !== undefined) {
+    const next = catalog.fulls.find(({ finishedTs }) => finishedTs > to);
+    const end = `its log ends at ${timestampText(ended.manifest.checkpoint)}, where the schedule was stopped or the cluster was put back`;
+    const later = next === undefined ? '' : `. The next restorable time is ${timestampText(next.finishedTs)}`;
+    throw new BackupError('Backup:Refused', `${storage.url} cannot restore ${timestampText(to)}: ${end}${later}`);
+  }
   if (first === undefined) {
     const text =
       to === undefined
@@ -114,17 +122,11 @@ export async function resolveSchedule<T extends ChainOptions>(options: T): Promi
         : `has no full backup and log that reach back to ${timestampText(to)}`;
     throw new BackupError('Backup:Refused', `${storage.url} ${text}: "tessera list" shows its backups`);
   }
-  if (to !== undefined && first.log !== undefined) checkNotBetweenLogs(storage.url, catalog, first.log, to);
   const warnings = catalog.unreadable.map(({ name, flaw }) => `${storage.url}/${name} was not used: ${flaw}`);
   return { ...options, ...first, fallbacks, warnings, schedule: root };
 }
 
-/** Rejects a time after the end of a log that another one has replaced, because waiting would not help. */
-function checkNotBetweenLogs(url: string, { fulls, logs }: Catalog, log: Location, to: bigint): void {
-  const ended = logs.slice(0, -1).find((one) => one === log)?.manifest;
-  if (ended === undefined || to <= ended.checkpoint || ended.checkpointFlaws.length > 0) return;
-  const next = fulls.find(({ finishedTs }) => finishedTs > to);
-  const times = `its log ends at ${timestampText(ended.checkpoint)}, where the schedule was stopped or the cluster was put back`;
-  const later = next === undefined ? '' : `. The next restorable time is ${timestampText(next.finishedTs)}`;
-  throw new BackupError('Backup:Refused', `${url} cannot restore ${timestampText(to)}: ${times}${later}`);
+/** Whether the log will never reach a timestamp, because another one has replaced it. */
+function hasEndedBefore({ logs }: Catalog, log: ScheduledLog, ts: bigint): boolean {
+  return log !== logs.at(-1) && ts > log.manifest.checkpoint && log.manifest.checkpointFlaws.length === 0;
 }

@@ -81,7 +81,11 @@ export async function runSchedule(
   const keys = await readBackupKeys(client);
   const { progress = {}, log } = backupStatusOf(keys, await now());
   const logged = log?.checkpoint ?? task.startTs;
-  if (log?.hasForked === true || (await isLogForked(journal, subfolder(root, logFolder).storage, logged))) {
+  // A later log is from another timeline, which ran while this one was stopped. New full backups would be paired with it.
+  const presentName = folderName('log', await now());
+  const isOvertaken = (await listFolders(root, 'log')).some(({ name }) => name > logFolder && name < presentName);
+  const { storage: logStorage } = subfolder(root, logFolder);
+  if (isOvertaken || log?.hasForked === true || (await isLogForked(journal, logStorage, logged))) {
     await report({ restorable: [], restorableFromMs: undefined });
     await startNewTimeline(client, root, await now());
     return await runSchedule(env, client, schedule, report, signal);

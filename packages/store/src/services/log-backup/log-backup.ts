@@ -79,7 +79,7 @@ const DELETION_WAIT_MS = 2000;
 const SCAN_POLL_MS = 20;
 const FORKED_TEXT =
   'the cluster was put back to an earlier state, and the log continues the history that was undone. It can still be ' +
-  'restored. Stop this log, start one in another location, and take a full backup';
+  'restored. Stop this log, start one in another location, and take a full backup. A schedule does that automatically';
 
 export class LogBackup implements Observer, Isolated, IngestionLog {
   readonly #options: LogBackupOptions;
