@@ -191,7 +191,7 @@ class Backup {
     const advice = resumed ? NEW_BACKUP : 'Use a later timestamp.';
     await this.#checkTimeline(advice);
     await using safePoint = raw ? undefined : await this.#holdSafePoint();
-    // An import that overlaps a backup of the present only causes a warning, or no backup could succeed beside it.
+    // An import that overlaps a backup of the present only causes a warning, or no backup could succeed during it.
     const check = resumed || this.#options.ts === undefined ? checkSnapshot : checkPastState;
     await this.#checkSnapshot(safePoint, advice, check);
     const { since = 0n } = this.#options;

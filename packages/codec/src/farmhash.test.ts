@@ -29,10 +29,16 @@ test('fingerprint64: published results at every length class', () => {
   for (const [expected, text] of KNOWN) assert.equal(fingerprint64(utf8(text)), expected, text);
 });
 
-test('fingerprint64: a length that is a multiple of the block does not read past the end', () => {
-  for (const length of [64, 65, 127, 128, 129, 192]) {
-    const hash = fingerprint64(new Uint8Array(length).fill(7));
-    assert.notEqual(hash, fingerprint64(new Uint8Array(length + 1).fill(7)), `${length}`);
-    assert.ok(hash < 2n ** 64n);
+test('fingerprint64: every byte is read, and none past the end', () => {
+  for (let length = 0; length <= 200; length++) {
+    const read = new Set<number>();
+    const watched = new Proxy(new Uint8Array(length), {
+      get(bytes, name) {
+        if (typeof name === 'string' && /^-?\d+$/.test(name)) read.add(Number(name));
+        return Reflect.get(bytes, name);
+      },
+    });
+    fingerprint64(watched);
+    assert.deepEqual(read, new Set(Array.from({ length }, (_, i) => i)));
   }
 });
