@@ -17,7 +17,7 @@ import {
 } from '@tessera/backup';
 import { concatBytes, EMPTY_BYTES, type Prng, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { encodeBytes, TS_MAX, tablePrefix } from '@tessera/codec';
+import { encodeBytes, physicalMsOf, TS_MAX, tablePrefix } from '@tessera/codec';
 import type { MemoryDisk } from '@tessera/env/memory';
 import { PD } from '@tessera/proto/pdpb';
 import { destroyRange, importAt } from '../support/irregular-history.ts';
@@ -373,8 +373,10 @@ export class ModelSource {
       record('cold copy', `${point.ts}`);
       return;
     }
-    // The new timeline begins in a later millisecond than the old one has ended.
-    await this.#options.simulation.sleep(1);
+    // As the manual requires, the clock has passed the old timeline's timestamps, which run ahead after a crash.
+    const { simulation } = this.#options;
+    const aheadMs = physicalMsOf(await cluster.client().pd.getTimestamp()) - simulation.clock.wallMs();
+    await simulation.sleep(Math.max(0, aheadMs) + 1);
     await cluster.putBack(copy.disk);
     const afterTs = copy.point.ts;
     this.#forks.push({ afterTs, atTs: await cluster.client().pd.getTimestamp() });

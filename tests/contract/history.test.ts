@@ -424,6 +424,20 @@ test('history: a store that has not heard of a new task reports no checkpoint fo
     assert.deepEqual(await restored(open, { backups: [full], log }), { n: '1' });
   }));
 
+test('history: an import waits for a store that has not heard that a paused log was stopped', () =>
+  simulate(async (simulation, open) => {
+    const source = await open('V1', {}, 1);
+    const client = source.client();
+    await startLog(client, { ...simulation.newLocation('log'), name: 'log' });
+    await pauseLog(client);
+    await simulation.sleep(100);
+    await assert.rejects(importAt(client, await client.pd.getTimestamp(), [['k', 'v']]), /is paused/);
+    const deliver = source.delayNotifications();
+    await stopLog(client);
+    await Promise.all([importAt(client, await client.pd.getTimestamp(), [['k', 'v']]), simulation.sleep(1000).then(deliver)]);
+    assert.deepEqual(await contents(source), { k: 'v' });
+  }));
+
 test('history: the stores release the safe point of a task that BR has stopped', () =>
   simulate(async (simulation, open) => {
     const client = (await open('V1', {}, 1)).client();

@@ -41,6 +41,7 @@ const ARGUMENTS: Readonly<Record<string, string>> = {
   'raw delete': 'k',
   'raw scan': '',
   'table list': '',
+  'table migrations': '',
   'table describe': 't',
   'table rows': 't',
   'table drop-index': 't i',

@@ -42,7 +42,7 @@ export function combineArrivals(a: Arrival, b: Arrival): Arrival {
 /** The log backup's part in an ingestion. */
 export interface IngestionLog {
   /** Returns why nothing can be ingested into the region now, because it could not be logged. */
-  rejectionOfSsts(regionId: number): string | undefined;
+  rejectionOfSsts(regionId: number): Promise<string | undefined>;
   /** Keeps the region's checkpoint at or before `ts` until the result is disposed. */
   holdCheckpoint(regionId: number, ts: bigint): Disposable;
   /** Logs a range that has been ingested. Resolves with the ID of the task, or 0 without one. */
@@ -71,7 +71,7 @@ export class IngestionRecorder {
   async run(arrival: Arrival, write: () => Promise<RegionError | undefined>): Promise<RegionError | undefined> {
     const { journal, timestamp } = this.#options;
     const { logBackup } = this;
-    const rejection = logBackup?.rejectionOfSsts(arrival.regionId);
+    const rejection = await logBackup?.rejectionOfSsts(arrival.regionId);
     if (rejection !== undefined) return { message: rejection };
     const intent = await this.#announce(arrival).catch(describeError);
     if (typeof intent === 'string') return notRecorded(intent);

@@ -18,7 +18,8 @@ function taskIn(path: string, id: number): LogTask {
   return { id, name: 'log', info, ranges, paused: false, checkpoint: 10n };
 }
 
-test('log backup: a flush during which the task is replaced writes to the storage of the new task', async () => {
+/** A store that leads one region, which has one commit. */
+async function openBackup() {
   const env = createMemoryEnv();
   const engine = await LsmEngine.open({ directory: '/db', disk: env.disk, tasks: env.tasks });
   const batch = new WriteBatch();
@@ -47,9 +48,35 @@ test('log backup: a flush during which the task is replaced writes to the storag
     config: { flushIntervalMs: 60_000, bufferBytes: 1 << 20, scanBytesPerSecond: 1 << 30 },
     metrics: { scanned: ignore, flushed: ignore },
   } as unknown as LogBackupOptions);
+  return { env, engine, region, quorum, backup };
+}
+
+async function settle(): Promise<void> {
+  for (let i = 0; i < 50; i++) await new Promise((resolve) => setImmediate(resolve));
+}
+
+test('log backup: a region that a merge extends into the task is logged', async () => {
+  const { env, engine, region, backup } = await openBackup();
+  region.endKey = utf8('a');
+  backup.subscribe({ ...taskIn('/log', 1), ranges: [{ startKey: utf8('b'), endKey: EMPTY_BYTES }] });
+  await settle();
+  assert.equal(backup.state.regions, 0);
+
+  region.endKey = EMPTY_BYTES;
+  backup.regionChanged(region);
+  env.clock.advance(5000);
+  await settle();
+
+  assert.equal(backup.state.regions, 1);
+  backup.close();
+  await engine.close();
+});
+
+test('log backup: a flush during which the task is replaced writes to the storage of the new task', async () => {
+  const { env, engine, quorum, backup } = await openBackup();
   const start = async (path: string, id: number): Promise<void> => {
     backup.subscribe(taskIn(path, id));
-    for (let i = 0; i < 50; i++) await new Promise((resolve) => setImmediate(resolve));
+    await settle();
     assert.ok(backup.state.bytes > 0, 'the scan has found the commit');
   };
 

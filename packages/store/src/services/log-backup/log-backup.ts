@@ -11,7 +11,7 @@
  *
  * A store writes nothing until it knows that the log is on the cluster's timeline.
  */
-import { assert, describeError, type KeyRange, type Logger, overlapOf } from '@tessera/base';
+import { assert, describeError, ignoreFault, type KeyRange, type Logger, overlapOf } from '@tessera/base';
 import { earlierTs, keyAtBoundary } from '@tessera/codec';
 import type { DataRange } from '@tessera/engine';
 import { type Clock, type Disk, type Random, sleep, type Tasks, type Timer } from '@tessera/env';
@@ -30,7 +30,7 @@ import type { ResolvedTs } from '../resolved-ts/resolved-ts.ts';
 import type { LogBackupMetrics, LogBackupState } from './log-backup-metrics.ts';
 import { greatestTs, type LogFiles, leastTs, openLogFiles } from './log-files.ts';
 import { logIngestion } from './log-ssts.ts';
-import { isSameTask, isWanted, type LogTask, reportLogError } from './log-task.ts';
+import { isCurrent as isTaskCurrent, isSameTask, isWanted, type LogTask, reportLogError } from './log-task.ts';
 import { type RawClock, settledWithRaw } from './raw-clock.ts';
 import { type LoggedChanges, RegionLog } from './region-log.ts';
 import { scanRegion } from './region-scan.ts';
@@ -129,10 +129,12 @@ export class LogBackup implements Observer, Isolated, IngestionLog {
     return log?.region.regionEpoch?.version === regionVersion ? log.checkpoint : undefined;
   }
 
-  rejectionOfSsts(regionId: number): string | undefined {
+  async rejectionOfSsts(regionId: number): Promise<string | undefined> {
     const { task } = this;
     const region = this.#options.store.replicas.get(regionId)?.region;
     if (task === undefined || region === undefined || this.#files !== undefined || !isWanted(task, region)) return;
+    // Clients retry after this message. They give up after one that mentions the log backup.
+    if (!(await isTaskCurrent(this.#options.pd, task).catch(ignoreFault))) return 'this store is waiting for a change of its task';
     const why = task.paused ? 'is paused: resume it first, or stop it' : 'cannot be written';
     return `cannot ingest SST files because the log backup "${task.name}" ${why}`;
   }
@@ -506,6 +508,8 @@ export class LogBackup implements Observer, Isolated, IngestionLog {
 
   regionChanged(region: Region): void {
     const log = this.#regions.get(region.id);
+    // A merge can extend a region into the ranges of the task.
+    if (log === undefined && this.task !== undefined && isWanted(this.task, region)) this.#tryAgain();
     if (log === undefined || log.region.regionEpoch?.version === region.regionEpoch?.version) return;
     this.#drop(region.id);
     this.#follow(region.id);
