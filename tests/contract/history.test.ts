@@ -434,7 +434,10 @@ test('history: an import waits for a store that has not heard that a paused log 
     await assert.rejects(importAt(client, await client.pd.getTimestamp(), [['k', 'v']]), /is paused/);
     const deliver = source.delayNotifications();
     await stopLog(client);
-    await Promise.all([importAt(client, await client.pd.getTimestamp(), [['k', 'v']]), simulation.sleep(1000).then(deliver)]);
+    await Promise.all([
+      importAt(client, await client.pd.getTimestamp(), [['k', 'v']]),
+      simulation.sleep(1000).then(deliver),
+    ]);
     assert.deepEqual(await contents(source), { k: 'v' });
   }));
 

@@ -30,7 +30,7 @@ import type { ResolvedTs } from '../resolved-ts/resolved-ts.ts';
 import type { LogBackupMetrics, LogBackupState } from './log-backup-metrics.ts';
 import { greatestTs, type LogFiles, leastTs, openLogFiles } from './log-files.ts';
 import { logIngestion } from './log-ssts.ts';
-import { isCurrent as isTaskCurrent, isSameTask, isWanted, type LogTask, reportLogError } from './log-task.ts';
+import { isSameTask, isCurrent as isTaskCurrent, isWanted, type LogTask, reportLogError } from './log-task.ts';
 import { type RawClock, settledWithRaw } from './raw-clock.ts';
 import { type LoggedChanges, RegionLog } from './region-log.ts';
 import { scanRegion } from './region-scan.ts';
@@ -134,7 +134,8 @@ export class LogBackup implements Observer, Isolated, IngestionLog {
     const region = this.#options.store.replicas.get(regionId)?.region;
     if (task === undefined || region === undefined || this.#files !== undefined || !isWanted(task, region)) return;
     // Clients retry after this message. They give up after one that mentions the log backup.
-    if (!(await isTaskCurrent(this.#options.pd, task).catch(ignoreFault))) return 'this store is waiting for a change of its task';
+    if (!(await isTaskCurrent(this.#options.pd, task).catch(ignoreFault)))
+      return 'this store is waiting for a change of its task';
     const why = task.paused ? 'is paused: resume it first, or stop it' : 'cannot be written';
     return `cannot ingest SST files because the log backup "${task.name}" ${why}`;
   }
