@@ -17,13 +17,14 @@
 import { join } from 'node:path';
 import { assert, describeError } from '@tessera/base';
 import { VERSION } from '@tessera/base/version';
+import { EmbeddedError } from '@tessera/client/embedded-error';
 import { type Claim, type Env, type Network, NetworkError, type Ownership, orAborted, sleep } from '@tessera/env';
 import { memoryOwnership } from '@tessera/env/memory';
 import { nodeOwnership } from '@tessera/env/ownership';
 import { readIdent } from '@tessera/store/ident';
 import { Attachment } from './attachment.ts';
 import { Bridge } from './bridge.ts';
-import { EmbeddedError, type EmbeddedOptions } from './options.ts';
+import type { EmbeddedOptions } from './options.ts';
 import { HEARTBEAT_MS, PROTOCOL_VERSION, type Settings, type Status } from './protocol.ts';
 import { conflictsWith, type Servers, startServers, withAbsolutePaths } from './servers.ts';
 

@@ -11,6 +11,7 @@
 
 import { describeError, silentLogger, TesseraError } from '@tessera/base';
 import { type Client, type ConnectOptions, connect, InvalidArgumentError } from '@tessera/client';
+import { EmbeddedError } from '@tessera/client/embedded-error';
 import { OptionCheck } from '@tessera/client/option-check';
 import { makeDurableDirectory, type Network } from '@tessera/env';
 import { createNodeEnv, nodeVariables, warnProgram } from '@tessera/env/node';
@@ -19,7 +20,7 @@ import { Collector } from './collector.ts';
 import { consoleAddressOf, consoleOptionsOf, serveConsole, standByForConsole } from './console-server.ts';
 import { checkNotForeign } from './foreign-directory.ts';
 import { Membership } from './membership.ts';
-import { EmbeddedError, type EmbeddedOptions, given } from './options.ts';
+import { type EmbeddedOptions, given } from './options.ts';
 import { absolutePath, PD_ADDRESS, type Servers } from './servers.ts';
 
 const OPTIONS = new OptionCheck<EmbeddedOptions>({

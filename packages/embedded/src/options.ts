@@ -1,5 +1,5 @@
 /** The options and the error class of `openEmbedded`. */
-import { type Logger, TesseraError } from '@tessera/base';
+import type { Logger } from '@tessera/base';
 import type { ConnectOptions } from '@tessera/client';
 import type { Env } from '@tessera/env';
 import type { ConsoleOptions } from './console-server.ts';
@@ -55,19 +55,6 @@ export interface EmbeddedOptions extends Pick<ConnectOptions, 'timeoutMs' | 'max
    * @internal
    */
   readonly transport?: 'direct' | 'grpc';
-}
-
-/** The directory cannot be opened, or can no longer be used. `cause` is the underlying error. */
-export class EmbeddedError extends TesseraError {
-  override name = 'EmbeddedError';
-  /** The code `Embedded:Locked` means that the directory is already open and cannot be shared. */
-  constructor(
-    code: 'Embedded:Locked' | 'Embedded:Open' | 'Embedded:Incompatible' | 'Embedded:Unresponsive' | 'Embedded:Lost',
-    message: string,
-    cause: unknown,
-  ) {
-    super(code, message, { cause });
-  }
 }
 
 /** Omits the properties that are undefined. */

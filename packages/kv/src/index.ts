@@ -95,6 +95,7 @@ export {
   WatchTooFarBehindError,
   WriteConflictError,
 } from '@tessera/client';
+export { EmbeddedError } from '@tessera/client/embedded-error';
 export type {
   JobCounts,
   JobInfo,
@@ -107,7 +108,6 @@ export type {
 } from '@tessera/client/kv-format';
 export { UnreadableEntryError } from '@tessera/client/kv-format';
 export type { ConsoleOptions } from '@tessera/embedded';
-export { EmbeddedError } from '@tessera/embedded/options';
 export type { Env } from '@tessera/env';
 export type { ConsumeOptions, Consumer, StopOptions } from './consumer.ts';
 export type { Collection, Database, KvMigration, KvTable, KvTransaction, TransactionOptions } from './database.ts';
