@@ -10,12 +10,12 @@ import { describeError } from '@tessera/base';
 import { compareSchedulers } from './balance/compare-schedulers.ts';
 import { checkSettling } from './balance/settling.ts';
 import { checkCopies } from './copy/copy-run.ts';
-import { runMutants } from './mutation.ts';
-import { type Command, HELP, parseCommand, UsageError } from './options.ts';
-import { formatIds } from './plan.ts';
-import { type RunOptions, type RunResult, replayLine, runOnce } from './run.ts';
-import { SCENARIOS } from './scenarios.ts';
-import { shrink } from './shrink.ts';
+import { runMutants } from './mutants/mutation.ts';
+import { type Command, HELP, parseCommand, UsageError } from './runner/options.ts';
+import { formatIds } from './runner/plan.ts';
+import { type RunOptions, type RunResult, replayLine, runOnce } from './runner/run.ts';
+import { shrink } from './runner/shrink.ts';
+import { SCENARIOS } from './scenarios/scenarios.ts';
 
 const SHRINK_RUNS = 150;
 

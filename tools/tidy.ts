@@ -41,7 +41,7 @@ const FORBIDDEN: readonly { readonly pattern: RegExp; readonly why: string; read
     why: USE_STANDARD_TERM,
     // These files have identifiers with such names.
     except:
-      /^(bench\/macro\/threads|sim\/(cluster|product-cluster|sim-disk|simulation)|tests\/crash\/raft-log\.test)\.ts$/,
+      /^(bench\/macro\/threads|sim\/\w+\/(cluster|product-cluster|sim-disk|simulation)|tests\/crash\/raft-log\.test)\.ts$/,
   },
   {
     pattern: /(\/\*\*|\|) (Of|And|Or) /,

@@ -6,7 +6,7 @@
 import { Prng } from '@tessera/base';
 import { ModelCluster, View } from '@tessera/pd/testing';
 import * as pdpb from '@tessera/proto/pdpb';
-import { CalmCluster } from '../calm-cluster.ts';
+import { CalmCluster } from '../clusters/calm-cluster.ts';
 
 const MIB = 2 ** 20;
 const GIB = 2 ** 30;

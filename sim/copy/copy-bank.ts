@@ -11,7 +11,7 @@
 import { fromUtf8, must, type Prng } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { importAt } from '../../tests/support/irregular-history.ts';
-import { CheckFailure } from '../check-failure.ts';
+import { CheckFailure } from '../checks/check-failure.ts';
 
 const ACCOUNTS = 12;
 const BALANCE = 100;

@@ -10,7 +10,7 @@ import { requestPd } from '@tessera/client/inventory';
 import { encodeBytes } from '@tessera/codec';
 import { sleep } from '@tessera/env';
 import { PD } from '@tessera/proto/pdpb';
-import { CheckFailure } from '../check-failure.ts';
+import { CheckFailure } from '../checks/check-failure.ts';
 import { CopyBank } from './copy-bank.ts';
 import { type ClientMachine, TwoClusters } from './two-clusters.ts';
 

@@ -3,15 +3,15 @@ import { type CopyMode, type CopyResult, copy } from '@tessera/backup/copy';
 import { must, Prng } from '@tessera/base';
 import { type Client, type ClientEnv, connect } from '@tessera/client';
 import type { StoreConfig } from '@tessera/store';
-import { CheckFailure } from '../check-failure.ts';
-import { Links } from '../links.ts';
-import { type NodeOptions, PD_PORT, ProductPd, ProductStore, StoreRegistry } from '../product-nodes.ts';
-import { Scheduler } from '../scheduler.ts';
-import { MachineClock } from '../sim-clock.ts';
-import { SimInternet } from '../sim-internet.ts';
-import { SimMachine } from '../sim-machine.ts';
-import type { SimProcess } from '../sim-process.ts';
-import { hostOf } from '../sim-socket.ts';
+import { CheckFailure } from '../checks/check-failure.ts';
+import { type NodeOptions, PD_PORT, ProductPd, ProductStore, StoreRegistry } from '../clusters/product-nodes.ts';
+import { Links } from '../world/links.ts';
+import { Scheduler } from '../world/scheduler.ts';
+import { MachineClock } from '../world/sim-clock.ts';
+import { SimInternet } from '../world/sim-internet.ts';
+import { SimMachine } from '../world/sim-machine.ts';
+import type { SimProcess } from '../world/sim-process.ts';
+import { hostOf } from '../world/sim-socket.ts';
 
 const APPLICATION_ID = 200;
 /** A short timeout lets a worker make further calls during a fault. */

@@ -5,8 +5,8 @@ import { createMemoryEnv } from '@tessera/env/memory';
 import { GrpcClient } from '@tessera/grpc';
 import { createPd, defaultPdConfig, type PdConfig } from '@tessera/pd';
 import { KV } from '@tessera/proto/etcdserverpb';
-import { Scheduler } from '../scheduler.ts';
-import { SimDisk } from '../sim-disk.ts';
+import { Scheduler } from '../world/scheduler.ts';
+import { SimDisk } from '../world/sim-disk.ts';
 
 const ENCRYPTED: Partial<PdConfig> = {
   'security.encryption.data-encryption-method': 'aes256-ctr',

@@ -1,8 +1,8 @@
 /** Reads, writes, deletes and swaps keys through the etcd API on any member, and checks them for linearizability. */
 import { fromUtf8, type Prng, utf8 } from '@tessera/base';
 import * as etcd from '@tessera/proto/etcdserverpb';
-import { CheckFailure } from '../check-failure.ts';
-import { checkRegister, type RegisterCall } from '../history.ts';
+import { CheckFailure } from '../checks/check-failure.ts';
+import { checkRegister, type RegisterCall } from '../checks/history.ts';
 import type { MemberClients } from './member-clients.ts';
 import type { Watcher } from './watcher.ts';
 

@@ -1,7 +1,7 @@
 /** Checks that PD has one leader per term, and that no member issues operators while another may be the leader. */
 import type { PdObserver } from '@tessera/pd';
-import { CheckFailure } from '../check-failure.ts';
-import type { Trace } from '../trace.ts';
+import { CheckFailure } from '../checks/check-failure.ts';
+import type { Trace } from '../runner/trace.ts';
 
 export class LeaderChecks {
   readonly #trace: Trace;

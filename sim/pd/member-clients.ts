@@ -3,7 +3,7 @@ import type { ClientEnv } from '@tessera/client';
 import type { Timer } from '@tessera/env';
 import { type ClientReceiver, type ClientStream, GrpcClient, GrpcError } from '@tessera/grpc';
 import type { Method } from '@tessera/proto';
-import { PD_PORT } from '../product-nodes.ts';
+import { PD_PORT } from '../clusters/product-nodes.ts';
 
 const CALL = { timeoutMs: 1500 };
 

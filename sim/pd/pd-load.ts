@@ -4,8 +4,8 @@
  */
 import type { Prng } from '@tessera/base';
 import * as pdpb from '@tessera/proto/pdpb';
-import { CheckFailure } from '../check-failure.ts';
-import type { Load } from '../load.ts';
+import { CheckFailure } from '../checks/check-failure.ts';
+import type { Load } from '../runner/load.ts';
 import { EtcdKeys } from './etcd-keys.ts';
 import { EtcdLocks } from './etcd-locks.ts';
 import { Grants } from './grants.ts';

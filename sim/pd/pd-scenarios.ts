@@ -1,5 +1,5 @@
 /** Scenarios of a placement driver of three members. */
-import { PDS, type Scenario } from '../scenario.ts';
+import { PDS, type Scenario } from '../scenarios/scenario.ts';
 
 export const PD_SCENARIOS = {
   'pd-members': {

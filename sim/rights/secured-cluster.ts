@@ -11,7 +11,6 @@ import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { PD } from '@tessera/proto/pdpb';
 // Stores import this module on demand. Loading a file takes real time, which would let virtual time run ahead.
 import '@tessera/store/txn-screen';
-import { Links } from '../links.ts';
 import {
   type NodeOptions,
   PD_ID,
@@ -20,12 +19,13 @@ import {
   ProductStore,
   pdEndpoints,
   StoreRegistry,
-} from '../product-nodes.ts';
-import { Scheduler } from '../scheduler.ts';
-import { MachineClock, SimClock } from '../sim-clock.ts';
-import { SimInternet } from '../sim-internet.ts';
-import { SimProcess } from '../sim-process.ts';
-import { hostOf } from '../sim-socket.ts';
+} from '../clusters/product-nodes.ts';
+import { Links } from '../world/links.ts';
+import { Scheduler } from '../world/scheduler.ts';
+import { MachineClock, SimClock } from '../world/sim-clock.ts';
+import { SimInternet } from '../world/sim-internet.ts';
+import { SimProcess } from '../world/sim-process.ts';
+import { hostOf } from '../world/sim-socket.ts';
 
 const CLIENT_ID = 200;
 const CLUSTER_TOKEN = 'c'.repeat(40);

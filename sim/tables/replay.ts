@@ -8,7 +8,7 @@
  * writes. Calls that overlap must behave as if they had run one after the other, in the order in which they were made.
  */
 import { toHex } from '@tessera/base';
-import { CheckFailure } from '../check-failure.ts';
+import { CheckFailure } from '../checks/check-failure.ts';
 import { type Call, isWrite, type Outcome, type Read, type Write } from './calls.ts';
 import type { PlainRow, Schema } from './schema.ts';
 import { type RowImage, SqliteTable } from './sqlite-table.ts';

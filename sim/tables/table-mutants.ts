@@ -1,7 +1,7 @@
 /** Deliberate bugs in tables and serializable transactions, which the simulator must detect. See `mutants.ts`. */
 import { Client } from '@tessera/client';
 import { Layout, LiveTable, ReadSet, ReadValidator, Transaction } from '@tessera/client/testing/tables';
-import type { Mutant } from '../mutant.ts';
+import type { Mutant } from '../mutants/mutant.ts';
 
 /** Replaces a method, and returns a function that restores it. */
 function replace<T, K extends keyof T>(prototype: T, name: K, method: T[K]): () => void {

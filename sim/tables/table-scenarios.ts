@@ -1,5 +1,5 @@
 /** The scenarios of the workloads that use tables. */
-import { type Scenario, TXN } from '../scenario.ts';
+import { type Scenario, TXN } from '../scenarios/scenario.ts';
 
 const TABLES = {
   ...TXN,

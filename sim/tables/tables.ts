@@ -11,7 +11,7 @@ import { encodeBytes } from '@tessera/codec';
 import { sleep } from '@tessera/env';
 import * as pdpb from '@tessera/proto/pdpb';
 import { loadPushDown } from '@tessera/store';
-import { CheckFailure } from '../check-failure.ts';
+import { CheckFailure } from '../checks/check-failure.ts';
 import type { Session } from '../txn/fleet.ts';
 import type { MvccDump } from '../txn/mvcc-dump.ts';
 import { TxnAborted } from '../txn/region-calls.ts';

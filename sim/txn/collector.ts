@@ -5,7 +5,7 @@
  */
 import { type Prng, utf8 } from '@tessera/base';
 import { sleep } from '@tessera/env';
-import { CheckFailure } from '../check-failure.ts';
+import { CheckFailure } from '../checks/check-failure.ts';
 import { findMvccFlaw } from './mvcc-check.ts';
 import type { MvccDump } from './mvcc-dump.ts';
 import { TxnAborted } from './region-calls.ts';

@@ -7,9 +7,9 @@ import { after, before, type TestContext, test } from 'node:test';
 import { type Client, type ClientEnv, connect } from '@tessera/client';
 import { type Env, sleep } from '@tessera/env';
 import { type Database, type KvTransaction, open } from '@tessera/kv';
-import type { CalmCluster } from '../calm-cluster.ts';
-import { pdEndpoints } from '../product-nodes.ts';
-import { durationMs, replicatedCluster } from '../replicated-cluster.ts';
+import type { CalmCluster } from '../clusters/calm-cluster.ts';
+import { pdEndpoints } from '../clusters/product-nodes.ts';
+import { durationMs, replicatedCluster } from '../clusters/replicated-cluster.ts';
 
 interface Member {
   readonly db: Database;

@@ -4,8 +4,8 @@
  */
 import { fromUtf8, type Prng } from '@tessera/base';
 import { type Change, ClientError, type GapChange, type WatchOptions } from '@tessera/client';
-import { CheckFailure } from '../check-failure.ts';
-import { CLIENTS } from '../simulation.ts';
+import { CheckFailure } from '../checks/check-failure.ts';
+import { CLIENTS } from '../runner/simulation.ts';
 import { type MvccDump, versionsOf } from './mvcc-dump.ts';
 import { TxnAborted } from './region-calls.ts';
 import { drawStyle } from './styles.ts';

@@ -4,10 +4,10 @@
  */
 import { Prng, silentLogger } from '@tessera/base';
 import { type Client, type ClientEnv, ClientError, connect } from '@tessera/client';
-import type { Scheduler } from '../scheduler.ts';
-import { MachineClock, SimClock } from '../sim-clock.ts';
-import type { SimInternet } from '../sim-internet.ts';
-import { SimProcess, type Source } from '../sim-process.ts';
+import type { Scheduler } from '../world/scheduler.ts';
+import { MachineClock, SimClock } from '../world/sim-clock.ts';
+import type { SimInternet } from '../world/sim-internet.ts';
+import { SimProcess, type Source } from '../world/sim-process.ts';
 import { TxnAborted } from './region-calls.ts';
 import { TxnClient } from './txn-client.ts';
 

@@ -7,7 +7,7 @@ import { decodeBytes } from '@tessera/codec';
 import { ColumnType, FieldType, readRows } from '@tessera/datum';
 import * as tipb from '@tessera/proto/tipb';
 import { loadPushDown } from '@tessera/store';
-import { CheckFailure } from '../check-failure.ts';
+import { CheckFailure } from '../checks/check-failure.ts';
 import { type MvccDump, versionsOf } from './mvcc-dump.ts';
 import { drawStyle, ended } from './styles.ts';
 import { AUDITOR, TxnLoad } from './txn-load.ts';

@@ -1,7 +1,7 @@
 /** The list-append workload. Reads reveal the order of writes, which `elle.ts` checks against snapshot isolation. */
 import type { Prng } from '@tessera/base';
 import { sleep } from '@tessera/env';
-import { CheckFailure } from '../check-failure.ts';
+import { CheckFailure } from '../checks/check-failure.ts';
 import { findAnomaly, type ListTxn } from './elle.ts';
 import { type MvccDump, versionsOf } from './mvcc-dump.ts';
 import { drawStyle } from './styles.ts';

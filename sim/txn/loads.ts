@@ -2,9 +2,9 @@
 
 import { must } from '@tessera/base';
 import type { StoreConfig } from '@tessera/store';
-import type { LoadName } from '../scenario.ts';
-import type { SharedPlace } from '../shared-place.ts';
+import type { LoadName } from '../scenarios/scenario.ts';
 import { Tables } from '../tables/tables.ts';
+import type { SharedPlace } from '../world/shared-place.ts';
 import { Bank } from './bank.ts';
 import { Collector } from './collector.ts';
 import { Counters } from './counters.ts';

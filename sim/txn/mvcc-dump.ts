@@ -13,7 +13,7 @@ import {
 } from '@tessera/codec';
 import { CF, type EngineSnapshot, type KvEngine, runRead } from '@tessera/engine';
 import type { Region } from '@tessera/proto/metapb';
-import { coverFlaw, type StoreView } from '../checkers.ts';
+import { coverFlaw, type StoreView } from '../checks/checkers.ts';
 import type { Version, Versions } from './txn-history.ts';
 
 export interface KeyDump {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { must } from '@tessera/base';
-import { seedsUntilCaught } from '../mutation.ts';
-import { runOnce } from '../run.ts';
+import { seedsUntilCaught } from '../mutants/mutation.ts';
+import { runOnce } from '../runner/run.ts';
 import { TABLE_MUTANTS } from '../tables/table-mutants.ts';
 
 test('simulator: a history has a dependency cycle without the serializable option, and none with it', async () => {

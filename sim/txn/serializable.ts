@@ -11,7 +11,7 @@ import type { AnyTable, Client, Transaction } from '@tessera/client';
 import '@tessera/client/testing/tables';
 import { sleep } from '@tessera/env';
 import { loadPushDown } from '@tessera/store';
-import { CheckFailure } from '../check-failure.ts';
+import { CheckFailure } from '../checks/check-failure.ts';
 import type { Session } from './fleet.ts';
 import type { MvccDump } from './mvcc-dump.ts';
 import { ended } from './styles.ts';

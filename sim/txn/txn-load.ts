@@ -3,9 +3,9 @@
  * reads, writes and results are recorded, and at the end they are checked against the stores' data.
  */
 import type { Prng } from '@tessera/base';
-import { CheckFailure } from '../check-failure.ts';
-import type { Load } from '../load.ts';
-import { CLIENTS } from '../simulation.ts';
+import { CheckFailure } from '../checks/check-failure.ts';
+import type { Load } from '../runner/load.ts';
+import { CLIENTS } from '../runner/simulation.ts';
 import { ClientDied, type Fleet, type Session } from './fleet.ts';
 import { type Allowances, findMvccFlaw, lockedKeys } from './mvcc-check.ts';
 import { type MvccDump, versionsOf } from './mvcc-dump.ts';

@@ -3,7 +3,7 @@ import { rollbackRecord } from '@tessera/codec';
 import { PdClient } from '@tessera/pd-client';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { type RegionObserver, TxnStorage, txn } from '@tessera/storage';
-import type { Mutant } from '../mutant.ts';
+import type { Mutant } from '../mutants/mutant.ts';
 
 const { ConcurrencyManager, MvccTxn } = txn;
 

@@ -13,7 +13,7 @@ import {
 } from '@tessera/engine';
 import type { Disk } from '@tessera/env';
 import { microtasks } from '@tessera/env/memory';
-import { SimDisk } from '../../sim/sim-disk.ts';
+import { SimDisk } from '../../sim/world/sim-disk.ts';
 import { batchOf, ModelEngine, type Op, randomOps, rows } from '../contract/kv-engine.ts';
 import { encrypted } from '../support/encrypted.ts';
 import { policy } from '../support/gone-policy.ts';

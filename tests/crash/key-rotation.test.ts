@@ -9,7 +9,7 @@ import { fromLatin1, latin1, utf8 } from '@tessera/base';
 import { Encryption, type EncryptionConfig } from '@tessera/encryption';
 import { CF, LsmEngine, runRead, WriteBatch } from '@tessera/engine';
 import { createMemoryEnv, microtasks } from '@tessera/env/memory';
-import { SimDisk } from '../../sim/sim-disk.ts';
+import { SimDisk } from '../../sim/world/sim-disk.ts';
 
 const SEEDS = Number(process.env['TESSERA_CRASH_SEEDS'] ?? 1);
 const PLAIN = { type: 'plaintext', path: '' } as const;

@@ -10,7 +10,7 @@ import { Prng, silentLogger } from '@tessera/base';
 import type { Disk, Env } from '@tessera/env';
 import { ManualClock } from '@tessera/env/memory';
 import { type LogEntry, RaftLog, RaftLogError, type RaftLogOptions } from '@tessera/raft-log';
-import { SimDisk } from '../../sim/sim-disk.ts';
+import { SimDisk } from '../../sim/world/sim-disk.ts';
 import { encrypted } from '../support/encrypted.ts';
 
 const OPTIONS: RaftLogOptions = {

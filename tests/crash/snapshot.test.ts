@@ -9,8 +9,8 @@ import { crc32c, must, utf8 } from '@tessera/base';
 import { CF, type EngineSnapshot, type KvEngine, LsmEngine, runRead } from '@tessera/engine';
 import type { Env } from '@tessera/env';
 import { TestStores } from '@tessera/raftstore/testing';
-import { SimDisk } from '../../sim/sim-disk.ts';
-import { smallLsm } from '../../sim/small-engines.ts';
+import { smallLsm } from '../../sim/clusters/small-engines.ts';
+import { SimDisk } from '../../sim/world/sim-disk.ts';
 import { encrypted } from '../support/encrypted.ts';
 
 const CONFIG = {

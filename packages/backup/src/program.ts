@@ -17,14 +17,14 @@ import {
 } from '@tessera/client/option-check';
 import { composeTimestamp, physicalMsOf } from '@tessera/codec';
 import { PdError } from '@tessera/pd-client';
-import { type Progress, backup as runBackup } from './backup.ts';
-import { checkDestination, openBackupStorage, type Place } from './backup-storage.ts';
-import { flashback as runFlashback } from './flashback.ts';
-import { restoreChain } from './restore-cluster.ts';
+import { flashback as runFlashback } from './admin/flashback.ts';
+import { checkDestination, openBackupStorage, type Place } from './format/backup-storage.ts';
+import { restoreChain } from './restore/restore-cluster.ts';
 import { resolveSchedule } from './schedule/catalog.ts';
+import { type Progress, backup as runBackup } from './snapshot/backup.ts';
 
-export type { Progress } from './backup.ts';
-export { BackupError, BulkError } from './backup-error.ts';
+export { BackupError, BulkError } from './common/backup-error.ts';
+export type { Progress } from './snapshot/backup.ts';
 
 /** No database is older than this. A smaller timestamp is a number of another kind, such as milliseconds. */
 const FIRST_MS = Date.UTC(2000);

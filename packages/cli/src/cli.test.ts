@@ -6,9 +6,9 @@ import { afterEach, beforeEach, test } from 'node:test';
 import { PROCESS_LABEL } from '@tessera/base';
 import { defaultStoreConfig, STORE_VERSION } from '@tessera/store';
 import { runCli } from './cli.ts';
-import { UsageError } from './failure.ts';
-import { threadConfig } from './store-threads.ts';
-import { terminal } from './terminal.ts';
+import { UsageError } from './common/failure.ts';
+import { terminal } from './common/terminal.ts';
+import { threadConfig } from './server/store-threads.ts';
 
 let out = '';
 let err = '';

@@ -2,20 +2,20 @@
 import { VERSION } from '@tessera/base/version';
 import { STORE_VERSION } from '@tessera/store/version';
 import { Command, CommanderError, InvalidArgumentError } from 'commander';
-import { failureOf } from './failure.ts';
-import { programName } from './hint.ts';
-import { addSubcommands, type Subcommands } from './subcommands.ts';
-import { terminal, visible } from './terminal.ts';
+import { failureOf } from './common/failure.ts';
+import { programName } from './common/hint.ts';
+import { addSubcommands, type Subcommands } from './common/subcommands.ts';
+import { terminal, visible } from './common/terminal.ts';
 
 /** Returns the loaders of the top-level commands. `argv` begins with the name of the command. */
 const subcommands = (argv: readonly string[]): Subcommands => ({
-  playground: async () => (await import('./playground.ts')).playgroundCommand(),
+  playground: async () => (await import('./playground/playground.ts')).playgroundCommand(),
   init: async () => (await import('./init/init.ts')).initCommand(),
-  pd: async () => (await import('./pd.ts')).pdCommand(),
-  store: async () => (await import('./store.ts')).storeCommand(),
+  pd: async () => (await import('./server/pd.ts')).pdCommand(),
+  store: async () => (await import('./server/store.ts')).storeCommand(),
   ctl: async () => (await import('./ctl/ctl.ts')).ctlCommand(argv.slice(1)),
-  shell: async () => (await import('./shell.ts')).shellCommand(),
-  console: async () => (await import('./console.ts')).consoleCommand(),
+  shell: async () => (await import('./interactive/shell.ts')).shellCommand(),
+  console: async () => (await import('./interactive/console.ts')).consoleCommand(),
   backup: async () => (await import('./bulk/backup.ts')).backupCommand(),
   restore: async () => (await import('./bulk/backup.ts')).restoreCommand(),
   copy: async () => (await import('./bulk/copy.ts')).copyCommand(),
@@ -23,7 +23,7 @@ const subcommands = (argv: readonly string[]): Subcommands => ({
   list: async () => (await import('./bulk/backup.ts')).listCommand(),
   import: async () => (await import('./bulk/import.ts')).importCommand(),
   export: async () => (await import('./bulk/export.ts')).exportCommand(),
-  migrate: async () => (await import('./migrate.ts')).migrateCommand(),
+  migrate: async () => (await import('./bulk/migrate.ts')).migrateCommand(),
   // An empty command line loads every command.
   completion: async () => (await import('./completion/completion.ts')).completionCommand(() => createProgram([])),
 });

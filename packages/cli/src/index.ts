@@ -1,4 +1,4 @@
 /** The package entry point. It exposes the CLI as a function, for tests and for applications that embed it. */
 export { createProgram, runCli } from './cli.ts';
-export { terminal } from './terminal.ts';
-export { SERVER_FLAGS } from './v8-flags.ts';
+export { terminal } from './common/terminal.ts';
+export { SERVER_FLAGS } from './server/v8-flags.ts';

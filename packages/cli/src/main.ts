@@ -5,8 +5,8 @@
  */
 import { enableCompileCache } from 'node:module';
 import { setFlagsFromString } from 'node:v8';
-import { memoryLaunch, missingSettings, relaunch, threadFlags } from './memory-launch.ts';
-import { SERVER_FLAGS } from './v8-flags.ts';
+import { memoryLaunch, missingSettings, relaunch, threadFlags } from './server/memory-launch.ts';
+import { SERVER_FLAGS } from './server/v8-flags.ts';
 
 const launch = memoryLaunch(process.argv.slice(2));
 relaunch(launch && missingSettings(launch, process.env, process.execArgv));

@@ -1,10 +1,10 @@
 /** Compares the transactional keys of the two databases by the checksums that their stores compute. */
 import type { KeyRange } from '@tessera/base';
-import type { BulkCluster } from '../bulk-cluster.ts';
-import { dryRunOn } from '../range-backup.ts';
-import { type Sums, sumsOf } from '../restore-checksum.ts';
-import { runConcurrently } from '../run-concurrently.ts';
-import { SafePoint } from '../safe-point.ts';
+import type { BulkCluster } from '../common/bulk-cluster.ts';
+import { runConcurrently } from '../common/run-concurrently.ts';
+import { SafePoint } from '../common/safe-point.ts';
+import { type Sums, sumsOf } from '../restore/restore-checksum.ts';
+import { dryRunOn } from '../snapshot/range-backup.ts';
 import type { CopyContext } from './copy-context.ts';
 
 /** The number of regions that a backup of three stores reads at a time. */

@@ -1,6 +1,6 @@
 /** What the parts of a copy share while a command holds the lease on the target. */
 import type { Client } from '@tessera/client';
-import type { BulkCluster } from '../bulk-cluster.ts';
+import type { BulkCluster } from '../common/bulk-cluster.ts';
 import type { CopyScope } from './copy-scope.ts';
 import type { TargetLease } from './target-lease.ts';
 

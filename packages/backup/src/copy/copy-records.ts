@@ -1,8 +1,8 @@
 /** Opens the records of a copy in PD, which `copy-status.ts` in pd-client describes. */
 import { INCOMING_KEY, type IncomingCopy, OUTGOING_KEY, type OutgoingCopy } from '@tessera/pd-client/copy-status';
-import { BackupError } from '../backup-error.ts';
-import type { BulkCluster } from '../bulk-cluster.ts';
-import { PdRecord } from '../pd-record.ts';
+import { BackupError } from '../common/backup-error.ts';
+import type { BulkCluster } from '../common/bulk-cluster.ts';
+import { PdRecord } from '../common/pd-record.ts';
 
 /** Another command has changed a record since this one read it. */
 export class Superseded extends BackupError {

@@ -13,10 +13,10 @@ import {
 } from '@tessera/client/inventory';
 import type { RawApi } from '@tessera/codec';
 import type { KeyspaceInfo } from '@tessera/pd-client';
-import { BackupError } from '../backup-error.ts';
-import type { BulkCluster } from '../bulk-cluster.ts';
-import { rawApiOf } from '../raw-api.ts';
-import { createKeyspace, restoreMetadata } from '../restore-metadata.ts';
+import { BackupError } from '../common/backup-error.ts';
+import type { BulkCluster } from '../common/bulk-cluster.ts';
+import { rawApiOf } from '../common/raw-api.ts';
+import { createKeyspace, restoreMetadata } from '../restore/restore-metadata.ts';
 
 export class CopyScope {
   readonly api: RawApi;

@@ -15,8 +15,8 @@ import {
 import { orAborted, sleep } from '@tessera/env';
 import { PdError } from '@tessera/pd-client';
 import { COPY_STOPPED_MS, FENCED_TEXT, type IncomingCopy, sourceFailureOf } from '@tessera/pd-client/copy-status';
-import { BackupError } from '../backup-error.ts';
-import { BulkCluster } from '../bulk-cluster.ts';
+import { BackupError } from '../common/backup-error.ts';
+import { BulkCluster } from '../common/bulk-cluster.ts';
 import { type AttemptResult, CopyAttempt, type CopyEvent, type CopyMode, CutoverError } from './copy-attempt.ts';
 import { incomingRecord, outgoingRecord, Superseded } from './copy-records.ts';
 import { CopyScope } from './copy-scope.ts';

@@ -2,8 +2,8 @@
 import { describeError } from '@tessera/base';
 import { GrpcError, Status } from '@tessera/grpc';
 import { Tessera } from '@tessera/proto/tesserapb';
-import { BackupError } from '../backup-error.ts';
-import type { BulkCluster } from '../bulk-cluster.ts';
+import { BackupError } from '../common/backup-error.ts';
+import type { BulkCluster } from '../common/bulk-cluster.ts';
 
 /** A store reads one key from PD, syncs a small file, and waits for its writes in flight. */
 const TIMEOUT_MS = 4000;

@@ -1,5 +1,5 @@
 /** The live copy of a database into another one. */
-export { BackupError } from '../backup-error.ts';
+export { BackupError } from '../common/backup-error.ts';
 export { type CopyOptions, type CopyResult, copy } from './copy.ts';
 export type { CopyEvent, CopyMode } from './copy-attempt.ts';
 export { storageApiOf } from './copy-scope.ts';

@@ -1,9 +1,9 @@
 /** Copies a snapshot of the transactional keys by SST ingestion. The next batch is read while one is being loaded. */
 import { compareBytes, fromHex, type KeyRange, must, overlapOf, successor, toHex } from '@tessera/base';
 import type { KvPair } from '@tessera/client';
-import { scanBoundsOf } from '../check-empty.ts';
-import type { Progress } from '../files.ts';
-import { PairLoader } from '../load-pairs.ts';
+import type { Progress } from '../format/files.ts';
+import { PairLoader } from '../load/load-pairs.ts';
+import { scanBoundsOf } from '../restore/check-empty.ts';
 import type { CopyContext } from './copy-context.ts';
 import { scanPages } from './scan-pages.ts';
 

@@ -7,8 +7,8 @@ import type { Client, KvPair } from '@tessera/client';
 import { isVersionedKey } from '@tessera/client/inventory';
 import type { ChangeReader } from '@tessera/client/replication';
 import { keyspaceIdAt } from '@tessera/codec';
-import { scanBoundsOf } from '../check-empty.ts';
-import { runConcurrently } from '../run-concurrently.ts';
+import { runConcurrently } from '../common/run-concurrently.ts';
+import { scanBoundsOf } from '../restore/check-empty.ts';
 import type { CopyContext } from './copy-context.ts';
 import { differences, scanPages, type Write } from './scan-pages.ts';
 

@@ -4,8 +4,8 @@
  */
 import { earlierTs } from '@tessera/codec';
 import { HistoryJournal, type Restart, restartName } from '@tessera/pd-client/history';
-import { BackupError } from '../backup-error.ts';
-import { describeFork, forkOf } from '../history-checks.ts';
+import { BackupError } from '../common/backup-error.ts';
+import { describeFork, forkOf } from '../history/history-checks.ts';
 import type { CopyContext } from './copy-context.ts';
 
 export class SourceTimeline {

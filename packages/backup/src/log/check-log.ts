@@ -13,8 +13,8 @@ import {
 } from '@tessera/codec';
 import { type ExternalStorage, readLogPart, StorageError } from '@tessera/external-storage';
 import { type CipherInfoInit, FileType } from '@tessera/proto/backup';
-import type { FileFlaw, Progress } from '../files.ts';
-import { runConcurrently } from '../run-concurrently.ts';
+import { runConcurrently } from '../common/run-concurrently.ts';
+import type { FileFlaw, Progress } from '../format/files.ts';
 import type { LogFilePart, LogManifest } from './log-manifest.ts';
 
 const PARTS_AT_ONCE = 8;

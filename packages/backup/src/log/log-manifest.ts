@@ -19,11 +19,11 @@ import { type RangeDeletion, type Restart, readLogRestarts } from '@tessera/pd-c
 import { DecodeError } from '@tessera/proto';
 import { type DataFileInfo, FileType, Metadata } from '@tessera/proto/backup';
 import { LogChain, LogRangeDeletions, LogTables } from '@tessera/proto/tesserapb';
-import { BackupError } from '../backup-error.ts';
-import { timestampText } from '../describe.ts';
-import { type FileFlaw, summarizeFlaws } from '../files.ts';
-import { isLogManifest, readMeta } from '../manifest.ts';
-import { runConcurrently } from '../run-concurrently.ts';
+import { BackupError } from '../common/backup-error.ts';
+import { timestampText } from '../common/describe.ts';
+import { runConcurrently } from '../common/run-concurrently.ts';
+import { type FileFlaw, summarizeFlaws } from '../format/files.ts';
+import { isLogManifest, readMeta } from '../format/manifest.ts';
 import { findLostEnds, hasDataFile, isMisspelled, type LogFlaw, locateFlaws, parseFlushName } from './lost-flushes.ts';
 
 const LOG_METADATA = 'v1/backupmeta/';

@@ -24,11 +24,11 @@ import { type CipherInfoInit, CompressionType, type StorageBackend, StreamBackup
 import { Compare_CompareTarget, type CompareInit, type RequestOpInit } from '@tessera/proto/etcdserverpb';
 import { LogBackup } from '@tessera/proto/logbackup';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
-import { BackupError } from '../backup-error.ts';
-import { BulkCluster } from '../bulk-cluster.ts';
-import { LOCK_FILE, LOCK_TEXT, META_FILE, writeMeta } from '../manifest.ts';
-import { findOmittedKeys, warnOfOmitted } from '../omitted-keys.ts';
-import { checkApiVersion } from '../raw-api.ts';
+import { BackupError } from '../common/backup-error.ts';
+import { BulkCluster } from '../common/bulk-cluster.ts';
+import { findOmittedKeys, warnOfOmitted } from '../common/omitted-keys.ts';
+import { checkApiVersion } from '../common/raw-api.ts';
+import { LOCK_FILE, LOCK_TEXT, META_FILE, writeMeta } from '../format/manifest.ts';
 
 /** How long GC keeps the versions that the log needs while no store reports progress. */
 const SAFE_POINT_SECONDS = 24n * 3600n;

@@ -7,7 +7,7 @@
  */
 import { laterTs, physicalMsOf } from '@tessera/codec';
 import type { ExternalStorage } from '@tessera/external-storage';
-import type { FileFlaw } from '../files.ts';
+import type { FileFlaw } from '../format/files.ts';
 
 export const NEVER: bigint = 2n ** 64n - 1n;
 const DATA_FILE = /\/(\d+)\/(\d+)-[\w-]+\.log$/;

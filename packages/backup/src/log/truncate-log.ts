@@ -3,8 +3,8 @@ import { utf8 } from '@tessera/base';
 import { RAW_KEY_BYTE } from '@tessera/codec';
 import type { ExternalStorage } from '@tessera/external-storage';
 import { LOG_RESTARTS, OUTCOME_WINDOW, restartName } from '@tessera/pd-client/history';
-import { BackupError } from '../backup-error.ts';
-import { timestampText } from '../describe.ts';
+import { BackupError } from '../common/backup-error.ts';
+import { timestampText } from '../common/describe.ts';
 import {
   checkMetadata,
   HEADS,

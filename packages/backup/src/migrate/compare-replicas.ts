@@ -19,7 +19,7 @@ import { CommandPri, type ContextInit, IsolationLevel } from '@tessera/proto/kvr
 import type { Peer, Region } from '@tessera/proto/metapb';
 import { Tikv } from '@tessera/proto/tikvpb';
 import { ChecksumRequest, ChecksumResponse } from '@tessera/proto/tipb';
-import { type BulkCluster, Retry } from '../bulk-cluster.ts';
+import { type BulkCluster, Retry } from '../common/bulk-cluster.ts';
 
 const COPROCESSOR_CHECKSUM = 105;
 /** Both stores stop a coprocessor request after a minute. */

@@ -3,7 +3,7 @@
 import { parseSize } from '@tessera/base';
 import { requestPd } from '@tessera/client/inventory';
 import { requestHttp } from '@tessera/pd-client/http';
-import { type BulkCluster, Retry } from '../bulk-cluster.ts';
+import { type BulkCluster, Retry } from '../common/bulk-cluster.ts';
 import { MigrationError } from './migration-error.ts';
 
 const TIMEOUT_MS = 10_000;

@@ -6,7 +6,7 @@ import { Keyspace } from '@tessera/proto/keyspacepb';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import { PD } from '@tessera/proto/pdpb';
 import { UserList } from '@tessera/proto/tesserapb';
-import type { BulkCluster } from '../bulk-cluster.ts';
+import type { BulkCluster } from '../common/bulk-cluster.ts';
 
 const CALL = { timeoutMs: 10_000 };
 /** No client stores this key, so deleting it changes nothing. */

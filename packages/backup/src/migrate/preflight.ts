@@ -1,8 +1,8 @@
 /** Checks, without changing anything, whether a cluster can be migrated safely. */
 import { describeError, formatSize, parseDurationMs, parseSize, prefixEnd, utf8 } from '@tessera/base';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
-import type { BulkCluster } from '../bulk-cluster.ts';
-import { runConcurrently } from '../run-concurrently.ts';
+import type { BulkCluster } from '../common/bulk-cluster.ts';
+import { runConcurrently } from '../common/run-concurrently.ts';
 import {
   IMPLEMENTATION_NAMES,
   type Implementation,

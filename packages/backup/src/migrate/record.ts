@@ -1,6 +1,6 @@
 /** The state of a migration in PD. A command that stops, reverses or resumes a migration changes it first. */
-import type { BulkCluster } from '../bulk-cluster.ts';
-import { PdRecord } from '../pd-record.ts';
+import type { BulkCluster } from '../common/bulk-cluster.ts';
+import { PdRecord } from '../common/pd-record.ts';
 import { MigrationError } from './migration-error.ts';
 import type { Implementation, StoreWeights } from './pd-admin.ts';
 

@@ -3,13 +3,13 @@
  * that cannot be read is recorded as a flaw, so that it affects only the restores that need it.
  */
 import { ifDenied, StorageError, subfolder } from '@tessera/external-storage';
-import { BackupError } from '../backup-error.ts';
-import type { ChainOptions, Location } from '../chain.ts';
-import { timestampText } from '../describe.ts';
-import type { FileFlaw } from '../files.ts';
+import { BackupError } from '../common/backup-error.ts';
+import { timestampText } from '../common/describe.ts';
+import type { ChainOptions, Location } from '../format/chain.ts';
+import type { FileFlaw } from '../format/files.ts';
+import { type Manifest, META_FILE } from '../format/manifest.ts';
 import { type LogManifest, readLog } from '../log/log-manifest.ts';
-import { type Manifest, META_FILE } from '../manifest.ts';
-import { readPlan } from '../restore-plan.ts';
+import { readPlan } from '../restore/restore-plan.ts';
 import { type Folder, listFolders, OWNER_FILE } from './folders.ts';
 
 export interface FullBackup extends Folder, Pick<Manifest, 'endVersion' | 'markTs' | 'finishedTs' | 'apiVersion'> {

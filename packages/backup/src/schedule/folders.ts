@@ -6,8 +6,8 @@
  *   log-20260101T090000456Z/      a log backup. There is a new one when the schedule is set again, and after a fork
  */
 import { EMPTY_BYTES } from '@tessera/base';
-import type { Location } from '../chain.ts';
-import { META_FILE } from '../manifest.ts';
+import type { Location } from '../format/chain.ts';
+import { META_FILE } from '../format/manifest.ts';
 
 export const OWNER_FILE = 'schedule.json';
 /** Marks a folder that retention removes as soon as no restore reads it. */

@@ -9,10 +9,10 @@
 import { allRawKeys } from '@tessera/client/inventory';
 import { laterTs, physicalMsOf } from '@tessera/codec';
 import type { RestorableInterval } from '@tessera/pd-client/backup-status';
-import { forkOf, positionOf } from '../history-checks.ts';
+import { forkOf, positionOf } from '../history/history-checks.ts';
+import { uncertainTimes } from '../history/range-deletions.ts';
 import { flawsWithin, partsWithin, spanOf } from '../log/log-manifest.ts';
 import { NEVER } from '../log/lost-flushes.ts';
-import { uncertainTimes } from '../range-deletions.ts';
 import { type Catalog, type FullBackup, logAfter, type ScheduledLog } from './catalog.ts';
 
 /** The timestamps from `from` to `to`, inclusive. */

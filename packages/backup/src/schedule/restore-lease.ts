@@ -10,8 +10,8 @@ import { fromUtf8, ignoreFault, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import type { Timer } from '@tessera/env';
 import type { ExternalStorage } from '@tessera/external-storage';
-import { BackupError } from '../backup-error.ts';
-import { LOCK_FILE } from '../manifest.ts';
+import { BackupError } from '../common/backup-error.ts';
+import { LOCK_FILE } from '../format/manifest.ts';
 import { EXPIRED_FILE, isFullFolder } from './folders.ts';
 
 const PREFIX = 'restore/lease-';

@@ -28,13 +28,13 @@ import {
 } from '@tessera/pd-client/backup-status';
 import { HistoryJournal, isLogForked } from '@tessera/pd-client/history';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
-import { backup } from '../backup.ts';
-import { BackupError } from '../backup-error.ts';
-import type { Place } from '../backup-storage.ts';
-import { forkOf, positionOf, SnapshotLostError } from '../history-checks.ts';
+import { BackupError } from '../common/backup-error.ts';
+import type { Place } from '../format/backup-storage.ts';
+import { forkOf, positionOf, SnapshotLostError } from '../history/history-checks.ts';
 import { readTruncation, TRUNCATED_FILE } from '../log/log-manifest.ts';
 import { flushLog, pauseLog, readBackupKeys, readLogTask, startLog, stopLog } from '../log/log-tasks.ts';
 import { truncateLog } from '../log/truncate-log.ts';
+import { backup } from '../snapshot/backup.ts';
 import { type Catalog, type FullBackup, readCatalog } from './catalog.ts';
 import { expireFolder, folderName, listFolders, OWNER_FILE, removeFolder } from './folders.ts';
 import { restorableTimes } from './restorable.ts';

@@ -4,8 +4,8 @@
  */
 import { type Clock, sleep } from '@tessera/env';
 import type { ScheduleProgress } from '@tessera/pd-client/backup-status';
-import type { Location } from '../chain.ts';
-import { type FileFlaw, findMissingFiles, isIntact } from '../files.ts';
+import type { Location } from '../format/chain.ts';
+import { type FileFlaw, findMissingFiles, isIntact } from '../format/files.ts';
 import { checkLogParts } from '../log/check-log.ts';
 import { type Catalog, readCatalog } from './catalog.ts';
 

@@ -13,10 +13,10 @@ import {
   SCHEDULER_KEY,
 } from '@tessera/pd-client/backup-status';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
-import { BackupError } from '../backup-error.ts';
-import type { Location } from '../chain.ts';
+import { BackupError } from '../common/backup-error.ts';
+import type { Location } from '../format/chain.ts';
+import { LOCK_FILE, META_FILE } from '../format/manifest.ts';
 import { backupStatus, pauseLog, readBackupKeys, redefineLog, startLog, stopLog } from '../log/log-tasks.ts';
-import { LOCK_FILE, META_FILE } from '../manifest.ts';
 import { folderName, OWNER_FILE } from './folders.ts';
 
 export type ScheduleOptions = Location & Pick<BackupSchedule, 'everyMs' | 'keepMs' | 'bytesPerSec'>;

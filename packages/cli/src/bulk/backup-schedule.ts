@@ -3,9 +3,9 @@ import { formatDurationMs, parseDurationMs } from '@tessera/base';
 import { storageText } from '@tessera/external-storage';
 import { SCHEDULE_TASK } from '@tessera/pd-client/backup-status';
 import { Command } from 'commander';
-import { UsageError } from '../failure.ts';
-import { timeText } from '../point-in-time.ts';
-import { json, print, printWarnings, terminal } from '../terminal.ts';
+import { UsageError } from '../common/failure.ts';
+import { timeText } from '../common/point-in-time.ts';
+import { json, print, printWarnings, terminal } from '../common/terminal.ts';
 import {
   bytesOf,
   openDestination,

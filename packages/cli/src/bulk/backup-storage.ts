@@ -3,8 +3,8 @@ import type { Place } from '@tessera/backup';
 import { fromHex, parseSize } from '@tessera/base';
 import type { SentCredentials } from '@tessera/external-storage';
 import { type Command, Option } from 'commander';
-import { UsageError } from '../failure.ts';
-import { readInput } from '../input.ts';
+import { UsageError } from '../common/failure.ts';
+import { readInput } from '../common/input.ts';
 
 export const STORAGE_URL =
   'a directory that all stores can reach, s3://bucket/prefix, gcs://bucket/prefix or azure://container/prefix';

@@ -5,7 +5,7 @@ import { join, relative } from 'node:path';
 import { after, test } from 'node:test';
 import { openEmbedded } from '@tessera/embedded';
 import type { Command } from 'commander';
-import { terminal } from '../terminal.ts';
+import { terminal } from '../common/terminal.ts';
 import { backupCommand, listCommand, restoreCommand, verifyCommand } from './backup.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'tessera-backup-commands-'));

@@ -2,9 +2,9 @@
 import type { ChainOptions, FileFlaw, Place, Progress } from '@tessera/backup';
 import { formatSize } from '@tessera/base';
 import { Command, Option } from 'commander';
-import { UsageError } from '../failure.ts';
-import { POINT_IN_TIME, parsePointInTime, timeText } from '../point-in-time.ts';
-import { json, print, printWarnings } from '../terminal.ts';
+import { UsageError } from '../common/failure.ts';
+import { POINT_IN_TIME, parsePointInTime, timeText } from '../common/point-in-time.ts';
+import { json, print, printWarnings } from '../common/terminal.ts';
 import { backupStatusCommand, scheduleCommand } from './backup-schedule.ts';
 import {
   bytesOf,

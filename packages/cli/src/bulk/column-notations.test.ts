@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { runCli } from '../cli.ts';
-import { terminal } from '../terminal.ts';
+import { terminal } from '../common/terminal.ts';
 
 const ROOT = mkdtempSync(join(tmpdir(), 'tessera-notations-'));
 after(() => rmSync(ROOT, { recursive: true, force: true }));

@@ -2,7 +2,7 @@
  * Decides how each number and date column of a CSV file is written. Every value of a column rules out the notations
  * in which it is invalid. If those that remain read a value differently, the user must choose.
  */
-import type { UsageError } from '../failure.ts';
+import type { UsageError } from '../common/failure.ts';
 import {
   currencyOf,
   DATE_ORDERS,

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { open } from '@tessera/kv';
 import { runCli } from '../cli.ts';
-import { terminal } from '../terminal.ts';
+import { terminal } from '../common/terminal.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'tessera-copy-'));
 const path = (name: string): string => join(root, name);

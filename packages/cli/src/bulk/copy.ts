@@ -7,10 +7,10 @@ import type { Client } from '@tessera/client';
 import type { ProfileOptions } from '@tessera/client/profile';
 import { createNodeEnv } from '@tessera/env/node';
 import { Command } from 'commander';
-import { UsageError } from '../failure.ts';
-import { openDirectory } from '../open-directory.ts';
-import { timeText } from '../point-in-time.ts';
-import { json, print, printWarnings, terminal } from '../terminal.ts';
+import { UsageError } from '../common/failure.ts';
+import { openDirectory } from '../common/open-directory.ts';
+import { timeText } from '../common/point-in-time.ts';
+import { json, print, printWarnings, terminal } from '../common/terminal.ts';
 import { CONNECT_MS, stopOnSignal } from './database.ts';
 import { progressBar } from './progress.ts';
 

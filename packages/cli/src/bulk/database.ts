@@ -6,13 +6,13 @@ import { silentLogger } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { createNodeEnv } from '@tessera/env/node';
 import type { Command } from 'commander';
-import { connectDetecting, type KeyKind } from '../connect-detecting.ts';
-import { addConnectionOptions } from '../connection-options.ts';
+import { connectDetecting, type KeyKind } from '../common/connect-detecting.ts';
+import { addConnectionOptions } from '../common/connection-options.ts';
+import { UsageError } from '../common/failure.ts';
+import { openDirectory } from '../common/open-directory.ts';
+import { apiVersionOption, KEYSPACE_HELP, keysOf, parseEndpoints, storeConfigOption } from '../common/options.ts';
+import { endAtOnce, stopSignal } from '../common/signals.ts';
 import { tlsOptions, tokenOf } from '../ctl/session.ts';
-import { UsageError } from '../failure.ts';
-import { openDirectory } from '../open-directory.ts';
-import { apiVersionOption, KEYSPACE_HELP, keysOf, parseEndpoints, storeConfigOption } from '../options.ts';
-import { endAtOnce, stopSignal } from '../signals.ts';
 
 export const CONNECT_MS = 20_000;
 /** The shutdown timeout after the first Ctrl-C. A forced exit is safe, because these commands also survive a crash. */

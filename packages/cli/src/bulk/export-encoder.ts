@@ -3,7 +3,7 @@
  * byte.
  */
 import { TesseraError, toHex } from '@tessera/base';
-import { UsageError } from '../failure.ts';
+import { UsageError } from '../common/failure.ts';
 import { fieldText, isJsonObject, parseKeepingNumbers } from './exact-json.ts';
 import { escapeFormula, type Format } from './formats.ts';
 import { shown, shownNames } from './records.ts';

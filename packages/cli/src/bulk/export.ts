@@ -2,8 +2,8 @@
 import { formatSize, prefixEnd, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { Command, Option } from 'commander';
-import { UsageError } from '../failure.ts';
-import { terminal } from '../terminal.ts';
+import { UsageError } from '../common/failure.ts';
+import { terminal } from '../common/terminal.ts';
 import { type DatabaseOptions, withDatabase, withDatabaseOptions } from './database.ts';
 import { createEncoder, type Encoder, type EncoderOptions } from './export-encoder.ts';
 import { FORMATS, type Format, formatOfName } from './formats.ts';

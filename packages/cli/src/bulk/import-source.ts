@@ -3,7 +3,7 @@ import { statSync } from 'node:fs';
 import { basename } from 'node:path';
 import type { Pair } from '@tessera/backup';
 import { fromHex } from '@tessera/base';
-import { UsageError } from '../failure.ts';
+import { UsageError } from '../common/failure.ts';
 import { csvRecords } from './csv-records.ts';
 import { DuplicateKeys } from './duplicate-keys.ts';
 import { FORMATS, type Format, formatOfName } from './formats.ts';

@@ -6,7 +6,7 @@ import { Readable } from 'node:stream';
 import { after, test } from 'node:test';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { fromUtf8, utf8 } from '@tessera/base';
-import { terminal } from '../terminal.ts';
+import { terminal } from '../common/terminal.ts';
 import { DuplicateKeys } from './duplicate-keys.ts';
 import { ImportSource, type SourceOptions } from './import-source.ts';
 import { JsonParser } from './json-records.ts';

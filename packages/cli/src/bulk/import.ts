@@ -4,10 +4,10 @@
 import { formatSize, parseSize } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { Command, Option } from 'commander';
-import { isV1KeyInV2, needsKeyspace } from '../connect-detecting.ts';
-import { UsageError } from '../failure.ts';
-import { parsePositive } from '../options.ts';
-import { json, print, terminal } from '../terminal.ts';
+import { isV1KeyInV2, needsKeyspace } from '../common/connect-detecting.ts';
+import { UsageError } from '../common/failure.ts';
+import { parsePositive } from '../common/options.ts';
+import { json, print, terminal } from '../common/terminal.ts';
 import type { NotationOptions } from './column-notations.ts';
 import { type DatabaseOptions, withDatabase, withDatabaseOptions } from './database.ts';
 import { FORMATS } from './formats.ts';

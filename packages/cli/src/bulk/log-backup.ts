@@ -3,9 +3,9 @@ import { formatSize } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { secretsOf, storageText } from '@tessera/external-storage';
 import { Command } from 'commander';
-import { UsageError } from '../failure.ts';
-import { POINT_IN_TIME, parsePointInTime, timeText } from '../point-in-time.ts';
-import { json, print, printWarnings, terminal } from '../terminal.ts';
+import { UsageError } from '../common/failure.ts';
+import { POINT_IN_TIME, parsePointInTime, timeText } from '../common/point-in-time.ts';
+import { json, print, printWarnings, terminal } from '../common/terminal.ts';
 import {
   openDestination,
   openStorageUrl,

@@ -8,7 +8,7 @@ import { after, test } from 'node:test';
 import type { Pair } from '@tessera/backup';
 import { toHex, utf8 } from '@tessera/base';
 import fc from 'fast-check';
-import { terminal } from '../terminal.ts';
+import { terminal } from '../common/terminal.ts';
 import { createEncoder } from './export-encoder.ts';
 import { formatOfName } from './formats.ts';
 import { ImportSource } from './import-source.ts';

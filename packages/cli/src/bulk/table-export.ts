@@ -3,8 +3,8 @@
  */
 import { formatSize } from '@tessera/base';
 import type { Columns } from '@tessera/client';
-import { UsageError } from '../failure.ts';
-import { terminal } from '../terminal.ts';
+import { UsageError } from '../common/failure.ts';
+import { terminal } from '../common/terminal.ts';
 import { type DatabaseOptions, withDatabase } from './database.ts';
 import { type EncoderOptions, quoted } from './export-encoder.ts';
 import { escapeFormula, type Format, formatOfName } from './formats.ts';

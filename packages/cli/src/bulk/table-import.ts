@@ -11,8 +11,8 @@ import {
   InvalidArgumentError,
   TxnTooLargeError,
 } from '@tessera/client';
-import { UsageError } from '../failure.ts';
-import { json, print, terminal } from '../terminal.ts';
+import { UsageError } from '../common/failure.ts';
+import { json, print, terminal } from '../common/terminal.ts';
 import { FileNotations, type NotationOptions } from './column-notations.ts';
 import { csvRecords } from './csv-records.ts';
 import { type DatabaseOptions, withDatabase } from './database.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { connect } from '@tessera/client';
 import { runCli } from '../cli.ts';
-import { terminal } from '../terminal.ts';
+import { terminal } from '../common/terminal.ts';
 import { startOneStore } from '../testing/one-store.ts';
 
 const COLUMNS = {

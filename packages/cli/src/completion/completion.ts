@@ -1,6 +1,6 @@
 /** `tessera completion SHELL`: generates a shell completion script from the command tree that `--help` shows. */
 import { Argument, Command } from 'commander';
-import { print } from '../terminal.ts';
+import { print } from '../common/terminal.ts';
 import { bashScript } from './bash.ts';
 import { commandTable } from './command-table.ts';
 import { fishScript } from './fish.ts';

@@ -1,7 +1,7 @@
 /** `ctl balance`: manages the key ranges in which stores may balance leaders while PD is unavailable. */
 import { Command } from 'commander';
-import { parsePositive } from '../options.ts';
-import { json, print } from '../terminal.ts';
+import { parsePositive } from '../common/options.ts';
+import { json, print } from '../common/terminal.ts';
 import { checkHex } from './key-text.ts';
 import { table } from './listing.ts';
 import { segment, withPd } from './pd-api.ts';

@@ -9,7 +9,7 @@ import { type Client, connect } from '@tessera/client';
 import { createNodeEnv } from '@tessera/env/node';
 import { createPd, type Pd, parsePdConfig } from '@tessera/pd';
 import { runCli } from '../cli.ts';
-import { terminal } from '../terminal.ts';
+import { terminal } from '../common/terminal.ts';
 
 const GIB = 2 ** 30;
 const original = { ...terminal };

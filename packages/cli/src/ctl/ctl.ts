@@ -1,8 +1,8 @@
 /** `tessera ctl`: administers a running cluster and reads and writes raw keys, using the public client. */
 import { Command, Option } from 'commander';
-import { addConnectionOptions } from '../connection-options.ts';
-import { apiVersionOption, KEYSPACE_HELP, storeConfigOption } from '../options.ts';
-import { addSubcommands, type Subcommands } from '../subcommands.ts';
+import { addConnectionOptions } from '../common/connection-options.ts';
+import { apiVersionOption, KEYSPACE_HELP, storeConfigOption } from '../common/options.ts';
+import { addSubcommands, type Subcommands } from '../common/subcommands.ts';
 import { checkGlobalOptions, isOffline } from './global-options.ts';
 
 const SUBCOMMANDS: Subcommands = {

@@ -4,7 +4,7 @@ import { setTimeout } from 'node:timers/promises';
 import { TesseraError } from '@tessera/base';
 import { type ClusterEvent, type Overview, REGIONS_NOT_CHECKED } from '@tessera/dashboard/api';
 import { Command } from 'commander';
-import { json, print, visible } from '../terminal.ts';
+import { json, print, visible } from '../common/terminal.ts';
 import { table } from './listing.ts';
 import { withPd } from './pd-api.ts';
 import { isJson } from './session.ts';

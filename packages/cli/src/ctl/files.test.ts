@@ -12,7 +12,7 @@ import { CF, LsmEngine, WriteBatch } from '@tessera/engine';
 import { createNodeEnv } from '@tessera/env/node';
 import { RaftLog } from '@tessera/raft-log';
 import { runCli } from '../cli.ts';
-import { terminal } from '../terminal.ts';
+import { terminal } from '../common/terminal.ts';
 
 const real = { ...terminal };
 let out = '';

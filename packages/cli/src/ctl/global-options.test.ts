@@ -4,7 +4,7 @@ import { after, afterEach, before, beforeEach, test } from 'node:test';
 import { connect } from '@tessera/client';
 import type { Command } from 'commander';
 import { runCli } from '../cli.ts';
-import { terminal } from '../terminal.ts';
+import { terminal } from '../common/terminal.ts';
 import { type OneStore, startOneStore } from '../testing/one-store.ts';
 import { ctlCommand } from './ctl.ts';
 import { checkGlobalOptions } from './global-options.ts';

@@ -3,8 +3,8 @@
  * not apply it rejects it. That is the default, which makes a new command safe until it is listed here.
  */
 import type { Command } from 'commander';
-import { UsageError } from '../failure.ts';
-import { terminal } from '../terminal.ts';
+import { UsageError } from '../common/failure.ts';
+import { terminal } from '../common/terminal.ts';
 
 /** The commands that apply `--keyspace` to their keys, each with all its subcommands. */
 const KEYSPACE_COMMANDS = [

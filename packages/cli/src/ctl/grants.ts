@@ -1,8 +1,8 @@
 /** The grants of a user on the command line. PD stores only key prefixes, so names are translated in both directions. */
 import { concatBytes, EMPTY_BYTES, equalBytes, fromHex, fromUtf8, startsWith, toHex } from '@tessera/base';
 import { type Command, Option } from 'commander';
-import { keysOf } from '../options.ts';
-import { visible } from '../terminal.ts';
+import { keysOf } from '../common/options.ts';
+import { visible } from '../common/terminal.ts';
 import { type KeyForm, readKey, shownKey, withKeyForm } from './key-text.ts';
 import { namespaceKeys, tableKeys } from './named-keys.ts';
 import type { PdApi } from './pd-api.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { afterEach, test } from 'node:test';
 import { fromHex, utf8 } from '@tessera/base';
 import fc from 'fast-check';
-import { isUtf8Locale, terminal } from '../terminal.ts';
+import { isUtf8Locale, terminal } from '../common/terminal.ts';
 import { escapeBytes, jsonKey, readKey, readValue, unescapeBytes } from './key-text.ts';
 
 const original = { ...terminal };

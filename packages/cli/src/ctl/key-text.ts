@@ -9,8 +9,8 @@
  */
 import { decodeTextFile, fromHex, toHex, utf8 } from '@tessera/base';
 import type { Command } from 'commander';
-import { UsageError } from '../failure.ts';
-import { escapeCharacter, terminal, visible } from '../terminal.ts';
+import { UsageError } from '../common/failure.ts';
+import { escapeCharacter, terminal, visible } from '../common/terminal.ts';
 
 export interface KeyForm {
   readonly hex?: boolean;

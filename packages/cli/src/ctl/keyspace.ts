@@ -1,6 +1,6 @@
 /** `ctl keyspace`: lists and creates the keyspaces of API V2. */
 import { Command } from 'commander';
-import { json, print } from '../terminal.ts';
+import { json, print } from '../common/terminal.ts';
 import { table } from './listing.ts';
 import { withPd } from './pd-api.ts';
 import { isJson } from './session.ts';

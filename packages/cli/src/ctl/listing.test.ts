@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, test } from 'node:test';
-import { json, terminal } from '../terminal.ts';
+import { json, terminal } from '../common/terminal.ts';
 import { printJsonArray, printTable, table } from './listing.ts';
 
 const original = { ...terminal };

@@ -1,6 +1,6 @@
 /** Streams lists of any length to the output, in columns or as JSON. */
 import stringWidth from 'string-width';
-import { json, print, terminal, visible } from '../terminal.ts';
+import { json, print, terminal, visible } from '../common/terminal.ts';
 
 /** The number of rows that are buffered to determine the column widths. */
 const MEASURED_ROWS = 1000;

@@ -1,6 +1,6 @@
 /** `ctl member`: manages PD membership and leadership. The command names match those of `pd-ctl`. */
 import { Command, InvalidArgumentError } from 'commander';
-import { json, print } from '../terminal.ts';
+import { json, print } from '../common/terminal.ts';
 import { table } from './listing.ts';
 import { type PdApi, segment, withPd } from './pd-api.ts';
 import { type CtlOptions, isJson } from './session.ts';

@@ -1,7 +1,7 @@
 /** Translates the names of namespaces and tables to key prefixes, for grants and placement rules. */
 import { concatBytes, utf8 } from '@tessera/base';
 import { tablePrefix } from '@tessera/codec';
-import { UsageError } from '../failure.ts';
+import { UsageError } from '../common/failure.ts';
 import type { PdApi } from './pd-api.ts';
 import { connectTo } from './session.ts';
 

@@ -1,8 +1,8 @@
 /** `ctl operator`: lists running and finished scheduling operators, and creates and cancels them manually. */
 import { Command } from 'commander';
-import { UsageError } from '../failure.ts';
-import { parseId, parsePositive, parseWord } from '../options.ts';
-import { json, print } from '../terminal.ts';
+import { UsageError } from '../common/failure.ts';
+import { parseId, parsePositive, parseWord } from '../common/options.ts';
+import { json, print } from '../common/terminal.ts';
 import { checkHex } from './key-text.ts';
 import { table } from './listing.ts';
 import { type PdApi, withPd } from './pd-api.ts';

@@ -4,8 +4,8 @@ import { TesseraError } from '@tessera/base';
 import type { Network } from '@tessera/env';
 import { type HttpOptions, type HttpResult, requestHttp } from '@tessera/pd-client/http';
 import type { Command } from 'commander';
-import { parseEndpoints } from '../options.ts';
-import { json, print } from '../terminal.ts';
+import { parseEndpoints } from '../common/options.ts';
+import { json, print } from '../common/terminal.ts';
 import {
   type CtlOptions,
   ctlLine,

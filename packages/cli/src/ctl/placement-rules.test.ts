@@ -8,7 +8,7 @@ import { connect } from '@tessera/client';
 import { createNodeEnv } from '@tessera/env/node';
 import { createPd, parsePdConfig } from '@tessera/pd';
 import { runCli } from '../cli.ts';
-import { terminal } from '../terminal.ts';
+import { terminal } from '../common/terminal.ts';
 
 test('ctl config placement-rules: loaded to a file, edited, saved, shown and deleted', async (context) => {
   const directory = mkdtempSync(join(tmpdir(), 'tessera-rules-'));

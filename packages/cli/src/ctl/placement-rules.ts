@@ -3,9 +3,9 @@ import { concatBytes, decodeTextFile, prefixEnd, silentLogger, TesseraError, toH
 import { encodeBytes, tablePrefix } from '@tessera/codec';
 import { createNodeEnv } from '@tessera/env/node';
 import { Command } from 'commander';
-import { UsageError } from '../failure.ts';
-import { keysOf, parseId, parseLabels, parsePositive } from '../options.ts';
-import { json, print } from '../terminal.ts';
+import { UsageError } from '../common/failure.ts';
+import { keysOf, parseId, parseLabels, parsePositive } from '../common/options.ts';
+import { json, print } from '../common/terminal.ts';
 import { type KeyForm, readKey, withKeyForm } from './key-text.ts';
 import { namespaceKeys, tableKeys } from './named-keys.ts';
 import { type PdApi, segment, withPd } from './pd-api.ts';

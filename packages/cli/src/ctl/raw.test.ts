@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, afterEach, before, beforeEach, test } from 'node:test';
 import { utf8 } from '@tessera/base';
 import { runCli } from '../cli.ts';
-import { terminal } from '../terminal.ts';
+import { terminal } from '../common/terminal.ts';
 import { type OneStore, startOneStore } from '../testing/one-store.ts';
 
 const original = { ...terminal };

@@ -1,9 +1,9 @@
 /** `ctl raw`: commands for the raw key-value API. `key-text.ts` describes the text forms of keys and values. */
 import { prefixEnd, TesseraError } from '@tessera/base';
 import { Command, Option } from 'commander';
-import { UsageError } from '../failure.ts';
-import { parsePositive } from '../options.ts';
-import { json, print, terminal } from '../terminal.ts';
+import { UsageError } from '../common/failure.ts';
+import { parsePositive } from '../common/options.ts';
+import { json, print, terminal } from '../common/terminal.ts';
 import { jsonKey, type KeyForm, readKey, readValue, shownKey, textOf, withKeyForm } from './key-text.ts';
 import { mapped, printJsonArray, printTable } from './listing.ts';
 import { isJson, withRawClient } from './session.ts';

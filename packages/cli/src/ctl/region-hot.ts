@@ -1,7 +1,7 @@
 /** `ctl region hot`: lists read and write hotspots. */
 import { Command } from 'commander';
-import { UsageError } from '../failure.ts';
-import { json, print } from '../terminal.ts';
+import { UsageError } from '../common/failure.ts';
+import { json, print } from '../common/terminal.ts';
 import { table } from './listing.ts';
 import { withPd } from './pd-api.ts';
 import { isJson } from './session.ts';

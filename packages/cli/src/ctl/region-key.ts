@@ -4,9 +4,9 @@
  */
 import { concatBytes, EMPTY_BYTES, toHex } from '@tessera/base';
 import { encodeBytes, keyspacePrefix } from '@tessera/codec';
-import { isV1KeyInV2 } from '../connect-detecting.ts';
-import { UsageError } from '../failure.ts';
-import { keysOf } from '../options.ts';
+import { isV1KeyInV2 } from '../common/connect-detecting.ts';
+import { UsageError } from '../common/failure.ts';
+import { keysOf } from '../common/options.ts';
 import type { PdApi } from './pd-api.ts';
 import type { CtlOptions } from './session.ts';
 

@@ -2,9 +2,9 @@
 import { TesseraError, toHex } from '@tessera/base';
 import { encodedBytesEnd } from '@tessera/codec';
 import { Command } from 'commander';
-import { UsageError } from '../failure.ts';
-import { keysOf, parseId, parsePositive, parseWord } from '../options.ts';
-import { json, print } from '../terminal.ts';
+import { UsageError } from '../common/failure.ts';
+import { keysOf, parseId, parsePositive, parseWord } from '../common/options.ts';
+import { json, print } from '../common/terminal.ts';
 import { checkHex, type KeyForm, readKey, withKeyForm } from './key-text.ts';
 import { mapped, printJsonArray, printTable, table } from './listing.ts';
 import { segment, withPd } from './pd-api.ts';

@@ -1,6 +1,6 @@
 /** `ctl replication-mode`: selects whether a write commits on a majority of replicas or in two data centres. */
 import { Command } from 'commander';
-import { json, print } from '../terminal.ts';
+import { json, print } from '../common/terminal.ts';
 import { withPd } from './pd-api.ts';
 import { isJson } from './session.ts';
 

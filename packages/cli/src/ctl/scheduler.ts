@@ -1,8 +1,8 @@
 /** `ctl scheduler`: lists, adds, removes, pauses and configures PD's schedulers. */
 import { Command } from 'commander';
-import { UsageError } from '../failure.ts';
-import { parseId, parsePositive } from '../options.ts';
-import { json, print } from '../terminal.ts';
+import { UsageError } from '../common/failure.ts';
+import { parseId, parsePositive } from '../common/options.ts';
+import { json, print } from '../common/terminal.ts';
 import { table } from './listing.ts';
 import { segment, withPd } from './pd-api.ts';
 import { isJson } from './session.ts';

@@ -3,12 +3,12 @@ import { decodePemFile, fromUtf8, silentLogger } from '@tessera/base';
 import type { Client, ClientEnv, ConnectOptions } from '@tessera/client';
 import type { TlsOptions } from '@tessera/env';
 import type { Command } from 'commander';
-import { connectDetecting, type KeyKind } from '../connect-detecting.ts';
-import type { CredentialFlags } from '../connection-options.ts';
-import { UsageError } from '../failure.ts';
-import { commandLine } from '../hint.ts';
-import { readInput } from '../input.ts';
-import { keysOf, parseEndpoints } from '../options.ts';
+import { connectDetecting, type KeyKind } from '../common/connect-detecting.ts';
+import type { CredentialFlags } from '../common/connection-options.ts';
+import { UsageError } from '../common/failure.ts';
+import { commandLine } from '../common/hint.ts';
+import { readInput } from '../common/input.ts';
+import { keysOf, parseEndpoints } from '../common/options.ts';
 
 /** The client for PD's gRPC services. */
 export type PdClient = Client['pd'];
@@ -111,7 +111,7 @@ export async function openTarget(command: Command): Promise<Target> {
     const { createNodeEnv } = await import('@tessera/env/node');
     return { options, env: createNodeEnv({ log: silentLogger }), [Symbol.asyncDispose]: async () => {} };
   }
-  const { openDirectory } = await import('../open-directory.ts');
+  const { openDirectory } = await import('../common/open-directory.ts');
   const isSpecified = command.getOptionValueSourceWithGlobals('apiVersion') === 'cli' || options.keyspace !== undefined;
   const advice = 'check the path given to --embedded';
   const client = await openDirectory(options.embedded, {

@@ -1,8 +1,8 @@
 /** `ctl config`: shows and changes PD's configuration at runtime. */
 import { nearestKey, TesseraError } from '@tessera/base';
 import { Command } from 'commander';
-import { UsageError } from '../failure.ts';
-import { json, print } from '../terminal.ts';
+import { UsageError } from '../common/failure.ts';
+import { json, print } from '../common/terminal.ts';
 import { segment, withPd } from './pd-api.ts';
 import { placementRulesCommand } from './placement-rules.ts';
 

@@ -1,8 +1,8 @@
 /** `ctl slow-log`: merges the slow logs of all stores. */
 import { TesseraError } from '@tessera/base';
 import { Command } from 'commander';
-import { parsePositive } from '../options.ts';
-import { json, print, terminal } from '../terminal.ts';
+import { parsePositive } from '../common/options.ts';
+import { json, print, terminal } from '../common/terminal.ts';
 import { table } from './listing.ts';
 import { withPd } from './pd-api.ts';
 import { isJson } from './session.ts';

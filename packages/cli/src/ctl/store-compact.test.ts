@@ -6,8 +6,8 @@ import { test } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
 import { connect } from '@tessera/client';
 import { runCli } from '../cli.ts';
-import { someFreePort } from '../ports.ts';
-import { terminal } from '../terminal.ts';
+import { terminal } from '../common/terminal.ts';
+import { someFreePort } from '../playground/ports.ts';
 import { startOneStore } from '../testing/one-store.ts';
 
 test('ctl store compact: reclaims disk space, keeps rows, and reports an unknown or unreachable store', async (t) => {

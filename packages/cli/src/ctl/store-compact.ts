@@ -3,8 +3,8 @@
  */
 import { describeError, TesseraError } from '@tessera/base';
 import { Command } from 'commander';
-import { parseId, parseWord } from '../options.ts';
-import { json, print, terminal } from '../terminal.ts';
+import { parseId, parseWord } from '../common/options.ts';
+import { json, print, terminal } from '../common/terminal.ts';
 import { isJson, withClient } from './session.ts';
 
 /** `write` is compacted first, because garbage-collecting its versions also deletes their values in `default`. */

@@ -3,8 +3,8 @@ import { describeError, formatSize, silentLogger, TesseraError } from '@tessera/
 import { sleep } from '@tessera/env';
 import { createNodeEnv } from '@tessera/env/node';
 import { Command } from 'commander';
-import { parseId } from '../options.ts';
-import { json, print, terminal } from '../terminal.ts';
+import { parseId } from '../common/options.ts';
+import { json, print, terminal } from '../common/terminal.ts';
 import { withPd } from './pd-api.ts';
 import { isJson } from './session.ts';
 

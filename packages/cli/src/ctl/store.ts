@@ -1,8 +1,8 @@
 /** `ctl store`: lists, configures and decommissions stores. */
 import { Command } from 'commander';
-import { UsageError } from '../failure.ts';
-import { parseId, parseLabels, parseNumber, parseWord } from '../options.ts';
-import { json, print } from '../terminal.ts';
+import { UsageError } from '../common/failure.ts';
+import { parseId, parseLabels, parseNumber, parseWord } from '../common/options.ts';
+import { json, print } from '../common/terminal.ts';
 import { table } from './listing.ts';
 import { withPd } from './pd-api.ts';
 import { isJson } from './session.ts';

@@ -16,7 +16,7 @@ import { brotliDecompressSync } from 'node:zlib';
 import { connect, DuplicateRowError, type TableCheck } from '@tessera/client';
 import { openEmbedded } from '@tessera/embedded';
 import { runCli } from '../cli.ts';
-import { terminal } from '../terminal.ts';
+import { terminal } from '../common/terminal.ts';
 import { startOneStore } from '../testing/one-store.ts';
 
 const USERS = {

@@ -3,9 +3,9 @@ import { TesseraError, toHex } from '@tessera/base';
 import type { Client, TableCheck, TableInfo, TableProblem } from '@tessera/client';
 import { Command } from 'commander';
 import { existingTable, jsonRow, parseCondition, textOf } from '../bulk/table-values.ts';
-import { UsageError } from '../failure.ts';
-import { parseCount } from '../options.ts';
-import { json, print, terminal, visible } from '../terminal.ts';
+import { UsageError } from '../common/failure.ts';
+import { parseCount } from '../common/options.ts';
+import { json, print, terminal, visible } from '../common/terminal.ts';
 import { table as formatTable } from './listing.ts';
 import { type CtlOptions, isJson, timeoutOf, withClient } from './session.ts';
 

@@ -1,8 +1,8 @@
 /** `ctl trace`: runs one operation and prints the server-side latency breakdown of each of its requests. */
 import type { Client, RequestTrace } from '@tessera/client';
 import { Command } from 'commander';
-import { UsageError } from '../failure.ts';
-import { json, print } from '../terminal.ts';
+import { UsageError } from '../common/failure.ts';
+import { json, print } from '../common/terminal.ts';
 import { type KeyForm, readKey, readValue, withKeyForm } from './key-text.ts';
 import { table } from './listing.ts';
 import { isJson, withClient } from './session.ts';

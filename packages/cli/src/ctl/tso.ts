@@ -1,6 +1,6 @@
 /** `ctl tso`: gets a new timestamp from PD. */
 import { Command } from 'commander';
-import { json, print } from '../terminal.ts';
+import { json, print } from '../common/terminal.ts';
 import { isJson, withPdClient } from './session.ts';
 
 /** The width of the logical counter, which orders the timestamps within one millisecond. */

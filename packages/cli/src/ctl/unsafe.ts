@@ -3,9 +3,9 @@
  * lost. The command names match those of `pd-ctl`.
  */
 import { Command } from 'commander';
-import { UsageError } from '../failure.ts';
-import { parseId, parsePositive } from '../options.ts';
-import { json, print } from '../terminal.ts';
+import { UsageError } from '../common/failure.ts';
+import { parseId, parsePositive } from '../common/options.ts';
+import { json, print } from '../common/terminal.ts';
 import { withPd } from './pd-api.ts';
 import { isJson } from './session.ts';
 

@@ -1,7 +1,7 @@
 /** `ctl user`: manages users, permissions and tokens. Changes take effect on all servers within seconds. */
 import { Command } from 'commander';
-import { UsageError } from '../failure.ts';
-import { json, print } from '../terminal.ts';
+import { UsageError } from '../common/failure.ts';
+import { json, print } from '../common/terminal.ts';
 import { describeGrants, type GrantFlags, type GrantJson, grantsOf, withGrantOptions } from './grants.ts';
 import { type KeyForm, withKeyForm } from './key-text.ts';
 import { table } from './listing.ts';

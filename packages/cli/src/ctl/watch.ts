@@ -2,9 +2,9 @@
 import { EMPTY_BYTES } from '@tessera/base';
 import type { RawChange, Watch, WatchOptions } from '@tessera/client';
 import { Command, Option } from 'commander';
-import { parsePositive } from '../options.ts';
-import { POINT_IN_TIME, parsePointInTime } from '../point-in-time.ts';
-import { print } from '../terminal.ts';
+import { parsePositive } from '../common/options.ts';
+import { POINT_IN_TIME, parsePointInTime } from '../common/point-in-time.ts';
+import { print } from '../common/terminal.ts';
 import { jsonKey, type KeyForm, readKey, shownKey, withKeyForm } from './key-text.ts';
 import { checkKeysExist, detectionFor, isJson, withClient } from './session.ts';
 

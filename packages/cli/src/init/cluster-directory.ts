@@ -14,9 +14,9 @@ import { createHash, randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { decodeTextFile, describeError, TesseraError } from '@tessera/base';
-import { UsageError } from '../failure.ts';
-import { readInput } from '../input.ts';
-import { printWarnings } from '../terminal.ts';
+import { UsageError } from '../common/failure.ts';
+import { readInput } from '../common/input.ts';
+import { printWarnings } from '../common/terminal.ts';
 import type { Inventory } from './inventory.ts';
 
 const INVENTORY = 'cluster.json';

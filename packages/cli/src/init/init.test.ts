@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, test } from 'node:test';
 import { parsePdConfig } from '@tessera/pd';
 import { runCli } from '../cli.ts';
-import { terminal } from '../terminal.ts';
+import { terminal } from '../common/terminal.ts';
 import { PD_UNIT, STORE_UNIT } from './systemd.ts';
 
 const original = { ...terminal };

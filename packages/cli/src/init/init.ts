@@ -1,12 +1,12 @@
 /** `tessera init`: writes everything that a secure cluster needs, and maintains those files later. */
 import { Command, Option } from 'commander';
+import { UsageError } from '../common/failure.ts';
+import { commandLine } from '../common/hint.ts';
+import { parseCount } from '../common/options.ts';
+import { print, printWarnings } from '../common/terminal.ts';
 import { type GrantFlags, grantsOf, withGrantOptions } from '../ctl/grants.ts';
 import { PdApi } from '../ctl/pd-api.ts';
 import type { CtlOptions } from '../ctl/session.ts';
-import { UsageError } from '../failure.ts';
-import { commandLine } from '../hint.ts';
-import { parseCount } from '../options.ts';
-import { print, printWarnings } from '../terminal.ts';
 import { ClusterDirectory } from './cluster-directory.ts';
 import { checkDistinct, type Host, type Inventory, memberName, parseHost, pdUrls } from './inventory.ts';
 

@@ -1,7 +1,7 @@
 /** What `tessera init` knows about a cluster. It is stored as `cluster.json`, and all other files derive from it. */
 import { isIP } from 'node:net';
-import { UsageError } from '../failure.ts';
-import { parseLabels } from '../options.ts';
+import { UsageError } from '../common/failure.ts';
+import { parseLabels } from '../common/options.ts';
 
 export interface Host {
   /** The DNS name or IP address by which clients and other servers reach the host. */

@@ -1,0 +1,213 @@
+/**
+ * Returns a key range of a running cluster to an earlier timestamp, in place (`KvPrepareFlashbackToVersion`,
+ * `KvFlashbackToVersion`):
+ *
+ *   1. Every region is prepared, after which it rejects all other requests.
+ *   2. A commit timestamp is taken, which is above every earlier read.
+ *   3. Each region writes its old values as new versions, and resumes serving.
+ *
+ * The same call resumes an interrupted flashback. Until then, the prepared regions reject reads and writes.
+ */
+
+import { earlierEnd, endsNoLater, type KeyRange, laterStart, overlapOf } from '@tessera/base';
+import type { Client } from '@tessera/client';
+import { type DataSet, readInventory } from '@tessera/client/inventory';
+import { HistoryJournal } from '@tessera/pd-client/history';
+import {
+  FlashbackToVersionRequest,
+  type FlashbackToVersionResponse,
+  PrepareFlashbackToVersionRequest,
+  type PrepareFlashbackToVersionResponse,
+} from '@tessera/proto/kvrpcpb';
+import { Tikv } from '@tessera/proto/tikvpb';
+import { BackupError } from '../common/backup-error.ts';
+import { BulkCluster, type LedRegion, Retry } from '../common/bulk-cluster.ts';
+import { findOmittedKeys, warnOfOmitted } from '../common/omitted-keys.ts';
+import { SafePoint } from '../common/safe-point.ts';
+import { checkPastState, warnOfDowntime } from '../history/history-checks.ts';
+import type { Progress } from '../snapshot/backup.ts';
+
+const REGIONS_AT_ONCE = 8;
+/** A region of 100 MiB in which every value has changed takes several seconds. */
+const CALL_TIMEOUT_MS = 600_000;
+
+export interface FlashbackOptions {
+  /** The timestamp to return to. */
+  readonly version: bigint;
+  readonly range?: KeyRange | undefined;
+  readonly signal?: AbortSignal | undefined;
+  /** Reports progress in regions. Each region is counted twice: when it is prepared, and when it is finished. */
+  readonly progress?: ((done: Progress) => void) | undefined;
+}
+
+export interface FlashbackResult {
+  readonly regions: number;
+  /** The timestamp from which the old values are visible. */
+  readonly commitTs: bigint;
+  /** Present if the database has keys that were not reverted, or may have. */
+  readonly warnings?: readonly string[];
+}
+
+export async function flashback(client: Client, options: FlashbackOptions): Promise<FlashbackResult> {
+  const cluster = new BulkCluster(client);
+  try {
+    const result = await new Flashback(cluster, options).run();
+    const warnings = (await new HistoryJournal(client.pd).blindSpots(options.version))
+      .filter(({ kind }) => kind === 'ingestion')
+      .map(({ text }) => `keys that were imported after the flashback timestamp may remain, because ${text}`);
+    warnings.push(...(await warnOfDowntime(client, options.version)));
+    if (options.range === undefined) {
+      // The regions of an interrupted flashback reject reads, so the other keys can be listed only now.
+      const isCovered = (set: DataSet): boolean =>
+        !set.isRaw && overlapOf(set, client.context.range(false)) !== undefined;
+      const omitted = await findOmittedKeys(client, await readInventory(client), isCovered);
+      warnings.push(...warnOfOmitted('were not reverted', omitted));
+    }
+    return warnings.length === 0 ? result : { ...result, warnings };
+  } finally {
+    cluster.close();
+  }
+}
+
+type Outcome = { readonly regionError: { readonly message: string } | undefined; readonly error: string };
+type Step = (found: LedRegion, range: KeyRange) => Promise<Outcome>;
+
+/**
+ * Several ranges map to one region if regions have merged since the ranges were computed. These ranges share one call,
+ * unless that call fails.
+ */
+function oncePerRegion(step: Step): Step {
+  const calls = new Map<string, Promise<Outcome>>();
+  return (found, range) => {
+    const id = `${found.region.id}/${found.region.regionEpoch?.version}`;
+    const known = calls.get(id);
+    if (known !== undefined) return known;
+    const call = step(found, range);
+    calls.set(id, call);
+    const forget = (): boolean => calls.delete(id);
+    call.then(({ regionError }) => regionError !== undefined && forget(), forget);
+    return call;
+  };
+}
+
+class Flashback {
+  readonly #cluster: BulkCluster;
+  readonly #options: FlashbackOptions;
+  readonly #range: KeyRange;
+  #done = 0;
+  #total = 0;
+
+  constructor(cluster: BulkCluster, options: FlashbackOptions) {
+    this.#cluster = cluster;
+    this.#options = options;
+    this.#range = options.range ?? cluster.client.context.range(false);
+  }
+
+  async run(): Promise<FlashbackResult> {
+    const { pd } = this.#cluster.client;
+    const { version } = this.#options;
+    const startTs = await pd.getTimestamp();
+    if (version >= startTs) {
+      throw new BackupError(
+        'Backup:Refused',
+        `flashback timestamp ${version} is in the future (the cluster is at ${startTs})`,
+      );
+    }
+    await using safePoint = await SafePoint.hold(this.#cluster.client, version, { range: this.#range });
+    await checkPastState(this.#cluster.client, this.#range, version, {
+      what: 'cannot flash back to',
+      advice: 'Choose a later timestamp or a prefix that is not affected, or restore a backup.',
+    }).catch(async (error: unknown) => {
+      await safePoint.end(false);
+      throw error;
+    });
+    const ranges = await this.#cluster.partsOf(this.#range, false);
+    this.#total = ranges.length * 2;
+    await this.#all(ranges, (found, range) => this.#prepare(found, range, startTs));
+    // Reads are rejected from now on, so this timestamp is above all of them.
+    const commitTs = await pd.getTimestamp();
+    await this.#all(ranges, (found, range) => this.#finish(found, range, startTs, commitTs));
+    // A deletion or an ingestion may have reached a region between the first check and the region's preparation.
+    await checkPastState(this.#cluster.client, this.#range, version, {
+      what: 'the flashback has finished, but could not return all keys to',
+      advice: 'Restore this range from a backup.',
+    }).finally(() => safePoint.end(false));
+    return { regions: ranges.length, commitTs };
+  }
+
+  async #all(ranges: readonly KeyRange[], step: Step): Promise<void> {
+    const once = oncePerRegion(step);
+    const queue = ranges[Symbol.iterator]();
+    const failed = new AbortController();
+    const work = async (): Promise<void> => {
+      for (const range of queue) {
+        failed.signal.throwIfAborted();
+        this.#options.signal?.throwIfAborted();
+        await this.#one(range, once);
+        this.#done++;
+        this.#options.progress?.({ done: this.#done, total: this.#total, bytes: 0 });
+      }
+    };
+    const workers = Array.from({ length: Math.min(REGIONS_AT_ONCE, ranges.length) }, () =>
+      work().catch((error) => failed.abort(error)),
+    );
+    await Promise.all(workers);
+    failed.signal.throwIfAborted();
+  }
+
+  /**
+   * Runs the step on every region that now overlaps the range. Each call covers the region's whole share of the
+   * flashback, because the region resumes serving as soon as one call has finished.
+   */
+  async #one({ startKey, endKey }: KeyRange, step: Step): Promise<void> {
+    const { client } = this.#cluster;
+    let at: Uint8Array | undefined = startKey;
+    while (at !== undefined) {
+      const from: Uint8Array = at;
+      at = await this.#cluster.retrying(
+        'failed to flash back a region',
+        async () => {
+          const found = await this.#cluster.regionOf(from, false);
+          if (found === undefined) throw new Retry('PD reports no leader for the region');
+          const keyOf = (border: Uint8Array): Uint8Array => client.context.keyOfBoundary(border, false);
+          const end = earlierEnd(keyOf(found.region.endKey), this.#range.endKey);
+          const start = laterStart(keyOf(found.region.startKey), this.#range.startKey);
+          const { regionError, error } = await step(found, { startKey: start, endKey: end });
+          if (regionError !== undefined) throw new Retry(regionError.message);
+          if (error !== '') throw new BackupError('Backup:Failed', `region ${found.region.id}: ${error}`);
+          const isLast = endsNoLater(endKey, end);
+          return isLast ? undefined : end;
+        },
+        this.#options.signal,
+      );
+    }
+  }
+
+  #prepare(found: LedRegion, range: KeyRange, startTs: bigint): Promise<PrepareFlashbackToVersionResponse> {
+    const init = { context: this.#context(found), ...range, startTs, version: this.#options.version };
+    const request = PrepareFlashbackToVersionRequest.decode(PrepareFlashbackToVersionRequest.encode(init));
+    return this.#call(found, Tikv.KvPrepareFlashbackToVersion, request);
+  }
+
+  #finish(found: LedRegion, range: KeyRange, startTs: bigint, commitTs: bigint): Promise<FlashbackToVersionResponse> {
+    const init = { context: this.#context(found), ...range, startTs, commitTs, version: this.#options.version };
+    const request = FlashbackToVersionRequest.decode(FlashbackToVersionRequest.encode(init));
+    return this.#call(found, Tikv.KvFlashbackToVersion, request);
+  }
+
+  #context({ region, leader }: LedRegion) {
+    const { apiVersion } = this.#cluster.client.context;
+    return { regionId: region.id, regionEpoch: region.regionEpoch, peer: leader, apiVersion };
+  }
+
+  async #call<Q, R>({ leader }: LedRegion, method: { readonly path: string }, request: Q): Promise<R> {
+    try {
+      const store = await this.#cluster.store(leader.storeId);
+      return (await store.unary(method as never, request as never, { timeoutMs: CALL_TIMEOUT_MS })) as R;
+    } catch (error) {
+      if (error instanceof BackupError) throw error;
+      this.#cluster.suspect(leader.storeId);
+      throw new Retry(error);
+    }
+  }
+}

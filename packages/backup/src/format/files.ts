@@ -1,0 +1,111 @@
+/** Checks the SST files of a backup against its manifest. This needs no cluster. */
+import { createHash } from 'node:crypto';
+import { describeError, equalBytes } from '@tessera/base';
+import { type ExternalStorage, ifDenied } from '@tessera/external-storage';
+import type { BackupMeta, File } from '@tessera/proto/backup';
+import { runConcurrently } from '../common/run-concurrently.ts';
+
+const FILES_AT_ONCE = 4;
+/** Files are read in chunks, because one can have more than 100 MiB. */
+const CHUNK_BYTES = 8 * 1024 * 1024;
+
+export interface Progress {
+  /** The number of regions or files that are complete. */
+  readonly done: number;
+  readonly total: number;
+  readonly bytes: number;
+}
+
+export interface FileFlaw {
+  readonly name: string;
+  readonly flaw: string;
+}
+
+export interface Totals {
+  readonly files: number;
+  readonly pairs: number;
+  /** The size of the files. */
+  readonly bytes: number;
+}
+
+export function totalsOf(files: readonly File[]): Totals {
+  let [pairs, bytes] = [0, 0];
+  for (const { totalKvs, size } of files) {
+    pairs += totalKvs;
+    bytes += size;
+  }
+  return { files: files.length, pairs, bytes };
+}
+
+/** Names the first flaw and counts the others. */
+export function summarizeFlaws(storage: ExternalStorage, flaws: readonly FileFlaw[]): string {
+  const more = flaws.length > 1 ? ` (and ${flaws.length - 1} more)` : '';
+  return `${storage.url}/${flaws[0]?.name}: ${flaws[0]?.flaw}${more}`;
+}
+
+/** Returns the files that are missing or have the wrong size, without reading any. A size of 0 means unknown. */
+export async function findMissingFiles(
+  storage: ExternalStorage,
+  files: readonly Pick<File, 'name' | 'size'>[],
+): Promise<FileFlaw[]> {
+  if (storage.kind === 'noop') return [];
+  const listed = await storage.list('').catch(ifDenied);
+  if (listed === undefined) return await findUnreadableFiles(storage, files);
+  const sizes = new Map(listed.map(({ name, sizeBytes }) => [name, sizeBytes]));
+  return files.flatMap(({ name, size }) => {
+    const found = sizes.get(name);
+    if (found === undefined) return [{ name, flaw: 'the file is missing' }];
+    return size === 0 || found === size ? [] : [{ name, flaw: `the file has ${found} bytes instead of ${size}` }];
+  });
+}
+
+/** Reads the last byte of each file, for a role that may read objects but not list them. */
+async function findUnreadableFiles(
+  storage: ExternalStorage,
+  files: readonly Pick<File, 'name' | 'size'>[],
+): Promise<FileFlaw[]> {
+  const flaws: FileFlaw[] = [];
+  await runConcurrently(files, FILES_AT_ONCE, async ({ name, size }) => {
+    const flaw = await storage
+      .read(name, Math.max(0, size - 1), 2)
+      .then(
+        ({ length }) => (size === 0 || length === 1 ? undefined : `the file does not have ${size} bytes`),
+        describeError,
+      );
+    if (flaw !== undefined) flaws.push({ name, flaw });
+  });
+  return flaws;
+}
+
+/** Reads every file, and returns those that are missing, truncated or corrupt. `progress` may throw to stop. */
+export async function checkFiles(
+  storage: ExternalStorage,
+  { files }: Pick<BackupMeta, 'files'>,
+  progress: (done: Progress) => void = () => {},
+): Promise<FileFlaw[]> {
+  const flaws = await findMissingFiles(storage, files);
+  const missing = new Set(flaws.map(({ name }) => name));
+  let [done, bytes] = [0, 0];
+  await runConcurrently(files, FILES_AT_ONCE, async (file) => {
+    const flaw = missing.has(file.name) ? undefined : await flawOf(storage, file).catch(describeError);
+    if (flaw !== undefined) flaws.push({ name: file.name, flaw });
+    done++;
+    bytes += file.size;
+    progress({ done, total: files.length, bytes });
+  });
+  return flaws;
+}
+
+/** A file that cannot be read is not intact. */
+export async function isIntact(storage: ExternalStorage, file: File): Promise<boolean> {
+  return (await flawOf(storage, file).catch(describeError)) === undefined;
+}
+
+async function flawOf(storage: ExternalStorage, { name, size, sha256 }: File): Promise<string | undefined> {
+  const hash = createHash('sha256');
+  if (size <= CHUNK_BYTES) hash.update(await storage.read(name));
+  else for (let at = 0; at < size; at += CHUNK_BYTES) hash.update(await storage.read(name, at, CHUNK_BYTES));
+  return sha256.length === 0 || equalBytes(hash.digest(), sha256)
+    ? undefined
+    : 'the file is corrupt: its sha256 differs';
+}

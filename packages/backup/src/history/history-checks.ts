@@ -1,0 +1,148 @@
+/**
+ * What the history journal (`HistoryJournal`) means for backups and flashback:
+ *
+ *                                        snapshot or flashback before it   incremental backup across it
+ *   a range deletion                     fails, if the range had data      has the range in full
+ *   an ingestion with old timestamps     fails, unless it is running       has the range in full
+ *   a restore or a copy                  fails                             has the range in full
+ *   a fork                               fails, if it was undone           fails, or its restore does
+ */
+import { type KeyRange, rangesOverlap } from '@tessera/base';
+import type { Client } from '@tessera/client';
+import { laterTs, logicalOf } from '@tessera/codec';
+import {
+  HistoryJournal,
+  type Ingestion,
+  isForeignTs,
+  isLostMark,
+  type Restart,
+  takesFromSnapshot,
+} from '@tessera/pd-client/history';
+import { BackupError } from '../common/backup-error.ts';
+import { timestampText } from '../common/describe.ts';
+import { clip, unionOf } from '../common/ranges.ts';
+import type { Manifest } from '../format/manifest.ts';
+import { describeDeletion, describeRange } from './range-deletions.ts';
+
+/** The cluster cannot supply the state at a timestamp. A later timestamp may work. */
+export class SnapshotLostError extends BackupError {
+  constructor(message: string) {
+    super('Backup:Refused', message);
+  }
+}
+
+interface Texts {
+  /** What cannot be done, up to the word "timestamp". */
+  readonly what: string;
+  readonly advice: string;
+}
+
+function reject(ts: bigint, cause: string, { what, advice }: Texts): never {
+  throw new SnapshotLostError(`${what} timestamp ${ts}: ${cause}. ${advice}`);
+}
+
+/** Returns the earliest timestamp at which all transactional keys of the range have a history. */
+export async function historyStart({ pd }: Client, range: KeyRange): Promise<bigint> {
+  const restores = clip(await new HistoryJournal(pd).restoresSince(0n, false), range);
+  return restores.reduce((ts, { historyTs }) => laterTs(ts, historyTs), 0n);
+}
+
+/** Rejects if a read of `range` at `ts` would omit keys. */
+export async function checkSnapshot(client: Client, range: KeyRange, ts: bigint, texts: Texts): Promise<void> {
+  const startTs = await historyStart(client, range);
+  if (ts < startTs)
+    reject(ts, `the database was restored or copied without its history before ${timestampText(startTs)}`, texts);
+  const all = await new HistoryJournal(client.pd).deletions.since(ts);
+  const deletions = clip(all, range).filter((one) => takesFromSnapshot(one, ts));
+  const last = deletions.at(-1);
+  if (last === undefined) return;
+  const verb = last.completed ? 'destroyed' : 'may have destroyed';
+  const more = deletions.length > 1 ? ` (${deletions.length} range deletions in total)` : '';
+  reject(ts, `the ${describeDeletion(last)} ${verb} all earlier versions of these keys${more}`, texts);
+}
+
+/** Returns the last ingestion that added versions up to `ts` after `ts`, and so has changed the snapshot at that time. */
+export async function lateIngestion({ pd }: Client, range: KeyRange, ts: bigint): Promise<Ingestion | undefined> {
+  const ingestions = await new HistoryJournal(pd).ingestions.since(ts);
+  return ingestions.findLast((one) => one.oldestTs <= ts && rangesOverlap(one, range));
+}
+
+/** Like {@link checkSnapshot}, but also rejects if the snapshot differs from what the database had at the time. */
+export async function checkPastState(client: Client, range: KeyRange, ts: bigint, texts: Texts): Promise<void> {
+  await checkSnapshot(client, range, ts, texts);
+  const fork = forkOf(await new HistoryJournal(client.pd).restartsSince(ts), { ts, markTs: 0n });
+  if (fork !== undefined) reject(ts, `it is on another timeline, because ${describeFork(fork)}`, texts);
+  const late = await lateIngestion(client, range, ts);
+  if (late === undefined) return;
+  const where = `in ${describeRange(late)} at ${timestampText(late.ts)}`;
+  reject(ts, `an import or a restore has since added keys with earlier timestamps, most recently ${where}`, texts);
+}
+
+/** The ranges in which a scan for recent commits would not find all changes. Each list is sorted and disjoint. */
+export interface RewrittenRanges {
+  /** Keys have disappeared without a trace, so a restore must clear these ranges first. */
+  readonly deleted: readonly KeyRange[];
+  /** Versions have arrived with old timestamps. */
+  readonly ingested: readonly KeyRange[];
+}
+
+export async function rangesRewrittenSince(
+  { pd }: Client,
+  range: KeyRange,
+  isRaw: boolean,
+  since: bigint,
+): Promise<RewrittenRanges> {
+  const journal = new HistoryJournal(pd);
+  const [deletions, ingestions, restores] = await Promise.all([
+    journal.deletions.since(since),
+    journal.ingestions.since(since),
+    journal.restoresSince(since, isRaw),
+  ]);
+  const late = ingestions.filter(({ oldestTs }) => oldestTs <= since);
+  return {
+    deleted: unionOf(clip([...deletions, ...late.filter(({ hasDeletes }) => hasDeletes)], range)),
+    ingested: unionOf(clip([...late, ...restores], range)),
+  };
+}
+
+/** A point in the history of a cluster. */
+export interface Position {
+  readonly ts: bigint;
+  /** The mark that was made when the point was read, or 0. */
+  readonly markTs: bigint;
+}
+
+export function positionOf({ endVersion, markTs }: Pick<Manifest, 'endVersion' | 'markTs'>): Position {
+  return { ts: endVersion, markTs };
+}
+
+/** Returns the restart which shows that the position is on another timeline than the cluster that had the restarts. */
+export function forkOf(restarts: readonly Restart[], { ts, markTs }: Position): Restart | undefined {
+  // A timestamp without a logical part stands for a time, which may be one at which the cluster was stopped.
+  return restarts.find((one) => isLostMark(one, markTs) || (logicalOf(ts) !== 0 && isForeignTs(one, ts)));
+}
+
+export function describeFork({ endTs }: Restart): string {
+  return `the cluster was put back to an earlier state at ${timestampText(endTs)}`;
+}
+
+/** A time at which the cluster was stopped cannot be distinguished from one that a fork has undone. */
+export async function warnOfDowntime({ pd }: Client, ts: bigint): Promise<string[]> {
+  const restart = (await new HistoryJournal(pd).restartsSince(ts)).find((one) => isForeignTs(one, ts));
+  if (restart === undefined) return [];
+  const text = 'the database was stopped at that time, or has since been put back to an earlier copy';
+  return [`${text}, so this is its state as of ${timestampText(restart.ts)}`];
+}
+
+/** Rejects if `later`, which has the restarts, does not continue the timeline of `earlier`. */
+export function checkSameTimeline(
+  restarts: readonly Restart[],
+  position: Position,
+  earlier: string,
+  later: string,
+): void {
+  const fork = forkOf(restarts, position);
+  if (fork === undefined) return;
+  const text = `${earlier} is on another timeline than ${later}, because ${describeFork(fork)}`;
+  throw new BackupError('Backup:Refused', `${text}. Use a full backup that was taken since then`);
+}

@@ -1,0 +1,189 @@
+/**
+ * Bulk-loads key-value pairs by SST ingestion, at a fraction of the cost of puts. The pairs are sorted and encoded as
+ * SST files once, uploaded to every replica of a region, and ingested. A load takes no locks, so no other client may
+ * write the same keys at the same time.
+ */
+import { compareBytes, latin1, PieceMemory, successor } from '@tessera/base';
+import type { Client } from '@tessera/client';
+import type { RawApi } from '@tessera/codec';
+import type { ClientStream, GrpcClient } from '@tessera/grpc';
+import { ImportSST, type SSTMeta } from '@tessera/proto/import_sstpb';
+import type { Region } from '@tessera/proto/metapb';
+import { BackupError } from '../common/backup-error.ts';
+import { BulkCluster, Retry } from '../common/bulk-cluster.ts';
+import { readRawApi } from '../common/raw-api.ts';
+import { type FinishedTable, type Pair, type PairForm, PIECE_BYTES_MAX, tablesOf } from './pair-ssts.ts';
+import { metaOf, SstLoader } from './sst-loader.ts';
+
+export type { Pair };
+
+/** A message of this size fits in one HTTP/2 frame with its header. The store would have to reassemble a longer one. */
+const MESSAGE_BYTES = 16 * 1024 - 64;
+/** The physical part of a timestamp, in milliseconds, is stored above this many bits. */
+const LOGICAL_BITS = 18n;
+const API_VERSIONS: Readonly<Record<RawApi, number>> = { V1: 0, V1ttl: 1, V2: 2 };
+
+export interface LoadOptions {
+  readonly raw?: boolean | undefined;
+  readonly ttlSeconds?: number | undefined;
+  /**
+   * How long to wait for an unavailable replica, because every replica needs the files. The default is three minutes.
+   */
+  readonly waitLimitMs?: number | undefined;
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** Use one loader for a whole import, because it reuses its connections. */
+export class PairLoader {
+  readonly #cluster: BulkCluster;
+  readonly #options: LoadOptions;
+  readonly #loader: SstLoader;
+  readonly #memory = new PieceMemory(PIECE_BYTES_MAX);
+  #pieces: Uint8Array[] = [];
+  #api: RawApi | undefined;
+
+  constructor(client: Client, options: LoadOptions = {}) {
+    this.#cluster = new BulkCluster(client, options.waitLimitMs);
+    this.#options = options;
+    this.#loader = new SstLoader(this.#cluster, options.raw === true);
+  }
+
+  /** Loads pairs in any order. The last pair of a key wins. Calls must not overlap. */
+  async load(pairs: readonly Pair[]): Promise<void> {
+    const { client } = this.#cluster;
+    const isRaw = this.#options.raw === true;
+    const own = sortedPairs(pairs);
+    const isPrefixed = client.context.prefix(isRaw).length > 0;
+    const sorted = isPrefixed
+      ? own.map(({ key, value }) => ({ key: client.context.withPrefix(key, isRaw), value }))
+      : own;
+    const [first, last] = [sorted[0], sorted.at(-1)];
+    if (first === undefined || last === undefined) return;
+    const range = { startKey: first.key, endKey: successor(last.key) };
+    const bring = async (store: GrpcClient, built: readonly BuiltTable[]): Promise<readonly SSTMeta[]> => {
+      // The store validates one file while it receives the next.
+      let last: Promise<void> = Promise.resolve();
+      for (const table of built) {
+        const { ended } = await upload(store, table);
+        await last;
+        last = ended;
+      }
+      await last;
+      return built.map(({ meta }) => meta);
+    };
+    const form = await this.#form();
+    const prepare = (region: Region, uuid: Uint8Array) => this.#build(region, uuid, sorted, form);
+    await this.#loader.load(range, { prepare, bring }, this.#options.signal);
+  }
+
+  async #form(): Promise<PairForm> {
+    const { client } = this.#cluster;
+    const { raw = false, ttlSeconds = 0 } = this.#options;
+    // An async commit may already have used the next timestamp as its commit timestamp. Two different versions of a key
+    // with one timestamp would be restored from a log in either order, so the load takes the timestamp after that.
+    const ts = (await client.pd.getTimestamps(2)) + 1n;
+    if (!raw) return { kind: 'txn', commitTs: ts };
+    this.#api ??= await readRawApi(this.#cluster);
+    if (ttlSeconds > 0 && this.#api === 'V1')
+      throw new BackupError('Backup:Refused', 'ttl is not enabled: the stores run without storage.enable-ttl');
+    // The expiry is based on PD's time, so it does not depend on the clock of any store.
+    const expirySeconds = ttlSeconds === 0 ? 0 : Math.floor(Number(ts >> LOGICAL_BITS) / 1000) + ttlSeconds;
+    return { kind: 'raw', api: this.#api, ts, expirySeconds };
+  }
+
+  /** Builds the SST files for the part of `sorted` that belongs to the region. */
+  async #build(region: Region, uuid: Uint8Array, sorted: readonly Pair[], form: PairForm): Promise<BuiltTable[]> {
+    const isRaw = form.kind === 'raw';
+    const { context } = this.#cluster.client;
+    const from = lowerBound(sorted, context.keyOfBoundary(region.startKey, isRaw));
+    const to =
+      region.endKey.length === 0 ? sorted.length : lowerBound(sorted, context.keyOfBoundary(region.endKey, isRaw));
+    if (from >= to) return [];
+    const bound = (at: number): Uint8Array => this.#cluster.border((sorted[at] as Pair).key, isRaw);
+    const range = { start: bound(from), end: bound(to - 1) };
+    const apiVersion = isRaw ? API_VERSIONS[form.api] : context.apiVersion;
+    this.#memory.free(this.#pieces);
+    const tables = await tablesOf(sorted, from, to, form, this.#memory, context.env.tasks);
+    this.#pieces = tables.flatMap(({ pieces }) => pieces);
+    return tables.map(({ pieces, cfName, crc32, sizeBytes, pairs, pairBytes }, i) => {
+      const own = i === 0 ? uuid : context.env.random.fill(new Uint8Array(uuid.length));
+      const sums = { cfName, crc32, length: sizeBytes, totalKvs: pairs, totalBytes: pairBytes };
+      return { pieces, meta: metaOf(region, own, { range, apiVersion, ...sums }) };
+    });
+  }
+
+  close(): void {
+    this.#cluster.close();
+  }
+}
+
+interface BuiltTable extends Pick<FinishedTable, 'pieces'> {
+  readonly meta: SSTMeta;
+}
+
+/**
+ * Uploads one file, with backpressure. Resolves when it has been sent; `ended` resolves when the store has synced it.
+ */
+async function upload(store: GrpcClient, { meta, pieces }: BuiltTable): Promise<{ readonly ended: Promise<void> }> {
+  const { promise: ended, resolve, reject } = Promise.withResolvers<void>();
+  // The upload may fail before the caller awaits `ended`.
+  ended.catch(() => {});
+  let wake = (): void => {};
+  const stream: ClientStream<object> = store.stream(ImportSST.Upload, {
+    message: () => {},
+    end: (error: unknown) => {
+      if (error === undefined) resolve();
+      else reject(new Retry(error));
+      wake();
+    },
+    drained: () => wake(),
+  });
+  stream.send({ chunk: { kind: 'meta', value: meta } });
+  for (const piece of pieces) {
+    for (let at = 0; at < piece.length && !stream.closed; at += MESSAGE_BYTES) {
+      while (!stream.writable && !stream.closed) {
+        await new Promise<void>((resolve) => {
+          wake = resolve;
+        });
+      }
+      stream.send({ chunk: { kind: 'data', value: piece.subarray(at, at + MESSAGE_BYTES) } });
+    }
+  }
+  stream.halfClose();
+  return { ended };
+}
+
+/** Sorts the pairs by key, and keeps only the last pair of each key. */
+function sortedPairs(pairs: readonly Pair[]): readonly Pair[] {
+  if (isAscending(pairs)) return pairs;
+  // Latin-1 strings compare several times faster than byte arrays.
+  const indexed = pairs.map((pair, index) => ({ pair, index, text: latin1(pair.key) }));
+  indexed.sort((a, b) => (a.text < b.text ? -1 : a.text > b.text ? 1 : a.index - b.index));
+  const sorted: Pair[] = [];
+  let last: string | undefined;
+  for (const { pair, text } of indexed) {
+    if (text === last) sorted[sorted.length - 1] = pair;
+    else sorted.push(pair);
+    last = text;
+  }
+  return sorted;
+}
+
+/** An export is sorted already, so this check usually saves the sort. */
+function isAscending(pairs: readonly Pair[]): boolean {
+  for (let i = 1; i < pairs.length; i++) {
+    if (compareBytes((pairs[i - 1] as Pair).key, (pairs[i] as Pair).key) >= 0) return false;
+  }
+  return true;
+}
+
+function lowerBound(sorted: readonly Pair[], key: Uint8Array): number {
+  let low = 0;
+  let high = sorted.length;
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (Buffer.compare((sorted[middle] as Pair).key, key) < 0) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}

@@ -1,0 +1,81 @@
+/** Checks that a cluster has neither keys nor deletion records that would hide the restored keys. */
+import { equalBytes, type KeyRange } from '@tessera/base';
+import type { Client } from '@tessera/client';
+import { isVersionedKey, scanEndOf } from '@tessera/client/inventory';
+import { BackupError } from '../common/backup-error.ts';
+import { BulkCluster } from '../common/bulk-cluster.ts';
+import { deleteRanges } from '../history/range-deletions.ts';
+import { dryRun } from '../snapshot/range-backup.ts';
+
+/** Rejects with the reason if any of the ranges is not empty. */
+export async function checkEmpty(client: Client, isRaw: boolean, ranges: readonly KeyRange[]): Promise<void> {
+  for (const range of ranges) {
+    if (await hasKeys(client, range, isRaw)) {
+      const text = 'the target is not empty: it has keys in the range of the backup';
+      throw new BackupError('Backup:Refused', `${text}. Restore into an empty cluster, or pass --allow-non-empty`);
+    }
+    // Restored keys keep their commit timestamps, so a newer deletion would hide them.
+    if (await hasDeletions(client, range, isRaw)) {
+      const text =
+        'keys in the range of the backup were deleted in the target, and these deletions would hide restored keys';
+      throw new BackupError('Backup:Refused', `${text}. Restore into a new cluster, or pass --allow-non-empty`);
+    }
+  }
+}
+
+/** Whether the ranges show no trace of any write. */
+export async function isPristine(client: Client, isRaw: boolean, ranges: readonly KeyRange[]): Promise<boolean> {
+  for (const range of ranges) {
+    if ((await hasKeys(client, range, isRaw)) || (await hasDeletions(client, range, isRaw))) return false;
+  }
+  return true;
+}
+
+/** The range must have no live keys, so that everything an incremental backup finds in it is a deletion. */
+async function hasDeletions(client: Client, range: KeyRange, raw: boolean): Promise<boolean> {
+  // Deleting a raw key in API V1 leaves no record.
+  if (raw && client.context.apiVersion !== 2) return false;
+  return (await dryRun(client, range, { raw, since: 1n, ts: await client.pd.getTimestamp() })).length > 0;
+}
+
+async function hasKeys(client: Client, range: KeyRange, isRaw: boolean): Promise<boolean> {
+  const bounds = { ...scanBoundsOf(client, range, isRaw), keyOnly: true };
+  if (isRaw) {
+    for await (const { key } of client.raw.scan(bounds))
+      if (client.context.apiVersion === 2 || !isVersionedKey(key)) return true;
+    return false;
+  }
+  for await (const _ of (await client.snapshot()).scan({ ...bounds, limit: 1 })) return true;
+  return false;
+}
+
+/** Converts a range of stored keys into the bounds of a scan by `client`, which adds the keyspace prefix itself. */
+export function scanBoundsOf(
+  client: Client,
+  { startKey, endKey }: KeyRange,
+  isRaw: boolean,
+): { readonly start: Uint8Array; readonly end?: Uint8Array } {
+  const prefixBytes = client.context.prefix(isRaw).length;
+  const start = startKey.subarray(prefixBytes);
+  const isOpen = endKey.length === 0 || equalBytes(endKey, client.context.range(isRaw).endKey);
+  return isOpen ? { start } : { start, end: scanEndOf({ startKey, endKey }).subarray(prefixBytes) };
+}
+
+/** Deletes all keys of one kind in the ranges. */
+export async function clearRanges(
+  client: Client,
+  isRaw: boolean,
+  ranges: readonly KeyRange[],
+  signal: AbortSignal | undefined,
+): Promise<void> {
+  if (!isRaw || client.context.apiVersion === 2) {
+    const cluster = new BulkCluster(client);
+    return await deleteRanges(cluster, ranges, isRaw, signal).finally(() => cluster.close());
+  }
+  // In API V1, a range deletion would also destroy the long values of transactions.
+  for (const range of ranges) {
+    for await (const page of client.raw.scanPages({ ...scanBoundsOf(client, range, true), keyOnly: true, signal })) {
+      await client.raw.batchDelete(page.map(({ key }) => key).filter((key) => !isVersionedKey(key)));
+    }
+  }
+}

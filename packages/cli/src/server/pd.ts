@@ -1,0 +1,92 @@
+/** `tessera pd`: runs one PD member in this process. It accepts the flags and config file of TiKV's PD. */
+import { createPd, ignoredKeys, type PdConfig, parsePdConfig, samplePdConfig, unkeptPromisesOf } from '@tessera/pd';
+import { Command } from 'commander';
+import { print } from '../common/terminal.ts';
+import { checkCertificates, given, printConfigCheck, readConfigFile } from './config-file.ts';
+import { runBackupSchedule } from './run-backup-schedule.ts';
+import { serve } from './serve.ts';
+
+interface PdFlags {
+  readonly config?: string;
+  readonly name?: string;
+  readonly dataDir?: string;
+  readonly clientUrls?: string;
+  readonly advertiseClientUrls?: string;
+  readonly peerUrls?: string;
+  readonly advertisePeerUrls?: string;
+  readonly initialCluster?: string;
+  readonly initialClusterState?: string;
+  readonly join?: string;
+  readonly forceNewCluster?: boolean;
+  readonly logLevel?: string;
+  readonly logFile?: string;
+  readonly cacert?: string;
+  readonly cert?: string;
+  readonly key?: string;
+  readonly configCheck?: boolean;
+  readonly printSampleConfig?: boolean;
+}
+
+export function pdCommand(): Command {
+  return new Command('pd')
+    .description('run a placement driver (PD), which manages cluster metadata, timestamps and scheduling')
+    .option('--config <file>', "config file in TOML, with the same keys as TiKV's PD")
+    .option('--name <name>', 'name of this PD member')
+    .option('--data-dir <directory>', 'data directory of this PD member')
+    .option('--client-urls <url>', 'URL to listen on for client traffic, such as http://127.0.0.1:2379')
+    .option('--advertise-client-urls <url>', 'client URL to advertise to clients and stores')
+    .option('--peer-urls <url>', 'URL to listen on for traffic from other PD members')
+    .option('--advertise-peer-urls <url>', 'peer URL to advertise to other PD members')
+    .option('--initial-cluster <members>', 'comma-separated name=url list of the members that bootstrap the cluster')
+    .option(
+      '--initial-cluster-state <state>',
+      'initial cluster state: new, or existing for a member that was added through the etcd API',
+    )
+    .option('--join <urls>', 'client URLs of an existing PD cluster to join on the first start')
+    .option(
+      '--force-new-cluster',
+      "recover from PD quorum loss by starting a one-member cluster from this member's data",
+    )
+    .option('-L, --log-level <level>', 'log level: debug, info, warn or error')
+    .option('--log-file <file>', 'write logs to this file instead of stderr')
+    .option('--cacert <file>', 'CA certificate (PEM); the server then accepts only TLS connections')
+    .option('--cert <file>', 'TLS certificate of the server (PEM)')
+    .option('--key <file>', 'private key of the TLS certificate (PEM)')
+    .option('--config-check', 'validate the configuration and exit')
+    .option('--print-sample-config', 'print a sample config file with all keys and their defaults, and exit')
+    .action(runPd);
+}
+
+function pdConfig(flags: PdFlags): PdConfig {
+  const changes = given({
+    name: flags.name,
+    'data-dir': flags.dataDir,
+    'client-urls': flags.clientUrls,
+    'advertise-client-urls': flags.advertiseClientUrls,
+    'peer-urls': flags.peerUrls,
+    'advertise-peer-urls': flags.advertisePeerUrls,
+    'initial-cluster': flags.initialCluster,
+    'initial-cluster-state': flags.initialClusterState,
+    join: flags.join,
+    'force-new-cluster': flags.forceNewCluster,
+    'log.level': flags.logLevel,
+    'log.file.filename': flags.logFile,
+    'security.cacert-path': flags.cacert,
+    'security.cert-path': flags.cert,
+    'security.key-path': flags.key,
+  });
+  return parsePdConfig(readConfigFile(flags.config), changes, { file: flags.config });
+}
+
+async function runPd(flags: PdFlags): Promise<void> {
+  if (flags.printSampleConfig === true) return print(samplePdConfig());
+  const config = pdConfig(flags);
+  const expiries = checkCertificates(config);
+  if (flags.configCheck === true)
+    return printConfigCheck(ignoredKeys(config), { expiries, unkept: unkeptPromisesOf(config) });
+  await serve('pd', config, async (env, signal) => {
+    const pd = await createPd(env, config, { signal, runBackupSchedule, marksSnapshots: true });
+    print(`ready: pd ${pd.clientUrl}, cluster ${pd.clusterId}`);
+    return pd;
+  });
+}

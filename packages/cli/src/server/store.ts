@@ -1,0 +1,148 @@
+/** `tessera store`: runs a store in this process. It accepts the flags and config file of TiKV. */
+import type { Logger } from '@tessera/base';
+import { descriptorsMax, nodeMemory, threadCpuSeconds } from '@tessera/env/node';
+import {
+  ConfigError,
+  createStore,
+  defaultStoreConfig,
+  memoryLimit,
+  openFilesMax,
+  parseStoreConfig,
+  type StoreConfig,
+  sampleStoreConfig,
+} from '@tessera/store';
+import { Command } from 'commander';
+import { parseCount, parseEndpoints, parseLabels } from '../common/options.ts';
+import { json, print } from '../common/terminal.ts';
+import { checkCertificates, given, printConfigCheck, readConfigFile } from './config-file.ts';
+import { lowLimitLaunch, relaunch } from './memory-launch.ts';
+import { serve } from './serve.ts';
+import { slowLogOf } from './server-log.ts';
+import { StoreThreads, widenDiskPool } from './store-threads.ts';
+
+interface StoreFlags {
+  readonly config?: string;
+  readonly addr?: string;
+  readonly advertiseAddr?: string;
+  readonly statusAddr?: string;
+  readonly advertiseStatusAddr?: string;
+  readonly dataDir?: string;
+  /** Commander names an option with two long flags after the second one. */
+  readonly pd?: string[];
+  readonly labels?: Record<string, string>;
+  readonly threads: number;
+  readonly logLevel?: string;
+  readonly logFile?: string;
+  readonly replace?: boolean;
+  readonly configCheck?: boolean;
+  readonly configInfo?: boolean;
+  readonly printSampleConfig?: boolean;
+}
+
+const THREADS_MAX = 64;
+
+export function storeCommand(): Command {
+  return new Command('store')
+    .description('run a store, the server that holds and replicates the data')
+    .option('-C, --config <file>', 'config file in TOML, with the same keys as TiKV')
+    .option('-A, --addr <address>', 'address to listen on for clients and other stores')
+    .option('--advertise-addr <address>', 'address to advertise to clients and other stores')
+    .option(
+      '--status-addr <address>',
+      'address of the HTTP status server, which also serves metrics; an empty value disables it',
+    )
+    .option('--advertise-status-addr <address>', 'status server address to advertise to the cluster')
+    .option('-s, --data-dir <directory>', 'data directory of the store')
+    .option('--pd-endpoints, --pd <addresses>', 'comma-separated placement driver (PD) endpoints', parseEndpoints)
+    .option('--labels <labels>', 'store labels for replica placement, such as zone=a,host=b', parseLabels)
+    .option(
+      '--threads <count>',
+      'number of stores to run in this process, each with its own thread and port',
+      parseCount(THREADS_MAX),
+      1,
+    )
+    .option('-L, --log-level <level>', 'log level: debug, info, warn or error')
+    .option('-f, --log-file <file>', 'write logs to this file instead of stderr')
+    .option('--replace', 'if the data is beyond repair, move it aside and get it again from the other stores')
+    .option('--config-check', 'validate the configuration and exit')
+    .option('--config-info', 'print the effective configuration as JSON and exit')
+    .option('--print-sample-config', 'print a sample config file with all keys and their defaults, and exit')
+    .action(runStore);
+}
+
+/** Returns the settings for which flags override the file. */
+function overridesOf(flags: StoreFlags): Readonly<Record<string, unknown>> {
+  return given({
+    'server.addr': flags.addr,
+    'server.advertise-addr': flags.advertiseAddr,
+    'server.status-addr': flags.statusAddr,
+    'server.advertise-status-addr': flags.advertiseStatusAddr,
+    'storage.data-dir': flags.dataDir,
+    'pd.endpoints': flags.pd,
+    'server.labels': flags.labels,
+    'log.level': flags.logLevel,
+    'log.file.filename': flags.logFile,
+  });
+}
+
+function storeConfig(flags: StoreFlags): StoreConfig {
+  return parseStoreConfig(readConfigFile(flags.config), overridesOf(flags), {
+    file: flags.config,
+    memoryBytes: nodeMemory(1).totalBytes,
+  });
+}
+
+/** Caps `rocksdb.max-open-files` at half the descriptor limit. The rest is for sockets and files being written. */
+function withinDescriptors(config: StoreConfig, log: Logger): StoreConfig {
+  const wanted = openFilesMax(config);
+  const most = Math.floor((descriptorsMax() ?? Number.POSITIVE_INFINITY) / 2);
+  if (wanted <= most) return config;
+  // Lowering the default value does not warrant a warning.
+  const report = wanted === defaultStoreConfig()['rocksdb.max-open-files'] ? log.info : log.warn;
+  report?.call(log, 'lowered rocksdb.max-open-files to half of the file descriptor limit (ulimit -n)', {
+    wanted,
+    most,
+  });
+  return { ...config, 'rocksdb.max-open-files': most };
+}
+
+async function runStore(flags: StoreFlags): Promise<void> {
+  if (flags.printSampleConfig === true) return print(sampleStoreConfig());
+  const wanted = storeConfig(flags);
+  const expiries = checkCertificates(wanted);
+  if (flags.configCheck === true)
+    return printConfigCheck(wanted.ignoredKeys, { expiries, unkept: wanted.unkeptPromises });
+  if (flags.configInfo === true) return print(json(wanted));
+  if (flags.replace === true && flags.threads > 1) {
+    throw new ConfigError(
+      '--replace works on one store: start it with its own --data-dir and --addr, without --threads',
+    );
+  }
+  relaunch(lowLimitLaunch(memoryLimit(wanted, nodeMemory(1).totalBytes), process.env));
+  widenDiskPool(flags.threads);
+  await serve(
+    'store',
+    wanted,
+    async (env, signal, logs) => {
+      const config = withinDescriptors(wanted, env.log);
+      if (flags.threads > 1) {
+        const threads = await StoreThreads.start(config, flags.threads, signal, logs);
+        for (const { id, address, statusAddress } of threads.stores) {
+          print(`ready: store ${id} ${address}, status ${statusAddress}`);
+        }
+        return threads;
+      }
+      const store = await createStore(env, config, {
+        signal,
+        replace: flags.replace === true,
+        cpuSeconds: threadCpuSeconds,
+        ...given({ configPath: flags.config }),
+        overriddenKeys: Object.keys(overridesOf(flags)),
+        ...slowLogOf(config, logs.writerOf),
+      });
+      print(`ready: store ${store.id} ${store.address}, status ${store.statusAddress}`);
+      return store;
+    },
+    wanted['server.graceful-shutdown-timeout'],
+  );
+}

@@ -1,0 +1,38 @@
+/** The worker thread that runs one store of `tessera store --threads N`. `store-threads.ts` starts and stops it. */
+import { parentPort, workerData } from 'node:worker_threads';
+import { createNodeEnv, threadCpuSeconds } from '@tessera/env/node';
+import { createStore } from '@tessera/store';
+import { failureOf } from '../common/failure.ts';
+import { createLogger, type LineWriter, slowLogOf } from './server-log.ts';
+import type { FromStoreThread, StoreThreadData } from './store-threads.ts';
+
+if (parentPort === null) throw new Error('store.worker.ts must run in a worker thread');
+const parent = parentPort;
+const { config, stores, processMetrics } = workerData as StoreThreadData;
+const post = (message: FromStoreThread): void => parent.postMessage(message);
+
+const stopping = new AbortController();
+const stop = Promise.withResolvers<undefined>();
+parent.once('message', () => {
+  stopping.abort();
+  stop.resolve(undefined);
+});
+const writerOf = (path: string): LineWriter | undefined =>
+  path === '' ? undefined : { write: (line) => post({ kind: 'log', path, line }) };
+const log = createLogger(config, writerOf(config['log.file.filename']));
+try {
+  const store = await createStore(createNodeEnv({ log, loops: stores, profiles: true }), config, {
+    signal: stopping.signal,
+    processMetrics,
+    cpuSeconds: threadCpuSeconds,
+    ...slowLogOf(config, writerOf),
+  });
+  post({ kind: 'ready', id: store.id, address: store.address, statusAddress: store.statusAddress });
+  const fault = await Promise.race([stop.promise, store.stopped]);
+  await store.evictLeaders();
+  await store.close();
+  post(fault === undefined ? { kind: 'stopped' } : { kind: 'failed', ...failureOf(fault) });
+} catch (error) {
+  post(stopping.signal.aborted ? { kind: 'stopped' } : { kind: 'failed', ...failureOf(error) });
+}
+parent.close();

@@ -1,0 +1,12 @@
+/** `tessera copy` between two simulated clusters under faults. More seeds: `npm run sim -- --copy FIRST --seeds N`. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { runCopySeed } from './copy-run.ts';
+
+for (const seed of [2, 4, 5, 7, 9]) {
+  test(`copy: seed ${seed}`, async () => {
+    const { summary, failure } = await runCopySeed(seed, 20);
+    assert.ifError(failure);
+    assert.match(summary, /, [1-9]\d+ transfers, [1-9]\d+ checks of the target/);
+  });
+}

@@ -1,0 +1,93 @@
+/**
+ * Disks of stores and PD members whose operations hang or are slow.
+ *
+ * `disk-hang` and `disk-lag` combine with any other fault. `disk-outage` hangs one disk at a time, and checks liveness
+ * while it hangs: another server must take over. It is valid only in scenarios without other faults.
+ */
+import type { Prng } from '@tessera/base';
+import { CheckFailure } from '../checks/check-failure.ts';
+import type { Scheduler } from '../world/scheduler.ts';
+import type { SimMachine } from '../world/sim-machine.ts';
+import type { DiskDelay } from '../world/slow-disk.ts';
+
+export type StallFault = 'disk-hang' | 'disk-lag' | 'disk-outage';
+
+interface Cluster {
+  readonly scheduler: Scheduler;
+  readonly stores: ReadonlyMap<number, SimMachine>;
+  readonly pds: readonly SimMachine[];
+  leaders(): readonly SimMachine[];
+}
+
+/** The time for a failover, from the first operation that hangs. */
+const FAILOVER_MS = 10_000;
+const OUTAGE_MS = 13_000;
+/** The time after an outage in which its server catches up. */
+const CATCH_UP_MS = 3000;
+const CHECK_MS = 250;
+
+export class StallFaults {
+  readonly #cluster: Cluster;
+  #nextOutageMs = 0;
+
+  constructor(cluster: Cluster) {
+    this.#cluster = cluster;
+  }
+
+  act(kind: StallFault, store: SimMachine, prng: Prng): string | undefined {
+    const { pds, stores, scheduler } = this.#cluster;
+    const isPd = pds.length > 0 && prng.chance(0.3);
+    const pd = prng.chance(0.7) ? pds.find((one) => one.grantsTimestamps) : undefined;
+    const machine = isPd ? (pd ?? prng.pick(pds)) : store;
+    const fault: DiskDelay = {
+      operations: prng.pick(isPd ? ['syncs', 'all'] : ['syncs', 'syncs', 'reads', 'all']),
+      path: isPd ? '/' : prng.pick(['/', '/', '/raft', '/db']),
+      delayMs: kind === 'disk-lag' ? prng.pick([150, 500, 2000]) : Number.POSITIVE_INFINITY,
+    };
+    if (kind !== 'disk-outage') {
+      const all = isPd ? pds : [...stores.values()];
+      return this.#inject(prng.chance(0.2) ? all : [machine], fault, prng.int(500, 9000));
+    }
+    if (scheduler.nowMs < this.#nextOutageMs) return undefined;
+    this.#nextOutageMs = scheduler.nowMs + OUTAGE_MS + CATCH_UP_MS;
+    return this.#inject([machine], this.#withFailoverCheck(machine, fault), OUTAGE_MS);
+  }
+
+  /** Ends all faults. */
+  rest(): void {
+    const { pds, stores } = this.#cluster;
+    for (const { diskSpeed } of [...pds, ...stores.values()]) diskSpeed.fault = undefined;
+  }
+
+  #inject(machines: readonly SimMachine[], fault: DiskDelay, forMs: number): string {
+    for (const { diskSpeed } of machines) {
+      diskSpeed.fault = fault;
+      this.#cluster.scheduler.after(forMs, () => {
+        if (diskSpeed.fault === fault) diskSpeed.fault = undefined;
+      });
+    }
+    const labels = machines.map(({ label }) => label).join(', ');
+    return `disks of ${labels} delay ${fault.operations} in ${fault.path} by ${fault.delayMs} ms for ${forMs} ms`;
+  }
+
+  #withFailoverCheck(machine: SimMachine, fault: DiskDelay): DiskDelay {
+    const { scheduler, pds, leaders } = this.#cluster;
+    const hasFailedOver = (): boolean =>
+      pds.includes(machine) ? pds.some((pd) => pd !== machine && pd.grantsTimestamps) : !leaders().includes(machine);
+    let deadlineMs: number | undefined;
+    const check = (): void => {
+      if (machine.diskSpeed.fault !== checked || hasFailedOver()) return;
+      if (scheduler.nowMs > (deadlineMs ?? 0)) {
+        throw new CheckFailure('liveness', `no failover within ${FAILOVER_MS} ms of a hung disk of ${machine.label}`);
+      }
+      scheduler.after(CHECK_MS, check);
+    };
+    const onDelay = (): void => {
+      if (deadlineMs !== undefined) return;
+      deadlineMs = scheduler.nowMs + FAILOVER_MS;
+      scheduler.after(CHECK_MS, check);
+    };
+    const checked = { ...fault, onDelay };
+    return checked;
+  }
+}

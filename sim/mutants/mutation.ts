@@ -1,0 +1,38 @@
+/** Mutation testing of the simulator. Every mutant must be detected within a few seeds. */
+import { describeError } from '@tessera/base';
+import { failureKind, runOnce } from '../runner/run.ts';
+import type { Mutant } from './mutant.ts';
+import { MUTANTS } from './mutants.ts';
+
+/** Returns the number of seeds until the mutant was detected, or undefined if it survived. */
+export async function seedsUntilCaught(
+  mutant: Mutant,
+  seedsMax: number,
+  seconds: number,
+): Promise<{ readonly seeds: number; readonly failure: unknown } | undefined> {
+  for (let seed = 1; seed <= seedsMax; seed++) {
+    const { failure } = await runOnce({ seed, scenario: mutant.scenario, seconds, mutant });
+    if (failure !== undefined) return { seeds: seed, failure };
+  }
+  return undefined;
+}
+
+/** Returns false if any mutant survives. */
+export async function runMutants(
+  name: string | undefined,
+  seedsMax: number,
+  seconds: number,
+  print: (text: string) => void,
+): Promise<boolean> {
+  let alive = 0;
+  for (const mutant of MUTANTS.filter((one) => name === undefined || one.name === name)) {
+    const caught = await seedsUntilCaught(mutant, seedsMax, seconds);
+    if (caught === undefined) alive++;
+    const outcome =
+      caught === undefined
+        ? `ALIVE after ${seedsMax} seeds`
+        : `${caught.seeds} seeds: ${failureKind(caught.failure)}; ${describeError(caught.failure).slice(0, 100)}`;
+    print(`${mutant.name.padEnd(22)} ${mutant.scenario.padEnd(10)} ${outcome}`);
+  }
+  return alive === 0;
+}

@@ -1,0 +1,145 @@
+/** Parses and validates the options of `npm run sim`. */
+import { parseArgs } from 'node:util';
+import { LOAD_NAMES, type LoadName } from '../balance/loads.ts';
+import { MUTANTS } from '../mutants/mutants.ts';
+import { SCENARIOS, type ScenarioName } from '../scenarios/scenarios.ts';
+import { parseIds } from './plan.ts';
+
+export const HELP = `usage: npm run sim -- [SEED] [options]         runs seeds from SEED (1) on
+       npm run sim -- --mutants [NAME]        breaks the product on purpose; every mutant must be caught
+       npm run sim -- --schedulers [LOAD]     schedulers beside each other on model stores, under loads of days
+       npm run sim -- --settling [SEED]       checks that the schedulers stop moving under a steady load
+       npm run sim -- --copy [SEED]           runs "tessera copy" between two clusters under faults
+       npm run sim -- --list                  scenarios by name
+
+  --scenario NAME[,NAME...]|all   where seeds run (mix)
+  --seeds N                       how many; with --mutants: at most for each (1; 40); with --schedulers: their mean
+  --minutes N                     for so long in real time instead
+  --seconds N                     virtual length of the time of trouble (20)
+  --twice                         runs each seed again in a process of its own: the traces must be equal
+  --keep IDS                      only these items of the plan happen, as in 3-7,12
+  --trace                         prints what happened
+  --no-shrink                     does not look for a smaller plan that fails too
+  --help                          this text
+
+A failure prints the line that replays it. Exit code: 0 all passed, 1 something failed, 2 bad arguments.
+`;
+
+export type Command =
+  | { readonly kind: 'help' | 'list' }
+  | { readonly kind: 'schedulers'; readonly load: LoadName | undefined; readonly seeds: number }
+  | { readonly kind: 'settling'; readonly from: number; readonly seeds: number }
+  | {
+      readonly kind: 'copy';
+      readonly from: number;
+      readonly seeds: number;
+      readonly seconds: number;
+      readonly trace: boolean;
+    }
+  | { readonly kind: 'mutants'; readonly name: string | undefined; readonly seeds: number; readonly seconds: number }
+  | {
+      readonly kind: 'run';
+      readonly from: number;
+      readonly scenarios: readonly ScenarioName[];
+      readonly seeds: number;
+      readonly minutes: number | undefined;
+      readonly seconds: number;
+      readonly keep: ReadonlySet<number> | undefined;
+      readonly twice: boolean;
+      readonly trace: boolean;
+      readonly shrink: boolean;
+    };
+
+/** The arguments are invalid. The message names the argument and the problem. */
+export class UsageError extends Error {
+  override name = 'UsageError';
+}
+
+const NAMES = Object.keys(SCENARIOS) as ScenarioName[];
+
+export function parseCommand(args: readonly string[]): Command {
+  const { values, positionals } = parse(args);
+  if (values.help) return { kind: 'help' };
+  if (values.list) return { kind: 'list' };
+  const [first, ...more] = positionals;
+  if (more.length > 0) throw new UsageError(`one argument beside the options, not also "${more.join(' ')}"`);
+  const seconds = numberOf('--seconds', values.seconds) ?? 20;
+  const seeds = numberOf('--seeds', values.seeds);
+  if (values.mutants) {
+    if (first !== undefined && !MUTANTS.some(({ name }) => name === first)) {
+      throw new UsageError(`no mutant "${first}"; there are ${MUTANTS.map(({ name }) => name).join(', ')}`);
+    }
+    return { kind: 'mutants', name: first, seeds: seeds ?? 40, seconds };
+  }
+  if (values.schedulers) {
+    const load = LOAD_NAMES.find((name) => name === first);
+    if (load !== first) throw new UsageError(`no load "${first}"; there are ${LOAD_NAMES.join(', ')}`);
+    return { kind: 'schedulers', load, seeds: seeds ?? 1 };
+  }
+  if (values.settling) return { kind: 'settling', from: numberOf('the seed', first) ?? 1, seeds: seeds ?? 1 };
+  if (values.copy)
+    return { kind: 'copy', from: numberOf('the seed', first) ?? 1, seeds: seeds ?? 1, seconds, trace: values.trace };
+  const minutes = numberOf('--minutes', values.minutes);
+  const keep = values.keep === undefined ? undefined : parseIds(values.keep);
+  if (values.keep !== undefined && keep === undefined) {
+    throw new UsageError(`--keep takes ids and ranges as in 3-7,12, not "${values.keep}"`);
+  }
+  return {
+    kind: 'run',
+    from: numberOf('SEED', first) ?? 1,
+    scenarios: scenariosOf(values.scenario),
+    seeds: seeds ?? (minutes === undefined ? 1 : Number.POSITIVE_INFINITY),
+    minutes,
+    seconds,
+    keep,
+    twice: values.twice,
+    trace: values.trace,
+    shrink: !values['no-shrink'],
+  };
+}
+
+function parse(args: readonly string[]) {
+  try {
+    return parseArgs({
+      args: [...args],
+      allowPositionals: true,
+      options: {
+        scenario: { type: 'string', default: 'mix' },
+        seeds: { type: 'string' },
+        minutes: { type: 'string' },
+        seconds: { type: 'string' },
+        twice: { type: 'boolean', default: false },
+        keep: { type: 'string' },
+        trace: { type: 'boolean', default: false },
+        'no-shrink': { type: 'boolean', default: false },
+        list: { type: 'boolean', default: false },
+        mutants: { type: 'boolean', default: false },
+        schedulers: { type: 'boolean', default: false },
+        settling: { type: 'boolean', default: false },
+        copy: { type: 'boolean', default: false },
+        help: { type: 'boolean', short: 'h', default: false },
+      },
+    });
+  } catch (error) {
+    // Keep only the first sentence. The rest of Node's message is advice that does not apply here.
+    const [text = ''] = (error as Error).message.split(/[.\n]/);
+    throw new UsageError(text);
+  }
+}
+
+function numberOf(what: string, text: string | undefined): number | undefined {
+  if (text === undefined) return undefined;
+  const number = Number(text);
+  if (!Number.isSafeInteger(number) || number <= 0) {
+    throw new UsageError(`${what} must be a positive whole number, not "${text}"`);
+  }
+  return number;
+}
+
+function scenariosOf(text: string): readonly ScenarioName[] {
+  if (text === 'all') return NAMES;
+  const wanted = text.split(',');
+  const strange = wanted.find((name) => !NAMES.includes(name as ScenarioName));
+  if (strange !== undefined) throw new UsageError(`no scenario "${strange}"; there are all, ${NAMES.join(', ')}`);
+  return wanted as ScenarioName[];
+}

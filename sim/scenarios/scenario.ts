@@ -1,0 +1,156 @@
+/** The scenario type and the settings that most scenarios share. */
+import type { RaftstoreConfig } from '@tessera/raftstore';
+import { type Mix, USUAL_MIX } from '../raw/workload.ts';
+import type { Rates } from '../runner/plan.ts';
+
+export type LoadName =
+  | 'raw'
+  | 'bank'
+  | 'ledger'
+  | 'lists'
+  | 'coordinators'
+  | 'counters'
+  | 'deadlocks'
+  | 'collector'
+  | 'modes'
+  | 'feeds'
+  | 'logs'
+  | 'serializable'
+  | 'tables'
+  /** Caches of raw keys that watches keep up to date, without transactions. */
+  | 'caches'
+  /** Direct requests to each PD member, without transactions. */
+  | 'pd';
+
+export interface Scenario extends Rates {
+  readonly about: string;
+  /** True runs the real PD, stores and client over gRPC. False runs stores alone. */
+  readonly product: boolean;
+  /** The workload. All except `raw` need a whole-product run. */
+  readonly load: LoadName;
+  /** The API version of stores and client. Whole-product runs only. */
+  readonly apiVersion: 1 | 2;
+  /** Lets PD merge regions that are a second old. Whole-product runs only. */
+  readonly merges: boolean;
+  /** The number of PD members, by default one. Whole-product runs only. */
+  readonly pds?: number;
+  /** PD's `max-store-group-size`. Whole-product runs only. */
+  readonly storeGroupSize?: number;
+  /** The minimum and maximum number of stores. */
+  readonly stores: readonly [number, number];
+  readonly mix: Mix;
+  /** The number of keys that compare-and-swap uses. */
+  readonly chains: number;
+  readonly memtableKib: readonly number[];
+  /** The possible probabilities of losing a message. */
+  readonly loss: readonly number[];
+  readonly duplication: readonly number[];
+  readonly delayMs: readonly number[];
+  /** Settings that differ between the stores of one cluster. They are assigned round-robin. */
+  readonly paces?: readonly Partial<RaftstoreConfig>[];
+  /**
+   * The minimum and maximum initial number of regions, by default one. All but the first stay empty. Store-only runs.
+   */
+  readonly regions?: readonly [number, number];
+  /**
+   * After the faults end, every region must have a leader within `withinMs`, after at most `elections` elections per
+   * region plus two.
+   */
+  readonly settles?: { readonly withinMs: number; readonly elections: number };
+  /** Stores cannot fetch key ranges from each other. Store-only runs. Default false. */
+  readonly withoutFetchRange?: boolean;
+  /** Makes every third store pose as a TiKV store. Store-only runs. Default false. */
+  readonly guests?: boolean;
+  /** The probability that a snapshot stream breaks during its last checks. Store-only runs. Default 0. */
+  readonly lateBreaks?: number;
+}
+
+export const BASE: Omit<Scenario, 'about' | 'faults'> = {
+  product: false,
+  load: 'raw',
+  apiVersion: 1,
+  merges: false,
+  stores: [3, 5],
+  mix: USUAL_MIX,
+  chains: 3,
+  faultEveryMs: 2500,
+  orderEveryMs: 700,
+  orders: { split: 3, transfer: 4, members: 12 },
+  callEveryMs: 20,
+  memtableKib: [8, 32, 128],
+  loss: [0, 0.01, 0.05],
+  duplication: [0, 0.02, 0.1],
+  delayMs: [2, 10, 40],
+};
+
+/** CPU stalls and starvation as the only faults. */
+export const STALLS = {
+  ...BASE,
+  stores: [3, 3],
+  faultEveryMs: 2500,
+  faults: { stall: 3, starve: 1 },
+  orderEveryMs: 5000,
+  orders: { transfer: 1 },
+  callEveryMs: 12,
+  mix: { put: 25, get: 50, swap: 15, append: 5, list: 5 },
+  loss: [0],
+  duplication: [0],
+  delayMs: [2, 10],
+  settles: { withinMs: 15_000, elections: 1 },
+} as const satisfies Partial<Scenario>;
+
+/** Swaps on one key, which read from disk while leadership moves. */
+export const SWAPPING = {
+  ...BASE,
+  callEveryMs: 5,
+  chains: 1,
+  loss: [0],
+  delayMs: [2, 10],
+  memtableKib: [1, 2],
+} as const satisfies Partial<Scenario>;
+
+/** Replicas that lag and catch up by snapshot. */
+export const LAGGING = {
+  ...BASE,
+  stores: [4, 6],
+  faultEveryMs: 600,
+  callEveryMs: 8,
+  memtableKib: [64, 256],
+  loss: [0, 0.01],
+} as const;
+
+/** Transactions under all faults. The seed determines how stores keep locks and collect garbage. */
+export const TXN = {
+  ...BASE,
+  product: true,
+  faultEveryMs: 3000,
+  faults: {
+    crash: 3,
+    kill: 6,
+    pause: 6,
+    isolate: 4,
+    'one-way': 3,
+    partial: 4,
+    'slow-link': 2,
+    'pd-down': 2,
+    'pd-stall': 2,
+  },
+  orderEveryMs: 1000,
+  orders: { split: 3, transfer: 8, scatter: 2 },
+  delayMs: [1, 5],
+} as const;
+
+/** Three PD members, which get more faults than the stores. */
+export const PDS = {
+  ...BASE,
+  product: true,
+  pds: 3,
+  stores: [3, 4],
+  faultEveryMs: 1200,
+  faults: { 'pd-down': 6, 'pd-stall': 6, 'pd-cut': 8, 'pd-clock': 5, kill: 1, isolate: 1 },
+  orderEveryMs: 700,
+  orders: { resign: 2, split: 2, transfer: 1, scatter: 3 },
+  mix: { swap: 30, get: 40, append: 15, list: 10, scan: 5 },
+  callEveryMs: 15,
+  delayMs: [1, 5],
+} as const satisfies Partial<Scenario>;
