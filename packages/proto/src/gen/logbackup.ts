@@ -129,7 +129,7 @@ export class GetLastFlushTSOfRegionRequest {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; const outer = r.enter(); if (m.regions === EMPTY_LIST) m.regions = []; (m.regions as RegionIdentity[]).push(RegionIdentity.merge(new RegionIdentity(), r)); r.leave(outer); continue; }
-        case 1000: { if (tag !== 8000) break; m.taskId = r.uint64(); continue; }
+        case 10001: { if (tag !== 80008) break; m.taskId = r.uint64(); continue; }
       }
       r.skip(tag);
     }
@@ -138,7 +138,7 @@ export class GetLastFlushTSOfRegionRequest {
 
   static write(m: GetLastFlushTSOfRegionRequestInit, w: Writer): void {
     { const v = m.regions; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); RegionIdentity.write(v[i] as RegionIdentityInit, w); w.end(at); } } }
-    { const v = m.taskId; if (v !== undefined && v !== 0) { w.tag(8000); w.unsigned(v); } }
+    { const v = m.taskId; if (v !== undefined && v !== 0) { w.tag(80008); w.unsigned(v); } }
   }
 
   static shapeOf(n: number): FieldShape {
