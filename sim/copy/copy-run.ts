@@ -7,7 +7,7 @@ import { copyStatus, promote } from '@tessera/backup/copy';
 import { concatBytes, describeError, fromUtf8, must, Prng, TesseraError, utf8 } from '@tessera/base';
 import { type Client, DeadlineExceededError, RequestRejectedError, SnapshotTooOldError } from '@tessera/client';
 import { requestPd } from '@tessera/client/inventory';
-import { encodeBytes } from '@tessera/codec';
+import { composeTimestamp, encodeBytes, physicalMsOf } from '@tessera/codec';
 import { sleep } from '@tessera/env';
 import { PD } from '@tessera/proto/pdpb';
 import { CheckFailure } from '../checks/check-failure.ts';
@@ -16,6 +16,8 @@ import { type ClientMachine, TwoClusters } from './two-clusters.ts';
 
 const KEYSPACE_ID = 7;
 const RAW_KEYS = 20;
+/** The seed selects the ending, so that consecutive seeds cover all of them. */
+const ENDINGS = ['cutover', 'promotion', 'fork', 'cutover', 'fork with a slower clock'] as const;
 
 interface Bank {
   readonly bank: CopyBank;
@@ -32,13 +34,14 @@ export interface CopyRunResult {
 export async function runCopySeed(seed: number, seconds: number): Promise<CopyRunResult> {
   const clusters = new TwoClusters(seed);
   const { trace } = clusters;
+  const ending = must(ENDINGS[seed % ENDINGS.length], 'a seed is a natural number');
   try {
     await clusters.start();
     const [source, target] = await clusters.wait(
       'connecting',
       Promise.all([clusters.connect(clusters.source), clusters.connect(clusters.target)]),
     );
-    return { summary: await new CopyRun(clusters, source, target).run(seconds * 1000), trace };
+    return { summary: await new CopyRun(clusters, source, target).run(seconds * 1000, ending), trace };
   } catch (failure) {
     return { summary: `FAILED ${describeError(failure)}`, trace, failure };
   }
@@ -92,7 +95,7 @@ class CopyRun {
     this.#target = target;
   }
 
-  async run(faultsMs: number): Promise<string> {
+  async run(faultsMs: number, ending: (typeof ENDINGS)[number]): Promise<string> {
     const clusters = this.#clusters;
     const { prng, apiVersion } = clusters;
     await clusters.wait('opening the bank', this.#addBank(apiVersion === 2 ? 0 : undefined, ''));
@@ -100,11 +103,11 @@ class CopyRun {
     this.#emptyTargetTs = await clusters.wait('a timestamp', this.#target.pd.getTimestamp());
     this.#startWorkers();
     await clusters.pass(1000);
-    this.#follow();
+    // Of several commands that start at once, one wins.
+    for (let n = prng.pick([1, 1, 3]); n > 0; n--) this.#follow();
     await clusters.pass(faultsMs);
-    const ending = prng.pick(['cutover', 'cutover', 'cutover', 'promotion', 'fork'] as const);
     const isPromoted = ending !== 'cutover';
-    if (ending === 'fork') await this.#fork();
+    if (ending.startsWith('fork')) await this.#fork(ending === 'fork' ? 0 : prng.int(10_000, 30_000));
     await (isPromoted ? this.#promote() : this.#cutOver());
     await clusters.pass(2000);
     this.#isRunning = false;
@@ -205,7 +208,7 @@ class CopyRun {
     const running = clusters.runCopy('follow');
     const machine = must(clusters.copiers.at(-1), 'the command has started');
     const ended = running.catch((error: unknown) =>
-      error instanceof DeadlineExceededError || (this.#hasForked && /another timeline/.test(describeError(error)))
+      error instanceof DeadlineExceededError || (this.#hasForked && /another timeline|went backward/.test(describeError(error)))
         ? machine.kill()
         : clusters.fail(error),
     );
@@ -235,9 +238,9 @@ class CopyRun {
 
   /**
    * Puts the source back while a follower runs. If the target has a transaction that was undone, following the new
-   * timeline would make its counters go back, which its reader checks.
+   * timeline would make its counters go back, which its reader checks. The old timeline runs `aheadMs` ahead.
    */
-  async #fork(): Promise<void> {
+  async #fork(aheadMs: number): Promise<void> {
     const clusters = this.#clusters;
     [this.#isEnding, this.#hasFaults] = [true, false];
     await clusters.pass(10_000);
@@ -248,11 +251,16 @@ class CopyRun {
       BigInt((await clusters.wait('the status', copyStatus(this.#target))).incoming?.pendingTs ?? 0);
     const putBack = clusters.copySource();
     const copiedTs = await clusters.wait('a timestamp', this.#source.pd.getTimestamp());
+    const ahead = { tso: `${composeTimestamp(physicalMsOf(copiedTs) + aheadMs, 0)}`, 'force-use-larger': true };
+    if (aheadMs > 0) await clusters.wait('the reset', requestPd(this.#source, 'POST', '/pd/api/v1/admin/reset-ts', ahead));
     await clusters.pass(clusters.prng.pick([100, 1500, 8000]));
     const hasUndone = (await position()) > copiedTs;
     this.#hasForked = true;
     await putBack();
-    await clusters.pass(40_000);
+    // A follower that has seen the timestamps go backward exits. The next one must notice the fork by itself.
+    await clusters.pass(clusters.prng.int(5000, 35_000));
+    if (aheadMs > 0) this.#follow();
+    await clusters.pass(25_000);
     const { failure, incoming } = await clusters.wait('the status', copyStatus(this.#target));
     if (hasUndone && (failure === undefined || !/another timeline/.test(incoming?.error ?? '')))
       throw new CheckFailure('fork', `the standby of a source that was put back reports: ${failure}`);

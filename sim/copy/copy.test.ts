@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { runCopySeed } from './copy-run.ts';
 
-for (const seed of [2, 4, 5, 7, 9]) {
+for (const seed of [0, 1, 2, 3, 4]) {
   test(`copy: seed ${seed}`, async () => {
-    const { summary, failure } = await runCopySeed(seed, 20);
+    const { summary, failure } = await runCopySeed(seed, 10);
     assert.ifError(failure);
     assert.match(summary, /, [1-9]\d+ transfers, [1-9]\d+ checks of the target/);
   });

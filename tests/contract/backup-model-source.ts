@@ -17,7 +17,7 @@ import {
 } from '@tessera/backup';
 import { concatBytes, EMPTY_BYTES, type Prng, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { encodeBytes, physicalMsOf, TS_MAX, tablePrefix } from '@tessera/codec';
+import { composeTimestamp, encodeBytes, physicalMsOf, tablePrefix } from '@tessera/codec';
 import type { MemoryDisk } from '@tessera/env/memory';
 import { PD } from '@tessera/proto/pdpb';
 import { destroyRange, importAt } from '../support/irregular-history.ts';
@@ -32,19 +32,23 @@ export interface Scope {
 
 export type Contents = ReadonlyMap<string, { readonly value: string; readonly expiresMs: number }>;
 
-/** The contents of every scope at one timestamp. */
-export interface Point {
+/** Two timelines may issue the same timestamps, so the model also numbers its events. */
+interface Moment {
   readonly ts: bigint;
+  readonly order: number;
+}
+
+/** The contents of every scope at one timestamp. */
+export interface Point extends Moment {
   readonly contents: ReadonlyMap<Scope, Contents>;
 }
 
-export interface ModelBackup {
+export interface ModelBackup extends Moment {
   readonly source: ModelSource;
   readonly scope: Scope;
   readonly location: Place;
   /** Zero for a full backup. */
   readonly since: bigint;
-  readonly ts: bigint;
   readonly contents: Contents;
 }
 
@@ -62,7 +66,7 @@ export interface ModelLog {
   /** The log has every change after this timestamp. Truncation raises it. */
   startTs: bigint;
   /** The points that the log has reached. */
-  readonly points: Point[];
+  points: Point[];
 }
 
 export interface SourceOptions {
@@ -74,10 +78,10 @@ export interface SourceOptions {
   readonly record: (event: string, detail?: string) => void;
 }
 
-/** The cluster was put back at `atTs` from a copy that was taken at `afterTs`. The times in between were undone. */
+/** The cluster was put back from a copy. The events with a number between these two were undone. */
 interface Fork {
-  readonly afterTs: bigint;
-  readonly atTs: bigint;
+  readonly after: number;
+  readonly at: number;
 }
 
 /** Something that makes a flashback to an earlier time impossible, or may. */
@@ -114,6 +118,7 @@ export class ModelSource {
   #runningLog: ModelLog | undefined;
   #safePoint = 0n;
   #values = 0;
+  #events = 0;
 
   constructor(options: SourceOptions) {
     this.#options = options;
@@ -146,13 +151,14 @@ export class ModelSource {
     await this.#prng.pick(steps.flatMap(([weight, run]) => Array.from({ length: weight }, () => run)))();
   }
 
-  /** Whether something at `laterTs` continues the timeline that the cluster was on at `earlierTs`. */
-  continues(earlierTs: bigint, laterTs: bigint): boolean {
-    return !this.#forks.some(({ afterTs, atTs }) => afterTs < earlierTs && earlierTs < atTs && atTs < laterTs);
+  /** Whether `later` continues the timeline of `earlier`. It is true if their timestamps are in the wrong order. */
+  continues(earlier: Moment, later: Moment): boolean {
+    const [first, last] = [Math.min(earlier.order, later.order), Math.max(earlier.order, later.order)];
+    return earlier.ts > later.ts || !this.#forks.some(({ after, at }) => after < first && first < at && at < last);
   }
 
-  #isUndone(ts: bigint): boolean {
-    return !this.continues(ts, TS_MAX);
+  #isUndone({ order }: Moment): boolean {
+    return this.#forks.some(({ after, at }) => after < order && order < at);
   }
 
   /** Stops the log, verifies all logs, and checks that the model describes the source itself. */
@@ -160,6 +166,10 @@ export class ModelSource {
     if (this.#runningLog !== undefined) await this.toggleLog();
     await this.#verifyLogs();
     for (const [scope, contents] of this.#contents) await check(scope, contents);
+    // A restore refuses a backup that is far ahead of the target's clock.
+    const { simulation } = this.#options;
+    const all = [...this.backups, ...this.wholeBackups, ...this.logs.flatMap(({ points }) => points)];
+    await simulation.sleep(Math.max(0, ...all.map(({ ts }) => physicalMsOf(ts) - simulation.clock.wallMs())));
   }
 
   async #verifyLogs(): Promise<void> {
@@ -251,7 +261,7 @@ export class ModelSource {
   /** New keys arrive with the timestamp of an earlier point or backup, or with one just before it. */
   async #importLate(): Promise<void> {
     const scope = this.#partialScope();
-    const earlier = [...this.#points, ...this.backups].filter(({ ts }) => !this.#isUndone(ts));
+    const earlier = [...this.#points, ...this.backups].filter((one) => !this.#isUndone(one));
     if (scope.isRaw || earlier.length === 0) return;
     const commitTs = this.#prng.pick(earlier).ts - BigInt(this.#prng.int(0, 2));
     // Each key lies between existing ones, which the range of the ingestion then includes.
@@ -371,21 +381,29 @@ export class ModelSource {
       const point = this.#snapshot(await cluster.client().pd.getTimestamp());
       this.#coldCopy = { disk: cluster.coldCopy(), point, safePoint: this.#safePoint, runningLog: this.#runningLog };
       record('cold copy', `${point.ts}`);
+      if (this.#prng.chance(0.5)) return;
+      // The clock of this timeline is ahead of that of the next one.
+      const tso = composeTimestamp(physicalMsOf(point.ts) + this.#prng.int(3000, 30_000), 0);
+      assert.ok(await cluster.post('admin/reset-ts', { tso: `${tso}`, 'force-use-larger': true }));
       return;
     }
-    // As the manual requires, the clock has passed the old timeline's timestamps, which run ahead after a crash.
-    const { simulation } = this.#options;
-    const aheadMs = physicalMsOf(await cluster.client().pd.getTimestamp()) - simulation.clock.wallMs();
-    await simulation.sleep(Math.max(0, aheadMs) + 1);
     await cluster.putBack(copy.disk);
     const afterTs = copy.point.ts;
-    this.#forks.push({ afterTs, atTs: await cluster.client().pd.getTimestamp() });
+    this.#forks.push({ after: copy.point.order, at: ++this.#events });
+    const atTs = await cluster.client().pd.getTimestamp();
+    if ([...this.#points, ...this.backups].some(({ ts }) => ts > atTs)) record('timelines overlap');
     for (const [scope, contents] of copy.point.contents) this.#contents.set(scope, new Map(contents));
     this.#points = this.#points.filter(({ ts }) => ts <= afterTs);
     this.#obstacles = this.#obstacles.filter(({ ts }) => ts <= afterTs);
     [this.#safePoint, this.#runningLog] = [copy.safePoint, copy.runningLog];
     record('fork', `back to ${afterTs}`);
-    if (this.#runningLog === undefined || !(await flushLog(cluster.client())).hasForked) return;
+    const log = this.#runningLog;
+    if (log === undefined) return;
+    if (!(await flushLog(cluster.client())).hasForked) {
+      // The old timeline wrote nothing to the log, so the timestamps that both have now mean the new one.
+      log.points = log.points.filter(({ ts }) => ts < atTs);
+      return;
+    }
     record('forked log');
     await stopLog(cluster.client());
     this.#runningLog = undefined;
@@ -422,7 +440,8 @@ export class ModelSource {
   // ---- backups
 
   #snapshot(ts: bigint): Point {
-    const point = { ts, contents: new Map([...this.#contents].map(([scope, keys]) => [scope, new Map(keys)])) };
+    const contents = new Map([...this.#contents].map(([scope, keys]) => [scope, new Map(keys)]));
+    const point = { ts, order: ++this.#events, contents };
     this.#points.push(point);
     return point;
   }
@@ -460,7 +479,15 @@ export class ModelSource {
       ])();
     }
     const { meta } = await takeBackup(this.#client(scope), options);
-    const backup = { source: this, scope, location, since, ts: meta.endVersion as bigint, contents };
+    const backup = {
+      source: this,
+      scope,
+      location,
+      since,
+      ts: meta.endVersion as bigint,
+      order: ++this.#events,
+      contents,
+    };
     this.backups.push(backup);
     record(since === 0n ? 'full backup' : 'incremental backup', describeBackup(backup));
     return backup;
@@ -468,8 +495,9 @@ export class ModelSource {
 
   async wholeBackup(): Promise<void> {
     const { simulation, cluster, cipher, record } = this.#options;
-    const previous = this.wholeBackups.at(-1)?.ts ?? 0n;
-    const since = previous >= this.#safePoint && !this.#isUndone(previous) && this.#prng.chance(0.7) ? previous : 0n;
+    const previous = this.wholeBackups.at(-1);
+    const isBase = previous !== undefined && previous.ts >= this.#safePoint && !this.#isUndone(previous);
+    const since = isBase && this.#prng.chance(0.7) ? previous.ts : 0n;
     const location = simulation.newLocation('whole', cipher);
     const { meta, warnings } = await takeBackup(cluster.plainClient, { ...location, since });
     assert.deepEqual(warnings, []);
@@ -483,11 +511,14 @@ export class ModelSource {
       await this.backup(scope);
       return;
     }
-    const { ts: since } = this.#prng.chance(0.7) ? (earlier.at(-1) as ModelBackup) : this.#prng.pick(earlier);
-    if (this.#isUndone(since)) {
+    const base = this.#prng.chance(0.7) ? (earlier.at(-1) as ModelBackup) : this.#prng.pick(earlier);
+    const since = base.ts;
+    if (this.#isUndone(base)) {
+      const isFuture = since > (await this.#client(scope).pd.getTimestamp());
       // If the other timeline was short, only a restore can tell.
       await this.backup(scope, since, false).catch((error: unknown) => {
-        assert.match(String(error), since < this.#safePoint ? /another timeline|GC safe point/ : /another timeline/);
+        const past = since < this.#safePoint ? /another timeline|GC safe point/ : /another timeline/;
+        assert.match(String(error), isFuture ? /is after its backup timestamp/ : past);
         this.#options.record('incremental backup rejected after a fork');
       });
       return;

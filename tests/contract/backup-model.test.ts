@@ -17,6 +17,7 @@ const REQUIRED = [
   'late import',
   'missing history',
   'forked log',
+  'timelines overlap',
   'rejected: another timeline',
   'replaced log',
   'drop beside a backup',

@@ -81,7 +81,7 @@ function faultsOf({ backups, log }: Chain): string[] {
     if (backup.scope !== previous.scope) faults.push('different key range');
     if (backup.since > previous.ts) faults.push('gap');
     if (backup.ts < previous.ts) faults.push('out of order');
-    if (!previous.source.continues(previous.ts, backup.ts)) faults.push('another timeline');
+    if (!previous.source.continues(previous, backup)) faults.push('another timeline');
   }
   if (log === undefined) return faults;
   const last = backups.at(-1) as ModelBackup;
@@ -89,7 +89,7 @@ function faultsOf({ backups, log }: Chain): string[] {
   if ((log.log.keyspace ?? last.scope.keyspace) !== last.scope.keyspace) faults.push('does not cover');
   if (log.log.startTs > last.ts) faults.push('starts at');
   if (log.point.ts < last.ts) faults.push('is before');
-  if (!last.source.continues(last.ts, log.point.ts)) faults.push('another timeline');
+  if (!last.source.continues(last, log.point)) faults.push('another timeline');
   return faults;
 }
 
@@ -257,9 +257,7 @@ export class BackupModel {
   async #checkPast(target: ModelCluster, keyspace: number, { backups, log }: Chain): Promise<void> {
     const { source, scope, ts: backupTs } = backups.at(-1) as ModelBackup;
     const earlier = source.backups.filter((one) => one.scope === scope && one.ts < backupTs);
-    const points = (log?.log.points ?? []).filter(
-      ({ ts }) => ts < (log?.point.ts ?? 0n) && source.continues(ts, log?.point.ts ?? 0n),
-    );
+    const points = log?.log.points.filter((one) => one.ts < log.point.ts && source.continues(one, log.point)) ?? [];
     const states = [...earlier, ...points.map(({ ts, contents }) => ({ ts, contents: contents.get(scope) }))];
     if (states.length === 0) return;
     const { ts, contents } = this.#prng.pick(states);
@@ -285,7 +283,7 @@ export class BackupModel {
     const ends = logs
       .filter(({ keyspace, startTs }) => keyspace === undefined && startTs <= last.ts)
       .flatMap((log) =>
-        log.points.filter(({ ts }) => ts > last.ts && source.continues(last.ts, ts)).map((point) => ({ log, point })),
+        log.points.filter((one) => one.ts > last.ts && source.continues(last, one)).map((point) => ({ log, point })),
       );
     const log = ends.length > 0 && this.#prng.chance(0.7) ? this.#prng.pick(ends) : undefined;
     const target = await this.#openCluster(this.#servers.stores);

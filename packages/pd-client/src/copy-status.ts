@@ -45,6 +45,8 @@ export interface IncomingCopy {
   readonly pendingTs: string;
   /** The mark in the source's history journal that was made before the last batch. */
   readonly markTs?: string | undefined;
+  /** The start of the source's PD in which that mark was made and the position was reached. */
+  readonly startId?: number | undefined;
   /** The target has all changes of raw keys up to this timestamp. */
   readonly rawTs: string;
   /** The key in hex at which loading continues. It is absent once the snapshot has been loaded. */

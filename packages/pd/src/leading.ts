@@ -296,6 +296,6 @@ function createTso({ env, config, group, metrics, log }: MemberParts, storage: P
     savedCatchUpMs(),
   );
   const [limitTs, firstTs] = [composeTimestamp(savedLimitMs, 0), composeTimestamp(tso.physicalMs, 0)];
-  let restart = recordOfRestart((prefix) => storage.list(prefix), limitTs, firstTs);
+  let restart = recordOfRestart((prefix) => storage.list(prefix), limitTs, firstTs, env.random.u32());
   return tso;
 }

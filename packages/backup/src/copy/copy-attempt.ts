@@ -15,7 +15,7 @@ import { ALL_KEYS, describeError, EMPTY_BYTES, type KeyRange, must } from '@tess
 import { composeTimestamp, physicalMsOf } from '@tessera/codec';
 import { endsWithin, orAborted } from '@tessera/env';
 import type { IncomingCopy } from '@tessera/pd-client/copy-status';
-import { HistoryJournal } from '@tessera/pd-client/history';
+import { HistoryJournal, type Mark } from '@tessera/pd-client/history';
 import { BackupError } from '../common/backup-error.ts';
 import { rangesText } from '../common/describe.ts';
 import { gapsOf } from '../common/ranges.ts';
@@ -28,7 +28,7 @@ import { outgoingRecord } from './copy-records.ts';
 import { refreshFences, requireFences } from './fence.ts';
 import { loadSnapshot } from './load-snapshot.ts';
 import { RawFollower } from './raw-follower.ts';
-import { SourceTimeline } from './source-timeline.ts';
+import { recordOfMark, SourceTimeline } from './source-timeline.ts';
 import { TxnFollower } from './txn-follower.ts';
 
 /** After this long without reading the feed, the checksums are compared, because not every source records imports. */
@@ -138,9 +138,9 @@ export class CopyAttempt implements AsyncDisposable {
   /** Holds the source's GC at the applied timestamp, or starts over from the present if that is no longer possible. */
   async #resume(): Promise<void> {
     const { source, lease, scope } = this.#context;
-    const isSameTimeline = await this.#timeline.resume();
+    const { mark, isSameTimeline } = await this.#timeline.resume();
     await this.#reopenSource();
-    const now = await this.#timeline.journal.mark();
+    const now = mark.markTs;
     for (const spot of await this.#timeline.journal.blindSpots(this.#appliedTs))
       this.#warn(`the target may differ from the source until the next verification: ${spot.text}`);
     lease.setAge(physicalMsOf(now) - physicalMsOf(this.#appliedTs));
@@ -152,18 +152,18 @@ export class CopyAttempt implements AsyncDisposable {
     const isHeld = isUsable && (await this.#tryHoldGc(this.#oldestNeededTs(lease.record)));
     if (!isHeld) {
       this.#warn('the changes since the last run are no longer available, so all keys are compared with the source');
-      await this.#holdGc(this.#oldestNeededTs(startAt(now)));
+      await this.#holdGc(this.#oldestNeededTs(startAt(mark)));
     }
     // The keyspaces are listed after the timestamp was chosen, so none with data at that timestamp is missing.
     await scope.copyKeyspaces();
     await lease.advanceTimestamps(now);
     this.#maintainedMs = source.clock.monotonicMs();
     // While loading, no state has to be preserved, and the verification finds the ranges that were read earlier.
-    if (!isHeld && isLoading) await lease.update(startAt(now));
+    if (!isHeld && isLoading) await lease.update(startAt(mark));
     this.#follower = new TxnFollower(this.#context, this.#timeline, isHeld ? this.#appliedTs : now);
     if (isHeld || isLoading) return;
     await this.#raw.synchronize();
-    lease.note({ rawTs: startAt(now).rawTs });
+    lease.note({ rawTs: startAt(mark).rawTs });
     this.#follower.markDirty([ALL_KEYS]);
     await this.#applyBatch();
   }
@@ -406,14 +406,15 @@ export class CopyAttempt implements AsyncDisposable {
 
 const TXN_KEY_BYTE = 0x78;
 
-type Position = Pick<IncomingCopy, 'appliedTs' | 'pendingTs' | 'markTs' | 'rawTs'>;
+type Position = Pick<IncomingCopy, 'appliedTs' | 'pendingTs' | 'markTs' | 'startId' | 'rawTs'>;
 
-/** Returns the position of a copy whose snapshot is at the mark `ts`. */
-function startAt(ts: bigint): Position {
+/** Returns the position of a copy whose snapshot is at the mark. */
+function startAt(mark: Mark): Position {
+  const ts = mark.markTs;
   return {
     appliedTs: `${ts}`,
     pendingTs: `${ts}`,
-    markTs: `${ts}`,
+    ...recordOfMark(mark),
     rawTs: `${composeTimestamp(physicalMsOf(ts) - RAW_AHEAD_MS, 0)}`,
   };
 }

@@ -23,7 +23,7 @@ import { SafePoint } from '../common/safe-point.ts';
 import { scanBoundsOf } from '../restore/check-empty.ts';
 import type { CopyContext } from './copy-context.ts';
 import { differences, scanPages } from './scan-pages.ts';
-import type { SourceTimeline } from './source-timeline.ts';
+import { recordOfMark, type SourceTimeline } from './source-timeline.ts';
 
 /** The memory of a change in addition to its key and value. */
 const CHANGE_BYTES = 200;
@@ -74,14 +74,14 @@ export class TxnFollower implements Disposable {
       await this.#copyDirtyRanges(endTs);
       isComplete = await this.#followsDeletions(endTs, knownDeletions);
     }
-    const markTs = this.#batch.size > 0 ? await this.#timeline.journal.mark() : undefined;
-    await this.#timeline.confirm();
-    if (markTs !== undefined) await lease.update({ pendingTs: `${endTs}`, markTs: `${markTs}` });
+    const hasChanges = this.#batch.size > 0;
+    const mark = recordOfMark(await this.#timeline.confirm(hasChanges));
+    if (hasChanges) await lease.update({ pendingTs: `${endTs}`, ...mark });
     for (const txn of this.#batch.values()) await txn.commit();
     this.#batch.clear();
     assert(endTs >= BigInt(lease.record.appliedTs), 'the applied timestamp of a copy must not go back');
     this.#fromTs = endTs;
-    lease.note({ appliedTs: `${endTs}` });
+    lease.note({ appliedTs: `${endTs}`, ...mark });
     return endTs;
   }
 

@@ -106,7 +106,7 @@ export function chainOf(backups: readonly ChainBackup[], chainLog: ChainLog | un
   const { place, storage, cipher, manifest: log, to: ts } = chainLog;
   checkLogMatches(last, storage.url, log);
   const restarts = log.restarts.filter(({ endTs }) => endTs <= ts);
-  checkSameTimeline(restarts, positionOf(last.meta), last.storage.url, `the log ${storage.url}`);
+  checkSameTimeline({ restarts, markTs: ts }, positionOf(last.meta), last.storage.url, `the log ${storage.url}`);
   const { endVersion, finishedTs, isRawKv } = last.meta;
   const span = spanWithin(storage, log, endVersion, ts, isRawKv);
   if (isRawKv && ts < finishedTs) {
@@ -131,7 +131,7 @@ function checkContinues(previous: ChainBackup, { storage: { url }, meta }: Chain
     reject(`${text} (${contentsText(before)}): use backups of the same keyspace and kind of keys`);
   }
   checkOrder(url, meta, previousUrl, before.endVersion, before.endVersion);
-  checkSameTimeline(meta.restarts, positionOf(before), previousUrl, url);
+  checkSameTimeline(meta, positionOf(before), previousUrl, url);
 }
 
 /** Checks an incremental backup against a base that is complete up to `completeTs` and has nothing after `newestTs`. */

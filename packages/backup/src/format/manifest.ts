@@ -50,6 +50,7 @@ interface Extras {
   readonly finishedTs: bigint;
   readonly deletedRanges: readonly KeyRange[];
   readonly markTs: bigint;
+  readonly startId: number;
   readonly restarts: readonly Restart[];
 }
 

@@ -9,12 +9,14 @@
  */
 import { type KeyRange, rangesOverlap } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { laterTs, logicalOf } from '@tessera/codec';
+import { laterTs } from '@tessera/codec';
 import {
+  forkOf,
   HistoryJournal,
   type Ingestion,
   isForeignTs,
-  isLostMark,
+  type Mark,
+  type Position,
   type Restart,
   takesFromSnapshot,
 } from '@tessera/pd-client/history';
@@ -70,7 +72,7 @@ export async function lateIngestion({ pd }: Client, range: KeyRange, ts: bigint)
 /** Like {@link checkSnapshot}, but also rejects if the snapshot differs from what the database had at the time. */
 export async function checkPastState(client: Client, range: KeyRange, ts: bigint, texts: Texts): Promise<void> {
   await checkSnapshot(client, range, ts, texts);
-  const fork = forkOf(await new HistoryJournal(client.pd).restartsSince(ts), { ts, markTs: 0n });
+  const fork = forkOf(await new HistoryJournal(client.pd).restartsSince(ts), { ts });
   if (fork !== undefined) reject(ts, `it is on another timeline, because ${describeFork(fork)}`, texts);
   const late = await lateIngestion(client, range, ts);
   if (late === undefined) return;
@@ -105,21 +107,8 @@ export async function rangesRewrittenSince(
   };
 }
 
-/** A point in the history of a cluster. */
-export interface Position {
-  readonly ts: bigint;
-  /** The mark that was made when the point was read, or 0. */
-  readonly markTs: bigint;
-}
-
-export function positionOf({ endVersion, markTs }: Pick<Manifest, 'endVersion' | 'markTs'>): Position {
-  return { ts: endVersion, markTs };
-}
-
-/** Returns the restart which shows that the position is on another timeline than the cluster that had the restarts. */
-export function forkOf(restarts: readonly Restart[], { ts, markTs }: Position): Restart | undefined {
-  // A timestamp without a logical part stands for a time, which may be one at which the cluster was stopped.
-  return restarts.find((one) => isLostMark(one, markTs) || (logicalOf(ts) !== 0 && isForeignTs(one, ts)));
+export function positionOf({ endVersion, markTs, startId }: Pick<Manifest, 'endVersion' | keyof Mark>): Position {
+  return { ts: endVersion, markTs, startId };
 }
 
 export function describeFork({ endTs }: Restart): string {
@@ -134,14 +123,14 @@ export async function warnOfDowntime({ pd }: Client, ts: bigint): Promise<string
   return [`${text}, so this is its state as of ${timestampText(restart.ts)}`];
 }
 
-/** Rejects if `later`, which has the restarts, does not continue the timeline of `earlier`. */
+/** Rejects if `later`, which has the restarts up to its mark, does not continue the timeline of `earlier`. */
 export function checkSameTimeline(
-  restarts: readonly Restart[],
+  { restarts, markTs }: Pick<Manifest, 'restarts' | 'markTs'>,
   position: Position,
   earlier: string,
   later: string,
 ): void {
-  const fork = forkOf(restarts, position);
+  const fork = forkOf(restarts, position, markTs);
   if (fork === undefined) return;
   const text = `${earlier} is on another timeline than ${later}, because ${describeFork(fork)}`;
   throw new BackupError('Backup:Refused', `${text}. Use a full backup that was taken since then`);

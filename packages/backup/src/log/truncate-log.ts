@@ -72,7 +72,8 @@ export async function truncateLog(
       bytes += length;
     }
   }
-  for (const restart of log.restarts)
-    if (restart.endTs < until) await storage.remove(LOG_RESTARTS + restartName(restart));
+  // The last of these restarts identifies the timeline at `until`.
+  for (const restart of log.restarts.filter(({ endTs }) => endTs < until).slice(0, -1))
+    await storage.remove(LOG_RESTARTS + restartName(restart));
   return { files, bytes };
 }

@@ -9,6 +9,7 @@
 import { must, prefixEnd } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { laterTs } from '@tessera/codec/timestamp';
+import type { Mark } from '@tessera/pd-client/history';
 import type { File } from '@tessera/proto/backup';
 import { BackupError } from '../common/backup-error.ts';
 import { rangesText, timestampText } from '../common/describe.ts';
@@ -127,7 +128,7 @@ export class ChainRestore {
     const step = async (
       from: bigint,
       to: bigint,
-      history: { readonly historyTs: bigint; readonly markTs?: bigint },
+      history: { readonly historyTs: bigint } & Partial<Mark>,
       work: (slice: Slice | undefined) => Promise<unknown>,
     ): Promise<void> => {
       const { newestTs, historyTs = 0n, completeTs: before } = progress.state;
@@ -149,8 +150,8 @@ export class ChainRestore {
       this.#isEmpty && this.#options.checksum !== false && last.meta.startVersion === 0n,
     ];
     for (const backup of remaining) {
-      const { startVersion, endVersion, markTs } = backup.meta;
-      await step(startVersion, endVersion, { historyTs: endVersion, markTs }, async (slice) => {
+      const { startVersion, endVersion, markTs, startId } = backup.meta;
+      await step(startVersion, endVersion, { historyTs: endVersion, markTs, startId }, async (slice) => {
         const result = await this.#restoreOf(backup, slice).run();
         resumed ||= result.resumed;
         checked ||= result.checked;
@@ -306,12 +307,7 @@ export class ChainRestore {
       text += ` (${record.ranges}): use the incremental backups of the same keyspace`;
     } else {
       checkOrder(url, meta, 'the data restored so far', record.completeTs, record.newestTs);
-      checkSameTimeline(
-        meta.restarts,
-        { ts: record.newestTs, markTs: record.markTs ?? 0n },
-        'the data restored so far',
-        url,
-      );
+      checkSameTimeline(meta, { ...record, ts: record.newestTs }, 'the data restored so far', url);
       return;
     }
     throw new BackupError('Backup:Refused', text);

@@ -22,6 +22,7 @@ export interface RestoreRecord {
   readonly historyTs?: bigint | undefined;
   /** The mark of the newest backup that has been restored. */
   readonly markTs?: bigint | undefined;
+  readonly startId?: number | undefined;
   /** False while the command runs, and after it was interrupted. */
   readonly isFinished: boolean;
   /** Whether the data set was restored as a part of a whole cluster. */

@@ -12,7 +12,9 @@ import { type LogManifest, readLog } from '../log/log-manifest.ts';
 import { readPlan } from '../restore/restore-plan.ts';
 import { type Folder, listFolders, OWNER_FILE } from './folders.ts';
 
-export interface FullBackup extends Folder, Pick<Manifest, 'endVersion' | 'markTs' | 'finishedTs' | 'apiVersion'> {
+export interface FullBackup
+  extends Folder,
+    Pick<Manifest, 'endVersion' | 'markTs' | 'startId' | 'finishedTs' | 'apiVersion'> {
   readonly location: Location;
   /** The SST files that a restore reads, named relative to the schedule's storage. */
   readonly sstFiles: Manifest['files'];
@@ -64,8 +66,8 @@ async function readFull(root: Location, folder: Folder): Promise<FullBackup> {
     const path = `${folder.name}${first.storage.url.slice(location.storage.url.length)}`;
     return first.meta.files.map((file) => ({ ...file, name: `${path}/${file.name}` }));
   });
-  const { endVersion, markTs, finishedTs, apiVersion } = parts[0].chain.first.meta;
-  return { ...folder, location, endVersion, markTs, finishedTs, apiVersion, sstFiles };
+  const { endVersion, markTs, startId, finishedTs, apiVersion } = parts[0].chain.first.meta;
+  return { ...folder, location, endVersion, markTs, startId, finishedTs, apiVersion, sstFiles };
 }
 
 /** Returns the log that was running when a full backup began, and still has all changes since then. */

@@ -6,10 +6,12 @@
  *   log            -------x------------------>     x: a corrupt file, or a range deletion with an unknown outcome
  *   restorable     [------)   [-------------->
  */
+
 import { allRawKeys } from '@tessera/client/inventory';
 import { laterTs, physicalMsOf } from '@tessera/codec';
 import type { RestorableInterval } from '@tessera/pd-client/backup-status';
-import { forkOf, positionOf } from '../history/history-checks.ts';
+import { forkOf } from '@tessera/pd-client/history';
+import { positionOf } from '../history/history-checks.ts';
 import { uncertainTimes } from '../history/range-deletions.ts';
 import { flawsWithin, partsWithin, spanOf } from '../log/log-manifest.ts';
 import { NEVER } from '../log/lost-flushes.ts';
@@ -55,9 +57,9 @@ export function restorableTimes(catalog: Catalog, corrupt: ReadonlySet<string>, 
 }
 
 function gapsAfter(full: FullBackup, log: ScheduledLog, corrupt: ReadonlySet<string>): Gap[] {
-  const { flushes, restarts } = log.manifest;
+  const { flushes, restarts, checkpoint } = log.manifest;
   const deletions = flushes.flatMap((flush) => flush.deletions);
-  const fork = forkOf(restarts, positionOf(full));
+  const fork = forkOf(restarts, positionOf(full), checkpoint);
   return [
     ...damageAfter(full, log, corrupt),
     ...uncertainTimes(deletions, full.endVersion).map(({ after, until }) => ({

@@ -26,11 +26,11 @@ import {
   type ScheduleProgress,
   uncertainTimesOf,
 } from '@tessera/pd-client/backup-status';
-import { HistoryJournal, isLogForked } from '@tessera/pd-client/history';
+import { forkOf, HistoryJournal, isLogForked } from '@tessera/pd-client/history';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import { BackupError } from '../common/backup-error.ts';
 import type { Place } from '../format/backup-storage.ts';
-import { forkOf, positionOf, SnapshotLostError } from '../history/history-checks.ts';
+import { positionOf, SnapshotLostError } from '../history/history-checks.ts';
 import { readTruncation, TRUNCATED_FILE } from '../log/log-manifest.ts';
 import { flushLog, pauseLog, readBackupKeys, readLogTask, startLog, stopLog } from '../log/log-tasks.ts';
 import { truncateLog } from '../log/truncate-log.ts';
@@ -90,7 +90,7 @@ export async function runSchedule(
     await startNewTimeline(client, root, await now());
     return await runSchedule(env, client, schedule, report, signal);
   }
-  const restarts = await journal.restartsSince(task.startTs);
+  const restarts = await journal.timelineSince(task.startTs);
   await repairLog(client, subfolder(root, logFolder), logged);
   let catalog = await readCatalog(root);
   const { state, missing } = await scrub(root, catalog, progress, { ...schedule, clock: env.clock, signal });

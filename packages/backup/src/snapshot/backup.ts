@@ -24,7 +24,7 @@ import { physicalMsOf } from '@tessera/codec';
 import type { Random } from '@tessera/env';
 import { type ExternalStorage, subfolder } from '@tessera/external-storage';
 import { LAST_BACKUP_KEY } from '@tessera/pd-client/backup-status';
-import { HistoryJournal, type Restart } from '@tessera/pd-client/history';
+import { forkOf, HistoryJournal, type Mark, type Restart } from '@tessera/pd-client/history';
 import type { BackupMeta, CipherInfoInit, File, StorageBackend } from '@tessera/proto/backup';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import { BackupError } from '../common/backup-error.ts';
@@ -57,7 +57,6 @@ import {
   checkPastState,
   checkSnapshot,
   describeFork,
-  forkOf,
   lateIngestion,
   rangesRewrittenSince,
   SnapshotLostError,
@@ -166,7 +165,7 @@ class Backup {
   readonly #journal: HistoryJournal;
   readonly #done: Checkpoints;
   #ts = 0n;
-  #markTs = 0n;
+  #mark: Mark = { markTs: 0n, startId: 0 };
   /** The restarts of the cluster since the start of an incremental backup. */
   #restarts: readonly Restart[] = [];
   /** The ranges that an incremental backup contains in full (see `RewrittenRanges`). */
@@ -321,7 +320,7 @@ class Backup {
     if (first !== undefined) {
       this.#ts = first.endVersion;
       this.#checkSameBackup(first);
-      this.#markTs = first.markTs;
+      this.#mark = { markTs: first.markTs, startId: first.startId };
       this.#deletedRanges = first.deletedRanges;
       this.#done.resume(found);
       this.#apiVersion = found.at(-1)?.apiVersion ?? this.#apiVersion;
@@ -331,8 +330,8 @@ class Backup {
       const text = `${storage.url} is locked by another backup (${LOCK_FILE}): choose another destination`;
       throw new BackupError('Backup:Refused', text);
     }
-    const now = await this.#journal.mark();
-    this.#markTs = now;
+    this.#mark = await this.#journal.mark();
+    const now = this.#mark.markTs;
     this.#ts = ts ?? now;
     if (this.#ts > now) {
       throw new BackupError('Backup:Refused', `backup timestamp ${ts} is in the future (the cluster is at ${now})`);
@@ -375,13 +374,13 @@ class Backup {
   /** Rejects unless the previous backup, and the finished parts of this one, are on the cluster's timeline. */
   async #checkTimeline(advice: string): Promise<void> {
     const { since = 0n } = this.#options;
-    const restarts = await this.#journal.restartsSince(since > 0n ? since : this.#ts);
-    const ofBase = forkOf(restarts, { ts: since, markTs: 0n });
+    const restarts = await this.#journal.timelineSince(since > 0n ? since : this.#ts);
+    const ofBase = forkOf(restarts, { ts: since });
     if (ofBase !== undefined) {
       const text = `timestamp ${since} is on another timeline, because ${describeFork(ofBase)}`;
       throw new BackupError('Backup:Refused', `${text}. An incremental backup would mix both: take a full backup`);
     }
-    const ofParts = forkOf(restarts, { ts: this.#ts, markTs: this.#markTs });
+    const ofParts = forkOf(restarts, { ts: this.#ts, ...this.#mark });
     if (ofParts !== undefined) {
       const text = `cannot back up the snapshot at timestamp ${this.#ts}, which is on another timeline`;
       throw new SnapshotLostError(`${text}: ${describeFork(ofParts)}. ${advice}`);
@@ -455,7 +454,7 @@ class Backup {
       startVersion: since,
       endVersion: this.#ts,
       deletedRanges: this.#deletedRanges,
-      markTs: this.#markTs,
+      ...this.#mark,
       restarts: this.#restarts,
     };
   }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { EMPTY_BYTES, utf8 } from '@tessera/base';
 import { INCOMING_KEY } from '../copy-status.ts';
-import { isForeignTs, isLostMark, MARKS, RESTARTS, recordOfRestart, restartOfName } from './forks.ts';
+import { forkOf, isForeignTs, MARKS, RESTARTS, recordOfRestart, restartOfName } from './forks.ts';
 import { digits } from './meta-keys.ts';
 import { RESTORE_PREFIX, restoresOf } from './restores.ts';
 
@@ -12,8 +12,8 @@ function openPd(stored = new Map<string, Uint8Array>()) {
       .filter((key) => key.startsWith(prefix))
       .sort()
       .map((key) => ({ key, value: stored.get(key) as Uint8Array }));
-  const start = (limitTs: bigint, firstTs: bigint): void => {
-    for (const { key, value } of recordOfRestart(list, limitTs, firstTs)) {
+  const start = (limitTs: bigint, firstTs: bigint, startId = 1): void => {
+    for (const { key, value } of recordOfRestart(list, limitTs, firstTs, startId)) {
       if (value === undefined) stored.delete(key);
       else stored.set(key, value);
     }
@@ -24,20 +24,39 @@ function openPd(stored = new Map<string, Uint8Array>()) {
 test('forks: a restart shows the marks and timestamps that this timeline never had', () => {
   const pd = openPd();
   pd.start(0n, 10n);
-  assert.deepEqual(pd.restarts(), []);
   for (const ts of [12n, 15n]) pd.stored.set(MARKS + digits(ts), EMPTY_BYTES);
   pd.start(20n, 30n);
-  const [restart] = pd.restarts();
+  const [, restart] = pd.restarts();
   assert.ok(restart !== undefined);
   const all = [0n, 15n, 16n, 19n, 20n, 29n, 30n];
   assert.deepEqual(
-    all.filter((ts) => isLostMark(restart, ts)),
+    all.filter((ts) => forkOf([restart], { ts: 0n, markTs: ts, startId: 1 }) !== undefined),
     [16n, 19n, 20n, 29n],
   );
   assert.deepEqual(
     all.filter((ts) => isForeignTs(restart, ts)),
     [20n, 29n],
   );
+});
+
+test('forks: timelines that have issued the same timestamps are told apart by the IDs of their starts', () => {
+  const old = openPd();
+  old.start(0n, 10n, 1);
+  old.stored.set(MARKS + digits(12n), EMPTY_BYTES);
+  const putBack = openPd(new Map(old.stored));
+  putBack.start(20n, 21n, 2);
+  const [shared, ofOld, ofNew] = [
+    { ts: 12n, markTs: 12n, startId: 1 },
+    { ts: 50n, markTs: 50n, startId: 1 },
+    { ts: 40n, markTs: 40n, startId: 2 },
+  ] as const;
+  // A follower that is idle advances without a new mark.
+  const idle = { ...shared, ts: 50n };
+  const forks = (pd: typeof old, knownTs?: bigint): boolean[] =>
+    [shared, ofOld, idle, ofNew].map((position) => forkOf(pd.restarts(), position, knownTs) !== undefined);
+  assert.deepEqual(forks(old), [false, false, false, true]);
+  assert.deepEqual(forks(putBack), [false, true, true, false]);
+  assert.deepEqual(forks(old, 39n), [false, false, false, false], 'a start may still be missing from the list');
 });
 
 test('forks: only the newest restarts are kept', () => {

@@ -1,13 +1,15 @@
 /** The journal in which a cluster records where its history is irregular. `journal.ts` has the overview. */
 export {
+  forkOf,
   isForeignTs,
-  isLostMark,
+  type Mark,
+  type Position,
   type Restart,
   recordOfRestart,
   restartName,
 } from './forks.ts';
 export { HistoryJournal } from './journal.ts';
-export { isLogForked, LOG_MARKS, LOG_RESTARTS, readLogRestarts } from './log-timeline.ts';
+export { isLogForked, LOG_RESTARTS, readLogRestarts, writeLogMark } from './log-timeline.ts';
 export {
   type Ingestion,
   isSuperseded,

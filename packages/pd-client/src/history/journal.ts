@@ -14,7 +14,16 @@
 import { EMPTY_BYTES, fromUtf8 } from '@tessera/base';
 import type { PdCallOptions } from '../options.ts';
 import type { PdClient } from '../pd-client.ts';
-import { MARKS, RESTARTS, type Restart, restartName, restartOfName, START_KEY } from './forks.ts';
+import {
+  MARKS,
+  type Mark,
+  RESTARTS,
+  type Restart,
+  restartName,
+  restartOfName,
+  START_ID_KEY,
+  START_KEY,
+} from './forks.ts';
 import { digits, MetaKeys } from './meta-keys.ts';
 import { DELETIONS, INGESTIONS, type Ingestion, type RangeDeletion, RangeRecords } from './range-records.ts';
 import { missingHistoryRecord, RESTORE_PREFIX, type Restore, restoresOf } from './restores.ts';
@@ -60,32 +69,44 @@ export class HistoryJournal {
     await this.#keys.put(key, value);
   }
 
-  /** Returns the restarts that can concern a position at or after `ts`, oldest first. */
+  /** Returns the restarts that have ended after `ts`, oldest first. */
   async restartsSince(ts: bigint): Promise<Restart[]> {
     return (await this.#keys.list(RESTARTS, digits(ts + 1n))).flatMap(({ key }) => restartOfName(key) ?? []);
   }
 
+  /** Returns the restarts that can concern a marked position at or after `ts`: also the last one before it. */
+  async timelineSince(ts: bigint): Promise<Restart[]> {
+    const all = await this.restartsSince(0n);
+    return all.filter((_, at) => (all[at + 1]?.endTs ?? ts + 1n) > ts);
+  }
+
+  /** Changes whenever PD restarts or changes its leader. It is 0 if that has never been recorded. */
+  async startId(): Promise<number> {
+    const [stored] = await this.#keys.list(START_ID_KEY);
+    return stored === undefined ? 0 : Number(fromUtf8(stored.value));
+  }
+
   /** Records that everything after `ts` is being removed from the cluster. */
   async recordRollback(ts: bigint): Promise<void> {
-    const restart = { markedTs: ts, ts: ts + 1n, endTs: await this.#pd.getTimestamp(this.#options) };
+    const endTs = await this.#pd.getTimestamp(this.#options);
+    const restart = { markedTs: ts, ts: ts + 1n, endTs, startId: await this.startId() };
     await this.#keys.put(RESTARTS + restartName(restart), EMPTY_BYTES);
   }
 
-  /** Leaves a mark and returns its timestamp. A timeline that has the mark has all that was committed before it. */
-  async mark(): Promise<bigint> {
-    for (let ts = await this.#pd.getTimestamp(this.#options); ; ) {
-      await this.#keys.put(MARKS + digits(ts), EMPTY_BYTES);
-      // A PD that has started meanwhile may not have counted the mark. It records its start before this timestamp.
-      const nextTs = await this.#pd.getTimestamp(this.#options);
-      if ((await this.restartsSince(ts)).length > 0) {
-        ts = nextTs;
-        continue;
+  /** Leaves a mark. A timeline that has the mark has all that was committed before it. */
+  async mark(): Promise<Mark> {
+    for (;;) {
+      const startId = await this.startId();
+      const markTs = await this.#pd.getTimestamp(this.#options);
+      await this.#keys.put(MARKS + digits(markTs), EMPTY_BYTES);
+      // A PD that has just started may not have counted the mark. It records its start before it issues a timestamp.
+      await this.#pd.getTimestamp(this.#options);
+      if ((await this.startId()) !== startId) continue;
+      if (markTs - this.#marksRemovedTs > MARKS_INTERVAL) {
+        await this.#keys.remove(MARKS, MARKS + digits(markTs));
+        this.#marksRemovedTs = markTs;
       }
-      if (ts - this.#marksRemovedTs > MARKS_INTERVAL) {
-        await this.#keys.remove(MARKS, MARKS + digits(ts));
-        this.#marksRemovedTs = ts;
-      }
-      return ts;
+      return { markTs, startId };
     }
   }
 

@@ -814,6 +814,7 @@ export interface ManifestExtrasInit {
   readonly deletedRanges?: readonly DeletedRangeInit[] | undefined;
   readonly contentsJson?: string | undefined;
   readonly markTs?: bigint | undefined;
+  readonly startId?: number | undefined;
   readonly restarts?: readonly RestartInit[] | undefined;
 }
 
@@ -823,6 +824,7 @@ export class ManifestExtras {
   declare deletedRanges: readonly DeletedRange[];
   declare contentsJson: string;
   declare markTs: bigint;
+  declare startId: number;
   declare restarts: readonly Restart[];
 
   constructor() {
@@ -830,6 +832,7 @@ export class ManifestExtras {
     this.deletedRanges = EMPTY_LIST;
     this.contentsJson = '';
     this.markTs = 0n;
+    this.startId = 0;
     this.restarts = EMPTY_LIST;
   }
 
@@ -841,6 +844,7 @@ export class ManifestExtras {
         case 1012: { if (tag !== 8098) break; const outer = r.enter(); if (m.deletedRanges === EMPTY_LIST) m.deletedRanges = []; (m.deletedRanges as DeletedRange[]).push(DeletedRange.merge(new DeletedRange(), r)); r.leave(outer); continue; }
         case 1013: { if (tag !== 8106) break; m.contentsJson = r.string(); continue; }
         case 1014: { if (tag !== 8112) break; m.markTs = r.uint64Big(); continue; }
+        case 1016: { if (tag !== 8128) break; m.startId = r.uint32(); continue; }
         case 1015: { if (tag !== 8122) break; const outer = r.enter(); if (m.restarts === EMPTY_LIST) m.restarts = []; (m.restarts as Restart[]).push(Restart.merge(new Restart(), r)); r.leave(outer); continue; }
       }
       r.skip(tag);
@@ -853,6 +857,7 @@ export class ManifestExtras {
     { const v = m.deletedRanges; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(8098); const at = w.begin(); DeletedRange.write(v[i] as DeletedRangeInit, w); w.end(at); } } }
     { const v = m.contentsJson; if (v !== undefined && v !== '') { w.tag(8106); w.string(v); } }
     { const v = m.markTs; if (v !== undefined && v !== 0n) { w.tag(8112); w.big(v); } }
+    { const v = m.startId; if (v !== undefined && v !== 0) { w.tag(8128); w.unsigned(v); } }
     { const v = m.restarts; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(8122); const at = w.begin(); Restart.write(v[i] as RestartInit, w); w.end(at); } } }
   }
 
@@ -1171,6 +1176,7 @@ export interface RestartInit {
   readonly markedTs?: bigint | undefined;
   readonly ts?: bigint | undefined;
   readonly endTs?: bigint | undefined;
+  readonly startId?: number | undefined;
 }
 
 export class Restart {
@@ -1178,11 +1184,13 @@ export class Restart {
   declare markedTs: bigint;
   declare ts: bigint;
   declare endTs: bigint;
+  declare startId: number;
 
   constructor() {
     this.markedTs = 0n;
     this.ts = 0n;
     this.endTs = 0n;
+    this.startId = 0;
   }
 
   static merge(m: Restart, r: Reader): Restart {
@@ -1192,6 +1200,7 @@ export class Restart {
         case 1: { if (tag !== 8) break; m.markedTs = r.uint64Big(); continue; }
         case 2: { if (tag !== 16) break; m.ts = r.uint64Big(); continue; }
         case 3: { if (tag !== 24) break; m.endTs = r.uint64Big(); continue; }
+        case 4: { if (tag !== 32) break; m.startId = r.uint32(); continue; }
       }
       r.skip(tag);
     }
@@ -1202,6 +1211,7 @@ export class Restart {
     { const v = m.markedTs; if (v !== undefined && v !== 0n) { w.tag(8); w.big(v); } }
     { const v = m.ts; if (v !== undefined && v !== 0n) { w.tag(16); w.big(v); } }
     { const v = m.endTs; if (v !== undefined && v !== 0n) { w.tag(24); w.big(v); } }
+    { const v = m.startId; if (v !== undefined && v !== 0) { w.tag(32); w.unsigned(v); } }
   }
 
   static shapeOf(): FieldShape { return undefined; }

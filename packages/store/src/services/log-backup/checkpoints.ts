@@ -158,7 +158,10 @@ export class Checkpoints {
     if (!isNews) return;
     const storage = openStorage({ disk, clock }, task.info.storage);
     // A restore must not combine this log with a backup from another timeline.
-    for (const restart of await journal.restartsSince(task.checkpoint))
+    const isFirst = task.checkpoint <= task.info.startTs;
+    for (const restart of await (isFirst
+      ? journal.timelineSince(task.checkpoint)
+      : journal.restartsSince(task.checkpoint)))
       await storage.write(LOG_RESTARTS + restartName(restart), EMPTY_BYTES);
     if (this.#options.hasKeyspaces) {
       // A restore needs the names of the keyspaces that were created after its backup.

@@ -26,7 +26,7 @@ import {
 } from '@tessera/codec';
 import type { Clock, Disk, Random, Tasks } from '@tessera/env';
 import { compressLogPart, type ExternalStorage, openStorage } from '@tessera/external-storage';
-import { type HistoryJournal, isLogForked, LOG_MARKS, type RangeDeletion } from '@tessera/pd-client/history';
+import { type HistoryJournal, isLogForked, type RangeDeletion, writeLogMark } from '@tessera/pd-client/history';
 import {
   type CipherInfoInit,
   type CompressionType,
@@ -39,7 +39,6 @@ import {
 } from '@tessera/proto/backup';
 import type { Region } from '@tessera/proto/metapb';
 import { LogChain, LogRangeDeletions, LogTables } from '@tessera/proto/tesserapb';
-import { u64 } from './log-task.ts';
 import type { LoggedChanges } from './region-log.ts';
 
 /** A part of this size is compressed in a few milliseconds. The store yields between parts. */
@@ -146,7 +145,7 @@ export class LogFiles {
     if (parts.length === 0 && deletions.length === 0) return;
     const { storage } = this.#place;
     const { storeId, journal } = this.#dependencies;
-    await storage.write(`${LOG_MARKS}${storeId}`, u64(await journal.mark()));
+    await writeLogMark(journal, storage, storeId);
     const fileGroups = parts.length === 0 ? [] : [await this.#writeParts(parts, resolvedTs, ingestedTs)];
     this.#last ??= await this.#lastWritten();
     const deletedTs = deletions.map(({ ts }) => ts);
