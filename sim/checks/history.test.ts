@@ -35,14 +35,15 @@ test('register: accepts a history that a single copy could have produced', () =>
   assert.equal(flawOf([write('a', 1, 2), write(undefined, 3, OPEN), read(undefined, 4, 5)]), 'good');
 });
 
-test('register: a retried write may take effect twice, but only before its response', () => {
-  const twice = (end: number) => [write('a', 1, end), read('a', 2, 3), write('b', 4, 5), read('a', 8, 9)];
-  assert.equal(checkRegister(twice(6)).kind, 'bad');
-  assert.equal(checkRetriedRegister(twice(6)).kind, 'good');
-  assert.equal(
-    checkRetriedRegister([write('a', 1, 4), read('a', 2, 3), write('b', 5, 6), read('a', 7, 8)]).kind,
-    'bad',
-  );
+test('register: a write may take effect again for each time that it was resent, but only before its response', () => {
+  const verdict = (end: number, resends: number, ...more: RegisterCall[]): string => {
+    const others = [read('a', 2, 3), write('b', 5, 6), read('a', 8, 9), ...more];
+    return checkRetriedRegister([{ ...write('a', 1, end), resends }, ...others]).kind;
+  };
+  assert.deepEqual([verdict(7, 0), verdict(7, 1), verdict(4, 1)], ['bad', 'good', 'bad']);
+  assert.deepEqual([verdict(OPEN, 0), verdict(OPEN, 1)], ['bad', 'good']);
+  const third = [write('c', 10, 11), read('a', 12, 13)];
+  assert.deepEqual([verdict(OPEN, 1, ...third), verdict(OPEN, 2, ...third)], ['bad', 'good']);
 });
 
 test('register: detects stale, lost, undone and invented values', () => {

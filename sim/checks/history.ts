@@ -16,6 +16,8 @@ export interface Call {
   readonly start: number;
   end: number;
   readonly client: number;
+  /** How often a write was sent again although an earlier attempt may have taken effect. */
+  resends?: number;
 }
 
 /** Undefined means that the key does not exist. */
@@ -57,15 +59,18 @@ export function checkRegister(calls: readonly RegisterCall[], initial?: Value, s
 }
 
 /**
- * Like `checkRegister`, for a client that retries a write whose response was lost. One acknowledged write may have
- * taken effect twice before its response. Even one is rarely visible, and allowing more would hide stale reads.
+ * Like `checkRegister`, with the exception that the manual documents for raw writes: each time that a write is sent again
+ * after a lost response, it may take effect again. That happens before it is acknowledged, or at any time if it never is.
  */
 export function checkRetriedRegister(calls: readonly RegisterCall[]): Verdict {
   const verdict = checkRegister(calls);
   if (verdict.kind !== 'bad') return verdict;
-  const repeats = calls.filter((call) => call.kind === 'write' && !isOpen(call) && call.end > call.start + 1);
-  const isExplained = repeats.some((write) => checkRegister([...calls, { ...write }]).kind === 'good');
-  return isExplained ? GOOD : verdict;
+  // Few repetitions are ever visible, and each one makes the search longer.
+  for (let limit = 1; calls.some(({ resends = 0 }) => resends > limit / 2); limit *= 2) {
+    const repeats = calls.flatMap((call) => Array.from({ length: Math.min(limit, call.resends ?? 0) }, () => call));
+    if (checkRegister([...calls, ...repeats]).kind === 'good') return GOOD;
+  }
+  return verdict;
 }
 
 /** Returns the value after `call`, or false if the call cannot come next. An open swap that never fits is omitted. */

@@ -1,10 +1,24 @@
 /** Runs the workload through Tessera's client, as an application would. */
 import { fromUtf8 } from '@tessera/base';
 import { type Client, ClientError, UndeterminedError } from '@tessera/client';
-import { type Answer, REFUSED, type SimKv, UNKNOWN } from './kv.ts';
+import { RegionCall } from '../../packages/client/src/routing/call.ts';
+import { type Answer, REFUSED, type SimKv, UNKNOWN, type WriteMode } from './kv.ts';
+
+// The client does not report its attempts, so they are observed where it prepares them. A signal identifies the write.
+const modes = new WeakMap<AbortSignal, WriteMode>();
+const { context } = RegionCall.prototype;
+RegionCall.prototype.context = function (...attempt) {
+  if (this.maybeApplied && this.signal !== undefined) modes.get(this.signal)?.onResend?.();
+  return context.apply(this, attempt);
+};
+
+function signalOf(mode: WriteMode): AbortSignal {
+  const { signal } = new AbortController();
+  modes.set(signal, mode);
+  return signal;
+}
 
 export class ClientKv implements SimKv {
-  readonly retriesWrites = true;
   readonly #client: Client;
 
   constructor(client: Client) {
@@ -26,13 +40,14 @@ export class ClientKv implements SimKv {
     return answerOf(rows());
   }
 
-  put(key: string, value: string | undefined, { atomic }: { atomic: boolean }): Promise<Answer<void>> {
+  put(key: string, value: string | undefined, mode: WriteMode): Promise<Answer<void>> {
     const { raw } = this.#client;
-    return answerOf(value === undefined ? raw.delete(key, { atomic }) : raw.put(key, value, { atomic }));
+    const options = { atomic: mode.atomic ?? false, signal: signalOf(mode) };
+    return answerOf(value === undefined ? raw.delete(key, options) : raw.put(key, value, options));
   }
 
-  putAll(pairs: ReadonlyMap<string, string>): Promise<Answer<void>> {
-    return answerOf(this.#client.raw.batchPut(pairs));
+  putAll(pairs: ReadonlyMap<string, string>, mode: WriteMode): Promise<Answer<void>> {
+    return answerOf(this.#client.raw.batchPut(pairs, { signal: signalOf(mode) }));
   }
 
   swap(key: string, expected: string | undefined, value: string): Promise<Answer<string | undefined>> {

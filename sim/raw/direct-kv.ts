@@ -6,7 +6,7 @@ import { fromUtf8, type Prng, utf8 } from '@tessera/base';
 import { Context } from '@tessera/proto/kvrpcpb';
 import { keyInRegion, type RegionError } from '@tessera/storage';
 import type { SimStore } from '../clusters/sim-store.ts';
-import { type Answer, REFUSED, type ReadMode, type SimKv, UNKNOWN } from './kv.ts';
+import { type Answer, REFUSED, type ReadMode, type SimKv, UNKNOWN, type WriteMode } from './kv.ts';
 import { BATCH_PUT, DELETE, GET, PUT, type RawCall, SCAN, SWAP } from './raw-calls.ts';
 
 interface Target {
@@ -56,7 +56,7 @@ export class DirectKv implements SimKv {
     }
   }
 
-  async put(key: string, value: string | undefined, { atomic }: { atomic: boolean }): Promise<Answer<void>> {
+  async put(key: string, value: string | undefined, { atomic = false }: WriteMode): Promise<Answer<void>> {
     const bytes = utf8(key);
     const answer =
       value === undefined

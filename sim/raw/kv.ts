@@ -14,17 +14,22 @@ export interface ReadMode {
   readonly replica: boolean;
 }
 
+export interface WriteMode {
+  /** Serializes the write with swaps of the same key. */
+  readonly atomic?: boolean;
+  /** Called whenever the write is sent again although an earlier attempt may have taken effect. */
+  readonly onResend?: () => void;
+}
+
 /** Keys and values are strings. A promise never rejects, and it stays pending if its server dies. */
 export interface SimKv {
-  /** Whether a write is sent again if its response is lost. */
-  readonly retriesWrites?: boolean;
   get(key: string, mode: ReadMode): Promise<Answer<string | undefined>>;
   /** Returns all entries in `[start, end)`. Each region is read from its own snapshot. */
   scan(start: string, end: string, mode: ReadMode): Promise<Answer<ReadonlyMap<string, string>>>;
-  /** An undefined `value` deletes the key. `atomic` serializes the write with swaps of the same key. */
-  put(key: string, value: string | undefined, options: { readonly atomic: boolean }): Promise<Answer<void>>;
+  /** An undefined `value` deletes the key. */
+  put(key: string, value: string | undefined, mode: WriteMode): Promise<Answer<void>>;
   /** Writes keys of one region atomically. */
-  putAll(pairs: ReadonlyMap<string, string>): Promise<Answer<void>>;
+  putAll(pairs: ReadonlyMap<string, string>, mode: WriteMode): Promise<Answer<void>>;
   /** Resolves with the previous value. */
   swap(key: string, expected: string | undefined, value: string): Promise<Answer<string | undefined>>;
 }

@@ -7,13 +7,12 @@ import { CheckFailure } from '../checks/check-failure.ts';
 import {
   type AppendCall,
   checkList,
-  checkRegister,
   checkRetriedRegister,
   type ListRead,
   type RegisterCall,
 } from '../checks/history.ts';
 import type { Load } from '../runner/load.ts';
-import type { Answer, SimKv } from './kv.ts';
+import type { Answer, SimKv, WriteMode } from './kv.ts';
 
 /**
  * Key prefixes: `r` for blind writes and deletes, `c` for swaps, `l` for lists, and `p` for pairs, which always share a
@@ -57,7 +56,7 @@ export class Workload implements Load {
   readonly #lastSeen = new Map<string, string | undefined>();
   #clock = 0;
   #values = 0;
-  readonly counts = { calls: 0, ok: 0, refused: 0, unknown: 0, undecided: 0 };
+  readonly counts = { calls: 0, ok: 0, refused: 0, unknown: 0, undecided: 0, resends: 0 };
   #flaw: string | undefined;
 
   constructor(kv: SimKv, { mix, chains }: { readonly mix: Mix; readonly chains: number }) {
@@ -128,6 +127,14 @@ export class Workload implements Load {
     history.splice(history.indexOf(call), 1);
   }
 
+  #countResends(call: RegisterCall): WriteMode {
+    const onResend = (): void => {
+      call.resends = (call.resends ?? 0) + 1;
+      this.counts.resends++;
+    };
+    return { onResend };
+  }
+
   #write(key: string, client: number, prng: Prng): Promise<boolean> {
     const length = prng.int(4, 200);
     // Some values are large enough for the Raft log to write them in two parts.
@@ -137,7 +144,7 @@ export class Workload implements Load {
   async #put(key: string, value: string | undefined, client: number): Promise<boolean> {
     const call: RegisterCall = { kind: 'write', value: value?.trimEnd(), start: 0, end: OPEN, client };
     this.#history(key).push(call);
-    const { kind } = await this.#call(call, this.#kv.put(key, value, { atomic: false }));
+    const { kind } = await this.#call(call, this.#kv.put(key, value, this.#countResends(call)));
     if (kind === 'refused') this.#forget(key, call);
     return kind === 'ok';
   }
@@ -169,7 +176,7 @@ export class Workload implements Load {
     const value = `${++this.#values}`;
     const call = { value, start: 0, end: OPEN, client, refused: false };
     (this.#appends.get(list) as AppendCall[]).push(call);
-    const answer = await this.#call(call, this.#kv.put(`${list}${value}`, value, { atomic: false }));
+    const answer = await this.#call(call, this.#kv.put(`${list}${value}`, value, {}));
     call.refused = answer.kind === 'refused';
   }
 
@@ -190,7 +197,7 @@ export class Workload implements Load {
     const call: RegisterCall = { kind: 'write', value, start: 0, end: OPEN, client };
     for (const key of keys) this.#history(key).push(call);
     const pairs = new Map(keys.map((key) => [key, value]));
-    const { kind } = await this.#call(call, this.#kv.putAll(pairs));
+    const { kind } = await this.#call(call, this.#kv.putAll(pairs, this.#countResends(call)));
     if (kind === 'refused') for (const key of keys) this.#forget(key, call);
   }
 
@@ -216,7 +223,7 @@ export class Workload implements Load {
   checkHistory(): void {
     if (this.#flaw !== undefined) throw new CheckFailure('pair', this.#flaw);
     for (const [key, calls] of this.#registers) {
-      const verdict = this.#kv.retriesWrites ? checkRetriedRegister(calls) : checkRegister(calls);
+      const verdict = checkRetriedRegister(calls);
       if (verdict.kind === 'bad') throw new CheckFailure('linearizability', `${key}: ${verdict.flaw}`);
       if (verdict.kind === 'unknown') this.counts.undecided++;
     }

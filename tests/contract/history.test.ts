@@ -546,3 +546,12 @@ test('history: the status promises every time around a deletion that can be rest
     assert.deepEqual([await isPromised(unknown), await isPromised(healed)], [false, true]);
     assert.deepEqual(await restored(open, { backups: [root], to: healed }), {});
   }));
+
+test('log backup: a flush passes the transaction of a crashed client, whose lock no reader meets', () =>
+  simulate(async (simulation, open) => {
+    const source = await open('V1');
+    await startLog(source.client(), { ...simulation.newLocation('log'), name: 'log' });
+    assert.ok(await prewrite(source.client(), await now(source), 'key', 'key', 'value', 1000));
+    const ts = await now(source);
+    assert.ok((await flushLog(source.client())).checkpoint >= ts);
+  }));

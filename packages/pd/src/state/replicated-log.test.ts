@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fromLatin1, Prng, silentLogger } from '@tessera/base';
 import { ManualClock, MemoryDisk, microtasks } from '@tessera/env/memory';
+import { Message, MessageType } from '@tessera/proto/eraftpb';
 import type { Command } from './commands.ts';
 import type { LogOptions } from './raft-settings.ts';
 import { REFUSALS } from './refusal.ts';
@@ -164,4 +165,25 @@ test('log: rejected commands leave the same state on replay', async () => {
   await log.close();
   const again = await ReplicatedLog.open(options(disk));
   assert.deepEqual(again.state.encode(), log.state.encode());
+});
+
+test('log: only the appends and heartbeats of a leader postpone an election, not its requests after a restart', async () => {
+  const campaigns = async (msgType: MessageType): Promise<boolean> => {
+    const clock = new ManualClock();
+    const sent: Message[] = [];
+    const members = [1n, 2n, 3n].map((memberId) => ({ memberId, name: `pd${memberId}` }));
+    const transport = { send: (messages: readonly Message[]) => void sent.push(...messages) };
+    const founding = { memberId: 1n, members };
+    const log = await ReplicatedLog.open(options(new MemoryDisk(), { clock, transport, founding }));
+    for (let i = 0; i < 30; i++) {
+      const init = { msgType: i === 0 ? MessageType.MsgHeartbeat : msgType, from: 2, to: 1, term: 5 };
+      log.receive(Message.decode(Message.encode(init)));
+      for (let step = 0; step < 100; step++) await Promise.resolve();
+      clock.advance(200);
+    }
+    await log.close();
+    return sent.some((message) => message.msgType === MessageType.MsgRequestPreVote);
+  };
+  assert.equal(await campaigns(MessageType.MsgHeartbeat), false);
+  assert.equal(await campaigns(MessageType.MsgRequestPreVote), true);
 });

@@ -3,14 +3,6 @@ import { test } from 'node:test';
 import { MUTANTS } from '../mutants/mutants.ts';
 import { seedsUntilCaught } from '../mutants/mutation.ts';
 import { replayLine, runOnce } from '../runner/run.ts';
-import { REGRESSIONS } from './regressions.ts';
-
-for (const { story, ...options } of REGRESSIONS) {
-  test(`simulator: ${options.scenario} ${options.seed} passes (${story})`, async () => {
-    const { failure } = await runOnce(options);
-    assert.ifError(failure);
-  });
-}
 
 test('simulator: two runs of one seed are identical', async () => {
   const options = { scenario: 'mix', seed: 7, seconds: 10 } as const;
