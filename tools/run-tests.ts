@@ -6,7 +6,8 @@
  *   npm test -- PART...        the files of either tier that have one of these parts in their path
  *   npm run coverage           the fast tier with a coverage report; accepts `--all` and parts of paths
  *
- * Other options go to the runner. Suites that need other toolchains (`tests/interop`) have their own command.
+ * `--check-skips` fails the run if a test is skipped for a reason that `.ci/skips.json` does not list. Other options go
+ * to the runner. Suites that need other toolchains (`tests/interop`) have their own command.
  */
 import { spawn } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -24,6 +25,13 @@ const COVERAGE = [
   '--test-coverage-exclude=**/{*.test.ts,testing/**,gen/**}',
 ];
 
+const CHECK_SKIPS = [
+  `--test-reporter=${import.meta.resolve('./skip-reporter.ts')}`,
+  // One destination for this reporter, and one for `spec`.
+  '--test-reporter-destination=stdout',
+  '--test-reporter-destination=stdout',
+];
+
 const FILES_PER_PROCESS = 40;
 
 /** The limit for the whole run, several times what a slow machine needs. */
@@ -32,7 +40,7 @@ const LIMIT_MS = 45 * 60_000;
 const given = process.argv.slice(2);
 const options = given
   .filter((argument) => argument.startsWith('-') && !['--all', '--slow'].includes(argument))
-  .flatMap((option) => (option === '--coverage' ? COVERAGE : [option]));
+  .flatMap((option) => ({ '--coverage': COVERAGE, '--check-skips': CHECK_SKIPS })[option] ?? [option]);
 const filters = given.filter((argument) => !argument.startsWith('-'));
 
 const slow = filesMatching(...SLOW_TIER).filter((path) => !path.startsWith('tests/interop/'));

@@ -1,6 +1,6 @@
 /**
  * Checks that RocksDB reads Tessera's SST files and that Tessera reads RocksDB's. The tests need Debian's rocksdb-tools
- * (sst_dump, db_bench) and are skipped without them.
+ * (sst_dump, db_bench) and a newer sst_dump, and are skipped without them. `.ci/install` installs both.
  */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
@@ -29,6 +29,12 @@ const skip =
     ? 'sst_dump and db_bench (Debian: rocksdb-tools) are not installed'
     : false;
 
+function lacksVersion6(): string | false {
+  const { stdout } = spawnSync('sst_dump', ['--version'], { encoding: 'utf8' });
+  const [, major = 0, minor = 0] = (/(\d+)\.(\d+)/.exec(stdout ?? '') ?? []).map(Number);
+  return major * 100 + minor < 806 && 'needs sst_dump of RocksDB 8.6 or later, which reads format version 6';
+}
+
 function optionsFor(directory: string, compression: Compression): LsmOptions {
   return {
     directory: join(root, directory),
@@ -48,7 +54,9 @@ function sstDump(directory: string, ...args: string[]): string {
 }
 
 for (const compression of ['none', 'zstd'] as const) {
-  it(`sst_dump: verifies and lists Tessera SST files, compression ${compression}`, { skip }, async () => {
+  it(`sst_dump: verifies and lists Tessera SST files, compression ${compression}`, {
+    skip: lacksVersion6(),
+  }, async () => {
     const options = optionsFor(`ours-${compression}`, compression);
     const engine = await LsmEngine.open(options);
     const expected: string[] = [];

@@ -170,7 +170,7 @@ test('console: lists the jobs of a queue, and revives and cancels them', options
   const page = await open(`${url}#/queues`, complaints);
   page.on('dialog', (dialog) => void dialog.accept());
   await page.getByRole('row', { name: 'mails shop 0 1 0 1' }).waitFor();
-  await page.getByRole('row', { name: "{ to: '<ada>' } no such mailbox" }).waitFor();
+  await page.getByRole('row', { name: /\{ to: '<ada>' \} .+: no such mailbox/ }).waitFor();
   await page.getByRole('button', { name: `Revive ${id}` }).click();
   await page.getByRole('button', { name: 'Cancel digest' }).click();
   await page.getByRole('row', { name: 'mails shop 1 0 0 0' }).waitFor();

@@ -180,7 +180,8 @@ test('read-only disk: the store reports it and exits, does not start on it, and 
 
     const { count, code, err } = await fill(client, store, before);
     assert.equal(code, 1, err);
-    assert.match(err, new RegExp(`^tessera: .*${mounted}/\\S+.*read-only file system`, 'm'), 'names the file');
+    // The kernel fails a sync that is in progress with EIO.
+    assert.match(err, new RegExp(`^tessera: .*${mounted}/\\S+.*(read-only file system|input/output error)`, 'm'));
     const more = await putUntil(client, count, (n) => n >= count + 10 * BATCH);
     await expectAll(client, more);
 

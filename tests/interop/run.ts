@@ -6,7 +6,7 @@
  * installed runs against it, and the rest report in one line what is missing. Scenarios then start their own clusters
  * and inject faults, briefly or for `--minutes`. With `--kills`, the suites run against three stores that are killed
  * and restarted continuously, and each suite repeats until it has survived a few kills. The last line is `N passed, N
- * failed, N skipped`.
+ * failed, N skipped`. A run in which nothing has passed fails.
  */
 import { parseArgs } from 'node:util';
 import { CLIENT_SUITES } from './clients.ts';
@@ -68,7 +68,7 @@ async function main(wanted: readonly string[], { minutes, seed }: Wish): Promise
     report(scenario.name, results, performance.now() - start);
   }
   console.log(`${totals.passed} passed, ${totals.failed} failed, ${totals.skipped} skipped`);
-  return totals.failed > 0 ? 1 : 0;
+  return totals.failed > 0 || totals.passed === 0 ? 1 : 0;
 }
 
 async function prepare<S extends Suite | ScenarioSuite>(suites: readonly S[]): Promise<S[]> {
@@ -117,7 +117,8 @@ async function runMode(mode: Mode, suites: readonly Suite[], seed: number | unde
 }
 
 /** Prints the results and returns whether any case failed. */
-function report(name: string, results: readonly CaseResult[], ms: number): boolean {
+function report(name: string, reported: readonly CaseResult[], ms: number): boolean {
+  const results = reported.length > 0 ? reported : [{ name: 'run', failure: 'the suite reported no case' }];
   const failed = results.filter((result) => result.failure !== undefined);
   const passed = results.length - failed.length;
   totals.passed += passed;

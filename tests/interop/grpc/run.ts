@@ -77,7 +77,7 @@ async function main(wanted: readonly string[]): Promise<number> {
   await close();
   for (const problem of problems) console.log(`the server logged: ${problem}`);
   console.log(`${totals.passed} passed, ${totals.failed} failed, ${totals.skipped} skipped`);
-  return totals.failed > 0 || problems.length > 0 ? 1 : 0;
+  return totals.failed > 0 || totals.passed === 0 || problems.length > 0 ? 1 : 0;
 }
 
 process.exitCode = await main(process.argv.slice(2));
