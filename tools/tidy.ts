@@ -58,6 +58,11 @@ const FORBIDDEN: readonly { readonly pattern: RegExp; readonly why: string; read
     why: 'an unbounded end key is empty, not undefined',
     except: /^packages\/(engine|proto)\//,
   },
+  {
+    pattern: /^[^*]*['`]\/?tessera\//,
+    why: 'a reserved key of PD belongs in PD_KEYS of @tessera/codec',
+    except: /^(?!packages\/)|\/pd-keys\.ts$|\.(test\.ts|md)$/,
+  },
   { pattern: /@ts-(ignore|nocheck)/, why: 'fix the type, or say @ts-expect-error with the reason' },
   {
     pattern: /\b([Ff]acts|[Ff]eatures|(DESIGN|STYLE)\.md),? (sections? )?\d/,

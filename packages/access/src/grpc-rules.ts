@@ -2,7 +2,9 @@
  * The authorization rules for the gRPC methods of stores and PD. A method without a rule is available only to servers,
  * and a test fails until it has one.
  */
+
 import { latin1, utf8 } from '@tessera/base';
+import { PD_KEYS } from '@tessera/codec';
 import type { AnyMethod } from '@tessera/grpc';
 import type { MessageType, Method } from '@tessera/proto';
 import { Backup } from '@tessera/proto/backup';
@@ -191,8 +193,7 @@ function isReadByJavaClient(range: KeyOrRange): boolean {
   return JAVA_CLIENT_PREFIXES.some((prefix) => covers(prefix, range));
 }
 
-/** Clients read the times of restores to validate cursors. The records contain no keys or values of users. */
-const RESTORE_PREFIX = utf8('/tessera/restore/txn');
+const RESTORE_PREFIX = utf8(PD_KEYS.txnRestores);
 const RESOURCE_GROUP_PREFIX = utf8('resource_group/');
 
 /** Clients read and watch the settings of resource groups. */

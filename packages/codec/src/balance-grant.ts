@@ -4,8 +4,6 @@
  */
 import { fromHex, fromUtf8 } from '@tessera/base';
 
-export const BALANCE_GRANTS = 'tessera/balance/';
-
 export interface BalanceGrant {
   /** The key range, encoded like region boundaries. An empty key is unbounded. */
   readonly startKey: Uint8Array;

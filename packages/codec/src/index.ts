@@ -11,6 +11,7 @@ export * from './local-keys.ts';
 export * from './lock-record.ts';
 export * from './log-event.ts';
 export * from './memcomparable.ts';
+export * from './pd-keys.ts';
 export * from './raw-value.ts';
 export * from './shared-locks.ts';
 export * from './timestamp.ts';

@@ -6,7 +6,9 @@
  *   /pd/CLUSTER/region_label/ID                                 region label rules, carried as `region_label/ID`
  *   all other keys without a lease, except `NOT_CARRIED`        the global config, and whatever else clients store
  */
+
 import { fromLatin1, latin1, prefixEnd } from '@tessera/base';
+import { RESERVED_PREFIXES } from '@tessera/codec';
 import type { PdClient } from './pd-client.ts';
 
 export const LABEL_RULES = 'region_label/';
@@ -20,13 +22,12 @@ const NOT_CARRIED = [
   '/keyspaces/tidb/',
   '/ms/',
   '/pd/',
-  '/tessera/',
+  ...RESERVED_PREFIXES,
   '/tidb/',
   '/tiflash/',
   '/topology/',
   LABEL_RULES,
   RESOURCE_GROUPS,
-  'tessera/',
   'tidb/',
 ];
 const PAGE_KEYS = 256;

@@ -6,22 +6,17 @@
  *   /tessera/backup/scheduler          present if PD can run a schedule
  *   /tessera/backup/schedule           {@link BackupSchedule} as JSON, written by the command
  *   /tessera/backup/schedule-progress  {@link ScheduleProgress} as JSON, written by the PD leader
+ *   /tessera/backup/last               the Unix time in milliseconds, in decimal, at which the last backup finished
  *   /tessera/backup/uncertain/TS-END   empty; a range deletion has made times after TS uncertain. The schedule removes
  *                                      the key when its progress accounts for that
  */
+
 import { fromLatin1, fromUtf8 } from '@tessera/base';
-import { physicalMsOf } from '@tessera/codec';
+import { PD_KEYS, physicalMsOf } from '@tessera/codec';
 import { type StorageBackend, StreamBackupError, StreamBackupTaskInfo } from '@tessera/proto/backup';
 
-export const LOG_PREFIX = '/tidb/br-stream/';
-export const SCHEDULE_KEY = '/tessera/backup/schedule';
-export const SCHEDULER_KEY = '/tessera/backup/scheduler';
-export const PROGRESS_KEY = '/tessera/backup/schedule-progress';
-/** The Unix time in milliseconds, as a decimal string, at which the last backup finished. */
-export const LAST_BACKUP_KEY = '/tessera/backup/last';
-const UNCERTAIN_PREFIX = '/tessera/backup/uncertain/';
 /** The prefixes of all keys that {@link backupStatusOf} reads. */
-export const BACKUP_PREFIXES = [LOG_PREFIX, '/tessera/backup/'] as const;
+export const BACKUP_PREFIXES = [PD_KEYS.logBackup, PD_KEYS.backup] as const;
 /** The name of the log backup that belongs to the schedule. */
 export const SCHEDULE_TASK = 'schedule';
 
@@ -99,27 +94,27 @@ export interface BackupStatus {
 
 export function logTasksOf(keys: BackupKeys): LogTaskState[] {
   const under = (path: string): [string, Uint8Array][] =>
-    [...keys].filter(([key]) => key.startsWith(LOG_PREFIX + path));
+    [...keys].filter(([key]) => key.startsWith(PD_KEYS.logBackup + path));
   return under('info/').map(([key, value]) => {
-    const name = key.slice(`${LOG_PREFIX}info/`.length);
+    const name = key.slice(`${PD_KEYS.logBackup}info/`.length);
     const { startTs, storage: place } = StreamBackupTaskInfo.decode(value);
-    const known = keys.get(`${LOG_PREFIX}checkpoint/${name}/central_global`);
+    const known = keys.get(`${PD_KEYS.logBackup}checkpoint/${name}/central_global`);
     const checkpoint = known?.length === 8 ? Buffer.from(known).readBigUInt64BE() : 0n;
     const reported = under(`last-error/${name}/`).map(([, bytes]) => StreamBackupError.decode(bytes));
     const errors = reported.map(({ storeId, errorMessage: message, happenAt: atMs }) => ({ storeId, message, atMs }));
     const hasForked = reported.some(({ errorCode }) => errorCode === LOG_FORKED);
-    const paused = keys.has(`${LOG_PREFIX}pause/${name}`);
+    const paused = keys.has(`${PD_KEYS.logBackup}pause/${name}`);
     return { name, place, startTs, paused, hasForked, errors, checkpoint: checkpoint > startTs ? checkpoint : startTs };
   });
 }
 
 export function uncertainTimesRecord(afterTs: bigint, endTs: bigint): { readonly key: Uint8Array } {
-  return { key: fromLatin1(`${UNCERTAIN_PREFIX}${afterTs}-${endTs}`) };
+  return { key: fromLatin1(`${PD_KEYS.uncertainTimes}${afterTs}-${endTs}`) };
 }
 
 export function uncertainTimesOf(keys: BackupKeys): { readonly key: string; readonly afterTs: bigint }[] {
   return [...keys.keys()]
-    .filter((key) => key.startsWith(UNCERTAIN_PREFIX))
+    .filter((key) => key.startsWith(PD_KEYS.uncertainTimes))
     .map((key) => ({ key, afterTs: BigInt(/(\d+)-\d+$/.exec(key)?.[1] ?? 0) }));
 }
 
@@ -129,8 +124,8 @@ export function backupStatusOf(keys: BackupKeys, nowMs: number): BackupStatus {
     return value && (JSON.parse(fromUtf8(value)) as T);
   };
   const [task] = logTasksOf(keys);
-  const schedule = read<BackupSchedule>(SCHEDULE_KEY);
-  const progress = schedule && read<ScheduleProgress>(PROGRESS_KEY);
+  const schedule = read<BackupSchedule>(PD_KEYS.backupSchedule);
+  const progress = schedule && read<ScheduleProgress>(PD_KEYS.backupProgress);
   const logFailure = task && logFailureOf(task, nowMs);
   const failures: BackupStatus['failures'][number][] = [];
   if (logFailure !== undefined) failures.push({ kind: 'log', message: logFailure });

@@ -7,12 +7,10 @@
  *
  * Timestamps and cluster IDs are decimal strings.
  */
-import { fromUtf8 } from '@tessera/base';
-import { physicalMsOf } from '@tessera/codec';
 
-export const COPY_PREFIX = '/tessera/copy/';
-export const INCOMING_KEY: string = `${COPY_PREFIX}incoming`;
-export const OUTGOING_KEY: string = `${COPY_PREFIX}outgoing`;
+import { fromUtf8 } from '@tessera/base';
+import { PD_KEYS, physicalMsOf } from '@tessera/codec';
+
 /** The `request_source` of a copy's writes begins with this. */
 export const COPY_WRITER_PREFIX = 'tessera-copy/';
 /** A store admits the writes of a copy only this long after it last read the records. */
@@ -86,12 +84,12 @@ function recordAt<T>(read: ReadKey, key: string): T | undefined {
 }
 
 export function writeFenceOf(read: ReadKey): WriteFenceState | undefined {
-  const incoming = recordAt<IncomingCopy>(read, INCOMING_KEY);
+  const incoming = recordAt<IncomingCopy>(read, PD_KEYS.incomingCopy);
   if (incoming !== undefined && incoming.phase !== 'done') {
     const advice = 'Open it with "tessera copy cutover", or with "tessera copy promote" if the source is lost';
     return { reason: `${FENCED_TEXT}, because it is a copy of ${incoming.source}. ${advice}`, writer: incoming.writer };
   }
-  const outgoing = recordAt<OutgoingCopy>(read, OUTGOING_KEY);
+  const outgoing = recordAt<OutgoingCopy>(read, PD_KEYS.outgoingCopy);
   return outgoing && { reason: `${FENCED_TEXT}, because it has moved to ${outgoing.target}. Connect to that database` };
 }
 
@@ -117,8 +115,8 @@ export function sourceFailureOf({ sourceFailure, hasRawKeys }: IncomingCopy): st
 
 /** `nowMs` is the physical part of the database's current timestamp. */
 export function copyStatusOf(read: ReadKey, nowMs: number): CopyStatus {
-  const incoming = recordAt<IncomingCopy>(read, INCOMING_KEY);
-  const outgoing = recordAt<OutgoingCopy>(read, OUTGOING_KEY);
+  const incoming = recordAt<IncomingCopy>(read, PD_KEYS.incomingCopy);
+  const outgoing = recordAt<OutgoingCopy>(read, PD_KEYS.outgoingCopy);
   if (incoming === undefined || incoming.phase === 'done')
     return { incoming, outgoing, lagMs: undefined, failure: undefined };
   const silentMs = Math.max(0, nowMs - physicalMsOf(BigInt(incoming.savedTs)));

@@ -1,7 +1,8 @@
 /** Changes the keys of a log backup task with etcd transactions, which every PD serves. */
+
 import { fromLatin1 } from '@tessera/base';
+import { PD_KEYS } from '@tessera/codec';
 import { Compare_CompareTarget, type CompareInit, KV, type RequestOpInit } from '@tessera/proto/etcdserverpb';
-import { LOG_PREFIX } from './backup-status.ts';
 import type { PdClient } from './pd-client.ts';
 
 /** The ID of a task is the revision at which PD created it. Unlike the name, it is never used again. */
@@ -31,7 +32,7 @@ export function changeLogTask(
 }
 
 export function logKey(path: string): Uint8Array {
-  return fromLatin1(LOG_PREFIX + path);
+  return fromLatin1(PD_KEYS.logBackup + path);
 }
 
 export function putLogKey(path: string, value: Uint8Array): RequestOpInit {

@@ -2,10 +2,11 @@
  * Starts the two groups of optional services, `data-services.ts` and `inspection.ts`. A store in a cluster starts both
  * before it serves. An embedded store starts a group when a request needs it, or when there is work for it.
  */
+
 import { describeError, must, OnDemand } from '@tessera/base';
+import { PD_KEYS } from '@tessera/codec';
 import type { HttpRequest, HttpResponse } from '@tessera/env';
 import { GrpcError, type GrpcServer, Status } from '@tessera/grpc';
-import { LOG_PREFIX } from '@tessera/pd-client/backup-status';
 import type { ServiceHost } from './core/service-host.ts';
 import type { DataServiceParts, openDataServices } from './data-services.ts';
 import type { InspectedParts, openInspection } from './inspection.ts';
@@ -66,7 +67,7 @@ export class OptionalServices {
       }
     };
     const take = (pairs: readonly unknown[]): void => checked.resolve(pairs.length > 0 ? start() : undefined);
-    void pd.follow(LOG_PREFIX, take, stop.signal).then(checked.resolve);
+    void pd.follow(PD_KEYS.logBackup, take, stop.signal).then(checked.resolve);
     return checked.promise;
   }
 

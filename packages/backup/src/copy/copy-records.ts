@@ -1,5 +1,6 @@
 /** Opens the records of a copy in PD, which `copy-status.ts` in pd-client describes. */
-import { INCOMING_KEY, type IncomingCopy, OUTGOING_KEY, type OutgoingCopy } from '@tessera/pd-client/copy-status';
+import { PD_KEYS } from '@tessera/codec';
+import type { IncomingCopy, OutgoingCopy } from '@tessera/pd-client/copy-status';
 import { BackupError } from '../common/backup-error.ts';
 import type { BulkCluster } from '../common/bulk-cluster.ts';
 import { PdRecord } from '../common/pd-record.ts';
@@ -12,11 +13,11 @@ export class Superseded extends BackupError {
 }
 
 export function incomingRecord(target: BulkCluster, signal?: AbortSignal): PdRecord<IncomingCopy> {
-  return open(target, INCOMING_KEY, signal);
+  return open(target, PD_KEYS.incomingCopy, signal);
 }
 
 export function outgoingRecord(source: BulkCluster, signal?: AbortSignal): PdRecord<OutgoingCopy> {
-  return open(source, OUTGOING_KEY, signal);
+  return open(source, PD_KEYS.outgoingCopy, signal);
 }
 
 function open<T extends object>(cluster: BulkCluster, key: string, signal: AbortSignal | undefined): PdRecord<T> {

@@ -1,9 +1,10 @@
 /** The commands of a copy that need only one database: its status, the promotion of a target, and reopening a source. */
+
 import { latin1, prefixEnd, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { readInventory } from '@tessera/client/inventory';
-import { composeTimestamp, physicalMsOf } from '@tessera/codec';
-import { COPY_PREFIX, type CopyStatus, copyStatusOf, type OutgoingCopy } from '@tessera/pd-client/copy-status';
+import { composeTimestamp, PD_KEYS, physicalMsOf } from '@tessera/codec';
+import { type CopyStatus, copyStatusOf, type OutgoingCopy } from '@tessera/pd-client/copy-status';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import { BackupError } from '../common/backup-error.ts';
 import { BulkCluster } from '../common/bulk-cluster.ts';
@@ -19,7 +20,7 @@ const TIMESTAMP_MARGIN_MS = TIMESTAMP_SLACK_MS + 4000;
 const IDS_PER_MS = 1000;
 
 export async function copyStatus({ pd }: Client): Promise<CopyStatus> {
-  const key = utf8(COPY_PREFIX);
+  const key = utf8(PD_KEYS.copy);
   const { kvs } = await pd.call(MetaStorage.Get, { key, rangeEnd: prefixEnd(key) });
   const values = new Map(kvs.map((pair) => [latin1(pair.key), pair.value.slice()]));
   return copyStatusOf((name) => values.get(name), physicalMsOf(await pd.getTimestamp()));

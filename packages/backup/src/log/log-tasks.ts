@@ -2,10 +2,11 @@
  * Starts, stops and reports log backups. A task is a few keys in PD, in the layout of BR (`br/pkg/streamhelper`). The
  * stores watch these keys and do the work (`packages/store/src/services/log-backup`).
  */
+
 import { ALL_KEYS, EMPTY_BYTES, fromUtf8, ignoreFault, latin1, prefixEnd, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { type DataSet, readInventory } from '@tessera/client/inventory';
-import { encodeBytes, highestSafePoint, physicalMsOf } from '@tessera/codec';
+import { encodeBytes, highestSafePoint, PD_KEYS, physicalMsOf } from '@tessera/codec';
 import { sleep } from '@tessera/env';
 import { type ExternalStorage, secretsOf } from '@tessera/external-storage';
 import { gcSafePoints, holdAllKeyspaces } from '@tessera/pd-client';
@@ -14,7 +15,6 @@ import {
   type BackupKeys,
   type BackupStatus,
   backupStatusOf,
-  LOG_PREFIX,
   type LogTaskState,
   logTasksOf,
 } from '@tessera/pd-client/backup-status';
@@ -38,7 +38,7 @@ const FLUSH_TIMEOUT_MS = 120_000;
 const WAIT_MS = 500;
 const WAITS_MAX = 240;
 /** Holds the start timestamp of the command that is starting a log, so that only one of them writes anything. */
-const STARTING_KEY: Uint8Array = utf8('/tessera/backup/log-start');
+const STARTING_KEY: Uint8Array = utf8(PD_KEYS.logBackupStart);
 /** A start that has not finished after this time (one minute) counts as interrupted. */
 const START_DURATION = 60_000n << 18n;
 const NEVER = 2n ** 64n - 1n;
@@ -97,7 +97,7 @@ export async function backupStatus(client: Client): Promise<BackupStatus> {
 
 /** Returns the definition of a task. PD removes its secrets unless the client is a server, or there are no users. */
 export async function readLogTask(client: Client, name: string): Promise<StreamBackupTaskInfo | undefined> {
-  const value = (await readBackupKeys(client)).get(`${LOG_PREFIX}info/${name}`);
+  const value = (await readBackupKeys(client)).get(`${PD_KEYS.logBackup}info/${name}`);
   return value && StreamBackupTaskInfo.decode(value);
 }
 

@@ -1,5 +1,7 @@
 /** Finds the methods that the cluster's PD lacks. A migration replaces the stores, so the cluster keeps this PD. */
+
 import { must, utf8 } from '@tessera/base';
+import { PD_KEYS } from '@tessera/codec';
 import { GrpcClient, GrpcError, Status } from '@tessera/grpc';
 import { parseEndpoint } from '@tessera/pd-client';
 import { Keyspace } from '@tessera/proto/keyspacepb';
@@ -10,7 +12,7 @@ import type { BulkCluster } from '../common/bulk-cluster.ts';
 
 const CALL = { timeoutMs: 10_000 };
 /** No client stores this key, so deleting it changes nothing. */
-const UNUSED_KEY = utf8('/tessera/migration-probe');
+const UNUSED_KEY = utf8(PD_KEYS.migrationProbe);
 const USES_ETCD = "Tessera uses PD's etcd API instead, with the same results";
 
 /** Returns a sentence for each missing method, with its consequence. */

@@ -1,10 +1,11 @@
 /** The state of a migration in PD. A command that stops, reverses or resumes a migration changes it first. */
+import { PD_KEYS } from '@tessera/codec';
 import type { BulkCluster } from '../common/bulk-cluster.ts';
 import { PdRecord } from '../common/pd-record.ts';
 import { MigrationError } from './migration-error.ts';
 import type { Implementation, StoreWeights } from './pd-admin.ts';
 
-const KEY = '/tessera/migration';
+const KEY = PD_KEYS.migration;
 
 export interface MigrationRecord {
   readonly to: Implementation;

@@ -2,16 +2,18 @@
  * Writes what `application-keys.ts` of pd-client has read to the target's PD. Resource groups and label rules go through
  * their APIs, because PD serves them from memory.
  */
+
 import { describeError, fromLatin1, fromUtf8, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { requestPd } from '@tessera/client/inventory';
+import { PD_KEYS } from '@tessera/codec';
 import { listKeyspaces, PdError } from '@tessera/pd-client';
 import { type ApplicationKeys, isOtherKey, LABEL_RULES } from '@tessera/pd-client/application-keys';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import { ResourceGroup, ResourceManager } from '@tessera/proto/resource_manager';
 
 /** Lists the keys that were written here. A later increment or copy removes those that its source no longer has. */
-const RECORD = utf8('/tessera/application-keys');
+const RECORD = utf8(PD_KEYS.restoredApplicationKeys);
 const NULL_KEYSPACE = 0xffff_ffff;
 
 export async function hasRestoredKeys({ pd }: Client): Promise<boolean> {

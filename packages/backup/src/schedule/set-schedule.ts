@@ -1,17 +1,11 @@
 /** Sets and stops the backup schedule of a cluster. The PD leader runs it (`run-schedule.ts`). */
+
 import { hash } from 'node:crypto';
 import { fromUtf8, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { physicalMsOf } from '@tessera/codec';
+import { PD_KEYS, physicalMsOf } from '@tessera/codec';
 import { parentOf, storageText, subfolder } from '@tessera/external-storage';
-import {
-  type BackupSchedule,
-  logTasksOf,
-  PROGRESS_KEY,
-  SCHEDULE_KEY,
-  SCHEDULE_TASK,
-  SCHEDULER_KEY,
-} from '@tessera/pd-client/backup-status';
+import { type BackupSchedule, logTasksOf, SCHEDULE_TASK } from '@tessera/pd-client/backup-status';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import { BackupError } from '../common/backup-error.ts';
 import type { Location } from '../format/chain.ts';
@@ -29,7 +23,7 @@ function reject(message: string): never {
 export async function setSchedule(client: Client, options: ScheduleOptions): Promise<readonly string[]> {
   const { place, everyMs, keepMs, bytesPerSec } = options;
   const keys = await readBackupKeys(client);
-  if (!keys.has(SCHEDULER_KEY)) {
+  if (!keys.has(PD_KEYS.backupScheduler)) {
     reject(
       'only "tessera pd" 0.4.0 or later can run a backup schedule: start a log backup, and run "tessera backup" periodically instead',
     );
@@ -50,11 +44,11 @@ export async function setSchedule(client: Client, options: ScheduleOptions): Pro
   await claimStorage(client, options);
   let warnings: readonly string[] = [];
   if (task === undefined) {
-    await client.pd.call(MetaStorage.Delete, { key: utf8(PROGRESS_KEY) });
+    await client.pd.call(MetaStorage.Delete, { key: utf8(PD_KEYS.backupProgress) });
     ({ warnings } = await startLog(client, { ...log, allKeyspaces: true }));
   } else await redefineLog(client, log);
   const schedule: BackupSchedule = { url, everyMs, keepMs, bytesPerSec, setMs };
-  await client.pd.call(MetaStorage.Put, { key: utf8(SCHEDULE_KEY), value: utf8(JSON.stringify(schedule)) });
+  await client.pd.call(MetaStorage.Put, { key: utf8(PD_KEYS.backupSchedule), value: utf8(JSON.stringify(schedule)) });
   return warnings;
 }
 
@@ -78,7 +72,8 @@ export async function stopSchedule(client: Client): Promise<bigint | undefined> 
   const { schedule, log } = await backupStatus(client);
   const hasLog = log?.name === SCHEDULE_TASK;
   if (schedule === undefined && !hasLog) reject('no backup schedule is set');
-  for (const key of [SCHEDULE_KEY, PROGRESS_KEY]) await client.pd.call(MetaStorage.Delete, { key: utf8(key) });
+  for (const key of [PD_KEYS.backupSchedule, PD_KEYS.backupProgress])
+    await client.pd.call(MetaStorage.Delete, { key: utf8(key) });
   if (!hasLog) return undefined;
   // A log that cannot write cannot be flushed either.
   if (log.state === 'failing') await pauseLog(client, SCHEDULE_TASK);

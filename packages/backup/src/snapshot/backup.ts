@@ -20,10 +20,9 @@ import {
   readClusterMetadata,
   readInventory,
 } from '@tessera/client/inventory';
-import { physicalMsOf } from '@tessera/codec';
+import { PD_KEYS, physicalMsOf } from '@tessera/codec';
 import type { Random } from '@tessera/env';
 import { type ExternalStorage, subfolder } from '@tessera/external-storage';
-import { LAST_BACKUP_KEY } from '@tessera/pd-client/backup-status';
 import { forkOf, HistoryJournal, type Mark, type Restart } from '@tessera/pd-client/history';
 import type { BackupMeta, CipherInfoInit, File, StorageBackend } from '@tessera/proto/backup';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
@@ -135,7 +134,7 @@ async function run(client: Client, options: BackupOptions, scope: Scope): Promis
 async function recordBackup({ pd }: Client): Promise<void> {
   try {
     const value = utf8(String(physicalMsOf(await pd.getTimestamp())));
-    await pd.call(MetaStorage.Put, { key: utf8(LAST_BACKUP_KEY), value });
+    await pd.call(MetaStorage.Put, { key: utf8(PD_KEYS.lastBackup), value });
   } catch {}
 }
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { EMPTY_BYTES, utf8 } from '@tessera/base';
-import { INCOMING_KEY } from '../copy-status.ts';
+import { PD_KEYS } from '@tessera/codec';
 import { forkOf, isForeignTs, MARKS, RESTARTS, recordOfRestart, restartOfName } from './forks.ts';
 import { digits } from './meta-keys.ts';
 import { RESTORE_PREFIX, restoresOf } from './restores.ts';
@@ -72,7 +72,7 @@ test('history: the restore and the copy of release 0.4.0 count as missing histor
   const pd = openPd(
     new Map([
       [`${RESTORE_PREFIX}txn-78000001`, utf8(restore)],
-      [INCOMING_KEY, utf8(copy)],
+      [PD_KEYS.incomingCopy, utf8(copy)],
     ]),
   );
   pd.start(90n, 100n);

@@ -20,15 +20,17 @@
  *   /tessera/history/restarts/END_TS-TS-MARKED_TS-ID    empty
  *   /tessera/history/marks/TS                           empty; only the newest matters
  */
+
 import { EMPTY_BYTES, utf8 } from '@tessera/base';
+import { PD_KEYS } from '@tessera/codec';
 import { laterTs, logicalOf } from '@tessera/codec/timestamp';
 import { digits, type StoredPair } from './meta-keys.ts';
 import { recordsOfEarlierCopy } from './restores.ts';
 
-export const START_KEY = '/tessera/history/start';
-export const START_ID_KEY = '/tessera/history/id';
-export const RESTARTS = '/tessera/history/restarts/';
-export const MARKS = '/tessera/history/marks/';
+export const START_KEY = PD_KEYS.historyStart;
+export const START_ID_KEY = PD_KEYS.historyId;
+export const RESTARTS = PD_KEYS.restarts;
+export const MARKS = PD_KEYS.marks;
 /** An embedded database restarts whenever it is opened. Each record takes about 100 bytes of PD's state. */
 const RESTARTS_MAX = 1024;
 

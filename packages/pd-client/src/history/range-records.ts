@@ -11,6 +11,7 @@
 
 import { createHash } from 'node:crypto';
 import { compareBytes, endsNoLater, type KeyRange, laterEnd } from '@tessera/base';
+import { PD_KEYS } from '@tessera/codec';
 import { earlierTs, laterTs } from '@tessera/codec/timestamp';
 import * as tesserapb from '@tessera/proto/tesserapb';
 import { digits, type MetaKeys } from './meta-keys.ts';
@@ -50,7 +51,7 @@ interface RecordKind<T extends RangeRecord> {
 }
 
 export const DELETIONS: RecordKind<RangeDeletion> = {
-  prefix: '/tessera/range-deletions/',
+  prefix: PD_KEYS.rangeDeletions,
   codec: tesserapb.RangeDeletion,
   merge: (a, b) => ({
     loggedTs: earlierTs(a.loggedTs, b.loggedTs),
@@ -60,7 +61,7 @@ export const DELETIONS: RecordKind<RangeDeletion> = {
 };
 
 export const INGESTIONS: RecordKind<Ingestion> = {
-  prefix: '/tessera/history/ingestions/',
+  prefix: PD_KEYS.ingestions,
   codec: tesserapb.Ingestion,
   merge: (a, b) => ({
     oldestTs: earlierTs(a.oldestTs, b.oldestTs),

@@ -9,11 +9,12 @@
  * PREFIX is in hex. The value is JSON, with timestamps as decimal strings. Every user may read the records of
  * transactional keys, because clients validate cursors with them.
  */
+
 import { EMPTY_BYTES, fromHex, fromUtf8, type KeyRange, prefixRange, toHex, utf8 } from '@tessera/base';
-import { INCOMING_KEY } from '../copy-status.ts';
+import { PD_KEYS } from '@tessera/codec';
 import { digits, type StoredPair } from './meta-keys.ts';
 
-export const RESTORE_PREFIX = '/tessera/restore/';
+export const RESTORE_PREFIX = PD_KEYS.restores;
 
 export interface Restore extends KeyRange {
   readonly isRaw: boolean;
@@ -34,7 +35,7 @@ export function missingHistoryRecord(keyPrefix: Uint8Array, historyTs: bigint, w
 
 /** A copy of release 0.4.0 left only its progress, which shows that the history is complete since it was last saved. */
 export function recordsOfEarlierCopy(list: (prefix: string) => readonly StoredPair[]): StoredPair[] {
-  return list(INCOMING_KEY).flatMap(({ value }) => {
+  return list(PD_KEYS.incomingCopy).flatMap(({ value }) => {
     const [, savedTs] = /"savedTs":"(\d+)"/.exec(fromUtf8(value)) ?? [];
     return savedTs === undefined ? [] : [missingHistoryRecord(EMPTY_BYTES, BigInt(savedTs), BigInt(savedTs))];
   });

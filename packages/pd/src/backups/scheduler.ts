@@ -2,15 +2,12 @@
  * Runs the backup schedule while this member is the leader. It decides when a run is due and records the outcome. The
  * run itself is in the backup package, which lies above PD, so the command line passes it in.
  */
+
 import { describeError, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
+import { PD_KEYS } from '@tessera/codec';
 import type { Env } from '@tessera/env';
-import {
-  type BackupSchedule,
-  PROGRESS_KEY,
-  SCHEDULER_KEY,
-  type ScheduleProgress,
-} from '@tessera/pd-client/backup-status';
+import type { BackupSchedule, ScheduleProgress } from '@tessera/pd-client/backup-status';
 import type { Scope } from '../common/scope.ts';
 import type { PdStorage } from '../state/pd-storage.ts';
 import { backupStatus } from './status.ts';
@@ -39,8 +36,8 @@ export function openBackupScheduler(parts: BackupSchedulerParts, scope: Scope): 
     env: { clock, log },
     storage,
   } = parts;
-  if (storage.get(SCHEDULER_KEY) === undefined)
-    storage.writeThen([{ key: SCHEDULER_KEY, value: '1' }], () => undefined);
+  if (storage.get(PD_KEYS.backupScheduler) === undefined)
+    storage.writeThen([{ key: PD_KEYS.backupScheduler, value: '1' }], () => undefined);
   let running: { readonly setMs: number; readonly stop: AbortController } | undefined;
   // The cluster may have been put back from a cold copy, so a new leader does not trust the recorded progress.
   let hasRun = false;
@@ -74,7 +71,10 @@ async function runOnce(
     const current = backupStatus({ storage, clock });
     if (current.schedule?.setMs !== setMs) return;
     await storage.write([
-      { key: PROGRESS_KEY, value: utf8(JSON.stringify({ ...current.progress, setMs, nextRunMs: 0, ...changes })) },
+      {
+        key: PD_KEYS.backupProgress,
+        value: utf8(JSON.stringify({ ...current.progress, setMs, nextRunMs: 0, ...changes })),
+      },
     ]);
   };
   try {

@@ -3,6 +3,7 @@
  * has changed becomes an event. The facts are stored with the events, so a new leader reports what changed while the
  * cluster had none, and nothing twice.
  */
+import { PD_KEYS } from '@tessera/codec';
 import { decodeLoadReport } from '@tessera/profiling/load-report';
 import { copyStatus } from '../backups/status.ts';
 import type { StoreInfo } from '../cluster/stores.ts';
@@ -10,7 +11,7 @@ import type { PdContext } from '../context.ts';
 import { type EventLog, type NewEvent, parseStored } from './event-log.ts';
 
 /** Holds the facts about PD and copies. Those about each store have their own key, which is this one and `/ID`. */
-const FACTS_KEY = '/tessera/event-facts';
+const FACTS_KEY = PD_KEYS.eventFacts;
 const CHECK_MS = 2000;
 /** The number of stores that are checked at a time. A larger cluster is checked in parts. */
 const STORES_PER_CHECK = 25;

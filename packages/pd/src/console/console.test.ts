@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '@tessera/base';
+import { PD_KEYS } from '@tessera/codec';
 import type {
   Busy,
   Flame,
@@ -13,7 +14,6 @@ import type {
   StoreSettings,
 } from '@tessera/dashboard/api';
 import type { HttpResponse } from '@tessera/env';
-import { LAST_BACKUP_KEY } from '@tessera/pd-client/backup-status';
 import { encodeLoadReport } from '@tessera/profiling/load-report';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import * as pdpb from '@tessera/proto/pdpb';
@@ -111,7 +111,7 @@ test('console: describes problems and their remedies', async () => {
   await f.http('/pd/api/v1/config', 'POST', { 'gc.enable': true });
   const backedUp = (daysAgo: number): Promise<unknown> =>
     f.call(MetaStorage.Put, {
-      key: utf8(LAST_BACKUP_KEY),
+      key: utf8(PD_KEYS.lastBackup),
       value: utf8(String(f.env.clock.wallMs() - daysAgo * 86_400_000)),
     });
   await backedUp(3);

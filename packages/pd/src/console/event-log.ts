@@ -2,12 +2,14 @@
  * The recent events of the cluster. They are a ring of keys in PD's replicated state, so a new leader continues the
  * list. Nothing waits for these writes: an event is lost if its write fails, and never delays what it describes.
  */
+
 import { fromUtf8 } from '@tessera/base';
+import { PD_KEYS } from '@tessera/codec';
 import type { ClusterEvent } from '@tessera/dashboard/api';
 import type { Clock } from '@tessera/env';
 import type { PdStorage, Write } from '../state/pd-storage.ts';
 
-const PREFIX = '/tessera/events/';
+const PREFIX = PD_KEYS.events;
 /** With {@link TEXT_MAX}, the ring takes at most about 200 KB of PD's state. */
 export const EVENTS_MAX = 500;
 const TEXT_MAX = 300;

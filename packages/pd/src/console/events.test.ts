@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '@tessera/base';
+import { PD_KEYS } from '@tessera/codec';
 import type { ClusterEvent } from '@tessera/dashboard/api';
-import { INCOMING_KEY, OUTGOING_KEY } from '@tessera/pd-client/copy-status';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import * as pdpb from '@tessera/proto/pdpb';
 import { Fixture, REGION, STORE } from '../testing/fixture.ts';
@@ -58,10 +58,10 @@ test('events: a copy into the database and a cutover from it are recorded', asyn
     await f.call(MetaStorage.Put, { key: utf8(key), value: utf8(JSON.stringify(record)) });
     await f.pass(5000);
   };
-  await save(INCOMING_KEY, { source: 'old', phase: 'following', savedTs: '0', lagMs: 0 });
-  await save(INCOMING_KEY, { source: 'old', phase: 'done', outcome: 'cutover' });
-  await save(OUTGOING_KEY, { target: 'new' });
-  await f.call(MetaStorage.Delete, { key: utf8(OUTGOING_KEY) });
+  await save(PD_KEYS.incomingCopy, { source: 'old', phase: 'following', savedTs: '0', lagMs: 0 });
+  await save(PD_KEYS.incomingCopy, { source: 'old', phase: 'done', outcome: 'cutover' });
+  await save(PD_KEYS.outgoingCopy, { target: 'new' });
+  await f.call(MetaStorage.Delete, { key: utf8(PD_KEYS.outgoingCopy) });
   await f.pass(5000);
   assert.deepEqual(
     textsOf(await f.http(EVENTS)).filter((text) => text.includes('database')),

@@ -2,10 +2,9 @@
 
 import { decodeNotices, type Notices } from '@tessera/access/notices';
 import { EMPTY_BYTES, fromUtf8 } from '@tessera/base';
-import { physicalMsOf } from '@tessera/codec';
+import { PD_KEYS, physicalMsOf } from '@tessera/codec';
 import type { Problem, StoreRow } from '@tessera/dashboard/api';
 import { REGIONS_NOT_CHECKED } from '@tessera/dashboard/api';
-import { LAST_BACKUP_KEY } from '@tessera/pd-client/backup-status';
 import { decodeLoadReport } from '@tessera/profiling/load-report';
 import { backupStatus, copyStatus } from '../backups/status.ts';
 import { isVoter } from '../cluster/region-peers.ts';
@@ -239,7 +238,7 @@ function hostProblems(pd: PdContext, storeId: number, name: string): Problem[] {
 /** A schedule reports its own failures. A log backup is restorable only with a backup that was taken after its start. */
 function missingBackupProblems(pd: PdContext): Problem[] {
   const { schedule, log } = backupStatus(pd);
-  const lastMs = Number(fromUtf8(pd.storage.get(LAST_BACKUP_KEY) ?? EMPTY_BYTES)) || undefined;
+  const lastMs = Number(fromUtf8(pd.storage.get(PD_KEYS.lastBackup) ?? EMPTY_BYTES)) || undefined;
   if (schedule !== undefined) return [];
   if (lastMs === undefined)
     return [{ level: 'warn', what: 'No backup of the cluster has been recorded.', todo: BACKUP_REMEDY }];

@@ -2,8 +2,9 @@
  * HTTP routes for balance grants, which let stores balance among themselves while PD is down. Stores keep the grants
  * that they last received.
  */
+
 import { fromUtf8, utf8 } from '@tessera/base';
-import { BALANCE_GRANTS, parseBalanceGrant } from '@tessera/codec';
+import { PD_KEYS, parseBalanceGrant } from '@tessera/codec';
 import type { PdContext } from '../context.ts';
 import { HttpError, type Router } from '../port/router.ts';
 import { V1 } from './member-api.ts';
@@ -15,8 +16,8 @@ const GRANTS_MAX = 1000;
 
 export function registerBalanceApi(router: Router, { storage }: PdContext): void {
   const all = (): readonly { readonly name: string; readonly json: unknown }[] =>
-    storage.list(BALANCE_GRANTS).map(({ key, value }) => ({
-      name: key.slice(BALANCE_GRANTS.length),
+    storage.list(PD_KEYS.balanceGrants).map(({ key, value }) => ({
+      name: key.slice(PD_KEYS.balanceGrants.length),
       json: JSON.parse(fromUtf8(value)) as unknown,
     }));
   router.on('GET', PATH, () => Object.fromEntries(all().map(({ name, json }) => [name, json])));
@@ -37,13 +38,13 @@ export function registerBalanceApi(router: Router, { storage }: PdContext): void
       const grants = all();
       if (grants.length >= GRANTS_MAX && !grants.some((one) => one.name === name))
         throw new HttpError(400, `the maximum of ${GRANTS_MAX} grants is reached: revoke one first`);
-      await storage.write([{ key: BALANCE_GRANTS + name, value }]);
+      await storage.write([{ key: PD_KEYS.balanceGrants + name, value }]);
     });
     return 'granted';
   });
   router.on('DELETE', `${PATH}/{name}`, ({ params }) =>
     storage.change(async () => {
-      const key = BALANCE_GRANTS + (params['name'] ?? '');
+      const key = PD_KEYS.balanceGrants + (params['name'] ?? '');
       if (storage.get(key) === undefined) throw new HttpError(404, `grant ${params['name']} does not exist`);
       await storage.write([{ key, value: undefined }]);
       return 'revoked';

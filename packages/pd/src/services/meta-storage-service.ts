@@ -2,7 +2,9 @@
  * meta_storagepb.MetaStorage: the same keys as in the etcd API, with PD's header. Stores read their log backup tasks
  * here, so this is the only key-value API that returns storage credentials, and only to servers.
  */
+
 import { latin1 } from '@tessera/base';
+import { PD_KEYS } from '@tessera/codec';
 import { GrpcError, type ServerCall } from '@tessera/grpc';
 import type * as etcd from '@tessera/proto/etcdserverpb';
 import * as meta from '@tessera/proto/meta_storagepb';
@@ -10,7 +12,6 @@ import type * as mvccpb from '@tessera/proto/mvccpb';
 import type { LeaderContext } from '../context.ts';
 import type { KeyVersion } from '../state/mvcc-kv.ts';
 import { REFUSALS } from '../state/refusal.ts';
-import { USERS_KEY } from '../state/secrets.ts';
 import { keyRange, toKeyValue } from '../state/txn.ts';
 import { checkQuota, proposeFor, rejectedError } from './etcd-header.ts';
 import { toEvent } from './etcd-watch.ts';
@@ -22,7 +23,7 @@ const { MetaStorage } = meta;
 
 function shownTo(call: ServerCall, version: KeyVersion): mvccpb.KeyValueInit {
   const pair = toKeyValue(version);
-  return isFromServer(call) && version.key !== USERS_KEY ? { ...pair, value: version.value } : pair;
+  return isFromServer(call) && version.key !== PD_KEYS.users ? { ...pair, value: version.value } : pair;
 }
 
 export function registerMetaStorageService(rpc: Rpc, pd: LeaderContext): void {

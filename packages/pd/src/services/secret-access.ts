@@ -1,10 +1,12 @@
 /** Who may see and replace the secrets among PD's keys. `state/secrets.ts` defines them. */
+
 import { isUserCall } from '@tessera/access/cluster';
 import { latin1 } from '@tessera/base';
+import { PD_KEYS } from '@tessera/codec';
 import { GrpcError, type ServerCall, Status } from '@tessera/grpc';
 import * as etcd from '@tessera/proto/etcdserverpb';
 import { REDIRECTOR } from '../members/forwarding.ts';
-import { mayContainSecrets, USERS_KEY } from '../state/secrets.ts';
+import { mayContainSecrets } from '../state/secrets.ts';
 import { keyRange } from '../state/txn.ts';
 
 /**
@@ -17,8 +19,8 @@ export function isFromServer(call: ServerCall): boolean {
 
 /** The user list reads as empty, so a tool that writes back what it has read would erase all users. */
 export function checkWrittenKey(call: ServerCall, key: string): void {
-  if (key !== USERS_KEY || isFromServer(call)) return;
-  throw denied(`${USERS_KEY} cannot be written directly; use "tessera ctl user"`);
+  if (key !== PD_KEYS.users || isFromServer(call)) return;
+  throw denied(`${PD_KEYS.users} cannot be written directly; use "tessera ctl user"`);
 }
 
 /** Comparing or sorting by value would reveal a secret bit by bit. */

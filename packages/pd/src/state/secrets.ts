@@ -2,24 +2,23 @@
  * Two kinds of PD's keys contain secrets: the user list has token hashes, and a log backup task has storage credentials
  * and an encryption key. The APIs that expose PD's keys remove these secrets, whatever role the caller has.
  */
-import { EMPTY_BYTES } from '@tessera/base';
+
+import { EMPTY_BYTES, latin1, prefixEnd, utf8 } from '@tessera/base';
+import { PD_KEYS } from '@tessera/codec';
 import { type StorageBackend, type StorageBackendInit, StreamBackupTaskInfo } from '@tessera/proto/backup';
 
-/** Not under `/pd/CLUSTER-ID`: a member needs the list to authenticate callers before it knows the cluster ID. */
-export const USERS_KEY = '/tessera/users';
-const TASKS_PREFIX = '/tidb/br-stream/info/';
-const TASKS_END = '/tidb/br-stream/info0';
+const TASKS_END = latin1(prefixEnd(utf8(PD_KEYS.logBackupTasks)));
 
 /** Whether the range `[from, to)` can contain a secret. An undefined `to` means no upper bound. */
 export function mayContainSecrets({ from, to }: { readonly from: string; readonly to: string | undefined }): boolean {
   const overlaps = (start: string, end: string): boolean => from < end && (to === undefined || to > start);
-  return overlaps(USERS_KEY, `${USERS_KEY}\0`) || overlaps(TASKS_PREFIX, TASKS_END);
+  return overlaps(PD_KEYS.users, `${PD_KEYS.users}\0`) || overlaps(PD_KEYS.logBackupTasks, TASKS_END);
 }
 
 /** The value of `key` without its secrets. */
 export function redacted(key: string, value: Uint8Array): Uint8Array {
-  if (key === USERS_KEY) return EMPTY_BYTES;
-  if (!key.startsWith(TASKS_PREFIX)) return value;
+  if (key === PD_KEYS.users) return EMPTY_BYTES;
+  if (!key.startsWith(PD_KEYS.logBackupTasks)) return value;
   try {
     const { storage, startTs, endTs, name, tableFilter, compressionType } = StreamBackupTaskInfo.decode(value);
     const shown = { startTs, endTs, name, tableFilter, compressionType };

@@ -1,13 +1,14 @@
 /** Authentication works on each of three members, leader or follower. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { silentLogger, utf8 } from '@tessera/base';
+import { PD_KEYS } from '@tessera/codec';
 import { MemoryDisk, microtasks } from '@tessera/env/memory';
 import { GrpcClient, type GrpcError, Status } from '@tessera/grpc';
 import { Cluster, KV } from '@tessera/proto/etcdserverpb';
 import * as pdpb from '@tessera/proto/pdpb';
 import { UserList } from '@tessera/proto/tesserapb';
-import { USERS_KEY } from '../state/secrets.ts';
 import { Trio } from '../testing/trio.ts';
 
 const CLUSTER_TOKEN = 'c'.repeat(40);
@@ -53,7 +54,7 @@ test('users: every member authenticates the same users and forwards the identity
   assert.equal((await add(2, 'other', 'read')).status, 200);
   const { leader } = await trio.during(client(0, reader).unary(pdpb.PD.GetMembers, {}));
   const clusterId = [...trio.running.values()][0]?.clusterId ?? 0n;
-  const key = utf8(USERS_KEY);
+  const key = utf8(PD_KEYS.users);
   for (const i of [0, 1, 2]) {
     assert.equal((await http(i, `${V1}/users`)).status, 401);
     assert.equal((await http(i, `${V1}/users`, reader)).status, 403);

@@ -1,7 +1,9 @@
 /** No API of PD returns token hashes or storage credentials to a user, at the leader or through a follower. */
+
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { latin1, silentLogger, utf8 } from '@tessera/base';
+import { PD_KEYS } from '@tessera/codec';
 import { MemoryDisk, microtasks } from '@tessera/env/memory';
 import { GrpcClient, Status } from '@tessera/grpc';
 import type { Method } from '@tessera/proto';
@@ -9,7 +11,6 @@ import { StreamBackupTaskInfo } from '@tessera/proto/backup';
 import * as etcd from '@tessera/proto/etcdserverpb';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import { PD } from '@tessera/proto/pdpb';
-import { USERS_KEY } from '../state/secrets.ts';
 import { Trio } from '../testing/trio.ts';
 
 const { KV } = etcd;
@@ -97,7 +98,7 @@ test('secrets: an administrator sees where a log backup goes, but no credentials
       await call(root, KV.Txn, { success: [{ request: { kind: 'requestTxn', value: nested } }] }),
       await call(root, MetaStorage.Get, ALL),
       await call(root, PD.LoadGlobalConfig, { configPath: '/' }),
-      await call(root, PD.LoadGlobalConfig, { configPath: '/', names: [USERS_KEY, latin1(TASK_KEY)] }),
+      await call(root, PD.LoadGlobalConfig, { configPath: '/', names: [PD_KEYS.users, latin1(TASK_KEY)] }),
       await call(root, KV.DeleteRange, put),
       await call(root, KV.Put, put).then(() => call(root, MetaStorage.Put, put)),
       await call(root, MetaStorage.Delete, put),
@@ -122,15 +123,18 @@ test('secrets: a store receives the credentials of a log backup from the leader'
 test('secrets: values cannot be guessed by comparing or sorting, and the user list cannot be overwritten', async () => {
   for (const member of MEMBERS) {
     const root = client(member, tokens.root);
-    const compare = [{ key: utf8(USERS_KEY), target: etcd.Compare_CompareTarget.VALUE }];
+    const compare = [{ key: utf8(PD_KEYS.users), target: etcd.Compare_CompareTarget.VALUE }];
     await assert.rejects(
       call(root, KV.Txn, { failure: [{ request: { kind: 'requestTxn', value: { compare } } }] }),
       DENIED,
     );
     await assert.rejects(call(root, KV.Range, { ...ALL, sortTarget: etcd.RangeRequest_SortTarget.VALUE }), DENIED);
-    await assert.rejects(call(root, KV.Put, { key: utf8(USERS_KEY) }), DENIED);
-    await assert.rejects(call(root, MetaStorage.Put, { key: utf8(USERS_KEY) }), DENIED);
-    await assert.rejects(call(root, PD.StoreGlobalConfig, { configPath: '/', changes: [{ name: USERS_KEY }] }), DENIED);
+    await assert.rejects(call(root, KV.Put, { key: utf8(PD_KEYS.users) }), DENIED);
+    await assert.rejects(call(root, MetaStorage.Put, { key: utf8(PD_KEYS.users) }), DENIED);
+    await assert.rejects(
+      call(root, PD.StoreGlobalConfig, { configPath: '/', changes: [{ name: PD_KEYS.users }] }),
+      DENIED,
+    );
   }
 });
 

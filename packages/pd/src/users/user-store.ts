@@ -2,12 +2,13 @@
  * Changes the user list on the leader. This also works while `security.users` is off, so that users can be created
  * before authentication is enabled.
  */
+
 import type { Grant, User } from '@tessera/access';
 import { describeError } from '@tessera/base';
+import { PD_KEYS } from '@tessera/codec';
 import type { Clock, Disk, Random } from '@tessera/env';
 import { ConfigError } from '../config/config.ts';
 import type { PdStorage } from '../state/pd-storage.ts';
-import { USERS_KEY } from '../state/secrets.ts';
 
 export interface NewToken {
   readonly id: string;
@@ -33,12 +34,12 @@ export class UserStore {
   }
 
   #read(code: Code): readonly User[] {
-    return code.decodeUsers(this.#storage.get(USERS_KEY));
+    return code.decodeUsers(this.#storage.get(PD_KEYS.users));
   }
 
   /** Stores the user list in the file at `path`, unless the cluster has ever had users. Removed users stay removed. */
   async seed(disk: Pick<Disk, 'readFile'>, path: string): Promise<void> {
-    if (path === '' || this.#storage.get(USERS_KEY) !== undefined) return;
+    if (path === '' || this.#storage.get(PD_KEYS.users) !== undefined) return;
     await this.#change(async (code) => {
       let users: readonly User[];
       try {
@@ -107,7 +108,7 @@ export class UserStore {
   }
 
   async #write(code: Code, users: readonly User[]): Promise<void> {
-    await this.#storage.write([{ key: USERS_KEY, value: code.encodeUsers(users) }]);
+    await this.#storage.write([{ key: PD_KEYS.users, value: code.encodeUsers(users) }]);
   }
 }
 

@@ -2,12 +2,13 @@
  * Authentication and authorization in a PD member. The user list is one replicated key, so every member has it and can
  * check callers without the leader.
  */
+
 import type { Access, GrpcGate, HttpGate } from '@tessera/access';
 import type { ClusterTokens } from '@tessera/access/cluster';
+import { PD_KEYS } from '@tessera/codec';
 import type { Env } from '@tessera/env';
 import type { PdConfig } from '../config/items.ts';
 import type { MvccKv } from '../state/mvcc-kv.ts';
-import { USERS_KEY } from '../state/secrets.ts';
 
 export class Users {
   readonly grpc: GrpcGate;
@@ -36,7 +37,7 @@ export class Users {
 
   /** Reloads the users if they have changed. Call it after entries have been applied. */
   learn(kv: MvccKv): void {
-    const stored = kv.get(USERS_KEY);
+    const stored = kv.get(PD_KEYS.users);
     const revision = stored?.modRevision ?? 0;
     if (revision === this.#revision) return;
     this.#revision = revision;

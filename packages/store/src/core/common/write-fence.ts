@@ -5,12 +5,13 @@
  * An open store does not poll. The command that raises a fence calls RefreshWriteFence on every store, and relies only on
  * those that confirm. A fenced store polls, which lifts the fence and renews the lease of the copy's writer.
  */
+
 import { assert, describeError, type Logger, latin1, prefixEnd, utf8 } from '@tessera/base';
+import { PD_KEYS } from '@tessera/codec';
 import type { Clock, Timer } from '@tessera/env';
 import { type GrpcServerApi, Status } from '@tessera/grpc';
 import { ifUnimplemented, type PdClient } from '@tessera/pd-client';
 import {
-  COPY_PREFIX,
   COPY_WRITER_PREFIX,
   FENCED_TEXT,
   WRITER_LEASE_MS,
@@ -105,7 +106,7 @@ export class WriteFence {
 
   async #read(): Promise<void> {
     const { clock, log, pd, clusterState } = this.#options;
-    const [key, beganMs] = [utf8(COPY_PREFIX), clock.monotonicMs()];
+    const [key, beganMs] = [utf8(PD_KEYS.copy), clock.monotonicMs()];
     const request = { key, rangeEnd: prefixEnd(key) };
     const response = await pd.call(MetaStorage.Get, request, { timeoutMs: PD_TIMEOUT_MS }).catch(ifUnimplemented);
     const state = writeFenceOf((name) => response?.kvs.find((pair) => latin1(pair.key) === name)?.value);

@@ -3,8 +3,9 @@
  * lease starts at this store's last contact with PD. Balancing stops as soon as PD is reachable again. Membership
  * changes are always left to PD.
  */
+
 import { describeError, fromUtf8, type Logger, rangeCovers } from '@tessera/base';
-import { BALANCE_GRANTS, type BalanceGrant, parseBalanceGrant } from '@tessera/codec';
+import { type BalanceGrant, PD_KEYS, parseBalanceGrant } from '@tessera/codec';
 import type { Clock } from '@tessera/env';
 import type { PdClient } from '@tessera/pd-client';
 import { PeerRole } from '@tessera/proto/metapb';
@@ -47,7 +48,7 @@ export function openRangeBalance(options: RangeBalanceOptions, parts: AsyncDispo
       }
     });
   };
-  void pd.follow(BALANCE_GRANTS, take, closing.signal);
+  void pd.follow(PD_KEYS.balanceGrants, take, closing.signal);
   let lastContactMs = clock.monotonicMs();
   const movedMs = new Map<BalanceGrant, number>();
   const tick = (): void => {

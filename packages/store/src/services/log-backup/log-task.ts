@@ -8,9 +8,10 @@
  *   /tidb/br-stream/checkpoint/TASK/central_global   u64, big-endian: the log is complete up to this timestamp
  *   /tidb/br-stream/last-error/TASK/STORE            backup.StreamBackupError
  */
+
 import { equalBytes, fromLatin1, ignoreFault, latin1, rangesOverlap } from '@tessera/base';
+import { PD_KEYS } from '@tessera/codec';
 import type { PdClient } from '@tessera/pd-client';
-import { LOG_PREFIX } from '@tessera/pd-client/backup-status';
 import { changeLogTask, type LogTaskIdentity, putLogKey } from '@tessera/pd-client/log-task-keys';
 import { StreamBackupError, StreamBackupTaskInfo } from '@tessera/proto/backup';
 import type { Region } from '@tessera/proto/metapb';
@@ -31,10 +32,10 @@ interface Pair {
 
 /** Parses all entries under the prefix, and returns the tasks sorted by name. */
 export function tasksOf(pairs: readonly Pair[]): LogTask[] {
-  const byKey = new Map(pairs.map(({ key, value }) => [latin1(key).slice(LOG_PREFIX.length), value.slice()]));
+  const byKey = new Map(pairs.map(({ key, value }) => [latin1(key).slice(PD_KEYS.logBackup.length), value.slice()]));
   const tasks: LogTask[] = [];
   for (const { key: infoKey, value, createRevision: id } of pairs) {
-    const path = latin1(infoKey).slice(LOG_PREFIX.length);
+    const path = latin1(infoKey).slice(PD_KEYS.logBackup.length);
     if (!path.startsWith('info/')) continue;
     const name = path.slice('info/'.length);
     const info = StreamBackupTaskInfo.decode(value.slice());

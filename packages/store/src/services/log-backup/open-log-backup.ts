@@ -1,6 +1,6 @@
 /** Assembles the log backup of a store. */
 
-import { LOG_PREFIX } from '@tessera/pd-client/backup-status';
+import { PD_KEYS } from '@tessera/codec';
 import { isolate } from '../../core/common/isolation.ts';
 import type { ServiceHost } from '../../core/service-host.ts';
 import type { ResolvedTs } from '../resolved-ts/resolved-ts.ts';
@@ -73,7 +73,7 @@ export function openLogBackup(host: ServiceHost, resolvedTs: ResolvedTs): void {
   storages.ranges.flushLog = (range) => backup.flushRange(range);
   const stop = new AbortController();
   void pd.follow(
-    LOG_PREFIX,
+    PD_KEYS.logBackup,
     (pairs) => {
       // As with BR, only one task runs at a time.
       const before = backup.task;
