@@ -11,7 +11,8 @@ import { format, promisify } from 'node:util';
 import { silentLogger } from '@tessera/base';
 import { connect } from '@tessera/client';
 import { createNodeEnv } from '@tessera/env/node';
-import { createPd, parsePdConfig } from '@tessera/pd';
+import { parsePdConfig } from '@tessera/pd';
+import { createPd } from '@tessera/pd-services';
 import { createStore, parseStoreConfig } from '@tessera/store';
 import { EXPECTED, RAW } from '../tests/support/example-outputs.ts';
 

@@ -12,7 +12,7 @@ import { isTest, readText, sourceFiles } from './house.ts';
  * the longest path that contains it. The remaining files directly in `src` are above all layers.
  */
 const FOLDER_LAYERS: Readonly<Record<string, readonly string[]>> = {
-  client: ['common', 'routing', 'txn', 'watch', 'raw', 'table', 'kv-format'],
+  client: ['common', 'routing', 'txn', 'watch', 'raw', 'table'],
   engine: [
     'column-family.ts',
     'engine-error.ts',
@@ -54,11 +54,11 @@ const FOLDER_LAYERS: Readonly<Record<string, readonly string[]>> = {
     'recovery',
     'replication',
     'resource',
-    'backups',
+
     'metrics',
     'members',
     'context.ts',
-    'garbage',
+
     'services',
     'console',
     'http',

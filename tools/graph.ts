@@ -16,9 +16,10 @@ export const LAYERS: readonly (readonly string[])[] = [
   ['grpc', 'encryption', 'engine', 'raft', 'raft-log', 'external-storage', 'datum'],
   ['storage', 'pd-client', 'access', 'profiling'],
   ['raftstore', 'coprocessor', 'dashboard'],
-  ['client'],
-  ['pd', 'store'],
-  ['backup', 'embedded'],
+  ['client', 'pd', 'store'],
+  ['backup', 'kv-format'],
+  ['pd-services'],
+  ['embedded'],
   ['kv'],
   ['cli'],
 ];

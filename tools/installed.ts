@@ -13,11 +13,15 @@ interface Lock {
 /** npm's record of the installed packages. */
 const NOTE = 'node_modules/.package-lock.json';
 
-/** Packages of `wanted` that `there` lacks or has in another version. */
+/** Packages of `wanted` that `there` lacks or has in another version. A workspace package only needs its link. */
 export function missingPackages(wanted: Lock, there: Lock): string[] {
   return Object.entries(wanted.packages)
     .filter(([path, entry]) => path.startsWith('node_modules/') && entry.optional !== true)
-    .filter(([path, entry]) => there.packages[path]?.version !== entry.version || there.packages[path] === undefined)
+    .filter(([path, entry]) =>
+      entry.link === true
+        ? !exists(path)
+        : there.packages[path]?.version !== entry.version || there.packages[path] === undefined,
+    )
     .map(([path]) => path.slice('node_modules/'.length));
 }
 

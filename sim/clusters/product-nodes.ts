@@ -1,7 +1,8 @@
 /** PD and stores on simulated machines, built with `createPd` and `createStore`. */
 import { LsmEngine } from '@tessera/engine';
 import type { Clock, Tasks } from '@tessera/env';
-import { createPd, defaultPdConfig, type Pd, type PdConfig, type PdObserver } from '@tessera/pd';
+import { defaultPdConfig, type Pd, type PdConfig, type PdObserver } from '@tessera/pd';
+import { createPd } from '@tessera/pd-services';
 import { RaftLog } from '@tessera/raft-log';
 import { type Observer, RaftStore, type RaftstoreConfig } from '@tessera/raftstore';
 import { createStore, defaultStoreConfig, type Store, type StoreConfig, type StoreOptions } from '@tessera/store';

@@ -4,9 +4,9 @@
  * or with a promotion after the source was lost or put back from a cold copy.
  */
 import { copyStatus, promote } from '@tessera/backup/copy';
+import { requestPd } from '@tessera/backup/inventory';
 import { concatBytes, describeError, fromUtf8, must, Prng, TesseraError, utf8 } from '@tessera/base';
 import { type Client, DeadlineExceededError, RequestRejectedError, SnapshotTooOldError } from '@tessera/client';
-import { requestPd } from '@tessera/client/inventory';
 import { composeTimestamp, encodeBytes, physicalMsOf } from '@tessera/codec';
 import { sleep } from '@tessera/env';
 import { PD } from '@tessera/proto/pdpb';

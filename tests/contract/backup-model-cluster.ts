@@ -3,7 +3,7 @@
  * All of them share one backup storage, and each can lose power.
  */
 import { setImmediate } from 'node:timers/promises';
-import { compactStore, type Place, runSchedule } from '@tessera/backup';
+import { compactStore, type Place } from '@tessera/backup';
 import { fromUtf8, Prng, utf8 } from '@tessera/base';
 import { type Client, type ConnectOptions, connect } from '@tessera/client';
 import { openEmbedded } from '@tessera/embedded';
@@ -11,9 +11,10 @@ import { type Disk, DiskError, type Env, sleep } from '@tessera/env';
 import { createMemoryEnv, ManualClock, MemoryDisk } from '@tessera/env/memory';
 import { openStorage, storageOf } from '@tessera/external-storage';
 import { GrpcServer } from '@tessera/grpc';
-import { createPd, parsePdConfig } from '@tessera/pd';
+import { parsePdConfig } from '@tessera/pd';
 import { PdClient } from '@tessera/pd-client';
 import { createStore, parseStoreConfig } from '@tessera/store';
+import { createPd } from '../../tools/package/server.ts';
 
 export type Api = 'V1' | 'V1ttl' | 'V2';
 
@@ -151,7 +152,7 @@ export class ModelCluster {
       'client-urls': `http://${PD}`,
       'keyspace.pre-alloc': this.api === 'V2' ? [KEYSPACES[0]] : [],
     };
-    const pd = await createPd(env, parsePdConfig('', pdConfig), { runBackupSchedule: runSchedule });
+    const pd = await createPd(env, parsePdConfig('', pdConfig));
     this.#servers.defer(() => pd.close());
     for (let i = 0; i < this.#stores; i++) {
       const settings = {

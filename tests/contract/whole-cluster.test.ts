@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { backup, flashback, flushLog, restore, restoreChain, startLog, stopLog } from '@tessera/backup';
+import { readClusterMetadata, requestPd } from '@tessera/backup/inventory';
 import { Migration } from '@tessera/backup/migrate';
 import { fromUtf8, toHex, utf8 } from '@tessera/base';
 import { type Client, SnapshotTooOldError } from '@tessera/client';
-import { readClusterMetadata, requestPd } from '@tessera/client/inventory';
 import { encodeBytes } from '@tessera/codec';
 import { GrpcClient } from '@tessera/grpc';
 import { ImportSST } from '@tessera/proto/import_sstpb';

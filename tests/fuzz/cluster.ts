@@ -6,7 +6,8 @@ import { describeError, fromUtf8, type Logger, must, type Prng, utf8 } from '@te
 import { encodeBytes } from '@tessera/codec';
 import { createMemoryEnv, MemoryDisk, type MemoryEnv, MemoryNetwork } from '@tessera/env/memory';
 import { GrpcClient } from '@tessera/grpc';
-import { createPd, defaultPdConfig, type Pd } from '@tessera/pd';
+import { defaultPdConfig, type Pd } from '@tessera/pd';
+import { createPd } from '@tessera/pd-services';
 import { Debug } from '@tessera/proto/debugpb';
 import { KV } from '@tessera/proto/etcdserverpb';
 import { APIVersion, type ContextInit, Op } from '@tessera/proto/kvrpcpb';

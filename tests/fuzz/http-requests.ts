@@ -7,6 +7,7 @@ const PACKAGES = join(import.meta.dirname, '../../packages');
 const FOLDERS = [
   'pd/src/http',
   'pd/src/console',
+  'pd-services/src/data-pages',
   'pd/src/placement',
   'pd/src/config',
   'store/src/services/status',

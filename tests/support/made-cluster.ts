@@ -10,7 +10,8 @@ import { silentLogger } from '@tessera/base';
 import type { Env, HttpResponse } from '@tessera/env';
 import { createNodeEnv } from '@tessera/env/node';
 import { type ClientStream, GrpcClient } from '@tessera/grpc';
-import { createPd, parsePdConfig } from '@tessera/pd';
+import { parsePdConfig } from '@tessera/pd';
+import { createPd } from '@tessera/pd-services';
 import { encodeLoadReport, type LoadReport } from '@tessera/profiling/load-report';
 import * as pdpb from '@tessera/proto/pdpb';
 

@@ -5,7 +5,8 @@ import { join } from 'node:path';
 import { silentLogger } from '@tessera/base';
 import { createNodeEnv, threadCpuSeconds } from '@tessera/env/node';
 import { MethodTable } from '@tessera/grpc';
-import { createPd, parsePdConfig, Router } from '@tessera/pd';
+import { parsePdConfig, Router } from '@tessera/pd';
+import { createPd } from '@tessera/pd-services';
 import { createStore, parseStoreConfig } from '@tessera/store';
 
 export interface ServerInfo {
@@ -75,6 +76,8 @@ export async function inspectServers(): Promise<ServerInfo> {
   });
   const store = await createStore(env, config, { cpuSeconds: threadCpuSeconds });
   parts.defer(() => store.close());
+  // The first request for an unknown page makes PD's services register theirs.
+  await textAt(`${pd.clientUrl}/dashboard/api/unknown`);
   const metrics = {
     store: await textAt(`http://${store.statusAddress}/metrics`),
     pd: await textAt(`${pd.clientUrl}/metrics`),

@@ -16,11 +16,11 @@ const SMALL_BYTES = 200_000;
 /** The entry points of the other audiences. An audience loads no group that only other audiences need. */
 const AUDIENCES = [
   /^packages\/(engine|storage)\//,
-  /^packages\/(client|kv)\//,
+  /^packages\/(client|kv|kv-format)\//,
   /^packages\/(backup|external-storage)\/|-ssts\.ts$/,
   /^packages\/store\//,
   /^packages\/proto\//,
-  /^packages\/(pd|access)\//,
+  /^packages\/(pd|pd-services|access)\//,
 ];
 
 interface Entry {

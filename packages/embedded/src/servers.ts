@@ -4,7 +4,8 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Env } from '@tessera/env';
 import { MemoryNetwork } from '@tessera/env/memory';
 import { threadCpuSeconds, warnProgram } from '@tessera/env/node';
-import { createEmbeddedPd, type Pd, type PdConfig, parsePdConfig } from '@tessera/pd/embedded';
+import { loadManagement, type Pd, type PdConfig, parsePdConfig } from '@tessera/pd/core';
+import { assemblePd } from '@tessera/pd-services/assemble';
 import { createEmbeddedStore, parseStoreConfig, type Store, type StoreConfig } from '@tessera/store/embedded';
 import { readIdent } from '@tessera/store/ident';
 import { consoleAddressOf } from './console-server.ts';
@@ -48,9 +49,13 @@ export async function startServers(outer: Env, directory: string, options: Embed
   await using parts = new AsyncDisposableStack();
   const recorded = (await readIdent(env.disk, join(directory, 'store')))?.api;
   let apiVersion = options.apiVersion ?? (recorded === 'V2' ? 2 : 1);
-  const pd = await createEmbeddedPd(env, pdConfigOf(directory, { ...options, apiVersion }), {
-    usesKeyspaces: apiVersion === 2,
-  });
+  const pd = await assemblePd(
+    env,
+    pdConfigOf(directory, { ...options, apiVersion }),
+    { isEmbedded: true, marksSnapshots: true, splitsDefaultKeyspace: apiVersion === 2 },
+    // Keyspaces need the schedulers from the start, because those split the regions at their boundaries.
+    { load: loadManagement, isDeferred: apiVersion !== 2 },
+  );
   parts.defer(() => pd.close());
   options.signal?.throwIfAborted();
   const start = (): Promise<StartedStore> => {

@@ -15,6 +15,8 @@ const OPTIONAL = {
   management: '/pd/src/management.ts',
   schedulers: '/pd/src/schedule/coordinator.ts',
   console: '/pd/src/console/console.ts',
+  dataPages: '/pd-services/src/data-pages/',
+  backupRun: '/backup/src/schedule/run-schedule.ts',
   dataServices: '/store/src/data-services.ts',
   externalStorage: '/external-storage/src/',
   inspection: '/store/src/inspection.ts',

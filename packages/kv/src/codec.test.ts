@@ -11,7 +11,7 @@ import {
   type KeyPart,
   Layout,
   withExpiry,
-} from '@tessera/client/kv-format';
+} from '@tessera/kv-format';
 import fc from 'fast-check';
 import { parseLocation } from './location.ts';
 

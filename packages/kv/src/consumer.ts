@@ -7,9 +7,9 @@
  * transactions committed late.
  */
 import { AbortedError, WriteConflictError } from '@tessera/client';
-import type { JobStore } from '@tessera/client/kv-format';
 import { warnOnce } from '@tessera/client/option-check';
 import { holdProcess } from '@tessera/env/application';
+import type { JobStore } from '@tessera/kv-format';
 import { JobCancelledError, JobTimeoutError } from './errors.ts';
 import { type Delivery, type Job, takeJobs } from './job.ts';
 import { COUNT, checkArgument, checkOptions, DELAY, DURATION, FUNCTION, OptionCheck, type Rules } from './options.ts';

@@ -16,9 +16,9 @@ import {
   type TableInfo,
   type Transaction,
 } from '@tessera/client';
-import { type Key, type KeyPart, partsOf } from '@tessera/client/kv-format';
 import { holdProcess } from '@tessera/env/application';
 import { warnProgram } from '@tessera/env/node';
+import { type Key, type KeyPart, partsOf } from '@tessera/kv-format';
 import { isInCallbackOf, runCallback } from './callback-context.ts';
 import { type StopOptions, stopTimeoutOf } from './consumer.ts';
 import { type CollectionOptions, Entries } from './entries.ts';

@@ -1,7 +1,7 @@
 /** The operations on keys and values that a database, a transaction and a collection have in common. */
 
 import { InvalidArgumentError } from '@tessera/client';
-import { decodeValue, expiryOf, isLive, type Key, type KeyPart, partsOf, type Reader } from '@tessera/client/kv-format';
+import { decodeValue, expiryOf, isLive, type Key, type KeyPart, partsOf, type Reader } from '@tessera/kv-format';
 import { KeyExistsError } from './errors.ts';
 import { type Entry, entryOf, Listing, type ListOptions } from './listing.ts';
 import { checkArity, checkOptions, DURATION, FLAG, type Rules, show } from './options.ts';

@@ -1,6 +1,6 @@
 /** The errors that the key-value API adds to those of the client. */
 import { ClientError } from '@tessera/client';
-import type { KeyPart } from '@tessera/client/kv-format';
+import type { KeyPart } from '@tessera/kv-format';
 import { show } from './options.ts';
 
 /** `insert` was called for a key that already has a value. */

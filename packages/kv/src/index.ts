@@ -96,6 +96,8 @@ export {
   WriteConflictError,
 } from '@tessera/client';
 export { EmbeddedError } from '@tessera/client/embedded-error';
+export type { ConsoleOptions } from '@tessera/embedded';
+export type { Env } from '@tessera/env';
 export type {
   JobCounts,
   JobInfo,
@@ -105,10 +107,8 @@ export type {
   Key,
   KeyPart,
   RepeatInfo,
-} from '@tessera/client/kv-format';
-export { UnreadableEntryError } from '@tessera/client/kv-format';
-export type { ConsoleOptions } from '@tessera/embedded';
-export type { Env } from '@tessera/env';
+} from '@tessera/kv-format';
+export { UnreadableEntryError } from '@tessera/kv-format';
 export type { ConsumeOptions, Consumer, StopOptions } from './consumer.ts';
 export type { Collection, Database, KvMigration, KvTable, KvTransaction, TransactionOptions } from './database.ts';
 export type { CollectionOptions, Entries, GetOptions, SetOptions } from './entries.ts';

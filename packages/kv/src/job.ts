@@ -1,7 +1,7 @@
 /** One delivery of a job to a consumer. */
 
 import { types } from 'node:util';
-import type { Claimed, JobFailure, JobRecord, JobStore } from '@tessera/client/kv-format';
+import type { Claimed, JobFailure, JobRecord, JobStore } from '@tessera/kv-format';
 import { PermanentJobError } from './errors.ts';
 import { Lease } from './lease.ts';
 import { checkArity, show } from './options.ts';

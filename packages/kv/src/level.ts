@@ -4,8 +4,8 @@
  */
 
 import { compareBytes, type KeySpan, successor } from '@tessera/base';
-import { decodeValue, type Reader, type Section } from '@tessera/client/kv-format';
 import { holdProcess } from '@tessera/env/application';
+import { decodeValue, type Reader, type Section } from '@tessera/kv-format';
 import { type AbstractDatabaseOptions, AbstractIterator, AbstractLevel } from 'abstract-level';
 import { type Collection, type Database, scopeOf, writeBatch } from './database.ts';
 import type { AutoScope } from './scope.ts';

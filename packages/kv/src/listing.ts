@@ -13,7 +13,7 @@ import {
   parseCursor,
   partsOf,
   type Reader,
-} from '@tessera/client/kv-format';
+} from '@tessera/kv-format';
 import { ANY, COUNT, checkArity, checkOptions, FLAG, PREFIX, type Rules, show } from './options.ts';
 import { Attempt, type Context, readTsOf, type Scope } from './scope.ts';
 

@@ -9,16 +9,8 @@
  */
 
 import { AbortedError, InvalidArgumentError } from '@tessera/client';
-import {
-  decodeValue,
-  encodeValue,
-  isLive,
-  type Key,
-  type KeyPart,
-  leaseEndMs,
-  partsOf,
-} from '@tessera/client/kv-format';
 import { sleep } from '@tessera/env';
+import { decodeValue, encodeValue, isLive, type Key, type KeyPart, leaseEndMs, partsOf } from '@tessera/kv-format';
 import { LockTimeoutError } from './errors.ts';
 import { Lease } from './lease.ts';
 import { checkOptions, DELAY, DURATION, FLAG, type Rules, SIGNAL, show } from './options.ts';

@@ -2,11 +2,11 @@
 import { setMaxListeners } from 'node:events';
 import { describeError } from '@tessera/base';
 import { type Client, type ConnectOptions, connect, InvalidArgumentError } from '@tessera/client';
-import { Layout } from '@tessera/client/kv-format';
 import type { ConsoleOptions } from '@tessera/embedded';
 import { type Env, InlineHelpers } from '@tessera/env';
 import { beforeExit, createApplicationEnv, holdProcess } from '@tessera/env/application';
 import { warnProgram } from '@tessera/env/node';
+import { Layout } from '@tessera/kv-format';
 import { Database, SWEEP_MS_MAX } from './database.ts';
 import { type Location, parseLocation, profileLocation } from './location.ts';
 import { ANY, checkOptions, DURATION, FLAG, FUNCTION, given, NAME, type Rules, rule, SIGNAL } from './options.ts';

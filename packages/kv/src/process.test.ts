@@ -9,7 +9,8 @@ import { after, test } from 'node:test';
 import { promisify } from 'node:util';
 import { silentLogger } from '@tessera/base';
 import { createNodeEnv } from '@tessera/env/node';
-import { createPd, parsePdConfig } from '@tessera/pd';
+import { parsePdConfig } from '@tessera/pd';
+import { createPd } from '@tessera/pd-services';
 import { createStore, parseStoreConfig } from '@tessera/store';
 import { open } from './index.ts';
 

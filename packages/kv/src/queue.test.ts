@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { nextOccurrence } from '@tessera/client/kv-format';
+import { nextOccurrence } from '@tessera/kv-format';
 import {
   type FailedJob,
   JobCancelledError,

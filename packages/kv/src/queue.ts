@@ -12,7 +12,7 @@ import {
   QueueRecords,
   type Recurrence,
   type RepeatInfo,
-} from '@tessera/client/kv-format';
+} from '@tessera/kv-format';
 import { type ConsumeOptions, Consumer } from './consumer.ts';
 import { type Job, takeJobs } from './job.ts';
 import {

@@ -1,6 +1,6 @@
 /** Validation with any library that implements Standard Schema (https://standardschema.dev). */
 
-import { encodeValue } from '@tessera/client/kv-format';
+import { encodeValue } from '@tessera/kv-format';
 import { isInCallbackOf, runCallback } from './callback-context.ts';
 import { type SchemaIssue, ValidationError } from './errors.ts';
 

@@ -15,16 +15,9 @@ import {
   type Transaction,
   TransactionEndedError,
 } from '@tessera/client';
-import {
-  expiryOf,
-  type JobTransaction,
-  type KeyPart,
-  type Layout,
-  type Reader,
-  withExpiry,
-} from '@tessera/client/kv-format';
 import type { Clock, Random } from '@tessera/env';
 import { holdProcess } from '@tessera/env/application';
+import { expiryOf, type JobTransaction, type KeyPart, type Layout, type Reader, withExpiry } from '@tessera/kv-format';
 import { warnOfArguments } from './options.ts';
 import { isValidating } from './schema.ts';
 

@@ -5,7 +5,7 @@
  * that have expired in its snapshot, so it conflicts with a concurrent write instead of deleting the new value.
  */
 import { compareBytes, successor } from '@tessera/base';
-import { isLive } from '@tessera/client/kv-format';
+import { isLive } from '@tessera/kv-format';
 import type { Attempt, AutoScope } from './scope.ts';
 
 /** Small enough that a conflict with the application repeats little work. */

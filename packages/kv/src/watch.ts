@@ -1,8 +1,8 @@
 /** Decodes the client's change feed into changes of entries. */
 import { successor } from '@tessera/base';
 import { type Change, InvalidArgumentError, type Watch } from '@tessera/client';
-import { decodeValue, isLive, type Key, type KeyPart, partsOf, type Section } from '@tessera/client/kv-format';
 import { holdProcess } from '@tessera/env/application';
+import { decodeValue, isLive, type Key, type KeyPart, partsOf, type Section } from '@tessera/kv-format';
 import { type Entry, entryOf } from './listing.ts';
 import { ANY, checkOptions, given, NAME, PREFIX, type Rules, SIGNAL } from './options.ts';
 import type { Context } from './scope.ts';

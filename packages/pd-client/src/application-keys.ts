@@ -4,11 +4,10 @@
  *
  *   resource_group/settings/NAME, resource_group/keyspace/...   resource groups, and the limits of keyspaces
  *   /pd/CLUSTER/region_label/ID                                 region label rules, carried as `region_label/ID`
- *   all other keys without a lease, except `NOT_CARRIED`        the global config, and whatever else clients store
+ *   all other keys without a lease                              see `other-keys.ts` in the backup package
  */
 
 import { fromLatin1, latin1, prefixEnd } from '@tessera/base';
-import { RESERVED_PREFIXES } from '@tessera/codec';
 import type { PdClient } from './pd-client.ts';
 
 export const LABEL_RULES = 'region_label/';
@@ -16,24 +15,7 @@ export const RESOURCE_GROUPS = 'resource_group/';
 /** An affinity group names stores of its cluster, so neither it nor this label rule of it is carried. */
 export const AFFINITY_RULES: string = `${LABEL_RULES}affinity_group/`;
 
-/** The state of running servers: that of PD, of Tessera's commands, and the elections and notifications of TiDB. */
-const NOT_CARRIED = [
-  '/client/url-mapping/',
-  '/keyspaces/tidb/',
-  '/ms/',
-  '/pd/',
-  ...RESERVED_PREFIXES,
-  '/tidb/',
-  '/tiflash/',
-  '/topology/',
-  LABEL_RULES,
-  RESOURCE_GROUPS,
-  'tidb/',
-];
 const PAGE_KEYS = 256;
-/** The keys become a part of a manifest, which is held in memory. */
-export const OTHER_KEYS_BYTES_MAX: number = 4 * 1024 * 1024;
-
 /** Values in Base64, by key as a latin1 string. */
 export type ApplicationKeys = Readonly<Record<string, string>>;
 
@@ -42,7 +24,8 @@ interface Pair {
   readonly value: Buffer;
 }
 
-async function* scan(pd: PdClient, start: Uint8Array, rangeEnd: Uint8Array): AsyncGenerator<Pair> {
+/** Yields the keys without a lease. */
+export async function* scanRange(pd: PdClient, start: Uint8Array, rangeEnd: Uint8Array): AsyncGenerator<Pair> {
   // The meta storage service of TiKV's PD does not return leases.
   const { KV } = await import('@tessera/proto/etcdserverpb');
   for (let key = start, more = true; more; ) {
@@ -58,7 +41,7 @@ async function* scan(pd: PdClient, start: Uint8Array, rangeEnd: Uint8Array): Asy
 }
 
 export function scanPrefix(pd: PdClient, prefix: string): AsyncGenerator<Pair> {
-  return scan(pd, fromLatin1(prefix), prefixEnd(fromLatin1(prefix)));
+  return scanRange(pd, fromLatin1(prefix), prefixEnd(fromLatin1(prefix)));
 }
 
 /** Returns the resource groups and the label rules. Rules that PD derives from keyspaces or that expire are left out. */
@@ -74,26 +57,4 @@ export async function readGroupsAndLabels(pd: PdClient, clusterId: bigint): Prom
     if (!isDerived && !/"ttl":"[^"]/.test(value.toString())) found[key.slice(root.length)] = value.toString('base64');
   }
   return found;
-}
-
-/** Returns the keys that clients have stored, or undefined if they exceed {@link OTHER_KEYS_BYTES_MAX}. */
-export async function readOtherKeys(pd: PdClient): Promise<ApplicationKeys | undefined> {
-  const found: [string, string][] = [];
-  let bytes = 0;
-  // For etcd, a zero byte is the first key as a start, and no bound as an end.
-  const unbounded = Uint8Array.of(0);
-  const prefixes = NOT_CARRIED.toSorted().map(fromLatin1);
-  for (const [i, start] of [unbounded, ...prefixes.map((prefix) => prefixEnd(prefix))].entries()) {
-    for await (const { key, value } of scan(pd, start, prefixes[i] ?? unbounded)) {
-      bytes += key.length + value.length;
-      if (bytes > OTHER_KEYS_BYTES_MAX) return undefined;
-      found.push([key, value.toString('base64')]);
-    }
-  }
-  return Object.fromEntries(found);
-}
-
-/** Whether {@link readOtherKeys} would return this key. */
-export function isOtherKey(key: string): boolean {
-  return !NOT_CARRIED.some((prefix) => key.startsWith(prefix));
 }

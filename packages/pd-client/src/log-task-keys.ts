@@ -1,9 +1,15 @@
-/** Changes the keys of a log backup task with etcd transactions, which every PD serves. */
+/** The keys of a log backup task, which commands and stores change with etcd transactions that every PD serves. */
 
 import { fromLatin1 } from '@tessera/base';
 import { PD_KEYS } from '@tessera/codec';
 import { Compare_CompareTarget, type CompareInit, KV, type RequestOpInit } from '@tessera/proto/etcdserverpb';
 import type { PdClient } from './pd-client.ts';
+
+/** The name of the log backup that belongs to the schedule. */
+export const SCHEDULE_TASK = 'schedule';
+
+/** The error code with which a store reports that the log is on another timeline than the cluster. */
+export const LOG_FORKED = 'KV:LogBackup:Forked';
 
 /** The ID of a task is the revision at which PD created it. Unlike the name, it is never used again. */
 export interface LogTaskIdentity {
@@ -37,4 +43,9 @@ export function logKey(path: string): Uint8Array {
 
 export function putLogKey(path: string, value: Uint8Array): RequestOpInit {
   return { request: { kind: 'requestPut', value: { key: logKey(path), value } } };
+}
+
+/** Marks the times after `afterTs` as uncertain, until the backup schedule has accounted for a range deletion. */
+export function uncertainTimesRecord(afterTs: bigint, endTs: bigint): { readonly key: Uint8Array } {
+  return { key: fromLatin1(`${PD_KEYS.uncertainTimes}${afterTs}-${endTs}`) };
 }

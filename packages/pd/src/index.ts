@@ -1,6 +1,5 @@
-/** The placement driver: `createPd(env, config)`. */
+/** The placement driver without its services. `createPd` of pd-services starts a member. */
 
-export type { RunBackupSchedule } from './backups/scheduler.ts';
 export { PD_VERSION } from './common/version.ts';
 export {
   CONFIG,
@@ -14,7 +13,8 @@ export {
   unkeptPromisesOf,
 } from './config/config.ts';
 export { CONFIG_KEYS, type ConfigKey, type PdConfig } from './config/items.ts';
-export { createPd, type Pd } from './create-pd.ts';
+export { MANAGEMENT } from './management.ts';
 export type { PdObserver } from './observer.ts';
+export type { Pd, PdOptions } from './pd-api.ts';
 export { Router } from './port/router.ts';
 export { JournalCorruptError } from './state/journal-format.ts';

@@ -2,6 +2,7 @@
  * The components that exist only on the PD leader: everything that makes decisions, allocates timestamps or sends
  * commands to stores. They are built from the applied state when leadership begins, and are stopped together.
  */
+
 import { describeError, must, OnDemand } from '@tessera/base';
 import { composeTimestamp } from '@tessera/codec/timestamp';
 import type { Env, HttpResponse } from '@tessera/env';
@@ -10,7 +11,6 @@ import { recordOfRestart } from '@tessera/pd-client/history';
 import type { ProfilePages } from '@tessera/profiling';
 import type { DiagnosticsParts } from '@tessera/profiling/diagnostics';
 import * as pdpb from '@tessera/proto/pdpb';
-import { openBackupScheduler, type RunBackupSchedule } from './backups/scheduler.ts';
 import { Cluster, type ClusterOptions } from './cluster/cluster.ts';
 import { Gc } from './cluster/gc.ts';
 import { HotHistory } from './cluster/hot-history.ts';
@@ -25,9 +25,8 @@ import { compactionRetention } from './config/config.ts';
 import type { PdConfig } from './config/items.ts';
 import { Settings } from './config/settings.ts';
 import { TemporarySettings } from './config/temporary.ts';
+import type { ConsoleExtension } from './console/extension.ts';
 import type { LeaderContext } from './context.ts';
-import { openGarbageCollector } from './garbage/open.ts';
-import { connectToOwnCluster } from './garbage/own-client.ts';
 import { CallLimits } from './limits/call-limits.ts';
 import type { Forwarding } from './members/forwarding.ts';
 import type { Group } from './members/group.ts';
@@ -38,6 +37,7 @@ import { RuleStore } from './placement/rule-store.ts';
 import type { UserRequest } from './port/router.ts';
 import { openRecovery } from './recovery/open.ts';
 import { openReplication } from './replication/open.ts';
+import type { PdService, PdServiceHost } from './service-host.ts';
 import { registerLeaderServices } from './services/register.ts';
 import { Rpc } from './services/rpc.ts';
 import { AutoCompactor } from './state/auto-compactor.ts';
@@ -76,7 +76,7 @@ export interface MemberParts extends Trust {
   readonly log: Env['log'];
   readonly startedMs: number;
   readonly isEmbedded: boolean;
-  readonly runBackupSchedule: RunBackupSchedule | undefined;
+  readonly services: readonly PdService[];
   readonly observer: PdObserver | undefined;
   readonly management: ManagementModule;
   readonly splitsDefaultKeyspace: boolean;
@@ -85,7 +85,13 @@ export interface MemberParts extends Trust {
 type HttpHandler = (request: UserRequest) => Promise<HttpResponse>;
 
 /** Starts the components of `management.ts`, and returns the handler of the HTTP API. */
-export type StartManagement = (parts: MemberParts, core: LeaderContext, rpc: Rpc, scope: Scope) => HttpHandler;
+export type StartManagement = (
+  parts: MemberParts,
+  core: LeaderContext,
+  rpc: Rpc,
+  extensions: readonly ConsoleExtension[],
+  scope: Scope,
+) => HttpHandler;
 
 export interface ManagementModule {
   load(): Promise<StartManagement>;
@@ -116,10 +122,11 @@ export async function startLeading(parts: MemberParts, term: number, scope: Scop
   const methods = new MethodTable();
   const rpc = new Rpc({ server: methods, clock: env.clock, log, clusterId, observer: metrics, limits: pd.limits });
   registerLeaderServices(rpc, pd);
+  const extensions = startServices(parts, pd, scope);
   const management = new OnDemand(async () => {
     const start = await parts.management.load();
     if (scope.ending.aborted) throw new GrpcError(Status.UNAVAILABLE, 'not leader');
-    return start(parts, pd, rpc, scope);
+    return start(parts, pd, rpc, extensions, scope);
   });
   if (parts.management.isDeferred) {
     scope.every(MERGE_CHECK_MS, () => {
@@ -129,9 +136,6 @@ export async function startLeading(parts: MemberParts, term: number, scope: Scop
   } else await management.get();
   // There is no need to wait for this write, because the log orders later writes after it.
   storage.writeThen([{ key: pd.keys.leader, value: pdpb.Member.encode(group.self) }], () => undefined);
-  const { runBackupSchedule: run } = parts;
-  if (run !== undefined)
-    openBackupScheduler({ env, storage, run, connect: () => connectToOwnCluster(env, parts, group, 'backup') }, scope);
   if (!group.log.isOnlyVoter) pd.tso.prepare();
   scope.atEnd(() => {
     pd.tso.stop();
@@ -139,6 +143,27 @@ export async function startLeading(parts: MemberParts, term: number, scope: Scop
     rpc.endStreams(Status.UNAVAILABLE, 'not leader: this member has stopped or lost leadership');
   });
   return { pd, methods, management };
+}
+
+/** Returns what the services add to the console. */
+function startServices(parts: MemberParts, pd: LeaderContext, scope: Scope): ConsoleExtension[] {
+  const { env, group, tls, clusterToken, metrics } = parts;
+  const extensions: ConsoleExtension[] = [];
+  const host: PdServiceHost = {
+    ...pd,
+    env,
+    clientOptions: () => ({
+      env,
+      pdEndpoints: [must(group.self.clientUrls[0], 'the leader has a client URL')],
+      ...(tls && { tls: tls.clientOptions }),
+      ...(clusterToken && { token: clusterToken }),
+    }),
+    addGauge: (gauge) => metrics.addGauge(gauge, scope),
+    extendConsole: (extension) => extensions.push(extension),
+  };
+  // Leadership may have ended while the leader was initializing, and its next term may already have services.
+  if (!scope.ending.aborted) for (const start of parts.services) start(host);
+  return extensions;
 }
 
 function build(parts: MemberParts, storage: PdStorage, clusterId: bigint, scope: Scope): LeaderContext {
@@ -162,8 +187,7 @@ function build(parts: MemberParts, storage: PdStorage, clusterId: bigint, scope:
   const replicating = { storage, keys, clock, log, cluster, ids, rules: placementRules, config: current };
   const minResolvedTs = new MinResolvedTs(storage, keys, clock, cluster.stores, cluster.regions.tree);
   runPeriodicTasks(parts, { storage, cluster, settings, minResolvedTs, scope });
-  const gc = new Gc(storage, keys, clock);
-  openGarbageCollector(env, parts, { group, gc, storage, settings, minResolvedTs }, scope);
+
   return {
     clusterId,
     memberId: group.log.memberId,
@@ -178,7 +202,7 @@ function build(parts: MemberParts, storage: PdStorage, clusterId: bigint, scope:
     cluster,
     ids,
     tso: createTso(parts, storage, keys),
-    gc,
+    gc: new Gc(storage, keys, clock),
     keyspaces,
     placementRules,
     hotBuckets: cluster.hotBuckets,

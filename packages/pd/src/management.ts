@@ -7,7 +7,7 @@ import { EventLog } from './console/event-log.ts';
 import { StoreReach } from './console/store-reach.ts';
 import type { PdContext } from './context.ts';
 import { createHttpApi } from './http/api.ts';
-import type { StartManagement } from './leading.ts';
+import type { ManagementModule, StartManagement } from './leading.ts';
 import { Membership } from './members/membership.ts';
 import { AffinityGroups } from './placement/affinity-groups.ts';
 import { LabelProperties } from './placement/label-properties.ts';
@@ -22,7 +22,7 @@ const MEMORY_MS = 300_000;
 /** The interval at which new stores are assigned to store groups. */
 const GROUPS_MS = 1000;
 
-export const startManagement: StartManagement = (parts, core, rpc, scope) => {
+const startManagement: StartManagement = (parts, core, rpc, extensions, scope) => {
   const { env, log } = parts;
   const { storage, keys, clock, keyspaces } = core;
   const regionLabels = new RegionLabelStore(storage, keys, clock, log);
@@ -58,7 +58,10 @@ export const startManagement: StartManagement = (parts, core, rpc, scope) => {
   registerManagementServices(rpc, pd);
   const events = new EventLog(storage, clock);
   // The servers of an embedded database restart with their application, and never fail over.
-  if (!parts.isEmbedded) watchCluster(pd, events);
+  if (!parts.isEmbedded) watchCluster(pd, events, extensions);
   publishControllerConfig(storage);
-  return createHttpApi(pd, rpc.names, new StoreReach(env, pd.cluster.stores, parts), events, log);
+  return createHttpApi(pd, rpc.names, new StoreReach(env, pd.cluster.stores, parts), events, extensions, log);
 };
+
+/** A member of a cluster starts these components as soon as it becomes the leader. */
+export const MANAGEMENT: ManagementModule = { load: async () => startManagement, isDeferred: false };

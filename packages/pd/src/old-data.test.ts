@@ -4,8 +4,8 @@ import { test } from 'node:test';
 import { latin1, Prng, silentLogger } from '@tessera/base';
 import { createMemoryEnv, ManualClock, MemoryDisk, microtasks } from '@tessera/env/memory';
 import { defaultPdConfig } from './config/config.ts';
-import { createPd } from './create-pd.ts';
 import { ReplicatedLog } from './state/replicated-log.ts';
+import { createPd } from './testing/create-pd.ts';
 
 /**
  * Written by release 0.1.0: a store with a limit, a region, a keyspace with its own GC, safe points, a barrier and

@@ -1,6 +1,5 @@
 /** The published types of a PD member. They are separate so that their declarations import none of its components. */
 import type { TsoTime } from '@tessera/pd-client';
-import type { RunBackupSchedule } from './backups/scheduler.ts';
 import type { PdObserver } from './observer.ts';
 
 export interface Pd {
@@ -25,8 +24,6 @@ export interface Pd {
 export interface PdOptions {
   /** Aborts the wait for other members during startup. */
   readonly signal?: AbortSignal | undefined;
-  /** Without this function, PD rejects backup schedules. */
-  readonly runBackupSchedule?: RunBackupSchedule | undefined;
   readonly observer?: PdObserver | undefined;
   /**
    * PD runs inside an embedded database. It keeps no member marks, because it has no other members and no operator

@@ -7,7 +7,7 @@ import * as health from '@tessera/proto/grpc.health.v1';
 import * as metapb from '@tessera/proto/metapb';
 import * as pdpb from '@tessera/proto/pdpb';
 import { defaultPdConfig } from './config/config.ts';
-import { createPd } from './create-pd.ts';
+import { createPd } from './testing/create-pd.ts';
 import { Fixture, REGION, rejectsWith, STORE } from './testing/fixture.ts';
 
 const { PD, ErrorType } = pdpb;

@@ -17,7 +17,7 @@ import type { PdConfig } from './config/items.ts';
 import type { MemberContext } from './context.ts';
 import { openEncryptedFiles } from './encrypted-files.ts';
 import { Leadership } from './leadership.ts';
-import { diagnosticsOf, type ManagementModule, type MemberParts } from './leading.ts';
+import { diagnosticsOf, type MemberParts } from './leading.ts';
 import { Forwarding } from './members/forwarding.ts';
 import { Group } from './members/group.ts';
 import { MemberChannels } from './members/member-channels.ts';
@@ -51,18 +51,21 @@ const FOLLOW_MS = 1000;
 /** The interval at which the `DR_STATE` file is updated, as in TiKV PD. */
 const STATE_FILE_MS = 5000;
 
-/** Behaves as `createPd`, with the management components that the caller supplies. */
-export async function assemblePd(
+/** What a member runs in addition to its core. */
+export type PdComponents = Pick<MemberParts, 'management' | 'services'>;
+
+/** Starts a member with the given components. Entry points use `assemblePd` of pd-services, which names the services. */
+export async function startPd(env: Env, config: PdConfig, options: PdOptions, added: PdComponents): Promise<Pd> {
+  const log = config['security.redact-info-log'] ? redactingLogger(env.log) : env.log;
+  return await withDescriptorRetries({ ...env, log }, (ports) => openPd(ports, config, options, added));
+}
+
+async function openPd(
   env: Env,
   config: PdConfig,
   options: PdOptions,
-  management: ManagementModule,
+  { management, services }: PdComponents,
 ): Promise<Pd> {
-  const log = config['security.redact-info-log'] ? redactingLogger(env.log) : env.log;
-  return await withDescriptorRetries({ ...env, log }, (ports) => openPd(ports, config, options, management));
-}
-
-async function openPd(env: Env, config: PdConfig, options: PdOptions, management: ManagementModule): Promise<Pd> {
   checkPdConfig(config);
   const { signal, observer, isEmbedded = false } = options;
   const directory = config['data-dir'] === '' ? `default.${config.name}` : config['data-dir'];
@@ -147,7 +150,7 @@ async function openPd(env: Env, config: PdConfig, options: PdOptions, management
     observer,
     management,
     splitsDefaultKeyspace: options.splitsDefaultKeyspace ?? true,
-    runBackupSchedule: options.runBackupSchedule,
+    services,
   };
   leadership = new Leadership(parts, forwarding);
   if (management.isDeferred) port.server.loadMethods = async () => await leadership.leading?.management.get();

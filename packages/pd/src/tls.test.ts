@@ -10,7 +10,7 @@ import { GrpcClient, Status } from '@tessera/grpc';
 import * as pdpb from '@tessera/proto/pdpb';
 import { TestAuthority } from '../../../tests/support/certificates.ts';
 import { defaultPdConfig } from './config/config.ts';
-import { createPd } from './create-pd.ts';
+import { createPd } from './testing/create-pd.ts';
 import { rejectsWith } from './testing/fixture.ts';
 
 // The directory is removed only after the servers have stopped writing to it.

@@ -11,7 +11,6 @@
 
 import { earlierEnd, endsNoLater, type KeyRange, laterStart, overlapOf } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { type DataSet, readInventory } from '@tessera/client/inventory';
 import { HistoryJournal } from '@tessera/pd-client/history';
 import {
   FlashbackToVersionRequest,
@@ -22,6 +21,7 @@ import {
 import { Tikv } from '@tessera/proto/tikvpb';
 import { BackupError } from '../common/backup-error.ts';
 import { BulkCluster, type LedRegion, Retry } from '../common/bulk-cluster.ts';
+import { type DataSet, readInventory } from '../common/inventory.ts';
 import { findOmittedKeys, warnOfOmitted } from '../common/omitted-keys.ts';
 import { SafePoint } from '../common/safe-point.ts';
 import { checkPastState, warnOfDowntime } from '../history/history-checks.ts';

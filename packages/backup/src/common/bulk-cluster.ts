@@ -2,6 +2,7 @@
  * Access to regions and stores for work that proceeds region by region. Regions are never cached: each lookup goes to
  * PD.
  */
+
 import {
   ALL_KEYS,
   compareBytes,
@@ -12,13 +13,13 @@ import {
   TesseraError,
 } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { hasCommitRecords } from '@tessera/client/inventory';
 import { encodeBytes, findEncodedEnd } from '@tessera/codec';
 import { type Clock, sleep } from '@tessera/env';
 import { GrpcClient, GrpcError, Status } from '@tessera/grpc';
 import { parseEndpoint } from '@tessera/pd-client';
 import type { Peer, Region } from '@tessera/proto/metapb';
 import { BackupError } from './backup-error.ts';
+import { hasCommitRecords } from './inventory.ts';
 
 /** The number of regions in one request to PD. */
 const PAGE = 256;

@@ -1,5 +1,7 @@
 /** Finds what a command leaves out if it covers only a part of the cluster. */
+
 import { type Client, ClientError } from '@tessera/client';
+import { LABEL_RULES, RESOURCE_GROUPS } from '@tessera/pd-client/application-keys';
 import {
   type ClusterMetadata,
   type DataSet,
@@ -8,8 +10,8 @@ import {
   hasKeys,
   type Inventory,
   otherRawColumnFamilies,
-} from '@tessera/client/inventory';
-import { isOtherKey, LABEL_RULES, RESOURCE_GROUPS } from '@tessera/pd-client/application-keys';
+} from './inventory.ts';
+import { isOtherKey } from './other-keys.ts';
 
 export type KeyKind = 'raw' | 'transactional';
 

@@ -8,13 +8,13 @@
 
 import { TesseraError } from '@tessera/base';
 import { type Client, DeadlineExceededError, RegionUnavailableError } from '@tessera/client';
-import { detectApiVersion } from '@tessera/client/inventory';
 import type { RawApi } from '@tessera/codec';
 import { requestHttp } from '@tessera/pd-client/http';
 import { Debug, type GetStoreInfoResponse } from '@tessera/proto/debugpb';
 import type { Store } from '@tessera/proto/metapb';
 import { BackupError } from './backup-error.ts';
 import { BulkCluster, Retry } from './bulk-cluster.ts';
+import { detectApiVersion } from './inventory.ts';
 
 /** Indexed by `kvrpcpb.APIVersion`. */
 const RAW_APIS: readonly RawApi[] = ['V1', 'V1ttl', 'V2'];

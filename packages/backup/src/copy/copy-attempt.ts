@@ -14,7 +14,7 @@
 import { ALL_KEYS, describeError, EMPTY_BYTES, type KeyRange, must } from '@tessera/base';
 import { composeTimestamp, physicalMsOf } from '@tessera/codec';
 import { endsWithin, orAborted } from '@tessera/env';
-import type { IncomingCopy } from '@tessera/pd-client/copy-status';
+import type { IncomingCopy } from '@tessera/pd-client/copy-records';
 import { HistoryJournal, type Mark } from '@tessera/pd-client/history';
 import { BackupError } from '../common/backup-error.ts';
 import { rangesText } from '../common/describe.ts';

@@ -1,6 +1,6 @@
-/** Opens the records of a copy in PD, which `copy-status.ts` in pd-client describes. */
+/** Opens the records of a copy in PD, which `copy-records.ts` in pd-client describes. */
 import { PD_KEYS } from '@tessera/codec';
-import type { IncomingCopy, OutgoingCopy } from '@tessera/pd-client/copy-status';
+import type { IncomingCopy, OutgoingCopy } from '@tessera/pd-client/copy-records';
 import { BackupError } from '../common/backup-error.ts';
 import type { BulkCluster } from '../common/bulk-cluster.ts';
 import { PdRecord } from '../common/pd-record.ts';

@@ -1,5 +1,10 @@
 /** What a copy covers: the data sets of the source, for which it creates the keyspaces in the target. */
+
 import type { Client } from '@tessera/client';
+import type { RawApi } from '@tessera/codec';
+import type { KeyspaceInfo } from '@tessera/pd-client';
+import { BackupError } from '../common/backup-error.ts';
+import type { BulkCluster } from '../common/bulk-cluster.ts';
 import {
   type DataSet,
   dataSetsOf,
@@ -10,11 +15,7 @@ import {
   readClusterMetadata,
   readInventory,
   scanEndOf,
-} from '@tessera/client/inventory';
-import type { RawApi } from '@tessera/codec';
-import type { KeyspaceInfo } from '@tessera/pd-client';
-import { BackupError } from '../common/backup-error.ts';
-import type { BulkCluster } from '../common/bulk-cluster.ts';
+} from '../common/inventory.ts';
 import { rawApiOf } from '../common/raw-api.ts';
 import { createKeyspace, restoreMetadata } from '../restore/restore-metadata.ts';
 

@@ -14,12 +14,13 @@ import {
 } from '@tessera/client';
 import { orAborted, sleep } from '@tessera/env';
 import { PdError } from '@tessera/pd-client';
-import { COPY_STOPPED_MS, FENCED_TEXT, type IncomingCopy, sourceFailureOf } from '@tessera/pd-client/copy-status';
+import { FENCED_TEXT, type IncomingCopy } from '@tessera/pd-client/copy-records';
 import { BackupError } from '../common/backup-error.ts';
 import { BulkCluster } from '../common/bulk-cluster.ts';
 import { type AttemptResult, CopyAttempt, type CopyEvent, type CopyMode, CutoverError } from './copy-attempt.ts';
 import { incomingRecord, outgoingRecord, Superseded } from './copy-records.ts';
 import { CopyScope } from './copy-scope.ts';
+import { COPY_STOPPED_MS, sourceFailureOf } from './copy-status.ts';
 import { newCommandId, TargetLease } from './target-lease.ts';
 import { SourceWatch } from './watch-source.ts';
 

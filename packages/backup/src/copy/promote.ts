@@ -2,15 +2,16 @@
 
 import { latin1, prefixEnd, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { readInventory } from '@tessera/client/inventory';
 import { composeTimestamp, PD_KEYS, physicalMsOf } from '@tessera/codec';
-import { type CopyStatus, copyStatusOf, type OutgoingCopy } from '@tessera/pd-client/copy-status';
+import type { OutgoingCopy } from '@tessera/pd-client/copy-records';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import { BackupError } from '../common/backup-error.ts';
 import { BulkCluster } from '../common/bulk-cluster.ts';
+import { readInventory } from '../common/inventory.ts';
 import { TIMESTAMP_SLACK_MS } from './copy-attempt.ts';
 import { outgoingRecord } from './copy-records.ts';
 import { canHoldTransactions } from './copy-scope.ts';
+import { type CopyStatus, copyStatusOf } from './copy-status.ts';
 import { refreshFences } from './fence.ts';
 import { newCommandId, TargetLease } from './target-lease.ts';
 

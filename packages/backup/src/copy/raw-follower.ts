@@ -2,11 +2,12 @@
  * Copies raw keys. They have no transactions, so each key is copied separately, with its remaining TTL. In API V2 a
  * change feed reports the keys that have changed.
  */
+
 import { ALL_KEYS, type KeyRange, latin1, overlapOf } from '@tessera/base';
 import type { Client, KvPair } from '@tessera/client';
-import { isVersionedKey } from '@tessera/client/inventory';
 import type { ChangeReader } from '@tessera/client/replication';
 import { keyspaceIdAt } from '@tessera/codec';
+import { isVersionedKey } from '../common/inventory.ts';
 import { runConcurrently } from '../common/run-concurrently.ts';
 import { scanBoundsOf } from '../restore/check-empty.ts';
 import type { CopyContext } from './copy-context.ts';

@@ -7,14 +7,15 @@
  *
  * The record is then saved every second, which publishes the lag and detects a takeover.
  */
+
 import { must, toHex } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { requestPd } from '@tessera/client/inventory';
 import { physicalMsOf } from '@tessera/codec';
 import { sleep } from '@tessera/env';
-import { COPY_WRITER_PREFIX, type IncomingCopy, WRITER_LEASE_MS } from '@tessera/pd-client/copy-status';
+import { COPY_WRITER_PREFIX, type IncomingCopy, WRITER_LEASE_MS } from '@tessera/pd-client/copy-records';
 import { BackupError } from '../common/backup-error.ts';
 import { BulkCluster } from '../common/bulk-cluster.ts';
+import { requestPd } from '../common/inventory.ts';
 import type { PdRecord } from '../common/pd-record.ts';
 import { incomingRecord, Superseded } from './copy-records.ts';
 import { canHoldTransactions } from './copy-scope.ts';

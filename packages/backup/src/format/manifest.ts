@@ -12,7 +12,6 @@
 import { createCipheriv, createDecipheriv, createHash } from 'node:crypto';
 import type { KeyRange } from '@tessera/base';
 import { concatBytes, equalBytes, utf8 } from '@tessera/base';
-import type { ClusterMetadata } from '@tessera/client/inventory';
 import type { Random } from '@tessera/env';
 import { type ExternalStorage, StorageError, type StoredFile } from '@tessera/external-storage';
 import type { KeyspaceInfo } from '@tessera/pd-client';
@@ -22,6 +21,7 @@ import { BackupMeta, type BackupMetaInit, type CipherInfoInit, type File, MetaFi
 import { EncryptionMethod } from '@tessera/proto/encryptionpb';
 import { ManifestChecksum, ManifestExtras } from '@tessera/proto/tesserapb';
 import { BackupError } from '../common/backup-error.ts';
+import type { ClusterMetadata } from '../common/inventory.ts';
 
 export const META_FILE = 'backupmeta';
 /** BR does not write to a destination that has this file. */

@@ -4,7 +4,7 @@
  */
 import { endsNoLater, ignoreFault, type KeyRange } from '@tessera/base';
 import type { GrpcClient } from '@tessera/grpc';
-import { FENCED_TEXT } from '@tessera/pd-client/copy-status';
+import { FENCED_TEXT } from '@tessera/pd-client/copy-records';
 import { ImportSST, type IngestResponse, SSTMeta, type SSTMetaInit, SwitchMode } from '@tessera/proto/import_sstpb';
 import { SplitRegionRequest, type SplitRegionResponse } from '@tessera/proto/kvrpcpb';
 import type { Region } from '@tessera/proto/metapb';

@@ -5,9 +5,10 @@
  */
 import { hash } from 'node:crypto';
 import { fromUtf8 } from '@tessera/base';
-import type { ClusterMetadata } from '@tessera/client/inventory';
 import type { ExternalStorage } from '@tessera/external-storage';
-import { type ApplicationKeys, isOtherKey } from '@tessera/pd-client/application-keys';
+import type { ApplicationKeys } from '@tessera/pd-client/application-keys';
+import type { ClusterMetadata } from '../common/inventory.ts';
+import { isOtherKey } from '../common/other-keys.ts';
 
 /**
  * Advances the metadata of a backup at `from` to the timestamp `to`. A change is only known to lie between

@@ -5,19 +5,10 @@
 
 import { ALL_KEYS, EMPTY_BYTES, fromUtf8, ignoreFault, latin1, prefixEnd, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { type DataSet, readInventory } from '@tessera/client/inventory';
 import { encodeBytes, highestSafePoint, PD_KEYS, physicalMsOf } from '@tessera/codec';
 import { sleep } from '@tessera/env';
 import { type ExternalStorage, secretsOf } from '@tessera/external-storage';
 import { gcSafePoints, holdAllKeyspaces } from '@tessera/pd-client';
-import {
-  BACKUP_PREFIXES,
-  type BackupKeys,
-  type BackupStatus,
-  backupStatusOf,
-  type LogTaskState,
-  logTasksOf,
-} from '@tessera/pd-client/backup-status';
 import { HistoryJournal } from '@tessera/pd-client/history';
 import { changeIf, changeLogTask, type LogTaskIdentity, logKey, putLogKey } from '@tessera/pd-client/log-task-keys';
 import { type CipherInfoInit, CompressionType, type StorageBackend, StreamBackupTaskInfo } from '@tessera/proto/backup';
@@ -26,9 +17,18 @@ import { LogBackup } from '@tessera/proto/logbackup';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import { BackupError } from '../common/backup-error.ts';
 import { BulkCluster } from '../common/bulk-cluster.ts';
+import { type DataSet, readInventory } from '../common/inventory.ts';
 import { findOmittedKeys, warnOfOmitted } from '../common/omitted-keys.ts';
 import { checkApiVersion } from '../common/raw-api.ts';
 import { LOCK_FILE, LOCK_TEXT, META_FILE, writeMeta } from '../format/manifest.ts';
+import {
+  BACKUP_PREFIXES,
+  type BackupKeys,
+  type BackupStatus,
+  backupStatusOf,
+  type LogTaskState,
+  logTasksOf,
+} from '../schedule/status.ts';
 
 /** How long GC keeps the versions that the log needs while no store reports progress. */
 const SAFE_POINT_SECONDS = 24n * 3600n;

@@ -1,9 +1,9 @@
 /** The part of PD's HTTP API that a migration uses. TiKV's PD and Tessera's PD both serve it. */
 
 import { parseSize } from '@tessera/base';
-import { requestPd } from '@tessera/client/inventory';
 import { requestHttp } from '@tessera/pd-client/http';
 import { type BulkCluster, Retry } from '../common/bulk-cluster.ts';
+import { requestPd } from '../common/inventory.ts';
 import { MigrationError } from './migration-error.ts';
 
 const TIMEOUT_MS = 10_000;

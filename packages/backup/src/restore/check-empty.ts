@@ -1,9 +1,10 @@
 /** Checks that a cluster has neither keys nor deletion records that would hide the restored keys. */
+
 import { equalBytes, type KeyRange } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { isVersionedKey, scanEndOf } from '@tessera/client/inventory';
 import { BackupError } from '../common/backup-error.ts';
 import { BulkCluster } from '../common/bulk-cluster.ts';
+import { isVersionedKey, scanEndOf } from '../common/inventory.ts';
 import { deleteRanges } from '../history/range-deletions.ts';
 import { dryRun } from '../snapshot/range-backup.ts';
 

@@ -4,19 +4,14 @@
  *   the manifests (restore-plan.ts) -> each data set of the target (restore-chain.ts) -> every file
  *   -> create the missing keyspaces -> load each data set -> users and placement rules (restore-metadata.ts)
  */
+
 import { ignoreFault } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import {
-  type DataSet,
-  DEFAULT_KEYSPACE_ID,
-  describeDataSet,
-  hasCommitRecords,
-  type Inventory,
-  readInventory,
-} from '@tessera/client/inventory';
+import { DEFAULT_KEYSPACE_ID } from '@tessera/codec';
 import type { KeyspaceInfo } from '@tessera/pd-client';
 import { BackupError } from '../common/backup-error.ts';
 import { BulkCluster } from '../common/bulk-cluster.ts';
+import { type DataSet, describeDataSet, hasCommitRecords, type Inventory, readInventory } from '../common/inventory.ts';
 import { listContents } from '../common/omitted-keys.ts';
 import { checkApiVersion } from '../common/raw-api.ts';
 import { refreshFences } from '../copy/fence.ts';

@@ -1,9 +1,10 @@
 /** Recreates in the target's PD what a backup has recorded: keyspaces, users, placement rules and application keys. */
+
 import type { Client } from '@tessera/client';
-import { type ClusterMetadata, readClusterMetadata, requestPd, TOO_MANY_KEYS } from '@tessera/client/inventory';
 import type { KeyspaceInfo } from '@tessera/pd-client';
 import { Keyspace, KeyspaceState } from '@tessera/proto/keyspacepb';
 import { BackupError } from '../common/backup-error.ts';
+import { type ClusterMetadata, readClusterMetadata, requestPd, TOO_MANY_KEYS } from '../common/inventory.ts';
 import { listContents, warnOfPdContents } from '../common/omitted-keys.ts';
 import { hasRestoredKeys, restoreApplicationKeys } from './restore-application-keys.ts';
 

@@ -2,19 +2,20 @@
  * Divides backups and a log into one chain for each data set, from their files alone. A partial backup has one data
  * set. A backup of a whole cluster has those of its keyspaces, and those of keyspaces that appear later in the chain.
  */
-import {
-  type ClusterMetadata,
-  type DataSet,
-  dataSetsOf,
-  describeDataSet,
-  type Inventory,
-} from '@tessera/client/inventory';
+
 import { keyspaceIdAt, laterTs } from '@tessera/codec';
 import { subfolder } from '@tessera/external-storage';
 import type { KeyspaceInfo } from '@tessera/pd-client';
 import { KeyspaceState } from '@tessera/proto/keyspacepb';
 import { BackupError } from '../common/backup-error.ts';
 import { timestampText } from '../common/describe.ts';
+import {
+  type ClusterMetadata,
+  type DataSet,
+  dataSetsOf,
+  describeDataSet,
+  type Inventory,
+} from '../common/inventory.ts';
 import { listContents } from '../common/omitted-keys.ts';
 import { clip, gapsOf } from '../common/ranges.ts';
 import {

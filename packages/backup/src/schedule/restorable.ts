@@ -7,15 +7,15 @@
  *   restorable     [------)   [-------------->
  */
 
-import { allRawKeys } from '@tessera/client/inventory';
 import { laterTs, physicalMsOf } from '@tessera/codec';
-import type { RestorableInterval } from '@tessera/pd-client/backup-status';
 import { forkOf } from '@tessera/pd-client/history';
+import { allRawKeys } from '../common/inventory.ts';
 import { positionOf } from '../history/history-checks.ts';
 import { uncertainTimes } from '../history/range-deletions.ts';
 import { flawsWithin, partsWithin, spanOf } from '../log/log-manifest.ts';
 import { NEVER } from '../log/lost-flushes.ts';
 import { type Catalog, type FullBackup, logAfter, type ScheduledLog } from './catalog.ts';
+import type { RestorableInterval } from './status.ts';
 
 /** The timestamps from `from` to `to`, inclusive. */
 interface Times {

@@ -7,6 +7,7 @@
  *   log            -------------------------------->
  *   kept                    [    |<---- keepMs --->|     B is the newest intact one that was finished before the period began
  */
+
 import { utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { physicalMsOf } from '@tessera/codec';
@@ -19,14 +20,8 @@ import {
   subfolder,
   writeLogCheckpoint,
 } from '@tessera/external-storage';
-import {
-  type BackupSchedule,
-  backupStatusOf,
-  SCHEDULE_TASK,
-  type ScheduleProgress,
-  uncertainTimesOf,
-} from '@tessera/pd-client/backup-status';
 import { forkOf, HistoryJournal, isLogForked } from '@tessera/pd-client/history';
+import { SCHEDULE_TASK } from '@tessera/pd-client/log-task-keys';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import { BackupError } from '../common/backup-error.ts';
 import type { Place } from '../format/backup-storage.ts';
@@ -40,6 +35,7 @@ import { expireFolder, folderName, listFolders, OWNER_FILE, removeFolder } from 
 import { restorableTimes } from './restorable.ts';
 import { isLeased } from './restore-lease.ts';
 import { scrub } from './scrub.ts';
+import { type BackupSchedule, backupStatusOf, type ScheduleProgress, uncertainTimesOf } from './status.ts';
 
 /** The maximum time between two runs, each of which verifies files. */
 const VERIFY_MS = 3_600_000;

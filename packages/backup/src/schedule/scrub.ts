@@ -2,12 +2,13 @@
  * Finds missing and corrupt files in the storage of a schedule. Each run compares the sizes of all files with their
  * manifests, and reads a bounded share of them. The next run continues where it stopped.
  */
+
 import { type Clock, sleep } from '@tessera/env';
-import type { ScheduleProgress } from '@tessera/pd-client/backup-status';
 import type { Location } from '../format/chain.ts';
 import { type FileFlaw, findMissingFiles, isIntact } from '../format/files.ts';
 import { checkLogParts } from '../log/check-log.ts';
 import { type Catalog, readCatalog } from './catalog.ts';
+import type { ScheduleProgress } from './status.ts';
 
 /** With a run every hour, this verifies about 100 GiB a day. */
 const BYTES_MAX = 4 * 1024 ** 3;

@@ -5,13 +5,14 @@ import { fromUtf8, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { PD_KEYS, physicalMsOf } from '@tessera/codec';
 import { parentOf, storageText, subfolder } from '@tessera/external-storage';
-import { type BackupSchedule, logTasksOf, SCHEDULE_TASK } from '@tessera/pd-client/backup-status';
+import { SCHEDULE_TASK } from '@tessera/pd-client/log-task-keys';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import { BackupError } from '../common/backup-error.ts';
 import type { Location } from '../format/chain.ts';
 import { LOCK_FILE, META_FILE } from '../format/manifest.ts';
 import { backupStatus, pauseLog, readBackupKeys, redefineLog, startLog, stopLog } from '../log/log-tasks.ts';
 import { folderName, OWNER_FILE } from './folders.ts';
+import { type BackupSchedule, logTasksOf } from './status.ts';
 
 export type ScheduleOptions = Location & Pick<BackupSchedule, 'everyMs' | 'keepMs' | 'bytesPerSec'>;
 

@@ -9,18 +9,7 @@
 
 import { ALL_KEYS, assert, type KeyRange, overlapOf, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import type { ClusterMetadata } from '@tessera/client/inventory';
-import {
-  allRawKeys,
-  type DataSet,
-  DEFAULT_KEYSPACE_ID,
-  dataSetsOf,
-  hasKeys,
-  type Inventory,
-  readClusterMetadata,
-  readInventory,
-} from '@tessera/client/inventory';
-import { PD_KEYS, physicalMsOf } from '@tessera/codec';
+import { DEFAULT_KEYSPACE_ID, PD_KEYS, physicalMsOf } from '@tessera/codec';
 import type { Random } from '@tessera/env';
 import { type ExternalStorage, subfolder } from '@tessera/external-storage';
 import { forkOf, HistoryJournal, type Mark, type Restart } from '@tessera/pd-client/history';
@@ -29,6 +18,16 @@ import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import { BackupError } from '../common/backup-error.ts';
 import { BulkCluster, Retry } from '../common/bulk-cluster.ts';
 import { rangesText } from '../common/describe.ts';
+import type { ClusterMetadata } from '../common/inventory.ts';
+import {
+  allRawKeys,
+  type DataSet,
+  dataSetsOf,
+  hasKeys,
+  type Inventory,
+  readClusterMetadata,
+  readInventory,
+} from '../common/inventory.ts';
 import {
   findOmittedKeys,
   type KeyKind,

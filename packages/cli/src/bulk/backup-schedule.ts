@@ -1,7 +1,7 @@
 /** `tessera backup schedule` and `tessera backup status`: backups that the cluster takes, and their state. */
 import { formatDurationMs, parseDurationMs } from '@tessera/base';
 import { storageText } from '@tessera/external-storage';
-import { SCHEDULE_TASK } from '@tessera/pd-client/backup-status';
+import { SCHEDULE_TASK } from '@tessera/pd-client/log-task-keys';
 import { Command } from 'commander';
 import { UsageError } from '../common/failure.ts';
 import { timeText } from '../common/point-in-time.ts';

@@ -8,7 +8,8 @@ import { encodeBytes } from '@tessera/codec';
 import { CF, type KvEngine, LsmEngine, WriteBatch } from '@tessera/engine';
 import { type Network, sleep } from '@tessera/env';
 import { createMemoryEnv, withTime } from '@tessera/env/memory';
-import { createPd, defaultPdConfig } from '@tessera/pd';
+import { defaultPdConfig } from '@tessera/pd';
+import { createPd } from '@tessera/pd-services';
 import { createStore, defaultStoreConfig, type StoreConfig } from '@tessera/store';
 
 const PD = '127.0.0.1:2379';

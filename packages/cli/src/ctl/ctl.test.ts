@@ -7,7 +7,8 @@ import { after, afterEach, before, beforeEach, test } from 'node:test';
 import { silentLogger } from '@tessera/base';
 import { type Client, connect } from '@tessera/client';
 import { createNodeEnv } from '@tessera/env/node';
-import { createPd, type Pd, parsePdConfig } from '@tessera/pd';
+import { type Pd, parsePdConfig } from '@tessera/pd';
+import { createPd } from '@tessera/pd-services';
 import { runCli } from '../cli.ts';
 import { terminal } from '../common/terminal.ts';
 

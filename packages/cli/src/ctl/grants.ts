@@ -83,7 +83,7 @@ function modeOf(key: Uint8Array): 'raw' | 'txn' | undefined {
 /** Describes grants with the names that they were given by. With `--hex`, it shows the stored prefixes. */
 export async function describeGrants(api: PdApi, grants: readonly GrantJson[], form: KeyForm): Promise<string[]> {
   const { DEFINITION_PREFIX } = await import('@tessera/client/catalog');
-  const { namespaceOfPrefix } = await import('@tessera/client/kv-format');
+  const { namespaceOfPrefix } = await import('@tessera/kv-format');
   const describe = (key: Uint8Array): string => {
     const namespace = namespaceOfPrefix(key);
     if (namespace !== undefined) return `namespace ${visible(namespace)}`;

@@ -8,7 +8,7 @@ import { connectTo } from './session.ts';
 /** Returns the prefix of all entries, locks and queues in a namespace of the key-value API. */
 export async function namespaceKeys(name: string): Promise<Uint8Array> {
   if (name === '') throw new UsageError('the name of a namespace cannot be empty');
-  return (await import('@tessera/client/kv-format')).namespacePrefix(name);
+  return (await import('@tessera/kv-format')).namespacePrefix(name);
 }
 
 export interface TableKeys {

@@ -6,7 +6,8 @@ import { test } from 'node:test';
 import { silentLogger } from '@tessera/base';
 import { connect } from '@tessera/client';
 import { createNodeEnv } from '@tessera/env/node';
-import { createPd, parsePdConfig } from '@tessera/pd';
+import { parsePdConfig } from '@tessera/pd';
+import { createPd } from '@tessera/pd-services';
 import { runCli } from '../cli.ts';
 import { terminal } from '../common/terminal.ts';
 

@@ -1,6 +1,8 @@
 /** Shared by all `ctl` commands: the connection and the output format that the global options select. */
+
 import { decodePemFile, fromUtf8, silentLogger } from '@tessera/base';
 import type { Client, ClientEnv, ConnectOptions } from '@tessera/client';
+import { DEFAULT_KEYSPACE_ID } from '@tessera/codec';
 import type { TlsOptions } from '@tessera/env';
 import type { Command } from 'commander';
 import { connectDetecting, type KeyKind } from '../common/connect-detecting.ts';
@@ -192,7 +194,7 @@ export function withRawClient(command: Command, action: Parameters<typeof withCl
     try {
       await action(client, options);
     } catch (error) {
-      const { DEFAULT_KEYSPACE_ID, isWrongApiVersion } = await import('@tessera/client/inventory');
+      const { isWrongApiVersion } = await import('@tessera/backup/inventory');
       const isGiven =
         command.getOptionValueSourceWithGlobals('apiVersion') === 'cli' || client.context.apiVersion === 2;
       if (isGiven || !isWrongApiVersion(error)) throw error;

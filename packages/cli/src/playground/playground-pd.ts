@@ -4,8 +4,8 @@
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { createPd, parsePdConfig } from '@tessera/pd';
-import { runBackupSchedule } from '../server/run-backup-schedule.ts';
+import { parsePdConfig } from '@tessera/pd';
+import { createPd } from '@tessera/pd-services';
 import { directoryFault } from './playground-directory.ts';
 import type { Playground } from './playground-flags.ts';
 import { freePort, onFreePorts, someFreePort } from './ports.ts';
@@ -43,7 +43,6 @@ function startHere({ env, flags, dataDir, isNamed }: Playground): Promise<Playgr
     const port = isNamed('pdPort') ? flags.pdPort : await freePort(host, flags.pdPort);
     const urls = { 'client-urls': `http://${host}:${port}`, 'peer-urls': `http://${host}:0` };
     const pd = await createPd(env, parsePdConfig('', { name: 'pd', 'data-dir': join(dataDir, 'pd'), ...urls }), {
-      runBackupSchedule,
       marksSnapshots: true,
     });
     const address = pd.clientUrl.replace(/^https?:\/\//, '');

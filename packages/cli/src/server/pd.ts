@@ -1,9 +1,9 @@
 /** `tessera pd`: runs one PD member in this process. It accepts the flags and config file of TiKV's PD. */
-import { createPd, ignoredKeys, type PdConfig, parsePdConfig, samplePdConfig, unkeptPromisesOf } from '@tessera/pd';
+import { ignoredKeys, type PdConfig, parsePdConfig, samplePdConfig, unkeptPromisesOf } from '@tessera/pd';
+import { createPd } from '@tessera/pd-services';
 import { Command } from 'commander';
 import { print } from '../common/terminal.ts';
 import { checkCertificates, given, printConfigCheck, readConfigFile } from './config-file.ts';
-import { runBackupSchedule } from './run-backup-schedule.ts';
 import { serve } from './serve.ts';
 
 interface PdFlags {
@@ -85,7 +85,7 @@ async function runPd(flags: PdFlags): Promise<void> {
   if (flags.configCheck === true)
     return printConfigCheck(ignoredKeys(config), { expiries, unkept: unkeptPromisesOf(config) });
   await serve('pd', config, async (env, signal) => {
-    const pd = await createPd(env, config, { signal, runBackupSchedule, marksSnapshots: true });
+    const pd = await createPd(env, config, { signal, marksSnapshots: true });
     print(`ready: pd ${pd.clientUrl}, cluster ${pd.clusterId}`);
     return pd;
   });

@@ -4,7 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { silentLogger } from '@tessera/base';
 import { createNodeEnv } from '@tessera/env/node';
-import { createPd, parsePdConfig } from '@tessera/pd';
+import { parsePdConfig } from '@tessera/pd';
+import { createPd } from '@tessera/pd-services';
 import { createStore, defaultStoreConfig } from '@tessera/store';
 
 export interface OneStore {

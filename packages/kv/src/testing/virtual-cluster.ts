@@ -2,7 +2,8 @@
 /** A placement driver and a store on an in-memory network, with a clock that only the test advances. */
 import { setImmediate } from 'node:timers/promises';
 import { createMemoryEnv, type MemoryEnv } from '@tessera/env/memory';
-import { createPd, parsePdConfig } from '@tessera/pd';
+import { parsePdConfig } from '@tessera/pd';
+import { createPd } from '@tessera/pd-services';
 import { createStore, parseStoreConfig } from '@tessera/store';
 import { type Database, scopeOf } from '../database.ts';
 import { type OpenOptions, open } from '../open.ts';

@@ -3,14 +3,15 @@
  * has changed becomes an event. The facts are stored with the events, so a new leader reports what changed while the
  * cluster had none, and nothing twice.
  */
+
 import { PD_KEYS } from '@tessera/codec';
 import { decodeLoadReport } from '@tessera/profiling/load-report';
-import { copyStatus } from '../backups/status.ts';
 import type { StoreInfo } from '../cluster/stores.ts';
 import type { PdContext } from '../context.ts';
 import { type EventLog, type NewEvent, parseStored } from './event-log.ts';
+import type { Condition, ConsoleExtension } from './extension.ts';
 
-/** Holds the facts about PD and copies. Those about each store have their own key, which is this one and `/ID`. */
+/** Holds the facts about PD and its services. Those about each store have their own key, which is this one and `/ID`. */
 const FACTS_KEY = PD_KEYS.eventFacts;
 const CHECK_MS = 2000;
 /** The number of stores that are checked at a time. A larger cluster is checked in parts. */
@@ -24,15 +25,15 @@ interface Fact {
   event(before: string | undefined): NewEvent | undefined;
 }
 
-export function watchCluster(pd: PdContext, log: EventLog): void {
+export function watchCluster(pd: PdContext, log: EventLog, extensions: readonly ConsoleExtension[]): void {
   const leadingSinceMs = pd.clock.wallMs();
   /** What was last recorded, by key. The writes may still be in flight. */
   const recorded = new Map<string, Map<string, string>>();
-  const record = (key: string, facts: ReadonlyMap<string, Fact>): void => {
+  const record = (key: string, facts: ReadonlyMap<string, Fact>, conditions: readonly Condition[] = []): void => {
     const known =
       recorded.get(key) ?? new Map(Object.entries<string>({ ...(parseStored(pd.storage.get(key)) as object) }));
     recorded.set(key, known);
-    const events = changesOf(known, facts);
+    const events = changesOf(known, facts, conditions);
     if (events !== undefined) log.add(events, [{ key, value: JSON.stringify(Object.fromEntries(known)) }]);
   };
   let unchecked: StoreInfo[] = [];
@@ -45,7 +46,8 @@ export function watchCluster(pd: PdContext, log: EventLog): void {
   };
   pd.every(CHECK_MS, () => {
     if (!pd.cluster.bootstrapped) return;
-    record(FACTS_KEY, new Map([...memberFacts(pd, leadingSinceMs), ...copyFacts(pd)]));
+    const conditions = extensions.flatMap((extension) => extension.conditions?.() ?? []);
+    record(FACTS_KEY, new Map([...memberFacts(pd, leadingSinceMs), ...conditions.flatMap(conditionFacts)]), conditions);
     if (unchecked.length > 0) return;
     for (const key of recorded.keys()) {
       if (key === FACTS_KEY || pd.cluster.stores.get(Number(key.slice(FACTS_KEY.length + 1))) !== undefined) continue;
@@ -58,7 +60,11 @@ export function watchCluster(pd: PdContext, log: EventLog): void {
 }
 
 /** Updates `known` and returns the events. Returns undefined if no fact has changed. */
-function changesOf(known: Map<string, string>, facts: ReadonlyMap<string, Fact>): NewEvent[] | undefined {
+function changesOf(
+  known: Map<string, string>,
+  facts: ReadonlyMap<string, Fact>,
+  conditions: readonly Condition[],
+): NewEvent[] | undefined {
   const changed = [...facts].filter(([name, { value }]) => value !== undefined && value !== known.get(name));
   const gone = [...known.keys()].filter((name) => !facts.has(name));
   if (changed.length + gone.length === 0) return undefined;
@@ -71,7 +77,8 @@ function changesOf(known: Map<string, string>, facts: ReadonlyMap<string, Fact>)
   for (const name of gone) {
     if (name.startsWith('member/'))
       events.push({ kind: 'membership', what: `PD member ${known.get(name)} was removed.` });
-    if (name === 'copy/outgoing') events.push({ kind: 'failover', what: 'The database was reopened for writes.' });
+    const ended = conditions.find((condition) => condition.name === name)?.ended;
+    if (ended !== undefined) events.push({ kind: 'failover', what: ended });
     known.delete(name);
   }
   return events;
@@ -109,17 +116,8 @@ function memberFacts({ group, storage, clock, memberId }: PdContext, leadingSinc
   return [['leader', leadership], ...members];
 }
 
-function copyFacts(pd: PdContext): [string, Fact][] {
-  const { incoming, outgoing } = copyStatus(pd);
-  const moved = outgoing && `The database became read-only for a cutover to ${outgoing.target}.`;
-  const copied =
-    incoming?.outcome === undefined
-      ? incoming && `The database became a read-only copy of ${incoming.source}.`
-      : `The copy of ${incoming.source} ended with a ${incoming.outcome}, and the database accepts writes.`;
-  return Object.entries({ 'copy/incoming': copied, 'copy/outgoing': moved }).flatMap(
-    ([name, what]): [string, Fact][] =>
-      what === undefined ? [] : [[name, { value: what, event: () => ({ kind: 'failover', what }) }]],
-  );
+function conditionFacts({ name, began }: Condition): [string, Fact][] {
+  return began === undefined ? [] : [[name, { value: began, event: () => ({ kind: 'failover', what: began }) }]];
 }
 
 function storeFacts(pd: PdContext, store: StoreInfo): [string, Fact][] {

@@ -1,7 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { utf8 } from '@tessera/base';
-import { PD_KEYS } from '@tessera/codec';
 import type {
   Busy,
   Flame,
@@ -15,7 +13,6 @@ import type {
 } from '@tessera/dashboard/api';
 import type { HttpResponse } from '@tessera/env';
 import { encodeLoadReport } from '@tessera/profiling/load-report';
-import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import * as pdpb from '@tessera/proto/pdpb';
 import { Fixture, REGION, STORE } from '../testing/fixture.ts';
 import { slowGroups } from './slow-groups.ts';
@@ -103,21 +100,9 @@ test('console: describes problems and their remedies', async () => {
   const stream = f.stream(PD.RegionHeartbeat);
   stream.send({ header: f.header, region: REGION, leader: { id: 3, storeId: 1 }, term: 6 });
   await f.pass(1000);
-  const [single, backup, gc, ...rest] = await problems();
+  const [single, ...rest] = await problems();
   assert.match(single ?? '', /^warn: 1 region has a single copy/);
-  assert.match(backup ?? '', /^warn: No backup of the cluster has been recorded.*backup schedule set/);
-  assert.match(gc ?? '', /^warn: Garbage collection is off.*config set gc.enable true$/);
   assert.deepEqual(rest, []);
-  await f.http('/pd/api/v1/config', 'POST', { 'gc.enable': true });
-  const backedUp = (daysAgo: number): Promise<unknown> =>
-    f.call(MetaStorage.Put, {
-      key: utf8(PD_KEYS.lastBackup),
-      value: utf8(String(f.env.clock.wallMs() - daysAgo * 86_400_000)),
-    });
-  await backedUp(3);
-  assert.match((await problems()).join(), /The last backup is 3 days old/);
-  await backedUp(1);
-  assert.deepEqual(await problems(), [single]);
   ignored = single;
 
   const at = (seconds: number) => ({ interval: { endTimestamp: Math.floor(f.env.clock.wallMs() / 1000) + seconds } });
@@ -193,7 +178,7 @@ test('console: heartbeats fill the heat map, and its keys lead to the region', a
   assert.deepEqual([list.matching, region?.writtenBytes, region?.peers], [1, 100, [{ storeId: 1, role: 'leader' }]]);
   assert.equal((await api<RegionList>(f, 'regions?store=9')).matching, 0);
   assert.match((await api<RegionDetail>(f, 'regions/2')).verdict, /.+/);
-  for (const path of ['regions?from=6', 'heat?metric=x', 'regions/x', 'keys/zz', 'keys?mode=x']) {
+  for (const path of ['regions?from=6', 'heat?metric=x', 'regions/x']) {
     assert.equal((await ask(f, `/api/${path}`)).status, 400, path);
   }
   assert.equal((await ask(f, '/api/regions/99')).status, 404);

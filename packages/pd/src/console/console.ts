@@ -5,25 +5,22 @@
  * header that a page of another origin cannot send, and the content security policy allows only our own files.
  */
 
+import { OnDemand } from '@tessera/base';
 import type { ConsoleFile } from '@tessera/dashboard';
 import { CHANGE_HEADER } from '@tessera/dashboard/api';
 import type { HttpRequest, HttpResponse } from '@tessera/env';
 import type { PdContext } from '../context.ts';
 import { Router, type UserRequest } from '../port/router.ts';
 import { registerBusyRanges } from './busy-page.ts';
-import { ConsoleClients } from './clients.ts';
 import type { EventLog } from './event-log.ts';
+import type { ConsoleExtension } from './extension.ts';
 import { registerFlamePage } from './flame-page.ts';
-import { registerKeyPages } from './key-pages.ts';
-import { registerLockPage } from './lock-page.ts';
 import { registerOverview } from './overview.ts';
-import { registerQueuePages } from './queue-pages.ts';
 import { registerRegionPages } from './region-pages.ts';
 import { API, CONSOLE } from './request.ts';
 import { registerSettingsPage } from './settings-page.ts';
 import { registerSlowPage } from './slow-page.ts';
 import type { StoreReach } from './store-reach.ts';
-import { registerTablePages } from './table-pages.ts';
 
 const POLICY = [
   "default-src 'none'",
@@ -52,23 +49,23 @@ export function createConsole(
   pd: PdContext,
   reach: StoreReach,
   events: EventLog,
+  extensions: readonly ConsoleExtension[],
 ): (request: UserRequest) => Promise<HttpResponse> {
   const router = new Router(pd.gate);
-  registerOverview(router, pd);
+  registerOverview(router, pd, extensions);
   router.on('GET', `${API}/events`, () => events.all());
   registerRegionPages(router, pd);
-  const clients = new ConsoleClients(pd, reach);
-  registerKeyPages(router, pd, clients);
-  registerTablePages(router, clients);
-  registerQueuePages(router, pd, clients);
-  registerLockPage(router, reach, clients);
   registerSlowPage(router, pd, reach);
   registerBusyRanges(router, reach);
   registerFlamePage(router, pd, reach);
   registerSettingsPage(router, pd, reach);
+  const servicePages = new OnDemand(() =>
+    Promise.all(extensions.map((extension) => extension.loadPages?.(router, reach))),
+  );
   return async (request) => {
     const path = request.target.replace(/\?.*$/s, '');
     if (!path.startsWith(`${API}/`)) return await serveFile(request, path);
+    if (!router.serves(request, false)) await servicePages.get();
     const refusal = refuse(request);
     const answer =
       refusal === undefined

@@ -1,9 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { utf8 } from '@tessera/base';
-import { PD_KEYS } from '@tessera/codec';
 import type { ClusterEvent } from '@tessera/dashboard/api';
-import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import * as pdpb from '@tessera/proto/pdpb';
 import { Fixture, REGION, STORE } from '../testing/fixture.ts';
 import { Trio } from '../testing/trio.ts';
@@ -47,29 +44,6 @@ test('events: the restart, repair, failure and removal of a store are each recor
       'failover: Store 1 is up again.',
       'membership: Requested the removal of store 1.',
       'membership: Store 1 is being removed.',
-    ],
-  );
-  await f.close();
-});
-
-test('events: a copy into the database and a cutover from it are recorded', async () => {
-  const f = await Fixture.bootstrapped();
-  const save = async (key: string, record: object): Promise<void> => {
-    await f.call(MetaStorage.Put, { key: utf8(key), value: utf8(JSON.stringify(record)) });
-    await f.pass(5000);
-  };
-  await save(PD_KEYS.incomingCopy, { source: 'old', phase: 'following', savedTs: '0', lagMs: 0 });
-  await save(PD_KEYS.incomingCopy, { source: 'old', phase: 'done', outcome: 'cutover' });
-  await save(PD_KEYS.outgoingCopy, { target: 'new' });
-  await f.call(MetaStorage.Delete, { key: utf8(PD_KEYS.outgoingCopy) });
-  await f.pass(5000);
-  assert.deepEqual(
-    textsOf(await f.http(EVENTS)).filter((text) => text.includes('database')),
-    [
-      'failover: The database became a read-only copy of old.',
-      'failover: The copy of old ended with a cutover, and the database accepts writes.',
-      'failover: The database became read-only for a cutover to new.',
-      'failover: The database was reopened for writes.',
     ],
   );
   await f.close();

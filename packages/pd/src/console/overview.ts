@@ -1,19 +1,18 @@
 /** The console's overview API: a summary of the cluster and a list of its problems. */
+
 import { VERSION } from '@tessera/base/version';
-import { physicalMsOf } from '@tessera/codec';
 import type { Leaving, Load, Overview, Problem, StoreRow } from '@tessera/dashboard/api';
 import { type DiskReport, decodeLoadReport } from '@tessera/profiling/load-report';
 import * as metapb from '@tessera/proto/metapb';
-import { backupStatus, copyStatus } from '../backups/status.ts';
 import { Survey } from '../cluster/region-scan.ts';
 import type { StoreInfo } from '../cluster/stores.ts';
 import { Pacer } from '../common/pacer.ts';
 import type { PdContext } from '../context.ts';
-import { GC_OFF } from '../garbage/gc-status.ts';
 import type { Router } from '../port/router.ts';
 import type { Operator } from '../schedule/operator.ts';
 import { METRICS, type Metric } from '../traffic/key-columns.ts';
-import { BACKUP_REMEDY, problemsOf, SINGLE_COPY_REMEDY, surveyRegions } from './problems.ts';
+import type { ConsoleExtension } from './extension.ts';
+import { problemsOf, SINGLE_COPY_REMEDY, surveyRegions } from './problems.ts';
 import { API, numberParam } from './request.ts';
 
 /** Maximum number of regions to explain for a store that is being removed. Each explanation runs the checkers. */
@@ -22,7 +21,7 @@ const MAX_EXPLAINED = 100;
 const PAGE_STORES = 100;
 const REPORT_MS = 60_000;
 
-export function registerOverview(router: Router, pd: PdContext): void {
+export function registerOverview(router: Router, pd: PdContext, extensions: readonly ConsoleExtension[]): void {
   const survey = new Survey(pd.clock, () => surveyRegions(pd));
   router.on('GET', `${API}/overview`, async (request): Promise<Overview> => {
     const page = numberParam(request, 'page', 0, Number.MAX_SAFE_INTEGER);
@@ -31,16 +30,18 @@ export function registerOverview(router: Router, pd: PdContext): void {
     const members = pd.cluster.stores.all().filter(({ meta }) => meta.state !== metapb.StoreState.Tombstone);
     const stores = await pacer.map(members, (store) => storeRow(pd, store));
     const reports = await pacer.map(members, ({ stats }) => decodeLoadReport(stats?.opLatencies));
-    const problems = await problemsOf(pd, stores, found, pacer);
+    const isEmbedded = reports.some((report) => report?.isEmbedded);
+    const ofServices = extensions.flatMap((extension) => extension.problems?.(isEmbedded) ?? []);
+    const problems = await problemsOf(pd, stores, found, ofServices, pacer);
     await pacer.pace();
     const sum = (of: (store: StoreRow) => number): number => stores.reduce((total, store) => total + of(store), 0);
-    const isEmbedded = reports.some((report) => report?.isEmbedded);
+
     return {
       clusterId: pd.clusterId.toString(),
       version: VERSION,
       isEmbedded,
       nowMs: pd.clock.wallMs(),
-      problems: isEmbedded ? problems.flatMap(forEmbedded) : problems,
+      problems: isEmbedded ? problems.filter(appliesToEmbedded) : problems,
       ...pageOf(stores, page),
       storeIds: stores.map(({ id }) => id),
       totals: {
@@ -56,8 +57,7 @@ export function registerOverview(router: Router, pd: PdContext): void {
       regions: pd.cluster.regions.tree.size,
       runningOperators: pd.scheduling.operators.size,
       traffic: traffic(pd),
-      backups: backups(pd),
-      copy: copy(pd),
+      ...Object.assign({}, ...extensions.map((extension) => extension.overview?.())),
     };
   });
   router.on('GET', `${API}/load`, async (request): Promise<Load> => {
@@ -76,31 +76,9 @@ function pageOf(all: readonly StoreRow[], wanted: number): Pick<Overview, 'store
   return { stores: sorted.slice(page * PAGE_STORES, (page + 1) * PAGE_STORES), page, pages };
 }
 
-function backups(pd: PdContext): Overview['backups'] {
-  const { log, restorable } = backupStatus(pd);
-  return (
-    log && {
-      logUpToMs: physicalMsOf(log.checkpoint),
-      restorableFromMs: restorable?.fromMs,
-      restorableToMs: restorable?.toMs,
-    }
-  );
-}
-
-function copy(pd: PdContext): Overview['copy'] {
-  const { incoming, lagMs } = copyStatus(pd);
-  return incoming && lagMs !== undefined
-    ? { source: incoming.source, isLoading: incoming.phase !== 'following', lagMs }
-    : undefined;
-}
-
-/** An embedded database has one replica by design, and its application decides about backups and GC. */
-function forEmbedded(problem: Problem): Problem[] {
-  if (problem.what.includes('but each region should have')) return [];
-  if (problem.todo === SINGLE_COPY_REMEDY || problem.todo === BACKUP_REMEDY) return [];
-  if (problem.what !== GC_OFF.what) return [problem];
-  const todo = 'open() collects them while the application runs. With openEmbedded, set keepVersionsMs.';
-  return [{ level: 'info', what: 'Old MVCC versions have not been garbage-collected in the last day.', todo }];
+/** An embedded database has one replica by design. */
+function appliesToEmbedded({ what, todo }: Problem): boolean {
+  return !what.includes('but each region should have') && todo !== SINGLE_COPY_REMEDY;
 }
 
 /**

@@ -1,18 +1,15 @@
 /** Describes the cluster's current problems and their remedies. Each problem is listed once, most severe first. */
 
 import { decodeNotices, type Notices } from '@tessera/access/notices';
-import { EMPTY_BYTES, fromUtf8 } from '@tessera/base';
-import { PD_KEYS, physicalMsOf } from '@tessera/codec';
 import type { Problem, StoreRow } from '@tessera/dashboard/api';
 import { REGIONS_NOT_CHECKED } from '@tessera/dashboard/api';
 import { decodeLoadReport } from '@tessera/profiling/load-report';
-import { backupStatus, copyStatus } from '../backups/status.ts';
 import { isVoter } from '../cluster/region-peers.ts';
 import { scanRegions } from '../cluster/region-scan.ts';
 import type { Pacer } from '../common/pacer.ts';
 import type { PdContext } from '../context.ts';
-import { GC_OFF, isGcOff, uncollectedKeyspaces } from '../garbage/gc-status.ts';
 import { labelOf } from '../placement/rule.ts';
+import { count, span } from './wording.ts';
 
 /** The result of one scan over all regions. */
 export interface Findings {
@@ -34,8 +31,6 @@ const LEVELS = ['bad', 'warn', 'info'] as const;
 const SLOW_SCORE = 80;
 /** A GC barrier that is older than a day is rarely intended. */
 const OLD_BARRIER_MS = 86_400_000;
-/** A daily backup may be late once. */
-const OLD_BACKUP_MS = 2 * 86_400_000;
 /** A heartbeat that is delayed looks like a clock that is behind, so smaller differences are not reported. */
 const CLOCK_SKEW_MS_MAX = 5000;
 /** The usual limits of a login shell, 1,024 and 4,096, allow only a few hundred to a thousand connections. */
@@ -47,7 +42,6 @@ const MEMORY_BYTES_MIN = 900 * 2 ** 20;
 const PROBLEMS_MAX = 100;
 const NAMES_MAX = 20;
 
-export const BACKUP_REMEDY = 'To take backups regularly, run: tessera backup schedule set STORAGE_URL';
 export const SINGLE_COPY_REMEDY = 'Run at least three stores, and set replication.max-replicas to 3.';
 
 function noFindings(): Findings {
@@ -82,6 +76,7 @@ export async function problemsOf(
   pd: PdContext,
   stores: readonly StoreRow[],
   surveyed: Findings | undefined,
+  ofServices: readonly Problem[],
   pacer: Pacer,
 ): Promise<Problem[]> {
   if (!pd.cluster.bootstrapped) {
@@ -111,22 +106,8 @@ export async function problemsOf(
     ...memberProblems(pd),
     ...barrierProblems(pd),
     ...(await noticeProblems(pd, stores, pacer)),
+    ...ofServices,
   );
-  const uncollected = uncollectedKeyspaces(pd);
-  if (uncollected.length > 0) {
-    const what = `Old MVCC versions accumulate in ${count(uncollected.length, 'keyspace')} with keyspace-level GC, such as “${uncollected[0]}”.`;
-    problems.push({ level: 'warn', what, todo: 'Call client.gc({ keyspaceId }) for each of them periodically.' });
-  }
-  for (const { message } of backupStatus(pd).failures) {
-    problems.push({
-      level: 'bad',
-      what: `${message}.`,
-      todo: 'Recent changes may not be restorable. For details, run: tessera backup status',
-    });
-  }
-  problems.push(...missingBackupProblems(pd));
-  problems.push(...copyProblems(pd));
-  if (isGcOff(pd)) problems.push({ level: 'warn', ...GC_OFF, link: '#/settings?find=gc.enable' });
   return problems.sort(bySeverity);
 }
 
@@ -143,21 +124,6 @@ function abridged(problems: readonly Problem[], kind: string): Problem[] {
     ...sorted,
     ...omitted.slice(0, 1).map(({ level }) => ({ level, what, todo: 'Resolve the listed ones first.' })),
   ];
-}
-
-function copyProblems(pd: PdContext): Problem[] {
-  const { outgoing, failure } = copyStatus(pd);
-  if (failure !== undefined)
-    return [
-      {
-        level: 'bad',
-        what: `${failure}.`,
-        todo: 'This database lacks recent changes. For details, run: tessera copy status',
-      },
-    ];
-  if (outgoing === undefined) return [];
-  const what = `This database is read-only, because it has moved to ${outgoing.target}.`;
-  return [{ level: 'warn', what, todo: 'Point the applications at that database.' }];
 }
 
 function storeProblems(pd: PdContext, store: StoreRow): Problem[] {
@@ -233,18 +199,6 @@ function hostProblems(pd: PdContext, storeId: number, name: string): Problem[] {
     });
   }
   return problems;
-}
-
-/** A schedule reports its own failures. A log backup is restorable only with a backup that was taken after its start. */
-function missingBackupProblems(pd: PdContext): Problem[] {
-  const { schedule, log } = backupStatus(pd);
-  const lastMs = Number(fromUtf8(pd.storage.get(PD_KEYS.lastBackup) ?? EMPTY_BYTES)) || undefined;
-  if (schedule !== undefined) return [];
-  if (lastMs === undefined)
-    return [{ level: 'warn', what: 'No backup of the cluster has been recorded.', todo: BACKUP_REMEDY }];
-  const ageMs = pd.clock.wallMs() - lastMs;
-  if (ageMs < OLD_BACKUP_MS || (log !== undefined && lastMs >= physicalMsOf(log.startTs))) return [];
-  return [{ level: 'warn', what: `The last backup is ${span(ageMs)} old.`, todo: BACKUP_REMEDY }];
 }
 
 const DISK_REMEDY = 'Check the disk. Leaders move to servers with faster disks, and return when it has recovered.';
@@ -467,17 +421,4 @@ function barrierProblems(pd: PdContext): Problem[] {
       },
     ];
   });
-}
-
-function count(number: number, one: string, many = `${one}s`): string {
-  return `${number} ${number === 1 ? one : many}`;
-}
-
-/** Formats a duration in its largest unit. */
-function span(ms: number): string {
-  const minutes = Math.round(ms / 60_000);
-  if (minutes < 2) return count(Math.round(ms / 1000), 'second');
-  if (minutes < 120) return count(minutes, 'minute');
-  const hours = Math.round(minutes / 60);
-  return hours < 48 ? count(hours, 'hour') : count(Math.round(hours / 24), 'day');
 }

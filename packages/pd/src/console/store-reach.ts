@@ -24,15 +24,15 @@ export type StatusResponse =
   | { readonly state: 'older' | 'unreachable'; readonly why: string };
 
 export class StoreReach {
-  readonly env: Pick<Env, 'network' | 'clock' | 'tasks' | 'log'>;
+  readonly #env: Pick<Env, 'network' | 'clock' | 'tasks' | 'log'>;
   /** The certificate of this member and the cluster token. */
-  readonly credentials: Credentials;
+  readonly #credentials: Credentials;
   readonly #stores: Stores;
 
   constructor(env: Pick<Env, 'network' | 'clock' | 'tasks' | 'log'>, stores: Stores, trust: Trust) {
-    this.env = env;
+    this.#env = env;
     this.#stores = stores;
-    this.credentials = { tls: trust.tls?.clientOptions, token: trust.clusterToken };
+    this.#credentials = { tls: trust.tls?.clientOptions, token: trust.clusterToken };
   }
 
   /** Returns the stores that are neither down nor removed. */
@@ -47,9 +47,9 @@ export class StoreReach {
     init: Pick<HttpOptions, 'method' | 'body'> = {},
   ): Promise<StatusResponse> {
     if (meta.statusAddress === '') return { state: 'unreachable', why: 'the store has no status port' };
-    const options = { ...this.credentials, ...init, timeoutMs: TIMEOUT_MS };
+    const options = { ...this.#credentials, ...init, timeoutMs: TIMEOUT_MS };
     try {
-      const { status, text } = await requestHttp(this.env.network, meta.statusAddress, path, options);
+      const { status, text } = await requestHttp(this.#env.network, meta.statusAddress, path, options);
       if (status === 404) return { state: 'older', why: `the store does not support ${path.replace(/\?.*/s, '')}` };
       if (status !== 200) return { state: 'unreachable', why: `HTTP ${status}: ${text.slice(0, 200)}` };
       if (text.length > BYTES_MAX)
@@ -77,7 +77,7 @@ export class StoreReach {
   async lockWaits({ meta }: StoreInfo): Promise<readonly WaitForEntry[]> {
     const { hostname, port } = new URL(`tcp://${meta.address}`);
     const address = { host: hostname.replace(/^\[(.*)\]$/, '$1'), port: Number(port) };
-    const client = new GrpcClient({ ...this.env, ...address, ...this.credentials, connectTimeoutMs: TIMEOUT_MS });
+    const client = new GrpcClient({ ...this.#env, ...address, ...this.#credentials, connectTimeoutMs: TIMEOUT_MS });
     try {
       return (await client.unary(Tikv.GetLockWaitInfo, {}, { timeoutMs: LOCK_WAITS_TIMEOUT_MS })).entries;
     } finally {

@@ -1,8 +1,10 @@
 /** PD's HTTP API, on the same port as gRPC. */
+
 import type { Logger } from '@tessera/base';
 import type { HttpResponse } from '@tessera/env';
 import { createConsole, isForConsole } from '../console/console.ts';
 import type { EventLog } from '../console/event-log.ts';
+import type { ConsoleExtension } from '../console/extension.ts';
 import { recordingChange } from '../console/request-events.ts';
 import type { StoreReach } from '../console/store-reach.ts';
 import type { PdContext } from '../context.ts';
@@ -40,6 +42,7 @@ export function createHttpApi(
   grpcNames: ReadonlySet<string>,
   reach: StoreReach,
   events: EventLog,
+  extensions: readonly ConsoleExtension[],
   log: Logger,
 ): (request: UserRequest) => Promise<HttpResponse> {
   const router = new Router(pd.gate, pd.limits);
@@ -69,7 +72,7 @@ export function createHttpApi(
   registerOperationsApi(router, pd);
   registerAbsentApi(router, pd);
   registerMiddlewareApi(router, pd, grpcNames);
-  const console = createConsole(pd, reach, events);
+  const console = createConsole(pd, reach, events, extensions);
   return async (request) => {
     const rejection = rejectForeignPage(request, pd.group, pd.settings.current['dashboard.allowed-hosts']);
     if (rejection !== undefined) return rejection;

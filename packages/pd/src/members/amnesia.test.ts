@@ -13,7 +13,7 @@ import { MemoryDisk } from '@tessera/env/memory';
 import { GrpcError } from '@tessera/grpc';
 import * as pdpb from '@tessera/proto/pdpb';
 import type { PdConfig } from '../config/items.ts';
-import { createPd } from '../create-pd.ts';
+import { createPd } from '../testing/create-pd.ts';
 import { Trio } from '../testing/trio.ts';
 
 const DAMAGES = ['empty directory', 'truncated journal', 'copy of a stopped member', 'copy of a live member'] as const;

@@ -3,7 +3,8 @@ import { test } from 'node:test';
 import { MemoryDisk } from '@tessera/env/memory';
 import * as pdpb from '@tessera/proto/pdpb';
 import { checkPdConfig } from '../config/config.ts';
-import { createPd, type Pd } from '../create-pd.ts';
+import type { Pd } from '../pd-api.ts';
+import { createPd } from '../testing/create-pd.ts';
 import { Trio } from '../testing/trio.ts';
 
 const ALONE = { 'initial-cluster': '' };

@@ -8,7 +8,7 @@ import { test } from 'node:test';
 import { type Logger, Prng } from '@tessera/base';
 import type { MemoryDisk } from '@tessera/env/memory';
 import * as pdpb from '@tessera/proto/pdpb';
-import { createPd } from '../create-pd.ts';
+import { createPd } from '../testing/create-pd.ts';
 import { Trio } from '../testing/trio.ts';
 
 const DAMAGES = ['flipped bit', 'lost write', 'truncated log', 'corrupt snapshot', 'corrupt header'] as const;

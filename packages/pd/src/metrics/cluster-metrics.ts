@@ -3,10 +3,8 @@
  * scrape.
  */
 
-import { physicalMsOf } from '@tessera/codec';
 import type { Clock } from '@tessera/env';
 import { Counter, Gauge, type Registry } from 'prom-client';
-import { backupStatus, copyStatus } from '../backups/status.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { Flow } from '../cluster/flow.ts';
 import { eachReadPeer } from '../cluster/hot-peers.ts';
@@ -18,7 +16,6 @@ import type { Settings } from '../config/settings.ts';
 import type { RegionLabelStore } from '../placement/region-labels.ts';
 import type { RuleStore } from '../placement/rule-store.ts';
 import type { Coordinator } from '../schedule/coordinator.ts';
-import type { PdStorage } from '../state/pd-storage.ts';
 import { HotSum, HotSums, type RegionCensus } from './region-census.ts';
 
 export interface ClusterParts {
@@ -26,7 +23,7 @@ export interface ClusterParts {
   readonly clock: Clock;
   readonly cluster: Cluster;
   readonly tso: Tso;
-  readonly storage: PdStorage;
+
   readonly placementRules: RuleStore;
   readonly settings: Settings;
   readonly ids: IdAllocator;
@@ -47,10 +44,6 @@ export class ClusterMetrics {
   readonly #hotSummary: Gauge;
   readonly #atRisk: Gauge;
   readonly #spanningGroups: Gauge;
-  readonly #backupFailing: Gauge;
-  readonly #backupTimes: Gauge;
-  readonly #copyLag: Gauge;
-  readonly #copyFailing: Gauge;
   readonly #events: Counter;
 
   constructor(registry: Registry) {
@@ -93,24 +86,6 @@ export class ClusterMetrics {
       'Number of regions that have replicas in more than one store group',
       [],
     );
-    this.#backupFailing = gauge(
-      'tessera_pd_backup_failing',
-      '1 if the log backup or the scheduled full backups are failing or overdue',
-      ['type'],
-    );
-    this.#backupTimes = gauge(
-      'tessera_pd_backup_timestamp_seconds',
-      'Unix time of the log checkpoint, the last scheduled full backup, and both ends of the restorable range',
-      ['type'],
-    );
-    this.#copyLag = gauge('tessera_pd_copy_lag_seconds', 'How far this database is behind the source of its copy', [
-      'source',
-    ]);
-    this.#copyFailing = gauge(
-      'tessera_pd_copy_failing',
-      '1 if the copy into this database is stopped, failing, over a minute behind, or its source has moved',
-      ['source'],
-    );
     this.#events = new Counter({
       name: 'pd_cluster_region_event',
       help: 'Region heartbeats that updated the region cache or the region storage',
@@ -121,7 +96,6 @@ export class ClusterMetrics {
 
   /** Clears the metrics, for example because this member is not the leader. */
   reset(): void {
-    for (const each of [this.#backupFailing, this.#backupTimes, this.#copyLag, this.#copyFailing]) each.reset();
     const own = [this.#lastId, this.#isolation, this.#labelRules, this.#hotSummary, this.#atRisk, this.#events];
     for (const each of [this.#metadata, this.#labels, this.#hot, this.#rules, this.#tsoGap, ...own]) each.reset();
     this.#spanningGroups.remove();
@@ -133,8 +107,6 @@ export class ClusterMetrics {
     this.reset();
     this.#refreshRegions(parts);
     if (census !== undefined) this.#refreshCensus(census);
-    this.#refreshBackups(parts);
-    this.#refreshCopy(parts);
     this.#metadata.set({ type: `cluster${clusterId}` }, 0);
     const read = new HotSums();
     await pacer.map(cluster.stores.all(), (store) => {
@@ -148,26 +120,6 @@ export class ClusterMetrics {
     this.#rules.set({ type: 'rule_count' }, rules.all().length);
     this.#rules.set({ type: 'group_count' }, rules.groups().length);
     if (tso.physicalMs > 0) this.#tsoGap.set({ groupLabel: '0' }, tso.physicalMs - clock.wallMs());
-  }
-
-  #refreshBackups(parts: ClusterParts): void {
-    const { failures, log, progress, restorable } = backupStatus(parts);
-    for (const type of ['log', 'full'])
-      this.#backupFailing.set({ type }, Number(failures.some(({ kind }) => kind === type)));
-    const times = {
-      'log-checkpoint': log && physicalMsOf(log.checkpoint),
-      'last-full': progress?.lastFullMs,
-      'restorable-from': restorable?.fromMs,
-      'restorable-to': restorable?.toMs,
-    };
-    for (const [type, ms] of Object.entries(times)) if (ms !== undefined) this.#backupTimes.set({ type }, ms / 1000);
-  }
-
-  #refreshCopy(parts: ClusterParts): void {
-    const { incoming, lagMs, failure } = copyStatus(parts);
-    if (incoming === undefined || lagMs === undefined) return;
-    this.#copyLag.set({ source: incoming.source }, lagMs / 1000);
-    this.#copyFailing.set({ source: incoming.source }, Number(failure !== undefined));
   }
 
   #refreshCensus({ risks, isolation }: RegionCensus): void {

@@ -11,6 +11,7 @@ type Labels = Partial<Record<string, string | number>>;
 export async function render(registry: Registry, pacer: Pacer, isKnown: (storeId: number) => boolean): Promise<string> {
   const parts: string[] = [];
   for (const { name, help } of registry.getMetricsAsArray()) {
+    // A service's gauge is removed when leadership ends, which may happen during a pause.
     const metric = registry.getSingleMetric(name);
     if (metric instanceof Counter || metric instanceof Gauge) {
       const lines = await pacer.map((await metric.get()).values, ({ labels, value }) => {
@@ -21,7 +22,7 @@ export async function render(registry: Registry, pacer: Pacer, isKnown: (storeId
       });
       const type = metric instanceof Counter ? 'counter' : 'gauge';
       parts.push(`# HELP ${name} ${escaped(help, /[\\\n]/g)}\n# TYPE ${name} ${type}${lines.join('')}`);
-    } else parts.push(await registry.getSingleMetricAsString(name));
+    } else if (metric !== undefined) parts.push(await registry.getSingleMetricAsString(name));
     await pacer.pace();
   }
   return `${parts.join('\n\n')}\n`;

@@ -10,6 +10,7 @@ import { Survey } from '../cluster/region-scan.ts';
 import type { StoreStateName } from '../cluster/store-view.ts';
 import type { TsoEvent } from '../cluster/tso.ts';
 import { Pacer } from '../common/pacer.ts';
+import type { Scope } from '../common/scope.ts';
 import { PD_GIT_HASH, PD_VERSION } from '../common/version.ts';
 import type { ReplicationModes } from '../replication/replication-modes.ts';
 import type { ReplicatedLog } from '../state/replicated-log.ts';
@@ -45,6 +46,15 @@ const STATES: Readonly<Record<StoreStateName, string>> = {
 interface MeasuredParts extends ScheduledParts, ClusterParts {
   readonly gc: Gc;
   readonly replication: ReplicationModes;
+}
+
+/** A gauge of a service. */
+export interface ServiceGauge {
+  readonly name: string;
+  readonly help: string;
+  readonly label: string;
+  /** Returns the current values by the value of the label. Undefined values are left out. */
+  values(): Readonly<Record<string, number | undefined>>;
 }
 
 export class Metrics {
@@ -188,6 +198,16 @@ export class Metrics {
 
   get contentType(): string {
     return this.#registry.contentType;
+  }
+
+  /** Adds a gauge until `scope` ends. */
+  addGauge({ name, help, label, values }: ServiceGauge, scope: Scope): void {
+    const collect = (): void => {
+      gauge.reset();
+      for (const [key, value] of Object.entries(values())) if (value !== undefined) gauge.set({ [label]: key }, value);
+    };
+    const gauge: Gauge = new Gauge({ name, help, labelNames: [label], registers: [this.#registry], collect });
+    scope.atEnd(() => this.#registry.removeSingleMetric(name));
   }
 
   /** Renders the Prometheus text format. `pd` is set only on the leader; followers omit the leader's metrics. */

@@ -79,7 +79,7 @@ export class Router {
     return found === undefined ? undefined : nameOf(found);
   }
 
-  /** Returns whether this follower serves the request itself instead of forwarding it. */
+  /** Returns whether a route matches the request. With `hasLeader`, those that a follower forwards do not count. */
   serves({ method, target }: HttpRequest, hasLeader: boolean): boolean {
     const parts = trimSlash(target.replace(/\?.*/s, '')).split('/');
     const route = this.#routes.find((one) => one.method === method && match(one.parts, parts) !== undefined);

@@ -9,7 +9,8 @@ import type * as metapb from '@tessera/proto/metapb';
 import * as pdpb from '@tessera/proto/pdpb';
 import { defaultPdConfig } from '../config/config.ts';
 import type { PdConfig } from '../config/items.ts';
-import { createPd, type Pd } from '../create-pd.ts';
+import type { Pd } from '../pd-api.ts';
+import { createPd } from './create-pd.ts';
 
 export const STORE: metapb.StoreInit = { id: 1, address: '127.0.0.1:20160', version: '8.5.4' };
 export const REGION: metapb.RegionInit = {
@@ -28,6 +29,7 @@ export class Fixture {
   pd!: Pd;
   client!: GrpcClient;
   readonly #log: Logger;
+  #create = createPd;
 
   private constructor(changes: Partial<PdConfig>, log: Logger, disk: MemoryDisk | undefined) {
     this.env = createMemoryEnv({ log, ...(disk !== undefined && { disk }) });
@@ -38,6 +40,15 @@ export class Fixture {
   static async start(changes: Partial<PdConfig> = {}, log: Logger = silentLogger, disk?: MemoryDisk): Promise<Fixture> {
     const fixture = new Fixture(changes, log, disk);
     await fixture.open();
+    return fixture;
+  }
+
+  /** Starts a PD that `create` assembles, with one store and one region. */
+  static async assembledBy(create: typeof createPd, changes: Partial<PdConfig> = {}): Promise<Fixture> {
+    const fixture = new Fixture(changes, silentLogger, undefined);
+    fixture.#create = create;
+    await fixture.open();
+    await fixture.call(pdpb.PD.Bootstrap, { store: STORE, region: REGION });
     return fixture;
   }
 
@@ -58,7 +69,7 @@ export class Fixture {
 
   async open(): Promise<void> {
     const { network, clock, tasks } = this.env;
-    this.pd = await createPd(this.env, this.config);
+    this.pd = await this.#create(this.env, this.config);
     // Disable keepalives, because tests advance the clock in jumps, which would look like an unresponsive server.
     const address = { host: '127.0.0.1', port: 2379, keepaliveMs: 0 };
     this.client = new GrpcClient({ network, clock, tasks, log: this.#log, ...address });

@@ -4,8 +4,8 @@ import { createMemoryEnv } from '@tessera/env/memory';
 import { GrpcClient } from '@tessera/grpc';
 import * as pdpb from '@tessera/proto/pdpb';
 import { defaultPdConfig } from '../config/config.ts';
-import { createPd } from '../create-pd.ts';
 import { RegionHeartbeatStream } from '../services/region-heartbeat.ts';
+import { createPd } from './create-pd.ts';
 import { REGION, STORE } from './fixture.ts';
 
 export interface HeartbeatSink {

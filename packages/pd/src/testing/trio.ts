@@ -8,7 +8,8 @@ import type { Method } from '@tessera/proto';
 import * as pdpb from '@tessera/proto/pdpb';
 import { defaultPdConfig } from '../config/config.ts';
 import type { PdConfig } from '../config/items.ts';
-import { createPd, type Pd } from '../create-pd.ts';
+import type { Pd } from '../pd-api.ts';
+import { createPd } from './create-pd.ts';
 import { Machine } from './machine.ts';
 
 /** The tasks of the real event loop. All in-memory work completes between two of them. */

@@ -1,6 +1,6 @@
 /**
  * Rejects writes while the database is the target of a copy, or after it has moved to another database. The fence is
- * derived from the copy records in PD (`copy-status.ts` in pd-client), and saved so that it survives a start without PD.
+ * derived from the copy records in PD (`copy-records.ts` in pd-client), and saved so that it survives a start without PD.
  *
  * An open store does not poll. The command that raises a fence calls RefreshWriteFence on every store, and relies only on
  * those that confirm. A fenced store polls, which lifts the fence and renews the lease of the copy's writer.
@@ -17,7 +17,7 @@ import {
   WRITER_LEASE_MS,
   type WriteFenceState,
   writeFenceOf,
-} from '@tessera/pd-client/copy-status';
+} from '@tessera/pd-client/copy-records';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import { RefreshWriteFenceResponse, Tessera } from '@tessera/proto/tesserapb';
 import type { ClusterState } from './cluster-state.ts';

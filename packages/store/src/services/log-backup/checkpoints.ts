@@ -24,7 +24,6 @@ import { openStorage, StorageError, writeLogCheckpoint } from '@tessera/external
 import type { GrpcClient } from '@tessera/grpc';
 import { holdAllKeyspaces, listKeyspaces, type PdClient } from '@tessera/pd-client';
 import { readGroupsAndLabels } from '@tessera/pd-client/application-keys';
-import { SCHEDULE_TASK, uncertainTimesRecord } from '@tessera/pd-client/backup-status';
 import {
   type HistoryJournal,
   isSuperseded,
@@ -34,6 +33,7 @@ import {
   restartName,
   uncertainAfter,
 } from '@tessera/pd-client/history';
+import { SCHEDULE_TASK, uncertainTimesRecord } from '@tessera/pd-client/log-task-keys';
 import { LogBackup as Rpc } from '@tessera/proto/logbackup';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import type { Region } from '@tessera/proto/metapb';

@@ -1,0 +1,2 @@
+/** Types for the packages that extend the client. */
+export type { ClientCore } from './common/client-core.ts';

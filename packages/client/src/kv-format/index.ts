@@ -1,9 +1,0 @@
-/** The stored data of the key-value API (docs/internals/formats/kv.md), for `packages/kv` and for PD's console. */
-export * from './job-store.ts';
-export * from './key-codec.ts';
-export * from './layout.ts';
-export * from './queue-reader.ts';
-export * from './queue-records.ts';
-export * from './recurrence.ts';
-export * from './unreadable-entry.ts';
-export * from './value-codec.ts';

@@ -1,0 +1,440 @@
+/**
+ * The state transitions of the jobs of one queue. Each method is a step of a transaction.
+ *
+ *   enqueue -> waiting --claim--> leased --remove--> (gone)
+ *                 ^                 |
+ *                 +-- fail, or the lease expires --+--> dead, after maxAttempts or a permanent failure
+ *                 +------------------ revive -----------+
+ *
+ * Invariants:
+ * 1. A job has a body, and either a dead record or a state record. Every transition writes one of the two, so
+ *    concurrent transitions of one job conflict.
+ * 2. A job with a state record has one key in the schedule, at the time when it can next be claimed. A claim moves that
+ *    key to the end of the lease, so the job of a crashed consumer becomes due without any recovery.
+ * 3. A job with a priority also has a key in the ranking. Older consumers do not maintain that key, so it is a hint that
+ *    is checked against the state record.
+ * 4. A job keeps its ID, deduplication key, priority and repeating job in every state. Of the jobs that are not dead, at
+ *    most one has a given deduplication key.
+ * 5. A repeating job has one pending occurrence, which is an ordinary job. The transaction that ends it enqueues the next
+ *    one, so there is no scheduler, and occurrences do not pile up.
+ * 6. At most one occurrence of a repeating job is leased. There can be several, because a dead one can be revived, and a
+ *    running one outlives the deletion of its repeating job.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import { assert, successor } from '@tessera/base';
+import type { Transaction } from '@tessera/client';
+import { InvalidArgumentError } from '@tessera/client/errors';
+import { show } from '@tessera/client/option-check';
+import { physicalMsOf } from '@tessera/codec';
+import type {
+  DeadRecord,
+  JobFailure,
+  JobIdentity,
+  JobRecord,
+  QueueRecords,
+  Reader,
+  RepeatRecord,
+} from './queue-records.ts';
+import { type Instant, nextOccurrence, type Recurrence } from './recurrence.ts';
+import { UnreadableEntryError } from './unreadable-entry.ts';
+import { decodeValue, encodeValue } from './value-codec.ts';
+
+/** The transaction in which a transition runs. */
+export interface JobTransaction extends Reader {
+  readonly source: Transaction;
+  /** The database's calendar time at `nowMs`. */
+  readonly calendarMs: number;
+  /** Called for each job that can be claimed as soon as the transaction commits. */
+  onJobDue?(queue: string, dueMs: number): void;
+}
+
+export interface Claimed {
+  readonly id: string;
+  readonly value: unknown;
+  readonly state: JobRecord;
+  /** The time at which the job was due before the claim. */
+  readonly wasDueMs: number;
+}
+
+export interface Claims {
+  readonly claimed: readonly Claimed[];
+  /** The due time at which the next claim can continue without missing a job that this one has seen. */
+  readonly resumeMs: number;
+}
+
+/** A key of the schedule or the ranking. */
+interface Candidate {
+  readonly key: Uint8Array;
+  readonly id: string;
+  readonly dueMs: number;
+  /** It is 0 for a key of the schedule. */
+  readonly priority: number;
+}
+
+export interface QueuePolicy {
+  readonly leaseMs: number;
+  readonly maxAttempts: number;
+  readonly backoffMs: number;
+}
+
+const NO_VALUE = Uint8Array.of(0);
+const BACKOFF_MS_MAX = 3_600_000;
+const ERROR_LENGTH_MAX = 2000;
+const STACK_LENGTH_MAX = 8000;
+const PAGE_KEYS_MAX = 256;
+
+/** The number of jobs that each transaction has created. */
+const SEQUENCES = new WeakMap<Transaction, number>();
+
+export class JobStore {
+  readonly name: string;
+  readonly records: QueueRecords;
+  readonly policy: QueuePolicy;
+
+  constructor(records: QueueRecords, policy: { readonly [K in keyof QueuePolicy]?: number | undefined } = {}) {
+    const { leaseMs = 30_000, maxAttempts = 10, backoffMs = 1000 } = policy;
+    this.name = records.name;
+    this.records = records;
+    this.policy = { leaseMs: Math.ceil(leaseMs), maxAttempts, backoffMs: Math.ceil(backoffMs) };
+  }
+
+  /** What the claims of this queue contend for, although each writes other keys. */
+  get topic(): Uint8Array {
+    return this.records.key('due');
+  }
+
+  /** Returns the ID of the new job, or of the pending job that holds its deduplication key. */
+  async enqueue(txn: JobTransaction, body: Uint8Array, delayMs: number, identity: JobIdentity = {}): Promise<string> {
+    const holder = await this.#holderOfDedupeKey(txn, identity);
+    if (holder !== undefined) return holder;
+    const id = await this.#create(txn, body, txn.nowMs + delayMs, identity);
+    await this.#holdDedupeKey(txn, id, identity);
+    return id;
+  }
+
+  /**
+   * Leases up to `limit` due jobs: first those with a priority, and then those that became due at or after `fromMs`. It
+   * returns none only if the queue is paused or no such job can run.
+   */
+  async claim(txn: JobTransaction, limit: number, fromMs: number): Promise<Claims> {
+    const { source } = txn;
+    const { records } = this;
+    source.contendFor(this.topic);
+    const pageSize = Math.min(limit, PAGE_KEYS_MAX);
+    const [ranked, scheduled] = [this.#ranked(txn, pageSize), this.#scheduled(txn, pageSize, fromMs)];
+    const [isPaused, ...firstPages] = await Promise.all([records.isPaused(txn), ranked.next(), scheduled.next()]);
+    const claimed: Claimed[] = [];
+    let resumeMs = fromMs;
+    let hasSkipped = false;
+    for (const [i, pages] of isPaused ? [] : [ranked, scheduled].entries()) {
+      for (let page = firstPages[i]?.value; page !== undefined; page = (await pages.next()).value) {
+        const keys = page.flatMap(({ id }) => [records.key('job', id), records.key('body', id)]);
+        const found = await source.batchGet(keys);
+        for (const [j, candidate] of page.entries()) {
+          const outcome = await this.#tryClaim(txn, candidate, found[2 * j], found[2 * j + 1]);
+          if (candidate.priority === 0 && !hasSkipped) resumeMs = candidate.dueMs;
+          if (outcome === 'blocked') hasSkipped ||= candidate.priority === 0;
+          else if (outcome !== 'gone' && claimed.push(outcome) === limit) return { claimed, resumeMs };
+        }
+      }
+    }
+    return { claimed, resumeMs };
+  }
+
+  /** Yields the due keys of the schedule in pages. */
+  async *#scheduled(txn: JobTransaction, limit: number, fromMs: number): AsyncGenerator<Candidate[], undefined> {
+    const { records } = this;
+    const { end } = records.range('due', txn.nowMs);
+    for (let start = records.key('due', Math.min(fromMs, txn.nowMs)); ; limit = Math.min(2 * limit, PAGE_KEYS_MAX)) {
+      const page: Candidate[] = [];
+      for await (const { key } of txn.source.scan({ start, end, limit, keyOnly: true })) {
+        const [, dueMs, id] = records.parts(key) as [string, number, string];
+        page.push({ key, id, dueMs, priority: 0 });
+        start = successor(key);
+      }
+      if (page.length > 0) yield page;
+      if (page.length < limit) return;
+    }
+  }
+
+  /** Yields the due keys of the ranking in pages, with the highest priority first. It seeks past jobs that are not due. */
+  async *#ranked(txn: JobTransaction, limit: number): AsyncGenerator<Candidate[], undefined> {
+    const { records } = this;
+    for (let { start, end } = records.range('rank'); ; ) {
+      const page: Candidate[] = [];
+      let scanned = 0;
+      for await (const { key } of txn.source.scan({ start, end, limit, keyOnly: true })) {
+        const [, rank, dueMs, id] = records.parts(key) as [string, number, number, string];
+        if (dueMs <= txn.nowMs) page.push({ key, id, dueMs, priority: -rank });
+        start = dueMs <= txn.nowMs ? successor(key) : records.range('rank', rank).end;
+        scanned++;
+      }
+      if (page.length > 0) yield page;
+      if (scanned < limit) return;
+    }
+  }
+
+  /** Leases one job, unless it is no longer at this key or must wait for another occurrence of its repeating job. */
+  async #tryClaim(
+    txn: JobTransaction,
+    { key, id, dueMs, priority }: Candidate,
+    stateRecord: Uint8Array | undefined,
+    body: Uint8Array | undefined,
+  ): Promise<Claimed | 'gone' | 'blocked'> {
+    const { source } = txn;
+    const { records, policy } = this;
+    const old = stateRecord && decodeValue<JobRecord>(key, stateRecord);
+    if (old?.dueMs !== dueMs || (priority > 0 && old.priority !== priority) || body === undefined) {
+      // The first page of the schedule was read before this transaction moved the jobs that have a priority.
+      if (priority === 0 && (await source.get(key)) !== undefined) throw new UnreadableEntryError(key);
+      await source.delete(key);
+      return 'gone';
+    }
+    if (old.token !== null && old.attempts >= policy.maxAttempts) {
+      await this.#bury(txn, id, old, { error: 'the lease expired before the job was acknowledged' });
+      return 'gone';
+    }
+    if (old.repeat !== undefined && !(await this.#startOccurrence(txn, old.repeat, id))) return 'blocked';
+    const state = { ...old, dueMs: leaseEndMs(txn, policy.leaseMs), attempts: old.attempts + 1, token: source.startTs };
+    await this.#schedule(txn, id, old, state);
+    return { id, value: decodeValue(records.key('body', id), body), state, wasDueMs: dueMs };
+  }
+
+  /** Marks an occurrence as the running one, so that concurrent claims conflict. Returns false if another is leased. */
+  async #startOccurrence(txn: JobTransaction, name: string, id: string): Promise<boolean> {
+    const { records } = this;
+    // An older consumer leases the pending occurrence without marking it.
+    const [marked, repeat] = await Promise.all([records.get(txn, 'running', name), records.get(txn, 'repeat', name)]);
+    for (const otherId of new Set([marked ?? id, repeat?.jobId ?? id])) {
+      const other = otherId === id ? undefined : await records.get(txn, 'job', otherId);
+      if (other !== undefined && isLeased(other, txn)) return false;
+    }
+    await txn.source.put(records.key('running', name), encodeValue(id));
+    return true;
+  }
+
+  /** Returns the current state of a job if it is still in the delivery that `claim` describes. */
+  async owned(reader: Reader, { id, state }: Claimed): Promise<JobRecord | undefined> {
+    const current = await this.records.get(reader, 'job', id);
+    return current?.token === state.token && current.attempts === state.attempts ? current : undefined;
+  }
+
+  renew(txn: JobTransaction, id: string, old: JobRecord): Promise<void> {
+    return this.#schedule(txn, id, old, { ...old, dueMs: leaseEndMs(txn, this.policy.leaseMs) });
+  }
+
+  /** Undoes a claim, including its attempt and the job's position in the queue. */
+  release(txn: JobTransaction, { id, wasDueMs }: Claimed, old: JobRecord): Promise<void> {
+    return this.#schedule(txn, id, old, { ...old, dueMs: wasDueMs, attempts: old.attempts - 1, token: null });
+  }
+
+  async remove(txn: JobTransaction, id: string, old: JobRecord): Promise<void> {
+    await this.#end(txn, id, old);
+    await txn.source.delete(this.records.key('body', id));
+  }
+
+  /** Schedules the next attempt, or buries the job if there is none. */
+  fail(txn: JobTransaction, id: string, old: JobRecord, failure: JobFailure, isPermanent: boolean): Promise<void> {
+    const { maxAttempts, backoffMs } = this.policy;
+    if (isPermanent || old.attempts >= maxAttempts) return this.#bury(txn, id, old, failure);
+    const error = failure.error.slice(0, ERROR_LENGTH_MAX);
+    const delayMs = Math.min(backoffMs * 2 ** Math.min(old.attempts - 1, 32), Math.max(backoffMs, BACKOFF_MS_MAX));
+    return this.#schedule(txn, id, old, { ...old, dueMs: txn.nowMs + delayMs, token: null, error });
+  }
+
+  /** Stops claims from returning jobs. Returns false if the queue was already paused. */
+  async pause(txn: JobTransaction): Promise<boolean> {
+    if (await this.records.isPaused(txn)) return false;
+    await txn.source.put(this.records.key('paused'), NO_VALUE);
+    return true;
+  }
+
+  /** Returns false if the queue was not paused. */
+  async resume(txn: JobTransaction): Promise<boolean> {
+    if (!(await this.records.isPaused(txn))) return false;
+    await txn.source.delete(this.records.key('paused'));
+    txn.onJobDue?.(this.name, 0);
+    return true;
+  }
+
+  /** Deletes a job that is not dead. Returns false if there is none with this ID. */
+  async cancel(txn: JobTransaction, id: string): Promise<boolean> {
+    const old = await this.records.get(txn, 'job', id);
+    if (old !== undefined) await this.remove(txn, id, old);
+    return old !== undefined;
+  }
+
+  /** Schedules a dead job again. Returns false if there is none with this ID, or another job holds its deduplication key. */
+  async revive(txn: JobTransaction, id: string): Promise<boolean> {
+    const dead = await this.records.get(txn, 'dead', id);
+    if (dead === undefined || (await this.#holderOfDedupeKey(txn, dead)) !== undefined) return false;
+    await txn.source.delete(this.records.key('dead', id));
+    await this.#schedule(txn, id, undefined, { ...identityOf(dead), dueMs: txn.nowMs, attempts: 0, token: null });
+    await this.#holdDedupeKey(txn, id, dead);
+    return true;
+  }
+
+  /** Deletes a dead job. Returns false if there is none with this ID. */
+  async discard(txn: JobTransaction, id: string): Promise<boolean> {
+    if ((await this.records.get(txn, 'dead', id)) === undefined) return false;
+    await txn.source.delete(this.records.key('dead', id));
+    await txn.source.delete(this.records.key('body', id));
+    return true;
+  }
+
+  /** Creates or updates a repeating job. The pending occurrence keeps its time unless the recurrence changes. */
+  async repeat(
+    txn: JobTransaction,
+    name: string,
+    body: Uint8Array,
+    recurrence: Recurrence,
+    priority = 0,
+  ): Promise<void> {
+    const { records } = this;
+    const at = await nextOccurrence(recurrence, nowOf(txn));
+    if (at === undefined) throw new InvalidArgumentError(`repeat: ${show(recurrence)} matches no time in the future`);
+    const old = await records.get(txn, 'repeat', name);
+    const pending = old && (await records.get(txn, 'job', old.jobId));
+    await txn.source.put(records.key('template', name), body);
+    if (old === undefined || pending === undefined)
+      return await this.#enqueueOccurrence(txn, name, body, { recurrence, at, priority });
+    let kept: RepeatRecord = { ...old, recurrence, priority };
+    // An occurrence that has been delivered is left as it is.
+    if (pending.attempts === 0) {
+      if (!isDeepStrictEqual({ ...old.recurrence }, recurrence)) kept = { ...kept, at };
+      await txn.source.put(records.key('body', old.jobId), body);
+      const state = { ...identityOf({ repeat: name, priority }), dueMs: kept.at.timestampMs, attempts: 0, token: null };
+      await this.#schedule(txn, old.jobId, pending, state);
+    }
+    await txn.source.put(records.key('repeat', name), encodeValue(kept));
+  }
+
+  /** Deletes a repeating job, and its pending occurrence unless that is running. Returns false if there is none. */
+  async cancelRepeat(txn: JobTransaction, name: string): Promise<boolean> {
+    const old = await this.records.get(txn, 'repeat', name);
+    if (old === undefined) return false;
+    await txn.source.delete(this.records.key('repeat', name));
+    await txn.source.delete(this.records.key('template', name));
+    const pending = await this.records.get(txn, 'job', old.jobId);
+    if (pending !== undefined && !isLeased(pending, txn)) await this.remove(txn, old.jobId, pending);
+    return true;
+  }
+
+  async #enqueueOccurrence(
+    txn: JobTransaction,
+    name: string,
+    body: Uint8Array,
+    repeat: Omit<RepeatRecord, 'jobId'>,
+  ): Promise<void> {
+    const jobId = await this.#create(txn, body, repeat.at.timestampMs, {
+      repeat: name,
+      priority: repeat.priority ?? 0,
+    });
+    await txn.source.put(this.records.key('repeat', name), encodeValue({ ...repeat, jobId } satisfies RepeatRecord));
+  }
+
+  /** The ID is unique in the cluster, and sorts after the IDs of all earlier transactions. */
+  async #create(txn: JobTransaction, body: Uint8Array, dueMs: number, identity: JobIdentity): Promise<string> {
+    const { source } = txn;
+    const sequence = SEQUENCES.get(source) ?? 0;
+    SEQUENCES.set(source, sequence + 1);
+    const id = `${source.startTs.toString(16).padStart(16, '0')}${sequence.toString(16).padStart(6, '0')}`;
+    await source.put(this.records.key('body', id), body);
+    await this.#schedule(txn, id, undefined, { ...identityOf(identity), dueMs, attempts: 0, token: null });
+    return id;
+  }
+
+  async #holderOfDedupeKey(txn: JobTransaction, { dedupeKey }: JobIdentity): Promise<string | undefined> {
+    const holder = dedupeKey === undefined ? undefined : await this.records.get(txn, 'unique', dedupeKey);
+    // An older consumer may end a job without releasing its key.
+    return holder !== undefined && (await this.records.get(txn, 'job', holder)) !== undefined ? holder : undefined;
+  }
+
+  async #holdDedupeKey(txn: JobTransaction, id: string, { dedupeKey }: JobIdentity): Promise<void> {
+    if (dedupeKey !== undefined) await txn.source.put(this.records.key('unique', dedupeKey), encodeValue(id));
+  }
+
+  async #bury(txn: JobTransaction, id: string, old: JobRecord, { error, stack, cause }: JobFailure): Promise<void> {
+    assert(old.token !== null, 'only a delivery can make a job dead');
+    await this.#end(txn, id, old);
+    const dead: DeadRecord = {
+      ...identityOf(old),
+      attempts: old.attempts,
+      error: error.slice(0, ERROR_LENGTH_MAX),
+      ...(stack !== undefined && { stack: stack.slice(0, STACK_LENGTH_MAX) }),
+      ...(cause !== undefined && { cause: cause.slice(0, STACK_LENGTH_MAX) }),
+      failedAtMs: txn.calendarMs,
+    };
+    await txn.source.put(this.records.key('dead', id), encodeValue(dead));
+  }
+
+  /** Deletes the state of a job, releases its deduplication key, and continues its repeating job. */
+  async #end(txn: JobTransaction, id: string, old: JobRecord): Promise<void> {
+    const { records } = this;
+    await this.#unschedule(txn, id, old);
+    await txn.source.delete(records.key('job', id));
+    if (old.dedupeKey !== undefined) await txn.source.delete(records.key('unique', old.dedupeKey));
+    if (old.repeat !== undefined) await this.#endOccurrence(txn, old.repeat, id);
+  }
+
+  /** Enqueues the next occurrence if `id` was the pending one. */
+  async #endOccurrence(txn: JobTransaction, name: string, id: string): Promise<void> {
+    const { records } = this;
+    if ((await records.get(txn, 'running', name)) === id) await txn.source.delete(records.key('running', name));
+    const repeat = await records.get(txn, 'repeat', name);
+    if (repeat?.jobId !== id) return;
+    const at = await nextOccurrence(repeat.recurrence, nowOf(txn), repeat.at);
+    const body = await txn.source.get(records.key('template', name));
+    if (body === undefined) throw new UnreadableEntryError(records.key('template', name));
+    if (at === undefined) await this.cancelRepeat(txn, name);
+    else await this.#enqueueOccurrence(txn, name, body, { ...repeat, at });
+  }
+
+  /** Writes the state of a job, and moves its keys in the schedule and the ranking. */
+  async #schedule(txn: JobTransaction, id: string, old: JobRecord | undefined, state: JobRecord): Promise<void> {
+    assert(state.attempts >= (state.token === null ? 0 : 1), 'a lease counts as an attempt');
+    assert(
+      old === undefined || (old.dedupeKey === state.dedupeKey && old.repeat === state.repeat),
+      'a job keeps its identity',
+    );
+    if (old !== undefined) await this.#unschedule(txn, id, old);
+    await txn.source.batchPut([
+      ...this.#positions(id, state).map((key) => [key, NO_VALUE] as const),
+      [this.records.key('job', id), encodeValue(state)],
+    ]);
+    if (state.token === null && state.dueMs <= txn.nowMs) txn.onJobDue?.(this.name, state.dueMs);
+  }
+
+  async #unschedule(txn: JobTransaction, id: string, old: JobRecord): Promise<void> {
+    for (const key of this.#positions(id, old)) await txn.source.delete(key);
+  }
+
+  #positions(id: string, { dueMs, priority }: JobRecord): Uint8Array[] {
+    const due = this.records.key('due', dueMs, id);
+    return priority === undefined ? [due] : [due, this.records.key('rank', -priority, dueMs, id)];
+  }
+}
+
+function identityOf({ dedupeKey, repeat, priority = 0 }: JobIdentity): JobIdentity {
+  return {
+    ...(dedupeKey !== undefined && { dedupeKey }),
+    ...(repeat !== undefined && { repeat }),
+    ...(priority > 0 && { priority }),
+  };
+}
+
+function isLeased({ token, dueMs }: JobRecord, { nowMs }: Reader): boolean {
+  return token !== null && dueMs > nowMs;
+}
+
+/**
+ * Returns the end of a lease that begins in `txn`. It counts from the timestamp, which is ahead of the steady time for
+ * a few seconds after a restart, because older clients compare the end with their timestamps.
+ */
+export function leaseEndMs({ source }: Pick<JobTransaction, 'source'>, leaseMs: number): number {
+  return physicalMsOf(source.startTs) + leaseMs;
+}
+
+function nowOf({ nowMs, calendarMs }: JobTransaction): Instant {
+  return { timestampMs: nowMs, calendarMs };
+}

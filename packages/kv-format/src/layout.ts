@@ -1,0 +1,117 @@
+/**
+ * The stored keys of one namespace (docs/internals/formats/kv.md):
+ *
+ *   0xf5 'k' 'v' | namespace, as a tuple part | section: 1 byte | tuple
+ *
+ * 0xf5 occurs in no UTF-8 text, and tables and TiDB use keys that start with 't' and 'm'.
+ */
+
+import { concatBytes, equalBytes, type KeySpan, successor } from '@tessera/base';
+import type { Snapshot } from '@tessera/client';
+import { InvalidArgumentError } from '@tessera/client/errors';
+import { show } from '@tessera/client/option-check';
+import { decodeKey, encodeKey, type KeyPart } from './key-codec.ts';
+import { UnreadableEntryError } from './unreadable-entry.ts';
+
+const MAGIC = Uint8Array.of(0xf5, 0x6b, 0x76);
+/** A store allows keys of 8 KiB by default, which leaves space for the namespace and the expiry index. */
+const KEY_BYTES_MAX = 4096;
+
+/** Returns the prefix of all stored keys of a namespace. */
+export function namespacePrefix(namespace: string): Uint8Array {
+  return encodeKey(MAGIC, [namespace]);
+}
+
+/** The inverse of {@link namespacePrefix}. Returns undefined for any other key. */
+export function namespaceOfPrefix(prefix: Uint8Array): string | undefined {
+  const [name] = decodeKey(prefix, MAGIC.length, 1) ?? [];
+  return typeof name === 'string' && equalBytes(namespacePrefix(name), prefix) ? name : undefined;
+}
+
+/** Yields the namespaces that have data. */
+export function namespaces(source: Pick<Snapshot, 'scan'>): AsyncGenerator<string, void> {
+  return namesAfter(source, MAGIC);
+}
+
+/** Yields the distinct string parts that follow `prefix`, with one seek for each. */
+async function* namesAfter(source: Pick<Snapshot, 'scan'>, prefix: Uint8Array): AsyncGenerator<string, void> {
+  const end = concatBytes(prefix, Uint8Array.of(0xff));
+  for (let start = prefix; ; ) {
+    let key: Uint8Array | undefined;
+    for await (const pair of source.scan({ start, end, limit: 1, keyOnly: true })) key = pair.key;
+    if (key === undefined) return;
+    const name = decodeKey(key, prefix.length, 1)?.[0];
+    if (typeof name !== 'string') throw new UnreadableEntryError(key);
+    yield name;
+    start = concatBytes(encodeKey(prefix, [name]), Uint8Array.of(0xff));
+  }
+}
+
+export class Section {
+  readonly #prefix: Uint8Array;
+
+  constructor(namespace: Uint8Array, letter: string) {
+    this.#prefix = concatBytes(namespace, Uint8Array.of(letter.charCodeAt(0)));
+  }
+
+  key(parts: readonly KeyPart[]): Uint8Array {
+    const key = encodeKey(this.#prefix, parts);
+    const sizeBytes = key.length - this.#prefix.length;
+    if (sizeBytes <= KEY_BYTES_MAX) return key;
+    throw new InvalidArgumentError(
+      `the key ${show(parts)} has ${sizeBytes} bytes, but the limit is ${KEY_BYTES_MAX}; use a hash of the long part`,
+    );
+  }
+
+  /** The keys that have more parts after `prefix`. */
+  range(prefix: readonly KeyPart[]): KeySpan {
+    const key = this.key(prefix);
+    return { start: successor(key), end: concatBytes(key, Uint8Array.of(0xff)) };
+  }
+
+  /** Yields the distinct strings with which the keys of this section begin. */
+  names(source: Pick<Snapshot, 'scan'>): AsyncGenerator<string, void> {
+    return namesAfter(source, this.#prefix);
+  }
+
+  parts(storedKey: Uint8Array): KeyPart[] {
+    const parts = decodeKey(storedKey, this.#prefix.length);
+    if (parts === undefined) throw new UnreadableEntryError(storedKey);
+    return parts;
+  }
+}
+
+export class Layout {
+  readonly data: Section;
+  readonly locks: Section;
+  readonly fences: Section;
+  readonly queues: Section;
+  /** The expiry index. Its keys are an expiry time followed by an expiring key without the namespace. */
+  readonly #expiry: Section;
+  readonly #namespace: Uint8Array;
+  readonly #expiryHeadBytes: number;
+
+  constructor(namespace: string) {
+    this.#namespace = namespacePrefix(namespace);
+    this.data = new Section(this.#namespace, 'd');
+    this.#expiry = new Section(this.#namespace, 'e');
+    this.fences = new Section(this.#namespace, 'f');
+    this.locks = new Section(this.#namespace, 'l');
+    this.queues = new Section(this.#namespace, 'q');
+    this.#expiryHeadBytes = this.#expiry.key([0]).length;
+  }
+
+  expiryKey(expiresMs: number, storedKey: Uint8Array): Uint8Array {
+    return concatBytes(this.#expiry.key([expiresMs]), storedKey.subarray(this.#namespace.length));
+  }
+
+  /** The stored key that a key of the expiry index refers to. */
+  expiringKey(expiryKey: Uint8Array): Uint8Array {
+    return concatBytes(this.#namespace, expiryKey.subarray(this.#expiryHeadBytes));
+  }
+
+  /** The keys of the expiry index whose time is at most `nowMs`. */
+  expiredRange(nowMs: number): KeySpan {
+    return { start: this.#expiry.range([]).start, end: this.#expiry.range([nowMs]).end };
+  }
+}

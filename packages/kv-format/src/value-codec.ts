@@ -1,0 +1,165 @@
+// biome-ignore-all lint/style/noRestrictedGlobals: a Date is a value of the user here, not the clock
+/**
+ * Encodes values, and the expiry time that is stored with them (docs/internals/formats/kv.md):
+ *
+ *   | header: 1 byte | expiry: float64, big endian, if the header has bit 0x10 | payload |
+ *
+ * The low bits of the header select the payload: JSON, JSON with tags for the types that JSON lacks, or bytes. A value
+ * that would not come back as it was written is rejected.
+ */
+import { types } from 'node:util';
+import { copyBytes, viewOf } from '@tessera/base';
+import { InvalidArgumentError } from '@tessera/client/errors';
+import { show } from '@tessera/client/option-check';
+import { UnreadableEntryError } from './unreadable-entry.ts';
+
+const JSON_TEXT = 0x01;
+const TAGGED_JSON = 0x02;
+const BYTES = 0x03;
+const EXPIRES = 0x10;
+/** Far below the depth at which the stack overflows. A circular structure reaches it too. */
+const DEPTH_MAX = 200;
+
+/** Converts a value to one that JSON can represent. */
+class Tagger {
+  hasTags = false;
+  readonly #path: (string | number)[] = [];
+
+  convert(value: unknown): unknown {
+    switch (typeof value) {
+      case 'string':
+      case 'boolean':
+        return value;
+      case 'number':
+        if (Object.is(value, -0)) return this.#tag('$number', '-0');
+        return Number.isFinite(value) ? value : this.#tag('$number', String(value));
+      case 'bigint':
+        return this.#tag('$bigint', String(value));
+      case 'undefined':
+        return this.#tag('$undefined', 0);
+      case 'object':
+        return value === null ? null : this.#object(value);
+      default:
+        throw this.#unsupported(`a ${typeof value}`);
+    }
+  }
+
+  #object(value: object): unknown {
+    if (Array.isArray(value)) return this.#items(value);
+    const prototype: object | null = Object.getPrototypeOf(value);
+    // This also recognizes the plain objects of another realm, such as Jest's sandbox.
+    if (prototype === null || Object.getPrototypeOf(prototype) === null) {
+      const copy: Record<string, unknown> = Object.create(null);
+      for (const [name, item] of Object.entries(value)) {
+        const needsEscape = name.startsWith('$');
+        this.hasTags ||= needsEscape;
+        copy[needsEscape ? `$${name}` : name] = this.#child(name, item);
+      }
+      return copy;
+    }
+    if (types.isDate(value)) return this.#tag('$date', String(value.getTime()));
+    if (types.isUint8Array(value)) return this.#tag('$bytes', Buffer.from(value).toString('base64'));
+    if (types.isMap(value)) return this.#tag('$map', this.#items(value));
+    if (types.isSet(value)) return this.#tag('$set', this.#items(value));
+    throw this.#unsupported(`an instance of ${value.constructor?.name || 'a class'}`);
+  }
+
+  #items(items: Iterable<unknown>): unknown[] {
+    return Array.from(items, (item, i) => this.#child(i, item));
+  }
+
+  #child(name: string | number, value: unknown): unknown {
+    if (this.#path.push(name) > DEPTH_MAX) {
+      const start = this.#path.slice(0, 5).join('.');
+      throw new InvalidArgumentError(`cannot store value.${start}...: it is circular or over ${DEPTH_MAX} levels deep`);
+    }
+    const converted = this.convert(value);
+    this.#path.pop();
+    return converted;
+  }
+
+  #tag(tag: string, body: unknown): object {
+    this.hasTags = true;
+    return { [tag]: body };
+  }
+
+  #unsupported(what: string): InvalidArgumentError {
+    const supported = 'plain objects, arrays, primitives, Date, Uint8Array, Map and Set';
+    return new InvalidArgumentError(
+      `cannot store ${['value', ...this.#path].join('.')}: it is ${what}; use ${supported}`,
+    );
+  }
+}
+
+const REVIVERS = new Map<string, (body: unknown) => unknown>([
+  ['$number', (body) => Number(body)],
+  ['$bigint', (body) => BigInt(body as string)],
+  ['$undefined', () => undefined],
+  ['$date', (body) => new Date(Number(body))],
+  ['$bytes', (body) => new Uint8Array(Buffer.from(body as string, 'base64'))],
+  ['$map', (body) => new Map(revive(body) as [unknown, unknown][])],
+  ['$set', (body) => new Set(revive(body) as unknown[])],
+]);
+
+function revive(value: unknown): unknown {
+  if (typeof value !== 'object' || value === null) return value;
+  if (Array.isArray(value)) return value.map(revive);
+  const entries: [string, unknown][] = [];
+  for (const [name, item] of Object.entries(value)) {
+    const isEscaped = name.startsWith('$$');
+    if (!isEscaped && name.startsWith('$')) {
+      const reviver = REVIVERS.get(name);
+      if (reviver === undefined) throw new Error(`unknown tag ${show(name)}`);
+      return reviver(item);
+    }
+    entries.push([isEscaped ? name.slice(1) : name, revive(item)]);
+  }
+  // Unlike an assignment, this makes `__proto__` an ordinary property.
+  return Object.fromEntries(entries);
+}
+
+/** Returns a record without an expiry time. It shares no memory with `value`. */
+export function encodeValue(value: unknown): Uint8Array {
+  if (value === undefined) throw new InvalidArgumentError('cannot store undefined; store null, or delete the key');
+  if (types.isUint8Array(value)) return Buffer.concat([Uint8Array.of(BYTES), value]);
+  const tagger = new Tagger();
+  const record = Buffer.from(` ${JSON.stringify(tagger.convert(value))}`);
+  record[0] = tagger.hasTags ? TAGGED_JSON : JSON_TEXT;
+  return record;
+}
+
+/** Adds an expiry time, in Unix milliseconds, to a result of {@link encodeValue}. */
+export function withExpiry(record: Uint8Array, expiresMs: number): Uint8Array {
+  const expiring = new Uint8Array(record.length + 8);
+  expiring[0] = (record[0] as number) | EXPIRES;
+  viewOf(expiring).setFloat64(1, expiresMs);
+  expiring.set(record.subarray(1), 9);
+  return expiring;
+}
+
+function expires(record: Uint8Array): boolean {
+  return record.length >= 9 && ((record[0] as number) & 0xf0) === EXPIRES;
+}
+
+export function expiryOf(record: Uint8Array | undefined): number | undefined {
+  return record !== undefined && expires(record) ? viewOf(record).getFloat64(1) : undefined;
+}
+
+/** Whether `record` exists and has not expired at `nowMs`. */
+export function isLive(record: Uint8Array | undefined, nowMs: number): record is Uint8Array {
+  return record !== undefined && (expiryOf(record) ?? Infinity) > nowMs;
+}
+
+export function decodeValue<T>(storedKey: Uint8Array, record: Uint8Array): T {
+  const hasExpiry = expires(record);
+  const kind = (record[0] ?? 0) ^ (hasExpiry ? EXPIRES : 0);
+  const payload = record.subarray(hasExpiry ? 9 : 1);
+  if (kind === BYTES) return copyBytes(payload) as T;
+  if (kind !== JSON_TEXT && kind !== TAGGED_JSON) throw new UnreadableEntryError(storedKey);
+  try {
+    const parsed: unknown = JSON.parse(Buffer.from(payload.buffer, payload.byteOffset, payload.length).toString());
+    return (kind === JSON_TEXT ? parsed : revive(parsed)) as T;
+  } catch (error) {
+    throw new UnreadableEntryError(storedKey, error);
+  }
+}

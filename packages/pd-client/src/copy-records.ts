@@ -1,0 +1,92 @@
+/**
+ * The records of `tessera copy` in PD's meta storage. The command writes them, stores derive their write fence from
+ * them, and PD's console and metrics show them.
+ *
+ *   /tessera/copy/incoming   in the target: the progress of the copy, as JSON
+ *   /tessera/copy/outgoing   in the source, from the start of a cutover: the database has moved, as JSON
+ *
+ * Timestamps and cluster IDs are decimal strings.
+ */
+
+import { fromUtf8 } from '@tessera/base';
+import { PD_KEYS } from '@tessera/codec';
+
+/** The `request_source` of a copy's writes begins with this. */
+export const COPY_WRITER_PREFIX = 'tessera-copy/';
+/** A store admits the writes of a copy only this long after it last read the records. */
+export const WRITER_LEASE_MS = 5000;
+/** Every rejection by a write fence contains this text. */
+export const FENCED_TEXT = 'the database is read-only';
+
+export interface IncomingCopy {
+  /** Identifies the copy across all commands that work on it. */
+  readonly id: string;
+  readonly sourceId: string;
+  /** The location of the source, for display. */
+  readonly source: string;
+  /**
+   * `checking`: nothing has been written. `loading`: the snapshot is incomplete or unverified. `following`: the target
+   * has a state that the source once had. `done`: the target is open.
+   */
+  readonly phase: 'checking' | 'loading' | 'following' | 'done';
+  /** Whether the target stays read-only after the snapshot, until a cutover or a promotion. */
+  readonly follows: boolean;
+  /** How the target was opened. */
+  readonly outcome?: 'snapshot' | 'cutover' | 'promotion' | undefined;
+  /** The only `request_source` whose writes the stores admit. */
+  readonly writer: string;
+  /** The target has all transactions of the source up to this timestamp. */
+  readonly appliedTs: string;
+  /** The target may have transactions up to this timestamp, so the next batch must not end before it. */
+  readonly pendingTs: string;
+  /** The mark in the source's history journal that was made before the last batch. */
+  readonly markTs?: string | undefined;
+  /** The start of the source's PD in which that mark was made and the position was reached. */
+  readonly startId?: number | undefined;
+  /** The target has all changes of raw keys up to this timestamp. */
+  readonly rawTs: string;
+  /** The key in hex at which loading continues. It is absent once the snapshot has been loaded. */
+  readonly nextKey?: string | undefined;
+  /** Whether the checksums must be compared before the copy counts as complete. */
+  readonly mustVerify: boolean;
+  /** How far the target was behind the source at `savedTs`. */
+  readonly lagMs: number;
+  /** The failure that the command is retrying, or with which it has exited. */
+  readonly error?: string | undefined;
+  /** Why the source no longer receives the writes of the applications. */
+  readonly sourceFailure?: string | undefined;
+  /** Set if the source has received raw keys of API V1, which cannot be followed. */
+  readonly hasRawKeys?: boolean | undefined;
+  /** The target's timestamp when the record was saved. */
+  readonly savedTs: string;
+}
+
+export interface OutgoingCopy {
+  readonly targetId: string;
+  /** The location of the target, for display. */
+  readonly target: string;
+}
+
+/** Stores reject every write with `reason`, except those of `writer`. */
+export interface WriteFenceState {
+  readonly reason: string;
+  readonly writer?: string | undefined;
+}
+
+/** Returns the value of one of PD's keys. */
+export type ReadKey = (key: string) => Uint8Array | undefined;
+
+export function recordAt<T>(read: ReadKey, key: string): T | undefined {
+  const value = read(key);
+  return value && (JSON.parse(fromUtf8(value)) as T);
+}
+
+export function writeFenceOf(read: ReadKey): WriteFenceState | undefined {
+  const incoming = recordAt<IncomingCopy>(read, PD_KEYS.incomingCopy);
+  if (incoming !== undefined && incoming.phase !== 'done') {
+    const advice = 'Open it with "tessera copy cutover", or with "tessera copy promote" if the source is lost';
+    return { reason: `${FENCED_TEXT}, because it is a copy of ${incoming.source}. ${advice}`, writer: incoming.writer };
+  }
+  const outgoing = recordAt<OutgoingCopy>(read, PD_KEYS.outgoingCopy);
+  return outgoing && { reason: `${FENCED_TEXT}, because it has moved to ${outgoing.target}. Connect to that database` };
+}

@@ -1,0 +1,138 @@
+/** Shows the state of the cluster's backups, and of a copy into or out of it, in the console and the metrics. */
+import { type CopyStatus, copyStatusOf } from '@tessera/backup/copy-status';
+import { BACKUP_PREFIXES, type BackupStatus, backupStatusOf } from '@tessera/backup/status';
+import { describeError, EMPTY_BYTES, fromUtf8 } from '@tessera/base';
+import { PD_KEYS, physicalMsOf } from '@tessera/codec';
+import type { Problem } from '@tessera/dashboard/api';
+import { type PdServiceHost, span } from '@tessera/pd/service-host';
+
+/** A daily backup may be late once. */
+const OLD_BACKUP_MS = 2 * 86_400_000;
+
+export function backupStatus({ storage, clock }: PdServiceHost): BackupStatus {
+  const pairs = BACKUP_PREFIXES.flatMap((prefix) => storage.list(prefix));
+  try {
+    return backupStatusOf(new Map(pairs.map(({ key, value }) => [key, value])), clock.wallMs());
+  } catch (error) {
+    // Clients of the etcd API can store any bytes under these keys.
+    const failure = {
+      kind: 'log',
+      message: `The backup records in PD cannot be decoded: ${describeError(error)}`,
+    } as const;
+    return {
+      log: undefined,
+      schedule: undefined,
+      progress: undefined,
+      intervals: [],
+      restorable: undefined,
+      needsRun: false,
+      failures: [failure],
+    };
+  }
+}
+
+export function backupReports(host: PdServiceHost): void {
+  host.addGauge({
+    name: 'tessera_pd_backup_failing',
+    help: '1 if the log backup or the scheduled full backups are failing or overdue',
+    label: 'type',
+    values() {
+      const kinds = backupStatus(host).failures.map(({ kind }) => kind);
+      return { log: Number(kinds.includes('log')), full: Number(kinds.includes('full')) };
+    },
+  });
+  host.addGauge({
+    name: 'tessera_pd_backup_timestamp_seconds',
+    help: 'Unix time of the log checkpoint, the last scheduled full backup, and both ends of the restorable range',
+    label: 'type',
+    values() {
+      const { log, progress, restorable } = backupStatus(host);
+      const seconds = (ms: number | undefined) => ms && ms / 1000;
+      return {
+        'log-checkpoint': seconds(log && physicalMsOf(log.checkpoint)),
+        'last-full': seconds(progress?.lastFullMs),
+        'restorable-from': seconds(restorable?.fromMs),
+        'restorable-to': seconds(restorable?.toMs),
+      };
+    },
+  });
+  host.extendConsole({
+    problems(isEmbedded) {
+      const status = backupStatus(host);
+      const todo = 'Recent changes may not be restorable. For details, run: tessera backup status';
+      const failures = status.failures.map(({ message }): Problem => ({ level: 'bad', what: `${message}.`, todo }));
+      // The application of an embedded database decides about its backups.
+      return isEmbedded ? failures : [...failures, ...missingBackupProblems(host, status)];
+    },
+    overview() {
+      const { log, restorable } = backupStatus(host);
+      const { fromMs: restorableFromMs, toMs: restorableToMs } = restorable ?? {};
+      return { backups: log && { logUpToMs: physicalMsOf(log.checkpoint), restorableFromMs, restorableToMs } };
+    },
+  });
+}
+
+/** A schedule reports its own failures. A log backup is restorable only with a backup that was taken after its start. */
+function missingBackupProblems({ storage, clock }: PdServiceHost, { schedule, log }: BackupStatus): Problem[] {
+  if (schedule !== undefined) return [];
+  const todo = 'To take backups regularly, run: tessera backup schedule set STORAGE_URL';
+  const lastMs = Number(fromUtf8(storage.get(PD_KEYS.lastBackup) ?? EMPTY_BYTES)) || undefined;
+  if (lastMs === undefined) return [{ level: 'warn', what: 'No backup of the cluster has been recorded.', todo }];
+  const ageMs = clock.wallMs() - lastMs;
+  if (ageMs < OLD_BACKUP_MS || (log !== undefined && lastMs >= physicalMsOf(log.startTs))) return [];
+  return [{ level: 'warn', what: `The last backup is ${span(ageMs)} old.`, todo }];
+}
+
+function copyStatus({ storage, tso }: PdServiceHost): CopyStatus {
+  try {
+    return copyStatusOf((key) => storage.get(key), tso.nowMs);
+  } catch (error) {
+    const failure = `The copy records in PD cannot be decoded: ${describeError(error)}`;
+    return { incoming: undefined, outgoing: undefined, lagMs: undefined, failure };
+  }
+}
+
+export function copyReports(host: PdServiceHost): void {
+  const inProgress = () => {
+    const { incoming, lagMs, failure } = copyStatus(host);
+    return incoming && lagMs !== undefined ? { ...incoming, lagMs, failure } : undefined;
+  };
+  host.addGauge({
+    name: 'tessera_pd_copy_lag_seconds',
+    help: 'How far this database is behind the source of its copy',
+    label: 'source',
+    values: (copy = inProgress()) => (copy ? { [copy.source]: copy.lagMs / 1000 } : {}),
+  });
+  host.addGauge({
+    name: 'tessera_pd_copy_failing',
+    help: '1 if the copy into this database is stopped, failing, over a minute behind, or its source has moved',
+    label: 'source',
+    values: (copy = inProgress()) => (copy ? { [copy.source]: Number(copy.failure !== undefined) } : {}),
+  });
+  host.extendConsole({
+    problems() {
+      const { outgoing, failure } = copyStatus(host);
+      const todo = 'This database lacks recent changes. For details, run: tessera copy status';
+      if (failure !== undefined) return [{ level: 'bad', what: `${failure}.`, todo }];
+      if (outgoing === undefined) return [];
+      const what = `This database is read-only, because it has moved to ${outgoing.target}.`;
+      return [{ level: 'warn', what, todo: 'Point the applications at that database.' }];
+    },
+    overview() {
+      const copy = inProgress();
+      return { copy: copy && { source: copy.source, isLoading: copy.phase !== 'following', lagMs: copy.lagMs } };
+    },
+    conditions() {
+      const { incoming, outgoing } = copyStatus(host);
+      const moved = outgoing && `The database became read-only for a cutover to ${outgoing.target}.`;
+      const copied =
+        incoming?.outcome === undefined
+          ? incoming && `The database became a read-only copy of ${incoming.source}.`
+          : `The copy of ${incoming.source} ended with a ${incoming.outcome}, and the database accepts writes.`;
+      return [
+        { name: 'copy/incoming', began: copied },
+        { name: 'copy/outgoing', began: moved, ended: 'The database was reopened for writes.' },
+      ];
+    },
+  });
+}

@@ -1,0 +1,110 @@
+/** The console's API for the queues of the key-value API: their counts and jobs, and changes to single jobs. */
+import { inspect } from 'node:util';
+import type { Client } from '@tessera/client';
+import type { JobChange, QueueJobs, QueueSummary, Queues } from '@tessera/dashboard/api';
+import { JOB_STATES, JobStore, Layout, namespaces, QueueReader, QueueRecords, type Reader } from '@tessera/kv-format';
+import type { PdServiceHost } from '@tessera/pd/service-host';
+import { API, HttpError, keyspaceParam, type RouteRequest, type Router } from '@tessera/pd/service-host';
+import type { ConsoleClients } from './clients.ts';
+
+/** These limits bound the work of one request, which the page repeats every few seconds. */
+const NAMESPACES_MAX = 1000;
+const QUEUES_MAX = 100;
+const KEYS_MAX = 10_000;
+const PAGE_JOBS = 25;
+const VALUE_LENGTH_MAX = 500;
+const ACTIONS: readonly JobChange['action'][] = ['cancel', 'revive', 'discard', 'cancelRepeat'];
+
+export function registerQueuePages(router: Router, pd: PdServiceHost, clients: ConsoleClients): void {
+  router.on('GET', `${API}/queues`, (request) => clients.use(request.user, keyspaceParam(request), listQueues));
+  router.on('GET', `${API}/queues/jobs`, (request) =>
+    clients.use(request.user, keyspaceParam(request), (client) => listJobs(client, request)),
+  );
+  router.on('POST', `${API}/queues/jobs`, async (request) => {
+    if (!pd.settings.current['dashboard.allow-writes']) {
+      throw new HttpError(403, 'changing jobs is disabled: set dashboard.allow-writes to true');
+    }
+    await clients.use(request.user, keyspaceParam(request), (client) => changeJob(client, request));
+    return 'changed';
+  });
+}
+
+async function listQueues(client: Client): Promise<Queues> {
+  const reader = await readerOf(client);
+  const queues: QueueSummary[] = [];
+  let visited = 0;
+  for await (const namespace of namespaces(reader.source)) {
+    if (++visited > NAMESPACES_MAX) return { queues, isPartial: true };
+    const section = new Layout(namespace).queues;
+    for await (const name of section.names(reader.source)) {
+      if (queues.length === QUEUES_MAX) return { queues, isPartial: true };
+      const records = new QueueRecords(section, name);
+      const counts = await new QueueReader(records, reader, client.core, KEYS_MAX).counts();
+      // Delayed and active jobs are counted by one scan.
+      const scanned = { ...counts, delayed: counts.delayed + counts.active, active: counts.delayed + counts.active };
+      const capped = JOB_STATES.filter((state) => scanned[state] >= KEYS_MAX);
+      queues.push({ namespace, name, counts, capped, ...((await records.isPaused(reader)) && { isPaused: true }) });
+    }
+  }
+  return { queues, isPartial: false };
+}
+
+async function listJobs(client: Client, request: RouteRequest): Promise<QueueJobs> {
+  const wanted = request.query.get('state') || undefined;
+  const state = JOB_STATES.find((one) => one === wanted);
+  if (state !== wanted)
+    throw new HttpError(400, `state must be one of ${JOB_STATES.join(', ')}, got ${JSON.stringify(wanted)}`);
+  const reader = new QueueReader(queueParam(request), await readerOf(client), client.core, KEYS_MAX);
+  const { jobs, cursor } = await reader.list({ state, limit: PAGE_JOBS, cursor: request.query.get('cursor') });
+  return {
+    jobs: jobs.map(({ id, state, value, attempts, dueAt, error, failedAt }) => ({
+      id,
+      state,
+      value: textOf(value),
+      attempts,
+      dueMs: dueAt?.getTime(),
+      error,
+      failedMs: failedAt?.getTime(),
+    })),
+    next: cursor,
+    repeats: (await reader.repeats()).map(({ name, cron, timezone, everyMs = 0, nextAt }) => ({
+      name,
+      schedule: cron === undefined ? `every ${everyMs / 1000} s` : `${cron} (${timezone})`,
+      nextMs: nextAt.getTime(),
+    })),
+  };
+}
+
+async function changeJob(client: Client, request: RouteRequest): Promise<void> {
+  const { action, id } = (request.json() ?? {}) as JobChange;
+  if (!ACTIONS.includes(action) || typeof id !== 'string') {
+    throw new HttpError(400, `the body must have an id and an action, which is one of ${ACTIONS.join(', ')}`);
+  }
+  const store = new JobStore(queueParam(request));
+  const isFound = await client.transaction((source) => {
+    const { startTs } = source;
+    return store[action](
+      { source, nowMs: client.core.clock.steadyMs(startTs), calendarMs: client.core.clock.calendarMs(startTs) },
+      id,
+    );
+  });
+  if (isFound) return;
+  const duplicate = action === 'revive' ? ', or another job has its deduplication key' : '';
+  throw new HttpError(409, `job ${id} no longer exists, or its state has changed${duplicate}`);
+}
+
+function queueParam({ query }: RouteRequest): QueueRecords {
+  const name = query.get('queue') ?? '';
+  if (name === '') throw new HttpError(400, 'the parameter queue is missing; set it to the name of a queue');
+  return new QueueRecords(new Layout(query.get('namespace') || 'default').queues, name);
+}
+
+async function readerOf(client: Client): Promise<Reader> {
+  const source = await client.snapshot();
+  return { source, nowMs: client.core.clock.steadyMs(source.ts) };
+}
+
+function textOf(value: unknown): string {
+  const text = inspect(value, { depth: 4, breakLength: Infinity, compact: true, maxStringLength: VALUE_LENGTH_MAX });
+  return text.length <= VALUE_LENGTH_MAX ? text : `${text.slice(0, VALUE_LENGTH_MAX)}…`;
+}

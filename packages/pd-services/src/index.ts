@@ -1,0 +1,15 @@
+/** A PD member of a cluster, with all its services. */
+import type { Env } from '@tessera/env';
+import { MANAGEMENT, type Pd, type PdConfig, type PdOptions } from '@tessera/pd';
+import { assemblePd } from './assemble.ts';
+
+/**
+ * Starts a PD member. Resolves when the cluster has an ID and a leader, so the initial members of a new cluster must be
+ * started together.
+ *
+ * Rejects with ConfigError if the config is invalid, DiskError if the data directory is in use, JournalCorruptError if
+ * the journal is corrupt, and NetworkError if a port is in use.
+ */
+export function createPd(env: Env, config: PdConfig, options: PdOptions = {}): Promise<Pd> {
+  return assemblePd(env, config, options, MANAGEMENT);
+}
