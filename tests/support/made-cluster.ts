@@ -7,12 +7,12 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { silentLogger } from '@tessera/base';
+import { encodeStoreReport, type LoadReport } from '@tessera/codec/store-report';
 import type { Env, HttpResponse } from '@tessera/env';
 import { createNodeEnv } from '@tessera/env/node';
 import { type ClientStream, GrpcClient } from '@tessera/grpc';
 import { parsePdConfig } from '@tessera/pd';
 import { createPd } from '@tessera/pd-services';
-import { encodeLoadReport, type LoadReport } from '@tessera/profiling/load-report';
 import * as pdpb from '@tessera/proto/pdpb';
 
 const { PD } = pdpb;
@@ -175,7 +175,7 @@ export class MadeCluster implements AsyncDisposable {
         bytesRead: read,
         bytesWritten: written,
         slowScore: 1,
-        opLatencies: load === undefined ? [] : encodeLoadReport(load),
+        opLatencies: load === undefined ? [] : encodeStoreReport({ load: load }),
         interval,
       };
       await this.#client.unary(PD.StoreHeartbeat, { header: this.#header, stats });

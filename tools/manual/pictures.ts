@@ -6,7 +6,7 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { toHex, utf8 } from '@tessera/base';
 import { VERSION } from '@tessera/base/version';
-import { LATENCY_BOUNDS, type LoadReport } from '@tessera/profiling/load-report';
+import { LATENCY_BOUNDS, type LoadReport } from '@tessera/codec/store-report';
 import { chromiumPath, openBrowser } from '../../tests/support/browser.ts';
 import { MadeCluster } from '../../tests/support/made-cluster.ts';
 import { ROOT } from '../house.ts';

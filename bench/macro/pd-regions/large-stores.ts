@@ -11,10 +11,10 @@
 import { createInterface } from 'node:readline';
 import { setTimeout as pause } from 'node:timers/promises';
 import { must, silentLogger } from '@tessera/base';
+import { encodeStoreReport } from '@tessera/codec/store-report';
 import { createNodeEnv } from '@tessera/env/node';
 import { type ClientStream, GrpcClient } from '@tessera/grpc';
 import type { LightRegion } from '@tessera/pd/testing';
-import { encodeLoadReport } from '@tessera/profiling/load-report';
 import { PD, type RegionHeartbeatRequestInit } from '@tessera/proto/pdpb';
 import { HOSTS, placeRegions, STORES, STORES_PER_HOST, ZONES } from './large-layout.ts';
 
@@ -144,7 +144,7 @@ class Store {
       interval: { startTimestamp: endTimestamp - 10, endTimestamp },
       bytesWritten: 1e7,
       keysWritten: 1e4,
-      opLatencies: encodeLoadReport({ intervalMs: 10_000, ...counts, ...usage }),
+      opLatencies: encodeStoreReport({ load: { intervalMs: 10_000, ...counts, ...usage } }),
     };
     void this.#client?.unary(PD.StoreHeartbeat, { header, stats }).catch(ignore);
   }

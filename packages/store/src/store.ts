@@ -2,7 +2,7 @@
  * Assembles a store. All dependencies are injected as ports and configuration, so that `main`, tests and the simulator
  * build it in the same way. Components start in TiKV's order and stop in reverse order.
  */
-import { certificateMetrics, encodeNotices, expiriesOf } from '@tessera/access/notices';
+import { certificateMetrics, expiriesOf } from '@tessera/access/notices';
 import { describeError, must, redactingLogger } from '@tessera/base';
 import { warnOfUnapplied } from '@tessera/base/config';
 import { type Env, endsWithin, withDescriptorRetries } from '@tessera/env';
@@ -329,7 +329,7 @@ function startReporting(storeContext: StoreContext, replication: Replicated, ser
     replication: new ReplicationModes(store, pd, log),
     amnesia: store.amnesia,
     diskHealth: store.diskHealth,
-    notices: () => encodeNotices({ expiries: expiries(), unkept: config.unkeptPromises }),
+    notices: () => ({ expiries: expiries(), unkept: config.unkeptPromises }),
     isStopping: () => store.isStopping,
     confirmOnlyVoters: () =>
       // The next heartbeat tries again if PD is unreachable.

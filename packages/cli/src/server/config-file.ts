@@ -1,6 +1,7 @@
 /** Reads the config file of a command, and prints the result of `--config-check`. */
-import { type CertificateExpiry, expiriesOf, type Notices } from '@tessera/access/notices';
+import { expiriesOf } from '@tessera/access/notices';
 import { decodePemFile, decodeTextFile, describeError, isoTime } from '@tessera/base';
+import type { CertificateExpiry, Notices } from '@tessera/codec/store-report';
 import { inspectTls } from '@tessera/env/node';
 import { UsageError } from '../common/failure.ts';
 import { readInput } from '../common/input.ts';

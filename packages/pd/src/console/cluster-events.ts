@@ -5,7 +5,7 @@
  */
 
 import { PD_KEYS } from '@tessera/codec';
-import { decodeLoadReport } from '@tessera/profiling/load-report';
+import { decodeStoreReport } from '@tessera/codec/store-report';
 import type { StoreInfo } from '../cluster/stores.ts';
 import type { PdContext } from '../context.ts';
 import { type EventLog, type NewEvent, parseStored } from './event-log.ts';
@@ -125,13 +125,13 @@ function storeFacts(pd: PdContext, store: StoreInfo): [string, Fact][] {
   const name = `Store ${meta.id} (${meta.address})`;
   const event = (kind: NewEvent['kind'], text: string): NewEvent => ({ kind, what: `${name} ${text}.` });
   const state = stateOf(pd, store);
-  const named = (prefix: string) => stats?.opLatencies.find(({ key }) => key.startsWith(prefix));
+  const { load, recoveringPeers, diskFault } = decodeStoreReport(stats?.opLatencies);
   /** A condition that begins and ends. */
   const condition = (kind: NewEvent['kind'], isOn: boolean, began: string, ended: string): Fact => ({
     value: stats && String(isOn),
     event: (before) => (isOn || before !== undefined ? event(kind, isOn ? began : ended) : undefined),
   });
-  const release = decodeLoadReport(stats?.opLatencies)?.release;
+  const release = load?.release;
   const corruptFiles = stats?.corruptFiles ?? 0;
   const facts: Readonly<Record<string, Fact>> = {
     state: {
@@ -159,15 +159,10 @@ function storeFacts(pd: PdContext, store: StoreInfo): [string, Fact][] {
       'is repairing replicas with corrupt data',
       'has no corrupt replicas left',
     ),
-    log: condition(
-      'repair',
-      Number(named('raft-log-recovering-peers')?.value ?? 0) > 0,
-      'is recovering lost raft log entries',
-      'has recovered its raft log',
-    ),
+    log: condition('repair', recoveringPeers > 0, 'is recovering lost raft log entries', 'has recovered its raft log'),
     disk: condition(
       'failover',
-      (named('disk-slow:') ?? named('disk-stalled:')) !== undefined,
+      diskFault !== undefined,
       'reports a slow or stalled disk',
       'reports that its disk has recovered',
     ),

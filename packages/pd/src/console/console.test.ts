@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { encodeStoreReport } from '@tessera/codec/store-report';
 import type {
   Busy,
   Flame,
@@ -12,7 +13,6 @@ import type {
   StoreSettings,
 } from '@tessera/dashboard/api';
 import type { HttpResponse } from '@tessera/env';
-import { encodeLoadReport } from '@tessera/profiling/load-report';
 import * as pdpb from '@tessera/proto/pdpb';
 import { Fixture, REGION, STORE } from '../testing/fixture.ts';
 import { slowGroups } from './slow-groups.ts';
@@ -341,7 +341,9 @@ test('console: a shared disk is counted once, and each store is listed with its 
   const counts = { intervalMs: 10_000, requests: 0, regionErrors: 0, conflicts: 0, failures: 0, latencies: [] };
   const report = (id: number) => {
     const disk = { id, totalBytes: 1000, freeBytes: 900 };
-    return encodeLoadReport({ ...counts, cpuMs: 0, memoryBytes: 0, disk, release: '0.3.1-rc.1', isEmbedded: false });
+    return encodeStoreReport({
+      load: { ...counts, cpuMs: 0, memoryBytes: 0, disk, release: '0.3.1-rc.1', isEmbedded: false },
+    });
   };
   const stores: readonly (readonly [gitHash: string, stats: Partial<pdpb.StoreStatsInit>])[] = [
     ['tessera', { opLatencies: report(7) }],

@@ -1,8 +1,9 @@
 /** What the console and the metrics report about settings, certificates and stores during maintenance. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { encodeNotices, expiriesOf } from '@tessera/access/notices';
+import { expiriesOf } from '@tessera/access/notices';
 import { fromUtf8 } from '@tessera/base';
+import { encodeNotices } from '@tessera/codec/store-report';
 import type { Overview } from '@tessera/dashboard/api';
 import { PD } from '@tessera/proto/pdpb';
 import { parsePdConfig } from '../config/config.ts';

@@ -1,8 +1,8 @@
 /** The console's overview API: a summary of the cluster and a list of its problems. */
 
 import { VERSION } from '@tessera/base/version';
+import { type DiskReport, decodeStoreReport } from '@tessera/codec/store-report';
 import type { Leaving, Load, Overview, Problem, StoreRow } from '@tessera/dashboard/api';
-import { type DiskReport, decodeLoadReport } from '@tessera/profiling/load-report';
 import * as metapb from '@tessera/proto/metapb';
 import { Survey } from '../cluster/region-scan.ts';
 import type { StoreInfo } from '../cluster/stores.ts';
@@ -29,7 +29,7 @@ export function registerOverview(router: Router, pd: PdContext, extensions: read
     const pacer = new Pacer(pd.clock);
     const members = pd.cluster.stores.all().filter(({ meta }) => meta.state !== metapb.StoreState.Tombstone);
     const stores = await pacer.map(members, (store) => storeRow(pd, store));
-    const reports = await pacer.map(members, ({ stats }) => decodeLoadReport(stats?.opLatencies));
+    const reports = await pacer.map(members, ({ stats }) => decodeStoreReport(stats?.opLatencies).load);
     const isEmbedded = reports.some((report) => report?.isEmbedded);
     const ofServices = extensions.flatMap((extension) => extension.problems?.(isEmbedded) ?? []);
     const problems = await problemsOf(pd, stores, found, ofServices, pacer);
@@ -103,7 +103,7 @@ function diskTotals(stores: readonly StoreRow[], disks: readonly (DiskReport | u
 function releaseOf({ meta, stats }: StoreInfo): string {
   if (/^(?!tessera)./.test(meta.gitHash)) return `TiKV ${meta.version}`;
   if (stats === undefined) return 'unknown';
-  return decodeLoadReport(stats.opLatencies)?.release ?? 'before 0.3.0';
+  return decodeStoreReport(stats.opLatencies).load?.release ?? 'before 0.3.0';
 }
 
 function storeRow(pd: PdContext, store: StoreInfo): StoreRow {

@@ -1,9 +1,8 @@
 /** Describes the cluster's current problems and their remedies. Each problem is listed once, most severe first. */
 
-import { decodeNotices, type Notices } from '@tessera/access/notices';
+import { decodeStoreReport, type Notices, type StoreReport } from '@tessera/codec/store-report';
 import type { Problem, StoreRow } from '@tessera/dashboard/api';
 import { REGIONS_NOT_CHECKED } from '@tessera/dashboard/api';
-import { decodeLoadReport } from '@tessera/profiling/load-report';
 import { isVoter } from '../cluster/region-peers.ts';
 import { scanRegions } from '../cluster/region-scan.ts';
 import type { Pacer } from '../common/pacer.ts';
@@ -155,9 +154,12 @@ function storeProblems(pd: PdContext, store: StoreRow): Problem[] {
     });
   }
   if (!away) problems.push(...corruptionProblems(pd, store, name, link));
-  const disk = away ? undefined : diskProblem(pd, store.id, name, link);
-  if (disk !== undefined) problems.push(disk);
-  else if (!away && store.slowScore >= SLOW_SCORE) {
+  const report = decodeStoreReport(pd.cluster.stores.get(store.id)?.stats?.opLatencies);
+  if (!away && report.diskFault !== undefined) {
+    const { condition, directory } = report.diskFault;
+    const what = `${name} reports that the disk of ${directory} is ${condition}.`;
+    problems.push({ level: condition === 'stalled' ? 'bad' : 'warn', what, todo: DISK_REMEDY, link });
+  } else if (!away && store.slowScore >= SLOW_SCORE) {
     problems.push({
       level: 'warn',
       what: `${name} is slow (slow score ${store.slowScore} of 100).`,
@@ -165,14 +167,14 @@ function storeProblems(pd: PdContext, store: StoreRow): Problem[] {
       link: `#/slow?store=${store.id}`,
     });
   }
-  if (!away) problems.push(...logLossProblems(pd, store.id, name), ...hostProblems(pd, store.id, name));
+  if (!away) problems.push(...logLossProblems(report, name, link), ...hostProblems(pd, store.id, report, name));
   return problems;
 }
 
 /** Reports a clock that differs from the PD leader's, and limits that are too low for a store. */
-function hostProblems(pd: PdContext, storeId: number, name: string): Problem[] {
+function hostProblems(pd: PdContext, storeId: number, { load }: StoreReport, name: string): Problem[] {
   const { stats, lastHeartbeatMs = 0 } = pd.cluster.stores.get(storeId) ?? {};
-  const { descriptorsMax = Infinity, memoryTotalBytes = Infinity } = decodeLoadReport(stats?.opLatencies) ?? {};
+  const { descriptorsMax = Infinity, memoryTotalBytes = Infinity } = load ?? {};
   const problems: Problem[] = [];
   const sentSeconds = stats?.interval?.endTimestamp ?? 0;
   // The store rounds its time down to a second.
@@ -203,17 +205,6 @@ function hostProblems(pd: PdContext, storeId: number, name: string): Problem[] {
 
 const DISK_REMEDY = 'Check the disk. Leaders move to servers with faster disks, and return when it has recovered.';
 
-/** A store reports a slow or stalled disk in the key of a named value of its heartbeat. */
-function diskProblem(pd: PdContext, storeId: number, name: string, link: string): Problem | undefined {
-  for (const { key } of pd.cluster.stores.get(storeId)?.stats?.opLatencies ?? []) {
-    const [, condition, directory] = /^disk-(slow|stalled):(.*)$/s.exec(key) ?? [];
-    if (condition === undefined) continue;
-    const what = `${name} reports that the disk of ${directory} is ${condition}.`;
-    return { level: condition === 'stalled' ? 'bad' : 'warn', what, todo: DISK_REMEDY, link };
-  }
-  return undefined;
-}
-
 function corruptionProblems(pd: PdContext, { id }: StoreRow, name: string, link: string): Problem[] {
   const {
     corruptFiles = 0,
@@ -234,18 +225,17 @@ function corruptionProblems(pd: PdContext, { id }: StoreRow, name: string, link:
   return [{ level: 'warn', what, todo: `Check its disk, and run: tessera ctl store scrub ${id}`, link }];
 }
 
-/** Stores report these counts among the named values of their heartbeats. */
-function logLossProblems(pd: PdContext, storeId: number, name: string): Problem[] {
-  const values = pd.cluster.stores.get(storeId)?.stats?.opLatencies ?? [];
-  const valueFor = (wanted: string): number => Number(values.find(({ key }) => key === wanted)?.value ?? 0);
-  const link = `#/regions?store=${storeId}`;
-  const recovering = valueFor('raft-log-recovering-peers');
+function logLossProblems(
+  { recoveringPeers: recovering, logLosses }: StoreReport,
+  name: string,
+  link: string,
+): Problem[] {
   if (recovering > 0) {
     const what = `${name} may have lost raft log entries: ${count(recovering, 'replica')} cannot vote yet.`;
     const todo = 'They recover automatically when all other replicas are reachable. Start any store that is down.';
     return [{ level: 'warn', what, todo, link }];
   }
-  if (valueFor('raft-log-losses') === 0) return [];
+  if (logLosses === 0) return [];
   const what = `${name} has recovered from a corrupt raft log or an older copy of its directory.`;
   return [{ level: 'info', what, todo: 'Its log names the cause. Check its disk.', link }];
 }
@@ -370,7 +360,7 @@ async function noticeProblems(pd: PdContext, stores: readonly StoreRow[], pacer:
     ),
     ...(await pacer.map(
       stores.filter(({ state }) => state !== 'Tombstone'),
-      ({ id }) => [`store ${id}`, decodeNotices(pd.cluster.stores.get(id)?.stats?.opLatencies ?? [])] as const,
+      ({ id }) => [`store ${id}`, decodeStoreReport(pd.cluster.stores.get(id)?.stats?.opLatencies).notices] as const,
     )),
   ];
   const nowMs = pd.clock.wallMs();

@@ -1,6 +1,7 @@
-/** The notices of all PD members, which the leader collects for the console: see `@tessera/access/notices`. */
-import { decodeNotices, encodeNotices, expiriesOf, type Notices } from '@tessera/access/notices';
+/** The notices of all PD members, which the leader collects for the console: see `@tessera/codec/store-report`. */
+import { expiriesOf } from '@tessera/access/notices';
 import type { ServerTls } from '@tessera/access/tls';
+import { decodeNotices, encodeNotices, type Notices } from '@tessera/codec/store-report';
 import type { GrpcServer } from '@tessera/grpc';
 import { NoticesResponse, Peer } from '@tessera/proto/pdpeer';
 import { unkeptPromisesOf } from '../config/config.ts';

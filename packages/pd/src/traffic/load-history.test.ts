@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { encodeLoadReport, type LoadReport } from '@tessera/profiling/load-report';
+import { encodeStoreReport, type LoadReport } from '@tessera/codec/store-report';
 import { StoreStats, type StoreStatsInit } from '@tessera/proto/pdpb';
 import { LoadHistory } from './load-history.ts';
 
@@ -21,7 +21,7 @@ const IDLE: LoadReport = {
 
 const decoded = (init: StoreStatsInit): StoreStats => StoreStats.decode(StoreStats.encode(init));
 const stats = (storeId: number, load: Partial<LoadReport>): StoreStats =>
-  decoded({ storeId, opLatencies: encodeLoadReport({ ...IDLE, ...load }) });
+  decoded({ storeId, opLatencies: encodeStoreReport({ load: { ...IDLE, ...load } }) });
 
 test('load history: the cluster has the sum of the rates, and the percentiles of the merged histograms', () => {
   const history = new LoadHistory();

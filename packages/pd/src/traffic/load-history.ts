@@ -6,8 +6,9 @@
  * Each store has a ring of 360 ten-second slots, which takes 45 KB. A heartbeat is added to every slot that its
  * interval covers, together with the length of that interval. Rates are therefore right for any heartbeat interval.
  */
+
+import { decodeStoreReport, LATENCY_BOUNDS } from '@tessera/codec/store-report';
 import type { LoadPoint } from '@tessera/dashboard/api';
-import { decodeLoadReport, LATENCY_BOUNDS } from '@tessera/profiling/load-report';
 import type * as pdpb from '@tessera/proto/pdpb';
 
 const SLOT_MS = 10_000;
@@ -98,7 +99,7 @@ export class LoadHistory {
 
 /** Returns the fields of a slot, or undefined for an embedded store that serves no console. */
 function sampleOf({ opLatencies, cpuUsages, queryStats, interval }: pdpb.StoreStats): number[] | undefined {
-  const report = decodeLoadReport(opLatencies);
+  const report = decodeStoreReport(opLatencies).load;
   if (report !== undefined) {
     const { requests, regionErrors, conflicts, failures, cpuMs = Number.NaN, memoryBytes = Number.NaN } = report;
     const seconds = report.intervalMs / 1000;

@@ -3,13 +3,13 @@
  * then repeats the checks that it had to skip. If one fails, the store stops with the error that its start would have
  * had.
  */
+import { decodeStoreReport } from '@tessera/codec/store-report';
 import { sleep } from '@tessera/env';
 import type * as metapb from '@tessera/proto/metapb';
 import { isOnlyVoter, type RaftStoreApi } from '@tessera/raftstore';
 import { reportedVersion } from '../common/reported-version.ts';
 import { StoreError, type StoreIdent } from '../common/store-ident.ts';
 import { knownStoreOf } from '../common/store-kinds.ts';
-import { LOG_POSITION_KEY } from '../pd/store-heartbeat.ts';
 import type { BootOptions, StoreContext } from '../store-context.ts';
 import { describeStore, isSnapshotRecovering, joinCluster, registeredStores, retryWhilePdIsDown } from './boot.ts';
 import { rejectDuplicateStore } from './duplicate-store.ts';
@@ -41,8 +41,7 @@ export async function checkForOlderCopy(
     );
   }
   const { stats } = await retryWhilePdIsDown(context, 'own store', (abortable) => pd.getStore(own.id, abortable));
-  const position = stats?.opLatencies.find(({ key }) => key === LOG_POSITION_KEY)?.value ?? 0;
-  store.amnesia.checkPosition(Number(position), 'PD');
+  store.amnesia.checkPosition(decodeStoreReport(stats?.opLatencies).logPosition, 'PD');
   // Registering replaces PD's evidence, so a loss must be on disk first.
   if (!store.amnesia.suspectsAllIds) return;
   await store.raftLog.flushed();

@@ -6,8 +6,8 @@
  * the client sees.
  */
 
+import { LATENCY_BOUNDS, type RequestCounts } from '@tessera/codec/store-report';
 import type { Clock } from '@tessera/env';
-import { LATENCY_BOUNDS, type RequestCounts } from '@tessera/profiling/load-report';
 import { exponentialBuckets, family, HistogramFamily, type Sample } from '@tessera/profiling/metrics';
 import type { KeyErrorInit } from '@tessera/proto/kvrpcpb';
 import { CoprocessorMetrics } from './coprocessor-metrics.ts';

@@ -1,8 +1,7 @@
 /** Turns the store's cumulative counters into the load report of each heartbeat, from which PD draws its charts. */
 import { VERSION } from '@tessera/base/version';
+import type { DiskReport, LoadReport, RequestCounts } from '@tessera/codec/store-report';
 import type { Env } from '@tessera/env';
-import { type DiskReport, encodeLoadReport, type RequestCounts } from '@tessera/profiling/load-report';
-import type { RecordPairInit } from '@tessera/proto/pdpb';
 
 export interface LoadReporterParts extends Pick<Env, 'clock' | 'memory'> {
   readonly descriptorsMax?: number | undefined;
@@ -27,11 +26,11 @@ export class LoadReporter {
   }
 
   /** Returns the load since the previous call. */
-  take(): RecordPairInit[] {
+  take(): LoadReport {
     const { memory, space, cpuSeconds, isEmbedded, descriptorsMax } = this.#parts;
     const [last, now] = [this.#last, this.#read()];
     this.#last = now;
-    return encodeLoadReport({
+    return {
       intervalMs: now.atMs - last.atMs,
       requests: now.requests - last.requests,
       regionErrors: now.regionErrors - last.regionErrors,
@@ -45,7 +44,7 @@ export class LoadReporter {
       disk: space.fileSystem,
       release: VERSION,
       isEmbedded,
-    });
+    };
   }
 
   #read(): Reading {

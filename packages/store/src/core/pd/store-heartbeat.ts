@@ -2,7 +2,9 @@
  * Sends the store heartbeat to PD, every 10 s by default. Nothing is queued while PD is down, because the next
  * heartbeat reports the current state.
  */
+
 import { describeError, type Logger } from '@tessera/base';
+import { encodeStoreReport, type Notices } from '@tessera/codec/store-report';
 import type { Clock, DiskHealth, Timer } from '@tessera/env';
 import { type PdClient, PdError } from '@tessera/pd-client';
 import * as pdpb from '@tessera/proto/pdpb';
@@ -40,7 +42,7 @@ export interface StoreHeartbeatOptions {
   regions(): { readonly count: number; readonly busy: boolean };
   readonly diskHealth: DiskHealth;
   /** Returns the expiry of the certificates and the settings that are not enforced, for the console. */
-  notices(): readonly pdpb.RecordPairInit[];
+  notices(): Notices;
   isStopping(): boolean;
   /** Called after a loss of raft log entries. Rejects unless PD agrees on the regions that have no other voter. */
   confirmOnlyVoters(): Promise<void>;
@@ -83,14 +85,6 @@ const RECOVERY_MS = 60_000;
 
 /** The name under which the event loop's CPU usage is reported. TiKV reports its thread pools here. */
 const CPU_KEY = 'store-loop';
-
-/**
- * PD returns a store's last statistics unchanged, so these entries of `op_latencies` work with any PD. The position
- * lets the next start detect an older copy of the directory, and the console shows the replicas that are catching up.
- */
-export const LOG_POSITION_KEY = 'raft-log-position';
-const AMNESIA_KEY = 'raft-log-recovering-peers';
-const LOSSES_KEY = 'raft-log-losses';
 
 export class StoreHeartbeat {
   sent = 0;
@@ -222,6 +216,7 @@ export class StoreHeartbeat {
     const requests = reads.queries.reduce((sum, queries) => sum + queries, 0);
     const perSecond = requests / Math.max(1, now.atSeconds - last.atSeconds);
     this.trend = this.#trend.round(this.#options.syncMs(), perSecond);
+    const { condition, directory, delayMs } = diskHealth;
     return {
       storeId,
       capacity: space.capacityBytes,
@@ -233,7 +228,7 @@ export class StoreHeartbeat {
       receivingSnapCount: snapshots.receivingCount,
       applyingSnapCount: snapshots.applyingCount,
       snapshotStats: sent.map(snapshotStat),
-      isBusy: busy || diskHealth.condition === 'stalled',
+      isBusy: busy || condition === 'stalled',
       isStopping: this.#options.isStopping(),
       // Raft and apply run on the same event loop.
       isApplyBusy: busy,
@@ -246,23 +241,18 @@ export class StoreHeartbeat {
       keysRead: reads.keysRead,
       queryStats: queryStats(reads),
       cpuUsages: cpuUsages(last, now),
-      opLatencies: [
-        { key: LOG_POSITION_KEY, value: amnesia.position },
-        { key: AMNESIA_KEY, value: amnesia.peerCount },
-        { key: LOSSES_KEY, value: amnesia.counts['corrupt-log'] + amnesia.counts['older-copy'] },
-        ...diskRecords(diskHealth),
-        ...this.#options.notices(),
-        ...(this.#options.load?.take() ?? []),
-      ],
+      opLatencies: encodeStoreReport({
+        logPosition: amnesia.position,
+        recoveringPeers: amnesia.peerCount,
+        logLosses: amnesia.counts['corrupt-log'] + amnesia.counts['older-copy'],
+        diskFault: condition === 'healthy' ? undefined : { condition, directory, delayMs },
+        notices: this.#options.notices(),
+        load: this.#options.load?.take(),
+      }),
       peerStats: hotPeers(reads, now.atSeconds - last.atSeconds),
       interval: { startTimestamp: last.atSeconds, endTimestamp: now.atSeconds },
     };
   }
-}
-
-/** The key names the condition and the directory, which the console shows. */
-function diskRecords({ condition, directory, delayMs }: DiskHealth): pdpb.RecordPairInit[] {
-  return condition === 'healthy' ? [] : [{ key: `disk-${condition}:${directory}`, value: delayMs }];
 }
 
 function snapshotStat({ regionId, generateMs, sendMs, sizeBytes }: SentSnapshot): pdpb.SnapshotStatInit {

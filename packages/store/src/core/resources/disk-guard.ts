@@ -5,6 +5,7 @@
  * files that contain much garbage.
  */
 import { describeError, formatSize, type Logger } from '@tessera/base';
+import type { DiskReport } from '@tessera/codec/store-report';
 import { CF, type KvEngine, LsmEngine } from '@tessera/engine';
 import {
   type Clock,
@@ -18,7 +19,6 @@ import {
   type Timer,
   usageOfSpace,
 } from '@tessera/env';
-import type { DiskReport } from '@tessera/profiling/load-report';
 import type { RaftStoreApi } from '@tessera/raftstore';
 import type { ConfigKey, StoreConfig } from '../../config/items.ts';
 
