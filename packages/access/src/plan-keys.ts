@@ -1,7 +1,9 @@
 /**
  * The keys that a coprocessor request may read: its ranges, and the rows that an index lookup in its plan can reach.
  */
+
 import { concatBytes, EMPTY_BYTES } from '@tessera/base';
+import { KEYSPACE_PREFIX_BYTES, TXN_KEY_BYTE } from '@tessera/codec';
 import { BudgetError, checkBudget, DecodeError } from '@tessera/proto';
 import type * as coprocessor from '@tessera/proto/coprocessor';
 import { DAGRequest } from '@tessera/proto/tipb';
@@ -13,8 +15,6 @@ const DAG_REQUEST = 103;
 const PLAN_ELEMENTS_MAX = 300_000;
 /** A real plan looks up rows in one table of one keyspace. Far more than that requires access to all keys. */
 const TABLE_RANGES_MAX = 1024;
-const KEYSPACE_MARK = 0x78;
-const KEYSPACE_PREFIX_BYTES = 4;
 const ALL_KEYS: KeyOrRange = { start: EMPTY_BYTES, end: EMPTY_BYTES };
 
 /** Returns the tables that a plan scans after its first executor, or undefined if it is too large to inspect. */
@@ -48,7 +48,7 @@ export function plans({ tp, data, ranges, tasks }: coprocessor.Request): KeyOrRa
   const keyspaces = new Map<string, Uint8Array>();
   for (const [first] of parts) {
     if (first === undefined) continue;
-    const keyspace = first.start[0] === KEYSPACE_MARK ? first.start.subarray(0, KEYSPACE_PREFIX_BYTES) : EMPTY_BYTES;
+    const keyspace = first.start[0] === TXN_KEY_BYTE ? first.start.subarray(0, KEYSPACE_PREFIX_BYTES) : EMPTY_BYTES;
     keyspaces.set(keyspace.join(), keyspace);
   }
   const distinct = new Set(tables);

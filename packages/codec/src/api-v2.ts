@@ -5,9 +5,17 @@
  */
 export type KeyMode = 'raw' | 'txn' | 'tidb' | 'unknown';
 
-const MODES: Readonly<Record<number, KeyMode>> = { 114: 'raw', 120: 'txn', 109: 'tidb', 116: 'tidb' };
-/** The first byte of a raw key. */
+/** The first byte of a raw key, and of a transactional key. */
 export const RAW_KEY_BYTE = 0x72;
+export const TXN_KEY_BYTE = 0x78;
+/** The first bytes of the keys of API V1 that a store of API V2 serves. */
+export const TIDB_KEY_BYTES: readonly number[] = [0x6d, 0x74];
+const MODES: Readonly<Record<number, KeyMode>> = {
+  [RAW_KEY_BYTE]: 'raw',
+  [TXN_KEY_BYTE]: 'txn',
+  ...Object.fromEntries(TIDB_KEY_BYTES.map((byte) => [byte, 'tidb'])),
+};
+export const KEYSPACE_PREFIX_BYTES = 4;
 export const KEYSPACE_ID_MAX = 0xffffff;
 export const DEFAULT_KEYSPACE_ID = 0;
 
@@ -34,10 +42,21 @@ export function tablePrefix(tableId: number): Uint8Array {
 
 /** Whether a user key belongs to a TiDB table, inside or outside of a keyspace. Table IDs are positive. */
 export function isTidbTableKey(key: Uint8Array): boolean {
-  const at = keyModeOf(key) === 'txn' ? 4 : 0;
+  const at = keyModeOf(key) === 'txn' ? KEYSPACE_PREFIX_BYTES : 0;
   return key.length >= at + 9 && key[at] === 0x74 && key[at + 1] === 0x80;
 }
 
+/** Returns the mode of a key that begins like those of the first 65,536 keyspaces. Few keys of API V1 look like that. */
+export function keyspaceModeOf(key: Uint8Array): 'raw' | 'txn' | undefined {
+  const mode = keyModeOf(key);
+  return (mode === 'raw' || mode === 'txn') && (key[1] ?? 0) === 0 ? mode : undefined;
+}
+
 export function keyspacePrefix(mode: 'raw' | 'txn', keyspaceId: number): Uint8Array {
-  return new Uint8Array([mode === 'raw' ? RAW_KEY_BYTE : 0x78, keyspaceId >>> 16, keyspaceId >>> 8, keyspaceId]);
+  return new Uint8Array([
+    mode === 'raw' ? RAW_KEY_BYTE : TXN_KEY_BYTE,
+    keyspaceId >>> 16,
+    keyspaceId >>> 8,
+    keyspaceId,
+  ]);
 }

@@ -1,7 +1,5 @@
 /** The GC safe points of a cluster, and the rule for which of them applies to a key. */
-
-const RAW_MODE = 0x72;
-const TXN_MODE = 0x78;
+import { RAW_KEY_BYTE, TXN_KEY_BYTE } from './api-v2.ts';
 
 export interface GcSafePoints {
   /** The cluster's safe point, which applies to every key outside `keyspaces`. */
@@ -13,7 +11,7 @@ export interface GcSafePoints {
 /** Returns the keyspace ID of the plain or encoded API V2 key at `offset`, or -1 for a key of API V1. */
 // HOT
 export function keyspaceIdAt(bytes: Uint8Array, offset: number): number {
-  if (bytes[offset] !== RAW_MODE && bytes[offset] !== TXN_MODE) return -1;
+  if (bytes[offset] !== RAW_KEY_BYTE && bytes[offset] !== TXN_KEY_BYTE) return -1;
   return ((bytes[offset + 1] ?? 0) << 16) | ((bytes[offset + 2] ?? 0) << 8) | (bytes[offset + 3] ?? 0);
 }
 

@@ -2,10 +2,7 @@
 
 import type { KeyRange } from '@tessera/base';
 import { equalBytes, prefixEnd, toHex } from '@tessera/base';
-import { physicalMsOf } from '@tessera/codec';
-
-/** In API V2 a key starts with a mode byte and a keyspace id of three bytes. */
-export const KEYSPACE_PREFIX_BYTES = 4;
+import { KEYSPACE_PREFIX_BYTES, physicalMsOf } from '@tessera/codec';
 
 export function timestampText(ts: bigint): string {
   // biome-ignore lint/style/noRestrictedGlobals: this formats a given time and does not read the clock

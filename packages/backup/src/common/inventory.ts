@@ -10,19 +10,17 @@
  * keys lie in {@link ALL_KEYS}, where requests of API V1 reach their locks in either version. GC relies on that.
  */
 
-import {
-  ALL_KEYS,
-  concatBytes,
-  equalBytes,
-  fromUtf8,
-  type KeyRange,
-  prefixEnd,
-  prefixRange,
-  utf8,
-} from '@tessera/base';
+import { ALL_KEYS, concatBytes, equalBytes, fromUtf8, type KeyRange, prefixEnd, prefixRange } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { RequestRejectedError } from '@tessera/client';
-import { DEFAULT_KEYSPACE_ID, findEncodedEnd, keyspacePrefix, TIMESTAMP_BYTES } from '@tessera/codec';
+import {
+  DEFAULT_KEYSPACE_ID,
+  findEncodedEnd,
+  keyspacePrefix,
+  RAW_KEY_BYTE,
+  TIDB_KEY_BYTES,
+  TIMESTAMP_BYTES,
+} from '@tessera/codec';
 import { type KeyspaceInfo, listKeyspaces } from '@tessera/pd-client';
 import {
   AFFINITY_RULES,
@@ -63,7 +61,6 @@ export interface PlacementGroup {
 }
 
 export const TOO_MANY_KEYS: string = `etcd keys of applications (more than ${OTHER_KEYS_BYTES_MAX >> 20} MiB)`;
-const V1_PREFIXES_IN_V2 = ['m', 't'];
 const WRONG_API_VERSION = /api version in request does not match|ApiVersionNotMatched/i;
 const PAGE_KEYS = 4096;
 /** One client reads this many keys in a fraction of a second, whereas all commit records of a cluster could take hours. */
@@ -100,13 +97,17 @@ export function dataSetsOf({ apiVersion, keyspaces }: Inventory): DataSet[] {
       isRaw,
       keyspace,
     }));
-  const ofV1 = V1_PREFIXES_IN_V2.map((prefix) => ({ ...prefixRange(utf8(prefix)), isRaw: false, keyspace: undefined }));
+  const ofV1 = TIDB_KEY_BYTES.map((byte) => ({
+    ...prefixRange(Uint8Array.of(byte)),
+    isRaw: false,
+    keyspace: undefined,
+  }));
   return [...ofKeyspaces(false), ...ofV1, ...ofKeyspaces(true)];
 }
 
 /** Returns the range that contains the raw keys of all present and future keyspaces. */
 export function allRawKeys(apiVersion: 1 | 2): KeyRange {
-  return apiVersion === 1 ? ALL_KEYS : prefixRange(utf8('r'));
+  return apiVersion === 1 ? ALL_KEYS : prefixRange(Uint8Array.of(RAW_KEY_BYTE));
 }
 
 export function describeDataSet({ isRaw, keyspace, startKey }: DataSet): string {

@@ -11,8 +11,9 @@
  * Saving the phase `done` is the commit point. A failure before it reopens the source, and so does the next attempt
  * after a crash.
  */
+
 import { ALL_KEYS, describeError, EMPTY_BYTES, type KeyRange, must } from '@tessera/base';
-import { composeTimestamp, physicalMsOf } from '@tessera/codec';
+import { composeTimestamp, physicalMsOf, TXN_KEY_BYTE } from '@tessera/codec';
 import { endsWithin, orAborted } from '@tessera/env';
 import type { IncomingCopy } from '@tessera/pd-client/copy-records';
 import { HistoryJournal, type Mark } from '@tessera/pd-client/history';
@@ -403,8 +404,6 @@ export class CopyAttempt implements AsyncDisposable {
     await this.#hold?.end(!this.#isFinished);
   }
 }
-
-const TXN_KEY_BYTE = 0x78;
 
 type Position = Pick<IncomingCopy, 'appliedTs' | 'pendingTs' | 'markTs' | 'startId' | 'rawTs'>;
 

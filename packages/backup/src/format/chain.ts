@@ -8,11 +8,11 @@
 
 import type { KeyRange } from '@tessera/base';
 import { overlapOf, prefixEnd } from '@tessera/base';
-import { encodeBytes } from '@tessera/codec';
+import { encodeBytes, KEYSPACE_PREFIX_BYTES, RAW_KEY_BYTE, TXN_KEY_BYTE } from '@tessera/codec';
 import type { ExternalStorage } from '@tessera/external-storage';
 import type { CipherInfoInit, StorageBackend } from '@tessera/proto/backup';
 import { BackupError } from '../common/backup-error.ts';
-import { coverageText, KEYSPACE_PREFIX_BYTES, rangesText, timestampText } from '../common/describe.ts';
+import { coverageText, rangesText, timestampText } from '../common/describe.ts';
 import { clip, gapsOf } from '../common/ranges.ts';
 import { checkSameTimeline, positionOf } from '../history/history-checks.ts';
 import { planLogDeletions } from '../history/range-deletions.ts';
@@ -180,7 +180,7 @@ function checkLogMatches(backup: ChainBackup, url: string, log: LogManifest): vo
 function hasRegionInKeyspace({ flushes }: LogManifest, { startKey }: KeyRange): boolean {
   if (startKey.length < KEYSPACE_PREFIX_BYTES) return true;
   const id = startKey.subarray(1, KEYSPACE_PREFIX_BYTES);
-  const prefixes = ['r', 'x'].map((mode) => Uint8Array.of(mode.charCodeAt(0), ...id));
+  const prefixes = [RAW_KEY_BYTE, TXN_KEY_BYTE].map((mode) => Uint8Array.of(mode, ...id));
   const ranges = prefixes.map((prefix) => ({ startKey: encodeBytes(prefix), endKey: encodeBytes(prefixEnd(prefix)) }));
   return flushes.some(({ parts }) =>
     parts.some(({ info }) =>

@@ -5,9 +5,8 @@
 
 import type { KeyRange } from '@tessera/base';
 import { concatBytes, prefixEnd, startsWith } from '@tessera/base';
-import { encodeBytes } from '@tessera/codec';
+import { encodeBytes, KEYSPACE_PREFIX_BYTES } from '@tessera/codec';
 import type { BackupMeta } from '@tessera/proto/backup';
-import { KEYSPACE_PREFIX_BYTES } from '../common/describe.ts';
 
 export class PrefixMove {
   /** The key prefix in the backup, and the key prefix in the target. */

@@ -1,5 +1,7 @@
 /** Connects a command that works on one data set, and chooses the API version if the command line does not. */
+
 import type { Client, ConnectOptions } from '@tessera/client';
+import { keyModeOf } from '@tessera/codec';
 
 /** The kind of keys that a command works on. */
 export type KeyKind = 'raw' | 'transactional';
@@ -42,5 +44,5 @@ export async function needsKeyspace(client: Client, kind: KeyKind): Promise<bool
 
 /** Whether stores of API V2 accept this transactional key from a client of API V1: it begins with "m" or "t". */
 export function isV1KeyInV2(key: Uint8Array): boolean {
-  return key[0] === 0x6d || key[0] === 0x74;
+  return keyModeOf(key) === 'tidb';
 }

@@ -1,5 +1,7 @@
 /** The grants of a user on the command line. PD stores only key prefixes, so names are translated in both directions. */
+
 import { concatBytes, EMPTY_BYTES, equalBytes, fromHex, fromUtf8, startsWith, toHex } from '@tessera/base';
+import { KEYSPACE_PREFIX_BYTES, keyspaceModeOf } from '@tessera/codec';
 import { type Command, Option } from 'commander';
 import { keysOf } from '../common/options.ts';
 import { visible } from '../common/terminal.ts';
@@ -23,7 +25,6 @@ export type GrantFlags = KeyForm & { readonly admin?: boolean } & {
 /** The catalog and all tables have IDs from 2^40 to 2^41, which share this prefix. */
 const ALL_TABLES = Uint8Array.of(0x74, 0x80, 0, 1);
 const TABLE_PREFIX_BYTES = 9;
-const KEYSPACE_PREFIX_BYTES = 4;
 
 export function withGrantOptions(command: Command): Command {
   const add = (flags: string, about: string): void => {
@@ -76,8 +77,7 @@ export async function grantsOf(api: PdApi, flags: GrantFlags): Promise<GrantJson
 
 /** Returns the mode of a key that begins with the prefix of a keyspace. */
 function modeOf(key: Uint8Array): 'raw' | 'txn' | undefined {
-  if (key.length < KEYSPACE_PREFIX_BYTES || key[1] !== 0) return undefined;
-  return key[0] === 0x72 ? 'raw' : key[0] === 0x78 ? 'txn' : undefined;
+  return key.length < KEYSPACE_PREFIX_BYTES ? undefined : keyspaceModeOf(key);
 }
 
 /** Describes grants with the names that they were given by. With `--hex`, it shows the stored prefixes. */

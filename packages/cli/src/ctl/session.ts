@@ -2,7 +2,7 @@
 
 import { decodePemFile, fromUtf8, silentLogger } from '@tessera/base';
 import type { Client, ClientEnv, ConnectOptions } from '@tessera/client';
-import { DEFAULT_KEYSPACE_ID } from '@tessera/codec';
+import { DEFAULT_KEYSPACE_ID, keyspaceModeOf } from '@tessera/codec';
 import type { TlsOptions } from '@tessera/env';
 import type { Command } from 'commander';
 import { connectDetecting, type KeyKind } from '../common/connect-detecting.ts';
@@ -151,11 +151,9 @@ export async function withClient(
   }
 }
 
-const V2_MODES: ReadonlySet<number | undefined> = new Set([0x72, 0x78]);
-
 /** Returns the `detectFor` of a command on a prefix. An empty prefix and a complete V2 key span the keyspaces. */
 export function detectionFor(prefix: Uint8Array, isRaw: boolean): KeyKind | undefined {
-  if (prefix.length === 0 || (V2_MODES.has(prefix[0]) && (prefix[1] ?? 0) === 0)) return undefined;
+  if (prefix.length === 0 || keyspaceModeOf(prefix) !== undefined) return undefined;
   return isRaw ? 'raw' : 'transactional';
 }
 

@@ -1,7 +1,7 @@
 /** Validates the options of a watch and starts its watcher. */
 
 import { isBeforeEnd, prefixEnd } from '@tessera/base';
-import { physicalMsOf } from '@tessera/codec';
+import { physicalMsOf, RAW_KEY_BYTE } from '@tessera/codec';
 import type { Env } from '@tessera/env';
 import { AbortedError, InvalidArgumentError } from '../common/errors.ts';
 import type { KeySpace } from '../common/key-space.ts';
@@ -61,7 +61,12 @@ export function readChanges(
 ): ChangeReader {
   const options = { from, order: 'key', maxBufferBytes: DEFAULT_BUFFER_BYTES / 2, signal } as const;
   return new ChangeReader(
-    open(context, context.txn.keys, kind, kind === 'raw' ? { ...options, prefix: 'r' } : options),
+    open(
+      context,
+      context.txn.keys,
+      kind,
+      kind === 'raw' ? { ...options, prefix: Uint8Array.of(RAW_KEY_BYTE) } : options,
+    ),
     from,
   );
 }

@@ -3,11 +3,13 @@
  * encoding: groups of eight bytes, each followed by 0xff, except that the last marker is 0xff minus the number of
  * padding zeros.
  */
+
 import type { KeyRange } from '@tessera/base';
+import { KEYSPACE_ID_MAX, KEYSPACE_PREFIX_BYTES, RAW_KEY_BYTE, TXN_KEY_BYTE } from '@tessera/codec';
 
 const GROUP = 8;
-/** A keyspace prefix is a mode byte and a three-byte ID. A table prefix is `t` and an eight-byte ID. */
-const KEYSPACE_PREFIX = 4;
+const MODES = [RAW_KEY_BYTE, TXN_KEY_BYTE].map((byte) => String.fromCharCode(byte));
+/** A table prefix is `t` and an eight-byte ID. */
 const TABLE_PREFIX = 9;
 
 /**
@@ -16,7 +18,7 @@ const TABLE_PREFIX = 9;
  */
 function decodeHead(key: string): string | undefined {
   let head = '';
-  for (let at = 0; head.length < KEYSPACE_PREFIX + TABLE_PREFIX; at += GROUP + 1) {
+  for (let at = 0; head.length < KEYSPACE_PREFIX_BYTES + TABLE_PREFIX; at += GROUP + 1) {
     const padding = 0xff - key.charCodeAt(at + GROUP);
     if (!(padding >= 0 && padding <= GROUP)) return undefined;
     const end = at + GROUP - padding;
@@ -33,7 +35,7 @@ function decodeHead(key: string): string | undefined {
 export function tableOf(startKey: string): string | undefined {
   const head = decodeHead(startKey);
   if (head === undefined) return undefined;
-  const at = head.startsWith('x') ? KEYSPACE_PREFIX : 0;
+  const at = head.charCodeAt(0) === TXN_KEY_BYTE ? KEYSPACE_PREFIX_BYTES : 0;
   return head.length >= at + TABLE_PREFIX && head[at] === 't' ? head.slice(0, at + TABLE_PREFIX) : undefined;
 }
 
@@ -43,13 +45,10 @@ export function tableOf(startKey: string): string | undefined {
  */
 export function keyspaceFrom(key: string): number | undefined {
   const head = decodeHead(key);
-  if (head?.length !== KEYSPACE_PREFIX || !(head.startsWith('r') || head.startsWith('x'))) return undefined;
+  if (head?.length !== KEYSPACE_PREFIX_BYTES || !MODES.includes(head.charAt(0))) return undefined;
   return (head.charCodeAt(1) << 16) | (head.charCodeAt(2) << 8) | head.charCodeAt(3);
 }
 
-/** The mode bytes of raw and transactional keys under API V2. */
-const MODES = ['r', 'x'] as const;
-const LAST_KEYSPACE = 0xff_ffff;
 /** Maximum number of boundaries per operator. The remaining ones are handled when the new regions are checked. */
 const BOUNDARIES_MAX = 100;
 
@@ -60,7 +59,7 @@ function boundaryOf(mode: string, id: number): string {
 
 /** Returns all boundaries of a keyspace, as in TiKV PD's label rules. */
 export function keyspaceBoundaries(id: number): string[] {
-  return MODES.flatMap((mode) => [boundaryOf(mode, id), ...(id < LAST_KEYSPACE ? [boundaryOf(mode, id + 1)] : [])]);
+  return MODES.flatMap((mode) => [boundaryOf(mode, id), ...(id < KEYSPACE_ID_MAX ? [boundaryOf(mode, id + 1)] : [])]);
 }
 
 /**
@@ -72,7 +71,7 @@ export function keyspaceBoundariesIn(region: KeyRange<string>, next: (fromId: nu
   const borders: string[] = [];
   for (const mode of MODES) {
     let id = firstBoundaryAfter(startKey, mode);
-    while (id <= LAST_KEYSPACE && borders.length < BOUNDARIES_MAX) {
+    while (id <= KEYSPACE_ID_MAX && borders.length < BOUNDARIES_MAX) {
       if (endKey !== '' && boundaryOf(mode, id) >= endKey) break;
       const keyspace = next(Math.max(0, id - 1));
       if (keyspace === undefined) break;
@@ -90,7 +89,7 @@ export function keyspaceBoundariesIn(region: KeyRange<string>, next: (fromId: nu
 /** Returns the lowest ID whose boundary is after the key, or a value above all IDs if there is none. */
 function firstBoundaryAfter(key: string, mode: string): number {
   if (key < mode) return 0;
-  if (!key.startsWith(mode)) return LAST_KEYSPACE + 1;
+  if (!key.startsWith(mode)) return KEYSPACE_ID_MAX + 1;
   const byte = (at: number): number => (at < key.length ? key.charCodeAt(at) : 0);
   const id = (byte(1) << 16) | (byte(2) << 8) | byte(3);
   return boundaryOf(mode, id) > key ? id : id + 1;

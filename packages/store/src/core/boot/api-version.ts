@@ -8,8 +8,16 @@
  *
  * Values with and without a TTL cannot be distinguished, so `enable-ttl` can change only in an empty store.
  */
-import { EMPTY_BYTES, prefixEnd, toHex, utf8 } from '@tessera/base';
-import { dataKey, encodeBytes, STORE_IDENT_KEY, tablePrefix } from '@tessera/codec';
+import { compareBytes, EMPTY_BYTES, prefixEnd, toHex } from '@tessera/base';
+import {
+  dataKey,
+  encodeBytes,
+  RAW_KEY_BYTE,
+  STORE_IDENT_KEY,
+  TIDB_KEY_BYTES,
+  TXN_KEY_BYTE,
+  tablePrefix,
+} from '@tessera/codec';
 import { CF, CF_NAMES, type ColumnFamily, type KvEngine, runRead, WriteBatch } from '@tessera/engine';
 import { StoreIdent as EngineIdent } from '@tessera/proto/raft_serverpb';
 import type { StorageApi } from '@tessera/storage';
@@ -26,18 +34,20 @@ const NUMBERS: Readonly<Record<StorageApi, number>> = { V1: 0, V1ttl: 1, V2: 2 }
 const DATA_FAMILIES: readonly ColumnFamily[] = [CF.default, CF.lock, CF.write];
 
 const ALL = outside([]);
-const TIDB = withPrefixes('m', 't');
+const TIDB_PREFIXES = TIDB_KEY_BYTES.map((byte) => Uint8Array.of(byte));
+const TIDB = withPrefixes(TIDB_PREFIXES);
 const NOT_TIDB = outside(TIDB);
 /** Raw and transactional keys of API V2, in the first 65,536 keyspaces. */
-const V2_KEYS = withPrefixes('r\0', 'x\0');
-const NEITHER_TIDB_NOR_V2 = outside(withPrefixes('m', 'r\0', 't', 'x\0'));
+const V2_PREFIXES = [RAW_KEY_BYTE, TXN_KEY_BYTE].map((mode) => Uint8Array.of(mode, 0));
+const V2_KEYS = withPrefixes(V2_PREFIXES);
+const NEITHER_TIDB_NOR_V2 = outside(withPrefixes([...TIDB_PREFIXES, ...V2_PREFIXES].sort(compareBytes)));
 /** The catalog and the tables of `client.table()`, whose ids start at 2^40. */
 const CLIENT_TABLES: Ranges = [
   [dataKey(encodeBytes(tablePrefix(2 ** 40))), dataKey(encodeBytes(tablePrefix(2 ** 41)))],
 ];
 
-function withPrefixes(...prefixes: readonly string[]): Ranges {
-  return prefixes.map((prefix) => dataKey(utf8(prefix))).map((lower) => [lower, prefixEnd(lower)]);
+function withPrefixes(prefixes: readonly Uint8Array[]): Ranges {
+  return prefixes.map((prefix) => dataKey(prefix)).map((lower) => [lower, prefixEnd(lower)]);
 }
 
 /** All data keys that are not in `ranges`, which must be in order. */

@@ -9,16 +9,23 @@
  *
  * After a crash the intent remains, and the next leader adds the range to the log backup.
  */
+
 import { compareBytes, describeError, EMPTY_BYTES, type KeyRange, laterEnd } from '@tessera/base';
-import { decodeWriteRecord, earlierTs, isTidbTableKey, keyModeOf, laterTs, timestampOfKey } from '@tessera/codec';
+import {
+  decodeWriteRecord,
+  earlierTs,
+  isTidbTableKey,
+  KEYSPACE_PREFIX_BYTES,
+  keyModeOf,
+  laterTs,
+  timestampOfKey,
+} from '@tessera/codec';
 import type { PdClient } from '@tessera/pd-client';
 import { type Ingestion, OUTCOME_WINDOW } from '@tessera/pd-client/history';
 import type { RawBatchPutRequest, RawBatchPutResponseInit } from '@tessera/proto/kvrpcpb';
 import { isSchemaRecord, type MissingHistory, type RegionError, type Reply } from '@tessera/storage';
 import { rangeOfVersions, type VersionSummary } from './arriving-versions.ts';
 import { hadNoEffect, PD_CALL, type StoreJournal } from './store-journal.ts';
-
-const KEYSPACE_PREFIX_BYTES = 4;
 
 /** What a request is about to add to a region. The range has user keys. */
 export interface Arrival extends KeyRange, VersionSummary {

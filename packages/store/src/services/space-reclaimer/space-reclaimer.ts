@@ -16,6 +16,7 @@ import {
   isVersionOf,
   keyspaceIdAt,
   liveValueLength,
+  RAW_KEY_BYTE,
   type RawApi,
   safePointOf,
   TIMESTAMP_BYTES,
@@ -41,7 +42,6 @@ const SAMPLES = 48;
 const LEVEL0_FILES_MAX = 8;
 /** After this many engine writes since the last pass, the log keeps its large segments, which it would need again. */
 const BUSY_WRITES = 100_000;
-const RAW_MODE = 0x72;
 
 export interface SpaceReclaimerParts extends Replication {
   readonly engine: LsmEngine;
@@ -144,7 +144,7 @@ export class SpaceReclaimer {
     const safePoint = safePointOf(this.#parts.gc.effectiveSafePoints, keyspaceIdAt(key, 1));
     const ts = timestampOfKey(key);
     if (ts > safePoint) return false;
-    const isRaw = api === 'V2' && key[1] === RAW_MODE;
+    const isRaw = api === 'V2' && key[1] === RAW_KEY_BYTE;
     using versions = snapshot.iterator(isRaw ? cf : CF.write);
     // Find the version that a read at the safe point returns.
     for (versions.seek(versionedKey(dataKey, safePoint)); versions.valid; versions.next()) {
