@@ -3,10 +3,10 @@
  * counted per address and user name, so that an application with an outdated token does not lock out other users on the
  * same host. Tokens that the server has already verified are not affected.
  */
+import { backoffMs } from '@tessera/env';
 
 const FREE = 5;
-const WAIT_MS_MIN = 1000;
-const WAIT_MS_MAX = 60_000;
+const WAIT = { baseMs: 1000, capMs: 60_000 };
 /** The failure count of a source resets after this long without a failure. */
 const MEMORY_MS = 600_000;
 const SOURCES_MAX = 10_000;
@@ -24,8 +24,7 @@ export class Attempts {
   waitMs(source: string, nowMs: number): number {
     const known = this.#sources.get(source);
     if (known === undefined || known.failures < FREE) return 0;
-    const pauseMs = Math.min(WAIT_MS_MAX, WAIT_MS_MIN * 2 ** (known.failures - FREE));
-    return Math.max(0, known.lastMs + pauseMs - nowMs);
+    return Math.max(0, known.lastMs + backoffMs(WAIT, known.failures - FREE) - nowMs);
   }
 
   failed(source: string, nowMs: number): void {

@@ -2,8 +2,9 @@
  * Backup storage in S3, Azure Blob Storage or Google Cloud Storage. This class has what the three share: file names,
  * retries, metrics and error messages without secrets. The vendor's SDK is loaded on the first request.
  */
+
 import { describeError } from '@tessera/base';
-import { sleep, type Timer } from '@tessera/env';
+import { backoffMs, sleep, type Timer } from '@tessera/env';
 import type { Bucket, Failure, Send } from './bucket.ts';
 import { type CloudBackend, secretsOf } from './credentials.ts';
 import {
@@ -17,8 +18,7 @@ import {
 } from './external-storage.ts';
 import { SCHEMES } from './storage-url.ts';
 
-const FIRST_PAUSE_MS = 400;
-const PAUSE_MS_MAX = 10_000;
+const PAUSE = { baseMs: 400, capMs: 10_000 };
 /** The total of the pauses for one request. S3 can answer SlowDown for a minute or more while it scales a prefix. */
 const RETRY_MS = 180_000;
 /** The retry period for an endpoint that has never responded, which is usually a mistake in the URL. */
@@ -150,7 +150,7 @@ export class CloudStorage implements ExternalStorage {
 
   async #send<T>(bucket: Bucket, name: string, request: Request<T>, limitMs: number): Promise<T> {
     const { clock } = this.#env;
-    for (let pausedMs = 0, waitedMs = 0; ; ) {
+    for (let attempt = 0, pausedMs = 0, waitedMs = 0; ; attempt++) {
       const startMs = clock.monotonicMs();
       try {
         const result = await this.#attempt(bucket, name, request, limitMs);
@@ -164,7 +164,7 @@ export class CloudStorage implements ExternalStorage {
         const spentMs = pausedMs === 0 && reached.has(bucket) ? 0 : pausedMs + waitedMs;
         if (spentMs >= retryMsOf(failure, reached.has(bucket)) || (failure.code === HANGS && !reached.has(bucket)))
           throw error;
-        const pauseMs = Math.min(PAUSE_MS_MAX, FIRST_PAUSE_MS + pausedMs);
+        const pauseMs = backoffMs(PAUSE, attempt);
         await sleep(clock, pauseMs);
         pausedMs += pauseMs;
       }

@@ -2,8 +2,10 @@
  * A gRPC client for one address. It uses one connection at a time, which the first call opens. It reconnects after a
  * connection loss, with backoff after failures. Calls wait for the connection in a bounded FIFO queue.
  */
+
 import { AssertionError, describeError } from '@tessera/base';
 import type { Network, Socket, TlsOptions } from '@tessera/env';
+import { backoffMs } from '@tessera/env';
 import type { Method } from '@tessera/proto';
 import type { CallOwner, ClientCallStream } from './client-call.ts';
 import { ClientConnection, type ClientHost } from './client-connection.ts';
@@ -55,7 +57,8 @@ export class GrpcClient extends Host implements GrpcClientApi, CallOwner, Client
   #closed = false;
   readonly #waiting = new Set<ClientCallStream>();
   #waiters: { resolve: () => void; reject: (error: GrpcError) => void }[] = [];
-  #backoffMs = 0;
+  /** The number of connection attempts that have failed in a row. */
+  #failures = 0;
   #retryAtMs = Number.NEGATIVE_INFINITY;
   #lastFailure = '';
 
@@ -213,9 +216,8 @@ export class GrpcClient extends Host implements GrpcClientApi, CallOwner, Client
 
   #failed(reason: string, cause: unknown): void {
     this.#connecting = false;
-    const { backoffMinMs = 100, backoffMaxMs = 3000 } = this.#options;
-    this.#backoffMs = Math.min(Math.max(backoffMinMs, this.#backoffMs * 2), backoffMaxMs);
-    this.#retryAtMs = this.clock.monotonicMs() + this.#backoffMs;
+    const { backoffMinMs: baseMs = 100, backoffMaxMs: capMs = 3000 } = this.#options;
+    this.#retryAtMs = this.clock.monotonicMs() + backoffMs({ baseMs, capMs }, this.#failures++);
     this.#lastFailure = `cannot connect to ${this.#address}: ${reason}`;
     this.#rejectAll(this.#unavailable(this.#lastFailure, cause));
   }
@@ -228,7 +230,7 @@ export class GrpcClient extends Host implements GrpcClientApi, CallOwner, Client
   }
 
   settled(): void {
-    this.#backoffMs = 0;
+    this.#failures = 0;
   }
 
   room(connection: ClientConnection): void {

@@ -20,12 +20,14 @@
  * 6. At most one occurrence of a repeating job is leased. There can be several, because a dead one can be revived, and a
  *    running one outlives the deletion of its repeating job.
  */
+
 import { isDeepStrictEqual } from 'node:util';
 import { assert, successor } from '@tessera/base';
 import type { Transaction } from '@tessera/client';
 import { InvalidArgumentError } from '@tessera/client/errors';
 import { show } from '@tessera/client/option-check';
 import { physicalMsOf } from '@tessera/codec';
+import { backoffMs } from '@tessera/env';
 import type {
   DeadRecord,
   JobFailure,
@@ -92,10 +94,10 @@ export class JobStore {
   readonly policy: QueuePolicy;
 
   constructor(records: QueueRecords, policy: { readonly [K in keyof QueuePolicy]?: number | undefined } = {}) {
-    const { leaseMs = 30_000, maxAttempts = 10, backoffMs = 1000 } = policy;
+    const { leaseMs = 30_000, maxAttempts = 10, backoffMs: baseMs = 1000 } = policy;
     this.name = records.name;
     this.records = records;
-    this.policy = { leaseMs: Math.ceil(leaseMs), maxAttempts, backoffMs: Math.ceil(backoffMs) };
+    this.policy = { leaseMs: Math.ceil(leaseMs), maxAttempts, backoffMs: Math.ceil(baseMs) };
   }
 
   /** What the claims of this queue contend for, although each writes other keys. */
@@ -235,10 +237,10 @@ export class JobStore {
 
   /** Schedules the next attempt, or buries the job if there is none. */
   fail(txn: JobTransaction, id: string, old: JobRecord, failure: JobFailure, isPermanent: boolean): Promise<void> {
-    const { maxAttempts, backoffMs } = this.policy;
+    const { maxAttempts, backoffMs: baseMs } = this.policy;
     if (isPermanent || old.attempts >= maxAttempts) return this.#bury(txn, id, old, failure);
     const error = failure.error.slice(0, ERROR_LENGTH_MAX);
-    const delayMs = Math.min(backoffMs * 2 ** Math.min(old.attempts - 1, 32), Math.max(backoffMs, BACKOFF_MS_MAX));
+    const delayMs = backoffMs({ baseMs, capMs: Math.max(baseMs, BACKOFF_MS_MAX) }, old.attempts - 1);
     return this.#schedule(txn, id, old, { ...old, dueMs: txn.nowMs + delayMs, token: null, error });
   }
 

@@ -9,7 +9,7 @@
  */
 
 import { AbortedError, InvalidArgumentError } from '@tessera/client';
-import { sleep } from '@tessera/env';
+import { backoffMs, sleep } from '@tessera/env';
 import { decodeValue, encodeValue, isLive, type Key, type KeyPart, leaseEndMs, partsOf } from '@tessera/kv-format';
 import { LockTimeoutError } from './errors.ts';
 import { Lease } from './lease.ts';
@@ -35,8 +35,7 @@ export interface WaitLockOptions extends TryLockOptions {
 const TRY_LOCK: Rules<TryLockOptions> = { leaseMs: DURATION, autoRenew: FLAG };
 const LOCK: Rules<WaitLockOptions> = { ...TRY_LOCK, waitMs: DELAY, signal: SIGNAL };
 const DEFAULT_LEASE_MS = 30_000;
-const POLL_MS_MIN = 5;
-const POLL_MS_MAX = 250;
+const POLL = { baseMs: 5, capMs: 250, jitter: 'equal' } as const;
 
 interface Held {
   readonly name: readonly KeyPart[];
@@ -168,7 +167,7 @@ export async function waitForLock(scope: AutoScope, name: Key, options: WaitLock
   const { clock, random, closing } = scope.context;
   const { waitMs = Infinity, signal, ...rest } = options;
   const deadlineMs = clock.monotonicMs() + waitMs;
-  for (let pollMs = POLL_MS_MIN; ; pollMs = Math.min(pollMs * 2, POLL_MS_MAX)) {
+  for (let attempt = 0; ; attempt++) {
     closing.throwIfAborted();
     if (signal?.aborted)
       throw new AbortedError(`the wait for the lock ${show(name)} was aborted`, { cause: signal.reason });
@@ -176,7 +175,7 @@ export async function waitForLock(scope: AutoScope, name: Key, options: WaitLock
     if (lock !== undefined) return lock;
     const leftMs = deadlineMs - clock.monotonicMs();
     if (leftMs <= 0) throw new LockTimeoutError(partsOf(name), waitMs);
-    const pauseMs = pollMs * (0.5 + random.u32() / 2 ** 33);
-    await sleep(clock, Math.min(pauseMs, leftMs), signal).catch(() => {});
+
+    await sleep(clock, Math.min(backoffMs(POLL, attempt, random), leftMs), signal).catch(() => {});
   }
 }

@@ -5,12 +5,11 @@
  * member responds that it is not the leader. All other errors are final. Every PD call is safe to retry, because IDs
  * are never reused and the other calls are idempotent.
  */
-import { orAborted, sleep } from '@tessera/env';
+import { type BackoffPolicy, backoffMs, orAborted, sleep } from '@tessera/env';
 import type { CallOptions } from '@tessera/grpc';
 import { GrpcError, Status } from '@tessera/grpc';
 import type { Method } from '@tessera/proto';
 import * as pdpb from '@tessera/proto/pdpb';
-import { type BackoffPolicy, backoffMs } from './backoff.ts';
 import { PdError } from './errors.ts';
 import { unaryOrEtcd } from './etcd-fallback.ts';
 import { isClusterMismatch, isDenied, type Members } from './members.ts';

@@ -3,9 +3,9 @@
  * only a change notification, so a broken stream cannot cause a missed update.
  */
 import { prefixEnd, utf8 } from '@tessera/base';
+import { backoffMs } from '@tessera/env';
 import { type GrpcClient, GrpcError, Status } from '@tessera/grpc';
 import { type KeyValue, MetaStorage } from '@tessera/proto/meta_storagepb';
-import { backoffMs } from './backoff.ts';
 import { type Caller, RETRY, toPdError } from './caller.ts';
 import { PdError } from './errors.ts';
 import { isUnimplementedStatus, unaryOrEtcd } from './etcd-fallback.ts';

@@ -1,5 +1,4 @@
 /** The placement driver (PD) client: leader discovery, calls with retries, timestamps and heartbeat streams. */
-export { type BackoffPolicy, backoffMs } from './backoff.ts';
 export { type Endpoint, parseEndpoint } from './endpoint.ts';
 export { ifUnimplemented, PdError, type PdErrorKind } from './errors.ts';
 export { gcSafePoints, holdAllKeyspaces, keyspaceGcStates } from './keyspace-gc.ts';

@@ -6,10 +6,11 @@
  * that the leader may be new and needs a heartbeat for every region. PD's keep-alive messages (region ID 0) are
  * filtered out.
  */
+
+import { backoffMs } from '@tessera/env';
 import type { ClientReceiver, ClientStream } from '@tessera/grpc';
 import { GrpcError, Status } from '@tessera/grpc';
 import * as pdpb from '@tessera/proto/pdpb';
-import { backoffMs } from './backoff.ts';
 import { type Caller, RETRY, toPdError } from './caller.ts';
 import { PdError } from './errors.ts';
 import type { Members } from './members.ts';

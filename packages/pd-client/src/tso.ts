@@ -11,9 +11,9 @@
 import { assert } from '@tessera/base';
 import { composeTimestamp } from '@tessera/codec/timestamp';
 import type { Timer } from '@tessera/env';
+import { backoffMs } from '@tessera/env';
 import { type ClientReceiver, type ClientStream, GrpcError, Status } from '@tessera/grpc';
 import * as pdpb from '@tessera/proto/pdpb';
-import { backoffMs } from './backoff.ts';
 import { type Caller, RETRY, toPdError } from './caller.ts';
 import { PdError } from './errors.ts';
 import type { Members } from './members.ts';

@@ -13,6 +13,8 @@
  * overlapping is suspended when it makes the writes slower. A busy event loop also makes them look slower, but never
  * faster, so two writes that together took less than twice the fastest one prove that the disk is not the cause.
  */
+import { assert } from '@tessera/base';
+import { backoffMs } from '@tessera/env';
 
 /** Overlapping is suspended if it makes writes this many times slower. A disk that queues them takes twice as long. */
 const SLOWDOWN_MAX = 1.5;
@@ -20,8 +22,7 @@ const SLOWDOWN_MAX = 1.5;
  * Suspensions double in length. The first may be a mistake, while detecting a slowdown takes about ten writes, which
  * should be a small share of all writes.
  */
-const SUSPENSION_MIN_MS = 500;
-const SUSPENSION_MAX_MS = 10_000;
+const SUSPENSION = { baseMs: 500, capMs: 10_000 };
 /** Two writes were served concurrently if they ended within this multiple of the fastest write from the first start. */
 const CONCURRENT_PAIR = 1.75;
 /** Such a pair prevents a suspension for this long. */
@@ -43,18 +44,21 @@ export class WriteOverlap {
   #startedAtMs = 0;
   #finishedAtMs: number | undefined;
   #suspendedUntilMs = Number.NEGATIVE_INFINITY;
-  #suspensionMs = SUSPENSION_MIN_MS;
+  /** The number of suspensions since the disk last showed that it does not queue writes. */
+  #suspensions = 0;
   /** The start of the write that finished last. */
   #previousStartMs = Number.NEGATIVE_INFINITY;
   #provenUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(writesMax: number, slowWriteMs: number) {
+    assert(writesMax >= 1, 'the log can always write one batch');
     this.#writesMax = writesMax;
     this.#slowWriteMs = slowWriteMs;
   }
 
   /** Returns how long the next write must wait, or undefined if it must wait for one of the writes in flight. */
   delayMs(inFlight: number, nowMs: number): number | undefined {
+    assert(inFlight >= 1, 'a write that overlaps with none never waits');
     const isUseful = this.#fastestMs >= this.#slowWriteMs && nowMs >= this.#suspendedUntilMs;
     if (!isUseful || inFlight >= this.#writesMax) return undefined;
     return Math.max(0, this.#startedAtMs + this.#usualMs / this.#writesMax - nowMs);
@@ -70,22 +74,36 @@ export class WriteOverlap {
 
   finished(startedAtMs: number, wasAlone: boolean, nowMs: number): void {
     const tookMs = nowMs - startedAtMs;
+    assert(tookMs >= 0 && startedAtMs <= this.#startedAtMs, 'a write finishes after it has started');
+    this.#measure(tookMs, wasAlone, nowMs);
+    this.#detectConcurrency(startedAtMs, nowMs);
+    if (nowMs < this.#provenUntilMs || this.#fastestMs < this.#slowWriteMs) this.#forgetSlowdown();
+    else if (this.#slowdown > SLOWDOWN_MAX) this.#suspend(nowMs);
+  }
+
+  #measure(tookMs: number, wasAlone: boolean, nowMs: number): void {
     this.#fastestMs = Math.min(tookMs, this.#fastestMs + DRIFT * (nowMs - (this.#finishedAtMs ?? nowMs)));
     this.#finishedAtMs = nowMs;
     // Cap the sample, so that one stall does not affect the averages for long.
     const cappedMs = Math.min(tookMs, 2 * SLOWDOWN_MAX * this.#usualMs);
     if (wasAlone) this.#aloneMs += (cappedMs - this.#aloneMs) * WEIGHT;
     else if (cappedMs > 0) this.#slowdown += (cappedMs / this.#usualMs - this.#slowdown) * WEIGHT;
+  }
+
+  /** Checks whether the disk has served this write and the previous one concurrently. */
+  #detectConcurrency(startedAtMs: number, nowMs: number): void {
     const pairMs = nowMs - Math.min(this.#previousStartMs, startedAtMs);
     this.#previousStartMs = startedAtMs;
     if (pairMs < CONCURRENT_PAIR * this.#fastestMs) this.#provenUntilMs = nowMs + PROOF_MS;
-    if (nowMs < this.#provenUntilMs || this.#fastestMs < this.#slowWriteMs) {
-      this.#slowdown = 1;
-      this.#suspensionMs = SUSPENSION_MIN_MS;
-    }
-    if (this.#slowdown <= SLOWDOWN_MAX) return;
+  }
+
+  #forgetSlowdown(): void {
     this.#slowdown = 1;
-    this.#suspendedUntilMs = nowMs + this.#suspensionMs;
-    this.#suspensionMs = Math.min(2 * this.#suspensionMs, SUSPENSION_MAX_MS);
+    this.#suspensions = 0;
+  }
+
+  #suspend(nowMs: number): void {
+    this.#slowdown = 1;
+    this.#suspendedUntilMs = nowMs + backoffMs(SUSPENSION, this.#suspensions++);
   }
 }

@@ -14,7 +14,7 @@ import {
 } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { encodeBytes, findEncodedEnd } from '@tessera/codec';
-import { type Clock, sleep } from '@tessera/env';
+import { backoffMs, type Clock, sleep } from '@tessera/env';
 import { GrpcClient, GrpcError, Status } from '@tessera/grpc';
 import { parseEndpoint } from '@tessera/pd-client';
 import type { Peer, Region } from '@tessera/proto/metapb';
@@ -23,8 +23,7 @@ import { hasCommitRecords } from './inventory.ts';
 
 /** The number of regions in one request to PD. */
 const PAGE = 256;
-const PAUSE_MIN_MS = 100;
-const PAUSE_MAX_MS = 3000;
+const RETRY = { baseMs: 100, capMs: 3000 };
 /** Leader changes, store restarts and splits finish within this time. Anything longer needs an operator. */
 const WAIT_LIMIT_MS = 180_000;
 
@@ -162,7 +161,7 @@ export class BulkCluster implements Disposable {
   /** Repeats `work` with exponential backoff for as long as it throws {@link Retry}. */
   async retrying<T>(what: string, work: () => Promise<T>, signal?: AbortSignal): Promise<T> {
     const sinceMs = this.clock.monotonicMs();
-    for (let pauseMs = PAUSE_MIN_MS; ; pauseMs = Math.min(pauseMs * 2, PAUSE_MAX_MS)) {
+    for (let attempt = 0; ; attempt++) {
       signal?.throwIfAborted();
       try {
         return await work();
@@ -180,7 +179,7 @@ export class BulkCluster implements Disposable {
           throw new BackupError('Backup:Failed', `${what}: ${error.message}`, error);
         }
       }
-      await sleep(this.clock, pauseMs);
+      await sleep(this.clock, backoffMs(RETRY, attempt), signal);
     }
   }
 

@@ -13,14 +13,8 @@
 import { ALL_KEYS, concatBytes, equalBytes, fromUtf8, type KeyRange, prefixEnd, prefixRange } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { RequestRejectedError } from '@tessera/client';
-import {
-  DEFAULT_KEYSPACE_ID,
-  findEncodedEnd,
-  keyspacePrefix,
-  RAW_KEY_BYTE,
-  TIDB_KEY_BYTES,
-  TIMESTAMP_BYTES,
-} from '@tessera/codec';
+import { detectApiVersion } from '@tessera/client/api-version';
+import { findEncodedEnd, keyspacePrefix, RAW_KEY_BYTE, TIDB_KEY_BYTES, TIMESTAMP_BYTES } from '@tessera/codec';
 import { type KeyspaceInfo, listKeyspaces } from '@tessera/pd-client';
 import {
   AFFINITY_RULES,
@@ -61,27 +55,11 @@ export interface PlacementGroup {
 }
 
 export const TOO_MANY_KEYS: string = `etcd keys of applications (more than ${OTHER_KEYS_BYTES_MAX >> 20} MiB)`;
-const WRONG_API_VERSION = /api version in request does not match|ApiVersionNotMatched/i;
 const PAGE_KEYS = 4096;
 /** One client reads this many keys in a fraction of a second, whereas all commit records of a cluster could take hours. */
 const INSPECTED_KEYS_MAX = 16 * PAGE_KEYS;
 /** PD responds to the creation of a keyspace only after its regions have been split. */
 const HTTP_TIMEOUT_MS = 60_000;
-
-/** Returns the API version of the stores, whichever version the client was opened with. */
-export async function detectApiVersion(client: Client): Promise<1 | 2> {
-  try {
-    await client.inKeyspace(client.context.keyspaceId ?? DEFAULT_KEYSPACE_ID).raw.get('api-version');
-    return 2;
-  } catch (error) {
-    if (isWrongApiVersion(error)) return 1;
-    throw error;
-  }
-}
-
-export function isWrongApiVersion(error: unknown): boolean {
-  return error instanceof RequestRejectedError && WRONG_API_VERSION.test(error.message);
-}
 
 export async function readInventory(client: Client): Promise<Inventory> {
   const apiVersion = await detectApiVersion(client);

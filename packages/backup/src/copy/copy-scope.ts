@@ -1,5 +1,6 @@
 /** What a copy covers: the data sets of the source, for which it creates the keyspaces in the target. */
 
+import { detectStorageApi } from '@tessera/client/api-version';
 import type { Client } from '@tessera/client';
 import type { RawApi } from '@tessera/codec';
 import type { KeyspaceInfo } from '@tessera/pd-client';
@@ -9,14 +10,12 @@ import {
   type DataSet,
   dataSetsOf,
   describeDataSet,
-  detectApiVersion,
   hasKeys,
   type Inventory,
   readClusterMetadata,
   readInventory,
   scanEndOf,
 } from '../common/inventory.ts';
-import { rawApiOf } from '../common/raw-api.ts';
 import { createKeyspace, restoreMetadata } from '../restore/restore-metadata.ts';
 
 export class CopyScope {
@@ -43,7 +42,7 @@ export class CopyScope {
   /** Rejects if the target cannot hold the data of the source. It changes nothing. */
   static async open(source: BulkCluster, target: BulkCluster): Promise<CopyScope> {
     const [inventory, other] = [await readInventory(source.client), await readInventory(target.client)];
-    const [api, targetApi] = [await storageApiOf(source.client), await storageApiOf(target.client)];
+    const [api, targetApi] = [await detectStorageApi(source.client), await detectStorageApi(target.client)];
     if (api !== targetApi) {
       const text = `the source uses ${API_NAMES[api]}, but the target uses ${API_NAMES[targetApi]}`;
       throw new BackupError('Backup:Refused', `${text}: start a target with the same storage settings`);
@@ -108,13 +107,9 @@ const API_NAMES: Readonly<Record<RawApi, string>> = {
   V2: 'API V2',
 };
 
-export async function storageApiOf(client: Client): Promise<RawApi> {
-  return (await detectApiVersion(client)) === 2 ? 'V2' : await rawApiOf(client);
-}
-
 /** API V1 with TTLs rejects transactional commands, and so do regions whose boundaries are raw keys. */
 export async function canHoldTransactions(cluster: BulkCluster): Promise<boolean> {
-  const api = await storageApiOf(cluster.client);
+  const api = await detectStorageApi(cluster.client);
   return api === 'V2' || (api === 'V1' && !(await cluster.isRawOnly()));
 }
 

@@ -4,6 +4,7 @@
  * A command that starts always takes over at once, so that a restart after a kill does not wait. The command that it
  * replaced stands by, and takes the copy back if the record stops changing.
  */
+
 import { describeError, must, TesseraError } from '@tessera/base';
 import {
   type Client,
@@ -12,7 +13,7 @@ import {
   RequestRejectedError,
   WatchTooFarBehindError,
 } from '@tessera/client';
-import { orAborted, sleep } from '@tessera/env';
+import { backoffMs, orAborted, sleep } from '@tessera/env';
 import { PdError } from '@tessera/pd-client';
 import { FENCED_TEXT, type IncomingCopy } from '@tessera/pd-client/copy-records';
 import { BackupError } from '../common/backup-error.ts';
@@ -26,8 +27,7 @@ import { SourceWatch } from './watch-source.ts';
 
 /** A batch of this size makes SST files of a useful size, and holds about a second of the changes that a copy can apply. */
 const BUFFER_BYTES = 32 * 1024 * 1024;
-const RETRY_MS_MIN = 250;
-const RETRY_MS_MAX = 5000;
+const RETRY = { baseMs: 250, capMs: 5000 };
 /** Without `--follow`, the command fails after this long without progress, as a backup does. */
 const FAILING_MS_MAX = 180_000;
 const STANDBY_POLL_MS = 1000;
@@ -74,7 +74,7 @@ class CopyCommand {
   /** The writer name of a command that has stopped saving the record, and may be replaced. */
   #silentWriter: string | undefined;
   #failure: { readonly sinceMs: number; readonly message: string } | undefined;
-  #retryMs = RETRY_MS_MIN;
+  #retries = 0;
   #comparesAllKeys = false;
 
   constructor(source: Client, target: Client, options: CopyOptions) {
@@ -101,8 +101,7 @@ class CopyCommand {
         this.#failure = { sinceMs: this.#failure?.sinceMs ?? clock.monotonicMs(), message };
         if (mode !== 'follow' && clock.monotonicMs() - this.#failure.sinceMs > FAILING_MS_MAX) throw error;
         if (!isTakeover(error)) this.#report({ kind: 'warning', message: `retrying after a failure: ${message}` });
-        await sleep(clock, this.#retryMs, signal);
-        this.#retryMs = Math.min(RETRY_MS_MAX, this.#retryMs * 2);
+        await sleep(clock, backoffMs(RETRY, this.#retries++), signal);
       }
     }
   }
@@ -272,7 +271,7 @@ class CopyCommand {
       if (this.#warnings.size === WARNINGS_MAX) this.#warnings.clear();
       this.#warnings.add(event.message);
     } else {
-      [this.#failure, this.#retryMs] = [undefined, RETRY_MS_MIN];
+      [this.#failure, this.#retries] = [undefined, 0];
       if (event.kind !== 'loading') this.#comparesAllKeys = false;
     }
     this.#options.onEvent?.(event);

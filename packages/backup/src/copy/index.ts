@@ -2,5 +2,4 @@
 export { BackupError } from '../common/backup-error.ts';
 export { type CopyOptions, type CopyResult, copy } from './copy.ts';
 export type { CopyEvent, CopyMode } from './copy-attempt.ts';
-export { storageApiOf } from './copy-scope.ts';
 export { copyStatus, promote, reopen } from './promote.ts';

@@ -1,8 +1,9 @@
 /** Detects the states of a source in which a follower keeps up with it and is nevertheless no usable standby. */
 
 import type { Client } from '@tessera/client';
+import { detectApiVersion } from '@tessera/client/api-version';
 import type { IncomingCopy } from '@tessera/pd-client/copy-records';
-import { detectApiVersion, isVersionedKey } from '../common/inventory.ts';
+import { isVersionedKey } from '../common/inventory.ts';
 import { copyStatus } from './promote.ts';
 
 /** Raw keys share their column family with long values, so each check reads only this many keys of it. */

@@ -63,10 +63,11 @@ function flagsOf(command: Command): CopyFlags {
 
 async function runCopy(from: string, to: string, mode: CopyMode, flags: CopyFlags): Promise<void> {
   const signal = stopOnSignal('run the same command again to resume; the target stays read-only until then');
-  const { copy, storageApiOf } = await import('@tessera/backup/copy');
+  const { copy } = await import('@tessera/backup/copy');
+const { detectStorageApi } = await import('@tessera/client/api-version');
   const [sourceLocation, targetLocation] = [await locate(from), await locate(to)];
   await using source = await sourceLocation.open({ signal, storeConfigFile: flags.storeConfig });
-  const apiOfNew = mode === 'cutover' ? undefined : (): Promise<string> => storageApiOf(source);
+  const apiOfNew = mode === 'cutover' ? undefined : (): Promise<string> => detectStorageApi(source);
   await using target = await targetLocation.open({ signal, storeConfigFile: flags.targetStoreConfig, apiOfNew });
   const [sourceName, targetName] = [sourceLocation.name, targetLocation.name];
   using reporter = new Reporter(mode);

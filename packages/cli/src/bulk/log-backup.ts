@@ -87,7 +87,7 @@ function startCommand(): Command {
       const { revealsLogSecrets, startLog } = await import('@tessera/backup');
       await withDatabase(options, async (client) => {
         const name = options.taskName ?? 'log';
-        const { detectApiVersion } = await import('@tessera/backup/inventory');
+        const { detectApiVersion } = await import('@tessera/client/api-version');
         const isV2 = (await detectApiVersion(client)) === 2;
         if (options.raw === false && isV2) throw new UsageError('--no-raw does not apply to a log backup: remove it');
         if (options.raw === true && !isV2) {

@@ -28,7 +28,8 @@ export async function connectDetecting(options: ConnectOptions, kind: KeyKind | 
 /** Whether a command should use the default keyspace instead of this client of API V1. */
 export async function needsKeyspace(client: Client, kind: KeyKind): Promise<boolean> {
   const { RequestRejectedError } = await import('@tessera/client');
-  const { dataSetsOf, detectApiVersion, hasKeys } = await import('@tessera/backup/inventory');
+  const { detectApiVersion } = await import('@tessera/client/api-version');
+  const { dataSetsOf, hasKeys } = await import('@tessera/backup/inventory');
   try {
     if ((await detectApiVersion(client)) === 1) return false;
     for (const set of kind === 'raw' ? [] : dataSetsOf({ apiVersion: 2, keyspaces: [] })) {

@@ -192,7 +192,7 @@ export function withRawClient(command: Command, action: Parameters<typeof withCl
     try {
       await action(client, options);
     } catch (error) {
-      const { isWrongApiVersion } = await import('@tessera/backup/inventory');
+      const { isWrongApiVersion } = await import('@tessera/client/api-version');
       const isGiven =
         command.getOptionValueSourceWithGlobals('apiVersion') === 'cli' || client.context.apiVersion === 2;
       if (isGiven || !isWrongApiVersion(error)) throw error;

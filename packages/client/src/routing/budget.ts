@@ -1,6 +1,6 @@
 /** The retry budget of one user operation: its deadline, and an exponential backoff for each class of failure. */
 import type { Random } from '@tessera/env';
-import { backoffMs } from '@tessera/pd-client';
+import { backoffMs } from '@tessera/env';
 import { ClientError, DiskFullError, RegionUnavailableError, ServerBusyError } from '../common/errors.ts';
 import { BACKOFF, type BackoffClass } from './reaction.ts';
 

@@ -5,7 +5,7 @@
  * Only the error field that is set matters, and an error with just a `message` is classified as 'Other'. A reaction
  * affects three things: the cached region, the cached store, and the backoff before the next attempt.
  */
-import type { BackoffPolicy } from '@tessera/pd-client';
+import type { BackoffPolicy } from '@tessera/env';
 import type * as errorpb from '@tessera/proto/errorpb';
 import type * as metapb from '@tessera/proto/metapb';
 

@@ -4,8 +4,7 @@
  */
 
 import { equalBytes } from '@tessera/base';
-import { sleep } from '@tessera/env';
-import { backoffMs } from '@tessera/pd-client';
+import { backoffMs, sleep } from '@tessera/env';
 import { AbortedError, InvalidArgumentError } from '../common/errors.ts';
 import { checkArgument, FUNCTION } from '../common/option-check.ts';
 import type { Claim, Contender } from './conflict-queues.ts';

@@ -2,6 +2,7 @@
  * Connects the console to the data, through the same client that applications use. Each request gets a client of its
  * own, so no connection outlives a change of the user's permissions.
  */
+
 import type { HttpUser } from '@tessera/access';
 import { onBehalfOf } from '@tessera/access/cluster';
 import {
@@ -13,22 +14,20 @@ import {
   RequestRejectedError,
   TransactionError,
 } from '@tessera/client';
+import { detectStorageApi } from '@tessera/client/api-version';
+import type { RawApi } from '@tessera/codec';
 import type { PdServiceHost } from '@tessera/pd/service-host';
 import { HttpError } from '@tessera/pd/service-host';
 
 /** The timeout is short because a user is waiting for the response. */
 const TIMEOUT_MS = 5000;
-const DEFAULT_KEYSPACE_ID = 0;
-
-/** The format of the stores' data, as TiKV names it. */
-export type StorageApi = 'V1' | 'V1ttl' | 'V2';
 
 export class ConsoleClients {
   readonly #pd: PdServiceHost;
 
   readonly #open = new Set<Client>();
   /** The last detected API version, and the store processes that it applies to. */
-  #detected: { readonly api: StorageApi; readonly processes: string } | undefined;
+  #detected: { readonly api: RawApi; readonly processes: string } | undefined;
 
   constructor(pd: PdServiceHost) {
     this.#pd = pd;
@@ -77,25 +76,14 @@ export class ConsoleClients {
    * Returns the API version of the stores. It changes only when they restart, and is cached until then, because the
    * detection would otherwise appear in the console's own error chart.
    */
-  async storageApi(): Promise<StorageApi> {
+  async storageApi(): Promise<RawApi> {
     const processes = this.#pd.cluster.stores
       .all()
       .map(({ meta }) => `${meta.id}@${meta.startTimestamp}`)
       .join();
-    if (this.#detected?.processes !== processes) this.#detected = { api: await this.#detectApi(), processes };
+    if (this.#detected?.processes !== processes)
+      this.#detected = { api: await this.use(undefined, undefined, detectStorageApi), processes };
     return this.#detected.api;
-  }
-
-  /** Sends a read of API V2. A store of another version names that version in its error. */
-  async #detectApi(): Promise<StorageApi> {
-    try {
-      await this.use(undefined, DEFAULT_KEYSPACE_ID, (client) => client.raw.get(Uint8Array.of(0)));
-      return 'V2';
-    } catch (error) {
-      const api = error instanceof HttpError ? /storage: (V1ttl|V1)\b/.exec(error.message)?.[1] : undefined;
-      if (api === undefined) throw error;
-      return api as StorageApi;
-    }
   }
 
   /** Returns the seconds until a raw key expires, or 0 if it never does. */
