@@ -1,232 +1,236 @@
 /**
- * `npm run bench -- coprocessor`: a plan over 100,000 rows (an integer key, two integers and a 20-byte string),
- * compared with fetching all rows by KvScan and evaluating them in the client. One operation is one row read. The lines
- * above the table show the cost of plain loops over the same columns in memory.
+ * `npm run bench -- coprocessor [NAME...]`: the plans that TiDB sends for analytic and transactional queries, over a
+ * table of 14 columns in cached SST files. One operation is one row read, or one request for the `request` cases.
  *
- *   count     SELECT COUNT(*)
- *   sum       SELECT SUM(a) WHERE b < 50           half of the rows
- *   group     SELECT b, COUNT(*) GROUP BY b        100 groups
- *   top       SELECT * ORDER BY a LIMIT 10
+ * The peer only iterates over the rows of the table, so the ratio is the share of the scan in the cost of a plan. The
+ * cases whose names end in `v1` read rows of format 1.
  */
 import { equal } from 'node:assert/strict';
-import { concatBytes, silentLogger } from '@tessera/base';
-import { openRequest } from '@tessera/coprocessor';
-import { WriteBatch } from '@tessera/engine';
-import * as kvrpcpb from '@tessera/proto/kvrpcpb';
+import { createHash } from 'node:crypto';
+import { crc32 } from 'node:zlib';
+import { concatBytes, utf8 } from '@tessera/base';
+import { encodeWriteRecord, txnDataKey, versionedKey, WRITE_DEFAULTS } from '@tessera/codec';
+import { openRequest, RequestType } from '@tessera/coprocessor';
+import { plans } from '@tessera/coprocessor/testing';
+import {
+  ByteSink,
+  ColumnType,
+  FieldType,
+  parseDecimal,
+  parseJson,
+  Time,
+  type Value,
+  writeKeyDatum,
+} from '@tessera/datum';
+import { CF, type EngineSnapshot, type KvEngine, WriteBatch } from '@tessera/engine';
+import type { KeyRange } from '@tessera/proto/coprocessor';
 import * as tipb from '@tessera/proto/tipb';
-import { mvcc, TxnStorage } from '@tessera/storage';
-import { type Contender, measureInterleaved } from '../harness/in-process.ts';
-import { OneReplica, TERM } from '../harness/one-replica.ts';
+import { mvcc } from '@tessera/storage';
+import { measureInterleaved } from '../harness/in-process.ts';
 import { type Row, row } from '../harness/row.ts';
 import { openStoreEngine, settle } from '../harness/store-engine.ts';
 
-const ROWS = 100_000;
-const BATCH = 1000;
-/** The number of rows that a scan returns synchronously. */
-const PAGE = 250;
-const TABLE = 7;
-const GROUPS = 100;
-const READ_TS = 1000n;
-const INT = { tp: 8 };
-/** The header of a row in format 2. Columns 2 and 3 have four bytes each, and column 4 is the string. */
-const HEADER = [128, 0, 3, 0, 0, 0, 2, 3, 4, 4, 0, 8, 0, 28, 0];
-const VALUES_AT = HEADER.length;
+const { aggregate, aggregation, BIGINT, call, constant, selection, topN } = plans;
+const ROWS = 65_536;
+const VIEW = mvcc.readViewOf(undefined, 2n ** 59n);
 
-function keyOf(handle: number): Uint8Array {
-  const key = Buffer.alloc(19);
-  key.write('t');
-  key.writeBigUInt64BE(BigInt(TABLE) | (1n << 63n), 1);
-  key.write('_r', 9);
-  key.writeBigUInt64BE(BigInt(handle) | (1n << 63n), 11);
-  return new Uint8Array(key);
-}
+const MONEY = new FieldType({ type: ColumnType.NewDecimal, length: 15, decimal: 2 });
+const TEXT = new FieldType({ type: ColumnType.VarChar, collate: -46, length: -1 });
+const CASELESS = new FieldType({ type: ColumnType.VarChar, collate: -45 });
+const DATE = new FieldType({ type: ColumnType.Date });
+const DATETIME = new FieldType({ type: ColumnType.DateTime });
+const DOCUMENT = new FieldType({ type: ColumnType.Json });
+const truthOf = ({ collate }: FieldType): FieldType => new FieldType({ type: ColumnType.LongLong, collate });
 
-function rowOf(handle: number): Uint8Array {
-  const values = Buffer.alloc(28, 'x');
-  values.writeInt32LE((handle * 7919) % ROWS, 0);
-  values.writeInt32LE((handle * 31) % GROUPS, 4);
-  return concatBytes(new Uint8Array(HEADER), new Uint8Array(values));
-}
-
-const column = (offset: number): tipb.ExprInit => ({
-  tp: tipb.ExprType.ColumnRef,
-  fieldType: INT,
-  val: new Uint8Array([128, 0, 0, 0, 0, 0, 0, offset]),
-});
-const number = (value: number): tipb.ExprInit => ({
-  tp: tipb.ExprType.Int64,
-  fieldType: INT,
-  val: new Uint8Array([128, 0, 0, 0, 0, 0, 0, value]),
-});
-const aggregate = (tp: number, arg: tipb.ExprInit, type = INT): tipb.ExprInit => ({
-  tp,
-  fieldType: type,
-  children: [arg],
-});
-const count = aggregate(tipb.ExprType.Count, number(1));
-
-const SCAN: tipb.ExecutorInit = {
-  tp: tipb.ExecType.TypeTableScan,
-  tblScan: {
-    tableId: TABLE,
-    columns: [
-      { columnId: 1, tp: 8, pkHandle: true },
-      { columnId: 2, tp: 8 },
-      { columnId: 3, tp: 8 },
-      { columnId: 4, tp: 15 },
-    ],
-  },
+const TYPES = {
+  id: BIGINT,
+  item: BIGINT,
+  customer: BIGINT,
+  quantity: MONEY,
+  price: MONEY,
+  discount: MONEY,
+  tax: MONEY,
+  state: TEXT,
+  channel: TEXT,
+  shipped: DATE,
+  paid: DATETIME,
+  carrier: CASELESS,
+  note: TEXT,
+  extra: DOCUMENT,
 };
-const aggregation = (aggFunc: tipb.ExprInit[], groupBy: tipb.ExprInit[] = []): tipb.ExecutorInit => ({
-  tp: tipb.ExecType.TypeAggregation,
-  aggregation: { aggFunc, groupBy },
-});
+const SALES = new plans.TestTable(Object.values(TYPES));
+const at = (name: keyof typeof TYPES): plans.Term => SALES.column(Object.keys(TYPES).indexOf(name));
+const INDEX = concatBytes(SALES.rows.start.with(10, 0x69), new Uint8Array(8));
 
-interface Query {
-  readonly name: string;
-  readonly steps: readonly tipb.ExecutorInit[];
-  readonly outputs: readonly number[];
-  /** Evaluates the same query in plain code over columns a and b. */
-  evaluate(a: Int32Array, b: Int32Array): unknown;
+const money = (cents: number): Value => parseDecimal((cents / 100).toFixed(2))?.value as Value;
+const date = (year: number, month = 1, day = 1): Time => Time.zero('date', 0).with({ year, month, day });
+
+function valuesOf(handle: number): Value[] {
+  const hash = crc32(String(handle));
+  const note = createHash('md5').update(String(handle)).digest('hex');
+  const day = date(2020 + (hash % 7), 1 + (hash % 12), 1 + (hash % 23));
+  return [
+    BigInt(hash % 20_000),
+    BigInt(hash % 6247),
+    ...[100 + (hash % 50) * 100, hash % 9_999_991, hash % 11, hash % 9].map(money),
+    utf8('ANR'.charAt(hash % 3)),
+    utf8('FO'.charAt((hash >>> 8) % 2)),
+    day,
+    day.with({ type: 'datetime', hour: hash % 24 }),
+    utf8(['Post', 'Air', 'Rail', 'Ship', 'Truck', 'Bike', 'Drone'][hash % 7] as string),
+    utf8(note),
+    parseJson(`{"size": ${hash % 13}, "colour": "${note.slice(0, 6)}"}`),
+  ];
 }
 
-const QUERIES: readonly Query[] = [
-  { name: 'count', steps: [aggregation([count])], outputs: [0], evaluate: (a) => a.length },
-  {
-    name: 'sum',
-    steps: [
-      {
-        tp: tipb.ExecType.TypeSelection,
-        selection: {
-          conditions: [
-            {
-              tp: tipb.ExprType.ScalarFunc,
-              sig: tipb.ScalarFuncSig.LTInt,
-              fieldType: INT,
-              children: [column(2), number(50)],
-            },
-          ],
-        },
-      },
-      aggregation([aggregate(tipb.ExprType.Sum, column(1), { tp: 246 })]),
-    ],
-    outputs: [0],
-    evaluate: (a, b) => a.reduce((sum, value, i) => ((b[i] as number) < 50 ? sum + value : sum), 0),
-  },
-  {
-    name: 'group',
-    steps: [aggregation([count], [column(2)])],
-    outputs: [0, 1],
-    evaluate: (_, b) => {
-      const groups = new Map<number, number>();
-      for (const value of b) groups.set(value, (groups.get(value) ?? 0) + 1);
-      return groups;
-    },
-  },
-  {
-    name: 'top',
-    steps: [{ tp: tipb.ExecType.TypeTopN, topN: { orderBy: [{ expr: column(1) }], limit: 10 } }],
-    outputs: [0, 1, 2, 3],
-    evaluate: (a) =>
-      Array.from(a)
-        .sort((x, y) => x - y)
-        .slice(0, 10),
-  },
-];
-
-function decode<Init, Q>(type: { encode(init: Init): Uint8Array; decode(bytes: Uint8Array): Q }, init: Init): Q {
-  return type.decode(Uint8Array.from(type.encode(init)));
-}
-
-async function openStorage(): Promise<{ txn: TxnStorage; kv: OneReplica }> {
-  const kv = new OneReplica(await openStoreEngine());
-  // The clock is frozen, so that no read yields to the event loop.
-  const clock = { wallMs: () => Date.now(), monotonicMs: () => 0, setTimer: () => ({ cancel() {} }) };
-  const tasks = { defer: (task: () => void) => queueMicrotask(task) };
-  const txn = new TxnStorage({
-    clock,
-    tasks,
-    log: silentLogger,
-    api: 'V1',
-    maxKeySizeBytes: 8192,
-    kv,
-    timestamp: async () => 1n,
-  });
-  txn.observer.leaderChanged(kv.region, 1, 1, TERM);
-  await new Promise((resolve) => setImmediate(resolve));
-  return { txn, kv };
-}
-
-function fill(txn: TxnStorage): void {
-  const sink = { receivedMs: 0, done: () => undefined, doneEncoded: () => undefined };
-  for (let start = 1; start <= ROWS; start += BATCH) {
-    const keys = Array.from({ length: BATCH }, (_, i) => keyOf(start + i));
-    const mutations = keys.map((key, i) => ({ op: kvrpcpb.Op.Put, key, value: rowOf(start + i) }));
-    const lock = { startVersion: 10n, primaryLock: keys[0], mutations, lockTtl: 3000 };
-    txn.prewrite(decode(kvrpcpb.PrewriteRequest, lock), sink);
-    txn.commit(decode(kvrpcpb.CommitRequest, { startVersion: 10n, commitVersion: 11n, keys }), sink);
-  }
-}
-
-/** Fetches all rows through encoded messages and extracts the columns. */
-function scanAll(txn: TxnStorage): { a: Int32Array; b: Int32Array } {
-  const [a, b] = [new Int32Array(ROWS), new Int32Array(ROWS)];
-  let rows = 0;
-  for (let start = 1; start <= ROWS; start += PAGE) {
-    const request = decode(kvrpcpb.ScanRequest, { startKey: keyOf(start), limit: PAGE, version: READ_TS });
-    const take = (bytes: Uint8Array): void => {
-      for (const { value } of kvrpcpb.ScanResponse.decode(bytes.slice()).pairs) {
-        const view = new DataView(value.buffer, value.byteOffset);
-        a[rows] = view.getInt32(VALUES_AT, true);
-        b[rows++] = view.getInt32(VALUES_AT + 4, true);
-      }
+/** Writes the rows in format 2, again in format 1 with the following handles, and an index on `item`. */
+function fill(engine: KvEngine): void {
+  for (let handle = 0; handle < ROWS; handle++) {
+    const batch = new WriteBatch(1024);
+    const startTs = 2n ** 58n + BigInt(handle >> 14);
+    const put = (key: Uint8Array, shortValue: Uint8Array): void => {
+      const record = encodeWriteRecord({ ...WRITE_DEFAULTS, kind: 'put', startTs, shortValue });
+      batch.put(CF.write, versionedKey(txnDataKey(key), startTs + 1n), record);
     };
-    txn.scan(request, {
-      receivedMs: 0,
-      done: (response) => take(kvrpcpb.ScanResponse.encode(response)),
-      doneEncoded: take,
-    });
+    const values = valuesOf(handle);
+    put(SALES.key(handle), SALES.value(values, 2));
+    put(SALES.key(ROWS + handle), SALES.value(values, 1));
+    const entry = new ByteSink(64);
+    entry.raw(INDEX);
+    for (const value of [values[0] as Value, BigInt(handle)]) writeKeyDatum(value, BIGINT, entry);
+    put(entry.take(), utf8('0'));
+    engine.write(batch);
   }
-  equal(rows, ROWS);
-  return { a, b };
+}
+
+const COUNT = aggregate('Count', BIGINT, constant(BIGINT, 1n));
+const sum = (term: plans.Term): plans.Term => aggregate('Sum', MONEY, term);
+const ONE = constant(MONEY, money(100));
+const NET = call('MultiplyDecimal', MONEY, at('price'), call('MinusDecimal', MONEY, ONE, at('discount')));
+const GROSS = call('MultiplyDecimal', MONEY, NET, call('PlusDecimal', MONEY, ONE, at('tax')));
+const text = (value: string, type = TEXT): plans.Term => constant(type, utf8(value));
+const extracted = (path: string): plans.Term => call('JsonExtractSig', DOCUMENT, at('extra'), text(path));
+
+function plan(outputs: number | number[], ...executors: tipb.ExecutorInit[]): Uint8Array {
+  return tipb.DAGRequest.encode({
+    executors: executors[0]?.idxScan === undefined ? [SALES.scan, ...executors] : executors,
+    outputOffsets: Array.isArray(outputs) ? outputs : Array.from({ length: outputs }, (_, i) => i),
+    encodeType: tipb.EncodeType.TypeChunk,
+    timeZoneName: 'Asia/Shanghai',
+    collectExecutionSummaries: true,
+  });
+}
+
+const countWhere = (condition: plans.Term): Uint8Array => plan(1, selection(condition), aggregation([COUNT]));
+const span = (from: number, to: number): KeyRange[] => [{ start: SALES.key(from), end: SALES.key(to) }];
+
+const FILTER_AND_SUM = plan(
+  1,
+  selection(
+    call('GETime', BIGINT, at('shipped'), constant(DATE, date(2024))),
+    call('LTTime', BIGINT, at('shipped'), constant(DATE, date(2025))),
+    call('GEDecimal', BIGINT, at('discount'), constant(MONEY, money(4))),
+    call('LEDecimal', BIGINT, at('discount'), constant(MONEY, money(6))),
+    call('LTDecimal', BIGINT, at('quantity'), constant(MONEY, money(2500))),
+  ),
+  aggregation([sum(call('MultiplyDecimal', MONEY, at('price'), at('discount')))]),
+);
+const FEW_GROUPS = plan(
+  9,
+  selection(call('LTTime', BIGINT, at('shipped'), constant(DATE, date(2026, 10)))),
+  aggregation(
+    [...[at('quantity'), at('price'), NET, GROSS].map(sum), aggregate('Avg', MONEY, at('price')), COUNT],
+    [at('state'), at('channel')],
+  ),
+);
+
+interface Case {
+  readonly data: Uint8Array;
+  readonly type?: number;
+  readonly ranges?: readonly KeyRange[];
+  readonly operations?: number;
+}
+
+const CASES: Readonly<Record<string, Case>> = {
+  count: { data: plan(1, aggregation([COUNT])) },
+  'filter-and-sum': { data: FILTER_AND_SUM },
+  'filter-and-sum-v1': { data: FILTER_AND_SUM, ranges: span(ROWS, 2 * ROWS) },
+  'few-groups': { data: FEW_GROUPS },
+  'few-groups-v1': { data: FEW_GROUPS, ranges: span(ROWS, 2 * ROWS) },
+  'many-groups': { data: plan(2, aggregation([sum(at('price'))], [at('customer')])) },
+  'top-10': { data: plan([0, 4], topN(10, [at('price'), true], [at('id'), false])) },
+  like: { data: countWhere(call('LikeSig', truthOf(TEXT), at('note'), text('%ab%cd%'), constant(BIGINT, 92n))) },
+  'caseless-in': { data: countWhere(call('InString', truthOf(CASELESS), at('carrier'), text('post'), text('rail'))) },
+  'date-parts': { data: plan(2, aggregation([COUNT], [call('Month', BIGINT, at('shipped'))])) },
+  json: { data: countWhere(call('GTJson', BIGINT, extracted('$.size'), constant(DOCUMENT, parseJson('6')))) },
+  'json-text': {
+    data: countWhere(
+      call(
+        'LTString',
+        truthOf(TEXT),
+        call('JsonUnquoteSig', TEXT, call('CastJsonAsString', TEXT, extracted('$.colour'))),
+        text('8'),
+      ),
+    ),
+  },
+  'all-columns': { data: plan(SALES.types.length) },
+  'index-scan': {
+    data: plan(2, {
+      tp: tipb.ExecType.TypeIndexScan,
+      idxScan: { columns: [1, 0].map((i) => SALES.columns[i] as tipb.ColumnInfoInit) },
+    }),
+    ranges: [{ start: INDEX, end: concatBytes(INDEX, Uint8Array.of(0xff)) }],
+  },
+  'row-lookups': {
+    data: plan(2, aggregation([COUNT, sum(at('price'))])),
+    ranges: Array.from({ length: ROWS / 8 }, (_, i) => span(5 * i, 5 * i + 1)).flat(),
+    operations: ROWS / 8,
+  },
+  analyze: {
+    type: RequestType.analyze,
+    data: tipb.AnalyzeReq.encode({
+      tp: tipb.AnalyzeType.TypeFullSampling,
+      colReq: { columnsInfo: SALES.columns, sampleRate: 0.2, sketchSize: 10_000 },
+    }),
+  },
+  'request-100-rows': { data: plan([12]), ranges: span(1000, 1100), operations: 1 },
+  'request-sum': { data: plan(1, aggregation([sum(at('item'))])), ranges: span(1000, 1100), operations: 1 },
+  'request-distinct': { data: plan(1, aggregation([], [at('note')])), ranges: span(1000, 1100), operations: 1 },
+};
+
+function execute(snapshot: EngineSnapshot, { data, type = RequestType.dag, ranges = span(0, ROWS) }: Case): Uint8Array {
+  const reader = new mvcc.MvccRows(snapshot, VIEW);
+  const ports = { nowMs: () => 0, randomU32: () => Math.random() * 2 ** 32, monotonicMs: () => performance.now() };
+  const request = openRequest(type, data, { ranges, reader, pagingSize: 0, ports });
+  let result = request.step();
+  while (result === undefined) result = request.step();
+  reader.pause();
+  return result.data;
+}
+
+function iterate(snapshot: EngineSnapshot, { ranges = span(0, ROWS) }: Case): void {
+  const reader = new mvcc.MvccRows(snapshot, VIEW);
+  reader.seek({ start: (ranges[0] as KeyRange).start, end: (ranges.at(-1) as KeyRange).end }, false);
+  while (reader.nextRows(1024, false) !== undefined);
+  reader.pause();
 }
 
 export async function run(wanted: readonly string[]): Promise<Row[]> {
-  const { txn, kv } = await openStorage();
-  fill(txn);
-  await settle(kv.engine);
-  // The snapshot that reads share is stale until the next write.
-  kv.write(new kvrpcpb.Context(), new WriteBatch(16), { written: () => undefined });
-  const queries = QUERIES.filter(({ name }) => wanted.length === 0 || wanted.includes(name));
-  return queries.map(({ name, steps, outputs, evaluate }) => {
-    const plan = tipb.DAGRequest.encode({ executors: [SCAN, ...steps], outputOffsets: outputs });
-    const ours: Contender = {
-      name: 'push-down',
-      operations: ROWS,
-      run: () => {
-        const rows = new mvcc.MvccRows(kv.readLocal().data, mvcc.readViewOf(undefined, READ_TS));
-        const request = openRequest(103, plan, {
-          ranges: [{ start: keyOf(0), end: keyOf(ROWS + 1) }],
-          reader: rows,
-          pagingSize: 0,
-          ports: { nowMs: () => 0, randomU32: () => 0, monotonicMs: () => 0 },
-        });
-        while (request.step() === undefined);
-        rows.pause();
-      },
-    };
-    const peer: Contender = {
-      name: 'KvScan',
-      operations: ROWS,
-      run: () => {
-        const { a, b } = scanAll(txn);
-        evaluate(a, b);
-      },
-    };
-    const columns = scanAll(txn);
-    const loops: Contender = { name: 'plain loops', operations: ROWS, run: () => evaluate(columns.a, columns.b) };
-    const [first, second, third] = measureInterleaved([ours, peer, loops], { count: 7, ms: 300 });
-    console.log(`${name}: plain loops take ${third?.cpuUsPerOp} us a row`);
-    return row(name, first as Row['ours'], 'KvScan and plain code', second as Row['ours']);
+  const engine = await openStoreEngine();
+  fill(engine);
+  await settle(engine);
+  using snapshot = engine.snapshot();
+  const cases = Object.entries(CASES).filter(([name]) => wanted.length === 0 || wanted.includes(name));
+  return cases.map(([name, one]) => {
+    const { operations = ROWS, type } = one;
+    if (type === undefined) equal(tipb.SelectResponse.decode(execute(snapshot, one)).error, undefined, name);
+    const [ours, scan] = measureInterleaved(
+      [
+        { name, operations, run: () => execute(snapshot, one) },
+        { name: 'scan', operations, run: () => iterate(snapshot, one) },
+      ],
+      { count: 3, ms: 60 },
+    );
+    return row(name, ours as Row['ours'], 'the scan alone', scan as Row['ours']);
   });
 }

@@ -76,11 +76,11 @@ export function encodedBytesEnd(bytes: Uint8Array, offset = 0): number {
 }
 
 /**
- * Returns where the encoding at the start of `bytes` ends, or -1 if there is none. Use it for keys that may be raw: an
+ * Returns where the encoding at `offset` ends, or -1 if there is none. Use it for keys that may be raw: an
  * exception for each of them would cost far more than the check.
  */
-export function findEncodedEnd(bytes: Uint8Array): number {
-  let end = GROUP + 1;
+export function findEncodedEnd(bytes: Uint8Array, offset = 0): number {
+  let end = offset + GROUP + 1;
   while (bytes[end - 1] === 0xff) end += GROUP + 1;
   if (end > bytes.length) return -1;
   const pad = 0xff - (bytes[end - 1] as number);

@@ -144,6 +144,32 @@ test('budget: memory is released, so a plan may process much more data than the 
   while (!stream.step().isLast);
 });
 
+test('budget: a page that would exceed the memory quota ends early, and the pages have all rows', () => {
+  const rows = table(3000, 'x'.repeat(1000));
+  const length = project(call(ScalarFuncSig.Length, INT, C), padded(1000));
+  const plans = {
+    rows: [[length], [0, 1]],
+    'hash groups': [[aggregate({ aggFunc: [COUNT], groupBy: [C] })], [0, 1]],
+    'top-N': [[{ tp: ExecType.TypeTopN, topN: { limit: 4000, orderBy: [{ expr: C }] } }], [0, 1]],
+  } as const;
+  for (const [name, [executors, outputOffsets]] of Object.entries(plans)) {
+    const data = tipb.DAGRequest.encode({ executors: [SCAN, ...executors], outputOffsets });
+    const options = { rows, quotaBytes: 4 * MIB };
+    assert.throws(() => run(data, options), /over the quota/, name);
+    let count = 0;
+    for (let start: Uint8Array | undefined = rowKey(0); start !== undefined; ) {
+      const ranges = [{ start, end: rowKey(1e6) }];
+      const request = openRequest(RequestType.dag, data, { ...optionsOf({ ...options, ranges }), pagingSize: 50_000 });
+      let page = request.step();
+      while (page === undefined) page = request.step();
+      for (const { rowsData = new Uint8Array() } of tipb.SelectResponse.decode(page.data).chunks)
+        count += [...readRows(rowsData, [TYPES.int, TYPES.text])].length;
+      start = page.range?.end;
+    }
+    assert.equal(count, 3000, name);
+  }
+});
+
 test('budget: many expressions, ranges or output columns are spread over many steps', () => {
   const conditions = Array.from({ length: 200 }, () => call(ScalarFuncSig.Length, INT, C));
   const filtered = run(plan(filter(...conditions), aggregate({ aggFunc: [COUNT] })));

@@ -55,6 +55,7 @@ export class DagStream {
     const batch = yield* plan.root.nextBatch(MESSAGE_ROWS - this.#rows);
     if (batch.rows.length > 0) yield* batch.writeDatums(request.outputOffsets, encoding, this.#rowsData);
     this.#rows += batch.rows.length;
+    batch.release();
     const { isLast } = batch;
     if (!isLast && this.#rows < MESSAGE_ROWS) return { isLast };
     return { message: this.#rows > 0 || !isLast ? this.#message() : undefined, isLast };

@@ -105,7 +105,7 @@ export class DagRun {
   #batchRows = FIRST_BATCH_ROWS;
   /** The number of rows requested so far for the current batch. Each batch becomes one chunk of the response. */
   #asked = 0;
-  #sink = new ByteSink();
+  readonly #sink = new ByteSink();
   #rows = 0;
   readonly #slice: () => DagResult | undefined;
 
@@ -154,16 +154,21 @@ export class DagRun {
       else yield* batch.writeDatums(this.#request.outputOffsets, this.#encoding, this.#sink);
       this.#rows += batch.rows.length;
     }
+    batch.release();
     if (this.#asked < this.#batchRows && !batch.isLast) return undefined;
     this.#asked = 0;
     if (this.#sink.length > 0) {
       this.#chunks.push({ rowsData: this.#sink.take() });
-      this.#sink = new ByteSink();
+      this.#sink.clear();
     }
     const { pagingSize } = this.#options;
     const isPage = pagingSize > 0 && this.#rows >= pagingSize;
     this.#batchRows = Math.min(BATCH_ROWS_MAX, this.#batchRows * 2);
-    if (!batch.isLast && !isPage) return undefined;
+    if (!batch.isLast && !isPage) {
+      // The scan then reports the end of a page, so that the other executors return what they have.
+      if (pagingSize > 0 && !this.#context.budget.hasHeadroom()) this.#plan.scanner.endsPage = true;
+      return undefined;
+    }
     return {
       response: this.#response(),
       range: batch.isLast && !batch.isPage ? undefined : this.#plan.scanner.takeRange(),

@@ -18,6 +18,8 @@ export type Work<T> = Generator<undefined, T, unknown>;
 export const SLICE_UNITS = 64 * 1024;
 /** The work charged for one element of a loop, such as a function call for one row. */
 export const ITEM_UNITS = 32;
+/** The fixed work of passing a batch through the executors. */
+const BATCH_UNITS = 1024;
 /** The approximate heap size of a small object or a typed array view. */
 export const OBJECT_BYTES = 128;
 /** Growth below this size is not reserved immediately. The store's fixed charge for each plan covers it. */
@@ -36,6 +38,9 @@ export class Budget {
   scratchBytes = 0;
   #batchBytes = 0;
   #heldBytes = 0;
+  #heldBeforeBatchBytes = 0;
+  /** The most memory that the current batch has added at any time. */
+  #batchPeakBytes = 0;
   #reservedBytes = 0;
   #sliceEnd = Number.POSITIVE_INFINITY;
   readonly #reserve: Reserve | undefined;
@@ -78,7 +83,25 @@ export class Budget {
     this.#check();
   }
 
+  /**
+   * Returns whether the quota has memory for another batch and for the response. The next batch may be twice as large as
+   * the last one, and held state is copied when it is encoded.
+   */
+  hasHeadroom(): boolean {
+    const neededBytes = 3 * this.#heldBytes + 3 * this.#batchPeakBytes;
+    if (neededBytes <= this.#reservedBytes + SLACK_BYTES) return true;
+    try {
+      this.#reserve?.(neededBytes);
+    } catch {
+      return false;
+    }
+    this.#reservedBytes = neededBytes;
+    return true;
+  }
+
   beginBatch(): void {
+    this.#batchPeakBytes = 0;
+    this.#heldBeforeBatchBytes = this.#heldBytes;
     this.scratchBytes = 0;
     this.#batchBytes = 0;
   }
@@ -92,6 +115,7 @@ export class Budget {
 
   #check(): void {
     const usedBytes = this.scratchBytes + this.#batchBytes + this.#heldBytes;
+    this.#batchPeakBytes = Math.max(this.#batchPeakBytes, usedBytes - this.#heldBeforeBatchBytes);
     if (usedBytes <= this.#reservedBytes + SLACK_BYTES) return;
     this.#reserve?.(usedBytes);
     this.#reservedBytes = usedBytes;
@@ -99,21 +123,25 @@ export class Budget {
 }
 
 /**
- * Returns a function that runs one slice of `batch`, and starts another batch once that one has finished. It returns
- * undefined if the batch yielded. An exception abandons the batch, so the next call repeats it.
+ * Returns a function that runs one slice. It runs batch after batch until one has a result, and returns undefined if
+ * the slice is used up before that. An exception abandons the batch, so the next call repeats it.
  */
-export function sliced<T>(budget: Budget, batch: () => Work<T>): () => T | undefined {
-  let current: Work<T> | undefined;
+export function sliced<T>(budget: Budget, batch: () => Work<T | undefined>): () => T | undefined {
+  let current: Work<T | undefined> | undefined;
   return () => {
-    const resumed = current;
+    let work = current;
     current = undefined;
-    if (resumed === undefined) budget.beginBatch();
+    if (work === undefined) budget.beginBatch();
     budget.beginSlice();
-    const work = resumed ?? batch();
     try {
-      const { done, value } = work.next();
-      if (done === true) return value;
-      current = work;
+      for (;;) {
+        work ??= batch();
+        const { done, value } = work.next();
+        if (done !== true) current = work;
+        if (done !== true || value !== undefined || budget.spend(BATCH_UNITS)) return value;
+        work = undefined;
+        budget.beginBatch();
+      }
     } catch (thrown) {
       if (thrown !== INTERRUPT) throw thrown;
     }

@@ -1,25 +1,35 @@
 /** A growable buffer for encoding rows and columns, with methods for each byte order that the formats use. */
 
-const FIRST_BYTES = 1024;
+/** V8 keeps a typed array of this size on its heap, where it is much cheaper to allocate than a larger one. */
+const FIRST_BYTES = 64;
+/** Up to this size, a loop copies bytes faster than a call that needs a view. */
+const SHORT_COPY_BYTES = 48;
+const SCRATCH = new DataView(new ArrayBuffer(8));
+const SCRATCH_BYTES = new Uint8Array(SCRATCH.buffer);
+
+/** Copies `source[start, end)` to `target` at offset `at`. */
+export function copyRange(source: Uint8Array, start: number, end: number, target: Uint8Array, at: number): void {
+  if (end - start > SHORT_COPY_BYTES) target.set(source.subarray(start, end), at);
+  else for (let from = start, to = at; from < end; ) target[to++] = source[from++] as number;
+}
 
 export class ByteSink {
   bytes: Uint8Array;
   length = 0;
-  #view: DataView;
 
   constructor(capacity = FIRST_BYTES) {
     this.bytes = new Uint8Array(capacity);
-    this.#view = new DataView(this.bytes.buffer);
   }
 
   /** Ensures capacity for `count` more bytes. */
   reserve(count: number): void {
-    const needed = this.length + count;
-    if (needed <= this.bytes.length) return;
-    const grown = new Uint8Array(Math.max(needed, this.bytes.length * 2));
-    grown.set(this.bytes.subarray(0, this.length));
+    if (this.length + count > this.bytes.length) this.#grow(this.length + count);
+  }
+
+  #grow(needed: number): void {
+    const grown = new Uint8Array(Math.max(needed, this.bytes.length * 2, 1024));
+    copyRange(this.bytes, 0, this.length, grown, 0);
     this.bytes = grown;
-    this.#view = new DataView(grown.buffer);
   }
 
   u8(value: number): void {
@@ -27,46 +37,73 @@ export class ByteSink {
     this.bytes[this.length++] = value;
   }
 
+  zeros(count: number): void {
+    this.reserve(count);
+    this.bytes.fill(0, this.length, this.length + count);
+    this.length += count;
+  }
+
   u16le(value: number): void {
-    this.reserve(2);
-    this.#view.setUint16(this.length, value, true);
-    this.length += 2;
+    this.u8(value);
+    this.u8(value >>> 8);
   }
 
   u32le(value: number): void {
     this.reserve(4);
-    this.#view.setUint32(this.length, value, true);
-    this.length += 4;
+    const { bytes, length } = this;
+    bytes[length] = value;
+    bytes[length + 1] = value >>> 8;
+    bytes[length + 2] = value >>> 16;
+    bytes[length + 3] = value >>> 24;
+    this.length = length + 4;
+  }
+
+  u32be(value: number): void {
+    this.reserve(4);
+    const { bytes, length } = this;
+    bytes[length] = value >>> 24;
+    bytes[length + 1] = value >>> 16;
+    bytes[length + 2] = value >>> 8;
+    bytes[length + 3] = value;
+    this.length = length + 4;
   }
 
   u64be(value: bigint): void {
-    this.reserve(8);
-    this.#view.setBigUint64(this.length, BigInt.asUintN(64, value));
-    this.length += 8;
+    SCRATCH.setBigUint64(0, value);
+    this.raw(SCRATCH_BYTES);
   }
 
   u64le(value: bigint): void {
-    this.reserve(8);
-    this.#view.setBigUint64(this.length, BigInt.asUintN(64, value), true);
-    this.length += 8;
+    SCRATCH.setBigUint64(0, value, true);
+    this.raw(SCRATCH_BYTES);
   }
 
   f32le(value: number): void {
-    this.reserve(4);
-    this.#view.setFloat32(this.length, value, true);
-    this.length += 4;
+    SCRATCH.setFloat32(0, value, true);
+    this.raw(SCRATCH_BYTES, 0, 4);
   }
 
   f64le(value: number): void {
-    this.reserve(8);
-    this.#view.setFloat64(this.length, value, true);
-    this.length += 8;
+    SCRATCH.setFloat64(0, value, true);
+    this.raw(SCRATCH_BYTES);
   }
 
   f64be(value: number): void {
-    this.reserve(8);
-    this.#view.setFloat64(this.length, value);
-    this.length += 8;
+    SCRATCH.setFloat64(0, value);
+    this.raw(SCRATCH_BYTES);
+  }
+
+  /** Writes a varint that is below 2^32. */
+  varU32(value: number): void {
+    let rest = value;
+    for (; rest >= 0x80; rest >>>= 7) this.u8(rest | 0x80);
+    this.u8(rest);
+  }
+
+  /** Writes `source[start, end)` prefixed with its length as a zigzag varint. */
+  compactBytes(source: Uint8Array, start = 0, end = source.length): void {
+    this.varU32(2 * (end - start));
+    this.raw(source, start, end);
   }
 
   /** Writes a varint: seven bits in each byte, least significant first. */
@@ -86,7 +123,7 @@ export class ByteSink {
 
   raw(source: Uint8Array, start = 0, end = source.length): void {
     this.reserve(end - start);
-    this.bytes.set(start === 0 && end === source.length ? source : source.subarray(start, end), this.length);
+    copyRange(source, start, end, this.bytes, this.length);
     this.length += end - start;
   }
 

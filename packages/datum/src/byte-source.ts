@@ -5,8 +5,6 @@ export class ByteSource {
   readonly bytes: Uint8Array;
   at: number;
   readonly end: number;
-  /** The view is created on first use, because most sources never need it. */
-  #made: DataView | undefined;
 
   constructor(bytes: Uint8Array, at = 0, end = bytes.length) {
     this.bytes = bytes;
@@ -14,9 +12,11 @@ export class ByteSource {
     this.end = end;
   }
 
-  get #view(): DataView {
-    const { buffer, byteOffset, byteLength } = this.bytes;
-    return (this.#made ??= new DataView(buffer, byteOffset, byteLength));
+  /** Copies the next bytes to the start of a shared view, which is cheaper than creating a view of the source. */
+  #view(count: number): DataView {
+    const at = this.#take(count);
+    for (let i = 0; i < count; i++) SCRATCH.setUint8(i, this.bytes[at + i] as number);
+    return SCRATCH;
   }
 
   get left(): number {
@@ -44,19 +44,19 @@ export class ByteSource {
   }
 
   u64be(): bigint {
-    return this.#view.getBigUint64(this.#take(8));
+    return this.#view(8).getBigUint64(0);
   }
 
   u64le(): bigint {
-    return this.#view.getBigUint64(this.#take(8), true);
+    return this.#view(8).getBigUint64(0, true);
   }
 
   f32le(): number {
-    return this.#view.getFloat32(this.#take(4), true);
+    return this.#view(4).getFloat32(0, true);
   }
 
   f64le(): number {
-    return this.#view.getFloat64(this.#take(8), true);
+    return this.#view(8).getFloat64(0, true);
   }
 
   /** Reads a memcomparable integer: eight big-endian bytes with the sign bit flipped. */
@@ -66,10 +66,7 @@ export class ByteSource {
 
   /** Reads a memcomparable double. */
   orderedF64(): number {
-    const at = this.#take(8);
-    const bits = this.#view.getBigUint64(at);
-    const plain = bits >> 63n === 1n ? bits ^ (1n << 63n) : BigInt.asUintN(64, ~bits);
-    return f64OfBits(plain);
+    return orderedF64At(this.bytes, this.#take(8));
   }
 
   varU64(): bigint {
@@ -87,6 +84,10 @@ export class ByteSource {
     return BigInt.asIntN(64, (value >> 1n) ^ -(value & 1n));
   }
 
+  skip(count: number): void {
+    this.#take(count);
+  }
+
   /** Returns a view of the next `count` bytes. */
   raw(count: number): Uint8Array {
     const at = this.#take(count);
@@ -101,9 +102,53 @@ export class ByteSource {
 
 const SCRATCH = new DataView(new ArrayBuffer(8));
 
-function f64OfBits(bits: bigint): number {
-  SCRATCH.setBigUint64(0, bits);
+/** The highest bit of a 32-bit integer. Memcomparable numbers have it flipped. */
+export const SIGN_BIT: number = 1 << 31;
+
+export function i32beAt(bytes: Uint8Array, at: number): number {
+  const first = ((bytes[at] as number) << 24) | ((bytes[at + 1] as number) << 16);
+  return first | ((bytes[at + 2] as number) << 8) | (bytes[at + 3] as number);
+}
+
+export function u16leAt(bytes: Uint8Array, at: number): number {
+  return (bytes[at] as number) | ((bytes[at + 1] as number) << 8);
+}
+
+export function i32leAt(bytes: Uint8Array, at: number): number {
+  return u16leAt(bytes, at) | (u16leAt(bytes, at + 2) << 16);
+}
+
+export function f64leAt(bytes: Uint8Array, at: number): number {
+  SCRATCH.setInt32(0, i32leAt(bytes, at + 4));
+  SCRATCH.setInt32(4, i32leAt(bytes, at));
   return SCRATCH.getFloat64(0);
+}
+
+export function orderedF64At(bytes: Uint8Array, at: number): number {
+  const high = i32beAt(bytes, at);
+  const low = i32beAt(bytes, at + 4);
+  SCRATCH.setInt32(0, high < 0 ? high ^ SIGN_BIT : ~high);
+  SCRATCH.setInt32(4, high < 0 ? low : ~low);
+  return SCRATCH.getFloat64(0);
+}
+
+/** Compares `a[aStart, aEnd)` with `b[bStart, bEnd)` bytewise. */
+export function compareSpans(
+  a: Uint8Array,
+  aStart: number,
+  aEnd: number,
+  b: Uint8Array,
+  bStart: number,
+  bEnd: number,
+): number {
+  const length = Math.min(aEnd - aStart, bEnd - bStart);
+  for (let i = 0; i < length; i++) {
+    const difference = (a[aStart + i] as number) - (b[bStart + i] as number);
+    if (difference !== 0) return difference;
+    // The native comparison is faster for a long common prefix.
+    if (i === 128) return Buffer.compare(a.subarray(aStart, aEnd), b.subarray(bStart, bEnd));
+  }
+  return aEnd - aStart - (bEnd - bStart);
 }
 
 /** Returns the memcomparable bits of a double, which {@link ByteSource.orderedF64} reads. */

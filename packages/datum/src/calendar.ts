@@ -68,8 +68,11 @@ export function secondsOf(date: DateParts, { hour, minute, second }: ClockParts)
 export function partsOfSeconds(seconds: number): DateParts & ClockParts {
   const day = Math.floor(seconds / DAY_SECONDS);
   const rest = seconds - day * DAY_SECONDS;
+  const date = dateOfEpochDay(day);
   return {
-    ...dateOfEpochDay(day),
+    year: date.year,
+    month: date.month,
+    day: date.day,
     hour: Math.trunc(rest / 3600),
     minute: Math.trunc(rest / 60) % 60,
     second: rest % 60,

@@ -16,6 +16,9 @@ export interface Collation {
   sortKey(text: Uint8Array): Uint8Array;
   /** Returns bytes whose binary order is the order of {@link compare}. They are never stored or sent. */
   orderKey(text: Uint8Array): Uint8Array;
+
+  /** Sets `key` to the order key of `text[start, end)` without allocating, or with `isStored` to its sort key. */
+  buildKey(text: Uint8Array, start: number, end: number, key: CollationKey, isStored: boolean): void;
   /** Whether the collation is case-insensitive. This also applies to substring searches. */
   readonly ignoresCase: boolean;
   /** Whether LIKE matches single bytes or characters. */
@@ -29,9 +32,14 @@ export interface Collation {
 const itself = <T>(value: T): T => value;
 const CODE_POINTS = 0x11_0000;
 
+function endBeforeSpaces(text: Uint8Array, start: number, end: number): number {
+  let at = end;
+  while (at > start && text[at - 1] === 0x20) at--;
+  return at;
+}
+
 function withoutEndingSpaces(text: Uint8Array): Uint8Array {
-  let end = text.length;
-  while (end > 0 && text[end - 1] === 0x20) end--;
+  const end = endBeforeSpaces(text, 0, text.length);
   return end === text.length ? text : text.subarray(0, end);
 }
 
@@ -39,6 +47,7 @@ const binary: Collation = {
   compare: (a, b) => Buffer.compare(a, b),
   sortKey: itself,
   orderKey: itself,
+  buildKey: (text, start, end, key) => key.view(text, start, end),
   ignoresCase: false,
   like: 'bytes',
   hasBytes: true,
@@ -53,6 +62,7 @@ const padded: Collation = {
   compare: (a, b) => Buffer.compare(withoutEndingSpaces(a), withoutEndingSpaces(b)),
   sortKey: withoutEndingSpaces,
   orderKey: withoutEndingSpaces,
+  buildKey: (text, start, end, key) => key.view(text, start, endBeforeSpaces(text, start, end)),
 };
 
 interface WeightOptions {
@@ -72,38 +82,65 @@ interface WeightOptions {
 
 const BMP = 0x1_0000;
 
-/** Collects a sort key. A key is built without yielding, so all keys share one buffer. */
-class KeyBuffer {
-  static readonly #KEPT_BYTES = 64 * 1024;
-  #bytes = new Uint8Array(KeyBuffer.#KEPT_BYTES);
-  #length = 0;
+const KEPT_KEY_BYTES = 64 * 1024;
 
-  begin(text: Uint8Array): void {
-    checkLimit('collatedBytes', text.length);
-    this.#length = 0;
+/** A reusable key in `bytes[start, end)`. It is a part of the string itself, or weights in a buffer of its own. */
+// HOT
+export class CollationKey {
+  #buffer = new Uint8Array(64);
+  bytes: Uint8Array = this.#buffer;
+  start = 0;
+  end = 0;
+
+  view(text: Uint8Array, start: number, end: number): void {
+    this.bytes = text;
+    this.start = start;
+    this.end = end;
+  }
+
+  begin(textBytes: number): void {
+    if (textBytes > KEPT_KEY_BYTES) checkLimit('collatedBytes', textBytes);
+    if (this.#buffer.length > KEPT_KEY_BYTES) this.#buffer = new Uint8Array(KEPT_KEY_BYTES);
+    this.view(this.#buffer, 0, 0);
   }
 
   /** Appends the lowest `width` bytes of a weight in big-endian order. */
   push(weight: number, width: number): void {
-    if (this.#length + width > this.#bytes.length) this.#grow(this.#length + width);
-    for (let shift = 8 * (width - 1); shift >= 0; shift -= 8) this.#bytes[this.#length++] = weight >>> shift;
-  }
-
-  take(): Uint8Array {
-    const key = this.#bytes.slice(0, this.#length);
-    if (this.#bytes.length > KeyBuffer.#KEPT_BYTES) this.#bytes = new Uint8Array(KeyBuffer.#KEPT_BYTES);
-    return key;
+    if (this.end + width > this.bytes.length) this.#grow(this.end + width);
+    for (let shift = 8 * (width - 1); shift >= 0; shift -= 8) this.bytes[this.end++] = weight >>> shift;
   }
 
   #grow(needed: number): void {
     checkLimit('valueBytes', needed);
-    const grown = new Uint8Array(2 * this.#bytes.length);
-    grown.set(this.#bytes);
-    this.#bytes = grown;
+    this.#buffer = new Uint8Array(2 * this.bytes.length);
+    this.#buffer.set(this.bytes);
+    this.bytes = this.#buffer;
   }
 }
 
-const keyBuffer = new KeyBuffer();
+/** A key is built without yielding, so all callers share this one. */
+const sharedKey = new CollationKey();
+
+/** A collation whose keys consist of weights. */
+abstract class KeyedCollation {
+  abstract buildKey(text: Uint8Array, start: number, end: number, key: CollationKey, isStored: boolean): void;
+
+  #keyOf(text: Uint8Array, isStored: boolean): Uint8Array {
+    this.buildKey(text, 0, text.length, sharedKey, isStored);
+    const key = sharedKey.bytes.slice(0, sharedKey.end);
+    sharedKey.begin(0);
+    return key;
+  }
+
+  sortKey(text: Uint8Array): Uint8Array {
+    return this.#keyOf(text, true);
+  }
+
+  readonly orderKey = (text: Uint8Array): Uint8Array => this.#keyOf(text, false);
+
+  readonly compare = (a: Uint8Array, b: Uint8Array): number => compareByKeys(a, b, this.orderKey);
+}
+
 const FIRST_PREFIX_BYTES = 64;
 
 /** Compares by the keys of growing prefixes, so that the cost depends on where the strings differ. */
@@ -129,7 +166,7 @@ function cached(compute: (character: number) => number): (character: number) => 
 }
 
 /** A collation that is defined by a table of weights. */
-class WeightCollation implements Collation {
+class WeightCollation extends KeyedCollation implements Collation {
   readonly ignoresCase: boolean;
   readonly like = 'characters';
   readonly #options: WeightOptions;
@@ -138,6 +175,7 @@ class WeightCollation implements Collation {
   readonly #classes = new Map<string, number>();
 
   constructor(options: WeightOptions) {
+    super();
     this.#options = options;
     this.ignoresCase = options.ignoresCase ?? true;
   }
@@ -146,32 +184,27 @@ class WeightCollation implements Collation {
     return (this.#table ??= new Weights(this.#options.packed, this.#options.characters ?? BMP));
   }
 
-  sortKey(text: Uint8Array): Uint8Array {
+  buildKey(text: Uint8Array, start: number, end: number, key: CollationKey): void {
     const { isPadded = true, isNarrow = false, invalid, beyond } = this.#options;
     const { all, starts, characters } = this.#weights;
-    const bytes = isPadded ? withoutEndingSpaces(text) : text;
+    const last = isPadded ? endBeforeSpaces(text, start, end) : end;
     const narrowMax = isNarrow ? 0xff : -1;
-    keyBuffer.begin(bytes);
-    for (let at = 0; at < bytes.length; ) {
-      const character = characterAt(bytes, at);
+    key.begin(last - start);
+    for (let at = start; at < last; ) {
+      const character = characterAt(text, at, last);
       at += widthOf(character);
       const taken = character === INVALID ? invalid : character;
       if (taken === undefined) break;
       if (taken >= characters) {
-        for (const weight of beyond(taken)) keyBuffer.push(weight, weight > narrowMax ? 2 : 1);
+        for (const weight of beyond(taken)) key.push(weight, weight > narrowMax ? 2 : 1);
         continue;
       }
       for (let i = starts[taken] as number; i < (starts[taken + 1] as number); i++) {
         const weight = all[i] as number;
-        keyBuffer.push(weight, weight > narrowMax ? 2 : 1);
+        key.push(weight, weight > narrowMax ? 2 : 1);
       }
     }
-    return keyBuffer.take();
   }
-
-  readonly orderKey = (text: Uint8Array): Uint8Array => this.sortKey(text);
-
-  readonly compare = (a: Uint8Array, b: Uint8Array): number => compareByKeys(a, b, this.orderKey);
 
   readonly likeClass = cached((character) => {
     const { beyond, isOpaqueToLike } = this.#options;
@@ -207,46 +240,44 @@ const gbkBinary = new WeightCollation({ ...gbk, packed: GBK, ignoresCase: false,
 const gbkChineseCi = new WeightCollation({ ...gbk, packed: GBK_CHINESE_CI });
 
 /** Orders characters by their numeric GB18030 codes. Four-byte codes sort last, regardless of their first byte. */
-class Gb18030Binary implements Collation {
+class Gb18030Binary extends KeyedCollation implements Collation {
   readonly ignoresCase = false;
   readonly like = 'bytes';
 
   readonly likeClass = itself;
 
-  sortKey(text: Uint8Array): Uint8Array {
-    return keyOfWeights(text, codeOf, bytesOfWeight);
+  buildKey(text: Uint8Array, start: number, end: number, key: CollationKey, isStored: boolean): void {
+    pushWeights(text, start, end, key, codeOf, !isStored);
   }
-
-  readonly orderKey = (text: Uint8Array): Uint8Array => keyOfWeights(text, codeOf, () => 4);
-
-  readonly compare = (a: Uint8Array, b: Uint8Array): number => compareByKeys(a, b, this.orderKey);
 }
 
 const bytesOfWeight = (weight: number): number => (weight > 0xffff ? 4 : weight > 0xff ? 2 : 1);
 
 /** Builds a key from one weight for each character. The string ends at a character that has no weight. */
-function keyOfWeights(
+function pushWeights(
   text: Uint8Array,
+  start: number,
+  end: number,
+  key: CollationKey,
   weightOf: (character: number) => number | undefined,
-  bytesOf: (weight: number) => number,
-): Uint8Array {
-  const bytes = withoutEndingSpaces(text);
-  keyBuffer.begin(bytes);
-  for (let at = 0; at < bytes.length; ) {
-    const character = characterAt(bytes, at);
+  isFixedWidth: boolean,
+): void {
+  const last = endBeforeSpaces(text, start, end);
+  key.begin(last - start);
+  for (let at = start; at < last; ) {
+    const character = characterAt(text, at, last);
     at += widthOf(character);
     const weight = weightOf(character);
     if (weight === undefined) break;
-    keyBuffer.push(weight, bytesOf(weight));
+    key.push(weight, isFixedWidth ? 4 : bytesOfWeight(weight));
   }
-  return keyBuffer.take();
 }
 
 /**
  * Orders Chinese characters by pinyin, after all other characters. The others are ordered by the code of their
  * uppercase form, with four-byte codes last. Each weight uses only the bytes it needs, and keys sort bytewise.
  */
-class Gb18030Chinese implements Collation {
+class Gb18030Chinese extends KeyedCollation implements Collation {
   readonly ignoresCase = true;
   readonly like = 'characters';
   #places: ReadonlyMap<number, number> | undefined;
@@ -259,17 +290,12 @@ class Gb18030Chinese implements Collation {
     return code <= 0xffff ? code : LONG_WEIGHTS + placeOfFourBytes(code);
   });
 
-  sortKey(text: Uint8Array): Uint8Array {
-    return keyOfWeights(
-      text,
-      (character) => (character === INVALID ? undefined : this.#weight(character)),
-      bytesOfWeight,
-    );
+  readonly #weightOrEnd = (character: number): number | undefined =>
+    character === INVALID ? undefined : this.#weight(character);
+
+  buildKey(text: Uint8Array, start: number, end: number, key: CollationKey): void {
+    pushWeights(text, start, end, key, this.#weightOrEnd, false);
   }
-
-  readonly orderKey = (text: Uint8Array): Uint8Array => this.sortKey(text);
-
-  readonly compare = (a: Uint8Array, b: Uint8Array): number => compareByKeys(a, b, this.orderKey);
 
   /** All weights of four bytes begin with 0xff, so they stay distinct without their highest bit. */
   likeClass(character: number): number {

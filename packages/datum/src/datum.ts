@@ -8,16 +8,16 @@
  *   3 memcomparable int     7 duration, as an int     20 vector
  */
 
-import { decodeBytes, encodedBytesEnd } from '@tessera/codec';
+import { decodeBytes, encodedBytesEnd, findEncodedEnd } from '@tessera/codec';
 import type { ByteSink } from './byte-sink.ts';
 import { ByteSource, orderedBitsOfF64 } from './byte-source.ts';
 import type { EvalContext } from './context.ts';
-import { Decimal } from './decimal.ts';
+import { Decimal, storedBytes } from './decimal.ts';
 import { Duration } from './duration.ts';
 import { EnumValue } from './enum.ts';
 import { invalidData } from './eval-error.ts';
 import { ColumnType, type EvalType, type FieldType } from './field-type.ts';
-import { Json } from './json.ts';
+import { Json, jsonEnd } from './json.ts';
 import { checkLimit } from './limits.ts';
 import type { Time } from './time.ts';
 import { packTime, unpackTime } from './time-packed.ts';
@@ -43,7 +43,51 @@ export const NULL_DATUM: Uint8Array = new Uint8Array([DatumFlag.nil]);
 const SIGN = 1n << 63n;
 
 /** Returns the end offset of the datum at `start`. Throws if the datum is truncated or has an unknown flag. */
-export function datumEnd(bytes: Uint8Array, start: number): number {
+// HOT
+export function datumEnd(bytes: Uint8Array, start: number, limit = bytes.length): number {
+  const end = commonDatumEnd(bytes, start);
+  return end <= limit ? end : anyDatumEnd(bytes.subarray(0, limit), start);
+}
+
+const UNKNOWN_END = 2 ** 30 - 1;
+const known = (end: number): number => (end < 0 ? UNKNOWN_END : end);
+
+/** Finds the end of most datums without allocating. The result is beyond any buffer for the others. */
+function commonDatumEnd(bytes: Uint8Array, start: number): number {
+  if (start + 2 >= bytes.length) return UNKNOWN_END;
+  const first = bytes[start + 1] as number;
+  switch (bytes[start]) {
+    case DatumFlag.nil:
+      return start + 1;
+    case DatumFlag.int:
+    case DatumFlag.uint:
+    case DatumFlag.float:
+    case DatumFlag.duration:
+      return start + 9;
+    case DatumFlag.varInt:
+    case DatumFlag.varUint:
+      for (let at = start + 1; at <= start + 10 && at < bytes.length; at++)
+        if ((bytes[at] as number) < 0x80) return at + 1;
+      return UNKNOWN_END;
+    case DatumFlag.compactBytes: {
+      const second = bytes[start + 2] as number;
+      if ((first & 0x81) === 0) return start + 2 + (first >> 1);
+      return (first & 1) === 0 && second < 0x80 ? start + 3 + ((first & 0x7f) >> 1) + (second << 6) : UNKNOWN_END;
+    }
+    case DatumFlag.decimal: {
+      const scale = bytes[start + 2] as number;
+      return first < scale ? UNKNOWN_END : start + 3 + storedBytes(first - scale) + storedBytes(scale);
+    }
+    case DatumFlag.bytes:
+      return known(findEncodedEnd(bytes, start + 1));
+    case DatumFlag.json:
+      return known(jsonEnd(first, bytes, start + 2, bytes.length));
+    default:
+      return UNKNOWN_END;
+  }
+}
+
+function anyDatumEnd(bytes: Uint8Array, start: number): number {
   const source = new ByteSource(bytes, start);
   const flag = source.u8();
   switch (flag) {
@@ -204,8 +248,7 @@ export function encodeDatum(
       break;
     case 'Bytes':
       sink.u8(DatumFlag.compactBytes);
-      sink.varI64(BigInt((value as Uint8Array).length));
-      sink.raw(value as Uint8Array);
+      sink.compactBytes(value as Uint8Array);
       break;
     case 'DateTime':
       sink.u8(DatumFlag.uint);

@@ -22,7 +22,7 @@ export const DIGITS_MAX: number = WORDS * WORD_DIGITS;
 /** The maximum number of fractional digits that a result displays. */
 export const FRAC_DIGITS_MAX = 30;
 /** The encoded size in bytes, indexed by the number of digits. */
-const DIGIT_BYTES = [0, 1, 1, 2, 2, 3, 3, 4, 4, 4] as const;
+export const DIGIT_BYTES: readonly number[] = [0, 1, 1, 2, 2, 3, 3, 4, 4, 4];
 const POWERS = [1, 10, 100, 1000, 10_000, 100_000, 1_000_000, 10_000_000, 100_000_000, 1_000_000_000] as const;
 
 /** Returns 10 to the given power, which must be at most 9. */
@@ -35,7 +35,8 @@ export function wordsOf(digits: number): number {
   return Math.trunc((digits + WORD_DIGITS - 1) / WORD_DIGITS);
 }
 
-function storedBytes(digits: number): number {
+/** Returns the encoded size of the digits on one side of the point. */
+export function storedBytes(digits: number): number {
   return Math.trunc(digits / WORD_DIGITS) * 4 + (DIGIT_BYTES[digits % WORD_DIGITS] as number);
 }
 
@@ -83,7 +84,10 @@ export class Decimal {
     const { intWords, words } = this;
     let first = 0;
     while (first < intWords && words[first] === 0) first++;
-    return first === intWords ? 0 : String(words[first]).length + (intWords - first - 1) * WORD_DIGITS;
+    if (first === intWords) return 0;
+    let digits = 1;
+    while (digits <= WORD_DIGITS && (words[first] as number) >= power(digits)) digits++;
+    return digits + (intWords - first - 1) * WORD_DIGITS;
   }
 
   withSign(isNegative: boolean): Decimal {
@@ -148,33 +152,25 @@ export class Decimal {
     const frac = source.u8();
     if (precision < frac) throw invalidData(`invalid decimal, precision ${precision} < frac_cnt ${frac}`);
     let int = precision - frac;
-    const bytes = source.raw(storedBytes(int) + storedBytes(frac)).slice();
-    const isNegative = ((bytes[0] ?? 0x80) & 0x80) === 0;
-    if (bytes.length > 0) bytes[0] = (bytes[0] as number) ^ 0x80;
-    if (isNegative) for (let i = 0; i < bytes.length; i++) bytes[i] = ~(bytes[i] as number);
+    const { bytes } = source;
+    let { at } = source;
+    source.skip(storedBytes(int) + storedBytes(frac));
+    const isNegative = at < source.at && (bytes[at] as number) < 0x80;
+    const mask = isNegative ? 0xff : 0;
     const words = new Uint32Array(WORDS);
-    let at = 0;
+    let flip = 0x80;
     let index = 0;
-    const take = (digits: number): number => {
+    for (let left = precision; left > 0; ) {
+      const isInt = left > frac;
+      const digits = isInt ? (left - frac) % WORD_DIGITS || WORD_DIGITS : Math.min(left, WORD_DIGITS);
       let word = 0;
-      for (const end = at + (DIGIT_BYTES[digits] as number); at < end; at++) word = word * 256 + (bytes[at] as number);
+      for (const end = at + (DIGIT_BYTES[digits] as number); at < end; at++, flip = 0)
+        word = word * 256 + ((bytes[at] as number) ^ mask ^ flip);
       if (word >= power(digits)) throw invalidData(`a decimal contains the invalid digit group ${word}`);
-      return word;
-    };
-    const push = (word: number): void => {
-      if (index === WORDS) throw invalidData(`a decimal has more than ${DIGITS_MAX} digits`);
-      words[index++] = word;
-    };
-    for (let left = int; left > 0; ) {
-      const digits = left % WORD_DIGITS || WORD_DIGITS;
-      const word = take(digits);
-      if (index > 0 || word !== 0) push(word);
-      else int -= digits;
       left -= digits;
-    }
-    for (let left = frac; left > 0; left -= WORD_DIGITS) {
-      const digits = Math.min(left, WORD_DIGITS);
-      push(take(digits) * power(WORD_DIGITS - digits));
+      if (isInt && index === 0 && word === 0) int -= digits;
+      else if (index === WORDS) throw invalidData(`a decimal has more than ${DIGITS_MAX} digits`);
+      else words[index++] = isInt ? word : word * power(WORD_DIGITS - digits);
     }
     if (int === 0 && frac === 0) return Decimal.zero;
     return new Decimal(isNegative, int, frac, frac, words);
@@ -216,7 +212,7 @@ export class Decimal {
     sink.u8(this.fracDigits);
     sink.u8(this.shownFracDigits);
     sink.u8(this.isNegative ? 1 : 0);
-    for (const word of this.words) sink.u32le(word);
+    for (let i = 0; i < WORDS; i++) sink.u32le(this.words[i] as number);
   }
 }
 

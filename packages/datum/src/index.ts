@@ -15,7 +15,7 @@ import type { Decimal } from './decimal.ts';
 import { ColumnType, type FieldType } from './field-type.ts';
 import type { Json } from './json.ts';
 import { jsonToText, parseJsonText } from './json-text.ts';
-import { RowV2 } from './row-v2.ts';
+import { RowV2, writeValueAsDatum } from './row-v2.ts';
 import { type RowColumn, writeRowV2 } from './row-v2-writer.ts';
 import { TimeZone } from './time-zone.ts';
 import type { Value } from './value.ts';
@@ -63,7 +63,7 @@ export function readRow(row: Uint8Array, columns: readonly Omit<RowColumn, 'valu
     if (type.type === ColumnType.VarChar || type.type === ColumnType.Blob)
       return row.subarray(READER.start, READER.end);
     DATUM.clear();
-    READER.writeDatum(type, DATUM);
+    writeValueAsDatum(type, row, READER.start, READER.end, DATUM);
     return decodeDatum(DATUM.take(), 0, DATUM.length, type, type.evalType, CONTEXT);
   });
 }

@@ -10,7 +10,7 @@
  */
 import { fromUtf8 } from '@tessera/base';
 import type { ByteSink } from './byte-sink.ts';
-import { ByteSource } from './byte-source.ts';
+import { ByteSource, compareSpans, i32leAt, u16leAt } from './byte-source.ts';
 import { Duration } from './duration.ts';
 import { invalidData } from './eval-error.ts';
 import { Time } from './time.ts';
@@ -43,6 +43,96 @@ const ENTRY_BYTES = 5;
 /** Returns the size of a container's header, including its key and value entries. */
 function headerBytes(type: number, count: number): number {
   return HEADER_BYTES + count * (type === JsonType.object ? KEY_BYTES + ENTRY_BYTES : ENTRY_BYTES);
+}
+
+/**
+ * Returns the end of the payload that starts at `start`. It returns -1 if the payload is malformed, extends beyond
+ * `limit`, or is of a rare kind that only {@link Json.read} handles.
+ */
+export function jsonEnd(type: number, bytes: Uint8Array, start: number, limit: number): number {
+  if (start >= limit) return -1;
+  let size = NUMBER_BYTES;
+  if (type === JsonType.object || type === JsonType.array) {
+    if (start + HEADER_BYTES > limit) return -1;
+    const count = i32leAt(bytes, start);
+    size = i32leAt(bytes, start + 4);
+    if (count < 0 || headerBytes(type, count) > size) return -1;
+  } else if (type === JsonType.string) {
+    const first = bytes[start] as number;
+    if (first < 0x80) size = 1 + first;
+    else if ((bytes[start + 1] as number) < 0x80) size = 2 + (first & 0x7f) + ((bytes[start + 1] as number) << 7);
+    else return -1;
+  } else if (type === JsonType.literal) size = 1;
+  else if (type < JsonType.int || type > JsonType.double) return -1;
+  return start + size <= limit ? start + size : -1;
+}
+
+/** Returns the offset of the text in the string payload at `start`. */
+export function jsonTextStart(bytes: Uint8Array, start: number): number {
+  let at = start;
+  while ((bytes[at] as number) >= 0x80) at++;
+  return at + 1;
+}
+
+/**
+ * Descends into a document without allocating. A move returns false if the document is malformed or has a rare kind of
+ * value. The position is then undefined, and the caller must use {@link Json}.
+ */
+// HOT
+export class JsonCursor {
+  /** The type of the current value, or 0 after a move to a child that does not exist. */
+  type = 0;
+  bytes: Uint8Array = new Uint8Array(0);
+  /** The offsets of the current value's payload. */
+  start = 0;
+  end = 0;
+
+  /** The number of elements or members. */
+  get count(): number {
+    return i32leAt(this.bytes, this.start);
+  }
+
+  /** Moves from an object to the value of a member. */
+  toMember(key: Uint8Array): boolean {
+    const { bytes, start, count } = this;
+    let low = 0;
+    let high = count;
+    let found = -1;
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      const entry = start + HEADER_BYTES + middle * KEY_BYTES;
+      const keyStart = start + i32leAt(bytes, entry);
+      const keyEnd = keyStart + u16leAt(bytes, entry + 4);
+      if (keyStart < start || keyEnd > this.end) return false;
+      const order = compareSpans(bytes, keyStart, keyEnd, key, 0, key.length);
+      if (order < 0) low = middle + 1;
+      else {
+        high = middle;
+        found = order === 0 ? middle : -1;
+      }
+    }
+    if (found >= 0) return this.#toEntry(start + HEADER_BYTES + count * KEY_BYTES + found * ENTRY_BYTES);
+    this.type = 0;
+    return true;
+  }
+
+  /** Moves from an array to an element. */
+  toItem(index: number): boolean {
+    if (index >= 0 && index < this.count) return this.#toEntry(this.start + HEADER_BYTES + index * ENTRY_BYTES);
+    this.type = 0;
+    return true;
+  }
+
+  #toEntry(at: number): boolean {
+    const { bytes } = this;
+    const type = bytes[at] as number;
+    const offset = i32leAt(bytes, at + 1);
+    if (type !== JsonType.literal && offset < headerBytes(this.type, this.count)) return false;
+    this.type = type;
+    this.start = type === JsonType.literal ? at + 1 : this.start + offset;
+    this.end = jsonEnd(type, bytes, this.start, this.end);
+    return this.end >= 0;
+  }
 }
 
 export class Json {

@@ -8,18 +8,17 @@
  */
 
 import type { ByteSink } from './byte-sink.ts';
-import type { IntColumn } from './column.ts';
+import { i32leAt, SIGN_BIT, u16leAt } from './byte-source.ts';
 import { DatumFlag } from './datum.ts';
 import { invalidData } from './eval-error.ts';
 import { ColumnType, type FieldType } from './field-type.ts';
 
 export const ROW_V2 = 128;
 const BIG = 1;
-const HEADER_BYTES = 6;
-
-const SIGN = 1n << 63n;
+export const ROW_HEADER_BYTES = 6;
 
 /** Reads one row at a time without copying it. */
+// HOT
 export class RowV2 {
   /** The offsets of the value that was found last. */
   start = 0;
@@ -27,31 +26,30 @@ export class RowV2 {
   /** The index of the value that was found last. */
   index = 0;
   #bytes: Uint8Array = new Uint8Array(0);
-  #view: DataView = new DataView(new ArrayBuffer(0));
-  isBig = false;
+  #isBig = false;
   #valued = 0;
   #nulls = 0;
-  /** The positions of the offset array and of the values, relative to the start of the row. */
-  offsetsAt = 0;
-  valuesAt = 0;
+  #idsAt = 0;
+  #offsetsAt = 0;
+  #valuesAt = 0;
+  #rowEnd = 0;
 
-  open(bytes: Uint8Array): void {
-    if (bytes.length < HEADER_BYTES) throw invalidData(`a row of ${bytes.length} bytes is shorter than its header`);
-    const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+  /** Opens the row in `bytes[start, end)`. */
+  open(bytes: Uint8Array, start = 0, end = bytes.length): void {
     this.#bytes = bytes;
-    this.#view = view;
-    this.isBig = ((bytes[1] as number) & BIG) !== 0;
-    this.#valued = view.getUint16(2, true);
-    this.#nulls = view.getUint16(4, true);
-    this.offsetsAt = HEADER_BYTES + (this.#valued + this.#nulls) * (this.isBig ? 4 : 1);
-    this.valuesAt = this.offsetsAt + this.#valued * (this.isBig ? 4 : 2);
-    if (this.valuesAt > bytes.length) throw invalidData(`a row of ${bytes.length} bytes is shorter than its header`);
+    this.#rowEnd = end;
+    this.#isBig = ((bytes[start + 1] as number) & BIG) !== 0;
+    this.#valued = u16leAt(bytes, start + 2);
+    this.#nulls = u16leAt(bytes, start + 4);
+    this.#idsAt = start + ROW_HEADER_BYTES;
+    this.#offsetsAt = this.#idsAt + (this.#valued + this.#nulls) * (this.#isBig ? 4 : 1);
+    this.#valuesAt = this.#offsetsAt + this.#valued * (this.#isBig ? 4 : 2);
+    if (this.#valuesAt > end) throw invalidData(`a row of ${end - start} bytes is shorter than its header`);
   }
 
   #idAt(index: number): number {
-    return this.isBig
-      ? this.#view.getUint32(HEADER_BYTES + index * 4, true)
-      : (this.#bytes[HEADER_BYTES + index] as number);
+    if (this.#isBig) return i32leAt(this.#bytes, this.#idsAt + index * 4) >>> 0;
+    return this.#bytes[this.#idsAt + index] as number;
   }
 
   #find(id: number, from: number, count: number): number {
@@ -67,144 +65,104 @@ export class RowV2 {
 
   #endOf(index: number): number {
     if (index < 0) return 0;
-    return this.isBig
-      ? this.#view.getUint32(this.offsetsAt + index * 4, true)
-      : this.#view.getUint16(this.offsetsAt + index * 2, true);
+    if (this.#isBig) return i32leAt(this.#bytes, this.#offsetsAt + index * 4) >>> 0;
+    return u16leAt(this.#bytes, this.#offsetsAt + index * 2);
   }
 
   /** Finds a column. For 'value', its bytes are at `[start, end)`. 'absent' means that the row predates the column. */
   find(id: number): 'value' | 'null' | 'absent' {
-    if (id <= 0 || id > (this.isBig ? 0xffff_ffff : 0xff)) return 'absent';
+    if (id <= 0 || id > (this.#isBig ? 0xffff_ffff : 0xff)) return 'absent';
     const index = this.#find(id, 0, this.#valued);
     if (index < 0) return this.#find(id, this.#valued, this.#nulls) < 0 ? 'absent' : 'null';
+    const start = this.#valuesAt + this.#endOf(index - 1);
+    const end = this.#valuesAt + this.#endOf(index);
+    if (start > end || end > this.#rowEnd) throw invalidData('the offset of a column value is outside its row');
     this.index = index;
-    this.start = this.valuesAt + this.#endOf(index - 1);
-    this.end = this.valuesAt + this.#endOf(index);
-    if (this.start > this.end || this.end > this.#bytes.length)
-      throw invalidData('the offset of a column value is outside its row');
+    this.start = start;
+    this.end = end;
     return 'value';
-  }
-
-  /** Writes the value that was found last as a datum. */
-  writeDatum(type: FieldType, sink: ByteSink): void {
-    const { start, end } = this;
-    switch (type.type) {
-      case ColumnType.Tiny:
-      case ColumnType.Short:
-      case ColumnType.Int24:
-      case ColumnType.Long:
-      case ColumnType.LongLong:
-        if (type.isUnsigned) writeUint(this.#uint(), sink);
-        else writeInt(DatumFlag.int, this.int(), sink);
-        break;
-      case ColumnType.Year:
-        writeInt(DatumFlag.int, this.int(), sink);
-        break;
-      case ColumnType.Duration:
-        writeInt(DatumFlag.duration, this.int(), sink);
-        break;
-      case ColumnType.Date:
-      case ColumnType.DateTime:
-      case ColumnType.Timestamp:
-      case ColumnType.Enum:
-      case ColumnType.Bit:
-      case ColumnType.Set:
-        writeUint(this.#uint(), sink);
-        break;
-      case ColumnType.Float:
-      case ColumnType.Double:
-        this.#copy(DatumFlag.float, sink);
-        break;
-      case ColumnType.NewDecimal:
-        this.#copy(DatumFlag.decimal, sink);
-        break;
-      case ColumnType.Json:
-        this.#copy(DatumFlag.json, sink);
-        break;
-      case ColumnType.VectorFloat32:
-        this.#copy(DatumFlag.vector, sink);
-        break;
-      case ColumnType.Null:
-        sink.u8(DatumFlag.nil);
-        break;
-      default:
-        if (!type.isString && type.type !== ColumnType.Geometry)
-          throw invalidData(`Unsupported FieldType ${type.typeName}`);
-        sink.u8(DatumFlag.compactBytes);
-        sink.varI64(BigInt(end - start));
-        sink.raw(this.#bytes, start, end);
-    }
-  }
-
-  /** Appends the integer that was found last to a column. */
-  readInt(isUnsigned: boolean, column: IntColumn): void {
-    const view = this.#view;
-    const { start } = this;
-    let low: number;
-    switch (this.end - start) {
-      case 1:
-        low = isUnsigned ? view.getUint8(start) : view.getInt8(start);
-        break;
-      case 2:
-        low = isUnsigned ? view.getUint16(start, true) : view.getInt16(start, true);
-        break;
-      case 4:
-        low = view.getInt32(start, true);
-        break;
-      case 8:
-        column.pushHalves(view.getInt32(start, true), view.getInt32(start + 4, true));
-        return;
-      default:
-        throw invalidData('Failed to decode row v2 data as i64');
-    }
-    column.pushHalves(low, isUnsigned ? 0 : low >> 31);
-  }
-
-  #copy(flag: number, sink: ByteSink): void {
-    sink.u8(flag);
-    sink.raw(this.#bytes, this.start, this.end);
-  }
-
-  #uint(): bigint {
-    const { start } = this;
-    switch (this.end - start) {
-      case 1:
-        return BigInt(this.#bytes[start] as number);
-      case 2:
-        return BigInt(this.#view.getUint16(start, true));
-      case 4:
-        return BigInt(this.#view.getUint32(start, true));
-      case 8:
-        return this.#view.getBigUint64(start, true);
-      default:
-        throw invalidData('Failed to decode row v2 data as u64');
-    }
   }
 
   /** Returns the signed integer that was found last. */
   int(): bigint {
-    const { start } = this;
-    switch (this.end - start) {
-      case 1:
-        return BigInt(this.#view.getInt8(start));
-      case 2:
-        return BigInt(this.#view.getInt16(start, true));
-      case 4:
-        return BigInt(this.#view.getInt32(start, true));
-      case 8:
-        return this.#view.getBigInt64(start, true);
-      default:
-        throw invalidData('Failed to decode row v2 data as i64');
-    }
+    checkIntSize(this.end - this.start, true);
+    const low = lowHalfOf(this.#bytes, this.start, this.end, true);
+    if (this.end - this.start < 8) return BigInt(low);
+    return (BigInt(i32leAt(this.#bytes, this.start + 4)) << 32n) | BigInt(low >>> 0);
   }
 }
 
-function writeUint(value: bigint, sink: ByteSink): void {
-  sink.u8(DatumFlag.uint);
-  sink.u64be(value);
+/** Returns whether an integer in a row can have this many bytes. */
+export const isIntSize = (size: number): boolean => size === 1 || size === 2 || size === 4 || size === 8;
+
+function checkIntSize(size: number, isSigned: boolean): void {
+  if (!isIntSize(size)) throw invalidData(`Failed to decode row v2 data as ${isSigned ? 'i64' : 'u64'}`);
 }
 
-function writeInt(flag: number, value: bigint, sink: ByteSink): void {
+/** Returns the lower 32 bits of the integer in `bytes[start, end)`. */
+export function lowHalfOf(bytes: Uint8Array, start: number, end: number, isSigned: boolean): number {
+  if (end - start > 2) return i32leAt(bytes, start);
+  if (end - start === 2) return isSigned ? (u16leAt(bytes, start) << 16) >> 16 : u16leAt(bytes, start);
+  return isSigned ? ((bytes[start] as number) << 24) >> 24 : (bytes[start] as number);
+}
+
+export function highHalfOf(bytes: Uint8Array, start: number, end: number, isSigned: boolean): number {
+  if (end - start === 8) return i32leAt(bytes, start + 4);
+  return isSigned && (bytes[end - 1] as number) >= 0x80 ? -1 : 0;
+}
+
+/** Returns the flag of the datum that a value of this type becomes, or -1 if rows cannot contain the type. */
+export function datumFlagOf(type: FieldType): number {
+  switch (type.type) {
+    case ColumnType.Tiny:
+    case ColumnType.Short:
+    case ColumnType.Int24:
+    case ColumnType.Long:
+    case ColumnType.LongLong:
+      return type.isUnsigned ? DatumFlag.uint : DatumFlag.int;
+    case ColumnType.Year:
+      return DatumFlag.int;
+    case ColumnType.Duration:
+      return DatumFlag.duration;
+    case ColumnType.Date:
+    case ColumnType.DateTime:
+    case ColumnType.Timestamp:
+    case ColumnType.Enum:
+    case ColumnType.Bit:
+    case ColumnType.Set:
+      return DatumFlag.uint;
+    case ColumnType.Float:
+    case ColumnType.Double:
+      return DatumFlag.float;
+    case ColumnType.NewDecimal:
+      return DatumFlag.decimal;
+    case ColumnType.Json:
+      return DatumFlag.json;
+    case ColumnType.VectorFloat32:
+      return DatumFlag.vector;
+    case ColumnType.Null:
+      return DatumFlag.nil;
+    default:
+      return type.isString || type.type === ColumnType.Geometry ? DatumFlag.compactBytes : -1;
+  }
+}
+
+/** Writes the value in `bytes[start, end)` of a row as a datum. */
+export function writeValueAsDatum(
+  type: FieldType,
+  bytes: Uint8Array,
+  start: number,
+  end: number,
+  sink: ByteSink,
+): void {
+  const flag = datumFlagOf(type);
+  if (flag < 0) throw invalidData(`Unsupported FieldType ${type.typeName}`);
   sink.u8(flag);
-  sink.u64be(value ^ SIGN);
+  if (flag === DatumFlag.int || flag === DatumFlag.uint || flag === DatumFlag.duration) {
+    const isSigned = flag !== DatumFlag.uint;
+    checkIntSize(end - start, isSigned);
+    sink.u32be(highHalfOf(bytes, start, end, isSigned) ^ (isSigned ? SIGN_BIT : 0));
+    sink.u32be(lowHalfOf(bytes, start, end, isSigned));
+  } else if (flag === DatumFlag.compactBytes) sink.compactBytes(bytes, start, end);
+  else if (flag !== DatumFlag.nil) sink.raw(bytes, start, end);
 }

@@ -4,8 +4,12 @@ import { secondsOf } from './calendar.ts';
 import { ErrorNumber, EvaluationError } from './eval-error.ts';
 
 const DAY_SECONDS = 86_400;
-/** Bounds the offset cache of one request. This is about 45 years of days. */
+/** Bounds the offset cache of one zone. This is about 45 years of days. */
 const CACHED_DAYS_MAX = 16_384;
+
+/** Requests share their zones, because creating one takes longer than running a small plan. */
+const NAMED = new Map<string, TimeZone>();
+const CACHED_ZONES_MAX = 16;
 
 /** Returns the offset from UTC in seconds at a Unix time. */
 type Offset = (unixSeconds: number) => number;
@@ -25,7 +29,14 @@ export class TimeZone {
 
   /** Returns a zone by its IANA name. `system` is the time zone of this machine. */
   static named(name: string): TimeZone {
-    return new TimeZone(cachedByDay(offsetsOf(name)));
+    if (name === 'UTC') return TimeZone.utc;
+    let zone = NAMED.get(name);
+    if (zone === undefined) {
+      zone = new TimeZone(cachedByDay(offsetsOf(name)));
+      if (NAMED.size >= CACHED_ZONES_MAX) NAMED.clear();
+      NAMED.set(name, zone);
+    }
+    return zone;
   }
 
   toLocal(unixSeconds: number): number {

@@ -28,7 +28,7 @@ export function timeTypeOf({ type, typeName }: FieldType): TimeType {
 }
 
 /** The value of the lowest four core bits for a date. */
-const DATE_KIND = 0b1110;
+export const DATE_KIND = 0b1110;
 
 export class Time implements TimeParts {
   readonly type: TimeType;

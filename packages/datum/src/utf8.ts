@@ -28,11 +28,11 @@ export function decodeUtf8(bytes: Uint8Array): string {
 export const INVALID = -1;
 
 /** Returns the code point at a byte offset, or {@link INVALID}. */
-export function characterAt(bytes: Uint8Array, at: number): number {
+export function characterAt(bytes: Uint8Array, at: number, end = bytes.length): number {
   const first = bytes[at] as number;
   if (first < 0x80) return first;
   const length = first < 0xc2 || first >= 0xf5 ? 0 : first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;
-  if (length === 0 || at + length > bytes.length) return INVALID;
+  if (length === 0 || at + length > end) return INVALID;
   let character = first & (0x7f >>> length);
   for (let i = 1; i < length; i++) {
     const byte = bytes[at + i] as number;
@@ -55,6 +55,11 @@ const isContinuation = (byte: number | undefined): boolean => ((byte ?? 0) & 0xc
 export function characterStart(bytes: Uint8Array, at: number): number {
   for (let start = at; start >= 0 && start >= at - 3; start--) if (!isContinuation(bytes[start])) return start;
   return at;
+}
+
+export function isAscii(bytes: Uint8Array, start: number, end: number): boolean {
+  for (let at = start; at < end; at++) if ((bytes[at] as number) >= 0x80) return false;
+  return true;
 }
 
 /** Counts the characters of valid UTF-8. */

@@ -6,13 +6,14 @@ import type { EvalContext } from '@tessera/datum/context';
 import type { EnumValue } from '@tessera/datum/enum';
 import { QueryError } from '@tessera/datum/eval-error';
 import { ColumnType, FieldType, TypeFlag } from '@tessera/datum/field-type';
-import { type Order, orderOf } from '@tessera/datum/order';
 import * as tipb from '@tessera/proto/tipb';
+import { type RowOrder, rowOrderOf } from '../columns/row-order.ts';
+import { Vector } from '../columns/vector.ts';
 import { castTo } from '../expression/cast.ts';
 import { buildExpression, type Expression } from '../expression/expression.ts';
 import type { Aggregate, AggregateState } from './aggregate.ts';
-import { IntTotal } from './int-total.ts';
-import { BitFold, Count, Extremum, First, IntSum, Sum, Variance } from './states.ts';
+import { DecimalSum } from './decimal-sum.ts';
+import { BitFold, Count, Extremum, First, IntSum, RealSum, Variance } from './states.ts';
 
 const { ExprType } = tipb;
 const NAMES = new Map(Object.entries(ExprType).map(([name, type]) => [type as number, name.replace('_', '')]));
@@ -59,13 +60,11 @@ function summed(
 const sum =
   (withCount: boolean): Build =>
   (returns, given, budget) => {
-    const { argument, arithmetic } = summed(returns, given, budget);
-    const { evalType, type, isUnsigned } = given.type;
-    if (evalType === 'Int' && type !== ColumnType.Bit) {
-      const columns = withCount ? [COUNT, returns] : [returns];
-      return { columns, argument: given, begin: () => new IntTotal(isUnsigned, withCount) };
-    }
-    return { columns: withCount ? [COUNT, returns] : [returns], argument, begin: () => new Sum(arithmetic, withCount) };
+    const { argument } = summed(returns, given, budget);
+    const columns = withCount ? [COUNT, returns] : [returns];
+    if (returns.evalType === 'Real') return { columns, argument, begin: () => new RealSum(withCount) };
+    // The state converts integers itself.
+    return { columns, argument: given, begin: () => new DecimalSum(given.type.isUnsigned, withCount) };
   };
 
 const variance =
@@ -76,7 +75,7 @@ const variance =
   };
 
 const bits =
-  (first: bigint, fold: (a: bigint, b: bigint) => bigint): Build =>
+  (first: number, fold: (a: number, b: number) => number): Build =>
   (returns, given, budget) => {
     const argument = given.type.evalType === 'Int' ? given : castTo(given, INTEGER, budget);
     return { columns: [returns], argument, begin: () => new BitFold(first, fold) };
@@ -88,9 +87,10 @@ const extremum =
     if (returns.evalType !== argument.type.evalType) throw unexpected(returns);
     const type = returns.evalType === 'Bytes' ? returns : argument.type;
     // MIN and MAX compare enums by name, whereas ORDER BY compares them by number.
-    const byName: Order = (a, b) => Buffer.compare((a as EnumValue).name, (b as EnumValue).name);
-    const order = type.evalType === 'Enum' ? byName : orderOf(type);
-    return { columns: [returns], argument, begin: () => new Extremum(order, sign) };
+    const byName: RowOrder = (a, i, b, j) => Buffer.compare((a.get(i) as EnumValue).name, (b.get(j) as EnumValue).name);
+    const order = type.evalType === 'Enum' ? byName : rowOrderOf(type);
+    const ranking = { order, sign, known: new Vector(type.evalType, 1) };
+    return { columns: [returns], argument, begin: () => new Extremum(ranking) };
   };
 
 const sumInt: Build = (returns, argument) => {
@@ -114,9 +114,9 @@ const BUILDERS = new Map<number | undefined, Build>([
   [ExprType.SumInt, sumInt],
   [ExprType.Max, extremum(1)],
   [ExprType.Min, extremum(-1)],
-  [ExprType.Agg_BitAnd, bits(-1n, (a, b) => a & b)],
-  [ExprType.Agg_BitOr, bits(0n, (a, b) => a | b)],
-  [ExprType.Agg_BitXor, bits(0n, (a, b) => a ^ b)],
+  [ExprType.Agg_BitAnd, bits(-1, (a, b) => a & b)],
+  [ExprType.Agg_BitOr, bits(0, (a, b) => a | b)],
+  [ExprType.Agg_BitXor, bits(0, (a, b) => a ^ b)],
   [ExprType.VarPop, variance(false)],
   [ExprType.Variance, variance(false)],
   [ExprType.VarSamp, variance(true)],

@@ -1,101 +1,124 @@
 /** The per-group states of the aggregate functions. */
 
 import type { Arithmetic } from '@tessera/datum/arithmetic';
-import { IntColumn } from '@tessera/datum/column';
+import { ITEM_UNITS } from '@tessera/datum/budget';
 import type { EvalContext } from '@tessera/datum/context';
 import { overflow } from '@tessera/datum/eval-error';
-import type { Order } from '@tessera/datum/order';
 import type { Value } from '@tessera/datum/value';
-import { memoryBytes } from '@tessera/datum/value-size';
-import { ChosenRows, ConstantVector, type Vector } from '../expression/vector.ts';
+import type { RowOrder } from '../columns/row-order.ts';
+import { EXACT_LIMIT } from '../columns/scaled-decimal.ts';
+import { NULL, TYPED, Vector } from '../columns/vector.ts';
 import type { AggregateState } from './aggregate.ts';
 
+// HOT
 export class Count implements AggregateState {
   #count = 0;
 
-  addMany(values: Vector, count: number): void {
-    if (values instanceof ConstantVector) this.#count += values.value === null ? 0 : count;
-    else if (values instanceof ChosenRows && values.column instanceof IntColumn) {
-      const { nulls } = values.column;
-      for (let i = 0; i < count; i++) this.#count += 1 - (nulls[values.rows[i] as number] as number);
-    } else for (let i = 0; i < count; i++) if (values.get(i) !== null) this.#count++;
+  add(values: Vector, at: number): void {
+    if (values.states[at] !== NULL) this.#count++;
   }
 
-  add(value: Value | null): void {
-    if (value !== null) this.#count++;
-  }
-
-  result(): Value[] {
-    return [BigInt(this.#count)];
+  write(columns: readonly Vector[], offset: number, row: number): void {
+    (columns[offset] as Vector).setNumber(row, this.#count);
   }
 }
 
-export class First implements AggregateState {
-  #first: Value | null | undefined;
-
+/** A state that keeps one of its input values. A typed number needs no object. */
+abstract class KeptValue implements AggregateState {
   heldBytes = 0;
+  /** The type of the kept value, or undefined if there is none yet. */
+  protected kind: Vector['kind'] | undefined;
+  #number = 0;
+  #extra = 0;
+  #value: Value | null | undefined = null;
 
-  add(value: Value | null, { budget }: EvalContext): void {
-    if (this.#first !== undefined) return;
-    this.#first = value;
-    this.heldBytes = memoryBytes(value);
-    budget.hold(this.heldBytes);
-  }
+  abstract add(values: Vector, at: number, context: EvalContext): void;
 
-  result(): (Value | null)[] {
-    return [this.#first ?? null];
-  }
-}
-
-/** MAX if `sign` is 1, and MIN if it is -1. */
-export class Extremum implements AggregateState {
-  readonly #order: Order;
-  readonly #sign: number;
-  #found: Value | null = null;
-  heldBytes = 0;
-
-  constructor(order: Order, sign: number) {
-    this.#order = order;
-    this.#sign = sign;
-  }
-
-  add(value: Value | null, { budget }: EvalContext): void {
-    if (value === null) return;
-    budget.spend(this.heldBytes);
-    if (this.#found !== null && this.#order(value, this.#found) * this.#sign <= 0) return;
-    this.#found = value;
-    const bytes = memoryBytes(value);
+  protected keep(values: Vector, at: number, { budget }: EvalContext): void {
+    const isNumber = values.states[at] === TYPED && !values.hasBytes && values.kind !== 'Enum';
+    this.kind = values.kind;
+    this.#number = values.numbers[at] as number;
+    this.#extra = values.extras[at] as number;
+    this.#value = isNumber ? undefined : values.owned(at);
+    if (isNumber && this.heldBytes === 0) return;
+    const bytes = values.keptBytes(at);
     budget.hold(bytes - this.heldBytes);
+    budget.spend(bytes);
     this.heldBytes = bytes;
   }
 
-  result(): (Value | null)[] {
-    return [this.#found];
+  protected copyTo(out: Vector, row: number): void {
+    if (this.#value !== undefined) out.set(row, this.#value);
+    else if (out.kind === this.kind) {
+      out.setNumber(row, this.#number);
+      out.extras[row] = this.#extra;
+    } else {
+      const typed = new Vector(this.kind as Vector['kind'], 1);
+      this.copyTo(typed, 0);
+      out.copy(row, typed, 0);
+    }
+  }
+
+  write(columns: readonly Vector[], offset: number, row: number): void {
+    this.copyTo(columns[offset] as Vector, row);
   }
 }
 
-/** SUM, and also AVG, which returns a count and a sum. */
-export class Sum<T extends Value> implements AggregateState {
-  readonly #arithmetic: Arithmetic<T>;
-  readonly #withCount: boolean;
-  #sum: T;
-  #count = 0;
+export class First extends KeptValue {
+  override add(values: Vector, at: number, context: EvalContext): void {
+    if (this.kind === undefined) this.keep(values, at, context);
+  }
+}
 
-  constructor(arithmetic: Arithmetic<T>, withCount: boolean) {
-    this.#arithmetic = arithmetic;
-    this.#withCount = withCount;
-    this.#sum = arithmetic.zero;
+/** What all groups of one MIN or MAX share. */
+export interface Ranking {
+  readonly order: RowOrder;
+  /** 1 for MAX, and -1 for MIN. */
+  readonly sign: number;
+  /** A vector of one row, into which a state loads its value to compare it. */
+  readonly known: Vector;
+}
+
+export class Extremum extends KeptValue {
+  readonly #ranking: Ranking;
+
+  constructor(ranking: Ranking) {
+    super();
+    this.#ranking = ranking;
   }
 
-  add(value: Value | null): void {
-    if (value === null) return;
-    this.#sum = this.#arithmetic.add(this.#sum, value as T);
+  override add(values: Vector, at: number, context: EvalContext): void {
+    if (values.states[at] === NULL) return;
+    if (this.kind !== undefined) {
+      const { order, sign, known } = this.#ranking;
+      if (this.heldBytes > 0) context.budget.spend(this.heldBytes + values.payloadBytes(at));
+      this.copyTo(known, 0);
+      if (order(values, at, known, 0) * sign <= 0) return;
+    }
+    this.keep(values, at, context);
+  }
+}
+
+/** SUM of doubles, and also AVG, which returns a count and a sum. */
+export class RealSum implements AggregateState {
+  readonly #withCount: boolean;
+  #sum = 0;
+  #count = 0;
+
+  constructor(withCount: boolean) {
+    this.#withCount = withCount;
+  }
+
+  add(values: Vector, at: number): void {
+    const state = values.states[at];
+    if (state === NULL) return;
+    this.#sum += state === TYPED ? (values.numbers[at] as number) : (values.get(at) as number);
     this.#count++;
   }
 
-  result(): (Value | null)[] {
-    const sum = this.#count === 0 ? null : this.#sum;
-    return this.#withCount ? [BigInt(this.#count), sum] : [sum];
+  write(columns: readonly Vector[], offset: number, row: number): void {
+    if (this.#withCount) (columns[offset] as Vector).setNumber(row, this.#count);
+    (columns[this.#withCount ? offset + 1 : offset] as Vector).set(row, this.#count === 0 ? null : this.#sum);
   }
 }
 
@@ -104,42 +127,58 @@ const INT_MAX = 2n ** 63n;
 /** SUM_INT, which returns the sum of integers as an integer. */
 export class IntSum implements AggregateState {
   readonly #isUnsigned: boolean;
-  #sum: bigint | undefined;
+  #isEmpty = true;
+  /** The sum while it is exact in a double, and afterward. */
+  #small = 0;
+  #large: bigint | undefined;
 
   constructor(isUnsigned: boolean) {
     this.#isUnsigned = isUnsigned;
   }
 
-  add(value: Value | null): void {
-    if (value === null) return;
-    const added = this.#isUnsigned ? BigInt.asUintN(64, value as bigint) : (value as bigint);
-    const before = this.#sum ?? 0n;
+  add(values: Vector, at: number): void {
+    if (values.states[at] === NULL) return;
+    this.#isEmpty = false;
+    const number = values.numbers[at] as number;
+    const isSmall = values.states[at] === TYPED && Math.abs(number) + Math.abs(this.#small) < EXACT_LIMIT;
+    if (isSmall && this.#large === undefined && (number >= 0 || !this.#isUnsigned)) {
+      this.#small += number;
+      return;
+    }
+    const value = values.get(at) as bigint;
+    const added = this.#isUnsigned ? BigInt.asUintN(64, value) : value;
+    const before = this.#large ?? BigInt(this.#small);
     const sum = before + added;
     const fits = this.#isUnsigned ? sum < 2n * INT_MAX : sum < INT_MAX && sum >= -INT_MAX;
     if (!fits) throw overflow(this.#isUnsigned ? 'BIGINT UNSIGNED' : 'BIGINT', `(${before} + ${added})`);
-    this.#sum = sum;
+    this.#large = sum;
   }
 
-  result(): (Value | null)[] {
-    return [this.#sum === undefined ? null : BigInt.asIntN(64, this.#sum)];
+  write(columns: readonly Vector[], offset: number, row: number): void {
+    (columns[offset] as Vector).set(row, this.#isEmpty ? null : BigInt.asIntN(64, this.#large ?? BigInt(this.#small)));
   }
 }
 
+/** Folds the two halves of the integers separately. */
 export class BitFold implements AggregateState {
-  readonly #fold: (a: bigint, b: bigint) => bigint;
-  #bits: bigint;
+  readonly #fold: (a: number, b: number) => number;
+  #high: number;
+  #low: number;
 
-  constructor(first: bigint, fold: (a: bigint, b: bigint) => bigint) {
-    this.#bits = first;
+  constructor(first: number, fold: (a: number, b: number) => number) {
+    this.#high = this.#low = first;
     this.#fold = fold;
   }
 
-  add(value: Value | null): void {
-    if (value !== null) this.#bits = this.#fold(this.#bits, value as bigint);
+  add(values: Vector, at: number): void {
+    if (values.states[at] === NULL) return;
+    const boxed = values.states[at] === TYPED ? undefined : (values.get(at) as bigint);
+    this.#high = this.#fold(this.#high, boxed === undefined ? values.high(at) : Number(boxed >> 32n));
+    this.#low = this.#fold(this.#low, boxed === undefined ? values.low(at) : Number(BigInt.asIntN(32, boxed)));
   }
 
-  result(): Value[] {
-    return [this.#bits];
+  write(columns: readonly Vector[], offset: number, row: number): void {
+    (columns[offset] as Vector).set(row, (BigInt(this.#high) << 32n) | BigInt(this.#low >>> 0));
   }
 }
 
@@ -158,8 +197,10 @@ export class Variance<T extends Value> implements AggregateState {
     this.#squares = arithmetic.zero;
   }
 
-  add(value: Value | null): void {
+  add(values: Vector, at: number, { budget }: EvalContext): void {
+    const value = values.get(at);
     if (value === null) return;
+    budget.spend(typeof value === 'number' ? ITEM_UNITS : 16 * ITEM_UNITS);
     const { add, subtract, multiply, divide, of } = this.#arithmetic;
     const count = ++this.#count;
     this.#sum = add(this.#sum, value as T);
@@ -168,7 +209,11 @@ export class Variance<T extends Value> implements AggregateState {
     this.#squares = add(this.#squares, divide(multiply(distance, distance), of(count * (count - 1))));
   }
 
-  result(): (Value | null)[] {
+  write(columns: readonly Vector[], offset: number, row: number): void {
+    for (const [i, value] of this.#result().entries()) (columns[offset + i] as Vector).set(row, value);
+  }
+
+  #result(): (Value | null)[] {
     const count = BigInt(this.#count);
     const divisor = this.#isSample ? this.#count - 1 : this.#count;
     if (this.#count === 0) return [count, null, null];

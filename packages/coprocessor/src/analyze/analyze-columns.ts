@@ -102,6 +102,7 @@ export class AnalyzeColumns {
         yield* column.add(datum, this.#context);
       }
     }
+    batch.release();
     return batch.isLast ? yield* this.#finish() : undefined;
   }
 

@@ -1,18 +1,26 @@
 /** ANALYZE with whole rows as samples, which TiDB has used since version 5.3. */
 
-import type { Work } from '@tessera/datum/budget';
+import { ITEM_UNITS, type Work } from '@tessera/datum/budget';
+import { ByteSink } from '@tessera/datum/byte-sink';
+import { CollationKey, collationOf } from '@tessera/datum/collation';
 import type { EvalContext } from '@tessera/datum/context';
+import { DatumFlag, decodeDatum } from '@tessera/datum/datum';
 import { QueryError } from '@tessera/datum/eval-error';
 import type { FieldType } from '@tessera/datum/field-type';
 import { checkLimit } from '@tessera/datum/limits';
-import { joinBytes } from '@tessera/datum/value-writer';
 import * as tipb from '@tessera/proto/tipb';
+import { decodeString } from '../columns/decode.ts';
+import { Vector } from '../columns/vector.ts';
 import type { Executor } from '../executors/executor.ts';
-import { bytesOfDatums, datumsOf, isNull, sortKeyOf } from './datums.ts';
-import { murmur3 } from './murmur3.ts';
+import type { Batch } from '../expression/batch.ts';
+import { bytesOfDatums } from './datums.ts';
+import { HASH_PART_BYTES, HASH_UNITS, murmur3, murmur3Short } from './murmur3.ts';
 import { FmSketch } from './sketches.ts';
 
 const STEP_ROWS = 1024;
+/** The string that is being hashed, and its sort key. */
+const TEXT = new Vector('Bytes', 1);
+const KEY = new CollationKey();
 
 interface Sample {
   readonly weight: number;
@@ -29,7 +37,11 @@ class Reservoir {
     this.#sizeMax = sizeMax;
   }
 
-  /** Returns the sample that is discarded, which may be the new one. */
+  accepts(weight: number): boolean {
+    return this.#samples.length < this.#sizeMax || (this.#samples[0] as Sample).weight < weight;
+  }
+
+  /** Adds a sample that the reservoir accepts. Returns the sample that it replaces. */
   add(sample: Sample): Sample | undefined {
     const heap = this.#samples;
     if (heap.length < this.#sizeMax) {
@@ -38,7 +50,7 @@ class Reservoir {
       return undefined;
     }
     const lightest = heap[0] as Sample;
-    if (lightest.weight >= sample.weight) return sample;
+
     heap[0] = sample;
     this.#sink();
     return lightest;
@@ -95,6 +107,11 @@ export class AnalyzeRows {
   readonly #columns: readonly Totals[];
   readonly #groups: readonly { readonly offsets: readonly number[]; readonly totals: Totals }[];
   #count = 0;
+  /** The datums and the hashed keys of the current row. Column `i` is between the entries `i` and `i + 1` of `#ends`. */
+  readonly #datums = new ByteSink();
+  readonly #keys = new ByteSink();
+  readonly #ends: { readonly bytes: Int32Array; readonly keys: Int32Array };
+  readonly #joined = new ByteSink();
 
   constructor(request: tipb.AnalyzeColumnsReq, source: Executor, context: EvalContext) {
     const { sampleSize = 0, sampleRate = 0, sketchSize = 0, columnsInfo, columnGroups } = request;
@@ -105,6 +122,7 @@ export class AnalyzeRows {
     const none = (): Totals => ({ nulls: 0, bytes: 0, distinct: new FmSketch(sketchSize, context.budget) });
     const columns = columnsInfo.map(none);
     this.#columns = columns;
+    this.#ends = { bytes: new Int32Array(columns.length + 1), keys: new Int32Array(columns.length + 1) };
     this.#groups = columnGroups.map(({ columnOffsets }) => {
       const offsets = columnOffsets.map(Number);
       const invalid = offsets.find((offset) => columns[offset] === undefined);
@@ -122,55 +140,91 @@ export class AnalyzeRows {
   /** Processes one batch. Returns the encoded response after the last batch, and otherwise undefined. */
   *step(): Work<Uint8Array | undefined> {
     const batch = yield* this.#source.nextBatch(STEP_ROWS);
-    for (const row of batch.rows) {
-      this.#context.budget.scratchBytes = 0;
-      yield* this.#add(yield* datumsOf(batch, row, this.#context), batch.schema);
-    }
+    for (let i = 0; i < batch.rows.length; i++) yield* this.#add(batch, batch.rows[i] as number);
+    batch.release();
     return batch.isLast ? this.#finish() : undefined;
   }
 
-  *#add(row: readonly Uint8Array[], schema: readonly FieldType[]): Work<void> {
+  // HOT
+  *#add(batch: Batch, row: number): Work<void> {
     const { budget } = this.#context;
+    const { bytes: datumEnds, keys: keyEnds } = this.#ends;
+    const keys = this.#keys;
+    const joined = this.#joined;
     this.#count++;
-    const keys: Uint8Array[] = [];
-    for (const [i, datum] of row.entries()) {
-      const key = sortKeyOf(datum, schema[i] as FieldType, this.#context) ?? datum;
-      keys.push(key);
-      budget.allocate(key.length);
-      if (budget.spend(datum.length)) yield;
+    this.#datums.clear();
+    keys.clear();
+    budget.scratchBytes = 0;
+    for (let i = 0; i < this.#columns.length; i++) {
+      const totals = this.#columns[i] as Totals;
+      const isNull = this.#addColumn(batch, i, row);
+      const start = keyEnds[i] as number;
+      const size = (datumEnds[i + 1] as number) - (datumEnds[i] as number);
+      budget.allocate(size + keys.length - start);
+      if (isNull) totals.nulls++;
+      else if (keys.length - start <= HASH_PART_BYTES)
+        totals.distinct.insert(murmur3Short(keys.bytes, start, keys.length));
+      else totals.distinct.insert(yield* murmur3(keys.bytes.subarray(start, keys.length), budget));
+      totals.bytes += size - 1;
+      if (budget.spend(HASH_UNITS + size)) yield;
     }
     for (const { offsets, totals } of this.#groups) {
       if (offsets.length === 1) continue;
-      for (const i of offsets) totals.bytes += (row[i] as Uint8Array).length - 1;
-      const joined = joinBytes(
-        offsets.map((i) => keys[i] as Uint8Array),
-        budget,
-      );
-      totals.distinct.insert(yield* murmur3(joined, budget));
-      budget.scratchBytes -= joined.length;
-    }
-    for (const [i, totals] of this.#columns.entries()) {
-      if (isNull(row[i] as Uint8Array)) {
-        totals.nulls++;
-        continue;
+      let size = 0;
+      for (const i of offsets) size += (keyEnds[i + 1] as number) - (keyEnds[i] as number);
+      budget.allocateValue(size);
+      joined.clear();
+      for (const i of offsets) {
+        totals.bytes += (datumEnds[i + 1] as number) - (datumEnds[i] as number) - 1;
+        joined.raw(keys.bytes, keyEnds[i], keyEnds[i + 1]);
       }
-      totals.distinct.insert(yield* murmur3(keys[i] as Uint8Array, budget));
-      totals.bytes += (row[i] as Uint8Array).length - 1;
+      if (size <= HASH_PART_BYTES) totals.distinct.insert(murmur3Short(joined.bytes, 0, size));
+      else totals.distinct.insert(yield* murmur3(joined.bytes.subarray(0, size), budget));
+      budget.scratchBytes -= size;
+      if (budget.spend(HASH_UNITS + offsets.length + size)) yield;
     }
-    this.#sample(row);
+    this.#sample();
   }
 
-  #sample(row: readonly Uint8Array[]): void {
-    const { randomU32, budget } = this.#context.config;
-    if (this.#reservoir === undefined) {
-      if (!(randomU32() / 2 ** 32 < this.#sampleRate)) return;
-      budget.hold(bytesOfDatums(row));
-      this.#chosen.push({ weight: 0, row });
-      return;
+  /** Appends the datum of a column, and what sketches hash for it: the sort key of a string, or else the datum. */
+  #addColumn(batch: Batch, offset: number, row: number): boolean {
+    const datums = this.#datums;
+    const start = datums.length;
+    batch.writeDatum(offset, row, this.#context, datums);
+    const { bytes, length: end } = datums;
+    const flag = bytes[start] as number;
+    const type = batch.schema[offset] as FieldType;
+    if (flag === DatumFlag.nil || !type.isString) this.#keys.raw(bytes, start, end);
+    else {
+      if (!decodeString(TEXT, 0, flag, bytes, start + 1, end)) {
+        const text = decodeDatum(bytes.subarray(0, end), start, end, type, 'Bytes', this.#context) as Uint8Array;
+        TEXT.setBytes(0, text, 0, text.length);
+      }
+      collationOf(type).buildKey(
+        TEXT.sources[0] as Uint8Array,
+        TEXT.starts[0] as number,
+        TEXT.ends[0] as number,
+        KEY,
+        true,
+      );
+      this.#keys.raw(KEY.bytes, KEY.start, KEY.end);
     }
-    const weight = (randomU32() >>> 11) * 2 ** 32 + randomU32();
-    const discarded = this.#reservoir.add({ weight, row });
+    this.#ends.bytes[offset + 1] = end;
+    this.#ends.keys[offset + 1] = this.#keys.length;
+    return flag === DatumFlag.nil;
+  }
+
+  #sample(): void {
+    const { randomU32, budget } = this.#context.config;
+    const reservoir = this.#reservoir;
+    const weight = reservoir === undefined ? 0 : (randomU32() >>> 11) * 2 ** 32 + randomU32();
+    if (reservoir === undefined ? !(randomU32() / 2 ** 32 < this.#sampleRate) : !reservoir.accepts(weight)) return;
+    const ends = this.#ends.bytes;
+    const row = this.#columns.map((_, i) => this.#datums.bytes.slice(ends[i], ends[i + 1]));
+    const discarded = reservoir?.add({ weight, row });
+    if (reservoir === undefined) this.#chosen.push({ weight, row });
     budget.hold(bytesOfDatums(row) - (discarded === undefined ? 0 : bytesOfDatums(discarded.row)));
+    budget.spend(ITEM_UNITS * row.length);
   }
 
   #finish(): Uint8Array {

@@ -4,24 +4,19 @@ import { ITEM_UNITS, OBJECT_BYTES, type Work } from '@tessera/datum/budget';
 import { ByteSink } from '@tessera/datum/byte-sink';
 import { ByteSource } from '@tessera/datum/byte-source';
 import { collationOf } from '@tessera/datum/collation';
-import { DatumColumn } from '@tessera/datum/column';
 import type { EvalContext } from '@tessera/datum/context';
-import { DatumFlag, decodeDatum, encodeDatum } from '@tessera/datum/datum';
+import { DatumFlag, decodeDatum } from '@tessera/datum/datum';
 import type { FieldType } from '@tessera/datum/field-type';
 import type { Batch } from '../expression/batch.ts';
 
 /** Returns the columns of one row of a table scan as datums. */
 export function* datumsOf(batch: Batch, row: number, context: EvalContext): Work<Uint8Array[]> {
   const datums: Uint8Array[] = [];
-  for (const [i, column] of batch.columns.entries()) {
-    let datum: Uint8Array;
-    if (column instanceof DatumColumn) datum = column.datum(row).slice();
-    else {
-      const type = batch.schema[i] as FieldType;
-      const sink = new ByteSink();
-      encodeDatum(column.get(row), type, type.evalType, context, sink);
-      datum = sink.take();
-    }
+  const sink = new ByteSink();
+  for (let i = 0; i < batch.columns.length; i++) {
+    sink.clear();
+    batch.writeDatum(i, row, context, sink);
+    const datum = sink.take();
     datums.push(datum);
     context.budget.allocate(OBJECT_BYTES + datum.length);
     if (context.budget.spend(ITEM_UNITS + datum.length)) yield;
@@ -39,7 +34,7 @@ export function isNull(datum: Uint8Array): boolean {
 }
 
 /** Returns the collation sort key of a string, or undefined for NULL and for other types. */
-export function sortKeyOf(datum: Uint8Array, type: FieldType, context: EvalContext): Uint8Array | undefined {
+function sortKeyOf(datum: Uint8Array, type: FieldType, context: EvalContext): Uint8Array | undefined {
   if (!type.isString || isNull(datum)) return undefined;
   const text = decodeDatum(datum, 0, datum.length, type, 'Bytes', context) as Uint8Array;
   return collationOf(type).sortKey(text);
@@ -51,8 +46,7 @@ export function sketchedDatum(datum: Uint8Array, type: FieldType, context: EvalC
   const sink = new ByteSink();
   if (key !== undefined) {
     sink.u8(DatumFlag.compactBytes);
-    sink.varI64(BigInt(key.length));
-    sink.raw(key);
+    sink.compactBytes(key);
     return sink.take();
   }
   const source = new ByteSource(datum, 1);

@@ -42,8 +42,9 @@ export function analyze(data: Uint8Array, ranges: readonly KeyRange[], reader: R
   const scan = new TableScan(
     plan,
     new RangeScanner(reader, ranges, false, primaryColumnIds.length === 0, budget),
+
     reader,
-    context,
+    budget,
   );
   if (tp === tipb.AnalyzeType.TypeFullSampling) {
     const rows = new AnalyzeRows(colReq, scan, context);

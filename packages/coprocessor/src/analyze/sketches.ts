@@ -2,30 +2,48 @@
 
 import { type Budget, ITEM_UNITS, OBJECT_BYTES } from '@tessera/datum/budget';
 import type * as tipb from '@tessera/proto/tipb';
+import { KeyTable } from '../columns/key-table.ts';
 import type { Hash128 } from './murmur3.ts';
+
+const u64Of = (low: number, high: number): bigint => (BigInt(high >>> 0) << 32n) | BigInt(low >>> 0);
 
 /** A Flajolet-Martin sketch. It keeps the hashes with enough trailing zero bits that the set stays within its size. */
 export class FmSketch {
   readonly #sizeMax: number;
-  #mask = 0n;
-  readonly #hashes = new Set<bigint>();
+  /** The halves of the mask of bits that must be zero. */
+  #lowMask = 0;
+  #highMask = 0;
+  #hashes: KeyTable;
   readonly #budget: Budget;
 
   constructor(sizeMax: number, budget: Budget) {
     this.#sizeMax = sizeMax;
     this.#budget = budget;
+    this.#hashes = new KeyTable(budget);
   }
 
-  insert([hash]: Hash128): void {
-    if ((hash & this.#mask) !== 0n) return;
-    const before = this.#hashes.size;
-    this.#hashes.add(hash);
-    if (this.#hashes.size > this.#sizeMax) {
-      this.#mask = BigInt.asUintN(64, (this.#mask << 1n) | 1n);
-      this.#budget.spend(ITEM_UNITS * before);
-      for (const one of this.#hashes) if ((one & this.#mask) !== 0n) this.#hashes.delete(one);
+  // HOT
+  insert(hash: Hash128): void {
+    const before = this.#hashes;
+    const { size } = before;
+    if (!this.#add(hash[0] as number, hash[1] as number)) return;
+    if (before.size > this.#sizeMax) {
+      this.#highMask = (this.#highMask << 1) | (this.#lowMask >>> 31);
+      this.#lowMask = (this.#lowMask << 1) | 1;
+      this.#hashes = new KeyTable(this.#budget);
+      this.#budget.spend(8 * size);
+      for (let i = 0; i < before.size; i++) this.#add(before.wordOf(i, 0), before.wordOf(i, 1));
     }
-    this.#budget.hold(HASH_BYTES * (this.#hashes.size - before));
+    this.#budget.hold(HASH_BYTES * (this.#hashes.size - size));
+  }
+
+  /** Returns false if the mask excludes the hash. */
+  #add(low: number, high: number): boolean {
+    if (((low & this.#lowMask) | (high & this.#highMask)) !== 0) return false;
+    this.#hashes.pushWord(low);
+    this.#hashes.pushWord(high);
+    this.#hashes.finish(true);
+    return true;
   }
 
   get size(): number {
@@ -33,11 +51,15 @@ export class FmSketch {
   }
 
   toMessage(): tipb.FMSketchInit {
-    return { mask: this.#mask, hashset: [...this.#hashes] };
+    const hashes = this.#hashes;
+    return {
+      mask: u64Of(this.#lowMask, this.#highMask),
+      hashset: Array.from({ length: hashes.size }, (_, i) => u64Of(hashes.wordOf(i, 0), hashes.wordOf(i, 1))),
+    };
   }
 }
 
-/** The memory of a bigint in a set. */
+/** The memory of a hash in the set and in the response. */
 const HASH_BYTES = 64;
 /** The memory of a counter: four bytes in the sketch and eight in the response. */
 const COUNTER_BYTES = 12;
@@ -66,7 +88,9 @@ export class CmSketch {
     return cmsketchDepth === 0 || cmsketchWidth === 0 ? undefined : new CmSketch(cmsketchDepth, cmsketchWidth, budget);
   }
 
-  #change([first, second]: Hash128, by: number): void {
+  #change(hash: Hash128, by: number): void {
+    const first = u64Of(hash[0] as number, hash[1] as number);
+    const second = u64Of(hash[2] as number, hash[3] as number);
     this.#budget.spend(ITEM_UNITS * this.#rows.length);
     for (const [i, row] of this.#rows.entries()) {
       const place = Number(BigInt.asUintN(64, first + second * BigInt(i)) % this.#width);

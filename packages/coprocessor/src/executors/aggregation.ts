@@ -4,32 +4,28 @@
  */
 
 import { ITEM_UNITS, OBJECT_BYTES, type Work } from '@tessera/datum/budget';
-import { newColumn } from '@tessera/datum/column';
 import { EvalContext } from '@tessera/datum/context';
 import type { FieldType } from '@tessera/datum/field-type';
 import { checkLimit } from '@tessera/datum/limits';
-import type { Value } from '@tessera/datum/value';
-import { payloadBytes } from '@tessera/datum/value-size';
 import type * as tipb from '@tessera/proto/tipb';
 import type { Aggregate, AggregateState } from '../aggregates/aggregate.ts';
 import { buildAggregate } from '../aggregates/index.ts';
-import { Batch, firstRows } from '../expression/batch.ts';
+import { KeyTable, type KeyWriter, keyWriterOf } from '../columns/key-table.ts';
+import { SHORT_BYTES_MAX } from '../columns/row-order.ts';
+import { RunDetector } from '../columns/run-detector.ts';
+import { Slab } from '../columns/slab.ts';
+import { ROW_BYTES, rowBytes, Vector } from '../columns/vector.ts';
+import { Batch, emptyBatch, firstRows } from '../expression/batch.ts';
 import { buildExpression, type Expression, evaluateAll } from '../expression/expression.ts';
-import type { Vector } from '../expression/vector.ts';
-import { rowBytes } from '../expression/vector.ts';
 import type { Executor } from './executor.ts';
-import { GroupKeys } from './group-keys.ts';
 
 /** Finished groups are returned with the batch in which they ended, so stream aggregation uses TiKV's batch size. */
 const SORTED_ROWS = 1024;
 const SOURCE_ROWS = 512;
 
-interface Group {
-  readonly keys: readonly (Value | null)[];
-  readonly states: readonly AggregateState[];
-  /** The memory held for the group, excluding the input values that its states keep. */
-  readonly bytes: number;
-}
+/** The work of finding the group of a row for each key, and of updating one state. */
+const KEY_UNITS = 8;
+const STATE_UNITS = 3;
 
 export interface AggregationOptions {
   /** Whether rows with equal keys are consecutive. If so, a group is finished when the next one begins. */
@@ -45,124 +41,172 @@ export class Aggregation implements Executor {
   readonly #outer: EvalContext;
   readonly #context: EvalContext;
   readonly #aggregates: readonly Aggregate[];
+  readonly #arguments: readonly Expression[];
   readonly #keys: readonly Expression[];
-  readonly #groupKeys: GroupKeys;
-  readonly #isSorted: boolean;
+  /** Sorted rows are grouped by their runs, and all others by a hash table. */
+  readonly #runs: RunDetector | undefined;
+  readonly #table: KeyTable;
+  readonly #keyWriters: readonly KeyWriter[];
   #pageGroups: number;
-  readonly #found = new Map<string | number, Group>();
-  readonly #groups: Group[] = [];
+  /** The number of open groups. For each of them, there is a state of each aggregate and a value of each key. */
+  #groups = 0;
+  readonly #states: readonly AggregateState[][];
+  #keyValues: Vector[] = [];
+  readonly #slab = new Slab();
+  /** The memory held for all open groups and for the last one, excluding the input values that their states keep. */
+  #heldBytes = 0;
+  #lastBytes = 0;
+  /** The group of each selected row of the current batch. */
+  #groupOf = new Int32Array(0);
 
   constructor(plan: tipb.Aggregation, source: Executor, context: EvalContext, options: AggregationOptions) {
     this.#source = source;
     this.#outer = context;
     this.#context = new EvalContext(context.config);
     this.#aggregates = plan.aggFunc.map((one) => buildAggregate(one, source.schema, this.#context));
+    this.#arguments = this.#aggregates.map(({ argument }) => argument);
+    this.#states = this.#aggregates.map(() => []);
     this.#keys = plan.groupBy.map((one) => buildExpression(one, source.schema, this.#context));
-    this.#groupKeys = new GroupKeys(this.#keys.map(({ type }) => type));
-    this.schema = [...this.#aggregates.flatMap(({ columns }) => columns), ...this.#keys.map(({ type }) => type)];
-    this.#isSorted = options.isSorted && this.#keys.length > 0;
+    const types = this.#keys.map(({ type }) => type);
+    this.#runs = options.isSorted && types.length > 0 ? new RunDetector(types, context.budget) : undefined;
+    this.#table = new KeyTable(context.budget);
+    this.#keyWriters = types.map((type) => keyWriterOf(type.evalType, type, 'identical'));
+    this.schema = this.#aggregates.flatMap(({ columns }) => columns).concat(types);
     this.#pageGroups = options.pageGroups;
   }
 
   *nextBatch(): Work<Batch> {
-    const batch = yield* this.#source.nextBatch(this.#isSorted ? SORTED_ROWS : SOURCE_ROWS);
+    const isSorted = this.#runs !== undefined;
+    const batch = yield* this.#source.nextBatch(isSorted ? SORTED_ROWS : SOURCE_ROWS);
     if (batch.rows.length > 0) yield* this.#add(batch);
-    const isPage = this.#pageGroups > 0 && this.#groups.length >= this.#pageGroups;
-    const isEnd = batch.isLast || isPage;
+    batch.release();
+    const isFull = this.#pageGroups > 0 && this.#groups >= this.#pageGroups;
+    const isEnd = batch.isLast || isFull;
+    const isPage = batch.isPage || (isFull && !batch.isLast);
     // In stream aggregation, the last group may continue in the next batch.
-    const done = isEnd ? this.#groups.length : this.#isSorted ? Math.max(0, this.#groups.length - 1) : 0;
+    const done = isEnd ? this.#groups : isSorted ? Math.max(0, this.#groups - 1) : 0;
     if (done > 0 && !isEnd) this.#pageGroups = Math.max(0, this.#pageGroups - done);
-    const result = yield* this.#result(this.#groups.splice(0, done));
     this.#outer.collect(this.#context);
-    return new Batch(this.schema, result, firstRows(done), isEnd, batch.isPage || (isPage && !batch.isLast));
+    if (done === 0) return emptyBatch(this.schema, isEnd, isPage);
+    const columns = yield* this.#takeGroups(done);
+    return new Batch(this.schema, columns, firstRows(done), isEnd, isPage, [...columns]);
   }
 
   *#add(batch: Batch): Work<void> {
     const context = this.#context;
     const { budget } = context;
+    const { rows } = batch;
     const keys = yield* evaluateAll(this.#keys, context, batch);
-    const args = yield* evaluateAll(
-      this.#aggregates.map(({ argument }) => argument),
-      context,
-      batch,
-    );
-    if (keys.length === 0) {
-      yield* this.#addAll(args, batch.rows.length);
-      return;
-    }
-    for (let i = 0; i < batch.rows.length; i++) {
-      const keyBytes = rowBytes(keys, i);
-      checkLimit('argumentBytes', keyBytes);
-      const { states } = this.#isSorted ? this.#next(keys, i) : this.#find(keys, i);
-      if (budget.spend(ITEM_UNITS + keyBytes)) yield;
-      for (let s = 0; s < states.length; s++) {
-        const value = (args[s] as Vector).get(i);
-        (states[s] as AggregateState).add(value, context);
-        if (budget.spend(ITEM_UNITS + payloadBytes(value))) yield;
+    const args = yield* evaluateAll(this.#arguments, context, batch);
+    if (keys.length > 0) {
+      if (this.#groupOf.length < rows.length) this.#groupOf = new Int32Array(rows.length);
+      for (let i = 0; i < rows.length; ) {
+        i = this.#findGroups(keys, rows, i);
+        if (budget.spend(0)) yield;
+      }
+      this.#runs?.endBatch(keys);
+    } else if (this.#groups === 0) this.#beginGroup(keys, 0, 0);
+    for (let s = 0; s < args.length; s++) {
+      for (let i = 0; i < rows.length; ) {
+        i = this.#update(this.#states[s] as AggregateState[], args[s] as Vector, rows, i);
+        if (budget.spend(0)) yield;
       }
     }
   }
 
-  /** Adds all rows to the single group of an aggregation without GROUP BY. */
-  *#addAll(args: readonly Vector[], count: number): Work<void> {
-    const context = this.#context;
-    const { states } = this.#groups[0] ?? this.#begin([], 0);
-    for (const [s, state] of states.entries()) {
-      const values = args[s] as Vector;
-      if (state.addMany !== undefined) {
-        state.addMany(values, count, context);
-        if (context.budget.spend(4 * count)) yield;
-        continue;
-      }
-      for (let i = 0; i < count; i++) {
-        const value = values.get(i);
-        state.add(value, context);
-        if (context.budget.spend(ITEM_UNITS + payloadBytes(value))) yield;
-      }
-    }
-  }
-
-  #begin(keys: readonly Vector[], row: number): Group {
-    // Hash aggregation stores the keys twice: as values, and as the key of the hash table.
-    const bytes = (this.#isSorted ? 1 : 2) * rowBytes(keys, row) + OBJECT_BYTES * (2 + this.#aggregates.length);
-    this.#context.budget.hold(bytes);
-    const group = {
-      keys: keys.map((key) => key.get(row)),
-      states: this.#aggregates.map((aggregate) => aggregate.begin()),
-      bytes,
-    };
-    this.#groups.push(group);
-    return group;
-  }
-
-  #find(keys: readonly Vector[], row: number): Group {
-    const key = this.#groupKeys.keyOf(keys, row);
-    let group = this.#found.get(key);
-    if (group === undefined) this.#found.set(key, (group = this.#begin(keys, row)));
-    return group;
-  }
-
-  #next(keys: readonly Vector[], row: number): Group {
-    const last = this.#groups.at(-1);
-    return last !== undefined && this.#groupKeys.areEqual(last.keys, keys, row) ? last : this.#begin(keys, row);
-  }
-
-  /** Converts finished groups to columns. Their memory then belongs to the batch. */
-  *#result(groups: readonly Group[]): Work<ReturnType<typeof newColumn>[]> {
+  /** Assigns the rows from index `from` on to their groups. Returns the index at which the slice was used up. */
+  // HOT
+  #findGroups(keys: readonly Vector[], rows: Int32Array, from: number): number {
     const { budget } = this.#context;
-    const columns = this.schema.map(({ evalType }) => newColumn(evalType, groups.length));
-    for (const { states, keys, bytes } of groups) {
-      let at = 0;
-      let heldBytes = bytes;
-      for (const state of states) {
-        heldBytes += state.heldBytes ?? 0;
-        for (const value of state.result()) columns[at++]?.push(value);
+    const table = this.#table;
+    const runs = this.#runs;
+    const groupOf = this.#groupOf;
+    for (let i = from; i < rows.length; i++) {
+      const row = rows[i] as number;
+      const bytes = rowBytes(keys, row);
+      if (bytes > SHORT_BYTES_MAX) checkLimit('argumentBytes', bytes);
+      if (runs === undefined) {
+        for (let k = 0; k < keys.length; k++) {
+          const key = keys[k] as Vector;
+          (this.#keyWriters[k] as KeyWriter)(table, key, row & key.mask);
+        }
+        const group = table.finish(true);
+        if (group === this.#groups) this.#beginGroup(keys, row, table.bytesOf(group));
+        groupOf[i] = group;
+      } else {
+        if (!runs.continues(keys, row)) {
+          runs.begin(keys, row);
+          this.#beginGroup(keys, row, 0);
+        }
+        groupOf[i] = this.#groups - 1;
       }
-      for (const key of keys) columns[at++]?.push(key);
-      budget.hold(-heldBytes);
-      budget.holdForBatch(heldBytes);
-      if (budget.spend(ITEM_UNITS * (1 + at))) yield;
+      if (budget.spend(KEY_UNITS * keys.length + bytes)) return i + 1;
     }
-    return columns;
+    return rows.length;
+  }
+
+  #update(states: readonly AggregateState[], values: Vector, rows: Int32Array, from: number): number {
+    const context = this.#context;
+    const { budget } = context;
+    const { mask } = values;
+    const groupOf = this.#keys.length > 0 ? this.#groupOf : undefined;
+    for (let i = from; i < rows.length; i++) {
+      const state = states[groupOf === undefined ? 0 : (groupOf[i] as number)] as AggregateState;
+      state.add(values, (rows[i] as number) & mask, context);
+      if (budget.spend(STATE_UNITS)) return i + 1;
+    }
+    return rows.length;
+  }
+
+  #beginGroup(keys: readonly Vector[], row: number, tableBytes: number): void {
+    const { budget } = this.#context;
+    let bytes = tableBytes + OBJECT_BYTES * this.#aggregates.length;
+    for (let k = 0; k < keys.length; k++) bytes += 2 * ROW_BYTES + (keys[k] as Vector).keptBytes(row);
+    budget.hold(bytes);
+    budget.spend(ITEM_UNITS * (1 + this.#aggregates.length));
+    this.#heldBytes += bytes;
+    this.#lastBytes = bytes;
+    const group = this.#groups++;
+    for (let k = 0; k < keys.length; k++) {
+      const key = keys[k] as Vector;
+      let values = this.#keyValues[k];
+      if (values === undefined || group === values.size) {
+        const larger = Vector.take(key.kind, Math.max(8, 2 * group));
+        for (let i = 0; i < group; i++) larger.copy(i, values as Vector, i);
+        budget.spend(4 * group);
+        values?.release();
+        this.#keyValues[k] = values = larger;
+      }
+      values.keep(group, key, row, this.#slab);
+    }
+    for (let s = 0; s < this.#aggregates.length; s++)
+      (this.#states[s] as AggregateState[]).push((this.#aggregates[s] as Aggregate).begin());
+  }
+
+  /** Converts all groups, or all but the last one, to columns. Their memory then belongs to the batch. */
+  *#takeGroups(count: number): Work<Vector[]> {
+    const { budget } = this.#context;
+    const columns: Vector[] = [];
+    const openBytes = count < this.#groups ? this.#lastBytes : 0;
+    let bytes = this.#heldBytes - openBytes;
+    this.#heldBytes = openBytes;
+    for (const [s, aggregate] of this.#aggregates.entries()) {
+      const offset = columns.length;
+      for (const { evalType } of aggregate.columns) columns.push(Vector.take(evalType, count));
+      const states = (this.#states[s] as AggregateState[]).splice(0, count);
+      for (let group = 0; group < count; group++) {
+        const state = states[group] as AggregateState;
+        bytes += state.heldBytes ?? 0;
+        state.write(columns, offset, group);
+        if (budget.spend(ITEM_UNITS)) yield;
+      }
+    }
+    const keys = this.#keyValues;
+    this.#groups -= count;
+    this.#keyValues = this.#groups === 0 ? [] : keys.map(({ kind }) => Vector.take(kind, 8));
+    for (const [k, open] of this.#keyValues.entries()) open.copy(0, keys[k] as Vector, count);
+    budget.hold(-bytes);
+    budget.holdForBatch(bytes);
+    return columns.concat(keys);
   }
 }

@@ -10,7 +10,7 @@ import { QueryError } from '@tessera/datum/eval-error';
 import { FieldType } from '@tessera/datum/field-type';
 import type { KeyRange } from '@tessera/proto/coprocessor';
 import type * as tipb from '@tessera/proto/tipb';
-import { Batch } from '../expression/batch.ts';
+import { Batch, emptyBatch } from '../expression/batch.ts';
 import type { Executor } from './executor.ts';
 import { RangeScanner, type RowReader } from './range-scanner.ts';
 import { rowsOfTable } from './table-keys.ts';
@@ -79,13 +79,12 @@ export class IndexLookUp implements Executor {
       const entries = yield* this.source.nextBatch(rows);
       this.#isSourceDone = entries.isLast;
       this.#rows = entries.rows.length === 0 ? undefined : yield* this.#open(entries);
-      if (this.#rows === undefined)
-        return new Batch(this.schema, [], new Int32Array(0), entries.isLast, entries.isPage);
+      if (this.#rows === undefined) return emptyBatch(this.schema, entries.isLast, entries.isPage);
     }
     const batch = yield* this.#rows.nextBatch(rows);
     if (batch.isLast) this.#rows = undefined;
-    const isLast = batch.isLast && this.#isSourceDone;
-    return new Batch(this.schema, batch.columns, batch.rows, isLast);
+    batch.isLast &&= this.#isSourceDone;
+    return batch;
   }
 
   /** Returns undefined if none of the rows can be read here. */
@@ -112,7 +111,9 @@ export class IndexLookUp implements Executor {
     }
     if (keys.length === 0) return undefined;
     const ranges = keys.sort(Buffer.compare).map((key) => ({ start: key, end: keyAfter(key) }));
-    return watch(new TableScan(table, new RangeScanner(reader, ranges, false, true, context.budget), reader, context));
+    return watch(
+      new TableScan(table, new RangeScanner(reader, ranges, false, true, context.budget), reader, context.budget),
+    );
   }
 }
 

@@ -1,191 +1,207 @@
-/** Scans index entries. It returns the indexed columns, the row handle, and optionally the partition and table IDs. */
+/**
+ * Scans index entries. It returns the indexed columns, the row handle, and optionally the partition and table IDs. The
+ * scan finds where each column is in the entry, and decodes only integer handles and IDs.
+ */
 
-import { type Budget, ITEM_UNITS, type Work } from '@tessera/datum/budget';
-import { ByteSource } from '@tessera/datum/byte-source';
-import { type Column, DatumColumn, IntColumn } from '@tessera/datum/column';
+import type { Budget } from '@tessera/datum/budget';
+import { copyRange } from '@tessera/datum/byte-sink';
+import { i32beAt } from '@tessera/datum/byte-source';
 import { DatumFlag, datumEnd, NULL_DATUM } from '@tessera/datum/datum';
-import { QueryError } from '@tessera/datum/eval-error';
+import { invalidData, QueryError } from '@tessera/datum/eval-error';
 import { FieldType } from '@tessera/datum/field-type';
 import { checkLimit } from '@tessera/datum/limits';
 import { RowV2 } from '@tessera/datum/row-v2';
 import type * as tipb from '@tessera/proto/tipb';
-import { Batch, firstRows } from '../expression/batch.ts';
-import type { Executor } from './executor.ts';
-import { type IndexValue, isShortValue, partitionIdAt, readIndexValue, shortHandle } from './index-entry.ts';
-import type { RangeScanner, RowReader } from './range-scanner.ts';
-import { BATCH_BYTES_MAX } from './range-scanner.ts';
-import { needsRestoring, restoreColumn } from './restored-columns.ts';
-import { indexColumnsStart, tableIdOf } from './table-keys.ts';
+import { decodeString, IN_ROW } from '../columns/decode.ts';
+import { slab } from '../columns/slab.ts';
+import { CellColumn, cell, ScannedField } from '../columns/stored-column.ts';
+import { Vector } from '../columns/vector.ts';
+import type { Column } from '../expression/batch.ts';
+import { hasPartitionId, IndexValue } from './index-entry.ts';
+import { type RangeScanner, type RowBlock, retainKeys } from './range-scanner.ts';
+import { Scan } from './scan.ts';
+import { indexColumnsStart, setOrderedInt, TABLE_ID_AT } from './table-keys.ts';
 
 const PARTITION_ID = -2;
 const PHYSICAL_TABLE_ID = -3;
-const NOTHING: IndexValue = {
-  version: 0,
-  commonHandle: undefined,
-  partitionId: undefined,
-  restored: undefined,
-  intHandle: undefined,
-};
 
-export class IndexScan implements Executor {
-  readonly schema: readonly FieldType[];
-  readonly #scanner: RangeScanner;
-  readonly #reader: RowReader;
+/** The collations whose sort key is the string without trailing spaces. */
+const BINARY_ORDER = new Set([-46, -83, -65, -47]);
+/** These collations and all non-negative IDs compare bytes. */
+const BINARY = new Set([-63, -309]);
+const SPACE = 0x20;
+
+/** Returns whether the key holds only a sort key of the column, so that the entry's value has the rest. */
+function needsRestoring(type: FieldType): boolean {
+  const { collate } = type;
+  if (!type.isString || collate >= 0 || BINARY.has(collate)) return false;
+  return !BINARY_ORDER.has(collate) || type.isVarchar;
+}
+
+const entry = new IndexValue();
+const restored = new RowV2();
+const sortKey = new Vector('Bytes', 1);
+
+// HOT
+export class IndexScan extends Scan {
   readonly #ids: readonly number[];
   /** The number of indexed columns. The handle columns follow them. */
   readonly #indexed: number;
-  readonly #handles: number;
   readonly #hasIntHandle: boolean;
-  readonly #hasPartition: boolean;
-  readonly #hasTable: boolean;
-  readonly #row = new RowV2();
-  #columns: (IntColumn | DatumColumn)[] | undefined;
-  readonly #budget: Budget;
-  #count = 0;
-  /** The size of the entries in the current batch. */
-  #bytes = 0;
+  /** The indexed columns, and those of a clustered primary key. */
+  readonly #fields: readonly ScannedField[];
+  /** The offsets of the columns that an entry of version 1 restores. */
+  readonly #restorable: readonly number[];
+  /** The columns of the current batch. */
+  #stored: CellColumn[] = [];
+  #handles: Vector | undefined;
+  #partitionIds: Vector | undefined;
 
-  constructor(plan: tipb.IndexScan, scanner: RangeScanner, reader: RowReader, budget: Budget) {
-    this.#budget = budget;
+  constructor(plan: tipb.IndexScan, scanner: RangeScanner, budget: Budget) {
     const { columns, primaryColumnIds } = plan;
-    this.schema = columns.map((column) => FieldType.ofColumn(column));
-    this.#scanner = scanner;
-    this.#reader = reader;
+    super(
+      columns.map((column) => FieldType.ofColumn(column)),
+      scanner,
+      budget,
+    );
     this.#ids = columns.map(({ columnId }) => columnId ?? 0);
-    this.#hasTable = this.#ids.at(-1) === PHYSICAL_TABLE_ID;
-    this.#hasPartition = this.#ids.at(this.#hasTable ? -2 : -1) === PARTITION_ID;
-    const end = columns.length - (this.#hasTable ? 1 : 0) - (this.#hasPartition ? 1 : 0);
+    const hasTable = this.#ids.at(-1) === PHYSICAL_TABLE_ID;
+    const hasPartition = this.#ids.at(hasTable ? -2 : -1) === PARTITION_ID;
+    const end = columns.length - (hasTable ? 1 : 0) - (hasPartition ? 1 : 0);
     this.#hasIntHandle = columns[end - 1]?.pkHandle === true;
     if (this.#hasIntHandle && primaryColumnIds.length > 0) {
       throw new QueryError('Both int handle and common handle are push downed');
     }
-    this.#handles = this.#hasIntHandle ? 1 : primaryColumnIds.length;
-    if (this.#handles > end) {
-      throw new QueryError('The number of handle columns exceeds the length of `columns_info`');
+    const handles = this.#hasIntHandle ? 1 : primaryColumnIds.length;
+    if (handles > end) throw new QueryError('The number of handle columns exceeds the length of `columns_info`');
+    this.#indexed = end - handles;
+    const stored = this.schema.slice(0, this.#hasIntHandle ? this.#indexed : end);
+    this.#fields = stored.map((type) => new ScannedField(type));
+    this.#restorable = [...stored.keys()].filter((i) => needsRestoring(stored[i] as FieldType));
+    this.addUnits = 12 + 8 * columns.length;
+  }
+
+  protected override begin(): Column[] {
+    this.#stored = this.#fields.map((field) => new CellColumn(field, this.newVector('Bytes')));
+    const columns: Column[] = [...this.#stored];
+    if (this.#hasIntHandle) columns.push((this.#handles = this.newVector('Int')));
+    if (columns.length < this.schema.length) this.#partitionIds = this.newVector('Int');
+    while (columns.length < this.schema.length) columns.push(this.#partitionIds as Vector);
+    return columns;
+  }
+
+  protected override add(block: RowBlock, first: number): void {
+    const { valueBytes, places, count } = block;
+    const shift = retainKeys(block, this.budget);
+    const keys = slab.bytes;
+    const before = this.bytes;
+    for (let i = 0; i < count; i++) {
+      const keyStart = (places[4 * i] as number) + shift;
+      const keyEnd = (places[4 * i + 1] as number) + shift;
+      const start = places[4 * i + 2] as number;
+      const end = places[4 * i + 3] as number;
+      this.bytes += keyEnd - keyStart + end - start;
+      this.#addEntry(first + i, keys, keyStart, keyEnd, valueBytes, start, end);
     }
-    this.#indexed = end - this.#handles;
+    this.budget.spend((this.bytes - before) >> 2);
   }
 
-  *nextBatch(rows: number): Work<Batch> {
-    const columns = (this.#columns ??= this.#newColumns(rows));
-    let isLast = false;
-    while (this.#count < rows && this.#bytes < BATCH_BYTES_MAX) {
-      isLast = !this.#scanner.next();
-      if (isLast) break;
-      const bytes = this.#reader.key.length + this.#reader.value.length;
-      this.#bytes += bytes;
-      this.#budget.holdForBatch(bytes + 8 * columns.length);
-      this.#add(columns);
-      if (this.#budget.spend(bytes + ITEM_UNITS * columns.length)) yield;
-    }
-    this.#bytes = 0;
-    const count = this.#count;
-    this.#columns = undefined;
-    this.#count = 0;
-    return new Batch(this.schema, columns as (Column | DatumColumn)[], firstRows(count), isLast);
-  }
-
-  #newColumns(rows: number): (IntColumn | DatumColumn)[] {
-    const stored = this.#indexed + (this.#hasIntHandle ? 0 : this.#handles);
-    return this.schema.map((_, i) => (i < stored ? new DatumColumn(rows) : new IntColumn(rows)));
-  }
-
-  #add(columns: readonly (IntColumn | DatumColumn)[]): void {
-    const { key, value } = this.#reader;
-    let at = indexColumnsStart(key);
-    const entry = isShortValue(value) ? NOTHING : readIndexValue(value);
-    const { restored, version } = entry;
-    if (restored !== undefined && version === 0) {
-      this.#addRow(restored, columns);
-      for (let i = 0; i < this.#indexed; i++) at = datumEnd(key, at);
-    } else {
-      at = this.#addDatums(key, at, columns, 0, this.#indexed);
-    }
-    let partitionId = entry.partitionId;
-    if (this.#hasIntHandle) {
-      const isInKey = at < key.length;
-      const inKey = isInKey ? partitionIdAt(key, at) : undefined;
-      partitionId ??= inKey;
-      const handle =
-        entry.intHandle ?? (isInKey ? handleAt(key, inKey === undefined ? at : at + 9) : shortHandle(value));
-      (columns[this.#indexed] as IntColumn).push(handle);
-    } else if (this.#handles > 0) {
-      const { commonHandle } = entry;
-      const end = this.#indexed + this.#handles;
-      if (commonHandle === undefined) this.#addDatums(key, at, columns, this.#indexed, end);
-      else this.#addDatums(commonHandle, 0, columns, this.#indexed, end);
-    }
-    if (restored !== undefined && version > 0) this.#restore(restored, columns);
-    this.#addIds(partitionId ?? tableIdOf(key), columns);
-    this.#count++;
-  }
-
-  #addIds(id: bigint, columns: readonly (IntColumn | DatumColumn)[]): void {
-    const end = this.#indexed + this.#handles;
-    for (let i = end; i < columns.length; i++) (columns[i] as IntColumn).push(id);
-  }
-
-  #addDatums(
-    bytes: Uint8Array,
+  #addEntry(
+    row: number,
+    key: Uint8Array,
+    keyStart: number,
+    keyEnd: number,
+    value: Uint8Array,
     start: number,
-    columns: readonly (IntColumn | DatumColumn)[],
-    from: number,
-    to: number,
-  ): number {
+    end: number,
+  ): void {
+    let at = indexColumnsStart(key, keyStart, keyEnd);
+    entry.read(value, start, end);
+    const isRestored = entry.restoredAt >= 0;
+    if (isRestored) restored.open(value, entry.restoredAt, entry.restoredEnd);
+    at = this.#addDatums(row, key, at, keyEnd, 0, this.#indexed);
+    if (isRestored && entry.version === 0) this.#addRestoredRow(row, value);
+    const hasIdInKey = this.#hasIntHandle && at < keyEnd && hasPartitionId(key, at, keyEnd);
+    const handles = this.#handles;
+    if (handles === undefined) {
+      const { commonHandleAt, commonHandleEnd } = entry;
+      if (commonHandleAt < 0) this.#addDatums(row, key, at, keyEnd, this.#indexed, this.#stored.length);
+      else this.#addDatums(row, value, commonHandleAt, commonHandleEnd, this.#indexed, this.#stored.length);
+    } else if (entry.intHandleAt >= 0) setPlainInt(handles, row, value, entry.intHandleAt);
+    else if (at < keyEnd) setHandleOfKey(handles, row, key, hasIdInKey ? at + 9 : at, keyEnd);
+    else if (end - start >= 8) setPlainInt(handles, row, value, start);
+    else throw new QueryError('Failed to decode handle in value as i64');
+    if (isRestored && entry.version > 0) for (const offset of this.#restorable) this.#restore(row, offset, value);
+    const ids = this.#partitionIds;
+    if (ids === undefined) return;
+    if (entry.partitionIdAt >= 0) setOrderedInt(ids, row, value, entry.partitionIdAt);
+    else setOrderedInt(ids, row, key, hasIdInKey ? at + 1 : keyStart + TABLE_ID_AT);
+  }
+
+  /** Adds the columns `[from, to)` from consecutive datums, and returns the offset after them. */
+  #addDatums(row: number, bytes: Uint8Array, start: number, end: number, from: number, to: number): number {
     let at = start;
     for (let i = from; i < to; i++) {
-      if (at >= bytes.length) throw new QueryError(`${i - from}th column is missing value`);
-      const end = datumEnd(bytes, at);
-      (columns[i] as DatumColumn).push(bytes, at, end);
-      at = end;
+      if (at >= end) throw new QueryError(`${i - from}th column is missing value`);
+      cell.setDatum(bytes, at, (at = datumEnd(bytes, at, end)));
+      (this.#stored[i] as CellColumn).store(row);
     }
     return at;
   }
 
-  /** Adds all indexed columns from the restored row. */
-  #addRow(restored: Uint8Array, columns: readonly (IntColumn | DatumColumn)[]): void {
-    const row = this.#row;
-    row.open(restored);
+  /** Takes all indexed columns from the restored row. */
+  #addRestoredRow(row: number, value: Uint8Array): void {
     for (let i = 0; i < this.#indexed; i++) {
-      const column = columns[i] as DatumColumn;
-      const found = row.find(this.#ids[i] as number);
+      const found = restored.find(this.#ids[i] as number);
       if (found === 'absent') throw new QueryError(`Unexpected missing column ${this.#ids[i]}`);
-      if (found === 'null') column.push(NULL_DATUM);
-      else {
-        this.#charge(row.end - row.start);
-        row.writeDatum(this.schema[i] as FieldType, column.sink);
-        column.finish();
-      }
+      if (found === 'null') cell.setDatum(NULL_DATUM, 0, 1);
+      else cell.set(IN_ROW, value, restored.start, restored.end);
+      (this.#stored[i] as CellColumn).store(row);
     }
   }
 
-  #restore(restored: Uint8Array, columns: readonly (IntColumn | DatumColumn)[]): void {
-    const row = this.#row;
-    row.open(restored);
-    const end = this.#indexed + (this.#hasIntHandle ? 0 : this.#handles);
-    for (let i = 0; i < end; i++) {
-      const type = this.schema[i] as FieldType;
-      if (!needsRestoring(type)) continue;
-      const column = columns[i] as DatumColumn;
-      restoreColumn(column, type, row, this.#ids[i] as number, restored);
-      this.#charge(column.sink.length - column.startOf(column.length - 1));
+  /** Replaces a sort key with the original string. The restored row has that string, or its number of trailing spaces. */
+  #restore(row: number, offset: number, value: Uint8Array): void {
+    const column = this.#stored[offset] as CellColumn;
+    column.locate(row);
+    if (cell.flag === DatumFlag.nil) return;
+    const id = this.#ids[offset] as number;
+    if (restored.find(id) !== 'value') throw new QueryError(`Unexpected missing column ${id}`);
+    if (!BINARY_ORDER.has(column.field.type.collate)) cell.set(IN_ROW, value, restored.start, restored.end);
+    else {
+      let spaces = 0;
+      for (let i = restored.end - 1; i >= restored.start; i--) spaces = spaces * 256 + (value[i] as number);
+      if (!decodeString(sortKey, 0, cell.flag, cell.bytes, cell.start, cell.end))
+        throw invalidData(`the index key does not contain a string for column ${id}`);
+      const length = sortKey.payloadBytes(0);
+      checkLimit('valueBytes', length + spaces);
+      // A plan can name the same column many times, so the entry's size is no bound.
+      this.budget.holdForBatch(length + spaces);
+      checkLimit('argumentBytes', (this.bytes += length + spaces));
+      const at = slab.allocate(length + spaces);
+      copyRange(
+        sortKey.sources[0] as Uint8Array,
+        sortKey.starts[0] as number,
+        sortKey.ends[0] as number,
+        slab.bytes,
+        at,
+      );
+      if (spaces > 0) slab.bytes.fill(SPACE, at + length, at + length + spaces);
+      cell.set(IN_ROW, slab.bytes, at, at + length + spaces);
     }
-  }
-
-  /** Charges a restored value. A plan can name the same column many times, so the entry's size is no bound. */
-  #charge(bytes: number): void {
-    this.#budget.holdForBatch(bytes);
-    this.#budget.spend(bytes);
-    this.#bytes += bytes;
-    checkLimit('argumentBytes', this.#bytes);
+    column.store(row);
   }
 }
 
-function handleAt(key: Uint8Array, at: number): bigint {
-  const source = new ByteSource(key, at);
-  if (source.left === 0) throw new QueryError('Key is empty, cannot decode handle');
-  const flag = source.u8();
-  if (flag === DatumFlag.int) return source.orderedI64();
-  if (flag === DatumFlag.uint) return BigInt.asIntN(64, source.u64be());
-  throw new QueryError(`Unexpected handle flag ${flag}`);
+function setPlainInt(out: Vector, row: number, bytes: Uint8Array, at: number): void {
+  out.setHalves(row, i32beAt(bytes, at), i32beAt(bytes, at + 4));
+}
+
+function setHandleOfKey(out: Vector, row: number, key: Uint8Array, at: number, end: number): void {
+  if (at === end) throw new QueryError('Key is empty, cannot decode handle');
+  const flag = key[at];
+  if (flag !== DatumFlag.int && flag !== DatumFlag.uint) throw new QueryError(`Unexpected handle flag ${flag}`);
+  if (at + 9 > end) throw invalidData('unexpected end of data');
+  if (flag === DatumFlag.int) setOrderedInt(out, row, key, at + 1);
+  else setPlainInt(out, row, key, at + 1);
 }

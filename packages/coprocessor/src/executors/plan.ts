@@ -7,7 +7,7 @@ import type { KeyRange } from '@tessera/proto/coprocessor';
 import * as tipb from '@tessera/proto/tipb';
 import type { Batch } from '../expression/batch.ts';
 import { Aggregation } from './aggregation.ts';
-import { columnUses } from './column-use.ts';
+import { usedColumns } from './column-use.ts';
 import type { Executor } from './executor.ts';
 import { IndexLookUp } from './index-look-up.ts';
 import { IndexScan } from './index-scan.ts';
@@ -178,13 +178,13 @@ function buildScan(
       tblScan.primaryColumnIds.length === 0,
       context.budget,
     );
-    const uses = outputOffsets && columnUses(others, outputOffsets, tblScan.columns.length);
-    return { scanner, scan: new TableScan(tblScan, scanner, reader, context, uses) };
+    const used = outputOffsets && usedColumns(others, outputOffsets);
+    return { scanner, scan: new TableScan(tblScan, scanner, reader, context.budget, used) };
   }
   if (executor.tp === ExecType.TypeIndexScan && executor.idxScan !== undefined) {
     const { idxScan } = executor;
     const scanner = new RangeScanner(reader, ranges, idxScan.desc === true, idxScan.unique === true, context.budget);
-    return { scanner, scan: new IndexScan(idxScan, scanner, reader, context.budget) };
+    return { scanner, scan: new IndexScan(idxScan, scanner, context.budget) };
   }
   throw new QueryError(`Unexpected first executor ${NAMES.get(executor.tp ?? 0) ?? executor.tp}`);
 }

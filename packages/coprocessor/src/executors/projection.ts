@@ -1,12 +1,11 @@
 /** Computes new columns from the columns of the previous executor. */
 
 import type { Work } from '@tessera/datum/budget';
-import { type Column, type DatumColumn, newColumn } from '@tessera/datum/column';
 import { EvalContext } from '@tessera/datum/context';
 import type { FieldType } from '@tessera/datum/field-type';
 import type * as tipb from '@tessera/proto/tipb';
-import { Batch, firstRows } from '../expression/batch.ts';
-import { buildExpression, type Expression } from '../expression/expression.ts';
+import type { Batch, Column } from '../expression/batch.ts';
+import { buildExpression, type Expression, evaluateAll } from '../expression/expression.ts';
 import type { Executor } from './executor.ts';
 
 export class Projection implements Executor {
@@ -31,26 +30,12 @@ export class Projection implements Executor {
 
   *nextBatch(rows: number): Work<Batch> {
     const batch = yield* this.#source.nextBatch(rows);
-    const count = batch.rows.length;
-    if (this.#offsets !== undefined) {
-      const columns = this.#offsets.map((offset) => batch.columns[offset] as Column | DatumColumn);
-      return new Batch(this.schema, columns, batch.rows, batch.isLast, batch.isPage);
+    if (this.#offsets !== undefined) batch.columns = this.#offsets.map((offset) => batch.columns[offset] as Column);
+    else {
+      batch.columns = batch.rows.length > 0 ? yield* evaluateAll(this.#expressions, this.#context, batch) : [];
+      this.#outer.collect(this.#context);
     }
-    const columns: Column[] = [];
-    if (count > 0) for (const expression of this.#expressions) columns.push(yield* this.#computed(expression, batch));
-    this.#outer.collect(this.#context);
-    return new Batch(this.schema, columns, firstRows(count), batch.isLast, batch.isPage);
-  }
-
-  *#computed(expression: Expression, batch: Batch): Work<Column> {
-    const { budget } = this.#context;
-    const vector = yield* expression.evaluate(this.#context, batch);
-    const column = newColumn(expression.type.evalType, batch.rows.length);
-    budget.allocate(8 * batch.rows.length);
-    for (let i = 0; i < batch.rows.length; i++) {
-      column.push(vector.get(i));
-      if (budget.spend(8)) yield;
-    }
-    return column;
+    batch.schema = this.schema;
+    return batch;
   }
 }

@@ -1,8 +1,9 @@
 /** Iterates over the key ranges of a request and tracks its progress. */
 
-import { successor } from '@tessera/base';
+import { EMPTY_BYTES, successor } from '@tessera/base';
 import type { Budget } from '@tessera/datum/budget';
 import type { KeyRange } from '@tessera/proto/coprocessor';
+import { slab } from '../columns/slab.ts';
 import type { ScanProgress } from './executor.ts';
 
 /**
@@ -49,17 +50,16 @@ function isPoint({ start, end }: KeyRange): boolean {
   while (at >= 0 && start[at] === 0xff) at--;
   if (at < 0) return end.length === start.length + 1 && end.at(-1) === 0 && start.every((byte, i) => byte === end[i]);
   if (end.length !== start.length || end[at] !== (start[at] as number) + 1) return false;
-  return end.every((byte, i) => (i < at ? byte === start[i] : i === at || byte === 0));
+  for (let i = 0; i < end.length; i++) if (i !== at && end[i] !== (i < at ? start[i] : 0)) return false;
+  return true;
 }
 
-/** Returns the current row as a block. The value is copied, because it is valid only until the next read. */
-function blockOf({ key, value }: RowReader): RowBlock {
-  return {
-    keyBytes: key,
-    valueBytes: value.slice(),
-    count: 1,
-    places: Int32Array.of(0, key.length, 0, value.length),
-  };
+/** Copies the keys of a block, which are only borrowed. Returns what to add to their offsets to find them in `slab.bytes`. */
+export function retainKeys({ keyBytes, places, count }: RowBlock, budget: Budget): number {
+  const start = places[0] as number;
+  const end = places[4 * count - 3] as number;
+  budget.holdForBatch(end - start);
+  return slab.copy(keyBytes, start, end) - start;
 }
 
 export class RangeScanner implements ScanProgress {
@@ -78,6 +78,9 @@ export class RangeScanner implements ScanProgress {
   /** Whether the reader's current row marks the progress of the scan, and whether all ranges are finished. */
   #isAtRow = false;
   #isAtEnd = false;
+  /** Whether the scan must end here as a page, although rows remain. */
+  endsPage = false;
+  readonly #single = { keyBytes: EMPTY_BYTES, valueBytes: EMPTY_BYTES, places: new Int32Array(4), count: 1 };
 
   constructor(reader: RowReader, ranges: readonly KeyRange[], backward: boolean, takesPoints: boolean, budget: Budget) {
     this.#budget = budget;
@@ -99,10 +102,11 @@ export class RangeScanner implements ScanProgress {
     }
   }
 
-  /** Returns the next rows like `RowReader.nextRows`, or undefined after the last range. */
+  /** Returns the next rows like `RowReader.nextRows`, or undefined after the last range or at the end of a page. */
   nextRows(most: number, withKeys: boolean): RowBlock | undefined {
     const reader = this.#reader;
-    if (reader.nextRows === undefined) return this.next() ? blockOf(reader) : undefined;
+    if (this.endsPage) return undefined;
+    if (reader.nextRows === undefined) return this.next() ? this.#currentRow() : undefined;
     for (;;) {
       if (this.#inRange) {
         const block = reader.nextRows(most, withKeys);
@@ -113,9 +117,22 @@ export class RangeScanner implements ScanProgress {
         this.#inRange = false;
       }
       const found = this.#begin();
-      if (found === true) return blockOf(reader);
+      if (found === true) return this.#currentRow();
       if (found === false) return undefined;
     }
+  }
+
+  /** Returns the current row as a block. The value is copied, because it is valid only until the next read. */
+  #currentRow(): RowBlock {
+    const { key, value } = this.#reader;
+    const block = this.#single;
+    const start = slab.copy(value, 0, value.length);
+    block.keyBytes = key;
+    block.valueBytes = slab.bytes;
+    block.places[1] = key.length;
+    block.places[2] = start;
+    block.places[3] = start + value.length;
+    return block;
   }
 
   /**

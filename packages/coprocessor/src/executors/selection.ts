@@ -1,13 +1,13 @@
 /** Keeps the rows for which all conditions are true. A NULL condition is not true. */
 
-import type { Work } from '@tessera/datum/budget';
+import { ITEM_UNITS, type Work } from '@tessera/datum/budget';
 import { EvalContext } from '@tessera/datum/context';
 import type { FieldType } from '@tessera/datum/field-type';
-import { payloadBytes } from '@tessera/datum/value-size';
+import type { Value } from '@tessera/datum/value';
 import type * as tipb from '@tessera/proto/tipb';
+import { NULL, TYPED, type Vector } from '../columns/vector.ts';
 import { isTrue } from '../data/truth.ts';
 import type { Batch } from '../expression/batch.ts';
-import { TruthColumn } from '../expression/compare-ints.ts';
 import { buildExpression, type Expression } from '../expression/expression.ts';
 import type { Executor } from './executor.ts';
 
@@ -18,6 +18,9 @@ export class Selection implements Executor {
   readonly #outer: EvalContext;
   readonly #context: EvalContext;
   readonly #conditions: readonly Expression[];
+  /** The selected rows of the current batch. */
+  #kept = new Int32Array(0);
+  #count = 0;
 
   constructor(conditions: readonly tipb.Expr[], source: Executor, context: EvalContext) {
     this.schema = source.schema;
@@ -35,23 +38,41 @@ export class Selection implements Executor {
       if (before.length === 0) break;
       const { budget } = context;
       const scratchBefore = budget.scratchBytes;
+      const resultsBefore = batch.results.length;
       const truths = yield* condition.evaluate(context, batch);
-      const kept = new Int32Array(before.length);
-      let count = 0;
-      if (truths instanceof TruthColumn) {
-        const { values } = truths;
-        for (let i = 0; i < before.length; i++) if (values[i] === 1) kept[count++] = before[i] as number;
-      } else {
-        for (let i = 0; i < before.length; i++) {
-          const value = truths.get(i);
-          if (value !== null && isTrue(value, context)) kept[count++] = before[i] as number;
-          if (budget.spend(8 + payloadBytes(value))) yield;
-        }
+      if (this.#kept.length < before.length) this.#kept = new Int32Array(before.length);
+      this.#count = 0;
+      for (let i = 0; i < before.length; ) {
+        i = this.#keepTrue(truths, before, i);
+        if (budget.spend(1 + (before.length >> 1))) yield;
       }
       budget.scratchBytes = scratchBefore;
-      batch.rows = kept.subarray(0, count);
+      batch.releaseResults(resultsBefore);
+      batch.rows = this.#kept.subarray(0, this.#count);
     }
     this.#outer.collect(context);
     return batch;
+  }
+
+  /** Keeps the true rows from index `from` on, and returns the index at which the slice was used up. */
+  // HOT
+  #keepTrue(truths: Vector, rows: Int32Array, from: number): number {
+    const { states, numbers, mask, kind } = truths;
+    const isNumber = kind === 'Int' || kind === 'Real' || kind === 'Decimal';
+    const kept = this.#kept;
+    let count = this.#count;
+    let i = from;
+    while (i < rows.length) {
+      const row = rows[i++] as number;
+      const state = states[row & mask];
+      kept[count] = row;
+      if (state === TYPED && isNumber) count += Number(numbers[row & mask] !== 0);
+      else if (state !== NULL) {
+        if (isTrue(truths.get(row) as Value, this.#context)) count++;
+        if (this.#context.budget.spend(ITEM_UNITS + truths.payloadBytes(row))) break;
+      }
+    }
+    this.#count = count;
+    return i;
   }
 }

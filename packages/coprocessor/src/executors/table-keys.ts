@@ -7,46 +7,41 @@
  * IDs and integer handles are memcomparable and take eight bytes.
  */
 import { toHex } from '@tessera/base';
-import { ByteSource } from '@tessera/datum/byte-source';
+import { compareSpans, i32beAt, SIGN_BIT } from '@tessera/datum/byte-source';
 import { invalidData } from '@tessera/datum/eval-error';
 import type { KeyRange } from '@tessera/proto/coprocessor';
+import type { Vector } from '../columns/vector.ts';
 
 const TABLE = 0x74;
 const PREFIX_BYTES = 11;
-/** The offset of the handle in a row key. */
-export const HANDLE_AT = PREFIX_BYTES;
+/** The offset of the table ID in a key. */
+export const TABLE_ID_AT = 1;
 const TABLE_PREFIX_BYTES = 9;
 const [UNDERSCORE, ROW, INDEX] = [0x5f, 0x72, 0x69];
 
-function checkKind(key: Uint8Array, kind: number): void {
-  if (key[0] !== TABLE || key.length < PREFIX_BYTES) {
-    throw invalidData(`record or index key expected, but got ${toHex(key)}`);
-  }
-  if (key[9] === UNDERSCORE && key[10] === kind) return;
-  throw invalidData(`expected key sep type ${toHex(new Uint8Array([UNDERSCORE, kind]))}, but got key ${toHex(key)})`);
+function checkKind(bytes: Uint8Array, start: number, end: number, kind: number): void {
+  const isTable = bytes[start] === TABLE && end - start >= PREFIX_BYTES;
+  if (isTable && bytes[start + 9] === UNDERSCORE && bytes[start + 10] === kind) return;
+  const key = toHex(bytes.subarray(start, end));
+  if (!isTable) throw invalidData(`record or index key expected, but got ${key}`);
+  throw invalidData(`expected key sep type ${toHex(new Uint8Array([UNDERSCORE, kind]))}, but got key ${key})`);
 }
 
-/** Throws unless `bytes[start, end)` is a row key. */
-export function checkRowKey(bytes: Uint8Array, start = 0, end: number = bytes.length): void {
-  const isRow = bytes[start] === TABLE && bytes[start + 9] === UNDERSCORE && bytes[start + 10] === ROW;
-  if (!isRow || end - start < PREFIX_BYTES) checkKind(bytes.subarray(start, end), ROW);
-}
-
-export function tableIdOf(key: Uint8Array): bigint {
-  if (key[0] !== TABLE) throw invalidData('record key expected');
-  return new ByteSource(key, 1).orderedI64();
-}
-
-/** Validates a row key and returns the offset of its handle. */
-export function handleStart(key: Uint8Array): number {
-  checkKind(key, ROW);
-  return PREFIX_BYTES;
+/** Validates the row key in `bytes[start, end)` and returns the offset of its handle. */
+export function handleStart(bytes: Uint8Array, start = 0, end: number = bytes.length): number {
+  checkKind(bytes, start, end, ROW);
+  return start + PREFIX_BYTES;
 }
 
 /** Validates an index key and returns the offset of its columns. */
-export function indexColumnsStart(key: Uint8Array): number {
-  checkKind(key, INDEX);
-  return PREFIX_BYTES + 8;
+export function indexColumnsStart(bytes: Uint8Array, start = 0, end: number = bytes.length): number {
+  checkKind(bytes, start, end, INDEX);
+  return start + PREFIX_BYTES + 8;
+}
+
+/** Stores the memcomparable ID or handle at offset `at`. */
+export function setOrderedInt(out: Vector, row: number, bytes: Uint8Array, at: number): void {
+  out.setHalves(row, i32beAt(bytes, at) ^ SIGN_BIT, i32beAt(bytes, at + 4));
 }
 
 /** Returns the key range of all rows of a table, from `t{id}_r` to `t{id}_s`. */
@@ -73,14 +68,16 @@ export function holdsRowsOnly({ start, end }: KeyRange): boolean {
 /** Formats the beginning of a key as TiKV's errors do. */
 const listed = (key: Uint8Array): string => key.subarray(0, 256).join(', ');
 
+function checkBound(key: Uint8Array): void {
+  if (key[0] === TABLE && key.length >= TABLE_PREFIX_BYTES) return;
+  throw invalidData(`record key or index key expected, but got [${listed(key)}]`);
+}
+
 export function checkRanges(ranges: readonly KeyRange[]): void {
   for (const { start, end } of ranges) {
-    for (const key of [start, end]) {
-      if (key[0] !== TABLE || key.length < TABLE_PREFIX_BYTES) {
-        throw invalidData(`record key or index key expected, but got [${listed(key)}]`);
-      }
-    }
-    if (Buffer.compare(start, end) >= 0) {
+    checkBound(start);
+    checkBound(end);
+    if (compareSpans(start, 0, start.length, end, 0, end.length) >= 0) {
       const shown = `[${listed(start)}],[${listed(end)}]`;
       throw invalidData(`invalid range,range.start should be smaller than range.end, but got [${shown})`);
     }

@@ -2,43 +2,39 @@
 
 import { Heap } from '@tessera/base';
 import { ITEM_UNITS, OBJECT_BYTES, type Work } from '@tessera/datum/budget';
-import { collationOf } from '@tessera/datum/collation';
-import { type Column, DatumColumn, EMPTY_COLUMN_BYTES, newColumn } from '@tessera/datum/column';
 import { EvalContext } from '@tessera/datum/context';
-import { ColumnType, FieldType } from '@tessera/datum/field-type';
+import type { FieldType } from '@tessera/datum/field-type';
 import { checkLimit } from '@tessera/datum/limits';
-import { type Order, orderOf } from '@tessera/datum/order';
-import type { Value } from '@tessera/datum/value';
-import { memoryBytes } from '@tessera/datum/value-size';
 import type * as tipb from '@tessera/proto/tipb';
-import { Batch, firstRows } from '../expression/batch.ts';
+import { type RowOrder, rowOrderOf, SHORT_BYTES_MAX } from '../columns/row-order.ts';
+import { RunDetector } from '../columns/run-detector.ts';
+import { Slab } from '../columns/slab.ts';
+import { CellColumn, cell, type StoredColumn } from '../columns/stored-column.ts';
+import { ROW_BYTES, rowBytes, Vector } from '../columns/vector.ts';
+import { Batch, type Column, emptyBatch, firstRows, UNUSED } from '../expression/batch.ts';
 import { buildExpression, type Expression, evaluateAll } from '../expression/expression.ts';
-import type { Vector } from '../expression/vector.ts';
-import { rowBytes } from '../expression/vector.ts';
 import type { Executor } from './executor.ts';
-import { IntBound, type IntKey } from './int-bound.ts';
 
 /** Finished partitions are returned with the batch in which they ended, so partitioned top-N uses TiKV's batch size. */
 const PARTITIONED_ROWS = 1024;
 const SOURCE_ROWS = 512;
-const BINARY = new FieldType({ type: ColumnType.VarString, collate: 63 });
+/** The work of comparing two rows, and the memory of a vector without its rows. */
+const COMPARE_UNITS = 4;
+const VECTOR_BYTES = 1024;
 
-/** The sort keys of a row. Strings are replaced by their collation order keys, so each is converted only once. */
-type Keys = readonly (Value | null)[];
-
-/** Rows that were copied out of one source batch. The copy stays in memory until its last row leaves the heap. */
-interface Copy {
+/** A source batch and its sort keys, or a copy of some of its rows. A copy stays in memory until its last row is dropped. */
+interface Part {
+  readonly batch: Batch;
+  readonly keys: readonly Vector[];
+  /** The number of retained rows and the held memory of a copy. */
   rows: number;
   readonly bytes: number;
 }
 
+/** A retained row. When it is evicted, the object is reused for the row that replaces it. */
 interface Row {
-  batch: Batch;
+  part: Part;
   row: number;
-  readonly keys: Keys;
-  readonly keyBytes: number;
-  copy: Copy | undefined;
-  isDropped: boolean;
 }
 
 export interface TopNPlan {
@@ -56,19 +52,17 @@ export class TopN implements Executor {
   readonly #limit: number;
   readonly #sorts: readonly Expression[];
   readonly #partitions: readonly Expression[];
-  readonly #partitionOrders: readonly Order[];
+  readonly #runs: RunDetector;
   /** Whether a page is too small for the limit. Rows are then passed through, and the client sorts them. */
   readonly #passesOn: boolean;
-  readonly #orders: readonly Order[];
-  readonly #toKeys: readonly ((value: Value | null) => Value | null)[];
-  readonly #firstKey: IntKey;
+  readonly #orders: readonly RowOrder[];
+  /** -1 for each descending key, and otherwise 1. */
+  readonly #signs: readonly number[];
   /** The number of rows of finished partitions after which a page ends. 0 disables paging. */
   readonly #pageRows: number;
   #rows = 0;
   /** The top of the heap is the last row in sort order. */
-  readonly #heap = new Heap<Row>((a, b) => this.#compare(a, b) > 0);
-  #partitionBytes = 0;
-  #partition: readonly (Value | null)[] | undefined;
+  readonly #heap = new Heap<Row>((a, b) => this.#compare(a.part.keys, a.row, b) > 0);
 
   constructor(plan: TopNPlan, source: Executor, context: EvalContext, pagingSize: number) {
     const { orderBy, partitionBy, limit } = plan;
@@ -81,36 +75,30 @@ export class TopN implements Executor {
     this.#limit = limit;
     this.#sorts = built(orderBy);
     this.#partitions = built(partitionBy);
-    this.#partitionOrders = this.#partitions.map(({ type }) => orderOf(type));
+    this.#runs = new RunDetector(
+      this.#partitions.map(({ type }) => type),
+      context.budget,
+    );
     this.#passesOn = pagingSize > 0 && limit * (partitionBy.length > 0 ? 2 : 1) > pagingSize;
     this.#pageRows = partitionBy.length > 0 ? pagingSize : 0;
-    this.#orders = this.#sorts.map(({ type }, i) => {
-      const order = orderOf(type.evalType === 'Bytes' ? BINARY : type);
-      return orderBy[i]?.desc === true ? (a: Value | null, b: Value | null) => order(b, a) : order;
-    });
-    this.#toKeys = this.#sorts.map(({ type }) => {
-      if (type.evalType !== 'Bytes') return (value) => value;
-      const collation = collationOf(type);
-      return (value) => (value === null ? null : collation.orderKey(value as Uint8Array));
-    });
-    this.#firstKey = {
-      isUnsigned: this.#sorts[0]?.type.isUnsigned === true,
-      isDescending: orderBy[0]?.desc === true,
-      isAlone: this.#sorts.length === 1,
-    };
+    this.#orders = this.#sorts.map(({ type }) => rowOrderOf(type));
+    this.#signs = this.#sorts.map((_, i) => (orderBy[i]?.desc === true ? -1 : 1));
   }
 
-  #compare(a: Row, b: Row): number {
-    this.#context.budget.spend(Math.min(a.keyBytes, b.keyBytes));
-    for (let i = 0; i < this.#orders.length; i++) {
-      const order = (this.#orders[i] as Order)(a.keys[i] ?? null, b.keys[i] ?? null);
-      if (order !== 0) return order;
+  // HOT
+  #compare(keys: readonly Vector[], row: number, other: Row): number {
+    for (let k = 0; k < keys.length; k++) {
+      const a = keys[k] as Vector;
+      const b = other.part.keys[k] as Vector;
+      this.#context.budget.spend(COMPARE_UNITS + a.payloadBytes(row) + b.payloadBytes(other.row));
+      const order = (this.#orders[k] as RowOrder)(a, row & a.mask, b, other.row & b.mask);
+      if (order !== 0) return order * (this.#signs[k] as number);
     }
     return 0;
   }
 
   *nextBatch(rows: number): Work<Batch> {
-    if (this.#limit === 0) return new Batch(this.schema, [], new Int32Array(0), true);
+    if (this.#limit === 0) return emptyBatch(this.schema, true);
     if (this.#passesOn) return yield* this.#source.nextBatch(rows);
     const batch = yield* this.#source.nextBatch(this.#partitions.length > 0 ? PARTITIONED_ROWS : SOURCE_ROWS);
     const done: Row[] = [];
@@ -120,75 +108,74 @@ export class TopN implements Executor {
     const isPage = !batch.isLast && this.#pageRows > 0 && this.#rows >= this.#pageRows;
     const isEnd = batch.isLast || isPage;
     if (isEnd) yield* this.#empty(done);
-    const { columns } = yield* this.#columnsOf(done);
-    for (const row of done) this.#release(row);
+    const columns = done.length === 0 ? [] : (yield* this.#copyOf(done, false)).batch.columns;
+    for (const { part } of done) this.#release(part);
+    this.#context.budget.hold(-OBJECT_BYTES * done.length);
+    batch.release();
     this.#outer.collect(this.#context);
     return new Batch(this.schema, columns, firstRows(done.length), isEnd, batch.isPage || isPage);
   }
 
   *#add(batch: Batch, done: Row[]): Work<void> {
     const { budget } = this.#context;
-    const sorts = yield* evaluateAll(this.#sorts, this.#context, batch);
+    const { rows } = batch;
+    const keys = yield* evaluateAll(this.#sorts, this.#context, batch);
     const partitions = yield* evaluateAll(this.#partitions, this.#context, batch);
-    const bound = partitions.length > 0 ? undefined : IntBound.of(sorts[0], this.#firstKey);
-    const count = batch.rows.length;
+    const part: Part = { batch, keys, rows: 0, bytes: 0 };
     const added: Row[] = [];
-    for (let i = 0; i < count; i++) {
-      if (bound !== undefined && this.#heap.size === this.#limit) {
-        i = bound.next(i, count, (this.#heap.peek() as Row).keys[0] ?? null);
-        if (i === count) break;
-      }
-      const partitionBytes = rowBytes(partitions, i);
-      const inputBytes = rowBytes(sorts, i) + partitionBytes;
-      checkLimit('argumentBytes', inputBytes);
-      if (budget.spend(ITEM_UNITS + inputBytes)) yield;
-      if (partitions.length > 0 && !this.#isInPartition(partitions, i)) {
+    for (let i = 0; i < rows.length; ) {
+      if (partitions.length > 0 && !this.#runs.continues(partitions, rows[i] as number)) {
         yield* this.#empty(done);
-        this.#partition = partitions.map((vector) => vector.get(i));
-        budget.hold(partitionBytes - this.#partitionBytes);
-        this.#partitionBytes = partitionBytes;
+        this.#runs.begin(partitions, rows[i] as number);
       }
-      const keys = this.#toKeys.map((toKey, k) => toKey((sorts[k] as Vector).get(i)));
-      let keyBytes = 0;
-      for (const key of keys) keyBytes += memoryBytes(key);
-      const row: Row = { batch, row: batch.rows[i] as number, keys, keyBytes, copy: undefined, isDropped: false };
-      if (this.#heap.size === this.#limit) {
-        if (this.#compare(row, this.#heap.peek() as Row) >= 0) continue;
-        this.#release(this.#heap.pop() as Row);
-      }
-      budget.hold(OBJECT_BYTES + keyBytes);
-      added.push(row);
-      this.#heap.push(row);
+      i = this.#offer(part, partitions, i, added);
+      if (budget.spend(0)) yield;
     }
-    yield* this.#copy(added.filter(({ isDropped }) => !isDropped));
+    this.#runs.endBatch(partitions);
+    if (added.length === 0) return;
+    // The retained rows must not keep the source batch and its engine blocks alive.
+    const copy = yield* this.#copyOf(added, true);
+    budget.holdForBatch(-copy.bytes);
+    budget.hold(copy.bytes);
+    for (const [i, row] of added.entries()) {
+      row.part = copy;
+      row.row = i;
+    }
   }
 
-  /** Releases the memory of a row that was evicted or returned. */
-  #release(row: Row): void {
-    row.isDropped = true;
-    const { copy } = row;
-    const copyBytes = copy !== undefined && --copy.rows === 0 ? copy.bytes : 0;
-    this.#context.budget.hold(-OBJECT_BYTES - row.keyBytes - copyBytes);
-  }
-
-  /** Copies retained rows to their own batch, so that they do not keep the source batch and its engine blocks alive. */
-  *#copy(rows: readonly Row[]): Work<void> {
-    if (rows.length === 0) return;
+  /** Offers the rows from index `from` on to the heap, until the partition ends or the slice is used up. */
+  #offer(part: Part, partitions: readonly Vector[], from: number, added: Row[]): number {
     const { budget } = this.#context;
-    const { columns, bytes } = yield* this.#columnsOf(rows);
-    budget.holdForBatch(-bytes);
-    budget.hold(bytes);
-    const batch = new Batch(this.schema, columns, firstRows(rows.length), false);
-    const copy = { rows: rows.length, bytes };
-    for (const [i, row] of rows.entries()) Object.assign(row, { batch, row: i, copy });
+    const { rows } = part.batch;
+    const heap = this.#heap;
+    for (let i = from; i < rows.length; i++) {
+      const row = rows[i] as number;
+      const bytes = rowBytes(part.keys, row) + rowBytes(partitions, row);
+      if (bytes > SHORT_BYTES_MAX) checkLimit('argumentBytes', bytes);
+      if (i > from && partitions.length > 0 && !this.#runs.continues(partitions, row)) return i;
+      if (heap.size < this.#limit) {
+        budget.hold(OBJECT_BYTES);
+        const entry = { part, row };
+        added.push(entry);
+        heap.push(entry);
+      } else if (this.#compare(part.keys, row, heap.peek() as Row) < 0) {
+        const entry = heap.pop() as Row;
+        if (entry.part !== part) {
+          this.#release(entry.part);
+          added.push(entry);
+        }
+        entry.part = part;
+        entry.row = row;
+        heap.push(entry);
+      }
+      if (budget.spend(COMPARE_UNITS + bytes)) return i + 1;
+    }
+    return rows.length;
   }
 
-  #isInPartition(partitions: readonly Vector[], row: number): boolean {
-    const known = this.#partition;
-    if (known === undefined) return false;
-    return known.every(
-      (value, i) => (this.#partitionOrders[i] as Order)(value, (partitions[i] as Vector).get(row)) === 0,
-    );
+  /** Notes that a row of a copy was evicted or returned. */
+  #release(copy: Part): void {
+    if (--copy.rows === 0) this.#context.budget.hold(-copy.bytes);
   }
 
   /** Moves all rows from the heap to `done`, in sort order. */
@@ -201,33 +188,47 @@ export class TopN implements Executor {
     for (const row of sorted.reverse()) done.push(row);
   }
 
-  /** Builds columns from rows and charges them to the batch. A column that no key decoded keeps its stored encoding. */
-  *#columnsOf(rows: readonly Row[]): Work<{ readonly columns: (Column | DatumColumn)[]; readonly bytes: number }> {
-    const { budget } = this.#context;
-    const columns: (Column | DatumColumn)[] = [];
+  /** Copies rows and charges them to the batch. A column that no step decoded keeps its stored encoding. */
+  *#copyOf(rows: readonly Row[], withKeys: boolean): Work<Part> {
+    const context = this.#context;
+    const { budget } = context;
+    const slab = new Slab();
+    const first = (rows[0] as Row).part;
     let bytes = 0;
-    if (rows.length === 0) return { columns, bytes };
-    for (const [offset, type] of this.schema.entries()) {
-      const isStored = rows.every(({ batch }) => batch.columns[offset] instanceof DatumColumn);
-      const column = isStored ? new DatumColumn(rows.length) : newColumn(type.evalType, rows.length);
-      let valueBytes = isStored ? EMPTY_COLUMN_BYTES : OBJECT_BYTES;
-      for (const { batch, row } of rows) {
-        if (column instanceof DatumColumn) {
-          const datum = (batch.columns[offset] as DatumColumn).datum(row);
-          valueBytes += datum.length;
-          column.push(datum);
-        } else {
-          const value = (yield* batch.column(offset, this.#context)).get(row);
-          valueBytes += memoryBytes(value);
-          column.push(value);
-        }
-        bytes += valueBytes;
-        budget.holdForBatch(valueBytes);
-        if (budget.spend(ITEM_UNITS + valueBytes)) yield;
-        valueBytes = 0;
+    const charge = (size: number): boolean => {
+      bytes += size;
+      budget.holdForBatch(size);
+      return budget.spend(ITEM_UNITS + size);
+    };
+    const columns: Column[] = [];
+    for (const [offset, sample] of first.batch.columns.entries()) {
+      if (sample === UNUSED) {
+        columns.push(UNUSED);
+        continue;
       }
-      columns.push(column);
+      const isStored = rows.every(({ part }) => !(part.batch.columns[offset] instanceof Vector));
+      const values = new Vector(isStored ? 'Bytes' : (this.schema[offset] as FieldType).evalType, rows.length);
+      const stored = isStored ? new CellColumn((sample as StoredColumn).field, values) : undefined;
+      columns.push(stored ?? values);
+      charge(VECTOR_BYTES);
+      for (const [i, { part, row }] of rows.entries()) {
+        if (stored === undefined) values.keep(i, yield* part.batch.column(offset, context), row, slab);
+        else {
+          (part.batch.columns[offset] as StoredColumn).locate(row);
+          cell.moveTo(slab);
+          stored.store(i);
+        }
+        if (charge(ROW_BYTES + values.keptBytes(i))) yield;
+      }
     }
-    return { columns, bytes };
+    const keys = withKeys ? first.keys.map(({ kind }) => new Vector(kind, rows.length)) : [];
+    for (const [k, values] of keys.entries()) {
+      charge(VECTOR_BYTES);
+      for (const [i, { part, row }] of rows.entries()) {
+        values.keep(i, part.keys[k] as Vector, row, slab);
+        if (charge(ROW_BYTES + values.keptBytes(i))) yield;
+      }
+    }
+    return { batch: new Batch(this.schema, columns, firstRows(rows.length), false), keys, rows: rows.length, bytes };
   }
 }

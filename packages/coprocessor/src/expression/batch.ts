@@ -1,80 +1,120 @@
-/** A batch of rows that passes through the executors: its columns, and the ordered list of selected rows. */
+/** A batch of rows that passes through the executors: its columns, and the ascending list of selected rows. */
 
 import { assert } from '@tessera/base';
 import { ITEM_UNITS, type Work } from '@tessera/datum/budget';
 import type { ByteSink } from '@tessera/datum/byte-sink';
-import { type Column, DatumColumn } from '@tessera/datum/column';
+import { SIGN_BIT } from '@tessera/datum/byte-source';
 import type { EvalContext } from '@tessera/datum/context';
-import { encodeDatum } from '@tessera/datum/datum';
-import type { FieldType } from '@tessera/datum/field-type';
-import { writeChunkColumn } from '../data/chunk-column.ts';
+import { DatumFlag, encodeDatum } from '@tessera/datum/datum';
+import type { EvalType, FieldType } from '@tessera/datum/field-type';
+import { writeChunkColumn } from '../columns/chunk-column.ts';
+import type { StoredColumn } from '../columns/stored-column.ts';
+import { TYPED, Vector } from '../columns/vector.ts';
+
+export type Column = Vector | StoredColumn;
+
+/** A column that the plan does not use. */
+export const UNUSED: Vector = Vector.constant('Int', null);
 
 /** Encoded values are charged to the budget in runs of at most this many values or bytes. */
-const RUN_CELLS = 64;
+const RUN_CELLS = 256;
 const RUN_BYTES = 16 * 1024;
 
 export class Batch {
-  readonly schema: readonly FieldType[];
-  readonly columns: (Column | DatumColumn)[];
+  schema: readonly FieldType[];
+  columns: Column[];
   rows: Int32Array;
   /** Whether this is the last batch. */
-  readonly isLast: boolean;
+  isLast: boolean;
   /** Whether this batch ends only a page, so that more rows remain. */
-  readonly isPage: boolean;
+  isPage: boolean;
+  /** The vectors that hold the scanned and decoded columns. */
+  readonly #owned: Vector[];
+  /** The results of expressions, as a stack. */
+  readonly results: Vector[] = [];
 
   constructor(
     schema: readonly FieldType[],
-    columns: (Column | DatumColumn)[],
+    columns: Column[],
     rows: Int32Array,
     isLast: boolean,
     isPage = false,
+    owned: Vector[] = [],
   ) {
     this.schema = schema;
     this.columns = columns;
     this.rows = rows;
     this.isLast = isLast;
     this.isPage = isPage;
+    this.#owned = owned;
+  }
+
+  /** Returns a vector that is large enough for the selected rows. */
+  newVector(kind: EvalType): Vector {
+    return Vector.take(kind, this.rows.length === 0 ? 0 : (this.rows[this.rows.length - 1] as number) + 1);
+  }
+
+  /** Releases all results but the first `count`. */
+  releaseResults(count: number): void {
+    while (this.results.length > count) this.results.pop()?.release();
+  }
+
+  /** The step that consumes the batch calls this once it no longer refers to any of its vectors. */
+  release(): void {
+    this.releaseResults(0);
+    while (this.#owned.length > 0) this.#owned.pop()?.release();
   }
 
   /** Returns a column, decoded for the selected rows. Later executors can only deselect rows. */
-  *column(offset: number, context: EvalContext): Work<Column> {
+  *column(offset: number, context: EvalContext): Work<Vector> {
     const column = this.columns[offset];
     assert(column !== undefined, 'the column offset is within the schema');
-    if (!(column instanceof DatumColumn)) return column;
-    const decoded = yield* column.decode(this.schema[offset] as FieldType, context, this.rows);
+    if (column instanceof Vector) return column;
+    const decoded = this.newVector(column.field.type.evalType);
+    this.#owned.push(decoded);
+    yield* column.decode(decoded, this.rows, context);
     this.columns[offset] = decoded;
     return decoded;
   }
 
-  /** Encodes the batch row by row as datums. Scanned columns keep their stored encoding. */
+  /** Encodes one value as a datum. A column that was never decoded keeps its stored encoding. */
+  writeDatum(offset: number, row: number, context: EvalContext, out: ByteSink): void {
+    const column = this.columns[offset] as Column;
+    if (!(column instanceof Vector)) {
+      column.writeDatum(row, out);
+      return;
+    }
+    const type = this.schema[offset] as FieldType;
+    const at = row & column.mask;
+    if (column.kind === 'Int' && column.states[at] === TYPED) {
+      out.u8(type.isUnsigned ? DatumFlag.uint : DatumFlag.int);
+      out.u32be(column.high(at) ^ (type.isUnsigned ? 0 : SIGN_BIT));
+      out.u32be(column.low(at));
+    } else encodeDatum(column.get(at), type, column.kind, context, out);
+  }
+
+  /** Encodes the batch row by row as datums. */
   *writeDatums(offsets: readonly number[], context: EvalContext, out: ByteSink): Work<void> {
     const { budget } = context;
-    const parts = offsets.map((offset) => {
-      const type = this.schema[offset] as FieldType;
-      return { column: this.columns[offset] as Column | DatumColumn, type, evalType: type.evalTypeOrNone };
-    });
-    const { rows } = this;
-    const cells = rows.length * parts.length;
-    // The inner loop is not part of the generator, because it runs faster in a plain function.
-    const writeFrom = (from: number): number => {
-      const lengthMax = out.length + RUN_BYTES;
-      const end = Math.min(cells, from + RUN_CELLS);
-      let cell = from;
-      for (; cell < end && out.length < lengthMax; cell++) {
-        const row = rows[Math.trunc(cell / parts.length)] as number;
-        const { column, type, evalType } = parts[cell % parts.length] as (typeof parts)[number];
-        if (column instanceof DatumColumn) column.writeTo(out, row);
-        else encodeDatum(column.get(row), type, evalType ?? 'Int', context, out);
-      }
-      return cell;
-    };
+    const cells = this.rows.length * offsets.length;
     for (let cell = 0; cell < cells; ) {
       const before = out.length;
-      const next = writeFrom(cell);
+      const next = this.#writeRun(cell, Math.min(cells, cell + RUN_CELLS), offsets, context, out);
       budget.hold(out.length - before);
-      if (budget.spend(ITEM_UNITS * (next - cell) + out.length - before)) yield;
+      if (budget.spend((ITEM_UNITS / 2) * (next - cell) + out.length - before)) yield;
       cell = next;
     }
+  }
+
+  // HOT
+  #writeRun(from: number, to: number, offsets: readonly number[], context: EvalContext, out: ByteSink): number {
+    const lengthMax = out.length + RUN_BYTES;
+    let cell = from;
+    for (; cell < to && out.length < lengthMax; cell++) {
+      const row = this.rows[Math.trunc(cell / offsets.length)] as number;
+      this.writeDatum(offsets[cell % offsets.length] as number, row, context, out);
+    }
+    return cell;
   }
 
   *writeChunk(offsets: readonly number[], context: EvalContext, out: ByteSink): Work<void> {
@@ -89,5 +129,12 @@ const SOME_ROWS = Int32Array.from({ length: 1024 }, (_, i) => i);
 
 /** Returns the row indexes 0 to `count - 1`. The result must not be modified. */
 export function firstRows(count: number): Int32Array {
-  return count <= SOME_ROWS.length ? SOME_ROWS.subarray(0, count) : Int32Array.from({ length: count }, (_, i) => i);
+  if (count <= SOME_ROWS.length) return SOME_ROWS.subarray(0, count);
+  const rows = new Int32Array(count);
+  for (let i = 0; i < count; i++) rows[i] = i;
+  return rows;
+}
+
+export function emptyBatch(schema: readonly FieldType[], isLast: boolean, isPage = false): Batch {
+  return new Batch(schema, [], firstRows(0), isLast, isPage);
 }

@@ -6,19 +6,20 @@
 
 import { assert } from '@tessera/base';
 import { type Budget, ITEM_UNITS, type Work } from '@tessera/datum/budget';
-import { newColumn } from '@tessera/datum/column';
 import type { EvalContext } from '@tessera/datum/context';
+import type { EnumValue } from '@tessera/datum/enum';
 import { QueryError } from '@tessera/datum/eval-error';
 import { type EvalType, FieldType } from '@tessera/datum/field-type';
 import { checkLimit } from '@tessera/datum/limits';
 import type { Value } from '@tessera/datum/value';
 import { detached, memoryBytes, payloadBytes } from '@tessera/datum/value-size';
 import * as tipb from '@tessera/proto/tipb';
+import { SHORT_BYTES_MAX } from '../columns/row-order.ts';
+import { BOXED, NULL, ROW_BYTES, TYPED, Vector } from '../columns/vector.ts';
 import { functionNamed, functionOf } from '../functions/index.ts';
 import type { Batch } from './batch.ts';
 import { readColumnOffset, readConstant } from './constant.ts';
-import type { BatchFunction, FunctionDefinition, Result, RowFunction } from './function.ts';
-import { ChosenRows, ConstantVector, EnumParts, type Vector } from './vector.ts';
+import type { FunctionCall, FunctionDefinition, Kernel, Result, RowFunction } from './function.ts';
 
 export interface Expression {
   readonly type: FieldType;
@@ -26,7 +27,7 @@ export interface Expression {
   readonly constant: Value | null | undefined;
   /** The column offset of a plain column reference, and otherwise undefined. */
   readonly columnOffset: number | undefined;
-  /** The batch must not be empty. */
+  /** The batch must not be empty. The result is valid until the batch releases it. */
   evaluate(context: EvalContext, batch: Batch): Work<Vector>;
 }
 
@@ -36,17 +37,18 @@ export class Constant implements Expression {
   readonly type: FieldType;
   readonly constant: Value | null;
   readonly columnOffset = undefined;
-  readonly #vector: ConstantVector;
+  readonly #value: Value | null;
+  /** Most constants of a long IN list never need a vector. */
+  #vector: Vector | undefined;
 
   constructor(type: FieldType, value: Value | null) {
     this.type = type;
-    this.constant = value;
-    this.#vector = new ConstantVector(value);
+    this.constant = this.#value = value;
   }
 
   *evaluate({ budget }: EvalContext): Work<Vector> {
     if (budget.spend(ITEM_UNITS)) yield;
-    return this.#vector;
+    return (this.#vector ??= Vector.constant(this.type.evalType, this.#value));
   }
 }
 
@@ -62,7 +64,7 @@ class ColumnRef implements Expression {
 
   *evaluate(context: EvalContext, batch: Batch): Work<Vector> {
     if (context.budget.spend(ITEM_UNITS)) yield;
-    return new ChosenRows(yield* batch.column(this.columnOffset, context), batch.rows);
+    return yield* batch.column(this.columnOffset, context);
   }
 }
 
@@ -74,7 +76,9 @@ class Call implements Expression {
   readonly #args: readonly { readonly arg: Expression; readonly wanted: EvalType }[];
   readonly #definition: FunctionDefinition;
   readonly #run: RowFunction;
-  readonly #runAll: BatchFunction | undefined;
+  /** The call, until its kernel has been prepared. */
+  #unprepared: FunctionCall | undefined;
+  #kernel: Kernel | undefined;
 
   constructor(
     type: FieldType,
@@ -96,61 +100,119 @@ class Call implements Expression {
       definition.prepares?.(call, i) === true ? [] : [{ arg, wanted: wantedType(definition, i, args.length) }],
     );
     this.#run = definition.bind(call);
-    this.#runAll = definition.bindAll?.(call);
+    // The declared type of a column reference may differ from the column's, which only the general path tolerates.
+    const isTyped = this.#args.every(({ arg, wanted }) => typeFlaw(wanted, arg.type.evalType) === undefined);
+    if (isTyped && type.evalType === definition.returns && !Vector.boxesAll) this.#unprepared = call;
   }
 
-  /** On return, the scratch memory of the arguments is released and that of the result remains allocated. */
+  /** On return, the arguments and their scratch memory are released, and the result remains allocated. */
   *evaluate(context: EvalContext, batch: Batch): Work<Vector> {
     const { budget } = context;
+    const { rows, results } = batch;
     const scratchBefore = budget.scratchBytes;
+    const resultsBefore = results.length;
     const vectors: Vector[] = [];
-    for (const { arg, wanted } of this.#args)
-      vectors.push(adapted(yield* arg.evaluate(context, batch), arg.type, wanted));
-    const count = batch.rows.length;
-    const scratchOfArguments = budget.scratchBytes;
-    const result = this.#runAll?.(vectors, count) ?? (yield* this.#evaluateRows(context, vectors, count));
-    budget.scratchBytes -= scratchOfArguments - scratchBefore;
-    budget.allocate(count);
-    if (budget.spend(count)) yield;
-    return result;
-  }
-
-  // HOT
-  *#evaluateRows(context: EvalContext, vectors: readonly Vector[], count: number): Work<Vector> {
-    const { budget } = context;
-    const { returns, takesNulls, takesList } = this.#definition;
-    const out = newColumn(returns, count);
-    // The function tables check the argument types of each definition. Here all functions are called the same way.
-    const run = this.#run as unknown as (context: EvalContext, ...values: unknown[]) => Result<Value>;
+    for (const { arg, wanted } of this.#args) {
+      const vector = yield* arg.evaluate(context, batch);
+      vectors.push(vector.kind === 'Enum' && wanted !== 'Enum' ? enumsAs(wanted, vector, batch, budget) : vector);
+    }
+    if (this.#unprepared !== undefined) {
+      const kernel = this.#definition.kernel?.(this.#unprepared);
+      this.#kernel = typeof kernel === 'object' ? yield* kernel : kernel;
+      this.#unprepared = undefined;
+    }
+    let argumentBytes = budget.scratchBytes - scratchBefore;
+    budget.allocate(ROW_BYTES * (1 + (rows[rows.length - 1] as number)));
+    const out = batch.newVector(this.type.evalType);
+    const kernel = vectors.length > 0 ? this.#kernel : undefined;
+    // The result of a kernel may be a view of an argument.
+    if (kernel !== undefined && out.hasBytes) argumentBytes = 0;
     const values: (Value | null)[] = vectors.map(() => null);
-    for (let row = 0; row < count; row++) {
-      let inputBytes = 0;
-      let hasNull = false;
-      for (let i = 0; i < vectors.length; i++) {
-        const value = (vectors[i] as Vector).get(row);
-        values[i] = value;
-        if (value === null) hasNull = true;
-        else if (typeof value === 'object') inputBytes += payloadBytes(value);
+    for (let i = 0; i < rows.length; ) {
+      if (kernel !== undefined) {
+        i = this.#runKernel(kernel, out, vectors, rows, i, budget);
+        if (i < 0) {
+          i = ~i;
+          yield;
+          continue;
+        }
+        if (i === rows.length) break;
       }
-      const isLarge = inputBytes > LARGE_INPUT_BYTES;
-      if (isLarge) checkLimit('argumentBytes', inputBytes);
-      const scratchBefore = budget.scratchBytes;
-      let result: Result<Value>;
-      if (takesList) result = run(context, values);
-      else if (hasNull && !takesNulls) result = null;
-      else if (values.length <= 2) result = run(context, values[0], values[1]);
-      else result = run(context, ...values);
+      const row = rows[i++] as number;
+      const scratchOfRow = budget.scratchBytes;
+      const inputBytes = loadValues(values, vectors, row);
+      let result = this.#runRow(context, values);
       if (isWork(result)) result = yield* result;
-      if (isLarge) result = detached(result);
-      out.push(result);
+      if (inputBytes > LARGE_INPUT_BYTES) result = detached(result);
+      out.set(row, result);
       const outputBytes = memoryBytes(result);
       if (outputBytes > LARGE_INPUT_BYTES) checkLimit('valueBytes', payloadBytes(result));
-      budget.scratchBytes = scratchBefore;
+      budget.scratchBytes = scratchOfRow;
       budget.allocate(outputBytes);
       if (budget.spend(ITEM_UNITS + 4 * values.length + inputBytes + outputBytes)) yield;
     }
+    budget.scratchBytes -= argumentBytes;
+    batch.releaseResults(resultsBefore);
+    results.push(out);
     return out;
   }
+
+  /**
+   * Returns the index of the first row that needs the general path. If the slice is used up first, it returns the
+   * complement of the next index.
+   */
+  // HOT
+  #runKernel(
+    kernel: Kernel,
+    out: Vector,
+    args: readonly Vector[],
+    rows: Int32Array,
+    from: number,
+    budget: Budget,
+  ): number {
+    const a = args[0] as Vector;
+    const b = args.length > 1 ? (args[1] as Vector) : a;
+    const { states: aStates, mask: aMask } = a;
+    const { states: bStates, mask: bMask } = b;
+    const { takesNulls } = this.#definition;
+    const hasBytes = a.hasBytes || b.hasBytes;
+    const units = args.length + (hasBytes ? ITEM_UNITS : 2);
+    for (let i = from; i < rows.length; i++) {
+      const row = rows[i] as number;
+      const states = (aStates[row & aMask] as number) | (bStates[row & bMask] as number);
+      if (states >= BOXED) return i;
+      if (states === NULL && !takesNulls) {
+        out.setNull(row);
+        continue;
+      }
+      const bytes = hasBytes ? Math.max(a.payloadBytes(row), b.payloadBytes(row)) : 0;
+      out.states[row] = TYPED;
+      if (bytes > SHORT_BYTES_MAX || !kernel(out, row, a, row & aMask, b, row & bMask, args)) return i;
+      if (budget.spend(units + bytes)) return ~(i + 1);
+    }
+    return rows.length;
+  }
+
+  #runRow(context: EvalContext, values: readonly (Value | null)[]): Result<Value> {
+    const { takesNulls, takesList } = this.#definition;
+    // The function tables check the argument types of each definition. Here all functions are called the same way.
+    const run = this.#run as unknown as (context: EvalContext, ...values: unknown[]) => Result<Value>;
+    if (takesList) return run(context, values);
+    if (!takesNulls && values.includes(null)) return null;
+    return values.length <= 2 ? run(context, values[0], values[1]) : run(context, ...values);
+  }
+}
+
+/** Boxes the arguments of one row and returns their size. */
+function loadValues(values: (Value | null)[], vectors: readonly Vector[], row: number): number {
+  let bytes = 0;
+  for (let i = 0; i < vectors.length; i++) {
+    const vector = vectors[i] as Vector;
+    values[i] = vector.get(row);
+    bytes += vector.payloadBytes(row);
+  }
+  if (bytes > LARGE_INPUT_BYTES) checkLimit('argumentBytes', bytes);
+  return bytes;
 }
 
 /** A result may be a view of an argument. If the arguments exceed this size, such a result is copied. */
@@ -168,9 +230,18 @@ export function wantedType({ args, rest, last }: FunctionDefinition, index: numb
   return found;
 }
 
-function adapted(vector: Vector, type: FieldType, wanted: EvalType): Vector {
-  if (type.evalType !== 'Enum' || wanted === 'Enum') return vector;
-  return new EnumParts(vector, wanted === 'Int' ? 'value' : 'name');
+/** Presents enums as numbers or as strings, whichever a function expects. */
+function enumsAs(wanted: EvalType, enums: Vector, batch: Batch, budget: Budget): Vector {
+  const out = batch.newVector(wanted === 'Int' ? 'Int' : 'Bytes');
+  batch.results.push(out);
+  budget.allocate(ROW_BYTES * batch.rows.length);
+  budget.spend(4 * batch.rows.length);
+  for (let i = 0; i < batch.rows.length; i++) {
+    const row = batch.rows[i] as number;
+    const found = enums.get(row) as EnumValue | null;
+    out.set(row, found && (wanted === 'Int' ? BigInt.asIntN(64, found.value) : found.name));
+  }
+  return out;
 }
 
 /** `schema` lists the columns that the expression may refer to. Throws {@link QueryError} if it is not supported. */

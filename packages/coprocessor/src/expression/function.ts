@@ -4,16 +4,16 @@
  *   AbsInt: define(['Int'], 'Int', (context, value) => ...)
  *
  * By default, a NULL argument makes the result NULL without calling the function. {@link bound} prepares anything that
- * depends on the types or the constant arguments of a call once for each request.
+ * depends on the types or the constant arguments of a call once for each request. {@link withKernel} adds a shortcut
+ * for the values that fit into typed columns.
  */
 
 import type { Budget, Work } from '@tessera/datum/budget';
-import type { Column } from '@tessera/datum/column';
 import type { EvalContext } from '@tessera/datum/context';
 import type { EvalType, FieldType } from '@tessera/datum/field-type';
 import type { Value, ValueOf } from '@tessera/datum/value';
 import type * as tipb from '@tessera/proto/tipb';
-import type { Vector } from './vector.ts';
+import type { Vector } from '../columns/vector.ts';
 
 /** The information about a call that is available when the plan is built. */
 export interface FunctionCall {
@@ -55,12 +55,44 @@ export interface FunctionDefinition {
   readonly prepares?: (call: FunctionCall, index: number) => boolean;
   /** Returns the implementation for a call. Throws {@link QueryError} if the call is invalid. */
   bind(call: FunctionCall): RowFunction;
-  /** Optionally returns a faster implementation that processes a whole batch. */
-  readonly bindAll?: (call: FunctionCall) => BatchFunction | undefined;
+  /** Returns the kernel for a call, if it has one. It is called before the first row, and must not fail. */
+  readonly kernel?: KernelFactory;
 }
 
-/** Returns the result for the first `count` rows, or undefined if it cannot handle these arguments. */
-export type BatchFunction = (args: readonly Vector[], count: number) => Column | undefined;
+/**
+ * Computes `out[row]` from typed values, without allocating. `a[i]` and `b[j]` are the first two arguments. They are not
+ * boxed, they are not long strings, and they are NULL only if the function takes NULLs.
+ *
+ * A kernel never fails or warns. It returns false for any row that might, or whose result does not fit, and the
+ * function's implementation for one row then decides.
+ */
+export type Kernel = (
+  out: Vector,
+  row: number,
+  a: Vector,
+  i: number,
+  b: Vector,
+  j: number,
+  args: readonly Vector[],
+) => boolean;
+
+export type KernelFactory = (call: FunctionCall) => Kernel | undefined | Work<Kernel | undefined>;
+
+export function withKernel(definition: FunctionDefinition, kernel: KernelFactory): FunctionDefinition {
+  return { ...definition, kernel };
+}
+
+/** Adds kernels to some functions of a table. */
+export function withKernels(
+  table: FunctionTable,
+  kernels: { readonly [name in keyof FunctionTable]?: KernelFactory },
+): FunctionTable {
+  const entries = Object.entries(table).map(([name, definition]) => {
+    const kernel = kernels[name as keyof FunctionTable];
+    return [name, kernel === undefined ? definition : withKernel(definition, kernel)];
+  });
+  return Object.fromEntries(entries);
+}
 
 /** Function definitions by signature name. */
 export type FunctionTable = { readonly [name in keyof typeof tipb.ScalarFuncSig]?: FunctionDefinition };

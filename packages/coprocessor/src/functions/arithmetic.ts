@@ -12,7 +12,15 @@ import { intOfDecimal, shownText, unsignedOfDecimal } from '@tessera/datum/decim
 import { overflow } from '@tessera/datum/eval-error';
 import { exactly, settled } from '@tessera/datum/lossy';
 import { plainTextOfReal } from '@tessera/datum/real';
-import { bound, define, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
+import { addScaled, multiplyScaled } from '../columns/scaled-decimal.ts';
+import {
+  bound,
+  define,
+  type FunctionDefinition,
+  type FunctionTable,
+  type Kernel,
+  withKernel,
+} from '../expression/function.ts';
 
 function expressionOf(a: number | Decimal, operator: string, b: number | Decimal): string {
   const text = (value: number | Decimal): string =>
@@ -20,12 +28,23 @@ function expressionOf(a: number | Decimal, operator: string, b: number | Decimal
   return `(${text(a)} ${operator} ${text(b)})`;
 }
 
-function finiteReal(operator: string, type: string, run: (a: number, b: number) => number): FunctionDefinition {
-  return define(['Real', 'Real'], 'Real', (_, a, b) => {
-    const result = run(a, b);
+type RealOperator = '+' | '-' | '*' | '/';
+
+const calculate = (a: number, operator: RealOperator, b: number): number =>
+  operator === '+' ? a + b : operator === '-' ? a - b : operator === '*' ? a * b : a / b;
+
+const realKernel = (operator: RealOperator) => (): Kernel => (out, row, a, i, b, j) => {
+  const result = calculate(a.numbers[i] as number, operator, b.numbers[j] as number);
+  return Number.isFinite(result) && out.setNumber(row, result);
+};
+
+function finiteReal(operator: RealOperator, type: string): FunctionDefinition {
+  const definition = define(['Real', 'Real'], 'Real', (_, a, b) => {
+    const result = calculate(a, operator, b);
     if (!Number.isFinite(result)) throw overflow(type, expressionOf(a, operator, b));
     return result;
   });
+  return withKernel(definition, realKernel(operator));
 }
 
 function divide(context: EvalContext, a: Decimal, b: Decimal): Decimal | null {
@@ -36,27 +55,39 @@ function divide(context: EvalContext, a: Decimal, b: Decimal): Decimal | null {
 }
 
 export const arithmeticFunctions: FunctionTable = {
-  PlusReal: finiteReal('+', 'DOUBLE', (a, b) => a + b),
-  MinusReal: finiteReal('-', 'DOUBLE', (a, b) => a - b),
-  MultiplyReal: finiteReal('*', 'REAL', (a, b) => a * b),
-  DivideReal: define(['Real', 'Real'], 'Real', (context, a, b) => {
-    if (b === 0) {
-      context.dividedByZero();
+  PlusReal: finiteReal('+', 'DOUBLE'),
+  MinusReal: finiteReal('-', 'DOUBLE'),
+  MultiplyReal: finiteReal('*', 'REAL'),
+  DivideReal: withKernel(
+    define(['Real', 'Real'], 'Real', (context, a, b) => {
+      if (b === 0) {
+        context.dividedByZero();
+        return null;
+      }
+      const result = a / b;
+      if (Number.isFinite(result)) return result;
+      context.overflowed(overflow('DOUBLE', `${plainTextOfReal(a)} / ${plainTextOfReal(b)}`));
       return null;
-    }
-    const result = a / b;
-    if (Number.isFinite(result)) return result;
-    context.overflowed(overflow('DOUBLE', `${plainTextOfReal(a)} / ${plainTextOfReal(b)}`));
-    return null;
-  }),
+    }),
+    realKernel('/'),
+  ),
   ModReal: define(['Real', 'Real'], 'Real', (_, a, b) => (b === 0 ? null : a % b)),
 
-  PlusDecimal: define(['Decimal', 'Decimal'], 'Decimal', (_, a, b) => exactly(addDecimals(a, b))),
-  MinusDecimal: define(['Decimal', 'Decimal'], 'Decimal', (_, a, b) => exactly(subtractDecimals(a, b))),
-  MultiplyDecimal: define(['Decimal', 'Decimal'], 'Decimal', (_, a, b) => {
-    const product = multiplyDecimals(a, b);
-    return product.loss === 'truncated' ? product.value : exactly(product);
-  }),
+  PlusDecimal: withKernel(
+    define(['Decimal', 'Decimal'], 'Decimal', (_, a, b) => exactly(addDecimals(a, b))),
+    () => (out, row, a, i, b, j) => addScaled(out, row, a, i, b, j, 1),
+  ),
+  MinusDecimal: withKernel(
+    define(['Decimal', 'Decimal'], 'Decimal', (_, a, b) => exactly(subtractDecimals(a, b))),
+    () => (out, row, a, i, b, j) => addScaled(out, row, a, i, b, j, -1),
+  ),
+  MultiplyDecimal: withKernel(
+    define(['Decimal', 'Decimal'], 'Decimal', (_, a, b) => {
+      const product = multiplyDecimals(a, b);
+      return product.loss === 'truncated' ? product.value : exactly(product);
+    }),
+    () => multiplyScaled,
+  ),
   DivideDecimal: define(['Decimal', 'Decimal'], 'Decimal', divide),
   ModDecimal: define(['Decimal', 'Decimal'], 'Decimal', (context, a, b) => {
     const remainder = remainderOfDecimals(a, b);

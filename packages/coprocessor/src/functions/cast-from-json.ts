@@ -1,15 +1,19 @@
 /** Casts of JSON to numbers and strings. */
 
+import { copyRange } from '@tessera/datum/byte-sink';
 import type { EvalContext } from '@tessera/datum/context';
 import { Decimal } from '@tessera/datum/decimal';
 import { decimalOfReal, lossyParse, parseDecimal } from '@tessera/datum/decimal-conversion';
 import { overflow, QueryError, truncatedWrongValue } from '@tessera/datum/eval-error';
-import { type Json, JsonType, LITERAL_TRUE } from '@tessera/datum/json';
+import { type Json, JsonType, jsonTextStart, LITERAL_TRUE } from '@tessera/datum/json';
 import { excerptOfJson, jsonToText } from '@tessera/datum/json-text';
+import { jsonNumberAt } from '../columns/row-order.ts';
+import { slab } from '../columns/slab.ts';
 import { fitDecimal } from '../data/fit-type.ts';
+import { isPlainText, QUOTE } from '../data/json-unquote.ts';
 import { intOfText, realOfText, unsignedOfText } from '../data/text-to-number.ts';
 import { intOfReal, unsignedOfReal } from '../data/to-int.ts';
-import { bound, define, type FunctionTable } from '../expression/function.ts';
+import { bound, define, type FunctionTable, withKernels } from '../expression/function.ts';
 
 /** Arrays, objects, times and opaque values are not numbers. They convert to 0 and count as truncation. */
 function notNumber(json: Json, type: string, context: EvalContext): void {
@@ -78,7 +82,7 @@ function escaped(bytes: Uint8Array): string {
   }).join('');
 }
 
-export const castFromJsonFunctions: FunctionTable = {
+const casts: FunctionTable = {
   CastJsonAsInt: bound(['Json'], 'Int', ({ returns: { isUnsigned } }) => {
     return (context, value) => BigInt.asIntN(64, intOfJson(value, isUnsigned, context));
   }),
@@ -88,3 +92,28 @@ export const castFromJsonFunctions: FunctionTable = {
   }),
   CastJsonAsString: define(['Json'], 'Bytes', ({ budget }, value) => jsonToText(value, budget)),
 };
+
+export const castFromJsonFunctions: FunctionTable = withKernels(casts, {
+  CastJsonAsInt: () => (out, row, a, i) => {
+    const value = jsonNumberAt(a, i);
+    return a.extras[i] !== JsonType.double && !Number.isNaN(value) && out.setNumber(row, value);
+  },
+  CastJsonAsReal: () => (out, row, a, i) => {
+    const value = jsonNumberAt(a, i);
+    return !Number.isNaN(value) && out.setNumber(row, value);
+  },
+  CastJsonAsString:
+    ({ budget }) =>
+    (out, row, a, i) => {
+      if (a.extras[i] !== JsonType.string) return false;
+      const bytes = a.sources[i] as Uint8Array;
+      const start = jsonTextStart(bytes, a.starts[i] as number);
+      const length = (a.ends[i] as number) - start;
+      if (!isPlainText(bytes, start, start + length)) return false;
+      budget.allocate(length + 2);
+      const at = slab.allocate(length + 2);
+      slab.bytes[at] = slab.bytes[at + length + 1] = QUOTE;
+      copyRange(bytes, start, start + length, slab.bytes, at + 1);
+      return out.setBytes(row, slab.bytes, at, at + length + 2);
+    },
+});

@@ -8,10 +8,11 @@ import { QueryError } from '@tessera/datum/eval-error';
 import { ColumnType } from '@tessera/datum/field-type';
 import { plainTextOfFloat, plainTextOfReal } from '@tessera/datum/real';
 import * as tipb from '@tessera/proto/tipb';
+import { EXACT_LIMIT, fitScaled, layoutOfInt, scaleOf, TENS } from '../columns/scaled-decimal.ts';
 import { fitDecimal, fitReal, fitText } from '../data/fit-type.ts';
 import { decimalOfText, realOfText } from '../data/text-to-number.ts';
 import { intOfReal, roundedInt, roundedUnsigned, unsignedOfReal } from '../data/to-int.ts';
-import { bound, type FunctionCall, type FunctionTable } from '../expression/function.ts';
+import { bound, type FunctionCall, type FunctionTable, type Kernel, withKernels } from '../expression/function.ts';
 import { intOfDigits, intOfLiteral, isBinaryLiteral } from './cast-text-to-int.ts';
 
 const signed = (value: bigint): bigint => BigInt.asIntN(64, value);
@@ -39,7 +40,7 @@ function bitsAsText({ returns: { length } }: FunctionCall): (context: EvalContex
   };
 }
 
-export const numberCastFunctions: FunctionTable = {
+const casts: FunctionTable = {
   CastIntAsInt: bound(['Int'], 'Int', (call) => {
     const isZeroed = zeroesNegative(call) && call.args[0]?.isUnsigned === false;
     return (_, value) => (isZeroed && value < 0n ? 0n : value);
@@ -137,3 +138,35 @@ export const numberCastFunctions: FunctionTable = {
     };
   }),
 };
+
+/** Restricts a kernel to the numbers whose sign needs no special treatment. */
+function ofPlainSign({ args, returns }: FunctionCall, kernel: Kernel): Kernel {
+  if (!returns.isUnsigned && args[0]?.isUnsigned !== true) return kernel;
+  return (out, row, a, i, b, j, all) => (a.numbers[i] as number) >= 0 && kernel(out, row, a, i, b, j, all);
+}
+
+const isExact = (value: number): boolean => Math.abs(value) < EXACT_LIMIT;
+
+export const numberCastFunctions: FunctionTable = withKernels(casts, {
+  CastIntAsInt: (call) => ofPlainSign(call, (out, row, a, i) => out.copy(row, a, i)),
+  CastRealAsReal: (call) => ofPlainSign(call, (out, row, a, i) => out.copy(row, a, i)),
+  CastIntAsReal: (call) =>
+    ofPlainSign(
+      call,
+      (out, row, a, i) => isExact(a.numbers[i] as number) && out.setNumber(row, a.numbers[i] as number),
+    ),
+  // Both operands are exact, so the quotient is the nearest double.
+  CastDecimalAsReal: (call) =>
+    ofPlainSign(call, (out, row, a, i) =>
+      out.setNumber(row, (a.numbers[i] as number) / (TENS[scaleOf(a.extras[i] as number)] as number)),
+    ),
+  CastIntAsDecimal: (call) =>
+    ofPlainSign(call, (out, row, a, i) => {
+      const value = a.numbers[i] as number;
+      return isExact(value) && fitScaled(out, row, value, layoutOfInt(value), call.returns);
+    }),
+  CastDecimalAsDecimal: (call) =>
+    ofPlainSign(call, (out, row, a, i) =>
+      fitScaled(out, row, a.numbers[i] as number, a.extras[i] as number, call.returns),
+    ),
+});

@@ -1,62 +1,73 @@
 /** The comparison operators <, <=, >, >=, =, != and the NULL-safe <=>, for every type. */
 
+import type { EvalType, FieldType } from '@tessera/datum/field-type';
 import type { Value } from '@tessera/datum/value';
-import { compareInts, Order } from '../expression/compare-ints.ts';
+import { type RowOrder, typedOrderOf } from '../columns/row-order.ts';
+import { NULL } from '../columns/vector.ts';
 import {
-  type BatchFunction,
   bound,
   boundWithNulls,
   type FunctionCall,
+  type FunctionDefinition,
   type FunctionTable,
+  withKernel,
 } from '../expression/function.ts';
-import type { Vector } from '../expression/vector.ts';
 import { comparatorOf } from './comparator.ts';
 import { VALUE_TYPES } from './value-types.ts';
 
-const { less, equal, greater } = Order;
+const [LESS, EQUAL, GREATER] = [1, 2, 4];
 
 /** The outcomes for which each operator is true. */
 const OPERATORS = {
-  LT: less,
-  LE: less | equal,
-  GT: greater,
-  GE: greater | equal,
-  EQ: equal,
-  NE: less | greater,
+  LT: LESS,
+  LE: LESS | EQUAL,
+  GT: GREATER,
+  GE: GREATER | EQUAL,
+  EQ: EQUAL,
+  NE: LESS | GREATER,
 } as const;
 
 const holds = (orders: number, order: number): boolean =>
-  (orders & (order < 0 ? less : order > 0 ? greater : equal)) !== 0;
+  (orders & (order < 0 ? LESS : order > 0 ? GREATER : EQUAL)) !== 0;
 
-/** The batch comparison supports only signed integers. */
-const allInts =
-  (orders: number) =>
-  ({ args }: FunctionCall): BatchFunction | undefined =>
-    args.some(({ isUnsigned }) => isUnsigned)
-      ? undefined
-      : ([a, b], count) => compareInts(orders, a as Vector, b as Vector, count);
+/** The result type has the collation. */
+const typedOrder = (type: EvalType, { args, returns }: FunctionCall): RowOrder | undefined =>
+  typedOrderOf(type, type === 'Bytes' ? returns : (args[0] as FieldType), args[1] as FieldType);
+
+function comparison(type: EvalType, orders: number): FunctionDefinition {
+  return withKernel(
+    bound([type, type], 'Int', (call: FunctionCall) => {
+      const compare = comparatorOf(type, call);
+      return (_, a: Value, b: Value) => (holds(orders, compare(a, b)) ? 1n : 0n);
+    }),
+    (call) => {
+      const order = typedOrder(type, call);
+      return order && ((out, row, a, i, b, j) => out.setTruth(row, holds(orders, order(a, i, b, j))));
+    },
+  );
+}
+
+function nullSafeEquality(type: EvalType): FunctionDefinition {
+  return withKernel(
+    boundWithNulls([type, type], 'Int', (call: FunctionCall) => {
+      const compare = comparatorOf(type, call);
+      return (_, a: Value | null, b: Value | null) => {
+        const areSame = a === null || b === null ? a === b : compare(a, b) === 0;
+        return areSame ? 1n : 0n;
+      };
+    }),
+    (call) => {
+      const order = typedOrder(type, call);
+      if (order === undefined) return undefined;
+      return (out, row, a, i, b, j) =>
+        out.setTruth(row, a.states[i] === b.states[j] && (a.states[i] === NULL || order(a, i, b, j) === 0));
+    },
+  );
+}
 
 export const compareFunctions: FunctionTable = Object.fromEntries(
   Object.entries(VALUE_TYPES).flatMap(([name, type]) => [
-    ...Object.entries(OPERATORS).map(([operator, orders]) => [
-      `${operator}${name}`,
-      {
-        ...bound([type, type], 'Int', (call: FunctionCall) => {
-          const compare = comparatorOf(type, call);
-          return (_, a: Value, b: Value) => (holds(orders, compare(a, b)) ? 1n : 0n);
-        }),
-        ...(type === 'Int' ? { bindAll: allInts(orders) } : {}),
-      },
-    ]),
-    [
-      `NullEQ${name}`,
-      boundWithNulls([type, type], 'Int', (call: FunctionCall) => {
-        const compare = comparatorOf(type, call);
-        return (_, a: Value | null, b: Value | null) => {
-          const areSame = a === null || b === null ? a === b : compare(a, b) === 0;
-          return areSame ? 1n : 0n;
-        };
-      }),
-    ],
+    ...Object.entries(OPERATORS).map(([operator, orders]) => [`${operator}${name}`, comparison(type, orders)]),
+    [`NullEQ${name}`, nullSafeEquality(type)],
   ]),
 );

@@ -4,27 +4,73 @@ import { dayNumber, daysInMonth, weekdayOf } from '@tessera/datum/calendar';
 import { type EvalContext, SqlMode } from '@tessera/datum/context';
 import { Duration, HOURS_MAX } from '@tessera/datum/duration';
 import { incorrectDatetime } from '@tessera/datum/eval-error';
-import type { Time } from '@tessera/datum/time';
+import { DATE_KIND, type Time } from '@tessera/datum/time';
+import { borrowTime, DATE_UNIT } from '../columns/packed-time.ts';
 import { addDuration, dateOfDays } from '../data/time-arithmetic.ts';
 import { dayOfYear, MONTHS, WEEKDAYS } from '../data/time-format.ts';
 import { weekOf, yearWeekOf } from '../data/week.ts';
-import { bound, define, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
+import {
+  bound,
+  define,
+  type FunctionDefinition,
+  type FunctionTable,
+  type Kernel,
+  withKernel,
+} from '../expression/function.ts';
 import { complete } from './time-null.ts';
 
+/** Defines a numeric part of a time. `otherwise` handles a date with a zero month or day. */
+function part(
+  run: (time: Time) => number,
+  otherwise: (context: EvalContext, time: Time) => bigint | null,
+): FunctionDefinition {
+  return withKernel(
+    define(['DateTime'], 'Int', (context, time) => (time.isIncomplete ? otherwise(context, time) : BigInt(run(time)))),
+    () => (out, row, a, i) => {
+      const time = borrowTime(a.numbers[i] as number, a.extras[i] as number);
+      return !time.isIncomplete && out.setNumber(row, run(time) + 0);
+    },
+  );
+}
+
 const int = (run: (time: Time) => number): FunctionDefinition =>
-  define(['DateTime'], 'Int', (context, time) => complete((one) => BigInt(run(one)))(context, time));
+  part(
+    run,
+    complete((time) => BigInt(run(time))),
+  );
+const ofAnyDate = (run: (time: Time) => number): FunctionDefinition => part(run, (_, time) => BigInt(run(time)));
 const text = (run: (time: Time) => string | undefined): FunctionDefinition =>
   define(['DateTime'], 'Bytes', (context, time) => complete((one) => utf8(run(one) ?? ''))(context, time));
-const ofDuration = (run: (duration: Duration) => number): FunctionDefinition =>
-  define(['Duration'], 'Int', (_, duration) => BigInt(run(duration)));
+
+/** `run` receives the signed whole seconds and the unsigned microseconds of a duration. */
+function ofDuration(run: (seconds: number, micros: number) => number): FunctionDefinition {
+  return withKernel(
+    define(['Duration'], 'Int', (_, { seconds, micros }) => BigInt(run(seconds, micros))),
+    () => (out, row, a, i) => {
+      const nanos = a.numbers[i] as number;
+      const seconds = Math.trunc(nanos / 1e9) | 0;
+      return out.setNumber(row, run(seconds, (Math.abs(nanos - seconds * 1e9) / 1000) | 0));
+    },
+  );
+}
 
 /** YEAR and DAYOFMONTH also accept incomplete dates. */
-const orZero = (part: 'year' | 'day'): FunctionDefinition =>
-  define(['DateTime'], 'Int', (context, time) => {
-    if (!time.isZero || !context.hasMode(SqlMode.noZeroDate)) return BigInt(time[part]);
+const orZero = (run: (time: Time) => number): FunctionDefinition =>
+  part(run, (context, time) => {
+    if (!time.isZero || !context.hasMode(SqlMode.noZeroDate)) return BigInt(run(time));
     context.invalidTime(incorrectDatetime(String(time)));
     return null;
   });
+
+const dateOf: Kernel = (out, row, a, i) => {
+  const time = borrowTime(a.numbers[i] as number, a.extras[i] as number);
+  if (time.isIncomplete) return false;
+  out.copy(row, a, i);
+  if (time.type === 'date') return true;
+  out.numbers[row] = Math.floor((a.numbers[i] as number) / DATE_UNIT) * DATE_UNIT;
+  out.extras[row] = DATE_KIND;
+  return true;
+};
 
 /** The result for a week in a negative year, which is the maximum unsigned 32-bit integer. */
 const YEAR_WEEK_NONE = 4_294_967_295n;
@@ -91,15 +137,18 @@ const makeTime = bound(['Int', 'Int', 'Real'], 'Duration', ({ args, returns }) =
 });
 
 export const datePartFunctions: FunctionTable = {
-  Date: define(
-    ['DateTime'],
-    'DateTime',
-    complete((time) => time.withType('date')),
+  Date: withKernel(
+    define(
+      ['DateTime'],
+      'DateTime',
+      complete((time) => time.withType('date')),
+    ),
+    () => dateOf,
   ),
-  Year: orZero('year'),
-  DayOfMonth: orZero('day'),
-  Month: define(['DateTime'], 'Int', (_, time) => BigInt(time.month)),
-  Quarter: define(['DateTime'], 'Int', (_, time) => BigInt(Math.trunc((time.month + 2) / 3))),
+  Year: orZero(({ year }) => year),
+  DayOfMonth: orZero(({ day }) => day),
+  Month: ofAnyDate(({ month }) => month),
+  Quarter: ofAnyDate(({ month }) => Math.trunc((month + 2) / 3)),
   MonthName: text(({ month }) => MONTHS[month - 1]),
   DayName: text((time) => WEEKDAYS[weekdayOf(time)]),
   DayOfWeek: int((time) => ((weekdayOf(time) + 1) % 7) + 1),
@@ -127,11 +176,11 @@ export const datePartFunctions: FunctionTable = {
   MakeDate: define(['Int', 'Int'], 'DateTime', makeDate),
   MakeTime: makeTime,
 
-  Hour: ofDuration(({ clock: [hour] }) => hour),
-  Minute: ofDuration(({ clock: [, minute] }) => minute),
-  Second: ofDuration(({ clock: [, , second] }) => second),
-  MicroSecond: ofDuration(({ micros }) => micros),
-  TimeToSec: ofDuration(({ seconds }) => seconds),
+  Hour: ofDuration((seconds) => Math.trunc(Math.abs(seconds) / 3600)),
+  Minute: ofDuration((seconds) => Math.trunc(Math.abs(seconds) / 60) % 60),
+  Second: ofDuration((seconds) => Math.abs(seconds) % 60),
+  MicroSecond: ofDuration((_, micros) => micros),
+  TimeToSec: ofDuration((seconds) => seconds),
 
   PeriodAdd: define(['Int', 'Int'], 'Int', (_, period, months) => {
     if (period === 0n) return 0n;

@@ -1,79 +1,121 @@
 /** IN. Its constants go into a hash set once for each request, so a row costs the same however long the list is. */
 
-import { type Budget, ITEM_UNITS, OBJECT_BYTES, type Work } from '@tessera/datum/budget';
-import { collationOf } from '@tessera/datum/collation';
-import type { Decimal } from '@tessera/datum/decimal';
-import type { Duration } from '@tessera/datum/duration';
+import { ITEM_UNITS, type Work } from '@tessera/datum/budget';
 import { type EvalType, FieldType, TypeFlag } from '@tessera/datum/field-type';
-import type { Time } from '@tessera/datum/time';
+import { type Json, JsonType, jsonTextStart } from '@tessera/datum/json';
 import type { Value } from '@tessera/datum/value';
 import { payloadBytes } from '@tessera/datum/value-size';
-import { defineList, type FunctionCall, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
+import { KeyTable, type KeyWriter, keyWriterOf } from '../columns/key-table.ts';
+import { jsonNumberAt } from '../columns/row-order.ts';
+import { EXACT_LIMIT } from '../columns/scaled-decimal.ts';
+import { NULL, TYPED, Vector } from '../columns/vector.ts';
+import {
+  defineList,
+  type FunctionCall,
+  type FunctionDefinition,
+  type FunctionTable,
+  type Kernel,
+} from '../expression/function.ts';
 import { comparatorOf } from './comparator.ts';
 import { forTypes } from './value-types.ts';
 
-type Key = string | number | null;
-/** Returns a key that is identical for exactly the values that compare as equal. */
-type KeyOf = (value: Value, type: FieldType, call: FunctionCall) => Key;
+const BY_SIGN = [0, TypeFlag.unsigned].map((flag) => new FieldType({ flag }));
 
-/** Longer constants are compared one by one, because V8 hashes a long string only by its length. */
-const CONSTANT_BYTES_MAX = 1024;
-
-function decimalKey(value: Decimal): Key {
-  let key = value.isNegative ? '-' : '';
-  for (let place = -value.intWords; place < value.fracWords; place++)
-    if (value.wordAt(place) !== 0) key += `${value.wordAt(place)}e${place} `;
-  return key;
+/** JSON numbers are equal within a tolerance, which matters only below 2. Other kinds have no simple key. */
+function hasKey(json: Json): boolean {
+  if (json.type === JsonType.string) return true;
+  return json.isNumber && Math.abs(json.number) >= 2 && Math.abs(json.number) < EXACT_LIMIT;
 }
 
-/** JSON has no such key. */
-const KEYS: Readonly<Partial<Record<EvalType, KeyOf>>> = {
-  Int: (value, { isUnsigned }) => String(isUnsigned ? BigInt.asUintN(64, value as bigint) : value),
-  Real: (value) => value as number,
-  Decimal: (value) => decimalKey(value as Decimal),
-  Bytes: (value, _, { returns }) => Buffer.from(collationOf(returns).orderKey(value as Uint8Array)).toString('latin1'),
-  DateTime: (value) => String((value as Time).coreBits >> 4n),
-  Duration: (value) => String((value as Duration).nanos),
+const writeJsonKey: KeyWriter = (table, vector, at) => {
+  if (vector.states[at] !== TYPED) {
+    const json = vector.get(at) as Json;
+    if (json.type === JsonType.string) table.pushBytes(json.textBytes, 0, json.textBytes.length);
+    else if (json.isNumber) table.pushNumber(json.number);
+    table.pushWord(Number(json.type === JsonType.string));
+    return;
+  }
+  const bytes = vector.sources[at] as Uint8Array;
+  const isString = vector.extras[at] === JsonType.string;
+  if (isString) table.pushBytes(bytes, jsonTextStart(bytes, vector.starts[at] as number), vector.ends[at] as number);
+  else table.pushNumber(jsonNumberAt(vector, at));
+  table.pushWord(Number(isString));
 };
+
+function isPrepared(type: EvalType, call: FunctionCall, index: number): boolean {
+  const value = call.constant(index);
+  if (index === 0 || value === undefined || call.args[index]?.evalType !== type) return false;
+  return type !== 'Json' || value === null || hasKey(value as Json);
+}
+
+class Constants {
+  hasNull = false;
+  readonly #table: KeyTable;
+  /** The writers for signed and for unsigned values. */
+  readonly #writers: readonly KeyWriter[];
+  readonly #searched: KeyWriter;
+  readonly #one: Vector;
+
+  private constructor(type: EvalType, { args, returns, budget }: FunctionCall) {
+    this.#table = new KeyTable(budget);
+    this.#one = new Vector(type, 1);
+    this.#writers = BY_SIGN.map((sign) =>
+      type === 'Json' ? writeJsonKey : keyWriterOf(type, type === 'Bytes' ? returns : sign, 'equal'),
+    );
+    this.#searched = this.#writers[Number(args[0]?.isUnsigned === true)] as KeyWriter;
+  }
+
+  static readonly #ofCall = new WeakMap<FunctionCall, Constants>();
+
+  static *of(type: EvalType, call: FunctionCall): Work<Constants> {
+    const known = Constants.#ofCall.get(call);
+    if (known !== undefined) return known;
+    const constants = new Constants(type, call);
+    const table = constants.#table;
+    for (const [index, { isUnsigned }] of call.args.entries()) {
+      if (!isPrepared(type, call, index)) continue;
+      const value = call.constant(index) as Value | null;
+      if (value === null) constants.hasNull = true;
+      else {
+        constants.#one.set(0, value);
+        (constants.#writers[Number(isUnsigned)] as KeyWriter)(table, constants.#one, 0);
+        call.budget.hold(table.bytesOf(table.finish(true)));
+      }
+      if (call.budget.spend(2 * ITEM_UNITS + payloadBytes(value))) yield;
+    }
+    Constants.#ofCall.set(call, constants);
+    return constants;
+  }
+
+  hasRow(vector: Vector, at: number): boolean {
+    if (this.#table.size === 0) return false;
+    this.#searched(this.#table, vector, at);
+    return this.#table.finish(false) >= 0;
+  }
+
+  has(value: Value): boolean {
+    this.#one.set(0, value);
+    return this.hasRow(this.#one, 0);
+  }
+}
 
 /** The result is NULL if the value is not found and the list contains a NULL. */
 function isIn(type: EvalType): FunctionDefinition {
-  const keyOf = KEYS[type];
-  const prepares = (call: FunctionCall, index: number): boolean => {
-    const value = call.constant(index);
-    if (index === 0 || keyOf === undefined || value === undefined) return false;
-    return call.args[index]?.evalType === type && payloadBytes(value) <= CONSTANT_BYTES_MAX;
-  };
-
-  function* constantsOf(call: FunctionCall, budget: Budget): Work<ReadonlySet<Key>> {
-    const keys = new Set<Key>();
-    for (const [index, argument] of call.args.entries()) {
-      if (!prepares(call, index)) continue;
-      const value = call.constant(index) as Value | null;
-      keys.add(value === null ? null : (keyOf as KeyOf)(value, argument, call));
-      budget.hold(OBJECT_BYTES + 2 * payloadBytes(value));
-      if (budget.spend(4 * ITEM_UNITS + payloadBytes(value))) yield;
-    }
-    return keys;
-  }
-
   const definition = defineList({ rest: [type], least: 1 }, 'Int', (call: FunctionCall) => {
     // Each item may be signed or unsigned.
     const [first = call.returns] = call.args;
-    const bySign = [0, TypeFlag.unsigned].map((flag) =>
-      comparatorOf(type, { ...call, args: [first, new FieldType({ flag })] }),
-    );
+    const bySign = BY_SIGN.map((sign) => comparatorOf(type, { ...call, args: [first, sign] }));
     const comparators = call.args
-      .filter((_, i) => !prepares(call, i))
+      .filter((_, i) => !isPrepared(type, call, i))
       .map(({ isUnsigned }) => bySign[isUnsigned ? 1 : 0]);
-    let constants: ReadonlySet<Key> | undefined;
+    let constants: Constants | undefined;
     return function* ({ budget }, values) {
       const searched = values[0] ?? null;
       if (searched === null) return null;
-      constants ??= yield* constantsOf(call, budget);
-      if (constants.size > 0 && constants.has((keyOf as KeyOf)(searched, first, call))) return 1n;
+      constants ??= yield* Constants.of(type, call);
+      if (constants.has(searched)) return 1n;
       const units = ITEM_UNITS + payloadBytes(searched);
-      let absent = constants.has(null) ? null : 0n;
+      let absent = constants.hasNull ? null : 0n;
       for (let i = 1; i < values.length; i++) {
         const item = values[i] as Value | null;
         if (item === null) absent = null;
@@ -83,7 +125,17 @@ function isIn(type: EvalType): FunctionDefinition {
       return absent;
     };
   });
-  return { ...definition, prepares };
+
+  function* kernel(call: FunctionCall): Work<Kernel> {
+    const constants = yield* Constants.of(type, call);
+    return (out, row, a, i, _b, _j, args) => {
+      if (a.states[i] === NULL) return out.setNull(row);
+      if (constants.hasRow(a, i)) return out.setTruth(row, true);
+      return args.length === 1 && (constants.hasNull ? out.setNull(row) : out.setTruth(row, false));
+    };
+  }
+
+  return { ...definition, prepares: (call, index) => isPrepared(type, call, index), kernel };
 }
 
 export const inListFunctions: FunctionTable = forTypes((type, name) => ({ [`In${name}`]: isIn(type) }));

@@ -3,7 +3,15 @@
  * unsigned if either operand is. As in TiKV, each operator names a different type in its overflow error.
  */
 import { overflow } from '@tessera/datum/eval-error';
-import { bound, type FunctionCall, type FunctionTable } from '../expression/function.ts';
+import { EXACT_LIMIT } from '../columns/scaled-decimal.ts';
+import {
+  bound,
+  type FunctionCall,
+  type FunctionDefinition,
+  type FunctionTable,
+  type Kernel,
+  withKernel,
+} from '../expression/function.ts';
 
 const I64_MIN = -(2n ** 63n);
 const I64_MAX = 2n ** 63n - 1n;
@@ -73,21 +81,48 @@ function remainder([aUnsigned, bUnsigned]: Signs): (context: unknown, a: bigint,
 }
 
 const signsOf = ({ args }: FunctionCall): Signs => [args[0]?.isUnsigned === true, args[1]?.isUnsigned === true];
-const ints = ['Int', 'Int'] as const;
+
+/** Computes in doubles while they are exact. A negative number next to an unsigned one takes the general path. */
+function kernelOf(symbol: string, signs: Signs): Kernel {
+  const least = signs[0] || signs[1] ? 0 : 1 - EXACT_LIMIT;
+  return (out, row, a, i, b, j) => {
+    const x = a.numbers[i] as number;
+    const y = b.numbers[j] as number;
+    if (x < least || y < least || x >= EXACT_LIMIT || y >= EXACT_LIMIT) return false;
+    let result: number;
+    if (symbol === '+') result = x + y;
+    else if (symbol === '-') result = x - y;
+    else if (symbol === '*') result = x * y;
+    else if (y === 0) return out.setNull(row);
+    else result = symbol === '/' ? Math.trunc(x / y) : x - Math.trunc(x / y) * y;
+    // The addition turns -0 into 0.
+    return result >= least && result < EXACT_LIMIT && out.setNumber(row, result + 0);
+  };
+}
+
+/** Without `signs`, the types of the arguments determine them. */
+function operation(operator: Operator | '%', signs?: Signs): FunctionDefinition {
+  return withKernel(
+    bound(['Int', 'Int'], 'Int', (call) =>
+      operator === '%' ? remainder(signs ?? signsOf(call)) : calculate(operator, signs ?? signsOf(call)),
+    ),
+    (call) => kernelOf(operator === '%' ? operator : operator.symbol, signs ?? signsOf(call)),
+  );
+}
 
 export const intArithmeticFunctions: FunctionTable = {
-  PlusInt: bound(ints, 'Int', (call) => calculate(PLUS, signsOf(call))),
-  PlusIntSignedSigned: bound(ints, 'Int', () => calculate(PLUS, [false, false])),
-  PlusIntSignedUnsigned: bound(ints, 'Int', () => calculate(PLUS, [false, true])),
-  PlusIntUnsignedSigned: bound(ints, 'Int', () => calculate(PLUS, [true, false])),
-  PlusIntUnsignedUnsigned: bound(ints, 'Int', () => calculate(PLUS, [true, true])),
-  MinusInt: bound(ints, 'Int', (call) => calculate(MINUS, signsOf(call))),
-  MultiplyInt: bound(ints, 'Int', (call) => calculate(MULTIPLY, signsOf(call))),
-  MultiplyIntUnsigned: bound(ints, 'Int', () => calculate(MULTIPLY, [true, true])),
-  IntDivideInt: bound(ints, 'Int', (call) => calculate(DIVIDE, signsOf(call))),
-  ModInt: bound(ints, 'Int', (call) => remainder(signsOf(call))),
-  ModIntSignedSigned: bound(ints, 'Int', () => remainder([false, false])),
-  ModIntSignedUnsigned: bound(ints, 'Int', () => remainder([false, true])),
-  ModIntUnsignedSigned: bound(ints, 'Int', () => remainder([true, false])),
-  ModIntUnsignedUnsigned: bound(ints, 'Int', () => remainder([true, true])),
+  PlusInt: operation(PLUS),
+  PlusIntSignedSigned: operation(PLUS, [false, false]),
+  PlusIntSignedUnsigned: operation(PLUS, [false, true]),
+  PlusIntUnsignedSigned: operation(PLUS, [true, false]),
+  PlusIntUnsignedUnsigned: operation(PLUS, [true, true]),
+  MinusInt: operation(MINUS),
+  MultiplyInt: operation(MULTIPLY),
+  MultiplyIntUnsigned: operation(MULTIPLY, [true, true]),
+  IntDivideInt: operation(DIVIDE),
+  ModInt: operation('%'),
+  ModIntSignedSigned: operation('%', [false, false]),
+  ModIntSignedUnsigned: operation('%', [false, true]),
+  ModIntUnsignedSigned: operation('%', [true, false]),
+  ModIntUnsignedUnsigned: operation('%', [true, true]),
 };

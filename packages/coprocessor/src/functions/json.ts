@@ -4,13 +4,14 @@ import { fromUtf8, utf8 } from '@tessera/base';
 import { type Budget, ITEM_UNITS, type Work } from '@tessera/datum/budget';
 import { QueryError } from '@tessera/datum/eval-error';
 import { ColumnType } from '@tessera/datum/field-type';
-import { type Json, JsonType } from '@tessera/datum/json';
+import { type Json, JsonCursor, JsonType } from '@tessera/datum/json';
 import { JSON_NULL, JsonArrayBuilder, JsonObjectBuilder, jsonOfArray, jsonOfText } from '@tessera/datum/json-build';
 import { compareJson } from '@tessera/datum/json-order';
 import { parseJsonText } from '@tessera/datum/json-text';
 import { checkLimit, LimitError } from '@tessera/datum/limits';
 import type { Value } from '@tessera/datum/value';
 import { quoteBytes } from '@tessera/datum/value-writer';
+import { NULL } from '../columns/vector.ts';
 import {
   type Change,
   changeJson,
@@ -22,10 +23,21 @@ import {
   removeFromJson,
 } from '../data/json-change.ts';
 import { type JsonPath, parseJsonPath } from '../data/json-path.ts';
-import { unescapedText } from '../data/json-unquote.ts';
-import { define, defineList, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
+import { isPlainText, QUOTE, unescapedText } from '../data/json-unquote.ts';
+import {
+  define,
+  defineList,
+  type FunctionCall,
+  type FunctionDefinition,
+  type FunctionTable,
+  type Kernel,
+  withKernels,
+} from '../expression/function.ts';
 
 type Given = Value | null | undefined;
+
+/** A constant path is the same array in every row, so it is parsed only once. */
+const PARSED = new WeakMap<Uint8Array, JsonPath>();
 
 /** Parses paths. Returns undefined if any of them is NULL. */
 function* pathsOf(values: readonly Given[], budget: Budget): Work<JsonPath[] | undefined> {
@@ -35,11 +47,66 @@ function* pathsOf(values: readonly Given[], budget: Budget): Work<JsonPath[] | u
     const bytes = value as Uint8Array;
     checkLimit('jsonPathBytes', bytes.length);
     budget.allocate(ITEM_UNITS * bytes.length);
-    paths.push(parseJsonPath(fromUtf8(bytes)));
+    let path = PARSED.get(bytes);
+    if (path === undefined) {
+      path = parseJsonPath(fromUtf8(bytes));
+      if (bytes.length <= CACHED_PATH_BYTES_MAX) PARSED.set(bytes, path);
+    }
+    paths.push(path);
     if (budget.spend(ITEM_UNITS * bytes.length)) yield;
   }
   return paths;
 }
+
+/** The memory of a cached path is not charged to the request. */
+const CACHED_PATH_BYTES_MAX = 256;
+const cursor = new JsonCursor();
+
+/** Follows a constant path of keys and indexes, and returns a view of the document. */
+function extractKernel({ args, constant }: FunctionCall): Kernel | undefined {
+  const text = constant(1);
+  if (args.length !== 2 || !(text instanceof Uint8Array) || text.length > CACHED_PATH_BYTES_MAX) return undefined;
+  let path: JsonPath;
+  try {
+    path = parseJsonPath(fromUtf8(text));
+  } catch {
+    // The general path reports the error, unless all documents are NULL.
+    return undefined;
+  }
+  if (path.hasAsterisk || path.hasRange) return undefined;
+  // A step is a key, an index, or the complement of an index from the end.
+  const steps = path.legs.map((leg) => {
+    if (leg.kind !== 'item') return utf8((leg as { readonly key: string }).key);
+    return leg.place.fromEnd ? -1 - leg.place.index : leg.place.index;
+  });
+  return (out, row, a, i) => {
+    if (a.states[i] === NULL) return out.setNull(row);
+    cursor.type = a.extras[i] as number;
+    cursor.bytes = a.sources[i] as Uint8Array;
+    cursor.start = a.starts[i] as number;
+    cursor.end = a.ends[i] as number;
+    for (const step of steps) {
+      if (typeof step !== 'number') {
+        if (cursor.type !== JsonType.object) return out.setNull(row);
+        if (!cursor.toMember(step)) return false;
+      } else if (cursor.type === JsonType.array) {
+        if (!cursor.toItem(step < 0 ? cursor.count + step : step)) return false;
+      } else if (step !== 0) return out.setNull(row);
+      if (cursor.type === 0) return out.setNull(row);
+    }
+    out.extras[row] = cursor.type;
+    return out.setBytes(row, cursor.bytes, cursor.start, cursor.end);
+  };
+}
+
+/** Removes the quotes around a string that has no escape sequences. */
+const unquoteKernel: Kernel = (out, row, a, i) => {
+  const bytes = a.sources[i] as Uint8Array;
+  const start = a.starts[i] as number;
+  const end = a.ends[i] as number;
+  const quotes = end - start >= 2 && bytes[start] === QUOTE && bytes[end - 1] === QUOTE ? 1 : 0;
+  return isPlainText(bytes, start + quotes, end - quotes) && out.setBytes(row, bytes, start + quotes, end - quotes);
+};
 
 /** The arguments are a document, followed by alternating paths and values. */
 function change(kind: Change): FunctionDefinition {
@@ -153,7 +220,7 @@ const valid: FunctionDefinition = {
   },
 };
 
-export const jsonFunctions: FunctionTable = {
+const functions: FunctionTable = {
   JsonTypeSig: define(['Json'], 'Bytes', (_, json) => utf8(typeName(json))),
   JsonDepthSig: define(['Json'], 'Int', function* ({ budget }, json) {
     return BigInt(yield* depthOfJson(json, budget));
@@ -297,3 +364,8 @@ export const jsonFunctions: FunctionTable = {
   JsonValidStringSig: valid,
   JsonValidOthersSig: valid,
 };
+
+export const jsonFunctions: FunctionTable = withKernels(functions, {
+  JsonExtractSig: extractKernel,
+  JsonUnquoteSig: () => unquoteKernel,
+});

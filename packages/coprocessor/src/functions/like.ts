@@ -8,8 +8,9 @@ import type { Budget, Work } from '@tessera/datum/budget';
 import { collationOf } from '@tessera/datum/collation';
 import type { FieldType } from '@tessera/datum/field-type';
 import { characterAt, INVALID, widthOf } from '@tessera/datum/utf8';
+import { SHORT_BYTES_MAX } from '../columns/row-order.ts';
 import { SubstringSearch } from '../data/substring-search.ts';
-import { bound, type FunctionDefinition } from '../expression/function.ts';
+import { bound, type FunctionCall, type FunctionDefinition, type Kernel, withKernel } from '../expression/function.ts';
 
 const UNDERSCORE = 0x5f;
 const PERCENT = 0x25;
@@ -17,8 +18,8 @@ const REPLACEMENT_CHARACTER = 0xfffd;
 /** The wildcards in a compiled pattern. All other units are non-negative. */
 const ANY_ONE = -1;
 const ANY_RUN = -2;
+const END = -3;
 const UNIT_WORK = 4;
-const SHORT_TEXT_BYTES = 256;
 
 interface Matching {
   readonly isBytewise: boolean;
@@ -60,16 +61,57 @@ function* unitsOf(
   return count === units.length ? units : units.subarray(0, count);
 }
 
-/** Converts a short string without yielding, into a buffer that is reused for the next row. */
+/** The most steps that {@link isShortLike} may take for one string. */
+const SHORT_STEPS_MAX = 128 * 1024;
+const SHORT_UNITS = new Int32Array(SHORT_BYTES_MAX);
+
+const isShort = (textBytes: number, pattern: Int32Array): boolean =>
+  textBytes <= SHORT_BYTES_MAX && textBytes * pattern.length <= SHORT_STEPS_MAX;
+
+/** Converts a short string to character classes in {@link SHORT_UNITS}, and returns their number. */
 // HOT
-function shortUnitsOf(bytes: Uint8Array, { isBytewise, classOf }: Matching, units: Int32Array): Int32Array {
+function loadShortUnits(bytes: Uint8Array, start: number, end: number, { isBytewise, classOf }: Matching): number {
   let count = 0;
-  for (let at = 0; at < bytes.length; ) {
-    const character = isBytewise ? (bytes[at] as number) : characterAt(bytes, at);
+  for (let at = start; at < end; ) {
+    const character = isBytewise ? (bytes[at] as number) : characterAt(bytes, at, end);
     at += isBytewise ? 1 : widthOf(character);
-    units[count++] = classOf(character === INVALID ? REPLACEMENT_CHARACTER : character);
+    SHORT_UNITS[count++] = classOf(character === INVALID ? REPLACEMENT_CHARACTER : character);
   }
-  return units.subarray(0, count);
+  return count;
+}
+
+/** Matches without yielding. After a mismatch, the latest `%` takes one more unit. */
+function isShortLike(
+  text: Uint8Array | Int32Array,
+  start: number,
+  end: number,
+  pattern: Int32Array,
+  budget: Budget,
+): boolean {
+  let next = 0;
+  let segment = -1;
+  let segmentAt = 0;
+  let steps = 0;
+  for (let at = start; at < end; steps++) {
+    const unit = next < pattern.length ? (pattern[next] as number) : END;
+    if (unit === text[at] || unit === ANY_ONE) {
+      next++;
+      at++;
+      continue;
+    }
+    if (unit === ANY_RUN) {
+      segment = next + 1;
+      if (segment === pattern.length) at = end;
+    } else if (segment < 0) return false;
+    else at = segmentAt + 1;
+    next = segment;
+    const first = next < pattern.length ? (pattern[next] as number) : END;
+    if (first >= 0) while (at < end && text[at] !== first) at++;
+    segmentAt = at;
+  }
+  budget.spend(steps);
+  while (next < pattern.length && pattern[next] === ANY_RUN) next++;
+  return next === pattern.length;
 }
 
 /** Returns how many units of `pattern[start, end)` match the string from `at` on. */
@@ -113,23 +155,46 @@ function* isLike(text: Int32Array, pattern: Int32Array, budget: Budget): Work<bo
   return true;
 }
 
-export const like: FunctionDefinition = bound(['Bytes', 'Bytes', 'Int'], 'Int', ({ returns, constant }) => {
+const escapeCodeOf = (value: bigint): number => Number(BigInt.asUintN(32, value));
+
+const definition = bound(['Bytes', 'Bytes', 'Int'], 'Int', ({ returns, constant }) => {
   const matching = matchingOf(returns);
   const isConstant = constant(1) !== undefined && constant(2) !== undefined;
   let compiled: Int32Array | undefined;
-  let buffer: Int32Array | undefined;
   return function* ({ budget }, text, pattern, escapeCode) {
-    const units = compiled ?? (yield* unitsOf(pattern, matching, budget, Number(BigInt.asUintN(32, escapeCode))));
+    const units = compiled ?? (yield* unitsOf(pattern, matching, budget, escapeCodeOf(escapeCode)));
     if (isConstant && compiled === undefined) {
       budget.hold(4 * pattern.length);
       compiled = units;
     }
-    if (buffer === undefined) {
-      budget.hold(4 * SHORT_TEXT_BYTES);
-      buffer = new Int32Array(SHORT_TEXT_BYTES);
-    }
-    const textUnits =
-      text.length <= SHORT_TEXT_BYTES ? shortUnitsOf(text, matching, buffer) : yield* unitsOf(text, matching, budget);
-    return (yield* isLike(textUnits, units, budget)) ? 1n : 0n;
+    return (yield* isLike(yield* unitsOf(text, matching, budget), units, budget)) ? 1n : 0n;
   };
 });
+
+const BYTEWISE: Matching = { isBytewise: true, classOf: (byte) => byte };
+
+function* kernelOf({ returns, constant, budget }: FunctionCall): Work<Kernel | undefined> {
+  const [pattern, escapeValue] = [constant(1), constant(2)];
+  if (!(pattern instanceof Uint8Array) || typeof escapeValue !== 'bigint' || pattern.length > SHORT_BYTES_MAX)
+    return undefined;
+  const matching = matchingOf(returns);
+  const escapeCode = escapeCodeOf(escapeValue);
+  let units = yield* unitsOf(pattern, matching, budget, escapeCode);
+  // UTF-8 can be searched bytewise if characters match only themselves and no wildcard counts them.
+  const isExact = returns.collate >= 0 || !collationOf(returns).ignoresCase;
+  const isBytewise =
+    matching.isBytewise ||
+    (isExact && escapeCode < 0x80 && !units.includes(ANY_ONE) && !units.includes(REPLACEMENT_CHARACTER));
+  if (isBytewise) units = yield* unitsOf(pattern, BYTEWISE, budget, escapeCode);
+  budget.hold(4 * pattern.length);
+  return (out, row, a, i) => {
+    const text = a.sources[i] as Uint8Array;
+    const start = a.starts[i] as number;
+    const end = a.ends[i] as number;
+    if (!isShort(end - start, units)) return false;
+    if (isBytewise) return out.setTruth(row, isShortLike(text, start, end, units, budget));
+    return out.setTruth(row, isShortLike(SHORT_UNITS, 0, loadShortUnits(text, start, end, matching), units, budget));
+  };
+}
+
+export const like: FunctionDefinition = withKernel(definition, kernelOf);

@@ -6,11 +6,18 @@ import type { Budget, Work } from '@tessera/datum/budget';
 import { collationOf } from '@tessera/datum/collation';
 import { boundedInteger } from '@tessera/datum/digits';
 import { lowerGb18030, upperGb18030 } from '@tessera/datum/gb18030-case';
-import { characterAt, checkedUtf8, countCharacters, decodeUtf8, widthOf } from '@tessera/datum/utf8';
+import { characterAt, checkedUtf8, countCharacters, decodeUtf8, isAscii, widthOf } from '@tessera/datum/utf8';
 import { mapChunks, quoteBytes, ValueWriter } from '@tessera/datum/value-writer';
 import { charsetOf, decodeCharset, encodeCharset } from '../data/charset.ts';
 
-import { bound, boundWithNulls, define, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
+import {
+  bound,
+  boundWithNulls,
+  define,
+  type FunctionDefinition,
+  type FunctionTable,
+  withKernel,
+} from '../expression/function.ts';
 import { lowerCase, upperCase } from './letter-case.ts';
 
 const U64_MAX = 2n ** 64n - 1n;
@@ -96,11 +103,21 @@ function ord(bytes: Uint8Array, isBinary: boolean): bigint {
   return BigInt(`0x${Buffer.from(bytes.subarray(0, length)).toString('hex')}`);
 }
 
+const length = withKernel(
+  define(['Bytes'], 'Int', (_, bytes) => BigInt(bytes.length)),
+  () => (out, row, a, i) => out.setNumber(row, a.payloadBytes(i)),
+);
+
 export const textCodingFunctions: FunctionTable = {
-  Length: define(['Bytes'], 'Int', (_, bytes) => BigInt(bytes.length)),
+  Length: length,
   BitLength: define(['Bytes'], 'Int', (_, bytes) => BigInt(bytes.length * 8)),
-  CharLength: define(['Bytes'], 'Int', (_, bytes) => BigInt(bytes.length)),
-  CharLengthUTF8: define(['Bytes'], 'Int', (_, bytes) => BigInt(countCharacters(checkedUtf8(bytes)))),
+  CharLength: length,
+  CharLengthUTF8: withKernel(
+    define(['Bytes'], 'Int', (_, bytes) => BigInt(countCharacters(checkedUtf8(bytes)))),
+    () => (out, row, a, i) =>
+      isAscii(a.sources[i] as Uint8Array, a.starts[i] as number, a.ends[i] as number) &&
+      out.setNumber(row, a.payloadBytes(i)),
+  ),
   ASCII: define(['Bytes'], 'Int', (_, bytes) => BigInt(bytes[0] ?? 0)),
   Ord: boundWithNulls(['Bytes'], 'Int', ({ returns }) => {
     const isBinary = collationOf(returns).hasBytes === true;

@@ -7,10 +7,11 @@ import { concatBytes, utf8 } from '@tessera/base';
 import { type Budget, ITEM_UNITS, type Work } from '@tessera/datum/budget';
 import { QueryError } from '@tessera/datum/eval-error';
 import { LimitError } from '@tessera/datum/limits';
-import { characterAt, checkedUtf8, countCharacters, offsetOfCharacter, widthOf } from '@tessera/datum/utf8';
+import { characterAt, checkedUtf8, countCharacters, isAscii, offsetOfCharacter, widthOf } from '@tessera/datum/utf8';
 import { joinBytes, ValueWriter } from '@tessera/datum/value-writer';
+import { TYPED, type Vector } from '../columns/vector.ts';
 import { SubstringSearch } from '../data/substring-search.ts';
-import { define, defineList, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
+import { define, defineList, type FunctionDefinition, type FunctionTable, withKernel } from '../expression/function.ts';
 
 const EMPTY = new Uint8Array(0);
 const SPACE = 0x20;
@@ -57,6 +58,25 @@ function repeated(pattern: Uint8Array, length: number, budget: Budget): Uint8Arr
 /** Converts a position to a number, and clamps it to the largest safe integer. */
 function place(value: bigint): number {
   return Number(value > BigInt(Number.MAX_SAFE_INTEGER) ? BigInt(Number.MAX_SAFE_INTEGER) : value);
+}
+
+/** The kernel of SUBSTRING, LEFT and RIGHT, for strings in which every unit is one byte. */
+function setSubstring(
+  out: Vector,
+  row: number,
+  a: Vector,
+  i: number,
+  from: number,
+  count: number,
+  units: Units,
+): boolean {
+  const bytes = a.sources[i] as Uint8Array;
+  const start = a.starts[i] as number;
+  const end = a.ends[i] as number;
+  if (units.size > 1 && !isAscii(bytes, start, end)) return false;
+  const first = from > 0 ? start + from - 1 : end + from;
+  if (count <= 0 || first < start || first >= end) return out.setBytes(row, EMPTY, 0, 0);
+  return out.setBytes(row, bytes, first, Math.min(end, first + count));
 }
 
 function partsOf(units: Units) {
@@ -106,13 +126,31 @@ function partsOf(units: Units) {
   });
 
   return {
-    left,
-    right,
+    left: withKernel(
+      left,
+      () => (out, row, a, i, b, j) => setSubstring(out, row, a, i, 1, b.numbers[j] as number, units),
+    ),
+    right: withKernel(right, () => (out, row, a, i, b, j) => {
+      const count = Math.min(b.numbers[j] as number, a.payloadBytes(i));
+      return setSubstring(out, row, a, i, -count, count, units);
+    }),
     insert,
     padLeft: pad('left'),
     padRight: pad('right'),
-    substring2: define(['Bytes', 'Int'], 'Bytes', (_, bytes, from) => substring(bytes, from, BigInt(bytes.length))),
-    substring3: define(['Bytes', 'Int', 'Int'], 'Bytes', (_, bytes, from, count) => substring(bytes, from, count)),
+    substring2: withKernel(
+      define(['Bytes', 'Int'], 'Bytes', (_, bytes, from) => substring(bytes, from, BigInt(bytes.length))),
+      () => (out, row, a, i, b, j) => setSubstring(out, row, a, i, b.numbers[j] as number, a.payloadBytes(i), units),
+    ),
+    substring3: withKernel(
+      define(['Bytes', 'Int', 'Int'], 'Bytes', (_, bytes, from, count) => substring(bytes, from, count)),
+      () => (out, row, a, i, b, j, args) => {
+        const { states, numbers, mask } = args[2] as Vector;
+        return (
+          states[row & mask] === TYPED &&
+          setSubstring(out, row, a, i, b.numbers[j] as number, numbers[row & mask] as number, units)
+        );
+      },
+    ),
   };
 }
 

@@ -5,7 +5,7 @@ import { configOf, EvalContext } from '@tessera/datum/context';
 import type { FieldType } from '@tessera/datum/field-type';
 import type { KeyRange } from '@tessera/proto/coprocessor';
 import type * as tipb from '@tessera/proto/tipb';
-import { readChunkColumn } from '../data/chunk-column.ts';
+import { readChunkColumn } from '../columns/chunk-column.ts';
 import { buildPlan } from '../executors/plan.ts';
 import { MemoryRows } from '../memory-rows.ts';
 

@@ -3,3 +3,4 @@ export { type MemoryRow, MemoryRows } from '../memory-rows.ts';
 export { type Cell, chunkRows } from './chunk-rows.ts';
 
 export { adversarialArguments, measure, supportedSignatures, sweptCalls } from './function-sweep.ts';
+export * as plans from './plan-builder.ts';

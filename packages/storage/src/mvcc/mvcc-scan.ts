@@ -144,12 +144,13 @@ export class MvccScan implements Disposable {
    * which handles all other cases.
    */
   plainRows(block: RowBlock, most: number): number {
-    if (this.#reverse || this.#view.isolation === kvrpcpb.IsolationLevel.RCCheckTS) return 0;
+    if (this.#view.isolation === kvrpcpb.IsolationLevel.RCCheckTS) return 0;
     const walk = this.#writes;
     do {
       if (this.#leaveKey) this.#passVersions();
       if (!walk.valid) return 0;
-      this.#look(block, walk.rows as RowBatch, most);
+      if (this.#reverse) this.#lookBack(block, walk.rows as RowBatch, most);
+      else this.#look(block, walk.rows as RowBatch, most);
     } while (block.count === 0 && this.#leaveKey);
     return block.count;
   }
@@ -211,6 +212,36 @@ export class MvccScan implements Disposable {
       const to = (places[4 * begin + 1] as number) - TIMESTAMP_BYTES;
       this.#dead.pass(keyBytes.slice(from, to), this.key, end - begin);
     }
+  }
+
+  /**
+   * Fills the block of a reverse scan with keys that have a single version. The last row of the batch is left out,
+   * because a newer version may follow in the next batch.
+   */
+  #lookBack(block: RowBlock, rows: RowBatch, most: number): void {
+    const { keyBytes, valueBytes, places } = rows;
+    const { at: begin, end } = this.#writes;
+    block.reset(rows, end - begin);
+    if (this.#lockAhead() !== undefined) return;
+    const { stats } = this.#reader;
+    for (let at = begin; at < end - 1 && block.count < most; at++) {
+      const start = places[4 * at] as number;
+      const userEnd = (places[4 * at + 1] as number) - TIMESTAMP_BYTES;
+      const nextEnd = (places[4 * at + 5] as number) - TIMESTAMP_BYTES;
+      if (sameKeys(keyBytes, start, userEnd, places[4 * at + 4] as number, nextEnd)) break;
+      const recordEnd = places[4 * at + 3] as number;
+      const value = plainValueStart(valueBytes, places[4 * at + 2] as number, recordEnd);
+      if (value < 0 || !this.#isVisible(keyBytes, userEnd)) break;
+      const valueEnd = this.#keyOnly ? value : recordEnd;
+      block.push(start, userEnd, value, valueEnd);
+      stats.processedBytes += userEnd - start - 1 + valueEnd - value;
+    }
+    if (block.count === 0) return;
+    stats.totalVersions += block.count;
+    stats.processedVersions += block.count;
+    this.key = block.lastKey();
+    this.#writes.passTo(begin + block.count);
+    if (this.#dead.rows > 0) this.#dead.end(block.firstKey());
   }
 
   /** Returns whether the write iterator is positioned on a version of `key`. */

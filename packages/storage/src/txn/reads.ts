@@ -70,7 +70,7 @@ export function prepareScan(
 
 /** For a read of several ranges at one timestamp. */
 export function prepareRanges(
-  ranges: readonly { readonly lower: Uint8Array; readonly upper: Uint8Array }[],
+  ranges: Iterable<{ readonly lower: Uint8Array; readonly upper: Uint8Array }>,
   version: bigint,
   context: kvrpcpb.Context | undefined,
   env: TxnEnv,

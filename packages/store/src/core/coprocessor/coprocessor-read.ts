@@ -3,8 +3,7 @@
  * time-sliced by the read pool. A plan determines what happens to the rows.
  */
 
-import { compareBytes } from '@tessera/base';
-import { encodeBytes, txnDataKey } from '@tessera/codec';
+import { compareEncoded, encodeBytes, txnDataKey } from '@tessera/codec';
 import {
   type CoprocessorResult,
   type CoprocessorRun,
@@ -59,10 +58,6 @@ const FULL = 'Coprocessor task canceled due to exceeding max pending tasks';
 /** Other requests hold the memory that this one needs. The client retries later. */
 class QuotaBusy extends Error {}
 
-function rangesOf({ ranges }: coprocessor.Request): KeyRange[] {
-  return ranges.map(({ start, end }) => ({ start, end }));
-}
-
 function failed(error: KeyErrorInit): Response {
   return error.locked === undefined
     ? { otherError: error.abort ?? error.retryable ?? 'the coprocessor could not read the region' }
@@ -80,9 +75,8 @@ function rejection(thrown: unknown): Response {
 
 /** Returns a bound of the range that is outside the region, if there is one. */
 function keyOutside({ start, end }: KeyRange, { region }: RegionSnapshot): Uint8Array | undefined {
-  const [lower, upper] = [encodeBytes(start), encodeBytes(end)];
-  if (compareBytes(lower, region.startKey) < 0) return lower;
-  return region.endKey.length > 0 && compareBytes(upper, region.endKey) > 0 ? upper : undefined;
+  if (compareEncoded(start, region.startKey) < 0) return encodeBytes(start);
+  return region.endKey.length > 0 && compareEncoded(end, region.endKey) > 0 ? encodeBytes(end) : undefined;
 }
 
 /** Receives the messages of a stream. */
@@ -170,7 +164,7 @@ class RowsTask implements LongTask<Response> {
     const options = {
       reserve,
       holds: looksUp ? (key: Uint8Array) => keyInRegion(encodeBytes(key), region.region) : undefined,
-      ranges: rangesOf(request),
+      ranges: request.ranges,
       reader: this.#rows,
       pagingSize: sink === undefined ? request.pagingSize : 0,
       ports: {
@@ -227,14 +221,18 @@ class RowsTask implements LongTask<Response> {
 
 const END: CoprocessorResult = { data: new Uint8Array(0) };
 
+/** The ranges are converted lazily, because they are needed only if there is an in-memory lock. */
+function* dataRangesOf(ranges: readonly KeyRange[]): Generator<{ lower: Uint8Array; upper: Uint8Array }> {
+  for (const { start, end } of ranges) yield { lower: txnDataKey(start), upper: txnDataKey(end) };
+}
+
 /** Returns the in-memory lock that blocks the read, if there is one. */
 function prepareRanges(
   ranges: readonly KeyRange[],
   { context, startTs }: Pick<coprocessor.Request, 'context' | 'startTs'>,
   env: Parameters<typeof txn.prepareRanges>[3],
 ): KeyErrorInit | undefined {
-  const keys = ranges.map(({ start, end }) => ({ lower: txnDataKey(start), upper: txnDataKey(end) }));
-  return txn.prepareRanges(keys, startTs, context, env);
+  return txn.prepareRanges(dataRangesOf(ranges), startTs, context, env);
 }
 
 /** With a `sink`, the returned command serves one streaming request. */
@@ -253,7 +251,7 @@ export function coprocessorRead(
     },
     failed,
     open(request, region, reads, work) {
-      for (const range of rangesOf(request)) {
+      for (const range of request.ranges) {
         const outside = keyOutside(range, region);
         if (outside !== undefined) return { regionError: keyNotInRegion(outside, region.region) };
       }

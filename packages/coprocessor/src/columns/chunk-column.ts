@@ -1,0 +1,204 @@
+/**
+ * One column of a response in the chunk encoding. All numbers are little-endian.
+ *
+ *   rows u32 | nulls u32 | bitmap of non-NULL rows, if any row is NULL | offsets i64 x (rows + 1) | values
+ *
+ * Only variable-length types have offsets.
+ */
+import type { Budget, Work } from '@tessera/datum/budget';
+import { ByteSink } from '@tessera/datum/byte-sink';
+import type { ByteSource } from '@tessera/datum/byte-source';
+import { writeVector } from '@tessera/datum/datum';
+import { DECIMAL_CHUNK_BYTES, type Decimal, WORDS } from '@tessera/datum/decimal';
+import type { Duration } from '@tessera/datum/duration';
+import type { EnumValue } from '@tessera/datum/enum';
+import { ColumnType, type FieldType } from '@tessera/datum/field-type';
+import type { Json } from '@tessera/datum/json';
+import type { Time } from '@tessera/datum/time';
+import type { Value } from '@tessera/datum/value';
+import { fillScaledWords, intDigitsOf, scaleOf, shownOf } from './scaled-decimal.ts';
+import { NULL, TYPED, type Vector } from './vector.ts';
+
+/** Returns the size of one value, or 0 for a variable-length type. */
+function fixedBytes(type: number): number {
+  switch (type) {
+    case ColumnType.Tiny:
+    case ColumnType.Short:
+    case ColumnType.Int24:
+    case ColumnType.Long:
+    case ColumnType.LongLong:
+    case ColumnType.Year:
+    case ColumnType.Double:
+    case ColumnType.Duration:
+    case ColumnType.Date:
+    case ColumnType.DateTime:
+    case ColumnType.Timestamp:
+      return 8;
+    case ColumnType.Float:
+      return 4;
+    case ColumnType.NewDecimal:
+      return DECIMAL_CHUNK_BYTES;
+    default:
+      return 0;
+  }
+}
+
+/** Appends a column to `out` and charges its size to the held memory of the budget. */
+export function* writeChunkColumn(
+  column: Vector,
+  rows: Int32Array,
+  type: FieldType,
+  out: ByteSink,
+  budget: Budget,
+): Work<void> {
+  const fixed = fixedBytes(type.type);
+  const offsetsAt = writeHeader(column, rows, fixed, out, budget);
+  for (let i = 0; i < rows.length; ) {
+    i =
+      fixed === 0
+        ? writeVariable(column, rows, i, type, offsetsAt, out, budget)
+        : writeFixed(column, rows, i, type, out);
+    if (budget.spend(VALUE_UNITS * Math.min(RUN_ROWS, rows.length))) yield;
+  }
+}
+
+const RUN_ROWS = 512;
+const RUN_BYTES = 64 * 1024;
+const VALUE_UNITS = 8;
+
+/** Writes everything before the values, and returns the position of the offsets, which are still zero. */
+// HOT
+function writeHeader(column: Vector, rows: Int32Array, fixed: number, out: ByteSink, budget: Budget): number {
+  const { states, mask } = column;
+  let nulls = 0;
+  for (let i = 0; i < rows.length; i++) if (states[(rows[i] as number) & mask] === NULL) nulls++;
+  const bitmapBytes = nulls === 0 ? 0 : (rows.length + 7) >>> 3;
+  const zeroBytes = bitmapBytes + (fixed === 0 ? 8 * (rows.length + 1) : 0);
+  budget.hold(zeroBytes + fixed * rows.length);
+  out.reserve(8 + zeroBytes + fixed * rows.length);
+  out.u32le(rows.length);
+  out.u32le(nulls);
+  const { bytes, length: at } = out;
+  out.zeros(zeroBytes);
+  for (let i = 0; nulls > 0 && i < rows.length; i++) {
+    if (states[(rows[i] as number) & mask] !== NULL)
+      bytes[at + (i >>> 3)] = (bytes[at + (i >>> 3)] as number) | (1 << (i & 7));
+  }
+  return at + bitmapBytes;
+}
+
+const DECIMAL_WORDS = new Uint32Array(WORDS);
+
+/** Writes a run of values from index `from` on, and returns its end. */
+function writeFixed(column: Vector, rows: Int32Array, from: number, type: FieldType, out: ByteSink): number {
+  const { states, numbers, extras, mask, kind } = column;
+  const to = Math.min(rows.length, from + RUN_ROWS);
+  for (let i = from; i < to; i++) {
+    const at = (rows[i] as number) & mask;
+    const number = numbers[at] as number;
+    const extra = extras[at] as number;
+    if (states[at] === NULL) out.zeros(fixedBytes(type.type));
+    else if (states[at] !== TYPED) writeValue(column.get(at) as Value, type, out);
+    else if (kind === 'Int' || kind === 'Duration') {
+      out.u32le(column.low(at));
+      out.u32le(column.high(at));
+    } else if (kind === 'DateTime') {
+      const high = Math.floor(number / 256);
+      out.u32le(((number - 256 * high) << 24) | extra);
+      out.u32le(high);
+    } else if (kind === 'Decimal') {
+      out.u32le(intDigitsOf(extra) | (scaleOf(extra) << 8) | (shownOf(extra) << 16) | (number < 0 ? 1 << 24 : 0));
+      fillScaledWords(DECIMAL_WORDS, number, extra);
+      for (let word = 0; word < WORDS; word++) out.u32le(DECIMAL_WORDS[word] as number);
+    } else if (type.type === ColumnType.Float) out.f32le(number);
+    else out.f64le(number);
+  }
+  return to;
+}
+
+function writeVariable(
+  column: Vector,
+  rows: Int32Array,
+  from: number,
+  type: FieldType,
+  offsetsAt: number,
+  out: ByteSink,
+  budget: Budget,
+): number {
+  const { states, sources, starts, ends, extras, mask, kind, hasBytes } = column;
+  const valuesAt = offsetsAt + 8 * (rows.length + 1);
+  let to = from;
+  let size = 0;
+  for (; to < rows.length && to < from + RUN_ROWS && size < RUN_BYTES; to++)
+    size += column.payloadBytes(rows[to] as number);
+  budget.hold(size);
+  budget.spend(size >> 2);
+  out.reserve(size);
+  for (let i = from; i < to; i++) {
+    const at = (rows[i] as number) & mask;
+    if (states[at] === TYPED && hasBytes) {
+      if (kind === 'Json') out.u8(extras[at] as number);
+      out.raw(sources[at] as Uint8Array, starts[at] as number, ends[at] as number);
+    } else if (states[at] !== NULL) writeValue(column.get(at) as Value, type, out);
+    const end = out.length;
+    out.length = offsetsAt + 8 * (i + 1);
+    out.u32le(end - valuesAt);
+    out.length = end;
+  }
+  return to;
+}
+
+function writeValue(value: Value, type: FieldType, out: ByteSink): void {
+  switch (type.evalType) {
+    case 'Int':
+      if (type.type === ColumnType.Bit) writeBits(value as bigint, type, out);
+      else out.u64le(value as bigint);
+      break;
+    case 'Real':
+      if (type.type === ColumnType.Float) out.f32le(value as number);
+      else out.f64le(value as number);
+      break;
+    case 'Decimal':
+      (value as Decimal).writeChunk(out);
+      break;
+    case 'Bytes':
+      out.raw(value as Uint8Array);
+      break;
+    case 'DateTime':
+      out.u64le((value as Time).coreBits);
+      break;
+    case 'Duration':
+      out.u64le((value as Duration).nanos);
+      break;
+    case 'Json':
+      (value as Json).write(out);
+      break;
+    case 'VectorFloat32':
+      writeVector(value as Float32Array, out);
+      break;
+    default:
+      out.u64le((value as EnumValue).value);
+      out.raw((value as EnumValue).name);
+  }
+}
+
+/** Writes as many low-order bytes of a BIT value as its type has. */
+function writeBits(value: bigint, type: FieldType, out: ByteSink): void {
+  const whole = new ByteSink();
+  whole.u64be(value);
+  out.raw(whole.bytes, Math.min(8, Math.max(0, Math.trunc((64 - type.length) / 8))), 8);
+}
+
+/** Returns the bytes of each value, or undefined for NULL. */
+export function readChunkColumn(source: ByteSource, type: FieldType): (Uint8Array | undefined)[] {
+  const rows = source.u32le();
+  const nulls = source.u32le();
+  const bitmap = nulls === 0 ? undefined : source.raw((rows + 7) >>> 3);
+  const fixed = fixedBytes(type.type);
+  const ends = Array.from({ length: rows + 1 }, (_, i) => (fixed > 0 ? i * fixed : Number(source.u64le())));
+  const data = source.raw(ends[rows] ?? 0);
+  return Array.from({ length: rows }, (_, i) => {
+    const isNull = bitmap !== undefined && (((bitmap[i >>> 3] as number) >>> (i & 7)) & 1) === 0;
+    return isNull ? undefined : data.subarray(ends[i], ends[i + 1]);
+  });
+}

@@ -1,0 +1,239 @@
+/**
+ * Decodes stored values straight into a vector. A decoder handles the common encodings of its type and never fails or
+ * warns. For anything else it returns false, and `decodeDatum` decides what the bytes mean.
+ */
+import { decodedBytesLength } from '@tessera/codec';
+import { i32beAt, orderedF64At, SIGN_BIT } from '@tessera/datum/byte-source';
+import { daysInMonth, partsOfSeconds, secondsOf } from '@tessera/datum/calendar';
+import type { EvalContext } from '@tessera/datum/context';
+import { DatumFlag } from '@tessera/datum/datum';
+import { DIGIT_BYTES, storedBytes, WORD_DIGITS } from '@tessera/datum/decimal';
+import { SECONDS_MAX } from '@tessera/datum/duration';
+import { EnumValue } from '@tessera/datum/enum';
+import { ColumnType, type FieldType } from '@tessera/datum/field-type';
+import { FSP_MAX } from '@tessera/datum/fsp';
+import { jsonEnd } from '@tessera/datum/json';
+import { datumFlagOf, highHalfOf, isIntSize, lowHalfOf } from '@tessera/datum/row-v2';
+import { timeTypeOf } from '@tessera/datum/time';
+import { TimeZone } from '@tessera/datum/time-zone';
+import { borrowTime, DATE_UNIT, kindBitsOf, upperBitsOf } from './packed-time.ts';
+import { EXACT_LIMIT, layoutOf, SCALE_MAX, TENS, ZERO_LAYOUT } from './scaled-decimal.ts';
+import { slab } from './slab.ts';
+import { TYPED, type Vector } from './vector.ts';
+
+/** Takes the place of a datum flag for a value in a row of format 2, which has none. */
+export const IN_ROW = -1;
+
+/** `bytes[start, end)` is a value without its flag. */
+export type Decoder = (
+  out: Vector,
+  row: number,
+  flag: number,
+  bytes: Uint8Array,
+  start: number,
+  end: number,
+) => boolean;
+
+/** The halves of the integer that {@link readInteger} read last. */
+const halves = new Int32Array(2);
+const LOW = 0;
+const HIGH = 1;
+
+// HOT
+function readInteger(flag: number, bytes: Uint8Array, start: number, end: number, isSigned: boolean): boolean {
+  if (flag === IN_ROW) {
+    if (!isIntSize(end - start)) return false;
+    halves[LOW] = lowHalfOf(bytes, start, end, isSigned);
+    halves[HIGH] = highHalfOf(bytes, start, end, isSigned);
+    return true;
+  }
+  if (flag === DatumFlag.varInt || flag === DatumFlag.varUint) return readVarint(flag, bytes, start, end);
+  if (end - start < 8) return false;
+  halves[LOW] = i32beAt(bytes, start + 4);
+  halves[HIGH] = i32beAt(bytes, start) ^ (flag === DatumFlag.uint ? 0 : SIGN_BIT);
+  return true;
+}
+
+function readVarint(flag: number, bytes: Uint8Array, start: number, end: number): boolean {
+  let low = 0;
+  let high = 0;
+  for (let at = start, shift = 0; at < end && shift < 64; at++, shift += 7) {
+    const byte = bytes[at] as number;
+    if (shift < 32) low |= (byte & 0x7f) << shift;
+    if (shift === 28) high = (byte & 0x7f) >> 4;
+    else if (shift > 32) high |= (byte & 0x7f) << (shift - 32);
+    if (byte >= 0x80) continue;
+    const sign = -(low & 1);
+    halves[LOW] = flag === DatumFlag.varUint ? low : ((low >>> 1) | (high << 31)) ^ sign;
+    halves[HIGH] = flag === DatumFlag.varUint ? high : (high >>> 1) ^ sign;
+    return true;
+  }
+  return false;
+}
+
+const isUnsignedFlag = (flag: number): boolean =>
+  flag === IN_ROW || flag === DatumFlag.uint || flag === DatumFlag.varUint;
+
+function intDecoder(isSigned: boolean): Decoder {
+  return (out, row, flag, bytes, start, end) =>
+    (isUnsignedFlag(flag) || flag === DatumFlag.int || flag === DatumFlag.varInt) &&
+    readInteger(flag, bytes, start, end, isSigned) &&
+    out.setHalves(row, halves[HIGH] as number, halves[LOW] as number);
+}
+
+function realDecoder(isFloat: boolean): Decoder {
+  return (out, row, flag, bytes, start, end) => {
+    if ((flag !== IN_ROW && flag !== DatumFlag.float) || end - start < 8) return false;
+    const value = orderedF64At(bytes, start);
+    return !Number.isNaN(value) && out.setNumber(row, isFloat ? Math.fround(value) : value);
+  };
+}
+
+/** Follows `Decimal.read`. */
+const decodeDecimal: Decoder = (out, row, flag, bytes, start, end) => {
+  if ((flag !== IN_ROW && flag !== DatumFlag.decimal) || end - start < 3) return false;
+  const precision = bytes[start] as number;
+  const scale = bytes[start + 1] as number;
+  let intDigits = precision - scale;
+  let at = start + 2;
+  if (intDigits < 0 || scale > SCALE_MAX || at + storedBytes(intDigits) + storedBytes(scale) > end) return false;
+  const mask = (bytes[at] as number) < 0x80 ? 0xff : 0;
+  let flip = 0x80;
+  let scaled = 0;
+  let digits = intDigits === 0 ? Math.min(scale, WORD_DIGITS) : intDigits % WORD_DIGITS || WORD_DIGITS;
+  for (let left = precision; left > 0; digits = Math.min(left, WORD_DIGITS)) {
+    let word = 0;
+    for (const wordEnd = at + (DIGIT_BYTES[digits] as number); at < wordEnd; at++, flip = 0)
+      word = (word << 8) | ((bytes[at] as number) ^ mask ^ flip);
+    const unit = TENS[digits] as number;
+    if (word < 0 || word >= unit) return false;
+    scaled = scaled * unit + word;
+    if (scaled === 0 && left > scale) intDigits -= digits;
+    left -= digits;
+  }
+  if (scaled >= EXACT_LIMIT || (scaled === 0 && mask !== 0)) return false;
+  out.states[row] = TYPED;
+  out.numbers[row] = mask === 0 ? scaled : -scaled;
+  out.extras[row] = intDigits + scale === 0 ? ZERO_LAYOUT : layoutOf(scale, scale, intDigits);
+  return true;
+};
+
+const GROUP = 8;
+
+export const decodeString: Decoder = (out, row, flag, bytes, start, end) => {
+  if (flag === IN_ROW) return out.setBytes(row, bytes, start, end);
+  if (flag === DatumFlag.compactBytes) {
+    if (!readVarint(DatumFlag.varInt, bytes, start, end) || halves[HIGH] !== 0) return false;
+    let at = start;
+    while ((bytes[at++] as number) >= 0x80);
+    return at + (halves[LOW] as number) === end && out.setBytes(row, bytes, at, end);
+  }
+  if (flag !== DatumFlag.bytes || end === start || (end - start) % (GROUP + 1) !== 0) return false;
+  const length = decodedBytesLength(bytes, start, end);
+  if (length < 0 || bytes[end - 1] === 0xff) return false;
+  if (length <= GROUP) return out.setBytes(row, bytes, start, start + length);
+  const at = slab.allocate(length);
+  const target = slab.bytes;
+  for (let i = 0; i < length; i++) target[at + i] = bytes[start + i + (i >> 3)] as number;
+  return out.setBytes(row, target, at, at + length);
+};
+
+const decodeJson: Decoder = (out, row, flag, bytes, start, end) => {
+  if ((flag !== IN_ROW && flag !== DatumFlag.json) || start === end) return false;
+  const type = bytes[start] as number;
+  const payloadEnd = jsonEnd(type, bytes, start + 1, end);
+  out.extras[row] = type;
+  return payloadEnd >= 0 && out.setBytes(row, bytes, start + 1, payloadEnd);
+};
+
+const DAY_SECONDS = 86_400;
+const TIMESTAMP_MAX = 2 ** 31 - 1;
+
+/** Follows `unpackTime`. The zero time depends on the SQL mode, so it takes the general path. */
+function timeDecoder(type: FieldType, zone: TimeZone): Decoder {
+  const kindBits = kindBitsOf({ type: timeTypeOf(type), fsp: Math.max(0, type.decimal) });
+  const isTimestamp = type.type === ColumnType.Timestamp;
+  return (out, row, flag, bytes, start, end) => {
+    if (!isUnsignedFlag(flag) || !readInteger(flag, bytes, start, end, false)) return false;
+    const high = halves[HIGH] as number;
+    const low = halves[LOW] as number;
+    const months = high >>> 14;
+    const year = (months / 13) | 0;
+    const micro = low & 0xff_ffff;
+    if (high === 0 || year > 9999 || micro > 999_999) return false;
+    const date = (year << 9) | ((months - 13 * year) << 5) | ((high >>> 9) & 31);
+    out.states[row] = TYPED;
+    out.numbers[row] = date * DATE_UNIT + (((high & 0x1ff) << 8) | (low >>> 24));
+    out.extras[row] = (micro << 4) | kindBits;
+    return !isTimestamp || toLocalTime(out, row, zone);
+  };
+}
+
+/** Converts a timestamp from UTC, unless it is invalid or close to the limits of the type. */
+function toLocalTime(out: Vector, row: number, zone: TimeZone): boolean {
+  const time = borrowTime(out.numbers[row] as number, 0);
+  const { year, month, day, hour, minute, second } = time;
+  if (month === 0 || day === 0 || day > daysInMonth(year, month) || hour > 23 || minute > 59 || second > 59)
+    return false;
+  const unix = secondsOf(time, time);
+  if (unix < DAY_SECONDS || unix > TIMESTAMP_MAX) return false;
+  if (zone === TimeZone.utc) return true;
+  const offset = zone.offsetAt(unix);
+  out.numbers[row] = upperBitsOf(partsOfSeconds(unix + offset));
+  return zone.offsetAt(unix + offset - DAY_SECONDS) === offset;
+}
+
+/** A duration that its type would round takes the general path. */
+function durationDecoder(fsp: number): Decoder {
+  const step = TENS[9 - fsp] as number;
+  return (out, row, flag, bytes, start, end) => {
+    if (flag !== IN_ROW && flag !== DatumFlag.duration && flag !== DatumFlag.varInt) return false;
+    if (!readInteger(flag, bytes, start, end, true)) return false;
+    const nanos = (halves[HIGH] as number) * 2 ** 32 + ((halves[LOW] as number) >>> 0);
+    if (Math.abs(nanos) > SECONDS_MAX * 1e9 || Math.trunc(nanos / step) * step !== nanos) return false;
+    out.setNumber(row, nanos);
+    out.extras[row] = fsp;
+    return true;
+  };
+}
+
+function enumDecoder({ elements }: FieldType): Decoder {
+  const values = new Map<number, EnumValue>();
+  return (out, row, flag, bytes, start, end) => {
+    if (!isUnsignedFlag(flag) || !readInteger(flag, bytes, start, end, false)) return false;
+    const number = halves[LOW] as number;
+    if (halves[HIGH] !== 0 || number < 0 || number > elements.length) return false;
+    let value = values.get(number);
+    if (value === undefined) values.set(number, (value = new EnumValue(BigInt(number), elements)));
+    out.set(row, value);
+    return true;
+  };
+}
+
+const declines: Decoder = () => false;
+const SIGNED = intDecoder(true);
+const UNSIGNED = intDecoder(false);
+
+export function decoderOf(type: FieldType, { config }: EvalContext): Decoder {
+  const hasFsp = type.decimal >= -1 && type.decimal <= FSP_MAX;
+  switch (type.evalType) {
+    case 'Int':
+      return datumFlagOf(type) === DatumFlag.int ? SIGNED : UNSIGNED;
+    case 'Real':
+      return realDecoder(type.type === ColumnType.Float);
+    case 'Decimal':
+      return decodeDecimal;
+    case 'Bytes':
+      return type.type === ColumnType.Null ? declines : decodeString;
+    case 'Json':
+      return decodeJson;
+    case 'DateTime':
+      return hasFsp ? timeDecoder(type, config.timeZone) : declines;
+    case 'Duration':
+      return hasFsp ? durationDecoder(Math.max(0, type.decimal)) : declines;
+    case 'Enum':
+      return enumDecoder(type);
+    default:
+      return declines;
+  }
+}
