@@ -5,7 +5,7 @@ import { DiskHealth } from './disk-health.ts';
 import { openRemoteDisk } from './helpers.ts';
 import { ManualClock, MemoryDisk } from './memory/index.ts';
 import { MonitoredDisk } from './monitored-disk.ts';
-import type { Disk } from './ports.ts';
+import type { Disk, DiskFile } from './ports.ts';
 
 function setUp(below: Disk = new MemoryDisk()) {
   const clock = new ManualClock();
@@ -28,6 +28,24 @@ test('disk health: a pause of the process during a sync is not a stall', () => {
   assert.equal(health.condition, 'healthy');
   pass(1000);
   assert.equal(health.problem, 'the disk of /log is stalled');
+});
+
+test('disk health: a sync that preallocates a segment in many steps is stalled only when they stop', async () => {
+  const below = new MemoryDisk();
+  const open = below.open.bind(below);
+  below.open = async (_, mode) => Object.assign(await open('/file', mode), { writeDurably: async () => {} });
+  const { health, disk, pass } = setUp(below);
+  const [segment, other] = [await disk.open('/log/8', 'open-or-create'), await disk.open('/db/1', 'open-or-create')];
+  const writeSlowly = async (file: DiskFile): Promise<string> => {
+    for (let step = 0; step < 64; step++) {
+      await file.writeDurably?.(new Uint8Array(1), step);
+      pass(100);
+    }
+    return health.condition;
+  };
+  health.beginSync();
+  assert.equal(await writeSlowly(segment), 'healthy');
+  assert.equal(await writeSlowly(other), 'stalled');
 });
 
 test('disk health: a short run of slow syncs followed by idleness is not a slow disk', () => {

@@ -53,7 +53,7 @@ export class DiskHealth {
   #runningMs = 0;
   #observedMs: number;
   #syncs = 0;
-  /** When the oldest pending sync started, or when the previous one finished. */
+  /** When the oldest pending sync started, or when the disk last completed a sync or a step of one. */
   #syncSinceMs = 0;
   /** The start of the sync that is being sampled. Syncs that finish together yield one sample. */
   #sampledSinceMs: number | undefined;
@@ -158,6 +158,14 @@ export class DiskHealth {
     this.#samples.shift();
     this.#samples.push(latencyMs);
     this.#sampledSinceMs = undefined;
+  }
+
+  /**
+   * Records that a durable write to `path` has returned. A sync that must first preallocate a segment of the log consists
+   * of dozens of such writes, and each waits for a busy event loop. The disk is not stalled while they return.
+   */
+  wroteDurably(path: string): void {
+    if (path.startsWith(this.#options.logDirectory)) this.#syncSinceMs = this.#nowMs();
   }
 
   /** Discounts the time that the pending syncs have waited so far, because they wait for free space. */

@@ -32,6 +32,9 @@ const EXPLANATIONS: Readonly<Record<string, string>> = {
   EXDEV: 'source and target are on different file systems',
 };
 
+/** The units of a server make most directories read-only, which the operator cannot see from outside of the service. */
+const READ_ONLY_REMEDY = '; for a systemd service, the directory must be in ReadWritePaths';
+
 function explain(errno: string): string {
   const text = EXPLANATIONS[errno];
   return text === undefined ? errno : `${text} (${errno})`;
@@ -45,7 +48,7 @@ export class DiskError extends TesseraError {
   readonly path: string;
 
   constructor(operation: string, path: string, errno: string, cause?: unknown) {
-    super(`KV:Disk:${errno}`, `${operation} ${path}: ${explain(errno)}`, {
+    super(`KV:Disk:${errno}`, `${operation} ${path}: ${explain(errno)}${errno === 'EROFS' ? READ_ONLY_REMEDY : ''}`, {
       cause,
       details: { operation, path, errno },
     });

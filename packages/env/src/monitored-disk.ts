@@ -50,6 +50,10 @@ export class MonitoredDisk extends ObservedDisk {
     }
   }
 
+  protected override wroteDurably(path: string): void {
+    this.#options.health.wroteDurably(path);
+  }
+
   // HOT
   protected override readNow(file: DiskFile, target: Uint8Array, position: number): boolean {
     const { health, clock, inlineReads } = this.#options;

@@ -35,6 +35,8 @@ export interface TlsOptions {
   readonly material: () => TlsTexts;
   /** Server only: require a client certificate signed by `ca` (mutual TLS). */
   readonly requireClientCertificate?: boolean;
+  /** Server only: request a client certificate, but also admit clients without a valid one, who then have no names. */
+  readonly requestClientCertificate?: boolean;
   /** Client: the name to verify, when it is not the host. */
   readonly serverName?: string;
   /** The ALPN protocols to offer or accept. A server selects the first of its own that the client offers. */

@@ -9,9 +9,13 @@ export abstract class ObservedDisk extends DiskLayer {
   /** Implements `DiskFile.readNow` for a file of the underlying disk. */
   protected abstract readNow(file: DiskFile, target: Uint8Array, position: number): boolean;
 
+  /** Called when `DiskFile.writeDurably` has succeeded. */
+  protected wroteDurably(_path: string): void {}
+
   async open(path: string, mode: OpenMode): Promise<DiskFile> {
     const file = await this.observe('open', path, () => this.below.open(path, mode));
     const writeDurably = file.writeDurably?.bind(file);
+    const onWritten = (): void => this.wroteDurably(path);
     return {
       path: file.path,
       read: (target, position) => this.observe('read', path, () => file.read(target, position)),
@@ -22,7 +26,7 @@ export abstract class ObservedDisk extends DiskLayer {
       close: () => this.observe('close', path, () => file.close()),
       ...(file.readNow && { readNow: (target, position) => this.readNow(file, target, position) }),
       // Only a log writes this way, and its owner reports those syncs. It cannot do so from a blocked thread.
-      ...(writeDurably && { writeDurably: (bytes, position) => writeDurably(bytes, position, false) }),
+      ...(writeDurably && { writeDurably: (bytes, position) => writeDurably(bytes, position, false).then(onWritten) }),
     };
   }
 

@@ -72,7 +72,7 @@ class NodeListener implements Listener {
     const server = createTlsServer({
       ...TCP_OPTIONS,
       ...contextOptions(initial),
-      requestCert: tls.requireClientCertificate === true,
+      requestCert: tls.requireClientCertificate === true || tls.requestClientCertificate === true,
       rejectUnauthorized: tls.requireClientCertificate === true,
       handshakeTimeout: this.#silenceTimeoutMs,
       // The first entry that the client offers wins. Browsers offer both and need HTTP/1.1. gRPC clients offer only h2.

@@ -1,11 +1,13 @@
 import assert from 'node:assert/strict';
 import {
+  chmodSync,
   mkdirSync,
   mkdtempSync,
   readdirSync,
   readFileSync,
   renameSync,
   rmSync,
+  statSync,
   utimesSync,
   writeFileSync,
 } from 'node:fs';
@@ -53,6 +55,21 @@ test('log file: rotates at its size limit and keeps every line in order', async 
   );
   assert.equal(contents(directory).join(''), LINES.join(''));
   assert.match(readdirSync(directory).sort()[0] ?? '', /^store-\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d\.\d{3}\.log$/);
+});
+
+test('log file: a new file has the mode of its predecessor', { skip: process.platform === 'win32' }, async (t) => {
+  for (const mode of [0o600, 0o660]) {
+    const directory = temporaryDirectory(t);
+    const path = join(directory, 'store.log');
+    const file = open(directory);
+    chmodSync(path, mode);
+    file.reopen();
+    renameSync(path, `${path}.1`);
+    file.reopen();
+    await writeLines(file);
+    const modes = readdirSync(directory).map((name) => statSync(join(directory, name)).mode & 0o777);
+    assert.deepEqual(modes, Array(7).fill(mode));
+  }
 });
 
 test('log file: lines that are written during a rotation are kept', async (t) => {

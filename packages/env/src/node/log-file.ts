@@ -10,9 +10,9 @@
  * that a limit also applies to those from before it was set.
  */
 import { once } from 'node:events';
-import { realpathSync, statSync } from 'node:fs';
+import { chmodSync, existsSync, realpathSync, statSync, writeFileSync } from 'node:fs';
 import { readdir, rm, stat } from 'node:fs/promises';
-import { join, parse } from 'node:path';
+import { dirname, join, parse } from 'node:path';
 import { createStream } from 'rotating-file-stream';
 import { openLogDestination } from './logger.ts';
 
@@ -37,6 +37,9 @@ export class LogFile {
   #destination: ReturnType<typeof openLogDestination>;
   /** Negative infinity for a device or a pipe, which is never rotated. */
   #sizeBytes = 0;
+
+  /** The permissions of the open file, which its successor inherits. */
+  #mode = 0;
   #rotating: Promise<void> | undefined;
   #retryAtMs = 0;
   readonly #expiry: NodeJS.Timeout | undefined;
@@ -70,6 +73,7 @@ export class LogFile {
   reopen(): void {
     try {
       const previous = this.#destination;
+      this.#recreate();
       this.#destination = openLogDestination(this.#path);
       previous.end();
       this.#measure();
@@ -89,8 +93,17 @@ export class LogFile {
     this.#destination.end();
   }
 
+  /** Creates a missing file with the permissions of its predecessor, so that a private log is never readable. */
+  #recreate(): void {
+    if (existsSync(this.#path) || !existsSync(dirname(this.#path))) return;
+    writeFileSync(this.#path, '', { flag: 'a', mode: this.#mode });
+    // The umask has limited the mode of the new file.
+    chmodSync(this.#path, this.#mode);
+  }
+
   #measure(): void {
     const stats = statSync(this.#path);
+    this.#mode = stats.mode & 0o777;
     this.#sizeBytes = stats.isFile() && !this.#path.startsWith('/dev/') ? stats.size : Number.NEGATIVE_INFINITY;
   }
 
@@ -99,16 +112,18 @@ export class LogFile {
     // The file may have been renamed or truncated by another program.
     this.reopen();
     const { sizeBytesMax } = this.#rotation;
+    const mode = this.#mode;
     if (this.#sizeBytes < sizeBytesMax) return;
     const { dir, base, name, ext } = parse(realpathSync(this.#path));
     const stamp = (timeMs: number): string => new Date(timeMs).toISOString().slice(0, -1).replaceAll(':', '-');
     const stream = createStream(
       (rotated: { time: Date; index: number } | null) =>
         rotated === null ? base : `${name}-${stamp(rotated.time.getTime() + rotated.index - 1)}${ext}`,
-      { path: dir, size: `${sizeBytesMax}B` },
+      { path: dir, size: `${sizeBytesMax}B`, mode },
     );
     try {
       await once(stream.end(), 'close');
+      chmodSync(this.#path, mode);
     } finally {
       this.reopen();
     }
