@@ -25,13 +25,14 @@ async function userWithToken(
   return { user: { name, grants, commonNames, tokens: [record] }, token: tokenText(parts) };
 }
 
-function open(): Access {
+function open(expectsUsers = false): Access {
   return new Access({
     clock,
     random,
     log,
     clusterTokens: { accepted: [CLUSTER_TOKEN], onChange: () => undefined },
     clusterNames: ['store-1'],
+    expectsUsers,
   });
 }
 
@@ -39,6 +40,21 @@ const from = (authorization: string, commonName?: string, peerAddress = '10.0.0.
   authorization,
   commonName,
   peerAddress,
+});
+
+test('access: before the initial users exist, their credentials get an error that clients retry', async () => {
+  const access = open(true);
+  const { user, token } = await userWithToken('ann', ['ann']);
+  const outcomes = (): Promise<unknown[]> =>
+    Promise.all(
+      [from(token), from('', 'ann'), from(CLUSTER_TOKEN), from('', 'bob')].map(async (credentials) => {
+        const caller = await access.identify(credentials);
+        return caller instanceof Refusal ? caller.mayPass : caller.name;
+      }),
+    );
+  assert.deepEqual(await outcomes(), [true, true, 'cluster', true]);
+  access.update(encodeUsers([user]));
+  assert.deepEqual(await outcomes(), ['ann', 'ann', 'cluster', false]);
 });
 
 test('tokens: a hash matches only its secret and does not contain it', async () => {

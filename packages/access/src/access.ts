@@ -35,6 +35,8 @@ export interface AccessOptions {
   readonly clusterNames: readonly string[];
   /** Fetches the latest user list. Called for an unknown token, which may have just been created. Never rejects. */
   readonly refreshUsers?: () => Promise<void>;
+  /** Whether a user list is certain to arrive. Until it does, the credentials of users get a transient error. */
+  readonly expectsUsers?: boolean;
 }
 
 /** The credentials of a request. */
@@ -51,6 +53,7 @@ const WRONG_MAX = 10_000;
 const WAITING_MAX = 100;
 
 const WRONG = new Refusal('the token is wrong or was removed');
+const STARTING = new Refusal('the cluster is starting and has not created its users yet: try again', true);
 
 interface Known {
   readonly caller: Caller;
@@ -73,11 +76,13 @@ export class Access {
   /** Callers by user name, for users that authenticate by certificate or whose requests a server forwards. */
   readonly #byName = new Map<string, Caller>();
   readonly #listeners: (() => void)[] = [];
+  #isListPending: boolean;
   #waiting = 0;
   #last: Promise<unknown> = Promise.resolve();
 
   constructor(options: AccessOptions) {
     this.#options = options;
+    this.#isListPending = options.expectsUsers === true;
     this.#digestKey = options.random.fill(new Uint8Array(32));
     if (options.clusterTokens !== undefined) options.clusterTokens.onChange = () => this.#updateClusterTokens();
     this.#updateClusterTokens();
@@ -112,6 +117,7 @@ export class Access {
   /** Installs a user list in the format of `encodeUsers`. Existing callers get their new permissions or are revoked. */
   update(document: Uint8Array | undefined): void {
     this.#users = new Map(decodeUsers(document).map((user) => [user.name, user]));
+    this.#isListPending = false;
     this.#wrong.clear();
     for (const [digest, { caller, tokenId }] of this.#known) {
       const user = this.#users.get(caller.name);
@@ -133,6 +139,7 @@ export class Access {
     if (authorization !== '') return this.#byToken(credentials);
     if (commonName === '') return new Refusal('no token: this cluster requires authentication');
     if (this.#options.clusterNames.includes(commonName)) return this.#cluster;
+    if (this.#isListPending) return STARTING;
     const user = [...this.#users.values()].find(({ commonNames }) => commonNames.includes(commonName));
     if (user !== undefined) return this.byName(user.name);
     return new Refusal(`no token, and no user has the common name ${JSON.stringify(commonName)} of your certificate`);
@@ -154,6 +161,7 @@ export class Access {
     const digest = this.#digest(token);
     const server = this.#clusterByDigest.get(digest);
     if (server !== undefined) return server;
+    if (this.#isListPending) return STARTING;
     const known = this.#known.get(digest);
     if (known !== undefined) return known.caller;
     if (this.#wrong.has(digest)) return WRONG;

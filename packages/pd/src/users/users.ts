@@ -25,7 +25,9 @@ export class Users {
     if (!config['security.users']) return undefined;
     const { Access, GrpcGate, HttpGate, PD_ROUTES, PD_RULES } = await import('@tessera/access');
     const clusterNames = config['security.cluster-cn'];
-    const access = new Access({ clock, random, log, clusterTokens, clusterNames });
+    // The port opens before the first leader has created the initial users.
+    const expectsUsers = config['security.initial-users-path'] !== '';
+    const access = new Access({ clock, random, log, clusterTokens, clusterNames, expectsUsers });
     return new Users(access, new GrpcGate(access, PD_RULES), new HttpGate(access, PD_ROUTES));
   }
 
