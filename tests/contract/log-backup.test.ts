@@ -30,6 +30,7 @@ import { encodeBytes } from '@tessera/codec';
 import { openEmbedded } from '@tessera/embedded';
 import { createNodeEnv } from '@tessera/env/node';
 import { openStorage, StorageError, storageOf } from '@tessera/external-storage';
+import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import { PD } from '@tessera/proto/pdpb';
 import { pairsAt, writeHistory } from '../support/history.ts';
 import { makeKeyspace } from '../support/keyspaces.ts';
@@ -90,6 +91,11 @@ test('log backup: restores any timestamp since the full backup, across splits, a
   await source.close();
   source = await openDb('source');
   await note();
+  const flushed = await flushLog(source);
+  // `br log status` shows this key.
+  const [shown] = (await source.pd.call(MetaStorage.Get, { key: utf8('/tidb/br-stream/storage-checkpoint/all/1') }))
+    .kvs;
+  assert.ok(shown !== undefined && Buffer.from(shown.value).readBigUInt64BE() >= flushed.checkpoint);
   const { checkpoint } = await stopLog(source);
   const last = moments.at(-1);
   assert.ok(last !== undefined && checkpoint >= last.ts);

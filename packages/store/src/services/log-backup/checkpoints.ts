@@ -179,7 +179,7 @@ export class Checkpoints {
     }
     this.#savedPdKeys = pdKeys;
     await writeLogCheckpoint(storage, store.storeId, least);
-    await saveCheckpoint(pd, task, least);
+    await saveCheckpoint(pd, task, store.storeId, least);
   }
 
   /**

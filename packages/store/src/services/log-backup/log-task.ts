@@ -6,6 +6,7 @@
  *   /tidb/br-stream/ranges/TASK/START                the end of a range; both are encoded keys
  *   /tidb/br-stream/pause/TASK                       nothing is logged while this key exists
  *   /tidb/br-stream/checkpoint/TASK/central_global   u64, big-endian: the log is complete up to this timestamp
+ *   /tidb/br-stream/storage-checkpoint/TASK/STORE    u64: the checkpoint in the storage, which `br log status` shows
  *   /tidb/br-stream/last-error/TASK/STORE            backup.StreamBackupError
  */
 
@@ -58,8 +59,13 @@ export function tasksOf(pairs: readonly Pair[]): LogTask[] {
   return tasks.sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-export function saveCheckpoint(pd: PdClient, task: LogTask, ts: bigint): Promise<boolean> {
-  return changeLogTask(pd, task, [putLogKey(`checkpoint/${task.name}/central_global`, u64(ts))]);
+export function saveCheckpoint(pd: PdClient, task: LogTask, storeId: number, ts: bigint): Promise<boolean> {
+  const keys = [`checkpoint/${task.name}/central_global`, `storage-checkpoint/${task.name}/${storeId}`];
+  return changeLogTask(
+    pd,
+    task,
+    keys.map((key) => putLogKey(key, u64(ts))),
+  );
 }
 
 /** Asks PD whether the task still runs. A store may learn late that it was replaced. */
