@@ -16,7 +16,7 @@ const ZONE_LABEL = 'zone';
 const LOCAL_ADDRESS = /^(localhost|127\.[\d.]+|0\.0\.0\.0|\[::1?\])$/;
 
 /** Returns the index of the first label in which two stores differ, or -1. A missing label is no difference. */
-export function differsAt(a: StoreView, b: StoreView, labels: readonly string[]): number {
+function differsAt(a: StoreView, b: StoreView, labels: readonly string[]): number {
   return labels.findIndex((key) => {
     const x = labelOf(a, key);
     const y = labelOf(b, key);
@@ -35,6 +35,12 @@ export function hostOf(store: StoreView): string {
     HOSTS.set(store, host);
   }
   return host;
+}
+
+/** Whether two stores differ in one of `labels`. A store without the label `host` is on the host in its address. */
+export function areIsolated(a: StoreView, b: StoreView, labels: readonly string[]): boolean {
+  if (differsAt(a, b, labels) >= 0) return true;
+  return labels.includes(HOST_LABEL) && hostOf(a) !== '' && hostOf(b) !== '' && hostOf(a) !== hostOf(b);
 }
 
 /** Host names may repeat in different zones, and in different values of the `labels` that come before `host`. */

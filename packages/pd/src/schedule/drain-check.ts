@@ -1,7 +1,7 @@
 /** Decides whether a store can be removed: the remaining stores must be able to take all replicas that it holds. */
 
 import type { StoreView } from '../cluster/store-view.ts';
-import { differsAt } from '../placement/distance.ts';
+import { areIsolated } from '../placement/distance.ts';
 import type { Rule } from '../placement/rule.ts';
 import type { View } from './view.ts';
 
@@ -65,7 +65,7 @@ function domainCount(view: View, rule: Rule, stores: readonly StoreView[]): numb
   const chosen: StoreView[] = [];
   for (const store of stores) {
     if (view.rejectsPlacement(store, [], rule) !== undefined) continue;
-    if (labels.length === 0 || chosen.every((other) => differsAt(store, other, labels) >= 0)) chosen.push(store);
+    if (labels.length === 0 || chosen.every((other) => areIsolated(store, other, labels))) chosen.push(store);
     if (chosen.length === rule.count) break;
   }
   return chosen.length;

@@ -11,7 +11,7 @@ import type { RegionTree } from '../cluster/region-tree.ts';
 import type { StoreView } from '../cluster/store-view.ts';
 import { EXPLICIT_MAX_REPLICAS, type PdConfig } from '../config/items.ts';
 import type { Affinity } from '../placement/affinity-groups.ts';
-import { type DistanceBound, differsAt, distance, distanceLimit, hostOf, onSameHost } from '../placement/distance.ts';
+import { areIsolated, type DistanceBound, distance, distanceLimit, hostOf, onSameHost } from '../placement/distance.ts';
 import { allowsLeader, fitRegion, isSatisfied, type RegionFit, type RuleFit } from '../placement/fit.ts';
 import type { RegionLabels } from '../placement/region-labels.ts';
 import { defaultRule, mismatch, type Rule } from '../placement/rule.ts';
@@ -532,8 +532,6 @@ function isTooClose(
 ): boolean {
   const wanted = isolationLevel === '' ? -1 : locationLabels.indexOf(isolationLevel);
   if (wanted < 0) return false;
-  return others.some((other) => {
-    const level = differsAt(store, other, locationLabels);
-    return level < 0 || level > wanted;
-  });
+  const labels = locationLabels.slice(0, wanted + 1);
+  return others.some((other) => !areIsolated(store, other, labels));
 }

@@ -32,8 +32,9 @@ function stores(text: string): StoreView[] {
     return storeView({
       id: Number(id),
       state: state as StoreView['state'],
+      ...(host === 'unlabeled' && { address: '10.0.0.4:20160' }),
       labels: [
-        { key: 'host', value: host },
+        ...(host === 'unlabeled' ? [] : [{ key: 'host', value: host }]),
         { key: 'tessera-process', value: process },
       ],
       silentMs: state === 'Up' ? 0 : long === '+' ? 1e9 : 31 * 60_000,
@@ -129,6 +130,13 @@ const CASES: readonly (readonly [string, string, string, RegExp | string, Partia
     '1@a 2@b 3@a',
     '1* 2',
     /store 3 is not isolated by host$/,
+    { 'replication.isolation-level': 'host' },
+  ],
+  [
+    'missing, isolation demanded, and only the address of a store names its host',
+    '1@a 2@b 3@a 4@unlabeled',
+    '1* 2',
+    /^make-up-replica: add learner peer 100 on store 4/,
     { 'replication.isolation-level': 'host' },
   ],
   ['missing, best by host', '1@a 2@b 3@a 4@c', '1* 2', /^make-up-replica: add learner peer 100 on store 4/],
