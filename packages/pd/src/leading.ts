@@ -172,6 +172,8 @@ function build(parts: MemberParts, storage: PdStorage, clusterId: bigint, scope:
   const keys = new Keys(clusterId);
   const temporary = new TemporarySettings(storage, keys.temporaryConfig, clock, log);
   const settings = new Settings(config, storage, keys.config, temporary, log);
+  const setLogLevel = (level: string): void => (env.log as { setLevel?: (level: string) => void }).setLevel?.(level);
+  settings.onLogLevel = setLogLevel;
   const ids = new IdAllocator(storage, keys);
   const rules = () => storeRules(settings);
   const { lease } = group.log;
@@ -213,7 +215,7 @@ function build(parts: MemberParts, storage: PdStorage, clusterId: bigint, scope:
     watches: parts.watches,
     leaseClock: startLeases(storage, clock),
     limits: new CallLimits(storage, keys.callLimits, clock),
-    setLogLevel: (level) => (env.log as { setLevel?: (level: string) => void }).setLevel?.(level),
+    setLogLevel,
     metrics,
     profiles: parts.profiles,
     gate: parts.users?.http,

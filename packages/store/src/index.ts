@@ -7,9 +7,11 @@ export {
   ConfigError,
   configJson,
   defaultStoreConfig,
+  parseAddress,
   parseStoreConfig,
   sampleStoreConfig,
 } from './config/config.ts';
+export { configFileEditor } from './config/config-file.ts';
 export { openFilesMax } from './config/engine-options.ts';
 export { CONFIG_KEYS, type ConfigKey, type StoreConfig } from './config/items.ts';
 export { StoreError } from './core/common/store-ident.ts';

@@ -7,6 +7,7 @@ import { describeError, must, redactingLogger } from '@tessera/base';
 import { warnOfUnapplied } from '@tessera/base/config';
 import { type Env, endsWithin, withDescriptorRetries } from '@tessera/env';
 import { checkStoreConfig } from './config/config.ts';
+import { configFileEditor } from './config/config-file.ts';
 import type { StoreConfig } from './config/items.ts';
 import { followLogLevel } from './config/log-level.ts';
 import { OnlineConfig } from './config/online-config.ts';
@@ -106,10 +107,13 @@ async function openStore(
   const trust = await openTrust(bootOptions, options.pdClient, parts, background, saved?.clusterId);
   const { certificates, pd, isPdDown } = trust;
   const { configPath: path, overriddenKeys = [] } = options;
+  const memoryBytes = env.memory?.totalBytes;
   const online = new OnlineConfig(
     config,
-    env.memory?.totalBytes,
-    path === undefined ? undefined : { disk: env.disk, path, overriddenKeys },
+    memoryBytes,
+    path === undefined
+      ? undefined
+      : { path, overriddenKeys, save: options.saveConfig ?? configFileEditor(env.disk, path, memoryBytes) },
   );
   const observers = new Observers();
   const stopTime = new StopTime(env.clock, () => online.current['server.graceful-shutdown-timeout']);

@@ -291,6 +291,13 @@ export class LsmEngine implements KvEngine {
     this.#compactor.schedule();
   }
 
+  /** Changes the settings of the compactions that start from now on. */
+  setCompaction(changes: Required<Pick<LsmOptions, 'levelBaseBytes' | 'tableBytes' | 'garbage'>>): void {
+    Object.assign(this.options, changes);
+    this.options.levelSizes.setBaseBytes(changes.levelBaseBytes);
+    this.#compactor.schedule();
+  }
+
   signals(): EngineSignals {
     return signalsOf(this.#view.current, this.options);
   }

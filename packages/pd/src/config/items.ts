@@ -100,7 +100,9 @@ export const ITEMS = {
   'max-request-bytes': size(150 * MIB, { about: 'Maximum size of a gRPC request.', min: 1024 }),
 
   'log.level': text('info', {
-    about: 'Minimum level of log messages: debug, info, warn, error or fatal.',
+    about:
+      'Minimum level of log messages: debug, info, warn, error or fatal. An online change applies to the leader, and is not saved.',
+    ...ONLINE,
     oneOf: ['debug', 'info', 'warn', 'error', 'fatal'],
     spellings: { warning: 'warn', dpanic: 'fatal', panic: 'fatal' },
   }),

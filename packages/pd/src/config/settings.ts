@@ -12,6 +12,7 @@ import type { TemporarySettings, Values } from './temporary.ts';
 const SECTIONS = ['schedule', 'replication', 'pd-server', 'keyspace'];
 /** TiKV PD's names for temporary store limits: per-store limits here, and the defaults in `DEFAULT_LIMITS`. */
 const STORE_LIMIT = /^(add|remove)-peer-\d{1,16}$/;
+const LOG_LEVEL = 'log.level';
 const ISOLATION_LEVEL = 'replication.isolation-level';
 const DEFAULT_LIMITS: Readonly<Record<string, ConfigKey>> = {
   'default-add-peer': 'schedule.default-store-limit.add-peer',
@@ -32,6 +33,8 @@ export class Settings {
    * additional writes to commit with it.
    */
   onChange: (before: PdConfig, after: PdConfig) => readonly Write[] = () => [];
+  /** Applies a change of `log.level`. */
+  onLogLevel: (level: string) => void = () => undefined;
 
   constructor(config: PdConfig, storage: PdStorage, key: string, temporary: TemporarySettings, log: Logger) {
     this.#storage = storage;
@@ -79,13 +82,15 @@ export class Settings {
       const changes = readChanges(values);
       const held = Object.keys(changes).find((key) => key in this.#temporary.values);
       if (held !== undefined) throw new ConfigError(`need to clean up TTL first for ${held}`);
-      const changed = { ...this.#changed, ...changes };
+      // As in TiKV's PD, the log level belongs to this member and is not saved.
+      const { [LOG_LEVEL]: level, ...changed } = { ...this.#changed, ...changes };
       const next = applyChanges(this.#lasting, changes);
       const more = this.onChange(this.#lasting, next);
       await this.#storage.write([{ key: this.#key, value: JSON.stringify(changed) }, ...more]);
       this.#changed = changed;
       this.#lasting = next;
       this.#overlay = undefined;
+      if (level !== undefined) this.onLogLevel(next[LOG_LEVEL]);
     });
   }
 
@@ -101,6 +106,7 @@ export class Settings {
       const changes = readChanges(
         Object.fromEntries(others.map(([name, value]) => [DEFAULT_LIMITS[name] ?? name, value])),
       );
+      if (LOG_LEVEL in changes) throw new ConfigError(`${LOG_LEVEL} cannot be changed temporarily: omit ttlSecond`);
       // Throws if the combination of settings is invalid.
       applyChanges(this.current, changes);
       await this.#temporary.set({ ...changes, ...Object.fromEntries(rates) }, seconds);

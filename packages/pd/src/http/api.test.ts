@@ -150,6 +150,18 @@ test('http: regions by id, by key in hex and text, by store, and their statistic
   await f.close();
 });
 
+test('http: log.level changes online, as TiDB requests it, until the member stops', async () => {
+  const levels: string[] = [];
+  const log = { child: () => log, setLevel: (level: string) => void levels.push(level) };
+  const f = await Fixture.start({}, log);
+  const shown = async (): Promise<unknown> => ((await json(f, `${V1}/config`))['log'] as Json)['level'];
+  assert.equal((await f.http(`${V1}/config`, 'POST', { 'log.level': 'warn' })).status, 200);
+  assert.deepEqual([levels, await shown()], [['warn'], 'warn']);
+  await f.restart();
+  assert.equal(await shown(), 'info');
+  await f.close();
+});
+
 test('http: online changes are validated and override the file after a restart', async () => {
   const f = await Fixture.bootstrapped();
   const post = (body: unknown, path = 'config') => f.http(`${V1}/${path}`, 'POST', body);

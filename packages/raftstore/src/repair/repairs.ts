@@ -90,7 +90,7 @@ export class Repairs {
     this.#store = store;
     this.#transport = transport;
     this.#source = new RangeSource(store);
-    this.#limiter = new RateLimiter(store.env.clock, store.config.snapshotBytesPerSecond);
+    this.#limiter = new RateLimiter(store.env.clock, () => store.config.snapshotBytesPerSecond);
     const { damage } = store.engine;
     if (damage !== undefined) damage.explain = (range) => this.#explain(range);
   }

@@ -6,23 +6,24 @@ const BURST_MS = 100;
 
 export class RateLimiter {
   readonly #clock: Clock;
-  readonly #bytesPerSecond: number;
+  readonly #bytesPerSecond: () => number;
   /** The budget is used up until this time. */
   #freeAtMs = Number.NEGATIVE_INFINITY;
   /** The wake-up callbacks of the waiting callers. */
   readonly #wakes = new Set<() => void>();
   #closed = false;
 
-  constructor(clock: Clock, bytesPerSecond: number) {
+  /** A function is called for each request, so that the rate can change. */
+  constructor(clock: Clock, bytesPerSecond: number | (() => number)) {
     this.#clock = clock;
-    this.#bytesPerSecond = bytesPerSecond;
+    this.#bytesPerSecond = typeof bytesPerSecond === 'number' ? () => bytesPerSecond : bytesPerSecond;
   }
 
   /** Resolves when the limit allows these bytes, in FIFO order. */
   async take(bytes: number): Promise<void> {
     if (this.#closed) return;
     const nowMs = this.#clock.monotonicMs();
-    this.#freeAtMs = Math.max(this.#freeAtMs, nowMs - BURST_MS) + (bytes * 1000) / this.#bytesPerSecond;
+    this.#freeAtMs = Math.max(this.#freeAtMs, nowMs - BURST_MS) + (bytes * 1000) / this.#bytesPerSecond();
     if (this.#freeAtMs > nowMs) await this.#sleep(this.#freeAtMs - nowMs);
   }
 

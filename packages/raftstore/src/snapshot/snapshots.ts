@@ -97,8 +97,8 @@ export class Snapshots {
     this.#options = options;
     const { env, config } = options;
     this.#sendQueue = new SnapshotSendQueue(config.electionTicks);
-    this.#writeLimiter = new RateLimiter(env.clock, config.snapshotBytesPerSecond);
-    this.#sendLimiter = new RateLimiter(env.clock, config.snapshotBytesPerSecond);
+    this.#writeLimiter = new RateLimiter(env.clock, () => config.snapshotBytesPerSecond);
+    this.#sendLimiter = new RateLimiter(env.clock, () => config.snapshotBytesPerSecond);
   }
 
   get sendingCount(): number {

@@ -5,7 +5,7 @@
 import { decodeTextFile, utf8 } from '@tessera/base';
 import { readToml } from '@tessera/base/config';
 import { type Disk, replaceFile } from '@tessera/env';
-import { CONFIG, ConfigError, normalizeKey, parseStoreConfig } from './config.ts';
+import { CONFIG, ConfigError, canonicalKey, normalizeKey, parseStoreConfig } from './config.ts';
 import type { ConfigKey, StoreConfig } from './items.ts';
 
 /** Returns `toml` with `key` set to `value`. */
@@ -23,7 +23,7 @@ export function withConfigValue(toml: string, key: ConfigKey, value: unknown): s
     if (header !== null) at = normalizeKey((header[1] as string).trim());
     const assigned = /^(\s*)([\w.-]+)\s*=/.exec(line);
     const path = assigned === null ? undefined : (at === '' ? '' : `${at}.`) + normalizeKey(assigned[2] as string);
-    if (path === key) {
+    if (path !== undefined && canonicalKey(path) === key) {
       const comment = /\s#[^"'\]}]*$/.exec(line)?.[0] ?? '';
       lines[i] = `${assigned?.[1]}${assigned?.[2]} = ${CONFIG.toml(key, value)}${comment}`;
       return `${lines.join('\n')}\n`;
@@ -33,6 +33,20 @@ export function withConfigValue(toml: string, key: ConfigKey, value: unknown): s
   if (endOfSection === -1 && section !== '') lines.push('', `[${section}]`, setting);
   else lines.splice(endOfSection + 1, 0, setting);
   return `${lines.join('\n').replace(/^\n/, '')}\n`;
+}
+
+/** Returns a function that saves changes in the file. Its edits run one after another, so that none overwrites another. */
+export function configFileEditor(
+  disk: Disk,
+  path: string,
+  memoryBytes: number | undefined,
+): (changes: ReadonlyMap<ConfigKey, unknown>) => Promise<void> {
+  let last: Promise<unknown> = Promise.resolve();
+  return (changes) => {
+    const editing = last.then(() => updateConfigFile(disk, path, changes, memoryBytes));
+    last = editing.catch(() => undefined);
+    return editing;
+  };
 }
 
 /** Sets `changes` in the file at `path`. Throws {@link ConfigError} or DiskError and leaves the file as it was. */

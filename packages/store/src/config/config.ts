@@ -15,7 +15,7 @@ import {
 } from '@tessera/base/config';
 import { masterKeyProblem } from '@tessera/encryption';
 import { MIB } from './item-kinds.ts';
-import { CONFIG_KEYS, ITEMS, type StoreConfig } from './items.ts';
+import { CONFIG_KEYS, type ConfigKey, ITEMS, type StoreConfig } from './items.ts';
 
 export class ConfigError extends TesseraError {
   override name = 'ConfigError';
@@ -30,19 +30,28 @@ export function normalizeKey(path: string): string {
   return path.replaceAll('_', '-');
 }
 
+/** The names that TiKV has deprecated, and their replacements. */
+const ALIASES: Readonly<Record<string, ConfigKey>> = {
+  'log-level': 'log.level',
+  'log-file': 'log.file.filename',
+  'log-format': 'log.format',
+  'raftstore.region-max-size': 'coprocessor.region-max-size',
+  'raftstore.region-split-size': 'coprocessor.region-split-size',
+  'server.snap-max-write-bytes-per-sec': 'server.snap-io-max-bytes-per-sec',
+};
+
+/** Like {@link normalizeKey}, but also replaces a deprecated name. */
+export function canonicalKey(path: string): string {
+  const key = normalizeKey(path);
+  return Object.hasOwn(ALIASES, key) ? (ALIASES[key] as string) : key;
+}
+
 export const CONFIG = new ConfigTable(ITEMS, {
   fault: (path, problem) => new ConfigError(`${path}: ${problem}`),
   normalize: normalizeKey,
   // Durations that have already been converted to milliseconds are read by the same code.
   bareDurations: true,
-  aliases: {
-    'log-level': 'log.level',
-    'log-file': 'log.file.filename',
-    'log-format': 'log.format',
-    'raftstore.region-max-size': 'coprocessor.region-max-size',
-    'raftstore.region-split-size': 'coprocessor.region-split-size',
-    'server.snap-max-write-bytes-per-sec': 'server.snap-io-max-bytes-per-sec',
-  },
+  aliases: ALIASES,
 });
 
 /** This assumes about 100 bytes per key-value pair. */
@@ -113,7 +122,7 @@ function configOf(document: TomlTable, changes: Readonly<Record<string, unknown>
 }
 
 /** Derives the other region limits from `region-split-size` and `region-split-keys`, as TiKV does. */
-function regionLimits(values: Partial<StoreConfig>): Partial<StoreConfig> {
+export function regionLimits(values: Partial<StoreConfig>): Partial<StoreConfig> {
   const { 'coprocessor.region-split-size': bytes, 'coprocessor.region-split-keys': keys } = values;
   const splitKeys = keys ?? (bytes === undefined ? undefined : Math.max(2, Math.floor((bytes / MIB) * KEYS_PER_MIB)));
   return {

@@ -119,12 +119,12 @@ export const ITEMS = {
   'rocksdb.defaultcf.max-bytes-for-level-base': size(
     256 * MIB,
     'Target size of the level into which level 0 is compacted. It applies to all column families.',
-    { min: MIB, ...WAS_IGNORED },
+    { min: MIB, ...WAS_IGNORED, ...ONLINE },
   ),
   'rocksdb.defaultcf.target-file-size-base': size(
     8 * MIB,
     'Target size of the SST files that compactions write. It applies to all column families.',
-    { min: 64 * KIB, max: 1024 * MIB, ...WAS_IGNORED },
+    { min: 64 * KIB, max: 1024 * MIB, ...WAS_IGNORED, ...ONLINE },
   ),
   'rocksdb.defaultcf.dynamic-level-bytes': dynamicLevelBytes('default'),
   'rocksdb.writecf.dynamic-level-bytes': dynamicLevelBytes('write'),
@@ -392,24 +392,26 @@ export const ITEMS = {
   'coprocessor.region-max-size': size(
     144 * MIB,
     'Split a region when it exceeds this size. The default is 1.5 times region-split-size.',
-    { min: 4096 },
+    { min: 4096, ...ONLINE },
   ),
   'coprocessor.region-split-size': size(
     96 * MIB,
     'Target size of the regions that a split creates. The default in TiKV is 256MB.',
-    { min: 1024 },
+    { min: 1024, ...ONLINE },
   ),
   'coprocessor.region-max-keys': integer(
     1_440_000,
     'Split a region when it has more than this many transactional keys. Raw keys are not counted.',
-    { min: 4 },
+    { min: 4, ...ONLINE },
   ),
   'coprocessor.region-split-keys': integer(960_000, 'Target number of keys in the regions that a split creates.', {
     min: 2,
+    ...ONLINE,
   }),
   'coprocessor.batch-split-limit': integer(10, 'Maximum number of split keys in one split of a region.', {
     min: 1,
     max: 1024,
+    ...ONLINE,
   }),
 
   ...SPLIT_ITEMS,

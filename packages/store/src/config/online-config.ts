@@ -4,16 +4,14 @@
  */
 import { describeError } from '@tessera/base';
 import { ignoredKeyGroup, unkeptPromises } from '@tessera/base/config';
-import type { Disk } from '@tessera/env';
-import { CONFIG, ConfigError, checkStoreConfig, normalizeKey, unknownKey } from './config.ts';
-import { updateConfigFile } from './config-file.ts';
+import { CONFIG, ConfigError, canonicalKey, checkStoreConfig, regionLimits, unknownKey } from './config.ts';
 import { effectiveConfig } from './effective-config.ts';
 import type { ConfigKey, StoreConfig } from './items.ts';
 
 /** Where online changes are saved. */
 export interface ConfigFile {
-  readonly disk: Disk;
   readonly path: string;
+  readonly save: (values: ReadonlyMap<ConfigKey, unknown>) => Promise<void>;
   /** The keys for which command-line flags override the file. */
   readonly overriddenKeys: readonly string[];
 }
@@ -24,8 +22,7 @@ export class OnlineConfig {
   #config: StoreConfig;
   readonly #memoryBytes: number | undefined;
   readonly #file: ConfigFile | undefined;
-  /** Edits of the file run one after another, so that none overwrites another. */
-  #lastEdit: Promise<unknown> = Promise.resolve();
+
   readonly #appliers: ((config: StoreConfig) => void)[] = [];
 
   /** `memoryBytes` is the memory of the machine, for sizes that are given as a percentage. */
@@ -54,7 +51,7 @@ export class OnlineConfig {
   update(change: Readonly<Record<string, unknown>>): ReadonlyMap<ConfigKey, unknown> {
     const values = new Map<ConfigKey, unknown>();
     for (const [name, value] of Object.entries(change)) {
-      const key = normalizeKey(name);
+      const key = canonicalKey(name);
       if (!CONFIG.has(key)) {
         const group = ignoredKeyGroup('store', key);
         if (group === undefined) throw unknownKey(key);
@@ -63,7 +60,12 @@ export class OnlineConfig {
       if (CONFIG.item(key).online !== true) throw new ConfigError(`${key}: can not be changed while running`);
       values.set(key, CONFIG.read(key, value, this.#memoryBytes));
     }
-    this.#config = checkStoreConfig({ ...this.#config, ...Object.fromEntries(values) });
+    const configuredKeys = [...new Set([...this.#config.configuredKeys, ...values.keys()])];
+    const next: StoreConfig = { ...this.#config, ...Object.fromEntries(values), configuredKeys };
+    // The limits that were not set follow the size of a region, as they will at the next start.
+    const given = Object.fromEntries(Object.entries(next).filter(([key]) => configuredKeys.includes(key)));
+    const isResized = values.has('coprocessor.region-split-size') || values.has('coprocessor.region-split-keys');
+    this.#config = checkStoreConfig({ ...next, ...(isResized && regionLimits(given)), ...given });
     for (const apply of this.#appliers) apply(this.#config);
     return values;
   }
@@ -73,7 +75,7 @@ export class OnlineConfig {
    * Returns a warning for each respect in which the change is not both effective and permanent.
    */
   async change(change: Readonly<Record<string, unknown>>, isPermanent: boolean): Promise<string[]> {
-    const entries = Object.entries(change).map(([name, value]) => [normalizeKey(name), value] as const);
+    const entries = Object.entries(change).map(([name, value]) => [canonicalKey(name), value] as const);
     const skipped = entries.filter(
       ([key, value]) =>
         !CONFIG.has(key) &&
@@ -91,11 +93,9 @@ export class OnlineConfig {
   /** Returns the reason why the next start will not have these values, if there is one. */
   async #persist(values: ReadonlyMap<ConfigKey, unknown>): Promise<string | undefined> {
     if (this.#file === undefined) return 'the store has no configuration file of its own';
-    const { disk, path, overriddenKeys } = this.#file;
-    const editing = this.#lastEdit.then(() => updateConfigFile(disk, path, values, this.#memoryBytes));
-    this.#lastEdit = editing.catch(() => undefined);
+    const { path, save, overriddenKeys } = this.#file;
     try {
-      await editing;
+      await save(values);
     } catch (error) {
       return `it cannot be saved: ${describeError(error)}`;
     }

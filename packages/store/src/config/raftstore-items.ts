@@ -40,6 +40,7 @@ export const RAFTSTORE_ITEMS = {
     {
       min: SECOND,
       max: 24 * HOUR,
+      ...ONLINE,
     },
   ),
   'raftstore.split-region-check-tick-interval': duration(
@@ -48,6 +49,7 @@ export const RAFTSTORE_ITEMS = {
     {
       min: 100,
       max: HOUR,
+      ...ONLINE,
     },
   ),
   'raftstore.merge-check-tick-interval': duration(
@@ -56,6 +58,7 @@ export const RAFTSTORE_ITEMS = {
     {
       min: 10,
       max: HOUR,
+      ...ONLINE,
     },
   ),
   'raftstore.merge-max-log-gap': integer(
@@ -64,10 +67,12 @@ export const RAFTSTORE_ITEMS = {
     {
       min: 1,
       max: 10_000,
+      ...ONLINE,
     },
   ),
   'raftstore.region-split-check-diff': size(6 * MIB, 'Check a region for a split after it has grown by this amount.', {
     min: 1,
+    ...ONLINE,
   }),
   'raftstore.raft-base-tick-interval': duration(
     100,
@@ -108,26 +113,29 @@ export const RAFTSTORE_ITEMS = {
   'raftstore.raft-log-gc-tick-interval': duration(3 * SECOND, 'Interval at which raft logs are truncated.', {
     min: 10,
     max: HOUR,
+    ...ONLINE,
   }),
   'raftstore.raft-log-gc-threshold': integer(
     50,
     'Minimum number of fully replicated entries that triggers the truncation of a raft log.',
-    { min: 1 },
+    { min: 1, ...ONLINE },
   ),
   'raftstore.max-snapshot-file-raw-size': size(100 * MIB, 'Maximum amount of data in one file of a raft snapshot.', {
     min: 1024,
+    ...ONLINE,
   }),
   'raftstore.leader-transfer-max-log-lag': integer(
     128,
     'Maximum number of entries by which the target of a leader transfer may lag.',
     {
       min: 10,
+      ...ONLINE,
     },
   ),
   'raftstore.raft-log-gc-count-limit': integer(
     196_608,
     'Maximum number of raft log entries that are retained for a lagging replica. A replica that lags further needs a snapshot.',
-    { min: 1 },
+    { min: 1, ...ONLINE },
   ),
   'raftstore.raft-max-size-per-msg': size(MIB, 'Maximum total size of the entries in one raft message.', {
     min: 1024,
@@ -155,36 +163,39 @@ export const RAFTSTORE_ITEMS = {
     "Minimum number of tombstones in a region's worth of data that triggers a compaction. See also region-compact-tombstones-percent.",
     {
       min: 1,
+      ...ONLINE,
     },
   ),
   'raftstore.region-compact-tombstones-percent': integer(
     30,
     'Minimum percentage of tombstones in an SST file that triggers its compaction. See also region-compact-min-tombstones.',
-    { min: 1, max: 100 },
+    { min: 1, max: 100, ...ONLINE },
   ),
   'raftstore.region-compact-min-redundant-rows': integer(
     50_000,
     "Minimum number of obsolete MVCC versions in a region's worth of data that triggers a compaction. See also region-compact-redundant-rows-percent.",
     {
       min: 1,
+      ...ONLINE,
     },
   ),
   'raftstore.region-compact-redundant-rows-percent': integer(
     20,
     'Minimum percentage of obsolete MVCC versions in an SST file that triggers its compaction. See also region-compact-min-redundant-rows.',
-    { min: 1, max: 100 },
+    { min: 1, max: 100, ...ONLINE },
   ),
   'raftstore.consistency-check-interval': duration(
     0,
     'Interval at which the replicas of one region are compared by checksum. 0s disables the consistency check.',
     {
       max: 24 * HOUR,
+      ...ONLINE,
     },
   ),
   'raftstore.evict-cache-on-memory-ratio': float(
     0.1,
     'When memory usage is near the high-water mark, evict the raft entry cache if it takes at least this fraction of the memory.',
-    { min: 0, max: 1 },
+    { min: 0, max: 1, ...ONLINE },
   ),
   'raftstore.raft-entry-max-size': size(
     8 * MIB,

@@ -68,7 +68,7 @@ export const SERVER_ITEMS = {
   'server.reject-messages-on-memory-ratio': float(
     0.2,
     'When memory usage is above the high-water mark, reject raft appends if entries take at least this fraction of the memory. 0 disables this.',
-    { min: 0, max: 1 },
+    { min: 0, max: 1, ...ONLINE },
   ),
   'server.end-point-max-concurrency': integer(
     4,
@@ -105,20 +105,22 @@ export const SERVER_ITEMS = {
   'server.concurrent-send-snap-limit': integer(32, 'Maximum number of raft snapshots that are sent concurrently.', {
     min: 1,
     max: 1024,
+    ...ONLINE,
   }),
   'server.snap-io-max-bytes-per-sec': size(
     100 * MIB,
     'Maximum total throughput for writing and sending raft snapshots, in bytes per second.',
-    { min: 1024 },
+    { min: 1024, ...ONLINE },
   ),
   'server.snap-min-ingest-size': size(
     2 * MIB,
     'Minimum size of a raft snapshot that is installed by SST ingestion. A smaller one is applied as a single write.',
-    { min: 0 },
+    { min: 0, ...ONLINE },
   ),
   'server.concurrent-recv-snap-limit': integer(32, 'Maximum number of raft snapshots that are received concurrently.', {
     min: 1,
     max: 1024,
+    ...ONLINE,
   }),
   'resource-control.enabled': flag(true, 'Share the capacity of an overloaded store among resource groups.', ONLINE),
 } as const;

@@ -26,12 +26,16 @@ export interface LevelSettings {
 const LAST = LEVELS - 1;
 
 export class LevelSizes {
-  readonly #settings: LevelSettings;
+  #settings: LevelSettings;
   /** The sizes that levels may keep from startup, by column family and by height above the deepest occupied level. */
   #inherited: number[][] = COLUMN_FAMILIES.map(() => []);
 
   constructor(settings: LevelSettings) {
     this.#settings = settings;
+  }
+
+  setBaseBytes(levelBaseBytes: number): void {
+    this.#settings = { ...this.#settings, levelBaseBytes };
   }
 
   /** Records the sizes at startup. What exceeds even the static targets is a backlog, and is due immediately. */

@@ -22,7 +22,7 @@ export function listenGrpc(
 
 /**
  * Returns undefined if `server.status-addr` is empty. Client certificates are required only if their names are
- * checked.
+ * checked. With users they are always requested, because TiDB and BR have no other credentials.
  */
 export async function listenStatus(
   env: Env,
@@ -34,7 +34,8 @@ export async function listenStatus(
   if (address === '') return undefined;
   const hasNames = config['security.users'] && config['security.cluster-token-path'] === '';
   const requireClientCertificate = hasNames || certificates?.allowedNames.isRestricted === true;
-  const tls = certificates && { material: certificates.material, requireClientCertificate };
+  const requestClientCertificate = config['security.users'];
+  const tls = certificates && { material: certificates.material, requireClientCertificate, requestClientCertificate };
   return await listen(env, 'server.status-addr', address, tls, { onHttpRequest });
 }
 

@@ -12,7 +12,7 @@ import { type Disk, DiskError, replaceFile } from '@tessera/env';
 import * as metapb from '@tessera/proto/metapb';
 import type { StorageApi } from '@tessera/storage';
 
-const FILE = 'store-ident.json';
+export const IDENT_FILE = 'store-ident.json';
 const FORMAT = 3;
 /** Format 3 without a checksum. It can still be read. */
 const FORMAT_UNCHECKED = 2;
@@ -52,12 +52,12 @@ export function regionOf(storeId: number, region: IdentRegion): metapb.Region {
 export async function writeIdent(disk: Disk, dataDir: string, ident: StoreIdent): Promise<void> {
   const content = { format: FORMAT, ...ident, clusterId: String(ident.clusterId) };
   const text = JSON.stringify({ ...content, checksum: checksumOf(content) }, undefined, 2);
-  await replaceFile(disk, `${dataDir}/${FILE}`, utf8(`${text}\n`));
+  await replaceFile(disk, `${dataDir}/${IDENT_FILE}`, utf8(`${text}\n`));
 }
 
 /** Returns undefined if the file does not exist. Throws {@link StoreError} if it is invalid. */
 export async function readIdent(disk: Disk, dataDir: string): Promise<StoreIdent | undefined> {
-  const path = `${dataDir}/${FILE}`;
+  const path = `${dataDir}/${IDENT_FILE}`;
   let bytes: Uint8Array;
   try {
     bytes = await disk.readFile(path);

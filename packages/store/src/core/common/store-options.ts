@@ -2,6 +2,7 @@
 import type { Logger } from '@tessera/base';
 import type { KvEngine } from '@tessera/engine';
 import type { PdClient } from '@tessera/pd-client';
+import type { ConfigKey } from '../../config/items.ts';
 
 export interface StoreOptions {
   /** Defaults to the LSM engine in the data directory. The caller must close an engine that it supplies. */
@@ -10,6 +11,8 @@ export interface StoreOptions {
   readonly pdClient?: PdClient;
   /** The file to which POST /config persists changes. */
   readonly configPath?: string;
+  /** Saves changes in that file. The default edits it directly, which is safe only if no other store shares it. */
+  readonly saveConfig?: (values: ReadonlyMap<ConfigKey, unknown>) => Promise<void>;
   /** The keys for which the caller overrides that file. POST /config warns that a change of them will not last. */
   readonly overriddenKeys?: readonly string[];
   /** Applies `log.level`. Defaults to setting the level of the logger in `env`, if that logger supports it. */

@@ -52,15 +52,9 @@ export class EngineGc {
 
   /** The options to pass to `LsmEngine.open`. */
   get engineOptions(): Pick<LsmOptions, 'policy' | 'garbage'> {
-    const config = this.#config;
     return {
       policy: { module: mvccPolicy, settings: () => this.#settings() },
-      garbage: {
-        tombstonesMin: config['raftstore.region-compact-min-tombstones'] / TABLES_PER_REGION,
-        tombstonesPercent: config['raftstore.region-compact-tombstones-percent'],
-        redundantMin: config['raftstore.region-compact-min-redundant-rows'] / TABLES_PER_REGION,
-        redundantPercent: config['raftstore.region-compact-redundant-rows-percent'],
-      },
+      garbage: garbageOptions(this.#config),
     };
   }
 
@@ -155,4 +149,14 @@ export class EngineGc {
         this.#check();
       });
   }
+}
+
+/** Returns the thresholds at which an SST file is compacted for its garbage. */
+export function garbageOptions(config: StoreConfig): NonNullable<LsmOptions['garbage']> {
+  return {
+    tombstonesMin: config['raftstore.region-compact-min-tombstones'] / TABLES_PER_REGION,
+    tombstonesPercent: config['raftstore.region-compact-tombstones-percent'],
+    redundantMin: config['raftstore.region-compact-min-redundant-rows'] / TABLES_PER_REGION,
+    redundantPercent: config['raftstore.region-compact-redundant-rows-percent'],
+  };
 }

@@ -25,7 +25,7 @@ import type { Observers } from '../common/observers.ts';
 import type { StopTime } from '../common/stop-time.ts';
 import { StoreError, type StoreIdent } from '../common/store-ident.ts';
 import { EngineFlush } from './engine-flush.ts';
-import { EngineGc } from './engine-gc.ts';
+import { EngineGc, garbageOptions } from './engine-gc.ts';
 
 export interface Replication extends OpenedRaftStore {
   readonly engine: KvEngine;
@@ -85,8 +85,8 @@ export async function openReplication(options: ReplicationOptions, parts: AsyncD
   const flush = new EngineFlush(env, log.child({ name: 'flush' }), engine);
   online.subscribe((changed) => {
     flush.every(changed['storage.flush-interval']);
-    store.config.entryBytesMax = changed['raftstore.raft-entry-max-size'];
-    store.config.memtablesMax = stallingMemtables(changed);
+    // Raftstore reads its online settings at each use, and the other settings cannot have changed.
+    Object.assign(store.config, raftstoreConfig(changed), { memtablesMax: stallingMemtables(changed) });
   });
   parts.defer(async () => {
     flush.close();
@@ -135,7 +135,11 @@ async function openEngine(
     defersCleanup: true,
   });
   env.descriptorCaches?.add(engine.options.disk);
-  online.subscribe((changed) => engine.setBlobs(blobSettings(changed)));
+  online.subscribe((changed) => {
+    const { levelBaseBytes, tableBytes } = levelOptions(changed);
+    engine.setCompaction({ levelBaseBytes, tableBytes, garbage: garbageOptions(changed) });
+    engine.setBlobs(blobSettings(changed));
+  });
   return engine;
 }
 
@@ -157,7 +161,6 @@ function raftLogOptions(config: StoreConfig) {
  */
 const LOG_TRIM_SHARE = 8;
 
-/** Maps TiKV's configuration keys to the settings of raftstore. */
 /**
  * Apply must not stall before flow control rejects writes, at twice its threshold, or throttling would end in a stall.
  * The engine holds at most 16 memtables.
@@ -166,6 +169,7 @@ function stallingMemtables(config: StoreConfig): number {
   return Math.min(15, Math.max(8, 2 * config['storage.flow-control.memtables-threshold']));
 }
 
+/** Maps TiKV's configuration keys to the settings of raftstore. */
 function raftstoreConfig(config: StoreConfig): Partial<RaftstoreConfig> {
   const tickMs = config['raftstore.raft-base-tick-interval'];
   return {

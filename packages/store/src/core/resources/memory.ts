@@ -54,8 +54,12 @@ export function guardMemory(
       memory,
       log,
       budget,
-      evictRatio: online.current['raftstore.evict-cache-on-memory-ratio'],
-      rejectRatio: online.current['server.reject-messages-on-memory-ratio'],
+      get evictRatio(): number {
+        return online.current['raftstore.evict-cache-on-memory-ratio'];
+      },
+      get rejectRatio(): number {
+        return online.current['server.reject-messages-on-memory-ratio'];
+      },
       users: {
         raftCacheBytes: () => raftLog.cache.bytes,
         raftBytes: () => store.replicas.memoryBytes,

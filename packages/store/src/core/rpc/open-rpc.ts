@@ -84,7 +84,9 @@ export function openRpc(storeContext: StoreContext, replication: Replicated): Rp
   registerRaftService(server, {
     store: () => store,
     log: log.child({ name: 'raft-server' }),
-    snapshotsMax: config['server.concurrent-recv-snap-limit'],
+    get snapshotsMax(): number {
+      return online.current['server.concurrent-recv-snap-limit'];
+    },
     peerStreams,
     background,
   });

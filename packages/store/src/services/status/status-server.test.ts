@@ -238,3 +238,28 @@ test('config change: without a configuration file, a change lasts until the stor
   const shown = await alone.env.network.request(`http://${statusAddress}/config`, { method: 'GET' });
   assert.equal(JSON.parse(fromUtf8(shown.body)).storage['max-key-size'], 7);
 });
+
+test('config change: a smaller region size splits regions, and the limits that were not set follow it', async (t) => {
+  const own = new TestCluster();
+  t.after(() => own.close());
+  await own.startPd();
+  const url = `http://${(await own.startStore({ 'coprocessor.region-max-keys': 5000 })).statusAddress}/config`;
+  const change = {
+    'raftstore.region-split-size': '16KiB',
+    'raftstore.region-split-check-diff': '1KiB',
+    'raftstore.split-region-check-tick-interval': '100ms',
+  };
+  const { status } = await own.env.network.request(`${url}?persist=false`, {
+    method: 'POST',
+    body: JSON.stringify(change),
+  });
+  assert.equal(status, 200);
+  const { coprocessor } = JSON.parse(fromUtf8((await own.env.network.request(url, {})).body));
+  assert.deepEqual([coprocessor['region-max-size'], coprocessor['region-max-keys']], ['24KiB', 5000]);
+  const [client, context] = [own.client(), own.context()];
+  const put = (key: string, bytes: number) =>
+    client.unary(Tikv.RawPut, { context, key: utf8(key), value: new Uint8Array(bytes).fill(7) });
+  for (let i = 0; i < 40; i++) await put(`key-${i}`, 1000);
+  await own.advance(2000);
+  assert.notEqual((await put('key-0', 1)).regionError, undefined, 'the region has been split');
+});
