@@ -30,6 +30,28 @@ test('services: missing backups and disabled garbage collection are problems', a
   await f.close();
 });
 
+test('services: PD leaves GC to a TiDB that is down or in a keyspace, unless that keyspace has its own GC', async () => {
+  const f = await Fixture.assembledBy(createPd);
+  await f.http('/pd/api/v1/config', 'POST', { 'gc.enable': true });
+  await f.http('/pd/api/v2/keyspaces', 'POST', { name: 'shared' });
+  await f.http('/pd/api/v2/keyspaces', 'POST', { name: 'own', config: { gc_management_type: 'keyspace_level' } });
+  for (const [key, isLeft] of [
+    ['/tidb/ddl/global_schema_version', true],
+    ['/keyspaces/tidb/1/tidb/server/info/a', true],
+    ['/keyspaces/tidb/2/tidb/server/info/a', false],
+  ] as const) {
+    await f.call(MetaStorage.Put, { key: utf8(key), value: utf8('1') });
+    const { problems } = (await f.http('/dashboard/api/overview')).json as Overview;
+    assert.equal(
+      problems.some(({ what }) => what.includes('leaves garbage collection to TiDB')),
+      isLeft,
+      key,
+    );
+    await f.call(MetaStorage.Delete, { key: utf8(key) });
+  }
+  await f.close();
+});
+
 test('services: a copy into the database and a cutover from it appear in the events and the metrics', async () => {
   const f = await Fixture.assembledBy(createPd);
   const save = async (key: string, record: object): Promise<void> => {

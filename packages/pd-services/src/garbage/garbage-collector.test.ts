@@ -20,7 +20,9 @@ function fixture({ isEnabled = false, hasTidb = false, follows = false, minutes 
     config: () => ({ 'gc.enable': isEnabled, 'gc.life-time': 20 * MINUTE, 'gc.run-interval': minutes * MINUTE }),
     minResolvedTs: () => composeTimestamp(follows ? clock.wallMs() : state.resolvedMs, 0),
     hasTidb: () => state.hasTidb,
-    isOff: () => !isEnabled,
+    isLeftToTidb: () => state.hasTidb,
+    problem: () =>
+      isEnabled ? undefined : { what: 'Garbage collection is off.', todo: 'Run: config set gc.enable true' },
     connect: async () => {
       const call = async (what: string): Promise<void> => {
         calls.push(what);

@@ -11,7 +11,6 @@ import { describeError, isoTime, type Logger } from '@tessera/base';
 import { physicalMsOf } from '@tessera/codec';
 import type { Clock } from '@tessera/env';
 import type { PdConfig } from '@tessera/pd/core';
-import { GC_OFF } from './gc-status.ts';
 
 /** The client methods that the collector needs. */
 export interface Collecting {
@@ -32,10 +31,12 @@ export interface GarbageCollectorParts {
   readonly config: () => Pick<PdConfig, 'gc.enable' | 'gc.life-time' | 'gc.run-interval'>;
   /** Returns 0n until the stores have reported. */
   readonly minResolvedTs: () => bigint;
-  /** Whether the cluster has a TiDB server. TiDB runs its own GC and may retain versions for longer. */
+  /** Whether a TiDB server is running, which resolves old locks itself. */
   readonly hasTidb: () => boolean;
-  /** Whether nothing collects garbage in this cluster. */
-  readonly isOff: () => boolean;
+  /** Whether the safe point applies to data of TiDB, which runs its own GC and may retain versions for longer. */
+  readonly isLeftToTidb: () => boolean;
+  /** Returns why nothing collects garbage in this cluster, if that is the case. */
+  readonly problem: () => { readonly what: string; readonly todo: string } | undefined;
   readonly connect: () => Promise<Collecting>;
 }
 
@@ -69,9 +70,10 @@ export class GarbageCollector {
     const { clock, config, log } = this.#parts;
     const nowMs = clock.monotonicMs();
     const { 'gc.enable': isEnabled, 'gc.life-time': keepMs, 'gc.run-interval': intervalMs } = config();
-    if (nowMs >= this.#warningDueMs && this.#parts.isOff()) {
+    const problem = nowMs >= this.#warningDueMs ? this.#parts.problem() : undefined;
+    if (problem !== undefined) {
       this.#warningDueMs = nowMs + WARNING_INTERVAL_MS;
-      log.warn?.(`${GC_OFF.what} ${GC_OFF.todo}`);
+      log.warn?.(`${problem.what} ${problem.todo}`);
     }
     const isStalled = this.#isStalled(nowMs);
     const collects = !isStalled && isEnabled && nowMs - this.#collectedMs >= intervalMs;
@@ -100,9 +102,9 @@ export class GarbageCollector {
 
   /** If `keepMs` is undefined, the run only resolves locks. */
   async #run(keepMs: number | undefined): Promise<void> {
-    const { connect, log, hasTidb } = this.#parts;
-    if (hasTidb()) {
-      log.warn?.('gc.enable has no effect because TiDB runs garbage collection in this cluster');
+    const { connect, log, isLeftToTidb } = this.#parts;
+    if (keepMs !== undefined && isLeftToTidb()) {
+      log.info?.('gc.enable has no effect because TiDB runs garbage collection in this cluster');
       return;
     }
     const client = await connect();

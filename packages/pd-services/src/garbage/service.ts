@@ -3,7 +3,7 @@ import type { Problem } from '@tessera/dashboard/api';
 import { count, type PdService, type PdServiceHost } from '@tessera/pd/service-host';
 import { connectToOwnCluster } from '../own-client.ts';
 import { GarbageCollector } from './garbage-collector.ts';
-import { GC_OFF, hasTidb, isGcOff, uncollectedKeyspaces } from './gc-status.ts';
+import { gcProblem, hasTidb, isLeftToTidb, uncollectedKeyspaces } from './gc-status.ts';
 
 /** The interval at which the collector checks whether a run is due. */
 const TICK_MS = 10_000;
@@ -15,7 +15,8 @@ export const garbageCollection: PdService = (host) => {
     config: () => host.settings.current,
     minResolvedTs: () => host.minResolvedTs.cluster,
     hasTidb: () => hasTidb(host),
-    isOff: () => isGcOff(host),
+    isLeftToTidb: () => isLeftToTidb(host),
+    problem: () => gcProblem(host),
     connect: () => connectToOwnCluster(host, 'gc'),
   });
   host.every(TICK_MS, () => void collector.tick());
@@ -31,8 +32,9 @@ function keyspaceProblems(host: PdServiceHost): Problem[] {
 }
 
 function clusterProblems(host: PdServiceHost, isEmbedded: boolean): Problem[] {
-  if (!isGcOff(host)) return [];
-  if (!isEmbedded) return [{ level: 'warn', ...GC_OFF, link: '#/settings?find=gc.enable' }];
+  const problem = gcProblem(host);
+  if (problem === undefined) return [];
+  if (!isEmbedded) return [{ level: 'warn', ...problem, link: '#/settings?find=gc.enable' }];
   const todo = 'open() collects them while the application runs. With openEmbedded, set keepVersionsMs.';
   return [{ level: 'info', what: 'Old MVCC versions have not been garbage-collected in the last day.', todo }];
 }
