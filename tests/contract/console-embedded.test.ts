@@ -151,7 +151,7 @@ consoleTest('lists tables and pages through their rows', async (browser) => {
   const second = await browser.get<TableRows>(`${rows}&cursor=${first.next}`);
   assert.deepEqual([second.rows, second.next], [[['2', 'Grace Hopper', null, null, null]], undefined]);
   const { pairs } = await browser.get<KeyPage>(`keys?mode=txn&keyspace=${keyspace}`);
-  const shown = pairs.map(({ key }) => showKey(key, new Map([[summary.id, 'people']])));
+  const shown = pairs.map(({ key }) => showKey(key, { own: new Map([[summary.id, 'people']]), tidb: new Map() }));
   assert.deepEqual(shown.slice(-4), [
     'table people index 1 ("Ada")',
     'table people index 1 ("Grace Hopper")',

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { fromUtf8, utf8 } from '@tessera/base';
+import { encodeBytes } from '@tessera/codec';
 import { openEmbedded } from '@tessera/embedded';
 
 const URL_OF_KEYS = 'http://127.0.0.1:2379/dashboard/api/keys';
@@ -45,6 +46,63 @@ test('console: lists raw and transactional keys across all regions of a keyspace
       }
       assert.deepEqual(listed, keys);
     }
+  } finally {
+    rmSync(directory, { recursive: true, force: true });
+  }
+});
+
+test('console: the pages that scan keys and locks do not fail while transactions are writing their locks', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'tessera-console-'));
+  try {
+    await using db = await openEmbedded(directory);
+    let isDone = false;
+    const writers = Array.from({ length: 8 }, async (_, writer) => {
+      while (!isDone) await db.transaction(async (txn) => await txn.put(`key-${writer}`, 'v'));
+    });
+    const failures: string[] = [];
+    for (let round = 0; round < 10; round++) {
+      for (const url of [`${URL_OF_KEYS}?mode=txn`, URL_OF_KEYS.replace(/keys$/, 'locks')]) {
+        const { status, body } = await db.context.env.network.request(url, { timeoutMs: 60_000 });
+        if (status !== 200) failures.push(fromUtf8(body));
+      }
+    }
+    isDone = true;
+    await Promise.all(writers);
+    assert.deepEqual(failures, []);
+  } finally {
+    rmSync(directory, { recursive: true, force: true });
+  }
+});
+
+test("console: reads the names of tables, partitions and indexes from TiDB's catalog", async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'tessera-console-'));
+  try {
+    await using db = await openEmbedded(directory);
+    const keyOf = (hash: string, field: string): Uint8Array =>
+      Buffer.concat([utf8('m'), encodeBytes(utf8(hash)), utf8('\0\0\0\0\0\0\0h'), encodeBytes(utf8(field))]);
+    const orders = {
+      id: 1000,
+      name: { O: 'Orders' },
+      index_info: [{ id: 2, idx_name: { O: 'by_city' } }],
+      partition: { definitions: [{ id: 1001, name: { O: 'p0' } }] },
+    };
+    await db.transaction(async (txn) => {
+      await txn.put(keyOf('DBs', 'DB:2'), JSON.stringify({ id: 2, db_name: { O: 'shop' } }));
+      await txn.put(keyOf('DB:2', 'Table:1000'), JSON.stringify(orders));
+      await txn.put(keyOf('DB:2', 'TID:1000'), '30000');
+      await txn.put(keyOf('DB:2', 'Table:1'), 'not JSON');
+      for (let id = 200; id < 500; id++) {
+        await txn.put(keyOf('DB:2', `Table:${id}`), JSON.stringify({ id, name: { O: `t${id}` }, index_info: null }));
+      }
+    });
+    const url = URL_OF_KEYS.replace(/keys$/, 'tables/tidb');
+    const names = JSON.parse(fromUtf8((await db.context.env.network.request(url, { timeoutMs: 60_000 })).body));
+    assert.equal(names.length, 302);
+    assert.deepEqual(names.slice(0, 3), [
+      { id: 1000, name: 'shop.Orders', indexes: { 2: 'by_city' } },
+      { id: 1001, name: 'shop.Orders/p0', indexes: { 2: 'by_city' } },
+      { id: 200, name: 'shop.t200', indexes: {} },
+    ]);
   } finally {
     rmSync(directory, { recursive: true, force: true });
   }

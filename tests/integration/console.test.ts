@@ -92,6 +92,20 @@ test('console: every page shows, in light and dark, on a phone, and is accessibl
   await page.context().close();
 });
 
+test('console: a long address stays inside its tile', options, async () => {
+  const page = await open(`${url}#/events`, []);
+  await page.route('**/api/overview', async (route) => {
+    const overview = (await (await route.fetch()).json()) as object;
+    const copy = { source: 'https://pd0.primary.databases.svc.cluster.example:2379', lagMs: 0, isLoading: false };
+    await route.fulfill({ json: { ...overview, copy } });
+  });
+  await page.evaluate(`location.replace('#/overview')`);
+  await page.getByText('Read-only copy').waitFor();
+  const fits = "[...document.querySelectorAll('.tiles div')].every((tile) => tile.scrollWidth <= tile.clientWidth)";
+  assert.equal(await page.evaluate(fits), true);
+  await page.context().close();
+});
+
 test('console: a key is found, and changed once that is allowed, by keyboard alone', options, async () => {
   const complaints: string[] = [];
   const page = await open(`${url}#/keys`, complaints);

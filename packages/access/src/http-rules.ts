@@ -49,6 +49,7 @@ export const PD_ROUTES: HttpRules = table({
     GET /dashboard/api/settings/stores
     GET /dashboard/api/tables
     GET /dashboard/api/tables/rows
+    GET /dashboard/api/tables/tidb
     GET /metrics
     GET /pd/api/v1/admin/cluster/markers/pitr-restore-mode
     GET /pd/api/v1/admin/cluster/markers/snapshot-recovering

@@ -75,14 +75,9 @@ export class Inspector {
       },
     };
     const plan = { range: rangeOf(keys, range), reverse: false, limit, pageSize: limit };
-    const steps = walk(keys, plan, async ({ start, end }, pageLimit) => {
-      for (;;) {
-        const request = { startKey: start, endKey: end, lower: start, upper: end, limit: pageLimit, version };
-        const page = await this.#run(command, request, start, operation);
-        if (page !== 'blocked') return page;
-        // A prewrite holds its keys in memory until its locks are written, and blocks the whole scan for that long.
-        await operation.pause('txnLockFast', 'a transaction is writing its locks');
-      }
+    const steps = walk(keys, plan, ({ start, end }, pageLimit) => {
+      const request = { startKey: start, endKey: end, lower: start, upper: end, limit: pageLimit, version };
+      return this.#runUnblocked(command, request, start, operation);
     });
     const entries: InspectedEntry[] = [];
     for await (const { pairs } of steps) entries.push(...pairs);
@@ -112,9 +107,10 @@ export class Inspector {
     const { keys, commands } = this.#context;
     const operation = this.#context.operation('locks', options);
     const maxVersion = await this.#context.timestamp(operation);
-    const command: Command<Open<kvrpcpb.ScanLockRequestInit>, kvrpcpb.ScanLockResponse, LockPage> = {
+    const command: Command<Open<kvrpcpb.ScanLockRequestInit>, kvrpcpb.ScanLockResponse, LockPage | 'blocked'> = {
       ...commands.scanLock,
       output: ({ error, locks }, { region }) => {
+        if (error?.locked !== undefined) return 'blocked';
         if (error !== undefined) return keyFailure('KvScanLock', keys, error);
         return { locks: locks.map((lock) => this.#lockOf(lock)), region: region as CachedRegion };
       },
@@ -123,13 +119,27 @@ export class Inspector {
     let startKey = keys.storeKey(start);
     for (let scanned = 0; scanned < limits.regions; scanned++) {
       const request = { startKey, endKey: keys.end, maxVersion, limit: limits.locks - locks.length };
-      const page = await this.#run(command, request, startKey, operation);
+      const page = await this.#runUnblocked(command, request, startKey, operation);
       locks.push(...page.locks);
       if (locks.length >= limits.locks) break;
       startKey = keys.endOf(page.region.end);
       if (startKey.length === 0 || !startsWith(startKey, keys.start)) return { locks, isComplete: true };
     }
     return { locks, isComplete: false };
+  }
+
+  /** A prewrite holds its keys in memory until its locks are written, and blocks a whole scan for that long. */
+  async #runUnblocked<Request extends RegionRequest, Response extends RegionResponse, Output>(
+    command: Command<Request, Response, Output | 'blocked'>,
+    request: Request,
+    storeKey: Uint8Array,
+    operation: Operation,
+  ): Promise<Output> {
+    for (;;) {
+      const output = await this.#run(command, request, storeKey, operation);
+      if (output !== 'blocked') return output;
+      await operation.pause('txnLockFast', 'a transaction is writing its locks');
+    }
   }
 
   #run<Request extends RegionRequest, Response extends RegionResponse, Output>(

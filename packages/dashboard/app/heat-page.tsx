@@ -4,13 +4,13 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import type { Busy, BusyRange, Heat } from '../src/api.ts';
 import { hour, perSecond, rate, time } from './format.ts';
 import { type Area, busiest, columnAt, legendOf, paint, placeOf } from './heat-picture.ts';
-import { type TableNames, tableKey } from './key-formats.ts';
-import { shorten, showBoundary, showKey, showRange } from './key-text.ts';
+import type { TableNames } from './key-formats.ts';
+import { showBoundary, showRange } from './key-text.ts';
 import { useLive } from './live.ts';
 import { Choice, State, Table } from './parts.tsx';
 import { go, linkTo, type Route } from './route.ts';
 import { Sources } from './sources.tsx';
-import { useTableNames } from './tables-page.tsx';
+import { useNamesFor } from './tables-page.tsx';
 
 const METRICS = [
   { value: 'writtenBytes', text: 'Bytes written' },
@@ -30,7 +30,7 @@ export function HeatPage({ route }: { readonly route: Route }): JSX.Element {
   const live = useLive<Heat>(`api/heat?${new URLSearchParams({ metric, from, to })}`, EVERY_MS);
   const { data } = live;
   const isBytes = metric.endsWith('Bytes');
-  const names = useTableNames(undefined, data?.keys.some((key) => key.startsWith('7480')) === true);
+  const names = useNamesFor(data?.keys);
   return (
     <>
       <div class="controls">
@@ -237,7 +237,7 @@ function Cell(props: {
 function HotKeys(): JSX.Element | null {
   const live = useLive<Busy>('api/busy', EVERY_MS);
   const { data } = live;
-  const names = useTableNames(undefined, data?.ranges.some(({ first }) => tableKey(first)) === true);
+  const names = useNamesFor(data?.ranges.map(({ first }) => first));
   if (data === undefined) return <State live={live} />;
   return (
     <>
@@ -258,7 +258,7 @@ function HotKeys(): JSX.Element | null {
 }
 
 function HotKeyRow({ range, names }: { readonly range: BusyRange; readonly names: TableNames }): JSX.Element {
-  const [first, last] = [shorten(showKey(range.first, names)), shorten(showKey(range.last, names))];
+  const [first, last] = [showBoundary(range.first, names), showBoundary(range.last, names)];
   const [regionId, ...others] = range.regionIds;
   return (
     <tr>

@@ -2,10 +2,16 @@
  * Decodes the keys and values of the application API (docs/internals/formats/kv.md), and the keys of tables. A decoder
  * returns undefined for bytes in any other format, which the caller then shows with escapes.
  */
-import { APPLICATION_PREFIX } from '../src/api.ts';
+import { APPLICATION_PREFIX, type TableName } from '../src/api.ts';
 
-/** The names of tables by their ID. */
-export type TableNames = ReadonlyMap<number, string>;
+/** The names with which the keys of tables are shown. */
+export interface TableNames {
+  /** The ID of the keyspace that has these tables. Undefined for keys outside of any keyspace. */
+  readonly keyspace?: string | undefined;
+  /** The names of Tessera's own tables by their ID. */
+  readonly own: ReadonlyMap<number, string>;
+  readonly tidb: ReadonlyMap<number, TableName>;
+}
 
 export function bytesOf(hex: string): Uint8Array {
   return Uint8Array.from(hex.match(/../g) ?? [], (pair) => Number.parseInt(pair, 16));
@@ -191,7 +197,8 @@ export function tableKey(hex: string, names?: TableNames): TableKey | undefined 
   const [, id, kind, rest = ''] = /^74(80\w{14})(?:5F(72|69|6D)(\w*))?$/.exec(hex.toUpperCase()) ?? [];
   if (id === undefined) return undefined;
   const tableId = Number(orderedInt(id));
-  const table = `table ${visible(names?.get(tableId) ?? String(orderedInt(id)))}`;
+  const tidb = names?.tidb.get(tableId);
+  const table = `table ${visible(names?.own.get(tableId) ?? tidb?.name ?? String(orderedInt(id)))}`;
   const key = { tableId, isRow: false, rest };
   if (tableId === CATALOG_ID) return { ...key, text: 'table catalog' };
   if (kind === undefined) return { ...key, text: table };
@@ -201,7 +208,8 @@ export function tableKey(hex: string, names?: TableNames): TableKey | undefined 
     return { tableId, isRow: true, ...withColumns(`${table} row`, rest) };
   }
   if (rest.length < 16) return { ...key, text: `${table} index` };
-  return { ...key, ...withColumns(`${table} index ${orderedInt(rest.slice(0, 16))}`, rest.slice(16)) };
+  const index = String(orderedInt(rest.slice(0, 16)));
+  return { ...key, ...withColumns(`${table} index ${visible(tidb?.indexes[index] ?? index)}`, rest.slice(16)) };
 }
 
 /** An encoded column: null, a signed integer, or bytes in groups of eight with a marker that gives their padding. */

@@ -113,14 +113,23 @@ function fromBoundary(hex: string): string | undefined {
   return hexOf(key);
 }
 
-/** Formats a region boundary as a user key. */
-export function showBoundary(hex: string, names?: TableNames): string {
-  const key = fromBoundary(hex) ?? hex;
+/** Separates the keyspace from a key in a format that the console decodes. `hex` is a key or a region boundary. */
+export function splitKeyspace(hex: string): { readonly keyspace: string | undefined; readonly key: string } {
+  const whole = fromBoundary(hex) ?? hex;
   // Under API V2, a transactional key begins with `x` and three bytes of keyspace ID, of which the first is rarely
   // used.
-  const [, keyspace, inner = ''] = /^7800(\w{4})((?:F56B76|7480)\w*)$/i.exec(key) ?? [];
-  if (keyspace === undefined) return shorten(showKey(key, names));
-  return `keyspace ${Number.parseInt(keyspace, 16)}: ${shorten(showKey(inner))}`;
+  const [, keyspace, key = whole] = /^7800(\w{4})((?:F56B76|7480)\w*)$/i.exec(whole) ?? [];
+  return { keyspace: keyspace && String(Number.parseInt(keyspace, 16)), key };
+}
+
+/** Formats a region boundary, or another key with its keyspace, as a user key. */
+export function showBoundary(hex: string, names?: TableNames): string {
+  const { keyspace, key } = splitKeyspace(hex);
+  const table = tableKey(key, names?.keyspace === keyspace ? names : undefined);
+  // The names of a table and of its index must remain whole.
+  const text =
+    table === undefined ? shorten(showKey(key)) : shorten(`${table.text} ${show(table.rest)}`.trimEnd(), 100);
+  return keyspace === undefined ? text : `keyspace ${keyspace}: ${text}`;
 }
 
 /** Formats the key range between two region boundaries. An empty boundary means unbounded. */

@@ -116,7 +116,7 @@ function ListedValue(props: {
   const { key, value, valueBytes, lock } = props.pair;
   if (lock !== undefined) return <>{`locked by transaction ${lock.startTs} since ${time(lock.startedMs)}`}</>;
   const row = tableKey(key);
-  const table = row?.isRow === true ? props.names.get(row.tableId) : undefined;
+  const table = row?.isRow === true ? props.names.own.get(row.tableId) : undefined;
   if (table !== undefined) return <a href={linkTo('tables', { keyspace: props.keyspace, table })}>a row of {table}</a>;
   const expiresMs = applicationValue(key, value)?.expiresMs;
   const text = showValue(key, value);

@@ -1,12 +1,15 @@
 /** The locks page: lock waits, and the locks that transactions hold. */
 import type { JSX } from 'preact';
+import { useRef } from 'preact/hooks';
 import type { KeySpaces, Locks } from '../src/api.ts';
 import { span, time } from './format.ts';
+import { tableKey } from './key-formats.ts';
 import { shorten, showKey } from './key-text.ts';
 import { useLive } from './live.ts';
 import { Select, State, Table } from './parts.tsx';
 import { go, linkTo, type Route } from './route.ts';
 import { Sources } from './sources.tsx';
+import { useTableNames } from './tables-page.tsx';
 
 export function LocksPage({ route }: { readonly route: Route }): JSX.Element {
   const keyspaces = useLive<KeySpaces>('api/keys/spaces', 60_000).data?.keyspaces ?? [];
@@ -14,10 +17,15 @@ export function LocksPage({ route }: { readonly route: Route }): JSX.Element {
   const query = keyspace === '' ? '' : `?keyspace=${encodeURIComponent(keyspace)}`;
   const live = useLive<Locks>(`api/locks${query}`, 3000);
   const { data } = live;
+  const hasTableKeys = [...(data?.locks ?? []), ...(data?.waits ?? [])].some(({ key }) => tableKey(key));
+  // Locks come and go, and the names must not be loaded again each time.
+  const hadTableKeys = useRef(false);
+  hadTableKeys.current ||= hasTableKeys;
+  const names = useTableNames(keyspace || undefined, hadTableKeys.current);
   const inSpace = keyspace === '' ? {} : { keyspace };
   const keyLink = (key: string): JSX.Element => (
     <a href={linkTo('keys', { mode: 'txn', ...inSpace, key })}>
-      <code>{shorten(showKey(key), 60)}</code>
+      <code>{shorten(showKey(key, names), 100)}</code>
     </a>
   );
   return (
@@ -43,7 +51,7 @@ export function LocksPage({ route }: { readonly route: Route }): JSX.Element {
                   <th scope="row">{wait.transaction}</th>
                   <td>{wait.waitsFor}</td>
                   <td>
-                    <code>{shorten(showKey(wait.key), 60)}</code>
+                    <code>{shorten(showKey(wait.key, names), 100)}</code>
                   </td>
                   <td>{span(wait.waitedMs)}</td>
                   <td>{wait.storeId}</td>

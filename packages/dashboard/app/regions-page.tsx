@@ -4,11 +4,13 @@ import { useState } from 'preact/hooks';
 import type { KeyMode, Overview, RegionDetail, RegionList } from '../src/api.ts';
 import { count, plural, rate } from './format.ts';
 import { KeyField } from './key-field.tsx';
+import type { TableNames } from './key-formats.ts';
 import { showRange, toBoundary } from './key-text.ts';
 import { useLive } from './live.ts';
 import { Select, State, Table } from './parts.tsx';
 import { OperatorTable, Peers } from './region-parts.tsx';
 import { go, linkTo, type Route } from './route.ts';
+import { useNamesFor } from './tables-page.tsx';
 
 const SORTS = [
   { value: '', text: 'by key' },
@@ -26,9 +28,10 @@ export function RegionsPage({ route }: { readonly route: Route }): JSX.Element {
   const live = useLive<RegionList>(`api/regions?${query}`);
   const storeIds = useLive<Overview>('api/overview', 60_000).data?.storeIds ?? [];
   const { data } = live;
+  const names = useNamesFor(data?.regions.flatMap(({ startKey, endKey }) => [startKey, endKey]));
   return (
     <>
-      {of('id') === '' ? null : <Detail id={of('id')} onClose={() => go(route, { id: undefined })} />}
+      {of('id') === '' ? null : <Detail id={of('id')} names={names} onClose={() => go(route, { id: undefined })} />}
       <div class="controls">
         <Select
           label="Store"
@@ -56,14 +59,14 @@ export function RegionsPage({ route }: { readonly route: Route }): JSX.Element {
             {of('from') === '' && of('to') === '' ? null : (
               <>
                 {' '}
-                in the range <code>{showRange(of('from'), of('to'))}</code>{' '}
+                in the range <code>{showRange(of('from'), of('to'), names)}</code>{' '}
                 <button type="button" onClick={() => go(route, { from: '', to: '' })}>
                   All keys
                 </button>
               </>
             )}
           </p>
-          <Rows route={route} list={data} />
+          <Rows route={route} list={data} names={names} />
           {data.matching > data.regions.length && limit < 1000 ? (
             <button type="button" onClick={() => setLimit(1000)}>
               Show more
@@ -75,7 +78,15 @@ export function RegionsPage({ route }: { readonly route: Route }): JSX.Element {
   );
 }
 
-function Rows({ route, list }: { readonly route: Route; readonly list: RegionList }): JSX.Element {
+function Rows({
+  route,
+  list,
+  names,
+}: {
+  readonly route: Route;
+  readonly list: RegionList;
+  readonly names: TableNames;
+}): JSX.Element {
   const params = Object.fromEntries(route.params);
   return (
     <Table label="Regions" heads={['Region', 'Keys', 'Stores', 'Size', 'Number of keys', 'Read', 'Written']}>
@@ -85,7 +96,7 @@ function Rows({ route, list }: { readonly route: Route; readonly list: RegionLis
             <a href={linkTo('regions', { ...params, id: region.id })}>{region.id}</a>
           </th>
           <td>
-            <code>{showRange(region.startKey, region.endKey)}</code>
+            <code>{showRange(region.startKey, region.endKey, names)}</code>
           </td>
           <td>
             <Peers peers={region.peers} />
@@ -106,7 +117,15 @@ function find(route: Route, key: string, mode: KeyMode): void {
   go(route, { from: border, to: border === '' ? '' : `${border}00` });
 }
 
-function Detail({ id, onClose }: { readonly id: string; readonly onClose: () => void }): JSX.Element {
+function Detail({
+  id,
+  names,
+  onClose,
+}: {
+  readonly id: string;
+  readonly names: TableNames;
+  readonly onClose: () => void;
+}): JSX.Element {
   const live = useLive<RegionDetail>(`api/regions/${encodeURIComponent(id)}`, 2000);
   const { data } = live;
   return (
@@ -121,7 +140,7 @@ function Detail({ id, onClose }: { readonly id: string; readonly onClose: () => 
       {data === undefined ? null : (
         <>
           <p>
-            <Peers peers={data.peers} /> <code>{showRange(data.startKey, data.endKey)}</code>
+            <Peers peers={data.peers} /> <code>{showRange(data.startKey, data.endKey, names)}</code>
           </p>
           <p>
             <strong>Checker result: </strong>

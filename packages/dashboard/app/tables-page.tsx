@@ -1,7 +1,9 @@
 /** The table browser: the columns and indexes of each table, and its rows page by page. It is read-only. */
 import type { JSX } from 'preact';
-import type { KeySpaces, SstSummary, TableRows } from '../src/api.ts';
-import type { TableNames } from './key-formats.ts';
+import { useMemo } from 'preact/hooks';
+import type { KeySpaces, SstSummary, TableName, TableRows } from '../src/api.ts';
+import { type TableNames, tableKey } from './key-formats.ts';
+import { splitKeyspace } from './key-text.ts';
 import { useLive } from './live.ts';
 import { Select, State, Table } from './parts.tsx';
 import { go, linkTo, type Route } from './route.ts';
@@ -10,8 +12,22 @@ const EVERY_MS = 30_000;
 
 /** Returns the names with which table keys are shown. It is empty if the user may not read the catalog. */
 export function useTableNames(keyspace: string | undefined, isNeeded: boolean): TableNames {
-  const tables = useLive<SstSummary[]>(isNeeded ? `api/tables?${queryOf(keyspace)}` : undefined, EVERY_MS).data;
-  return new Map(tables?.map(({ id, name }) => [id, name]));
+  const own = useLive<SstSummary[]>(isNeeded ? `api/tables?${queryOf(keyspace)}` : undefined, EVERY_MS).data;
+  const tidb = useLive<TableName[]>(isNeeded ? `api/tables/tidb?${queryOf(keyspace)}` : undefined, EVERY_MS).data;
+  return useMemo(
+    () => ({
+      keyspace,
+      own: new Map(own?.map(({ id, name }) => [id, name])),
+      tidb: new Map(tidb?.map((table) => [table.id, table])),
+    }),
+    [keyspace, own, tidb],
+  );
+}
+
+/** Returns the names for keys or region boundaries that include their keyspace. The first key of a table selects it. */
+export function useNamesFor(keys: readonly string[] = []): TableNames {
+  const first = keys.map(splitKeyspace).find(({ key }) => tableKey(key) !== undefined);
+  return useTableNames(first?.keyspace, first !== undefined);
 }
 
 function queryOf(keyspace: string | undefined, more: Readonly<Record<string, string>> = {}): URLSearchParams {

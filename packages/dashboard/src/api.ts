@@ -277,6 +277,15 @@ export interface KeyChange {
   readonly value?: string;
 }
 
+/** A table or a partition of TiDB. */
+export interface TableName {
+  /** The ID in its keys. */
+  readonly id: number;
+  readonly name: string;
+  /** The names of the indexes by their ID. */
+  readonly indexes: Readonly<Record<string, string>>;
+}
+
 export interface SstSummary {
   readonly name: string;
   /** The ID in the table's keys. */

@@ -185,7 +185,10 @@ test('client: without a listener, calls fail with UNAVAILABLE and back off expon
   const client = new GrpcClient({ ...env, host: '127.0.0.1', port: PORT, backoffMinMs: 100, backoffMaxMs: 250 });
   const attempt = (): Promise<unknown> => client.unary(TEST.unary, utf8('x'));
   for (const backoffMs of [100, 200, 250, 250]) {
-    await assert.rejects(attempt(), withStatus(Status.UNAVAILABLE, /cannot connect to 127\.0\.0\.1:20160/));
+    await assert.rejects(
+      attempt(),
+      withStatus(Status.UNAVAILABLE, /cannot connect to 127\.0\.0\.1:20160: connection refused/),
+    );
     assert.equal(client.state, 'backoff');
     await assert.rejects(attempt(), withStatus(Status.UNAVAILABLE));
     await assert.rejects(client.connect(), withStatus(Status.UNAVAILABLE));

@@ -218,7 +218,9 @@ export class GrpcClient extends Host implements GrpcClientApi, CallOwner, Client
     this.#connecting = false;
     const { backoffMinMs: baseMs = 100, backoffMaxMs: capMs = 3000 } = this.#options;
     this.#retryAtMs = this.clock.monotonicMs() + backoffMs({ baseMs, capMs }, this.#failures++);
-    this.#lastFailure = `cannot connect to ${this.#address}: ${reason}`;
+    // The error of a failed connection attempt begins with the operation and the address.
+    const attempt = `connect to ${this.#address}: `;
+    this.#lastFailure = `cannot ${reason.startsWith(attempt) ? '' : attempt}${reason}`;
     this.#rejectAll(this.#unavailable(this.#lastFailure, cause));
   }
 

@@ -5,6 +5,7 @@ import type { TableInfo } from '@tessera/client';
 import type { SstSummary, TableRows } from '@tessera/dashboard/api';
 import { API, HttpError, keyspaceParam, numberParam, type Router } from '@tessera/pd/service-host';
 import type { ConsoleClients } from './clients.ts';
+import { tidbNames } from './tidb-names.ts';
 
 const ROWS_MAX = 200;
 /** A store loads the code of its coprocessor with the first query. The page waits 20 seconds for a response. */
@@ -17,6 +18,7 @@ export function registerTablePages(router: Router, clients: ConsoleClients): voi
     const tables = await clients.use(request.user, keyspaceParam(request), (client) => client.tables());
     return tables.map(summaryOf);
   });
+  router.on('GET', `${API}/tables/tidb`, (request) => clients.use(request.user, keyspaceParam(request), tidbNames));
   router.on('GET', `${API}/tables/rows`, (request): Promise<TableRows> => {
     const name = request.query.get('table') ?? '';
     if (name === '') throw new HttpError(400, 'the parameter table is missing; set it to the name of a table');
