@@ -3,8 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { Machines, machinesUnavailable } from '../support/machines.ts';
+import { eventually, Machines, machinesUnavailable } from '../support/machines.ts';
 
 const PAGE = readFileSync(join(import.meta.dirname, '../../docs/operations/deployment.md'), 'utf8');
 const BLOCKS = [...PAGE.matchAll(/^```sh\n(.*?)^```/gms)].map(([, text = '']) => text);
@@ -14,19 +13,6 @@ const options = { skip: machinesUnavailable(), timeout: 900_000 };
 function mentioned(command: string): string {
   assert.ok(PAGE.includes(`\`${command}\``), command);
   return command;
-}
-
-async function eventually(check: () => Promise<unknown>): Promise<void> {
-  for (const deadline = Date.now() + 120_000; Date.now() < deadline; await sleep(1000)) {
-    if (
-      await check().then(
-        () => true,
-        () => false,
-      )
-    )
-      return;
-  }
-  await check();
 }
 
 test('deployment: five commands give a secure cluster, which init then extends and renews', options, async () => {
@@ -82,9 +68,9 @@ test('deployment: five commands give a secure cluster, which init then extends a
   await eventually(async () => assert.match(await admin('tessera ctl member'), /pd-10\.0\.0\.4/));
 
   await machines.run(mentioned('tessera init renew'));
-  assert.match(await install('10.0.0.1'), /kept the edited \/etc\/tessera\/store\.toml/);
+  await install('10.0.0.1');
   await install('10.0.0.2');
-  assert.match(await machines.run('cat /etc/tessera/store.toml', '10.0.0.1'), /batch-keys = 77/);
+  assert.match(await machines.run('cat /etc/tessera/store.toml', '10.0.0.1'), /10\.0\.0\.4:2379.*batch-keys = 77/s);
   assert.match(await machines.run('cat /etc/tessera/store.toml', '10.0.0.2'), /10\.0\.0\.4:2379/);
   const served = 'openssl s_client -connect 10.0.0.1:20160 </dev/null 2>/dev/null | openssl x509';
   await eventually(() => machines.run(`${served} | cmp - tessera-cluster/hosts/10.0.0.1/server.pem`));

@@ -2,11 +2,13 @@
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtemp, readdir, rm } from 'node:fs/promises';
-import { createServer } from 'node:net';
+import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
+import { createConnection, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { after, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { connect } from '@tessera/client';
 import { killAll, Program, run } from './program.ts';
@@ -173,4 +175,39 @@ test('store: one SIGTERM stops a store that is still waiting for PD', async () =
   await store.logged(/welcome to Tessera/i);
   assert.equal((await store.stop('SIGTERM')).code, 0);
   await rm(directory, { recursive: true });
+});
+
+/** Stands in for `tidb-server`: it greets on its SQL port with its process ID and the address of PD. */
+const FAKE_TIDB = `#!${process.execPath}
+const flag = (name) => process.argv[process.argv.indexOf(name) + 1];
+require('node:net')
+  .createServer((socket) => socket.on('error', () => {}).end(process.pid + ' ' + flag('-path')))
+  .listen(flag('-P'), flag('-host'));
+`;
+
+test('playground --tidb: prints the mysql command, and TiDB never outlives the playground', async () => {
+  const directory = await mkdtemp(join(tmpdir(), 'tessera-test-'));
+  const binary = join(directory, 'tidb-server');
+  const args = [
+    ...ANY_PORTS,
+    '--stores',
+    '1',
+    '--data-dir',
+    join(directory, 'data'),
+    '--tidb-port',
+    '0',
+    '--tidb',
+    binary,
+  ];
+  await writeFile(binary, FAKE_TIDB, { mode: 0o755 });
+  for (const signal of ['SIGINT', 'SIGKILL'] as const) {
+    const { program, pd } = await playground(...args);
+    const [, port] = await program.waitFor(/mysql .*-h 127\.0\.0\.1 -P (\d+) -u root/);
+    const greeting = (): Promise<string> => text(createConnection(Number(port), '127.0.0.1')).catch(() => '');
+    assert.equal((await greeting()).split(' ')[1], pd);
+    await program.stop(signal);
+    while (signal === 'SIGKILL' && (await greeting()) !== '') await sleep(100);
+    assert.equal(await greeting(), '');
+  }
+  await rm(directory, { recursive: true, maxRetries: 10 });
 });

@@ -1,21 +1,32 @@
 /**
  * Machines for tests of deployment instructions. Each is a set of Linux namespaces with its own address, processes,
- * `/etc`, `/var/lib` and `/usr/local`, on a private network. Nothing that runs in them changes the real machine.
+
+ * `/etc`, `/var/lib`, `/var/log` and `/usr/local`, on a private network. They share `/mnt`, like a network file system.
+ * Nothing that runs in them changes the real machine.
  *
  * Scripts stand in for ssh, scp, sudo, npm and systemctl. The last one starts a unit's command with its user,
- * environment and state directory, and makes the files read-only as `ProtectSystem=strict` does.
+ * environment and directories, and restricts the file system as `ProtectSystem=strict`, `PrivateTmp` and
+ * `InaccessiblePaths` do.
  */
 import { type ChildProcess, execFile, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 
 /** The directory of an installed `tessera-kv` can replace the checkout, to test a packed build. */
 const PACKAGE = process.env['TESSERA_TEST_PACKAGE'];
 const SOURCE = PACKAGE === undefined ? join(import.meta.dirname, '../..') : join(PACKAGE, '..');
 const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 const WORKSTATION = '10.0.0.100';
+
+/** The servers get at most two cores, so that `--threads auto` starts one store wherever the tests run. */
+function twoCores(): string {
+  const status = process.platform === 'linux' ? readFileSync('/proc/self/status', 'utf8') : '';
+  const [, first = '0', separator, next] = /^Cpus_allowed_list:\s*(\d+)(?:([-,])(\d+))?/m.exec(status) ?? [];
+  return separator === undefined ? first : `${first},${separator === ',' ? next : Number(first) + 1}`;
+}
 
 const STAND_INS: Readonly<Record<string, string>> = {
   sudo: 'exec "$@"',
@@ -27,21 +38,39 @@ while [ $# -gt 1 ]; do [ "$1" = -r ] || cp -r "$1" "$MACHINES/\${target%:}/home/
 [ "$1 $2" = "install --global" ] && [ -f "$3" ] || exit 1
 mkdir -p /usr/local/lib/node_modules
 ln -sfT /usr/local/source${PACKAGE === undefined ? '' : '/tessera-kv'} /usr/local/lib/node_modules/tessera-kv
-ln -sf ../lib/node_modules/tessera-kv/${PACKAGE === undefined ? 'packages/cli/' : ''}bin/tessera.js /usr/local/bin/tessera`,
-  systemctl: `[ "$1" != daemon-reload ] || exit 0
-[ "$1 $2" = "enable --now" ] || exit 1
-shift 2
-for unit; do
-  [ ! -e "/var/lib/$unit.log" ] || continue
-  value() { sed -n "s/^$1=//p" "/etc/systemd/system/$unit.service"; }
-  state=/var/lib/$(value StateDirectory)
-  install -d -m 755 "$(dirname "$state")" && install -d -o "$(value User)" -m "$(value StateDirectoryMode)" "$state" || exit
+main=/usr/local/lib/node_modules/tessera-kv/${PACKAGE === undefined ? 'packages/cli/' : ''}bin/tessera.js
+printf '#!/bin/sh\\nNODE_COMPILE_CACHE=/usr/local/cache exec node %s "$@"\\n' $main >/usr/local/bin/tessera
+chmod 755 /usr/local/bin/tessera`,
+  systemctl: `verb=$1; shift
+[ "$verb" != daemon-reload ] || exit 0
+[ "$1" != --now ] || { verb="$verb --now"; shift; }
+value() { sed -n "s/^$1=//p" "/etc/systemd/system/$unit.service"; }
+paths() { for path in $(value $1); do [ ! -e "\${path#-}" ] || printf '%s ' "\${path#-}"; done; }
+runs() { grep -qs '^State:.[^Z]' "/proc/$(cat "/var/lib/$unit.pid" 2>/dev/null || echo 0)/status"; }
+stop() { ! runs || kill "$(cat "/var/lib/$unit.pid")"; while runs; do sleep 0.1; done; }
+start() {
+  ! runs || return 0
+  state=/var/lib/$(value StateDirectory) logs=/var/log/$(value LogsDirectory)
+  install -d -m 755 "$(dirname "$state")" && install -d -o "$(value User)" -m "$(value StateDirectoryMode)" "$state" &&
+    install -d -o "$(value User)" -m "$(value LogsDirectoryMode)" "$logs" || exit
   setsid unshare -m sh -ec "
-    for path in $state $(value ReadWritePaths); do mount --bind \\$path \\$path; done
-    for path in /etc /var/lib /usr/local; do mount -o remount,bind,ro \\$path; done
-    cd /
-    exec setpriv --reuid $(value User) --regid $(value User) --init-groups --no-new-privs \\
-      env -i PATH=${PATH} $(value Environment) $(value ExecStart)" </dev/null >"/var/lib/$unit.log" 2>&1 &
+    for path in $state $logs; do mount --bind \\$path \\$path; done
+    for path in / /etc /var/lib /var/log /usr/local /mnt; do mount -o remount,bind,ro \\$path; done
+    for path in $(paths ReadWritePaths); do mount --bind \\$path \\$path; mount -o remount,bind,rw \\$path; done
+    for path in $(paths InaccessiblePaths); do mount -t tmpfs -o ro,mode=0 tmpfs \\$path; done
+    cd /$(value WorkingDirectory)
+    mount -t tmpfs tmpfs /tmp
+    exec taskset -c ${twoCores()} setpriv --reuid $(value User) --regid $(value User) --init-groups --no-new-privs \\
+      env -i PATH=${PATH} $(value Environment) $(value ExecStart)" </dev/null >>"/var/lib/$unit.log" 2>&1 &
+  echo $! >"/var/lib/$unit.pid"
+}
+for unit; do
+  case $verb in
+    "enable --now" | start) start ;;
+    "disable --now" | stop) stop ;;
+    restart) stop; start ;;
+    *) exit 1 ;;
+  esac
 done`,
 };
 
@@ -51,10 +80,15 @@ for path in /etc /usr/local; do
   mkdir -p "$own/upper$path" "$own/work$path"
   mount -t overlay overlay -o "lowerdir=$path,upperdir=$own/upper$path,workdir=$own/work$path" $path
 done
-mkdir -p "$own/var" /usr/local/source /etc/systemd/system
+mkdir -p "$own/var" "$own/log" "$MACHINES/shared" /usr/local/source /etc/systemd/system
 mount --bind -o ro "$2" /usr/local/source
 rm -f /usr/local/bin/node /usr/local/bin/tessera && touch /usr/local/bin/node && mount --bind -o ro "$3" /usr/local/bin/node
 mount --bind "$own/var" /var/lib
+mount --bind "$own/log" /var/log
+mount --bind "$MACHINES/shared" /mnt
+# Without a compile cache, every command of the service user would take seconds to load the sources.
+mkdir -p -m 1777 "$MACHINES/cache" /usr/local/cache
+mount --bind "$MACHINES/cache" /usr/local/cache
 cp --remove-destination "$MACHINES"/bin/* /usr/local/bin/
 ip link set lo up
 echo up
@@ -67,13 +101,27 @@ export function machinesUnavailable(): string | false {
     return 'needs a checkout and a Node.js that every user can read';
   }
   const directory = mkdtempSync(join(tmpdir(), 'tessera-machines-'));
-  const probe = `which nsenter setpriv runuser useradd curl openssl; cat /proc/1/task/1/children
+  const probe = `which nsenter taskset setpriv runuser useradd curl openssl; cat /proc/1/task/1/children
     ip link add name lan type bridge; ip link add name port type veth peer name eth0
     mkdir upper work; mount -t overlay overlay -o lowerdir=/etc,upperdir=$PWD/upper,workdir=$PWD/work /etc`;
   const args = ['-n', '-m', '-p', '--fork', '--mount-proc', 'sh', '-ec', probe];
   const { status } = spawnSync('unshare', args, { cwd: directory, env: { PATH } });
   rmSync(directory, { recursive: true, force: true });
   return status !== 0 && 'needs namespaces, bridges, overlayfs, util-linux, useradd, curl and openssl';
+}
+
+/** Repeats `check` until it resolves, for up to two minutes. */
+export async function eventually(check: () => Promise<unknown>): Promise<void> {
+  for (const deadline = Date.now() + 120_000; Date.now() < deadline; await sleep(1000)) {
+    if (
+      await check().then(
+        () => true,
+        () => false,
+      )
+    )
+      return;
+  }
+  await check();
 }
 
 export class Machines implements AsyncDisposable {

@@ -8,7 +8,7 @@ import { defaultStoreConfig, STORE_VERSION } from '@tessera/store';
 import { runCli } from './cli.ts';
 import { UsageError } from './common/failure.ts';
 import { terminal } from './common/terminal.ts';
-import { threadConfig } from './server/store-threads.ts';
+import { storeLayout, threadConfig } from './server/store-threads.ts';
 
 let out = '';
 let err = '';
@@ -181,7 +181,8 @@ test('cli: stores in one process have separate ports and directories, one host l
     'raft-engine.memory-limit': 3000,
     'rocksdb.max-open-files': 1000,
   });
-  const configs = [0, 1, 2].map((i) => threadConfig(config, i, 3));
+  const layout = { count: 3, isFirstInRoot: false };
+  const configs = [0, 1, 2].map((i) => threadConfig(config, i, layout));
   assert.deepEqual(
     configs.map((one) => [one['server.addr'], one['server.advertise-addr'], one['storage.data-dir']]),
     [
@@ -198,10 +199,37 @@ test('cli: stores in one process have separate ports and directories, one host l
   assert.deepEqual(first, second);
   assert.equal(first?.['zone'], 'z1');
   assert.match(first?.['host'] ?? '', /./);
-  const beside = threadConfig({ ...config, 'server.addr': '127.0.0.1:20170' }, 0, 3)['server.labels'];
+  const beside = threadConfig({ ...config, 'server.addr': '127.0.0.1:20170' }, 0, layout)['server.labels'];
   assert.match(first?.[PROCESS_LABEL] ?? '', /^[\w./-]+$/);
   assert.notEqual(beside[PROCESS_LABEL], first?.[PROCESS_LABEL]);
   const labels = { host: 'h9' };
-  assert.equal(threadConfig({ ...config, 'server.labels': labels }, 1, 3)['server.labels']['host'], 'h9');
-  assert.throws(() => threadConfig({ ...config, 'raft-engine.dir': '/log' }, 0, 3), UsageError);
+  assert.equal(threadConfig({ ...config, 'server.labels': labels }, 1, layout)['server.labels']['host'], 'h9');
+  assert.throws(() => threadConfig({ ...config, 'raft-engine.dir': '/log' }, 0, layout), UsageError);
+  const elsewhere = threadConfig({ ...config, 'server.advertise-addr': 'db2:0' }, 0, layout)['server.labels'];
+  assert.notEqual(elsewhere[PROCESS_LABEL], first?.[PROCESS_LABEL], 'another machine with the same host name');
+  const grown = [0, 1].map((i) => threadConfig(config, i, { count: 2, isFirstInRoot: true }));
+  assert.deepEqual(
+    grown.map((one) => `${one['storage.data-dir']} on ${one['server.labels']['host']}`),
+    ['/data on db1', '/data/store-2 on db1'],
+  );
+});
+
+test('cli: the number of stores follows the machine, and only an explicit number leaves out an existing store', () => {
+  for (const [wanted, cores, gib, stores, expected] of [
+    [undefined, 16, 64, '', '1 in the root'],
+    ['auto', 1, 1, '', '1 in the root'],
+    ['auto', 16, 64, '', '8'],
+    ['auto', 16, 7, '', '3'],
+    ['auto', 128, 512, '', '16'],
+    ['auto', 8, 64, '.', '4 in the root'],
+    ['auto', 2, 64, 'store-1 store-2 store-3', '3'],
+    [undefined, 2, 64, '. store-2', '2 in the root'],
+    [1, 2, 64, 'store-1 store-2', '1'],
+    [2, 2, 64, '. store-1 store-2', '2'],
+    [undefined, 2, 64, '. store-1 store-2', '1 in the root'],
+  ] as const) {
+    const machine = { cores, memoryBytes: gib * 2 ** 30 };
+    const { count, isFirstInRoot } = storeLayout(wanted, machine, (name) => stores.split(' ').includes(name));
+    assert.equal(`${count}${isFirstInRoot ? ' in the root' : ''}`, expected, `${wanted} ${cores} ${gib} ${stores}`);
+  }
 });

@@ -94,3 +94,17 @@ export function keysOf({ apiVersion, keyspace }: { readonly apiVersion?: string;
     ...(keyspace !== undefined && { keyspace }),
   };
 }
+
+/** Converts a name to a valid value of a store label. */
+export function labelOf(name: string): string {
+  return name.replace(/[^a-zA-Z0-9-_./]/g, '-').replace(/^[^a-zA-Z0-9]+|[^a-zA-Z0-9]+$/g, '') || 'localhost';
+}
+
+/** Returns a parser for the number of stores of a process, which is `auto` or a count up to `max`. */
+export function parseThreads(max: number): (text: string) => number | 'auto' {
+  return (text) => {
+    if (text === 'auto') return text;
+    if (!/^\d+$/.test(text)) throw new InvalidArgumentError(`Expected a number from 1 to ${max}, or auto.`);
+    return parseCount(max)(text);
+  };
+}

@@ -8,7 +8,7 @@ import { table } from './listing.ts';
 import { segment, withPd } from './pd-api.ts';
 import { isJson } from './session.ts';
 
-interface UserJson {
+export interface UserJson {
   readonly name: string;
   readonly grants: readonly GrantJson[];
   readonly common_names: readonly string[];

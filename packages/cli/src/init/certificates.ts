@@ -3,7 +3,6 @@ import 'reflect-metadata';
 import { createPrivateKey, createPublicKey, generateKeyPairSync, randomBytes, webcrypto } from 'node:crypto';
 import { isIP } from 'node:net';
 import * as x509 from '@peculiar/x509';
-import { UsageError } from '../common/failure.ts';
 
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
 const DAY_MS = 86_400_000;
@@ -42,7 +41,7 @@ export class Authority {
     const existing = certificate === undefined ? undefined : new x509.X509Certificate(certificate);
     const publicKey = Buffer.from(await webcrypto.subtle.exportKey('spki', keys.publicKey));
     if (existing !== undefined && !publicKey.equals(Buffer.from(existing.publicKey.rawData))) {
-      throw new UsageError('ca/ca.key is not the private key of ca/ca.pem: restore both files from your backup');
+      throw new Error('the private key does not belong to the certificate: restore both files from your backup');
     }
     if (existing !== undefined && existing.notAfter >= validity(days).notAfter) return new Authority(existing, keys);
     const created = await x509.X509CertificateGenerator.createSelfSigned({
@@ -51,7 +50,8 @@ export class Authority {
       keys,
       signingAlgorithm: ALGORITHM,
       extensions: [
-        new x509.BasicConstraintsExtension(true, 0, true),
+        // One intermediate certificate is allowed, so that this CA can cross-sign its successor.
+        new x509.BasicConstraintsExtension(true, 1, true),
         new x509.KeyUsagesExtension(x509.KeyUsageFlags.keyCertSign | x509.KeyUsageFlags.cRLSign, true),
         await x509.SubjectKeyIdentifierExtension.create(keys.publicKey),
       ],

@@ -5,10 +5,11 @@
  *   ca/               the CA and the cluster token; the CA's key is in no other directory
  *   hosts/HOST/       the bundle of a host
  *   clients/NAME/     the credentials and the connection profile of a client
+ *   tidb/tidb-HOST/   the bundle of a TiDB server; the password of TiDB's root user is in tidb/
  *   prometheus/       the credentials and the configuration of Prometheus
  *
- * Secrets are created once and never replaced. `cluster.json` is written last, so an interrupted command can be run
- * again, and then continues with the secrets that it has already created.
+ * Secrets are created once, and only the last step of a rotation replaces one. `cluster.json` is written last, so an
+ * interrupted command can be run again, and then continues with the secrets that it has already created.
  */
 import { createHash, randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
@@ -17,7 +18,7 @@ import { decodeTextFile, describeError, TesseraError } from '@tessera/base';
 import { UsageError } from '../common/failure.ts';
 import { readInput } from '../common/input.ts';
 import { printWarnings } from '../common/terminal.ts';
-import type { Inventory } from './inventory.ts';
+import { checkBackupDir, type Inventory } from './inventory.ts';
 
 const INVENTORY = 'cluster.json';
 
@@ -62,8 +63,9 @@ export class ClusterDirectory {
     try {
       const { digests, ...inventory } = JSON.parse(this.read(INVENTORY)) as Inventory & { digests: object };
       if (inventory.version !== 1) throw new Error('its version is not supported');
-      if (![inventory.hosts, inventory.clients, inventory.founders].every(Array.isArray))
-        throw new Error('a list is missing');
+      const { hosts, clients, founders, tidbHosts = [], backupDirs = [] } = inventory;
+      if (![hosts, clients, founders, tidbHosts, backupDirs].every(Array.isArray)) throw new Error('a list is missing');
+      backupDirs.forEach(checkBackupDir);
       this.#digests = { ...digests };
       return inventory;
     } catch (error) {
@@ -99,6 +101,36 @@ export class ClusterDirectory {
       this.write(`${name}.new`, text);
       printWarnings([`kept the edited ${this.path(name)}: merge the changes from ${this.path(name)}.new`]);
     }
+  }
+
+  /** Whether the file exists with other content than the last command generated. */
+  isEdited(name: string): boolean {
+    return this.has(name) && digestOf(this.read(name)) !== this.#digests[name];
+  }
+
+  /** Writes a private file that is derived from other secrets. */
+  generateSecret(name: string, text: string): void {
+    this.#digests[name] = digestOf(text);
+    if (!this.has(name) || this.read(name) !== text) this.#publish(name, text, 0o600, fs.renameSync);
+  }
+
+  /** Removes a file that the inventory no longer describes. An edited file is kept as `NAME.old`. */
+  retire(name: string): void {
+    if (this.isEdited(name)) {
+      this.rename(name, `${name}.old`);
+      printWarnings([`${this.path(name)} is no longer part of its bundle, and was renamed to ${this.path(name)}.old`]);
+    }
+    this.remove(name);
+  }
+
+  remove(name: string): void {
+    this.#attempt(name, (path) => fs.rmSync(path, { force: true }));
+    delete this.#digests[name];
+  }
+
+  /** Replaces the file `to`. It does nothing if `from` is missing, as when an interrupted command is repeated. */
+  rename(from: string, to: string): void {
+    if (this.has(from)) this.#attempt(to, (path) => fs.renameSync(this.path(from), path));
   }
 
   /** The file appears completely or not at all. */

@@ -1,8 +1,11 @@
 /** The configuration files that `tessera init` derives from the inventory. */
+import { createHash } from 'node:crypto';
 import { isIP } from 'node:net';
-import { addressOf, type Host, type Inventory, memberName, pdUrls } from './inventory.ts';
+import { labelOf } from '../common/options.ts';
+import { addressOf, type Host, type Inventory, memberName, pdUrls, TIDB_USER } from './inventory.ts';
 
 const ETC = '/etc/tessera';
+const TIDB_ETC = '/etc/tidb';
 
 type Settings = Readonly<Record<string, string | number | boolean | readonly string[] | undefined>>;
 
@@ -22,9 +25,13 @@ function valueText(value: unknown): string {
 }
 
 /** A host's name may resolve to an address that the host does not have, as behind NAT, so servers listen on all. */
-function listenAddress({ name }: Host, port: number): string {
+function listenHost(name: string): string {
   const isLoopback = /^(127\.[\d.]+|::1|localhost)$/.test(name);
-  return addressOf(isLoopback ? name : isIP(name) === 6 ? '::' : '0.0.0.0', port);
+  return isLoopback ? name : isIP(name) === 6 ? '::' : '0.0.0.0';
+}
+
+function listenAddress({ name }: Host, port: number): string {
+  return addressOf(listenHost(name), port);
 }
 
 function security(own: Settings): Readonly<Record<string, Settings>> {
@@ -59,7 +66,11 @@ export function pdConfig(inventory: Inventory, host: Host): string {
       'initial-cluster': isFounder ? founders.join(',') : undefined,
       join: isFounder || others.length === 0 ? undefined : others.join(','),
     },
-    replication: { 'location-labels': domains.length === 0 ? undefined : [...domains, 'host'] },
+    replication: {
+      'location-labels': domains.length === 0 ? undefined : [...domains, 'host'],
+      // Otherwise PD would rebuild the replicas of a lost host next to the remaining ones.
+      'isolation-level': inventory.hosts.some(({ threads = 1 }) => threads !== 1) ? 'host' : undefined,
+    },
     gc: { enable: true },
     ...security({
       'initial-users-path': isFounder ? `${ETC}/initial-users.json` : undefined,
@@ -76,7 +87,7 @@ export function storeConfig(inventory: Inventory, host: Host): string {
       'status-addr': listenAddress(host, 20180),
       'advertise-status-addr': addressOf(host.name, 20180),
     },
-    'server.labels': host.labels,
+    'server.labels': { host: labelOf(host.name), ...host.labels },
     storage: {
       'data-dir': '/var/lib/tessera/store',
       ...(inventory.apiVersion === 2 && { 'api-version': 2, 'enable-ttl': true }),
@@ -84,6 +95,58 @@ export function storeConfig(inventory: Inventory, host: Host): string {
     pd: { endpoints: pdUrls(inventory) },
     ...security({ 'ca-path': `${ETC}/ca.pem` }),
   });
+}
+
+export function tidbConfig(inventory: Inventory, name: string): string {
+  return toml('Written by tessera init. The keys are those of tidb-server.', {
+    '': {
+      store: 'tikv',
+      path: pdUrls(inventory).join(',').replaceAll('https://', ''),
+      host: listenHost(name),
+      'advertise-address': name,
+      port: 4000,
+      socket: '',
+      'temp-dir': '/var/lib/tidb/temp',
+      'tmp-storage-path': '/var/lib/tidb/spill',
+      'initialize-sql-file': `${TIDB_ETC}/initialize.sql`,
+    },
+    status: { 'status-host': listenHost(name), 'status-port': 10080 },
+    log: { 'slow-query-file': '/var/log/tidb/slow.log' },
+    security: {
+      'secure-bootstrap': true,
+      'ssl-cert': `${TIDB_ETC}/server.pem`,
+      'ssl-key': `${TIDB_ETC}/server.key`,
+      'cluster-ssl-ca': `${TIDB_ETC}/ca.pem`,
+      'cluster-ssl-cert': `${TIDB_ETC}/server.pem`,
+      'cluster-ssl-key': `${TIDB_ETC}/server.key`,
+      // TiDB's status port can read all data, and has no other access control.
+      'cluster-verify-cn': [TIDB_USER, 'admin'],
+    },
+  });
+}
+
+/** A secure bootstrap creates a root user who cannot log in over TCP, so root never has an empty password. */
+export function tidbInitialSql(password: string): string {
+  const hash = createHash('sha1').update(createHash('sha1').update(password).digest()).digest('hex').toUpperCase();
+  return `-- Written by tessera init. TiDB runs these statements once, at the first start in a new cluster.
+ALTER USER 'root'@'localhost' IDENTIFIED WITH mysql_native_password AS '*${hash}' REQUIRE SSL;
+RENAME USER 'root'@'localhost' TO 'root'@'%';
+-- TiDB rejects SET GLOBAL for this variable in a session without TLS.
+UPDATE mysql.global_variables SET variable_value = 'ON' WHERE variable_name = 'require_secure_transport';
+`;
+}
+
+/** MySQL's client verifies the server whenever it has `--ssl-ca`. MariaDB's needs an option, which MySQL's would reject. */
+export function mysqlOptions(password: string): string {
+  return `# Written by tessera init. Pass it to mysql with --defaults-extra-file.
+[client]
+user=root
+password=${password}
+port=4000
+
+[client-mariadb]
+ssl-verify-server-cert
+`;
 }
 
 export function profile(inventory: Inventory, keyspace: string | undefined): string {

@@ -8,7 +8,7 @@ import { afterEach, beforeEach, test } from 'node:test';
 import { parsePdConfig } from '@tessera/pd';
 import { runCli } from '../cli.ts';
 import { terminal } from '../common/terminal.ts';
-import { PD_UNIT, STORE_UNIT } from './systemd.ts';
+import { pdUnit, storeUnit } from './systemd.ts';
 
 const original = { ...terminal };
 let err = '';
@@ -80,6 +80,70 @@ test('init: no command replaces a secret or an edited file', async () => {
   for (const [name, text] of before) assert.equal(after.get(name), text, name);
 });
 
+test('init: bundles lose the files that the inventory no longer describes, and follow its settings', async () => {
+  await init('a b c --threads 1');
+  assert.doesNotMatch(read('hosts/a/pd.toml'), /isolation-level/);
+  await init('remove-host b');
+  await init('add-host b');
+  const pdFiles = fs.readdirSync(join(root, 'hosts/b')).filter((name) => /pd|users/.test(name));
+  assert.deepEqual(pdFiles, []);
+  await init('update c --threads 4 --backup-dir /mnt/a --backup-dir /srv/b');
+  const threads = ['a', 'b', 'c'].map(
+    (host) => /--threads (.*)/.exec(read(`hosts/${host}/tessera-store.service`))?.[1],
+  );
+  assert.deepEqual(threads, ['1', 'auto', '4']);
+  assert.equal(parsePdConfig(read('hosts/a/pd.toml'), {})['replication.isolation-level'], 'host');
+  await init('renew');
+  assert.match(read('hosts/a/tessera-pd.service'), /^ReadWritePaths=-\/mnt\/a -\/srv\/b$/m);
+});
+
+/** The credentials that a host presents, and those that it accepts. */
+function credentialsOf(host: string): { cert: X509Certificate; cas: X509Certificate[]; tokens: string[] } {
+  const pems = read(`hosts/${host}/ca.pem`).match(/-----BEGIN.*?END CERTIFICATE-----/gs) ?? [];
+  const tokens = read(`hosts/${host}/cluster.token`).trim().split('\n');
+  return { cert: certificate(`hosts/${host}/server.pem`), cas: pems.map((pem) => new X509Certificate(pem)), tokens };
+}
+
+function accepts(server: ReturnType<typeof credentialsOf>, { cert, tokens: [token = ''] }: typeof server): boolean[] {
+  return [server.cas.some(({ publicKey }) => cert.verify(publicKey)), server.tokens.includes(token)];
+}
+
+test('init: hosts in consecutive steps of a rotation accept each other, and so does a host that is added', async () => {
+  await init('a');
+  await init('rotate-ca switch', 2);
+  assert.match(err, /the next step is init rotate-ca prepare/);
+  const first = credentialsOf('a');
+  for (const step of ['prepare', 'prepare', 'switch', 'switch', 'finish']) {
+    const before = credentialsOf('a');
+    await init(`rotate-token ${step}`);
+    if (step === 'finish') {
+      // This step was interrupted after its first rename.
+      fs.renameSync(join(root, 'ca/next.key'), join(root, 'ca/ca.key'));
+      await init('renew', 2);
+      assert.match(err, /rotate-ca finish was interrupted/);
+    }
+    await init(`rotate-ca ${step}`);
+    await init('add-host new');
+    for (const after of [credentialsOf('a'), credentialsOf('new')]) {
+      assert.deepEqual([...accepts(before, after), ...accepts(after, before)], [true, true, true, true], step);
+    }
+    await init('remove-host new');
+  }
+  assert.deepEqual(accepts(credentialsOf('a'), first), [false, false]);
+  assert.ok(certificate('clients/admin/client.pem').verify(certificate('prometheus/ca.pem').publicKey));
+});
+
+test('init: a token that was rotated without init reaches all bundles, and is never overwritten', async () => {
+  await init('a');
+  const token = `${'f'.repeat(64)}\n`;
+  fs.writeFileSync(join(root, 'hosts/a/cluster.token'), token);
+  await init('add-host b', 2);
+  assert.match(err, /hosts.a.cluster\.token has a token that .*ca.cluster\.token lacks/);
+  fs.writeFileSync(join(root, 'ca/cluster.token'), token);
+  await init('add-host b');
+  assert.deepEqual([read('hosts/a/cluster.token'), read('hosts/b/cluster.token')], [token, token]);
+});
+
 test('init: rejects invalid hosts and options before it writes anything', async () => {
   for (const [line, message] of [
     ['a a', /already has the host a/],
@@ -90,6 +154,11 @@ test('init: rejects invalid hosts and options before it writes anything', async 
     ['a --pds 3', /needs 3 hosts/],
     ['addhost a', /did you mean add-host/],
     ['renew', /there is no .*cluster\.json/],
+    ['a --backup-dir backups', /absolute path/],
+    ['a --backup-dir /mnt/../home', /absolute path/],
+    ['a --backup-dir /tmp/b', /hide \/tmp/],
+    ['a --threads 21', /from 1 to 20/],
+    ['renew --threads 2', /not to init renew/],
   ] as const) {
     await init(line, 2);
     assert.match(err, message);
@@ -100,5 +169,5 @@ test('init: rejects invalid hosts and options before it writes anything', async 
 test('init: the units in etc/systemd are those of a bundle', () => {
   const unit = (name: string): string =>
     fs.readFileSync(join(import.meta.dirname, `../../../../etc/systemd/tessera-${name}.service`), 'utf8');
-  assert.deepEqual([unit('pd'), unit('store')], [PD_UNIT, STORE_UNIT]);
+  assert.deepEqual([unit('pd'), unit('store')], [pdUnit({}), storeUnit({})]);
 });

@@ -9,6 +9,8 @@ export interface Host {
   readonly labels: Readonly<Record<string, string>>;
   /** Whether the host runs a PD member, and how that member enters the cluster. Every host runs a store. */
   readonly pd?: 'founder' | 'joiner';
+  /** The number of stores on the host. A host without it runs as many as its data directory has, or one. */
+  readonly threads?: number | 'auto';
 }
 
 export interface Inventory {
@@ -18,6 +20,36 @@ export interface Inventory {
   readonly founders: readonly string[];
   readonly hosts: readonly Host[];
   readonly clients: readonly { readonly name: string; readonly keyspace?: string }[];
+  /** The hosts that run a TiDB server. They may also be hosts of stores. */
+  readonly tidbHosts?: readonly string[];
+  /** The directories to which the units allow backups. The default is {@link DEFAULT_BACKUP_DIRS}. */
+  readonly backupDirs?: readonly string[];
+  /** The last completed step of each rotation that is in progress. */
+  readonly rotations?: { readonly [Secret in Rotated]?: 'prepare' | 'switch' | undefined };
+}
+
+/** The CA or the cluster token. */
+export type Rotated = 'ca' | 'token';
+export const ROTATION_STEPS = ['prepare', 'switch', 'finish'] as const;
+export type RotationStep = (typeof ROTATION_STEPS)[number];
+
+/** The ports of further stores would collide with the status ports, which begin at 20180. */
+export const THREADS_MAX = 20;
+export const DEFAULT_BACKUP_DIRS: readonly string[] = ['/backups'];
+/** The user of all TiDB servers, and the common name of their certificates. */
+export const TIDB_USER = 'tidb';
+
+/** Rejects a directory that a unit cannot name, or that its other settings would hide. */
+export function checkBackupDir(path: string): void {
+  if (!/^(\/(?!\.\.?(\/|$))[\w.@+-]+)+\/?$/.test(path)) {
+    throw new UsageError(
+      `invalid backup directory "${path}": specify an absolute path of letters, digits and the characters _ . @ + -`,
+    );
+  }
+  const hidden = /^\/(home|root|run\/user|tmp|var\/tmp)(?=\/|$)/.exec(path)?.[0];
+  if (hidden !== undefined) {
+    throw new UsageError(`invalid backup directory "${path}": the systemd units hide ${hidden} from the servers`);
+  }
 }
 
 const DNS_NAME = /^(?=.{1,253}$)([a-z\d]([a-z\d-]{0,61}[a-z\d])?\.)*[a-z]([a-z\d-]{0,61}[a-z\d])?$/;
@@ -54,6 +86,11 @@ export function addressOf(host: string, port: number): string {
 
 export function pdUrls({ hosts }: Pick<Inventory, 'hosts'>): string[] {
   return hosts.filter(({ pd }) => pd !== undefined).map(({ name }) => `https://${addressOf(name, 2379)}`);
+}
+
+/** Returns the folder of a TiDB bundle. Its name differs from that of a store's bundle, which may be copied to the same host. */
+export function tidbFolder(host: string): string {
+  return `tidb/tidb-${host}`;
 }
 
 export function memberName(host: string): string {

@@ -1,4 +1,4 @@
-/** Starts the servers of a playground: first PD, then the stores, each in a child process. */
+/** Starts the servers of a playground: first PD, then the stores, each in a child process, and TiDB if it is wanted. */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Client, connect } from '@tessera/client';
@@ -12,6 +12,7 @@ import type { Playground } from './playground-flags.ts';
 import { type PlaygroundMember, startPlacementDriver } from './playground-pd.ts';
 import { freePort, onFreePorts } from './ports.ts';
 import { StoreProcess } from './store-process.ts';
+import { TidbProcess } from './tidb-process.ts';
 
 const REPLICAS = 3;
 
@@ -39,8 +40,18 @@ export async function startCluster(playground: Playground): Promise<Server> {
   } finally {
     await client.close();
   }
-  introduce(pd.members, stores);
+  let tidb: TidbProcess | undefined;
+  if (flags.tidb !== undefined) {
+    print('starting TiDB, which creates its system tables at the first start');
+    tidb = parts.adopt(await TidbProcess.start(playground, flags.tidb, endpoints.join(',')), (started) =>
+      started.stop(),
+    );
+  }
+  introduce(pd.members, stores, tidb);
   let stopping = false;
+  void tidb?.ended.then((how) => {
+    if (!stopping) print(`TiDB exited (${how}). Its log is ${tidb.logFile}`);
+  });
   for (const store of stores) {
     store.server.onEnd((how) => {
       if (!stopping)
@@ -132,7 +143,11 @@ async function untilReplicated(client: Client, { env, signal }: Playground, repl
   }
 }
 
-function introduce(members: readonly PlaygroundMember[], stores: readonly StoreProcess[]): void {
+function introduce(
+  members: readonly PlaygroundMember[],
+  stores: readonly StoreProcess[],
+  tidb: TidbProcess | undefined,
+): void {
   const [first] = stores;
   const pd = members[0]?.address ?? '';
   const kill = process.platform === 'win32' ? 'taskkill /F /PID' : 'kill -9';
@@ -146,7 +161,13 @@ function introduce(members: readonly PlaygroundMember[], stores: readonly StoreP
       `  store ${String(id).padEnd(12)} ${at}   pid ${server.pid}   (metrics: curl http://${statusAddress}/metrics)`,
     );
   }
+  if (tidb !== undefined) {
+    print(`  TiDB               ${tidb.host}:${tidb.port}   pid ${tidb.pid}   (log: ${tidb.logFile})`);
+    print(`  SQL                mysql --comments --protocol tcp -h ${tidb.host} -P ${tidb.port} -u root`);
+  }
   print(`  in the browser     http://${pd}/dashboard`);
-  print(`  try                ${commandLine(['ctl', '--pd', pd, 'raw', 'put', 'hello', 'world'])}`);
+  // Raw keys of API V1 do not mix with TiDB's transactions.
+  if (tidb === undefined)
+    print(`  try                ${commandLine(['ctl', '--pd', pd, 'raw', 'put', 'hello', 'world'])}`);
   print(`ready: pd ${pd}, store ${first?.address}, status ${first?.statusAddress}. Ctrl-C stops.`);
 }

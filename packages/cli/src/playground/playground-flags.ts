@@ -12,6 +12,9 @@ export interface PlaygroundFlags {
   readonly dataDir?: string;
   readonly enableTtl?: boolean;
   readonly apiVersion: '1' | '2';
+  /** The path of `tidb-server`. */
+  readonly tidb?: string;
+  readonly tidbPort: number;
   readonly logLevel: string;
   readonly logFile?: string;
 }
@@ -21,5 +24,5 @@ export interface Playground {
   readonly signal: AbortSignal;
   readonly flags: PlaygroundFlags;
   readonly dataDir: string;
-  isNamed(option: 'pdPort' | 'storePort' | 'statusPort'): boolean;
+  isNamed(option: 'pdPort' | 'storePort' | 'statusPort' | 'tidbPort'): boolean;
 }

@@ -10,6 +10,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import type { Env } from '@tessera/env';
 import { Command, Option } from 'commander';
+import { UsageError } from '../common/failure.ts';
 import { parseCount, parsePort } from '../common/options.ts';
 import { print } from '../common/terminal.ts';
 import { type Server, serve } from '../server/serve.ts';
@@ -49,6 +50,11 @@ export function playgroundCommand(): Command {
         .choices(['1', '2'])
         .default('1'),
     )
+    .addOption(
+      // TiDB needs transactions, which API V1TTL does not have.
+      new Option('--tidb <path>', 'also run this tidb-server binary on the cluster').conflicts('enableTtl'),
+    )
+    .option('--tidb-port <port>', 'SQL port of TiDB; 0 picks a free port', parsePort, 4000)
     .option('-L, --log-level <level>', 'log level: debug, info, warn or error', 'warn')
     .option(
       '--log-file <file>',
@@ -58,6 +64,8 @@ export function playgroundCommand(): Command {
 }
 
 async function runPlayground(given: PlaygroundFlags, command: Command): Promise<void> {
+  const isNamed = (option: string): boolean => command.getOptionValueSource(option) !== 'default';
+  if (isNamed('tidbPort') && given.tidb === undefined) throw new UsageError('--tidb-port requires --tidb');
   const named = given.dataDir === undefined ? undefined : resolve(given.dataDir);
   const count = given.stores === 1 ? '1 store' : `${given.stores} stores`;
   const pds = given.pds === 1 ? 'a placement driver' : `a placement driver of ${given.pds} members`;
@@ -68,7 +76,6 @@ async function runPlayground(given: PlaygroundFlags, command: Command): Promise<
   const dataDir = named ?? mkdtempSync(join(tmpdir(), 'tessera-playground-'));
   const { defaultPdConfig } = await import('@tessera/pd');
   const log = defaultPdConfig({ 'log.level': flags.logLevel, 'log.file.filename': flags.logFile ?? '' });
-  const isNamed = (option: string): boolean => command.getOptionValueSource(option) !== 'default';
   try {
     const start = (env: Env, signal: AbortSignal): Promise<Server> =>
       startCluster({ env, signal, flags, dataDir, isNamed });

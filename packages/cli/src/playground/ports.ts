@@ -7,7 +7,7 @@ import { NetworkError } from '@tessera/env';
 const STEP = 10;
 const TRIES = 100;
 
-function isFree(host: string, port: number): Promise<boolean> {
+export function isFree(host: string, port: number): Promise<boolean> {
   return new Promise((resolve) => {
     const probe = createServer();
     probe.once('error', () => resolve(false));

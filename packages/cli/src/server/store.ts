@@ -1,8 +1,11 @@
 /** `tessera store`: runs a store in this process. It accepts the flags and config file of TiKV. */
+import { existsSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
+import { join } from 'node:path';
 import type { Logger } from '@tessera/base';
 import { descriptorsMax, nodeMemory, threadCpuSeconds } from '@tessera/env/node';
 import {
-  ConfigError,
+  configFileEditor,
   createStore,
   defaultStoreConfig,
   memoryLimit,
@@ -11,14 +14,15 @@ import {
   type StoreConfig,
   sampleStoreConfig,
 } from '@tessera/store';
+import { IDENT_FILE } from '@tessera/store/ident';
 import { Command } from 'commander';
-import { parseCount, parseEndpoints, parseLabels } from '../common/options.ts';
+import { parseEndpoints, parseLabels, parseThreads } from '../common/options.ts';
 import { json, print } from '../common/terminal.ts';
 import { checkCertificates, given, printConfigCheck, readConfigFile } from './config-file.ts';
-import { lowLimitLaunch, relaunch } from './memory-launch.ts';
+import { lowLimitLaunch, memoryLaunch, missingSettings, relaunch } from './memory-launch.ts';
 import { serve } from './serve.ts';
 import { slowLogOf } from './server-log.ts';
-import { StoreThreads, widenDiskPool } from './store-threads.ts';
+import { StoreThreads, storeLayout, widenDiskPool } from './store-threads.ts';
 
 interface StoreFlags {
   readonly config?: string;
@@ -30,7 +34,7 @@ interface StoreFlags {
   /** Commander names an option with two long flags after the second one. */
   readonly pd?: string[];
   readonly labels?: Record<string, string>;
-  readonly threads: number;
+  readonly threads?: number | 'auto';
   readonly logLevel?: string;
   readonly logFile?: string;
   readonly replace?: boolean;
@@ -57,9 +61,8 @@ export function storeCommand(): Command {
     .option('--labels <labels>', 'store labels for replica placement, such as zone=a,host=b', parseLabels)
     .option(
       '--threads <count>',
-      'number of stores to run in this process, each with its own thread and port',
-      parseCount(THREADS_MAX),
-      1,
+      'number of stores to run in this process, each with its own thread and port, or auto to derive it from the cores and the memory (default: the stores in the data directory, or 1)',
+      parseThreads(THREADS_MAX),
     )
     .option('-L, --log-level <level>', 'log level: debug, info, warn or error')
     .option('-f, --log-file <file>', 'write logs to this file instead of stderr')
@@ -113,31 +116,40 @@ async function runStore(flags: StoreFlags): Promise<void> {
   if (flags.configCheck === true)
     return printConfigCheck(wanted.ignoredKeys, { expiries, unkept: wanted.unkeptPromises });
   if (flags.configInfo === true) return print(json(wanted));
-  if (flags.replace === true && flags.threads > 1) {
-    throw new ConfigError(
-      '--replace works on one store: start it with its own --data-dir and --addr, without --threads',
-    );
-  }
-  relaunch(lowLimitLaunch(memoryLimit(wanted, nodeMemory(1).totalBytes), process.env));
-  widenDiskPool(flags.threads);
+  const { totalBytes } = nodeMemory(1);
+  const machine = { cores: availableParallelism(), memoryBytes: memoryLimit(wanted, totalBytes) };
+  const dataDir = wanted['storage.data-dir'];
+  const layout = storeLayout(flags.threads, machine, (name) => existsSync(join(dataDir, name, IDENT_FILE)));
+  // The launch could not know that `--threads auto` means a single store here.
+  const single = layout.count === 1 ? memoryLaunch(['store']) : undefined;
+  relaunch(
+    lowLimitLaunch(machine.memoryBytes, process.env) ??
+      (single && missingSettings(single, process.env, process.execArgv)),
+  );
+  widenDiskPool(layout.count);
+  const options = {
+    replace: flags.replace === true,
+    ...given({ configPath: flags.config }),
+    overriddenKeys: Object.keys(overridesOf(flags)),
+  };
   await serve(
     'store',
     wanted,
     async (env, signal, logs) => {
       const config = withinDescriptors(wanted, env.log);
-      if (flags.threads > 1) {
-        const threads = await StoreThreads.start(config, flags.threads, signal, logs);
+      if (layout.count > 1 || !layout.isFirstInRoot) {
+        const saveConfig =
+          flags.config === undefined ? undefined : configFileEditor(env.disk, flags.config, totalBytes);
+        const threads = await StoreThreads.start(config, layout, options, { logs, saveConfig }, signal);
         for (const { id, address, statusAddress } of threads.stores) {
           print(`ready: store ${id} ${address}, status ${statusAddress}`);
         }
         return threads;
       }
       const store = await createStore(env, config, {
+        ...options,
         signal,
-        replace: flags.replace === true,
         cpuSeconds: threadCpuSeconds,
-        ...given({ configPath: flags.config }),
-        overriddenKeys: Object.keys(overridesOf(flags)),
         ...slowLogOf(config, logs.writerOf),
       });
       print(`ready: store ${store.id} ${store.address}, status ${store.statusAddress}`);
