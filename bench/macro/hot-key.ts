@@ -10,7 +10,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Client, connect } from '@tessera/client';
-import { startPlayground } from '../../tools/demo-packages/playground-process.ts';
+import { startPlayground } from '../harness/playground-process.ts';
 import { quantile, type Row, round, row } from '../harness/row.ts';
 
 const WRITERS = 100;

@@ -1,4 +1,5 @@
 /** No key or value appears in plaintext in any file that the engine and the Raft log write to an encrypted disk. */
+import { LOGGING, logDeletion } from '../support/gone-policy.ts';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '@tessera/base';
@@ -25,7 +26,7 @@ async function fill(raw: MemoryDisk, isEncrypted: boolean): Promise<void> {
     directory: '/data/db',
     disk,
     tasks: microtasks,
-    wal: true,
+    ...LOGGING,
     tableBytes: 4096,
     memtableBytes: 8192,
     blobs: { mode: 'normal', minBytes: 300, compression: 'none' },
@@ -40,8 +41,7 @@ async function fill(raw: MemoryDisk, isEncrypted: boolean): Promise<void> {
     batchOf(['put', CF.write, 'KNOWNKEY', 'KNOWNVALUE'], ['deleteRange', CF.default, 'KNOWNKEY1', 'KNOWNKEY2']),
   );
   await engine.checkpoint('/data/copy');
-  engine.write(batchOf(['put', CF.lock, 'KNOWNKEY', 'KNOWNVALUE']));
-  await engine.syncLog();
+  await logDeletion(engine, 'aKNOWNKEY');
   using snapshot = engine.snapshot();
   const value = await runRead(engine, snapshot, () => snapshot.get(CF.default, utf8('KNOWNKEY3')));
   assert.equal(Buffer.from(value ?? []).toString(), 'KNOWNVALUE3'.repeat(3));

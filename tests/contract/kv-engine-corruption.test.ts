@@ -3,6 +3,7 @@
  * effect on reads; it never yields wrong data. On malformed input, decoders throw an EngineError and do not crash, hang
  * or exhaust memory.
  */
+import { LOGGING, logDeletion } from '../support/gone-policy.ts';
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { it } from 'node:test';
@@ -29,17 +30,18 @@ const optionsOn = (disk: TornDisk, more: Partial<LsmOptions> = {}): LsmOptions =
 
 /** The engine configuration that produces the files. */
 interface Kind {
-  readonly wal: boolean;
+  /** Whether a compaction filter leaves a deletion in the log. */
+  readonly log: boolean;
   /** Whether most values are stored in blob files. */
   readonly blobs?: boolean;
   readonly encrypted?: boolean;
 }
 
-const PLAIN: Kind = { wal: false };
+const PLAIN: Kind = { log: false };
 
-function optionsOf(disk: TornDisk, { wal, blobs, encrypted: isEncrypted }: Kind): LsmOptions {
+function optionsOf(disk: TornDisk, { blobs, encrypted: isEncrypted }: Kind): LsmOptions {
   return {
-    ...optionsOn(disk, { wal }),
+    ...optionsOn(disk),
     ...(isEncrypted === true && { disk: encrypted(disk, 9) }),
     ...(blobs === true && { blobs: { mode: 'normal', minBytes: 8, fileBytes: 2000 } }),
   };
@@ -47,10 +49,10 @@ function optionsOf(disk: TornDisk, { wal, blobs, encrypted: isEncrypted }: Kind)
 
 /** Creates a directory with SST files on several levels, range deletions, an ingested file and a log. */
 async function makeFiles(kind: Kind): Promise<{ disk: TornDisk; contents: string }> {
-  const { wal } = kind;
   const disk = new TornDisk();
   const random = new Prng(5);
-  const engine = await LsmEngine.open({ ...optionsOf(disk, kind), compression: ['none', 'zstd'] });
+  const options: LsmOptions = { ...optionsOf(disk, kind), compression: ['none', 'zstd'] };
+  let engine = await LsmEngine.open(options);
   for (let i = 0; i < 12; i++) {
     engine.write(batchOf(...randomOps(random, 40)));
     await engine.flush();
@@ -58,11 +60,13 @@ async function makeFiles(kind: Kind): Promise<{ disk: TornDisk; contents: string
   }
   engine.write(batchOf(['deleteRange', CF.default, 'a', 'ab']));
   await engine.flush();
-  engine.write(batchOf(['put', CF.default, 'logged', 'value']));
-  if (wal) await engine.syncLog();
-  else await engine.flush();
-  const contents = await readAll(engine);
   await engine.settle();
+  if (kind.log) {
+    await engine.close();
+    engine = await LsmEngine.open({ ...options, ...LOGGING });
+    await logDeletion(engine, 'a-logged');
+  }
+  const contents = await readAll(engine);
   await engine.close();
   // Sync everything, so that copies are exact.
   for (const path of disk.files().keys()) await (await disk.open(path, 'read-write')).sync();
@@ -83,6 +87,11 @@ async function readAll(engine: LsmEngine): Promise<string> {
     }
   }
   return lines.join('\n');
+}
+
+/** Removes the key that returns if the last record of a damaged log is dropped. */
+function withoutLogTail(contents: string, damagedPath: string): string {
+  return damagedPath.endsWith('.log') ? contents.replace(`${CF.lock} a-logged held\n`, '') : contents;
 }
 
 /** Opens what is on the disk and reads everything. */
@@ -111,9 +120,9 @@ function stride(offset: number, length: number, random: Prng, headerBytes: numbe
 
 const KINDS: readonly (readonly [name: string, kind: Kind])[] = [
   ['tables', PLAIN],
-  ['a log', { wal: true }],
-  ['blob files', { wal: false, blobs: true }],
-  ['encrypted, with a log and blob files', { wal: true, blobs: true, encrypted: true }],
+  ['a log', { log: true }],
+  ['blob files', { log: false, blobs: true }],
+  ['encrypted, with a log and blob files', { log: true, blobs: true, encrypted: true }],
 ];
 
 for (const [name, kind] of KINDS) {
@@ -124,6 +133,10 @@ for (const [name, kind] of KINDS) {
     assert.equal(
       [...disk.files().keys()].some((path) => path.endsWith('.blob')),
       kind.blobs === true,
+    );
+    assert.equal(
+      [...disk.files().keys()].some((path) => path.endsWith('.log')),
+      kind.log,
     );
     const random = new Prng(11);
     let reported = 0;
@@ -142,8 +155,7 @@ for (const [name, kind] of KINDS) {
         const result = await outcome(copy, kind);
         if (typeof result === 'string') {
           // The last record of the newest log may look torn: it was synced, but no later record proves that.
-          const lostTail = path.endsWith('.log') ? contents.replace('0 logged value\n', '') : contents;
-          assert.ok(result === contents || result === lostTail, `${path} at ${offset}: other data`);
+          assert.ok(withoutLogTail(result, path) === contents, `${path} at ${offset}: other data`);
         } else {
           assert.doesNotMatch(path, /manifest/i);
           if (isRead) reported++;
@@ -161,7 +173,7 @@ for (const [name, kind] of KINDS) {
 }
 
 it('malformed files: random bytes and truncated files cause an EngineError or are harmless', async () => {
-  const { disk, contents } = await makeFiles({ wal: true, blobs: true });
+  const { disk, contents } = await makeFiles({ log: true, blobs: true });
   const random = new Prng(3);
   for (let round = 0; round < 150; round++) {
     const copy = disk.crash(random);
@@ -171,16 +183,15 @@ it('malformed files: random bytes and truncated files cause an EngineError or ar
     if (dice === 0) await file.truncate(random.int(0, bytes.length));
     else if (dice === 1) await file.write(random.fill(new Uint8Array(random.int(1, 200))), random.int(0, bytes.length));
     else await file.write(random.fill(new Uint8Array(bytes.length)), 0);
-    const result = await outcome(copy, { wal: true, blobs: true });
+    const result = await outcome(copy, { log: true, blobs: true });
     // A damaged last record of the log looks torn.
-    const lostTail = path.endsWith('.log') ? contents.replace('0 logged value\n', '') : contents;
-    if (typeof result === 'string') assert.ok(result === contents || result === lostTail, `${path}: other data`);
+    if (typeof result === 'string') assert.ok(withoutLogTail(result, path) === contents, `${path}: other data`);
     else assert.equal(result.code, 'KV:Engine:Corruption', `${path}: ${result.message}`);
   }
 });
 
 it('missing files: cause a clear error at startup or on the first read', async () => {
-  const kind = { wal: false, blobs: true };
+  const kind = { log: false, blobs: true };
   const { disk, contents } = await makeFiles(kind);
   for (const path of disk.files().keys()) {
     const copy = disk.crash(new Prng(1));

@@ -46,7 +46,7 @@ function randomOptions(random: Prng, torn: TornDisk, isEncrypted: boolean): LsmO
     level0CompactionTrigger: random.pick([1, 2, 8]),
     automaticCompaction: random.chance(0.8),
     garbage: { tombstonesMin: random.pick([1, 1e9]), tombstonesPercent: 10, redundantMin: 1, redundantPercent: 1 },
-    wal: random.chance(0.4),
+
     blobs: randomBlobs(random),
     staticLevelFamilies: random.chance(0.3) ? COLUMN_FAMILIES : [],
     gapKeysMin: random.pick([1, 4, 256]),
@@ -140,14 +140,12 @@ export class History {
 
   async #action(dice: number): Promise<void> {
     const random = this.#random;
-    if (this.#failChance > 0 && this.#options.wal === true && random.chance(0.3)) await this.#syncAgain();
-    else if (dice < 60) this.#write();
+    if (dice < 60) this.#write();
     else if (dice < 70) await this.#engine.flush();
     else if (dice < 75) await this.#engine.compactRange(random.pick(COLUMN_FAMILIES));
     else if (dice < 78) await this.#engine.settle();
     else if (dice < 83) await this.#ingest();
     else if (dice < 86) await this.#checkpoint();
-    else if (dice < 90 && this.#options.wal === true) await this.#engine.syncLog();
     else if (dice < 92) await this.#reopen();
     else if (dice < 94) this.#engine.setBlobs(randomBlobs(random));
     else this.#live.push({ snapshot: this.#engine.snapshot(), model: new ModelEngine(this.#model.families) });
@@ -168,15 +166,6 @@ export class History {
     const [from, to] = [randomKey(random), randomKey(random)].sort() as [string, string];
     const found = this.#model.rows(cf, from, to).map(([key]): Op => ['delete', cf, key]);
     return [...found, ['delete', cf, to]];
-  }
-
-  /** The next sync must write whatever a failed sync did not. */
-  async #syncAgain(): Promise<void> {
-    this.#write();
-    await this.#engine.syncLog().catch(() => {});
-    this.#failChance = 0;
-    this.#write();
-    await this.#engine.syncLog();
   }
 
   #apply(ops: readonly Op[]): void {
@@ -283,7 +272,7 @@ export class History {
   async #checkpoint(): Promise<void> {
     const directory = `/copy-${this.#external++}`;
     await this.#engine.checkpoint(directory);
-    const copy = await LsmEngine.open({ ...this.#options, directory, wal: false });
+    const copy = await LsmEngine.open({ ...this.#options, directory });
     await expectContents(copy, this.#model);
     await copy.close();
   }
@@ -309,7 +298,7 @@ export class History {
     this.#disk = disk;
     this.#crash = undefined;
     this.#untilCrash = -1;
-    this.#options = { ...randomOptions(this.#random, disk, this.#encrypted), wal: this.#options.wal ?? false };
+    this.#options = randomOptions(this.#random, disk, this.#encrypted);
     await this.#open();
     const recovered = this.#engine.persistedSequence;
     assert.ok(recovered >= acknowledged, `recovered ${recovered}, acknowledged ${acknowledged}`);

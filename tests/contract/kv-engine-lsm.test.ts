@@ -31,7 +31,7 @@ async function disturb(engine: KvEngine, random: Prng): Promise<void> {
 kvEngineContract('LsmEngine', () => LsmEngine.open(base()));
 kvEngineContract('LsmEngine, tiny', () => LsmEngine.open(tiny()), { disturb, historySteps: 100 });
 kvEngineContract(
-  'LsmEngine, tiny, no cache, no filter, zstd, log',
+  'LsmEngine, tiny, no cache, no filter, zstd',
   () =>
     LsmEngine.open({
       ...tiny(),
@@ -39,7 +39,6 @@ kvEngineContract(
       bloomBitsPerKey: 0,
       compression: ['zstd'],
       restartInterval: 1,
-      wal: true,
     }),
   { disturb, historySteps: 60 },
 );

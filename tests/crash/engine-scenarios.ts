@@ -172,7 +172,11 @@ export const SCENARIOS: readonly Scenario[] = [
       subject.after = new ModelEngine(deleted.families);
       subject.after.apply(keys.map((key): Op => ['delete', CF.default, key]));
     },
-    run: ({ engine }) => engine.compactRange(CF.default),
+    run: async ({ engine }) => {
+      await engine.compactRange(CF.default);
+      // This flush retires the log.
+      await engine.flush();
+    },
   },
   {
     name: 'compaction of blobs and their collection',
@@ -223,23 +227,6 @@ export const SCENARIOS: readonly Scenario[] = [
       subject.after.families[CF.default]?.clear();
     },
     run: ({ engine }) => engine.deleteFilesInRange(CF.default, fromLatin1(''), fromLatin1('\xff'.repeat(9))),
-  },
-  {
-    name: 'a write-ahead log, and the flush that retires it',
-    options: { wal: true },
-    prepare: (subject) => subject.fill(1),
-    run: async (subject) => {
-      let failure: unknown;
-      for (let i = 0; i < 3; i++) {
-        subject.write(...randomOps(subject.random, 10));
-        await subject.engine.syncLog().catch((error: unknown) => {
-          if (error instanceof EngineError) throw error;
-          failure ??= error;
-        });
-      }
-      await subject.engine.flush();
-      if (failure !== undefined) throw failure;
-    },
   },
   {
     name: 'a start on the files of a previous run',

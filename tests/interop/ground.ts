@@ -5,7 +5,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { startPlayground } from '../../tools/demo-packages/playground-process.ts';
+import { startPlayground } from '../../bench/harness/playground-process.ts';
 import { killAll } from '../integration/program.ts';
 import { Cluster } from '../support/cluster.ts';
 import { Nemesis } from './chaos/nemesis.ts';

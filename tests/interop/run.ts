@@ -10,7 +10,6 @@
  */
 import { parseArgs } from 'node:util';
 import { CLIENT_SUITES } from './clients.ts';
-import { DEMO_PACKAGES } from './demo.ts';
 import { ETCD } from './etcd.ts';
 import { FULL_DISK } from './full-disk.ts';
 import { GO_YCSB } from './go-ycsb.ts';
@@ -25,7 +24,7 @@ import type { CaseResult, Mode, ScenarioSuite, Suite } from './suite.ts';
 import { TIKV_MIGRATION } from './tikv/migration.ts';
 import { UNDER_FAULTS } from './under-faults.ts';
 
-const SUITES: readonly Suite[] = [...CLIENT_SUITES, ...PUSH_DOWN, IMPORTER, GO_YCSB, DEMO_PACKAGES];
+const SUITES: readonly Suite[] = [...CLIENT_SUITES, ...PUSH_DOWN, IMPORTER, GO_YCSB];
 const SCENARIOS: readonly ScenarioSuite[] = [
   RAFT_RS,
   ETCD,

@@ -3,8 +3,16 @@
  * the same key in the lock column family. For each SST file, it collects the first bytes of the keys and the number of
  * puts.
  */
-import { latin1 } from '@tessera/base';
-import { CF, type CompactionFilter, type FilterJob, type PolicyModule, type TableCollector } from '@tessera/engine';
+import { latin1, utf8 } from '@tessera/base';
+import {
+  CF,
+  type CompactionFilter,
+  type FilterJob,
+  type LsmEngine,
+  WriteBatch,
+  type PolicyModule,
+  type TableCollector,
+} from '@tessera/engine';
 
 class FirstBytes implements TableCollector {
   readonly #bytes: number[] = [];
@@ -65,3 +73,15 @@ export const policy: PolicyModule = {
     collectors: () => [new FirstBytes()],
   }),
 };
+
+/** The options with which an engine keeps the log of {@link logDeletion} until it is flushed or opened again. */
+export const LOGGING = { policy: { module: policy, settings: () => ({}) }, automaticCompaction: false } as const;
+
+/** Leaves `key` in an SST file of the lock column family, and its deletion only in the log. It must begin with 'a'. */
+export async function logDeletion(engine: LsmEngine, key: string): Promise<void> {
+  const batch = new WriteBatch();
+  batch.put(CF.write, utf8(key), utf8('gone'));
+  batch.put(CF.lock, utf8(key), utf8('held'));
+  engine.write(batch);
+  await engine.compactRange(CF.write);
+}

@@ -277,7 +277,7 @@ export interface KvEngine {
   readonly sequence: number;
   /**
    * Writes up to this sequence number survive a crash. It stays 0 in an in-memory engine. Writes become durable in
-   * order, through `flush`, background flushes, or `syncLog` in an engine with a write-ahead log.
+   * order, through `flush` or background flushes.
    */
   readonly persistedSequence: number;
   /**

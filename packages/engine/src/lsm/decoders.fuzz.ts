@@ -5,6 +5,7 @@
  *
  * For a longer run, use `node packages/engine/src/lsm/decoders.fuzz.ts SEED ROUNDS`.
  */
+import { LOGGING, logDeletion } from '../../../../tests/support/gone-policy.ts';
 import assert from 'node:assert/strict';
 import { crc32 } from 'node:zlib';
 import { fromUtf8, Prng, utf8 } from '@tessera/base';
@@ -50,9 +51,10 @@ async function makeSamples(): Promise<Samples> {
     directory: '/db',
     disk,
     tasks: microtasks,
-    wal: true,
+
     blockBytes: 256,
-    automaticCompaction: false,
+
+    ...LOGGING,
     compression: ['none'],
     blobs: { mode: 'normal', minBytes: 200, compression: 'zstd' },
   });
@@ -68,8 +70,7 @@ async function makeSamples(): Promise<Samples> {
   const [file] = engine.version.level(CF.default, 0);
   const [share] = engine.version.blobs.values();
   assert.ok(file !== undefined && share !== undefined);
-  engine.write(batch);
-  await engine.syncLog();
+  await logDeletion(engine, 'a');
   const logs = (await disk.list('/db')).filter((name) => name.endsWith('.log'));
   const log = await disk.readFile(`/db/${logs.at(-1)}`);
   const table = await disk.readFile(file.table.path);

@@ -1,3 +1,4 @@
+import { LOGGING, logDeletion } from '../../../../tests/support/gone-policy.ts';
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { AssertionError, fromLatin1, latin1, Prng } from '@tessera/base';
@@ -277,44 +278,27 @@ it('checkpoint: opens as an independent engine with the state at that time', asy
   await engine.close();
 });
 
-it('log: synced writes survive a crash, whether or not they were flushed', async () => {
-  const disk = new MemoryDisk();
-  const engine = await openOn(disk, { wal: true });
-  put(engine, 'a', '1');
-  await engine.flush();
-  put(engine, 'b', '2');
-  await engine.syncLog();
-  assert.equal(engine.persistedSequence, engine.sequence);
-  put(engine, 'c', 'lost');
-  const after = await openOn(disk.afterCrash(), { wal: true });
-  assert.deepEqual(await all(after), ['a=1', 'b=2']);
-  await after.close();
-  await engine.close();
-});
+async function isLocked(engine: LsmEngine, key: string): Promise<boolean> {
+  using snapshot = engine.snapshot();
+  return (await runRead(engine, snapshot, () => snapshot.get(CF.lock, bytes(key)))) !== undefined;
+}
 
-it('log: after a full disk, synced writes survive a crash without holes', async () => {
-  for (const fails of ['write', 'open'] as const) {
-    let full = false;
+it("log: a filter's deletions survive a crash, also after a full disk, and other unflushed writes do not", async () => {
+  for (const fails of [undefined, 'write', 'open'] as const) {
+    let full = true;
     const disk = new MemoryDisk({
       before: (operation, path) => {
         if (full && operation === fails && path.endsWith('.log')) throw new DiskError(operation, path, 'ENOSPC');
       },
     });
-    const engine = await openOn(disk, { wal: true });
-    if (fails === 'write') {
-      put(engine, 'a', '1');
-      await engine.syncLog();
-    }
-    put(engine, 'b', '2');
-    full = true;
-    await assert.rejects(engine.syncLog(), /\/db\/\d+\.log.*no space left/);
-    assert.ok(engine.persistedSequence < engine.sequence, fails);
+    const engine = await openOn(disk, LOGGING);
+    if (fails !== undefined) await assert.rejects(logDeletion(engine, 'a1'), /\/db\/\d+\.log.*no space left/);
     full = false;
-    put(engine, 'c', '3');
-    await engine.syncLog();
-    assert.equal(engine.persistedSequence, engine.sequence);
-    const after = await openOn(disk.afterCrash(), { wal: true });
-    assert.deepEqual(await all(after), fails === 'write' ? ['a=1', 'b=2', 'c=3'] : ['b=2', 'c=3']);
+    await logDeletion(engine, 'a2');
+    assert.ok(engine.persistedSequence < engine.sequence, 'the deletion is only in the log');
+    put(engine, 'c', 'lost');
+    const after = await openOn(disk.afterCrash());
+    assert.deepEqual([await isLocked(after, 'a1'), await isLocked(after, 'a2'), await all(after)], [false, false, []]);
     await after.close();
     await engine.close();
   }

@@ -131,7 +131,6 @@ export class LsmEngine implements KvEngine {
       snapshots: this.#snapshots,
       scanner: this.#scanner,
       log: parts.wal,
-      logsAll: parts.options.wal,
     });
     this.#compactor = new Compactor({
       context: this.#context,
@@ -198,7 +197,7 @@ export class LsmEngine implements KvEngine {
   }
 
   get persistedSequence(): number {
-    return Math.max(this.#versions.flushedSequence, this.options.wal ? this.#wal.syncedSequence : 0);
+    return this.#versions.flushedSequence;
   }
 
   /** The current set of SST files, for inspection and tests. */
@@ -312,13 +311,6 @@ export class LsmEngine implements KvEngine {
     const flushed = this.#flusher.all(this.sequence, () => this.#view.rotate());
     await (inBackground ? flushed : this.#runner.rate.hurry(flushed));
     this.#compactor.schedule();
-  }
-
-  /** Resolves when all earlier writes are durable in the write-ahead log. Requires the `wal` option. */
-  async syncLog(): Promise<void> {
-    this.health.check();
-    assert(this.options.wal, 'syncLog needs a write-ahead log');
-    await this.#wal.sync().catch((error) => this.health.rethrow(error));
   }
 
   /** Compacts the range into the deepest level that overlaps it, applying the compaction filter. */
@@ -460,10 +452,10 @@ export class LsmEngine implements KvEngine {
     if (!this.health.closed) void this.#obsolete.sweep(this.options, this.cache);
   }
 
-  /** Replays the unflushed writes in the write-ahead logs, and flushes them. */
+  /** Replays the unflushed deletions of compaction filters, and flushes them. */
   async #replay(): Promise<void> {
     const batches = await this.#wal.recover(this.#versions);
-    if (!this.options.wal && !this.#wal.hasFiles) return;
+    if (!this.#wal.hasFiles) return;
     this.#writes.replay(batches);
     await this.flush();
     // Remove the old logs, which are now flushed. A log with a torn tail must not be found before a newer log.

@@ -135,8 +135,7 @@ export interface LsmOptions extends Partial<KeySchema> {
    * two.
    */
   readonly gapKeysMin?: number;
-  /** Enables the write-ahead log, for use without a Raft log. */
-  readonly wal?: boolean;
+
   /** Settings for storing large values in blob files. `setBlobs` changes them. */
   readonly blobs?: Partial<BlobSettings>;
 }
@@ -182,7 +181,7 @@ export function resolveOptions(options: LsmOptions): ResolvedOptions {
     tableBytes: 8 * 1024 * 1024,
     automaticCompaction: true,
     gapKeysMin: GAP_KEYS_MIN,
-    wal: false,
+
     defersCleanup: false,
     rateBytesPerSec: 0,
     garbage: GARBAGE_DEFAULTS,

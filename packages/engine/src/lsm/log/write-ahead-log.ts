@@ -2,8 +2,8 @@
  * The write-ahead log has one record log (record-log.ts) per memtable. Each record contains:
  *    first sequence number (varint), operation count (varint), encoded write batch
  *
- * With the `wal` option it holds every write. Otherwise the owner replays writes from its own log, and this log holds
- * only the deletions issued by compaction filters, which nothing would repeat once the compaction's inputs are gone.
+ * The owner replays its writes from the Raft log, so this log holds only the deletions issued by compaction filters,
+ * which nothing would repeat once the compaction's inputs are gone.
  *
  * Appends are buffered in memory. `sync` writes and syncs them, and callers that arrive during a sync share the next
  * one. A log is deleted when its memtable has been flushed.
@@ -46,8 +46,6 @@ export class WriteAheadLog {
   #next: Promise<void> | undefined;
   /** Whether there may be log files in the directory. */
   #hasFiles = false;
-  /** Writes up to this sequence number are durable in the log. */
-  syncedSequence = 0;
 
   constructor(disk: Disk, directory: string, newFileNumber: () => number) {
     this.#disk = disk;
@@ -103,7 +101,6 @@ export class WriteAheadLog {
       for (const record of segment.pending.splice(0)) segment.writer.append(record);
       await segment.writer.sync();
       segment.syncedSequence = lastSequence;
-      this.syncedSequence = Math.max(this.syncedSequence, lastSequence);
     }
   }
 

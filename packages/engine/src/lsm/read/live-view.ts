@@ -11,7 +11,7 @@ import { View } from './view.ts';
 
 /**
  * A memtable whose keys are overwritten in place is flushed after this many times its size has been written. This
- * bounds the Raft log or write-ahead log that must be kept and replayed at startup.
+ * bounds the Raft log that must be kept and replayed at startup.
  */
 const OVERWRITES_MAX = 4;
 const REFUSALS_PER_LINE = 1000;

@@ -17,8 +17,6 @@ export interface WritePathParts {
   readonly snapshots: SnapshotList;
   readonly scanner: TombstoneScanner;
   readonly log: WriteAheadLog;
-  /** Whether the log holds every write, or only the deletions of compaction filters. */
-  readonly logsAll: boolean;
 }
 
 /** A reader skips this many keys in less than a millisecond. */
@@ -42,11 +40,11 @@ export class WritePath {
   }
 
   write(batch: WriteBatch): number {
-    return this.#write(batch, this.#parts.logsAll);
+    return this.#write(batch, false);
   }
 
   /**
-   * Applies a compaction filter's deletions. They are always logged, because nothing would repeat them after a crash.
+   * Applies a compaction filter's deletions. They are logged, because nothing would repeat them after a crash.
    */
   applyFiltered(batch: WriteBatch): void {
     this.#filteredSequence = this.#write(batch, true);
@@ -67,12 +65,12 @@ export class WritePath {
 
   /** Applies the batches that were recovered from the log, in order. */
   replay(batches: readonly LoggedBatch[]): void {
-    const { snapshots, logsAll } = this.#parts;
-    for (const { firstSequence, encoded, operations } of batches) {
+    const { snapshots } = this.#parts;
+    for (const { encoded, operations } of batches) {
       // The owner will replay unlogged writes, so the original sequence numbers need not be preserved.
-      const first = logsAll ? firstSequence : this.sequence + 1;
-      this.#memtableFor(encoded.length, operations).apply(encoded, first, snapshots.newestSequence);
-      this.sequence = Math.max(this.sequence, first + operations - 1);
+
+      this.#memtableFor(encoded.length, operations).apply(encoded, this.sequence + 1, snapshots.newestSequence);
+      this.sequence += operations;
     }
   }
 

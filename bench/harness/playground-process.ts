@@ -1,6 +1,6 @@
 /** Starts `tessera playground` as a child process on free ports. */
 import { join } from 'node:path';
-import { cpuUsOf, type ServerProcess, startServer } from '../../bench/harness/server-process.ts';
+import { cpuUsOf, type ServerProcess, startServer } from './server-process.ts';
 
 const PROGRAM = join(import.meta.dirname, '../../packages/cli/bin/tessera.js');
 
