@@ -183,13 +183,10 @@ export class JobStore {
     stateRecord: Uint8Array | undefined,
     body: Uint8Array | undefined,
   ): Promise<Claimed | 'gone' | 'blocked'> {
-    const { source } = txn;
     const { records, policy } = this;
     const old = stateRecord && decodeValue<JobRecord>(key, stateRecord);
     if (old?.dueMs !== dueMs || (priority > 0 && old.priority !== priority) || body === undefined) {
-      // The first page of the schedule was read before this transaction moved the jobs that have a priority.
-      if (priority === 0 && (await source.get(key)) !== undefined) throw new UnreadableEntryError(key);
-      await source.delete(key);
+      await this.#dropStalePosition(txn, key, priority);
       return 'gone';
     }
     if (old.token !== null && old.attempts >= policy.maxAttempts) {
@@ -197,9 +194,24 @@ export class JobStore {
       return 'gone';
     }
     if (old.repeat !== undefined && !(await this.#startOccurrence(txn, old.repeat, id))) return 'blocked';
-    const state = { ...old, dueMs: leaseEndMs(txn, policy.leaseMs), attempts: old.attempts + 1, token: source.startTs };
-    await this.#schedule(txn, id, old, state);
+    const state = await this.#lease(txn, id, old);
     return { id, value: decodeValue(records.key('body', id), body), state, wasDueMs: dueMs };
+  }
+
+  /** Deletes a key of the ranking that no longer matches its job. For a key of the schedule, invariant 2 forbids that. */
+  async #dropStalePosition({ source }: JobTransaction, key: Uint8Array, priority: number): Promise<void> {
+    // The first page of the schedule was read before this transaction moved the jobs that have a priority.
+    if (priority === 0 && (await source.get(key)) !== undefined) throw new UnreadableEntryError(key);
+    await source.delete(key);
+  }
+
+  /** Begins a delivery. The start timestamp of the transaction identifies it. */
+  async #lease(txn: JobTransaction, id: string, old: JobRecord): Promise<JobRecord> {
+    assert(old.dueMs <= txn.nowMs, 'a job is leased only when it is due, or when its last lease has expired');
+    const dueMs = leaseEndMs(txn, this.policy.leaseMs);
+    const state = { ...old, dueMs, attempts: old.attempts + 1, token: txn.source.startTs };
+    await this.#schedule(txn, id, old, state);
+    return state;
   }
 
   /** Marks an occurrence as the running one, so that concurrent claims conflict. Returns false if another is leased. */
@@ -222,21 +234,24 @@ export class JobStore {
   }
 
   renew(txn: JobTransaction, id: string, old: JobRecord): Promise<void> {
+    assert(old.token !== null, 'only a delivery has a lease to renew');
     return this.#schedule(txn, id, old, { ...old, dueMs: leaseEndMs(txn, this.policy.leaseMs) });
   }
 
   /** Undoes a claim, including its attempt and the job's position in the queue. */
   release(txn: JobTransaction, { id, wasDueMs }: Claimed, old: JobRecord): Promise<void> {
+    assert(old.token !== null, 'only a delivery can be undone');
     return this.#schedule(txn, id, old, { ...old, dueMs: wasDueMs, attempts: old.attempts - 1, token: null });
   }
 
   async remove(txn: JobTransaction, id: string, old: JobRecord): Promise<void> {
-    await this.#end(txn, id, old);
+    await this.#retire(txn, id, old);
     await txn.source.delete(this.records.key('body', id));
   }
 
   /** Schedules the next attempt, or buries the job if there is none. */
   fail(txn: JobTransaction, id: string, old: JobRecord, failure: JobFailure, isPermanent: boolean): Promise<void> {
+    assert(old.token !== null, 'only a delivery can fail');
     const { maxAttempts, backoffMs: baseMs } = this.policy;
     if (isPermanent || old.attempts >= maxAttempts) return this.#bury(txn, id, old, failure);
     const error = failure.error.slice(0, ERROR_LENGTH_MAX);
@@ -358,7 +373,7 @@ export class JobStore {
 
   async #bury(txn: JobTransaction, id: string, old: JobRecord, { error, stack, cause }: JobFailure): Promise<void> {
     assert(old.token !== null, 'only a delivery can make a job dead');
-    await this.#end(txn, id, old);
+    await this.#retire(txn, id, old);
     const dead: DeadRecord = {
       ...identityOf(old),
       attempts: old.attempts,
@@ -371,7 +386,7 @@ export class JobStore {
   }
 
   /** Deletes the state of a job, releases its deduplication key, and continues its repeating job. */
-  async #end(txn: JobTransaction, id: string, old: JobRecord): Promise<void> {
+  async #retire(txn: JobTransaction, id: string, old: JobRecord): Promise<void> {
     const { records } = this;
     await this.#unschedule(txn, id, old);
     await txn.source.delete(records.key('job', id));

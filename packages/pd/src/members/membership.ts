@@ -5,6 +5,7 @@
  * the quorum. A voter is demoted to a learner before it is removed, because the other members may need its vote until
  * they have learned of the change.
  */
+import { assert } from '@tessera/base';
 import { type Clock, type Random, sleep } from '@tessera/env';
 import * as pdpb from '@tessera/proto/pdpb';
 import { MemberRecord } from '@tessera/proto/pdpeer';
@@ -71,22 +72,27 @@ export class Membership {
   async remove(memberId: bigint): Promise<Refusal | undefined> {
     const { group } = this.#member;
     if (!group.members.some((member) => member.memberId === memberId)) return REFUSALS.memberNotFound;
-    if (memberId === group.log.memberId) {
-      const refused = await this.handOver();
-      if (refused === undefined) await this.#forwarding.removeMember(memberId);
-      return refused;
-    }
-    if (!group.isLearner(memberId)) {
-      const others = group.members.filter((other) => other.memberId !== memberId && !group.isLearner(other.memberId));
-      const healthy = others.filter((other) => group.isHealthy(other.memberId));
-      if (healthy.length <= others.length / 2) return REFUSALS.notEnoughMembers;
-      // Prevent the demoted member from being promoted again automatically.
-      const record = group.log.state.members.get(memberId);
-      await group.log.submit({ kind: 'put-member', record: { ...record, staysLearner: true } });
-      const refused = await this.#change(ConfChangeType.AddLearnerNode, memberId);
-      if (refused !== undefined) return refused;
-    }
-    return await this.#change(ConfChangeType.RemoveNode, memberId);
+    if (memberId === group.log.memberId) return await this.#removeThroughSuccessor();
+    const refused = group.isLearner(memberId) ? undefined : await this.#demote(memberId);
+    return refused ?? (await this.#change(ConfChangeType.RemoveNode, memberId));
+  }
+
+  async #removeThroughSuccessor(): Promise<Refusal | undefined> {
+    const refused = await this.handOver();
+    if (refused === undefined) await this.#forwarding.removeMember(this.#member.group.log.memberId);
+    return refused;
+  }
+
+  /** Makes a voter a learner, unless the healthy ones among the remaining voters would lack a quorum. */
+  async #demote(memberId: bigint): Promise<Refusal | undefined> {
+    const { group } = this.#member;
+    const others = group.members.filter((other) => other.memberId !== memberId && !group.isLearner(other.memberId));
+    const healthy = others.filter((other) => group.isHealthy(other.memberId));
+    if (healthy.length <= others.length / 2) return REFUSALS.notEnoughMembers;
+    // Prevent the demoted member from being promoted again automatically.
+    const record = group.log.state.members.get(memberId);
+    await group.log.submit({ kind: 'put-member', record: { ...record, staysLearner: true } });
+    return await this.#change(ConfChangeType.AddLearnerNode, memberId);
   }
 
   async promote(memberId: bigint): Promise<Refusal | undefined> {
@@ -132,6 +138,7 @@ export class Membership {
     recheck?: () => Refusal | undefined,
   ): Promise<Refusal | undefined> {
     const { clock, closing, group } = this.#member;
+    assert(memberId !== group.log.memberId, 'a leader hands over before its own membership changes');
     const until = clock.monotonicMs() + CHANGE_TIMEOUT_MS;
     while (!closing.aborted && clock.monotonicMs() < until) {
       const refused = recheck?.();
