@@ -5,6 +5,7 @@ export * from './crc32.ts';
 export * from './crc32c.ts';
 export * from './errors.ts';
 export * from './heap.ts';
+export { Hook } from './hook.ts';
 export { isoTime } from './iso-time.ts';
 export { keepCompiled } from './keep-compiled.ts';
 export * from './key-range.ts';

@@ -10,6 +10,7 @@
  * compares the replicas, and does not stop on a mismatch.
  */
 
+import { Hook } from '@tessera/base';
 import { crc32c, equalBytes, TesseraError, toHex } from '@tessera/base';
 import { dataEndKey, dataKey } from '@tessera/codec';
 import { type ColumnFamily, type EngineSnapshot, isCorruption, runRead } from '@tessera/engine';
@@ -41,7 +42,7 @@ export class ConsistencyCheck {
   /** The number of checks that passed on this store. */
   passed = 0;
   /** Called for a ComputeHash entry with a (borrowed) context, while the engine holds exactly the entries before it. */
-  onRequested: ((replica: Replica, index: number, context: Uint8Array) => void) | undefined;
+  readonly onRequested = new Hook<(replica: Replica, index: number, context: Uint8Array) => void>();
 
   constructor(store: StoreCore) {
     this.#store = store;

@@ -175,7 +175,7 @@ export class PeerLifecycle implements ApplyTarget {
     this.context.write();
     const { consistency } = this.#store;
     if (context.length === 0) consistency.compute(peer, peer.applied + 1);
-    else consistency.onRequested?.(peer, peer.applied + 1, context);
+    else consistency.onRequested.current?.(peer, peer.applied + 1, context);
   }
 
   onVerifyHash(peer: Peer, request: VerifyHashRequest): void {

@@ -55,7 +55,7 @@ export class FlowController {
   #isFull = false;
   readonly #speed = new FlushSpeed();
   /** Set in import mode, where writes are throttled only by memtables and not by compaction. */
-  ignoresCompactions = false;
+  #ignoresCompactions = false;
   #reason = '';
   /** The rate limit in bytes per second while `#severity` is above 0. */
   #rate = Number.POSITIVE_INFINITY;
@@ -131,10 +131,10 @@ export class FlowController {
       return;
     }
     const { memtablesThreshold, l0FilesThreshold } = this.#config;
-    const files = this.ignoresCompactions ? 0 : Math.max(...signals.level0Files);
+    const files = this.#ignoresCompactions ? 0 : Math.max(...signals.level0Files);
     const byMemtables = excess(signals.immutableMemtables, memtablesThreshold);
     const byFiles = excess(files, l0FilesThreshold);
-    this.#observePending(this.ignoresCompactions ? [0] : signals.pendingCompactionBytes);
+    this.#observePending(this.#ignoresCompactions ? [0] : signals.pendingCompactionBytes);
     const severity = Math.max(byMemtables, byFiles);
     if (severity === 0) {
       this.#lift();
@@ -233,6 +233,10 @@ export class FlowController {
     if (this.#discardDebt < 1) return false;
     this.#discardDebt -= 1;
     return true;
+  }
+
+  setImportMode(isImporting: boolean): void {
+    this.#ignoresCompactions = isImporting;
   }
 }
 

@@ -2,6 +2,7 @@
  * A store's part in deadlock detection. The store that leads the first region is the detector leader and holds the
  * wait-for graph. Other stores report their lock waits to it and are notified when a wait closes a cycle.
  */
+import { Hook } from '@tessera/base';
 import type { Clock } from '@tessera/env';
 import * as deadlock from '@tessera/proto/deadlock';
 import { WaitForGraph } from './wait-for-graph.ts';
@@ -19,7 +20,7 @@ export class DeadlockDetector {
   /** Called when a wait on this store has closed a cycle. */
   found: (response: deadlock.DeadlockResponseInit) => void = () => {};
   /** Called with the duration of each cycle search. */
-  searched: ((durationMs: number) => void) | undefined;
+  readonly searched = new Hook<(durationMs: number) => void>();
   readonly #clock: Clock;
   readonly #graph: WaitForGraph;
   #leads = false;
@@ -82,7 +83,7 @@ export class DeadlockDetector {
   #detect(entry: deadlock.WaitForEntry): deadlock.DeadlockResponseInit | undefined {
     const nowMs = this.#clock.monotonicMs();
     const cycle = this.#graph.detect(entry, nowMs);
-    this.searched?.(this.#clock.monotonicMs() - nowMs);
+    this.searched.current?.(this.#clock.monotonicMs() - nowMs);
     if (cycle === undefined) return undefined;
     return { entry, deadlockKeyHash: cycle.keyHash, deadlockKey: cycle.key, waitChain: cycle.chain };
   }

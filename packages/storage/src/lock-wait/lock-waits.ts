@@ -8,6 +8,8 @@
  *
  * A wait ends with a lock release, a timeout, a deadlock or a region change. Each waiter is completed exactly once.
  */
+import { Hook } from '@tessera/base';
+import { Hook } from '@tessera/base';
 import { assert, copyBytes, latin1, TransientMap } from '@tessera/base';
 import { fingerprint64, txnDataKey, userKeyOfDataKey } from '@tessera/codec';
 import { type Clock, DeadlineWheel } from '@tessera/env';
@@ -37,7 +39,7 @@ const DETECTED_MAX = 65_536;
 
 export class LockWaits {
   /** Called with the duration of each wait, whatever its outcome. */
-  onEnd: ((waitedMs: number) => void) | undefined;
+  readonly onEnd = new Hook<(waitedMs: number) => void>();
   readonly counts = { wait_for: 0, wake_up: 0, detect: 0, deadlock: 0, timeout: 0 };
   readonly #options: LockWaitOptions;
   readonly #wheel: DeadlineWheel;
@@ -97,7 +99,7 @@ export class LockWaits {
   }
 
   /** Called with the length of a key's queue, including the waiter that was just added. */
-  onQueued: ((length: number) => void) | undefined;
+  readonly onQueued = new Hook<(length: number) => void>();
 
   #mayWait({ deadlineMs }: WaitingRequest): boolean {
     return !this.#closed && this.#waiting < WAITERS_MAX && deadlineMs > this.#options.clock.monotonicMs();
@@ -118,7 +120,7 @@ export class LockWaits {
     const nowMs = this.#options.clock.monotonicMs();
     const waiter = new Waiter(request, queue, userKey, fingerprint64(userKey), nowMs, (late) => this.#timedOut(late));
     queue.push(waiter);
-    this.onQueued?.(queue.size);
+    this.onQueued.current?.(queue.size);
     this.#waiting++;
     this.counts.wait_for++;
     this.#wheel.add(waiter);
@@ -158,7 +160,7 @@ export class LockWaits {
     queue.remove(waiter);
     this.#wheel.remove(waiter);
     this.#waiting--;
-    this.onEnd?.(this.#options.clock.monotonicMs() - waiter.sinceMs);
+    this.onEnd.current?.(this.#options.clock.monotonicMs() - waiter.sinceMs);
     this.#forget(waiter);
     this.#dropIdle(queue);
   }

@@ -154,7 +154,7 @@ export class GcWorker {
       const known = this.stats.deletedVersions;
       const failure = await this.#collectRegion(region, safePoints);
       const deleted = this.stats.deletedVersions - known;
-      this.#scheduler.stats.times?.gcTask('gc', (clock.monotonicMs() - beganMs) / 1000, deleted);
+      this.#scheduler.stats.times.current?.gcTask('gc', (clock.monotonicMs() - beganMs) / 1000, deleted);
       this.stats.regions++;
       // The region has moved or changed. Its new leader or the next round will collect it.
       if (failure !== undefined) this.stats.failedRegions++;
@@ -239,7 +239,7 @@ export class GcWorker {
       const beganMs = clock.monotonicMs();
       await this.#options.destroyRange(lower, upper);
       const seconds = (clock.monotonicMs() - beganMs) / 1000;
-      this.#scheduler.stats.times?.gcTask('unsafe_destroy_range', seconds, 0);
+      this.#scheduler.stats.times.current?.gcTask('unsafe_destroy_range', seconds, 0);
       this.stats.destroyedRanges++;
     };
     const ended = this.#destroyed.then(run).finally(() => this.#destroying--);

@@ -116,7 +116,7 @@ export abstract class TxnJob implements LatchJob, WriteListener {
     const { stats, options } = this.scheduler;
     const { clock, kv } = options;
     const latchWaitMs = clock.monotonicMs() - this.receivedMs;
-    stats.times?.latchWait(KIND_INDEX[this.kind], latchWaitMs / 1000);
+    stats.times.current?.latchWait(KIND_INDEX[this.kind], latchWaitMs / 1000);
     const { work } = this;
     if (work !== undefined && work.times === undefined) {
       work.times = new WorkTimes();
@@ -204,7 +204,7 @@ export abstract class TxnJob implements LatchJob, WriteListener {
     const times = this.work?.times;
     const operation = (): void => {
       const blockedMs = clock.monotonicMs() - missedMs;
-      this.scheduler.stats.times?.blocked(KIND_INDEX[this.kind], blockedMs / 1000);
+      this.scheduler.stats.times.current?.blocked(KIND_INDEX[this.kind], blockedMs / 1000);
       if (times !== undefined) times.blockReadMs = blockedMs;
       markReads();
       using reader = this.scheduler.readerOf(region);
@@ -243,7 +243,7 @@ export abstract class TxnJob implements LatchJob, WriteListener {
     const { totalVersions, processedVersions } = reader.stats;
     const keysWritten = txn.batch.count === 0 ? 0 : this.keys.length;
     const done = { totalVersions, processedVersions, keysWritten };
-    scheduler.stats.times?.worked(KIND_INDEX[this.kind], (this.#handedMs - startedMs) / 1000, done);
+    scheduler.stats.times.current?.worked(KIND_INDEX[this.kind], (this.#handedMs - startedMs) / 1000, done);
     scheduler.count(reader, region, work);
     if (work?.times !== undefined) work.times.processMs += this.#handedMs - startedMs;
     let pipelined = false;
@@ -315,7 +315,7 @@ export abstract class TxnJob implements LatchJob, WriteListener {
 
   throttled(waitedMs: number): void {
     this.#leave(this.#held ?? []);
-    this.scheduler.stats.times?.throttled(waitedMs / 1000);
+    this.scheduler.stats.times.current?.throttled(waitedMs / 1000);
     const { work } = this;
     if (work?.times !== undefined) work.times.throttleMs = waitedMs;
   }
@@ -347,8 +347,8 @@ export abstract class TxnJob implements LatchJob, WriteListener {
     assert(!this.#ended, 'a job ends once');
     this.#ended = true;
     const { stats, options } = this.scheduler;
-    if (stats.times !== undefined) {
-      stats.times.command(KIND_INDEX[this.kind], (options.clock.monotonicMs() - this.receivedMs) / 1000);
+    if (stats.times.current !== undefined) {
+      stats.times.current.command(KIND_INDEX[this.kind], (options.clock.monotonicMs() - this.receivedMs) / 1000);
     }
     const txn = this.#txn;
     if (error === undefined && txn !== undefined && txn.committed.length > 0) this.scheduler.remember(txn.committed);

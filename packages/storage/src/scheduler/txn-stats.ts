@@ -1,4 +1,5 @@
 /** Statistics for a store's transactional commands. Indexes are those of {@link TXN_COMMANDS}. */
+import { Hook } from '@tessera/base';
 import { TXN_COMMANDS, type TxnCommandKind } from './txn-command.ts';
 
 export interface WorkDone {
@@ -33,7 +34,7 @@ export class TxnStats {
   earlyReads = 0;
   /** UnsafeDestroyRange requests that were rejected because the queue was full. */
   gcBusy = 0;
-  times: TxnTimes | undefined;
+  readonly times = new Hook<TxnTimes>();
 
   arrived(kind: TxnCommandKind, priority: number): void {
     const index = KIND_INDEX[kind];

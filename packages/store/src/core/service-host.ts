@@ -1,6 +1,7 @@
 /**
  * The interface between the core of a store and its services. The core imports no service. Instead, `store.ts` passes
- * this object to the `open` function of each service, which registers its handlers and hooks through it.
+ * this object to the `open` function of each service, which registers its handlers and hooks through it. A service
+ * assigns no field of the core: where the core calls a service, it offers a `Hook`.
  */
 
 import type { GrpcServerApi } from '@tessera/grpc';

@@ -10,6 +10,7 @@
  * After a crash the intent remains, and the next leader adds the range to the log backup.
  */
 
+import { Hook } from '@tessera/base';
 import { compareBytes, describeError, EMPTY_BYTES, type KeyRange, laterEnd } from '@tessera/base';
 import {
   decodeWriteRecord,
@@ -67,7 +68,7 @@ export interface IngestionRecorderOptions {
 
 export class IngestionRecorder {
   /** Set by the log backup. */
-  logBackup: IngestionLog | undefined;
+  readonly logBackup = new Hook<IngestionLog>();
   readonly #options: IngestionRecorderOptions;
 
   constructor(options: IngestionRecorderOptions) {
@@ -77,7 +78,7 @@ export class IngestionRecorder {
   /** `write` resolves with an error unless it has applied all versions. Any error makes the client load them again. */
   async run(arrival: Arrival, write: () => Promise<RegionError | undefined>): Promise<RegionError | undefined> {
     const { journal, timestamp } = this.#options;
-    const { logBackup } = this;
+    const logBackup = this.logBackup.current;
     const rejection = await logBackup?.rejectionOfSsts(arrival.regionId);
     if (rejection !== undefined) return { message: rejection };
     const intent = await this.#announce(arrival).catch(describeError);
@@ -86,9 +87,9 @@ export class IngestionRecorder {
     const error = await write();
     if (hadNoEffect(error)) await journal.settle(journal.ingestions, intent, undefined);
     if (error !== undefined) return error;
-    const logTaskId = await (this.logBackup?.takeIngestion(arrival.regionId, arrival) ?? Promise.resolve(0)).catch(
-      describeError,
-    );
+    const logTaskId = await (
+      this.logBackup.current?.takeIngestion(arrival.regionId, arrival) ?? Promise.resolve(0)
+    ).catch(describeError);
     if (typeof logTaskId === 'string') return { message: logTaskId };
     // Raw writes of API V2 use prefetched timestamps. This renews them, so that an ingested version hides no later write.
     const endTs = await timestamp().catch(describeError);

@@ -15,6 +15,7 @@
  * TiDB sends UnsafeDestroyRange for a table or an index only after the GC safe point has passed its DROP. Such a range is
  * garbage that no reader needs, so the log does not flush for it.
  */
+import { Hook } from '@tessera/base';
 import { assert, compareBytes, describeError, isBeforeEnd, type Logger } from '@tessera/base';
 import { DATA_END_KEY, dataEndKey, dataKey, isTidbTableKey, keyModeOf, laterTs, txnDataKey } from '@tessera/codec';
 import type { DataRange, KvEngine } from '@tessera/engine';
@@ -90,7 +91,7 @@ interface Active extends DataRange {
 
 export class RangeDeleter {
   /** Set by the log backup. */
-  flushLog: (range: DataRange) => Promise<LoggedRange> = async () => NOT_LOGGED;
+  readonly logFlush = new Hook<(range: DataRange) => Promise<LoggedRange>>();
   /** Set by the change feed. */
   onDeleted: (range: DeletedRange) => void = () => {};
   readonly #options: RangeDeleterOptions;
@@ -158,7 +159,7 @@ export class RangeDeleter {
       const isGarbage = !isReplicated && isTidbTableKey(startKey) && isTidbTableKey(endKey);
       // The survey of locks and commit records says nothing about raw keys.
       const isSurveyed = !isGarbage && !(hasRawVersions && keyModeOf(startKey) === 'raw');
-      let { checkpoint: loggedTs } = isGarbage ? NOT_LOGGED : await this.flushLog(active);
+      let { checkpoint: loggedTs } = isGarbage ? NOT_LOGGED : await this.#flushLog(active);
       const intentTs = await this.#timestamp();
       active.intentTs = intentTs;
       const emptyUntilTs = isSurveyed ? await this.#emptyUntil(active, intentTs, isReplicated && request.context) : 0n;
@@ -222,7 +223,7 @@ export class RangeDeleter {
     const { engine, txn } = this.#options;
     assert(this.#fenced.has(range), 'no version is added to the range after the last flush');
     const unlockedTs = await txn.resolveRange(engine, range, ts);
-    const { checkpoint, isCurrent } = await this.flushLog(range);
+    const { checkpoint, isCurrent } = await this.#flushLog(range);
     return isCurrent && isTransactional ? laterTs(checkpoint, unlockedTs) : checkpoint;
   }
 
@@ -247,6 +248,10 @@ export class RangeDeleter {
     }
     return undefined;
   };
+
+  async #flushLog(range: DataRange): Promise<LoggedRange> {
+    return (await this.logFlush.current?.(range)) ?? NOT_LOGGED;
+  }
 }
 
 export function overlapsRegion({ lower, upper }: DataRange, { startKey, endKey }: Region): boolean {

@@ -6,6 +6,7 @@
  * the client sees.
  */
 
+import { Hook } from '@tessera/base';
 import { LATENCY_BOUNDS, type RequestCounts } from '@tessera/codec/store-report';
 import type { Clock } from '@tessera/env';
 import { exponentialBuckets, family, HistogramFamily, type Sample } from '@tessera/profiling/metrics';
@@ -84,7 +85,7 @@ export class RequestMetrics {
   readonly traces: Traces;
   readonly coprocessor = new CoprocessorMetrics();
   /** Receives the reads of each region, for bucket statistics. */
-  buckets: ReadListener | undefined;
+  readonly buckets = new Hook<ReadListener>();
   readonly sources = new RequestSources();
   /** The number of reads that an embedded client has run directly. They are not timed. */
   immediateReads = 0;

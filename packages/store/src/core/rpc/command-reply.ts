@@ -134,7 +134,8 @@ export abstract class CommandReply implements Reply<object>, RequestWork, SlowSo
   protected answered(elapsedMs: number): void {
     assert(!this.#isAnswered, 'a command gets one response');
     this.#isAnswered = true;
-    const { slowLog, traces, coprocessor, buckets, sources } = this.metrics;
+    const { slowLog, traces, coprocessor, sources } = this.metrics;
+    const buckets = this.metrics.buckets.current;
     if (this.source !== undefined) sources.answered(this.source, elapsedMs);
     const { lane, command } = this;
     if (lane !== undefined) lane.group.charge(unitsOf(command.reads, this.processedBytes, this.writtenBytes));

@@ -34,7 +34,7 @@ export class CoprocessorStream implements StreamReceiver {
     this.#context.queried(COMMAND, request);
     const reply = new StreamReply(this.#call, request, this.#context);
     this.#reply = reply;
-    reply.meter = this.#context.metering?.meter(COMMAND, request);
+    reply.meter = this.#context.metering.current?.meter(COMMAND, request);
     continueRequest(reply, () => plans.stream(txn, request, reply, reply));
     reply.meter?.suspend();
   }

@@ -1,4 +1,5 @@
 /** Assembles the request path: the storages, the gRPC server, and the methods that every store serves. */
+import { Hook } from '@tessera/base';
 import type { GrpcServer } from '@tessera/grpc';
 import { PeerStreams } from '../common/peer-streams.ts';
 import { WriteFence } from '../common/write-fence.ts';
@@ -59,7 +60,8 @@ export function openRpc(storeContext: StoreContext, replication: Replicated): Rp
     feedbackIntervalMs: config['server.health-feedback-interval'],
     streams: new Set(),
     listeners: [],
-    safeTsOfRange: () => 0n,
+    metering: new Hook(),
+    safeTsOfRange: new Hook(),
     queried: (command, request) => {
       const regionId = request.context?.regionId ?? 0;
       const count = command.readsKeys ? (request as unknown as { keys: readonly Uint8Array[] }).keys.length : 1;

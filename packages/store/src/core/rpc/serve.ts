@@ -20,7 +20,7 @@ export function serve(context: ServiceContext, command: Command, request: Contex
       reply.hasPassedFence = true;
     }
     if (command.query >= 0) context.queried(command, request);
-    if (context.metering === undefined) admit(context, command, request, reply);
+    if (context.metering.current === undefined) admit(context, command, request, reply);
     else admitMetered(context, command, request, reply);
   } catch (thrown) {
     reply.fail(thrown);
@@ -28,7 +28,7 @@ export function serve(context: ServiceContext, command: Command, request: Contex
 }
 
 function admitMetered(context: ServiceContext, command: Command, request: ContextRequest, reply: CommandReply): void {
-  const meter = context.metering?.meter(command, request);
+  const meter = context.metering.current?.meter(command, request);
   reply.meter = meter;
   if (meter !== undefined && command.isRawWrite) reply.writtenBytes = rawBytesOf(request);
   admit(context, command, request, reply);

@@ -1,5 +1,6 @@
 /** The state that the handlers of one store share. */
 
+import { type Hook } from '@tessera/base';
 import type { GrpcGate } from '@tessera/access';
 import type { Clock, Tasks } from '@tessera/env';
 import type { RequestWork } from '@tessera/storage';
@@ -27,11 +28,11 @@ export interface RequestHooks {
   /** HOT: each listener is called with every request that PD counts, before its command runs. */
   readonly listeners: ((command: Command, request: ContextRequest, regionId: number) => void)[];
   /** Set only while resource metering has a subscriber. */
-  metering?: { meter(command: Command, request: ContextRequest): RequestMeter | undefined } | undefined;
+  readonly metering: Hook<{ meter(command: Command, request: ContextRequest): RequestMeter | undefined }>;
   /**
    * Returns the minimum safe timestamp for stale reads of the encoded key range `[start, end)`, or 0 if it is unknown.
    */
-  safeTsOfRange: (start: Uint8Array, end: Uint8Array) => bigint;
+  readonly safeTsOfRange: Hook<(start: Uint8Array, end: Uint8Array) => bigint>;
   /** The open BatchCommands streams. Clients never close them, so a stopping store must. */
   readonly streams: Set<{ stop(): void; abortPending?(reason: string): void }>;
 }

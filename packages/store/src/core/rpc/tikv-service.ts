@@ -84,7 +84,7 @@ export function registerTikvService(server: GrpcServerApi, context: ServiceConte
   server.unary(Tikv.GetStoreSafeTS, (call, bytes) => {
     if (forwarder.unary(call, bytes)) return;
     const range = StoreSafeTSRequest.decode(bytes).keyRange;
-    const safeTs = context.safeTsOfRange(range?.startKey ?? EMPTY_BYTES, range?.endKey ?? EMPTY_BYTES);
+    const safeTs = context.safeTsOfRange.current?.(range?.startKey ?? EMPTY_BYTES, range?.endKey ?? EMPTY_BYTES) ?? 0n;
     call.reply(StoreSafeTSResponse, { safeTs });
   });
   server.unary(Tikv.GetLockWaitInfo, (call, bytes) => {

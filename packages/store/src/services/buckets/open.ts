@@ -21,7 +21,7 @@ export function openBuckets(host: ServiceHost): void {
   parts.defer(async () => keeper.close());
   const rawEncoded = apiOf(online.current) === 'V2';
   const pick = (count: number): number => random.int(0, Math.max(0, count - 1));
-  host.requests.metrics.buckets = {
+  host.requests.metrics.buckets.install({
     counts: (regionId) => keeper.counts(regionId),
     answered: (regionId, command, request) => {
       const range = request === undefined ? undefined : readRangeOf(command, request, rawEncoded, pick);
@@ -31,5 +31,5 @@ export function openBuckets(host: ServiceHost): void {
       const begin = reverse ? range.end : range.start;
       keeper.answered(regionId, limit > 0 && begin.length > 0 ? { start: begin, end: begin } : range);
     },
-  };
+  });
 }

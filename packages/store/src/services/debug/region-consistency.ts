@@ -55,7 +55,7 @@ export class RegionConsistency {
 
   constructor(parts: RegionConsistencyParts) {
     this.#parts = parts;
-    parts.store.consistency.onRequested = (peer, index, context) => this.#onEntry(peer, index, context);
+    parts.store.consistency.onRequested.install((peer, index, context) => this.#onEntry(peer, index, context));
   }
 
   /** Resolves if all replicas agree. Rejects with DATA_LOSS if they differ, and with another status if it is unknown. */

@@ -60,7 +60,7 @@ export function openImport(host: ServiceHost, imports: ImportFiles, feed: Change
     modeTimeoutMs: online.current['import.import-mode-timeout'],
     level0FilesMax: () => online.current['storage.flow-control.l0-files-threshold'],
     modeChanged: (isImporting) => {
-      storages.flow.controller.ignoresCompactions = isImporting;
+      storages.flow.controller.setImportMode(isImporting);
     },
   });
   service.register(server);

@@ -69,8 +69,8 @@ export function openLogBackup(host: ServiceHost, resolvedTs: ResolvedTs): void {
     checkpoints.soon();
   };
   observers.addIsolated(backup);
-  storages.ingestions.logBackup = backup;
-  storages.ranges.flushLog = (range) => backup.flushRange(range);
+  storages.ingestions.logBackup.install(backup);
+  storages.ranges.logFlush.install((range) => backup.flushRange(range));
   const stop = new AbortController();
   void pd.follow(
     PD_KEYS.logBackup,

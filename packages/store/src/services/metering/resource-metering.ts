@@ -52,9 +52,9 @@ export class ResourceMetering {
     }
     this.#subscribers.add(call);
     streams.add(stream);
-    if (this.#requests.metering === undefined) {
+    if (this.#requests.metering.current === undefined) {
       const recorder = new UsageRecorder(this.#clock);
-      this.#requests.metering = recorder;
+      this.#requests.metering.install(recorder);
       this.#reportedMs = this.#clock.monotonicMs();
       this.#openWindow(recorder);
     }
@@ -64,7 +64,7 @@ export class ResourceMetering {
   #unsubscribe(call: ServerCall): void {
     if (!this.#subscribers.delete(call) || this.#subscribers.size > 0) return;
     this.#timer?.cancel();
-    this.#requests.metering = undefined;
+    this.#requests.metering.remove();
   }
 
   #openWindow(recorder: UsageRecorder): void {

@@ -334,7 +334,7 @@ export function openResolvedTs(host: ServiceHost): ResolvedTs {
   made.register(server);
   observers.addIsolated(made);
   txn.safeTs = (regionId) => made.safeTs(regionId);
-  host.requests.safeTsOfRange = (start, end) => made.safeTsOfRange(start, end);
+  host.requests.safeTsOfRange.install((start, end) => made.safeTsOfRange(start, end));
   online.subscribe((changed) => {
     config.enable = changed['resolved-ts.enable'];
     if (config.intervalMs === changed['resolved-ts.advance-ts-interval']) return;

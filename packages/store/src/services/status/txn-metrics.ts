@@ -77,10 +77,10 @@ export class TxnMetrics {
 
   constructor(txn: TxnStorage) {
     this.#txn = txn;
-    txn.waits.onEnd = (waitedMs) => this.#lockWaits.observe(0, waitedMs / 1000);
-    txn.waits.onQueued = (length) => this.#queues.observe(0, length);
-    txn.detector.searched = (durationMs) => this.#searches.observe(0, durationMs / 1000);
-    txn.stats.times = {
+    txn.waits.onEnd.install((waitedMs) => this.#lockWaits.observe(0, waitedMs / 1000));
+    txn.waits.onQueued.install((length) => this.#queues.observe(0, length));
+    txn.detector.searched.install((durationMs) => this.#searches.observe(0, durationMs / 1000));
+    txn.stats.times.install({
       command: (kind, seconds) => this.#durations.observe(kind, seconds),
       latchWait: (kind, seconds) => this.#latchWaits.observe(kind, seconds),
       worked: (kind, seconds, done) => this.#worked(kind, seconds, done),
@@ -90,7 +90,7 @@ export class TxnMetrics {
         this.#gcTasks.observe(`task="${task}"`, seconds);
         if (task === 'gc') this.#deleted.observe('key_mode="txn"', deletedVersions);
       },
-    };
+    });
   }
 
   // HOT: called for each command that writes.
