@@ -63,6 +63,11 @@ const FORBIDDEN: readonly { readonly pattern: RegExp; readonly why: string; read
     why: 'a reserved key of PD belongs in PD_KEYS of @tessera/codec',
     except: /^(?!packages\/)|\/pd-keys\.ts$|\.(test\.ts|md)$/,
   },
+  {
+    pattern: /\b[cC]lient\.(context|world)\b/,
+    why: 'use contextOf of @tessera/client/extension',
+    except: /^(?!packages\/)|^packages\/client\//,
+  },
   { pattern: /@ts-(ignore|nocheck)/, why: 'fix the type, or say @ts-expect-error with the reason' },
   {
     pattern: /\b([Ff]acts|[Ff]eatures|(DESIGN|STYLE)\.md),? (sections? )?\d/,

@@ -15,8 +15,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { hasRelease, RELEASES, unpackRelease } from '../../tests/support/release.ts';
-import { startPlayground } from '../harness/playground-process.ts';
 import { ROOT } from '../../tools/house.ts';
+import { startPlayground } from '../harness/playground-process.ts';
 import { BenchUnavailable, type Figures, quantile, type Row, round, row, summary } from '../harness/row.ts';
 import type { Order, Report } from './fairness/contender.ts';
 

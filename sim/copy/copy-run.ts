@@ -3,10 +3,12 @@
  * the target throughout, and an intruder tries to write to it. The run ends with a cutover under load and under faults,
  * or with a promotion after the source was lost or put back from a cold copy.
  */
+
 import { copyStatus, promote } from '@tessera/backup/copy';
 import { requestPd } from '@tessera/backup/inventory';
 import { concatBytes, describeError, fromUtf8, must, Prng, TesseraError, utf8 } from '@tessera/base';
 import { type Client, DeadlineExceededError, RequestRejectedError, SnapshotTooOldError } from '@tessera/client';
+import { inKeyspace } from '@tessera/client/extension';
 import { composeTimestamp, encodeBytes, physicalMsOf } from '@tessera/codec';
 import { sleep } from '@tessera/env';
 import { PD } from '@tessera/proto/pdpb';
@@ -138,7 +140,7 @@ class CopyRun {
 
   async #addBank(keyspaceId: number | undefined, prefix: string): Promise<void> {
     const bank = new CopyBank(prefix, new Prng(this.#clusters.prng.u32()));
-    const [source, target] = [this.#source.inKeyspace(keyspaceId), this.#target.inKeyspace(keyspaceId)];
+    const [source, target] = [inKeyspace(this.#source, keyspaceId), inKeyspace(this.#target, keyspaceId)];
     await bank.open(source);
     this.#banks.push({ bank, source, target });
     for (const teller of [1, 2]) {
@@ -208,7 +210,8 @@ class CopyRun {
     const running = clusters.runCopy('follow');
     const machine = must(clusters.copiers.at(-1), 'the command has started');
     const ended = running.catch((error: unknown) =>
-      error instanceof DeadlineExceededError || (this.#hasForked && /another timeline|went backward/.test(describeError(error)))
+      error instanceof DeadlineExceededError ||
+      (this.#hasForked && /another timeline|went backward/.test(describeError(error)))
         ? machine.kill()
         : clusters.fail(error),
     );
@@ -252,7 +255,8 @@ class CopyRun {
     const putBack = clusters.copySource();
     const copiedTs = await clusters.wait('a timestamp', this.#source.pd.getTimestamp());
     const ahead = { tso: `${composeTimestamp(physicalMsOf(copiedTs) + aheadMs, 0)}`, 'force-use-larger': true };
-    if (aheadMs > 0) await clusters.wait('the reset', requestPd(this.#source, 'POST', '/pd/api/v1/admin/reset-ts', ahead));
+    if (aheadMs > 0)
+      await clusters.wait('the reset', requestPd(this.#source, 'POST', '/pd/api/v1/admin/reset-ts', ahead));
     await clusters.pass(clusters.prng.pick([100, 1500, 8000]));
     const hasUndone = (await position()) > copiedTs;
     this.#hasForked = true;

@@ -4,8 +4,10 @@
  * crash.
  * Afterwards the whole history is replayed in SQLite (`replay.ts`).
  */
+
 import { Prng } from '@tessera/base';
 import { type Client, DuplicateRowError, type KvPair } from '@tessera/client';
+import { coreOf } from '@tessera/client/extension';
 import { indexPrefix, rangeOfPrefix } from '@tessera/client/testing/tables';
 import { encodeBytes } from '@tessera/codec';
 import { sleep } from '@tessera/env';
@@ -90,7 +92,7 @@ export class Tables extends TxnLoad {
   }
 
   async #openVersion(client: Client, version: number): Promise<OpenTable> {
-    client.core.limitBatchSize(this.#batchSize);
+    coreOf(client).limitBatchSize(this.#batchSize);
     const table = (await client.table(this.#schema.definition(version))) as AnyTable;
     this.#open.set(client, { table, version });
     if (version === LAST_VERSION) this.#awaitBuild(client, table).catch(() => {});

@@ -6,8 +6,10 @@
  * write-write, write-read and read-write dependencies (Adya, 1999). An item that a read did not return, because it was
  * absent or did not match, depends only on the writes that would have changed that.
  */
+
 import { fromUtf8, type Prng } from '@tessera/base';
 import type { AnyTable, Client, Transaction } from '@tessera/client';
+import { coreOf } from '@tessera/client/extension';
 import '@tessera/client/testing/tables';
 import { sleep } from '@tessera/env';
 import { loadPushDown } from '@tessera/store';
@@ -60,7 +62,7 @@ export class Serializable extends TxnLoad {
   async #transact(prng: Prng, id: number, { client, env }: Session): Promise<void> {
     const table = this.#tables.get(client) ?? ((await client.table(TABLE)) as unknown as AnyTable);
     this.#tables.set(client, table);
-    client.core.limitBatchSize(prng.pick([1, 2, 3, Infinity]));
+    coreOf(client).limitBatchSize(prng.pick([1, 2, 3, Infinity]));
     const isBlind = prng.chance(0.2);
     await using txn = await client.begin({
       isolation: isBlind ? 'snapshot' : 'serializable',

@@ -2,10 +2,12 @@
  * The clusters of the backup model: embedded databases, or PD with several stores, on in-memory disks and virtual time.
  * All of them share one backup storage, and each can lose power.
  */
+
 import { setImmediate } from 'node:timers/promises';
 import { compactStore, type Place } from '@tessera/backup';
 import { fromUtf8, Prng, utf8 } from '@tessera/base';
 import { type Client, type ConnectOptions, connect } from '@tessera/client';
+import { contextOf } from '@tessera/client/extension';
 import { openEmbedded } from '@tessera/embedded';
 import { type Disk, DiskError, type Env, sleep } from '@tessera/env';
 import { createMemoryEnv, ManualClock, MemoryDisk } from '@tessera/env/memory';
@@ -197,7 +199,7 @@ export class ModelCluster {
 
   /** Returns another client, which is closed with the cluster. */
   async connect(keys: Pick<ConnectOptions, 'apiVersion' | 'keyspace'>): Promise<Client> {
-    const client = await connect({ pdEndpoints: [PD], env: this.client().context.env, ...keys });
+    const client = await connect({ pdEndpoints: [PD], env: contextOf(this.client()).env, ...keys });
     this.#clients.push(client);
     return client;
   }
@@ -242,7 +244,7 @@ export class ModelCluster {
   /** Posts to PD's HTTP API, and returns whether PD accepted the request. */
   async post(path: string, body: object): Promise<boolean> {
     const request = { method: 'POST', body: utf8(JSON.stringify(body)), timeoutMs: 60_000 };
-    const response = await this.client().context.env.network.request(`http://${PD}/pd/api/v1/${path}`, request);
+    const response = await contextOf(this.client()).env.network.request(`http://${PD}/pd/api/v1/${path}`, request);
     return response.status === 200;
   }
 

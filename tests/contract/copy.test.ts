@@ -1,10 +1,12 @@
 /** The rules of a copy between two embedded databases, on virtual time. `sim/copy` covers clusters and faults. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type CopyMode, copy, copyStatus, promote, reopen } from '@tessera/backup/copy';
 import { requestPd } from '@tessera/backup/inventory';
 import { fromUtf8, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
+import { contextOf, inKeyspace } from '@tessera/client/extension';
 import { makeKeyspace } from '../support/keyspaces.ts';
 import { VirtualHost } from '../support/virtual-database.ts';
 
@@ -50,13 +52,13 @@ test('copy: a snapshot has every keyspace, raw keys with their TTLs, and the key
     await using shop = await makeKeyspace(source, 'shop');
     await put(source, 'k', 'default');
     await put(shop, 'k', 'shop');
-    await put(source.inKeyspace(undefined), 'myjfs', 'v1');
+    await put(inKeyspace(source, undefined), 'myjfs', 'v1');
     await shop.raw.put('lasting', '1');
     await shop.raw.put('expiring', '2', { ttlSeconds: 1000 });
     assert.partialDeepStrictEqual(await run(source, target, 'snapshot'), { outcome: 'snapshot', pairs: 3 });
-    const copied = target.inKeyspace(shop.context.keyspaceId);
+    const copied = inKeyspace(target, contextOf(shop).keyspaceId);
     assert.deepEqual([await contents(target), await contents(copied)], [['k=default'], ['k=shop']]);
-    assert.equal(fromUtf8((await (await target.inKeyspace(undefined).snapshot()).get('myjfs')) as Uint8Array), 'v1');
+    assert.equal(fromUtf8((await (await inKeyspace(target, undefined).snapshot()).get('myjfs')) as Uint8Array), 'v1');
     assert.equal(await copied.raw.getTtl('lasting'), 0);
     assert.ok(Math.abs(((await copied.raw.getTtl('expiring')) ?? 0) - ((await shop.raw.getTtl('expiring')) ?? 0)) <= 2);
     for (const client of [source, target]) await put(client, 'k', 'both are writable');

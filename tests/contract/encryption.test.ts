@@ -1,5 +1,5 @@
 /** No key or value appears in plaintext in any file that the engine and the Raft log write to an encrypted disk. */
-import { LOGGING, logDeletion } from '../support/gone-policy.ts';
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '@tessera/base';
@@ -7,6 +7,7 @@ import { CF, LsmEngine, runRead } from '@tessera/engine';
 import { createMemoryEnv, MemoryDisk, microtasks } from '@tessera/env/memory';
 import { RaftLog } from '@tessera/raft-log';
 import { encrypted } from '../support/encrypted.ts';
+import { LOGGING, logDeletion } from '../support/gone-policy.ts';
 import { batchOf } from './kv-engine.ts';
 
 async function rawFiles(disk: MemoryDisk, directory: string): Promise<Map<string, Buffer>> {

@@ -3,7 +3,7 @@
  * effect on reads; it never yields wrong data. On malformed input, decoders throw an EngineError and do not crash, hang
  * or exhaust memory.
  */
-import { LOGGING, logDeletion } from '../support/gone-policy.ts';
+
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { it } from 'node:test';
@@ -12,6 +12,7 @@ import { FILE_HEADER_BYTES } from '@tessera/encryption';
 import { CF, COLUMN_FAMILIES, EngineError, LsmEngine, type LsmOptions, runRead } from '@tessera/engine';
 import { microtasks } from '@tessera/env/memory';
 import { encrypted } from '../support/encrypted.ts';
+import { LOGGING, logDeletion } from '../support/gone-policy.ts';
 import { batchOf, randomOps } from './kv-engine.ts';
 import { TornDisk } from './kv-engine-torn-disk.ts';
 

@@ -1,9 +1,11 @@
 /** After a range deletion, a restore equals the source and a watch reports a gap, or the command names the deletion. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { backup, flashback, flushLog, pauseLog, restoreChain, resumeLog, startLog, truncateLog } from '@tessera/backup';
 import { fromUtf8, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
+import { contextOf } from '@tessera/client/extension';
 import { encodeBytes } from '@tessera/codec';
 import { HistoryJournal } from '@tessera/pd-client/history';
 import { PD } from '@tessera/proto/pdpb';
@@ -19,7 +21,7 @@ function put(db: Client, ...keys: string[]): Promise<unknown> {
 
 async function split(db: Client, key: string): Promise<void> {
   await db.pd.call(PD.SplitRegions, {
-    splitKeys: [encodeBytes(db.context.withPrefix(utf8(key), false))],
+    splitKeys: [encodeBytes(contextOf(db).withPrefix(utf8(key), false))],
     retryLimit: 3,
   });
 }

@@ -5,7 +5,6 @@ import {
   CF,
   COLUMN_FAMILIES,
   type ColumnFamily,
-  EngineError,
   LsmEngine,
   type LsmOptions,
   runRead,

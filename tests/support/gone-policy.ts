@@ -9,9 +9,9 @@ import {
   type CompactionFilter,
   type FilterJob,
   type LsmEngine,
-  WriteBatch,
   type PolicyModule,
   type TableCollector,
+  WriteBatch,
 } from '@tessera/engine';
 
 class FirstBytes implements TableCollector {

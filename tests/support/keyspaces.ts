@@ -1,13 +1,15 @@
 /** Keyspaces of an embedded API V2 database. Their IDs are assigned in creation order. */
+
 import assert from 'node:assert/strict';
 import { fromUtf8, utf8 } from '@tessera/base';
 import { type Client, connect } from '@tessera/client';
+import { contextOf } from '@tessera/client/extension';
 
 /** The PD address of every embedded database, on its private in-memory network. */
 const PD = '127.0.0.1:2379';
 
 export async function makeKeyspace(db: Client, name: string): Promise<Client> {
-  const { env } = db.context;
+  const { env } = contextOf(db);
   const body = utf8(JSON.stringify({ name }));
   const url = `http://${PD}/pd/api/v2/keyspaces`;
   const made = await env.network.request(url, { method: 'POST', body, timeoutMs: 60_000 });

@@ -1,7 +1,9 @@
 /** The single steps of a transaction, for tests in which its client is slow or crashes. */
+
 import assert from 'node:assert/strict';
 import { utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
+import { contextOf } from '@tessera/client/extension';
 import { encodeBytes } from '@tessera/codec';
 import { sleep } from '@tessera/env';
 import { GrpcClient } from '@tessera/grpc';
@@ -44,7 +46,7 @@ export async function prewrite(
   value: string,
   lockTtl: number,
 ): Promise<boolean> {
-  const primaryLock = client.context.withPrefix(utf8(primary), false);
+  const primaryLock = contextOf(client).withPrefix(utf8(primary), false);
   const { errors } = await atLeader(client, userKey, (store, context, key) =>
     store.unary(Tikv.KvPrewrite, {
       context,

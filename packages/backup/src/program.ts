@@ -3,8 +3,10 @@
  * The entry point `tessera-kv/backup`: backup, restore and flashback from inside an application, with an open client of
  * a cluster or of an embedded database.
  */
+
 import { prefixEnd, utf8 } from '@tessera/base';
 import { type Client, ClosedError, InvalidArgumentError } from '@tessera/client';
+import { contextOf } from '@tessera/client/extension';
 import {
   advise,
   CALL_RULES,
@@ -231,7 +233,7 @@ export async function flashback(
   }
   const version = timestampOf(to);
   return await withClient(db, (client) => {
-    const startKey = client.context.withPrefix(typeof prefix === 'string' ? utf8(prefix) : prefix, false);
+    const startKey = contextOf(client).withPrefix(typeof prefix === 'string' ? utf8(prefix) : prefix, false);
     const range = prefix.length === 0 ? undefined : { startKey, endKey: prefixEnd(startKey) };
     return runFlashback(client, { version, range, signal, progress }).catch(rethrow);
   });
@@ -240,7 +242,7 @@ export async function flashback(
 /** A handle of the key-value API lends its client, because reading `client` would keep the process alive. */
 function withClient<T>(db: DatabaseHandle, work: (client: Client) => Promise<T>): Promise<T> {
   if (typeof db === 'object' && db !== null) {
-    if ('world' in db) return work(db);
+    if ('pd' in db) return work(db);
     if ('withClient' in db && typeof db.withClient === 'function') return db.withClient(work);
     if ('client' in db) return withClient(db.client, work);
   }

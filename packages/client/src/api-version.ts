@@ -2,9 +2,11 @@
  * Detects the API version of the stores with one raw read of API V2. A store of another version rejects the read, and
  * names its own version in the error. RawGetKeyTTL must not be the probe, because a TiKV without TTL panics on it.
  */
+
 import { DEFAULT_KEYSPACE_ID, type RawApi } from '@tessera/codec';
 import type { Client } from './client.ts';
 import { RequestRejectedError } from './common/errors.ts';
+import { contextOf, inKeyspace } from './extension.ts';
 
 /** TiKV has a sentence and a debug form for this error. */
 const WRONG_VERSION = /api version in request does not match|ApiVersionNotMatched/i;
@@ -13,7 +15,7 @@ const STORE_VERSION = /storage(?:_api_version)?: (V1ttl|V1)\b/;
 /** Returns the format of the stores' data, whichever version the client was opened with. */
 export async function detectStorageApi(client: Client): Promise<RawApi> {
   try {
-    await client.inKeyspace(client.context.keyspaceId ?? DEFAULT_KEYSPACE_ID).raw.get('api-version');
+    await inKeyspace(client, contextOf(client).keyspaceId ?? DEFAULT_KEYSPACE_ID).raw.get('api-version');
     return 'V2';
   } catch (error) {
     const api = isWrongApiVersion(error) ? STORE_VERSION.exec(error.message)?.[1] : undefined;

@@ -12,17 +12,14 @@ import { createNodeEnv, warnProgram } from '@tessera/env/node';
 import type { DirectStore, Metadata } from '@tessera/grpc';
 import type { PdClient, TsoTime } from '@tessera/pd-client';
 import { ClientContext } from './client-context.ts';
-import type { ClientCore } from './common/client-core.ts';
+import { type ClientParts, PARTS } from './client-parts.ts';
 import { copyArgument } from './common/copy-argument.ts';
-import type { DatabaseStamp } from './common/database-stamp.ts';
 import { InvalidArgumentError } from './common/errors.ts';
 import { type KeySpace, TXN_V1_KEYS, V1_KEYS, v2Keys } from './common/key-space.ts';
 import { checkArity, OptionCheck } from './common/option-check.ts';
 import { connectError, connectPd } from './connect-pd.ts';
-import type { Inspector } from './inspector.ts';
 import { applyProfile } from './profile.ts';
 import { RawClient } from './raw/raw-client.ts';
-import type { Replication } from './replication.ts';
 import { DirectConnection } from './routing/direct-connection.ts';
 import { type Bytes, rangeToDelete } from './routing/key-arguments.ts';
 import type { RequestTrace } from './routing/request-trace.ts';
@@ -230,17 +227,15 @@ export class Client {
   readonly raw: RawClient;
   /** The PD client, for operations that this class has no method for. It is closed together with this client. */
   readonly pd: PdClient;
-  /** @internal The environment and key layout, for other Tessera packages. */
-  readonly context: ClientContext;
-  /** @internal The services that the key-value API shares with tables. */
-  readonly core: ClientCore;
+  /** @internal Only `extension.ts` reads this. */
+  readonly [PARTS]: ClientParts<Client>;
   readonly #router: Router;
   readonly #txn: TxnContext;
   readonly #watching: WatchContext;
   readonly #onClose: () => Promise<void>;
-  /** The routers by API version, which this client shares with the results of {@link inKeyspace}. */
+  /** The routers by API version, which this client shares with the clients of its other keyspaces. */
   readonly #routers: Map<number, Router>;
-  readonly #derive: (keySpaces: KeySpaces, changes?: { name: string; timeoutMs: number }) => Client;
+
   readonly #ownsPd: boolean;
   #closing: Promise<void> | undefined;
 
@@ -264,7 +259,7 @@ export class Client {
     const { raw, txn, keyspaceId } = keySpaces;
     const credentials = { tls: tlsOptionsOf(options.tls), token: options.token, metadata: options.storeMetadata };
     this.pd = pd;
-    this.context = new ClientContext(env, credentials, keyspaceId, options.name);
+
     this.#onClose = options.onClose ?? (async () => {});
     const { onTrace, resourceGroup, directStore } = options;
     const grouped = resourceGroup && { resourceControlContext: { resourceGroupName: resourceGroup } };
@@ -272,8 +267,7 @@ export class Client {
     const traced = onTrace && { traceContext: { remoteParentSpans: [{ traceId, spanId: 0n }] } };
     this.#routers = options.routers ?? new Map();
     this.#ownsPd = options.routers === undefined;
-    this.#derive = (other, changes) =>
-      new Client(env, pd, other, { ...options, ...changes, routers: changes ? new Map() : this.#routers });
+
     this.#router =
       this.#routers.get(raw.apiVersion) ??
       new Router(env, {
@@ -290,38 +284,28 @@ export class Client {
       });
     this.#routers.set(raw.apiVersion, this.#router);
     this.#txn = new TxnContext(env, pd, this.#router, txn, keyspaceId, options.aloneSince);
-    this.core = this.#txn.core;
+
     this.#watching = { env, router: this.#router, txn: this.#txn };
+    this[PARTS] = {
+      context: new ClientContext(env, credentials, keyspaceId, options.name),
+      watching: this.#watching,
+      derive: (id, changes) =>
+        new Client(env, pd, keySpacesOf(id), { ...options, ...changes, routers: changes ? new Map() : this.#routers }),
+    };
     this.raw = new RawClient(this.#router, raw, this.#watching);
     // Readers and writers would resolve leftover locks on demand, but watches only wait for them.
     const end = () => this.resolveLocks({ allKeyspaces: true });
     if (options.aloneSince > 0n && this.#ownsPd) void this.#txn.background.run('resolve leftover locks', end);
   }
 
-  /**
-   * @internal Returns a client for a keyspace, or for unprefixed keys with API V1 if `keyspaceId` is undefined. The
-   * latter finds the locks of all keys in either API version. It shares this client's connections: do not close it.
-   */
-  inKeyspace(keyspaceId: number | undefined): Client {
-    return keyspaceId === this.context.keyspaceId ? this : this.#derive(keySpacesOf(keyspaceId));
+  /** @internal @deprecated Tessera's packages use `contextOf` of `extension.ts`. */
+  get context(): ClientContext {
+    return this[PARTS].context;
   }
 
   /** @internal @deprecated The name of `context` up to 0.3.0. */
   get world(): ClientContext {
-    return this.context;
-  }
-
-  /**
-   * @internal Returns a client with another `request_source` and its own connections to the stores. Closing it leaves
-   * this client open.
-   */
-  withRequestSource(name: string, timeoutMs: number): Client {
-    return this.#derive(keySpacesOf(this.context.keyspaceId), { name, timeoutMs });
-  }
-
-  /** @internal Marks cursors as belonging to this database. */
-  get stamp(): DatabaseStamp {
-    return this.#txn.stamp;
+    return this[PARTS].context;
   }
 
   /** The cluster ID reported by PD. */
@@ -402,15 +386,6 @@ export class Client {
       prefix: '',
       transact: (work) => this.transaction((txn) => work(txn, txn), { maxAttempts: MIGRATION_ATTEMPTS }),
     };
-    return await this.migrateIn(scope, migrations, options);
-  }
-
-  /** @internal Runs migrations in a table namespace, with the transactions of the key-value API. */
-  async migrateIn<Tx>(
-    scope: MigrationScope<Tx>,
-    migrations: readonly Migration<Tx>[],
-    options?: MigrateOptions,
-  ): Promise<string[]> {
     const { migrate } = await import('./table/migrate.ts');
     return await migrate(this, this.#txn, scope, migrations, options);
   }
@@ -418,13 +393,8 @@ export class Client {
   /** Lists the migrations that have been applied or begun, in that order. */
   async migrations(): Promise<MigrationInfo[]> {
     checkArity('migrations', arguments, 0);
-    return await this.migrationsIn('');
-  }
-
-  /** @internal Lists the migrations of the tables whose names have this prefix. */
-  async migrationsIn(prefix: string): Promise<MigrationInfo[]> {
     const { listMigrations } = await import('./table/migrate.ts');
-    return await listMigrations(this, this.#txn, prefix);
+    return await listMigrations(this, this.#txn, '');
   }
 
   /**
@@ -446,34 +416,22 @@ export class Client {
   /** Resolves old locks and advances the GC safe point, so that the stores can garbage-collect old versions. */
   async gc(options: GcOptions = {}): Promise<GcResult> {
     GC_OPTIONS.check('gc', options);
-    return await collectGarbage(this.#txn, this.inKeyspace(options.keyspaceId).#txn, options);
+    return await collectGarbage(this.#txn, this.#txnIn(options.keyspaceId), options);
   }
 
   /** Resolves the locks of finished or abandoned transactions, as a reader would, and returns how many it resolved. */
   async resolveLocks(options: ResolveLocksOptions = {}): Promise<number> {
     RESOLVE_LOCKS_OPTIONS.check('resolveLocks', options);
     const operation = this.#txn.operation('resolveLocks', options);
-    const context = options.allKeyspaces ? this.inKeyspace(undefined).#txn : this.#txn;
+    const context = options.allKeyspaces ? this.#txnIn(undefined) : this.#txn;
     const now = await this.#txn.timestamp(operation);
     const { resolvedLocks } = await resolveLocks(context, context.keys, now, operation);
     return resolvedLocks;
   }
 
-  /** @internal Returns the reads that report locks instead of resolving them, for the console. */
-  async inspector(): Promise<Inspector> {
-    const { Inspector } = await import('./inspector.ts');
-    return new Inspector(this.#txn);
-  }
-
-  /** @internal Returns the operations that a copy to another database needs. */
-  async replication(): Promise<Replication> {
-    const { Replication } = await import('./replication.ts');
-    return new Replication(this, this.#watching);
-  }
-
-  /** @internal Makes the next read of an old snapshot fetch the GC safe point from PD. */
-  forgetSafePoint(): void {
-    this.#txn.safePoints.expire();
+  #txnIn(keyspaceId: number | undefined): TxnContext {
+    const { context, derive } = this[PARTS];
+    return keyspaceId === context.keyspaceId ? this.#txn : derive(keyspaceId).#txn;
   }
 
   // Shutdown
@@ -488,7 +446,7 @@ export class Client {
     if (this.#closing === undefined) {
       this.#txn.background.close();
       for (const router of this.#routers.values()) router.close();
-      if (this.#ownsPd) this.pd.close();
+      if (this.#ownsPd) void this.pd.close();
       this.#closing = this.#ownsPd ? this.#onClose() : Promise.resolve();
     }
     return this.#closing;

@@ -3,7 +3,9 @@
  * the owner knows what all handles need. A short-lived application never reaches the periodic pass, so a pass also runs
  * when it closes or exits, or at the next opening if it was killed.
  */
+
 import { type Client, connect } from '@tessera/client';
+import { forgetSafePoint } from '@tessera/client/extension';
 import { type Env, endsWithin, sleep } from '@tessera/env';
 import { beforeExit } from '@tessera/env/application';
 import type { Membership } from './membership.ts';
@@ -86,7 +88,7 @@ export class Collector {
       await using client = await connect({ pdEndpoints: [PD_ADDRESS], env, apiVersion: settings.apiVersion });
       await client.gc({ keepMs, timeoutMs: CLOSE_MS_MAX });
     }
-    this.#client?.forgetSafePoint();
+    if (this.#client !== undefined) forgetSafePoint(this.#client);
     await store.reclaimer?.run(this.#membership.isAlone);
   }
 

@@ -6,7 +6,9 @@
  * loop therefore continues at the time of its last job, and scans from the start once per second to find the jobs whose
  * transactions committed late.
  */
+
 import { AbortedError, WriteConflictError } from '@tessera/client';
+import { coreOf } from '@tessera/client/extension';
 import { warnOnce } from '@tessera/client/option-check';
 import { holdProcess } from '@tessera/env/application';
 import type { JobStore } from '@tessera/kv-format';
@@ -129,7 +131,7 @@ export class Consumer<T> implements AsyncDisposable {
     let fromMs = 0;
     let fullScanMs = clock.monotonicMs();
     while (!this.#isStopping) {
-      const limit = Math.min(concurrency - this.#running.size, client.core.batchSize(CLAIM_MAX));
+      const limit = Math.min(concurrency - this.#running.size, coreOf(client).batchSize(CLAIM_MAX));
       if (limit === 0) {
         await this.#pause(pollMs);
         continue;

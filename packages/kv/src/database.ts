@@ -16,6 +16,7 @@ import {
   type TableInfo,
   type Transaction,
 } from '@tessera/client';
+import { coreOf, migrateIn, migrationsIn } from '@tessera/client/extension';
 import { holdProcess } from '@tessera/env/application';
 import { warnProgram } from '@tessera/env/node';
 import { type Key, type KeyPart, partsOf } from '@tessera/kv-format';
@@ -163,7 +164,7 @@ export class Database extends Entries implements AsyncDisposable {
     this.#scope = scope;
     this.#closing = closing;
     scopes.set(this, scope);
-    scope.context.client.core.onStandaloneWrite((operation) => this.#warnInTransaction(operation));
+    coreOf(scope.context.client).onStandaloneWrite((operation) => this.#warnInTransaction(operation));
   }
 
   #warnInTransaction(operation: string): void {
@@ -194,7 +195,7 @@ export class Database extends Entries implements AsyncDisposable {
   /** Returns a new UUID of version 7. IDs sort by their time of creation, so they make good key parts. */
   newId(): string {
     warnOfArguments('newId', arguments);
-    return this.#scope.context.client.core.newUuid();
+    return coreOf(this.#scope.context.client).newUuid();
   }
 
   /**
@@ -290,14 +291,14 @@ export class Database extends Entries implements AsyncDisposable {
     const transact = <T>(work: (txn: Transaction, tx: KvTransaction) => Promise<T>): Promise<T> =>
       this.transaction((tx) => work(attemptOf(tx, this.#scope.context).source, tx));
     return await this.withClient((client) =>
-      client.migrateIn({ prefix: this.#tablePrefix, transact }, migrations, options),
+      migrateIn(client, { prefix: this.#tablePrefix, transact }, migrations, options),
     );
   }
 
   /** Lists the migrations that have been applied or begun, in that order. */
   async migrations(): Promise<MigrationInfo[]> {
     checkArity('migrations', arguments, 0);
-    return await this.withClient((client) => client.migrationsIn(this.#tablePrefix));
+    return await this.withClient((client) => migrationsIn(client, this.#tablePrefix));
   }
 
   /** Adds the table namespace to a name. An invalid name is passed on, so that the client rejects it. */
@@ -343,7 +344,7 @@ export class Database extends Entries implements AsyncDisposable {
     this.#closing.abort(new ClosedError());
     try {
       await Promise.all(stopped);
-      await client.core.sweeper.finishAll(Math.min(timeoutMs, SWEEP_MS_MAX));
+      await coreOf(client).sweeper.finishAll(Math.min(timeoutMs, SWEEP_MS_MAX));
       await client.drain();
       await client.close();
     } finally {

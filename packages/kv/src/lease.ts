@@ -1,4 +1,5 @@
 /** Renews the lease of a lock or job in the background, and reports its loss through an AbortSignal. */
+import { coreOf } from '@tessera/client/extension';
 import type { Timer } from '@tessera/env';
 import { JobCancelledError, LeaseLostError } from './errors.ts';
 import type { Context } from './scope.ts';
@@ -15,7 +16,7 @@ export class Lease {
   #isEnded = false;
   #cancellation: JobCancelledError | undefined;
   readonly #onClosing = (): void => this.interrupt(this.#context.closing.reason);
-  readonly #onClosed = (): void => this.#lose(this.#context.client.core.closed.reason);
+  readonly #onClosed = (): void => this.#lose(coreOf(this.#context.client).closed.reason);
 
   constructor(context: Context, subject: string, leaseMs: number) {
     this.#context = context;
@@ -32,10 +33,10 @@ export class Lease {
   start(renew: (() => Promise<void>) | undefined): void {
     const { closing, client } = this.#context;
     if (closing.aborted) this.#onClosing();
-    if (client.core.closed.aborted) this.#onClosed();
+    if (coreOf(client).closed.aborted) this.#onClosed();
     if (this.#isEnded) return;
     closing.addEventListener('abort', this.#onClosing);
-    client.core.closed.addEventListener('abort', this.#onClosed);
+    coreOf(client).closed.addEventListener('abort', this.#onClosed);
     this.renewed(this.#sinceMs);
     if (renew !== undefined) this.#schedule(renew);
   }
@@ -85,7 +86,7 @@ export class Lease {
     this.#isEnded = true;
     this.#deadline?.cancel();
     this.#renewal?.cancel();
-    this.#context.client.core.closed.removeEventListener('abort', this.#onClosed);
+    coreOf(this.#context.client).closed.removeEventListener('abort', this.#onClosed);
     this.#context.closing.removeEventListener('abort', this.#onClosing);
   }
 }

@@ -9,6 +9,7 @@
  */
 
 import { AbortedError, InvalidArgumentError } from '@tessera/client';
+import { coreOf } from '@tessera/client/extension';
 import { backoffMs, sleep } from '@tessera/env';
 import { decodeValue, encodeValue, isLive, type Key, type KeyPart, leaseEndMs, partsOf } from '@tessera/kv-format';
 import { LockTimeoutError } from './errors.ts';
@@ -122,7 +123,7 @@ export class Lock implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    if (this.#scope.context.client.core.closed.aborted) return;
+    if (coreOf(this.#scope.context.client).closed.aborted) return;
     // If the database closes first, the lock expires with its lease.
     await this.release().catch((error: unknown) => {
       if (!this.#scope.context.closing.aborted) throw error;

@@ -1,7 +1,9 @@
 /** Opens a database in a directory, in memory or on a cluster. The server code is loaded only for the first two. */
+
 import { setMaxListeners } from 'node:events';
 import { describeError } from '@tessera/base';
 import { type Client, type ConnectOptions, connect, InvalidArgumentError } from '@tessera/client';
+import { coreOf } from '@tessera/client/extension';
 import type { ConsoleOptions } from '@tessera/embedded';
 import { type Env, InlineHelpers } from '@tessera/env';
 import { beforeExit, createApplicationEnv, holdProcess } from '@tessera/env/application';
@@ -122,7 +124,7 @@ export async function open(...args: readonly unknown[]): Promise<Database> {
   setMaxListeners(0, closing.signal);
   const { clock, random } = env;
   const scope = new AutoScope({ client, layout, clock, random, closing: closing.signal, report, consumers: new Set() });
-  const { sweeper } = client.core;
+  const { sweeper } = coreOf(client);
   sweeper.reportTo(report);
   sweeper.schedule('entries', { run: () => sweep(scope) });
   await holdProcess(sweeper.finishFirstRun('entries'));

@@ -15,6 +15,7 @@ import {
   type Transaction,
   TransactionEndedError,
 } from '@tessera/client';
+import { coreOf } from '@tessera/client/extension';
 import type { Clock, Random } from '@tessera/env';
 import { holdProcess } from '@tessera/env/application';
 import { expiryOf, type JobTransaction, type KeyPart, type Layout, type Reader, withExpiry } from '@tessera/kv-format';
@@ -103,13 +104,13 @@ export class AutoScope implements Scope {
   ): Promise<T> {
     // A schema that reads the database must not wait for the write that is waiting for the schema.
     if (keys === undefined || isValidating()) return holdProcess(traced(span, call));
-    return holdProcess(traced(span, () => this.context.client.core.order.run(kind, () => keys, call)));
+    return holdProcess(traced(span, () => coreOf(this.context.client).order.run(kind, () => keys, call)));
   }
 
   async reader(): Promise<Reader> {
     const { client } = this.context;
     const source = await client.snapshot();
-    return { source, nowMs: client.core.clock.steadyMs(source.ts) };
+    return { source, nowMs: coreOf(client).clock.steadyMs(source.ts) };
   }
 
   write<T>(
@@ -118,7 +119,7 @@ export class AutoScope implements Scope {
     keys?: readonly Uint8Array[],
     options?: RunOptions,
   ): Promise<T> {
-    if (DATA_WRITES.test(span.operation)) this.context.client.core.noteStandaloneWrite(`${span.operation}()`);
+    if (DATA_WRITES.test(span.operation)) coreOf(this.context.client).noteStandaloneWrite(`${span.operation}()`);
     return this.#run('write', span, keys, () => this.#commit(work, keys?.[0], options));
   }
 
@@ -159,7 +160,7 @@ export class Attempt implements Scope, JobTransaction {
   constructor(context: Context, txn: Transaction) {
     this.context = context;
     this.source = txn;
-    this.nowMs = context.client.core.clock.steadyMs(txn.startTs);
+    this.nowMs = coreOf(context.client).clock.steadyMs(txn.startTs);
   }
 
   read<T>(span: Span, work: (reader: Reader) => Promise<T>): Promise<T> {
@@ -190,7 +191,7 @@ export class Attempt implements Scope, JobTransaction {
   }
 
   get calendarMs(): number {
-    return this.context.client.core.clock.toCalendarMs(this.nowMs);
+    return coreOf(this.context.client).clock.toCalendarMs(this.nowMs);
   }
 
   onJobDue(queue: string, dueMs: number): void {

@@ -4,7 +4,9 @@
  * Every open database sweeps, without coordination. A batch is an ordinary transaction that deletes only the records
  * that have expired in its snapshot, so it conflicts with a concurrent write instead of deleting the new value.
  */
+
 import { compareBytes, successor } from '@tessera/base';
+import { coreOf } from '@tessera/client/extension';
 import { isLive } from '@tessera/kv-format';
 import type { Attempt, AutoScope } from './scope.ts';
 
@@ -14,7 +16,7 @@ const BATCH = 256;
 /** Returns the number of records that it deleted. */
 export async function sweep(scope: AutoScope): Promise<number> {
   const { layout, client } = scope.context;
-  const limit = client.core.batchSize(BATCH);
+  const limit = coreOf(client).batchSize(BATCH);
   const { source, nowMs } = await scope.reader();
   let { start, end } = layout.expiredRange(nowMs);
   let removed = 0;

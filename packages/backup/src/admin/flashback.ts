@@ -11,6 +11,7 @@
 
 import { earlierEnd, endsNoLater, type KeyRange, laterStart, overlapOf } from '@tessera/base';
 import type { Client } from '@tessera/client';
+import { contextOf } from '@tessera/client/extension';
 import { HistoryJournal } from '@tessera/pd-client/history';
 import {
   FlashbackToVersionRequest,
@@ -59,7 +60,7 @@ export async function flashback(client: Client, options: FlashbackOptions): Prom
     if (options.range === undefined) {
       // The regions of an interrupted flashback reject reads, so the other keys can be listed only now.
       const isCovered = (set: DataSet): boolean =>
-        !set.isRaw && overlapOf(set, client.context.range(false)) !== undefined;
+        !set.isRaw && overlapOf(set, contextOf(client).range(false)) !== undefined;
       const omitted = await findOmittedKeys(client, await readInventory(client), isCovered);
       warnings.push(...warnOfOmitted('were not reverted', omitted));
     }
@@ -100,7 +101,7 @@ class Flashback {
   constructor(cluster: BulkCluster, options: FlashbackOptions) {
     this.#cluster = cluster;
     this.#options = options;
-    this.#range = options.range ?? cluster.client.context.range(false);
+    this.#range = options.range ?? contextOf(cluster.client).range(false);
   }
 
   async run(): Promise<FlashbackResult> {
@@ -169,7 +170,7 @@ class Flashback {
         async () => {
           const found = await this.#cluster.regionOf(from, false);
           if (found === undefined) throw new Retry('PD reports no leader for the region');
-          const keyOf = (border: Uint8Array): Uint8Array => client.context.keyOfBoundary(border, false);
+          const keyOf = (border: Uint8Array): Uint8Array => contextOf(client).keyOfBoundary(border, false);
           const end = earlierEnd(keyOf(found.region.endKey), this.#range.endKey);
           const start = laterStart(keyOf(found.region.startKey), this.#range.startKey);
           const { regionError, error } = await step(found, { startKey: start, endKey: end });
@@ -196,7 +197,7 @@ class Flashback {
   }
 
   #context({ region, leader }: LedRegion) {
-    const { apiVersion } = this.#cluster.client.context;
+    const { apiVersion } = contextOf(this.#cluster.client);
     return { regionId: region.id, regionEpoch: region.regionEpoch, peer: leader, apiVersion };
   }
 

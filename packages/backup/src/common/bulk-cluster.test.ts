@@ -1,12 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Client } from '@tessera/client';
+import { PARTS } from '@tessera/client/extension';
 import { ManualClock } from '@tessera/env/memory';
 import { GrpcError, Status } from '@tessera/grpc';
 import { BulkCluster, Retry } from './bulk-cluster.ts';
 
 test('bulk operations: fail on the first response from a store that is too old or that rejects the user', async () => {
-  const cluster = new BulkCluster({ context: { env: { clock: new ManualClock(0) } } } as unknown as Client);
+  const cluster = new BulkCluster({
+    [PARTS]: { context: { env: { clock: new ManualClock(0) } } },
+  } as unknown as Client);
   const answers = [
     [new GrpcError(Status.UNIMPLEMENTED, 'unknown service'), /not saved: a store runs a release .* upgrade it first/],
     [new GrpcError(Status.PERMISSION_DENIED, 'no role'), /not saved: no role/],
@@ -23,7 +26,9 @@ test('bulk operations: fail on the first response from a store that is too old o
 });
 
 test('bulk operations: a bug in a request fails at once, instead of being retried for minutes', async () => {
-  const cluster = new BulkCluster({ context: { env: { clock: new ManualClock(0) } } } as unknown as Client);
+  const cluster = new BulkCluster({
+    [PARTS]: { context: { env: { clock: new ManualClock(0) } } },
+  } as unknown as Client);
   const bug = new TypeError('undefined is not a function');
   await assert.rejects(
     cluster.retrying('not saved', () => Promise.reject(new Retry(bug))),

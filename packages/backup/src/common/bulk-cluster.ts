@@ -13,6 +13,7 @@ import {
   TesseraError,
 } from '@tessera/base';
 import type { Client } from '@tessera/client';
+import { contextOf } from '@tessera/client/extension';
 import { encodeBytes, findEncodedEnd } from '@tessera/codec';
 import { backoffMs, type Clock, sleep } from '@tessera/env';
 import { GrpcClient, GrpcError, Status } from '@tessera/grpc';
@@ -41,13 +42,13 @@ export class BulkCluster implements Disposable {
 
   constructor(client: Client, waitLimitMs = WAIT_LIMIT_MS) {
     this.client = client;
-    this.clock = client.context.env.clock;
+    this.clock = contextOf(client).env.clock;
     this.#waitLimitMs = waitLimitMs;
   }
 
   /** Converts a key to the form of a region boundary. Boundaries are encoded keys, except for raw keys in API V1. */
   border(key: Uint8Array, isRaw: boolean): Uint8Array {
-    return key.length === 0 || (isRaw && this.client.context.apiVersion !== 2) ? key : encodeBytes(key);
+    return key.length === 0 || (isRaw && contextOf(this.client).apiVersion !== 2) ? key : encodeBytes(key);
   }
 
   store(storeId: number): Promise<GrpcClient> {
@@ -60,7 +61,7 @@ export class BulkCluster implements Disposable {
   }
 
   async #open(storeId: number): Promise<GrpcClient> {
-    const { env, credentials } = this.client.context;
+    const { env, credentials } = contextOf(this.client);
     const { store } = await this.client.pd.getStore(storeId);
     const endpoint = parseEndpoint(store.address);
     if (endpoint === undefined)
@@ -79,7 +80,7 @@ export class BulkCluster implements Disposable {
 
   /** Runs a request on a connection to the PD leader, with retries. It serves methods that lack PD's header. */
   callPd<T>(what: string, request: (pd: GrpcClient) => Promise<T>, signal?: AbortSignal): Promise<T> {
-    const { pd, context } = this.client;
+    const [{ pd }, context] = [this.client, contextOf(this.client)];
     const attempt = async (): Promise<T> => {
       try {
         if (this.#pd === undefined) {
@@ -148,7 +149,7 @@ export class BulkCluster implements Disposable {
     const parts: KeyRange[] = [];
     let { startKey } = range;
     for (const region of await this.regions(this.border(startKey, isRaw), this.border(range.endKey, isRaw))) {
-      const endKey = this.client.context.keyOfBoundary(region.endKey, isRaw);
+      const endKey = contextOf(this.client).keyOfBoundary(region.endKey, isRaw);
       if (!isBeforeEnd(endKey, range.endKey)) break;
       // This is the last region, or a region of raw keys that has no room for a transactional key.
       if (compareBytes(endKey, startKey) <= 0) continue;

@@ -14,6 +14,7 @@ import { ALL_KEYS, concatBytes, equalBytes, fromUtf8, type KeyRange, prefixEnd, 
 import type { Client } from '@tessera/client';
 import { RequestRejectedError } from '@tessera/client';
 import { detectApiVersion } from '@tessera/client/api-version';
+import { contextOf, inKeyspace } from '@tessera/client/extension';
 import { findEncodedEnd, keyspacePrefix, RAW_KEY_BYTE, TIDB_KEY_BYTES, TIMESTAMP_BYTES } from '@tessera/codec';
 import { type KeyspaceInfo, listKeyspaces } from '@tessera/pd-client';
 import {
@@ -96,7 +97,7 @@ export function describeDataSet({ isRaw, keyspace, startKey }: DataSet): string 
 
 /** Whether the data set has at least one visible key. */
 export async function hasKeys(anyClient: Client, set: DataSet, signal?: AbortSignal): Promise<boolean> {
-  const client = anyClient.inKeyspace(set.keyspace?.id);
+  const client = inKeyspace(anyClient, set.keyspace?.id);
   const isV1Cluster = set.startKey.length === 0;
   const first = { limit: 1, keyOnly: true, signal };
   if (set.isRaw) {
@@ -123,7 +124,7 @@ export function scanEndOf({ startKey, endKey }: KeyRange): Uint8Array {
  */
 export async function hasCommitRecords(client: Client): Promise<boolean> {
   try {
-    for await (const _ of client.inKeyspace(undefined).raw.scan({ cf: 'write', limit: 1, keyOnly: true })) return true;
+    for await (const _ of inKeyspace(client, undefined).raw.scan({ cf: 'write', limit: 1, keyOnly: true })) return true;
   } catch (error) {
     // Stores with TTL have neither transactions nor other column families.
     if (!(error instanceof RequestRejectedError && /cf/i.test(error.message))) throw error;
@@ -136,7 +137,7 @@ export async function hasCommitRecords(client: Client): Promise<boolean> {
  * them by their form, and inspects a limited number of keys at each end of a column family.
  */
 export async function otherRawColumnFamilies(anyClient: Client, signal?: AbortSignal): Promise<string[]> {
-  const { raw } = anyClient.inKeyspace(undefined);
+  const { raw } = inKeyspace(anyClient, undefined);
   const hasRawKeys = async (cf: string, isTransactional: (key: Uint8Array) => boolean): Promise<boolean> => {
     for (const reverse of [false, true]) {
       let seen = 0;
@@ -197,12 +198,13 @@ export async function readClusterMetadata(client: Client): Promise<ClusterMetada
 
 /** Sends one request to the HTTP API of the PD leader. */
 export async function requestPd(
-  { pd, context }: Client,
+  client: Client,
   method: string,
   path: string,
   body?: unknown,
   timeoutMs = HTTP_TIMEOUT_MS,
 ): Promise<HttpResult> {
+  const [{ pd }, context] = [client, contextOf(client)];
   // This call waits for a leader.
   await pd.getMembers();
   return requestHttp(context.env.network, pd.leaderAddress ?? '', path, {

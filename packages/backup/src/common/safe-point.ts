@@ -6,6 +6,7 @@
 import type { KeyRange } from '@tessera/base';
 import { fromUtf8, overlapOf, prefixEnd, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
+import { contextOf } from '@tessera/client/extension';
 import { keyspacePrefix, laterTs } from '@tessera/codec';
 import type { Timer } from '@tessera/env';
 import { keyspaceGcStates } from '@tessera/pd-client';
@@ -67,7 +68,7 @@ export class SafePoint implements AsyncDisposable {
     // PD ignores a service safe point below the current minimum. If that is exactly `ts`, hold it there.
     if (announced === ts) announced = await update(ts);
     const collected = await pd.getGcSafePoint();
-    const { context } = this.#client;
+    const context = contextOf(this.#client);
     const states = await keyspaceGcStates(pd);
     let safePoint = states.has(context.keyspaceId ?? -1) ? 0n : laterTs(announced, collected);
     for (const [id, { txnSafePoint }] of states) {
@@ -93,7 +94,7 @@ export class SafePoint implements AsyncDisposable {
 
   #arm(): void {
     if (this.#isOver) return;
-    this.#timer = this.#client.context.env.clock.setTimer(RENEW_MS, () => {
+    this.#timer = contextOf(this.#client).env.clock.setTimer(RENEW_MS, () => {
       this.renew().then(
         () => this.#arm(),
         (error) => {

@@ -13,6 +13,7 @@
  */
 
 import { ALL_KEYS, describeError, EMPTY_BYTES, type KeyRange, must } from '@tessera/base';
+import { replicationOf } from '@tessera/client/extension';
 import { composeTimestamp, physicalMsOf, TXN_KEY_BYTE } from '@tessera/codec';
 import { endsWithin, orAborted } from '@tessera/env';
 import type { IncomingCopy } from '@tessera/pd-client/copy-records';
@@ -337,7 +338,7 @@ export class CopyAttempt implements AsyncDisposable {
   /** Applies the last changes of the fenced source. With `verifies`, it repeats the checks and returns their totals. */
   async #drain(verifies: boolean): Promise<AttemptResult | undefined> {
     const { source, lease, scope } = this.#context;
-    await (await source.client.replication()).awaitLocks(lease.signal);
+    await (await replicationOf(source.client)).awaitLocks(lease.signal);
     // An async commit may have used the next timestamp, so this is the one after it.
     const finalTs = (await source.client.pd.getTimestamps(2)) + 1n;
     await this.#applyBatch(finalTs);

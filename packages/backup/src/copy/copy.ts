@@ -13,6 +13,7 @@ import {
   RequestRejectedError,
   WatchTooFarBehindError,
 } from '@tessera/client';
+import { contextOf, inKeyspace } from '@tessera/client/extension';
 import { backoffMs, orAborted, sleep } from '@tessera/env';
 import { PdError } from '@tessera/pd-client';
 import { FENCED_TEXT, type IncomingCopy } from '@tessera/pd-client/copy-records';
@@ -58,7 +59,7 @@ export async function copy(source: Client, target: Client, options: CopyOptions)
     const text = `the source and the target are the same database, or copies of one directory (cluster ID ${source.clusterId})`;
     throw new BackupError('Backup:Refused', `${text}: choose a new target`);
   }
-  return await new CopyCommand(source.inKeyspace(undefined), target.inKeyspace(undefined), options).run();
+  return await new CopyCommand(inKeyspace(source, undefined), inKeyspace(target, undefined), options).run();
 }
 
 class CopyCommand {
@@ -86,7 +87,7 @@ class CopyCommand {
   }
 
   async run(): Promise<CopyResult> {
-    const { clock } = this.#target.context.env;
+    const { clock } = contextOf(this.#target).env;
     const { mode, signal } = this.#options;
     for (let attempt = 1; ; attempt++) {
       try {
@@ -259,7 +260,7 @@ class CopyCommand {
   }
 
   readonly #sourceClientOf = (keyspaceId: number | undefined): Client => {
-    const client = this.#sourceClients.get(keyspaceId) ?? this.#source.inKeyspace(keyspaceId);
+    const client = this.#sourceClients.get(keyspaceId) ?? inKeyspace(this.#source, keyspaceId);
     this.#sourceClients.set(keyspaceId, client);
     return client;
   };

@@ -2,6 +2,7 @@
 
 import { latin1, prefixEnd, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
+import { inKeyspace, replicationOf } from '@tessera/client/extension';
 import { composeTimestamp, PD_KEYS, physicalMsOf } from '@tessera/codec';
 import type { OutgoingCopy } from '@tessera/pd-client/copy-records';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
@@ -47,7 +48,7 @@ export async function promote(
   client: Client,
   { allowIncomplete, signal }: PromoteOptions = {},
 ): Promise<PromoteResult> {
-  using lease = new TargetLease(client.inKeyspace(undefined), newCommandId(client), signal);
+  using lease = new TargetLease(inKeyspace(client, undefined), newCommandId(client), signal);
   await lease.acquire(async (found) => {
     if (found === undefined) throw new BackupError('Backup:Refused', 'this database is not the target of a copy');
     if (found.phase === 'done')
@@ -65,7 +66,7 @@ export async function promote(
     const { keyspaces } = await readInventory(target);
     const count = BigInt((lease.lagMs + TIMESTAMP_MARGIN_MS) * IDS_PER_MS);
     for (const id of [undefined, ...keyspaces.map((keyspace) => keyspace.id)])
-      await (await lease.clientOf(id).replication()).skipGeneratedIds(count, lease.signal);
+      await (await replicationOf(lease.clientOf(id))).skipGeneratedIds(count, lease.signal);
   }
   const nowMs = Math.max(physicalMsOf(await target.pd.getTimestamp()), physicalMsOf(BigInt(pendingTs)));
   await lease.advanceTimestamps(composeTimestamp(nowMs + TIMESTAMP_MARGIN_MS, 0));

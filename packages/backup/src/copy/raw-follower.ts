@@ -5,6 +5,7 @@
 
 import { ALL_KEYS, type KeyRange, latin1, overlapOf } from '@tessera/base';
 import type { Client, KvPair } from '@tessera/client';
+import { contextOf, replicationOf } from '@tessera/client/extension';
 import type { ChangeReader } from '@tessera/client/replication';
 import { keyspaceIdAt } from '@tessera/codec';
 import { isVersionedKey } from '../common/inventory.ts';
@@ -62,7 +63,7 @@ export class RawFollower implements Disposable {
   async apply(untilTs = 0n): Promise<void> {
     const { source, lease, scope } = this.#context;
     if (scope.api !== 'V2') return;
-    this.#feed ??= (await source.client.replication()).changes('raw', BigInt(lease.record.rawTs), lease.signal);
+    this.#feed ??= (await replicationOf(source.client)).changes('raw', BigInt(lease.record.rawTs), lease.signal);
     do {
       if (untilTs > BigInt(lease.record.rawTs)) await this.#feed.wait();
       const { changes, resolvedTs } = this.#feed.take();
@@ -74,7 +75,7 @@ export class RawFollower implements Disposable {
           latest.set(latin1(change.key), { key: change.key, value: change.kind === 'put' ? change.value : undefined });
       }
       for (const [id, writes] of Map.groupBy(latest.values(), ({ key }) => keyspaceIdAt(key, 0))) {
-        const { context } = lease.clientOf(id);
+        const context = contextOf(lease.clientOf(id));
         await this.#write(
           id,
           writes.map(({ key, value }) => ({ key: context.withoutPrefix(key), value })),

@@ -10,6 +10,7 @@
 
 import { must, toHex } from '@tessera/base';
 import type { Client } from '@tessera/client';
+import { contextOf, inKeyspace, replicationOf, withRequestSource } from '@tessera/client/extension';
 import { physicalMsOf } from '@tessera/codec';
 import { sleep } from '@tessera/env';
 import { COPY_WRITER_PREFIX, type IncomingCopy, WRITER_LEASE_MS } from '@tessera/pd-client/copy-records';
@@ -31,7 +32,7 @@ const TIMEOUT_MS = 20_000;
 
 /** Returns the prefix that all writer names of one command share. */
 export function newCommandId(client: Client): string {
-  return `${COPY_WRITER_PREFIX}${toHex(client.context.env.random.fill(new Uint8Array(8)))}/`;
+  return `${COPY_WRITER_PREFIX}${toHex(contextOf(client).env.random.fill(new Uint8Array(8)))}/`;
 }
 
 export class TargetLease implements Disposable {
@@ -52,7 +53,7 @@ export class TargetLease implements Disposable {
   constructor(target: Client, writer: string, signal: AbortSignal | undefined) {
     this.#writer = writer;
     this.signal = signal === undefined ? this.#ended.signal : AbortSignal.any([signal, this.#ended.signal]);
-    this.cluster = new BulkCluster(target.withRequestSource(writer, TIMEOUT_MS));
+    this.cluster = new BulkCluster(withRequestSource(target, writer, TIMEOUT_MS));
     this.#stored = incomingRecord(this.cluster, this.signal);
   }
 
@@ -72,7 +73,7 @@ export class TargetLease implements Disposable {
 
   /** Returns a client whose writes to the keyspace are admitted. */
   clientOf(keyspaceId: number | undefined): Client {
-    const client = this.#clients.get(keyspaceId) ?? this.cluster.client.inKeyspace(keyspaceId);
+    const client = this.#clients.get(keyspaceId) ?? inKeyspace(this.cluster.client, keyspaceId);
     this.#clients.set(keyspaceId, client);
     return client;
   }
@@ -98,7 +99,7 @@ export class TargetLease implements Disposable {
     if (this.record.phase === 'checking') await requireFences(this.cluster, 'target');
     else if ((await refreshFences(this.cluster, 'target')).length > 0)
       await sleep(clock, WRITER_LEASE_MS + LEASE_MARGIN_MS, this.signal);
-    if (await canHoldTransactions(this.cluster)) await (await client.replication()).awaitLocks(this.signal);
+    if (await canHoldTransactions(this.cluster)) await (await replicationOf(client)).awaitLocks(this.signal);
     return true;
   }
 

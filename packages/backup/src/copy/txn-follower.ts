@@ -13,8 +13,10 @@
  * A range deletion destroys versions, so neither a scan of the feed nor a snapshot before it is complete. A batch is
  * therefore extended until it ends after every deletion that the journal lists once all reads are done.
  */
+
 import { assert, type KeyRange, overlapOf } from '@tessera/base';
 import type { DeleteChange, PutChange } from '@tessera/client';
+import { contextOf, replicationOf } from '@tessera/client/extension';
 import type { ChangeReader, PipelinedTransaction } from '@tessera/client/replication';
 import { keyspaceIdAt, laterTs } from '@tessera/codec';
 import { isSuperseded, recordId } from '@tessera/pd-client/history';
@@ -88,7 +90,7 @@ export class TxnFollower implements Disposable {
   /** Reads the feed until its resolved timestamp is after `ts` and after every change that was written early. */
   async #readPast(ts: bigint): Promise<bigint> {
     const { source, lease } = this.#context;
-    this.#feed ??= (await source.client.replication()).changes('txn', this.#fromTs, lease.signal);
+    this.#feed ??= (await replicationOf(source.client)).changes('txn', this.#fromTs, lease.signal);
     let neededTs = ts + 1n;
     do {
       if (this.#resolvedTs < neededTs) await this.#feed.wait();
@@ -124,7 +126,7 @@ export class TxnFollower implements Disposable {
       const keyspaceId = id < 0 ? undefined : id;
       const txn = this.#batch.get(keyspaceId) ?? (await this.#begin(keyspaceId));
       txn.write(
-        lease.clientOf(keyspaceId).context.withoutPrefix(change.key),
+        contextOf(lease.clientOf(keyspaceId)).withoutPrefix(change.key),
         change.kind === 'put' ? change.value : undefined,
       );
       this.#waitingBytes -= sizeOf(change);
@@ -135,7 +137,7 @@ export class TxnFollower implements Disposable {
   async #begin(keyspaceId: number | undefined): Promise<PipelinedTransaction> {
     const { lease, scope } = this.#context;
     if (!scope.transactional.some(({ keyspace }) => keyspace?.id === keyspaceId)) await scope.copyKeyspaces();
-    const txn = await (await lease.clientOf(keyspaceId).replication()).begin(
+    const txn = await (await replicationOf(lease.clientOf(keyspaceId))).begin(
       this.#context.bufferBytes / 8,
       lease.signal,
     );

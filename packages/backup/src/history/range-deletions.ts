@@ -2,7 +2,9 @@
  * Repeats range deletions in a restore. A range deletion destroys all versions and writes none, so a log has a copy of
  * its record from the history journal. The restore deletes the range, and skips the changes that it destroyed.
  */
+
 import { compareBytes, earlierEnd, type KeyRange, overlapOf } from '@tessera/base';
+import { contextOf } from '@tessera/client/extension';
 import { laterTs, TS_MAX } from '@tessera/codec';
 import { isSuperseded, type RangeDeletion, uncertainAfter } from '@tessera/pd-client/history';
 import { Tikv } from '@tessera/proto/tikvpb';
@@ -110,7 +112,7 @@ export async function deleteRanges(
 
 /** Returns the key up to which the range was deleted. */
 async function deleteInFirstRegion(cluster: BulkCluster, range: KeyRange, isRaw: boolean): Promise<Uint8Array> {
-  const { context: clientContext } = cluster.client;
+  const clientContext = contextOf(cluster.client);
   const found = await cluster.regionOf(range.startKey, isRaw);
   if (found === undefined) throw new Retry('PD reports no leader for the region');
   const { region, leader } = found;

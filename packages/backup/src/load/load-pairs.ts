@@ -3,8 +3,10 @@
  * SST files once, uploaded to every replica of a region, and ingested. A load takes no locks, so no other client may
  * write the same keys at the same time.
  */
+
 import { compareBytes, latin1, PieceMemory, successor } from '@tessera/base';
 import type { Client } from '@tessera/client';
+import { contextOf } from '@tessera/client/extension';
 import type { RawApi } from '@tessera/codec';
 import type { ClientStream, GrpcClient } from '@tessera/grpc';
 import { ImportSST, type SSTMeta } from '@tessera/proto/import_sstpb';
@@ -53,9 +55,9 @@ export class PairLoader {
     const { client } = this.#cluster;
     const isRaw = this.#options.raw === true;
     const own = sortedPairs(pairs);
-    const isPrefixed = client.context.prefix(isRaw).length > 0;
+    const isPrefixed = contextOf(client).prefix(isRaw).length > 0;
     const sorted = isPrefixed
-      ? own.map(({ key, value }) => ({ key: client.context.withPrefix(key, isRaw), value }))
+      ? own.map(({ key, value }) => ({ key: contextOf(client).withPrefix(key, isRaw), value }))
       : own;
     const [first, last] = [sorted[0], sorted.at(-1)];
     if (first === undefined || last === undefined) return;
@@ -94,7 +96,7 @@ export class PairLoader {
   /** Builds the SST files for the part of `sorted` that belongs to the region. */
   async #build(region: Region, uuid: Uint8Array, sorted: readonly Pair[], form: PairForm): Promise<BuiltTable[]> {
     const isRaw = form.kind === 'raw';
-    const { context } = this.#cluster.client;
+    const context = contextOf(this.#cluster.client);
     const from = lowerBound(sorted, context.keyOfBoundary(region.startKey, isRaw));
     const to =
       region.endKey.length === 0 ? sorted.length : lowerBound(sorted, context.keyOfBoundary(region.endKey, isRaw));

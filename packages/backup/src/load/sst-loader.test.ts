@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { PARTS } from '@tessera/client/extension';
 import { createMemoryEnv, ManualClock } from '@tessera/env/memory';
 import type { GrpcClient } from '@tessera/grpc';
 import type { Error as RegionError } from '@tessera/proto/errorpb';
@@ -24,7 +25,7 @@ function clusterOf(leads: readonly number[], versions: readonly number[]) {
   let lookups = 0;
   let leader = 0;
   const cluster = {
-    client: { context: { env: createMemoryEnv({ clock: new ManualClock(0) }) } },
+    client: { [PARTS]: { context: { env: createMemoryEnv({ clock: new ManualClock(0) }) } } },
     border: (key: Uint8Array) => key,
     async regionAt(): Promise<LedRegion> {
       leader = leads[lookups] as number;

@@ -2,7 +2,9 @@
  * Delivers SST files to every replica of a region and has its leader ingest them. A restore and a bulk load share this
  * procedure, and differ only in where the files come from.
  */
+
 import { endsNoLater, ignoreFault, type KeyRange } from '@tessera/base';
+import { contextOf } from '@tessera/client/extension';
 import type { GrpcClient } from '@tessera/grpc';
 import { FENCED_TEXT } from '@tessera/pd-client/copy-records';
 import { ImportSST, type IngestResponse, SSTMeta, type SSTMetaInit, SwitchMode } from '@tessera/proto/import_sstpb';
@@ -59,7 +61,7 @@ export class SstLoader {
           store.unary(
             Tikv.SplitRegion,
             SplitRegionRequest.decode(
-              SplitRegionRequest.encode({ context: contextOf(found), splitKeys: [key], isRawKv: this.#isRaw }),
+              SplitRegionRequest.encode({ context: regionContextOf(found), splitKeys: [key], isRawKv: this.#isRaw }),
             ),
             { timeoutMs: SPLIT_TIMEOUT_MS },
           ),
@@ -102,7 +104,7 @@ export class SstLoader {
       const { region, leader } = found;
       if (delivery === undefined || !isSameRegion(delivery.region, region)) {
         delivery = undefined;
-        const uuid = this.#cluster.client.context.env.random.fill(new Uint8Array(UUID_BYTES));
+        const uuid = contextOf(this.#cluster.client).env.random.fill(new Uint8Array(UUID_BYTES));
         delivery = { region, prepared: await source.prepare(region, uuid), received: new Map() };
       }
       const { prepared, received } = delivery;
@@ -132,7 +134,7 @@ export class SstLoader {
     metas: readonly SSTMetaInit[],
     signal: AbortSignal | undefined,
   ): Promise<void> {
-    const { requestSource } = this.#cluster.client.context;
+    const { requestSource } = contextOf(this.#cluster.client);
     let isFirst = true;
     const refusal = await this.#cluster.retrying(
       NOT_INGESTED,
@@ -144,7 +146,7 @@ export class SstLoader {
         const { error } = await this.#call<IngestResponse>(found.leader.storeId, (store) =>
           store.unary(
             ImportSST.MultiIngest,
-            { context: { ...contextOf(found), requestSource }, ssts: metas },
+            { context: { ...regionContextOf(found), requestSource }, ssts: metas },
             { timeoutMs: INGEST_TIMEOUT_MS, signal },
           ),
         );
@@ -197,7 +199,7 @@ function isSameRegion(a: Region, b: Region): boolean {
   return a.id === b.id && one?.confVer === other?.confVer && one?.version === other?.version;
 }
 
-function contextOf({ region, leader }: LedRegion): {
+function regionContextOf({ region, leader }: LedRegion): {
   regionId: number;
   regionEpoch: Region['regionEpoch'];
   peer: LedRegion['leader'];

@@ -5,6 +5,7 @@
 
 import { ALL_KEYS, EMPTY_BYTES, fromUtf8, ignoreFault, latin1, prefixEnd, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
+import { contextOf } from '@tessera/client/extension';
 import { encodeBytes, highestSafePoint, PD_KEYS, physicalMsOf } from '@tessera/codec';
 import { sleep } from '@tessera/env';
 import { type ExternalStorage, secretsOf } from '@tessera/external-storage';
@@ -173,7 +174,7 @@ async function prepareLog(
   if ((await storage.exists(META_FILE)) || (await storage.exists(LOCK_FILE))) {
     throw new BackupError('Backup:Refused', `${storage.url} already contains a backup: choose another destination`);
   }
-  const { context } = client;
+  const context = contextOf(client);
   const isV2 = (await checkApiVersion(client)) === 2;
   const isWhole = options.allKeyspaces === true || context.keyspaceId === undefined;
   // Raw keys have versions only in API V2.

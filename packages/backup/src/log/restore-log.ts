@@ -7,8 +7,10 @@
  * has arrived. If the target's safe point has passed the backup, all deletions are therefore applied a second time,
  * when every value is there.
  */
+
 import { earlierEnd, isBeforeEnd, type KeyRange, laterStart, successor } from '@tessera/base';
 import type { Client } from '@tessera/client';
+import { contextOf } from '@tessera/client/extension';
 import { storageOf } from '@tessera/external-storage';
 import { Status } from '@tessera/grpc';
 import { ApplyRequest, type ApplyResponse, ImportSST, type KVMetaInit } from '@tessera/proto/import_sstpb';
@@ -58,7 +60,7 @@ export async function checkNoLogRunning(client: Client): Promise<void> {
  */
 export async function holdGcForLog(client: Client, from: bigint): Promise<SafePoint | undefined> {
   try {
-    return await SafePoint.hold(client, from, { id: `restore-${from}-${client.context.keyspaceId ?? 'v1'}` });
+    return await SafePoint.hold(client, from, { id: `restore-${from}-${contextOf(client).keyspaceId ?? 'v1'}` });
   } catch (error) {
     if (!(error instanceof BackupError)) throw error;
   }
@@ -123,7 +125,7 @@ class RestoreLog {
     this.#options = options;
     this.#span = span;
     const isRaw = options.raw === true;
-    const slice = options.slice ?? { ...cluster.client.context.range(isRaw), move: undefined };
+    const slice = options.slice ?? { ...contextOf(cluster.client).range(isRaw), move: undefined };
     this.#slice = slice;
     this.#move = slice.move?.encoded();
     const { startKey, endKey } = slice.move?.range(slice) ?? slice;

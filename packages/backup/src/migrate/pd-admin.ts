@@ -1,6 +1,7 @@
 /** The part of PD's HTTP API that a migration uses. TiKV's PD and Tessera's PD both serve it. */
 
 import { parseSize } from '@tessera/base';
+import { contextOf } from '@tessera/client/extension';
 import { requestHttp } from '@tessera/pd-client/http';
 import { type BulkCluster, Retry } from '../common/bulk-cluster.ts';
 import { requestPd } from '../common/inventory.ts';
@@ -134,7 +135,7 @@ export class PdAdmin {
   /** Reads the configuration from the status port of a store. Rejects if that is not possible. */
   async settingsOf({ address, statusAddress }: StoreInfo): Promise<Settings> {
     if (statusAddress === '') throw new Error('it has no status port');
-    const { env, credentials } = this.#cluster.client.context;
+    const { env, credentials } = contextOf(this.#cluster.client);
     const options = { ...credentials, timeoutMs: TIMEOUT_MS };
     const { status, text } = await requestHttp(env.network, statusAddress, '/config?full=true', options);
     if (status !== 200) throw new Error(`${statusAddress} returned HTTP ${status}`);

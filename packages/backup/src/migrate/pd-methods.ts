@@ -1,6 +1,7 @@
 /** Finds the methods that the cluster's PD lacks. A migration replaces the stores, so the cluster keeps this PD. */
 
 import { must, utf8 } from '@tessera/base';
+import { contextOf } from '@tessera/client/extension';
 import { PD_KEYS } from '@tessera/codec';
 import { GrpcClient, GrpcError, Status } from '@tessera/grpc';
 import { parseEndpoint } from '@tessera/pd-client';
@@ -16,7 +17,8 @@ const UNUSED_KEY = utf8(PD_KEYS.migrationProbe);
 const USES_ETCD = "Tessera uses PD's etcd API instead, with the same results";
 
 /** Returns a sentence for each missing method, with its consequence. */
-export async function describeMissingPdMethods({ client: { pd, context } }: BulkCluster): Promise<string[]> {
+export async function describeMissingPdMethods({ client }: BulkCluster): Promise<string[]> {
+  const [{ pd }, context] = [client, contextOf(client)];
   await pd.getMembers();
   const { host, port } = must(parseEndpoint(pd.leaderAddress ?? ''), 'the leader has just responded');
   // `pd.call` would hide the methods for which it has a fallback.

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Client } from '@tessera/client';
+import { PARTS } from '@tessera/client/extension';
 import { composeTimestamp } from '@tessera/codec';
 import { ManualClock } from '@tessera/env/memory';
 import { awaitClock } from './await-clock.ts';
@@ -8,7 +9,7 @@ import { awaitClock } from './await-clock.ts';
 test('cluster clock: waits for a backup that is seconds ahead, and rejects one that is far ahead', async () => {
   const clock = new ManualClock(1_000_000);
   const pd = { getTimestamp: async () => composeTimestamp(clock.wallMs(), 0) };
-  const client = { pd, context: { env: { clock } } } as unknown as Client;
+  const client = { pd, [PARTS]: { context: { env: { clock } } } } as unknown as Client;
   let done = false;
   const waiting = awaitClock(client, composeTimestamp(clock.wallMs() + 3000, 7)).then(() => (done = true));
   for (let i = 0; i < 30; i++) await undefined;

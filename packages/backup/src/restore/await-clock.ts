@@ -2,7 +2,9 @@
  * Restored versions must be in the past of the target cluster. A restarted PD issues timestamps that are a few seconds
  * ahead of its clock, so a restore of a very recent backup may have to wait that long.
  */
+
 import type { Client } from '@tessera/client';
+import { contextOf } from '@tessera/client/extension';
 import { physicalMsOf } from '@tessera/codec';
 import { sleep } from '@tessera/env';
 import { BackupError } from '../common/backup-error.ts';
@@ -17,6 +19,6 @@ export async function awaitClock(client: Client, ts: bigint): Promise<void> {
       const text = `the cluster's clock is ${Math.round(behindMs / 1000)} s behind the backup: advance it with "tessera ctl reset-ts ${ts}"`;
       throw new BackupError('Backup:Refused', text);
     }
-    await sleep(client.context.env.clock, behindMs + 1);
+    await sleep(contextOf(client).env.clock, behindMs + 1);
   }
 }

@@ -2,6 +2,7 @@
 
 import { equalBytes, type KeyRange } from '@tessera/base';
 import type { Client } from '@tessera/client';
+import { contextOf } from '@tessera/client/extension';
 import { BackupError } from '../common/backup-error.ts';
 import { BulkCluster } from '../common/bulk-cluster.ts';
 import { isVersionedKey, scanEndOf } from '../common/inventory.ts';
@@ -35,7 +36,7 @@ export async function isPristine(client: Client, isRaw: boolean, ranges: readonl
 /** The range must have no live keys, so that everything an incremental backup finds in it is a deletion. */
 async function hasDeletions(client: Client, range: KeyRange, raw: boolean): Promise<boolean> {
   // Deleting a raw key in API V1 leaves no record.
-  if (raw && client.context.apiVersion !== 2) return false;
+  if (raw && contextOf(client).apiVersion !== 2) return false;
   return (await dryRun(client, range, { raw, since: 1n, ts: await client.pd.getTimestamp() })).length > 0;
 }
 
@@ -43,7 +44,7 @@ async function hasKeys(client: Client, range: KeyRange, isRaw: boolean): Promise
   const bounds = { ...scanBoundsOf(client, range, isRaw), keyOnly: true };
   if (isRaw) {
     for await (const { key } of client.raw.scan(bounds))
-      if (client.context.apiVersion === 2 || !isVersionedKey(key)) return true;
+      if (contextOf(client).apiVersion === 2 || !isVersionedKey(key)) return true;
     return false;
   }
   for await (const _ of (await client.snapshot()).scan({ ...bounds, limit: 1 })) return true;
@@ -56,9 +57,9 @@ export function scanBoundsOf(
   { startKey, endKey }: KeyRange,
   isRaw: boolean,
 ): { readonly start: Uint8Array; readonly end?: Uint8Array } {
-  const prefixBytes = client.context.prefix(isRaw).length;
+  const prefixBytes = contextOf(client).prefix(isRaw).length;
   const start = startKey.subarray(prefixBytes);
-  const isOpen = endKey.length === 0 || equalBytes(endKey, client.context.range(isRaw).endKey);
+  const isOpen = endKey.length === 0 || equalBytes(endKey, contextOf(client).range(isRaw).endKey);
   return isOpen ? { start } : { start, end: scanEndOf({ startKey, endKey }).subarray(prefixBytes) };
 }
 
@@ -69,7 +70,7 @@ export async function clearRanges(
   ranges: readonly KeyRange[],
   signal: AbortSignal | undefined,
 ): Promise<void> {
-  if (!isRaw || client.context.apiVersion === 2) {
+  if (!isRaw || contextOf(client).apiVersion === 2) {
     const cluster = new BulkCluster(client);
     return await deleteRanges(cluster, ranges, isRaw, signal).finally(() => cluster.close());
   }

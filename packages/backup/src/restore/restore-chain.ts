@@ -8,6 +8,7 @@
 
 import { must, prefixEnd } from '@tessera/base';
 import type { Client } from '@tessera/client';
+import { contextOf } from '@tessera/client/extension';
 import { laterTs } from '@tessera/codec/timestamp';
 import type { Mark } from '@tessera/pd-client/history';
 import type { File } from '@tessera/proto/backup';
@@ -65,10 +66,10 @@ export class ChainRestore {
   /** `client` belongs to the data set in the target. */
   constructor(client: Client, { chain, set, isEmpty }: PlanPart, options: RestoreOptions, role: ChainRole) {
     const { isRawKv, rawRanges } = chain.first.meta;
-    const prefix = client.context.prefix(isRawKv);
+    const prefix = contextOf(client).prefix(isRawKv);
     const move = PrefixMove.of(chain.last.meta, prefix);
     const { startKey, endKey } =
-      set ?? (move ? { startKey: move.from, endKey: prefixEnd(move.from) } : client.context.range(isRawKv));
+      set ?? (move ? { startKey: move.from, endKey: prefixEnd(move.from) } : contextOf(client).range(isRawKv));
     this.#client = client;
     this.#chain = chain;
     this.#options = options;
@@ -219,9 +220,9 @@ export class ChainRestore {
     if (this.#role.hasBase) return true;
     if (!this.#isPartial || !record.isFinished || this.#options.allowNonEmpty === true) return false;
     if (this.#chain.first.meta.isRawKv) return record.rawChecksum === (await this.#rawChecksum());
-    if (this.#client.context.apiVersion !== 2) return false;
+    if (contextOf(this.#client).apiVersion !== 2) return false;
     const changes = { raw: false, since: record.newestTs, ts: await this.#client.pd.getTimestamp() };
-    return (await dryRun(this.#client, this.#client.context.range(false), changes)).length === 0;
+    return (await dryRun(this.#client, contextOf(this.#client).range(false), changes)).length === 0;
   }
 
   #isSameSource(record: RestoreRecord): boolean {

@@ -3,6 +3,7 @@
 import type { KeyRange } from '@tessera/base';
 import { equalBytes, toHex } from '@tessera/base';
 import type { Client } from '@tessera/client';
+import { contextOf } from '@tessera/client/extension';
 import { decodeBytes, decodeRawValue, laterTs, physicalMsOf } from '@tessera/codec';
 import type { File } from '@tessera/proto/backup';
 import { BackupError } from '../common/backup-error.ts';
@@ -79,7 +80,7 @@ export function sumsOf(files: readonly File[]): Sums {
 async function compareRawKeys(client: Client, backup: ChainBackup, ranges: readonly KeyRange[]): Promise<void> {
   const { meta } = backup;
   const api = meta.apiVersion === 2 ? 'V2' : 'V1ttl';
-  const prefixBytes = client.context.prefix(true).length;
+  const prefixBytes = contextOf(client).prefix(true).length;
   const mismatch = (key: Uint8Array, how: string): BackupError =>
     new BackupError('Backup:Failed', `checksum mismatch after the restore: key ${toHex(key)} (hex) ${how}. ${ADVICE}`);
   const scan = (async function* () {

@@ -3,8 +3,10 @@
  * downloads its files and the leader ingests them (`ImportSST`). A checkpoint next to the backup lists the files that
  * are complete, so that a resumed restore skips them. Ingesting a file twice changes nothing.
  */
+
 import { EMPTY_BYTES, equalBytes, fromUtf8, ignoreFault, type KeyRange, overlapOf, toHex, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
+import { contextOf } from '@tessera/client/extension';
 import { keyAtBoundary } from '@tessera/codec';
 import { ifDenied } from '@tessera/external-storage';
 import type { GrpcClient } from '@tessera/grpc';
@@ -67,14 +69,14 @@ export class BackupRestore {
   constructor(client: Client, whole: ChainBackup, options: RestoreOptions, slice?: Slice) {
     const backup = slice === undefined ? whole : narrowed(whole, slice);
     const { meta } = backup;
-    const prefixes = [client.context.prefix(meta.isRawKv), slice?.startKey ?? EMPTY_BYTES].filter(
+    const prefixes = [contextOf(client).prefix(meta.isRawKv), slice?.startKey ?? EMPTY_BYTES].filter(
       ({ length }) => length > 0,
     );
     this.#checkpointName = [`restore/${client.clusterId}`, ...prefixes.map((prefix) => toHex(prefix))].join('-');
     this.#cluster = new BulkCluster(client);
     this.#backup = backup;
     this.#options = options;
-    this.#move = slice ? slice.move : PrefixMove.of(meta, client.context.prefix(meta.isRawKv));
+    this.#move = slice ? slice.move : PrefixMove.of(meta, contextOf(client).prefix(meta.isRawKv));
     this.#loader = new SstLoader(this.#cluster, meta.isRawKv);
     this.#groups = this.#groupFiles();
   }
@@ -91,7 +93,7 @@ export class BackupRestore {
     let ranges = rawRanges.map((range) => this.#inTarget(range));
     // BR records no ranges for transactional keys.
     if (ranges.length === 0) {
-      const whole = this.#cluster.client.context.range(isRawKv);
+      const whole = contextOf(this.#cluster.client).range(isRawKv);
       ranges = [first && last ? { startKey: first.startKey, endKey: last.endKey } : whole];
     }
     return wanted === undefined ? ranges : ranges.flatMap((range) => overlapOf(range, wanted) ?? []);

@@ -2,6 +2,7 @@
  * Restores tables into a database that has tables of its own. Every database numbers its tables from the same ID, so
  * the restored tables get new IDs, and their definitions are added to the target's catalog after their rows.
  */
+
 import { concatBytes, copyBytes, fromUtf8, overlapOf, prefixEnd, startsWith } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import {
@@ -14,6 +15,7 @@ import {
   storedTables,
   TABLE_KEYS,
 } from '@tessera/client/catalog';
+import { contextOf } from '@tessera/client/extension';
 import { decodeBytes, decodeWriteRecord, LogEventCursor, tablePrefix, timestampOfKey } from '@tessera/codec';
 import { readLogPart } from '@tessera/external-storage';
 import { BackupError } from '../common/backup-error.ts';
@@ -52,7 +54,7 @@ export class TableMerge {
     ids: TableIds | undefined,
     isRelated: boolean,
   ): Promise<TableMerge | undefined> {
-    const prefix = source.move?.from ?? client.context.prefix(false);
+    const prefix = source.move?.from ?? contextOf(client).prefix(false);
     if (!overlapOf(source, tableKeysAfter(prefix)) || !(await hasCatalog(await client.snapshot()))) return undefined;
     const definitions = await readDefinitions(chain, concatBytes(prefix, DEFINITION_PREFIX));
     const existing = await storedTables(client, {});
@@ -88,7 +90,7 @@ export class TableMerge {
   /** The keys outside of tables, and the keys of each table. The catalog itself is not among them. */
   get slices(): Slice[] {
     const { move } = this.#source;
-    const to = this.#client.context.prefix(false);
+    const to = contextOf(this.#client).prefix(false);
     const from = move?.from ?? to;
     const tables = Object.entries(this.#ids).map(([sourceId, targetId]) => {
       const startKey = concatBytes(from, tablePrefix(Number(sourceId)));

@@ -9,6 +9,7 @@
 
 import { ALL_KEYS, assert, type KeyRange, overlapOf, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
+import { contextOf, inKeyspace } from '@tessera/client/extension';
 import { DEFAULT_KEYSPACE_ID, PD_KEYS, physicalMsOf } from '@tessera/codec';
 import type { Random } from '@tessera/env';
 import { type ExternalStorage, subfolder } from '@tessera/external-storage';
@@ -111,11 +112,11 @@ type Scope = 'cluster' | 'nested' | 'partial';
 
 export async function backup(client: Client, options: BackupOptions): Promise<BackupResult> {
   const apiVersion = await checkApiVersion(client);
-  const { keyspaceId = DEFAULT_KEYSPACE_ID } = client.context;
+  const { keyspaceId = DEFAULT_KEYSPACE_ID } = contextOf(client);
   if (options.raw === undefined && options.range === undefined && keyspaceId === DEFAULT_KEYSPACE_ID) {
-    return await run(client.inKeyspace(undefined), { ...options, apiVersion: apiVersion === 2 ? 2 : 0 }, 'cluster');
+    return await run(inKeyspace(client, undefined), { ...options, apiVersion: apiVersion === 2 ? 2 : 0 }, 'cluster');
   }
-  return await run(apiVersion === 2 ? client.inKeyspace(keyspaceId) : client, options, 'partial');
+  return await run(apiVersion === 2 ? inKeyspace(client, keyspaceId) : client, options, 'partial');
 }
 
 async function run(client: Client, options: BackupOptions, scope: Scope): Promise<BackupResult> {
@@ -177,7 +178,7 @@ class Backup {
     this.#cluster = cluster;
     this.#journal = new HistoryJournal(cluster.client.pd);
     this.#options = options;
-    this.#apiVersion = options.apiVersion ?? cluster.client.context.apiVersion;
+    this.#apiVersion = options.apiVersion ?? contextOf(cluster.client).apiVersion;
     this.#done = new Checkpoints(options, cluster.clock, () => this.#meta());
   }
 
@@ -240,7 +241,7 @@ class Backup {
     const { ts, signal, cipher } = this.#options;
     if (this.#scope !== 'cluster' || ts !== undefined) return undefined;
     const isV2 = inventory.apiVersion === 2;
-    const client = this.#cluster.client.inKeyspace(isV2 ? DEFAULT_KEYSPACE_ID : undefined);
+    const client = inKeyspace(this.#cluster.client, isV2 ? DEFAULT_KEYSPACE_ID : undefined);
     const options = {
       ...subfolder(this.#options, RAW_FOLDER),
       raw: true,
@@ -265,7 +266,7 @@ class Backup {
     const { metadata, failure } = await readMetadata(client, signal);
     const ofColumnFamilies = await warnOfColumnFamilies(client, inventory, signal);
     if (this.#scope === 'partial') {
-      const { keyspaceId } = client.context;
+      const { keyspaceId } = contextOf(client);
       const isOwn = (set: DataSet): boolean => set.keyspace?.id === keyspaceId;
       const sets = await findOmittedKeys(client, inventory, (set) => isOwn(set) && set.isRaw === raw, signal);
       return {
@@ -304,7 +305,7 @@ class Backup {
 
   #range(): KeyRange {
     const { range, raw = false } = this.#options;
-    return range ?? this.#cluster.client.context.range(raw);
+    return range ?? contextOf(this.#cluster.client).range(raw);
   }
 
   /** Chooses the timestamp. Returns true if the destination holds an interrupted backup that is resumed. */

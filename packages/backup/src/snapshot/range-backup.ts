@@ -3,8 +3,10 @@
  * accepted only if it starts where the previous one ended, so a region that splits, moves or has a lock is requested
  * again from the end of its last file.
  */
+
 import { describeError, earlierEnd, equalBytes, ignoreFault, type KeyRange, overlapOf } from '@tessera/base';
 import type { Client } from '@tessera/client';
+import { contextOf, inKeyspace } from '@tessera/client/extension';
 import { keyspaceIdAt } from '@tessera/codec';
 import { storageOf } from '@tessera/external-storage';
 import {
@@ -108,7 +110,7 @@ export class RangeBackup {
         async () => {
           const found = await this.#cluster.regionOf(from, raw);
           if (found === undefined) throw new Retry('PD reports no leader for the region');
-          const regionEnd = this.#cluster.client.context.keyOfBoundary(found.region.endKey, raw);
+          const regionEnd = contextOf(this.#cluster.client).keyOfBoundary(found.region.endKey, raw);
           const range = { startKey: from, endKey: earlierEnd(regionEnd, task.endKey) };
           return await this.#accept(await this.#send(found.leader.storeId, range, concurrency), range, task);
         },
@@ -145,7 +147,7 @@ export class RangeBackup {
         cipherInfo: cipher,
         compressionType: compress ? CompressionType.ZSTD : CompressionType.UNKNOWN,
         rateLimit: bytesPerSec === 0 ? 0 : Math.max(1, Math.floor(bytesPerSec / concurrency)),
-        dstApiVersion: apiVersion ?? client.context.apiVersion,
+        dstApiVersion: apiVersion ?? contextOf(client).apiVersion,
       });
       stream.halfClose();
     }).catch((error) => {
@@ -160,7 +162,7 @@ export class RangeBackup {
     let at = range.startKey;
     for (const { startKey, endKey, files, error, apiVersion } of responses) {
       if (error !== undefined) {
-        await this.#handle(error, this.#request.apiVersion ?? this.#cluster.client.context.apiVersion);
+        await this.#handle(error, this.#request.apiVersion ?? contextOf(this.#cluster.client).apiVersion);
         break;
       }
       // The store may have continued after a part that failed.
@@ -189,9 +191,9 @@ export class RangeBackup {
   /** Reading the key resolves the lock of a finished transaction, or waits for a running one. */
   async #resolveLock({ key }: LockInfo, apiVersion: number): Promise<void> {
     const keyspaceId = apiVersion === 2 ? keyspaceIdAt(key, 0) : -1;
-    const client = this.#cluster.client.inKeyspace(keyspaceId < 0 ? undefined : keyspaceId);
+    const client = inKeyspace(this.#cluster.client, keyspaceId < 0 ? undefined : keyspaceId);
     const snapshot = await client.snapshot(this.#request.ts);
-    await snapshot.get(client.context.withoutPrefix(key)).catch((error) => {
+    await snapshot.get(contextOf(client).withoutPrefix(key)).catch((error) => {
       ignoreFault(error);
       throw new Retry(`a lock blocks the backup: ${describeError(error)}`);
     });

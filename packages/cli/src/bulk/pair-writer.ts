@@ -1,7 +1,9 @@
 /** Writes the key-value pairs of an import: large batches by SST ingestion, and a small import by ordinary writes. */
+
 import type { LoadOptions, Pair, PairLoader } from '@tessera/backup';
 import { latin1, TesseraError } from '@tessera/base';
 import type { Client } from '@tessera/client';
+import { contextOf } from '@tessera/client/extension';
 import type { Clock } from '@tessera/env';
 
 /** The size of a batch. Below it, ordinary writes are as fast as SST ingestion. */
@@ -38,7 +40,7 @@ export class PairWriter {
     this.#client = client;
     this.#options = options;
     this.#loader = loader;
-    this.#clock = client.context.env.clock;
+    this.#clock = contextOf(client).env.clock;
   }
 
   static async open(client: Client, options: PairWriterOptions): Promise<PairWriter> {

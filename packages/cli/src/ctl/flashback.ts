@@ -2,8 +2,10 @@
  * Recovery commands. `ctl flashback` reverts the keys of a running cluster in place, `ctl reset-ts` advances the TSO,
  * and `ctl hold-regions` and `ctl recover-volumes` support backup and restore with volume snapshots.
  */
+
 import { createInterface } from 'node:readline/promises';
 import { EMPTY_BYTES, prefixEnd } from '@tessera/base';
+import { contextOf } from '@tessera/client/extension';
 import { Command } from 'commander';
 import { progressBar } from '../bulk/progress.ts';
 import { UsageError } from '../common/failure.ts';
@@ -46,7 +48,7 @@ export function flashbackCommand(): Command {
           void stopSignal().then(() => stop.abort(new UsageError(text)));
           const bar = progressBar('flashback');
           await checkKeysExist(client, prefix, false, version);
-          const startKey = client.context.withPrefix(prefix, false);
+          const startKey = contextOf(client).withPrefix(prefix, false);
           const { regions, commitTs, warnings } = await flashback(client, {
             version,
             signal: stop.signal,

@@ -1,6 +1,8 @@
 /** `ctl table`: inspects tables, and verifies and repairs their indexes. */
+
 import { TesseraError, toHex } from '@tessera/base';
 import type { Client, TableCheck, TableInfo, TableProblem } from '@tessera/client';
+import { migrationsIn } from '@tessera/client/extension';
 import { Command } from 'commander';
 import { existingTable, jsonRow, parseCondition, textOf } from '../bulk/table-values.ts';
 import { UsageError } from '../common/failure.ts';
@@ -116,7 +118,8 @@ async function listTables(client: Client, options: TableOptions): Promise<void> 
 }
 
 async function listMigrations(client: Client, options: TableOptions): Promise<void> {
-  const migrations = await client.migrationsIn(
+  const migrations = await migrationsIn(
+    client,
     options.tableNamespace === undefined ? '' : `${options.tableNamespace}/`,
   );
   const rows = migrations.map(({ name, state, finishedAt, steps, current, error }) => [

@@ -1,10 +1,12 @@
 /** `tessera shell`: Node's REPL with an open database. */
+
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { start, writer } from 'node:repl';
 import { inspect } from 'node:util';
 import { TesseraError } from '@tessera/base';
 import type { ConnectOptions } from '@tessera/client';
+import { contextOf } from '@tessera/client/extension';
 import type { Database } from '@tessera/kv';
 import { Command } from 'commander';
 import { connectDetecting } from '../common/connect-detecting.ts';
@@ -98,7 +100,7 @@ async function detectKeyspace(
   const target = parseLocation(url);
   if (target.kind !== 'cluster' || target.endpoints === undefined || target.keyspace !== undefined) return undefined;
   await using client = await connectDetecting({ pdEndpoints: target.endpoints, ...credentials }, 'transactional');
-  return client.context.apiVersion === 2 ? 'DEFAULT' : undefined;
+  return contextOf(client).apiVersion === 2 ? 'DEFAULT' : undefined;
 }
 
 function urlOf(endpoints: string): string {

@@ -1,8 +1,10 @@
 /** Rows and indexes must agree however calls, definitions and index builds interleave. */
+
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { sleep } from '@tessera/env';
 import type { Client } from '../client.ts';
+import { coreOf } from '../extension.ts';
 import { TestCluster } from '../testing/test-cluster.ts';
 import { TxnTooLargeError } from '../txn/txn-errors.ts';
 import { DuplicateRowError, TableChangedError } from './table-errors.ts';
@@ -217,7 +219,7 @@ for (const isSameClient of [true, false]) {
     context.after(() => cluster.stop());
     const writer = await cluster.client();
     const builder = isSameClient ? writer : await cluster.client();
-    builder.core.schemaLeases.isOnlyClient = () => true;
+    coreOf(builder).schemaLeases.isOnlyClient = () => true;
     const table = await writer.table(PLAIN);
     const txn = await writer.begin();
     await table.within(txn).insert({ id: 1, a: 1 });
@@ -231,7 +233,7 @@ for (const isSameClient of [true, false]) {
     const pass = (ms: number): Promise<void> => cluster.until(sleep(cluster.env.clock, ms));
     await pass(10);
     // A handle does this when its owner is gone. The next owner does not know it yet.
-    if (!isSameClient) void writer.core.schemaLeases.revoke();
+    if (!isSameClient) void coreOf(writer).schemaLeases.revoke();
     const built = builder.table(INDEXED).then(({ indexBuild }) => indexBuild?.done);
     await pass(100);
     isDelayed = false;

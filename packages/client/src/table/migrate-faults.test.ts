@@ -2,6 +2,7 @@
  * Migrations against a model, while the earlier release keeps writing. Runners are killed after each number of
  * requests, or run concurrently without their lock and pause at random, as if the lock had expired.
  */
+
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { Prng } from '@tessera/base';
@@ -9,6 +10,7 @@ import { tablePrefix } from '@tessera/codec';
 import { sleep } from '@tessera/env';
 import type { Client } from '../client.ts';
 import { ClosedError } from '../common/errors.ts';
+import { coreOf } from '../extension.ts';
 import { TestCluster } from '../testing/test-cluster.ts';
 import { TransactionError } from '../txn/txn-errors.ts';
 import { readExisting } from './catalog.ts';
@@ -74,7 +76,7 @@ class World {
   async client(): Promise<Client> {
     // A writer outwaits the locks of a killed runner.
     const client = await this.cluster.client({ timeoutMs: 120_000 });
-    client.core.limitBatchSize(this.prng.pick([2, 5]));
+    coreOf(client).limitBatchSize(this.prng.pick([2, 5]));
     return client;
   }
 
@@ -206,7 +208,7 @@ for (const seed of [3, 4, 5, 6]) {
             await client.migrate(migrations(client, pause));
             isDone = true;
           } catch (error) {
-            if (!client.core.closed.aborted) throw error;
+            if (!coreOf(client).closed.aborted) throw error;
           }
           timer.cancel();
         }

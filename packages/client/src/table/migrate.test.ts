@@ -1,9 +1,11 @@
 /** Named migrations, and the protection of data from repeated calls and older definitions. */
+
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { tablePrefix } from '@tessera/codec';
 import { sleep } from '@tessera/env';
 import type { Client } from '../client.ts';
+import { coreOf } from '../extension.ts';
 import { TestCluster } from '../testing/test-cluster.ts';
 import { changeTable } from './catalog.ts';
 import type { Migration, Migrator } from './migration-types.ts';
@@ -168,7 +170,7 @@ tableTest('changeColumn: a function that returns nothing erases no value', async
 });
 
 tableTest('changeColumn: without a function, only exact conversions succeed', async (client) => {
-  client.core.schemaLeases.isOnlyClient = () => true;
+  coreOf(client).schemaLeases.isOnlyClient = () => true;
   const cases = [
     ['int', 5, 'bigint', 5n],
     ['int', 5, 'decimal(4,2)', '5.00'],

@@ -1,9 +1,11 @@
 /** Random queries over random rows must match a reference implementation, wherever the region boundaries are. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { concatBytes, latin1 } from '@tessera/base';
 import { encodeBytes } from '@tessera/codec';
 import fc from 'fast-check';
+import { coreOf } from '../extension.ts';
 import { TestCluster } from '../testing/test-cluster.ts';
 import { orderedInt, rowPrefix } from './table-keys.ts';
 
@@ -154,7 +156,7 @@ test('query: random queries over random rows match a reference implementation', 
   let tables = 1;
   const property = fc.asyncProperty(table, fc.array(query, { minLength: 1, maxLength: 8 }), async (given, queries) => {
     const { primaryKey, indexes, splits, isInside } = given;
-    client.core.limitBatchSize(tables % 4 || undefined);
+    coreOf(client).limitBatchSize(tables % 4 || undefined);
     const made = await run(
       client.table({
         name: `things ${++tables}`,

@@ -5,12 +5,13 @@
  *
  * For a longer run, use `node packages/engine/src/lsm/decoders.fuzz.ts SEED ROUNDS`.
  */
-import { LOGGING, logDeletion } from '../../../../tests/support/gone-policy.ts';
+
 import assert from 'node:assert/strict';
 import { crc32 } from 'node:zlib';
 import { fromUtf8, Prng, utf8 } from '@tessera/base';
 import type { Disk } from '@tessera/env';
 import { MemoryDisk, microtasks } from '@tessera/env/memory';
+import { LOGGING, logDeletion } from '../../../../tests/support/gone-policy.ts';
 import { inspectTable } from '../inspect.ts';
 import { CF, EngineError, runRead } from '../kv-engine.ts';
 import { BatchCursor, WriteBatch } from '../write-batch.ts';

@@ -1,10 +1,9 @@
-import { LOGGING, logDeletion } from '../../../../tests/support/gone-policy.ts';
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { AssertionError, fromLatin1, latin1, Prng } from '@tessera/base';
 import { DiskError, type DiskFile, type Helpers, InlineHelpers, type OpenMode } from '@tessera/env';
 import { ManualClock, MemoryDisk, microtasks } from '@tessera/env/memory';
-import { policy } from '../../../../tests/support/gone-policy.ts';
+import { LOGGING, logDeletion, policy } from '../../../../tests/support/gone-policy.ts';
 import { BlockMiss, CF, type EngineSnapshot, runRead } from '../kv-engine.ts';
 import { WriteBatch } from '../write-batch.ts';
 import { KIND_PUT } from './common/coding.ts';

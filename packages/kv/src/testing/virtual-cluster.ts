@@ -1,6 +1,8 @@
 // biome-ignore-all lint/style/noRestrictedImports: the test driver waits for a real event-loop iteration
 /** A placement driver and a store on an in-memory network, with a clock that only the test advances. */
+
 import { setImmediate } from 'node:timers/promises';
+import { coreOf } from '@tessera/client/extension';
 import { createMemoryEnv, type MemoryEnv } from '@tessera/env/memory';
 import { parsePdConfig } from '@tessera/pd';
 import { createPd } from '@tessera/pd-services';
@@ -42,7 +44,7 @@ export class VirtualCluster {
   async open(options: OpenOptions = {}): Promise<Database> {
     const onError = (error: unknown): void => void this.errors.push(error);
     const db = await open('tessera://127.0.0.1:2379', { env: this.env, onError, ...options });
-    scopeOf(db).context.client.core.limitBatchSize(this.#batchSize);
+    coreOf(scopeOf(db).context.client).limitBatchSize(this.#batchSize);
     this.#parts.defer(() => db.close());
     return db;
   }

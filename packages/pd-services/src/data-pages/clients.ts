@@ -15,6 +15,7 @@ import {
   TransactionError,
 } from '@tessera/client';
 import { detectStorageApi } from '@tessera/client/api-version';
+import { contextOf } from '@tessera/client/extension';
 import type { RawApi } from '@tessera/codec';
 import type { PdServiceHost } from '@tessera/pd/service-host';
 import { HttpError } from '@tessera/pd/service-host';
@@ -89,7 +90,7 @@ export class ConsoleClients {
   /** Returns the seconds until a raw key expires, or 0 if it never does. */
   async rawTtlSeconds(client: Client, key: Uint8Array): Promise<number> {
     // `RawGetKeyTTL` crashes a TiKV store that runs without TTL.
-    const hasTtl = client.context.keyspaceId !== undefined || (await this.storageApi()) === 'V1ttl';
+    const hasTtl = contextOf(client).keyspaceId !== undefined || (await this.storageApi()) === 'V1ttl';
     return hasTtl ? ((await client.raw.getTtl(key)) ?? 0) : 0;
   }
 }

@@ -1,6 +1,8 @@
 /** Writes or deletes one key from the console, as a raw write or as a single-key transaction. */
+
 import type { HttpUser } from '@tessera/access';
 import type { Client } from '@tessera/client';
+import { inspectorOf } from '@tessera/client/extension';
 import { KEYSPACE_ID_MAX } from '@tessera/codec';
 import type { KeyChange } from '@tessera/dashboard/api';
 import { bytesOf, HttpError } from '@tessera/pd/service-host';
@@ -29,7 +31,7 @@ export async function changeKey(clients: ConsoleClients, user: HttpUser | undefi
 
 async function changeInTransaction(client: Client, key: Uint8Array, value: Uint8Array | undefined): Promise<void> {
   // The commit would wait for the lock, or resolve it.
-  const { lock } = await (await client.inspector()).history(key);
+  const { lock } = await (await inspectorOf(client)).history(key);
   if (lock !== undefined) {
     throw new HttpError(409, `transaction ${lock.startTs} has locked the key; retry after it commits or rolls back`);
   }

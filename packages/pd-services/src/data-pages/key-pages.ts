@@ -13,6 +13,7 @@ import {
   toHex,
 } from '@tessera/base';
 import type { Client } from '@tessera/client';
+import { contextOf, inspectorOf } from '@tessera/client/extension';
 import type { InspectedEntry } from '@tessera/client/inspector';
 import { encodeBytes, physicalMsOf } from '@tessera/codec';
 import {
@@ -137,10 +138,10 @@ async function scan(client: Client, user: HttpUser | undefined, wanted: Scan): P
   const { mode, signal } = wanted;
   const options = signal === undefined ? {} : { signal };
   const entries: InspectedEntry[] = [];
-  for (const range of readableParts(user, client.context.prefix(mode === 'raw'), wanted)) {
+  for (const range of readableParts(user, contextOf(client).prefix(mode === 'raw'), wanted)) {
     const limit = wanted.limit - entries.length;
     if (limit === 0) break;
-    if (mode === 'txn') entries.push(...(await (await client.inspector()).scan(range, limit, options)));
+    if (mode === 'txn') entries.push(...(await (await inspectorOf(client)).scan(range, limit, options)));
     else for await (const pair of client.raw.scan({ ...range, ...options, limit })) entries.push(pair);
   }
   return entries;
@@ -182,7 +183,8 @@ function pairOf({ key, value, lock }: InspectedEntry): Pair {
 }
 
 /** Returns 0 if the region has not sent a heartbeat since it was split or merged. */
-function regionIdOf(pd: PdServiceHost, { context }: Client, mode: KeyMode, key: Uint8Array): number {
+function regionIdOf(pd: PdServiceHost, client: Client, mode: KeyMode, key: Uint8Array): number {
+  const context = contextOf(client);
   const storeKey = context.withPrefix(key, mode === 'raw');
   const isEncoded = mode === 'txn' || context.keyspaceId !== undefined;
   return pd.cluster.regions.tree.byKey(latin1(isEncoded ? encodeBytes(storeKey) : storeKey))?.meta.id ?? 0;
@@ -201,7 +203,7 @@ async function rawKey(clients: ConsoleClients, client: Client, key: Uint8Array):
 }
 
 async function txnKey(client: Client, key: Uint8Array): Promise<KeyContents> {
-  const { versions, lock } = await (await client.inspector()).history(key);
+  const { versions, lock } = await (await inspectorOf(client)).history(key);
   const newest = versions.find(({ type }) => type === Op.Put || type === Op.Del);
   return {
     found: newest?.type === Op.Put,

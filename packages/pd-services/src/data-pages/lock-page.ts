@@ -1,5 +1,7 @@
 /** The console's lock API: the lock waits on every store, and the locks that transactions hold. */
+
 import { describeError, EMPTY_BYTES, startsWith, TesseraError, toHex } from '@tessera/base';
+import { inspectorOf } from '@tessera/client/extension';
 import type { InspectedLock } from '@tessera/client/inspector';
 import { keyspacePrefix, physicalMsOf } from '@tessera/codec';
 import type { LockInfo, Locks, SourceState } from '@tessera/dashboard/api';
@@ -34,7 +36,7 @@ export function registerLockPage(router: Router, reach: StoreReach, clients: Con
     const [keyspace, from = EMPTY_BYTES] = [keyspaceParam(request), hexParam(request, 'from')];
     const waiting = await lockWaits(reach, keyspace === undefined ? EMPTY_BYTES : keyspacePrefix('txn', keyspace));
     const { locks, isComplete } = await clients.use(request.user, keyspace, async (client) =>
-      (await client.inspector()).locks(from, LIMITS),
+      (await inspectorOf(client)).locks(from, LIMITS),
     );
     return { locks: locks.map(lockInfo), ...waiting, isPart: !isComplete };
   });

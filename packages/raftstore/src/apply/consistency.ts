@@ -10,8 +10,7 @@
  * compares the replicas, and does not stop on a mismatch.
  */
 
-import { Hook } from '@tessera/base';
-import { crc32c, equalBytes, TesseraError, toHex } from '@tessera/base';
+import { crc32c, equalBytes, Hook, TesseraError, toHex } from '@tessera/base';
 import { dataEndKey, dataKey } from '@tessera/codec';
 import { type ColumnFamily, type EngineSnapshot, isCorruption, runRead } from '@tessera/engine';
 import type { Region } from '@tessera/proto/metapb';

@@ -8,9 +8,7 @@
  *
  * A wait ends with a lock release, a timeout, a deadlock or a region change. Each waiter is completed exactly once.
  */
-import { Hook } from '@tessera/base';
-import { Hook } from '@tessera/base';
-import { assert, copyBytes, latin1, TransientMap } from '@tessera/base';
+import { assert, copyBytes, Hook, latin1, TransientMap } from '@tessera/base';
 import { fingerprint64, txnDataKey, userKeyOfDataKey } from '@tessera/codec';
 import { type Clock, DeadlineWheel } from '@tessera/env';
 import * as deadlock from '@tessera/proto/deadlock';

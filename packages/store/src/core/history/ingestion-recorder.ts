@@ -10,8 +10,7 @@
  * After a crash the intent remains, and the next leader adds the range to the log backup.
  */
 
-import { Hook } from '@tessera/base';
-import { compareBytes, describeError, EMPTY_BYTES, type KeyRange, laterEnd } from '@tessera/base';
+import { compareBytes, describeError, EMPTY_BYTES, Hook, type KeyRange, laterEnd } from '@tessera/base';
 import {
   decodeWriteRecord,
   earlierTs,

@@ -15,8 +15,7 @@
  * TiDB sends UnsafeDestroyRange for a table or an index only after the GC safe point has passed its DROP. Such a range is
  * garbage that no reader needs, so the log does not flush for it.
  */
-import { Hook } from '@tessera/base';
-import { assert, compareBytes, describeError, isBeforeEnd, type Logger } from '@tessera/base';
+import { assert, compareBytes, describeError, Hook, isBeforeEnd, type Logger } from '@tessera/base';
 import { DATA_END_KEY, dataEndKey, dataKey, isTidbTableKey, keyModeOf, laterTs, txnDataKey } from '@tessera/codec';
 import type { DataRange, KvEngine } from '@tessera/engine';
 import { BATCH_PUT, compareRanges, type WriteBatch } from '@tessera/engine';

@@ -1,7 +1,7 @@
 /** The state that the handlers of one store share. */
 
-import { type Hook } from '@tessera/base';
 import type { GrpcGate } from '@tessera/access';
+import type { Hook } from '@tessera/base';
 import type { Clock, Tasks } from '@tessera/env';
 import type { RequestWork } from '@tessera/storage';
 import type { WriteFence } from '../common/write-fence.ts';

@@ -1,0 +1,13 @@
+/** The parts of a client that `extension.ts` reaches. This file loads none of the client's code. */
+import type { ClientContext } from './client-context.ts';
+import type { WatchContext } from './watch/open-watch.ts';
+
+/** The key of a client's {@link ClientParts}. It is registered, because a test runner may load this module twice. */
+export const PARTS: unique symbol = Symbol.for('tessera.client.parts');
+
+export interface ClientParts<Client> {
+  readonly context: ClientContext;
+  readonly watching: WatchContext;
+  /** Returns a client for a keyspace. With `changes`, it has its own connections to the stores. */
+  derive(keyspaceId: number | undefined, changes?: { name: string; timeoutMs: number }): Client;
+}
