@@ -1,4 +1,5 @@
 /** Runs every example against a placement driver and a store on real sockets. The manual shows them in full. */
+
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -8,13 +9,9 @@ import { join } from 'node:path';
 import { after, before, type TestContext, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { format, promisify } from 'node:util';
-import { silentLogger } from '@tessera/base';
 import { connect } from '@tessera/client';
-import { createNodeEnv } from '@tessera/env/node';
-import { parsePdConfig } from '@tessera/pd';
-import { createPd } from '@tessera/pd-services';
-import { createStore, parseStoreConfig } from '@tessera/store';
 import { EXPECTED, RAW } from '../tests/support/example-outputs.ts';
+import { InProcessCluster } from '../tests/support/in-process-cluster.ts';
 
 const HERE = new URL('.', import.meta.url);
 /** This example has its own test. */
@@ -23,46 +20,17 @@ const EXPORT = 'export.ts';
 const IN_CHILD_PROCESS = new Set(['hello-kv.ts', 'hello-cluster.ts']);
 const DIRECTORY = mkdtempSync(join(tmpdir(), 'tessera-examples-'));
 
-interface Cluster {
-  readonly pdEndpoints: readonly string[];
-  stop(): Promise<void>;
-}
-
-async function startCluster(enableTtl: boolean): Promise<Cluster> {
-  const env = createNodeEnv({ log: silentLogger });
-  const directory = join(DIRECTORY, enableTtl ? 'raw' : 'transactional');
-  const pd = await createPd(
-    env,
-    parsePdConfig('', { 'data-dir': join(directory, 'pd'), 'client-urls': 'http://127.0.0.1:0' }),
-  );
-  const config = parseStoreConfig('', {
-    'server.addr': '127.0.0.1:0',
-    'server.status-addr': '',
-    'storage.data-dir': join(directory, 'store'),
-    'storage.enable-ttl': enableTtl,
-    'pd.endpoints': [pd.clientUrl],
-  });
-  const store = await createStore(env, config);
-  return {
-    pdEndpoints: [pd.clientUrl],
-    async stop() {
-      await store.close();
-      await pd.close();
-    },
-  };
-}
-
-let raw: Cluster;
-let transactional: Cluster;
+let raw: InProcessCluster;
+let transactional: InProcessCluster;
 
 before(async () => {
-  raw = await startCluster(true);
-  transactional = await startCluster(false);
+  raw = await InProcessCluster.start({ api: 'V1ttl' });
+  transactional = await InProcessCluster.start();
 });
 
 after(async () => {
-  await raw.stop();
-  await transactional.stop();
+  await raw.close();
+  await transactional.close();
   rmSync(DIRECTORY, { recursive: true, force: true });
 });
 
@@ -98,14 +66,14 @@ async function output(t: TestContext, name: string, args: readonly string[]): Pr
 
 for (const [name, expected] of Object.entries(EXPECTED)) {
   test(`examples: ${name} prints the expected output`, async (t) => {
-    const printed = await output(t, name, (name in RAW ? raw : transactional).pdEndpoints);
+    const printed = await output(t, name, [(name in RAW ? raw : transactional).pdUrl]);
     // Seconds may pass on a slow machine.
     assert.equal(printed.replace(/(seconds left:) 2\d/, '$1 30'), expected);
   });
 }
 
 test('examples: export.ts saves a snapshot of all keys and loads it again', async (t) => {
-  const { pdEndpoints } = transactional;
+  const pdEndpoints = [transactional.pdUrl];
   const [pd = ''] = pdEndpoints;
   const file = join(DIRECTORY, 'pairs.txt');
   await using client = await connect({ pdEndpoints });

@@ -13,10 +13,8 @@ import { type Disk, DiskError, type Env, sleep } from '@tessera/env';
 import { createMemoryEnv, ManualClock, MemoryDisk } from '@tessera/env/memory';
 import { openStorage, storageOf } from '@tessera/external-storage';
 import { GrpcServer } from '@tessera/grpc';
-import { parsePdConfig } from '@tessera/pd';
 import { PdClient } from '@tessera/pd-client';
-import { createStore, parseStoreConfig } from '@tessera/store';
-import { createPd } from '../../tools/package/server.ts';
+import { InProcessCluster } from '../support/in-process-cluster.ts';
 
 export type Api = 'V1' | 'V1ttl' | 'V2';
 
@@ -116,7 +114,7 @@ export class ModelCluster {
   #clients: Client[] = [];
 
   readonly #stores: number;
-  #servers = new AsyncDisposableStack();
+  #servers: InProcessCluster | undefined;
   /** While set, the last store receives no notifications of PD's keys, and these are waiting. */
   #delayed: (() => void)[] | undefined;
 
@@ -149,27 +147,11 @@ export class ModelCluster {
   }
 
   async #startServers(env: Env, storeConfig: Readonly<Record<string, unknown>>): Promise<void> {
-    const pdConfig = {
-      'data-dir': '/pd',
-      'client-urls': `http://${PD}`,
-      'keyspace.pre-alloc': this.api === 'V2' ? [KEYSPACES[0]] : [],
-    };
-    const pd = await createPd(env, parsePdConfig('', pdConfig));
-    this.#servers.defer(() => pd.close());
+    this.#servers = new InProcessCluster({ env, api: this.api, storeConfig });
+    await this.#servers.addPd({ 'keyspace.pre-alloc': this.api === 'V2' ? [KEYSPACES[0]] : [] });
     for (let i = 0; i < this.#stores; i++) {
-      const settings = {
-        ...storeConfig,
-        'server.addr': `127.0.0.1:${20_160 + i}`,
-        'server.status-addr': '',
-        'storage.data-dir': `/store-${i}`,
-        'storage.reserve-space': '0KiB',
-        'storage.api-version': this.api === 'V2' ? 2 : 1,
-        'storage.enable-ttl': this.api !== 'V1',
-        'pd.endpoints': [PD],
-      };
       using _ = i === this.#stores - 1 ? this.#interceptNotifications() : undefined;
-      const store = await createStore(env, parseStoreConfig('', settings), { processMetrics: false });
-      this.#servers.defer(() => store.close());
+      await this.#servers.addStore({ 'storage.reserve-space': '0KiB' });
     }
   }
 
@@ -219,8 +201,7 @@ export class ModelCluster {
 
   async close(): Promise<void> {
     for (const client of this.#clients.splice(0).reverse()) await client.close();
-    await this.#servers.disposeAsync();
-    this.#servers = new AsyncDisposableStack();
+    await this.#servers?.close();
   }
 
   /** Restarts from what was synced to disk. The old process cannot reach the backup storage while it shuts down. */

@@ -9,6 +9,16 @@ import { simulate } from './backup-model-cluster.ts';
 
 const PERIODS = { everyMs: 30_000, keepMs: 60_000 };
 
+test('backup schedule: a PD that was started through tessera-kv/server, without options, runs it', () =>
+  simulate(async (simulation, open) => {
+    const client = (await open('V1', {}, 1)).client();
+    const root = simulation.newLocation('schedule');
+    await setSchedule(client, { ...root, ...PERIODS });
+    await simulation.sleep(15_000);
+    assert.ok((await root.storage.list('full-')).some(({ name }) => name.endsWith('/backupmeta')));
+    assert.notEqual((await backupStatus(client)).restorable, undefined);
+  }));
+
 test('backup schedule: the reported range is restorable after crashes, GC and retention', () =>
   simulate(async (simulation, open) => {
     const source = await open('V2', {}, 1);

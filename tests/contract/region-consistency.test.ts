@@ -1,4 +1,5 @@
 /** Debug.CheckRegionConsistency on three stores whose compaction filters have run at different times. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
@@ -7,13 +8,11 @@ import { connect } from '@tessera/client';
 import { sleep } from '@tessera/env';
 import { createMemoryEnv } from '@tessera/env/memory';
 import { GrpcClient, Status } from '@tessera/grpc';
-import { parsePdConfig } from '@tessera/pd';
-import { createPd } from '@tessera/pd-services';
 import { DB, Debug } from '@tessera/proto/debugpb';
 import { PD } from '@tessera/proto/pdpb';
 import { Repair } from '@tessera/proto/tesserapb';
 import { Tikv } from '@tessera/proto/tikvpb';
-import { createStore, parseStoreConfig, type Store } from '@tessera/store';
+import { InProcessCluster } from '../support/in-process-cluster.ts';
 
 const PD_ADDRESS = '127.0.0.1:2379';
 /** Too long to be stored in a write record. */
@@ -41,33 +40,13 @@ async function withCluster(
   await work;
 }
 
-async function start(env: ReturnType<typeof createMemoryEnv>, api: string, parts: AsyncDisposableStack) {
-  const pd = await createPd(
-    env,
-    parsePdConfig('', {
-      'data-dir': '/pd',
-      'client-urls': `http://${PD_ADDRESS}`,
-      'schedule.leader-schedule-limit': 0,
-    }),
-  );
-  parts.defer(() => pd.close());
+async function start(env: ReturnType<typeof createMemoryEnv>, api: 'V1' | 'V1ttl' | 'V2', parts: AsyncDisposableStack) {
+  const pdConfig = { 'schedule.leader-schedule-limit': 0 };
+  const storeConfig = { 'server.graceful-shutdown-timeout': '1s' };
+  const cluster = parts.use(await InProcessCluster.start({ env, api, stores: 3, pdConfig, storeConfig }));
   const clientOf = (port: number) =>
     parts.adopt(new GrpcClient({ ...env, host: '127.0.0.1', port }), (one) => one.close());
-  const stores: { store: Store; grpc: GrpcClient }[] = [];
-  for (const port of [20161, 20162, 20163]) {
-    const config = parseStoreConfig('', {
-      'storage.data-dir': `/store-${port}`,
-      'server.addr': `127.0.0.1:${port}`,
-      'server.status-addr': '',
-      'server.graceful-shutdown-timeout': '1s',
-      'pd.endpoints': [PD_ADDRESS],
-      'storage.api-version': api === 'V2' ? 2 : 1,
-      'storage.enable-ttl': api !== 'V1',
-    });
-    const store = await createStore(env, config, { processMetrics: false });
-    parts.defer(() => store.close());
-    stores.push({ store, grpc: clientOf(port) });
-  }
+  const stores = cluster.stores.map((store, i) => ({ store, grpc: clientOf(20_160 + i) }));
   const client = parts.use(await connect({ pdEndpoints: [PD_ADDRESS], env, apiVersion: api === 'V2' ? 2 : 1 }));
   const pdClient = clientOf(2379);
   const header = { clusterId: (await pdClient.unary(PD.GetMembers, {})).header?.clusterId ?? 0n };

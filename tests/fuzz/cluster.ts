@@ -2,18 +2,17 @@
  * The cluster under test: a real PD and real stores on the in-memory disk and network. With `isolation.ts`, an address
  * or a path in a fuzzed request therefore cannot reach a real socket or file.
  */
+
 import { describeError, fromUtf8, type Logger, must, type Prng, utf8 } from '@tessera/base';
 import { encodeBytes } from '@tessera/codec';
 import { createMemoryEnv, MemoryDisk, type MemoryEnv, MemoryNetwork } from '@tessera/env/memory';
 import { GrpcClient } from '@tessera/grpc';
-import { defaultPdConfig, type Pd } from '@tessera/pd';
-import { createPd } from '@tessera/pd-services';
 import { Debug } from '@tessera/proto/debugpb';
 import { KV } from '@tessera/proto/etcdserverpb';
 import { APIVersion, type ContextInit, Op } from '@tessera/proto/kvrpcpb';
 import { PD, type Region } from '@tessera/proto/pdpb';
 import { Tikv } from '@tessera/proto/tikvpb';
-import { createStore, defaultStoreConfig, type Store } from '@tessera/store';
+import { InProcessCluster } from '../support/in-process-cluster.ts';
 import { type EventLoop, Finding } from './event-loop.ts';
 
 export const PD_PORT = 2379;
@@ -56,8 +55,7 @@ export class FuzzCluster {
   clusterId = 0n;
   /** The token of a user who may write some prefixes. */
   userToken: string | undefined;
-  #pds: Pd[] = [];
-  #stores: Store[] = [];
+  readonly #servers: InProcessCluster;
   #stopped: string | undefined;
   #probes = 0;
   #pdLeaderPort = PD_PORT;
@@ -79,6 +77,7 @@ export class FuzzCluster {
       const disk = new MemoryDisk({ clock });
       return createMemoryEnv({ clock, tasks: loop, network: this.network, disk, log, seed: random.u32() });
     });
+    this.#servers = new InProcessCluster({ env: must(this.envs[0], 'there is a PD member'), api: shape.api });
   }
 
   get adminToken(): string | undefined {
@@ -101,7 +100,7 @@ export class FuzzCluster {
   }
 
   async start(): Promise<void> {
-    const { api, hasUsers, pdMembers } = this.shape;
+    const { hasUsers, pdMembers } = this.shape;
     const [pdEnvs, storeEnvs] = [this.envs.slice(0, pdMembers), this.envs.slice(pdMembers)];
     const security = hasUsers ? { 'security.users': true, 'security.cluster-token-path': TOKEN_PATH } : {};
     if (hasUsers && this.clusterId === 0n) {
@@ -110,15 +109,14 @@ export class FuzzCluster {
     const url = (port: number, member: number): string => `http://127.0.0.1:${port + member * PD_PORT_STEP}`;
     const members = pdEnvs.map((_, i) => `pd${i}=${url(PD_PEER_PORT, i)}`).join();
     const starting = pdEnvs.map(async (env, i) => {
-      const config = defaultPdConfig({
+      const config = {
         ...security,
         ...(pdMembers > 1 && { name: `pd${i}`, 'initial-cluster': members }),
-        'data-dir': '/pd',
+
         'client-urls': url(PD_PORT, i),
         'peer-urls': url(PD_PEER_PORT, i),
-      });
-      const pd = await createPd(env, config);
-      this.#pds.push(pd);
+      };
+      const pd = await this.#servers.addPd(config, env);
       this.clusterId = pd.clusterId;
       void pd.stopped.then((error) => {
         if (error !== undefined) this.#stopped ??= `PD stopped: ${describeError(error)}`;
@@ -127,18 +125,16 @@ export class FuzzCluster {
     await Promise.all(starting);
     if (pdMembers > 1) await this.probePd();
     for (const [i, env] of storeEnvs.entries()) {
-      const config = defaultStoreConfig({
+      const config = {
         ...security,
-        'storage.data-dir': '/store',
+
         'pd.endpoints': [`127.0.0.1:${PD_PORT}`],
-        'server.addr': `127.0.0.1:${STORE_PORT + i}`,
+
         'server.status-addr': `127.0.0.1:${STATUS_PORT + i}`,
-        'storage.api-version': api === 'V2' ? 2 : 1,
-        'storage.enable-ttl': api !== 'V1',
+
         'storage.reserve-space': 0,
-      });
-      const store = await createStore(env, config, { processMetrics: false });
-      this.#stores.push(store);
+      };
+      const store = await this.#servers.addStore(config, { env });
       void store.stopped.then((error) => {
         this.#stopped ??= `a store stopped: ${error.stack ?? describeError(error)}`;
       });
@@ -159,8 +155,7 @@ export class FuzzCluster {
   async stop(): Promise<void> {
     for (const client of this.#clients.values()) client.close();
     this.#clients.clear();
-    await Promise.all(this.#stores.splice(0).map((store) => store.close()));
-    await Promise.all(this.#pds.splice(0).map((pd) => pd.close()));
+    await this.#servers.close();
   }
 
   checkRunning(): void {
@@ -184,7 +179,7 @@ export class FuzzCluster {
       STORE_PORT +
       Math.max(
         0,
-        this.#stores.findIndex(({ id }) => id === storeId),
+        this.#servers.stores.findIndex(({ id }) => id === storeId),
       )
     );
   }
@@ -286,6 +281,6 @@ export class FuzzCluster {
    */
   async probeLiveness(): Promise<void> {
     await this.client(PD_PORT).unary(PD.GetMembers, {}, CALL);
-    for (const { id } of this.#stores) await this.client(this.portOf(id)).unary(Tikv.RawGet, {}, CALL);
+    for (const { id } of this.#servers.stores) await this.client(this.portOf(id)).unary(Tikv.RawGet, {}, CALL);
   }
 }

@@ -1,23 +1,21 @@
 /** Connection profiles in the client, in `open()` and in the commands, against a cluster with TLS and users. */
+
 import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, afterEach, before, test } from 'node:test';
-import { fromUtf8, silentLogger } from '@tessera/base';
+import { fromUtf8 } from '@tessera/base';
 import { createProgram, runCli, terminal } from '@tessera/cli';
 import { connect, loadProfile } from '@tessera/client';
-import { createNodeEnv } from '@tessera/env/node';
 import { open } from '@tessera/kv';
-import { parsePdConfig } from '@tessera/pd';
-import { createPd } from '@tessera/pd-services';
-import { createStore, defaultStoreConfig } from '@tessera/store';
 import type { Command } from 'commander';
 import { TestAuthority } from '../support/certificates.ts';
+import { InProcessCluster } from '../support/in-process-cluster.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'tessera-profile-'));
 const original = { ...terminal };
-const servers: { close(): Promise<void> }[] = [];
+let cluster: InProcessCluster;
 let authority: TestAuthority;
 let pdUrl = '';
 let admin = '';
@@ -58,22 +56,12 @@ before(async () => {
     'security.users': true,
     'security.cluster-token-path': file('cluster.token', `${'ab'.repeat(32)}\n`),
   };
-  const env = createNodeEnv({ log: silentLogger });
-  const places = { 'data-dir': join(directory, 'pd'), 'client-urls': 'https://127.0.0.1:0' };
-  const pd = await createPd(env, parsePdConfig('', { ...places, ...security, 'security.cacert-path': caPath }));
-  servers.unshift(pd);
-  pdUrl = pd.clientUrl;
-  const config = defaultStoreConfig({
-    ...security,
-    'security.ca-path': caPath,
-    'server.addr': '127.0.0.1:0',
-    'server.status-addr': '127.0.0.1:0',
-    'storage.data-dir': join(directory, 'store'),
-    'storage.api-version': 2,
-    'storage.enable-ttl': true,
-    'pd.endpoints': [pdUrl],
+  cluster = await InProcessCluster.start({
+    api: 'V2',
+    pdConfig: { ...security, 'security.cacert-path': caPath, 'client-urls': 'https://127.0.0.1:0' },
+    storeConfig: { ...security, 'security.ca-path': caPath },
   });
-  servers.unshift(await createStore(env, config, { processMetrics: false }));
+  pdUrl = cluster.pdUrl;
   admin = profile('admin', 'token-file = "../cluster.token"\napi-version = 2');
   file('shop.token', await succeeds('ctl', '--profile', admin, 'user', 'add', 'shop', '--write'));
   shop = profile('shop', 'token-file = "../shop.token"\nkeyspace = "DEFAULT"');
@@ -83,7 +71,7 @@ afterEach(() => {
   delete process.env['TESSERA_TOKEN'];
 });
 after(async () => {
-  for (const server of servers) await server.close();
+  await cluster.close();
   rmSync(directory, { recursive: true });
 });
 

@@ -1,4 +1,5 @@
 /** Authentication and authorization in an in-process cluster: PD, a store and the clients of several users. */
+
 import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -10,11 +11,9 @@ import { type Env, sleep } from '@tessera/env';
 import { MemoryNetwork } from '@tessera/env/memory';
 import { createNodeEnv } from '@tessera/env/node';
 import { GrpcClient, type GrpcError, Status } from '@tessera/grpc';
-import { parsePdConfig } from '@tessera/pd';
-import { createPd } from '@tessera/pd-services';
 import * as health from '@tessera/proto/grpc.health.v1';
 import { Tikv } from '@tessera/proto/tikvpb';
-import { createStore, parseStoreConfig } from '@tessera/store';
+import { InProcessCluster } from '../support/in-process-cluster.ts';
 
 const PD = '127.0.0.1:2379';
 const STATUS = '127.0.0.1:20180';
@@ -37,13 +36,8 @@ before(async () => {
   const file = join(directory, 'cluster.token');
   await writeFile(file, `${CLUSTER_TOKEN}\n`);
   const security = { 'security.users': true, 'security.cluster-token-path': file };
-  const pdSettings = { 'data-dir': join(directory, 'pd'), 'client-urls': `http://${PD}`, ...security };
-  const pd = await createPd(env, parsePdConfig('', pdSettings));
-  parts.defer(() => pd.close());
-  const settings = { 'storage.data-dir': join(directory, 'store'), 'pd.endpoints': [PD], ...security };
-  const config = parseStoreConfig('', { ...settings, 'server.addr': '127.0.0.1:20160', 'server.status-addr': STATUS });
-  const store = await createStore(env, config, { processMetrics: false });
-  parts.defer(() => store.close());
+  const storeConfig = { ...security, 'server.status-addr': STATUS };
+  parts.use(await InProcessCluster.start({ env, directory, pdConfig: security, storeConfig }));
   admin = await addUser('root', [{ role: 'admin', prefix: '' }], CLUSTER_TOKEN);
 });
 after(() => parts.disposeAsync());

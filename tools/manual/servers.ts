@@ -1,13 +1,9 @@
 /** Starts a PD and a store on free local ports, records their methods, routes and metrics, and stops them. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { silentLogger } from '@tessera/base';
-import { createNodeEnv, threadCpuSeconds } from '@tessera/env/node';
+
+import { threadCpuSeconds } from '@tessera/env/node';
 import { MethodTable } from '@tessera/grpc';
-import { parsePdConfig, Router } from '@tessera/pd';
-import { createPd } from '@tessera/pd-services';
-import { createStore, parseStoreConfig } from '@tessera/store';
+import { Router } from '@tessera/pd';
+import { InProcessCluster } from '../../tests/support/in-process-cluster.ts';
 
 export interface ServerInfo {
   /**
@@ -57,30 +53,16 @@ async function textAt(url: string): Promise<string> {
 }
 
 export async function inspectServers(): Promise<ServerInfo> {
-  const directory = mkdtempSync(join(tmpdir(), 'tessera-manual-'));
   const { restore, ...registered } = watch();
-  const env = createNodeEnv({ log: silentLogger });
   await using parts = new AsyncDisposableStack();
-  parts.defer(() => rmSync(directory, { recursive: true }));
   parts.defer(restore);
-  const pd = await createPd(
-    env,
-    parsePdConfig('', { 'data-dir': join(directory, 'pd'), 'client-urls': 'http://127.0.0.1:0' }),
-  );
-  parts.defer(() => pd.close());
-  const config = parseStoreConfig('', {
-    'server.addr': '127.0.0.1:0',
-    'server.status-addr': '127.0.0.1:0',
-    'storage.data-dir': join(directory, 'store'),
-    'pd.endpoints': [pd.clientUrl],
-  });
-  const store = await createStore(env, config, { cpuSeconds: threadCpuSeconds });
-  parts.defer(() => store.close());
+  const cluster = parts.use(await InProcessCluster.start({ stores: 0 }));
+  const store = await cluster.addStore({}, { cpuSeconds: threadCpuSeconds, processMetrics: true });
   // The first request for an unknown page makes PD's services register theirs.
-  await textAt(`${pd.clientUrl}/dashboard/api/unknown`);
+  await textAt(`${cluster.pdUrl}/dashboard/api/unknown`);
   const metrics = {
     store: await textAt(`http://${store.statusAddress}/metrics`),
-    pd: await textAt(`${pd.clientUrl}/metrics`),
+    pd: await textAt(`${cluster.pdUrl}/metrics`),
   };
   return { ...registered, metrics };
 }

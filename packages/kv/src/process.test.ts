@@ -1,4 +1,5 @@
 /** The defaults that concern the whole process: its exit, the code that it loads, and fake timers. */
+
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -7,11 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { promisify } from 'node:util';
-import { silentLogger } from '@tessera/base';
-import { createNodeEnv } from '@tessera/env/node';
-import { parsePdConfig } from '@tessera/pd';
-import { createPd } from '@tessera/pd-services';
-import { createStore, parseStoreConfig } from '@tessera/store';
+import { InProcessCluster } from '../../../tests/support/in-process-cluster.ts';
 import { open } from './index.ts';
 
 const ROOT = mkdtempSync(join(tmpdir(), 'tessera-kv-'));
@@ -57,17 +54,8 @@ test('process: it finishes pending work and then exits with an embedded database
   runProgram(join(ROOT, 'db')));
 
 test('process: it does the same on a cluster, without loading the server', async () => {
-  const env = createNodeEnv({ log: silentLogger });
-  await using parts = new AsyncDisposableStack();
-  const pd = await createPd(
-    env,
-    parsePdConfig('', { 'data-dir': join(ROOT, 'pd'), 'client-urls': 'http://127.0.0.1:0' }),
-  );
-  parts.defer(() => pd.close());
-  const settings = { 'server.addr': '127.0.0.1:0', 'server.status-addr': '', 'storage.data-dir': join(ROOT, 'store') };
-  const store = await createStore(env, parseStoreConfig('', { ...settings, 'pd.endpoints': [pd.clientUrl] }));
-  parts.defer(() => store.close());
-  await runProgram(pd.clientUrl);
+  await using cluster = await InProcessCluster.start();
+  await runProgram(cluster.pdUrl);
 });
 
 async function expireWithFakeTime(location: string, tick: (ms: number) => void): Promise<void> {

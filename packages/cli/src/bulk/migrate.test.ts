@@ -1,4 +1,5 @@
 /** `tessera migrate` on an in-memory cluster. The stores on ports below 21000 pose as TiKV, but all run Tessera. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Migration, type MigrationEvent, type MigrationOptions } from '@tessera/backup/migrate';
@@ -8,9 +9,8 @@ import { encodeBytes } from '@tessera/codec';
 import { CF, type KvEngine, LsmEngine, WriteBatch } from '@tessera/engine';
 import { type Network, sleep } from '@tessera/env';
 import { createMemoryEnv, withTime } from '@tessera/env/memory';
-import { defaultPdConfig } from '@tessera/pd';
-import { createPd } from '@tessera/pd-services';
-import { createStore, defaultStoreConfig, type StoreConfig } from '@tessera/store';
+import type { StoreConfig } from '@tessera/store';
+import { InProcessCluster } from '../../../../tests/support/in-process-cluster.ts';
 
 const PD = '127.0.0.1:2379';
 const [OLD, NEW] = [20_000, 21_000];
@@ -29,6 +29,7 @@ class TestCluster {
   tikvSettings: Record<string, unknown> = TIKV_TIMING;
   /** What the new stores report in addition to their real configuration. */
   tesseraSettings: Record<string, unknown> = {};
+  readonly #servers = new InProcessCluster({ env: this.env });
   readonly #parts = new AsyncDisposableStack();
   readonly #config: Partial<StoreConfig>;
   #client: Client | undefined;
@@ -52,9 +53,7 @@ class TestCluster {
   }
 
   async #start(stores: number): Promise<void> {
-    const config = { 'data-dir': '/pd', 'client-urls': `http://${PD}`, 'replication.max-replicas': 2 };
-    const pd = await createPd(this.env, defaultPdConfig({ ...config, 'schedule.merge-schedule-limit': 5 }));
-    this.#parts.defer(() => pd.close());
+    await this.#parts.use(this.#servers).addPd({ 'replication.max-replicas': 2, 'schedule.merge-schedule-limit': 5 });
     for (let i = 0; i < stores; i++) await this.addStore(OLD + i);
     const { network } = this.env;
     const posing: Network = {
@@ -83,18 +82,16 @@ class TestCluster {
     const { clock, disk, tasks } = this.env;
     const engine = await LsmEngine.open({ directory: `/engine${port}`, clock, disk, tasks });
     this.engines.set(port, engine);
-    const config = defaultStoreConfig({
+    const config = {
       'server.addr': `127.0.0.1:${port}`,
       'server.status-addr': `127.0.0.1:${port + 500}`,
-      'storage.data-dir': `/store${port}`,
-      'pd.endpoints': [PD],
+
       'raftstore.pd-store-heartbeat-tick-interval': 1000,
       'raftstore.pd-heartbeat-tick-interval': 1000,
       ...this.#config,
       ...changes,
-    });
-    const store = await createStore(this.env, config, { processMetrics: false, engine });
-    this.#parts.defer(() => store.close());
+    };
+    await this.#servers.addStore(config, { engine });
   }
 
   /** Each call stands for a new command, possibly on another machine. */
@@ -282,16 +279,12 @@ for (const version of ['7.5.1', '9.0.0-beta.2']) {
   test(`migrate: a new store joins a TiKV cluster of version ${version} and leaves that version unchanged`, async () => {
     const env = createMemoryEnv({ log: silentLogger });
     const join = async (): Promise<void> => {
-      await using parts = new AsyncDisposableStack();
-      const pd = await createPd(env, defaultPdConfig({ 'data-dir': '/pd', 'client-urls': `http://${PD}` }));
-      parts.defer(() => pd.close());
-      const client = parts.use(await connect({ pdEndpoints: [PD], env }));
+      await using cluster = await InProcessCluster.start({ env, stores: 0 });
+      await using client = await connect({ pdEndpoints: [PD], env });
       const id = await client.pd.allocId(3);
       const region = { id: id + 1, regionEpoch: { version: 1, confVer: 1 }, peers: [{ id: id + 2, storeId: id }] };
       await client.pd.bootstrap({ id, address: '127.0.0.1:1', version, gitHash: '8e964719' }, region);
-      const config = defaultStoreConfig({ 'storage.data-dir': '/store', 'pd.endpoints': [PD] });
-      const store = await createStore(env, config, { processMetrics: false });
-      parts.defer(() => store.close());
+      await cluster.addStore();
       assert.deepEqual(
         (await client.pd.getAllStores()).map((one) => one.version),
         [version, version],

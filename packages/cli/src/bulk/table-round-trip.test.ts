@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { connect } from '@tessera/client';
+import { InProcessCluster } from '../../../../tests/support/in-process-cluster.ts';
 import { runCli } from '../cli.ts';
 import { terminal } from '../common/terminal.ts';
-import { startOneStore } from '../testing/one-store.ts';
 
 const COLUMNS = {
   id: 'text',
@@ -44,7 +44,7 @@ const ROWS = [
 test('tables: export and import restore every value, bad records name their line, and ctl shows the rows', async (t) => {
   const root = mkdtempSync(join(tmpdir(), 'tessera-table-files-'));
   const original = { ...terminal };
-  const store = await startOneStore();
+  const store = await InProcessCluster.start();
   await using client = await connect({ pdEndpoints: [store.pdUrl] });
   t.after(async () => {
     Object.assign(terminal, original);

@@ -1,21 +1,22 @@
 /** Walks the command tree of `ctl`: every command applies `--keyspace` to its keys or rejects it. */
+
 import assert from 'node:assert/strict';
 import { after, afterEach, before, beforeEach, test } from 'node:test';
 import { connect } from '@tessera/client';
 import type { Command } from 'commander';
+import { InProcessCluster } from '../../../../tests/support/in-process-cluster.ts';
 import { runCli } from '../cli.ts';
 import { terminal } from '../common/terminal.ts';
-import { type OneStore, startOneStore } from '../testing/one-store.ts';
 import { ctlCommand } from './ctl.ts';
 import { checkGlobalOptions } from './global-options.ts';
 
 const original = { ...terminal };
 let out = '';
 let err = '';
-let cluster: OneStore;
+let cluster: InProcessCluster;
 
 before(async () => {
-  cluster = await startOneStore({ 'storage.api-version': 2, 'storage.enable-ttl': true });
+  cluster = await InProcessCluster.start({ api: 'V2' });
 });
 after(() => cluster.close());
 beforeEach(() => {

@@ -1,21 +1,22 @@
 /** Tests `ctl` on an API V2 cluster: keys belong to a keyspace, and the API version is detected. */
+
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, afterEach, before, beforeEach, test } from 'node:test';
 import { connect } from '@tessera/client';
+import { InProcessCluster } from '../../../../tests/support/in-process-cluster.ts';
 import { runCli } from '../cli.ts';
 import { terminal } from '../common/terminal.ts';
-import { type OneStore, startOneStore } from '../testing/one-store.ts';
 
 const original = { ...terminal };
 let out = '';
 let err = '';
-let cluster: OneStore;
+let cluster: InProcessCluster;
 
 before(async () => {
-  cluster = await startOneStore({ 'storage.api-version': 2, 'storage.enable-ttl': true });
+  cluster = await InProcessCluster.start({ api: 'V2' });
 });
 after(() => cluster.close());
 beforeEach(() => {

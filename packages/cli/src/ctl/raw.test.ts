@@ -1,18 +1,19 @@
 /** Tests `ctl raw` against a store: keys and values round-trip in every output form. */
+
 import assert from 'node:assert/strict';
 import { after, afterEach, before, beforeEach, test } from 'node:test';
 import { utf8 } from '@tessera/base';
+import { InProcessCluster } from '../../../../tests/support/in-process-cluster.ts';
 import { runCli } from '../cli.ts';
 import { terminal } from '../common/terminal.ts';
-import { type OneStore, startOneStore } from '../testing/one-store.ts';
 
 const original = { ...terminal };
 let out = '';
 let err = '';
-let cluster: OneStore;
+let cluster: InProcessCluster;
 
 before(async () => {
-  cluster = await startOneStore({ 'slow-log-threshold': 1 });
+  cluster = await InProcessCluster.start({ storeConfig: { 'slow-log-threshold': '1ms' } });
 });
 after(() => cluster.close());
 beforeEach(() => {

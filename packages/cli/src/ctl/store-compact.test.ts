@@ -5,13 +5,13 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
 import { connect } from '@tessera/client';
+import { InProcessCluster } from '../../../../tests/support/in-process-cluster.ts';
 import { runCli } from '../cli.ts';
 import { terminal } from '../common/terminal.ts';
 import { someFreePort } from '../playground/ports.ts';
-import { startOneStore } from '../testing/one-store.ts';
 
 test('ctl store compact: reclaims disk space, keeps rows, and reports an unknown or unreachable store', async (t) => {
-  const cluster = await startOneStore();
+  const cluster = await InProcessCluster.start();
   const client = await connect({ pdEndpoints: [cluster.pdUrl] });
   const original = { ...terminal };
   t.after(async () => {
@@ -27,10 +27,10 @@ test('ctl store compact: reclaims disk space, keeps rows, and reports an unknown
     return { code, ...said };
   };
   const tableBytes = (): number =>
-    readdirSync(cluster.storeDirectory, { recursive: true, encoding: 'utf8' })
+    readdirSync(cluster.storeDirectory(), { recursive: true, encoding: 'utf8' })
       .filter((name) => name.endsWith('.sst'))
       .reduce(
-        (sum, name) => sum + (statSync(join(cluster.storeDirectory, name), { throwIfNoEntry: false })?.size ?? 0),
+        (sum, name) => sum + (statSync(join(cluster.storeDirectory(), name), { throwIfNoEntry: false })?.size ?? 0),
         0,
       );
 

@@ -7,6 +7,7 @@
  * - `events`: two overlapping index builds published the unique index `byB` empty. Rows 0 and 259 both have b = 0.
  * - The directory was then opened with API version 2, where a new `users` table got one row.
  */
+
 import assert from 'node:assert/strict';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -15,9 +16,9 @@ import { after, afterEach, beforeEach, test } from 'node:test';
 import { brotliDecompressSync } from 'node:zlib';
 import { connect, DuplicateRowError, type TableCheck } from '@tessera/client';
 import { openEmbedded } from '@tessera/embedded';
+import { InProcessCluster } from '../../../../tests/support/in-process-cluster.ts';
 import { runCli } from '../cli.ts';
 import { terminal } from '../common/terminal.ts';
-import { startOneStore } from '../testing/one-store.ts';
 
 const USERS = {
   name: 'users',
@@ -93,7 +94,7 @@ test('ctl table check: reports what 0.2.0 corrupted, and repairs everything exce
 });
 
 test('ctl table check: works on a cluster, and rejects a table that does not exist', async () => {
-  const cluster = await startOneStore();
+  const cluster = await InProcessCluster.start();
   try {
     await using client = await connect({ pdEndpoints: [cluster.pdUrl] });
     await (await client.table(USERS)).insert({ id: 1, email: 'ada', city: 'London' });

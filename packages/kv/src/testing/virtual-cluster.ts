@@ -4,9 +4,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { coreOf } from '@tessera/client/extension';
 import { createMemoryEnv, type MemoryEnv } from '@tessera/env/memory';
-import { parsePdConfig } from '@tessera/pd';
-import { createPd } from '@tessera/pd-services';
-import { createStore, parseStoreConfig } from '@tessera/store';
+import { InProcessCluster } from '../../../../tests/support/in-process-cluster.ts';
 import { type Database, scopeOf } from '../database.ts';
 import { type OpenOptions, open } from '../open.ts';
 
@@ -26,17 +24,7 @@ export class VirtualCluster {
   /** `batchSize` limits the pages and batches of all handles. */
   static async start(seed = 1, batchSize?: number): Promise<VirtualCluster> {
     const cluster = new VirtualCluster(seed, batchSize);
-    const { env } = cluster;
-    const pdConfig = parsePdConfig('', { 'data-dir': '/pd', 'client-urls': 'http://127.0.0.1:2379' });
-    const pd = await cluster.run(createPd(env, pdConfig));
-    cluster.#parts.defer(() => pd.close());
-    const config = parseStoreConfig('', {
-      'storage.data-dir': '/store',
-      'server.status-addr': '',
-      'pd.endpoints': ['127.0.0.1:2379'],
-    });
-    const store = await cluster.run(createStore(env, config, { processMetrics: false }));
-    cluster.#parts.defer(() => store.close());
+    cluster.#parts.use(await cluster.run(InProcessCluster.start({ env: cluster.env })));
     return cluster;
   }
 
