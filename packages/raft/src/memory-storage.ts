@@ -42,7 +42,7 @@ export class MemoryStorage implements RaftStorage {
     return this.#entries.slice(from, limit(this.#entries, from, high - this.#baseIndex - 1, maxBytes));
   }
 
-  /** Returns the last snapshot passed to `applySnapshot` or `setSnapshot`, unless the log was compacted past it. */
+  /** Returns the last snapshot passed to `applySnapshot`, unless the log was compacted past it. */
   snapshot(_to: number): Snapshot | undefined {
     const snapshot = this.#snapshot;
     return snapshot !== undefined && snapshotIndex(snapshot) >= this.#baseIndex ? snapshot : undefined;
@@ -54,11 +54,6 @@ export class MemoryStorage implements RaftStorage {
 
   setConfState(confState: ConfState): void {
     this.#confState = confState;
-  }
-
-  /** Offers `snapshot` to peers that need one. */
-  setSnapshot(snapshot: Snapshot): void {
-    this.#snapshot = snapshot;
   }
 
   /** Replaces the log with a snapshot. */
