@@ -2,6 +2,7 @@
  * What a client offers to Tessera's other packages beyond the API for applications. It is not published, so it may change
  * with any release.
  */
+
 import type { Client } from './client.ts';
 import type { ClientContext } from './client-context.ts';
 import { PARTS } from './client-parts.ts';
@@ -11,6 +12,7 @@ import type { Inspector } from './inspector.ts';
 import type { Replication } from './replication.ts';
 import type { MigrationScope } from './table/migrate.ts';
 import type { MigrateOptions, Migration, MigrationInfo } from './table/migration-types.ts';
+import type { Transaction } from './txn/transaction.ts';
 import type { TxnContext } from './txn/txn-context.ts';
 
 export { type ClientCore, PARTS };
@@ -48,6 +50,16 @@ export function withRequestSource(client: Client, name: string, timeoutMs: numbe
 /** Makes the next read of an old snapshot fetch the GC safe point from PD. */
 export function forgetSafePoint(client: Client): void {
   txnOf(client).safePoints.expire();
+}
+
+/** Names what a transaction contends for, if its rivals lose on other keys each time. */
+export function contendFor(txn: Transaction, topic: Uint8Array): void {
+  txn.contendFor(topic);
+}
+
+/** Returns a view of a transaction whose scans all ignore the writes that are made from now on. */
+export function frozenView(txn: Transaction): ReturnType<Transaction['frozen']> {
+  return txn.frozen();
 }
 
 /** Returns the reads that report locks instead of resolving them, for the console. */

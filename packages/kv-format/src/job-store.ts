@@ -25,6 +25,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { assert, successor } from '@tessera/base';
 import type { Transaction } from '@tessera/client';
 import { InvalidArgumentError } from '@tessera/client/errors';
+import { contendFor } from '@tessera/client/extension';
 import { show } from '@tessera/client/option-check';
 import { physicalMsOf } from '@tessera/codec';
 import { backoffMs } from '@tessera/env';
@@ -121,7 +122,7 @@ export class JobStore {
   async claim(txn: JobTransaction, limit: number, fromMs: number): Promise<Claims> {
     const { source } = txn;
     const { records } = this;
-    source.contendFor(this.topic);
+    contendFor(source, this.topic);
     const pageSize = Math.min(limit, PAGE_KEYS_MAX);
     const [ranked, scheduled] = [this.#ranked(txn, pageSize), this.#scheduled(txn, pageSize, fromMs)];
     const [isPaused, ...firstPages] = await Promise.all([records.isPaused(txn), ranked.next(), scheduled.next()]);

@@ -3,7 +3,7 @@
 
 import { compareBytes, type KeySpan, laterStart, successor } from '@tessera/base';
 import { InvalidArgumentError } from '@tessera/client';
-import { coreOf, stampOf } from '@tessera/client/extension';
+import { coreOf, frozenView, stampOf } from '@tessera/client/extension';
 import {
   cursorOf,
   decodeValue,
@@ -146,7 +146,7 @@ export class Listing<T> implements AsyncIterable<Entry<T>> {
         const entries: Entry<T>[] = [];
         let scanned = 0;
         const read = async (reader: Reader): Promise<void> => {
-          if (reader instanceof Attempt) frozen ??= reader.source.frozen();
+          if (reader instanceof Attempt) frozen ??= frozenView(reader.source);
           if (first === undefined) {
             first = reader;
             onBegin?.(readTsOf(reader));
