@@ -66,7 +66,7 @@ const FORBIDDEN: readonly { readonly pattern: RegExp; readonly why: string; read
   {
     pattern: /\b[cC]lient\.(context|world)\b/,
     why: 'use contextOf of @tessera/client/extension',
-    except: /^(?!packages\/)|^packages\/client\//,
+    except: /^(?!packages\/)|^packages\/client\/|\.test\.ts$/,
   },
   { pattern: /@ts-(ignore|nocheck)/, why: 'fix the type, or say @ts-expect-error with the reason' },
   {

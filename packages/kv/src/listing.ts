@@ -135,7 +135,7 @@ export class Listing<T> implements AsyncIterable<Entry<T>> {
     const reverse = this.#reverse;
     let { start, end } = this.#range;
     let first: Reader | undefined;
-    let frozen: ReturnType<Attempt['source']['frozen']> | undefined;
+    let frozen: ReturnType<typeof frozenView> | undefined;
     const sizeMax = coreOf(this.#scope.context.client).batchSize(BATCH);
     try {
       for (
