@@ -6,8 +6,10 @@
  *   hash "DBs"      field "DB:ID"      a database
  *   hash "DB:ID"    field "Table:ID"   a table of that database
  */
+
 import { concatBytes, fromUtf8, prefixEnd, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
+import { inspectorOf } from '@tessera/client/extension';
 import type { Inspector } from '@tessera/client/inspector';
 import { encodeBytes } from '@tessera/codec';
 import type { TableName } from '@tessera/dashboard/api';
@@ -31,7 +33,7 @@ interface Entry {
 
 /** Returns an empty list in a cluster without TiDB. A table that DDL is changing at this time may be missing. */
 export async function tidbNames(client: Client): Promise<TableName[]> {
-  const inspector = await client.inspector();
+  const inspector = await inspectorOf(client);
   const names: TableName[] = [];
   let entries = 0;
   for await (const database of hashValues(inspector, 'DBs', 'DB:')) {
