@@ -181,7 +181,7 @@ async function removeHost(name: string, _: unknown, command: Command): Promise<v
     throw new UsageError(`${name} runs the only PD member: add a host --with-pd first`);
   const { publish } = await import('./setup.ts');
   publish(directory, { ...inventory, hosts });
-  print(`Removed ${name} from the files. If its servers are still members of the cluster, remove them:`);
+  print(`Removed ${name} from the files. If its servers are still members of the cluster, remove each of them:`);
   print(`  ${ctlLine(directory, 'store', 'delete', 'ID')}`);
   if (host.pd !== undefined)
     print(`  ${ctlLine(directory, 'member', 'delete', 'name', memberName(host.name))}\n${ENDPOINTS_CHANGED}`);

@@ -173,7 +173,7 @@ export async function rotate(
     const keyless = certifiedStems(inventory).find((stem) => !directory.has(`${stem}.key`));
     if (keyless !== undefined) {
       throw new UsageError(
-        `${directory.path(keyless)}.key is missing: copy it back, so that the new CA can certify it`,
+        `${directory.path(keyless)}.key is missing: copy it back so that the new CA can certify it, or remove its owner from cluster.json`,
       );
     }
     await (await Setup.open(directory, changed, days)).renew(changed);
