@@ -7,8 +7,10 @@ import { TesseraError } from '@tessera/base';
 import { STOP_MESSAGE } from '../common/signals.ts';
 import { memoryLaunch, missingSettings } from '../server/memory-launch.ts';
 
+/** The root of the package, which is closer to the built files than to this source file. */
+const ROOT = import.meta.url.endsWith('.ts') ? '../..' : '..';
 /** The script argument for Node. The single executable needs none. */
-const SCRIPT = isSea() ? [] : [join(import.meta.dirname, '../../bin/tessera.js')];
+const SCRIPT = isSea() ? [] : [join(import.meta.dirname, ROOT, 'bin/tessera.js')];
 /** The maximum amount of startup output on stderr that is kept for an error message. */
 const OUTPUT_CHARS_MAX = 4000;
 
