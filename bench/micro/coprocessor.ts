@@ -204,7 +204,7 @@ function execute(snapshot: EngineSnapshot, { data, type = RequestType.dag, range
   const request = openRequest(type, data, { ranges, reader, pagingSize: 0, ports });
   let result = request.step();
   while (result === undefined) result = request.step();
-  reader.pause();
+  reader.close();
   return result.data;
 }
 
@@ -212,7 +212,7 @@ function iterate(snapshot: EngineSnapshot, { ranges = span(0, ROWS) }: Case): vo
   const reader = new mvcc.MvccRows(snapshot, VIEW);
   reader.seek({ start: (ranges[0] as KeyRange).start, end: (ranges.at(-1) as KeyRange).end }, false);
   while (reader.nextRows(1024, false) !== undefined);
-  reader.pause();
+  reader.close();
 }
 
 export async function run(wanted: readonly string[]): Promise<Row[]> {

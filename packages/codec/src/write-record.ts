@@ -149,11 +149,16 @@ export function plainShortValue(bytes: Uint8Array): Uint8Array | undefined {
 /** Like {@link plainShortValue} for the record `bytes[start, end)`, but returns the offset of the value, or -1. */
 export function plainValueStart(bytes: Uint8Array, start: number, end: number): number {
   if (bytes[start] !== 0x50) return -1;
-  let at = start + 1;
+  // A timestamp from PD takes nine bytes, and testing eight of them at once is faster than the loop.
+  let at = end - start > 9 && areContinued(bytes, start + 1) && areContinued(bytes, start + 5) ? start + 9 : start + 1;
   while ((bytes[at] as number) >= 0x80) at++;
   const value = at + 3;
   return bytes[at + 1] === 0x76 && value + (bytes[at + 2] as number) === end ? value : -1;
 }
+
+/** Whether the four bytes at `at` all continue a varint. */
+const areContinued = (bytes: Uint8Array, at: number): boolean =>
+  ((bytes[at] as number) & (bytes[at + 1] as number) & (bytes[at + 2] as number) & (bytes[at + 3] as number)) >= 0x80;
 
 /** Whether the record that begins at `start` is a DELETE. */
 export function isDeleteRecord(bytes: Uint8Array, start: number): boolean {

@@ -107,7 +107,11 @@ export class CollationKey {
   /** Appends the lowest `width` bytes of a weight in big-endian order. */
   push(weight: number, width: number): void {
     if (this.end + width > this.bytes.length) this.#grow(this.end + width);
-    for (let shift = 8 * (width - 1); shift >= 0; shift -= 8) this.bytes[this.end++] = weight >>> shift;
+    const { bytes, end } = this;
+    this.end = end + width;
+    bytes[end + width - 1] = weight;
+    if (width === 2) bytes[end] = weight >>> 8;
+    else for (let i = 1; i < width; i++) bytes[end + width - 1 - i] = weight >>> (8 * i);
   }
 
   #grow(needed: number): void {

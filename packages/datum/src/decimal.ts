@@ -22,7 +22,7 @@ export const DIGITS_MAX: number = WORDS * WORD_DIGITS;
 /** The maximum number of fractional digits that a result displays. */
 export const FRAC_DIGITS_MAX = 30;
 /** The encoded size in bytes, indexed by the number of digits. */
-export const DIGIT_BYTES: readonly number[] = [0, 1, 1, 2, 2, 3, 3, 4, 4, 4];
+const DIGIT_BYTES: readonly number[] = [0, 1, 1, 2, 2, 3, 3, 4, 4, 4];
 const POWERS = [1, 10, 100, 1000, 10_000, 100_000, 1_000_000, 10_000_000, 100_000_000, 1_000_000_000] as const;
 
 /** Returns 10 to the given power, which must be at most 9. */

@@ -72,7 +72,10 @@ export class RowV2 {
   /** Finds a column. For 'value', its bytes are at `[start, end)`. 'absent' means that the row predates the column. */
   find(id: number): 'value' | 'null' | 'absent' {
     if (id <= 0 || id > (this.#isBig ? 0xffff_ffff : 0xff)) return 'absent';
-    const index = this.#find(id, 0, this.#valued);
+    // Most tables number their columns without gaps.
+    const guess = id - this.#idAt(0);
+    const isGuessed = guess >= 0 && guess < this.#valued && this.#idAt(guess) === id;
+    const index = isGuessed ? guess : this.#find(id, 0, this.#valued);
     if (index < 0) return this.#find(id, this.#valued, this.#nulls) < 0 ? 'absent' : 'null';
     const start = this.#valuesAt + this.#endOf(index - 1);
     const end = this.#valuesAt + this.#endOf(index);

@@ -1,20 +1,92 @@
 /** The interface of an aggregate function: its result columns, its argument, and one state for each group. */
+import { OBJECT_BYTES } from '@tessera/datum/budget';
 import type { EvalContext } from '@tessera/datum/context';
 import type { FieldType } from '@tessera/datum/field-type';
-import type { Vector } from '../columns/vector.ts';
+import { ROW_BYTES, type Vector } from '../columns/vector.ts';
 import type { Expression } from '../expression/expression.ts';
 
-export interface AggregateState {
-  /** The memory that the state holds in the budget for an input value that it keeps. */
-  readonly heldBytes?: number;
+/** The states of all open groups of one function. Groups are numbered from 0. */
+export interface GroupStates {
+  /** The memory of one group, excluding an input value that it keeps. */
+  readonly groupBytes: number;
+  /** Adds a state for the next group. */
+  begin(): void;
   /** Adds the value with the masked index `at`, which may be NULL. */
-  add(values: Vector, at: number, context: EvalContext): void;
-  /** Writes one value to each result column. The first of them is `columns[offset]`. */
-  write(columns: readonly Vector[], offset: number, row: number): void;
+  add(group: number, values: Vector, at: number, context: EvalContext): void;
+  /** Writes one value to each result column from `offset` on, and returns the memory held for a kept input value. */
+  write(group: number, columns: readonly Vector[], offset: number): number;
+  /** Removes the first groups. At most one remains, and it becomes group 0. */
+  remove(count: number): void;
 }
 
 export interface Aggregate {
   readonly columns: readonly FieldType[];
   readonly argument: Expression;
-  begin(): AggregateState;
+  readonly states: GroupStates;
+}
+
+/** States that consist of a few doubles, in one array. A new state is all zeros. */
+export abstract class NumberStates implements GroupStates {
+  readonly groupBytes: number;
+  protected numbers: Float64Array = new Float64Array(8);
+  readonly #width: number;
+  #used = 0;
+
+  constructor(width: number) {
+    this.#width = width;
+    this.groupBytes = 16 * width + ROW_BYTES;
+  }
+
+  abstract add(group: number, values: Vector, at: number, context: EvalContext): void;
+  abstract write(group: number, columns: readonly Vector[], offset: number): number;
+
+  begin(): void {
+    this.#used += this.#width;
+    if (this.#used <= this.numbers.length) return;
+    const grown = new Float64Array(Math.max(512, 2 * this.numbers.length));
+    grown.set(this.numbers);
+    this.numbers = grown;
+  }
+
+  remove(count: number): void {
+    const removed = count * this.#width;
+    this.numbers.copyWithin(0, removed, this.#used).fill(0, this.#used - removed, this.#used);
+    this.#used -= removed;
+  }
+}
+
+/** The state of one group, for a function whose states are objects. */
+export interface AggregateState {
+  /** The memory that the state holds in the budget for an input value that it keeps. */
+  readonly heldBytes?: number;
+  add(values: Vector, at: number, context: EvalContext): void;
+  write(columns: readonly Vector[], offset: number, row: number): void;
+}
+
+export class ObjectStates implements GroupStates {
+  readonly groupBytes: number = OBJECT_BYTES;
+  readonly #create: () => AggregateState;
+  readonly #states: AggregateState[] = [];
+
+  constructor(create: () => AggregateState) {
+    this.#create = create;
+  }
+
+  begin(): void {
+    this.#states.push(this.#create());
+  }
+
+  add(group: number, values: Vector, at: number, context: EvalContext): void {
+    (this.#states[group] as AggregateState).add(values, at, context);
+  }
+
+  write(group: number, columns: readonly Vector[], offset: number): number {
+    const state = this.#states[group] as AggregateState;
+    state.write(columns, offset, group);
+    return state.heldBytes ?? 0;
+  }
+
+  remove(count: number): void {
+    this.#states.splice(0, count);
+  }
 }

@@ -11,9 +11,9 @@ import { type RowOrder, rowOrderOf } from '../columns/row-order.ts';
 import { Vector } from '../columns/vector.ts';
 import { castTo } from '../expression/cast.ts';
 import { buildExpression, type Expression } from '../expression/expression.ts';
-import type { Aggregate, AggregateState } from './aggregate.ts';
-import { DecimalSum } from './decimal-sum.ts';
-import { BitFold, Count, Extremum, First, IntSum, RealSum, Variance } from './states.ts';
+import { type Aggregate, ObjectStates } from './aggregate.ts';
+import { DecimalSums } from './decimal-sum.ts';
+import { BitFold, Counts, Extremum, First, IntSum, RealSums, Variance } from './states.ts';
 
 const { ExprType } = tipb;
 const NAMES = new Map(Object.entries(ExprType).map(([name, type]) => [type as number, name.replace('_', '')]));
@@ -30,13 +30,7 @@ const INT_TYPES: readonly number[] = [
   ColumnType.LongLong,
 ];
 
-interface Built {
-  readonly columns: readonly FieldType[];
-  readonly argument: Expression;
-  readonly begin: () => AggregateState;
-}
-
-type Build = (returns: FieldType, argument: Expression, budget: Budget) => Built;
+type Build = (returns: FieldType, argument: Expression, budget: Budget) => Aggregate;
 
 function unexpected(returns: FieldType): QueryError {
   return new QueryError(`Unexpected return field type ${returns.typeName}`);
@@ -60,25 +54,31 @@ function summed(
 const sum =
   (withCount: boolean): Build =>
   (returns, given, budget) => {
-    const { argument } = summed(returns, given, budget);
     const columns = withCount ? [COUNT, returns] : [returns];
-    if (returns.evalType === 'Real') return { columns, argument, begin: () => new RealSum(withCount) };
+    const { evalType, type, isUnsigned } = given.type;
+    const isExact = evalType === 'Decimal' || (evalType === 'Int' && type !== ColumnType.Bit);
     // The state converts integers itself.
-    return { columns, argument: given, begin: () => new DecimalSum(given.type.isUnsigned, withCount) };
+    if (isExact && returns.evalType === 'Decimal')
+      return { columns, argument: given, states: new DecimalSums(isUnsigned, withCount) };
+    return { columns, argument: summed(returns, given, budget).argument, states: new RealSums(withCount) };
   };
 
 const variance =
   (isSample: boolean): Build =>
   (returns, given, budget) => {
     const { argument, arithmetic } = summed(returns, given, budget);
-    return { columns: [COUNT, returns, returns], argument, begin: () => new Variance(arithmetic, isSample) };
+    return {
+      columns: [COUNT, returns, returns],
+      argument,
+      states: new ObjectStates(() => new Variance(arithmetic, isSample)),
+    };
   };
 
 const bits =
   (first: number, fold: (a: number, b: number) => number): Build =>
   (returns, given, budget) => {
     const argument = given.type.evalType === 'Int' ? given : castTo(given, INTEGER, budget);
-    return { columns: [returns], argument, begin: () => new BitFold(first, fold) };
+    return { columns: [returns], argument, states: new ObjectStates(() => new BitFold(first, fold)) };
   };
 
 const extremum =
@@ -90,7 +90,7 @@ const extremum =
     const byName: RowOrder = (a, i, b, j) => Buffer.compare((a.get(i) as EnumValue).name, (b.get(j) as EnumValue).name);
     const order = type.evalType === 'Enum' ? byName : rowOrderOf(type);
     const ranking = { order, sign, known: new Vector(type.evalType, 1) };
-    return { columns: [returns], argument, begin: () => new Extremum(ranking) };
+    return { columns: [returns], argument, states: new ObjectStates(() => new Extremum(ranking)) };
   };
 
 const sumInt: Build = (returns, argument) => {
@@ -103,12 +103,15 @@ const sumInt: Build = (returns, argument) => {
     const flags = `return_is_unsigned=${returns.isUnsigned}, arg_is_unsigned=${isUnsigned}`;
     throw new QueryError(`Unexpected unsigned flag for SUM_INT: ${flags}`);
   }
-  return { columns: [returns], argument, begin: () => new IntSum(isUnsigned) };
+  return { columns: [returns], argument, states: new ObjectStates(() => new IntSum(isUnsigned)) };
 };
 
 const BUILDERS = new Map<number | undefined, Build>([
-  [ExprType.Count, (_, argument) => ({ columns: [COUNT], argument, begin: () => new Count() })],
-  [ExprType.First, (returns, argument) => ({ columns: [returns], argument, begin: () => new First() })],
+  [ExprType.Count, (_, argument) => ({ columns: [COUNT], argument, states: new Counts() })],
+  [
+    ExprType.First,
+    (returns, argument) => ({ columns: [returns], argument, states: new ObjectStates(() => new First()) }),
+  ],
   [ExprType.Sum, sum(false)],
   [ExprType.Avg, sum(true)],
   [ExprType.SumInt, sumInt],

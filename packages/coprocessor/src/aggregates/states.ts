@@ -8,18 +8,21 @@ import type { Value } from '@tessera/datum/value';
 import type { RowOrder } from '../columns/row-order.ts';
 import { EXACT_LIMIT } from '../columns/scaled-decimal.ts';
 import { NULL, TYPED, Vector } from '../columns/vector.ts';
-import type { AggregateState } from './aggregate.ts';
+import { type AggregateState, NumberStates } from './aggregate.ts';
 
 // HOT
-export class Count implements AggregateState {
-  #count = 0;
-
-  add(values: Vector, at: number): void {
-    if (values.states[at] !== NULL) this.#count++;
+export class Counts extends NumberStates {
+  constructor() {
+    super(1);
   }
 
-  write(columns: readonly Vector[], offset: number, row: number): void {
-    (columns[offset] as Vector).setNumber(row, this.#count);
+  override add(group: number, values: Vector, at: number): void {
+    if (values.states[at] !== NULL) this.numbers[group] = (this.numbers[group] as number) + 1;
+  }
+
+  override write(group: number, columns: readonly Vector[], offset: number): number {
+    (columns[offset] as Vector).setNumber(group, this.numbers[group] as number);
+    return 0;
   }
 }
 
@@ -99,26 +102,30 @@ export class Extremum extends KeptValue {
   }
 }
 
-/** SUM of doubles, and also AVG, which returns a count and a sum. */
-export class RealSum implements AggregateState {
+/** SUM of doubles, and also AVG, which returns a count and a sum. A state is the count and the sum. */
+export class RealSums extends NumberStates {
   readonly #withCount: boolean;
-  #sum = 0;
-  #count = 0;
 
   constructor(withCount: boolean) {
+    super(2);
     this.#withCount = withCount;
   }
 
-  add(values: Vector, at: number): void {
+  override add(group: number, values: Vector, at: number): void {
     const state = values.states[at];
     if (state === NULL) return;
-    this.#sum += state === TYPED ? (values.numbers[at] as number) : (values.get(at) as number);
-    this.#count++;
+    const { numbers } = this;
+    const value = state === TYPED ? (values.numbers[at] as number) : (values.get(at) as number);
+    numbers[2 * group] = (numbers[2 * group] as number) + 1;
+    numbers[2 * group + 1] = (numbers[2 * group + 1] as number) + value;
   }
 
-  write(columns: readonly Vector[], offset: number, row: number): void {
-    if (this.#withCount) (columns[offset] as Vector).setNumber(row, this.#count);
-    (columns[this.#withCount ? offset + 1 : offset] as Vector).set(row, this.#count === 0 ? null : this.#sum);
+  override write(group: number, columns: readonly Vector[], offset: number): number {
+    const count = this.numbers[2 * group] as number;
+    if (this.#withCount) (columns[offset] as Vector).setNumber(group, count);
+    const out = columns[this.#withCount ? offset + 1 : offset] as Vector;
+    out.set(group, count === 0 ? null : (this.numbers[2 * group + 1] as number));
+    return 0;
   }
 }
 

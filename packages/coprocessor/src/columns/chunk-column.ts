@@ -93,25 +93,34 @@ const DECIMAL_WORDS = new Uint32Array(WORDS);
 function writeFixed(column: Vector, rows: Int32Array, from: number, type: FieldType, out: ByteSink): number {
   const { states, numbers, extras, mask, kind } = column;
   const to = Math.min(rows.length, from + RUN_ROWS);
+  const size = fixedBytes(type.type);
+  // The header has reserved the space of all values.
+  const view = new DataView(out.bytes.buffer);
   for (let i = from; i < to; i++) {
     const at = (rows[i] as number) & mask;
     const number = numbers[at] as number;
     const extra = extras[at] as number;
-    if (states[at] === NULL) out.zeros(fixedBytes(type.type));
+    const next = out.length;
+    if (states[at] === NULL) out.zeros(size);
     else if (states[at] !== TYPED) writeValue(column.get(at) as Value, type, out);
     else if (kind === 'Int' || kind === 'Duration') {
-      out.u32le(column.low(at));
-      out.u32le(column.high(at));
+      view.setInt32(next, column.low(at), true);
+      view.setInt32(next + 4, column.high(at), true);
     } else if (kind === 'DateTime') {
       const high = Math.floor(number / 256);
-      out.u32le(((number - 256 * high) << 24) | extra);
-      out.u32le(high);
+      view.setInt32(next, ((number - 256 * high) << 24) | extra, true);
+      view.setInt32(next + 4, high, true);
     } else if (kind === 'Decimal') {
-      out.u32le(intDigitsOf(extra) | (scaleOf(extra) << 8) | (shownOf(extra) << 16) | (number < 0 ? 1 << 24 : 0));
+      view.setInt32(
+        next,
+        intDigitsOf(extra) | (scaleOf(extra) << 8) | (shownOf(extra) << 16) | (number < 0 ? 1 << 24 : 0),
+        true,
+      );
       fillScaledWords(DECIMAL_WORDS, number, extra);
-      for (let word = 0; word < WORDS; word++) out.u32le(DECIMAL_WORDS[word] as number);
-    } else if (type.type === ColumnType.Float) out.f32le(number);
-    else out.f64le(number);
+      for (let word = 0; word < WORDS; word++) view.setUint32(next + 4 + 4 * word, DECIMAL_WORDS[word] as number, true);
+    } else if (type.type === ColumnType.Float) view.setFloat32(next, number, true);
+    else view.setFloat64(next, number, true);
+    out.length = next + size;
   }
   return to;
 }

@@ -7,7 +7,7 @@ import { i32beAt, orderedF64At, SIGN_BIT } from '@tessera/datum/byte-source';
 import { daysInMonth, partsOfSeconds, secondsOf } from '@tessera/datum/calendar';
 import type { EvalContext } from '@tessera/datum/context';
 import { DatumFlag } from '@tessera/datum/datum';
-import { DIGIT_BYTES, storedBytes, WORD_DIGITS } from '@tessera/datum/decimal';
+import { storedBytes, WORD_DIGITS } from '@tessera/datum/decimal';
 import { SECONDS_MAX } from '@tessera/datum/duration';
 import { EnumValue } from '@tessera/datum/enum';
 import { ColumnType, type FieldType } from '@tessera/datum/field-type';
@@ -89,6 +89,11 @@ function realDecoder(isFloat: boolean): Decoder {
   };
 }
 
+/** The encoded size of the digits on one side of the point, and the digits in their first group, by their number. */
+const STORED_BYTES = Uint8Array.from({ length: 256 }, (_, digits) => storedBytes(digits));
+const FIRST_DIGITS = Uint8Array.from({ length: 256 }, (_, digits) => digits % WORD_DIGITS || WORD_DIGITS);
+const GROUP_LIMITS = Int32Array.from(TENS.subarray(0, WORD_DIGITS + 1));
+
 /** Follows `Decimal.read`. */
 const decodeDecimal: Decoder = (out, row, flag, bytes, start, end) => {
   if ((flag !== IN_ROW && flag !== DatumFlag.decimal) || end - start < 3) return false;
@@ -96,16 +101,22 @@ const decodeDecimal: Decoder = (out, row, flag, bytes, start, end) => {
   const scale = bytes[start + 1] as number;
   let intDigits = precision - scale;
   let at = start + 2;
-  if (intDigits < 0 || scale > SCALE_MAX || at + storedBytes(intDigits) + storedBytes(scale) > end) return false;
-  const mask = (bytes[at] as number) < 0x80 ? 0xff : 0;
+  if (intDigits < 0 || scale > SCALE_MAX) return false;
+  if (at + (STORED_BYTES[intDigits] as number) + (STORED_BYTES[scale] as number) > end) return false;
+  const mask = (bytes[at] as number) < 0x80 ? -1 : 0;
   let flip = 0x80;
   let scaled = 0;
-  let digits = intDigits === 0 ? Math.min(scale, WORD_DIGITS) : intDigits % WORD_DIGITS || WORD_DIGITS;
+  let digits = intDigits === 0 ? Math.min(scale, WORD_DIGITS) : (FIRST_DIGITS[intDigits] as number);
   for (let left = precision; left > 0; digits = Math.min(left, WORD_DIGITS)) {
-    let word = 0;
-    for (const wordEnd = at + (DIGIT_BYTES[digits] as number); at < wordEnd; at++, flip = 0)
-      word = (word << 8) | ((bytes[at] as number) ^ mask ^ flip);
-    const unit = TENS[digits] as number;
+    const size = STORED_BYTES[digits] as number;
+    let word = (bytes[at] as number) ^ flip;
+    if (size > 1) word = (word << 8) | (bytes[at + 1] as number);
+    if (size > 2) word = (word << 8) | (bytes[at + 2] as number);
+    if (size > 3) word = (word << 8) | (bytes[at + 3] as number);
+    word ^= mask === 0 ? 0 : (-1 >>> (32 - 8 * size)) | 0;
+    at += size;
+    flip = 0;
+    const unit = GROUP_LIMITS[digits] as number;
     if (word < 0 || word >= unit) return false;
     scaled = scaled * unit + word;
     if (scaled === 0 && left > scale) intDigits -= digits;

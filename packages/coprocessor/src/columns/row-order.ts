@@ -15,7 +15,7 @@ export type RowOrder = (a: Vector, i: number, b: Vector, j: number) => number;
 export const SHORT_BYTES_MAX = 4096;
 
 // HOT
-const comparePairs: RowOrder = (a, i, b, j) => {
+export const comparePairs: RowOrder = (a, i, b, j) => {
   const x = a.numbers[i] as number;
   const y = b.numbers[j] as number;
   return x < y ? -1 : x > y ? 1 : ((a.extras[i] as number) >> 4) - ((b.extras[j] as number) >> 4);

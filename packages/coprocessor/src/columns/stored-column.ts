@@ -21,6 +21,7 @@ import { ROW_BYTES, Vector } from './vector.ts';
 /** The work of locating and decoding a value, and of skipping one in a row of format 1. */
 const VALUE_UNITS = 6;
 const SKIP_UNITS = 4;
+const RUN_ROWS = 1024;
 
 /** The stored value that was located last: a datum flag or {@link IN_ROW}, and the bytes after the flag. */
 class Cell {
@@ -96,11 +97,21 @@ export abstract class StoredColumn {
     }
   }
 
+  /** Decodes the rows in `[from, to)` while they need no {@link locate}, and returns the index of the first other one. */
+  protected decodeRun(_out: Vector, _rows: Int32Array, from: number, _to: number, _decoder: Decoder): number {
+    return from;
+  }
+
   /** Returns the index at which the slice was used up. The loop runs faster outside the generator. */
   #decodeFrom(from: number, out: Vector, rows: Int32Array, decoder: Decoder, context: EvalContext): number {
     const { budget } = context;
     const isGeneral = Vector.boxesAll;
     for (let i = from; i < rows.length; i++) {
+      if (!isGeneral) {
+        const first = i;
+        i = this.decodeRun(out, rows, i, Math.min(rows.length, i + RUN_ROWS), decoder);
+        if (budget.spend(VALUE_UNITS * (i - first)) || i === rows.length) return i;
+      }
       const row = rows[i] as number;
       this.locate(row);
       const { flag, bytes, start, end } = cell;
@@ -187,26 +198,34 @@ export class RowColumn extends StoredColumn {
     this.#budget = budget;
   }
 
+  /** Decodes small rows of format 2 that have the column at the same index as the last one. */
+  protected override decodeRun(out: Vector, rows: Int32Array, from: number, to: number, decoder: Decoder): number {
+    const { sources, starts, ends } = this.#values;
+    const { guess, id } = this.#field;
+    for (let i = from; i < to; i++) {
+      const row = rows[i] as number;
+      const bytes = sources[row] as Uint8Array;
+      const start = starts[row] as number;
+      const end = ends[row] as number;
+      const ids = start + ROW_HEADER_BYTES;
+      if (ids + guess >= end || bytes[start] !== ROW_V2 || bytes[start + 1] !== 0 || bytes[ids + guess] !== id)
+        return i;
+      const count = u16leAt(bytes, start + 2);
+      const offsets = ids + count + u16leAt(bytes, start + 4);
+      const first = offsets + 2 * count;
+      if (guess >= count || first > end) return i;
+      const valueStart = guess === 0 ? first : first + u16leAt(bytes, offsets + 2 * guess - 2);
+      const valueEnd = first + u16leAt(bytes, offsets + 2 * guess);
+      if (valueStart > valueEnd || valueEnd > end || !decoder(out, row, IN_ROW, bytes, valueStart, valueEnd)) return i;
+    }
+    return to;
+  }
+
   override locate(row: number): void {
     const values = this.#values;
     const bytes = values.sources[row] as Uint8Array;
     const start = values.starts[row] as number;
     const end = values.ends[row] as number;
-    const { guess, id } = this.#field;
-    const ids = start + ROW_HEADER_BYTES;
-    if (ids + guess < end && bytes[start] === ROW_V2 && bytes[start + 1] === 0 && bytes[ids + guess] === id) {
-      const count = u16leAt(bytes, start + 2);
-      const offsets = ids + count + u16leAt(bytes, start + 4);
-      const first = offsets + 2 * count;
-      if (guess < count && first <= end) {
-        const from = guess === 0 ? first : first + u16leAt(bytes, offsets + 2 * guess - 2);
-        const to = first + u16leAt(bytes, offsets + 2 * guess);
-        if (from <= to && to <= end) {
-          cell.set(IN_ROW, bytes, from, to);
-          return;
-        }
-      }
-    }
     const isFound = start < end && bytes[start] === ROW_V2 ? this.#findV2(bytes, start, end) : this.#findV1(row);
     if (!isFound) this.#locateMissing(row);
   }

@@ -3,12 +3,12 @@
  * order, and stream aggregation groups consecutive rows of a sorted source.
  */
 
-import { ITEM_UNITS, OBJECT_BYTES, type Work } from '@tessera/datum/budget';
+import { ITEM_UNITS, type Work } from '@tessera/datum/budget';
 import { EvalContext } from '@tessera/datum/context';
 import type { FieldType } from '@tessera/datum/field-type';
 import { checkLimit } from '@tessera/datum/limits';
 import type * as tipb from '@tessera/proto/tipb';
-import type { Aggregate, AggregateState } from '../aggregates/aggregate.ts';
+import type { Aggregate, GroupStates } from '../aggregates/aggregate.ts';
 import { buildAggregate } from '../aggregates/index.ts';
 import { KeyTable, type KeyWriter, keyWriterOf } from '../columns/key-table.ts';
 import { SHORT_BYTES_MAX } from '../columns/row-order.ts';
@@ -50,7 +50,8 @@ export class Aggregation implements Executor {
   #pageGroups: number;
   /** The number of open groups. For each of them, there is a state of each aggregate and a value of each key. */
   #groups = 0;
-  readonly #states: readonly AggregateState[][];
+  readonly #states: readonly GroupStates[];
+  readonly #stateBytes: number;
   #keyValues: Vector[] = [];
   readonly #slab = new Slab();
   /** The memory held for all open groups and for the last one, excluding the input values that their states keep. */
@@ -65,7 +66,8 @@ export class Aggregation implements Executor {
     this.#context = new EvalContext(context.config);
     this.#aggregates = plan.aggFunc.map((one) => buildAggregate(one, source.schema, this.#context));
     this.#arguments = this.#aggregates.map(({ argument }) => argument);
-    this.#states = this.#aggregates.map(() => []);
+    this.#states = this.#aggregates.map(({ states }) => states);
+    this.#stateBytes = this.#states.reduce((bytes, { groupBytes }) => bytes + groupBytes, 0);
     this.#keys = plan.groupBy.map((one) => buildExpression(one, source.schema, this.#context));
     const types = this.#keys.map(({ type }) => type);
     this.#runs = options.isSorted && types.length > 0 ? new RunDetector(types, context.budget) : undefined;
@@ -108,7 +110,7 @@ export class Aggregation implements Executor {
     } else if (this.#groups === 0) this.#beginGroup(keys, 0, 0);
     for (let s = 0; s < args.length; s++) {
       for (let i = 0; i < rows.length; ) {
-        i = this.#update(this.#states[s] as AggregateState[], args[s] as Vector, rows, i);
+        i = this.#update(this.#states[s] as GroupStates, args[s] as Vector, rows, i);
         if (budget.spend(0)) yield;
       }
     }
@@ -145,14 +147,13 @@ export class Aggregation implements Executor {
     return rows.length;
   }
 
-  #update(states: readonly AggregateState[], values: Vector, rows: Int32Array, from: number): number {
+  #update(states: GroupStates, values: Vector, rows: Int32Array, from: number): number {
     const context = this.#context;
     const { budget } = context;
     const { mask } = values;
     const groupOf = this.#keys.length > 0 ? this.#groupOf : undefined;
     for (let i = from; i < rows.length; i++) {
-      const state = states[groupOf === undefined ? 0 : (groupOf[i] as number)] as AggregateState;
-      state.add(values, (rows[i] as number) & mask, context);
+      states.add(groupOf === undefined ? 0 : (groupOf[i] as number), values, (rows[i] as number) & mask, context);
       if (budget.spend(STATE_UNITS)) return i + 1;
     }
     return rows.length;
@@ -160,7 +161,7 @@ export class Aggregation implements Executor {
 
   #beginGroup(keys: readonly Vector[], row: number, tableBytes: number): void {
     const { budget } = this.#context;
-    let bytes = tableBytes + OBJECT_BYTES * this.#aggregates.length;
+    let bytes = tableBytes + this.#stateBytes;
     for (let k = 0; k < keys.length; k++) bytes += 2 * ROW_BYTES + (keys[k] as Vector).keptBytes(row);
     budget.hold(bytes);
     budget.spend(ITEM_UNITS * (1 + this.#aggregates.length));
@@ -171,7 +172,7 @@ export class Aggregation implements Executor {
       const key = keys[k] as Vector;
       let values = this.#keyValues[k];
       if (values === undefined || group === values.size) {
-        const larger = Vector.take(key.kind, Math.max(8, 2 * group));
+        const larger = Vector.take(key.kind, group === 0 ? 8 : Math.max(256, 2 * group));
         for (let i = 0; i < group; i++) larger.copy(i, values as Vector, i);
         budget.spend(4 * group);
         values?.release();
@@ -179,8 +180,7 @@ export class Aggregation implements Executor {
       }
       values.keep(group, key, row, this.#slab);
     }
-    for (let s = 0; s < this.#aggregates.length; s++)
-      (this.#states[s] as AggregateState[]).push((this.#aggregates[s] as Aggregate).begin());
+    for (const states of this.#states) states.begin();
   }
 
   /** Converts all groups, or all but the last one, to columns. Their memory then belongs to the batch. */
@@ -190,16 +190,15 @@ export class Aggregation implements Executor {
     const openBytes = count < this.#groups ? this.#lastBytes : 0;
     let bytes = this.#heldBytes - openBytes;
     this.#heldBytes = openBytes;
-    for (const [s, aggregate] of this.#aggregates.entries()) {
+    for (const aggregate of this.#aggregates) {
       const offset = columns.length;
       for (const { evalType } of aggregate.columns) columns.push(Vector.take(evalType, count));
-      const states = (this.#states[s] as AggregateState[]).splice(0, count);
+
       for (let group = 0; group < count; group++) {
-        const state = states[group] as AggregateState;
-        bytes += state.heldBytes ?? 0;
-        state.write(columns, offset, group);
+        bytes += aggregate.states.write(group, columns, offset);
         if (budget.spend(ITEM_UNITS)) yield;
       }
+      aggregate.states.remove(count);
     }
     const keys = this.#keyValues;
     this.#groups -= count;

@@ -79,9 +79,13 @@ class Call implements Expression {
   /** The call, until its kernel has been prepared. */
   #unprepared: FunctionCall | undefined;
   #kernel: Kernel | undefined;
+  /** Whether the result is the same for all rows if the arguments are, and that result once it is known. */
+  readonly #isFoldable: boolean;
+  #folded: Vector | undefined;
 
   constructor(
     type: FieldType,
+    name: string,
     definition: FunctionDefinition,
     args: readonly Expression[],
     metadata: Uint8Array,
@@ -89,6 +93,8 @@ class Call implements Expression {
   ) {
     this.type = type;
     this.#definition = definition;
+    // TiDB evaluates other functions of constants itself.
+    this.#isFoldable = name.startsWith('Cast') && !Vector.boxesAll;
     const call = {
       returns: type,
       metadata,
@@ -108,7 +114,9 @@ class Call implements Expression {
   /** On return, the arguments and their scratch memory are released, and the result remains allocated. */
   *evaluate(context: EvalContext, batch: Batch): Work<Vector> {
     const { budget } = context;
+    if (this.#folded !== undefined) return this.#folded;
     const { rows, results } = batch;
+    const { warningCount } = context;
     const scratchBefore = budget.scratchBytes;
     const resultsBefore = results.length;
     const vectors: Vector[] = [];
@@ -125,6 +133,7 @@ class Call implements Expression {
     budget.allocate(ROW_BYTES * (1 + (rows[rows.length - 1] as number)));
     const out = batch.newVector(this.type.evalType);
     const kernel = vectors.length > 0 ? this.#kernel : undefined;
+    const isConstant = this.#isFoldable && vectors[0]?.mask === 0;
     // The result of a kernel may be a view of an argument.
     if (kernel !== undefined && out.hasBytes) argumentBytes = 0;
     const values: (Value | null)[] = vectors.map(() => null);
@@ -150,11 +159,15 @@ class Call implements Expression {
       budget.scratchBytes = scratchOfRow;
       budget.allocate(outputBytes);
       if (budget.spend(ITEM_UNITS + 4 * values.length + inputBytes + outputBytes)) yield;
+      if (isConstant && context.warningCount === warningCount && outputBytes <= SHORT_BYTES_MAX) break;
     }
     budget.scratchBytes -= argumentBytes;
     batch.releaseResults(resultsBefore);
     results.push(out);
-    return out;
+    const first = rows[0] as number;
+    if (!isConstant || context.warningCount > warningCount || out.payloadBytes(first) > SHORT_BYTES_MAX) return out;
+    budget.hold(out.keptBytes(first));
+    return (this.#folded = Vector.constant(out.kind, out.owned(first)));
   }
 
   /**
@@ -177,6 +190,7 @@ class Call implements Expression {
     const { takesNulls } = this.#definition;
     const hasBytes = a.hasBytes || b.hasBytes;
     const units = args.length + (hasBytes ? ITEM_UNITS : 2);
+    const { states: outStates } = out;
     for (let i = from; i < rows.length; i++) {
       const row = rows[i] as number;
       const states = (aStates[row & aMask] as number) | (bStates[row & bMask] as number);
@@ -186,7 +200,7 @@ class Call implements Expression {
         continue;
       }
       const bytes = hasBytes ? Math.max(a.payloadBytes(row), b.payloadBytes(row)) : 0;
-      out.states[row] = TYPED;
+      outStates[row] = TYPED;
       if (bytes > SHORT_BYTES_MAX || !kernel(out, row, a, row & aMask, b, row & bMask, args)) return i;
       if (budget.spend(units + bytes)) return ~(i + 1);
     }
@@ -260,12 +274,12 @@ export function buildExpression(node: tipb.Expr, schema: readonly FieldType[], c
   const { name, definition } = functionOf(node);
   checkCall(name, definition, node, type);
   const args = node.children.map((child) => buildExpression(child, schema, context));
-  return new Call(type, definition, args, node.val ?? NO_METADATA, context.budget);
+  return new Call(type, name, definition, args, node.val ?? NO_METADATA, context.budget);
 }
 
 /** Builds a call that is not part of the request, such as an implicit cast. */
 export function callFunction(name: string, type: FieldType, args: readonly Expression[], budget: Budget): Expression {
-  return new Call(type, functionNamed(name), args, NO_METADATA, budget);
+  return new Call(type, name, functionNamed(name), args, NO_METADATA, budget);
 }
 
 function checkCall(name: string, definition: FunctionDefinition, node: tipb.Expr, type: FieldType): void {

@@ -2,7 +2,8 @@
 
 import type { EvalType, FieldType } from '@tessera/datum/field-type';
 import type { Value } from '@tessera/datum/value';
-import { type RowOrder, typedOrderOf } from '../columns/row-order.ts';
+import { comparePairs, type RowOrder, typedOrderOf } from '../columns/row-order.ts';
+import { compareScaled } from '../columns/scaled-decimal.ts';
 import { NULL } from '../columns/vector.ts';
 import {
   bound,
@@ -42,6 +43,11 @@ function comparison(type: EvalType, orders: number): FunctionDefinition {
     }),
     (call) => {
       const order = typedOrder(type, call);
+      // The most common orders have kernels of their own, so that V8 inlines them.
+      if (order === comparePairs)
+        return (out, row, a, i, b, j) => out.setTruth(row, holds(orders, comparePairs(a, i, b, j)));
+      if (order === compareScaled)
+        return (out, row, a, i, b, j) => out.setTruth(row, holds(orders, compareScaled(a, i, b, j)));
       return order && ((out, row, a, i, b, j) => out.setTruth(row, holds(orders, order(a, i, b, j))));
     },
   );

@@ -17,6 +17,10 @@ import { RowBlock } from './row-block.ts';
 /** A suffix that sorts after every version of a key and before the next key. */
 const AFTER_VERSIONS = new Uint8Array(9).fill(0xff);
 
+/** The blocks of closed cursors. Allocating the buffers of one costs as much as reading twenty rows. */
+const spareBlocks: RowBlock[] = [];
+const SPARE_BLOCKS_MAX = 16;
+
 /** Thrown when a read cannot continue, usually because of a lock. */
 export class BlockedRead extends Error {
   readonly failure: MvccFailure;
@@ -145,7 +149,7 @@ export class MvccRows {
    * with `withKeys`. Afterwards `key` is that of the last row, but `value` and `commitTs` may not be.
    */
   nextRows(most: number, withKeys: boolean): RowBlock | undefined {
-    const block = (this.#block ??= this.#options.block ?? new RowBlock());
+    const block = (this.#block ??= this.#options.block ?? spareBlocks.pop() ?? new RowBlock());
     const done = this.#read((reader) => {
       const scan = this.#walk(reader);
       return !this.#withCommitTs && scan.plainRows(block, most) > 0 ? scan.key : undefined;
@@ -176,6 +180,16 @@ export class MvccRows {
     this.#metNewer = this.#reader.metNewer;
     this.#reader[Symbol.dispose]();
     this.#reader = undefined;
+  }
+
+  /** Like {@link pause}, but also gives up the block that `nextRows` returned. */
+  close(): void {
+    this.pause();
+    const block = this.#block;
+    this.#block = undefined;
+    if (block === undefined || block === this.#options.block || spareBlocks.length >= SPARE_BLOCKS_MAX) return;
+    block.clear();
+    spareBlocks.push(block);
   }
 
   #blocked(failure: MvccFailure): void {

@@ -26,7 +26,7 @@ import { type ReadView, readConflict } from './lock-info.ts';
 import type { MvccFailure } from './mvcc-error.ts';
 import type { MvccReader, Version } from './mvcc-reader.ts';
 import { newerThanRead } from './point-get.ts';
-import { firstRowFrom, type RowBlock, sameKeys } from './row-block.ts';
+import { firstRowFrom, lastDifference, type RowBlock } from './row-block.ts';
 import { RowScanner } from './row-scanner.ts';
 import { txnIterator } from './txn-iterator.ts';
 
@@ -48,6 +48,12 @@ export interface ScanOptions {
 const STEPS_MAX = 16;
 const NO_VALUE = new Uint8Array(0);
 
+/** Returns the first four bytes of a timestamp suffix as a signed integer with the same order. */
+function highOfSuffix(bytes: Uint8Array, at: number): number {
+  const upper = (((bytes[at] as number) ^ 0x80) << 24) | ((bytes[at + 1] as number) << 16);
+  return upper | ((bytes[at + 2] as number) << 8) | (bytes[at + 3] as number);
+}
+
 // HOT: every row of a scan passes here.
 export class MvccScan implements Disposable {
   /** Data key of the row. */
@@ -65,6 +71,7 @@ export class MvccScan implements Disposable {
   readonly #reverse: boolean;
   /** The read timestamp as a key suffix. Comparing bytes is ten times cheaper than comparing bigints. */
   readonly #tsSuffix = new Uint8Array(TIMESTAMP_BYTES);
+  readonly #tsHigh: number;
   readonly #writes: RowScanner;
   /** Absent if the isolation level ignores locks. See {@link MvccScan.#lockAhead}. */
   readonly #locks: EngineIterator | undefined;
@@ -81,6 +88,7 @@ export class MvccScan implements Disposable {
     this.#keyOnly = keyOnly;
     this.#reverse = reverse;
     writeU64Desc(this.#tsSuffix, 0, view.ts);
+    this.#tsHigh = highOfSuffix(this.#tsSuffix, 0);
     this.#writes = new RowScanner(txnIterator(reader.snapshot, CF.write, { lower, upper }), options.expectedRows);
     this.#dead = dead;
     dead.begin(reader.snapshot, this.#writes, view.ts, !reverse);
@@ -172,10 +180,17 @@ export class MvccScan implements Disposable {
     let first = begin;
     let decided = false;
     let bytes = 0;
+    let differsAt = 0;
+    let versions = 0;
     for (let at = begin; at < end && block.count < most; at++) {
       const start = places[4 * at] as number;
       const userEnd = (places[4 * at + 1] as number) - TIMESTAMP_BYTES;
-      if (sameKeys(keyBytes, keyStart, keyEnd, start, userEnd)) {
+      // Adjacent keys usually differ at the same offset as the previous pair.
+      const length = userEnd - start;
+      if (length !== keyEnd - keyStart) differsAt = 0;
+      else if (differsAt < 0 || keyBytes[keyStart + differsAt] === keyBytes[start + differsAt])
+        differsAt = lastDifference(keyBytes, keyStart, start, length);
+      if (differsAt < 0) {
         if (decided) continue;
       } else {
         first = at;
@@ -196,9 +211,10 @@ export class MvccScan implements Disposable {
         block.push(start, userEnd, value, valueEnd);
         bytes += userEnd - start - 1 + valueEnd - value;
       } else if (!isDeleteRecord(valueBytes, record)) break;
-      stats.totalVersions++;
+      versions++;
       decided = true;
     }
+    stats.totalVersions += versions;
     stats.processedVersions += block.count;
     stats.processedBytes += bytes;
     this.#leaveKey = decided;
@@ -227,8 +243,9 @@ export class MvccScan implements Disposable {
     for (let at = begin; at < end - 1 && block.count < most; at++) {
       const start = places[4 * at] as number;
       const userEnd = (places[4 * at + 1] as number) - TIMESTAMP_BYTES;
-      const nextEnd = (places[4 * at + 5] as number) - TIMESTAMP_BYTES;
-      if (sameKeys(keyBytes, start, userEnd, places[4 * at + 4] as number, nextEnd)) break;
+      const next = places[4 * at + 4] as number;
+      const isSameLength = (places[4 * at + 5] as number) - TIMESTAMP_BYTES - next === userEnd - start;
+      if (isSameLength && lastDifference(keyBytes, start, next, userEnd - start) < 0) break;
       const recordEnd = places[4 * at + 3] as number;
       const value = plainValueStart(valueBytes, places[4 * at + 2] as number, recordEnd);
       if (value < 0 || !this.#isVisible(keyBytes, userEnd)) break;
@@ -343,8 +360,10 @@ export class MvccScan implements Disposable {
 
   /** Returns whether the version whose timestamp starts at offset `at` is at or before the read timestamp. */
   #isVisible(keyBytes: Uint8Array, at: number): boolean {
+    const high = highOfSuffix(keyBytes, at);
+    if (high !== this.#tsHigh) return high > this.#tsHigh;
     const wanted = this.#tsSuffix;
-    for (let i = 0; i < TIMESTAMP_BYTES; i++) {
+    for (let i = 4; i < TIMESTAMP_BYTES; i++) {
       const difference = (keyBytes[at + i] as number) - (wanted[i] as number);
       if (difference !== 0) return difference > 0;
     }

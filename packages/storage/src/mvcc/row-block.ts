@@ -17,6 +17,7 @@ export class RowBlock {
   places: Int32Array = new Int32Array(4 * ROWS_AT_FIRST);
   count = 0;
   #userKeys: Uint8Array = EMPTY_BYTES;
+  #userView: DataView | undefined;
 
   /** Empties the block and reserves capacity for `rows`. */
   reset({ keyBytes, valueBytes }: Pick<RowBatch, 'keyBytes' | 'valueBytes'>, rows: number): void {
@@ -58,8 +59,12 @@ export class RowBlock {
     const { keyBytes, places, count } = this;
     let needed = 0;
     for (let i = 0; i < count; i++) needed += (places[4 * i + 1] as number) - (places[4 * i] as number);
-    if (this.#userKeys.length < needed) this.#userKeys = new Uint8Array(2 * needed);
-    const keys = this.#userKeys;
+    if (this.#userKeys.length < needed) {
+      this.#userKeys = new Uint8Array(2 * needed);
+      this.#userView = new DataView(this.#userKeys.buffer);
+    }
+    const target = this.#userView as DataView;
+    const source = new DataView(keyBytes.buffer, keyBytes.byteOffset, keyBytes.length);
     let to = 0;
     for (let i = 0; i < count; i++) {
       let from = (places[4 * i] as number) + 1;
@@ -68,19 +73,23 @@ export class RowBlock {
       places[4 * i + 1] = end;
       // Copy whole groups. The next key overwrites the zero padding of the last group.
       for (; to < end; to += GROUP, from += GROUP + 1) {
-        for (let j = 0; j < GROUP; j++) keys[to + j] = keyBytes[from + j] as number;
+        target.setInt32(to, source.getInt32(from, true), true);
+        target.setInt32(to + 4, source.getInt32(from + 4, true), true);
       }
       to = end;
     }
-    this.keyBytes = keys;
+    this.keyBytes = this.#userKeys;
   }
 }
 
-/** Compares two keys in one buffer for equality. It starts from the end, because adjacent keys share long prefixes. */
-export function sameKeys(bytes: Uint8Array, aStart: number, aEnd: number, bStart: number, bEnd: number): boolean {
-  if (aEnd - aStart !== bEnd - bStart) return false;
-  for (let a = aEnd - 1, b = bEnd - 1; a >= aStart; a--, b--) if (bytes[a] !== bytes[b]) return false;
-  return true;
+/**
+ * Returns the last offset at which two keys of the same length in one buffer differ, or -1 if they are equal. It starts
+ * from the end, because adjacent keys share long prefixes.
+ */
+export function lastDifference(bytes: Uint8Array, first: number, second: number, length: number): number {
+  let at = length - 1;
+  while (at >= 0 && bytes[first + at] === bytes[second + at]) at--;
+  return at;
 }
 
 /**

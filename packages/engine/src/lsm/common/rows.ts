@@ -35,6 +35,7 @@ export class Rows implements RowBatch {
   /** The buffer in which prefix-compressed keys are rebuilt. */
   scratch = new Uint8Array(SCRATCH_BYTES);
   scratchView = new DataView(this.scratch.buffer);
+  scratchWords = new Int32Array(this.scratch.buffer);
 
   static take(): Rows {
     return spare.pop() ?? new Rows();
@@ -113,5 +114,6 @@ export class Rows implements RowBatch {
     if (keyBytes * 4 <= this.scratch.length) return;
     this.scratch = new Uint8Array(keyBytes * 8);
     this.scratchView = new DataView(this.scratch.buffer);
+    this.scratchWords = new Int32Array(this.scratch.buffer);
   }
 }

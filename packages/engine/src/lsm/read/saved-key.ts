@@ -54,11 +54,13 @@ export class SavedKey {
 /** Caches the last view of a key, and reuses it while the buffer, offset and length are unchanged. */
 export class KeyView {
   #view: Uint8Array = EMPTY_BYTES;
+  #bytes: Uint8Array = EMPTY_BYTES;
   #start = -1;
 
   of(bytes: Uint8Array, start: number, end: number): Uint8Array {
     const view = this.#view;
-    if (this.#start === start && view.length === end - start && view.buffer === bytes.buffer) return view;
+    if (this.#start === start && view.length === end - start && this.#bytes === bytes) return view;
+    this.#bytes = bytes;
     this.#start = start;
     this.#view = bytes.subarray(start, end);
     return this.#view;

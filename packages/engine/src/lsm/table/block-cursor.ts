@@ -25,10 +25,29 @@ export type Found = (typeof Found)[keyof typeof Found];
 
 const EMPTY = new DataView(new ArrayBuffer(0));
 
+const KEY_BYTES = 128;
+let keyPool = new ArrayBuffer(0);
+let keyPoolUsed = 0;
+
+/** Cursors share the allocation of their first key buffers, because a short scan creates several cursors. */
+function newKeyBuffer(): Uint8Array {
+  if (keyPoolUsed === keyPool.byteLength) {
+    keyPool = new ArrayBuffer(32 * KEY_BYTES);
+    keyPoolUsed = 0;
+  }
+  keyPoolUsed += KEY_BYTES;
+  return new Uint8Array(keyPool, keyPoolUsed - KEY_BYTES, KEY_BYTES);
+}
+
+/** A batch of at least this many rows reads about a whole block. */
+const PREFETCH_ROWS_MIN = 128;
+const PREFETCH_BYTES_MAX = 16 * 1024;
+const CACHE_LINE_BYTES = 64;
+
 // HOT
 /** Each move returns whether the cursor is on an entry. */
 export class BlockCursor {
-  keyBytes: Uint8Array = new Uint8Array(128);
+  keyBytes: Uint8Array = newKeyBuffer();
   keyStart = 0;
   keyEnd = 0;
   sameKey = false;
@@ -42,7 +61,7 @@ export class BlockCursor {
   protected block: DataBlock | undefined;
   /** Views of the block and of the scratch key, for copying keys word by word. */
   valueView: DataView = EMPTY;
-  keyView: DataView = new DataView(this.keyBytes.buffer);
+  keyView: DataView = new DataView(keyPool, this.keyBytes.byteOffset, KEY_BYTES);
   /** The offsets of the current entry, the next entry, and the end of the entries. */
   protected at = 0;
   protected nextAt = 0;
@@ -55,6 +74,7 @@ export class BlockCursor {
   #scratch = this.keyBytes;
   #scratchView = this.keyView;
   #matched = 0;
+  #prefetchedTo = 0;
   /** During reverse iteration, the decoded entries of the restart interval that precede the current entry. */
   #passed: PassedEntries | undefined;
 
@@ -70,6 +90,7 @@ export class BlockCursor {
     this.globalSequence = block.table.globalSequence;
     this.keyLength = 0;
     this.nextAt = 0;
+    this.#prefetchedTo = 0;
   }
 
   firstInBlock(): boolean {
@@ -92,7 +113,10 @@ export class BlockCursor {
     let unshared = bytes[at + 1] as number;
     let valueLength = bytes[at + 2] as number;
     if ((shared | unshared | valueLength) < 0x80) at += 3;
-    else {
+    else if ((shared | unshared) < 0x80 && (bytes[at + 3] as number) < 0x80) {
+      valueLength = (valueLength & 0x7f) | ((bytes[at + 3] as number) << 7);
+      at += 4;
+    } else {
       this.reading = at;
       shared = this.#varint();
       unshared = this.#varint();
@@ -154,11 +178,12 @@ export class BlockCursor {
   fillRows(rows: Rows, snapshot: number): boolean {
     const { end, valueView: view, valueBytes: bytes, globalSequence } = this;
     this.#beginRows(rows);
-    const { places, max, deletedBelow, scratch: keys, scratchView: target } = rows;
+    const { places, max, deletedBelow, scratch: keys, scratchView: target, scratchWords: words } = rows;
     // The length of the prefix that the last key shares with the limit, or -1 if there is no limit. A key that shares
     // more than this with its predecessor is also before the limit.
     let common = rows.limitEnd < 0 ? -1 : rows.commonWithLimit(0, this.keyEnd, 0);
     let at = this.nextAt;
+    if (max >= PREFETCH_ROWS_MIN) this.#prefetch(at, Math.min(end, at + PREFETCH_BYTES_MAX));
     let { at: entry, valueStart, valueEnd, keyLength: length } = this;
     let start = 0;
     let low = 0;
@@ -171,7 +196,10 @@ export class BlockCursor {
       let unshared = bytes[at + 1] as number;
       let valueLength = bytes[at + 2] as number;
       let keyAt = at + 3;
-      if ((shared | unshared | valueLength) >= 0x80) {
+      if ((shared | unshared) < 0x80 && valueLength >= 0x80 && (bytes[keyAt] as number) < 0x80) {
+        // Most table rows have a length of two bytes.
+        valueLength = (valueLength & 0x7f) | ((bytes[keyAt++] as number) << 7);
+      } else if ((shared | unshared | valueLength) >= 0x80) {
         this.reading = at;
         shared = this.#varint();
         unshared = this.#varint();
@@ -182,14 +210,15 @@ export class BlockCursor {
       const keyEnd = keyAt + unshared;
       if (keyEnd + valueLength > end || shared > length || userLength < 0) this.#malformed();
       const previous = start;
-      if (kept) start += length;
+      // Keys start at multiples of four, so that a prefix is copied as whole words.
+      if (kept) start += (length + 3) & ~3;
       if (start + userLength + TRAILER_BYTES + 3 > keys.length) {
         start = previous;
         break;
       }
       const sameLength = userLength + TRAILER_BYTES === length;
       if (!(sameLength && sameBytes(keys, previous + shared, previous + userLength, bytes, keyAt))) decided = false;
-      if (kept) copyWords(target, start, target, previous, shared);
+      if (kept) for (let i = 0; i << 2 < shared; i++) words[(start >> 2) + i] = words[(previous >> 2) + i] as number;
       copyWords(target, start + shared, view, keyAt, unshared);
       const previousUserLength = length - TRAILER_BYTES;
       length = userLength + TRAILER_BYTES;
@@ -227,6 +256,19 @@ export class BlockCursor {
       this.#setCurrent(rows, start, length, low, high);
     }
     return decided;
+  }
+
+  /**
+   * Loads a part of the block into the CPU's cache. These loads overlap, whereas each entry's position depends on the
+   * previous entry. The result is stored so that the loop is not optimized away.
+   */
+  #prefetch(from: number, to: number): void {
+    if (from < this.#prefetchedTo) return;
+    const bytes = this.valueBytes;
+    let sum = 0;
+    for (let at = from; at < to; at += CACHE_LINE_BYTES) sum |= bytes[at] as number;
+    this.reading = sum;
+    this.#prefetchedTo = to;
   }
 
   /** Adds the current entry as the first row. */

@@ -214,7 +214,7 @@ class RowsTask implements LongTask<Response> {
   }
 
   end(): void {
-    this.#rows.pause();
+    this.#rows.close();
     this.#memory.set(0);
   }
 }
