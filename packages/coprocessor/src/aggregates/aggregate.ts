@@ -13,6 +13,11 @@ export interface GroupStates {
   begin(): void;
   /** Adds the value with the masked index `at`, which may be NULL. */
   add(group: number, values: Vector, at: number, context: EvalContext): void;
+  /**
+   * Adds the rows from `rows[from]` on while that is cheap, and returns the index of the first one that needs
+   * {@link add}. `groups` has the group of each index, and is undefined if there is only one.
+   */
+  addRun?(groups: Int32Array | undefined, values: Vector, rows: Int32Array, from: number): number;
   /** Writes one value to each result column from `offset` on, and returns the memory held for a kept input value. */
   write(group: number, columns: readonly Vector[], offset: number): number;
   /** Removes the first groups. At most one remains, and it becomes group 0. */

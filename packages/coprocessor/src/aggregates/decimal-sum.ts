@@ -56,6 +56,31 @@ export class DecimalSums extends NumberStates {
     this.#withCount = withCount;
   }
 
+  /** Most values have the scale of a positive sum and cause no carry into a new word, so the layout stays the same. */
+  addRun(groups: Int32Array | undefined, values: Vector, rows: Int32Array, from: number): number {
+    const { numbers } = this;
+    const isInt = values.kind === 'Int';
+    for (let n = from; n < rows.length; n++) {
+      const at = (rows[n] as number) & values.mask;
+      if (values.states[at] === NULL) continue;
+      const base = groups === undefined ? 0 : WIDTH * (groups[n] as number);
+      const scaled = values.numbers[at] as number;
+      const layout = isInt ? layoutOfInt(scaled) : (values.extras[at] as number);
+      const known = (numbers[base + LAYOUT] as number) | 0;
+      const digits = intDigitsOf(known);
+      if (values.states[at] !== TYPED || known < 0 || ((known ^ layout) & 0xffff) !== 0) return n;
+      const whole = numbers[base + WHOLE] as number;
+      const fraction = numbers[base + FRACTION] as number;
+      if (digits < WORD_DIGITS || intDigitsOf(layout) > digits || scaled < 0 || fraction < 0 || whole < 0) return n;
+      if (whole + fraction + scaled >= HALF_EXACT_LIMIT) return n;
+      if (digits === WORD_DIGITS && fraction + scaled >= (WORD_BASE - 2 - whole) * (TENS[scaleOf(known)] as number))
+        return n;
+      numbers[base + COUNT] = (numbers[base + COUNT] as number) + 1;
+      numbers[base + FRACTION] = fraction + scaled;
+    }
+    return rows.length;
+  }
+
   override add(group: number, values: Vector, at: number, context: EvalContext): void {
     const state = values.states[at];
     if (state === NULL) return;
@@ -64,24 +89,10 @@ export class DecimalSums extends NumberStates {
     const count = numbers[base + COUNT] as number;
     numbers[base + COUNT] = count + 1;
     if (count === 0) numbers[base + LAYOUT] = ZERO_LAYOUT;
-    const known = (numbers[base + LAYOUT] as number) | 0;
     const scaled = values.numbers[at] as number;
-    if (state === TYPED && known >= 0) {
-      const isInt = values.kind === 'Int';
-      const layout = isInt ? layoutOfInt(scaled) : (values.extras[at] as number);
-      const whole = numbers[base + WHOLE] as number;
-      const fraction = numbers[base + FRACTION] as number;
-      // Most values have the scale of a positive sum and cause no carry into a new word, so the layout stays the same.
-      const digits = intDigitsOf(known);
-      const isAlike = ((known ^ layout) & 0xffff) === 0 && digits >= WORD_DIGITS && intDigitsOf(layout) <= digits;
-      if (isAlike && scaled >= 0 && fraction >= 0 && whole >= 0 && whole + fraction + scaled < HALF_EXACT_LIMIT) {
-        if (digits > WORD_DIGITS || fraction + scaled < (WORD_BASE - 2 - whole) * (TENS[scaleOf(known)] as number)) {
-          numbers[base + FRACTION] = fraction + scaled;
-          return;
-        }
-      }
-      if (!(isInt && this.#isUnsigned && scaled < 0) && this.#addTyped(base, scaled, layout)) return;
-    }
+    const isInt = values.kind === 'Int';
+    const isTyped = state === TYPED && numbers[base + LAYOUT] !== -1 && !(isInt && this.#isUnsigned && scaled < 0);
+    if (isTyped && this.#addTyped(base, scaled, isInt ? layoutOfInt(scaled) : (values.extras[at] as number))) return;
     this.#addBoxed(group, values.get(at) as bigint | Decimal, context);
   }
 

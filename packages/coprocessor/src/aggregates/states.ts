@@ -20,6 +20,12 @@ export class Counts extends NumberStates {
     if (values.states[at] !== NULL) this.numbers[group] = (this.numbers[group] as number) + 1;
   }
 
+  addRun(groups: Int32Array | undefined, values: Vector, rows: Int32Array, from: number): number {
+    for (let n = from; n < rows.length; n++)
+      this.add(groups === undefined ? 0 : (groups[n] as number), values, (rows[n] as number) & values.mask);
+    return rows.length;
+  }
+
   override write(group: number, columns: readonly Vector[], offset: number): number {
     (columns[offset] as Vector).setNumber(group, this.numbers[group] as number);
     return 0;

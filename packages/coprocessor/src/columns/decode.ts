@@ -2,8 +2,9 @@
  * Decodes stored values straight into a vector. A decoder handles the common encodings of its type and never fails or
  * warns. For anything else it returns false, and `decodeDatum` decides what the bytes mean.
  */
+import { EMPTY_BYTES } from '@tessera/base';
 import { decodedBytesLength } from '@tessera/codec';
-import { i32beAt, orderedF64At, SIGN_BIT } from '@tessera/datum/byte-source';
+import { i32beAt, i32leAt, orderedF64At, SIGN_BIT } from '@tessera/datum/byte-source';
 import { daysInMonth, partsOfSeconds, secondsOf } from '@tessera/datum/calendar';
 import type { EvalContext } from '@tessera/datum/context';
 import { DatumFlag } from '@tessera/datum/datum';
@@ -33,6 +34,18 @@ export type Decoder = (
   start: number,
   end: number,
 ) => boolean;
+
+/**
+ * Decodes the values of `rows[from, to)` in rows of format 2, whose offsets are in `out.starts` and `out.ends`. Returns
+ * the index of the first value that it declines. Common types have such a loop, because it saves a call for each row.
+ */
+export type RunDecoder = (
+  out: Vector,
+  sources: readonly Uint8Array[],
+  rows: Int32Array,
+  from: number,
+  to: number,
+) => number;
 
 /** The halves of the integer that {@link readInteger} read last. */
 const halves = new Int32Array(2);
@@ -95,38 +108,55 @@ const FIRST_DIGITS = Uint8Array.from({ length: 256 }, (_, digits) => digits % WO
 const GROUP_LIMITS = Int32Array.from(TENS.subarray(0, WORD_DIGITS + 1));
 
 /** Follows `Decimal.read`. */
-const decodeDecimal: Decoder = (out, row, flag, bytes, start, end) => {
-  if ((flag !== IN_ROW && flag !== DatumFlag.decimal) || end - start < 3) return false;
-  const precision = bytes[start] as number;
-  const scale = bytes[start + 1] as number;
-  let intDigits = precision - scale;
-  let at = start + 2;
-  if (intDigits < 0 || scale > SCALE_MAX) return false;
-  if (at + (STORED_BYTES[intDigits] as number) + (STORED_BYTES[scale] as number) > end) return false;
-  const mask = (bytes[at] as number) < 0x80 ? -1 : 0;
-  let flip = 0x80;
-  let scaled = 0;
-  let digits = intDigits === 0 ? Math.min(scale, WORD_DIGITS) : (FIRST_DIGITS[intDigits] as number);
-  for (let left = precision; left > 0; digits = Math.min(left, WORD_DIGITS)) {
-    const size = STORED_BYTES[digits] as number;
-    let word = (bytes[at] as number) ^ flip;
-    if (size > 1) word = (word << 8) | (bytes[at + 1] as number);
-    if (size > 2) word = (word << 8) | (bytes[at + 2] as number);
-    if (size > 3) word = (word << 8) | (bytes[at + 3] as number);
-    word ^= mask === 0 ? 0 : (-1 >>> (32 - 8 * size)) | 0;
-    at += size;
-    flip = 0;
-    const unit = GROUP_LIMITS[digits] as number;
-    if (word < 0 || word >= unit) return false;
-    scaled = scaled * unit + word;
-    if (scaled === 0 && left > scale) intDigits -= digits;
-    left -= digits;
+const decodeDecimals: RunDecoder = (out, sources, rows, from, to) => {
+  for (let n = from; n < to; n++) {
+    const row = rows[n] as number;
+    const bytes = sources[row] as Uint8Array;
+    const start = out.starts[row] as number;
+    const end = out.ends[row] as number;
+    if (end - start < 3) return n;
+    const precision = bytes[start] as number;
+    const scale = bytes[start + 1] as number;
+    let intDigits = precision - scale;
+    let at = start + 2;
+    if (intDigits < 0 || scale > SCALE_MAX) return n;
+    if (at + (STORED_BYTES[intDigits] as number) + (STORED_BYTES[scale] as number) > end) return n;
+    const mask = (bytes[at] as number) < 0x80 ? -1 : 0;
+    let flip = 0x80;
+    let scaled = 0;
+    let digits = intDigits === 0 ? Math.min(scale, WORD_DIGITS) : (FIRST_DIGITS[intDigits] as number);
+    for (let left = precision; left > 0; digits = Math.min(left, WORD_DIGITS)) {
+      const size = STORED_BYTES[digits] as number;
+      let word = (bytes[at] as number) ^ flip;
+      if (size > 1) word = (word << 8) | (bytes[at + 1] as number);
+      if (size > 2) word = (word << 8) | (bytes[at + 2] as number);
+      if (size > 3) word = (word << 8) | (bytes[at + 3] as number);
+      word ^= mask === 0 ? 0 : (-1 >>> (32 - 8 * size)) | 0;
+      at += size;
+      flip = 0;
+      const unit = GROUP_LIMITS[digits] as number;
+      if (word < 0 || word >= unit) return n;
+      scaled = scaled * unit + word;
+      if (scaled === 0 && left > scale) intDigits -= digits;
+      left -= digits;
+    }
+    if (scaled >= EXACT_LIMIT || (scaled === 0 && mask !== 0)) return n;
+    out.states[row] = TYPED;
+    out.numbers[row] = mask === 0 ? scaled : -scaled;
+    out.extras[row] = intDigits + scale === 0 ? ZERO_LAYOUT : layoutOf(scale, scale, intDigits);
   }
-  if (scaled >= EXACT_LIMIT || (scaled === 0 && mask !== 0)) return false;
-  out.states[row] = TYPED;
-  out.numbers[row] = mask === 0 ? scaled : -scaled;
-  out.extras[row] = intDigits + scale === 0 ? ZERO_LAYOUT : layoutOf(scale, scale, intDigits);
-  return true;
+  return to;
+};
+
+const ONE_ROW = new Int32Array(1);
+
+const decodeDecimal: Decoder = (out, row, flag, bytes, start, end) => {
+  if (flag !== IN_ROW && flag !== DatumFlag.decimal) return false;
+  ONE_ROW[0] = row;
+  out.setBytes(row, bytes, start, end);
+  const isDecoded = decodeDecimals(out, out.sources, ONE_ROW, 0, 1) === 1;
+  out.sources[row] = EMPTY_BYTES;
+  return isDecoded;
 };
 
 const GROUP = 8;
@@ -160,24 +190,30 @@ const decodeJson: Decoder = (out, row, flag, bytes, start, end) => {
 const DAY_SECONDS = 86_400;
 const TIMESTAMP_MAX = 2 ** 31 - 1;
 
+const kindBitsOfType = (type: FieldType): number =>
+  kindBitsOf({ type: timeTypeOf(type), fsp: Math.max(0, type.decimal) });
+
 /** Follows `unpackTime`. The zero time depends on the SQL mode, so it takes the general path. */
 function timeDecoder(type: FieldType, zone: TimeZone): Decoder {
-  const kindBits = kindBitsOf({ type: timeTypeOf(type), fsp: Math.max(0, type.decimal) });
+  const kindBits = kindBitsOfType(type);
   const isTimestamp = type.type === ColumnType.Timestamp;
   return (out, row, flag, bytes, start, end) => {
     if (!isUnsignedFlag(flag) || !readInteger(flag, bytes, start, end, false)) return false;
-    const high = halves[HIGH] as number;
-    const low = halves[LOW] as number;
-    const months = high >>> 14;
-    const year = (months / 13) | 0;
-    const micro = low & 0xff_ffff;
-    if (high === 0 || year > 9999 || micro > 999_999) return false;
-    const date = (year << 9) | ((months - 13 * year) << 5) | ((high >>> 9) & 31);
-    out.states[row] = TYPED;
-    out.numbers[row] = date * DATE_UNIT + (((high & 0x1ff) << 8) | (low >>> 24));
-    out.extras[row] = (micro << 4) | kindBits;
+    if (!setTime(out, row, halves[HIGH] as number, halves[LOW] as number, kindBits)) return false;
     return !isTimestamp || toLocalTime(out, row, zone);
   };
+}
+
+function setTime(out: Vector, row: number, high: number, low: number, kindBits: number): boolean {
+  const months = high >>> 14;
+  const year = (months / 13) | 0;
+  const micro = low & 0xff_ffff;
+  if (high === 0 || year > 9999 || micro > 999_999) return false;
+  const date = (year << 9) | ((months - 13 * year) << 5) | ((high >>> 9) & 31);
+  out.states[row] = TYPED;
+  out.numbers[row] = date * DATE_UNIT + (((high & 0x1ff) << 8) | (low >>> 24));
+  out.extras[row] = (micro << 4) | kindBits;
+  return true;
 }
 
 /** Converts a timestamp from UTC, unless it is invalid or close to the limits of the type. */
@@ -247,4 +283,64 @@ export function decoderOf(type: FieldType, { config }: EvalContext): Decoder {
     default:
       return declines;
   }
+}
+
+const intRuns =
+  (isSigned: boolean): RunDecoder =>
+  (out, sources, rows, from, to) => {
+    for (let n = from; n < to; n++) {
+      const row = rows[n] as number;
+      const bytes = sources[row] as Uint8Array;
+      const start = out.starts[row] as number;
+      const end = out.ends[row] as number;
+      if (!isIntSize(end - start)) return n;
+      out.setHalves(row, highHalfOf(bytes, start, end, isSigned), lowHalfOf(bytes, start, end, isSigned));
+    }
+    return to;
+  };
+
+const dateRuns =
+  (kindBits: number): RunDecoder =>
+  (out, sources, rows, from, to) => {
+    for (let n = from; n < to; n++) {
+      const row = rows[n] as number;
+      const bytes = sources[row] as Uint8Array;
+      const start = out.starts[row] as number;
+      const end = out.ends[row] as number;
+      if (end - start !== 8 || !setTime(out, row, i32leAt(bytes, start + 4), i32leAt(bytes, start), kindBits)) return n;
+    }
+    return to;
+  };
+
+const decodeStrings: RunDecoder = (out, sources, rows, from, to) => {
+  for (let n = from; n < to; n++) {
+    const row = rows[n] as number;
+    const bytes = sources[row] as Uint8Array;
+    const start = out.starts[row] as number;
+    const end = out.ends[row] as number;
+    out.setBytes(row, bytes, start, end);
+  }
+  return to;
+};
+
+const anyRuns =
+  (decoder: Decoder): RunDecoder =>
+  (out, sources, rows, from, to) => {
+    for (let n = from; n < to; n++) {
+      const row = rows[n] as number;
+      const bytes = sources[row] as Uint8Array;
+      const start = out.starts[row] as number;
+      const end = out.ends[row] as number;
+      if (!decoder(out, row, IN_ROW, bytes, start, end)) return n;
+    }
+    return to;
+  };
+
+/** `decoder` is the result of {@link decoderOf} for the type. */
+export function runDecoderOf(type: FieldType, decoder: Decoder): RunDecoder {
+  if (decoder === decodeDecimal) return decodeDecimals;
+  if (decoder === decodeString) return decodeStrings;
+  if (decoder === SIGNED || decoder === UNSIGNED) return intRuns(decoder === SIGNED);
+  const isDate = decoder !== declines && (type.type === ColumnType.Date || type.type === ColumnType.DateTime);
+  return isDate ? dateRuns(kindBitsOfType(type)) : anyRuns(decoder);
 }

@@ -38,6 +38,15 @@ interface Decimals {
   readonly extras: Int32Array;
 }
 
+/** The state of a typed row is 0. */
+interface Column extends Decimals {
+  readonly states: Uint8Array;
+  readonly mask: number;
+}
+
+/** Like `wordsOf`, in integer arithmetic. */
+const wordsOfDigits = (digits: number): number => ((digits + 8) / 9) | 0;
+
 /** Fills nine words from the magnitudes of the integer part and of the scaled fraction. */
 export function fillWords(words: Uint32Array, whole: number, fraction: number, layout: number): void {
   const scale = scaleOf(layout);
@@ -116,61 +125,67 @@ export function firstWordOf(fraction: number, scale: number): number {
   return Math.floor(fraction / (TENS[scale - WORD_DIGITS] as number));
 }
 
-/** Stores `a[i] + sign * b[j]`. Returns false if that does not fit. */
-export function addScaled(
-  out: Decimals,
-  row: number,
-  a: Decimals,
-  i: number,
-  b: Decimals,
-  j: number,
-  sign: number,
-): boolean {
-  const first = a.extras[i] as number;
-  const second = b.extras[j] as number;
-  const scale = Math.max(scaleOf(first), scaleOf(second));
-  const shown = Math.max(shownOf(first), shownOf(second));
-  const x = (a.numbers[i] as number) * (TENS[scale - scaleOf(first)] as number);
-  const y = (b.numbers[j] as number) * (TENS[scale - scaleOf(second)] as number);
-  const p = Math.abs(x);
-  const q = Math.abs(y);
-  if (p + q >= EXACT_LIMIT) return false;
-  const unit = TENS[scale] as number;
-  let words: number;
-  if ((x < 0 === y < 0) === sign > 0) {
-    words = wordsOf(Math.max(intDigitsOf(first), intDigitsOf(second)));
-    if (words === 0 && firstWordOf(p, scale) + firstWordOf(q, scale) >= WORD_BASE - 1) words = 1;
-    else if (words === 1 && Math.floor(p / unit) + Math.floor(q / unit) >= WORD_BASE - 1) words = 2;
-  } else if (p === q) {
-    out.numbers[row] = 0;
-    out.extras[row] = ZERO_LAYOUT | (shown << 8);
-    return true;
-  } else words = wordsOfWhole(Math.floor(Math.max(p, q) / unit));
-  out.numbers[row] = x + sign * y;
-  out.extras[row] = layoutOf(scale, shown, words * WORD_DIGITS);
-  return true;
+/** Stores `a + sign * b`, as the loop of a kernel. It declines a result that does not fit. */
+export function addScaled(out: Column, a: Column, b: Column, rows: Int32Array, from: number, sign: number): number {
+  for (let n = from; n < rows.length; n++) {
+    const row = rows[n] as number;
+    const i = row & a.mask;
+    const j = row & b.mask;
+    if (a.states[i] !== 0 || b.states[j] !== 0) return n;
+    out.states[row] = 0;
+    const first = a.extras[i] as number;
+    const second = b.extras[j] as number;
+    const scale = Math.max(scaleOf(first), scaleOf(second));
+    const shown = Math.max(shownOf(first), shownOf(second));
+    const x = (a.numbers[i] as number) * (TENS[scale - scaleOf(first)] as number);
+    const y = (b.numbers[j] as number) * (TENS[scale - scaleOf(second)] as number);
+    const p = Math.abs(x);
+    const q = Math.abs(y);
+    if (p + q >= EXACT_LIMIT) return n;
+    const unit = TENS[scale] as number;
+    let words: number;
+    if ((x < 0 === y < 0) === sign > 0) {
+      words = wordsOfDigits(Math.max(intDigitsOf(first), intDigitsOf(second)));
+      if (words === 0 && firstWordOf(p, scale) + firstWordOf(q, scale) >= WORD_BASE - 1) words = 1;
+      else if (words === 1 && Math.floor(p / unit) + Math.floor(q / unit) >= WORD_BASE - 1) words = 2;
+    } else if (p === q) {
+      out.numbers[row] = 0;
+      out.extras[row] = ZERO_LAYOUT | (shown << 8);
+      continue;
+    } else words = wordsOfWhole(Math.floor(Math.max(p, q) / unit));
+    out.numbers[row] = x + sign * y;
+    out.extras[row] = layoutOf(scale, shown, words * WORD_DIGITS);
+  }
+  return rows.length;
 }
 
-/** Stores `a[i] * b[j]`. Returns false if that does not fit. */
-export function multiplyScaled(out: Decimals, row: number, a: Decimals, i: number, b: Decimals, j: number): boolean {
-  const first = a.extras[i] as number;
-  const second = b.extras[j] as number;
-  const x = a.numbers[i] as number;
-  const y = b.numbers[j] as number;
-  const product = x * y;
-  const scale = scaleOf(first) + scaleOf(second);
-  if (scale > SCALE_MAX || Math.abs(product) >= EXACT_LIMIT) return false;
-  if (product === 0 && x < 0 !== y < 0) {
-    out.numbers[row] = 0;
-    out.extras[row] = ZERO_LAYOUT;
-    return true;
+/** Stores `a * b`, like {@link addScaled}. */
+export function multiplyScaled(out: Column, a: Column, b: Column, rows: Int32Array, from: number): number {
+  for (let n = from; n < rows.length; n++) {
+    const row = rows[n] as number;
+    const i = row & a.mask;
+    const j = row & b.mask;
+    if (a.states[i] !== 0 || b.states[j] !== 0) return n;
+    out.states[row] = 0;
+    const first = a.extras[i] as number;
+    const second = b.extras[j] as number;
+    const x = a.numbers[i] as number;
+    const y = b.numbers[j] as number;
+    const product = x * y;
+    const scale = scaleOf(first) + scaleOf(second);
+    if (scale > SCALE_MAX || Math.abs(product) >= EXACT_LIMIT) return n;
+    if (product === 0 && x < 0 !== y < 0) {
+      out.numbers[row] = 0;
+      out.extras[row] = ZERO_LAYOUT;
+      continue;
+    }
+    const provided = wordsOfDigits(intDigitsOf(first) + intDigitsOf(second));
+    const words = Math.min(provided, Math.abs(product) < WORD_BASE * (TENS[scale] as number) ? 1 : 2);
+    const shown = Math.min(shownOf(first) + shownOf(second), FRAC_DIGITS_MAX);
+    out.numbers[row] = product;
+    out.extras[row] = layoutOf(scale, shown, words * WORD_DIGITS) | ((provided - words) << 24);
   }
-  const provided = wordsOf(intDigitsOf(first) + intDigitsOf(second));
-  const words = Math.min(provided, Math.abs(product) < WORD_BASE * (TENS[scale] as number) ? 1 : 2);
-  const shown = Math.min(shownOf(first) + shownOf(second), FRAC_DIGITS_MAX);
-  out.numbers[row] = product;
-  out.extras[row] = layoutOf(scale, shown, words * WORD_DIGITS) | ((provided - words) << 24);
-  return true;
+  return rows.length;
 }
 
 /** Stores a decimal as `fitDecimal` would. Returns false if that would round, overflow or not fit. */

@@ -14,7 +14,7 @@ import { checkLimit, Limits } from '@tessera/datum/limits';
 import { ROW_HEADER_BYTES, ROW_V2, RowV2, writeValueAsDatum } from '@tessera/datum/row-v2';
 import { memoryBytes } from '@tessera/datum/value-size';
 import { handleStart } from '../executors/table-keys.ts';
-import { type Decoder, decoderOf, IN_ROW } from './decode.ts';
+import { type Decoder, decoderOf, IN_ROW, type RunDecoder, runDecoderOf } from './decode.ts';
 import type { Slab } from './slab.ts';
 import { ROW_BYTES, Vector } from './vector.ts';
 
@@ -22,6 +22,7 @@ import { ROW_BYTES, Vector } from './vector.ts';
 const VALUE_UNITS = 6;
 const SKIP_UNITS = 4;
 const RUN_ROWS = 1024;
+const NO_SOURCES: readonly Uint8Array[] = [];
 
 /** The stored value that was located last: a datum flag or {@link IN_ROW}, and the bytes after the flag. */
 class Cell {
@@ -60,6 +61,7 @@ export const cell: Cell = new Cell();
 export class ScannedField {
   readonly type: FieldType;
   #decoder: Decoder | undefined;
+  #runDecoder: RunDecoder | undefined;
 
   constructor(type: FieldType) {
     this.type = type;
@@ -68,11 +70,17 @@ export class ScannedField {
   decoder(context: EvalContext): Decoder {
     return (this.#decoder ??= decoderOf(this.type, context));
   }
+
+  runDecoder(context: EvalContext): RunDecoder {
+    return (this.#runDecoder ??= runDecoderOf(this.type, this.decoder(context)));
+  }
 }
 
 // HOT
 export abstract class StoredColumn {
   readonly field: ScannedField;
+  /** The buffer of each row, if the column is stored in the rows of a table. */
+  protected rowSources: readonly Uint8Array[] = NO_SOURCES;
 
   constructor(field: ScannedField) {
     this.field = field;
@@ -97,8 +105,8 @@ export abstract class StoredColumn {
     }
   }
 
-  /** Decodes the rows in `[from, to)` while they need no {@link locate}, and returns the index of the first other one. */
-  protected decodeRun(_out: Vector, _rows: Int32Array, from: number, _to: number, _decoder: Decoder): number {
+  /** Locates `rows[from, to)` in {@link rowSources} for a {@link RunDecoder}, and returns the first index that it cannot. */
+  protected locateRun(_out: Vector, _rows: Int32Array, from: number, _to: number): number {
     return from;
   }
 
@@ -106,10 +114,13 @@ export abstract class StoredColumn {
   #decodeFrom(from: number, out: Vector, rows: Int32Array, decoder: Decoder, context: EvalContext): number {
     const { budget } = context;
     const isGeneral = Vector.boxesAll;
+    const runDecoder = this.field.runDecoder(context);
+    let located = from;
     for (let i = from; i < rows.length; i++) {
-      if (!isGeneral) {
+      if (!isGeneral && this.rowSources.length > 0) {
         const first = i;
-        i = this.decodeRun(out, rows, i, Math.min(rows.length, i + RUN_ROWS), decoder);
+        if (i >= located) located = this.locateRun(out, rows, i, Math.min(rows.length, i + RUN_ROWS));
+        if (i < located) i = runDecoder(out, this.rowSources, rows, i, located);
         if (budget.spend(VALUE_UNITS * (i - first)) || i === rows.length) return i;
       }
       const row = rows[i] as number;
@@ -194,12 +205,13 @@ export class RowColumn extends StoredColumn {
     super(field);
     this.#field = field;
     this.#values = values;
+    this.rowSources = values.sources;
     this.#keys = keys;
     this.#budget = budget;
   }
 
-  /** Decodes small rows of format 2 that have the column at the same index as the last one. */
-  protected override decodeRun(out: Vector, rows: Int32Array, from: number, to: number, decoder: Decoder): number {
+  /** Locates small rows of format 2 that have the column at the same index as the last one. */
+  protected override locateRun(out: Vector, rows: Int32Array, from: number, to: number): number {
     const { sources, starts, ends } = this.#values;
     const { guess, id } = this.#field;
     for (let i = from; i < to; i++) {
@@ -216,7 +228,9 @@ export class RowColumn extends StoredColumn {
       if (guess >= count || first > end) return i;
       const valueStart = guess === 0 ? first : first + u16leAt(bytes, offsets + 2 * guess - 2);
       const valueEnd = first + u16leAt(bytes, offsets + 2 * guess);
-      if (valueStart > valueEnd || valueEnd > end || !decoder(out, row, IN_ROW, bytes, valueStart, valueEnd)) return i;
+      if (valueStart > valueEnd || valueEnd > end) return i;
+      out.starts[row] = valueStart;
+      out.ends[row] = valueEnd;
     }
     return to;
   }

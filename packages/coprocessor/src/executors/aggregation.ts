@@ -25,7 +25,7 @@ const SOURCE_ROWS = 512;
 
 /** The work of finding the group of a row for each key, and of updating one state. */
 const KEY_UNITS = 8;
-const STATE_UNITS = 3;
+const STATE_UNITS = 8;
 
 export interface AggregationOptions {
   /** Whether rows with equal keys are consecutive. If so, a group is finished when the next one begins. */
@@ -153,6 +153,9 @@ export class Aggregation implements Executor {
     const { mask } = values;
     const groupOf = this.#keys.length > 0 ? this.#groupOf : undefined;
     for (let i = from; i < rows.length; i++) {
+      const next = states.addRun?.(groupOf, values, rows, i) ?? i;
+      if (next > i && (budget.spend(2 * (next - i)) || next === rows.length)) return next;
+      i = next;
       states.add(groupOf === undefined ? 0 : (groupOf[i] as number), values, (rows[i] as number) & mask, context);
       if (budget.spend(STATE_UNITS)) return i + 1;
     }

@@ -19,7 +19,7 @@ import { BOXED, NULL, ROW_BYTES, TYPED, Vector } from '../columns/vector.ts';
 import { functionNamed, functionOf } from '../functions/index.ts';
 import type { Batch } from './batch.ts';
 import { readColumnOffset, readConstant } from './constant.ts';
-import type { FunctionCall, FunctionDefinition, Kernel, Result, RowFunction } from './function.ts';
+import type { FunctionCall, FunctionDefinition, Kernel, LoopKernel, Result, RowFunction } from './function.ts';
 
 export interface Expression {
   readonly type: FieldType;
@@ -78,7 +78,7 @@ class Call implements Expression {
   readonly #run: RowFunction;
   /** The call, until its kernel has been prepared. */
   #unprepared: FunctionCall | undefined;
-  #kernel: Kernel | undefined;
+  #kernel: Kernel | LoopKernel | undefined;
   /** Whether the result is the same for all rows if the arguments are, and that result once it is known. */
   readonly #isFoldable: boolean;
   #folded: Vector | undefined;
@@ -126,7 +126,7 @@ class Call implements Expression {
     }
     if (this.#unprepared !== undefined) {
       const kernel = this.#definition.kernel?.(this.#unprepared);
-      this.#kernel = typeof kernel === 'object' ? yield* kernel : kernel;
+      this.#kernel = typeof kernel === 'object' && 'next' in kernel ? yield* kernel : kernel;
       this.#unprepared = undefined;
     }
     let argumentBytes = budget.scratchBytes - scratchBefore;
@@ -139,7 +139,10 @@ class Call implements Expression {
     const values: (Value | null)[] = vectors.map(() => null);
     for (let i = 0; i < rows.length; ) {
       if (kernel !== undefined) {
-        i = this.#runKernel(kernel, out, vectors, rows, i, budget);
+        i =
+          typeof kernel === 'function'
+            ? this.#runKernel(kernel, out, vectors, rows, i, budget)
+            : runLoop(kernel, out, vectors, rows, i, budget);
         if (i < 0) {
           i = ~i;
           yield;
@@ -215,6 +218,26 @@ class Call implements Expression {
     if (!takesNulls && values.includes(null)) return null;
     return values.length <= 2 ? run(context, values[0], values[1]) : run(context, ...values);
   }
+}
+
+/** Returns the same as `Call.#runKernel`. */
+function runLoop(
+  { loop }: LoopKernel,
+  out: Vector,
+  args: readonly Vector[],
+  rows: Int32Array,
+  from: number,
+  budget: Budget,
+): number {
+  const a = args[0] as Vector;
+  const b = args[1] as Vector;
+  let i = loop(out, a, b, rows, from);
+  for (; i < rows.length; i = loop(out, a, b, rows, i + 1)) {
+    const row = rows[i] as number;
+    if (((a.states[row & a.mask] as number) | (b.states[row & b.mask] as number)) !== NULL) break;
+    out.setNull(row);
+  }
+  return budget.spend(3 * (i - from)) && i > from ? ~i : i;
 }
 
 /** Boxes the arguments of one row and returns their size. */

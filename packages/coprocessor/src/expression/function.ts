@@ -76,7 +76,15 @@ export type Kernel = (
   args: readonly Vector[],
 ) => boolean;
 
-export type KernelFactory = (call: FunctionCall) => Kernel | undefined | Work<Kernel | undefined>;
+/**
+ * A kernel of two numbers that has its own loop, because a call for each row costs more than a cheap operation. It
+ * starts at `rows[from]`, and returns the index of the first row that is not typed or that it declines.
+ */
+export interface LoopKernel {
+  readonly loop: (out: Vector, a: Vector, b: Vector, rows: Int32Array, from: number) => number;
+}
+
+export type KernelFactory = (call: FunctionCall) => Kernel | LoopKernel | undefined | Work<Kernel | undefined>;
 
 export function withKernel(definition: FunctionDefinition, kernel: KernelFactory): FunctionDefinition {
   return { ...definition, kernel };

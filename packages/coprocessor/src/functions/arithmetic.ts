@@ -75,18 +75,18 @@ export const arithmeticFunctions: FunctionTable = {
 
   PlusDecimal: withKernel(
     define(['Decimal', 'Decimal'], 'Decimal', (_, a, b) => exactly(addDecimals(a, b))),
-    () => (out, row, a, i, b, j) => addScaled(out, row, a, i, b, j, 1),
+    () => ({ loop: (out, a, b, rows, from) => addScaled(out, a, b, rows, from, 1) }),
   ),
   MinusDecimal: withKernel(
     define(['Decimal', 'Decimal'], 'Decimal', (_, a, b) => exactly(subtractDecimals(a, b))),
-    () => (out, row, a, i, b, j) => addScaled(out, row, a, i, b, j, -1),
+    () => ({ loop: (out, a, b, rows, from) => addScaled(out, a, b, rows, from, -1) }),
   ),
   MultiplyDecimal: withKernel(
     define(['Decimal', 'Decimal'], 'Decimal', (_, a, b) => {
       const product = multiplyDecimals(a, b);
       return product.loss === 'truncated' ? product.value : exactly(product);
     }),
-    () => multiplyScaled,
+    () => ({ loop: multiplyScaled }),
   ),
   DivideDecimal: define(['Decimal', 'Decimal'], 'Decimal', divide),
   ModDecimal: define(['Decimal', 'Decimal'], 'Decimal', (context, a, b) => {

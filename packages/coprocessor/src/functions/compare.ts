@@ -4,7 +4,7 @@ import type { EvalType, FieldType } from '@tessera/datum/field-type';
 import type { Value } from '@tessera/datum/value';
 import { comparePairs, type RowOrder, typedOrderOf } from '../columns/row-order.ts';
 import { compareScaled } from '../columns/scaled-decimal.ts';
-import { NULL } from '../columns/vector.ts';
+import { NULL, TYPED, type Vector } from '../columns/vector.ts';
 import {
   bound,
   boundWithNulls,
@@ -35,6 +35,29 @@ const holds = (orders: number, order: number): boolean =>
 const typedOrder = (type: EvalType, { args, returns }: FunctionCall): RowOrder | undefined =>
   typedOrderOf(type, type === 'Bytes' ? returns : (args[0] as FieldType), args[1] as FieldType);
 
+// HOT: the most common orders have loops of their own, so that V8 inlines them.
+function comparePairRows(out: Vector, a: Vector, b: Vector, rows: Int32Array, from: number, orders: number): number {
+  for (let n = from; n < rows.length; n++) {
+    const row = rows[n] as number;
+    const i = row & a.mask;
+    const j = row & b.mask;
+    if (((a.states[i] as number) | (b.states[j] as number)) !== TYPED) return n;
+    out.setNumber(row, (orders >> (1 + Math.sign(comparePairs(a, i, b, j)))) & 1);
+  }
+  return rows.length;
+}
+
+function compareDecimalRows(out: Vector, a: Vector, b: Vector, rows: Int32Array, from: number, orders: number): number {
+  for (let n = from; n < rows.length; n++) {
+    const row = rows[n] as number;
+    const i = row & a.mask;
+    const j = row & b.mask;
+    if (((a.states[i] as number) | (b.states[j] as number)) !== TYPED) return n;
+    out.setNumber(row, (orders >> (1 + Math.sign(compareScaled(a, i, b, j)))) & 1);
+  }
+  return rows.length;
+}
+
 function comparison(type: EvalType, orders: number): FunctionDefinition {
   return withKernel(
     bound([type, type], 'Int', (call: FunctionCall) => {
@@ -43,11 +66,11 @@ function comparison(type: EvalType, orders: number): FunctionDefinition {
     }),
     (call) => {
       const order = typedOrder(type, call);
-      // The most common orders have kernels of their own, so that V8 inlines them.
+
       if (order === comparePairs)
-        return (out, row, a, i, b, j) => out.setTruth(row, holds(orders, comparePairs(a, i, b, j)));
+        return { loop: (out, a, b, rows, from) => comparePairRows(out, a, b, rows, from, orders) };
       if (order === compareScaled)
-        return (out, row, a, i, b, j) => out.setTruth(row, holds(orders, compareScaled(a, i, b, j)));
+        return { loop: (out, a, b, rows, from) => compareDecimalRows(out, a, b, rows, from, orders) };
       return order && ((out, row, a, i, b, j) => out.setTruth(row, holds(orders, order(a, i, b, j))));
     },
   );
