@@ -95,7 +95,9 @@ export class Budget {
     } catch {
       return false;
     }
-    this.#reservedBytes = neededBytes;
+    // The memory was only probed, so other requests may have it until it is needed.
+    this.#reservedBytes = Number.NEGATIVE_INFINITY;
+    this.#check();
     return true;
   }
 

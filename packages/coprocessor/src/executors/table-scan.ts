@@ -50,13 +50,14 @@ export class TableScan extends Scan {
     );
     this.#reader = reader;
     const hasIntHandle = columns.some(({ pkHandle }) => pkHandle === true);
+    const keyIndexes = new Map(hasIntHandle ? [] : primaryColumnIds.map((id, i) => [id, i]));
     const sources = columns.map(({ columnId: id = 0, pkHandle, defaultVal }, offset): Source => {
       if (used?.has(offset) === false) return 'unused';
       if (pkHandle === true) return 'handle';
       if (id === PHYSICAL_TABLE_ID) return 'tableId';
       if (id === COMMIT_TS) return 'commitTs';
       const missing = defaultVal?.length ? defaultVal : undefined;
-      const keyIndex = hasIntHandle ? -1 : primaryColumnIds.indexOf(id);
+      const keyIndex = keyIndexes.get(id) ?? -1;
       return new RowField(this.schema[offset] as FieldType, { id, offset, missing, keyIndex });
     });
     this.#sources = sources;
