@@ -229,7 +229,7 @@ export async function run(wanted: readonly string[]): Promise<Row[]> {
         { name, operations, run: () => execute(snapshot, one) },
         { name: 'scan', operations, run: () => iterate(snapshot, one) },
       ],
-      { count: 3, ms: 60 },
+      { count: 7, ms: 300 },
     );
     return row(name, ours as Row['ours'], 'the scan alone', scan as Row['ours']);
   });
