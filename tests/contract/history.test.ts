@@ -555,3 +555,22 @@ test('log backup: a flush passes the transaction of a crashed client, whose lock
     const ts = await now(source);
     assert.ok((await flushLog(source.client())).checkpoint >= ts);
   }));
+
+test('history: a log has a range deletion although TiDB has advanced its checkpoint past it first', () =>
+  simulate(async (simulation, open) => {
+    const source = await open('V1');
+    const client = source.plainClient;
+    const [log, full] = [simulation.newLocation('log'), simulation.newLocation('full')];
+    await startLog(client, { ...log, name: 'log' });
+    await put(source, { a: '1', b: '2' });
+    await backup(client, full);
+    await flushLog(client);
+    await client.deleteRange('a', 'b');
+    const ts = await now(source);
+    const value = Buffer.alloc(8);
+    value.writeBigUInt64BE(ts);
+    await client.pd.call(MetaStorage.Put, { key: utf8('/tidb/br-stream/checkpoint/log/central_global'), value });
+    assert.ok(must((await logTasks(client))[0], 'the log runs').checkpoint < ts, 'the storage has not reached it');
+    await stopLog(client);
+    assert.deepEqual(await restored(open, { backups: [full], log, to: ts }), { b: '2' });
+  }));

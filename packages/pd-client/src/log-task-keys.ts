@@ -1,7 +1,7 @@
 /** The keys of a log backup task, which commands and stores change with etcd transactions that every PD serves. */
 
 import { fromLatin1 } from '@tessera/base';
-import { PD_KEYS } from '@tessera/codec';
+import { laterTs, PD_KEYS } from '@tessera/codec';
 import { Compare_CompareTarget, type CompareInit, KV, type RequestOpInit } from '@tessera/proto/etcdserverpb';
 import type { PdClient } from './pd-client.ts';
 
@@ -48,4 +48,26 @@ export function putLogKey(path: string, value: Uint8Array): RequestOpInit {
 /** Marks the times after `afterTs` as uncertain, until the backup schedule has accounted for a range deletion. */
 export function uncertainTimesRecord(afterTs: bigint, endTs: bigint): { readonly key: Uint8Array } {
   return { key: fromLatin1(`${PD_KEYS.uncertainTimes}${afterTs}-${endTs}`) };
+}
+
+/**
+ * Returns the checkpoints of a task from its keys, whose paths are relative to the prefix of log backups.
+ *
+ * All regions have flushed up to `flushedTs`, which TiDB advances too. Only a store advances `storedTs`, after it has
+ * written the checkpoint and the records that a restore needs to the storage. It is undefined until a store has done so.
+ */
+export function checkpointsOf(
+  values: Iterable<readonly [path: string, value: Uint8Array]>,
+  name: string,
+  startTs: bigint,
+): { readonly flushedTs: bigint; readonly storedTs: bigint | undefined } {
+  let flushedTs = startTs;
+  let storedTs: bigint | undefined;
+  for (const [path, value] of values) {
+    if (value.length !== 8) continue;
+    const ts = Buffer.from(value).readBigUInt64BE();
+    if (path === `checkpoint/${name}/central_global`) flushedTs = laterTs(flushedTs, ts);
+    else if (path.startsWith(`storage-checkpoint/${name}/`)) storedTs = laterTs(storedTs ?? startTs, ts);
+  }
+  return { flushedTs, storedTs };
 }

@@ -13,7 +13,7 @@
 
 import { fromUtf8 } from '@tessera/base';
 import { PD_KEYS, physicalMsOf } from '@tessera/codec';
-import { LOG_FORKED, SCHEDULE_TASK } from '@tessera/pd-client/log-task-keys';
+import { checkpointsOf, LOG_FORKED, SCHEDULE_TASK } from '@tessera/pd-client/log-task-keys';
 import { type StorageBackend, StreamBackupError, StreamBackupTaskInfo } from '@tessera/proto/backup';
 
 /** The prefixes of all keys that {@link backupStatusOf} reads. */
@@ -93,13 +93,13 @@ export function logTasksOf(keys: BackupKeys): LogTaskState[] {
   return under('info/').map(([key, value]) => {
     const name = key.slice(`${PD_KEYS.logBackup}info/`.length);
     const { startTs, storage: place } = StreamBackupTaskInfo.decode(value);
-    const known = keys.get(`${PD_KEYS.logBackup}checkpoint/${name}/central_global`);
-    const checkpoint = known?.length === 8 ? Buffer.from(known).readBigUInt64BE() : 0n;
+    const paths = under('').map(([path, bytes]) => [path.slice(PD_KEYS.logBackup.length), bytes] as const);
+    const { flushedTs, storedTs } = checkpointsOf(paths, name, startTs);
     const reported = under(`last-error/${name}/`).map(([, bytes]) => StreamBackupError.decode(bytes));
     const errors = reported.map(({ storeId, errorMessage: message, happenAt: atMs }) => ({ storeId, message, atMs }));
     const hasForked = reported.some(({ errorCode }) => errorCode === LOG_FORKED);
     const paused = keys.has(`${PD_KEYS.logBackup}pause/${name}`);
-    return { name, place, startTs, paused, hasForked, errors, checkpoint: checkpoint > startTs ? checkpoint : startTs };
+    return { name, place, startTs, paused, hasForked, errors, checkpoint: storedTs ?? flushedTs };
   });
 }
 

@@ -4,8 +4,9 @@
  * safe point at it. The progress by key (covered.ts) is only in memory, so a store that takes over starts at the
  * checkpoint.
  *
- * TiDB's checkpoint advancer does the same. Both only ever move the checkpoint forward. Every checkpoint that this file
- * requests or saves names its task, so that a store which learns late of a replacement cannot mix up the two.
+ * TiDB's checkpoint advancer moves the checkpoint in PD too, but writes nothing to the storage. The records that a restore
+ * needs therefore continue from the stores' own checkpoint (`storedTs`). Every checkpoint that this file requests or saves
+ * names its task, so that a store which learns late of a replacement cannot mix up the two.
  */
 import { hash } from 'node:crypto';
 import {
@@ -19,6 +20,7 @@ import {
   type Logger,
   utf8,
 } from '@tessera/base';
+import { laterTs } from '@tessera/codec';
 import type { Clock, Disk, Timer } from '@tessera/env';
 import { openStorage, StorageError, writeLogCheckpoint } from '@tessera/external-storage';
 import type { GrpcClient } from '@tessera/grpc';
@@ -150,19 +152,17 @@ export class Checkpoints {
 
   async #advance(task: LogTask): Promise<void> {
     const { pd, journal, store, disk, clock } = this.#options;
+    const { storedTs = task.checkpoint } = task;
+    if (task.storedTs === undefined) await saveCheckpoint(pd, task, store.storeId, storedTs);
     const flushedTs = (task.paused ? undefined : await this.#least(task)) ?? 0n;
-    const least = flushedTs > task.checkpoint ? await this.#copyDeletions(task, flushedTs) : 0n;
+    const least = flushedTs > storedTs ? await this.#copyDeletions(task, storedTs, flushedTs) : 0n;
     assert(least <= flushedTs, 'the checkpoint never passes what all regions have flushed');
-    const isNews = least > task.checkpoint;
-    await this.#holdGarbage(task.name, isNews ? least : task.checkpoint);
-    if (!isNews) return;
+    await this.#holdGarbage(task.name, laterTs(least, task.checkpoint));
+    if (least <= storedTs) return;
     const storage = openStorage({ disk, clock }, task.info.storage);
     // A restore must not combine this log with a backup from another timeline.
-    const isFirst = task.checkpoint <= task.info.startTs;
-    for (const restart of await (isFirst
-      ? journal.timelineSince(task.checkpoint)
-      : journal.restartsSince(task.checkpoint)))
-      await storage.write(LOG_RESTARTS + restartName(restart), EMPTY_BYTES);
+    const restarts = storedTs <= task.info.startTs ? journal.timelineSince(storedTs) : journal.restartsSince(storedTs);
+    for (const restart of await restarts) await storage.write(LOG_RESTARTS + restartName(restart), EMPTY_BYTES);
     if (this.#options.hasKeyspaces) {
       // A restore needs the names of the keyspaces that were created after its backup.
       const keyspaces = JSON.stringify(await listKeyspaces(pd));
@@ -172,10 +172,7 @@ export class Checkpoints {
     // TiDB cannot use or drop a resource group that its schema has and PD lacks.
     const pdKeys = JSON.stringify(await readGroupsAndLabels(pd, pd.clusterId));
     if (pdKeys !== this.#savedPdKeys) {
-      await storage.write(
-        `v1/pd-keys/${least}-${task.checkpoint}-${hash('sha256', pdKeys).slice(0, 16)}.json`,
-        utf8(pdKeys),
-      );
+      await storage.write(`v1/pd-keys/${least}-${storedTs}-${hash('sha256', pdKeys).slice(0, 16)}.json`, utf8(pdKeys));
     }
     this.#savedPdKeys = pdKeys;
     await writeLogCheckpoint(storage, store.storeId, least);
@@ -187,9 +184,9 @@ export class Checkpoints {
    * journal is read after `flushedTs` was determined, so it lists every deletion that can have affected the log up to
    * there.
    */
-  async #copyDeletions(task: LogTask, flushedTs: bigint): Promise<bigint> {
+  async #copyDeletions(task: LogTask, storedTs: bigint, flushedTs: bigint): Promise<bigint> {
     const { pd, journal, backup } = this.#options;
-    const deletions = await journal.deletions.since(task.checkpoint);
+    const deletions = await journal.deletions.since(storedTs);
     const copied = new Set<string>();
     const fresh: RangeDeletion[] = [];
     let checkpoint = flushedTs;

@@ -13,7 +13,7 @@
 import { equalBytes, fromLatin1, ignoreFault, latin1, rangesOverlap } from '@tessera/base';
 import { PD_KEYS } from '@tessera/codec';
 import type { PdClient } from '@tessera/pd-client';
-import { changeLogTask, type LogTaskIdentity, putLogKey } from '@tessera/pd-client/log-task-keys';
+import { changeLogTask, checkpointsOf, type LogTaskIdentity, putLogKey } from '@tessera/pd-client/log-task-keys';
 import { StreamBackupError, StreamBackupTaskInfo } from '@tessera/proto/backup';
 import type { Region } from '@tessera/proto/metapb';
 
@@ -23,6 +23,8 @@ export interface LogTask extends LogTaskIdentity {
   readonly paused: boolean;
   /** Every commit up to this timestamp is in the task's storage. */
   readonly checkpoint: bigint;
+  /** The checkpoint that a store has last saved in the storage. It lags behind if TiDB advances `checkpoint`. */
+  readonly storedTs: bigint | undefined;
 }
 
 interface Pair {
@@ -45,22 +47,23 @@ export function tasksOf(pairs: readonly Pair[]): LogTask[] {
     for (const [key, endKey] of byKey) {
       if (key.startsWith(prefix)) ranges.push({ startKey: fromLatin1(key.slice(prefix.length)), endKey });
     }
-    const known = byKey.get(`checkpoint/${name}/central_global`);
-    const checkpoint = known?.length === 8 ? new DataView(known.slice().buffer).getBigUint64(0) : 0n;
+    const { flushedTs, storedTs } = checkpointsOf(byKey, name, info.startTs);
     tasks.push({
       id,
       name,
       info,
       ranges,
       paused: byKey.has(`pause/${name}`),
-      checkpoint: checkpoint > info.startTs ? checkpoint : info.startTs,
+      checkpoint: flushedTs,
+      storedTs,
     });
   }
   return tasks.sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
 export function saveCheckpoint(pd: PdClient, task: LogTask, storeId: number, ts: bigint): Promise<boolean> {
-  const keys = [`checkpoint/${task.name}/central_global`, `storage-checkpoint/${task.name}/${storeId}`];
+  const keys = [`storage-checkpoint/${task.name}/${storeId}`];
+  if (ts > task.checkpoint) keys.push(`checkpoint/${task.name}/central_global`);
   return changeLogTask(
     pd,
     task,
