@@ -1,0 +1,79 @@
+/** A TiDB server from `TIDB_BIN`, and BR from `BR_BIN`, on a cluster of real processes on the loopback interface. */
+import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { type Connection, type ConnectionOptions, createConnection } from 'mysql2/promise';
+import { Cluster, pause, unusedPort } from '../support/cluster.ts';
+
+const START_MS = 300_000;
+
+export interface TidbOptions {
+  readonly directory: string;
+  readonly stores: number;
+  readonly storeConfig?: string;
+  /** TiDB's configuration as TOML. */
+  readonly config?: string;
+  readonly workingDirectory?: string;
+}
+
+export interface Tidb extends AsyncDisposable {
+  readonly cluster: Cluster;
+  readonly directory: string;
+  connect(options?: ConnectionOptions): Promise<Connection>;
+  /** Runs statements in a new session, and returns the rows of the last one. */
+  sql(...statements: readonly string[]): Promise<unknown[][]>;
+  /** Resolves with BR's output, and rejects if it fails. */
+  br(...args: readonly string[]): Promise<string>;
+}
+
+/** The suites expect this time zone. No program may ask a cloud's metadata service for credentials. */
+const env = { ...process.env, TZ: 'Asia/Shanghai', AWS_EC2_METADATA_DISABLED: 'true' };
+
+export async function startTidb(options: TidbOptions): Promise<Tidb> {
+  const { directory, stores, storeConfig = '', config = '', workingDirectory = directory } = options;
+  await using stack = new AsyncDisposableStack();
+  mkdirSync(directory, { recursive: true });
+  const cluster = await Cluster.start({ directory, stores, storeConfig, status: true });
+  stack.defer(() => cluster.stop());
+  const [port, status] = [await unusedPort(), await unusedPort()];
+  const [configFile, logFile] = [join(directory, 'tidb.toml'), join(directory, 'tidb.log')];
+  writeFileSync(configFile, `temp-dir = "${directory}/temp"\nsocket = ""\n${config}`);
+  const args = [
+    ...['-host', '127.0.0.1', '-advertise-address', '127.0.0.1', '-P', `${port}`],
+    ...['-status-host', '127.0.0.1', '-status', `${status}`, '-store', 'tikv', '-path', cluster.pd.address],
+    ...['-config', configFile, '-log-file', logFile, '-log-slow-query', join(directory, 'slow.log')],
+  ];
+  const child = spawn(process.env['TIDB_BIN'] ?? '', args, { cwd: workingDirectory, env, stdio: 'ignore' });
+  await once(child, 'spawn');
+  const exited = once(child, 'exit');
+  process.once('exit', () => child.kill('SIGKILL'));
+  stack.defer(async () => void (child.kill('SIGKILL') && (await exited)));
+
+  const connect = (more: ConnectionOptions = {}): Promise<Connection> =>
+    createConnection({ host: '127.0.0.1', port, user: 'root', database: 'test', rowsAsArray: true, ...more });
+  const sql = async (...statements: readonly string[]): Promise<unknown[][]> => {
+    const session = await connect({ supportBigNumbers: true });
+    try {
+      let rows: unknown;
+      for (const statement of statements) [rows] = await session.query(statement);
+      return Array.isArray(rows) ? rows : [];
+    } finally {
+      session.destroy();
+    }
+  };
+  const br = async (...words: readonly string[]): Promise<string> => {
+    const all = [...words, '--pd', cluster.pd.address, '--log-file', join(directory, 'br.log')];
+    const { stdout, stderr } = await promisify(execFile)(process.env['BR_BIN'] ?? '', all, { cwd: directory, env });
+    return stdout + stderr;
+  };
+  const endMs = performance.now() + START_MS;
+  while ((await sql('select 1').catch(() => undefined)) === undefined) {
+    if (child.exitCode !== null || performance.now() > endMs)
+      throw new Error(`TiDB did not start: ${readFileSync(logFile, 'utf8').slice(-2000)}`);
+    await pause(500);
+  }
+  const running = stack.move();
+  return { cluster, directory, connect, sql, br, [Symbol.asyncDispose]: () => running.disposeAsync() };
+}
