@@ -1,7 +1,7 @@
 /** Runs the workload through Tessera's client, as an application would. */
 import { fromUtf8 } from '@tessera/base';
 import { type Client, ClientError, UndeterminedError } from '@tessera/client';
-import { RegionCall } from '../../packages/client/src/routing/call.ts';
+import { RegionCall } from '@tessera/client/testing/region-call';
 import { type Answer, REFUSED, type SimKv, UNKNOWN, type WriteMode } from './kv.ts';
 
 // The client does not report its attempts, so they are observed where it prepares them. A signal identifies the write.

@@ -1,7 +1,7 @@
 /** What a copy covers: the data sets of the source, for which it creates the keyspaces in the target. */
 
-import { detectStorageApi } from '@tessera/client/api-version';
 import type { Client } from '@tessera/client';
+import { detectStorageApi } from '@tessera/client/api-version';
 import type { RawApi } from '@tessera/codec';
 import type { KeyspaceInfo } from '@tessera/pd-client';
 import { BackupError } from '../common/backup-error.ts';

@@ -64,7 +64,7 @@ function flagsOf(command: Command): CopyFlags {
 async function runCopy(from: string, to: string, mode: CopyMode, flags: CopyFlags): Promise<void> {
   const signal = stopOnSignal('run the same command again to resume; the target stays read-only until then');
   const { copy } = await import('@tessera/backup/copy');
-const { detectStorageApi } = await import('@tessera/client/api-version');
+  const { detectStorageApi } = await import('@tessera/client/api-version');
   const [sourceLocation, targetLocation] = [await locate(from), await locate(to)];
   await using source = await sourceLocation.open({ signal, storeConfigFile: flags.storeConfig });
   const apiOfNew = mode === 'cutover' ? undefined : (): Promise<string> => detectStorageApi(source);

@@ -221,10 +221,10 @@ test('table: types follow from the definition', async () => {
   // @ts-expect-error texts only
   places.where({ open: { like: '%' } });
   // @ts-expect-error a column without numbers
-  await assert.rejects(places.sum('country'));
+  await assert.rejects(places.sum('country'), { code: 'Client:InvalidArgument' });
   // @ts-expect-error one value for a key of two
-  await assert.rejects(places.get('NO'));
+  await assert.rejects(places.get('NO'), { code: 'Client:InvalidArgument' });
   // @ts-expect-error a column is missing
-  await assert.rejects(places.insert({ country: 'NO', code: 2n }));
+  await assert.rejects(places.insert({ country: 'NO', code: 2n }), { code: 'Client:InvalidArgument' });
   await cluster.stop();
 });

@@ -322,7 +322,7 @@ test('boot: startup fails after the configured attempts, or when it is cancelled
     const starting = cluster.startStore({}, { signal: abort.signal });
     await settle();
     abort.abort(new Error('enough'));
-    await assert.rejects(cluster.withTime(starting));
+    await assert.rejects(cluster.withTime(starting), /connect to PD: aborted/);
     await cluster.startPd();
     await cluster.startStore();
   }));
