@@ -24,7 +24,15 @@ test('log backup: the checkpoint advances although every round has a new region 
   const info = StreamBackupTaskInfo.decode(StreamBackupTaskInfo.encode({ startTs: 10n, storage: storageOf('/log') }));
   const ranges = [{ startKey: EMPTY_BYTES, endKey: EMPTY_BYTES }];
   const backup = {
-    task: { id: 1, name: 'log', info, ranges, paused: false, checkpoint: 10n } satisfies LogTask as LogTask,
+    task: {
+      id: 1,
+      name: 'log',
+      info,
+      ranges,
+      paused: false,
+      checkpoint: 10n,
+      storedTs: 10n,
+    } satisfies LogTask as LogTask,
   };
   let isAway = false;
   const deletions: RangeDeletion[] = [];
@@ -40,7 +48,11 @@ test('log backup: the checkpoint advances although every round has a new region 
       writeDeletions: async (_: LogTask, fresh: readonly RangeDeletion[]) =>
         void copied.push(...fresh.map(({ ts }) => ts)),
     }),
-    journal: { deletions: { since: async () => deletions }, restartsSince: async () => [] },
+    journal: {
+      deletions: { since: async () => deletions },
+      restartsSince: async () => [],
+      timelineSince: async () => [],
+    },
     pd: {
       scanRegions: async () =>
         regions.map((region, i) => ({ region, leader: { storeId: i === 0 ? HERE : ELSEWHERE } })),
@@ -51,7 +63,8 @@ test('log backup: the checkpoint advances although every round has a new region 
         const succeeded = compare[0]?.targetUnion?.value === backup.task.id;
         const { key, value } = must(success[0]?.request, 'a write').value as PutRequest;
         assert.match(latin1(key), /checkpoint/);
-        if (succeeded) backup.task = { ...backup.task, checkpoint: Buffer.from(value).readBigUInt64BE() };
+        const ts = Buffer.from(value).readBigUInt64BE();
+        if (succeeded) backup.task = { ...backup.task, checkpoint: ts, storedTs: ts };
         return { succeeded };
       },
     },
@@ -82,7 +95,7 @@ test('log backup: the checkpoint advances although every round has a new region 
   assert.deepEqual([await round(90n, 90n), await round(95n, 95n), copied], [90n, 95n, [66n]]);
   // The task is restarted with the same timestamp in another storage, which is still empty.
   const elsewhere = Object.assign(new StreamBackupTaskInfo(), info, { storage: storageOf('/other') });
-  backup.task = { ...backup.task, id: 2, info: elsewhere, checkpoint: 10n };
+  backup.task = { ...backup.task, id: 2, info: elsewhere, checkpoint: 10n, storedTs: 10n };
   assert.equal(await round(0n, 0n), 10n);
   // The result of a round during which the task is replaced does not apply to the new task.
   parts.pd.updateServiceGcSafePoint = async () => {

@@ -15,7 +15,7 @@ const ignore = (): void => undefined;
 function taskIn(path: string, id: number): LogTask {
   const info = StreamBackupTaskInfo.decode(StreamBackupTaskInfo.encode({ startTs: 10n, storage: storageOf(path) }));
   const ranges = [{ startKey: EMPTY_BYTES, endKey: EMPTY_BYTES }];
-  return { id, name: 'log', info, ranges, paused: false, checkpoint: 10n };
+  return { id, name: 'log', info, ranges, paused: false, checkpoint: 10n, storedTs: 10n };
 }
 
 /** A store that leads one region, which has one commit. */
