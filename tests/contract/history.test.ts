@@ -349,6 +349,29 @@ test('history: after a fork a schedule starts a new timeline, and both remain re
     await assert.rejects(restored(open, { backups: [root], to: checkpoint + 1n }), /The next restorable time is/);
   }));
 
+test('history: a restore from a schedule warns of a time that two timelines have', () =>
+  simulate(async (simulation, open) => {
+    const source = await open('V1', {}, 1);
+    const root = simulation.newLocation('schedule');
+    await runScheduleNow(simulation, source, { ...root, ...PERIODS });
+    const { checkpoint: sharedTs } = await flushLog(source.client());
+    const copy = source.coldCopy();
+    const ahead = composeTimestamp(physicalMsOf(sharedTs) + 15_000, 0);
+    assert.ok(await source.post('admin/reset-ts', { tso: `${ahead}` }));
+    await put(source, { a: 'old' });
+    await flushLog(source.client());
+    await source.putBack(copy);
+    await put(source, { a: 'new' });
+    const overlapTs = await now(source);
+    await simulation.sleep(40_000);
+    const { checkpoint: laterTs } = await flushLog(source.client());
+    const warningsAt = async (to: bigint): Promise<string> =>
+      `${(await resolveSchedule<Parameters<typeof restoreChain>[1]>({ backups: [root], to })).warnings}`;
+    assert.match(await warningsAt(overlapTs), /both have this time/);
+    assert.deepEqual([await warningsAt(sharedTs), await warningsAt(laterTs)], ['', '']);
+    assert.deepEqual(await restored(open, { backups: [root] }), { a: 'new' });
+  }));
+
 test('history: a schedule starts a third log if the cluster returns to the timeline that was undone', () =>
   simulate(async (simulation, open) => {
     const source = await open('V1', {}, 1);

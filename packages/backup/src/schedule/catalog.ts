@@ -125,7 +125,23 @@ export async function resolveSchedule<T extends ChainOptions>(options: T): Promi
     throw new BackupError('Backup:Refused', `${storage.url} ${text}: "tessera list" shows its backups`);
   }
   const warnings = catalog.unreadable.map(({ name, flaw }) => `${storage.url}/${name} was not used: ${flaw}`);
+  const timelines = to === undefined ? [] : timelinesAt(catalog, to);
+  if (timelines.length > 1) {
+    const text = `the timelines of ${timelines.join(' and ')} both have this time, because the earlier one had a faster clock`;
+    const advice = 'To choose one, name a full backup and pass its log with --log';
+    warnings.push(`${text}. This is the state of ${(first.log ?? first.backups[0])?.storage.url}. ${advice}`);
+  }
   return { ...options, ...first, fallbacks, warnings, schedule: root };
+}
+
+/** Returns a log of each timeline that had begun at the timestamp, and that is not known to have ended before it. */
+function timelinesAt(catalog: Catalog, ts: bigint): string[] {
+  const byStart = new Map<number, string>();
+  for (const log of catalog.logs) {
+    const start = log.manifest.restarts.findLast(({ endTs }) => endTs <= ts);
+    if (start !== undefined && !hasEndedBefore(catalog, log, ts)) byStart.set(start.startId, log.name);
+  }
+  return [...byStart.values()];
 }
 
 /** Whether the log will never reach a timestamp, because another one has replaced it. */
