@@ -52,12 +52,13 @@ async function prepare(cluster: Cluster): Promise<Client> {
   return client;
 }
 
-/** Sends the load until `endMs`, whatever the latency is. Returns the share of the requests that failed. */
+/** Sends the load until `endMs`, whatever the latency is. Returns the share that failed after the warm-up. */
 async function drive({ raw }: Client, load: RegionLoad, startMs: number, endMs: number): Promise<number> {
   const owed = new Array<number>(REGIONS).fill(0);
   let [sent, failed] = [0, 0];
   for (let atMs = startMs; atMs < endMs; atMs += BURST_MS) {
     await pause(atMs - performance.now());
+    if (atMs - startMs < WARM_UP_MS) [sent, failed] = [0, 0];
     for (const [region, rate] of ratesAt(load, atMs - startMs).entries()) {
       let due = (owed[region] ?? 0) + (rate * BURST_MS) / 1000;
       for (; due >= 1; due--, sent++) raw.get(keyOf(region)).catch(() => failed++);
