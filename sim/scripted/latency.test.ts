@@ -60,7 +60,9 @@ after(() => cluster.close());
 
 for (const { roundTripMs, syncMs, callers } of CONDITIONS) {
   const condition = `round trips of ${roundTripMs} ms and syncs of ${syncMs} ms`;
-  test(`latency: with ${condition}, commits take at most 1.25 times their floor, and throughput grows`, async (t) => {
+  // At most three writes of a raft log overlap, so a commit can wait for a third of a sync. Round trips hide that.
+  const ratioMax = roundTripMs === 0 ? 4 / 3 : 1.25;
+  test(`latency: with ${condition}, commits take at most ${ratioMax.toFixed(2)} times their floor, and throughput grows`, async (t) => {
     cluster.setLatency(roundTripMs, syncMs);
     const floorMs = COMMIT_ROUND_TRIPS * roundTripMs + syncMs + loopbackMs;
     // The stores notice the new latency within seconds.
@@ -72,7 +74,7 @@ for (const { roundTripMs, syncMs, callers } of CONDITIONS) {
         const { p50Ms, perMs } = await measure(regions, count, floorMs);
         const result = `${count} callers on ${regions} regions: ${(p50Ms / floorMs).toFixed(2)} times the floor`;
         t.diagnostic(result);
-        assert.ok(p50Ms <= 1.25 * floorMs, result);
+        assert.ok(p50Ms <= ratioMax * floorMs, result);
         assert.ok(perMs > 1.5 * previousPerMs, `${count} callers commit ${perMs} per ms, and fewer ${previousPerMs}`);
         previousPerMs = perMs;
       }

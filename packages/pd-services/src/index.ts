@@ -1,6 +1,7 @@
 /** A PD member of a cluster, with all its services. */
 import type { Env } from '@tessera/env';
-import { MANAGEMENT, type Pd, type PdConfig, type PdOptions } from '@tessera/pd';
+import type { Pd, PdConfig, PdOptions } from '@tessera/pd';
+import { MANAGEMENT } from '@tessera/pd/management';
 import { assemblePd } from './assemble.ts';
 
 /**

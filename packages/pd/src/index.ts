@@ -13,7 +13,6 @@ export {
   unkeptPromisesOf,
 } from './config/config.ts';
 export { CONFIG_KEYS, type ConfigKey, type PdConfig } from './config/items.ts';
-export { MANAGEMENT } from './management.ts';
 export type { PdObserver } from './observer.ts';
 export type { Pd, PdOptions } from './pd-api.ts';
 export { Router } from './port/router.ts';
