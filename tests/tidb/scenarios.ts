@@ -14,7 +14,7 @@ async function now({ sql }: Tidb): Promise<bigint> {
   return BigInt(`${(await sql('begin', 'select @@tidb_current_ts'))[0]?.[0]}`);
 }
 
-/** Every subcommand of `br log`, and a point-in-time restore across schema changes and a pause. */
+/** `br log` from its start to its stop, and a point-in-time restore across schema changes and a pause. */
 async function logBackup(tidb: Tidb): Promise<void> {
   const { sql, br, cluster, directory } = tidb;
   const [log, full] = [`local://${directory}/log`, `local://${directory}/full`];
