@@ -17,7 +17,13 @@ import { pathToFileURL } from 'node:url';
 import { filesMatching, ROOT } from './house.ts';
 
 /** Tests that start whole stores or real processes, run the simulator, or inject crashes. */
-const SLOW_TIER = ['{tests,sim,examples,tools}/**/*.test.ts', 'packages/{cli,embedded,kv,store}/**/*.test.ts'];
+const SLOW_TIER = [
+  '{tests,sim,examples,tools}/**/*.test.ts',
+  'packages/{cli,embedded,kv,store}/**/*.test.ts',
+  // The longest randomized tests of the other packages.
+  'packages/raft/src/cluster.test.ts',
+  'packages/{engine,coprocessor,storage}/**/{lsm-rows,blobs,typed-paths,raw-modes}.test.ts',
+];
 
 const COVERAGE = [
   '--experimental-test-coverage',
