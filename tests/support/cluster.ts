@@ -248,7 +248,7 @@ export class Cluster {
   async lead(member: Member, timeoutMs: number): Promise<void> {
     const id = await this.idOf(member);
     await this.ask('config', { method: 'POST', body: '{"leader-schedule-limit":0}' });
-    const done = await until(timeoutMs, async () => {
+    await until(`${member.name} leads every region`, timeoutMs, async () => {
       const { program } = member;
       if (program?.child.exitCode != null) throw new Error(`${member.name} ended: ${(await program.finished).err}`);
       const others = (await this.regions()).filter((region) => region.leader?.store_id !== id);
@@ -258,18 +258,17 @@ export class Cluster {
       }
       return others.length === 0;
     });
-    if (!done) throw new Error(`${member.name} does not lead every region within ${timeoutMs} ms`);
   }
 
   /** Waits until every region has a leader and `replicas` voters that PD considers healthy. */
   async replicated(replicas: number, timeoutMs: number): Promise<void> {
     let last = '';
-    const well = await until(timeoutMs, async () => {
+    const what = (): string => `every region has ${replicas} replicas, which this one lacks: ${last}`;
+    await until(what, timeoutMs, async () => {
       const regions = await this.regions();
       last = JSON.stringify(regions.find((region) => !isWell(region, replicas)));
       return regions.length > 0 && last === undefined;
     });
-    if (!well) throw new Error(`not ${replicas} replicas of every region within ${timeoutMs} ms: ${last}`);
   }
 
   async stop(signal: NodeJS.Signals = 'SIGTERM'): Promise<void> {
@@ -316,14 +315,25 @@ function isWell(region: RegionView, replicas: number): boolean {
   return voters === replicas && ill === 0 && (region.leader?.store_id ?? 0) > 0;
 }
 
-/** Polls a condition. An exception counts as false. */
-async function until(timeoutMs: number, question: () => Promise<boolean>): Promise<boolean> {
-  const endMs = performance.now() + timeoutMs;
-  while (performance.now() < endMs) {
-    if (await question().catch(() => false)) return true;
-    await pause(100);
+/** Polls a condition, for which an exception counts as false. At the timeout, it throws with the last exception. */
+export async function until(
+  what: string | (() => string),
+  timeoutMs: number,
+  isTrue: () => Promise<boolean>,
+  pauseMs = 100,
+): Promise<void> {
+  let failure = '';
+  for (const endMs = performance.now() + timeoutMs; performance.now() < endMs; await pause(pauseMs)) {
+    try {
+      if (await isTrue()) return;
+      failure = '';
+    } catch (error) {
+      failure = `: ${error}`;
+    }
   }
-  return false;
+  throw new Error(
+    `timed out after ${timeoutMs} ms waiting until ${typeof what === 'string' ? what : what()}${failure}`,
+  );
 }
 
 export function pause(ms: number): Promise<void> {

@@ -1,14 +1,9 @@
 /** Tessera's own scenarios for TiDB and BR. Each gets a new cluster. */
 import assert from 'node:assert/strict';
-import { pause } from '../support/cluster.ts';
+import { pause, until } from '../support/cluster.ts';
 import type { Tidb } from './tidb.ts';
 
 const WAIT_MS = 180_000;
-
-async function until(what: string, isTrue: () => Promise<boolean>): Promise<void> {
-  for (const endMs = performance.now() + WAIT_MS; !(await isTrue()); await pause(1000))
-    assert.ok(performance.now() < endMs, `timed out waiting until ${what}`);
-}
 
 async function now({ sql }: Tidb): Promise<bigint> {
   return BigInt(`${(await sql('begin', 'select @@tidb_current_ts'))[0]?.[0]}`);
@@ -24,7 +19,12 @@ async function logBackup(tidb: Tidb): Promise<void> {
     return JSON.parse(/^\[.*\]$/m.exec(output)?.[0].replace(/("checkpoint":)(\d+)/, '$1"$2"') ?? '[]')[0];
   };
   const logged = (ts: bigint): Promise<void> =>
-    until('the log has passed the timestamp', async () => BigInt((await status())?.checkpoint ?? 0) > ts);
+    until(
+      'the log has passed the timestamp',
+      WAIT_MS,
+      async () => BigInt((await status())?.checkpoint ?? 0) > ts,
+      1000,
+    );
   const holds = async (): Promise<string[]> => {
     const all = (await cluster.ask('gc/safepoint')) as { service_gc_safe_points: { service_id: string }[] };
     return all.service_gc_safe_points.map(({ service_id }) => service_id).filter((id) => id !== 'gc_worker');
@@ -53,7 +53,7 @@ async function logBackup(tidb: Tidb): Promise<void> {
   await br('log', 'truncate', '--storage', log, '--until', `${beforeFullTs}`, '--yes');
   await task('stop');
   assert.equal(await status(), undefined);
-  await until('nothing holds GC back', async () => (await holds()).every((id) => /^br-/.test(id)));
+  await until('nothing holds GC back', WAIT_MS, async () => (await holds()).every((id) => /^br-/.test(id)));
 
   await sql('drop database shop');
   const sources = ['--full-backup-storage', full, '--storage', log];

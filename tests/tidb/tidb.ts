@@ -12,7 +12,12 @@ const START_MS = 300_000;
 export interface TidbOptions {
   readonly directory: string;
   readonly stores: number;
+  /** The number of PD members. Default: one. */
+  readonly pds?: number;
   readonly storeConfig?: string;
+  readonly pdConfig?: string;
+  /** A running cluster to use instead of a new one. It is not stopped with this server. */
+  readonly cluster?: Cluster;
   /** TiDB's configuration as TOML. */
   readonly config?: string;
   readonly workingDirectory?: string;
@@ -21,6 +26,8 @@ export interface TidbOptions {
 export interface Tidb extends AsyncDisposable {
   readonly cluster: Cluster;
   readonly directory: string;
+  /** The SQL port. */
+  readonly port: number;
   connect(options?: ConnectionOptions): Promise<Connection>;
   /** Runs statements in a new session, and returns the rows of the last one. */
   sql(...statements: readonly string[]): Promise<unknown[][]>;
@@ -32,17 +39,26 @@ export interface Tidb extends AsyncDisposable {
 const env = { ...process.env, TZ: 'Asia/Shanghai', AWS_EC2_METADATA_DISABLED: 'true' };
 
 export async function startTidb(options: TidbOptions): Promise<Tidb> {
-  const { directory, stores, storeConfig = '', config = '', workingDirectory = directory } = options;
+  const {
+    directory,
+    stores,
+    pds = 1,
+    storeConfig = '',
+    pdConfig = '',
+    config = '',
+    workingDirectory = directory,
+  } = options;
   await using stack = new AsyncDisposableStack();
   mkdirSync(directory, { recursive: true });
-  const cluster = await Cluster.start({ directory, stores, storeConfig, status: true });
-  stack.defer(() => cluster.stop());
+  const cluster =
+    options.cluster ?? (await Cluster.start({ directory, stores, pds, storeConfig, pdConfig, status: true }));
+  if (options.cluster === undefined) stack.defer(() => cluster.stop());
   const [port, status] = [await unusedPort(), await unusedPort()];
   const [configFile, logFile] = [join(directory, 'tidb.toml'), join(directory, 'tidb.log')];
   writeFileSync(configFile, `temp-dir = "${directory}/temp"\nsocket = ""\n${config}`);
   const args = [
     ...['-host', '127.0.0.1', '-advertise-address', '127.0.0.1', '-P', `${port}`],
-    ...['-status-host', '127.0.0.1', '-status', `${status}`, '-store', 'tikv', '-path', cluster.pd.address],
+    ...['-status-host', '127.0.0.1', '-status', `${status}`, '-store', 'tikv', '-path', cluster.pdEndpoints.join(',')],
     ...['-config', configFile, '-log-file', logFile, '-log-slow-query', join(directory, 'slow.log')],
   ];
   const child = spawn(process.env['TIDB_BIN'] ?? '', args, { cwd: workingDirectory, env, stdio: 'ignore' });
@@ -75,5 +91,5 @@ export async function startTidb(options: TidbOptions): Promise<Tidb> {
     await pause(500);
   }
   const running = stack.move();
-  return { cluster, directory, connect, sql, br, [Symbol.asyncDispose]: () => running.disposeAsync() };
+  return { cluster, directory, port, connect, sql, br, [Symbol.asyncDispose]: () => running.disposeAsync() };
 }
