@@ -40,9 +40,13 @@ const DATABASE_FILES = [['store-ident.json'], ['LOCK', 'journal', 'region-meta']
 /** Rejects a destination in the directory of any database on this machine, because both would be lost together. */
 export async function checkDestination({ place: { backend } }: Place): Promise<void> {
   if (backend?.kind !== 'local') return;
+  await checkOutsideOfDatabases(backend.value.path);
+}
+
+/** Like {@link checkDestination}, for the path of a file or directory that need not exist. */
+export async function checkOutsideOfDatabases(path: string): Promise<void> {
   const { disk } = createNodeEnv({ log: silentLogger });
-  const { path } = backend.value;
-  for (let at = await realPathOf(path), below = ''; at !== below; [below, at] = [at, dirname(at)]) {
+  for (let at = await realPathOf(resolve(path)), below = ''; at !== below; [below, at] = [at, dirname(at)]) {
     if (!(await isDatabaseDirectory(disk, at, basename(below)))) continue;
     const text = `the destination ${path} is in the directory of a database (${at}), and would be lost with it`;
     throw new BackupError('Backup:Refused', `${text}: choose a directory outside of it, preferably on another disk`);

@@ -2,23 +2,29 @@ import assert from 'node:assert/strict';
 import { existsSync, mkdtempSync, readdirSync, renameSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
-import { after, test } from 'node:test';
+import { after, type TestContext, test } from 'node:test';
 import { openEmbedded } from '@tessera/embedded';
 import type { Command } from 'commander';
 import { terminal } from '../common/terminal.ts';
 import { backupCommand, listCommand, restoreCommand, verifyCommand } from './backup.ts';
+import { exportCommand } from './export.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'tessera-backup-commands-'));
 after(() => rmSync(root, { recursive: true, force: true }));
 
-test('backup commands: a chain is listed, verified and restored, also with the deprecated flags', async (t) => {
+/** Returns a function that runs a command and resolves with its output. */
+function runner(t: TestContext): (command: Command, ...args: string[]) => Promise<string> {
   let output = '';
   for (const stream of ['out', 'err'] as const) t.mock.method(terminal, stream, (text: string) => (output += text));
-  const run = async (command: Command, ...args: string[]): Promise<string> => {
+  return async (command: Command, ...args: string[]): Promise<string> => {
     output = '';
     await command.parseAsync(args, { from: 'user' });
     return output;
   };
+}
+
+test('backup commands: a chain is listed, verified and restored, also with the deprecated flags', async (t) => {
+  const run = runner(t);
   const [source, target] = [join(root, 'source'), join(root, 'target')];
   const [full, incremental] = [join(root, 'backups/full'), join(root, 'backups/incremental')];
   {
@@ -44,7 +50,8 @@ test('backup commands: a chain is listed, verified and restored, also with the d
   assert.match(await run(restoreCommand(), '--embedded', target, '--over', full), /^2 pairs from 2 files/);
 });
 
-test('backup commands: a destination in the directory of a database is refused', async () => {
+test('backup commands: a destination in the directory of a database is refused', async (t) => {
+  const run = runner(t);
   const [source, other] = [join(root, 'refused'), join(root, 'other')];
   for (const directory of [source, other]) await (await openEmbedded(directory)).close();
   for (const server of ['pd', 'store']) renameSync(join(other, server), join(root, `lone-${server}`));
@@ -62,5 +69,13 @@ test('backup commands: a destination in the directory of a database is refused',
       await assert.rejects(running, /is in the directory of a database/);
     }
   }
+  const full = join(root, 'refused-backup');
+  await run(backupCommand(), '--embedded', source, full);
+  const restore = (target: string): Promise<string> => run(restoreCommand(), '--embedded', target, full);
+  await assert.rejects(restore(join(root, 'link/restored')), /is in the directory of a database/);
+  await assert.rejects(restore(join(full, 'restored')), /is in the directory of the backup/);
+  await restore(`${full}-restored`);
   assert.deepEqual(readdirSync(source), before);
+  const exported = await run(exportCommand(), '--embedded', source, join(source, 'pairs.jsonl'));
+  assert.match(exported, /warning: .*is in the directory of a database/);
 });

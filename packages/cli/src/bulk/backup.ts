@@ -1,4 +1,6 @@
 /** `tessera backup`, `restore`, `verify` and `list`. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import type { ChainOptions, FileFlaw, Place, Progress } from '@tessera/backup';
 import { formatSize } from '@tessera/base';
 import { Command, Option } from 'commander';
@@ -16,6 +18,7 @@ import {
   withStorageOptions,
 } from './backup-storage.ts';
 import { type DatabaseOptions, withDatabase, withDatabaseOptions } from './database.ts';
+import { checkNewDatabase } from './destination.ts';
 import { logCommand } from './log-backup.ts';
 import { progressBar } from './progress.ts';
 
@@ -132,6 +135,10 @@ export function restoreCommand(): Command {
       bytesPerSec: bytesOf('--rate-limit', flags.rateLimit),
     };
     const { readPlan, restoreChain, withFallbacks } = await import('@tessera/backup');
+    if (flags.embedded !== undefined && !existsSync(join(flags.embedded, 'store'))) {
+      const texts = flags.log === undefined ? urls : [...urls, flags.log];
+      await checkNewDatabase(flags.embedded, await Promise.all(texts.map((url) => openStorageUrl(url, flags, 'none'))));
+    }
     // An invalid chain must not leave a new, empty database behind.
     const plan =
       flags.embedded === undefined

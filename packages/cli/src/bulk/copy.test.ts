@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -33,6 +33,16 @@ test('copy: a misspelled target is neither created by a cutover nor mixed with o
   writeFileSync(path('admin/profile.toml'), '');
   assert.match(await copy(path('source'), path('admin')), /^2: .*did you mean .*admin.profile\.toml\?/);
   assert.deepEqual(readdirSync(path('admin')), ['profile.toml']);
+});
+
+test('copy: a new target in the directory of a database is refused, and an existing one gets a warning', async () => {
+  symlinkSync(path('source'), path('link'));
+  const before = readdirSync(path('source'));
+  for (const target of ['source/copy', 'source/store/a/b', 'link/copy'])
+    assert.match(await copy(path('source'), path(target)), /^[12]: .*is in the directory of a database/);
+  assert.deepEqual(readdirSync(path('source')), before);
+  await (await open(path('source/old'))).close();
+  assert.match(await copy(path('source'), path('source/old')), /^0: warning: .*is in the directory of a database/);
 });
 
 test('copy: each directory has its own encryption settings', async () => {

@@ -1,6 +1,6 @@
 /** `tessera copy`: a live copy of one database into another, and the commands that end it. */
 import { existsSync, readdirSync, statSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import type { CopyEvent, CopyMode, CopyResult } from '@tessera/backup/copy';
 import { formatSize, silentLogger, TesseraError } from '@tessera/base';
 import type { Client } from '@tessera/client';
@@ -12,6 +12,7 @@ import { openDirectory } from '../common/open-directory.ts';
 import { timeText } from '../common/point-in-time.ts';
 import { json, print, printWarnings, terminal } from '../common/terminal.ts';
 import { CONNECT_MS, stopOnSignal } from './database.ts';
+import { checkNewDatabase, warnIfInDatabase } from './destination.ts';
 import { progressBar } from './progress.ts';
 
 const LOCATION = 'a directory, a URL such as tessera://pd1:2379,pd2:2379, or the file of a connection profile';
@@ -254,7 +255,11 @@ async function locate(text: string): Promise<Location> {
 
 async function openOrCreate(path: string, { storeConfigFile, apiOfNew }: OpenOptions): Promise<Client> {
   const options = { storeConfigFile, timeoutMs: CONNECT_MS };
-  if (apiOfNew === undefined || existsSync(join(path, 'store'))) return await openDirectory(path, options);
+  if (apiOfNew === undefined) return await openDirectory(path, options);
+  if (existsSync(join(path, 'store'))) {
+    await warnIfInDatabase(dirname(resolve(path)));
+    return await openDirectory(path, options);
+  }
   // An interrupted creation leaves LOCK and pd, and a new file system has lost+found.
   const names = existsSync(path)
     ? readdirSync(path).filter((name) => !/^(LOCK|pd|lost\+found|\..*|owner-.*)$/.test(name))
@@ -265,6 +270,7 @@ async function openOrCreate(path: string, { storeConfigFile, apiOfNew }: OpenOpt
       : 'choose a new directory';
     throw new UsageError(`the target ${path} has other files than a database, such as ${names[0]}: ${advice}`);
   }
+  await checkNewDatabase(path);
   const api = await apiOfNew();
   const settings = api === 'V2' ? { apiVersion: 2 as const } : api === 'V1ttl' && { enableTtl: true };
   terminal.err(`creating the database ${path}${storeConfigFile === undefined ? ', without encryption' : ''}\n`);

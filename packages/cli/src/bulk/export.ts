@@ -5,6 +5,7 @@ import { Command, Option } from 'commander';
 import { UsageError } from '../common/failure.ts';
 import { terminal } from '../common/terminal.ts';
 import { type DatabaseOptions, withDatabase, withDatabaseOptions } from './database.ts';
+import { warnIfInDatabase } from './destination.ts';
 import { createEncoder, type Encoder, type EncoderOptions } from './export-encoder.ts';
 import { FORMATS, type Format, formatOfName } from './formats.ts';
 import { OutputFile } from './output-file.ts';
@@ -52,6 +53,7 @@ export function exportCommand(): Command {
     .option('--bom', 'start a CSV file with a byte order mark, by which Excel recognizes UTF-8');
   return withDatabaseOptions(command).action(async (path: string, options: ExportFlags) => {
     const { table } = options;
+    if (path !== '-') await warnIfInDatabase(path);
     if (table !== undefined) return await (await import('./table-export.ts')).exportTable(table, path, options);
     if (options.prefix !== undefined && (options.start ?? options.end) !== undefined) {
       throw new UsageError('--prefix cannot be combined with --start or --end');
