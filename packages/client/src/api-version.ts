@@ -3,10 +3,14 @@
  * names its own version in the error. RawGetKeyTTL must not be the probe, because a TiKV without TTL panics on it.
  */
 
-import { DEFAULT_KEYSPACE_ID, type RawApi } from '@tessera/codec';
+import { DEFAULT_KEYSPACE_ID, type RawApi, TIDB_KEY_BYTES } from '@tessera/codec';
 import type { Client } from './client.ts';
 import { RequestRejectedError } from './common/errors.ts';
 import { contextOf, inKeyspace } from './extension.ts';
+import type { CallOptions } from './routing/router.ts';
+import { hasCatalog } from './table/catalog.ts';
+import { WRONG_KEY_MODE } from './txn/key-errors.ts';
+import type { Snapshot } from './txn/snapshot.ts';
 
 /** TiKV has a sentence and a debug form for this error. */
 const WRONG_VERSION = /api version in request does not match|ApiVersionNotMatched/i;
@@ -31,4 +35,48 @@ export async function detectApiVersion(client: Client): Promise<1 | 2> {
 
 export function isWrongApiVersion(error: unknown): error is RequestRejectedError {
   return error instanceof RequestRejectedError && WRONG_VERSION.test(error.message);
+}
+
+/** 'V1 in V2' can use tables, but no entries, locks or queues. */
+export type KeyChoice = 'V1' | 'DEFAULT' | 'V1 in V2';
+
+/**
+ * Chooses the keys of a cluster for a handle of the key-value API that names no keyspace.
+ *
+ * On stores of API V2 it uses the keyspace DEFAULT, as a directory does. Those stores also accept keys of API V1 that
+ * begin with "m" or "t", where versions up to 0.4.0 put the tables of such a handle. Data that exists decides, in this
+ * order, so that a TiDB server that joins later does not move an application away from its data:
+ *
+ *   1. tables in API V1: API V1    2. keys in DEFAULT: DEFAULT    3. other keys in API V1: API V1    4. none: DEFAULT
+ *
+ * `client` uses API V1. `ownKey` is a key of the handle's namespace, which a restricted user may read too.
+ */
+export async function chooseKeys(client: Client, ownKey: Uint8Array, options: CallOptions): Promise<KeyChoice> {
+  const v1 = await client.snapshot(undefined, options);
+  try {
+    await v1.get(ownKey, options);
+    return 'V1';
+  } catch (error) {
+    if (!(error instanceof RequestRejectedError)) throw error;
+    if (!WRONG_KEY_MODE.test(error.message)) return 'V1';
+  }
+  try {
+    if (await hasCatalog(v1)) return 'V1 in V2';
+    if (await hasKeys(await inKeyspace(client, DEFAULT_KEYSPACE_ID).snapshot(), options)) return 'DEFAULT';
+    for (const byte of TIDB_KEY_BYTES) {
+      // Both ends of a scan must have the same first byte.
+      const range = { start: Uint8Array.of(byte), end: Uint8Array.of(byte, 0xff, 0xff, 0xff, 0xff) };
+      if (await hasKeys(v1, { ...options, ...range })) return 'V1 in V2';
+    }
+    return 'DEFAULT';
+  } catch (error) {
+    // The role of a restricted user names keys of API V1.
+    if (error instanceof RequestRejectedError) return 'V1 in V2';
+    throw error;
+  }
+}
+
+async function hasKeys(snapshot: Snapshot, range: Parameters<Snapshot['scan']>[0]): Promise<boolean> {
+  for await (const _ of snapshot.scan({ ...range, limit: 1, keyOnly: true })) return true;
+  return false;
 }

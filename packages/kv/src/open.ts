@@ -3,12 +3,13 @@
 import { setMaxListeners } from 'node:events';
 import { describeError } from '@tessera/base';
 import { type Client, type ConnectOptions, connect, InvalidArgumentError } from '@tessera/client';
-import { coreOf } from '@tessera/client/extension';
+import { chooseKeys } from '@tessera/client/api-version';
+import { contextOf, coreOf } from '@tessera/client/extension';
 import type { ConsoleOptions } from '@tessera/embedded';
 import { type Env, InlineHelpers } from '@tessera/env';
 import { beforeExit, createApplicationEnv, holdProcess } from '@tessera/env/application';
 import { warnProgram } from '@tessera/env/node';
-import { Layout } from '@tessera/kv-format';
+import { Layout, namespacePrefix } from '@tessera/kv-format';
 import { Database, SWEEP_MS_MAX } from './database.ts';
 import { type Location, parseLocation, profileLocation } from './location.ts';
 import { ANY, checkOptions, DURATION, FLAG, FUNCTION, given, NAME, type Rules, rule, SIGNAL } from './options.ts';
@@ -24,8 +25,10 @@ export interface OpenOptions {
    * the handle sees no other tables. By default, all handles share all tables.
    */
   readonly tableNamespace?: string | undefined;
-  /** The keyspace, which selects API V2. Default: API V1, or the version that the directory records. */
+  /** The keyspace, which selects API V2. Default: 'DEFAULT' if the cluster or the directory uses that version. */
   readonly keyspace?: string | undefined;
+  /** @internal Set by the shell for `--api-version 1`. */
+  readonly staysWithV1?: boolean | undefined;
   /** The timeout of each request, including its retries. Default: 20 seconds. */
   readonly timeoutMs?: number | undefined;
   /**
@@ -72,6 +75,7 @@ const OPEN: Rules<OpenOptions> = {
   tableNamespace: (value) =>
     typeof value === 'string' && /^[^/]+$/.test(value) ? undefined : 'a non-empty string without "/"',
   keyspace: NAME,
+  staysWithV1: FLAG,
   timeoutMs: DURATION,
   keepVersionsMs: (value) =>
     typeof value === 'number' && value >= KEEP_MS ? undefined : `at least ${KEEP_MS} (10 minutes)`,
@@ -118,7 +122,11 @@ export async function open(...args: readonly unknown[]): Promise<Database> {
   const layout = new Layout(namespace);
   const env = options.env ?? createApplicationEnv(target.kind !== 'cluster');
   const report = reporter(options.onError);
-  const client = await holdProcess(openClient(target, env, options, report));
+  const { client, hasEntries } = await holdProcess(
+    target.kind === 'cluster'
+      ? openCluster(target, env, options, namespace)
+      : openLocal(target, env, options, report).then((local) => ({ client: local, hasEntries: true })),
+  );
   const closing = new AbortController();
   // Each held lock and job listens to the signal.
   setMaxListeners(0, closing.signal);
@@ -126,7 +134,7 @@ export async function open(...args: readonly unknown[]): Promise<Database> {
   const scope = new AutoScope({ client, layout, clock, random, closing: closing.signal, report, consumers: new Set() });
   const { sweeper } = coreOf(client);
   sweeper.reportTo(report);
-  sweeper.schedule('entries', { run: () => sweep(scope) });
+  if (hasEntries) sweeper.schedule('entries', { run: () => sweep(scope) });
   await holdProcess(sweeper.finishFirstRun('entries'));
   if (options.env === undefined) beforeExit(() => sweeper.finishAll(SWEEP_MS_MAX), closing.signal);
   const { keepVersionsMs: keepMs = Infinity } = options;
@@ -147,31 +155,51 @@ function setting(name: 'keyspace' | 'namespace', target: Location, options: Open
   );
 }
 
-async function openClient(
-  target: Location,
+function commonOptions(target: Location, options: OpenOptions) {
+  const { timeoutMs, signal } = options;
+  const keyspace = setting('keyspace', target, options);
+  return given({ timeoutMs, signal, keyspace, apiVersion: keyspace === undefined ? undefined : (2 as const) });
+}
+
+async function openCluster(
+  target: Location & { readonly kind: 'cluster' },
+  env: Env,
+  options: OpenOptions,
+  namespace: string,
+): Promise<{ client: Client; hasEntries: boolean }> {
+  const { profile, tls, token, signal } = options;
+  const pdEndpoints = target.endpoints;
+  const connection = { env, ...commonOptions(target, options), ...given({ pdEndpoints, profile, tls, token }) };
+  const client = await connect(connection);
+  if (contextOf(client).apiVersion === 2 || options.staysWithV1 === true) return { client, hasEntries: true };
+  const choice = await chooseKeys(client, namespacePrefix(namespace), given({ signal })).catch(async (error) => {
+    await client.close();
+    throw error;
+  });
+  if (choice === 'DEFAULT') {
+    await client.close();
+    return { client: await connect({ ...connection, apiVersion: 2 }), hasEntries: true };
+  }
+  if (choice === 'V1 in V2') {
+    warnProgram(
+      'open: the cluster uses API V2, but this handle uses keys of API V1, because the cluster has such keys or the ' +
+        "user's role names them. Tables work there, but entries, locks and queues need the option keyspace, such as " +
+        "'DEFAULT', and a keyspace has its own tables",
+    );
+  }
+  return { client, hasEntries: choice === 'V1' };
+}
+
+async function openLocal(
+  target: Exclude<Location, { readonly kind: 'cluster' }>,
   env: Env,
   options: OpenOptions,
   report: (error: unknown) => void,
 ): Promise<Client> {
-  const {
-    timeoutMs,
-    signal,
-    tls,
-    token,
-    storeConfig,
-    keepVersionsMs = KEEP_MS,
-    exclusive = false,
-    preferAttached = false,
-  } = options;
-  const keyspace = setting('keyspace', target, options);
-  const common = given({ timeoutMs, signal, keyspace, apiVersion: keyspace === undefined ? undefined : (2 as const) });
-  if (target.kind === 'cluster') {
-    const { endpoints: pdEndpoints } = target;
-    return await connect({ env, ...common, ...given({ pdEndpoints, profile: options.profile, tls, token }) });
-  }
+  const { storeConfig, keepVersionsMs = KEEP_MS, exclusive = false, preferAttached = false } = options;
   const { openEmbedded } = await import('@tessera/embedded');
   const embedded = {
-    ...common,
+    ...commonOptions(target, options),
     ...given({ storeConfig, console: options.console, keepsOwner: options.keepsOwner }),
     keepVersionsMs,
     onFailure: report,

@@ -5,11 +5,8 @@ import { join } from 'node:path';
 import { start, writer } from 'node:repl';
 import { inspect } from 'node:util';
 import { TesseraError } from '@tessera/base';
-import type { ConnectOptions } from '@tessera/client';
-import { contextOf } from '@tessera/client/extension';
 import type { Database } from '@tessera/kv';
 import { Command } from 'commander';
-import { connectDetecting } from '../common/connect-detecting.ts';
 import { addCredentialOptions, applyProfile, type CredentialFlags } from '../common/connection-options.ts';
 import { UsageError } from '../common/failure.ts';
 import { explainMasterKey, readStoreConfig } from '../common/open-directory.ts';
@@ -78,10 +75,10 @@ async function runShell(given: string | undefined, flags: ShellOptions, command:
   const isCluster = given === undefined || hosts !== undefined;
   if (isCluster && options.storeConfig !== undefined) throw new UsageError('--store-config requires a directory');
   const credentials = defined({ tls: tlsOptions(options), token: tokenOf(options) });
-  const detects = isCluster && keyspace === undefined && options.apiVersion === undefined;
   await using db = await open(location, {
     namespace,
-    keyspace: detects ? await detectKeyspace(location, credentials) : keyspace,
+    keyspace,
+    staysWithV1: options.apiVersion === '1',
     keepVersionsMs,
     preferAttached: true,
     keepsOwner: true,
@@ -89,18 +86,6 @@ async function runShell(given: string | undefined, flags: ShellOptions, command:
     ...(await readStoreConfig(options.storeConfig)),
   }).catch(explainMasterKey);
   await (process.stdin.isTTY ? interact(db) : runScript(db));
-}
-
-/** Returns the default keyspace if the cluster at `url` needs one, and the URL names none. */
-async function detectKeyspace(
-  url: string,
-  credentials: Pick<ConnectOptions, 'tls' | 'token'>,
-): Promise<string | undefined> {
-  const { parseLocation } = await import('@tessera/kv/location');
-  const target = parseLocation(url);
-  if (target.kind !== 'cluster' || target.endpoints === undefined || target.keyspace !== undefined) return undefined;
-  await using client = await connectDetecting({ pdEndpoints: target.endpoints, ...credentials }, 'transactional');
-  return contextOf(client).apiVersion === 2 ? 'DEFAULT' : undefined;
 }
 
 function urlOf(endpoints: string): string {

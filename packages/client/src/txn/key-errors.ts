@@ -114,9 +114,13 @@ function reasonOf(error: kvrpcpb.KeyError): string {
   return 'the store returned an unknown key error';
 }
 
+/** The names of TiKV's errors for a key or range that stores of API V2 do not accept from a client of API V1. */
+export const WRONG_KEY_MODE = /InvalidKey(Range)?Mode/;
+
 /** Builds the error for an invalid request, such as a key that is too long or a wrong API version. */
 function refused(name: string, text: string): RefusedError {
-  return new RefusedError(`${name}: ${text}`);
+  const advice = WRONG_KEY_MODE.test(text) ? ". The cluster uses API V2: select a keyspace, such as 'DEFAULT'" : '';
+  return new RefusedError(`${name}: ${text}${advice}`);
 }
 
 /** Another client has its turn on a key that a transaction writes. `client.transaction` then waits for its own. */
