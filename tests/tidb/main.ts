@@ -31,10 +31,13 @@ async function report(name: string, run: () => Promise<string>): Promise<void> {
 }
 
 async function runScenarios(): Promise<void> {
-  for (const [name, { stores, run }] of Object.entries(SCENARIOS).filter(([one]) => isWanted(one))) {
+  for (const [name, { needs, run, ...setup }] of Object.entries(SCENARIOS).filter(([one]) => isWanted(one))) {
+    if (needs !== undefined && !process.env[needs]) {
+      console.log(`skipped ${name}: set ${needs} to the path of the program`);
+      continue;
+    }
     await report(name, async () => {
-      const storeConfig = '[log-backup]\nmax-flush-interval = "2s"\n';
-      await using tidb = await startTidb({ directory: join(root, name), stores, storeConfig });
+      await using tidb = await startTidb({ directory: join(root, name), ...setup });
       await run(tidb);
       return '';
     });
@@ -69,8 +72,7 @@ async function runSuites(directory: string): Promise<void> {
 for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => process.exit(1));
 process.once('exit', killAll);
 
-const missing = ['TIDB_BIN', ...(values.suites === undefined ? ['BR_BIN'] : [])].filter((name) => !process.env[name]);
-if (missing.length > 0) console.error(`set ${missing.join(' and ')} to the path of the program`);
+if (!process.env['TIDB_BIN']) console.error('set TIDB_BIN to the path of the program');
 else await (values.suites === undefined ? runScenarios() : runSuites(resolve(values.suites)));
 console.log(`${totals.passed} passed, ${totals.failed} failed`);
 if (totals.failed > 0) console.log(`the logs are in ${root}`);

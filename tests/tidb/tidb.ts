@@ -33,6 +33,8 @@ export interface Tidb extends AsyncDisposable {
   sql(...statements: readonly string[]): Promise<unknown[][]>;
   /** Resolves with BR's output, and rejects if it fails. */
   br(...args: readonly string[]): Promise<string>;
+  /** Runs the program in `DUMPLING_BIN` on this server, and rejects if it fails. */
+  dumpling(...args: readonly string[]): Promise<void>;
 }
 
 /** The suites expect this time zone. No program may ask a cloud's metadata service for credentials. */
@@ -84,6 +86,11 @@ export async function startTidb(options: TidbOptions): Promise<Tidb> {
     const { stdout, stderr } = await promisify(execFile)(process.env['BR_BIN'] ?? '', all, { cwd: directory, env });
     return stdout + stderr;
   };
+  const dumpling = async (...words: readonly string[]): Promise<void> => {
+    const server = ['--host', '127.0.0.1', '--port', `${port}`, '--status-addr', `127.0.0.1:${await unusedPort()}`];
+    const all = [...words, ...server, '--logfile', join(directory, 'dumpling.log')];
+    await promisify(execFile)(process.env['DUMPLING_BIN'] ?? '', all, { cwd: directory, env });
+  };
   const endMs = performance.now() + START_MS;
   while ((await sql('select 1').catch(() => undefined)) === undefined) {
     if (child.exitCode !== null || performance.now() > endMs)
@@ -91,5 +98,5 @@ export async function startTidb(options: TidbOptions): Promise<Tidb> {
     await pause(500);
   }
   const running = stack.move();
-  return { cluster, directory, port, connect, sql, br, [Symbol.asyncDispose]: () => running.disposeAsync() };
+  return { cluster, directory, port, connect, sql, br, dumpling, [Symbol.asyncDispose]: () => running.disposeAsync() };
 }
