@@ -3,7 +3,6 @@
 
 import { setImmediate } from 'node:timers/promises';
 import { coreOf } from '@tessera/client/extension';
-import type { RawApi } from '@tessera/codec';
 import { createMemoryEnv, type MemoryEnv } from '@tessera/env/memory';
 import { InProcessCluster } from '../../../../tests/support/in-process-cluster.ts';
 import { type Database, scopeOf } from '../database.ts';
@@ -23,7 +22,7 @@ export class VirtualCluster {
   }
 
   /** `batchSize` limits the pages and batches of all handles. */
-  static async start(seed = 1, batchSize?: number, api: RawApi = 'V1'): Promise<VirtualCluster> {
+  static async start(seed = 1, batchSize?: number, api: 'V1' | 'V2' = 'V1'): Promise<VirtualCluster> {
     const cluster = new VirtualCluster(seed, batchSize);
     cluster.#parts.use(await cluster.run(InProcessCluster.start({ env: cluster.env, api })));
     return cluster;
