@@ -43,6 +43,7 @@ export function guardMemory(
   online: OnlineConfig,
   { engine, raftLog, store }: Consumers,
   log: Logger,
+  isEmbedded: boolean,
 ): MemoryGuard | undefined {
   const setBlockCacheBytes = (bytes: number): void => {
     if (engine instanceof LsmEngine) engine.cache.resize(bytes);
@@ -54,6 +55,7 @@ export function guardMemory(
       memory,
       log,
       budget,
+      isEmbedded,
       get evictRatio(): number {
         return online.current['raftstore.evict-cache-on-memory-ratio'];
       },
@@ -68,9 +70,7 @@ export function guardMemory(
         dropFreeMemtables: () => {
           if (engine instanceof LsmEngine) engine.options.arenas.drop();
         },
-        trimFreeMemtables: () => {
-          if (engine instanceof LsmEngine) engine.options.arenas.trim();
-        },
+        trimFreeMemtables: () => (engine instanceof LsmEngine ? engine.options.arenas.trim() : 0),
         hold: (rejectAppends, rejectWrites) => Object.assign(store.pressure, { rejectAppends, rejectWrites }),
       },
     });
