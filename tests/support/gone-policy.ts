@@ -32,13 +32,11 @@ class FirstBytes implements TableCollector {
 }
 
 class GoneFilter implements CompactionFilter {
-  readonly ignoreSnapshots: boolean;
   readonly #job: FilterJob;
   #removed = 0;
 
-  constructor(job: FilterJob, ignoreSnapshots: boolean) {
+  constructor(job: FilterJob) {
     this.#job = job;
-    this.ignoreSnapshots = ignoreSnapshots;
   }
 
   remove(
@@ -48,13 +46,10 @@ class GoneFilter implements CompactionFilter {
     valueBytes: Uint8Array,
     valueStart: number,
     valueEnd: number,
-    removable: boolean,
   ): boolean {
     if (keyBytes[keyStart] !== 0x61 || latin1(valueBytes, valueStart, valueEnd) !== 'gone') return false;
-    if (removable) {
-      this.#removed++;
-      this.#job.delete(CF.lock, keyBytes.subarray(keyStart, keyEnd));
-    }
+    this.#removed++;
+    this.#job.delete(CF.lock, keyBytes.subarray(keyStart, keyEnd));
     return true;
   }
 
@@ -65,11 +60,8 @@ class GoneFilter implements CompactionFilter {
 
 export const policy: PolicyModule = {
   module: import.meta.url,
-  create: (settings) => ({
-    filter: (job) =>
-      job.cf === CF.lock
-        ? undefined
-        : new GoneFilter(job, (settings as { ignoreSnapshots?: boolean }).ignoreSnapshots ?? false),
+  create: () => ({
+    filter: (job) => (job.cf === CF.lock ? undefined : new GoneFilter(job)),
     collectors: () => [new FirstBytes()],
   }),
 };

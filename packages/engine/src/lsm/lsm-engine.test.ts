@@ -74,7 +74,7 @@ it('block cache: stays within its budget, except for pinned blocks', async () =>
   await engine.close();
 });
 
-it('compaction: drops overwritten and deleted entries, keeps what a snapshot sees', async () => {
+it('compaction: drops overwritten and deleted entries, which a snapshot still sees', async () => {
   const engine = await openOn(new MemoryDisk());
   put(engine, 'a', 'old');
   put(engine, 'b', 'old');
@@ -87,30 +87,24 @@ it('compaction: drops overwritten and deleted entries, keeps what a snapshot see
   await engine.compactRange(CF.default);
   const entries = (): number => [...engine.version.files()].reduce((sum, f) => sum + f.entries + f.rangeDeletions, 0);
   assert.deepEqual(await all(engine, before), ['a=old', 'b=old']);
-  assert.equal(entries(), 5);
   before[Symbol.dispose]();
-  await engine.compactRange(CF.default);
   assert.equal(entries(), 1);
   assert.deepEqual(await all(engine), ['a=new']);
   await engine.close();
 });
 
-it('compaction filter: removes entries that a snapshot sees only with ignoreSnapshots', async () => {
-  for (const ignoreSnapshots of [false, true]) {
-    const engine = await openOn(new MemoryDisk(), {
-      policy: { module: policy, settings: () => ({ ignoreSnapshots }) },
-    });
-    put(engine, 'a1', 'gone');
-    put(engine, 'a2', 'stays');
-    put(engine, 'b', 'gone');
-    const snapshot = engine.snapshot();
-    await engine.compactRange(CF.default);
-    assert.equal((await all(engine)).length, ignoreSnapshots ? 2 : 3);
-    snapshot[Symbol.dispose]();
-    await engine.compactRange(CF.default);
-    assert.deepEqual(await all(engine), ['a2=stays', 'b=gone']);
-    await engine.close();
-  }
+it('compaction filter: removes entries while a snapshot is live, which still sees them', async () => {
+  const engine = await openOn(new MemoryDisk(), { policy: { module: policy, settings: () => ({}) } });
+  put(engine, 'a1', 'gone');
+  put(engine, 'a2', 'stays');
+  put(engine, 'b', 'gone');
+  await engine.flush();
+  const snapshot = engine.snapshot();
+  await engine.compactRange(CF.default);
+  assert.deepEqual(await all(engine), ['a2=stays', 'b=gone']);
+  assert.deepEqual(await all(engine, snapshot), ['a1=gone', 'a2=stays', 'b=gone']);
+  snapshot[Symbol.dispose]();
+  await engine.close();
 });
 
 it('automatic compaction: moves disjoint SST files down unchanged, and merges overlapping ones', async () => {

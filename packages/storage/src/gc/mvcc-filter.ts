@@ -3,8 +3,8 @@
  * it. All other versions at or below the safe point are dropped, along with their values in the default CF. If the
  * newest such version is a DELETE, it is dropped once it no longer hides anything.
  *
- * This is safe for readers, which are all at or above the safe point, and for engine snapshots, whose visible entries
- * are kept. It relies on the versions of a key reaching the engine oldest first, or all in one batch (a Raft snapshot).
+ * This is safe for readers, which are all at or above the safe point, and for engine snapshots, which keep reading the
+ * old files. It relies on the versions of a key reaching the engine oldest first, or all in one batch (a Raft snapshot).
  * If an SST file holds a DELETE, no memtable can therefore hold only older versions of that key.
  */
 import {
@@ -26,7 +26,6 @@ const SHORT_VALUE = 0x76;
 
 // HOT: every version that is compacted passes here.
 export class MvccFilter implements CompactionFilter {
-  readonly ignoreSnapshots = false;
   readonly #job: FilterJob;
   readonly #keys: VersionKeys;
   /**
@@ -51,7 +50,6 @@ export class MvccFilter implements CompactionFilter {
     valueBytes: Uint8Array,
     valueStart: number,
     valueEnd: number,
-    removable: boolean,
   ): boolean {
     const suffix = keyEnd - TIMESTAMP_BYTES;
     // A raw client may have stored the key in the write CF. It has no versions and is never garbage.
@@ -62,16 +60,15 @@ export class MvccFilter implements CompactionFilter {
     const kind = valueBytes[valueStart];
     if (!this.#settled) {
       if (kind === LOCK || kind === ROLLBACK) {
-        if (removable) this.#marks++;
-        return removable;
+        this.#marks++;
+        return true;
       }
       if (kind !== PUT && kind !== DELETE) return this.#strange();
       this.#settled = true;
       if (kind === PUT && this.#isReadable(valueBytes, valueStart, valueEnd)) return false;
-      if (!removable || !this.#keys.hidesNothing(keyBytes, keyStart, keyEnd)) return false;
+      if (!this.#keys.hidesNothing(keyBytes, keyStart, keyEnd)) return false;
       this.#deletes++;
     }
-    if (!removable) return false;
     this.#versions++;
     if (kind === PUT) this.#deleteValue(keyBytes, keyStart, suffix, valueBytes, valueStart, valueEnd);
     return true;

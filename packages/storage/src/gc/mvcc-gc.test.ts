@@ -158,20 +158,23 @@ test('mvcc filter: removed values count as garbage in their blob files, which ar
   await gc.engine.close();
 });
 
-test('mvcc filter: a delete is kept while another SST file has an older version, or a snapshot is live', async () => {
+test('mvcc filter: a delete and its older version are removed while a snapshot is live, which still reads them', async () => {
   const gc = await Gc.open();
   gc.put(3n, key('k'), record('put', 2n, short));
   await gc.engine.compactRange(CF.write);
   gc.put(5n, key('k'), record('delete', 4n));
   await gc.engine.flush();
   gc.safePoint = 10n;
-  const all = ['k@5 delete', 'k@3 put'];
   const snapshot = gc.engine.snapshot();
   await gc.compactAll();
-  assert.deepEqual(await gc.versions(), all);
-  snapshot[Symbol.dispose]();
-  await gc.compactAll();
   assert.deepEqual(await gc.versions(), []);
+  const seen = await runRead(
+    gc.engine,
+    snapshot,
+    () => snapshot.get(CF.write, versionedKey(key('k'), 3n)) !== undefined,
+  );
+  assert.equal(seen, true);
+  snapshot[Symbol.dispose]();
   await gc.engine.close();
 });
 
@@ -288,7 +291,9 @@ async function collectHistory(seed: number): Promise<number> {
   const before = gc.engine.snapshot();
   const expected = new Map<bigint, Rows>();
   for (const ts of [...timestamps, last]) expected.set(ts, await readAt(gc.engine, before, keys, ts));
-  if (random.chance(0.5)) before[Symbol.dispose]();
+  const original = new Map(expected);
+  const isLive = !random.chance(0.5);
+  if (!isLive) before[Symbol.dispose]();
   for (let round = 0; round < 3; round++) {
     gc.safePoint = (last * BigInt(random.int(0, 1100))) / 1000n;
     const [from, to] = [random.pick(keys), random.pick(keys)].sort() as [string, string];
@@ -301,9 +306,11 @@ async function collectHistory(seed: number): Promise<number> {
     }
     now[Symbol.dispose]();
   }
-  before[Symbol.dispose]();
   await gc.compactAll();
   await checkNoGarbage(gc);
+  for (const [ts, rows] of isLive ? original : [])
+    assert.deepEqual(await readAt(gc.engine, before, keys, ts), rows, `an older snapshot at ${ts}`);
+  before[Symbol.dispose]();
   await gc.engine.close();
   return records.length;
 }

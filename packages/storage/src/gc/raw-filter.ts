@@ -32,7 +32,6 @@ export function isRawVersion(keyBytes: Uint8Array, keyStart: number, keyEnd: num
 
 // HOT: called for every compacted entry of the default CF.
 export class RawFilter implements CompactionFilter {
-  readonly ignoreSnapshots = false;
   readonly #nowSeconds: number;
   readonly #keys: VersionKeys;
   #versions = 0;
@@ -51,18 +50,17 @@ export class RawFilter implements CompactionFilter {
     valueBytes: Uint8Array,
     valueStart: number,
     valueEnd: number,
-    removable: boolean,
   ): boolean {
     if (!isRawVersion(keyBytes, keyStart, keyEnd)) return false;
     const suffix = keyEnd - TIMESTAMP_BYTES;
     const isNewest = this.#keys.meets(keyBytes, keyStart, suffix);
     if (this.#keys.isAboveSafePoint(keyBytes, suffix)) return false;
     if (!isNewest) {
-      if (removable) this.#versions++;
-      return removable;
+      this.#versions++;
+      return true;
     }
     if (this.#isLive(valueBytes, valueStart, valueEnd)) return false;
-    if (!removable || !this.#keys.hidesNothing(keyBytes, keyStart, keyEnd)) return false;
+    if (!this.#keys.hidesNothing(keyBytes, keyStart, keyEnd)) return false;
     this.#deletes++;
     return true;
   }
@@ -90,7 +88,6 @@ export function ttlExpiryOf(valueBytes: Uint8Array, valueStart: number, valueEnd
 
 // HOT
 export class TtlFilter implements CompactionFilter {
-  readonly ignoreSnapshots = false;
   readonly #nowSeconds: number;
   #expired = 0;
   #bytes = 0;
@@ -106,9 +103,8 @@ export class TtlFilter implements CompactionFilter {
     valueBytes: Uint8Array,
     valueStart: number,
     valueEnd: number,
-    removable: boolean,
   ): boolean {
-    if (!removable || keyBytes[keyStart] !== DATA_PREFIX) return false;
+    if (keyBytes[keyStart] !== DATA_PREFIX) return false;
     const expiry = ttlExpiryOf(valueBytes, valueStart, valueEnd);
     if (expiry === 0 || expiry > this.#nowSeconds) return false;
     this.#expired++;

@@ -108,7 +108,7 @@ test('raw filter: keeps transactional values and values that it cannot parse', a
   await gc.engine.close();
 });
 
-test('raw filter: a delete is kept while another SST file has an older version, or a snapshot is live', async () => {
+test('raw filter: a delete and its older version are removed while a snapshot is live', async () => {
   const gc = await Gc.open('V2');
   gc.put('k', 3n, 'v');
   await gc.engine.compactRange(CF.default);
@@ -117,10 +117,8 @@ test('raw filter: a delete is kept while another SST file has an older version, 
   gc.safePoint = 10n;
   const snapshot = gc.engine.snapshot();
   await gc.engine.compactRange(CF.default);
-  assert.deepEqual(await gc.versions(), ['k@5', 'k@3']);
-  snapshot[Symbol.dispose]();
-  await gc.engine.compactRange(CF.default);
   assert.deepEqual(await gc.versions(), []);
+  snapshot[Symbol.dispose]();
   await gc.engine.close();
 });
 

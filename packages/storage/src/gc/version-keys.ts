@@ -58,10 +58,9 @@ export class VersionKeys {
 
   /**
    * Returns whether no older version of the key exists outside this compaction. Older versions within it follow and are
-   * dropped, unless a snapshot sees them.
+   * dropped.
    */
   hidesNothing(bytes: Uint8Array, start: number, end: number): boolean {
-    if (this.#job.hasSnapshots) return false;
     const after = new Uint8Array(end - start + 1);
     after.set(bytes.subarray(start, end));
     const last = after.slice().fill(0xff, end - start - TIMESTAMP_BYTES, end - start);

@@ -282,7 +282,7 @@ export class Compactor {
     const { options } = this.#owner.context;
     const runs = level === 0 ? inputs.map((file) => [file]) : [inputs];
     if (overlapped.length > 0) runs.push(overlapped);
-    const task = compactionTask(version, cf, runs, outputLevel, this.#owner.snapshots(), options);
+    const task = compactionTask(version, cf, runs, outputLevel, options);
     const [merged] = await this.#owner.runner.run([task], false);
     assert(merged !== undefined, 'one task has one outcome');
     try {

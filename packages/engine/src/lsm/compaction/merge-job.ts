@@ -3,7 +3,7 @@
  * applies the compaction filter, and splits the output. It runs in synchronous steps, and `table-writer.ts` does the
  * I/O.
  *
- * Live snapshots divide sequence numbers into stripes. No reader can distinguish two versions of a key in one stripe,
+ * In a flush, live snapshots divide sequence numbers into stripes. No reader can distinguish two versions of a key in one stripe,
  * so only the newest is kept. Likewise, an entry is dropped if a range deletion in the same stripe covers it. A
  * tombstone is dropped if it is in the oldest stripe and no deeper level can hold its key.
  */
@@ -158,13 +158,8 @@ export class MergeJob {
     this.#common = WHOLE_KEY;
   }
 
-  #filters(top: MergeInput): boolean {
-    const { filter, snapshots } = this.#options;
-    if (filter === undefined) return false;
-    const newest = snapshots.length > 0 ? (snapshots[snapshots.length - 1] as number) : -1;
-    const removable = filter.ignoreSnapshots || newest < top.sequence;
-    const { keyBytes, keyStart, keyEnd, valueBytes, valueStart, valueEnd } = top;
-    return filter.remove(keyBytes, keyStart, keyEnd, valueBytes, valueStart, valueEnd, removable) && removable;
+  #filters({ keyBytes, keyStart, keyEnd, valueBytes, valueStart, valueEnd }: MergeInput): boolean {
+    return this.#options.filter?.remove(keyBytes, keyStart, keyEnd, valueBytes, valueStart, valueEnd) === true;
   }
 
   /** Returns the oldest snapshot that sees `sequence`, or Infinity if only future readers see it. */

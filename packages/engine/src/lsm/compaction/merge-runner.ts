@@ -218,13 +218,16 @@ export function flushTask(
   };
 }
 
-/** Describes the compaction of `runs` into `outputLevel`. */
+/**
+ * Describes the compaction of `runs` into `outputLevel`. It keeps nothing for live snapshots, because each of them holds
+ * on to its own version and never reads the output. Otherwise, the filter of a store that is always being read would
+ * never remove anything.
+ */
 export function compactionTask(
   version: Version,
   cf: MergeTask['cf'],
   runs: readonly (readonly TableFile[])[],
   outputLevel: number,
-  snapshots: readonly number[],
   options: ResolvedOptions,
 ): MergeTask {
   const inputs = new Set(runs.flat());
@@ -244,7 +247,7 @@ export function compactionTask(
   others.push(...lost);
   return {
     cf,
-    snapshots,
+    snapshots: [],
     deeper,
     others,
     memtables: [],

@@ -60,7 +60,7 @@ export interface MergeTask {
   readonly covering: readonly Tombstone[];
   /** Sorted runs of disjoint SST files. */
   readonly runs: readonly (readonly TableReference[])[];
-  /** The distinct sequence numbers of live snapshots, in ascending order. */
+  /** The distinct sequence numbers of live snapshots, in ascending order. Empty for a compaction. */
   readonly snapshots: readonly number[];
   /** The files of the levels below the output, sorted and disjoint within each level. */
   readonly deeper: readonly (readonly KeyBounds[])[];
@@ -128,7 +128,6 @@ export const job: Job<MergeInput, readonly MergeOutcome[]> = {
 
 class MergeRun implements FilterJob {
   readonly cf: ColumnFamily;
-  readonly hasSnapshots: boolean;
   readonly #task: MergeTask;
   readonly #policy: MergePolicy;
   readonly #directory: string;
@@ -143,7 +142,6 @@ class MergeRun implements FilterJob {
 
   constructor(task: MergeTask, policy: MergePolicy, directory: string, context: JobContext) {
     this.cf = task.cf;
-    this.hasSnapshots = task.snapshots.length > 0;
     this.#task = task;
     this.#policy = policy;
     this.#directory = directory;

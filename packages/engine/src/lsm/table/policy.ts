@@ -9,16 +9,11 @@ import type { TableCollector } from './table-builder.ts';
 
 /**
  * Decides which live entries a compaction removes. It sees the newest remaining version of each key, in key order. It
- * must be deterministic and must not retain the buffers. A removed key disappears for every reader without an older
- * snapshot.
+ * must be deterministic and must not retain the buffers. A removed key disappears for every snapshot that is
+ * taken after the compaction.
  */
 export interface CompactionFilter {
-  /** Allows removing entries that live snapshots can see. Use it if no reader can need those entries. */
-  readonly ignoreSnapshots: boolean;
-  /**
-   * HOT. Returns true to remove the entry. If `removable` is false, a snapshot sees the entry and the result is
-   * ignored. All buffers are borrowed.
-   */
+  /** HOT. Returns true to remove the entry. All buffers are borrowed. */
   remove(
     keyBytes: Uint8Array,
     keyStart: number,
@@ -26,7 +21,6 @@ export interface CompactionFilter {
     valueBytes: Uint8Array,
     valueStart: number,
     valueEnd: number,
-    removable: boolean,
   ): boolean;
   /** Called after the last entry. */
   finish?(): void;
@@ -37,8 +31,6 @@ export interface CompactionFilter {
 /** A compaction filter's access to the rest of the engine. */
 export interface FilterJob {
   readonly cf: ColumnFamily;
-  /** Whether any snapshot is live. The entries that it sees are kept. */
-  readonly hasSnapshots: boolean;
   /** Whether an SST file outside this compaction may hold a key in `[start, end)`. Memtables are not checked. */
   heldElsewhere(start: Uint8Array, end: Uint8Array): boolean;
   /**
