@@ -33,6 +33,8 @@ export interface Tidb extends AsyncDisposable {
   sql(...statements: readonly string[]): Promise<unknown[][]>;
   /** Resolves with BR's output, and rejects if it fails. */
   br(...args: readonly string[]): Promise<string>;
+  /** Shuts the server down, so that it gives up its ownerships at once. The cluster keeps running. */
+  shutDown(): Promise<void>;
   /** Runs the program in `DUMPLING_BIN` on this server, and rejects if it fails. */
   dumpling(...args: readonly string[]): Promise<void>;
 }
@@ -91,6 +93,7 @@ export async function startTidb(options: TidbOptions): Promise<Tidb> {
     const all = [...words, ...server, '--logfile', join(directory, 'dumpling.log')];
     await promisify(execFile)(process.env['DUMPLING_BIN'] ?? '', all, { cwd: directory, env });
   };
+  const shutDown = async (): Promise<void> => void (child.kill('SIGTERM') && (await exited));
   const endMs = performance.now() + START_MS;
   while ((await sql('select 1').catch(() => undefined)) === undefined) {
     if (child.exitCode !== null || performance.now() > endMs)
@@ -98,5 +101,5 @@ export async function startTidb(options: TidbOptions): Promise<Tidb> {
     await pause(500);
   }
   const running = stack.move();
-  return { cluster, directory, port, connect, sql, br, dumpling, [Symbol.asyncDispose]: () => running.disposeAsync() };
+  return { cluster, directory, port, connect, sql, br, dumpling, shutDown, [Symbol.asyncDispose]: () => running.disposeAsync() };
 }

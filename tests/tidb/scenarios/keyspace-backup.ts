@@ -14,8 +14,13 @@ const COLUMNS = 'id, name, note';
 
 export async function keyspaceBackup(first: Tidb): Promise<void> {
   const { br, cluster, directory } = first;
-  const config = 'keyspace-name = "second"\n';
-  await using second = await startTidb({ cluster, stores: 0, directory: join(directory, 'second'), config });
+  // TiDB 8.5 elects one DDL owner for all keyspaces, which serves only its own. The servers therefore run in turn.
+  const inKeyspace = async (name: string, work: (tidb: Tidb) => Promise<void>): Promise<void> => {
+    const config = `keyspace-name = "${name}"\n`;
+    await using tidb = await startTidb({ cluster, stores: 0, directory: join(directory, name), config });
+    await work(tidb);
+    await tidb.shutDown();
+  };
   // Both keyspaces allocate the same table IDs, so a key that is written without its keyspace lands in the other table.
   const create = ({ sql }: Tidb, database: string): Promise<unknown> =>
     sql(
@@ -29,26 +34,34 @@ export async function keyspaceBackup(first: Tidb): Promise<void> {
     return await checksumOf(tidb, `${database}.t`, COLUMNS);
   };
   await create(first, 'shop');
-  await create(second, 'own');
   const [full, changes] = [`local://${directory}/full`, `local://${directory}/changes`];
   const run = (verb: string, keyspace: string, storage: string, ...more: string[]): Promise<string> =>
     br(verb, 'db', '--db', 'shop', '--keyspace-name', keyspace, '--storage', storage, '--checksum=true', ...more);
-  const [before, own] = [await check(first, 'shop'), await check(second, 'own')];
+  const before = await check(first, 'shop');
   const ts = await now(first);
   await run('backup', 'first', full, '--backupts', `${ts}`);
   await first.sql('delete from shop.t where id % 3 = 0', 'update shop.t set name = uuid() where id % 3 = 1');
   const after = await check(first, 'shop');
   await run('backup', 'first', changes, '--lastbackupts', `${ts}`);
 
-  await run('restore', 'second', full);
-  assert.deepEqual([await check(second, 'shop'), await check(first, 'shop')], [before, after]);
-  await run('restore', 'second', changes);
-  assert.deepEqual(await check(second, 'shop'), after);
-  await first.sql('drop database shop');
-  await run('restore', 'first', full);
-  assert.deepEqual(
-    [await check(first, 'shop'), await check(second, 'shop'), await check(second, 'own')],
-    [before, after, own],
-  );
-  assert.deepEqual(await first.sql("show databases like 'own'"), []);
+  await first.shutDown();
+
+  let own: unknown;
+  await inKeyspace('second', async (second) => {
+    await create(second, 'own');
+    own = await check(second, 'own');
+    await run('restore', 'second', full);
+    assert.deepEqual(await check(second, 'shop'), before);
+    await run('restore', 'second', changes);
+    assert.deepEqual(await check(second, 'shop'), after);
+  });
+  await inKeyspace('first', async (again) => {
+    assert.deepEqual([await check(again, 'shop'), await again.sql("show databases like 'own'")], [after, []]);
+    await again.sql('drop database shop');
+    await run('restore', 'first', full);
+    assert.deepEqual(await check(again, 'shop'), before);
+  });
+  await inKeyspace('second', async (second) => {
+    assert.deepEqual([await check(second, 'shop'), await check(second, 'own')], [after, own]);
+  });
 }
