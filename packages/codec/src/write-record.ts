@@ -156,6 +156,26 @@ export function plainValueStart(bytes: Uint8Array, start: number, end: number): 
   return bytes[at + 1] === 0x76 && value + (bytes[at + 2] as number) === end ? value : -1;
 }
 
+/**
+ * If the record `bytes[start, end)` is a PUT of a long value without further fields, writes its start timestamp to
+ * `suffix` as the suffix of a versioned key, and returns true.
+ */
+export function readLongValueSuffix(bytes: Uint8Array, start: number, end: number, suffix: DataView): boolean {
+  if (bytes[start] !== 0x50 || end - start > 10) return false;
+  let low = 0;
+  let high = 0;
+  for (let at = start + 1, shift = 0; at < end; at++, shift += 7) {
+    const byte = bytes[at] as number;
+    if (shift < 32) low |= (byte & 0x7f) << shift;
+    if (shift >= 28) high |= shift === 28 ? (byte & 0x7f) >> 4 : (byte & 0x7f) << (shift - 32);
+    if (byte >= 0x80) continue;
+    suffix.setInt32(0, ~high);
+    suffix.setInt32(4, ~low);
+    return at + 1 === end;
+  }
+  return false;
+}
+
 /** Whether the four bytes at `at` all continue a varint. */
 const areContinued = (bytes: Uint8Array, at: number): boolean =>
   ((bytes[at] as number) & (bytes[at + 1] as number) & (bytes[at + 2] as number) & (bytes[at + 3] as number)) >= 0x80;

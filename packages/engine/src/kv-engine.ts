@@ -67,6 +67,17 @@ export interface RowBatch {
   readonly end: number;
 }
 
+/** Receives rows where they are stored, without their keys being rebuilt. See {@link EngineIterator.offerRows}. */
+export interface RowTaker {
+  /** Announces the buffer of the rows, and a buffer that begins with the key of the last row passed until the iterator moves again. */
+  begin(bytes: Uint8Array, view: DataView, lastKey: Uint8Array, lastKeyView: DataView): void;
+  /**
+   * Returns whether the iterator may pass a row. Its key has `keyLength` bytes, of which exactly the first `common` equal
+   * those of the last key. Each later byte `i` is `bytes[keyAt + i]`. The value is `bytes[valueStart, valueEnd)`.
+   */
+  take(common: number, keyLength: number, keyAt: number, valueStart: number, valueEnd: number): boolean;
+}
+
 /**
  * An iterator over one column family of a snapshot. It is invalid until the first seek, and again after it moves past
  * either bound. If a move throws {@link BlockMiss}, the position is undefined until the caller loads the miss and
@@ -114,6 +125,12 @@ export interface EngineIterator extends Disposable {
   rows(wanted?: number, keysOnly?: boolean): RowBatch;
   /** Moves past all rows of the last `rows()` call, in the current direction. */
   nextRows(): void;
+  /**
+   * Offers the rows that follow the last `rows()` call of a forward scan, for as long as they are in one block and only need
+   * decoding. If any is taken, the iterator moves to the last such row and returns true. Otherwise nothing changes. Absent
+   * in engines that would not benefit. May throw {@link BlockMiss}.
+   */
+  offerRows?(taker: RowTaker): boolean;
   /**
    * Reports that no row in `[first, end)` is visible to an MVCC read at timestamp `at` or later. Absent in engines that
    * would not benefit.

@@ -49,6 +49,8 @@ export class MvccRows {
   /** The failure of the current row, if `onBlockedRow` is `report`. */
   failure: MvccFailure | undefined;
   readonly stats: MvccStats = newMvccStats();
+  /** Increases with each finished lookup and whenever a scan has passed keys that it will not read again. */
+  progress = 0;
   readonly #data: EngineSnapshot;
   #view: ReadView;
   #withCommitTs = false;
@@ -66,6 +68,8 @@ export class MvccRows {
   #key: Uint8Array | undefined = EMPTY_BYTES;
   #block: RowBlock | undefined;
   readonly #dead = new DeletedKeyRun();
+  /** The last deleted key that had been passed at the latest miss. */
+  #deadPassed: Uint8Array | undefined;
 
   constructor(data: EngineSnapshot, view: ReadView, options: RowsOptions = {}) {
     this.#data = data;
@@ -104,6 +108,7 @@ export class MvccRows {
       reader.findNewer(dataKey, this.#view.ts);
       return pointGet(reader, dataKey, this.#view, this.#withCommitTs);
     });
+    this.progress++;
     if (found === undefined) return false;
     this.#key = key;
     if (found instanceof MvccFailure) {
@@ -150,20 +155,18 @@ export class MvccRows {
    */
   nextRows(most: number, withKeys: boolean): RowBlock | undefined {
     const block = (this.#block ??= this.#options.block ?? spareBlocks.pop() ?? new RowBlock());
-    const done = this.#read((reader) => {
-      const scan = this.#walk(reader);
-      return !this.#withCommitTs && scan.plainRows(block, most) > 0 ? scan.key : undefined;
-    });
-    if (done === undefined) {
+    const rowKey = this.#withCommitTs
+      ? undefined
+      : this.#read((reader) => this.#walk(reader).plainRows(block, most, withKeys));
+    if (rowKey === undefined) {
       if (!this.next()) return undefined;
       const { key, value } = this;
-      block.reset({ keyBytes: key, valueBytes: value }, 1);
+      block.reset(key, value, 1);
       block.push(0, key.length, 0, value.length);
       return block;
     }
     this.failure = undefined;
-    this.#at(done, block.lastKey());
-    if (withKeys) block.decodeKeys();
+    this.#at((this.#scan as MvccScan).key, rowKey);
     return block;
   }
 
@@ -198,6 +201,7 @@ export class MvccRows {
   }
 
   #at(passed: Uint8Array, dataKey: Uint8Array): void {
+    this.progress++;
     this.#passed = passed;
     this.#dataKey = dataKey;
     this.#key = undefined;
@@ -227,7 +231,10 @@ export class MvccRows {
     } catch (thrown) {
       // After a block miss, the iterator positions are invalid.
       if (thrown instanceof BlockMiss) {
-        this.#passed = this.#dead.passed ?? this.#passed;
+        const { passed } = this.#dead;
+        if (passed !== undefined && passed !== this.#deadPassed) this.progress++;
+        this.#deadPassed = passed;
+        this.#passed = passed ?? this.#passed;
         this.pause();
       }
       throw thrown;

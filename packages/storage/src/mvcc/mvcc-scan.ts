@@ -19,10 +19,12 @@ import {
   versionedKey,
   writeU64Desc,
 } from '@tessera/codec';
-import { CF, type EngineIterator, type RowBatch } from '@tessera/engine';
+import { CF, type EngineIterator, type IteratorOptions, type RowBatch } from '@tessera/engine';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { DeletedKeyRun } from './deleted-key-run.ts';
+import { followingRows, orderedWordAt } from './following-rows.ts';
 import { type ReadView, readConflict } from './lock-info.ts';
+import { LongValues } from './long-values.ts';
 import type { MvccFailure } from './mvcc-error.ts';
 import type { MvccReader, Version } from './mvcc-reader.ts';
 import { newerThanRead } from './point-get.ts';
@@ -47,12 +49,6 @@ export interface ScanOptions {
  */
 const STEPS_MAX = 16;
 const NO_VALUE = new Uint8Array(0);
-
-/** Returns the first four bytes of a timestamp suffix as a signed integer with the same order. */
-function highOfSuffix(bytes: Uint8Array, at: number): number {
-  const upper = (((bytes[at] as number) ^ 0x80) << 24) | ((bytes[at + 1] as number) << 16);
-  return upper | ((bytes[at + 2] as number) << 8) | (bytes[at + 3] as number);
-}
 
 // HOT: every row of a scan passes here.
 export class MvccScan implements Disposable {
@@ -80,6 +76,8 @@ export class MvccScan implements Disposable {
   /** The write iterator may still be positioned on a version of `key`. */
   #leaveKey = false;
   readonly #dead: DeletedKeyRun;
+  readonly #bounds: IteratorOptions;
+  #longValues: LongValues | undefined;
 
   constructor(reader: MvccReader, view: ReadView, options: ScanOptions, dead = new DeletedKeyRun()) {
     const { lower, upper, keyOnly = false, reverse = false } = options;
@@ -88,12 +86,13 @@ export class MvccScan implements Disposable {
     this.#keyOnly = keyOnly;
     this.#reverse = reverse;
     writeU64Desc(this.#tsSuffix, 0, view.ts);
-    this.#tsHigh = highOfSuffix(this.#tsSuffix, 0);
-    this.#writes = new RowScanner(txnIterator(reader.snapshot, CF.write, { lower, upper }), options.expectedRows);
+    this.#tsHigh = orderedWordAt(this.#tsSuffix, 0);
+    this.#bounds = { lower, upper };
+    this.#writes = new RowScanner(txnIterator(reader.snapshot, CF.write, this.#bounds), options.expectedRows);
     this.#dead = dead;
     dead.begin(reader.snapshot, this.#writes, view.ts, !reverse);
     if (view.isolation !== kvrpcpb.IsolationLevel.RC) {
-      this.#locks = txnIterator(reader.snapshot, CF.lock, { lower, upper });
+      this.#locks = txnIterator(reader.snapshot, CF.lock, this.#bounds);
     }
     if (reverse) this.#writes.seekToLast();
     else this.#writes.seekToFirst();
@@ -147,20 +146,48 @@ export class MvccScan implements Disposable {
   }
 
   /**
-   * The fast path: fills `block` with up to `most` rows from the current batch whose visible version has a plain short
-   * value, stopping before the next lock. The scan is then complete up to `key`. If it returns 0, call {@link next},
-   * which handles all other cases.
+   * The fast path: fills `block` with up to `most` rows whose visible version is a plain PUT, stopping before
+   * the next lock. They have their user keys if `withKeys` is set. Returns the data key of the last row, and the scan is
+   * then complete up to `key`. If it returns undefined, call {@link next}, which handles all other cases.
    */
-  plainRows(block: RowBlock, most: number): number {
-    if (this.#view.isolation === kvrpcpb.IsolationLevel.RCCheckTS) return 0;
+  plainRows(block: RowBlock, most: number, withKeys: boolean): Uint8Array | undefined {
+    if (this.#view.isolation === kvrpcpb.IsolationLevel.RCCheckTS) return undefined;
+    const rowKey = this.#leaveKey && !this.#reverse ? this.#takeFollowing(block, most, withKeys) : undefined;
+    if (rowKey !== undefined) return rowKey;
     const walk = this.#writes;
     do {
       if (this.#leaveKey) this.#passVersions();
-      if (!walk.valid) return 0;
+      if (!walk.valid) return undefined;
       if (this.#reverse) this.#lookBack(block, walk.rows as RowBatch, most);
       else this.#look(block, walk.rows as RowBatch, most);
     } while (block.count === 0 && this.#leaveKey);
-    return block.count;
+    if (block.count === 0) return undefined;
+    const lastKey = block.lastKey();
+    if (withKeys) block.decodeKeys();
+    return lastKey;
+  }
+
+  /** Fills the block with the rows after a finished batch, without loading another. Returns like {@link plainRows}. */
+  #takeFollowing(block: RowBlock, most: number, withKeys: boolean): Uint8Array | undefined {
+    const walk = this.#writes;
+    if (!walk.valid || this.#dead.rows > 0 || this.#locks?.valid === true || !this.#isVersionAt(walk.end - 1))
+      return undefined;
+    followingRows.prepare(block, most, this.key.length, this.#tsSuffix, this.#keyOnly, withKeys);
+    const hasMoved = walk.offer(followingRows);
+    const rowKey = followingRows.finish();
+    if (!hasMoved || block.count === 0) return undefined;
+    // The locks can be searched only now that the end of the rows is known. If there is one, the rows are read again.
+    if (this.#lockAhead() !== undefined) {
+      walk.seek(versionedKey(this.key, 0n));
+      return undefined;
+    }
+    const { stats } = this.#reader;
+    stats.totalVersions += followingRows.keys;
+    stats.processedVersions += block.count;
+    stats.processedBytes += followingRows.bytes;
+    this.key =
+      followingRows.keys === block.count ? rowKey : walk.keyBytes.slice(walk.keyStart, walk.keyEnd - TIMESTAMP_BYTES);
+    return rowKey;
   }
 
   /**
@@ -173,7 +200,7 @@ export class MvccScan implements Disposable {
     const { stats } = this.#reader;
     const locks = this.#lockAhead();
     const end = locks === undefined ? ready : firstRowFrom(rows, begin, ready, TIMESTAMP_BYTES, locks.key());
-    block.reset(rows, end - begin);
+    block.reset(keyBytes, valueBytes, end - begin);
     let keyStart = 0;
     let keyEnd = -1;
     /** The index of the current key's first version. */
@@ -207,10 +234,21 @@ export class MvccScan implements Disposable {
       const recordEnd = places[4 * at + 3] as number;
       const value = plainValueStart(valueBytes, record, recordEnd);
       if (value >= 0) {
+        if (block.valueBytes !== valueBytes) break;
         const valueEnd = this.#keyOnly ? value : recordEnd;
         block.push(start, userEnd, value, valueEnd);
         bytes += userEnd - start - 1 + valueEnd - value;
-      } else if (!isDeleteRecord(valueBytes, record)) break;
+      } else if (!isDeleteRecord(valueBytes, record)) {
+        const long = this.#keyOnly
+          ? undefined
+          : (this.#longValues ??= new LongValues(this.#reader.snapshot, this.#bounds));
+        // All values of a block are in one buffer.
+        if (long?.find(rows, at) !== true || (block.count > 0 && long.bytes !== block.valueBytes)) break;
+        block.valueBytes = long.bytes;
+        block.push(start, userEnd, long.start, long.end);
+        bytes += userEnd - start - 1 + long.end - long.start;
+        stats.values++;
+      }
       versions++;
       decided = true;
     }
@@ -237,7 +275,7 @@ export class MvccScan implements Disposable {
   #lookBack(block: RowBlock, rows: RowBatch, most: number): void {
     const { keyBytes, valueBytes, places } = rows;
     const { at: begin, end } = this.#writes;
-    block.reset(rows, end - begin);
+    block.reset(keyBytes, valueBytes, end - begin);
     if (this.#lockAhead() !== undefined) return;
     const { stats } = this.#reader;
     for (let at = begin; at < end - 1 && block.count < most; at++) {
@@ -263,9 +301,15 @@ export class MvccScan implements Disposable {
 
   /** Returns whether the write iterator is positioned on a version of `key`. */
   #inKey(): boolean {
-    const { valid, keyBytes, keyStart, keyEnd } = this.#writes;
+    return this.#writes.valid && this.#isVersionAt(this.#writes.at);
+  }
+
+  /** Returns whether a row of the current batch is a version of `key`. */
+  #isVersionAt(row: number): boolean {
+    const { keyBytes, places } = this.#writes.rows as RowBatch;
     const { key } = this;
-    if (!valid || keyEnd - keyStart !== key.length + TIMESTAMP_BYTES) return false;
+    const keyStart = places[4 * row] as number;
+    if ((places[4 * row + 1] as number) - keyStart !== key.length + TIMESTAMP_BYTES) return false;
     // Compare from the end, because adjacent keys share long prefixes.
     for (let i = key.length - 1; i >= 0; i--) if (keyBytes[keyStart + i] !== key[i]) return false;
     return true;
@@ -360,7 +404,7 @@ export class MvccScan implements Disposable {
 
   /** Returns whether the version whose timestamp starts at offset `at` is at or before the read timestamp. */
   #isVisible(keyBytes: Uint8Array, at: number): boolean {
-    const high = highOfSuffix(keyBytes, at);
+    const high = orderedWordAt(keyBytes, at);
     if (high !== this.#tsHigh) return high > this.#tsHigh;
     const wanted = this.#tsSuffix;
     for (let i = 4; i < TIMESTAMP_BYTES; i++) {
@@ -418,6 +462,7 @@ export class MvccScan implements Disposable {
   [Symbol.dispose](): void {
     this.#writes[Symbol.dispose]();
     this.#locks?.[Symbol.dispose]();
+    this.#longValues?.[Symbol.dispose]();
   }
 }
 

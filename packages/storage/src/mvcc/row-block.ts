@@ -1,10 +1,13 @@
 /** A batch of scan results, stored as offsets into two buffers, so that rows need no object or view of their own. */
 import { compareBytes, EMPTY_BYTES } from '@tessera/base';
-import { decodedBytesLength } from '@tessera/codec';
 import type { RowBatch } from '@tessera/engine';
 
 const GROUP = 8;
+/** The byte after a group that has no padding. */
+const FULL_MARKER = 0xff;
 const ROWS_AT_FIRST = 128;
+const KEY_BYTES_AT_FIRST = 1024;
+const NO_VIEW = new DataView(new ArrayBuffer(0));
 
 /**
  * The key of row `i` is `keyBytes[places[4 * i], places[4 * i + 1])`, and its value is `valueBytes[places[4 * i + 2],
@@ -17,10 +20,10 @@ export class RowBlock {
   places: Int32Array = new Int32Array(4 * ROWS_AT_FIRST);
   count = 0;
   #userKeys: Uint8Array = EMPTY_BYTES;
-  #userView: DataView | undefined;
+  #userView: DataView = NO_VIEW;
 
   /** Empties the block and reserves capacity for `rows`. */
-  reset({ keyBytes, valueBytes }: Pick<RowBatch, 'keyBytes' | 'valueBytes'>, rows: number): void {
+  reset(keyBytes: Uint8Array, valueBytes: Uint8Array, rows: number): void {
     this.keyBytes = keyBytes;
     this.valueBytes = valueBytes;
     this.count = 0;
@@ -57,28 +60,29 @@ export class RowBlock {
   /** Decodes the data keys to user keys, in a separate buffer. */
   decodeKeys(): void {
     const { keyBytes, places, count } = this;
-    let needed = 0;
-    for (let i = 0; i < count; i++) needed += (places[4 * i + 1] as number) - (places[4 * i] as number);
-    if (this.#userKeys.length < needed) {
-      this.#userKeys = new Uint8Array(2 * needed);
-      this.#userView = new DataView(this.#userKeys.buffer);
-    }
-    const target = this.#userView as DataView;
     const source = new DataView(keyBytes.buffer, keyBytes.byteOffset, keyBytes.length);
-    let to = 0;
-    for (let i = 0; i < count; i++) {
-      let from = (places[4 * i] as number) + 1;
-      const end = to + decodedBytesLength(keyBytes, from, places[4 * i + 1] as number);
-      places[4 * i] = to;
-      places[4 * i + 1] = end;
-      // Copy whole groups. The next key overwrites the zero padding of the last group.
-      for (; to < end; to += GROUP, from += GROUP + 1) {
-        target.setInt32(to, source.getInt32(from, true), true);
-        target.setInt32(to + 4, source.getInt32(from + 4, true), true);
-      }
-      to = end;
-    }
-    this.keyBytes = this.#userKeys;
+    for (let i = 0; i < count; i++) this.setUserKey(i, source, places[4 * i] as number, places[4 * i + 1] as number);
+  }
+
+  /** Sets the key of a row from the data key `source[start, end)`. The rows before it must have their user keys. */
+  setUserKey(row: number, source: DataView, start: number, end: number): void {
+    const { places } = this;
+    let to = row === 0 ? 0 : (places[4 * row - 3] as number);
+    if (to + end - start > this.#userKeys.length) this.#growKeys(to + end - start);
+    if (row === 0) this.keyBytes = this.#userKeys;
+    const target = this.#userView;
+    places[4 * row] = to;
+    // Copy whole groups. The next key overwrites the zero padding of the last group.
+    for (let from = start + 1; from < end; from += GROUP + 1, to += GROUP)
+      target.setBigInt64(to, source.getBigInt64(from, true), true);
+    places[4 * row + 1] = to - (FULL_MARKER - source.getUint8(end - 1));
+  }
+
+  #growKeys(needed: number): void {
+    const grown = new Uint8Array(Math.max(KEY_BYTES_AT_FIRST, 2 * needed));
+    grown.set(this.#userKeys);
+    this.keyBytes = this.#userKeys = grown;
+    this.#userView = new DataView(grown.buffer);
   }
 }
 

@@ -5,7 +5,7 @@
  * If a move throws BlockMiss, the position is undefined and the operation must restart.
  */
 import { EMPTY_BYTES } from '@tessera/base';
-import type { EngineIterator, RowBatch } from '@tessera/engine';
+import type { EngineIterator, RowBatch, RowTaker } from '@tessera/engine';
 
 /** The size of the first batch after a seek. Most seeks need only a row or two. */
 const ROWS_AT_FIRST = 4;
@@ -62,6 +62,14 @@ export class RowScanner implements Disposable {
       return;
     }
     this.#stand();
+  }
+
+  /** Offers the rows after the current batch. If any is taken, the last of them becomes the batch. */
+  offer(taker: RowTaker): boolean {
+    if (this.#iterator.offerRows?.(taker) !== true) return false;
+    this.#wanted = 1;
+    this.#load();
+    return true;
   }
 
   /** Moves to row `at` of the current batch. */

@@ -3,7 +3,7 @@
  * these column families. They are not lock or write records, so every transactional scan must skip them.
  */
 import { isTxnKey, TIMESTAMP_BYTES } from '@tessera/codec';
-import { CF, type EngineIterator, type EngineSnapshot, type RowBatch } from '@tessera/engine';
+import { CF, type EngineIterator, type EngineSnapshot, type RowBatch, type RowTaker } from '@tessera/engine';
 
 type Bounds = Parameters<EngineSnapshot['iterator']>[1];
 
@@ -21,6 +21,8 @@ class TxnIterator implements EngineIterator {
   readonly #inner: EngineIterator;
   readonly #suffixBytes: number;
   #isReverse = false;
+  /** Whether the last batch had raw keys. */
+  #isFiltered = false;
 
   constructor(inner: EngineIterator, suffixBytes: number) {
     this.#inner = inner;
@@ -79,6 +81,11 @@ class TxnIterator implements EngineIterator {
     this.#skipRawKeys(this.#isReverse);
   }
 
+  /** The taker must decline raw keys. */
+  offerRows(taker: RowTaker): boolean {
+    return !this.#isFiltered && this.#inner.offerRows?.(taker) === true;
+  }
+
   reportGap(first: Uint8Array, end: Uint8Array, at: bigint): void {
     this.#inner.reportGap?.(first, end, at);
   }
@@ -90,6 +97,7 @@ class TxnIterator implements EngineIterator {
 
   rows(wanted?: number, keysOnly?: boolean): RowBatch {
     const rows = this.#inner.rows(wanted, keysOnly);
+    this.#isFiltered = false;
     for (let at = rows.begin; at < rows.end; at++) if (!this.#isTxnRow(rows, at)) return this.#withoutRawKeys(rows);
     return rows;
   }
@@ -100,6 +108,7 @@ class TxnIterator implements EngineIterator {
 
   /** The result is not empty, because the first row is the current one. */
   #withoutRawKeys(rows: RowBatch): RowBatch {
+    this.#isFiltered = true;
     const places = new Int32Array(4 * (rows.end - rows.begin));
     let end = 0;
     for (let at = rows.begin; at < rows.end; at++) {

@@ -1,5 +1,6 @@
 /** The interface of the iterators that are merged. */
 
+import type { RowTaker } from '../../kv-engine.ts';
 import type { RowPosition } from './passed-entries.ts';
 import type { Rows } from './rows.ts';
 
@@ -58,6 +59,11 @@ export interface InternalIterator {
    * was the last row or is deleted), and false if the key may still yield a row.
    */
   fillRows(rows: Rows, snapshot: number): boolean;
+  /**
+   * Offers the following entries while they are puts of new keys that `fillRows` would return for `limits`. Moves to the
+   * last one that is taken, and returns whether there is one. A run whose keys are stored whole omits this method.
+   */
+  offerRows?(taker: RowTaker, limits: Rows, snapshot: number): boolean;
   /**
    * The reverse of {@link fillRows}. The iterator must be before all versions of the row `first`, whose value is in
    * `valueBytes`. Fills `rows` with that row and the preceding rows down to `lower`, and leaves the iterator before the

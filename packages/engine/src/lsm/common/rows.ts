@@ -58,6 +58,11 @@ export class Rows implements RowBatch {
     this.deletedBelow = 0;
   }
 
+  /** Whether an iterator is on the last row of the batch. */
+  endsAt({ valueBytes, valueEnd }: { readonly valueBytes: Uint8Array; readonly valueEnd: number }): boolean {
+    return valueBytes === this.valueBytes && valueEnd === this.places[4 * this.end - 1];
+  }
+
   push(keyStart: number, keyEnd: number, valueStart: number, valueEnd: number): void {
     const at = this.end * 4;
     const { places } = this;
@@ -85,18 +90,19 @@ export class Rows implements RowBatch {
   }
 
   /**
-   * Returns the length of the prefix that `scratch[start, end)` shares with the limit, or -1 if the key is not before
-   * the limit. The first `known` bytes are known to match.
+   * Returns the length of the prefix that `bytes[start, end)` shares with the limit, or -1 if there is no limit or
+   * the key is not before it. The first `known` bytes are known to match, and are not read.
    */
-  commonWithLimit(start: number, end: number, known: number): number {
-    const { scratch, limitBytes, limitStart, limitEnd } = this;
+  commonWithLimit(bytes: Uint8Array, start: number, end: number, known: number): number {
+    const { limitBytes, limitStart, limitEnd } = this;
+    if (limitEnd < 0) return -1;
     let i = start + known;
     let j = limitStart + known;
-    while (i < end && j < limitEnd && scratch[i] === limitBytes[j]) {
+    while (i < end && j < limitEnd && bytes[i] === limitBytes[j]) {
       i++;
       j++;
     }
-    if (j === limitEnd || (i < end && (scratch[i] as number) > (limitBytes[j] as number))) return -1;
+    if (j === limitEnd || (i < end && (bytes[i] as number) > (limitBytes[j] as number))) return -1;
     return j - limitStart;
   }
 

@@ -10,6 +10,7 @@ import type {
   IteratorOptions,
   NearRow,
   RowBatch,
+  RowTaker,
 } from '../../kv-engine.ts';
 
 const SPOILED = 0xdb;
@@ -129,6 +130,14 @@ class BorrowedIterator implements EngineIterator {
 
   nextRows(): void {
     this.#inner.nextRows();
+  }
+
+  offerRows(taker: RowTaker): boolean {
+    const borrower: RowTaker = {
+      begin: (bytes, ...rest) => taker.begin(this.#loans.lend(bytes), ...rest),
+      take: (...row) => taker.take(...row),
+    };
+    return this.#inner.offerRows?.(borrower) === true;
   }
 
   reportGap(first: Uint8Array, end: Uint8Array, at: bigint): void {

@@ -4,6 +4,7 @@ import { fromLatin1, Prng } from '@tessera/base';
 import { type Disk, type DiskFile, DiskLayer, type Helpers, InlineHelpers, type OpenMode } from '@tessera/env';
 import { MemoryDisk, microtasks } from '@tessera/env/memory';
 import { BlockMiss, CF, type EngineSnapshot, runRead } from '../../kv-engine.ts';
+import { readCounts } from '../../read-counts.ts';
 import { WriteBatch } from '../../write-batch.ts';
 import { LsmEngine } from '../lsm-engine.ts';
 import type { LsmOptions } from '../options.ts';
@@ -150,5 +151,32 @@ for (const [place, options] of Object.entries({ ...PLACES, ...PACKED })) {
     await readInRounds(engine, sizeOf, 50);
     disk.damages = true;
     await readInRounds(engine, sizeOf, 10);
+  });
+}
+
+for (const compression of ['none', 'zstd'] as const) {
+  it(`a long scan beyond the cache keeps its values and most cached blocks, with compression ${compression}`, async () => {
+    const options = { compression: [compression], blockBytes: KIB, blockCacheBytes: 64 * KIB };
+    await using engine = await filled(new CachingDisk(new MemoryDisk()), () => 4 * KIB, options);
+    const scan = async (): Promise<number> => {
+      using snapshot = engine.snapshot();
+      const before = readCounts.blockReads;
+      const values = await runRead(engine, snapshot, () => {
+        using iterator = snapshot.iterator(CF.default);
+        const found: Uint8Array[] = [];
+        for (iterator.seekToFirst(); iterator.valid; iterator.next()) found.push(iterator.value());
+        return found;
+      });
+      assert.deepEqual(
+        values.map((value) => [...new Set(value)]),
+        Array.from({ length: KEYS }, (_, i) => [i]),
+      );
+      return readCounts.blockReads - before;
+    };
+    await scan();
+    for (let i = 0; i < 3; i++) {
+      const reads = await scan();
+      assert.ok(reads > KEYS / 2 && reads < KEYS - 4, `${reads} blocks were read`);
+    }
   });
 }

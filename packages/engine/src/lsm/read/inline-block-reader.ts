@@ -4,7 +4,8 @@
  * Allocating and collecting a block's buffer costs as much as reading the block. While the block cache is full, point
  * reads therefore use a shared scratch buffer and copy the value that they find. A block is admitted to the cache if it
  * is read twice in a row, and so is every eighth other block. Hot blocks are soon admitted, while most cold blocks
- * evict nothing.
+ * evict nothing. A long scan also admits every eighth block. It gives each of the others a buffer that dies young, which
+ * a minor collection frees.
  */
 import { copyRange, viewOf, xxh3Scratch } from '@tessera/base';
 import { readCounts } from '../../read-counts.ts';
@@ -41,6 +42,8 @@ let compressedScratch: DataView | undefined;
 const SCRATCH_BYTES = 64 * 1024;
 const newScratch = (): DataView => viewOf(new Uint8Array(SCRATCH_BYTES));
 
+const uninitialized = (bytes: number): DataView => viewOf(Buffer.allocUnsafeSlow(bytes));
+
 // HOT
 export class InlineBlockReader {
   readonly #cache: BlockCache;
@@ -48,6 +51,7 @@ export class InlineBlockReader {
   #passed = 0;
   #copies = viewOf(new Uint8Array(COPIES_BYTES));
   #copied = 0;
+  #scanned: DataBlock | undefined;
 
   readonly #allocateCached = (bytes: number): DataView => this.#pool.take(bytes);
   readonly #allocateUncached = (bytes: number): DataView =>
@@ -56,6 +60,19 @@ export class InlineBlockReader {
   constructor(cache: BlockCache, pool: BlockBufferPool) {
     this.#cache = cache;
     this.#pool = pool;
+  }
+
+  /** Reads a block of a long scan while the cache is full. Returns undefined if the scan should read ahead instead. */
+  scan(table: Table, ordinal: number): DataBlock | undefined {
+    // A scan may look at the next block before it enters it.
+    if (this.#scanned?.ordinal === ordinal && this.#scanned.table === table) return this.#scanned;
+    if (!this.#cache.isFull || !table.readsNow || table.storedBytes(ordinal) > SCRATCH_BYTES) return undefined;
+    if (this.#keepsNext()) return this.read(table, ordinal);
+    const buffer = table.packs ? (compressedScratch ??= newScratch()) : uninitialized(table.storedBytes(ordinal));
+    const block = table.blockNow(ordinal, buffer, uninitialized);
+    if (block === undefined) return undefined;
+    count(block);
+    return (this.#scanned = block.view === compressedScratch ? block.copy() : block);
   }
 
   /** Reads and caches a block. Returns undefined if the disk cannot return it immediately. */

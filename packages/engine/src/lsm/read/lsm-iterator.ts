@@ -7,7 +7,7 @@
  * resumes.
  */
 import { assert, copyBytes, fromLatin1, latin1, successor } from '@tessera/base';
-import type { ColumnFamily, EngineIterator, RowBatch } from '../../kv-engine.ts';
+import type { ColumnFamily, EngineIterator, RowBatch, RowTaker } from '../../kv-engine.ts';
 import { readCounts } from '../../read-counts.ts';
 import { KIND_BLOB, KIND_DELETE, KIND_PUT, SEQUENCE_MAX } from '../common/coding.ts';
 import type { InternalIterator } from '../common/internal-iterator.ts';
@@ -203,6 +203,16 @@ export class LsmIterator implements EngineIterator {
     if (this.#inRows) (this.#rows as Rows).begin = (this.#rows as Rows).end - 1;
     if (this.#direction === 'backward') this.prev();
     else this.next();
+  }
+
+  offerRows(taker: RowTaker): boolean {
+    const rows = this.#rows as Rows;
+    const top = this.#merge.top as InternalIterator;
+    // The limits of the batch still apply, because no other run has moved.
+    if (!this.#inRows || this.#direction === 'backward' || !this.#decided || !rows.endsAt(top)) return false;
+    if (top.offerRows?.(taker, rows, this.#sequence) !== true) return false;
+    this.#inRows = false;
+    return true;
   }
 
   reportGap(first: Uint8Array, end: Uint8Array, at: bigint): void {

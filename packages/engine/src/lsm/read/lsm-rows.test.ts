@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { fromLatin1, latin1, Prng } from '@tessera/base';
 import { MemoryDisk, microtasks } from '@tessera/env/memory';
-import { BlockMiss, CF, type EngineIterator, type EngineSnapshot } from '../../kv-engine.ts';
+import { BlockMiss, CF, type EngineIterator, type EngineSnapshot, type RowTaker } from '../../kv-engine.ts';
 import { WriteBatch } from '../../write-batch.ts';
 import { LsmEngine } from '../lsm-engine.ts';
 
@@ -66,6 +66,29 @@ async function insist<T>(engine: LsmEngine, call: () => T): Promise<T> {
   }
 }
 
+let offeredRows = 0;
+
+/** Returns a taker that appends most rows to `found`. */
+function takerFor(found: Row[], random: Prng): RowTaker {
+  let stored: Uint8Array = new Uint8Array(0);
+  let lastKey = stored;
+  return {
+    begin(bytes, _view, key) {
+      stored = bytes;
+      lastKey = key;
+    },
+    take(common, keyLength, keyAt, valueStart, valueEnd) {
+      const [last = ''] = found.at(-1) ?? [];
+      const key = last.slice(0, common) + latin1(stored, keyAt + common, keyAt + keyLength);
+      assert.equal(latin1(lastKey, 0, last.length), last);
+      assert.notEqual(key[common], last[common]);
+      if (random.chance(0.1)) return false;
+      offeredRows++;
+      return found.push([key, latin1(stored, valueStart, valueEnd)]) > 0;
+    },
+  };
+}
+
 async function walk(
   engine: LsmEngine,
   iterator: EngineIterator,
@@ -84,7 +107,13 @@ async function walk(
       const [keyStart, keyEnd, valueStart, valueEnd] = places.subarray(4 * i, 4 * i + 4);
       found.push([latin1(keyBytes.subarray(keyStart, keyEnd)), latin1(valueBytes.subarray(valueStart, valueEnd))]);
     }
-    await insist(engine, () => (taken === end ? iterator.nextRows() : isBack ? iterator.prev() : iterator.next()));
+    const hasMoved =
+      taken === end &&
+      random.chance(0.5) &&
+      (await insist(engine, () => iterator.offerRows?.(takerFor(found, random))));
+    if (hasMoved) assert.equal(latin1(iterator.key()), found.at(-1)?.[0]);
+    const isWhole = taken === end && !hasMoved;
+    await insist(engine, () => (isWhole ? iterator.nextRows() : isBack ? iterator.prev() : iterator.next()));
     if (random.chance(0.05)) meanwhile();
   }
   return found;
@@ -169,6 +198,7 @@ it('rows: matches next, key and value for all data layouts, with misses in betwe
       throw new Error(`seed ${seed}`, { cause: error });
     }
   }
+  assert.ok(offeredRows > 500, `${offeredRows} rows were offered`);
 });
 
 for (const place of ['the memtable', 'an SST file']) {

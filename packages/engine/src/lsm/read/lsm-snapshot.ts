@@ -248,8 +248,9 @@ export class LsmSnapshot implements EngineSnapshot, BlockSource {
   }
 
   block(table: Table, ordinal: number, ahead: number): DataBlock {
-    const now = ahead < SHORT_SCAN_BLOCKS;
-    const block = table.blocks[ordinal] ?? (now ? this.#owner.inlineReader.read(table, ordinal) : undefined);
+    const { inlineReader: reader } = this.#owner;
+    const block =
+      table.blocks[ordinal] ?? (ahead < SHORT_SCAN_BLOCKS ? reader.read(table, ordinal) : reader.scan(table, ordinal));
     if (block === undefined) return this.#miss(table, ordinal, ordinal + Math.min(ahead, READ_AHEAD_BLOCKS_MAX - 1));
     block.touched = true;
     readCounts.blocksUsed++;

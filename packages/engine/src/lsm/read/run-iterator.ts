@@ -3,8 +3,10 @@
  * a {@link BlockSource}. A miss is thrown before any state changes, so the move can be repeated.
  */
 import { fromLatin1, latin1 } from '@tessera/base';
+import type { RowTaker } from '../../kv-engine.ts';
 import { SEQUENCE_MAX } from '../common/coding.ts';
 import type { MergeInput } from '../common/internal-iterator.ts';
+import type { Rows } from '../common/rows.ts';
 import { BlockCursor } from '../table/block-cursor.ts';
 import type { KeyBounds } from '../table/key-bounds.ts';
 import type { BlockSource, DataBlock, Table, TableMeta } from '../table/table.ts';
@@ -101,6 +103,16 @@ export class RunIterator extends BlockCursor implements MergeInput {
 
   next(): void {
     if (!this.nextInBlock()) this.#forwardFrom(this.#fileIndex, (this.block as DataBlock).ordinal + 1);
+  }
+
+  offerRows(taker: RowTaker, limits: Rows, snapshot: number): boolean {
+    const block = this.block as DataBlock;
+    if (this.nextAt < this.end) return this.offerIn(block, taker, limits, snapshot);
+    const { table, ordinal } = block;
+    if (ordinal + 1 === table.blockCount) return false;
+    const isTaken = this.offerIn(this.#source.block(table, ordinal + 1, this.#inRow), taker, limits, snapshot);
+    if (isTaken) this.#inRow++;
+    return isTaken;
   }
 
   prev(): void {

@@ -4,6 +4,7 @@
  * block's checksum is correct.
  */
 
+import type { RowTaker } from '../../kv-engine.ts';
 import {
   copyWords,
   corruption,
@@ -181,9 +182,12 @@ export class BlockCursor {
     const { places, max, deletedBelow, scratch: keys, scratchView: target, scratchWords: words } = rows;
     // The length of the prefix that the last key shares with the limit, or -1 if there is no limit. A key that shares
     // more than this with its predecessor is also before the limit.
-    let common = rows.limitEnd < 0 ? -1 : rows.commonWithLimit(0, this.keyEnd, 0);
+    let common = rows.commonWithLimit(keys, 0, this.keyEnd, 0);
     let at = this.nextAt;
-    if (max >= PREFETCH_ROWS_MIN) this.#prefetch(at, Math.min(end, at + PREFETCH_BYTES_MAX));
+    if (max >= PREFETCH_ROWS_MIN && at >= this.#prefetchedTo) {
+      this.#prefetchedTo = Math.min(end, at + PREFETCH_BYTES_MAX);
+      this.#prefetch(bytes, at, this.#prefetchedTo);
+    }
     let { at: entry, valueStart, valueEnd, keyLength: length } = this;
     let start = 0;
     let low = 0;
@@ -228,7 +232,7 @@ export class BlockCursor {
       low = unshared < TRAILER_BYTES ? target.getInt32(start + userLength, true) : view.getInt32(keyEnd - 8, true);
       high = unshared < TRAILER_BYTES ? target.getInt32(start + userLength + 4, true) : view.getInt32(keyEnd - 4, true);
       if (common >= 0 && (shared <= common || common >= previousUserLength)) {
-        common = rows.commonWithLimit(start, start + userLength, Math.min(shared, common));
+        common = rows.commonWithLimit(keys, start, start + userLength, Math.min(shared, common));
         if (common < 0) break;
       }
       kept = false;
@@ -262,13 +266,64 @@ export class BlockCursor {
    * Loads a part of the block into the CPU's cache. These loads overlap, whereas each entry's position depends on the
    * previous entry. The result is stored so that the loop is not optimized away.
    */
-  #prefetch(from: number, to: number): void {
-    if (from < this.#prefetchedTo) return;
-    const bytes = this.valueBytes;
+  #prefetch(bytes: Uint8Array, from: number, to: number): void {
     let sum = 0;
     for (let at = from; at < to; at += CACHE_LINE_BYTES) sum |= bytes[at] as number;
     this.reading = sum;
-    this.#prefetchedTo = to;
+  }
+
+  /**
+   * See `InternalIterator.offerRows`. `block` is the current block, or the next one if the cursor is on the last entry. Only
+   * the bytes in which a key differs from its predecessor are copied. An unusual or malformed entry ends the call.
+   */
+  protected offerIn(block: DataBlock, taker: RowTaker, limits: Rows, snapshot: number): boolean {
+    const { bytes, view, restartsAt: end } = block;
+    const { globalSequence } = block.table;
+    const { keyBytes: key, keyView } = this;
+    const { deletedBelow } = limits;
+    const isNew = block !== this.block;
+    const first = isNew ? 0 : this.nextAt;
+    if (isNew) this.#prefetch(bytes, 0, Math.min(end, PREFETCH_BYTES_MAX));
+    taker.begin(bytes, view, key, keyView);
+    let length = this.keyEnd;
+    // As in `fillRows`, a key that shares more with its predecessor than that does with the limit is before the limit.
+    let matched = limits.commonWithLimit(key, 0, length, 0);
+    let taken = -1;
+    for (let at = first; at + 4 <= end; ) {
+      const header = view.getInt32(at, true);
+      const shared = header & 0xff;
+      const unshared = (header >> 8) & 0xff;
+      const isShort = (header & 0x80_0000) === 0;
+      if ((header & (isShort ? 0x8080 : 0x8000_8080)) !== 0) break;
+      const keyAt = (isShort ? at + 3 : at + 4) - shared;
+      const keyLength = shared + unshared - TRAILER_BYTES;
+      const valueStart = keyAt + keyLength + TRAILER_BYTES;
+      const valueEnd = valueStart + (((header >> 16) & 0x7f) | (isShort ? 0 : (header >> 24) << 7));
+      if (shared > keyLength || shared > length || valueEnd > end || keyLength + TRAILER_BYTES + 3 > key.length) break;
+      if (at === 0 && shared > 0) break;
+      const low = view.getInt32(valueStart - 8, true);
+      const sequence = globalSequence > 0 ? globalSequence : sequenceOf(low, view.getInt32(valueStart - 4, true));
+      if ((low & 0xff) !== KIND_PUT || sequence > snapshot || sequence < deletedBelow) break;
+      let common = shared;
+      while (common < length && common < keyLength && key[common] === bytes[keyAt + common]) common++;
+      if (common === keyLength) break;
+      if (common <= matched) {
+        matched = limits.commonWithLimit(bytes, keyAt, keyAt + keyLength, common);
+        if (matched < 0) break;
+      }
+      if (!taker.take(common, keyLength, keyAt, valueStart, valueEnd)) break;
+      for (let i = common; i < keyLength; i += 8) keyView.setBigInt64(i, view.getBigInt64(keyAt + i, true), true);
+      length = keyLength;
+      taken = at;
+      at = valueEnd;
+    }
+    if (taken < 0) return false;
+    if (isNew) this.enter(block);
+    this.nextAt = taken;
+    this.keyLength = length;
+    this.nextInBlock();
+    this.sameKey = false;
+    return true;
   }
 
   /** Adds the current entry as the first row. */

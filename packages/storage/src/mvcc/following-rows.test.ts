@@ -1,0 +1,137 @@
+import assert from 'node:assert/strict';
+import { mock, test } from 'node:test';
+import { concatBytes, latin1, Prng, utf8 } from '@tessera/base';
+import {
+  encodeLockRecord,
+  encodeWriteRecord,
+  LOCK_DEFAULTS,
+  txnDataKey,
+  versionedKey,
+  WRITE_DEFAULTS,
+} from '@tessera/codec';
+import { BlockMiss, CF, LsmEngine, WriteBatch } from '@tessera/engine';
+import { MemoryDisk, microtasks } from '@tessera/env/memory';
+import { followingRows } from './following-rows.ts';
+import { MvccRows, readViewOf } from './index.ts';
+
+const BASE_TS = 2n ** 58n;
+const KEYS = 400;
+const LOCKED = 'locked';
+
+/** Some keys end in a full group, and some differ from their neighbor only in length. */
+function keyOf(index: number): string {
+  const stem = `row${String(index >> 2).padStart(index % 8 < 4 ? 5 : 4, '0')}`;
+  return stem + ['', '\0', index % 50 === 2 ? 'x'.repeat(150) : 'x', 'y'][index % 4];
+}
+
+/** Maps each key to its puts and deletes, oldest first. */
+type History = Map<string, { readonly ts: bigint; readonly value: string | undefined }[]>;
+
+/** Writes rounds of versions. `oddity` is the share of everything that is not a plain row. */
+async function fill(engine: LsmEngine, prng: Prng, oddity: number): Promise<{ history: History; locked: Set<string> }> {
+  const history: History = new Map();
+  for (let round = 0; round < 4; round++) {
+    const share = round === 0 ? 0.95 : prng.pick([0, 0.02, 0.3, 1]);
+    const usual = prng.chance(0.25) ? 'long' : 'put';
+    const batch = new WriteBatch();
+    // The timestamps of two rounds differ in their upper or only in their lower half.
+    const ts = BASE_TS + (BigInt(round >> 1) << 32n) + BigInt(10 * round + 5);
+    for (let index = 0; index < KEYS; index++) {
+      if (!prng.chance(share)) continue;
+      const key = keyOf(index);
+      const dataKey = txnDataKey(utf8(key));
+      const kind = prng.chance(oddity)
+        ? prng.pick(['delete', 'delete', 'lock', 'rollback', 'long', 'raw'] as const)
+        : usual;
+      const value = `${round}:${index}`.padEnd(
+        kind === 'long' ? (prng.chance(0.002) ? 5000 : 300) : prng.pick([0, 20, 200]),
+        '.',
+      );
+      const record = { ...WRITE_DEFAULTS, startTs: ts - 1n };
+      const put = (write: Parameters<typeof encodeWriteRecord>[0]) =>
+        batch.put(CF.write, versionedKey(dataKey, ts), encodeWriteRecord(write));
+      if (kind === 'raw') batch.put(CF.write, concatBytes(dataKey, new Uint8Array(prng.pick([0, 3, 12]))), utf8('P'));
+      else if (kind === 'put') put({ ...record, kind, shortValue: utf8(value) });
+      else put({ ...record, kind: kind === 'long' ? 'put' : kind });
+      if (kind === 'long') batch.put(CF.default, versionedKey(dataKey, ts - 1n), utf8(value));
+      if (kind === 'put' || kind === 'long' || kind === 'delete')
+        history.set(key, [...(history.get(key) ?? []), { ts, value: kind === 'delete' ? undefined : value }]);
+    }
+    if (prng.chance(0.3)) {
+      const [start = '', end = ''] = [keyOf(prng.int(0, KEYS)), keyOf(prng.int(0, KEYS))].sort();
+      if (start < end) batch.deleteRange(CF.write, txnDataKey(utf8(start)), txnDataKey(utf8(end)));
+      for (const key of history.keys()) if (key >= start && key < end) history.delete(key);
+    }
+    engine.write(batch);
+    if (round < 3 || prng.chance(0.5)) await engine.flush();
+    if (prng.chance(0.5)) await engine.compactRange(CF.write, undefined, undefined);
+  }
+  const locked = new Set(Array.from({ length: prng.pick([0, 0, 3, 40]) }, () => keyOf(prng.int(0, KEYS))));
+  const batch = new WriteBatch();
+  for (const key of locked) {
+    const lock = { ...LOCK_DEFAULTS, kind: 'put', primary: utf8(key), startTs: 1n } as const;
+    batch.put(CF.lock, txnDataKey(utf8(key)), encodeLockRecord(lock));
+  }
+  engine.write(batch);
+  return { history, locked };
+}
+
+test('rows: blocks from memtables and SST files have exactly the visible rows, with short and long values', async () => {
+  const finish = mock.method(followingRows, 'finish');
+  let takenRows = 0;
+  let allRows = 0;
+  for (let seed = 0; seed < 30; seed++) {
+    const prng = new Prng(seed);
+    const engine = await LsmEngine.open({
+      directory: '/db',
+      disk: new MemoryDisk(),
+      tasks: microtasks,
+      memtableBytes: 1 << 20,
+      blockBytes: prng.pick([512, 4096]),
+      blockCacheBytes: prng.pick([0, 1 << 20]),
+      versionedFamilies: [CF.write],
+    });
+    const { history, locked } = await fill(engine, prng, prng.pick([0, 0.03, 0.3]));
+    for (let scan = 0; scan < 10; scan++) {
+      using snapshot = engine.snapshot();
+      const ts = BASE_TS + prng.pick([4n, 5n, 14n, 15n, 2n ** 32n + 24n, 2n ** 32n + 25n, 2n ** 40n, 2n ** 40n]);
+      const start = prng.chance(0.5) ? 'a' : keyOf(prng.int(0, KEYS / 2));
+      const end = prng.chance(0.5) ? 'z' : keyOf(prng.int(KEYS / 2, KEYS));
+      if (start >= end) continue;
+      const expected = [...new Set([...history.keys(), ...locked])].sort().flatMap((key) => {
+        const value = locked.has(key) ? LOCKED : history.get(key)?.findLast((version) => version.ts <= ts)?.value;
+        return value === undefined || key < start || key >= end ? [] : [{ key, value }];
+      });
+      const rows = new MvccRows(snapshot, readViewOf(undefined, ts), { onBlockedRow: 'report' });
+      rows.seek({ start: utf8(start), end: utf8(end) }, false);
+      allRows += expected.length;
+      for (let isOver = false; !isOver; ) {
+        const [most, withKeys] = [prng.pick([1, 7, 100, 1000]), prng.chance(0.5)];
+        finish.mock.resetCalls();
+        try {
+          const block = rows.nextRows(most, withKeys);
+          isOver = block === undefined;
+          if (block === undefined) continue;
+          const { keyBytes, valueBytes, places, count } = block;
+          assert.ok(count > 0 && count <= most);
+          const wanted = expected.splice(0, count);
+          const found = wanted.map(({ key }, i) => ({
+            key: withKeys ? latin1(keyBytes, places[4 * i], places[4 * i + 1]) : key,
+            value: rows.failure === undefined ? latin1(valueBytes, places[4 * i + 2], places[4 * i + 3]) : LOCKED,
+          }));
+          assert.deepEqual([found, count], [wanted, wanted.length], `seed ${seed}`);
+          assert.equal(latin1(rows.key), wanted.at(-1)?.key, `seed ${seed}`);
+          if (finish.mock.callCount() > 0 && followingRows.keys >= count) takenRows += count;
+        } catch (thrown) {
+          if (!(thrown instanceof BlockMiss)) throw thrown;
+          await engine.load(thrown);
+        }
+        if (prng.chance(0.03)) rows.pause();
+      }
+      assert.deepEqual(expected, [], `seed ${seed}`);
+      rows.close();
+    }
+    await engine.close();
+  }
+  assert.ok(takenRows > allRows / 10, `${takenRows} of ${allRows} rows were taken`);
+});
