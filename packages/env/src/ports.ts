@@ -143,6 +143,6 @@ export interface Memory {
   usedBytes(): number;
   /** Forces a full garbage collection, which takes tens of milliseconds. */
   collect(): void;
-  /** Reports a received buffer that will soon be garbage. Real sockets report their bytes automatically. */
+  /** Reports a buffer that will soon be garbage. Real sockets report their received bytes automatically. */
   received?(bytes: number): void;
 }

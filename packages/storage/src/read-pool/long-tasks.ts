@@ -19,6 +19,11 @@ export interface LongTask<Response> {
    * work.
    */
   step(): boolean;
+  /**
+   * Changes whenever work is finished for good. A task needs it if all of its steps may end in a miss, because the blocks
+   * that were loaded for it stay pinned until it has made progress.
+   */
+  readonly progress?: number;
   /** A promise to await before the next step, for backpressure from a streaming client. Never rejects. */
   readonly waitsFor?: Promise<void> | undefined;
   /** Sends the response. Called only after `step` has returned true. */
@@ -47,6 +52,15 @@ export interface TaskStart<Response> {
   readonly ended?: () => void;
 }
 
+/** A task that waits for the disk delays the unpinning of another task's blocks by at most this many steps. */
+const PINNED_STEPS_MAX = 4;
+
+/** The progress of a task after its last step, and the number of steps with progress since it last unpinned its blocks. */
+interface Pins {
+  progress: number | undefined;
+  steps: number;
+}
+
 export class LongTasks {
   readonly pool: ReadPool;
   readonly #options: DriverOptions;
@@ -62,8 +76,9 @@ export class LongTasks {
   start<Response>(task: LongTask<Response>, start: TaskStart<Response>): void {
     const { region, context, startTs, ended } = start;
     region.retain();
+    const pins: Pins = { progress: task.progress, steps: 0 };
     const run = (): void => {
-      if (!this.#step(task, start, read)) return;
+      if (!this.#step(task, start, read, pins)) return;
       this.pool.end(read);
       region.release();
       continueRequest(start.reply, () => task.end?.());
@@ -77,7 +92,7 @@ export class LongTasks {
    * Returns true if the response was sent. Otherwise `read` is queued again, or resumed when its missing blocks are
    * loaded.
    */
-  #step<Response>(task: LongTask<Response>, start: TaskStart<Response>, read: PooledRead): boolean {
+  #step<Response>(task: LongTask<Response>, start: TaskStart<Response>, read: PooledRead, pins: Pins): boolean {
     const { region, reply, fail } = start;
     this.#loading.delete(read);
     if (this.#isLate(task, start)) {
@@ -87,9 +102,7 @@ export class LongTasks {
     markReads();
     try {
       const isDone = task.step();
-      // The blocks loaded for this step are no longer needed, but other tasks on the same snapshot may still need
-      // theirs.
-      if (this.#loading.size === 0) region.data.unpin();
+      this.#advanced(task, region, pins);
       if (isDone) {
         noteSteps(reply, read);
         task.answer(reply);
@@ -104,6 +117,7 @@ export class LongTasks {
         reply.done(regionError === undefined ? fail(thrown) : { regionError });
         return true;
       }
+      if (task.progress !== pins.progress) this.#advanced(task, region, pins);
       // If the load fails, make the next step throw its error.
       const failed = (error: unknown): void => {
         task.step = () => {
@@ -121,6 +135,14 @@ export class LongTasks {
         });
     }
     return false;
+  }
+
+  /** The blocks loaded for a task are no longer needed, but other tasks on the same snapshot may still need theirs. */
+  #advanced<Response>({ progress }: LongTask<Response>, region: RegionSnapshot, pins: Pins): void {
+    pins.progress = progress;
+    if (this.#loading.size > 0 && ++pins.steps < PINNED_STEPS_MAX) return;
+    pins.steps = 0;
+    region.data.unpin();
   }
 
   #isLate<Response>({ limits }: LongTask<Response>, { context, reply }: TaskStart<Response>): boolean {

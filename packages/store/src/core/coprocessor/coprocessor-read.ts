@@ -14,7 +14,8 @@ import {
   RequestType,
   type StreamStep,
 } from '@tessera/coprocessor';
-import type { Clock, Random, Tasks } from '@tessera/env';
+import { readCounts } from '@tessera/engine';
+import type { Clock, Memory, Random, Tasks } from '@tessera/env';
 import type * as coprocessor from '@tessera/proto/coprocessor';
 import type { KeyRange } from '@tessera/proto/coprocessor';
 import type { KeyErrorInit } from '@tessera/proto/kvrpcpb';
@@ -37,6 +38,7 @@ export interface CoprocessorContext {
   readonly clock: Clock;
   readonly random: Random;
   readonly tasks: Tasks;
+  readonly memory?: Memory | undefined;
   readonly limits: CoprocessorLimits;
   /** Returns the buckets of a region, or undefined if it has none. */
   readonly bucketsOf: (regionId: number) => BucketMetaInit | undefined;
@@ -128,6 +130,7 @@ class RowsTask implements LongTask<Response> {
   readonly #bucketsVersion: number | undefined;
   readonly limits: TaskLimits;
   readonly #memory: MemoryShare;
+  readonly #heap: Memory | undefined;
 
   #answer: CoprocessorResult | undefined;
   #failure: Response | undefined;
@@ -136,7 +139,7 @@ class RowsTask implements LongTask<Response> {
   constructor(
     request: coprocessor.Request,
     region: RegionSnapshot,
-    { clock, random, limits, bucketsOf, runs }: CoprocessorContext,
+    { clock, random, limits, bucketsOf, runs, memory: heap }: CoprocessorContext,
     memory: MemoryShare,
     count: (rows: mvcc.MvccRows) => void,
     sink: StreamSink | undefined,
@@ -146,6 +149,7 @@ class RowsTask implements LongTask<Response> {
     this.#sink = sink;
     this.limits = { durationMs: limits.durationMs(), lateText: LATE };
     this.#memory = memory;
+    this.#heap = heap;
     const view = mvcc.readViewOf(request.context, request.startTs);
     this.#rows = new mvcc.MvccRows(region.data, view);
     if (request.isCacheEnabled) this.#rows.needHoldsForLater();
@@ -184,11 +188,16 @@ class RowsTask implements LongTask<Response> {
     return this.#run.alsoReads;
   }
 
+  get progress(): number {
+    return this.#rows.progress;
+  }
+
   get waitsFor(): Promise<void> | undefined {
     return this.#sink?.drained;
   }
 
   step(): boolean {
+    const { blockReadBytes } = readCounts;
     try {
       this.#answer = this.#run.step();
     } catch (thrown) {
@@ -196,6 +205,8 @@ class RowsTask implements LongTask<Response> {
       else this.#failure = rejection(thrown);
     } finally {
       this.#count(this.#rows);
+      // Most blocks that a long scan reads are not cached.
+      this.#heap?.received?.((readCounts.blockReadBytes - blockReadBytes) / 2);
     }
     if (this.#run instanceof StreamRun) this.#run.send();
     return this.#answer !== undefined || this.#failure !== undefined;
@@ -216,6 +227,8 @@ class RowsTask implements LongTask<Response> {
   end(): void {
     this.#rows.close();
     this.#memory.set(0);
+    // A response is copied into chunks, into its message and into frames.
+    this.#heap?.received?.(2 * (this.#answer?.data.length ?? 0));
   }
 }
 

@@ -27,9 +27,11 @@ export function openReadPool(
 }
 
 export function coprocessorLimits(online: OnlineConfig): CoprocessorLimits {
+  // This runs for each reservation, so it must not compute the whole effective configuration.
   const memory = new MemoryQuota(() => {
-    const { 'server.end-point-memory-quota': quota, 'memory-usage-limit': limit } = online.effective;
-    return quota || limit / 8 || PLAN_BYTES_MAX;
+    const { current, chosen } = online;
+    const limit = chosen['memory-usage-limit'] ?? current['memory-usage-limit'];
+    return current['server.end-point-memory-quota'] || limit / 8 || PLAN_BYTES_MAX;
   });
   return { memory, durationMs: () => online.current['server.end-point-request-max-handle-duration'] };
 }
