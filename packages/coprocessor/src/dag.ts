@@ -25,6 +25,8 @@ const ROW_STEPS: ReadonlySet<tipb.ExecType> = new Set([
   tipb.ExecType.TypeSelection,
   tipb.ExecType.TypeProjection,
 ]);
+/** A copy of this size is cheaper than a view. */
+const SHORT_CHUNK_BYTES = 64;
 /** The code of errors that have no MySQL error number. */
 const OTHER_ERROR = 10_000;
 
@@ -157,12 +159,15 @@ export class DagRun {
     batch.release();
     if (this.#asked < this.#batchRows && !batch.isLast) return undefined;
     this.#asked = 0;
-    if (this.#sink.length > 0) {
-      this.#chunks.push({ rowsData: this.#sink.take() });
-      this.#sink.clear();
-    }
     const { pagingSize } = this.#options;
     const isPage = pagingSize > 0 && this.#rows >= pagingSize;
+    const sink = this.#sink;
+    if (sink.length > 0) {
+      // The sink is not used after the last chunk, which therefore needs no copy.
+      const isKept = (batch.isLast || isPage) && sink.length > SHORT_CHUNK_BYTES;
+      this.#chunks.push({ rowsData: isKept ? sink.bytes.subarray(0, sink.length) : sink.take() });
+      sink.clear();
+    }
     this.#batchRows = Math.min(BATCH_ROWS_MAX, this.#batchRows * 2);
     if (!batch.isLast && !isPage) {
       // The scan then reports the end of a page, so that the other executors return what they have.

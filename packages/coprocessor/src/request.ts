@@ -5,6 +5,7 @@ import { Budget, sliced } from '@tessera/datum/budget';
 import { EvalContext } from '@tessera/datum/context';
 import { QueryError } from '@tessera/datum/eval-error';
 import { TimeZone } from '@tessera/datum/time-zone';
+import { Writer } from '@tessera/proto';
 import type { KeyRange } from '@tessera/proto/coprocessor';
 import * as tipb from '@tessera/proto/tipb';
 import { analyze, type Step } from './analyze/index.ts';
@@ -18,6 +19,11 @@ import { stepRows } from './row-task.ts';
 
 /** `Request.tp`. */
 export const RequestType = { dag: 103, analyze: 104, checksum: 105 } as const;
+
+const LARGE_RESPONSE_BYTES = 64 * 1024;
+/** Estimates for the parts of a response other than its rows. */
+const CHUNK_HEADER_BYTES = 16;
+const SUMMARIES_BYTES = 4096;
 
 export interface CoprocessorResult {
   readonly data: Uint8Array;
@@ -91,6 +97,16 @@ export function openStream(type: number, data: Uint8Array, options: DagOptions):
   };
 }
 
+/** A large response is encoded in a buffer of about its size, so that it is copied only once. */
+function encodeResponse(response: tipb.SelectResponseInit): Uint8Array {
+  let bytes = 0;
+  for (const { rowsData } of response.chunks ?? []) bytes += CHUNK_HEADER_BYTES + (rowsData?.length ?? 0);
+  if (bytes < LARGE_RESPONSE_BYTES) return tipb.SelectResponse.encode(response);
+  const writer = new Writer(bytes + SUMMARIES_BYTES);
+  tipb.SelectResponse.write(response, writer);
+  return writer.view();
+}
+
 function open(type: number, data: Uint8Array, options: DagOptions): CoprocessorRun {
   const { ranges, reader, ports, reserve } = options;
   switch (type) {
@@ -100,7 +116,7 @@ function open(type: number, data: Uint8Array, options: DagOptions): CoprocessorR
         alsoReads: run.alsoReads,
         step: () => {
           const answer = run.step();
-          return answer && { data: tipb.SelectResponse.encode(answer.response), range: answer.range };
+          return answer && { data: encodeResponse(answer.response), range: answer.range };
         },
       };
     }

@@ -2,6 +2,7 @@
 import { OBJECT_BYTES } from '@tessera/datum/budget';
 import type { EvalContext } from '@tessera/datum/context';
 import type { FieldType } from '@tessera/datum/field-type';
+import { leaveBuffer, takeBuffer } from '../columns/spare-buffers.ts';
 import { ROW_BYTES, type Vector } from '../columns/vector.ts';
 import type { Expression } from '../expression/expression.ts';
 
@@ -30,10 +31,13 @@ export interface Aggregate {
   readonly states: GroupStates;
 }
 
+/** An array of this size is allocated on the heap. */
+const FIRST_NUMBERS = 8;
+
 /** States that consist of a few doubles, in one array. A new state is all zeros. */
 export abstract class NumberStates implements GroupStates {
   readonly groupBytes: number;
-  protected numbers: Float64Array = new Float64Array(8);
+  protected numbers: Float64Array = new Float64Array(FIRST_NUMBERS);
   readonly #width: number;
   #used = 0;
 
@@ -48,14 +52,19 @@ export abstract class NumberStates implements GroupStates {
   begin(): void {
     this.#used += this.#width;
     if (this.#used <= this.numbers.length) return;
-    const grown = new Float64Array(Math.max(512, 2 * this.numbers.length));
+    const grown = new Float64Array(takeBuffer(8 * Math.max(512, 2 * this.numbers.length)));
     grown.set(this.numbers);
+    leaveBuffer(this.numbers);
     this.numbers = grown;
   }
 
   remove(count: number): void {
     const removed = count * this.#width;
-    this.numbers.copyWithin(0, removed, this.#used).fill(0, this.#used - removed, this.#used);
+    if (removed < this.#used) this.numbers.copyWithin(0, removed, this.#used).fill(0, this.#used - removed, this.#used);
+    else {
+      leaveBuffer(this.numbers);
+      this.numbers = new Float64Array(FIRST_NUMBERS);
+    }
     this.#used -= removed;
   }
 }

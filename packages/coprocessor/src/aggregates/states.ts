@@ -21,8 +21,13 @@ export class Counts extends NumberStates {
   }
 
   addRun(groups: Int32Array | undefined, values: Vector, rows: Int32Array, from: number): number {
-    for (let n = from; n < rows.length; n++)
-      this.add(groups === undefined ? 0 : (groups[n] as number), values, (rows[n] as number) & values.mask);
+    const { numbers } = this;
+    const { states, mask } = values;
+    if (groups === undefined) {
+      let count = 0;
+      for (let n = from; n < rows.length; n++) count += Number(states[(rows[n] as number) & mask] !== NULL);
+      numbers[0] = (numbers[0] as number) + count;
+    } else for (let n = from; n < rows.length; n++) this.add(groups[n] as number, values, (rows[n] as number) & mask);
     return rows.length;
   }
 

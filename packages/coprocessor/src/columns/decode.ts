@@ -2,13 +2,12 @@
  * Decodes stored values straight into a vector. A decoder handles the common encodings of its type and never fails or
  * warns. For anything else it returns false, and `decodeDatum` decides what the bytes mean.
  */
-import { EMPTY_BYTES } from '@tessera/base';
 import { decodedBytesLength } from '@tessera/codec';
 import { i32beAt, i32leAt, orderedF64At, SIGN_BIT } from '@tessera/datum/byte-source';
 import { daysInMonth, partsOfSeconds, secondsOf } from '@tessera/datum/calendar';
 import type { EvalContext } from '@tessera/datum/context';
 import { DatumFlag } from '@tessera/datum/datum';
-import { storedBytes, WORD_DIGITS } from '@tessera/datum/decimal';
+import { storedBytes, WORD_BASE, WORD_DIGITS } from '@tessera/datum/decimal';
 import { SECONDS_MAX } from '@tessera/datum/duration';
 import { EnumValue } from '@tessera/datum/enum';
 import { ColumnType, type FieldType } from '@tessera/datum/field-type';
@@ -107,57 +106,88 @@ const STORED_BYTES = Uint8Array.from({ length: 256 }, (_, digits) => storedBytes
 const FIRST_DIGITS = Uint8Array.from({ length: 256 }, (_, digits) => digits % WORD_DIGITS || WORD_DIGITS);
 const GROUP_LIMITS = Int32Array.from(TENS.subarray(0, WORD_DIGITS + 1));
 
+/** Returns the group of `size` bytes at `at`. `mask` has the bits to invert, from the first byte on. */
+function groupAt(bytes: Uint8Array, at: number, size: number, mask: number): number {
+  let word = (bytes[at] as number) << 24;
+  if (size > 1) word |= (bytes[at + 1] as number) << 16;
+  if (size > 2) word |= (bytes[at + 2] as number) << 8;
+  if (size > 3) word |= bytes[at + 3] as number;
+  return ((word ^ mask) >>> (32 - 8 * size)) | 0;
+}
+
 /** Follows `Decimal.read`. */
+function readDecimal(out: Vector, row: number, bytes: Uint8Array, start: number, end: number): boolean {
+  if (end - start < 3) return false;
+  const precision = bytes[start] as number;
+  const scale = bytes[start + 1] as number;
+  let intDigits = precision - scale;
+  let at = start + 2;
+  if (intDigits < 0 || scale > SCALE_MAX) return false;
+  if (at + (STORED_BYTES[intDigits] as number) + (STORED_BYTES[scale] as number) > end) return false;
+  const sign = (bytes[at] as number) < 0x80 ? -1 : 0;
+  let mask = sign ^ SIGN_BIT;
+  let scaled = 0;
+  let digits = intDigits === 0 ? Math.min(scale, WORD_DIGITS) : (FIRST_DIGITS[intDigits] as number);
+  for (let left = precision; left > 0; digits = Math.min(left, WORD_DIGITS)) {
+    const size = STORED_BYTES[digits] as number;
+    const word = groupAt(bytes, at, size, mask);
+    const unit = GROUP_LIMITS[digits] as number;
+    if (word < 0 || word >= unit) return false;
+    at += size;
+    mask = sign;
+    scaled = scaled * unit + word;
+    if (scaled === 0 && left > scale) intDigits -= digits;
+    left -= digits;
+  }
+  if (scaled >= EXACT_LIMIT || (scaled === 0 && sign !== 0)) return false;
+  out.states[row] = TYPED;
+  out.numbers[row] = sign === 0 ? scaled : -scaled;
+  out.extras[row] = intDigits + scale === 0 ? ZERO_LAYOUT : layoutOf(scale, scale, intDigits);
+  return true;
+}
+
+/** The values of a column have one precision and scale. If those give at most three groups, the loop is unrolled. */
 const decodeDecimals: RunDecoder = (out, sources, rows, from, to) => {
+  const { states, numbers, extras, starts, ends } = out;
+  const sample = sources[rows[from] as number] as Uint8Array;
+  const sampleStart = starts[rows[from] as number] as number;
+  const precision = sample[sampleStart] ?? 0;
+  const scale = sample[sampleStart + 1] ?? 0;
+  const intDigits = Math.max(0, precision - scale);
+  const isShort = intDigits > 0 && intDigits <= 2 * WORD_DIGITS && scale <= WORD_DIGITS;
+  const topDigits = FIRST_DIGITS[intDigits] as number;
+  const topSize = STORED_BYTES[topDigits] as number;
+  const topLimit = GROUP_LIMITS[topDigits] as number;
+  const hasMiddle = intDigits > WORD_DIGITS;
+  const fractionSize = STORED_BYTES[scale] as number;
+  const size = isShort ? 2 + (STORED_BYTES[intDigits] as number) + fractionSize : -1;
+  const unit = isShort ? (GROUP_LIMITS[scale] as number) : 1;
   for (let n = from; n < to; n++) {
     const row = rows[n] as number;
     const bytes = sources[row] as Uint8Array;
-    const start = out.starts[row] as number;
-    const end = out.ends[row] as number;
-    if (end - start < 3) return n;
-    const precision = bytes[start] as number;
-    const scale = bytes[start + 1] as number;
-    let intDigits = precision - scale;
-    let at = start + 2;
-    if (intDigits < 0 || scale > SCALE_MAX) return n;
-    if (at + (STORED_BYTES[intDigits] as number) + (STORED_BYTES[scale] as number) > end) return n;
-    const mask = (bytes[at] as number) < 0x80 ? -1 : 0;
-    let flip = 0x80;
-    let scaled = 0;
-    let digits = intDigits === 0 ? Math.min(scale, WORD_DIGITS) : (FIRST_DIGITS[intDigits] as number);
-    for (let left = precision; left > 0; digits = Math.min(left, WORD_DIGITS)) {
-      const size = STORED_BYTES[digits] as number;
-      let word = (bytes[at] as number) ^ flip;
-      if (size > 1) word = (word << 8) | (bytes[at + 1] as number);
-      if (size > 2) word = (word << 8) | (bytes[at + 2] as number);
-      if (size > 3) word = (word << 8) | (bytes[at + 3] as number);
-      word ^= mask === 0 ? 0 : (-1 >>> (32 - 8 * size)) | 0;
-      at += size;
-      flip = 0;
-      const unit = GROUP_LIMITS[digits] as number;
-      if (word < 0 || word >= unit) return n;
-      scaled = scaled * unit + word;
-      if (scaled === 0 && left > scale) intDigits -= digits;
-      left -= digits;
+    const start = starts[row] as number;
+    const end = ends[row] as number;
+    if (end - start !== size || bytes[start] !== precision || bytes[start + 1] !== scale) {
+      if (readDecimal(out, row, bytes, start, end)) continue;
+      return n;
     }
-    if (scaled >= EXACT_LIMIT || (scaled === 0 && mask !== 0)) return n;
-    out.states[row] = TYPED;
-    out.numbers[row] = mask === 0 ? scaled : -scaled;
-    out.extras[row] = intDigits + scale === 0 ? ZERO_LAYOUT : layoutOf(scale, scale, intDigits);
+    const sign = ((bytes[start + 2] as number) >> 7) - 1;
+    const top = groupAt(bytes, start + 2, topSize, sign ^ SIGN_BIT);
+    const middle = hasMiddle ? i32beAt(bytes, start + 2 + topSize) ^ sign : 0;
+    const fraction = scale === 0 ? 0 : groupAt(bytes, end - fractionSize, fractionSize, sign);
+    if ((top | middle | fraction) < 0 || top >= topLimit || middle >= WORD_BASE || fraction >= unit) return n;
+    const scaled = (hasMiddle ? top * WORD_BASE + middle : top) * unit + fraction;
+    if (scaled >= EXACT_LIMIT || (sign !== 0 && scaled === 0)) return n;
+    const digits = top !== 0 ? intDigits : middle !== 0 ? WORD_DIGITS : 0;
+    states[row] = TYPED;
+    numbers[row] = scaled * (sign | 1);
+    extras[row] = digits + scale === 0 ? ZERO_LAYOUT : layoutOf(scale, scale, digits);
   }
   return to;
 };
 
-const ONE_ROW = new Int32Array(1);
-
-const decodeDecimal: Decoder = (out, row, flag, bytes, start, end) => {
-  if (flag !== IN_ROW && flag !== DatumFlag.decimal) return false;
-  ONE_ROW[0] = row;
-  out.setBytes(row, bytes, start, end);
-  const isDecoded = decodeDecimals(out, out.sources, ONE_ROW, 0, 1) === 1;
-  out.sources[row] = EMPTY_BYTES;
-  return isDecoded;
-};
+const decodeDecimal: Decoder = (out, row, flag, bytes, start, end) =>
+  (flag === IN_ROW || flag === DatumFlag.decimal) && readDecimal(out, row, bytes, start, end);
 
 const GROUP = 8;
 

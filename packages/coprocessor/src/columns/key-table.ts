@@ -13,6 +13,7 @@ import { Json } from '@tessera/datum/json';
 import { Time } from '@tessera/datum/time';
 import type { Value } from '@tessera/datum/value';
 import { EXACT_LIMIT, scaleOf } from './scaled-decimal.ts';
+import { leaveBuffer, takeBuffer } from './spare-buffers.ts';
 import { NULL, TYPED, type Vector } from './vector.ts';
 
 const DOUBLE = new Float64Array(1);
@@ -21,8 +22,9 @@ const DOUBLE_WORDS = new Int32Array(DOUBLE.buffer);
 const FIRST_WORDS = 16;
 
 function grown(words: Int32Array, needed: number): Int32Array {
-  const larger = new Int32Array(Math.max(needed, 2 * words.length, 1024));
+  const larger = new Int32Array(takeBuffer(4 * Math.max(needed, 2 * words.length, 1024)));
   larger.set(words);
+  leaveBuffer(words);
   return larger;
 }
 
@@ -115,7 +117,7 @@ export class KeyTable {
 
   #rehash(): void {
     const old = this.#slots;
-    const slots = new Int32Array(Math.max(512, 2 * old.length));
+    const slots = new Int32Array(takeBuffer(4 * Math.max(512, 2 * old.length)));
     const mask = slots.length - 2;
     for (let from = 0; from < old.length; from += 2) {
       if (old[from + 1] === 0) continue;
@@ -126,6 +128,17 @@ export class KeyTable {
     }
     this.#slots = slots;
     this.#budget.spend(old.length);
+    leaveBuffer(old);
+  }
+
+  /** Removes all keys. */
+  clear(): void {
+    if (this.size === 0) return;
+    for (const words of [this.#words, this.#bounds, this.#slots]) leaveBuffer(words);
+    this.#words = new Int32Array(FIRST_WORDS);
+    this.#bounds = new Int32Array(FIRST_WORDS);
+    this.#slots = new Int32Array(FIRST_WORDS);
+    this.size = this.#end = 0;
   }
 
   /** Returns a word of a stored key. */

@@ -147,7 +147,12 @@ export function addScaled(out: Column, a: Column, b: Column, rows: Int32Array, f
     if ((x < 0 === y < 0) === sign > 0) {
       words = wordsOfDigits(Math.max(intDigitsOf(first), intDigitsOf(second)));
       if (words === 0 && firstWordOf(p, scale) + firstWordOf(q, scale) >= WORD_BASE - 1) words = 1;
-      else if (words === 1 && Math.floor(p / unit) + Math.floor(q / unit) >= WORD_BASE - 1) words = 2;
+      else if (
+        words === 1 &&
+        p + q >= (WORD_BASE - 2) * unit &&
+        Math.floor(p / unit) + Math.floor(q / unit) >= WORD_BASE - 1
+      )
+        words = 2;
     } else if (p === q) {
       out.numbers[row] = 0;
       out.extras[row] = ZERO_LAYOUT | (shown << 8);

@@ -29,6 +29,7 @@ import { payloadBytes } from '@tessera/datum/value-size';
 import { packTime, timeOfPacked } from './packed-time.ts';
 import { decimalOfScaled, EXACT_LIMIT, setScaled } from './scaled-decimal.ts';
 import type { Slab } from './slab.ts';
+import { leaveBuffer, takeBuffer } from './spare-buffers.ts';
 
 /** The states of a row. A sum of states is 0 only if all of them are typed. */
 export const TYPED = 0;
@@ -75,20 +76,21 @@ export class Vector {
       this.ends = new Int32Array(capacity);
       this.states = new Uint8Array(capacity);
     } else {
-      const buffer = new ArrayBuffer(21 * capacity);
+      const buffer = takeBuffer(21 * capacity);
       this.numbers = new Float64Array(buffer, 0, capacity);
       this.extras = new Int32Array(buffer, 8 * capacity, capacity);
       this.starts = new Int32Array(buffer, 12 * capacity, capacity);
       this.ends = new Int32Array(buffer, 16 * capacity, capacity);
       this.states = new Uint8Array(buffer, 20 * capacity, capacity);
     }
-    this.sources = new Array<Uint8Array>(capacity).fill(EMPTY_BYTES);
     this.#reset(kind, capacity);
+    // A pooled vector may later hold any type.
+    this.sources = new Array<Uint8Array>(this.hasBytes || capacity <= POOLED_ROWS_MAX ? capacity : 0).fill(EMPTY_BYTES);
   }
 
   /** Returns a vector for `size` rows, whose contents are undefined. */
   static take(kind: EvalType, size: number): Vector {
-    const vector = size <= POOLED_ROWS_MAX ? spare.pop() : undefined;
+    const vector = size <= POOLED_ROWS_MAX ? spare.pop() : new Vector(kind, 2 ** (32 - Math.clz32(size - 1)));
     if (vector === undefined || vector.states.length < size) return new Vector(kind, size);
     vector.#reset(kind, size);
     return vector;
@@ -110,6 +112,7 @@ export class Vector {
 
   /** Allows the vector to be reused. A vector that is never released is simply collected. */
   release(): void {
+    if (this.states.length > POOLED_ROWS_MAX) leaveBuffer(this.numbers);
     if (spare.length >= SPARE_MAX || this.states.length > POOLED_ROWS_MAX) return;
     // A spare vector must not keep engine blocks alive.
     if (this.hasBytes) this.sources.fill(EMPTY_BYTES, 0, this.size);

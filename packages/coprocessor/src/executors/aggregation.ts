@@ -11,6 +11,7 @@ import type * as tipb from '@tessera/proto/tipb';
 import type { Aggregate, GroupStates } from '../aggregates/aggregate.ts';
 import { buildAggregate } from '../aggregates/index.ts';
 import { KeyTable, type KeyWriter, keyWriterOf } from '../columns/key-table.ts';
+import { CACHED_ROWS_MIN, ResultCache } from '../columns/result-cache.ts';
 import { SHORT_BYTES_MAX } from '../columns/row-order.ts';
 import { RunDetector } from '../columns/run-detector.ts';
 import { Slab } from '../columns/slab.ts';
@@ -26,6 +27,7 @@ const SOURCE_ROWS = 512;
 /** The work of finding the group of a row for each key, and of updating one state. */
 const KEY_UNITS = 8;
 const STATE_UNITS = 8;
+const CACHED_KEYS_MAX = 4;
 
 export interface AggregationOptions {
   /** Whether rows with equal keys are consecutive. If so, a group is finished when the next one begins. */
@@ -46,6 +48,7 @@ export class Aggregation implements Executor {
   /** Sorted rows are grouped by their runs, and all others by a hash table. */
   readonly #runs: RunDetector | undefined;
   readonly #table: KeyTable;
+  #cache: ResultCache | undefined;
   readonly #keyWriters: readonly KeyWriter[];
   #pageGroups: number;
   /** The number of open groups. For each of them, there is a state of each aggregate and a value of each key. */
@@ -90,6 +93,8 @@ export class Aggregation implements Executor {
     if (done > 0 && !isEnd) this.#pageGroups = Math.max(0, this.#pageGroups - done);
     this.#outer.collect(this.#context);
     if (done === 0) return emptyBatch(this.schema, isEnd, isPage);
+    this.#table.clear();
+    this.#cache = undefined;
     const columns = yield* this.#takeGroups(done);
     return new Batch(this.schema, columns, firstRows(done), isEnd, isPage, [...columns]);
   }
@@ -102,8 +107,10 @@ export class Aggregation implements Executor {
     const args = yield* evaluateAll(this.#arguments, context, batch);
     if (keys.length > 0) {
       if (this.#groupOf.length < rows.length) this.#groupOf = new Int32Array(rows.length);
+      const mayCache = this.#runs === undefined && rows.length >= CACHED_ROWS_MIN && keys.length <= CACHED_KEYS_MAX;
+      const isCached = mayCache && (this.#cache ??= new ResultCache(keys.length, budget)).load(keys, rows);
       for (let i = 0; i < rows.length; ) {
-        i = this.#findGroups(keys, rows, i);
+        i = this.#findGroups(keys, rows, i, isCached ? this.#cache : undefined);
         if (budget.spend(0)) yield;
       }
       this.#runs?.endBatch(keys);
@@ -118,12 +125,13 @@ export class Aggregation implements Executor {
 
   /** Assigns the rows from index `from` on to their groups. Returns the index at which the slice was used up. */
   // HOT
-  #findGroups(keys: readonly Vector[], rows: Int32Array, from: number): number {
+  #findGroups(keys: readonly Vector[], rows: Int32Array, from: number, cache: ResultCache | undefined): number {
     const { budget } = this.#context;
     const table = this.#table;
     const runs = this.#runs;
     const groupOf = this.#groupOf;
     for (let i = from; i < rows.length; i++) {
+      if (cache !== undefined && (i = cache.fill(groupOf, i)) === rows.length) break;
       const row = rows[i] as number;
       const bytes = rowBytes(keys, row);
       if (bytes > SHORT_BYTES_MAX) checkLimit('argumentBytes', bytes);
@@ -135,6 +143,7 @@ export class Aggregation implements Executor {
         const group = table.finish(true);
         if (group === this.#groups) this.#beginGroup(keys, row, table.bytesOf(group));
         groupOf[i] = group;
+        cache?.learn(i, group);
       } else {
         if (!runs.continues(keys, row)) {
           runs.begin(keys, row);

@@ -13,7 +13,8 @@ import type { KeyRange } from '@tessera/proto/coprocessor';
 import type { Vector } from '../columns/vector.ts';
 
 const TABLE = 0x74;
-const PREFIX_BYTES = 11;
+/** The length of a key up to its handle or index ID. */
+export const PREFIX_BYTES = 11;
 /** The offset of the table ID in a key. */
 export const TABLE_ID_AT = 1;
 const TABLE_PREFIX_BYTES = 9;

@@ -13,7 +13,7 @@ import type { Vector } from '../columns/vector.ts';
 import { type Column, UNUSED } from '../expression/batch.ts';
 import { type RangeScanner, type RowBlock, type RowReader, retainKeys } from './range-scanner.ts';
 import { Scan } from './scan.ts';
-import { handleStart, holdsRowsOnly, setOrderedInt, TABLE_ID_AT } from './table-keys.ts';
+import { handleStart, holdsRowsOnly, PREFIX_BYTES, setOrderedInt, TABLE_ID_AT } from './table-keys.ts';
 
 /** The IDs of the virtual columns for the partition ID and the commit timestamp. */
 const PHYSICAL_TABLE_ID = -3;
@@ -27,6 +27,8 @@ export class TableScan extends Scan {
   readonly #sources: readonly Source[];
   /** Whether a column is part of a clustered primary key, so that the keys must be retained. */
   readonly #keepsKeys: boolean;
+  /** Whether the ranges may contain keys that are not row keys. */
+  readonly #checksKeys: boolean;
   /** The vectors of the current batch. Those that no column needs are undefined. */
   #values: Vector | undefined;
   #keys: Vector | undefined;
@@ -63,12 +65,8 @@ export class TableScan extends Scan {
     this.#sources = sources;
     if (sources.includes('commitTs')) reader.needCommitTs();
     this.#keepsKeys = sources.some((source) => source instanceof RowField && source.keyIndex >= 0);
-    // Keys are also read to verify that they are row keys, unless the ranges guarantee it.
-    this.needsKeys =
-      this.#keepsKeys ||
-      sources.includes('handle') ||
-      sources.includes('tableId') ||
-      !scanner.ranges.every(holdsRowsOnly);
+    this.#checksKeys = !scanner.ranges.every(holdsRowsOnly);
+    this.needsKeys = this.#keepsKeys || sources.includes('handle') || sources.includes('tableId') || this.#checksKeys;
     this.addUnits = this.needsKeys ? 12 : 0;
   }
 
@@ -117,7 +115,7 @@ export class TableScan extends Scan {
     for (let i = 0; i < count; i++) {
       const start = places[4 * i] as number;
       const end = places[4 * i + 1] as number;
-      const handle = handleStart(keyBytes, start, end);
+      const handle = this.#checksKeys ? handleStart(keyBytes, start, end) : start + PREFIX_BYTES;
       if (this.#handles !== undefined) {
         if (handle + 8 > end) throw invalidData('a row key is too short to contain an integer handle');
         setOrderedInt(this.#handles, first + i, keyBytes, handle);

@@ -14,6 +14,7 @@ import { checkLimit } from '@tessera/datum/limits';
 import type { Value } from '@tessera/datum/value';
 import { detached, memoryBytes, payloadBytes } from '@tessera/datum/value-size';
 import * as tipb from '@tessera/proto/tipb';
+import { CACHED_ROWS_MIN, ResultCache } from '../columns/result-cache.ts';
 import { SHORT_BYTES_MAX } from '../columns/row-order.ts';
 import { BOXED, NULL, ROW_BYTES, TYPED, Vector } from '../columns/vector.ts';
 import { functionNamed, functionOf } from '../functions/index.ts';
@@ -32,6 +33,7 @@ export interface Expression {
 }
 
 const NO_METADATA = new Uint8Array(0);
+const NO_RESULTS = new Int32Array(0);
 
 export class Constant implements Expression {
   readonly type: FieldType;
@@ -82,6 +84,9 @@ class Call implements Expression {
   /** Whether the result is the same for all rows if the arguments are, and that result once it is known. */
   readonly #isFoldable: boolean;
   #folded: Vector | undefined;
+  /** The results of a kernel that maps one string to an integer, and those that were found for the current batch. */
+  #cache: ResultCache | undefined;
+  #cached = NO_RESULTS;
 
   constructor(
     type: FieldType,
@@ -136,12 +141,13 @@ class Call implements Expression {
     const isConstant = this.#isFoldable && vectors[0]?.mask === 0;
     // The result of a kernel may be a view of an argument.
     if (kernel !== undefined && out.hasBytes) argumentBytes = 0;
+    const cache = typeof kernel === 'function' ? this.#cacheFor(out, vectors, rows, budget) : undefined;
     const values: (Value | null)[] = vectors.map(() => null);
     for (let i = 0; i < rows.length; ) {
       if (kernel !== undefined) {
         i =
           typeof kernel === 'function'
-            ? this.#runKernel(kernel, out, vectors, rows, i, budget)
+            ? this.#runKernel(kernel, out, vectors, rows, i, budget, cache)
             : runLoop(kernel, out, vectors, rows, i, budget);
         if (i < 0) {
           i = ~i;
@@ -173,6 +179,16 @@ class Call implements Expression {
     return (this.#folded = Vector.constant(out.kind, out.owned(first)));
   }
 
+  /** Returns the cache, loaded with a batch, if the result is an integer and only the first argument, a string, varies. */
+  #cacheFor(out: Vector, args: readonly Vector[], rows: Int32Array, budget: Budget): ResultCache | undefined {
+    const [first] = args;
+    if (rows.length < CACHED_ROWS_MIN || out.kind !== 'Int' || first?.kind !== 'Bytes') return undefined;
+    if (args.some(({ mask }, i) => i > 0 && mask !== 0)) return undefined;
+    this.#cache ??= new ResultCache(1, budget);
+    if (this.#cached.length < rows.length) this.#cached = new Int32Array(rows.length);
+    return this.#cache.load([first], rows) ? this.#cache : undefined;
+  }
+
   /**
    * Returns the index of the first row that needs the general path. If the slice is used up first, it returns the
    * complement of the next index.
@@ -185,27 +201,36 @@ class Call implements Expression {
     rows: Int32Array,
     from: number,
     budget: Budget,
+    cache: ResultCache | undefined,
   ): number {
     const a = args[0] as Vector;
     const b = args.length > 1 ? (args[1] as Vector) : a;
-    const { states: aStates, mask: aMask } = a;
-    const { states: bStates, mask: bMask } = b;
+    const { states: aStates, starts: aStarts, ends: aEnds, mask: aMask, hasBytes: aHasBytes } = a;
+    const { states: bStates, starts: bStarts, ends: bEnds, mask: bMask, hasBytes: bHasBytes } = b;
     const { takesNulls } = this.#definition;
-    const hasBytes = a.hasBytes || b.hasBytes;
-    const units = args.length + (hasBytes ? ITEM_UNITS : 2);
+    const units = args.length + (aHasBytes || bHasBytes ? ITEM_UNITS : 2);
     const { states: outStates } = out;
-    for (let i = from; i < rows.length; i++) {
-      const row = rows[i] as number;
-      const states = (aStates[row & aMask] as number) | (bStates[row & bMask] as number);
-      if (states >= BOXED) return i;
+    const cached = this.#cached;
+    for (let n = from; n < rows.length; n++) {
+      if (cache !== undefined) {
+        for (const end = cache.fill(cached, n); n < end; n++) out.setNumber(rows[n] as number, cached[n] as number);
+        if (n === rows.length) break;
+      }
+      const row = rows[n] as number;
+      const i = row & aMask;
+      const j = row & bMask;
+      const states = (aStates[i] as number) | (bStates[j] as number);
+      if (states >= BOXED) return n;
       if (states === NULL && !takesNulls) {
         out.setNull(row);
         continue;
       }
-      const bytes = hasBytes ? Math.max(a.payloadBytes(row), b.payloadBytes(row)) : 0;
+      let bytes = aHasBytes && aStates[i] === TYPED ? (aEnds[i] as number) - (aStarts[i] as number) : 0;
+      if (bHasBytes && bStates[j] === TYPED) bytes = Math.max(bytes, (bEnds[j] as number) - (bStarts[j] as number));
       outStates[row] = TYPED;
-      if (bytes > SHORT_BYTES_MAX || !kernel(out, row, a, row & aMask, b, row & bMask, args)) return i;
-      if (budget.spend(units + bytes)) return ~(i + 1);
+      if (bytes > SHORT_BYTES_MAX || !kernel(out, row, a, i, b, j, args)) return n;
+      if (cache !== undefined && outStates[row] === TYPED) cache.learn(n, out.numbers[row] as number);
+      if (budget.spend(units + bytes)) return ~(n + 1);
     }
     return rows.length;
   }

@@ -17,6 +17,9 @@ import { comparatorOf } from './comparator.ts';
 import { VALUE_TYPES } from './value-types.ts';
 
 const [LESS, EQUAL, GREATER] = [1, 2, 4];
+/** The bits of `extras` that affect the order of decimals, and that of the other types. */
+const SCALE_BITS = 0xff;
+const FINE_BITS = ~15;
 
 /** The outcomes for which each operator is true. */
 const OPERATORS = {
@@ -35,25 +38,24 @@ const holds = (orders: number, order: number): boolean =>
 const typedOrder = (type: EvalType, { args, returns }: FunctionCall): RowOrder | undefined =>
   typedOrderOf(type, type === 'Bytes' ? returns : (args[0] as FieldType), args[1] as FieldType);
 
-// HOT: the most common orders have loops of their own, so that V8 inlines them.
-function comparePairRows(out: Vector, a: Vector, b: Vector, rows: Int32Array, from: number, orders: number): number {
+// HOT: the most common orders have a loop without unpredictable branches. It decides most rows by their numbers alone.
+function compareNumberRows(out: Vector, a: Vector, b: Vector, rows: Int32Array, from: number, orders: number): number {
+  const { states: aStates, numbers: aNumbers, extras: aExtras, mask: aMask } = a;
+  const { states: bStates, numbers: bNumbers, extras: bExtras, mask: bMask } = b;
+  const { states, numbers, extras } = out;
+  const isDecimal = a.kind === 'Decimal';
+  const relevant = isDecimal ? SCALE_BITS : FINE_BITS;
   for (let n = from; n < rows.length; n++) {
     const row = rows[n] as number;
-    const i = row & a.mask;
-    const j = row & b.mask;
-    if (((a.states[i] as number) | (b.states[j] as number)) !== TYPED) return n;
-    out.setNumber(row, (orders >> (1 + Math.sign(comparePairs(a, i, b, j)))) & 1);
-  }
-  return rows.length;
-}
-
-function compareDecimalRows(out: Vector, a: Vector, b: Vector, rows: Int32Array, from: number, orders: number): number {
-  for (let n = from; n < rows.length; n++) {
-    const row = rows[n] as number;
-    const i = row & a.mask;
-    const j = row & b.mask;
-    if (((a.states[i] as number) | (b.states[j] as number)) !== TYPED) return n;
-    out.setNumber(row, (orders >> (1 + Math.sign(compareScaled(a, i, b, j)))) & 1);
+    const i = row & aMask;
+    const j = row & bMask;
+    if (((aStates[i] as number) | (bStates[j] as number)) !== TYPED) return n;
+    let difference = (aNumbers[i] as number) - (bNumbers[j] as number);
+    if ((((aExtras[i] as number) ^ (bExtras[j] as number)) & relevant) !== 0)
+      difference = isDecimal ? compareScaled(a, i, b, j) : comparePairs(a, i, b, j);
+    states[row] = TYPED;
+    numbers[row] = (orders >> (1 + Number(difference > 0) - Number(difference < 0))) & 1;
+    extras[row] = 0;
   }
   return rows.length;
 }
@@ -66,11 +68,8 @@ function comparison(type: EvalType, orders: number): FunctionDefinition {
     }),
     (call) => {
       const order = typedOrder(type, call);
-
-      if (order === comparePairs)
-        return { loop: (out, a, b, rows, from) => comparePairRows(out, a, b, rows, from, orders) };
-      if (order === compareScaled)
-        return { loop: (out, a, b, rows, from) => compareDecimalRows(out, a, b, rows, from, orders) };
+      if (order === comparePairs || order === compareScaled)
+        return { loop: (out, a, b, rows, from) => compareNumberRows(out, a, b, rows, from, orders) };
       return order && ((out, row, a, i, b, j) => out.setTruth(row, holds(orders, order(a, i, b, j))));
     },
   );

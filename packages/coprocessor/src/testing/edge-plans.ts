@@ -308,8 +308,12 @@ class Generator {
     const table = new plans.TestTable(this.#types);
     const isIndex = this.#below(8) === 0;
     const index = concatBytes(table.rows.start.with(10, 0x69), new Uint8Array(8));
-    const rows = Array.from({ length: 1 + this.#below(this.#below(300) === 0 ? 1200 : rowsMax) }, (_, handle) => {
-      const values = this.#types.slice(1).map((type) => this.#value(type));
+    const distinct = Array.from({ length: 1 + this.#below(this.#below(300) === 0 ? 1200 : rowsMax) }, () =>
+      this.#types.slice(1).map((type) => this.#value(type)),
+    );
+    // Large batches with repeated values reach the caches of results.
+    const repeated = Array.from({ length: this.#below(25) === 0 ? 400 : 0 }, () => this.#pick(distinct));
+    const rows = [...distinct, ...repeated].map((values, handle) => {
       if (!isIndex) return { key: table.key(handle), value: table.value(values, this.#pick([1, 2, 2])) };
       const key = new ByteSink();
       key.raw(index);
