@@ -1,108 +1,66 @@
-/** The 128-bit x64 variant of MurmurHash3 with seed 0, which TiDB's sketches use. It computes on 32-bit halves. */
+/**
+ * The 128-bit x64 variant of MurmurHash3 with seed 0, which TiDB's sketches use. V8 compiles bigint arithmetic to machine
+ * instructions if every result is truncated to 64 bits at once, so the operations are written out instead of being called.
+ */
+import { LastView, viewOf } from '@tessera/base';
 import type { Budget, Work } from '@tessera/datum/budget';
-import { i32leAt } from '@tessera/datum/byte-source';
 
 const BLOCK = 16;
 /** Longer input is hashed in parts of this size, with yields in between. */
 export const HASH_PART_BYTES: number = 16 * 1024;
 
-/** Three 64-bit registers, each with its low half first. A and B are the state, and K is the block being mixed in. */
-const registers = new Int32Array(6);
-const A = 0;
-const B = 2;
-const K = 4;
+/** The two numbers of the state, and their halves. */
+const state = new BigUint64Array(2);
+const halves = new Int32Array(state.buffer);
+const input = new LastView();
+/** The last bytes of the input, padded with zeros. */
+const tail = new Uint8Array(new ArrayBuffer(BLOCK));
+const tailView = viewOf(tail);
 
-const lowOf = (register: number): number => registers[register] as number;
-const highOf = (register: number): number => registers[register + 1] as number;
-
-function set(register: number, high: number, low: number): void {
-  registers[register] = low;
-  registers[register + 1] = high;
-}
-
+/** Mixes whole blocks into the state. The padded tail is mixed in without stirring. */
 // HOT
-function multiply(register: number, high: number, low: number): void {
-  const x = lowOf(register);
-  const product = Math.imul(x, low);
-  // The error of the double product is far below 2^32, so rounding gives the exact upper half.
-  const carry = ((x >>> 0) * (low >>> 0) - (product >>> 0)) * 2 ** -32 + 0.5;
-  set(register, (carry >>> 0) + Math.imul(x, high) + Math.imul(highOf(register), low), product);
-}
-
-function add(register: number, high: number, low: number): void {
-  const x = lowOf(register);
-  const sum = (x + low) | 0;
-  set(register, highOf(register) + high + (((x & low) | ((x | low) & ~sum)) >>> 31), sum);
-}
-
-/** `bits` is between 1 and 31. */
-function rotate(register: number, high: number, low: number, bits: number): void {
-  set(register, (high << bits) | (low >>> (32 - bits)), (low << bits) | (high >>> (32 - bits)));
-}
-
-function mixIntoA(high: number, low: number): void {
-  set(K, high, low);
-  multiply(K, 0x87c3_7b91 | 0, 0x1142_53d5);
-  rotate(K, highOf(K), lowOf(K), 31);
-  multiply(K, 0x4cf5_ad43, 0x2745_937f);
-  set(A, highOf(A) ^ highOf(K), lowOf(A) ^ lowOf(K));
-}
-
-function mixIntoB(high: number, low: number): void {
-  set(K, high, low);
-  multiply(K, 0x4cf5_ad43, 0x2745_937f);
-  // Swapping the halves rotates by 32 more bits.
-  rotate(K, lowOf(K), highOf(K), 1);
-  multiply(K, 0x87c3_7b91 | 0, 0x1142_53d5);
-  set(B, highOf(B) ^ highOf(K), lowOf(B) ^ lowOf(K));
-}
-
-function stir(register: number, other: number, bits: number, constant: number): void {
-  rotate(register, highOf(register), lowOf(register), bits);
-  add(register, highOf(other), lowOf(other));
-  multiply(register, 0, 5);
-  add(register, 0, constant);
-}
-
-function avalanche(register: number): void {
-  registers[register] = lowOf(register) ^ (highOf(register) >>> 1);
-  multiply(register, 0xff51_afd7 | 0, 0xed55_8ccd | 0);
-  registers[register] = lowOf(register) ^ (highOf(register) >>> 1);
-  multiply(register, 0xc4ce_b9fe | 0, 0x1a85_ec53);
-  registers[register] = lowOf(register) ^ (highOf(register) >>> 1);
-}
-
-/** Returns the offset after the last whole block. */
-function addBlocks(bytes: Uint8Array, start: number, end: number): number {
-  let at = start;
-  for (; at + BLOCK <= end; at += BLOCK) {
-    mixIntoA(i32leAt(bytes, at + 4), i32leAt(bytes, at));
-    stir(A, B, 27, 0x52dc_e729);
-    mixIntoB(i32leAt(bytes, at + 12), i32leAt(bytes, at + 8));
-    stir(B, A, 31, 0x3849_5ab5);
+function addBlocks(view: DataView, start: number, end: number, stirs: boolean): void {
+  for (let at = start; at < end; at += BLOCK) {
+    const x = BigInt.asUintN(64, view.getBigUint64(at, true) * 0x87c3_7b91_1142_53d5n);
+    const y = BigInt.asUintN(64, view.getBigUint64(at + 8, true) * 0x4cf5_ad43_2745_937fn);
+    const a = BigInt.asUintN(64, (state[0] as bigint) ^ (((x << 31n) | (x >> 33n)) * 0x4cf5_ad43_2745_937fn));
+    const before = state[1] as bigint;
+    const b = BigInt.asUintN(64, before ^ (((y << 33n) | (y >> 31n)) * 0x87c3_7b91_1142_53d5n));
+    const stirred = BigInt.asUintN(64, (((a << 27n) | (a >> 37n)) + before) * 5n + 0x52dc_e729n);
+    if (stirs) {
+      state[0] = stirred;
+      state[1] = BigInt.asUintN(64, (((b << 31n) | (b >> 33n)) + stirred) * 5n + 0x3849_5ab5n);
+    } else {
+      state[0] = a;
+      state[1] = b;
+    }
   }
-  return at;
 }
 
-/** Reads a little-endian word that is padded with zeros after `end`. */
-function wordAt(bytes: Uint8Array, at: number, end: number): number {
-  let word = 0;
-  for (let i = Math.min(end, at + 4) - 1; i >= at; i--) word = (word << 8) | (bytes[i] as number);
-  return word;
+function avalanche(index: number): void {
+  const x = state[index] as bigint;
+  const y = BigInt.asUintN(64, (x ^ (x >> 33n)) * 0xff51_afd7_ed55_8ccdn);
+  const z = BigInt.asUintN(64, (y ^ (y >> 33n)) * 0xc4ce_b9fe_1a85_ec53n);
+  state[index] = BigInt.asUintN(64, z ^ (z >> 33n));
+}
+
+function addToEachOther(): void {
+  state[0] = BigInt.asUintN(64, (state[0] as bigint) + (state[1] as bigint));
+  state[1] = BigInt.asUintN(64, (state[0] as bigint) + (state[1] as bigint));
 }
 
 function finish(bytes: Uint8Array, start: number, end: number, length: number): void {
-  const at = addBlocks(bytes, start, end);
-  if (end - at > 8) mixIntoB(wordAt(bytes, at + 12, end), wordAt(bytes, at + 8, end));
-  if (end > at) mixIntoA(wordAt(bytes, at + 4, end), wordAt(bytes, at, end));
-  registers[A] = lowOf(A) ^ length;
-  registers[B] = lowOf(B) ^ length;
-  add(A, highOf(B), lowOf(B));
-  add(B, highOf(A), lowOf(A));
-  avalanche(A);
-  avalanche(B);
-  add(A, highOf(B), lowOf(B));
-  add(B, highOf(A), lowOf(A));
+  const rest = end - ((end - start) % BLOCK);
+  if (rest > start) addBlocks(input.of(bytes), start, rest, true);
+  for (let at = 0; at < BLOCK; at += 4) tailView.setInt32(at, 0);
+  for (let at = rest; at < end; at++) tail[at - rest] = bytes[at] as number;
+  addBlocks(tailView, 0, BLOCK, false);
+  halves[0] = (halves[0] as number) ^ length;
+  halves[2] = (halves[2] as number) ^ length;
+  addToEachOther();
+  avalanche(0);
+  avalanche(1);
+  addToEachOther();
 }
 
 /** Two 64-bit numbers as four halves, each number with its low half first. */
@@ -110,27 +68,26 @@ export type Hash128 = Int32Array;
 
 /** Hashes at most {@link HASH_PART_BYTES} without allocating. The result is valid until the next call or yield. */
 export function murmur3Short(bytes: Uint8Array, start: number, end: number): Hash128 {
-  set(A, 0, 0);
-  set(B, 0, 0);
+  for (let i = 0; i < halves.length; i++) halves[i] = 0;
   finish(bytes, start, end, end - start);
-  return registers;
+  return halves;
 }
 
 /** The work of hashing a short value. */
 export const HASH_UNITS = 32;
 
 export function* murmur3(bytes: Uint8Array, budget: Budget): Work<Hash128> {
-  const state = new Int32Array(registers.length);
+  const saved = new Int32Array(halves.length);
   let at = 0;
   for (; bytes.length - at > HASH_PART_BYTES; at += HASH_PART_BYTES) {
-    registers.set(state);
-    addBlocks(bytes, at, at + HASH_PART_BYTES);
-    state.set(registers);
+    halves.set(saved);
+    addBlocks(viewOf(bytes), at, at + HASH_PART_BYTES, true);
+    saved.set(halves);
     if (budget.spend(HASH_PART_BYTES)) yield;
   }
   if (budget.spend(HASH_UNITS + bytes.length - at)) yield;
-  registers.set(state);
+  halves.set(saved);
   finish(bytes, at, bytes.length, bytes.length);
-  state.set(registers);
-  return state;
+  saved.set(halves);
+  return saved;
 }

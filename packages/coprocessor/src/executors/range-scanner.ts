@@ -21,6 +21,7 @@ export interface RowBlock {
 /** Reads a region at the request's timestamp, by user keys. Any read may throw a cache miss and is then repeated. */
 export interface RowReader {
   readonly key: Uint8Array;
+  /** Stays valid for the lifetime of the snapshot. */
   readonly value: Uint8Array;
   /** Valid only after a call to `needCommitTs`. */
   readonly commitTs: bigint;
@@ -44,13 +45,19 @@ const SEEK_UNITS = 512;
 /** A scan ends a batch early once its rows reach this size, which bounds the memory of the batch. */
 export const BATCH_BYTES_MAX = 4 * 2 ** 20;
 
-/** Returns whether a range denotes one key, which is the case if `end` is the prefix successor of `start`. */
+/** Returns whether `end` is the prefix successor of `start`, which denotes one key if keys are unique. */
 function isPoint({ start, end }: KeyRange): boolean {
   let at = start.length - 1;
   while (at >= 0 && start[at] === 0xff) at--;
-  if (at < 0) return end.length === start.length + 1 && end.at(-1) === 0 && start.every((byte, i) => byte === end[i]);
-  if (end.length !== start.length || end[at] !== (start[at] as number) + 1) return false;
+  if (at < 0 || end.length !== start.length || end[at] !== (start[at] as number) + 1) return false;
   for (let i = 0; i < end.length; i++) if (i !== at && end[i] !== (i < at ? start[i] : 0)) return false;
+  return true;
+}
+
+/** Returns whether a range has room for only one key, as TiDB's lookups by a clustered primary key have. */
+function isSingleKey({ start, end }: KeyRange): boolean {
+  if (end.length !== start.length + 1 || end[start.length] !== 0) return false;
+  for (let i = start.length - 1; i >= 0; i--) if (start[i] !== end[i]) return false;
   return true;
 }
 
@@ -122,16 +129,14 @@ export class RangeScanner implements ScanProgress {
     }
   }
 
-  /** Returns the current row as a block. The value is copied, because it is valid only until the next read. */
+  /** Returns the current row as a block. */
   #currentRow(): RowBlock {
     const { key, value } = this.#reader;
     const block = this.#single;
-    const start = slab.copy(value, 0, value.length);
     block.keyBytes = key;
-    block.valueBytes = slab.bytes;
+    block.valueBytes = value;
     block.places[1] = key.length;
-    block.places[2] = start;
-    block.places[3] = start + value.length;
+    block.places[3] = value.length;
     return block;
   }
 
@@ -149,7 +154,7 @@ export class RangeScanner implements ScanProgress {
     this.#budget.interruptIfDue();
     this.#budget.spend(SEEK_UNITS);
     this.#from ??= this.#backward ? range.end : range.start;
-    if (this.#takesPoints && isPoint(range)) {
+    if ((this.#takesPoints && isPoint(range)) || isSingleKey(range)) {
       const exists = this.#reader.get(range.start);
       this.#begun();
       return exists ? this.#found(1) : undefined;

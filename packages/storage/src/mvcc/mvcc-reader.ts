@@ -174,8 +174,7 @@ export class MvccReader implements Disposable {
 
   // HOT: most point reads end here, without an object or a copy.
   /**
-   * Returns the value at `ts` if the newest version there is a PUT with a plain short value. The result is valid until
-   * the next use of the reader. Undefined is inconclusive: call {@link getWrite}, which reuses this lookup.
+   * Returns the value at `ts` if the newest version there is a PUT with a plain short value. Undefined is inconclusive: call {@link getWrite}, which reuses this lookup.
    */
   plainValue(key: Uint8Array, ts: bigint): Uint8Array | undefined {
     const found = this.#find(key, ts);

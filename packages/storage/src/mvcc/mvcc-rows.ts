@@ -43,7 +43,7 @@ export interface RowsOptions {
 }
 
 export class MvccRows {
-  /** Borrowed until the next row. */
+  /** Borrowed until the snapshot is disposed. */
   value: Uint8Array = EMPTY_BYTES;
   commitTs = 0n;
   /** The failure of the current row, if `onBlockedRow` is `report`. */

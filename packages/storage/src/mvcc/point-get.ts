@@ -6,7 +6,7 @@ import { fail, type MvccFailure } from './mvcc-error.ts';
 import type { MvccReader } from './mvcc-reader.ts';
 
 export interface Found {
-  /** Borrowed until the reader is used again. */
+  /** Borrowed until the snapshot is disposed. */
   readonly value: Uint8Array;
   /** 0 unless it was requested. */
   readonly commitTs: bigint;
