@@ -61,8 +61,8 @@ export class KeyspaceRows implements RowReader {
     return this.#rows.get(concatBytes(this.#prefix, key));
   }
 
-  seek(range: KeyRange, backward: boolean): void {
-    this.#rows.seek(withKeyspace(this.#prefix, range), backward);
+  seek(range: KeyRange, backward: boolean, reach?: Uint8Array): void {
+    this.#rows.seek(withKeyspace(this.#prefix, range), backward, reach && concatBytes(this.#prefix, reach));
   }
 
   next(): boolean {

@@ -52,6 +52,8 @@ export function addLoads(to: BlockLoads, { blockReads, blockReadBytes }: BlockLo
 export interface IteratorOptions {
   readonly lower?: Uint8Array | undefined;
   readonly upper?: Uint8Array | undefined;
+  /** The highest upper bound that the caller may pass to {@link EngineIterator.moveOn}. */
+  readonly reach?: Uint8Array | undefined;
 }
 
 /**
@@ -102,6 +104,12 @@ export interface EngineIterator extends Disposable {
    * {@link BlockMiss}.
    */
   setHorizon(horizon: Uint8Array | undefined): void;
+  /**
+   * Replaces the bounds and moves to the first key within them, which is cheaper than opening another iterator. The keys
+   * are retained, not copied. Returns false without any effect unless they are between the current upper bound and
+   * `reach`. Absent in engines that would not benefit. After a {@link BlockMiss}, the caller must seek.
+   */
+  moveOn?(lower: Uint8Array, upper: Uint8Array): boolean;
   /** Requires `valid`. */
   next(): void;
   /** Requires `valid`. */

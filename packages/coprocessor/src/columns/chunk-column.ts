@@ -9,14 +9,14 @@ import type { Budget, Work } from '@tessera/datum/budget';
 import { ByteSink } from '@tessera/datum/byte-sink';
 import type { ByteSource } from '@tessera/datum/byte-source';
 import { writeVector } from '@tessera/datum/datum';
-import { DECIMAL_CHUNK_BYTES, type Decimal, WORDS } from '@tessera/datum/decimal';
+import { DECIMAL_CHUNK_BYTES, type Decimal, WORD_BASE, WORD_DIGITS, WORDS } from '@tessera/datum/decimal';
 import type { Duration } from '@tessera/datum/duration';
 import type { EnumValue } from '@tessera/datum/enum';
 import { ColumnType, type FieldType } from '@tessera/datum/field-type';
 import type { Json } from '@tessera/datum/json';
 import type { Time } from '@tessera/datum/time';
 import type { Value } from '@tessera/datum/value';
-import { fillScaledWords, intDigitsOf, scaleOf, shownOf } from './scaled-decimal.ts';
+import { fillScaledWords, intDigitsOf, scaleOf, shownOf, TENS } from './scaled-decimal.ts';
 import { NULL, TYPED, type Vector } from './vector.ts';
 
 /** Returns the size of one value, or 0 for a variable-length type. */
@@ -89,6 +89,23 @@ function writeHeader(column: Vector, rows: Int32Array, fixed: number, out: ByteS
 
 const DECIMAL_WORDS = new Uint32Array(WORDS);
 
+function writeWords(view: DataView, at: number, scaled: number, layout: number): void {
+  const scale = scaleOf(layout);
+  const point = ((intDigitsOf(layout) + WORD_DIGITS - 1) / WORD_DIGITS) | 0;
+  const unit = TENS[scale] as number;
+  const whole = Math.floor(Math.abs(scaled) / unit);
+  // Most values have one word on each side of the point.
+  if (scale <= WORD_DIGITS && whole < WORD_BASE && layout >> 24 === 0) {
+    for (let i = 0; i < 4 * WORDS - 4; i += 8) view.setFloat64(at + i, 0, true);
+    view.setInt32(at + 4 * WORDS - 4, 0, true);
+    if (point > 0) view.setInt32(at + 4 * point - 4, whole, true);
+    view.setInt32(at + 4 * point, (Math.abs(scaled) - whole * unit) * (TENS[WORD_DIGITS - scale] as number), true);
+    return;
+  }
+  fillScaledWords(DECIMAL_WORDS, scaled, layout);
+  for (let word = 0; word < WORDS; word++) view.setUint32(at + 4 * word, DECIMAL_WORDS[word] as number, true);
+}
+
 /** Writes a run of values from index `from` on, and returns its end. */
 function writeFixed(column: Vector, rows: Int32Array, from: number, type: FieldType, out: ByteSink): number {
   const { states, numbers, extras, mask, kind } = column;
@@ -116,8 +133,7 @@ function writeFixed(column: Vector, rows: Int32Array, from: number, type: FieldT
         intDigitsOf(extra) | (scaleOf(extra) << 8) | (shownOf(extra) << 16) | (number < 0 ? 1 << 24 : 0),
         true,
       );
-      fillScaledWords(DECIMAL_WORDS, number, extra);
-      for (let word = 0; word < WORDS; word++) view.setUint32(next + 4 + 4 * word, DECIMAL_WORDS[word] as number, true);
+      writeWords(view, next + 4, number, extra);
     } else if (type.type === ColumnType.Float) view.setFloat32(next, number, true);
     else view.setFloat64(next, number, true);
     out.length = next + size;

@@ -13,7 +13,7 @@ import type { FieldType } from '@tessera/datum/field-type';
 import { checkLimit, Limits } from '@tessera/datum/limits';
 import { ROW_HEADER_BYTES, ROW_V2, RowV2, writeValueAsDatum } from '@tessera/datum/row-v2';
 import { memoryBytes } from '@tessera/datum/value-size';
-import { handleStart } from '../executors/table-keys.ts';
+import { handleStart, PREFIX_BYTES, setOrderedInt } from '../executors/table-keys.ts';
 import { type Decoder, decoderOf, IN_ROW, type RunDecoder, runDecoderOf } from './decode.ts';
 import type { Slab } from './slab.ts';
 import { ROW_BYTES, Vector } from './vector.ts';
@@ -22,6 +22,7 @@ import { ROW_BYTES, Vector } from './vector.ts';
 const VALUE_UNITS = 6;
 const SKIP_UNITS = 4;
 const RUN_ROWS = 1024;
+const INT_DATUM_BYTES = 9;
 const NO_SOURCES: readonly Uint8Array[] = [];
 
 /** The stored value that was located last: a datum flag or {@link IN_ROW}, and the bytes after the flag. */
@@ -110,6 +111,11 @@ export abstract class StoredColumn {
     return from;
   }
 
+  /** Decodes `rows[from, to)` without locating them, and returns the first index that it cannot. */
+  protected decodeKeyRun(_out: Vector, _rows: Int32Array, from: number, _to: number): number {
+    return from;
+  }
+
   /** Returns the index at which the slice was used up. The loop runs faster outside the generator. */
   #decodeFrom(from: number, out: Vector, rows: Int32Array, decoder: Decoder, context: EvalContext): number {
     const { budget } = context;
@@ -119,6 +125,7 @@ export abstract class StoredColumn {
     for (let i = from; i < rows.length; i++) {
       if (!isGeneral && this.rowSources.length > 0) {
         const first = i;
+        i = this.decodeKeyRun(out, rows, i, Math.min(rows.length, i + RUN_ROWS));
         if (i >= located) located = this.locateRun(out, rows, i, Math.min(rows.length, i + RUN_ROWS));
         if (i < located) i = runDecoder(out, this.rowSources, rows, i, located);
         if (budget.spend(VALUE_UNITS * (i - first)) || i === rows.length) return i;
@@ -208,6 +215,23 @@ export class RowColumn extends StoredColumn {
     this.rowSources = values.sources;
     this.#keys = keys;
     this.#budget = budget;
+  }
+
+  /** Decodes a part of a clustered primary key that consists of signed integers up to it. TiDB stores those only in the key. */
+  protected override decodeKeyRun(out: Vector, rows: Int32Array, from: number, to: number): number {
+    const { keyIndex } = this.#field;
+    if (keyIndex < 0 || out.kind !== 'Int') return from;
+    const { sources, starts, ends } = this.#keys as Vector;
+    for (let i = from; i < to; i++) {
+      const row = rows[i] as number;
+      const key = sources[row] as Uint8Array;
+      let at = (starts[row] as number) + PREFIX_BYTES;
+      const own = at + INT_DATUM_BYTES * keyIndex;
+      while (at < own && key[at] === DatumFlag.int) at += INT_DATUM_BYTES;
+      if (at < own || key[own] !== DatumFlag.int || own + INT_DATUM_BYTES > (ends[row] as number)) return i;
+      setOrderedInt(out, row, key, own + 1);
+    }
+    return to;
   }
 
   /** Locates small rows of format 2 that have the column at the same index as the last one. */

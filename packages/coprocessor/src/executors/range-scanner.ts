@@ -29,8 +29,8 @@ export interface RowReader {
   needCommitTs(): void;
   /** Moves to the row with exactly this key. Returns false if there is none. */
   get(key: Uint8Array): boolean;
-  /** Starts iterating over a range. */
-  seek(range: KeyRange, backward: boolean): void;
+  /** Starts iterating over a range. `reach` is the end of the last range, if others follow in a forward scan. */
+  seek(range: KeyRange, backward: boolean, reach?: Uint8Array): void;
   /** Moves to the next row of the range. Returns false at its end. */
   next(): boolean;
   /**
@@ -159,7 +159,8 @@ export class RangeScanner implements ScanProgress {
       this.#begun();
       return exists ? this.#found(1) : undefined;
     }
-    this.#reader.seek(range, this.#backward);
+    const last = this.ranges[this.ranges.length - 1] as KeyRange;
+    this.#reader.seek(range, this.#backward, this.#backward || range === last ? undefined : last.end);
     this.#begun();
     this.#inRange = true;
     return undefined;

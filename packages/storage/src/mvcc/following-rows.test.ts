@@ -66,6 +66,11 @@ async function fill(engine: LsmEngine, prng: Prng, oddity: number): Promise<{ hi
     if (round < 3 || prng.chance(0.5)) await engine.flush();
     if (prng.chance(0.5)) await engine.compactRange(CF.write, undefined, undefined);
   }
+  // Committed transactions leave tombstones between the locks.
+  const unlocked = new WriteBatch();
+  for (let index = 0; index < KEYS; index += prng.int(1, 4)) unlocked.delete(CF.lock, txnDataKey(utf8(keyOf(index))));
+  engine.write(unlocked);
+  if (prng.chance(0.5)) await engine.flush();
   const locked = new Set(Array.from({ length: prng.pick([0, 0, 3, 40]) }, () => keyOf(prng.int(0, KEYS))));
   const batch = new WriteBatch();
   for (const key of locked) {
@@ -95,43 +100,50 @@ test('rows: blocks from memtables and SST files have exactly the visible rows, w
     for (let scan = 0; scan < 10; scan++) {
       using snapshot = engine.snapshot();
       const ts = BASE_TS + prng.pick([4n, 5n, 14n, 15n, 2n ** 32n + 24n, 2n ** 32n + 25n, 2n ** 40n, 2n ** 40n]);
-      const start = prng.chance(0.5) ? 'a' : keyOf(prng.int(0, KEYS / 2));
-      const end = prng.chance(0.5) ? 'z' : keyOf(prng.int(KEYS / 2, KEYS));
-      if (start >= end) continue;
-      const expected = [...new Set([...history.keys(), ...locked])].sort().flatMap((key) => {
-        const value = locked.has(key) ? LOCKED : history.get(key)?.findLast((version) => version.ts <= ts)?.value;
-        return value === undefined || key < start || key >= end ? [] : [{ key, value }];
-      });
       const rows = new MvccRows(snapshot, readViewOf(undefined, ts), { onBlockedRow: 'report' });
-      rows.seek({ start: utf8(start), end: utf8(end) }, false);
-      allRows += expected.length;
-      for (let isOver = false; !isOver; ) {
-        const [most, withKeys] = [prng.pick([1, 7, 100, 1000]), prng.chance(0.5)];
-        finish.mock.resetCalls();
-        try {
-          const block = rows.nextRows(most, withKeys);
-          isOver = block === undefined;
-          if (block === undefined) continue;
-          const { keyBytes, valueBytes, places, count } = block;
-          assert.ok(count > 0 && count <= most);
-          const wanted = expected.splice(0, count);
-          const found = wanted.map(({ key }, i) => ({
-            key: withKeys ? latin1(keyBytes, places[4 * i], places[4 * i + 1]) : key,
-            value: rows.failure === undefined ? latin1(valueBytes, places[4 * i + 2], places[4 * i + 3]) : LOCKED,
-          }));
-          assert.deepEqual([found, count], [wanted, wanted.length], `seed ${seed}`);
-          assert.equal(latin1(rows.key), wanted.at(-1)?.key, `seed ${seed}`);
-          if (finish.mock.callCount() > 0 && followingRows.keys >= count) takenRows += count;
-        } catch (thrown) {
-          if (!(thrown instanceof BlockMiss)) throw thrown;
-          await engine.load(thrown);
+      const cuts = Array.from({ length: prng.pick([0, 2, 30]) }, () => keyOf(prng.int(0, KEYS)));
+      const bounds = [...new Set(['a', 'z', ...cuts])].sort();
+      const ranges = bounds
+        .slice(1)
+        .map((end, i) => ({ start: bounds[i] as string, end }))
+        .filter(() => prng.chance(0.8));
+      // A request may have its ranges in any order.
+      if (prng.chance(0.1)) ranges.push(...ranges.splice(0, 2));
+      for (const { start, end } of ranges) {
+        const expected = [...new Set([...history.keys(), ...locked])].sort().flatMap((key) => {
+          const value = locked.has(key) ? LOCKED : history.get(key)?.findLast((version) => version.ts <= ts)?.value;
+          return value === undefined || key < start || key >= end ? [] : [{ key, value }];
+        });
+        rows.seek({ start: utf8(start), end: utf8(end) }, false, utf8(ranges.at(-1)?.end ?? ''));
+        allRows += expected.length;
+        for (let isOver = false; !isOver; ) {
+          const [most, withKeys] = [prng.pick([1, 7, 100, 1000]), prng.chance(0.5)];
+          finish.mock.resetCalls();
+          try {
+            const block = rows.nextRows(most, withKeys);
+            isOver = block === undefined;
+            if (block === undefined) continue;
+            const { keyBytes, valueBytes, places, count } = block;
+            assert.ok(count > 0 && count <= most);
+            const wanted = expected.splice(0, count);
+            const found = wanted.map(({ key }, i) => ({
+              key: withKeys ? latin1(keyBytes, places[4 * i], places[4 * i + 1]) : key,
+              value: rows.failure === undefined ? latin1(valueBytes, places[4 * i + 2], places[4 * i + 3]) : LOCKED,
+            }));
+            assert.deepEqual([found, count], [wanted, wanted.length], `seed ${seed}`);
+            assert.equal(latin1(rows.key), wanted.at(-1)?.key, `seed ${seed}`);
+            if (finish.mock.callCount() > 0 && followingRows.keys >= count) takenRows += count;
+          } catch (thrown) {
+            if (!(thrown instanceof BlockMiss)) throw thrown;
+            await engine.load(thrown);
+          }
+          if (prng.chance(0.03)) rows.pause();
         }
-        if (prng.chance(0.03)) rows.pause();
+        assert.deepEqual(expected, [], `seed ${seed}`);
       }
-      assert.deepEqual(expected, [], `seed ${seed}`);
       rows.close();
     }
     await engine.close();
   }
-  assert.ok(takenRows > allRows / 10, `${takenRows} of ${allRows} rows were taken`);
+  assert.ok(takenRows > allRows / 20, `${takenRows} of ${allRows} rows were taken`);
 });

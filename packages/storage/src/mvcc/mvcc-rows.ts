@@ -3,7 +3,7 @@
  *
  * A scan can stop and resume at any point: after a block miss or `pause`, it seeks past the last row that it returned.
  */
-import { concatBytes, EMPTY_BYTES } from '@tessera/base';
+import { compareBytes, concatBytes, EMPTY_BYTES } from '@tessera/base';
 import { txnDataKey, userKeyOfDataKey } from '@tessera/codec';
 import { BlockMiss, type EngineSnapshot } from '@tessera/engine';
 import { DeletedKeyRun } from './deleted-key-run.ts';
@@ -57,6 +57,10 @@ export class MvccRows {
   #metNewer: boolean | undefined;
   #reader: MvccReader | undefined;
   #scan: MvccScan | undefined;
+  /** The scan of the previous range, until the next read moves it on. */
+  #earlier: MvccScan | undefined;
+  /** A user key; see {@link seek}. */
+  #reach: Uint8Array | undefined;
   readonly #options: RowsOptions;
   #lower: Uint8Array | undefined;
   #upper: Uint8Array | undefined;
@@ -121,9 +125,26 @@ export class MvccRows {
     return true;
   }
 
-  /** Starts a scan. Both bounds are required and must be within the region. */
-  seek({ start, end }: { readonly start: Uint8Array; readonly end: Uint8Array }, backward: boolean): void {
-    this.seekData(txnDataKey(start), txnDataKey(end), backward);
+  /**
+   * Starts a scan. Both bounds are required and must be within the region. `reach` is the end of the last range that may
+   * follow. Ascending ranges up to it share their iterators.
+   */
+  seek(
+    { start, end }: { readonly start: Uint8Array; readonly end: Uint8Array },
+    backward: boolean,
+    reach?: Uint8Array,
+  ): void {
+    const upper = txnDataKey(end);
+    const earlier = backward || this.#reverse ? undefined : (this.#scan ?? this.#earlier);
+    if (earlier === undefined) this.seekData(txnDataKey(start), upper, backward);
+    else {
+      this.#dead.end(undefined);
+      this.#earlier = earlier;
+      this.#scan = this.#passed = undefined;
+      this.#lower = txnDataKey(start);
+      this.#upper = upper;
+    }
+    this.#reach = backward ? undefined : reach;
   }
 
   /** Like {@link seek}, but with data keys. An absent bound is unbounded. */
@@ -133,6 +154,7 @@ export class MvccRows {
     this.#lower = lower;
     this.#upper = upper;
     this.#reverse = backward;
+    this.#reach = undefined;
   }
 
   next(): boolean {
@@ -178,7 +200,8 @@ export class MvccRows {
     }
     this.#passed = undefined;
     this.#scan?.[Symbol.dispose]();
-    this.#scan = undefined;
+    this.#earlier?.[Symbol.dispose]();
+    this.#scan = this.#earlier = undefined;
     if (this.#reader === undefined) return;
     this.#metNewer = this.#reader.metNewer;
     this.#reader[Symbol.dispose]();
@@ -209,10 +232,17 @@ export class MvccRows {
 
   #walk(reader: MvccReader): MvccScan {
     if (this.#scan !== undefined) return this.#scan;
+    const earlier = this.#earlier;
+    const hasMoved = earlier?.moveOn(this.#lower as Uint8Array, this.#upper as Uint8Array) === true;
+    this.#earlier = undefined;
+    if (hasMoved) return (this.#scan = earlier);
+    earlier?.[Symbol.dispose]();
+    const reach = this.#reach && txnDataKey(this.#reach);
     const { keyOnly, expectedRows } = this.#options;
     const options: ScanOptions = {
       lower: this.#lower,
       upper: this.#upper,
+      reach: reach !== undefined && compareBytes(reach, this.#upper as Uint8Array) > 0 ? reach : undefined,
       reverse: this.#reverse,
       keyOnly,
       expectedRows,

@@ -37,6 +37,8 @@ export interface ScanOptions {
   readonly lower?: Uint8Array | undefined;
   /** Exclusive. If absent, the range has no upper bound. */
   readonly upper?: Uint8Array | undefined;
+  /** The end of the last range to which the scan may {@link MvccScan.moveOn}. */
+  readonly reach?: Uint8Array | undefined;
   readonly keyOnly?: boolean | undefined;
   readonly reverse?: boolean | undefined;
   /** The number of rows that the caller expects to read, which sizes the first batch. */
@@ -76,29 +78,38 @@ export class MvccScan implements Disposable {
   /** The write iterator may still be positioned on a version of `key`. */
   #leaveKey = false;
   readonly #dead: DeletedKeyRun;
-  readonly #bounds: IteratorOptions;
+  readonly #valueBounds: IteratorOptions;
   #longValues: LongValues | undefined;
 
   constructor(reader: MvccReader, view: ReadView, options: ScanOptions, dead = new DeletedKeyRun()) {
-    const { lower, upper, keyOnly = false, reverse = false } = options;
+    const { lower, upper, reach, keyOnly = false, reverse = false } = options;
     this.#reader = reader;
     this.#view = view;
     this.#keyOnly = keyOnly;
     this.#reverse = reverse;
     writeU64Desc(this.#tsSuffix, 0, view.ts);
     this.#tsHigh = orderedWordAt(this.#tsSuffix, 0);
-    this.#bounds = { lower, upper };
-    this.#writes = new RowScanner(txnIterator(reader.snapshot, CF.write, this.#bounds), options.expectedRows);
+    const bounds = { lower, upper, reach };
+    this.#valueBounds = { lower, upper: reach ?? upper };
+    this.#writes = new RowScanner(txnIterator(reader.snapshot, CF.write, bounds), options.expectedRows);
     this.#dead = dead;
     dead.begin(reader.snapshot, this.#writes, view.ts, !reverse);
     if (view.isolation !== kvrpcpb.IsolationLevel.RC) {
-      this.#locks = txnIterator(reader.snapshot, CF.lock, this.#bounds);
+      this.#locks = txnIterator(reader.snapshot, CF.lock, bounds);
     }
     if (reverse) this.#writes.seekToLast();
     else this.#writes.seekToFirst();
     this.#findLocks();
     if (reverse) this.#locks?.seekToLast();
     else this.#locks?.seekToFirst();
+  }
+
+  /** Continues a forward scan in a later range, with the same iterators. If it returns false, the scan is unusable. */
+  moveOn(lower: Uint8Array, upper: Uint8Array): boolean {
+    if (!this.#writes.moveOn(lower, upper)) return false;
+    this.#leaveKey = false;
+    this.#findLocks();
+    return this.#locks === undefined || this.#locks.moveOn?.(lower, upper) === true;
   }
 
   /**
@@ -241,7 +252,7 @@ export class MvccScan implements Disposable {
       } else if (!isDeleteRecord(valueBytes, record)) {
         const long = this.#keyOnly
           ? undefined
-          : (this.#longValues ??= new LongValues(this.#reader.snapshot, this.#bounds));
+          : (this.#longValues ??= new LongValues(this.#reader.snapshot, this.#valueBounds));
         // All values of a block are in one buffer.
         if (long?.find(rows, at) !== true || (block.count > 0 && long.bytes !== block.valueBytes)) break;
         block.valueBytes = long.bytes;

@@ -9,6 +9,7 @@ import type { EngineIterator, RowBatch, RowTaker } from '@tessera/engine';
 
 /** The size of the first batch after a seek. Most seeks need only a row or two. */
 const ROWS_AT_FIRST = 4;
+const ROWS_OF_RANGE = 16;
 const ROWS_MAX = 256;
 
 // HOT
@@ -52,6 +53,14 @@ export class RowScanner implements Disposable {
   seekForPrev(key: Uint8Array): void {
     this.#iterator.seekForPrev(key);
     this.#sought();
+  }
+
+  /** See `EngineIterator.moveOn`. The upper bound usually ends the first batch. */
+  moveOn(lower: Uint8Array, upper: Uint8Array): boolean {
+    if (this.#iterator.moveOn?.(lower, upper) !== true) return false;
+    this.#wanted = ROWS_OF_RANGE;
+    this.#load();
+    return true;
   }
 
   /** Moves to the next row, or to the previous one after `seekToLast` or `seekForPrev`. */

@@ -61,6 +61,12 @@ class TxnIterator implements EngineIterator {
     this.#skipRawKeys(true);
   }
 
+  moveOn(lower: Uint8Array, upper: Uint8Array): boolean {
+    if (this.#inner.moveOn?.(lower, upper) !== true) return false;
+    this.#skipRawKeys(false);
+    return true;
+  }
+
   next(): void {
     this.#inner.next();
     this.#skipRawKeys(false);

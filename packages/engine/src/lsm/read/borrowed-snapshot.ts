@@ -120,6 +120,10 @@ class BorrowedIterator implements EngineIterator {
     this.#inner.setHorizon(horizon);
   }
 
+  moveOn(lower: Uint8Array, upper: Uint8Array): boolean {
+    return this.#inner.moveOn?.(lower, upper) === true;
+  }
+
   next(): void {
     this.#inner.next();
   }

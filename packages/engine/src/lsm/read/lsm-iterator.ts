@@ -7,7 +7,7 @@
  * resumes.
  */
 import { assert, copyBytes, fromLatin1, latin1, successor } from '@tessera/base';
-import type { ColumnFamily, EngineIterator, RowBatch, RowTaker } from '../../kv-engine.ts';
+import type { ColumnFamily, EngineIterator, IteratorOptions, RowBatch, RowTaker } from '../../kv-engine.ts';
 import { readCounts } from '../../read-counts.ts';
 import { KIND_BLOB, KIND_DELETE, KIND_PUT, SEQUENCE_MAX } from '../common/coding.ts';
 import type { InternalIterator } from '../common/internal-iterator.ts';
@@ -35,8 +35,11 @@ export class LsmIterator implements EngineIterator {
   valid = false;
   readonly #merge: MergingIterator;
   readonly #sequence: number;
-  readonly #lower: Uint8Array | undefined;
-  readonly #upper: Uint8Array | undefined;
+  #lower: Uint8Array | undefined;
+  #upper: Uint8Array | undefined;
+  readonly #reach: Uint8Array | undefined;
+  /** Whether a forward move has ended at the upper bound, so that every run is on its first entry from there on. */
+  #isAtUpper = false;
   /** A temporary bound within the real bounds; see {@link setHorizon}. */
   #horizon: Uint8Array | undefined;
   #atHorizon = false;
@@ -75,12 +78,7 @@ export class LsmIterator implements EngineIterator {
   /** The number of blob values read so far, which determines the read-ahead. */
   #blobs = 0;
 
-  constructor(
-    snapshot: IteratedSnapshot,
-    cf: ColumnFamily,
-    merge: MergingIterator,
-    bounds: { readonly lower?: Uint8Array | undefined; readonly upper?: Uint8Array | undefined },
-  ) {
+  constructor(snapshot: IteratedSnapshot, cf: ColumnFamily, merge: MergingIterator, bounds: IteratorOptions) {
     this.#snapshot = snapshot;
     this.#cf = cf;
     this.#dead = new DeadKeys(snapshot, cf);
@@ -88,6 +86,7 @@ export class LsmIterator implements EngineIterator {
     this.#sequence = snapshot.sequence;
     this.#lower = bounds.lower === undefined ? undefined : copyBytes(bounds.lower);
     this.#upper = bounds.upper === undefined ? undefined : copyBytes(bounds.upper);
+    this.#reach = bounds.reach === undefined ? undefined : copyBytes(bounds.reach);
   }
 
   seekToFirst(): void {
@@ -116,6 +115,19 @@ export class LsmIterator implements EngineIterator {
     this.#begin('backward');
     this.#merge.seekBefore(upper !== undefined && !isBefore(key, upper) ? upper : successor(key));
     this.#findBackward();
+  }
+
+  moveOn(lower: Uint8Array, upper: Uint8Array): boolean {
+    if (this.#reach === undefined || this.#upper === undefined) return false;
+    if (isBefore(lower, this.#upper) || isBefore(this.#reach, upper) || isBefore(upper, lower)) return false;
+    const isAtUpper = this.#isAtUpper;
+    this.#lower = lower;
+    this.#upper = upper;
+    this.#begin('forward');
+    if (isAtUpper) this.#merge.catchUp(lower);
+    else this.#merge.seek(lower);
+    this.#findForward();
+    return true;
   }
 
   next(): void {
@@ -256,6 +268,7 @@ export class LsmIterator implements EngineIterator {
       throw thrown;
     }
     this.#walk = undefined;
+    this.#isAtUpper = !this.valid && !this.#atHorizon && this.#gapTo === undefined;
     if (this.#dead.shouldPublish) {
       const { top } = this.#merge;
       const bound = this.#horizon ?? this.#upper;
@@ -460,6 +473,7 @@ export class LsmIterator implements EngineIterator {
     this.valid = false;
     this.#walk = undefined;
     this.#atHorizon = false;
+    this.#isAtUpper = false;
     this.#inRows = false;
     this.#direction = direction;
     this.#skip = false;

@@ -132,7 +132,9 @@ export class LsmSnapshot implements EngineSnapshot, BlockSource {
 
   iterator(cf: ColumnFamily, options: IteratorOptions = {}): EngineIterator {
     this.#assertLive();
-    return this.view.version.lost.length > 0 ? this.#guardedIterator(cf, options) : this.#iterator(cf, options);
+    return this.view.version.lost.length > 0
+      ? this.#guardedIterator(cf, { ...options, reach: undefined })
+      : this.#iterator(cf, options);
   }
 
   /** The ranges that this snapshot cannot read. */
@@ -175,15 +177,17 @@ export class LsmSnapshot implements EngineSnapshot, BlockSource {
     }
     const lower = options.lower === undefined ? '' : latin1(options.lower);
     const upper = options.upper === undefined ? undefined : latin1(options.upper);
+    const isFurther = upper !== undefined && options.reach !== undefined && latin1(options.reach) > upper;
+    const reach = isFurther ? latin1(options.reach) : upper;
     const levels = this.view.version.levels[cf] as readonly (readonly TableFile[])[];
     for (let level = 0; level < levels.length; level++) {
       const files = levels[level] as readonly TableFile[];
       if (files.length === 0) continue;
       if (level === 0) {
-        for (const file of files) if (overlaps(file, lower, upper)) children.push(new RunIterator([file], this, upper));
+        for (const file of files) if (overlaps(file, lower, reach)) children.push(new RunIterator([file], this, upper));
         continue;
       }
-      const run = within(files, lower, upper);
+      const run = within(files, lower, reach);
       if (run.length > 0) children.push(new RunIterator(run, this, upper));
     }
     return new LsmIterator(this, cf, new MergingIterator(children), options);

@@ -51,6 +51,17 @@ export class MergingIterator {
     this.#seekAll((child) => child.seek(key, SEQUENCE_MAX), false);
   }
 
+  /** Like {@link seek}, if no run has passed a visible entry at or after `key`. Most runs then need not move. */
+  catchUp(key: Uint8Array): void {
+    let hasMoved = false;
+    for (const child of this.#heap) {
+      if (this.#isAt(child, key)) continue;
+      child.seek(key, SEQUENCE_MAX);
+      hasMoved = true;
+    }
+    if (hasMoved) this.#heapify(this.#heap);
+  }
+
   /** Moves to the oldest version of the last key < `key`. {@link prev} continues from there. */
   seekBefore(key: Uint8Array): void {
     this.#seekAll((child) => child.seekBefore(key, SEQUENCE_MAX), true);

@@ -227,7 +227,7 @@ class RowsTask implements LongTask<Response> {
   end(): void {
     this.#rows.close();
     this.#memory.set(0);
-    // A response is copied into chunks, into its message and into frames.
+    // The rows of a response are in its chunks and in its message.
     this.#heap?.received?.(2 * (this.#answer?.data.length ?? 0));
   }
 }

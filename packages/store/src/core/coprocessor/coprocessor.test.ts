@@ -113,6 +113,24 @@ test('coprocessor: a response reports the rows and bytes that were read', async 
   assert.ok(execDetailsV2?.timeDetailV2 !== undefined);
 });
 
+test('coprocessor: a large response arrives whole with its details, as a unary call and in a batch', async () => {
+  const data = tipb.DAGRequest.encode({
+    executors: [{ tp: tipb.ExecType.TypeTableScan, tblScan: { columns: [{ columnId: 1, tp: 8, pkHandle: true }] } }],
+    outputOffsets: new Array(100).fill(0),
+  });
+  const batch = new TestBatch(client);
+  await batch.send([ask(15n), ask(15n, { data })].map((value) => ({ kind: 'coprocessor', value })));
+  const batched = batch.answers.get(2);
+  assert.ok(batched?.kind === 'coprocessor');
+  for (const response of [batched.value, await client.unary(Tikv.Coprocessor, ask(15n, { data }))]) {
+    assert.deepEqual(
+      values(response.data),
+      Array.from({ length: 10_000 }, (_, i) => Math.floor(i / 100)),
+    );
+    assert.equal(response.execDetailsV2?.scanDetailV2?.processedVersions, 100);
+  }
+});
+
 test('coprocessor: a plan can read commit timestamps in range scans and point lookups', async () => {
   const columns = [{ columnId: -5, tp: 8 }];
   const data = tipb.DAGRequest.encode({

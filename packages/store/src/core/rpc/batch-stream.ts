@@ -81,6 +81,7 @@ class BatchReply extends CommandReply {
   }
 
   protected override respond(response: object): void {
+    if (this.respondsLarge(response)) return;
     const writer = this.#stream.writer;
     const start = writer.position;
     writer.tag(RESPONSE_TAG);
@@ -107,7 +108,7 @@ class BatchReply extends CommandReply {
     outer.tag(RESPONSE_TAG);
     outer.unsigned(inner.position + bytes);
     this.#stream.pushLarge([outer.view(), inner.view(), ...pieces]);
-    this.answered(this.#stream.answered(this.#id, this.command.type, this.receivedMs));
+    this.answered(this.#stream.answered(this.#id, this.command.type, this.receivedMs, this.isReported));
   }
 }
 

@@ -14,6 +14,10 @@ import type { RequestMeter, ServiceContext } from './service-context.ts';
 
 /** Buffer space for the execution details of a response. */
 const DETAILS_BYTES = 256;
+const LARGE_DATA_BYTES = 64 * 1024;
+/** The tag of `data`, the first field of a coprocessor response. */
+const DATA_TAG = (1 << 3) | 2;
+const NO_DATA = { data: undefined };
 
 // HOT: one object per request, which records the request's cost and encodes its response.
 export abstract class CommandReply implements Reply<object>, RequestWork, SlowSource {
@@ -112,6 +116,19 @@ export abstract class CommandReply implements Reply<object>, RequestWork, SlowSo
     this.doneLarge([...before, end.view()]);
   }
 
+  /** Sends a coprocessor response with large data without copying that data. Returns false for any other response. */
+  protected respondsLarge(response: object): boolean {
+    const { data } = this.command.type === COPROCESSOR ? (response as CoprocessorResponse) : NO_DATA;
+    if (data === undefined || data.length < LARGE_DATA_BYTES) return false;
+    const header = new Writer(16);
+    header.tag(DATA_TAG);
+    header.unsigned(data.length);
+    const end = new Writer();
+    this.write({ ...response, data: undefined }, end, header.position + data.length);
+    this.doneLarge([header.view(), data, end.view()]);
+    return true;
+  }
+
   /** Sends a complete response in chunks, and takes ownership of them. */
   protected abstract doneLarge(pieces: readonly Uint8Array[]): void;
 
@@ -148,9 +165,10 @@ export abstract class CommandReply implements Reply<object>, RequestWork, SlowSo
     if (trace !== undefined) traces.report(this, trace, elapsedMs);
   }
 
-  write(response: object, writer: Writer): void {
+  /** `bytesBefore` is the size of the fields that are sent separately. */
+  write(response: object, writer: Writer, bytesBefore = 0): void {
     const { details, type } = this.command;
-    const from = writer.position;
+    const from = writer.position - bytesBefore;
     if (response instanceof Uint8Array) writer.raw(response);
     else this.command.response.write(response, writer);
     this.meter?.addResponse(response, writer.position - from);

@@ -47,6 +47,7 @@ class UnaryReply extends CommandReply {
   }
 
   protected override respond(response: object): void {
+    if (this.respondsLarge(response)) return;
     this.#call.reply(this, response);
     this.answered(this.metrics.done(this.command.type, this.#call.receivedMs, this.isReported));
   }
