@@ -108,23 +108,19 @@ class Miss extends Error {}
 /** An endless sequence in which true means that a call throws a cache miss. */
 export const MISSES = fc.infiniteStream(fc.integer({ min: 0, max: 3 }).map((chance) => chance === 0));
 
-/** Throws a cache miss whenever `misses` returns true. As in the engine, a value is invalid after the next call. */
+/** Throws a cache miss whenever `misses` returns true. As in the engine, keys are invalid after the next call. */
 export function missingReader(inner: RowReader, misses: () => boolean): RowReader {
-  let value = new Uint8Array(0);
   let keys = new Uint8Array(0);
   const read = <T>(call: () => T): T => {
-    value.fill(0xee);
     if (misses()) throw new Miss();
-    const result = call();
-    value = inner.value.slice();
-    return result;
+    return call();
   };
   return {
     get key() {
       return inner.key;
     },
     get value() {
-      return value;
+      return inner.value;
     },
     get commitTs() {
       return inner.commitTs;

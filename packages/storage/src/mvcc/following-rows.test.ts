@@ -9,7 +9,7 @@ import {
   versionedKey,
   WRITE_DEFAULTS,
 } from '@tessera/codec';
-import { BlockMiss, CF, LsmEngine, WriteBatch } from '@tessera/engine';
+import { BlockMiss, CF, LsmEngine, runRead, WriteBatch } from '@tessera/engine';
 import { MemoryDisk, microtasks } from '@tessera/env/memory';
 import { followingRows } from './following-rows.ts';
 import { MvccRows, readViewOf } from './index.ts';
@@ -141,6 +141,15 @@ test('rows: blocks from memtables and SST files have exactly the visible rows, w
         }
         assert.deepEqual(expected, [], `seed ${seed}`);
       }
+      // The values of lookups stay valid as long as the snapshot.
+      const keys = Array.from({ length: 20 }, () => keyOf(prng.int(0, KEYS))).filter((key) => !locked.has(key));
+      const values: (Uint8Array | undefined)[] = [];
+      for (const key of keys)
+        values.push(await runRead(engine, snapshot, () => (rows.get(utf8(key)) ? rows.value : undefined)));
+      assert.deepEqual(
+        values.map((value) => value && latin1(value)),
+        keys.map((key) => history.get(key)?.findLast((version) => version.ts <= ts)?.value),
+      );
       rows.close();
     }
     await engine.close();
