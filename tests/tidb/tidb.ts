@@ -101,5 +101,15 @@ export async function startTidb(options: TidbOptions): Promise<Tidb> {
     await pause(500);
   }
   const running = stack.move();
-  return { cluster, directory, port, connect, sql, br, dumpling, shutDown, [Symbol.asyncDispose]: () => running.disposeAsync() };
+  return {
+    cluster,
+    directory,
+    port,
+    connect,
+    sql,
+    br,
+    dumpling,
+    shutDown,
+    [Symbol.asyncDispose]: () => running.disposeAsync(),
+  };
 }
