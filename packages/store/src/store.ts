@@ -357,7 +357,7 @@ function startReporting(storeContext: StoreContext, replication: Replicated, ser
       reporter.close();
     },
   });
-  const memory = guardMemory(env, storeContext.budget, online, replication, log, isEmbedded);
+  const memory = guardMemory(env, storeContext.budget, online, replication, log);
   parts.defer(async () => memory?.close());
   background.more.push(() => logLossMetrics(store.amnesia));
   background.more.push(() => diskHealthMetrics(store.diskHealth));

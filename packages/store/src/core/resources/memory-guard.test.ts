@@ -23,18 +23,16 @@ class Fixture {
   cacheBytes = budget.parts.blockCache;
   arenasDropped = 0;
   arenaTrims = 0;
-  unusedArenas = 0;
   held = [false, false];
   readonly guard: MemoryGuard;
 
-  constructor(rejectRatio = 0.2, isEmbedded = false) {
+  constructor(rejectRatio = 0.2) {
     this.guard = new MemoryGuard({
       clock: this.clock,
       log: silentLogger,
       budget,
       evictRatio: 0.1,
       rejectRatio,
-      isEmbedded,
       memory: {
         totalBytes: 1024 * MIB,
         usedBytes: () => this.used,
@@ -56,13 +54,7 @@ class Fixture {
           this.cacheBytes = bytes;
         },
         dropFreeMemtables: () => this.arenasDropped++,
-        trimFreeMemtables: () => {
-          const bytes = this.unusedArenas;
-          this.arenaTrims++;
-          this.garbage += bytes;
-          this.unusedArenas = 0;
-          return bytes;
-        },
+        trimFreeMemtables: () => this.arenaTrims++,
         hold: (appends, writes) => {
           this.held = [appends, writes];
         },
@@ -166,21 +158,4 @@ test('memory guard: unused arenas are trimmed twice a minute, even far below the
   const before = fixture.arenaTrims;
   for (let i = 0; i < 300; i++) fixture.later();
   assert.deepEqual([fixture.arenaTrims - before, fixture.arenasDropped], [2, 0]);
-});
-
-test('memory guard: a server frees the arenas of a past burst, and otherwise forces no collection', () => {
-  for (const [isEmbedded, expected] of [
-    [false, 200],
-    [true, 500],
-  ] as const) {
-    const fixture = new Fixture(0.2, isEmbedded);
-    const usedAfterMinute = (): number => {
-      for (let i = 0; i < 300; i++) fixture.later();
-      return fixture.guard.usedBytes / MIB;
-    };
-    Object.assign(fixture, { used: 500 * MIB, garbage: 44 * MIB });
-    assert.equal(usedAfterMinute(), 500);
-    fixture.unusedArenas = 256 * MIB;
-    assert.equal(usedAfterMinute(), expected);
-  }
 });

@@ -38,8 +38,8 @@ export interface MemoryUsers {
   evictRaftCache(): number;
   setBlockCacheBytes(bytes: number): void;
   dropFreeMemtables(): void;
-  /** Drops the pooled arenas that were not needed since the previous call, and returns their size. */
-  trimFreeMemtables(): number;
+  /** Drops the pooled arenas that were not needed since the previous call. */
+  trimFreeMemtables(): void;
   /** Sets the backpressure that applies until the next call. */
   hold(rejectAppends: boolean, rejectWrites: boolean): void;
 }
@@ -50,8 +50,6 @@ export interface MemoryGuardOptions {
   readonly log: Logger;
   readonly budget: MemoryBudget;
   readonly users: MemoryUsers;
-  /** The heap of an embedded database is the application's, so it is collected only near the limit. */
-  readonly isEmbedded?: boolean;
   /**
    * `raftstore.evict-cache-on-memory-ratio`: a cache below this share of the used memory is not evicted. With 0, it is
    * always evicted.
@@ -113,7 +111,10 @@ export class MemoryGuard {
 
   look(): void {
     const { clock, memory, users, budget } = this.#options;
-    if (clock.monotonicMs() - this.#trimmedMs >= TRIM_MS) this.#trim();
+    if (clock.monotonicMs() - this.#trimmedMs >= TRIM_MS) {
+      this.#trimmedMs = clock.monotonicMs();
+      users.trimFreeMemtables();
+    }
     this.#measure(memory.usedBytes());
     if (this.usedBytes < this.#nearBytes) {
       this.#setCache(this.#cacheBytes);
@@ -135,16 +136,6 @@ export class MemoryGuard {
       over && rejectRatio > 0 && raftBytes > this.usedBytes * rejectRatio,
       over && raftBytes > Math.min(budget.parts.writes, this.usedBytes * (rejectRatio || 1)),
     );
-  }
-
-  /**
-   * A dropped arena stays resident until a full garbage collection, which an idle store may never run. Its drop also
-   * shows that a burst of writes is over, so that the pause delays few requests.
-   */
-  #trim(): void {
-    const { clock, memory, users, isEmbedded = false } = this.#options;
-    this.#trimmedMs = clock.monotonicMs();
-    if (users.trimFreeMemtables() > 0 && !isEmbedded) memory.collect();
   }
 
   #measure(bytes: number): void {

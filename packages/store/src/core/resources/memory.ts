@@ -43,7 +43,6 @@ export function guardMemory(
   online: OnlineConfig,
   { engine, raftLog, store }: Consumers,
   log: Logger,
-  isEmbedded: boolean,
 ): MemoryGuard | undefined {
   const setBlockCacheBytes = (bytes: number): void => {
     if (engine instanceof LsmEngine) engine.cache.resize(bytes);
@@ -55,7 +54,6 @@ export function guardMemory(
       memory,
       log,
       budget,
-      isEmbedded,
       get evictRatio(): number {
         return online.current['raftstore.evict-cache-on-memory-ratio'];
       },
@@ -70,7 +68,9 @@ export function guardMemory(
         dropFreeMemtables: () => {
           if (engine instanceof LsmEngine) engine.options.arenas.drop();
         },
-        trimFreeMemtables: () => (engine instanceof LsmEngine ? engine.options.arenas.trim() : 0),
+        trimFreeMemtables: () => {
+          if (engine instanceof LsmEngine) engine.options.arenas.trim();
+        },
         hold: (rejectAppends, rejectWrites) => Object.assign(store.pressure, { rejectAppends, rejectWrites }),
       },
     });
