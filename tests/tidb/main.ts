@@ -1,21 +1,20 @@
 /**
- * `npm run test:tidb -- [NAME...] [--suites DIRECTORY] [--stores N]` runs TiDB and BR on Tessera. See README.md.
+ * `npm run test:tidb -- [NAME...] [--suites DIRECTORY] [--stores N] [--jobs N]` runs TiDB and BR on Tessera. See README.md.
  */
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { killAll } from '../integration/program.ts';
 import { SCENARIOS } from './scenarios.ts';
-import { type Difference, runSuiteFile } from './suite-file.ts';
+import { SuiteRunner, suitesIn } from './suites.ts';
 import { startTidb } from './tidb.ts';
 
-/** By file: the lines of the statements whose output may differ, and the reason. */
-type KnownDifferences = Record<string, readonly { readonly lines: readonly number[]; readonly why: string }[]>;
-
-const SHOWN_CHARACTERS = 400;
-
-const options = { suites: { type: 'string' }, stores: { type: 'string', default: '1' } } as const;
+const options = {
+  suites: { type: 'string' },
+  stores: { type: 'string', default: '1' },
+  jobs: { type: 'string', default: '1' },
+} as const;
 const { values, positionals: wanted } = parseArgs({ options, allowPositionals: true });
 const isWanted = (name: string): boolean => wanted.length === 0 || wanted.some((one) => name.startsWith(one));
 const root = mkdtempSync(join(tmpdir(), 'tessera-tidb-'));
@@ -44,28 +43,16 @@ async function runScenarios(): Promise<void> {
   }
 }
 
-function describe({ line, statement, expected, actual }: Difference): string {
-  const show = (text: string): string => JSON.stringify(text.slice(0, SHOWN_CHARACTERS));
-  return `\n  line ${line}: ${show(statement)}\n    expected ${show(expected)}\n    actual   ${show(actual)}`;
-}
-
 async function runSuites(directory: string): Promise<void> {
-  const known: KnownDifferences = JSON.parse(readFileSync(join(import.meta.dirname, 'known-differences.json'), 'utf8'));
-  const files = readdirSync(join(directory, 't'), { recursive: true, encoding: 'utf8' });
-  // The files named collation_* need a second server with the old collations.
-  const names = files.flatMap((file) => /^((?!collation).*)\.test$/.exec(file)?.[1] ?? []).filter(isWanted);
-  if (names.length === 0) return;
-  const config = `split-table = false\n${readFileSync(join(directory, 'config.toml'), 'utf8')}`;
-  const place = { directory: join(root, 'suites'), workingDirectory: directory };
-  await using tidb = await startTidb({ ...place, stores: Number(values.stores), config });
-  for (const name of names.sort()) {
-    await report(name, async () => {
-      const { statements, differences } = await runSuiteFile(tidb, directory, name);
-      const unknown = differences.filter(({ line }) => !known[name]?.some(({ lines }) => lines.includes(line)));
-      if (unknown.length > 0) throw new Error(`${unknown.length} statements differ${unknown.map(describe).join('')}`);
-      return `, ${statements} statements, ${differences.length} known differences`;
-    });
-  }
+  const suites = suitesIn(directory, root, wanted);
+  console.log(`running ${suites.length} files; the logs and differences are in ${root}`);
+  // The jobs share one iterator, so each takes the next file when it is free.
+  const queue = suites.entries();
+  const job = async (_: unknown, id: number): Promise<void> => {
+    await using runner = new SuiteRunner(join(root, `job${id + 1}`), Number(values.stores));
+    for (const [at, suite] of queue) await report(`${at + 1}/${suites.length} ${suite.name}`, () => runner.run(suite));
+  };
+  await Promise.all(Array.from({ length: Number(values.jobs) }, job));
 }
 
 // An interrupted run must not leave servers behind. Each of them is killed when this process exits.

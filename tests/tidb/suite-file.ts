@@ -3,15 +3,25 @@
  * `r/NAME.result` has each statement followed by its expected output.
  */
 import { createReadStream, readFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import type { Connection, FieldPacket, QueryError, ResultSetHeader } from 'mysql2/promise';
 import type { Tidb } from './tidb.ts';
 
-export interface Difference {
+export interface Outcome {
   readonly line: number;
   readonly statement: string;
   readonly expected: string;
   readonly actual: string;
+}
+
+export interface SuiteFile {
+  /** The paths of the statements and of the recorded output. */
+  readonly test: string;
+  readonly result: string;
+  /** The database in which the statements expect to start. */
+  readonly database: string;
+  /** The directory from which `LOAD STATS` reads. */
+  readonly inputs: string;
 }
 
 type Row = readonly (string | null)[];
@@ -27,6 +37,8 @@ interface Step {
 const SESSION = `set time_zone = 'Asia/Shanghai', tidb_init_chunk_size = 1, tidb_max_chunk_size = 32,
   tidb_multi_statement_mode = 1, tidb_hash_join_concurrency = 1, tidb_enable_pseudo_for_outdated_stats = false,
   tidb_enable_analyze_snapshot = 1, tidb_enable_clustered_index = 'int_only'`;
+/** The slowest statements take seconds, so one that takes this long hangs, even on a loaded machine. */
+const STATEMENT_MS = 180_000;
 /** Such a statement would make TiDB contact another host, so it is left out. */
 const NAMES_A_HOST = /^(import|load data|backup|restore|set)\b.*\w:\/\//is;
 
@@ -35,7 +47,7 @@ function stepsOf(source: string): Step[] {
   let open: Step | undefined;
   for (const [at, raw] of source.split('\n').entries()) {
     const text = raw.replace(/^[ \t\r]+|[ \t\r]+$/g, '');
-    if (text === '') continue;
+    if (text === '' || (text === ';' && open === undefined)) continue;
     const [, directive, rest = ''] =
       /^--\s*(\w*)\s*(.*)$/.exec(text) ??
       /^(connect(?=\s*\()|connection(?= )|disconnect(?= ))\s*(.*);$/.exec(text) ??
@@ -125,7 +137,10 @@ class FileRun {
     const errors = next.get('error')?.split(',') ?? [];
     let output = '';
     try {
-      const [result, fields] = await session.query(Buffer.from(text, 'latin1').toString());
+      const [result, fields] = await session.query({
+        sql: Buffer.from(text, 'latin1').toString(),
+        timeout: STATEMENT_MS,
+      });
       // Of several statements in one line, the first result set counts.
       const isMultiple = Array.isArray(result) && fields?.some((one) => one === undefined || Array.isArray(one));
       const results = (isMultiple ? result : [result]) as (Row[] | ResultSetHeader)[];
@@ -139,7 +154,9 @@ class FileRun {
       const { affectedRows = 0, info = '' } = results.at(-1) as Partial<ResultSetHeader>;
       if (this.#switches.get('info') === true) output += `affected rows: ${affectedRows}\ninfo: ${info}\n`;
     } catch (error) {
-      const { errno, sqlState, sqlMessage = `${error}` } = error as QueryError & { sqlMessage?: string };
+      const { errno, sqlState, sqlMessage } = error as QueryError & { sqlMessage?: string };
+      // An error that is not from the server is a timeout or a lost connection, after which the file cannot continue.
+      if (sqlMessage === undefined) throw new Error(`${error} in ${JSON.stringify(text)}`);
       if (errors[0]?.trim() === '0') return '';
       if (errors.length > 1) return 'Got one of the listed errors\n';
       const message = Buffer.from(sqlMessage.replaceAll('\r', '')).toString('latin1');
@@ -167,20 +184,13 @@ function textOf(rows: readonly Row[]): string {
   return rows.map((row) => `${row.map((value) => value ?? 'NULL').join('\t')}\n`).join('');
 }
 
-export async function runSuiteFile(
-  tidb: Tidb,
-  directory: string,
-  name: string,
-): Promise<{ readonly statements: number; readonly differences: Difference[] }> {
-  const steps = stepsOf(readFileSync(join(directory, 't', `${name}.test`), 'latin1'));
-  const recorded = readFileSync(join(directory, 'r', `${name}.result`), 'latin1');
+/** Yields the expected and the actual output of each statement that was sent. Rejects if one hangs. */
+export async function* runSuiteFile(tidb: Tidb, file: SuiteFile): AsyncGenerator<Outcome> {
+  const steps = stepsOf(readFileSync(file.test, 'latin1'));
+  const recorded = readFileSync(file.result, 'latin1');
   const printed = steps.filter(({ directive }) => directive === undefined || directive === 'echo');
-  const databases = async (): Promise<string[]> => (await tidb.sql('show databases')).map(([one]) => `${one}`);
-  const before = await databases();
-  const database = name.replaceAll('/', '__');
-  await tidb.sql(`create database \`${database}\``);
-  const run = new FileRun(tidb, directory, database);
-  const differences: Difference[] = [];
+  await tidb.sql(`create database \`${file.database}\``);
+  const run = new FileRun(tidb, file.inputs, file.database);
   let [offset, count] = [0, 0];
   try {
     await run.open('default');
@@ -196,13 +206,10 @@ export async function runSuiteFile(
       const found = following === undefined ? -1 : recorded.indexOf(`\n${expectedNext}`, offset - 1);
       const end = matches && following !== undefined ? offset + actual.length : found < 0 ? recorded.length : found + 1;
       const expected = recorded.slice(offset, end);
-      if (expected !== actual && !isLeftOut)
-        differences.push({ line: step.line, statement: step.text, expected, actual });
+      if (step.directive === undefined && !isLeftOut) yield { line: step.line, statement: step.text, expected, actual };
       offset = end;
     }
   } finally {
     run.close();
-    for (const one of await databases()) if (!before.includes(one)) await tidb.sql(`drop database \`${one}\``);
   }
-  return { statements: count, differences };
 }
