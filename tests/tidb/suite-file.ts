@@ -147,7 +147,9 @@ class FileRun {
       const at = results.findIndex((one) => Array.isArray(one));
       if (at >= 0 && this.#switches.get('result_log') === true) {
         const columns = (isMultiple ? fields[at] : fields) as FieldPacket[];
-        const rows = replaced(results[at] as Row[], next.get('replace_column') ?? '', replace);
+        // After `replace_regex`, an empty value is recorded as NULL.
+        const replaceValue = next.has('replace_regex') ? (value: string) => replace(value) || null : replace;
+        const rows = replaced(results[at] as Row[], next.get('replace_column') ?? '', replaceValue);
         const head = Buffer.from(columns.map(({ name }) => name).join('\t')).toString('latin1');
         output += `${head}\n${textOf(next.has('sorted_result') ? rows.sort(compareRows) : rows)}`;
       }
@@ -169,9 +171,9 @@ class FileRun {
 }
 
 /** `columns` has pairs of a column's number and the text that replaces its values. */
-function replaced(rows: readonly Row[], columns: string, replace: (value: string) => string): Row[] {
+function replaced(rows: readonly Row[], columns: string, replace: (value: string) => string | null): Row[] {
   const fixed = new Map([...columns.matchAll(/(\d+)\s+(\S+)/g)].map(([, at, text = '']) => [Number(at) - 1, text]));
-  return rows.map((row) => row.map((value, at) => fixed.get(at) ?? value).map((value) => value && replace(value)));
+  return rows.map((row) => row.map((value, at) => fixed.get(at) ?? value).map((value) => (value === null ? null : replace(value))));
 }
 
 /** Null sorts like an empty string. */
