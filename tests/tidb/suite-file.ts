@@ -154,7 +154,8 @@ class FileRun {
         output += `${head}\n${textOf(next.has('sorted_result') ? rows.sort(compareRows) : rows)}`;
       }
       const { affectedRows = 0, info = '' } = results.at(-1) as Partial<ResultSetHeader>;
-      if (this.#switches.get('info') === true) output += `affected rows: ${affectedRows}\ninfo: ${info}\n`;
+      // TiDB puts a length byte before the message, which the driver leaves in place.
+      if (this.#switches.get('info') === true) output += `affected rows: ${affectedRows}\ninfo: ${info.slice(1)}\n`;
     } catch (error) {
       const { errno, sqlState, sqlMessage } = error as QueryError & { sqlMessage?: string };
       // An error that is not from the server is a timeout or a lost connection, after which the file cannot continue.
