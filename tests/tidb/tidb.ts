@@ -20,7 +20,6 @@ export interface TidbOptions {
   readonly cluster?: Cluster;
   /** TiDB's configuration as TOML. */
   readonly config?: string;
-  readonly workingDirectory?: string;
 }
 
 export interface Tidb extends AsyncDisposable {
@@ -43,15 +42,7 @@ export interface Tidb extends AsyncDisposable {
 const env = { ...process.env, TZ: 'Asia/Shanghai', AWS_EC2_METADATA_DISABLED: 'true' };
 
 export async function startTidb(options: TidbOptions): Promise<Tidb> {
-  const {
-    directory,
-    stores,
-    pds = 1,
-    storeConfig = '',
-    pdConfig = '',
-    config = '',
-    workingDirectory = directory,
-  } = options;
+  const { directory, stores, pds = 1, storeConfig = '', pdConfig = '', config = '' } = options;
   await using stack = new AsyncDisposableStack();
   mkdirSync(directory, { recursive: true });
   const cluster =
@@ -63,9 +54,9 @@ export async function startTidb(options: TidbOptions): Promise<Tidb> {
   const args = [
     ...['-host', '127.0.0.1', '-advertise-address', '127.0.0.1', '-P', `${port}`],
     ...['-status-host', '127.0.0.1', '-status', `${status}`, '-store', 'tikv', '-path', cluster.pdEndpoints.join(',')],
-    ...['-config', configFile, '-log-file', logFile, '-log-slow-query', join(directory, 'slow.log')],
+    ...['-config', configFile, '-log-file', logFile],
   ];
-  const child = spawn(process.env['TIDB_BIN'] ?? '', args, { cwd: workingDirectory, env, stdio: 'ignore' });
+  const child = spawn(process.env['TIDB_BIN'] ?? '', args, { cwd: directory, env, stdio: 'ignore' });
   await once(child, 'spawn');
   const exited = once(child, 'exit');
   process.once('exit', () => child.kill('SIGKILL'));
