@@ -91,7 +91,7 @@ async function saveGlobalState(tidb: Tidb): Promise<() => Promise<void>> {
     for (const query of DROPS)
       for (const drop of await drops(query))
         if (!kept.includes(drop)) await tidb.sql('set foreign_key_checks = 0', drop);
-    // With the suites' `stats-lease = "0"`, nothing consumes these events, and TiDB parses all of them every second.
+    // In the suites' configuration these events accumulate, and TiDB parses all of them every second.
     await tidb.sql('delete from mysql.tidb_ddl_notifier');
   };
 }
