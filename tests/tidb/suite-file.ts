@@ -174,7 +174,9 @@ class FileRun {
 /** `columns` has pairs of a column's number and the text that replaces its values. */
 function replaced(rows: readonly Row[], columns: string, replace: (value: string) => string | null): Row[] {
   const fixed = new Map([...columns.matchAll(/(\d+)\s+(\S+)/g)].map(([, at, text = '']) => [Number(at) - 1, text]));
-  return rows.map((row) => row.map((value, at) => fixed.get(at) ?? value).map((value) => (value === null ? null : replace(value))));
+  return rows.map((row) =>
+    row.map((value, at) => fixed.get(at) ?? value).map((value) => (value === null ? null : replace(value))),
+  );
 }
 
 /** Null sorts like an empty string. */
