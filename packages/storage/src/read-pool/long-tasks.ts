@@ -20,7 +20,7 @@ export interface LongTask<Response> {
    */
   step(): boolean;
   /**
-   * Changes whenever work is finished for good. A task needs it if all of its steps may end in a miss, because the blocks
+   * Changes whenever the task makes progress. A task needs it if all of its steps may end in a miss, because the blocks
    * that were loaded for it stay pinned until it has made progress.
    */
   readonly progress?: number;
