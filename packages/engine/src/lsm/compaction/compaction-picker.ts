@@ -32,7 +32,20 @@ export function pickCompaction(version: Version, options: ResolvedOptions): Comp
       }
     }
   }
-  return pick && compactionFrom(version, options, pick.cf, pick.level);
+  if (pick === undefined) return undefined;
+  const compaction = compactionFrom(version, options, pick.cf, pick.level);
+  return isWasteful(compaction, options) ? compactionOf(version, pick.cf, 0, 0, compaction.inputs) : compaction;
+}
+
+/**
+ * Whether a compaction would rewrite much of the base level for a few small files of level 0, which are then merged with
+ * each other instead. Such files come from flushes for durability: TiDB's GC causes one for each dropped table.
+ */
+function isWasteful({ level, inputs, overlapped }: Compaction, { tableBytes }: ResolvedOptions): boolean {
+  if (level > 0 || inputs.length < 2) return false;
+  const inputBytes = bytesWithBlobs(inputs);
+  const overlappedBytes = overlapped.reduce((sum, file) => sum + file.sizeBytes, 0);
+  return inputBytes <= tableBytes && overlappedBytes >= Math.max(16 * inputBytes, 2 * tableBytes);
 }
 
 /**

@@ -249,7 +249,7 @@ export class Compactor {
 
   async #compact(compaction: Compaction, reason: CompactionReason): Promise<readonly TableFile[]> {
     const { level, outputLevel, inputs, overlapped } = compaction;
-    if (reason === 'size' && overlapped.length === 0 && areDisjoint(inputs)) {
+    if (reason === 'size' && outputLevel > level && overlapped.length === 0 && areDisjoint(inputs)) {
       await this.#owner.install(() => ({
         removed: inputs.map((file) => ({ level, file })),
         added: inputs.map((file) => ({ level: outputLevel, file })),
