@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { fromLatin1, latin1, Prng } from '@tessera/base';
+import { fromLatin1, latin1, Prng, silentLogger } from '@tessera/base';
 import { MemoryDisk, microtasks } from '@tessera/env/memory';
 import { CF, runRead } from '../../kv-engine.ts';
 import { WriteBatch } from '../../write-batch.ts';
@@ -11,8 +11,11 @@ const keyOf = (i: number): string => `key${String(i).padStart(4, '0')}`;
 
 it('small flushes with range deletions do not rewrite the base level, and survive a reopen', async () => {
   const options = { directory: '/db', disk: new MemoryDisk(), tasks: microtasks, tableBytes: 32 * 1024 };
-  const open = () => LsmEngine.open({ ...options, compression: ['none'] });
-  const files = async () => (await options.disk.list('/db')).filter((name) => name.endsWith('.sst'));
+  const outputLevels: unknown[] = [];
+  const debug = (message: string, fields?: Record<string, unknown>): void => {
+    if (message === 'compacted') outputLevels.push(fields?.outputLevel);
+  };
+  const open = () => LsmEngine.open({ ...options, compression: ['none'], log: { ...silentLogger, debug } });
   const random = new Prng(1);
   const model = new Map<string, string>();
   const put = (batch: WriteBatch, i: number, value: string): void => {
@@ -24,8 +27,7 @@ it('small flushes with range deletions do not rewrite the base level, and surviv
   for (let i = 0; i < KEYS; i++) put(all, i, 'old'.repeat(80));
   engine.write(all);
   await engine.compactRange(CF.default);
-  await engine.settle();
-  const base = await files();
+  outputLevels.length = 0;
 
   for (let round = 0; round < 20; round++) {
     const batch = new WriteBatch();
@@ -41,12 +43,7 @@ it('small flushes with range deletions do not rewrite the base level, and surviv
     engine = await open();
   }
 
-  const after = await files();
-  assert.deepEqual(
-    base.filter((name) => !after.includes(name)),
-    [],
-  );
-  assert.ok(after.length < base.length + 4);
+  assert.deepEqual(outputLevels, [0, 0, 0, 0, 0, 0]);
   {
     using snapshot = engine.snapshot();
     const rows = await runRead(engine, snapshot, () => {
