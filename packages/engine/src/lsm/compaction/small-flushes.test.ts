@@ -13,7 +13,7 @@ it('small flushes with range deletions do not rewrite the base level, and surviv
   const options = { directory: '/db', disk: new MemoryDisk(), tasks: microtasks, tableBytes: 32 * 1024 };
   const outputLevels: unknown[] = [];
   const debug = (message: string, fields?: Record<string, unknown>): void => {
-    if (message === 'compacted') outputLevels.push(fields?.outputLevel);
+    if (message === 'compacted') outputLevels.push(fields?.['outputLevel']);
   };
   const open = () => LsmEngine.open({ ...options, compression: ['none'], log: { ...silentLogger, debug } });
   const random = new Prng(1);
