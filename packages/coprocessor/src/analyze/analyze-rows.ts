@@ -1,19 +1,19 @@
 /** ANALYZE with whole rows as samples, which TiDB has used since version 5.3. */
 
-import { ITEM_UNITS, type Work } from '@tessera/datum/budget';
+import { ITEM_UNITS, OBJECT_BYTES, type Work } from '@tessera/datum/budget';
 import { ByteSink } from '@tessera/datum/byte-sink';
-import { CollationKey, collationOf } from '@tessera/datum/collation';
+import { type Collation, CollationKey, collationOf } from '@tessera/datum/collation';
 import type { EvalContext } from '@tessera/datum/context';
 import { DatumFlag, decodeDatum } from '@tessera/datum/datum';
 import { QueryError } from '@tessera/datum/eval-error';
 import type { FieldType } from '@tessera/datum/field-type';
 import { checkLimit } from '@tessera/datum/limits';
+import { Writer } from '@tessera/proto';
 import * as tipb from '@tessera/proto/tipb';
 import { decodeString } from '../columns/decode.ts';
 import { Vector } from '../columns/vector.ts';
 import type { Executor } from '../executors/executor.ts';
 import type { Batch } from '../expression/batch.ts';
-import { bytesOfDatums } from './datums.ts';
 import { HASH_PART_BYTES, HASH_UNITS, murmur3, murmur3Short } from './murmur3.ts';
 import { FmSketch } from './sketches.ts';
 
@@ -21,10 +21,15 @@ const STEP_ROWS = 1024;
 /** The string that is being hashed, and its sort key. */
 const TEXT = new Vector('Bytes', 1);
 const KEY = new CollationKey();
+/** The tags of `AnalyzeColumnsResp.row_collector` and of `RowSampleCollector.samples`. */
+const COLLECTOR_TAG = (3 << 3) | 2;
+const SAMPLE_TAG = (1 << 3) | 2;
+const SAMPLE_HEADER_BYTES = 6;
 
 interface Sample {
   readonly weight: number;
-  readonly row: readonly Uint8Array[];
+  /** A `RowSample`. A datum with an array of its own would cost the garbage collector more than reading its row. */
+  readonly encoded: Uint8Array;
 }
 
 /** A uniform sample of a fixed size. It keeps the rows with the largest random weights. */
@@ -106,8 +111,12 @@ export class AnalyzeRows {
   readonly #chosen: Sample[] = [];
   readonly #columns: readonly Totals[];
   readonly #groups: readonly { readonly offsets: readonly number[]; readonly totals: Totals }[];
+  /** By column: the collation of a string once it is known, and whether a group of several columns needs the key. */
+  readonly #collations: (Collation | undefined)[];
+  readonly #isString: readonly boolean[];
+  readonly #isJoined: boolean[];
   #count = 0;
-  /** The datums and the hashed keys of the current row. Column `i` is between the entries `i` and `i + 1` of `#ends`. */
+  /** The datums of the current row, and the keys of joined columns. Column `i` is between the entries `i` and `i + 1` of `#ends`. */
   readonly #datums = new ByteSink();
   readonly #keys = new ByteSink();
   readonly #ends: { readonly bytes: Int32Array; readonly keys: Int32Array };
@@ -122,6 +131,9 @@ export class AnalyzeRows {
     const none = (): Totals => ({ nulls: 0, bytes: 0, distinct: new FmSketch(sketchSize, context.budget) });
     const columns = columnsInfo.map(none);
     this.#columns = columns;
+    this.#collations = columns.map(() => undefined);
+    this.#isString = source.schema.map(({ isString }) => isString);
+    this.#isJoined = columns.map(() => false);
     this.#ends = { bytes: new Int32Array(columns.length + 1), keys: new Int32Array(columns.length + 1) };
     this.#groups = columnGroups.map(({ columnOffsets }) => {
       const offsets = columnOffsets.map(Number);
@@ -133,6 +145,7 @@ export class AnalyzeRows {
       }
       // A group of one column shares the counters of that column.
       const totals = offsets.length === 1 ? columns[offsets[0] as number] : undefined;
+      if (totals === undefined) for (const offset of offsets) this.#isJoined[offset] = true;
       return { offsets, totals: totals ?? none() };
     });
   }
@@ -158,13 +171,15 @@ export class AnalyzeRows {
     for (let i = 0; i < this.#columns.length; i++) {
       const totals = this.#columns[i] as Totals;
       const isNull = this.#addColumn(batch, i, row);
-      const start = keyEnds[i] as number;
+      const { bytes, start, end } = KEY;
       const size = (datumEnds[i + 1] as number) - (datumEnds[i] as number);
-      budget.allocate(size + keys.length - start);
+      budget.allocate(size + end - start);
+      if (this.#isJoined[i] === true) keys.raw(bytes, start, end);
+      keyEnds[i + 1] = keys.length;
       if (isNull) totals.nulls++;
-      else if (keys.length - start <= HASH_PART_BYTES)
-        totals.distinct.insert(murmur3Short(keys.bytes, start, keys.length));
-      else totals.distinct.insert(yield* murmur3(keys.bytes.subarray(start, keys.length), budget));
+      else if (end - start <= HASH_PART_BYTES) totals.distinct.insert(murmur3Short(bytes, start, end));
+      // Other requests use the shared key while this one yields.
+      else totals.distinct.insert(yield* murmur3(bytes.slice(start, end), budget));
       totals.bytes += size - 1;
       if (budget.spend(HASH_UNITS + size)) yield;
     }
@@ -186,32 +201,29 @@ export class AnalyzeRows {
     this.#sample();
   }
 
-  /** Appends the datum of a column, and what sketches hash for it: the sort key of a string, or else the datum. */
+  /**
+   * Appends the datum of a column, and sets {@link KEY} to what sketches hash for it: the sort key of a string, or else the
+   * datum. Returns whether it is NULL.
+   */
   #addColumn(batch: Batch, offset: number, row: number): boolean {
     const datums = this.#datums;
     const start = datums.length;
     batch.writeDatum(offset, row, this.#context, datums);
     const { bytes, length: end } = datums;
     const flag = bytes[start] as number;
-    const type = batch.schema[offset] as FieldType;
-    if (flag === DatumFlag.nil || !type.isString) this.#keys.raw(bytes, start, end);
-    else {
-      if (!decodeString(TEXT, 0, flag, bytes, start + 1, end)) {
-        const text = decodeDatum(bytes.subarray(0, end), start, end, type, 'Bytes', this.#context) as Uint8Array;
-        TEXT.setBytes(0, text, 0, text.length);
-      }
-      collationOf(type).buildKey(
-        TEXT.sources[0] as Uint8Array,
-        TEXT.starts[0] as number,
-        TEXT.ends[0] as number,
-        KEY,
-        true,
-      );
-      this.#keys.raw(KEY.bytes, KEY.start, KEY.end);
-    }
     this.#ends.bytes[offset + 1] = end;
-    this.#ends.keys[offset + 1] = this.#keys.length;
-    return flag === DatumFlag.nil;
+    if (flag === DatumFlag.nil || this.#isString[offset] !== true) {
+      KEY.view(bytes, start, end);
+      return flag === DatumFlag.nil;
+    }
+    const type = batch.schema[offset] as FieldType;
+    if (!decodeString(TEXT, 0, flag, bytes, start + 1, end)) {
+      const text = decodeDatum(bytes.subarray(0, end), start, end, type, 'Bytes', this.#context) as Uint8Array;
+      TEXT.setBytes(0, text, 0, text.length);
+    }
+    const collation = (this.#collations[offset] ??= collationOf(type));
+    collation.buildKey(TEXT.sources[0] as Uint8Array, TEXT.starts[0] as number, TEXT.ends[0] as number, KEY, true);
+    return false;
   }
 
   #sample(): void {
@@ -220,10 +232,12 @@ export class AnalyzeRows {
     const weight = reservoir === undefined ? 0 : (randomU32() >>> 11) * 2 ** 32 + randomU32();
     if (reservoir === undefined ? !(randomU32() / 2 ** 32 < this.#sampleRate) : !reservoir.accepts(weight)) return;
     const ends = this.#ends.bytes;
-    const row = this.#columns.map((_, i) => this.#datums.bytes.slice(ends[i], ends[i + 1]));
-    const discarded = reservoir?.add({ weight, row });
-    if (reservoir === undefined) this.#chosen.push({ weight, row });
-    budget.hold(bytesOfDatums(row) - (discarded === undefined ? 0 : bytesOfDatums(discarded.row)));
+    const row = this.#columns.map((_, i) => this.#datums.bytes.subarray(ends[i], ends[i + 1]));
+    const encoded = tipb.RowSample.encode({ row, weight: weight === 0 ? undefined : weight });
+    // A short encoding shares its buffer with others, which the reservoir may discard.
+    const discarded = reservoir?.add({ weight, encoded: encoded.slice() });
+    if (reservoir === undefined) this.#chosen.push({ weight, encoded });
+    budget.hold(bytesOf(encoded) - (discarded === undefined ? 0 : bytesOf(discarded.encoded)));
     budget.spend(ITEM_UNITS * row.length);
   }
 
@@ -235,14 +249,26 @@ export class AnalyzeRows {
       all.reduce((entries, { distinct }) => entries + distinct.size, 0),
     );
     const samples = this.#reservoir?.samples ?? this.#chosen;
-    return tipb.AnalyzeColumnsResp.encode({
-      rowCollector: {
-        count: this.#count,
-        nullCounts: all.map(({ nulls }) => nulls),
-        totalSize: all.map(({ bytes }) => bytes),
-        fmSketch: all.map(({ distinct }) => distinct.toMessage()),
-        samples: samples.map(({ weight, row }) => ({ row, weight: weight === 0 ? undefined : weight })),
-      },
-    });
+    const writer = new Writer(
+      samples.reduce((bytes, { encoded }) => bytes + SAMPLE_HEADER_BYTES + encoded.length, 1024),
+    );
+    writer.tag(COLLECTOR_TAG);
+    const start = writer.begin();
+    for (const { encoded } of samples) {
+      writer.tag(SAMPLE_TAG);
+      writer.bytes(encoded);
+    }
+    const counters = {
+      count: this.#count,
+      nullCounts: all.map(({ nulls }) => nulls),
+      totalSize: all.map(({ bytes }) => bytes),
+      fmSketch: all.map(({ distinct }) => distinct.toMessage()),
+    };
+    tipb.RowSampleCollector.write(counters, writer);
+    writer.end(start);
+    return writer.view();
   }
 }
+
+/** The memory of a sample, which is copied into the response. */
+const bytesOf = (encoded: Uint8Array): number => 2 * (OBJECT_BYTES + encoded.length);

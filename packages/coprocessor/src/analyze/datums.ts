@@ -24,11 +24,6 @@ export function* datumsOf(batch: Batch, row: number, context: EvalContext): Work
   return datums;
 }
 
-/** Returns the memory that a list of datums occupies. */
-export function bytesOfDatums(datums: readonly Uint8Array[]): number {
-  return datums.reduce((bytes, { length }) => bytes + OBJECT_BYTES + length, OBJECT_BYTES);
-}
-
 export function isNull(datum: Uint8Array): boolean {
   return datum[0] === DatumFlag.nil;
 }
