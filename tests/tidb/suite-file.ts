@@ -166,7 +166,7 @@ class FileRun {
       return `${replace(`Error ${errno} (${sqlState}): ${message}`)}\n`;
     }
     if (this.#switches.get('warnings') !== true) return output;
-    const warnings = (await session.query('show warnings'))[0] as unknown as Row[];
+    const warnings = replaced((await session.query('show warnings'))[0] as unknown as Row[], '', replace);
     return warnings.length === 0 ? output : `${output}Level\tCode\tMessage\n${textOf(warnings.sort(compareRows))}`;
   }
 }
