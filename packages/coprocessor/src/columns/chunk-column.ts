@@ -9,7 +9,7 @@ import type { Budget, Work } from '@tessera/datum/budget';
 import { ByteSink } from '@tessera/datum/byte-sink';
 import type { ByteSource } from '@tessera/datum/byte-source';
 import { writeVector } from '@tessera/datum/datum';
-import { DECIMAL_CHUNK_BYTES, type Decimal, WORD_BASE, WORD_DIGITS, WORDS } from '@tessera/datum/decimal';
+import { DECIMAL_CHUNK_BYTES, type Decimal, WORD_BASE, WORD_DIGITS, WORDS, wordsOf } from '@tessera/datum/decimal';
 import type { Duration } from '@tessera/datum/duration';
 import type { EnumValue } from '@tessera/datum/enum';
 import { ColumnType, type FieldType } from '@tessera/datum/field-type';
@@ -91,7 +91,7 @@ const DECIMAL_WORDS = new Uint32Array(WORDS);
 
 function writeWords(view: DataView, at: number, scaled: number, layout: number): void {
   const scale = scaleOf(layout);
-  const point = ((intDigitsOf(layout) + WORD_DIGITS - 1) / WORD_DIGITS) | 0;
+  const point = wordsOf(intDigitsOf(layout));
   const unit = TENS[scale] as number;
   const whole = Math.floor(Math.abs(scaled) / unit);
   // Most values have one word on each side of the point.

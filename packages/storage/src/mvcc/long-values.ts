@@ -10,7 +10,7 @@ import { RowScanner } from './row-scanner.ts';
 /** A scan uses point lookups for its first values, because opening a cursor costs as much as several of them. */
 const LOOKUPS_AT_FIRST = 3;
 const STEPS_MAX = 8;
-/** After a larger value, the scan returns to point lookups. They cost little beside it, and read no other version. */
+/** After a larger value, the scan returns to point lookups. Their relative cost is small, and they read no other version. */
 const VALUE_BYTES_MAX = 4096;
 
 const suffix = new Uint8Array(new ArrayBuffer(TIMESTAMP_BYTES));
