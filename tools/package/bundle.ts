@@ -19,8 +19,8 @@ const PROGRAM = 'packages/cli/src/main.ts';
 const BANNER = "import { tesseraBuildUrl, tesseraRequire } from './runtime.js'; const require = tesseraRequire;";
 /** The built-in modules from which we import names that unsupported versions of Node.js lack. */
 const RECENT_BUILT_INS = /^(node:)?(module|zlib)$|^node:sea$/;
-/** Importing a built-in module evaluates its lazy properties, which for these are Web Crypto and the root certificates. */
-const COSTLY_BUILT_INS = /^node:(crypto|tls)$/;
+/** Importing a built-in module evaluates its lazy properties, such as Web Crypto and the root certificates. */
+const COSTLY_BUILT_INS = /^node:(crypto|tls|util|v8)$/;
 
 export interface Bundle {
   readonly outDir: string;

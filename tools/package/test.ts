@@ -17,6 +17,8 @@ const IS_QUICK = process.argv.includes('--quick');
 
 /** The limit excludes optional packages. The AWS SDK takes about 0.9 MB of it, and the certificate library 0.4 MB. */
 const INSTALLED_BYTES_MAX = 13_000_000;
+/** Compiling this code is a third of an embedded database's start-up. The code of tables alone would add 0.55 MB. */
+const LOADED_BYTES_MAX = 3_900_000;
 const STEP_TIMEOUT_MS = 300_000;
 const NODES = IS_QUICK ? ['22.15.0'] : ['22.15.0', '26'];
 
@@ -67,6 +69,20 @@ export async function rescue(db: Client, copy: Client, place: string): Promise<b
   return (await flashback(db, ts, { prefix: 'user/' })).commitTs;
 }
 ${MAIN_JOB}`,
+  'loaded.mjs': `import { registerHooks } from 'node:module';
+let bytes = 0;
+registerHooks({
+  load(url, context, next) {
+    const module = next(url, context);
+    bytes += module.source?.length ?? 0;
+    return module;
+  },
+});
+const { open } = await import('tessera-kv/kv');
+const db = await open('data-loaded');
+await db.get('key');
+console.log(bytes);
+await db.close();`,
   'tsconfig.json': JSON.stringify({
     compilerOptions: { strict: true, skipLibCheck: false, module: 'nodenext', target: 'es2022', types: ['node'] },
     files: ['job.mts'],
@@ -193,6 +209,12 @@ try {
     for (const file of ['hosts/a/server.pem', 'prometheus/alerts.yml']) statSync(join(packed, 'tessera-cluster', file));
   });
   for (const [name, text] of Object.entries(PROGRAMS)) writeFileSync(join(packed, name), text);
+  step('an embedded database loads only the code that it needs', () => {
+    const bytes = Number(run(packed, process.execPath, 'loaded.mjs'));
+    const loaded = `${bytes} of at most ${LOADED_BYTES_MAX} bytes are loaded`;
+    if (!(bytes > 0 && bytes <= LOADED_BYTES_MAX)) throw new Error(loaded);
+    console.log(loaded);
+  });
   for (const version of NODES) {
     step(`ESM and CommonJS on Node ${version}`, () => {
       const own = folder(`node-${version}`);

@@ -7,13 +7,19 @@ import { HUFFMAN_LENGTHS } from './hpack-table.ts';
 import { ConnectionError, ErrorCode } from './http2.ts';
 
 const NO_SYMBOL = 0x1ff;
-/**
- * Codes have at least 5 bits, so at most one symbol ends within four bits. An entry is `next node << 9 | symbol`, or -1
- * for invalid input.
- */
-const MACHINE = buildMachine();
-/** Padding is a proper prefix of the end-of-string code: up to seven ones. */
-const ACCEPTING = buildAccepting();
+
+interface Decoder {
+  /**
+   * Codes have at least 5 bits, so at most one symbol ends within four bits. An entry is `next node << 9 | symbol`, or -1
+   * for invalid input.
+   */
+  readonly machine: Int32Array;
+  /** Padding is a proper prefix of the end-of-string code: up to seven ones. */
+  readonly accepting: Uint8Array;
+}
+
+/** Built on first use, because Tessera's own clients send no Huffman codes. */
+let decoder: Decoder | undefined;
 
 /** A binary tree: child index, or -2 - symbol at a leaf, or -1 where no code leads. */
 function buildTree(): number[][] {
@@ -40,7 +46,7 @@ function buildTree(): number[][] {
   return tree;
 }
 
-function buildMachine(): Int32Array {
+function buildDecoder(): Decoder {
   const tree = buildTree();
   const machine = new Int32Array(tree.length * 16).fill(-1);
   for (let start = 0; start < tree.length; start++) {
@@ -57,24 +63,21 @@ function buildMachine(): Int32Array {
       if (node >= 0) machine[start * 16 + nibble] = (node << 9) | symbol;
     }
   }
-  return machine;
-}
-
-function buildAccepting(): Uint8Array {
-  const accepting = new Uint8Array(MACHINE.length / 16);
-  const tree = buildTree();
+  const accepting = new Uint8Array(tree.length);
   let node = 0;
   for (let ones = 0; ones <= 7; ones++) {
     accepting[node] = 1;
     node = tree[node]?.[1] ?? 0;
   }
-  return accepting;
+  return { machine, accepting };
 }
 
 let scratch = new Uint8Array(4096);
 
 /** Decodes `[start, end)` to one char per byte. Throws ConnectionError(COMPRESSION_ERROR). */
 export function decodeHuffman(bytes: Uint8Array, start: number, end: number): string {
+  decoder ??= buildDecoder();
+  const { machine, accepting } = decoder;
   // The shortest code has five bits.
   const most = Math.ceil(((end - start) * 8) / 5);
   if (most > scratch.length) scratch = new Uint8Array(most);
@@ -83,15 +86,15 @@ export function decodeHuffman(bytes: Uint8Array, start: number, end: number): st
   let node = 0;
   for (let i = start; i < end; i++) {
     const byte = bytes[i] as number;
-    const first = MACHINE[(node << 4) | (byte >> 4)] as number;
+    const first = machine[(node << 4) | (byte >> 4)] as number;
     if (first < 0) throw refused();
     if ((first & NO_SYMBOL) !== NO_SYMBOL) out[length++] = first & 0xff;
-    const second = MACHINE[((first >> 9) << 4) | (byte & 15)] as number;
+    const second = machine[((first >> 9) << 4) | (byte & 15)] as number;
     if (second < 0) throw refused();
     if ((second & NO_SYMBOL) !== NO_SYMBOL) out[length++] = second & 0xff;
     node = second >> 9;
   }
-  if (ACCEPTING[node] === 0) throw refused();
+  if (accepting[node] === 0) throw refused();
   return latin1(out, 0, length);
 }
 

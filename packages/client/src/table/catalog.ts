@@ -1,6 +1,8 @@
 /**
  * The catalog stores the definition of each table as JSON, by name, in the key range of a table of its own. Table ids
  * start far above those that TiDB allocates.
+ *
+ * Every program loads this module at its start, so it must not import the codecs of rows.
  */
 import { concatBytes, fromUtf8, utf8 } from '@tessera/base';
 import { tablePrefix } from '@tessera/codec';
@@ -10,7 +12,6 @@ import type { Snapshot } from '../txn/snapshot.ts';
 import type { Transaction } from '../txn/transaction.ts';
 import type { IndexState, StoredIndex, StoredTable } from './stored-table.ts';
 import type { TableClient } from './table-client.ts';
-import { migrated } from './table-definition.ts';
 import { TableChangedError } from './table-errors.ts';
 import { rangeOfPrefix, rowPrefix } from './table-keys.ts';
 
@@ -25,20 +26,6 @@ export type { StoredTable };
 
 function keyOf(name: string): Uint8Array {
   return concatBytes(rowPrefix(CATALOG_ID), utf8(`/${name}`));
-}
-
-/**
- * Creates the table, or adds the columns and indexes that are new in `wanted`. Rejects with TableChangedError if the
- * stored definition is incompatible.
- */
-export function openStored(client: TableClient, wanted: StoredTable, options: CallOptions): Promise<StoredTable> {
-  return client.transaction(async (txn) => {
-    const stored = await readStored(txn, wanted.name);
-    if (stored === undefined) return await createStored(txn, wanted);
-    const table = migrated(stored, wanted);
-    if (table !== stored) await writeStored(txn, table);
-    return table;
-  }, options);
 }
 
 /** Stores a new table under the next ID. */

@@ -27,7 +27,7 @@ import {
   renameIndex,
   setTtl,
 } from './alter-table.ts';
-import { changeTable, forgetStored, openStored, readStored, storedTables } from './catalog.ts';
+import { changeTable, createStored, forgetStored, readStored, storedTables, writeStored } from './catalog.ts';
 import type {
   AnyDefinition,
   Changes,
@@ -53,7 +53,7 @@ import type { StoredTable } from './stored-table.ts';
 import { checkTable, type TableCheck, type TableCheckOptions } from './table-check.ts';
 import type { TableClient } from './table-client.ts';
 import { runWrite, type TableContext, timeOf } from './table-context.ts';
-import { tableOf, ttlOf, ttlWarning } from './table-definition.ts';
+import { migrated, tableOf, ttlOf, ttlWarning } from './table-definition.ts';
 import { TableChangedError } from './table-errors.ts';
 import { infoOf, type TableInfo } from './table-info.ts';
 import { rangeOfPrefix } from './table-keys.ts';
@@ -502,4 +502,18 @@ export async function listTables(
 ): Promise<TableInfo[]> {
   const checked = optionsOf('tables', options, CALL_RULES, USE_LIMITS);
   return (await limited(txn.env.clock, 'tables', checked, (limits) => storedTables(client, limits))).map(infoOf);
+}
+
+/**
+ * Creates the table, or adds the columns and indexes that are new in `wanted`. Rejects with TableChangedError if the
+ * stored definition is incompatible.
+ */
+function openStored(client: TableClient, wanted: StoredTable, options: CallOptions): Promise<StoredTable> {
+  return client.transaction(async (txn) => {
+    const stored = await readStored(txn, wanted.name);
+    if (stored === undefined) return await createStored(txn, wanted);
+    const table = migrated(stored, wanted);
+    if (table !== stored) await writeStored(txn, table);
+    return table;
+  }, options);
 }
