@@ -125,6 +125,8 @@ class ScanTask implements LongTask<kvrpcpb.RawScanResponseInit> {
   readonly #region: RegionSnapshot;
   readonly #env: RawEnv;
   readonly #out: PairWriter;
+  /** The number of rows that have been read. */
+  progress = 0;
   #range = 0;
   #rowsOfRange = 0;
   #cursor: RawRows | undefined;
@@ -157,6 +159,7 @@ class ScanTask implements LongTask<kvrpcpb.RawScanResponseInit> {
         const stored = keyOnly && api === 'V1' ? undefined : cursor.value();
         const length = stored === undefined ? 0 : liveValueLength(api, stored, now);
         cursor.consume();
+        this.progress++;
         if (length >= 0) {
           out.add(cursor.key(), stored, keyOnly ? 0 : length);
           this.#rowsOfRange++;
@@ -213,6 +216,8 @@ class ChecksumTask implements LongTask<kvrpcpb.RawChecksumResponseInit> {
   readonly #region: RegionSnapshot;
   readonly #env: RawEnv;
   readonly #sum = new Crc64Xor();
+  /** The number of rows that have been read. */
+  progress = 0;
   #range = 0;
   #cursor: RawRows | undefined;
 
@@ -239,6 +244,7 @@ class ChecksumTask implements LongTask<kvrpcpb.RawChecksumResponseInit> {
         const stored = cursor.value();
         const length = liveValueLength(this.#env.api, stored, now);
         cursor.consume();
+        this.progress++;
         if (length >= 0) this.#sum.add(cursor.key(), stored, length);
         if (++rows >= STEP_ROWS || this.#sum.bytes >= bytesAtMost) return false;
       }

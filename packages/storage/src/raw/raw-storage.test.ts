@@ -480,6 +480,23 @@ test('data that is not in memory: is loaded, and the response is the same', asyn
   assert.ok(engine.loads >= 3);
 });
 
+test('a scan or a checksum that waits for the disk in every step does not keep its blocks pinned', async () => {
+  const scan = (r: Rig, answer: never) => r.storage.scan(make(kvrpcpb.RawScanRequest, { limit: 99 }), answer);
+  const checksum = (r: Rig, answer: never) =>
+    r.storage.checksum(make(kvrpcpb.RawChecksumRequest, { ranges: [range('', '')] }), answer);
+  for (const [send, answer] of [
+    [scan, new Answer(kvrpcpb.RawScanResponse)],
+    [checksum, new Answer(kvrpcpb.RawChecksumResponse)],
+  ] as const) {
+    const engine = new ColdEngine();
+    const r = rig('V1', new TestRegion(key(''), key(''), engine));
+    for (let i = 0; i < 20; i++) put(r, `k${i}`, 'v');
+    send(r, answer as never);
+    while (answer.value === undefined) await new Promise(setImmediate);
+    assert.deepEqual([engine.loads, engine.mostPinned], [20, 1]);
+  }
+});
+
 test('data that cannot be loaded: the request fails with the cause, and the storage keeps working', async () => {
   const engine = new ColdEngine();
   const r = rig('V1', new TestRegion(key(''), key(''), engine));

@@ -88,6 +88,10 @@ class PairsTask implements LongTask<PairsResponse> {
     this.#count = () => dependencies.count(this.#read.rows, region, work);
   }
 
+  get progress(): number {
+    return this.#read.rows.progress;
+  }
+
   step(): boolean {
     try {
       return this.#read.step();

@@ -326,6 +326,25 @@ test('data that is not in memory: is loaded, and the response is the same', asyn
   assert.deepEqual(again.now.errors, [], 'its latch was given back');
 });
 
+test('a scan that waits for the disk in every step does not keep its blocks pinned', async () => {
+  for (const reverse of [false, true]) {
+    const engine = new ColdEngine();
+    const r = await rig(new TestRegion(utf8(''), utf8(''), engine));
+    const rows = Object.fromEntries([...'abcdefghijklmnopqrst'].map((key) => [key, 'x'.repeat(300)]));
+    r.prewrite(10n, 'a', rows);
+    await settle();
+    r.commit(10n, 20n, Object.keys(rows));
+    await settle();
+    const loadsBefore = engine.loads;
+    engine.mostPinned = 0;
+    const request = { version: 30n, limit: 99, reverse, startKey: utf8(reverse ? 'z' : '') };
+    const scan = r.send(kvrpcpb.ScanRequest, kvrpcpb.ScanResponse, (s, q, a) => s.scan(q, a), request);
+    while (scan.value === undefined) await settle();
+    assert.equal(scan.now.pairs.length, 20);
+    assert.ok(engine.loads - loadsBefore >= 20 && engine.mostPinned <= 3, `${engine.mostPinned} were pinned`);
+  }
+});
+
 test('deadline: a request that waited too long is not run', async () => {
   const r = await rig();
   r.region.heldWrites = [];

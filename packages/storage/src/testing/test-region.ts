@@ -133,6 +133,9 @@ export class ColdEngine implements KvEngine {
   readonly #loaded = new Set<string>();
   failLoads = false;
   loads = 0;
+  /** The most loads that have completed without an `unpin` of any snapshot between them. */
+  mostPinned = 0;
+  #pinned = 0;
   /** A promise that delays any load that starts now. */
   holdLoads: Promise<void> | undefined;
   readonly write = (batch: WriteBatch): number => this.#inner.write(batch);
@@ -154,6 +157,7 @@ export class ColdEngine implements KvEngine {
     await this.holdLoads;
     if (this.failLoads) throw new Error('disk on fire');
     this.loads++;
+    this.mostPinned = Math.max(this.mostPinned, ++this.#pinned);
     for (const block of miss.blocks) this.#loaded.add(block as string);
   }
 
@@ -165,7 +169,7 @@ export class ColdEngine implements KvEngine {
     };
     return {
       sequence: inner.sequence,
-      unpin: () => {},
+      unpin: () => void (this.#pinned = 0),
       [Symbol.dispose]: () => inner[Symbol.dispose](),
       get(cf: ColumnFamily, key: Uint8Array) {
         need(this, [key]);
