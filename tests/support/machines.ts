@@ -17,7 +17,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 /** The directory of an installed `tessera-kv` can replace the checkout, to test a packed build. */
 const PACKAGE = process.env['TESSERA_TEST_PACKAGE'];
-const SOURCE = PACKAGE === undefined ? join(import.meta.dirname, '../..') : join(PACKAGE, '..');
+const SOURCE = join(PACKAGE ?? import.meta.dirname, '../..');
 const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 const WORKSTATION = '10.0.0.100';
 
@@ -37,7 +37,7 @@ while [ $# -gt 1 ]; do [ "$1" = -r ] || cp -r "$1" "$MACHINES/\${target%:}/home/
   npm: `[ "$1" != root ] || exec echo /usr/local/lib/node_modules
 [ "$1 $2" = "install --global" ] && [ -f "$3" ] || exit 1
 mkdir -p /usr/local/lib/node_modules
-ln -sfT /usr/local/source${PACKAGE === undefined ? '' : '/tessera-kv'} /usr/local/lib/node_modules/tessera-kv
+ln -sfT /usr/local/source${PACKAGE === undefined ? '' : '/node_modules/tessera-kv'} /usr/local/lib/node_modules/tessera-kv
 main=/usr/local/lib/node_modules/tessera-kv/${PACKAGE === undefined ? 'packages/cli/' : ''}bin/tessera.js
 printf '#!/bin/sh\\nNODE_COMPILE_CACHE=/usr/local/cache exec node %s "$@"\\n' $main >/usr/local/bin/tessera
 chmod 755 /usr/local/bin/tessera`,
