@@ -145,6 +145,7 @@ test('operations: the procedures of the manual work on a cluster from init', opt
     systemctl stop tessera-store
     ${commands('inspecting-store-files', 'manifest verify', /raft-log/)[0]?.replace(/#.*/, '--data-dir /var/lib/tessera/store --master-key /etc/tessera/master.key')}`);
   await follow('deployment', 'update 10.0.0.1 --threads');
+  await follow('rolling-upgrade', 'ctl wait');
   await eventually(async () => assert.equal((await stores()).match(/"state_name": ?"Up"/g)?.length, 2));
   await eventually(() => run(`curl -s https://${HOST}:20181/config -d '{"storage.block-cache.capacity": "64MiB"}'`));
   assert.match(await onHost('cat /etc/tessera/store.toml'), /^level = "info"$.*^capacity = "128MiB"$/ms);

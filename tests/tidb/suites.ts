@@ -32,6 +32,8 @@ const KNOWN: Record<string, readonly KnownDifference[]> = JSON.parse(
 );
 const REPLICATION_MS = 120_000;
 const RESTORE_MS = 120_000;
+/** In the suites' configuration, DDL events accumulate. TiDB parses all of them every second, unless they are removed. */
+const CLEAR_EVENTS = { sql: 'delete from mysql.tidb_ddl_notifier', everyStatements: 40 } as const;
 /** Returns the statement that drops each global object, with dependent objects first. */
 const DROPS = [
   "select concat('drop database `', schema_name, '`') from information_schema.schemata",
@@ -91,8 +93,6 @@ async function saveGlobalState(tidb: Tidb): Promise<() => Promise<void>> {
     for (const query of DROPS)
       for (const drop of await drops(query))
         if (!kept.includes(drop)) await tidb.sql('set foreign_key_checks = 0', drop);
-    // In the suites' configuration these events accumulate, and TiDB parses all of them every second.
-    await tidb.sql('delete from mysql.tidb_ddl_notifier');
   };
 }
 
@@ -117,7 +117,8 @@ export class SuiteRunner implements AsyncDisposable {
     try {
       for await (const outcome of runSuiteFile(tidb, suite)) {
         const { line, statement, expected, actual } = outcome;
-        statements++;
+        // The file may have made the cluster read-only, or changed the password of root.
+        if (statements++ % CLEAR_EVENTS.everyStatements === 0) await tidb.sql(CLEAR_EVENTS.sql).catch(() => undefined);
         if (expected === actual) continue;
         differences++;
         if (!isKnown(suite.name, outcome)) unknown.push(line);

@@ -7,6 +7,7 @@ import { checkGlobalOptions, isOffline } from './global-options.ts';
 
 const SUBCOMMANDS: Subcommands = {
   doctor: async () => (await import('./doctor.ts')).doctorCommand(),
+  wait: async () => (await import('./wait.ts')).waitCommand(),
   events: async () => (await import('./doctor.ts')).eventsCommand(),
   member: async () => (await import('./member.ts')).memberCommand(),
   store: async () => (await import('./store.ts')).storeCommand(),

@@ -304,7 +304,7 @@ async function update(names: readonly string[], _: unknown, command: Command): P
   const { publish } = await import('./setup.ts');
   publish(directory, { ...inventory, hosts, ...(backupDir && { backupDirs: backupDir }) });
   printInstallation(directory, inventory.hosts, inventory.tidbHosts);
-  print('Then restart the servers one at a time, so that they use their new units and configuration.');
+  print('Then restart each server whose unit or configuration has changed, and run "tessera ctl wait" after each.');
 }
 
 async function rotateSecret(secret: Rotated, step: RotationStep, command: Command): Promise<void> {

@@ -75,7 +75,8 @@ export function backupReports(host: PdServiceHost): void {
 /** A schedule reports its own failures. A log backup is restorable only with a backup that was taken after its start. */
 function missingBackupProblems({ storage, clock }: PdServiceHost, { schedule, log }: BackupStatus): Problem[] {
   if (schedule !== undefined) return [];
-  const todo = 'To take backups regularly, run: tessera backup schedule set STORAGE_URL';
+  const todo =
+    'Backups by BR are not recorded. To take backups regularly, run: tessera backup schedule set STORAGE_URL';
   const lastMs = Number(fromUtf8(storage.get(PD_KEYS.lastBackup) ?? EMPTY_BYTES)) || undefined;
   if (lastMs === undefined) return [{ level: 'warn', what: 'No backup of the cluster has been recorded.', todo }];
   const ageMs = clock.wallMs() - lastMs;
