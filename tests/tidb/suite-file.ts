@@ -99,6 +99,9 @@ class FileRun {
       typeCast: (field) => field.buffer()?.toString('latin1') ?? null,
       infileStreamFactory: (path) => createReadStream(resolve(this.#directory, path)),
     });
+    // After SET NAMES, the driver would convert the statements. The results were recorded with their bytes as they are.
+    const { charsetNumber } = session.config;
+    Object.defineProperty(session.config, 'charsetNumber', { get: () => charsetNumber, set() {} });
     // A user with an expired password can set no variables.
     await session.query(SESSION).catch(() => undefined);
     this.#sessions.get(name)?.destroy();
