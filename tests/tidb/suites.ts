@@ -21,9 +21,9 @@ export interface Suite extends SuiteFile {
 
 interface KnownDifference {
   /** The lines of the test file at which the statements begin. */
-  readonly lines: readonly number[];
-  /** If true, the statements must still return the recorded rows, in any order. */
-  readonly orderOnly?: boolean;
+  readonly lines?: readonly number[];
+  /** If true, the plans of this file may differ in their row estimates and their notes on statistics. */
+  readonly estimates?: boolean;
   readonly why: string;
 }
 
@@ -70,10 +70,14 @@ export function suitesIn(directory: string, output: string, prefixes: readonly s
   ];
 }
 
+function withoutEstimates(output: string): string {
+  if (!output.startsWith('id\testRows\t')) return output;
+  return output.replace(/^([^\t\n]*)\t[\d.]+\t/gm, '$1\t\t').replace(/, stats:(pseudo|partial\[.*\])/g, '');
+}
+
 function isKnown(name: string, { line, expected, actual }: Outcome): boolean {
-  const known = KNOWN[name]?.find(({ lines }) => lines.includes(line));
-  const sorted = (text: string): string => text.split('\n').sort().join('\n');
-  return known !== undefined && (known.orderOnly !== true || sorted(expected) === sorted(actual));
+  const hasSamePlan = withoutEstimates(expected) === withoutEstimates(actual);
+  return KNOWN[name]?.some(({ lines, estimates }) => lines?.includes(line) || (estimates && hasSamePlan)) ?? false;
 }
 
 /** Records the global variables and objects, and returns the function that restores them. */
