@@ -25,6 +25,8 @@ export class Progress {
   pendingSnapshot = 0;
   /** The peer has responded since the last quorum check. */
   recentActive = false;
+  /** The value of `recentActive` at the last quorum check. */
+  wasActive = false;
   /** Appends wait for the next response, because a probe is in flight or the window is full. */
   paused = false;
   /**
@@ -50,6 +52,7 @@ export class Progress {
     this.match = 0;
     this.next = next;
     this.recentActive = false;
+    this.wasActive = false;
     this.matchAtHeartbeat = 0;
     this.sentCommit = 0;
     this.held = false;

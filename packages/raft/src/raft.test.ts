@@ -481,3 +481,14 @@ test('election: a candidate does not lead before its term is durable, even with 
   raft.onAppended(pending);
   assert.equal(raft.isLeader, true);
 });
+
+test('raft: a peer stays responsive across a quorum check, unless it was silent for the whole interval', () => {
+  const { raft } = leader({ checkQuorum: true });
+  const afterCheck = (): unknown[] => {
+    acknowledge(raft, 3, raft.lastIndex);
+    for (let i = 0; i < 10; i++) raft.tick();
+    return [raft.peer(2)?.recentActive, raft.peer(2)?.isResponsive];
+  };
+  assert.deepEqual(afterCheck(), [false, true]);
+  assert.deepEqual(afterCheck(), [false, false]);
+});

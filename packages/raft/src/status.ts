@@ -12,7 +12,10 @@ export interface PeerStatus {
   readonly match: number;
   readonly next: number;
   readonly pendingSnapshot: number;
+  /** False for every other peer after each quorum check, until its next response arrives. */
   readonly recentActive: boolean;
+  /** The peer has responded since the quorum check before the last one, so this is stable while it is healthy. */
+  readonly isResponsive: boolean;
   readonly paused: boolean;
   /** The number of append messages in flight. */
   readonly inflight: number;
@@ -44,6 +47,7 @@ export function peerStatus(progress: Progress): PeerStatus {
     next: progress.next,
     pendingSnapshot: progress.pendingSnapshot,
     recentActive: progress.recentActive,
+    isResponsive: progress.recentActive || progress.wasActive,
     paused: progress.isPaused,
     inflight: progress.inflights.count,
     inflightFull: progress.inflights.full,

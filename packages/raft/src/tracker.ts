@@ -70,7 +70,10 @@ export class Tracker implements AckedIndex {
   }
 
   startActivityCheck(self: number): void {
-    for (const progress of this.peers) if (progress.id !== self) progress.recentActive = false;
+    for (const progress of this.peers) {
+      progress.wasActive = progress.recentActive;
+      if (progress.id !== self) progress.recentActive = false;
+    }
   }
 
   /** Records a node's vote. Duplicate responses are ignored. */

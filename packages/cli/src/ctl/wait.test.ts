@@ -26,7 +26,7 @@ test('ctl wait: a store that has just stopped is noticed, although PD still list
   await store?.close();
   const late = wait(cluster.pdUrl, '--limit', '1');
   assert.equal(await late.code, 1);
-  assert.match(late.said.err, new RegExp(`after 1 s, still waiting for store ${store?.id} at ${store?.address} \\(`));
+  assert.match(late.said.err, new RegExp(`after 1 s, still waiting for store ${store?.id} \\(.*${store?.address}`));
 
   const { said, code } = wait(cluster.pdUrl);
   while (said.err === '') await setTimeout(10);
@@ -39,7 +39,8 @@ test('ctl wait: waits for PD, its members and lagging replicas in turn, but not 
   const rounds = [
     { status: 503, health: true, pending: 0 },
     { status: 200, health: false, pending: 0 },
-    { status: 200, health: true, pending: 2 },
+    { status: 200, health: true, pending: 0 },
+    { status: 200, health: undefined, pending: 2 },
     { status: 403, health: true, pending: 0 },
   ];
   let round = -1;
@@ -47,7 +48,7 @@ test('ctl wait: waits for PD, its members and lagging replicas in turn, but not 
     if (url.endsWith('/health')) round++;
     const { status, health, pending } = rounds[round] ?? assert.fail();
     const body = url.endsWith('/health')
-      ? [{ name: 'pd-2', health }]
+      ? [{ name: 'pd-2', health, client_urls: ['not an address'] }].filter(() => health !== undefined)
       : { stores: [], count: url.endsWith('pending-peer') ? pending : 0 };
     response.writeHead(status).end(JSON.stringify(status === 200 ? body : `status ${status}`));
   }).listen(0, '127.0.0.1');
@@ -58,6 +59,7 @@ test('ctl wait: waits for PD, its members and lagging replicas in turn, but not 
   assert.deepEqual(said.err.trim().split('\n'), [
     'waiting for PD (status 503)',
     'waiting for the PD member pd-2',
+    'waiting for the PD member pd-2 (its address is invalid)',
     'waiting for the regions that "ctl region check pending-peer" lists',
     'tessera: status 403',
   ]);

@@ -1,6 +1,6 @@
 /**
  * `ctl wait`: the check between two restarts. PD learns only after tens of seconds that a store is down, and after minutes
- * that its replicas are, so each store is asked directly.
+ * that its replicas are, so each server is asked directly.
  */
 import { setTimeout } from 'node:timers/promises';
 import { describeError, TesseraError } from '@tessera/base';
@@ -18,6 +18,13 @@ const POLL_MS = 1000;
 const DAY_SECONDS = 86_400;
 /** The HTTP statuses for missing or insufficient credentials, which waiting does not correct. */
 const DENIED: readonly unknown[] = [401, 403];
+
+interface Member {
+  readonly name: string;
+  readonly client_urls?: readonly string[];
+  /** Whether the leader is in contact with it. */
+  readonly health: boolean;
+}
 
 interface Store {
   readonly id: number;
@@ -52,12 +59,15 @@ function pdObstacle(error: unknown): string[] {
 }
 
 async function obstacles(api: PdApi): Promise<string[]> {
-  const members = await api.get<{ name: string; health: boolean }[]>('/health');
+  const members = await api.get<Member[]>('/health');
   const { stores } = await api.get<{ stores: { store: Store }[] }>('/stores');
-  const found = [
-    ...members.filter(({ health }) => !health).map(({ name }) => `the PD member ${name}`),
-    ...(await Promise.all(stores.map(({ store }) => storeObstacle(api, store)))).flat(),
+  const probes = [
+    ...members.map(({ name, client_urls: [url = ''] = [], health }) =>
+      health ? probe(api, `the PD member ${name}`, url) : [`the PD member ${name}`],
+    ),
+    ...stores.map(({ store: { id, address } }) => probe(api, `store ${id}`, address)),
   ];
+  const found = (await Promise.all(probes)).flat();
   if (found.length > 0) return found;
   for (const state of ['down', 'pending']) {
     const { count } = await api.get<{ count: number }>(`/regions/check/${state}-peer`);
@@ -66,16 +76,16 @@ async function obstacles(api: PdApi): Promise<string[]> {
   return [];
 }
 
-async function storeObstacle({ target: { env, options } }: PdApi, { id, address }: Store): Promise<string[]> {
-  const store = `store ${id} at ${address}`;
+/** Returns the server with a reason, unless it serves. */
+async function probe({ target: { env, options } }: PdApi, server: string, address: string): Promise<string[]> {
   const endpoint = parseEndpoint(address);
-  if (endpoint === undefined) return [`${store} (its address is invalid)`];
+  if (endpoint === undefined) return [`${server} (its address is invalid)`];
   const client = new GrpcClient({ ...env, host: endpoint.host, port: endpoint.port, tls: tlsOptions(options) });
   try {
     const { status } = await client.unary(Health.Check, {}, { timeoutMs: timeoutOf(options) });
-    return status === HealthCheckResponse_ServingStatus.SERVING ? [] : [`${store} (it is starting or stopping)`];
+    return status === HealthCheckResponse_ServingStatus.SERVING ? [] : [`${server} (it is starting or stopping)`];
   } catch (error) {
-    return [`${store} (${describeError(error)})`];
+    return [`${server} (${describeError(error)})`];
   } finally {
     client.close();
   }

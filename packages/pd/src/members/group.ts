@@ -48,7 +48,7 @@ export class Group {
     const { raft, leaderId, memberId: own } = this.log;
     if (this.log.disks.of(raftIdOf(memberId))?.isStalled === true) return false;
     if (memberId === own) return leaderId !== undefined;
-    return raft.isLeader ? (raft.peer(raftIdOf(memberId))?.recentActive ?? false) : memberId === leaderId;
+    return raft.isLeader ? (raft.peer(raftIdOf(memberId))?.isResponsive ?? false) : memberId === leaderId;
   }
 
   /** Describes the member's disk if it is slow or stalled. A follower knows only its own disk and the leader's. */

@@ -240,7 +240,7 @@ export class ReplicatedLog implements LogWriterOwner {
     const canLead = (id: number): boolean => this.disks.of(id)?.isStalled !== true;
     const target =
       memberId === undefined ? successorOf(this.raft, this.#confState.voters.filter(canLead)) : raftIdOf(memberId);
-    if (this.raft.peer(target)?.recentActive !== true || target === this.raft.id || !canLead(target)) return false;
+    if (this.raft.peer(target)?.isResponsive !== true || target === this.raft.id || !canLead(target)) return false;
     this.raft.transferLeader(target);
     this.wake();
     return true;

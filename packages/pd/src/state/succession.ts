@@ -4,10 +4,13 @@ import type { ConfState, Raft } from '@tessera/raft';
 
 /** Returns the active member of `voters` with the most complete log, or 0 if there is none. */
 export function successorOf(raft: Raft, voters: readonly number[]): number {
+  const others = voters.filter((id) => id !== raft.id);
+  // Right after a quorum check, no member has responded yet.
+  const sign = others.some((id) => raft.peer(id)?.recentActive) ? 'recentActive' : 'isResponsive';
   let best = 0;
   let bestMatch = 0;
-  for (const id of voters) {
-    const match = raft.peer(id)?.recentActive === true && id !== raft.id ? raft.matchOf(id) : 0;
+  for (const id of others) {
+    const match = raft.peer(id)?.[sign] === true ? raft.matchOf(id) : 0;
     if (match > bestMatch) [best, bestMatch] = [id, match];
   }
   return best;
