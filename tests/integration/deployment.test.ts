@@ -37,6 +37,7 @@ test('deployment: five commands give a secure cluster, which init then extends a
     '10.0.0.1',
   );
   await eventually(async () => assert.equal((await admin('tessera ctl store list')).match(/ Up /g)?.length, 3));
+  assert.equal(await admin('tessera ctl wait --limit 240'), 'all servers are ready\n');
   await eventually(async () => {
     // Further warnings can describe the limits and the disk of the machine that runs the test.
     const problems = await machines.run(`${doctor.trim()} || echo "exit $?"`);
