@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import { type AddressInfo, createServer as createTcpServer } from 'node:net';
+import { join } from 'node:path';
 import { afterEach, test } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
 import { InProcessCluster } from '../../../../tests/support/in-process-cluster.ts';
@@ -63,4 +65,32 @@ test('ctl wait: waits for PD, its members and lagging replicas in turn, but not 
     'waiting for the regions that "ctl region check pending-peer" lists',
     'tessera: status 403',
   ]);
+});
+
+test('ctl wait: the process exits although a frozen store never closes its connection', {
+  timeout: 120_000,
+}, async (t) => {
+  const store = createTcpServer({ allowHalfOpen: true }, (socket) => t.after(() => socket.destroy()));
+  await once(store.listen(0, '127.0.0.1'), 'listening');
+  const stores = [{ store: { id: 1, address: `127.0.0.1:${(store.address() as AddressInfo).port}` } }];
+  const pd = createServer(({ url = '' }, response) =>
+    response.end(JSON.stringify(url.endsWith('/health') ? [] : { stores })),
+  );
+  await once(pd.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => void [store.close(), pd.close()]);
+  const args = [
+    'ctl',
+    '--pd',
+    `127.0.0.1:${(pd.address() as AddressInfo).port}`,
+    '--timeout',
+    '1',
+    'wait',
+    '--limit',
+    '1',
+  ];
+  const child = spawn(process.execPath, [join(import.meta.dirname, '../../bin/tessera.js'), ...args], {
+    stdio: 'ignore',
+  });
+  t.after(() => child.kill('SIGKILL'));
+  assert.deepEqual(await once(child, 'exit'), [1, null]);
 });
