@@ -17,6 +17,9 @@ import type { StoreTransport } from './store-transport.ts';
 /** How long replica reads avoid an unresponsive store. PD and Raft need about this long to detect a failure. */
 const AVOID_MS = 10_000;
 
+/** A cached region is evicted after this many responses with an older epoch. One call makes them within a second. */
+const OLDER_EPOCHS_MAX = 8;
+
 export class ClusterMap {
   readonly #regions: RegionCache;
   readonly #loader: RegionLoader;
@@ -72,9 +75,7 @@ export class ClusterMap {
     return false;
   }
 
-  /**
-   * Resolves to undefined if PD knows no region there, or only one older than the cached ones. Rejects with PdError.
-   */
+  /** Resolves to undefined if PD knows no region there. Rejects with PdError. */
   async loadRegion(place: Place, limits: LoadLimits): Promise<CachedRegion | undefined> {
     const region = await this.#loader.load(place, limits);
     this.#prefetchStores(region);
@@ -109,10 +110,16 @@ export class ClusterMap {
     }
   }
 
-  /** Ignores regions from a store whose epoch is older than the cached one. The backoff lets that store catch up. */
+  /**
+   * Ignores regions from a store whose epoch is older than the cached one. The backoff lets that store catch up. If it does
+   * not, a recovery may have lost the cached epoch, so the region is loaded from PD again.
+   */
   #replace(region: CachedRegion, regions: readonly metapb.Region[], answeredBy: metapb.Peer): void {
     const same = regions.find((candidate) => candidate.id === region.id);
-    if ((same?.regionEpoch?.version ?? region.epoch.version) < region.epoch.version) return;
+    if ((same?.regionEpoch?.version ?? region.epoch.version) < region.epoch.version) {
+      if (++region.olderEpochs >= OLDER_EPOCHS_MAX) this.#regions.invalidate(region);
+      return;
+    }
     this.#regions.invalidate(region);
     for (const meta of regions) {
       const leader = meta.peers.find((candidate) => candidate.storeId === answeredBy.storeId);

@@ -2,7 +2,7 @@
  * The region cache, indexed by start key and by region ID.
  *
  * Invariants: cached regions never overlap. A region that is older than a cached one (by epoch version, then by conf
- * version) never replaces it. A stale region is removed rather than marked, so every entry is trusted.
+ * version) replaces it only through `overwrite`. A stale region is removed rather than marked, so every entry is trusted.
  *
  * Keys are latin1 strings of encoded keys (base/bytes.ts), which sort like bytes and compare in 5 ns. The size is
  * bounded by the number of regions in the cluster, at about 300 bytes per region.
@@ -30,6 +30,8 @@ export class CachedRegion {
   readonly epoch: { readonly confVer: number; readonly version: number };
   /** The replicas that can serve requests. The list is never empty. */
   readonly peers: readonly metapb.Peer[];
+  /** How often a store has responded with an older epoch than this one. */
+  olderEpochs = 0;
   readonly #base: ContextBase;
   #leader: metapb.Peer;
   #context: kvrpcpb.ContextInit;
@@ -142,6 +144,15 @@ export class RegionCache {
     if (known !== undefined && this.#byId.get(known.id) === known) this.invalidate(known);
     this.#byId.set(region.id, region);
     return region;
+  }
+
+  /** Inserts a region, and evicts the cached regions that contradict it even if they are newer. */
+  overwrite(meta: metapb.Region, leader: metapb.Peer | undefined): void {
+    if (meta.peers.length === 0) return;
+    const region = new CachedRegion(meta, leader, this.#base);
+    for (const other of this.#regions.filter((cached) => cached.id === region.id || overlaps(cached, region)))
+      this.invalidate(other);
+    this.insert(meta, leader);
   }
 
   /** Evicts `region` if it is still cached. */

@@ -59,9 +59,7 @@ export class RegionLoader {
     return place.before === true ? this.#cache.locateBefore(place.key) : this.#cache.locate(place.key);
   }
 
-  /**
-   * Resolves to undefined if PD knows no region there, or only one older than the cached ones. Rejects with PdError.
-   */
+  /** Resolves to undefined if PD knows no region there. Rejects with PdError. */
   load(place: Place, limits: LoadLimits): Promise<CachedRegion | undefined> {
     return new Promise((resolve, reject) => {
       this.#waiters.push({ place, limits, resolve, reject });
@@ -106,7 +104,12 @@ export class RegionLoader {
   async #serve({ place, limits, resolve, reject }: Waiter): Promise<void> {
     try {
       const options = { timeoutMs: Math.max(1, limits.deadlineMs - this.#nowMs()), signal: limits.signal };
-      for (const { region, leader } of await this.#ask(place, options)) this.#cache.insert(region, leader);
+      const found = await this.#ask(place, options);
+      for (const { region, leader } of found) this.#cache.insert(region, leader);
+      // A newer neighbor has kept the region out. Either PD lags, and the store corrects the entry, or a recovery has lost
+      // the split that the neighbor came from, and nothing else would evict it.
+      if (found[0] !== undefined && this.cached(place) === undefined)
+        this.#cache.overwrite(found[0].region, found[0].leader);
       resolve(this.cached(place));
     } catch (error) {
       reject(error);

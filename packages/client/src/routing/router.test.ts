@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { fromUtf8 } from '@tessera/base';
+import { fromUtf8, Prng } from '@tessera/base';
 import * as pdpb from '@tessera/proto/pdpb';
 import {
   AbortedError,
@@ -103,6 +103,34 @@ test('router: an outdated epoch from a store is ignored, and the call is retried
   assert.equal(cluster.env.clock.monotonicMs(), 2);
   assert.equal(cluster.pd.count(GET_REGION), 1);
   await cluster.stop();
+});
+
+test('router: a client that has cached splits keeps working after a recovery has lost them', async () => {
+  const keys = [...'abcdefghijklmnop'];
+  for (let seed = 1; seed <= 40; seed++) {
+    const random = new Prng(seed);
+    const shuffled = (all: string[]) =>
+      all
+        .map((key) => ({ key, rank: random.float() }))
+        .sort((a, b) => a.rank - b.rank)
+        .map(({ key }) => key);
+    const cluster = await TestCluster.start();
+    const { raw } = await cluster.client();
+    const splits = shuffled(keys.slice(1)).slice(0, 6);
+    const keptCount = random.pick([0, 1, 2, 3, 4, 5]);
+    let kept = cluster.regions;
+    for (const [i, key] of splits.entries()) {
+      if (i === keptCount) kept = structuredClone(cluster.regions);
+      cluster.split(key);
+      cluster.reportToPd();
+      await cluster.until(raw.put(random.pick(keys), 'before'));
+    }
+    cluster.regions = kept;
+    cluster.reportToPd();
+    for (const key of shuffled(keys)) await cluster.until(raw.put(key, 'after'));
+    assert.equal(cluster.data.size, keys.length, `seed ${seed}`);
+    await cluster.stop();
+  }
 });
 
 test('router: RegionNotFound and KeyNotInRegion reload the region from PD', async () => {
