@@ -7,11 +7,22 @@
  * in time slices, for simulation, tests and disks that other threads cannot open.
  */
 import { TesseraError } from '@tessera/base';
+import type { Env } from './env.ts';
 import type { Disk, RemoteDisk, Tasks } from './ports.ts';
+
+/** What a job needs that calls other servers and mostly waits for them, for minutes or hours. */
+export interface JobService {
+  /** On a helper thread, this has the ports of that thread and writes to the caller's log. */
+  readonly env: Env;
+  /** Aborts when the job must end. */
+  readonly signal: AbortSignal;
+}
 
 /** The environment of a job, on whichever thread it runs. */
 export interface JobContext {
   readonly disk: Disk;
+  /** Present if the caller has passed {@link JobCall.service}. */
+  readonly service?: JobService | undefined;
   /** True if the caller has cancelled the job. The job checks this in every time slice. */
   readonly cancelled: boolean;
   /** Yields if the thread is shared. Call it every few milliseconds. */
@@ -49,6 +60,8 @@ export interface JobCall {
   readonly cancellation: Cancellation;
   /** An urgent job is scheduled first and never waits for a non-urgent one. */
   readonly urgent?: boolean;
+  /** A service gets a thread beyond the limit of the pool, so that it neither waits for other jobs nor blocks them. */
+  readonly service?: JobService;
   answer(question: unknown): unknown;
 }
 
@@ -89,6 +102,7 @@ export class InlineHelpers implements Helpers {
   async run<I, O>(job: Job<I, O>, input: I, call: JobCall): Promise<O> {
     const result = await job.run(structuredClone(input), {
       disk: call.disk,
+      service: call.service,
       get cancelled(): boolean {
         return call.cancellation.cancelled;
       },

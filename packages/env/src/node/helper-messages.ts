@@ -2,11 +2,13 @@
  * The messages between a helper thread and its pool. Errors are serialized explicitly, because structured cloning loses
  * their class and fields.
  */
-import { AssertionError, TesseraError } from '@tessera/base';
+import { AssertionError, type LogFields, type Logger, TesseraError } from '@tessera/base';
 import { DiskError } from '../faults.ts';
 import type { RemoteDisk } from '../ports.ts';
 import type { ThreadProfile } from '../profiler.ts';
 import type { ProfileOrder } from './thread-profiler.ts';
+
+export type LogLevel = Exclude<keyof Logger, 'child'>;
 
 export type ToHelper =
   | {
@@ -15,7 +17,10 @@ export type ToHelper =
       readonly disk: RemoteDisk;
       readonly input: unknown;
       readonly cancellation: SharedArrayBuffer;
+      /** Present if the job is a service. It lists the levels that the caller logs. */
+      readonly logLevels: readonly LogLevel[] | undefined;
     }
+  | { readonly kind: 'abort' }
   | { readonly kind: 'profile'; readonly order: ProfileOrder }
   | { readonly kind: 'answer'; readonly value: unknown }
   | { readonly kind: 'refusal'; readonly error: SentError };
@@ -25,6 +30,7 @@ export type FromHelper =
   | { readonly kind: 'started' }
   | { readonly kind: 'ask'; readonly question: unknown }
   | { readonly kind: 'profile'; readonly profile: ThreadProfile | undefined }
+  | { readonly kind: 'log'; readonly level: LogLevel; readonly message: string; readonly fields: LogFields }
   | { readonly kind: 'done'; readonly result: unknown }
   | { readonly kind: 'failed'; readonly error: SentError };
 

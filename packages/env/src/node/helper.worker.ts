@@ -3,8 +3,9 @@ import { readlinkSync } from 'node:fs';
 import { setPriority } from 'node:os';
 import { basename } from 'node:path';
 import { type MessagePort, receiveMessageOnPort, workerData } from 'node:worker_threads';
-import { Cancellation, type Job, openRemoteDisk } from '../helpers.ts';
-import { type FromHelper, receiveError, sendError, type ToHelper } from './helper-messages.ts';
+import type { LogFields, Logger } from '@tessera/base';
+import { Cancellation, type Job, type JobService, openRemoteDisk } from '../helpers.ts';
+import { type FromHelper, type LogLevel, receiveError, sendError, type ToHelper } from './helper-messages.ts';
 import { ThreadProfiler } from './thread-profiler.ts';
 
 const { pool } = workerData as { readonly pool: MessagePort };
@@ -12,6 +13,8 @@ const { pool } = workerData as { readonly pool: MessagePort };
 let waiting: PromiseWithResolvers<unknown> | undefined;
 const profiler = new ThreadProfiler('helper');
 let isIdle = true;
+/** Ends the current job, if it is a service. */
+let stopService = new AbortController();
 
 /** Under CPU contention a helper gets about a third of the event loop's share. Only Linux has per-thread priorities. */
 const NICENESS = 5;
@@ -32,16 +35,40 @@ function ask(question: unknown): Promise<unknown> {
   return waiting.promise;
 }
 
+function forwardingLogger(levels: readonly LogLevel[], common: LogFields): Logger {
+  const methods = levels.map((level) => [
+    level,
+    (message: string, fields?: LogFields) => {
+      try {
+        send({ kind: 'log', level, message, fields: { ...common, ...fields } });
+      } catch {
+        // A field cannot be cloned.
+        send({ kind: 'log', level, message, fields: common });
+      }
+    },
+  ]);
+  return { ...Object.fromEntries(methods), child: (fields) => forwardingLogger(levels, { ...common, ...fields }) };
+}
+
+async function openService(logLevels: readonly LogLevel[]): Promise<JobService> {
+  const { signal } = stopService;
+  const { createNodeEnv } = await import('./index.ts');
+  return { env: createNodeEnv({ log: forwardingLogger(logLevels, {}) }), signal };
+}
+
 async function run(message: ToHelper & { kind: 'run' }): Promise<void> {
   isIdle = false;
+  stopService = new AbortController();
   profiler.work();
   try {
     const { job } = (await import(message.module)) as { job: Job<unknown, unknown> };
     const cancellation = new Cancellation(message.cancellation);
     const disk = await openRemoteDisk(message.disk);
+    const service = message.logLevels && (await openService(message.logLevels));
     send({ kind: 'started' });
     const result = await job.run(message.input, {
       disk,
+      service,
       get cancelled(): boolean {
         return cancellation.cancelled;
       },
@@ -66,6 +93,10 @@ pool.on('message', hear);
 function hear(message: ToHelper): void {
   if (message.kind === 'profile') {
     send({ kind: 'profile', profile: profiler.execute(message.order, isIdle) });
+    return;
+  }
+  if (message.kind === 'abort') {
+    stopService.abort();
     return;
   }
   if (message.kind === 'run') {

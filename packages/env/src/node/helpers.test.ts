@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
-import { AssertionError, TesseraError } from '@tessera/base';
+import { AssertionError, type LogFields, type Logger, TesseraError } from '@tessera/base';
 import { DiskError } from '../faults.ts';
 import { Cancellation, HelperDied, type Helpers, InlineHelpers, type JobCall } from '../helpers.ts';
-import { MemoryDisk, microtasks } from '../memory/index.ts';
+import { createMemoryEnv, MemoryDisk, microtasks } from '../memory/index.ts';
 import { job } from '../testing/echo-job.ts';
 import { nodeDisk } from './disk.ts';
 import { NodeHelpers } from './helpers.ts';
@@ -125,3 +125,23 @@ it('helper threads: an idle thread exits, and the next job starts a new one', as
     while (helpers.running > 0) await pause(1);
   }
 });
+
+for (const [name, make] of kinds) {
+  it(`helpers (${name}): a service writes to the caller's log, blocks no other job, and ends with its signal`, async () => {
+    const helpers = make();
+    const logged = Promise.withResolvers<unknown>();
+    const logWith = (common: LogFields): Logger => ({
+      warn: (message, fields) => logged.resolve({ message, ...common, ...fields }),
+      child: logWith,
+    });
+    const env = { ...createMemoryEnv(), log: logWith({}) };
+    const stop = new AbortController();
+    const call = callOn(nodeDisk, { service: { env, signal: stop.signal } });
+    const service = helpers.run(job, { until: 'aborted' }, call);
+    assert.deepEqual(await logged.promise, { message: 'waiting', name: 'echo', debugs: false });
+    assert.deepEqual((await helpers.run(job, { asks: [1] }, callOn())).answers, [{ heard: 1 }]);
+    stop.abort();
+    await service;
+    await helpers.run(job, { until: 'aborted' }, call);
+  });
+}

@@ -10,10 +10,18 @@
 import { availableParallelism } from 'node:os';
 import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from 'node:worker_threads';
 import { describeError, TesseraError } from '@tessera/base';
-import { type Cancellation, HelperDied, type Helpers, InlineHelpers, type Job, type JobCall } from '../helpers.ts';
+import {
+  type Cancellation,
+  HelperDied,
+  type Helpers,
+  InlineHelpers,
+  type Job,
+  type JobCall,
+  type JobService,
+} from '../helpers.ts';
 import type { RemoteDisk } from '../ports.ts';
 import type { ThreadProfile } from '../profiler.ts';
-import { type FromHelper, receiveError, sendError, type ToHelper } from './helper-messages.ts';
+import { type FromHelper, type LogLevel, receiveError, sendError, type ToHelper } from './helper-messages.ts';
 import { realMonotonicMs, realTimers } from './real-timers.ts';
 import type { ProfileOrder } from './thread-profiler.ts';
 import { startOfThread } from './thread-start.ts';
@@ -40,12 +48,15 @@ const APPLICATION_IDLE_MS = 5000;
  */
 const SERVER_IDLE_MS = 30_000;
 
+const LOG_LEVELS: readonly LogLevel[] = ['debug', 'info', 'warn', 'error'];
+
 interface Waiting {
   readonly module: string;
   readonly disk: RemoteDisk;
   readonly input: unknown;
   readonly cancellation: Cancellation;
   readonly urgent: boolean;
+  readonly service: JobService | undefined;
   answer(question: unknown): unknown;
   resolve(result: unknown): void;
   reject(error: unknown): void;
@@ -89,21 +100,30 @@ class Helper {
     return this.#job !== undefined;
   }
 
+  get runsService(): boolean {
+    return this.#job?.service !== undefined;
+  }
+
   run(job: Waiting): void {
     this.#job = job;
     this.#hasJobStarted = false;
     realTimers.clearTimeout(this.#idleTimer);
     // A running job keeps the process alive, and an idle thread does not.
     this.#worker.ref();
-    const { module, disk, input, cancellation } = job;
+    const { module, disk, input, cancellation, service } = job;
+    const logLevels = service && LOG_LEVELS.filter((level) => service.env.log[level] !== undefined);
     const buffer = cancellation.flag.buffer as SharedArrayBuffer;
     try {
-      this.#send({ kind: 'run', module, disk, input, cancellation: buffer });
+      this.#send({ kind: 'run', module, disk, input, cancellation: buffer, logLevels });
+      if (service?.signal.aborted === true) this.#abort();
+      else service?.signal.addEventListener('abort', this.#abort);
     } catch (error) {
       // The input cannot be cloned.
       this.#finish(() => job.reject(error));
     }
   }
+
+  readonly #abort = (): void => this.#send({ kind: 'abort' });
 
   #send(message: ToHelper): void {
     this.#port.postMessage(message);
@@ -127,6 +147,7 @@ class Helper {
     const job = this.#job;
     if (job === undefined) return;
     if (message.kind === 'started') this.#hasJobStarted = true;
+    else if (message.kind === 'log') job.service?.env.log[message.level]?.(message.message, message.fields);
     else if (message.kind === 'ask') void this.#answer(job, message.question);
     else if (message.kind === 'done') this.#finish(() => job.resolve(message.result));
     else if (this.#hasJobStarted && message.error.code !== undefined)
@@ -147,6 +168,7 @@ class Helper {
   }
 
   #finish(settle: () => void): void {
+    this.#job?.service?.signal.removeEventListener('abort', this.#abort);
     this.#job = undefined;
     this.#worker.unref();
     this.#idleTimer = realTimers.setTimeout(() => this.#stop(undefined), this.#idleMs);
@@ -173,6 +195,7 @@ class Helper {
     realTimers.clearTimeout(this.#idleTimer);
     for (const resolve of this.#profiles.splice(0)) resolve(undefined);
     const job = this.#job;
+    job?.service?.signal.removeEventListener('abort', this.#abort);
     this.#job = undefined;
     this.#gone(this);
     if (this.#hasJobStarted) job?.reject(failure);
@@ -212,13 +235,14 @@ export class NodeHelpers implements Helpers {
         reject(new TesseraError('KV:Helper:Busy', `the helper thread queue is full (${WAITING_MAX} jobs)`));
         return;
       }
-      const { cancellation, urgent = false } = call;
+      const { cancellation, urgent = false, service } = call;
       this.#waiting.push({
         module: job.module,
         disk: remote,
         input,
         cancellation,
         urgent,
+        service,
         reject,
         answer: (question) => call.answer(question),
         resolve: (result) => resolve(result as O),
@@ -260,9 +284,14 @@ export class NodeHelpers implements Helpers {
     }
   }
 
-  /** Returns the index of the next job to run, or -1. Urgent jobs go first. Other jobs must leave one thread free. */
+  /**
+   * Returns the index of the next job to run, or -1. Services do not count towards the limit. Of the other jobs, urgent
+   * ones go first, and the rest must leave one thread free.
+   */
   #next(): number {
-    const busy = this.#helpers.filter((helper) => helper.busy).length;
+    const service = this.#waiting.findIndex((job) => job.service !== undefined);
+    if (service >= 0) return service;
+    const busy = this.#helpers.filter((helper) => helper.busy && !helper.runsService).length;
     if (busy >= this.#size) return -1;
     const urgent = this.#waiting.findIndex((job) => job.urgent);
     if (urgent >= 0) return urgent;

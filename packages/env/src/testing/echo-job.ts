@@ -1,11 +1,11 @@
 /** A job for helper thread tests. Its input selects its behaviour. */
-import { TesseraError } from '@tessera/base';
+import { must, TesseraError } from '@tessera/base';
 import type { Job } from '../helpers.ts';
 
 export interface EchoInput {
   readonly write?: string;
   readonly asks?: readonly unknown[];
-  readonly until?: 'cancelled';
+  readonly until?: 'cancelled' | 'aborted';
   readonly fails?: string;
   readonly dies?: boolean;
   readonly shared?: SharedArrayBuffer;
@@ -33,6 +33,14 @@ export const job: Job<EchoInput, EchoOutput> = {
     for (let i = 0; input.until === 'cancelled' && !context.cancelled; i++) {
       await context.pause();
       if (i % 100 === 99) await context.ask('still running');
+    }
+    if (input.until === 'aborted') {
+      const { env, signal } = must(context.service, 'the job is a service');
+      const { promise, resolve } = Promise.withResolvers<unknown>();
+      if (signal.aborted) resolve(undefined);
+      signal.addEventListener('abort', resolve);
+      env.log.child({ name: 'echo' }).warn?.('waiting', { debugs: env.log.debug !== undefined });
+      await promise;
     }
     if (input.write === undefined) return { answers, read: '' };
     const file = await context.disk.open(input.write, 'create');

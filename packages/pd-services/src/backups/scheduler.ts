@@ -1,14 +1,14 @@
 /**
  * Runs the backup schedule while this member is the leader. It decides when a run is due and records the outcome. Between
  * runs it compares the backups with the cluster. A run interrupts that comparison, so retention never removes the files
- * that it is reading. The code of both (`schedule/` in the backup package) is loaded when it is first needed.
+ * that it is reading. Both run on a helper thread (`schedule-job.ts`).
  */
 import type { BackupSchedule, ScheduleProgress } from '@tessera/backup/status';
 import { describeError, utf8 } from '@tessera/base';
-import type { Client } from '@tessera/client';
 import { PD_KEYS } from '@tessera/codec';
+import { Cancellation } from '@tessera/env';
 import type { PdServiceHost } from '@tessera/pd/service-host';
-import { connectToOwnCluster } from '../own-client.ts';
+import { job, type ScheduleWork } from './schedule-job.ts';
 import { backupStatus } from './status.ts';
 
 const TICK_MS = 5000;
@@ -19,7 +19,7 @@ export function backupScheduler(host: PdServiceHost): void {
   if (storage.get(PD_KEYS.backupScheduler) === undefined)
     storage.writeThen([{ key: PD_KEYS.backupScheduler, value: '1' }], () => undefined);
   let running:
-    | { readonly kind: 'run' | 'verification'; readonly setMs: number; readonly stop: AbortController }
+    | { readonly kind: ScheduleWork['kind']; readonly setMs: number; readonly stop: AbortController }
     | undefined;
   // The cluster may have been put back from a cold copy, so a new leader does not trust the recorded progress.
   let hasRun = false;
@@ -65,22 +65,30 @@ async function save({ host, schedule: { setMs } }: Work, changes: Partial<Schedu
   await host.storage.write([{ key: PD_KEYS.backupProgress, value }]);
 }
 
-async function connect({ host, signal }: Work): Promise<Client> {
-  const client = await connectToOwnCluster(host, 'backup');
-  if (signal.aborted) await client.close();
-  signal.throwIfAborted();
-  signal.addEventListener('abort', () => void client.close(), { once: true });
-  return client;
+function runJob(
+  kind: ScheduleWork['kind'],
+  { host, schedule, signal }: Work,
+  report: (changes: Partial<ScheduleProgress>) => Promise<void>,
+): Promise<number> {
+  const { env, pdEndpoints, tls, token } = host.clientOptions();
+  return env.helpers.run(
+    job,
+    { kind, schedule, pdEndpoints, tls: tls?.material(), token: token?.() },
+    {
+      disk: env.disk,
+      cancellation: new Cancellation(),
+      service: { env, signal },
+      answer: (changes) => report(changes as Partial<ScheduleProgress>),
+    },
+  );
 }
 
 async function runOnce(work: Work): Promise<void> {
   const { host, schedule, signal } = work;
   const { env, clock } = host;
   try {
-    const { runSchedule } = await import('@tessera/backup');
-    using client = await connect(work);
     const report = (changes: Partial<ScheduleProgress>): Promise<void> => save(work, { nextRunMs: 0, ...changes });
-    await save(work, { nextRunMs: await runSchedule(env, client, schedule, report, signal), error: undefined });
+    await save(work, { nextRunMs: await runJob('run', work, report), error: undefined });
   } catch (cause) {
     if (signal.aborted) return;
     const error = describeError(cause);
@@ -91,17 +99,15 @@ async function runOnce(work: Work): Promise<void> {
 
 /** Returns the time to rest. */
 async function verifyOnce(work: Work): Promise<number> {
-  const { host, schedule, signal } = work;
+  const { host, signal } = work;
   const { env } = host;
   try {
-    const { verifySchedule } = await import('@tessera/backup');
-    using client = await connect(work);
     const report = (changes: Partial<ScheduleProgress>): Promise<void> => {
       if (changes.difference !== undefined)
         env.log.error?.('the scheduled backups differ from the cluster', { difference: changes.difference.message });
       return save(work, changes);
     };
-    return await verifySchedule(env, client, schedule, report, { signal });
+    return await runJob('verification', work, report);
   } catch (cause) {
     if (signal.aborted) return 0;
     const error = describeError(cause);
