@@ -282,6 +282,25 @@ test('members: the member with the highest priority becomes the leader', async (
   await trio.close();
 });
 
+test('members: two recoveries from one outdated copy allocate different IDs', async () => {
+  const trio = new Trio();
+  await trio.start();
+  await trio.call(await trio.leader(0), pdpb.PD.AllocID, { count: 1 });
+  await trio.pass(500);
+  for (const i of [0, 1, 2]) trio.kill(i);
+  const outdated = trio.disks[0] as MemoryDisk;
+  const ids: number[] = [];
+  for (let recovery = 0; recovery < 2; recovery++) {
+    trio.clock.advance(60_000);
+    trio.disks[0] = outdated.afterCrash();
+    await trio.start([0], { 'force-new-cluster': true });
+    for (let i = 0; i < 5; i++) ids.push((await trio.call(0, pdpb.PD.AllocID, { count: 1 })).id);
+    trio.kill(0);
+  }
+  assert.equal(new Set(ids).size, ids.length);
+  await trio.close();
+});
+
 test('members: one member forces a new cluster after the others are permanently lost', async () => {
   const trio = new Trio();
   await trio.start();

@@ -17,7 +17,7 @@ import type { Journal } from './journal.ts';
 import type { StoredSnapshot } from './journal-format.ts';
 import type { Recovered } from './journal-recovery.ts';
 import { FIRST_TERM } from './journal-v1.ts';
-import { CLUSTER_ID_KEY, Keys } from './keys.ts';
+import { CLUSTER_ID_KEY, Keys, MAX_KEYSPACE_ID } from './keys.ts';
 import { nextKeyspaceId } from './keyspace-ids.ts';
 import { headOf, LogStorage } from './log-storage.ts';
 import { idOf, raftIdOf } from './members.ts';
@@ -117,6 +117,12 @@ async function startSingleMember(journal: Journal, recovered: Recovered, foundin
 /** An upper estimate of the IDs allocated after the last window that this member knows. */
 const SKIPPED_IDS = 1_000_000;
 const SKIPPED_KEYSPACE_IDS = 10_000;
+/**
+ * More IDs are skipped for each second by which the state is out of date. A second recovery from the same copy then also
+ * skips those that were allocated after the first one.
+ */
+const IDS_PER_SECOND = 1000;
+const KEYSPACE_IDS_PER_SECOND = 0.1;
 /** This also covers a lost member whose clock was ahead by less. */
 const SKIPPED_MS = 60_000;
 const NS_PER_MS = 1_000_000n;
@@ -131,9 +137,13 @@ function markAsRecovered(state: PdState, reservedUntilMs: number): void {
   const keys = new Keys(clusterId);
   const read = (key: string): bigint => readU64(state.kv.get(key)?.value) ?? 0n;
   const put = (key: string, value: Uint8Array): unknown => state.kv.write(() => state.kv.put(key, value, 0n));
-  const limitMs = Math.max(Number(read(keys.timestamp) / NS_PER_MS), Math.floor(reservedUntilMs));
-  put(keys.allocId, u64Bytes(read(keys.allocId) + BigInt(SKIPPED_IDS)));
-  put(keys.keyspaceIdFloor, u64Bytes(BigInt(nextKeyspaceId(state.kv, keys) + SKIPPED_KEYSPACE_IDS)));
+  const savedMs = Number(read(keys.timestamp) / NS_PER_MS);
+  const limitMs = Math.max(savedMs, Math.floor(reservedUntilMs));
+  const ageSeconds = savedMs === 0 ? 0 : (limitMs - savedMs) / 1000;
+  const keyspaceId = nextKeyspaceId(state.kv, keys) + SKIPPED_KEYSPACE_IDS;
+  const moreKeyspaceIds = Math.min(ageSeconds * KEYSPACE_IDS_PER_SECOND, Math.max(0, MAX_KEYSPACE_ID - keyspaceId) / 2);
+  put(keys.allocId, u64Bytes(read(keys.allocId) + BigInt(SKIPPED_IDS + Math.ceil(ageSeconds * IDS_PER_SECOND))));
+  put(keys.keyspaceIdFloor, u64Bytes(BigInt(keyspaceId + Math.ceil(moreKeyspaceIds))));
   put(keys.timestamp, u64Bytes(BigInt(limitMs + SKIPPED_MS) * NS_PER_MS));
   put(PD_KEYS.historyLost, EMPTY_BYTES);
 }
