@@ -242,7 +242,8 @@ export class VerificationModel {
   /** Without `since`, a new chain begins. */
   async #backUp(since?: bigint): Promise<void> {
     const location = this.#simulation.newLocation('chain');
-    const { meta } = await backup(this.#source.plainClient, { ...location, since });
+    const verifyBytesPerSec = this.#chain.length % 2 === 0 ? undefined : 100_000;
+    const { meta } = await backup(this.#source.plainClient, { ...location, since, verifyBytesPerSec });
     this.#chain = [...(since === undefined ? [] : this.#chain), { location, ts: meta.endVersion as bigint }];
   }
 

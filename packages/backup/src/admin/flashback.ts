@@ -37,6 +37,8 @@ export interface FlashbackOptions {
   readonly version: bigint;
   readonly range?: KeyRange | undefined;
   readonly signal?: AbortSignal | undefined;
+  /** How long to wait for a store that does not respond. Default: three minutes. */
+  readonly waitLimitMs?: number | undefined;
   /** Reports progress in regions. Each region is counted twice: when it is prepared, and when it is finished. */
   readonly progress?: ((done: Progress) => void) | undefined;
 }
@@ -50,7 +52,7 @@ export interface FlashbackResult {
 }
 
 export async function flashback(client: Client, options: FlashbackOptions): Promise<FlashbackResult> {
-  const cluster = new BulkCluster(client);
+  const cluster = new BulkCluster(client, options.waitLimitMs);
   try {
     const result = await new Flashback(cluster, options).run();
     const warnings = (await new HistoryJournal(client.pd).blindSpots(options.version))

@@ -30,8 +30,8 @@ export interface HeldRegions {
   release(): Promise<void>;
 }
 
-export async function holdRegions(client: Client): Promise<HeldRegions> {
-  const cluster = new BulkCluster(client);
+export async function holdRegions(client: Client, waitLimitMs?: number): Promise<HeldRegions> {
+  const cluster = new BulkCluster(client, waitLimitMs);
   const lost = Promise.withResolvers<never>();
   lost.promise.catch(() => {});
   const holds = new Map<number, StoreHold>();

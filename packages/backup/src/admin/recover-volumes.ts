@@ -23,8 +23,8 @@ export interface RecoveredVolumes {
   readonly removed: number;
 }
 
-export async function recoverVolumes(client: Client, to: bigint): Promise<RecoveredVolumes> {
-  const cluster = new BulkCluster(client);
+export async function recoverVolumes(client: Client, to: bigint, waitLimitMs?: number): Promise<RecoveredVolumes> {
+  const cluster = new BulkCluster(client, waitLimitMs);
   try {
     const all = await client.pd.getAllStores({ excludeTombstoneStores: true });
     const stores = await Promise.all(all.map(async ({ id }) => ({ id, store: await cluster.store(id) })));

@@ -27,6 +27,8 @@ const PAGE = 256;
 const RETRY = { baseMs: 100, capMs: 3000 };
 /** Leader changes, store restarts and splits finish within this time. Anything longer needs an operator. */
 const WAIT_LIMIT_MS = 180_000;
+/** The time in which the default keepalive detects a frozen server. */
+const KEEPALIVE_MS = 13_000;
 
 export interface LedRegion {
   readonly region: Region;
@@ -67,8 +69,20 @@ export class BulkCluster implements Disposable {
     if (endpoint === undefined)
       throw new BackupError('Backup:Failed', `store ${storeId} has an invalid address: ${store.address}`);
     const { host, port } = endpoint;
+    // A frozen store is detected by a keepalive ping, which must not take much longer than the caller waits.
+    const keepalive = this.#waitLimitMs < KEEPALIVE_MS && {
+      keepaliveMs: 0.6 * this.#waitLimitMs,
+      keepaliveTimeoutMs: 0.5 * this.#waitLimitMs,
+    };
     // The small buffer keeps an upload close to the store's flow-control window, because queued data is copied twice.
-    return new GrpcClient({ ...env, host, port, ...credentials, limits: { streamBufferBytes: 192 * 1024 } });
+    return new GrpcClient({
+      ...env,
+      host,
+      port,
+      ...credentials,
+      ...keepalive,
+      limits: { streamBufferBytes: 192 * 1024 },
+    });
   }
 
   /** Drops the connection to a store that did not respond, because its address may have changed. */

@@ -95,6 +95,8 @@ export interface BackupOptions {
   readonly compress?: boolean | undefined;
   /** The limit for all stores together. */
   readonly bytesPerSec?: number | undefined;
+  /** The rate at which an incremental backup reads all keys for their checksums. Default: unlimited. */
+  readonly verifyBytesPerSec?: number | undefined;
   readonly signal?: AbortSignal | undefined;
   readonly progress?: ((done: Progress) => void) | undefined;
 }
@@ -243,13 +245,13 @@ class Backup {
 
   /** Reads all keys, which lets a restore detect that the chain lacks a change. */
   async #readState(inventory: Inventory): Promise<RangeChecksum[]> {
-    const { signal, progress } = this.#options;
+    const { signal, progress, verifyBytesPerSec } = this.#options;
     if (inventory.apiVersion === 1 && (await this.#cluster.isRawOnly())) return [];
     const sets = dataSetsOf(inventory).filter(({ isRaw }) => !isRaw);
     const { bytes } = totalsOf(this.#done.parts.flatMap((part) => part.files));
     const read = { raw: false, ts: this.#ts, apiVersion: this.#options.apiVersion, signal };
     const regions = (done: number, total: number): void => progress?.({ done, total, bytes });
-    return await readStateChecksums(this.#cluster, clip(sets, this.#range()), read, regions);
+    return await readStateChecksums(this.#cluster, clip(sets, this.#range()), read, regions, verifyBytesPerSec);
   }
 
   /** Raw keys have no snapshots: they are always copied in full, and never for an earlier timestamp. */

@@ -4,6 +4,7 @@
  */
 import { compareBytes, endsNoLater, type KeyRange, rangesOverlap } from '@tessera/base';
 import type { Client } from '@tessera/client';
+import { sleep } from '@tessera/env';
 import { BackupError } from '../common/backup-error.ts';
 import { BulkCluster } from '../common/bulk-cluster.ts';
 import { describeRange } from '../common/describe.ts';
@@ -13,8 +14,16 @@ import type { ChainBackup } from '../format/chain.ts';
 import type { PrefixMove } from '../restore/prefix-move.ts';
 import { withRestoredSnapshot } from '../restore/restore-checksum.ts';
 import type { RangeListener } from '../snapshot/range-backup.ts';
-import { type ChecksumRead, isSameChecksum, type RangeChecksum, readChecksum, readChecksums } from './checksums.ts';
+import {
+  type ChecksumRead,
+  isSameChecksum,
+  type RangeChecksum,
+  readChecksum,
+  readChecksums,
+  readFirstChecksum,
+} from './checksums.ts';
 import { unstableRanges } from './difference.ts';
+import { restMsAfter } from './pass.ts';
 
 /** After this many attempts, a part that imports or deletions keep changing gets no checksum. */
 const ATTEMPTS_MAX = 3;
@@ -30,11 +39,14 @@ export async function readStateChecksums(
   ranges: readonly KeyRange[],
   read: ChecksumRead,
   progress: RangeListener['regions'],
+  bytesPerSec = 0,
 ): Promise<RangeChecksum[]> {
   const stable: RangeChecksum[][] = [];
   let remaining = ranges;
   for (let attempt = 1; attempt <= ATTEMPTS_MAX && remaining.length > 0; attempt++) {
-    const parts = await readChecksums(cluster, remaining, read, progress);
+    const parts = await (bytesPerSec === 0
+      ? readChecksums(cluster, remaining, read, progress)
+      : readPaced(cluster, remaining, read, bytesPerSec));
     const unstable = await unstableRanges(cluster.client, read.ts, false);
     const { kept = [], spoiled = [] } = Object.groupBy(parts, (part) =>
       unstable.some((range) => rangesOverlap(range, part)) ? 'spoiled' : 'kept',
@@ -43,6 +55,24 @@ export async function readStateChecksums(
     remaining = without(spoiled, unstable);
   }
   return stable.flat().sort((a, b) => compareBytes(a.startKey, b.startKey));
+}
+
+async function readPaced(
+  cluster: BulkCluster,
+  ranges: readonly KeyRange[],
+  read: ChecksumRead,
+  bytesPerSec: number,
+): Promise<RangeChecksum[]> {
+  const { clock } = cluster;
+  const parts: RangeChecksum[] = [];
+  for (let [range, ...rest] = ranges; range !== undefined; ) {
+    const beganMs = clock.monotonicMs();
+    const part = await readFirstChecksum(cluster, range, read);
+    parts.push(part);
+    await sleep(clock, restMsAfter(clock.monotonicMs() - beganMs, part.bytes, bytesPerSec), read.signal);
+    [range, ...rest] = [...without([range], [part]), ...rest];
+  }
+  return parts;
 }
 
 export interface StateCheck {

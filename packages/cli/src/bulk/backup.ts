@@ -27,6 +27,7 @@ interface BackupFlags extends DatabaseOptions, StorageFlags {
   readonly at?: string;
   readonly since?: string;
   readonly compress: boolean;
+  readonly verifyRate?: string;
   readonly rateLimit?: string;
 }
 
@@ -68,19 +69,26 @@ export function backupCommand(): Command {
     .option('--at <time>', 'snapshot timestamp, which must not be before the GC safe point (default: now)')
     .option('--since <time>', 'take an incremental backup of the changes since the timestamp of an earlier backup')
     .option('--no-compress', 'write uncompressed files, which uses less CPU')
-    .option('--rate-limit <size>', 'maximum bytes per second for all stores together, such as 100MB');
+    .option('--rate-limit <size>', 'maximum bytes per second for all stores together, such as 100MB')
+    .option(
+      '--verify-rate <size>',
+      'with --since, maximum bytes per second that are read for the checksums of all keys',
+    );
   command.addCommand(logCommand()).addCommand(scheduleCommand()).addCommand(backupStatusCommand());
   return withSharedStorageOptions(withDatabaseOptions(command)).action(async (url: string, flags: BackupFlags) => {
     const { raw = flags.keyspace === undefined ? undefined : false, compress } = flags;
     if (raw === true && (flags.at ?? flags.since) !== undefined) {
       throw new UsageError('--at and --since cannot be combined with --raw: a raw backup copies the current values');
     }
+    if (flags.verifyRate !== undefined && flags.since === undefined)
+      throw new UsageError('--verify-rate applies only to an incremental backup: add --since, or remove it');
     const options = {
       ...(await openDestination(url, flags, 'all')),
       raw,
       compress,
       ts: timestampOf('--at', flags.at),
       since: timestampOf('--since', flags.since),
+      verifyBytesPerSec: bytesOf('--verify-rate', flags.verifyRate),
       bytesPerSec: bytesOf('--rate-limit', flags.rateLimit),
     };
     const { backup } = await import('@tessera/backup');

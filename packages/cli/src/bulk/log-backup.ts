@@ -24,7 +24,13 @@ interface TaskFlags extends DatabaseOptions, StorageFlags {
 type Tasks = typeof import('@tessera/backup');
 
 /** Options of `tessera backup` that have no meaning for a log. */
-const SNAPSHOT_ONLY = { at: '--at', since: '--since', compress: '--no-compress', rateLimit: '--rate-limit' };
+const SNAPSHOT_ONLY = {
+  at: '--at',
+  since: '--since',
+  compress: '--no-compress',
+  rateLimit: '--rate-limit',
+  verifyRate: '--verify-rate',
+};
 
 export const SECRETS_WARNING = `warning: the task in PD contains storage credentials or an encryption key. Without security.users, \
 PD returns them to every client. Enable authentication, or keep credentials out of PD with \

@@ -14,12 +14,19 @@ import { stopSignal } from '../common/signals.ts';
 import { json, print, printWarnings } from '../common/terminal.ts';
 import { type KeyForm, readKey, shownKey, withKeyForm } from './key-text.ts';
 import { withPd } from './pd-api.ts';
-import { checkKeysExist, ctlLine, detectionFor, isJson, withClient } from './session.ts';
+import { checkKeysExist, ctlLine, detectionFor, isJson, timeoutOf, withClient } from './session.ts';
 
 interface FlashbackFlags extends KeyForm {
   readonly to?: string;
   readonly prefix?: string;
   readonly yes?: boolean;
+}
+
+/** The default of `--timeout` is shorter than the restart of a store, so these commands apply only an explicit value. */
+function waitLimitOf(command: Command): number | undefined {
+  return command.getOptionValueSourceWithGlobals('timeout') === 'cli'
+    ? timeoutOf(command.optsWithGlobals())
+    : undefined;
 }
 
 export function flashbackCommand(): Command {
@@ -52,6 +59,7 @@ export function flashbackCommand(): Command {
           const { regions, commitTs, warnings } = await flashback(client, {
             version,
             signal: stop.signal,
+            waitLimitMs: waitLimitOf(command),
             progress: bar.update,
             ...(prefix.length > 0 && { range: { startKey, endKey: prefixEnd(startKey) } }),
           }).finally(() => bar.stop());
@@ -92,7 +100,7 @@ export function holdRegionsCommand(): Command {
     .action(async (_: object, command: Command) => {
       const { holdRegions } = await import('@tessera/backup');
       await withClient(command, async (client, options) => {
-        const held = await holdRegions(client);
+        const held = await holdRegions(client, waitLimitOf(command));
         const { regions, ts } = held;
         if (isJson(options)) print(json({ regions, ts }));
         else {
@@ -114,7 +122,7 @@ export function recoverVolumesCommand(): Command {
       const to = parsePointInTime('--to', flags.to, Date.now());
       const { recoverVolumes } = await import('@tessera/backup');
       await withClient(command, async (client, options) => {
-        const { regions, removed } = await recoverVolumes(client, to);
+        const { regions, removed } = await recoverVolumes(client, to, waitLimitOf(command));
         await withPd(command, async (api) => void (await api.delete('/admin/cluster/markers/snapshot-recovering')));
         if (isJson(options)) print(json({ regions, removed }));
         else print(`${regions} regions recovered to ${timeText(to)}. Now restart all stores.`);
