@@ -15,7 +15,7 @@ import { coreOf } from '@tessera/client/extension';
 import { TestCluster } from '@tessera/client/testing/cluster';
 import { MigrationLog } from '@tessera/client/testing/tables';
 import { sleep } from '@tessera/env';
-import { type Database, type KvMigration, MigrationError, open, TableChangedError } from '@tessera/kv';
+import { type Database, type KvMigration, type KvMigrator, MigrationError, open, TableChangedError } from '@tessera/kv';
 import {
   type DrawnStep,
   definitionOf,
@@ -29,6 +29,8 @@ const RELEASES = 6;
 const HISTORY_MS_MAX = 7_200_000;
 /** A loop whose work is done makes no call at all. */
 const LOOP_REFUSAL = /shares its callback|recorded as transaction\(\) and has completed/;
+/** Replacing a loop edits `up`, so a later step that has changed part of its data must be confirmed. */
+const UNCONFIRMED = /recorded as (update\w+)\((.*?)\) and has stopped .* pass \{ id: '(#\w+)'/;
 const REFUSAL = /was recorded as|shares its callback/;
 
 /** A step as it is written in a release. One that is `abandoned` has left the effect on its first `count` rows. */
@@ -39,6 +41,28 @@ interface Written extends Edits {
 
 /** Runs in the runner's next transitions: just before each commits, and just after. */
 type Interruption = (when: 'before' | 'after') => Promise<void>;
+
+/** Writes `up` as a developer would: one statement for each step, with its callback in place. */
+function compileUp(steps: readonly Written[], db: Database): KvMigration['up'] {
+  const values: unknown[] = [];
+  const textOf = (value: unknown): string =>
+    typeof value === 'function' ? `${value}` : `values[${values.push(value) - 1}]`;
+  const statements: string[] = [];
+  const record = (method: string, args: unknown[]): unknown =>
+    statements.push(`await m.${method}(${args.map(textOf).join(', ')});`);
+  const m = new Proxy({} as KvMigrator, {
+    get:
+      (_, method: string) =>
+      (...args: unknown[]) =>
+        record(method, args),
+  });
+  for (const one of steps) {
+    if (one.abandoned !== undefined) void m.abandon(one.abandoned.id);
+    else if (one.step.source !== undefined) statements.push(one.step.source);
+    else void one.step.run?.(m, one);
+  }
+  return new Function('db, values', `return async function up(m) {\n${statements.join('\n')}\n}`)(db, values);
+}
 
 export class MigrationModel {
   readonly trace: string[] = [];
@@ -53,6 +77,7 @@ export class MigrationModel {
   #interruption: Interruption | undefined;
   #isLockExpired = false;
   #hasAdoptedBackfill = false;
+  #hasReplacedLoop = false;
   #lastId = 0;
 
   constructor(seed: number, counts: Map<string, number>) {
@@ -122,12 +147,7 @@ export class MigrationModel {
   }
 
   #migrations(db: Database, list: readonly (readonly Written[])[]): KvMigration[] {
-    return list.map((steps, i) => ({
-      name: `release-${i}`,
-      async up(m) {
-        for (const one of steps) await (one.abandoned ? m.abandon(one.abandoned.id) : one.step.run(m, db, one));
-      },
-    }));
+    return list.map((steps, i) => ({ name: `release-${i}`, up: compileUp(steps, db) }));
   }
 
   async #history(): Promise<void> {
@@ -161,6 +181,7 @@ export class MigrationModel {
     this.#note('release', steps.map(({ step }) => step.title).join('; '));
     const first = steps[0]?.step;
     this.#hasAdoptedBackfill = false;
+    this.#hasReplacedLoop = false;
     if (first?.anticipate !== undefined && prng.chance(0.7)) {
       this.#note('definition before its step');
       first.anticipate(this.#reference);
@@ -207,6 +228,7 @@ export class MigrationModel {
       if (prng.chance(0.3)) await this.#rollBack();
       if (LOOP_REFUSAL.test(failure)) steps = this.#replaceLoop(steps, failure);
       else if (failure.includes('a bug')) steps = await this.#correct(steps, failure);
+      else if (this.#hasReplacedLoop && UNCONFIRMED.test(failure)) steps = await this.#confirm(steps, failure);
       else assert.equal(failure, 'killed');
       const edited = this.#mayEdit(steps) && prng.chance(0.6) ? this.#edit(steps) : undefined;
       if (edited !== undefined && (await this.#tryEdit(edited)) === undefined) return edited;
@@ -234,24 +256,34 @@ export class MigrationModel {
     const failures = [await this.#migrate(steps, () => this.#atSomeTransition(pause)), await second];
     this.#isLockExpired = false;
     for (const failure of failures)
-      assert.ok(!failure || failure.includes('a bug') || LOOP_REFUSAL.test(failure), failure);
+      assert.ok(!failure || [/a bug/, LOOP_REFUSAL, UNCONFIRMED].some((expected) => expected.test(failure)), failure);
     return failures.slice(0, second === undefined ? 1 : 2).includes(undefined) ? undefined : failures[0];
   }
 
   /** Follows the advice of the error. */
   #replaceLoop(steps: readonly Written[], failure: string): Written[] {
     this.#note('loop refused');
+    this.#hasReplacedLoop = true;
     assert.ok(
       steps.some(({ step }) => step.title === 'loop without ids'),
       failure,
     );
     const id = /abandon\('(#\w+)'\)/.exec(failure)?.[1] ?? assert.fail(failure);
-    const nothing: DrawnStep = { title: 'abandon', kind: 'schema', run: assert.fail as never, apply: () => {} };
+    const nothing: DrawnStep = { title: 'abandon', kind: 'schema', apply: () => {} };
     return steps.flatMap((one): Written[] =>
       one.step.kind === 'loop'
         ? [{ step: nothing, abandoned: { id, count: 0 } }, { step: this.#drawer.loop(true) }]
         : [one],
     );
+  }
+
+  async #confirm(steps: readonly Written[], failure: string): Promise<readonly Written[]> {
+    const [, method, argument, id] = UNCONFIRMED.exec(failure) as string[];
+    await using db = await this.#start();
+    const done = (await db.migrations()).at(-1)?.steps.filter((name) => name.endsWith(`${method}(${argument})`));
+    const title = method === 'updateRows' ? `${method} ${argument} ` : `${method} `;
+    const stopped = steps.filter(({ step }) => step.title.startsWith(title))[done?.length ?? 0];
+    return steps.map((one) => (one === stopped ? { ...one, id: id as string } : one));
   }
 
   /** Removes the bug. A step that has changed part of its data must be confirmed or abandoned. */
@@ -341,7 +373,8 @@ export class MigrationModel {
         table.rows.push({ ...nulls, ...table.defaults, ...row });
       }
     }
-    for (let i = 0; i < 3; i++) {
+    // With two entries, a kill between the calls of a loop leaves one call that looks like the completed one.
+    for (let count = prng.pick([2, 2, 3]); count > 0; count--) {
       const id = ++this.#lastId;
       for (const prefix of ['todo', 'done'] as const) await db.set([prefix, id], (this.#reference[prefix][id] = id));
     }

@@ -1,6 +1,6 @@
 /** The reference of the migration model: a database of plain objects, and drawn steps with their effect on it. */
 import type { Prng } from '@tessera/base';
-import type { Database, KvMigrator, StepOptions } from '@tessera/kv';
+import type { KvMigrator, StepOptions } from '@tessera/kv';
 
 export type PlainRow = Record<string, unknown>;
 
@@ -30,7 +30,9 @@ export interface DrawnStep {
   readonly title: string;
   /** `data` steps can be added or removed without making later steps invalid. */
   readonly kind: 'data' | 'loop' | 'backfill' | 'schema';
-  run(m: KvMigrator, db: Database, edits: Edits): Promise<void>;
+  run?(m: KvMigrator, edits: Edits): Promise<void>;
+  /** The statement in `up`, for a step that is not the single call that `run` makes. It sees `m` and `db`. */
+  readonly source?: string;
   /** `count` limits the step to the first rows or entries. */
   apply(reference: Reference, count?: number): void;
   /** Adds what a definition could have added before the step. */
@@ -85,7 +87,7 @@ export class StepDrawer {
       return {
         title: `transaction ${add}`,
         kind: 'data',
-        run: (m, _, edits) => m.transaction(compile('tx', 'Infinity', body, edits), optionsOf(edits)),
+        run: (m, edits) => m.transaction(compile('tx', 'Infinity', body, edits), optionsOf(edits)),
         apply: ({ done }, count) => void (count === 0 || (done[0] = next(done[0] ?? 0))),
       };
     }
@@ -94,8 +96,7 @@ export class StepDrawer {
       return {
         title: `updateEntries ${add}`,
         kind: 'data',
-        run: (m, _, edits) =>
-          m.updateEntries(['done'], compile('entry', 'entry.key[1]', body, edits), optionsOf(edits)),
+        run: (m, edits) => m.updateEntries(['done'], compile('entry', 'entry.key[1]', body, edits), optionsOf(edits)),
         apply({ done }, count) {
           for (const key of Object.keys(done).slice(0, count)) done[+key] = next(done[+key]);
         },
@@ -106,7 +107,7 @@ export class StepDrawer {
     return {
       title: `updateRows ${name} ${add}`,
       kind: 'data',
-      run: (m, _, edits) => m.updateRows(name, compile('row', 'row.id', body, edits), optionsOf(edits)),
+      run: (m, edits) => m.updateRows(name, compile('row', 'row.id', body, edits), optionsOf(edits)),
       apply({ tables }, count) {
         for (const row of tables[name]?.rows.slice(0, count) ?? []) row['n'] = next(row['n']);
       },
@@ -116,18 +117,13 @@ export class StepDrawer {
   /** Moves each entry in a transaction of its own, so the calls of a later run are other ones with the same code. */
   loop(hasIds: boolean): DrawnStep {
     const serial = ++this.#serial;
-    const move = (key: number, value: number): never =>
-      new Function(
-        'key, value',
-        `return (tx) => Promise.all([tx.delete(['todo', key]), tx.increment(['done', key], value), ${serial}])`,
-      )(key, value) as never;
+    const move = `(tx) => Promise.all([tx.delete(key), tx.increment(['done', key[1]], value), ${serial}])`;
+    const options = hasIds ? `{ id: '${serial}-' + key[1] }` : '{}';
     return {
       title: `loop ${hasIds ? 'with' : 'without'} ids`,
       kind: 'loop',
-      async run(m, db) {
-        for (const { key, value } of await db.list<number>({ prefix: ['todo'] }).toArray())
-          await m.transaction(move(key[1] as number, value), hasIds ? { id: `${serial}-${key[1]}` } : {});
-      },
+      source: `for (const { key, value } of await db.list({ prefix: ['todo'] }).toArray())
+        await m.transaction(${move}, ${options});`,
       apply(reference) {
         for (const [key, value] of Object.entries(reference.todo))
           reference.done[+key] = (reference.done[+key] ?? 0) + value;
@@ -140,6 +136,7 @@ export class StepDrawer {
     for (;;) {
       const name = this.#prng.pick(['a', 'a', 'a', 'b']);
       const table = reference.tables[name];
+      if (table !== undefined && this.#prng.chance(0.08)) return this.#renameTable(reference, name);
       const step = table === undefined ? this.#createTable(name) : this.#alter(name, table);
       if (step !== undefined) return step;
     }
@@ -161,6 +158,17 @@ export class StepDrawer {
     };
   }
 
+  /** The new name may be that of a table which was dropped or renamed. */
+  #renameTable(drawnOn: Reference, name: string): DrawnStep {
+    const to = this.#prng.pick(['a', 'b', `t${++this.#serial}`].filter((one) => !(one in drawnOn.tables)));
+    return {
+      title: `renameTable ${name} ${to}`,
+      kind: 'schema',
+      run: (m) => m.renameTable(name, to),
+      apply: ({ tables }) => rename(tables, name, to),
+    };
+  }
+
   #newName(letter: string): string {
     const at = this.#freed.findIndex((name) => name.startsWith(letter));
     return at >= 0 && this.#prng.chance(0.6) ? (this.#freed.splice(at, 1)[0] as string) : `${letter}${++this.#serial}`;
@@ -177,7 +185,7 @@ export class StepDrawer {
     ): DrawnStep => ({
       title: `${title} in ${name}`,
       kind: run.length > 1 ? 'backfill' : 'schema',
-      run: (m, _, edits) => run(m, edits),
+      run,
       apply: (reference) => void apply(reference.tables[name] as PlainTable, reference),
       ...(anticipate && { anticipate: ({ tables }) => void anticipate(tables[name] as PlainTable) }),
     });

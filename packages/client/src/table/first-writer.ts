@@ -9,6 +9,7 @@
 import { fromUtf8 } from '@tessera/base';
 import type { CallOptions } from '../routing/router.ts';
 import type { Snapshot } from '../txn/snapshot.ts';
+import type { Transaction } from '../txn/transaction.ts';
 import type { TableClient } from './table-client.ts';
 import { NO_WRITER, rangeOfPrefix, rowPrefix, writerKey } from './table-keys.ts';
 
@@ -23,7 +24,7 @@ export async function readWriter(
 }
 
 /** Bulk loads and versions up to 0.5.0 write rows without deleting the marker. */
-export async function hasRows(snapshot: Snapshot, tableId: number): Promise<boolean> {
+export async function hasRows(snapshot: Pick<Snapshot | Transaction, 'scan'>, tableId: number): Promise<boolean> {
   for await (const _ of snapshot.scan({ ...rangeOfPrefix(rowPrefix(tableId)), limit: 1, keyOnly: true })) return true;
   return false;
 }

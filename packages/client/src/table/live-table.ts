@@ -199,7 +199,7 @@ export class LiveTable {
     const { generation } = schemaLeases;
     const snapshot = await this.#client.snapshot(undefined, options);
     const found = await readStored(snapshot, this.name, options);
-    if (found === undefined) throw new TableChangedError(this.name, ['it was dropped']);
+    if (found === undefined) throw new TableChangedError(this.name, ['it was dropped or renamed']);
     const stored = this.#view?.(found) ?? found;
     const { ts } = snapshot;
     const wasWriter = this.#known.isWriter && this.#known.stored.id === found.id;

@@ -610,3 +610,89 @@ tableTest(
     assert.equal(await keyCount(client, 'products'), 6);
   },
 );
+
+tableTest('migrate: a loop that stops between its two calls is refused, wherever it is written', async (client) => {
+  let [todo, isKilled] = [['a', 'b'], false];
+  const stop = (): void => {
+    todo = todo.slice(1);
+    isKilled = !isKilled;
+    if (isKilled) throw new Error('killed');
+  };
+  async function moveAll(m: Migrator): Promise<void> {
+    for (const key of todo) await m.transaction((txn) => txn.put(key, 'moved')).then(stop);
+  }
+  const ups = [
+    async (m: Migrator) => {
+      for (const key of todo) await m.transaction((txn) => txn.put(key, 'moved')).then(stop);
+    },
+    (m: Migrator) => moveAll(m),
+  ];
+  const done: Migration[] = [];
+  for (const [i, up] of ups.entries()) {
+    [todo, isKilled] = [['a', 'b'], false];
+    await assert.rejects(client.migrate([...done, ...one(up, `${i}`)]), /killed/);
+    const { message } = await client
+      .migrate([...done, ...one(up, `${i}`)])
+      .then(assert.fail as never, (error) => error);
+    assert.match(message, /shares its callback/);
+    done.push(...one((m) => m.abandon(/abandon\('(#\w+)'/.exec(message)?.[1] ?? ''), `${i}`));
+    await client.migrate(done);
+  }
+});
+
+tableTest('migrate: a step from another function resumes once a different step has followed it', async (client) => {
+  let calls = 0;
+  const seed = (m: Migrator) => m.transaction(() => calls++);
+  const list = (work: () => void) => one((m) => seed(m).then(() => m.transaction(work)));
+  await assert.rejects(client.migrate(list(() => assert.fail('a bug'))), /a bug/);
+  assert.deepEqual([await client.migrate(list(() => {})), calls], [['001'], 1]);
+});
+
+tableTest('migrate: a step that is inserted before a completed one with an id is refused', async (client) => {
+  const failing = one(async (m) => {
+    await m.transaction((txn) => txn.put('k', 'second'), { id: 'seed' });
+    throw new Error('a bug');
+  });
+  const edited = one(async (m) => {
+    await m.transaction((txn) => txn.put('k', 'first'));
+    await m.transaction((txn) => txn.put('k', 'second'), { id: 'seed' });
+  });
+  await assert.rejects(client.migrate(failing), /a bug/);
+  await assert.rejects(client.migrate(edited), /step 1 was recorded as transaction\(\) and has completed/);
+});
+
+tableTest('migrate: a primary key changes through a new table that takes the name of the old one', async (client) => {
+  await (await client.table({ ...V1, indexes: { byPrice: ['price'] } })).insert(products(25));
+  const V2 = { ...V1, primaryKey: 'name' } as const;
+  await client.migrate(
+    one(async (m) => {
+      await m.createTable({ ...V2, name: 'next' });
+      const [old, next] = [await client.table('products'), await client.table('next')];
+      for (let page = 0, cursor: string | undefined; page === 0 || cursor !== undefined; page++) {
+        const found = await old.orderBy('id').page({ limit: 10, cursor });
+        await m.transaction((txn) => next.within(txn).insert(found.rows), { id: `page-${page}` });
+        cursor = found.cursor;
+      }
+      await m.dropTable('products');
+      await m.renameTable('next', 'products');
+    }),
+  );
+  assert.deepEqual(await (await client.table(V2)).get('p24'), { id: 24, name: 'p24', price: 24 });
+  await assert.rejects(client.table(V1), /the primary key is name, not id/);
+  await assert.rejects(client.table({ ...V2, name: 'next' }), /a migration has renamed it to products/);
+});
+
+tableTest(
+  'migrate: renameTable replaces only a table that a definition has created and nothing has used',
+  async (client) => {
+    await (await client.table(V1)).insert(products(3));
+    await (await client.table({ ...V1, name: 'used' })).insert(products(1));
+    const early = await client.table({ ...V1, name: 'articles' });
+    const created = one((m) => m.createTable({ ...V1, name: 'managed' }), '000');
+    const renaming = (to: string) => [...created, ...one((m) => m.renameTable('products', to))];
+    for (const to of ['used', 'managed']) await assert.rejects(client.migrate(renaming(to)), /exists; drop it first/);
+    await client.migrate(renaming('articles'));
+    await early.insert({ id: 9, name: 'late', price: 9 });
+    assert.equal(await (await client.table('articles')).count(), 4);
+  },
+);

@@ -34,6 +34,8 @@ export interface Progress {
   readonly indexIds?: readonly number[];
   /** The table whose keys the step has yet to delete. */
   readonly droppedTableId?: number;
+  /** The table that clients may still write under its former name, until their leases have expired. */
+  readonly renamedTableId?: number;
   /** The step changes data in place, so cancelling it does not undo its batches. */
   readonly isInPlace?: true;
   /** An index is built in the phase `build`, and `updateEntries` has only the phase `entries`. */
@@ -55,8 +57,12 @@ export interface Progress {
 /** The identity of a completed step. */
 export interface RecordedIdentity {
   readonly id: string;
-  /** `up` has called another step with the same callback after this one. */
+  /** The step is in a loop, or `up` has called another step with the same callback after it. */
   readonly isRepeated?: true;
+  /** The step may be in a loop, and `up` has not called another one yet. */
+  readonly mayRepeat?: true;
+  /** The step has a chosen id, but every run of `up` calls it, so it keeps its place among the others. */
+  readonly isFixed?: true;
   /** The step has continued one that failed under version 0.5.0, with which it may have shared only the name. */
   readonly isAssumed?: true;
 }

@@ -29,6 +29,8 @@ import {
   Superseded,
   type Transact,
 } from './migration-log.ts';
+import { historyOf } from './open-stored.ts';
+import { renameTable } from './rename-table.ts';
 import { startTracking } from './rewrite-states.ts';
 import { convertDefault, RewriteFailure, type RewritePlan, RowRewrite } from './row-rewrite.ts';
 import { adviceAfterFailure, assumedError, Replay, type StepIdentity, StepMismatch } from './step-identity.ts';
@@ -85,6 +87,7 @@ type Work<Tx> =
   | SchemaStep
   | RewriteStep
   | ({ readonly kind: 'drop table' } & TableStep)
+  | ({ readonly kind: 'rename table'; readonly to: string } & TableStep)
   | { readonly kind: 'transaction'; readonly identity: StepIdentity; work(tx: Tx): unknown }
   | { readonly kind: 'entries'; readonly identity: StepIdentity; readonly walk: EntryWalk<Tx> };
 
@@ -189,12 +192,13 @@ export class MigrationRun<Tx> {
     const isResumed = await this.#takeOver(step);
     if (!isResumed) this.#checkNotAssumed(identity);
     if (match === 'repeated') await this.#markRepeated(identity);
+    await this.#settleRepetition();
     for (const count = this.#record.steps.length; this.#record.steps.length === count; ) {
       this.#checkNotAborted();
       const { progress } = this.#record;
       assert(progress === null || progress.id === identity.id, 'a step continues only its own progress');
       if (progress === null) await this.#begin(step);
-      else if (progress.phase === 'cleanup') await this.#end(progress);
+      else if (progress.phase === 'cleanup') await this.#end(progress, identity);
       else await this.#continue(progress, step).catch((error: unknown) => this.#fail(progress, error));
     }
   }
@@ -252,12 +256,19 @@ export class MigrationRun<Tx> {
     const identities = this.#record.identities ?? [];
     const first = identities.findIndex((one) => one?.id === id);
     assert(first >= 0, 'the earlier call has completed');
-    if (identities[first]?.isRepeated === true) return;
     warnOnce(
       `migration "${this.#record.name}" calls ${name} several times with one callback, so it cannot resume after an ` +
         'interruption; use updateRows() or updateEntries(), or pass a different { id } to each call',
     );
+    if (identities[first]?.isRepeated === true) return;
     await this.#advance(async () => ({ identities: identities.with(first, { id, isRepeated: true }) }));
+  }
+
+  /** Records that the previous step was not followed by one with the same callback. */
+  async #settleRepetition(): Promise<void> {
+    const identities = this.#record.identities ?? [];
+    const { mayRepeat, ...last } = identities.at(-1) ?? { id: '' };
+    if (mayRepeat) await this.#advance(async () => ({ identities: identities.with(-1, last) }));
   }
 
   #complete(name: string, identity: RecordedIdentity | null): RecordChanges {
@@ -269,7 +280,7 @@ export class MigrationRun<Tx> {
   /** The first transition of a step. It completes a step that needs only one transaction. */
   async #begin(step: Work<Tx>): Promise<void> {
     const { name, id } = step.identity;
-    const done = this.#complete(name, { id });
+    const done = this.#complete(name, this.#replay.recordOf(step.identity));
     if (step.kind === 'transaction') {
       return await this.#advanceWith(this.#context.transact, async (_, tx) => {
         await step.work(tx);
@@ -312,6 +323,9 @@ export class MigrationRun<Tx> {
       case 'drop table':
         await replaceStored(txn, [step.table], []);
         return { phase: 'cleanup', droppedTableId: stored.id };
+      case 'rename table':
+        await renameTable(txn, stored, step.to, async () => (await historyOf(txn, step.to))?.isEmpty === false);
+        return { phase: 'cleanup', renamedTableId: stored.id };
       case 'schema': {
         const after = step.change(before);
         await writeStored(txn, after);
@@ -364,7 +378,8 @@ export class MigrationRun<Tx> {
       let attempt = 0;
       return await this.#advanceWith(this.#context.transact, async (txn, tx) => {
         const next = await visitBatch(this.#context.txn, txn, tx, step.walk, progress, attempt++);
-        return next.range ? { progress: next, error: null } : this.#complete(progress.step, { id: step.identity.id });
+        if (next.range) return { progress: next, error: null };
+        return this.#complete(progress.step, this.#replay.recordOf(step.identity));
       });
     }
     if (step.kind === 'schema') {
@@ -429,20 +444,21 @@ export class MigrationRun<Tx> {
   }
 
   /** Deletes what a step has replaced, or what a cancelled step has added. */
-  async #end(progress: Progress): Promise<void> {
-    const { phase, step, id, isAssumed, droppedTableId } = progress;
+  async #end(progress: Progress, identity?: StepIdentity): Promise<void> {
+    const { phase, step, isAssumed, droppedTableId, renamedTableId } = progress;
     assert(phase === 'cleanup' || phase === 'cancelled', 'a step ends after it has taken effect or was cancelled');
     const { client, txn: context } = this.#context;
-    if (droppedTableId === undefined) await this.#rewrite.prepare(progress);
-    else {
-      await awaitLeases(client, context, droppedTableId);
+    const leasedId = droppedTableId ?? renamedTableId;
+    await (leasedId === undefined ? this.#rewrite.prepare(progress) : awaitLeases(client, context, leasedId));
+    if (droppedTableId !== undefined) {
       const { start, end } = rangeOfPrefix(tablePrefix(droppedTableId));
       await client.deleteRange(start, end);
     }
     await this.#advance(async (txn) => {
       await this.#rewrite.end(txn, progress);
       if (phase === 'cancelled') return { progress: null };
-      return this.#complete(step, id === undefined ? null : { id, ...(isAssumed && { isAssumed }) });
+      const recorded = identity === undefined ? idOf(progress) : this.#replay.recordOf(identity);
+      return this.#complete(step, recorded && { ...recorded, ...(isAssumed && { isAssumed }) });
     });
   }
 
@@ -474,4 +490,9 @@ export class MigrationRun<Tx> {
     this.#record = await this.#log.advance(this.#record, transact, effect);
     this.#hasAdvanced = true;
   }
+}
+
+/** Version 0.5.0 recorded no id. */
+function idOf({ id }: Progress): RecordedIdentity | null {
+  return id === undefined ? null : { id };
 }

@@ -14,6 +14,7 @@ import {
   warnOnce,
 } from '../common/option-check.ts';
 import { dropColumn, dropTtl, makeNullable, renameColumn, renameIndex, setTtl } from './alter-table.ts';
+import { LOG_TABLE } from './catalog.ts';
 import { Column } from './column.ts';
 import { cast } from './column-cast.ts';
 import type { AnyDefinition } from './definition.ts';
@@ -74,6 +75,12 @@ export function migratorOf<Tx>(run: MigrationRun<Tx>, { prefix, walkEntries }: M
     dropTable(table) {
       return add('dropTable', arguments, { table }, 0, (name, qualified) => {
         return { kind: 'drop table', identity: identify(name, undefined), table: qualified };
+      });
+    },
+    renameTable(table, to) {
+      return add('renameTable', arguments, { table, to }, 0, (name, qualified) => {
+        if ([table, to].includes(LOG_TABLE)) throw new InvalidArgumentError(`renameTable: ${LOG_TABLE} is reserved`);
+        return { kind: 'rename table', identity: identify(name, undefined), table: qualified, to: prefix + to };
       });
     },
     addColumn(table, column, type, given = {}) {

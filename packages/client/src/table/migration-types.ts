@@ -78,6 +78,8 @@ export interface Migrator<Tx = Transaction> {
   ): Promise<void>;
   /** Deletes a table with its rows, if it exists. A definition can no longer create it. */
   dropTable(table: string): Promise<void>;
+  /** Renames a table. Definitions with the former name fail with {@link TableChangedError}. */
+  renameTable(table: string, to: string): Promise<void>;
   /**
    * Adds a column. A required one needs `default`, `backfill` or both. Definitions without it keep working. If a
    * definition has already added the column, it keeps its values, and only its nulls are filled.

@@ -3,7 +3,7 @@ import { warnOnce } from '../common/option-check.ts';
 import type { CallOptions } from '../routing/router.ts';
 import type { Transaction } from '../txn/transaction.ts';
 import { createStored, LOG_TABLE, readStored, writeStored } from './catalog.ts';
-import type { Opened } from './schema-owner.ts';
+import type { Opened, TableHistory } from './schema-owner.ts';
 import { findNamed, type StoredTable } from './stored-table.ts';
 import type { TableClient } from './table-client.ts';
 import { migrated, ttlWarning } from './table-definition.ts';
@@ -44,25 +44,29 @@ function isUnchanged(stored: StoredTable, declared: StoredTable): boolean {
   }
 }
 
-/** Returns undefined if no migration has changed the table. Each prefix of its name may be a table namespace. */
+/** Returns undefined if no migration has changed the table. */
 async function openIfOwned(
   txn: Transaction,
   stored: StoredTable | undefined,
   declared: StoredTable,
 ): Promise<Opened | undefined> {
-  const { name } = declared;
-  const logs: (readonly [log: StoredTable, name: string])[] = [];
+  const history = await historyOf(txn, declared.name);
+  if (history === undefined || history.isEmpty) return undefined;
+  if (stored !== undefined) return (await import('./schema-owner.ts')).openOwned(stored, declared, history);
+  if (history.removal === undefined) return undefined;
+  throw new TableChangedError(declared.name, [
+    `a migration has ${history.removal}, so only createTable() in a migration creates it again`,
+  ]);
+}
+
+/** Returns undefined if the database has no migrations. Each prefix of the name may be a table namespace. */
+export async function historyOf(txn: Transaction, name: string): Promise<TableHistory | undefined> {
+  let history: TableHistory | undefined;
   for (const end of [0, ...Array.from(name.matchAll(/\//g), ({ index }) => index + 1)]) {
     const log = await readStored(txn, name.slice(0, end) + LOG_TABLE);
-    if (log !== undefined) logs.push([log, name.slice(end)]);
+    if (log === undefined) continue;
+    history ??= new (await import('./schema-owner.ts')).TableHistory();
+    await history.read(txn, log, name.slice(end));
   }
-  if (logs.length === 0) return undefined;
-  const { openOwned, TableHistory } = await import('./schema-owner.ts');
-  const history = new TableHistory();
-  for (const log of logs) await history.read(txn, ...log);
-  if (stored !== undefined) return history.isEmpty ? undefined : openOwned(stored, declared, history);
-  if (!history.has('dropTable') || history.has('createTable')) return undefined;
-  throw new TableChangedError(name, [
-    'a migration has dropped it, so only createTable() in a migration creates it again',
-  ]);
+  return history;
 }

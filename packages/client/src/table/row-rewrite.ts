@@ -116,7 +116,7 @@ export class RowRewrite {
   }
 
   #liveOf(table: StoredTable): LiveTable {
-    if (this.#live?.cachedTable.id !== table.id) {
+    if (this.#live?.cachedTable.id !== table.id || this.#live.name !== table.name) {
       this.#live = new LiveTable(this.#client, this.#txn, asRewritten(table), undefined, asRewritten);
     }
     return this.#live;

@@ -32,10 +32,14 @@ type LogRow = {
   readonly progress: { readonly step: string; readonly phase: string } | null;
 };
 
-/** The steps that have changed one table since it was last dropped. */
+const DROPPED = 'dropTable)';
+
+/** The steps that have changed one table since it was last dropped. For its former name, a rename counts as a drop. */
 export class TableHistory {
   /** Each step as its method, followed by the arguments after the table, as in `dropIndex, byEmail)`. */
   #steps: string[] = [];
+  /** What the last step has done, if it has left no table with this name. */
+  removal: string | undefined;
 
   /** Adds the steps in the record `log`, which knows the table as `name`. */
   async read(txn: Transaction, log: StoredTable, name: string): Promise<void> {
@@ -44,13 +48,31 @@ export class TableHistory {
     for await (const { key, value } of txn.scan(rangeOfPrefix(layout.rowPrefix))) {
       records.push(layout.rowOf(layout.readRow(key, value)) as LogRow);
     }
-    for (const { steps, progress } of records.sort((a, b) => a.position - b.position)) {
-      for (const step of progress?.phase === 'cleanup' ? [...steps, progress.step] : steps) {
-        const [method = ''] = step.split('(', 1);
-        const rest = step.slice(method.length + 1 + name.length);
-        if (!step.startsWith(`${method}(${name}`) || !(rest === ')' || rest.startsWith(', '))) continue;
-        if (method === 'dropTable') this.#steps = [];
-        this.#steps.push(method + rest);
+    const all = records
+      .sort((a, b) => a.position - b.position)
+      .flatMap(({ steps, progress }) => (progress?.phase === 'cleanup' ? [...steps, progress.step] : steps));
+    this.#follow(all, name);
+  }
+
+  #follow(all: readonly string[], name: string): void {
+    for (const [i, step] of all.entries()) {
+      const [method = ''] = step.split('(', 1);
+      const args = step.slice(method.length + 1, -1);
+      const isOwn = args === name || args.startsWith(`${name}, `);
+      const isRename = method === 'renameTable';
+      if (isRename && args === `${name}, ${name}`) continue;
+      if (isRename && args.endsWith(`, ${name}`)) {
+        // The table brings its steps along. Definitions of an earlier table with this name must not change it.
+        const former = new TableHistory();
+        former.#follow(all.slice(0, i), args.slice(0, -name.length - 2));
+        this.#steps = [...this.#steps.filter((one) => one === DROPPED), ...former.#steps, 'createTable)'];
+        this.removal = undefined;
+      } else if (isOwn && (isRename || method === 'dropTable')) {
+        this.#steps = [DROPPED];
+        this.removal = isRename ? `renamed it to ${args.slice(name.length + 2)}` : 'dropped it';
+      } else if (isOwn) {
+        this.#steps.push(`${method}${args.slice(name.length)})`);
+        if (method === 'createTable') this.removal = undefined;
       }
     }
   }

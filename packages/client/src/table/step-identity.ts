@@ -8,13 +8,14 @@
  *   chosen    `user-17`     any other id that the developer has passed; it is unique in the migration
  *
  * Source code does not show the variables that a callback has captured. A derived id is therefore not trusted if one
- * callback serves several steps, as in a loop, or if `up` was edited while a step had changed only part of its data.
+ * callback can serve several steps, as in a loop (`step-placement.ts`), or if `up` was edited while a step had changed only part of its data.
  */
 import { createHash } from 'node:crypto';
 import { inspect } from 'node:util';
 import { assert } from '@tessera/base';
 import { InvalidArgumentError } from '../common/errors.ts';
 import type { MigrationRecord, Progress, RecordedIdentity } from './migration-log.ts';
+import { placementOf } from './step-placement.ts';
 
 export interface StepIdentity {
   /** The method and its leading arguments, such as `updateRows(products)`. */
@@ -35,6 +36,7 @@ interface RecordedStep extends Partial<RecordedIdentity> {
 }
 
 const TRANSACTION = 'transaction()';
+const REPEATABLE = ['transaction', 'updateRows', 'updateEntries'];
 const COMPLETED = 'has completed';
 const EXACT = { depth: null, maxArrayLength: null, maxStringLength: null, breakLength: Infinity, compact: true };
 
@@ -96,14 +98,26 @@ export class Replay {
     if (isRepeated && calls.matched !== undefined) throw this.#loopError(calls.matched);
     const isOwn = (one: RecordedStep): boolean => one.id === id && one.name === name;
     const recorded =
-      (origin === 'chosen' && name === TRANSACTION ? this.#unmatched.find(isOwn) : undefined) ??
+      (origin === 'chosen' ? this.#unmatched.find((one) => isOptional(one) && isOwn(one)) : undefined) ??
       this.#unmatched.find((one) => !isOptional(one));
     if (recorded === undefined) return isRepeated ? 'repeated' : 'pending';
     if (!isSame(recorded, step)) throw mismatch(recorded, COMPLETED, step);
-    if (isGuess && recorded.isRepeated) throw this.#loopError(recorded);
+    if (isGuess && (recorded.isRepeated || recorded.mayRepeat)) throw this.#loopError(recorded);
     calls.matched ??= recorded;
     this.#unmatched.splice(this.#unmatched.indexOf(recorded), 1);
     return 'completed';
+  }
+
+  /** Returns what the record keeps of a step that completes. */
+  recordOf({ name, id, origin, source }: StepIdentity): RecordedIdentity {
+    const method = name.slice(0, name.indexOf('('));
+    // A step that changes a column cannot be repeated.
+    if (source === undefined || !REPEATABLE.includes(method)) return { id };
+    const placement = placementOf(this.#source, method, source);
+    if (origin === 'chosen') return placement === 'always' ? { id, isFixed: true } : { id };
+    if (origin === 'pinned' || placement === 'always' || placement === 'once') return { id };
+    // The calls of the other methods are distinct if the loop goes over tables or prefixes.
+    return placement === 'loop' && name === TRANSACTION ? { id, isRepeated: true } : { id, mayRepeat: true };
   }
 
   /** Whether a pending step may continue the progress that an earlier run has left. */
@@ -152,8 +166,9 @@ export class Replay {
     let last = first.number;
     while (this.#recorded[last]?.name === first.name) last++;
     const id = first.id ?? `#step${first.number}-${last}`;
+    const verb = first.mayRepeat ? 'possibly shares' : 'shares';
     return new StepMismatch(
-      `step ${first.number}, ${first.name}, shares its callback with other steps, as in a loop, so it is not certain ` +
+      `step ${first.number}, ${first.name}, ${verb} its callback with other steps, as in a loop, so it is not certain ` +
         `which of them have run. If every run makes the same calls in the same order, pass { id: '${id}' } to them. ` +
         `Otherwise call m.abandon('${id}') before the loop, and do the remaining work with updateRows(), ` +
         'updateEntries() or steps that each have their own { id }',
@@ -169,8 +184,8 @@ function hasId({ id, number }: RecordedStep, wanted: string): boolean {
 }
 
 /** A loop that gives each transaction its own id may leave out those whose work is done. */
-function isOptional({ name, id }: RecordedStep): boolean {
-  return name === TRANSACTION && id?.startsWith('#') === false;
+function isOptional({ name, id, isFixed }: RecordedStep): boolean {
+  return name === TRANSACTION && id?.startsWith('#') === false && isFixed !== true;
 }
 
 /** Version 0.5.0 recorded only names, which say nothing about the transactions of a loop that has ids by now. */
