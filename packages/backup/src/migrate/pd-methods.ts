@@ -1,4 +1,4 @@
-/** Finds the methods that the cluster's PD lacks. A migration replaces the stores, so the cluster keeps this PD. */
+/** Finds the methods that the cluster's PD lacks. The new stores work with this PD until it is replaced too. */
 
 import { must, utf8 } from '@tessera/base';
 import { contextOf } from '@tessera/client/extension';
@@ -36,7 +36,7 @@ export async function describeMissingPdMethods({ client }: BulkCluster): Promise
     [
       "Tessera's own services",
       leader.unary(UserList.Get, request, CALL),
-      'users, backup schedules, the console and gc.enable are not available',
+      'users, backup schedules, the console and gc.enable are not available until "migrate pd" has replaced PD',
     ],
   ];
   const results = await Promise.allSettled(probes.map(([, response]) => response));

@@ -1,5 +1,6 @@
 /** Checks, without changing anything, whether a cluster can be migrated safely. */
 import { describeError, formatSize, parseDurationMs, parseSize, prefixEnd, utf8 } from '@tessera/base';
+import { PD_KEYS } from '@tessera/codec';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import type { BulkCluster } from '../common/bulk-cluster.ts';
 import { runConcurrently } from '../common/run-concurrently.ts';
@@ -54,8 +55,8 @@ export interface PreflightOptions {
 
 /** The oldest TiKV whose source code was compared with Tessera's raftstore, as major * 100 + minor. */
 const TIKV_VERSION_MIN = 601;
-/** The TiKV version that the interoperability suite has been run with. */
-const TIKV_VERSION_TESTED = '9.0.0-beta.2';
+/** The TiKV versions that the interoperability suite has been run with. */
+const TIKV_VERSIONS_TESTED = ['8.5.6', '9.0.0-beta.2'];
 /** TiKV does not announce its raft timing, so Tessera stores assume its defaults (`remote-stores.ts` in raftstore). */
 const TIKV_LEASE_MS_MAX = 9000;
 const TIKV_ELECTION_MS_MIN = 10_000;
@@ -63,7 +64,8 @@ const TIKV_ELECTION_MS_MIN = 10_000;
  * Stores do not report their Tessera release. This key was added in 0.3.0, the first that can share regions with TiKV.
  */
 const KEY_OF_FIRST_SAFE_RELEASE = 'gc.ratio-threshold';
-const TIDB_TOPOLOGY = utf8('/topology/tidb/');
+/** The keys that show a client of the stores' change feeds. */
+const FEED_PREFIXES = { TiCDC: '/tidb/cdc/', 'a log backup': PD_KEYS.logBackupTasks };
 const NO_KEY = new Uint8Array(0);
 
 const error = (check: Check, message: string): Finding => ({ check, severity: 'error', message });
@@ -97,7 +99,7 @@ export async function preflight(cluster: BulkCluster, admin: PdAdmin, options: P
     ),
     ...(options.needsTargets ? checkTargets(stores, pd, rules, options.to) : []),
     ...(await checkRegions(cluster, stores, options.to)),
-    ...(options.to === 'tessera' ? await checkTidb(cluster) : []),
+    ...(await checkFeeds(cluster)),
   );
   const ignored: readonly Check[] = options.ignore;
   return findings.map((finding) => (ignored.includes(finding.check) ? { ...finding, severity: 'warning' } : finding));
@@ -123,13 +125,13 @@ function checkStore(store: StoreInfo): Finding[] {
 
 function checkVersions(stores: readonly StoreInfo[]): Finding[] {
   const versions = new Set(stores.filter(({ implementation }) => implementation === 'tikv').map((s) => s.version));
-  versions.delete(TIKV_VERSION_TESTED);
+  for (const tested of TIKV_VERSIONS_TESTED) versions.delete(tested);
   return [...versions].map((version) => {
     const [, major, minor] = /^v?(\d+)\.(\d+)\./.exec(version) ?? [];
     if (!(Number(major) * 100 + Number(minor) >= TIKV_VERSION_MIN)) {
       return error('version', `the cluster has TiKV stores of version "${version}": upgrade them to 6.1 or later`);
     }
-    const text = `migration has been tested with TiKV ${TIKV_VERSION_TESTED}, but not with ${version}`;
+    const text = `migration has been tested with TiKV ${TIKV_VERSIONS_TESTED.join(' and ')}, but not with ${version}`;
     return warning('version', `${text}: rehearse it on a copy of the cluster`);
   });
 }
@@ -292,10 +294,13 @@ async function checkRegions(
   return findings;
 }
 
-async function checkTidb(cluster: BulkCluster): Promise<Finding[]> {
-  const request = { key: TIDB_TOPOLOGY, rangeEnd: prefixEnd(TIDB_TOPOLOGY), limit: 1 };
-  const found = await cluster.client.pd.call(MetaStorage.Get, request);
-  if (found.kvs.length === 0) return [];
-  const untested = 'TLS, encryption, TiCDC, a log backup or failing servers';
-  return [error('tidb', `TiDB servers use this cluster, and a migration under TiDB is untested with ${untested}`)];
+async function checkFeeds(cluster: BulkCluster): Promise<Finding[]> {
+  const findings: Finding[] = [];
+  for (const [name, prefix] of Object.entries(FEED_PREFIXES)) {
+    const request = { key: utf8(prefix), rangeEnd: prefixEnd(utf8(prefix)), limit: 1 };
+    if ((await cluster.client.pd.call(MetaStorage.Get, request)).kvs.length === 0) continue;
+    const text = `the cluster has ${name}, which has been tested on Tessera stores, but not while they replace TiKV stores`;
+    findings.push(warning('tidb', `${text}: compare its output with the source afterward`));
+  }
+  return findings;
 }

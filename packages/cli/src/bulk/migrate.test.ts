@@ -9,6 +9,7 @@ import { encodeBytes } from '@tessera/codec';
 import { CF, type KvEngine, LsmEngine, WriteBatch } from '@tessera/engine';
 import { type Network, sleep } from '@tessera/env';
 import { createMemoryEnv, withTime } from '@tessera/env/memory';
+import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import type { StoreConfig } from '@tessera/store';
 import { InProcessCluster } from '../../../../tests/support/in-process-cluster.ts';
 
@@ -253,6 +254,12 @@ test('migrate check: reports settings that would corrupt, expose or stall data, 
       const findings = await cluster.command(options).check();
       return [...new Set(findings.filter(({ severity }) => severity === 'error').map(({ check }) => check))].sort();
     };
+    const ofTidb = async (key: string): Promise<string[]> => {
+      await cluster.client.pd.call(MetaStorage.Put, { key: utf8(key), value: utf8('') });
+      return (await cluster.command().check()).filter(({ check }) => check === 'tidb').map(({ severity }) => severity);
+    };
+    assert.deepEqual(await ofTidb('/topology/tidb/host:4000/info'), []);
+    assert.deepEqual(await ofTidb('/tidb/cdc/default/default/changefeed/info/copy'), ['warning']);
     assert.deepEqual(await errors(), ['store-config']);
     cluster.tesseraSettings = { 'security.cert-allowed-cn': ['prod-db'] };
     assert.deepEqual(await errors(), ['authentication', 'store-config']);
