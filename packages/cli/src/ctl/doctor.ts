@@ -2,11 +2,12 @@
 
 import { setTimeout } from 'node:timers/promises';
 import { TesseraError } from '@tessera/base';
-import { type ClusterEvent, type Overview, REGIONS_NOT_CHECKED } from '@tessera/dashboard/api';
+import { type ClusterEvent, type Overview, type Problem, REGIONS_NOT_CHECKED } from '@tessera/dashboard/api';
 import { Command } from 'commander';
 import { json, print, visible } from '../common/terminal.ts';
+import { isTikvPd, problemsUnderTikvPd } from './doctor-tikv-pd.ts';
 import { table } from './listing.ts';
-import { withPd } from './pd-api.ts';
+import { type PdApi, withPd } from './pd-api.ts';
 import { isJson } from './session.ts';
 
 const LEVELS = { bad: 'critical', warn: 'warning', info: 'info' } as const;
@@ -21,13 +22,10 @@ export function doctorCommand(): Command {
     .option('--ignore-warnings', 'exit with code 1 only for critical problems')
     .action(({ ignoreWarnings }: { readonly ignoreWarnings?: boolean }, command: Command) =>
       withPd(command, async (api, options) => {
-        const { problems, stores } = await completeOverview(() => api.get<Overview>('/dashboard/api/overview'));
-        // The console merely notes that a new cluster has no store yet, but such a cluster must not pass a check.
-        const found = problems.map(({ level, what, todo }) => ({
-          level: LEVELS[stores.length === 0 ? 'bad' : level],
-          problem: what,
-          remedy: todo,
-        }));
+        const problems = (await isTikvPd(api))
+          ? await problemsUnderTikvPd(api, Date.now())
+          : await problemsOfConsole(api);
+        const found = problems.map(({ level, what, todo }) => ({ level: LEVELS[level], problem: what, remedy: todo }));
         if (isJson(options)) print(json({ problems: found }));
         else if (found.length === 0) print('no problems found');
         else
@@ -42,10 +40,12 @@ export function doctorCommand(): Command {
 }
 
 /** In a large cluster, PD responds before it has checked all regions. A verdict without them would be wrong. */
-async function completeOverview(get: () => Promise<Overview>): Promise<Overview> {
+async function problemsOfConsole(api: PdApi): Promise<readonly Problem[]> {
   for (let attempt = 0; attempt < SURVEY_ATTEMPTS; attempt++) {
-    const overview = await get();
-    if (!overview.problems.some(({ what }) => what === REGIONS_NOT_CHECKED)) return overview;
+    const { problems, stores } = await api.get<Overview>('/dashboard/api/overview');
+    // The console merely notes that a new cluster has no store yet, but such a cluster must not pass a check.
+    if (stores.length === 0) return problems.map((problem) => ({ ...problem, level: 'bad' }));
+    if (!problems.some(({ what }) => what === REGIONS_NOT_CHECKED)) return problems;
     await setTimeout(SURVEY_POLL_MS);
   }
   throw new TesseraError('CLI:Unhealthy', 'PD has not finished checking the regions after a minute: try again');
