@@ -54,6 +54,7 @@ const FOLDER_LAYERS: Readonly<Record<string, readonly string[]>> = {
     'recovery',
     'replication',
     'resource',
+    'takeover',
 
     'metrics',
     'members',

@@ -47,6 +47,13 @@ export const PD_KEYS = {
   /** The state of `tessera migrate`, and a key that it reads but never writes (`backup/src/migrate`). */
   migration: '/tessera/migration',
   migrationProbe: '/tessera/migration-probe',
+  /** The record of a committed move of PD, in TiKV's PD and then in Tessera's (`pd/src/takeover`). */
+  pdMove: '/tessera/pd-move',
+  pdTakenOver: '/tessera/pd-taken-over',
+  /** The cluster ID of the etcd that PD has replaced. TiCDC names its GC safe point after it. */
+  etcdClusterId: '/tessera/pd-etcd-cluster-id',
+  /** Present in a PD that has handed its cluster to TiKV's PD. Its state never changes again. */
+  pdRetired: '/tessera/pd-retired',
 } as const;
 
 /** These prefixes contain all of Tessera's own keys. A backup does not carry them to another cluster. */

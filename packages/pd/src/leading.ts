@@ -136,6 +136,11 @@ export async function startLeading(parts: MemberParts, term: number, scope: Scop
   } else await management.get();
   // There is no need to wait for this write, because the log orders later writes after it.
   storage.writeThen([{ key: pd.keys.leader, value: pdpb.Member.encode(group.self) }], () => undefined);
+  const stopIfRetired = (): void => {
+    if (storage.log.state.isRetired) pd.tso.stop();
+  };
+  stopIfRetired();
+  storage.log.onApplied(stopIfRetired);
   if (!group.log.isOnlyVoter) pd.tso.prepare();
   scope.atEnd(() => {
     pd.tso.stop();

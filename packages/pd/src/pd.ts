@@ -27,7 +27,7 @@ import { duplicateError } from './members/rejections.ts';
 import { openReplica } from './members/replica.ts';
 import { Metrics } from './metrics/metrics.ts';
 import type { Pd, PdOptions } from './pd-api.ts';
-import { openClientPort } from './port/client-port.ts';
+import { type ClientPort, type ClientPortOptions, openClientPort } from './port/client-port.ts';
 import { StateFile } from './replication/state-file.ts';
 import { NOT_FOUND, registerRegionLookups } from './services/region-lookup.ts';
 import { registerMemberServices } from './services/register.ts';
@@ -85,7 +85,21 @@ async function openPd(
   const encryptedDisk = await openEncryptedFiles(env, config, directory, components);
   const notices = new MemberNotices(config, trust.tls);
   const markers = options.marksSnapshots === true ? new SnapshotMarkers(encryptedDisk, env.disk, directory) : undefined;
+  let leadership: Leadership | undefined;
+  const portOptions: ClientPortOptions = {
+    env,
+    config,
+    ...trust,
+    log,
+    route: (path) => (leadership === undefined ? STARTING : leadership.route(path)),
+    http: (request) => leadership?.http(request) ?? { status: 503, body: 'starting' },
+  };
+  let takenPort: ClientPort | undefined;
+  components.defer(() => takenPort?.close());
   const replica = await openReplica({
+    listenForClients: async () => {
+      takenPort ??= await openClientPort({ ...portOptions, holds: true });
+    },
     notices,
     ...trust,
     journalDisk: markers ?? encryptedDisk,
@@ -115,15 +129,7 @@ async function openPd(
 
   const profiles = await takeProfiles(env, config, directory, components, lifetime);
 
-  let leadership: Leadership | undefined;
-  const port = await openClientPort({
-    env,
-    config,
-    ...trust,
-    log,
-    route: (path) => (leadership === undefined ? STARTING : leadership.route(path)),
-    http: (request) => leadership?.http(request) ?? { status: 503, body: 'starting' },
-  });
+  const port = takenPort ?? (await openClientPort(portOptions));
   components.defer(() => port.close());
   components.defer(() => port.server.drain(DRAIN_MS));
   const group = new Group(durable, withClientUrls(replica.self, config, port.url), replica.peerUrl);
@@ -185,6 +191,13 @@ async function openPd(
   const stateFile = new StateFile({ disk: env.disk, log, directory, kv: durable.state.kv, key });
   lifetime.every(STATE_FILE_MS, () => void stateFile.refresh());
   lifetime.atEnd(() => rpc.endStreams(Status.UNAVAILABLE, 'server is stopping'));
+  if (takenPort !== undefined) {
+    // Clients replace their list of endpoints with the first member list that they receive.
+    const isListed = leadership.until(() => group.members.every(({ clientUrls }) => clientUrls.length > 0));
+    await endsWithin(env.clock, 2 * INTRODUCTION_MS, isListed);
+    port.release();
+  }
+  replica.successor?.serving();
   log.info?.('PD is ready', { clientUrl: port.url, clusterId: clusterId.toString(), directory });
   const all = components.move();
   const stopped = lifetime.stopping.then(async (error) => {

@@ -15,6 +15,7 @@ import { parseWord } from '../common/options.ts';
 import { json, print, terminal, visible } from '../common/terminal.ts';
 import { table } from '../ctl/listing.ts';
 import { type DatabaseOptions, withDatabase } from './database.ts';
+import { migratePdCommand } from './migrate-pd.ts';
 
 /** Progress is printed as lines, because a migration runs for hours and its output usually goes to a log. */
 const PROGRESS_EVERY_MS = 10_000;
@@ -41,7 +42,7 @@ export function migrateCommand(): Command {
     ).argParser((text, earlier: string[] = []) => [...earlier, ...text.split(',').map(parseWord(IGNORABLE_CHECKS))]);
   const asJson = (): Option => new Option('--json', 'print the result as JSON');
   const command = new Command('migrate').description(
-    'move a running cluster from TiKV stores to Tessera stores, or back, while clients keep reading and writing',
+    'move the stores and the PD of a running cluster from TiKV to Tessera, or back, while clients keep reading and writing',
   );
   const add = (name: string, description: string, options: readonly Option[], action: Action): void => {
     const subcommand = command.command(name).description(description);
@@ -76,7 +77,7 @@ export function migrateCommand(): Command {
   add('abort', "stop the migration and restore PD's settings; the cluster keeps its stores", [], (migration) =>
     migration.abort(),
   );
-  return command;
+  return command.addCommand(migratePdCommand());
 }
 
 function withMigration(flags: Flags, action: Action, drains: boolean): Promise<void> {

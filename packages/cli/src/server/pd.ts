@@ -20,6 +20,7 @@ interface PdFlags {
   readonly forceNewCluster?: boolean;
   readonly rebuildFrom?: string;
   readonly rebuildKeyspaces?: string;
+  readonly takeOver?: string;
   readonly logLevel?: string;
   readonly logFile?: string;
   readonly cacert?: string;
@@ -54,6 +55,7 @@ export function pdCommand(): Command {
       'rebuild a PD that is lost entirely from these running stores, given as host:port',
     )
     .option('--rebuild-keyspaces <keyspaces>', 'comma-separated name=id list of the keyspaces, for --rebuild-from')
+    .option('--take-over <urls>', 'stand by to replace TiKV\'s PD at these client URLs; see "tessera migrate pd"')
     .option('-L, --log-level <level>', 'log level: debug, info, warn or error')
     .option('--log-file <file>', 'write logs to this file instead of stderr')
     .option('--cacert <file>', 'CA certificate (PEM); the server then accepts only TLS connections')
@@ -78,6 +80,7 @@ function pdConfig(flags: PdFlags): PdConfig {
     'force-new-cluster': flags.forceNewCluster,
     'rebuild-from': flags.rebuildFrom,
     'rebuild-keyspaces': flags.rebuildKeyspaces,
+    'take-over': flags.takeOver,
     'log.level': flags.logLevel,
     'log.file.filename': flags.logFile,
     'security.cacert-path': flags.cacert,

@@ -148,6 +148,7 @@ export function checkPdConfig(config: PdConfig): PdConfig {
     throw new ConfigError('join and initial-cluster are mutually exclusive: set only one of them');
   for (const url of splitUrls(config.join)) checkUrl('join', /^https?:/.test(url) ? url : `http://${url}`);
   checkRebuild(config, members.length);
+  checkTakeOver(config);
   const keyProblem = masterKeyProblem(config);
   if (keyProblem !== undefined) throw new ConfigError(keyProblem);
   const security = ['security.cacert-path', 'security.cert-path', 'security.key-path'] as const;
@@ -344,6 +345,14 @@ export function samplePdConfig(): string {
     .replace(/^(max-replicas|leader-schedule-limit) =/gm, '# $&')
     .replace(/^(\[gc\]\n(?:#.*\n)*enable = )false/m, '$1true')
     .replace('cert-allowed-match = "substring"', 'cert-allowed-match = "exact"');
+}
+
+function checkTakeOver(config: PdConfig): void {
+  if (config['take-over'] === '') return;
+  const urls = splitUrls(config['take-over']);
+  for (const url of urls.length === 0 ? [config['take-over']] : urls) checkUrl('take-over', url);
+  if (config.join !== '' || config['rebuild-from'] !== '' || config['initial-cluster-state'] === 'existing')
+    throw new ConfigError('take-over excludes join, rebuild-from and initial-cluster-state = "existing"');
 }
 
 function checkRebuild(config: PdConfig, members: number): void {

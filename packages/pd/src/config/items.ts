@@ -64,6 +64,10 @@ export const ITEMS = {
   'rebuild-keyspaces': text('', {
     about: 'Comma-separated name=id list of the keyspaces of API V2, for use with rebuild-from.',
   }),
+  'take-over': text('', {
+    about:
+      "Comma-separated client URLs of TiKV's PD, which a new member stands by to replace. See `tessera migrate pd`.",
+  }),
   'enable-grpc-gateway': flag(true, INERT),
   lease: integer(5, { min: 1, ...INERT }),
   'log-file': text('', INERT),

@@ -2,6 +2,7 @@
 
 import type { ServerTls } from '@tessera/access/tls';
 import { ignoreFault, type Logger, must, TesseraError } from '@tessera/base';
+import { PD_KEYS } from '@tessera/codec';
 import { type Env, SpacePlaceholder } from '@tessera/env';
 import type * as pdpb from '@tessera/proto/pdpb';
 import { Peer } from '@tessera/proto/pdpeer';
@@ -16,6 +17,7 @@ import type { LogStart } from '../state/log-start.ts';
 import { DISK_CHECK_MS } from '../state/member-disks.ts';
 import { idOf, raftIdOf } from '../state/members.ts';
 import { ReplicatedLog } from '../state/replicated-log.ts';
+import type { Successor } from '../takeover/successor.ts';
 import type { Users } from '../users/users.ts';
 import { checkClusterOptions, checkJoinedCluster, foundingOf } from './founding.ts';
 import { JournalRepair } from './journal-repair.ts';
@@ -47,6 +49,8 @@ export interface ReplicaOptions {
   readonly components: AsyncDisposableStack;
   readonly signal: AbortSignal | undefined;
   readonly isEmbedded: boolean;
+  /** Opens the client port early, for a member that takes it over from TiKV's PD. */
+  readonly listenForClients: () => Promise<unknown>;
 }
 
 export interface Replica {
@@ -55,6 +59,8 @@ export interface Replica {
   readonly self: pdpb.MemberInit;
   /** Undefined if the peer port is not open. */
   readonly peerUrl: string | undefined;
+  /** Defined if the cluster has replaced TiKV's PD. */
+  readonly successor: Successor | undefined;
   /** Resolves with the reason if this member must exit: it has lost data, was removed, or duplicates another member. */
   readonly rejected: Promise<Error>;
   reject(error: Error): void;
@@ -66,7 +72,7 @@ const REMOVAL_CHECK_MS = 2000;
 export async function openReplica(options: ReplicaOptions): Promise<Replica> {
   const { env, config, directory, tls, users, log, channels, metrics, lifetime, components, signal } = options;
   const isAlone = config.join === '' && splitUrls(config['initial-cluster']).length <= 1;
-  const port = await openPeerPort(env, config, { tls, isOptional: isAlone, users });
+  const port = await openPeerPort(env, config, { tls, isOptional: isAlone && config['take-over'] === '', users });
   components.defer(() => port.close());
   const advertised = splitUrls(config['advertise-peer-urls']);
   const peerUrls = advertised.length > 0 ? advertised : [port.url ?? config['peer-urls']];
@@ -102,7 +108,19 @@ export async function openReplica(options: ReplicaOptions): Promise<Replica> {
   const { tasks, clock, random } = env;
   const joinOptions = { config, channels, clock, log, peerUrls, signal };
   components.defer(() => marks?.close());
-  const founding = foundingOf(joinOptions, about);
+  let successor: Successor | undefined;
+  const succeed = async (): Promise<Successor> => {
+    const parts = { env, config, log, signal, server: port.server, listen: options.listenForClients };
+    const connect = (url: string) => channels.to(url, true);
+    successor ??= new (await import('../takeover/successor.ts')).Successor({
+      ...parts,
+      connect,
+      peerUrl: peerUrls[0] ?? '',
+    });
+    return successor;
+  };
+  const takeOver = config['take-over'] === '' ? undefined : async () => await (await succeed()).copy();
+  const founding = { ...foundingOf(joinOptions, about), takeOver };
   const { journalDisk: disk } = options;
   const repair = new JournalRepair({ disk, log, directory, name: config.name, configuredId: founding.memberId });
   components.defer(() => repair.close());
@@ -128,6 +146,9 @@ export async function openReplica(options: ReplicaOptions): Promise<Replica> {
       founding,
       snapshotAfterBytes: options.isEmbedded ? EMBEDDED_JOURNAL_BYTES : undefined,
       verify: async (start) => {
+        // A member that is recovering from a damaged journal has taken its turn before.
+        const isSuccessor = takeOver !== undefined || start.state.kv.get(PD_KEYS.pdTakenOver) !== undefined;
+        if (isSuccessor && loss === undefined) await (await succeed()).awaitTurn(start);
         marks = await openMarks(options, start, identityOf(start.memberId), loss !== undefined);
       },
       transport,
@@ -194,6 +215,7 @@ export async function openReplica(options: ReplicaOptions): Promise<Replica> {
     durable,
     self: { ...about, memberId: durable.memberId },
     peerUrl: port.url,
+    successor,
     rejected: rejection.promise,
     reject: (error) => restartGuard.reject(error),
   };

@@ -6,7 +6,7 @@ import { fromUtf8, type Logger } from '@tessera/base';
 import type { Keys } from '../state/keys.ts';
 import type { PdStorage } from '../state/pd-storage.ts';
 import { type SchedulerConfig, SchedulerError } from './schedulers/scheduler.ts';
-import { DEFAULT_SCHEDULERS, type SchedulerRecord, type Schedulers } from './schedulers/schedulers.ts';
+import { completeConfig, DEFAULT_SCHEDULERS, type SchedulerRecord, type Schedulers } from './schedulers/schedulers.ts';
 
 type Saved = Partial<SchedulerRecord> & { readonly removed?: boolean };
 
@@ -87,7 +87,7 @@ export class SchedulerStore {
       const record = this.#schedulers.record(name);
       const config = change(record?.config);
       if (config === undefined) await this.#remove(name);
-      else await this.#save(name, { pausedUntilWallMs: 0, ...record, config: this.#schedulers.validate(name, config) });
+      else await this.#save(name, { pausedUntilWallMs: 0, ...record, config: completeConfig(name, config) });
     });
   }
 

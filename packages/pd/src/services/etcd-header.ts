@@ -1,17 +1,19 @@
 /**
  * Helpers shared by the etcd services: response headers, proposals, and the conversion of rejections to gRPC errors.
  */
+import { PD_KEYS } from '@tessera/codec';
 import { GrpcError, type ServerCall } from '@tessera/grpc';
 import type * as etcd from '@tessera/proto/etcdserverpb';
 import type { LeaderContext, MemberContext } from '../context.ts';
 import type { Command } from '../state/commands.ts';
 import type { ApplyResult } from '../state/pd-state.ts';
 import { REFUSALS, type Refusal } from '../state/refusal.ts';
+import { readU64 } from '../state/stored-values.ts';
 
 export function etcdHeader(pd: MemberContext, revision?: number): etcd.ResponseHeaderInit {
   const { log } = pd.group;
   return {
-    clusterId: pd.clusterId,
+    clusterId: readU64(log.state.kv.get(PD_KEYS.etcdClusterId)?.value) ?? pd.clusterId,
     memberId: pd.memberId,
     revision: revision ?? log.state.kv.revision,
     raftTerm: log.term,

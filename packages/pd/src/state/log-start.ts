@@ -7,6 +7,7 @@
  * - The state in a directory of release 0.1.0 becomes the initial snapshot of a single-member cluster.
  * - With `forceNewCluster`, the same happens to the state of a member whose cluster has lost its quorum.
  * - With `rebuild`, the initial snapshot has the state that the stores report.
+ * - With `takeOver`, every member creates the same initial snapshot from the state of TiKV's PD.
  */
 import { EMPTY_BYTES, TesseraError } from '@tessera/base';
 import { PD_KEYS } from '@tessera/codec';
@@ -35,6 +36,8 @@ export interface Founding {
   readonly reservedUntilMs?: () => number;
   /** Returns the keys and values with which a new member continues a cluster that has lost its PD. */
   readonly rebuild?: (() => Promise<ReadonlyMap<string, Uint8Array>>) | undefined;
+  /** Resolves with the state of TiKV's PD once that PD is fenced. */
+  readonly takeOver?: (() => Promise<PdState>) | undefined;
   /** Obtains this member's ID from an existing cluster. */
   readonly join?: () => Promise<bigint>;
 }
@@ -74,7 +77,7 @@ export const FIRST_INDEX = 1;
 async function found(journal: Journal, founding: Founding): Promise<LogStart> {
   const { members, join } = founding;
   const memberId = join === undefined ? founding.memberId : await join();
-  const state = new PdState();
+  const state = (await founding.takeOver?.()) ?? new PdState();
   if (members.length === 0) {
     const hardState = firstHardState(0);
     await begin(journal, memberId, hardState);

@@ -6,6 +6,7 @@
  * members.
  */
 import { fromLatin1, latin1, TesseraError } from '@tessera/base';
+import { PD_KEYS } from '@tessera/codec';
 import { Reader, Writer } from '@tessera/proto';
 import type * as etcd from '@tessera/proto/etcdserverpb';
 import * as metapb from '@tessera/proto/metapb';
@@ -38,7 +39,13 @@ export class PdState {
     return this.#run(decodeCommand(bytes));
   }
 
+  /** Whether another PD has taken this state over. No timestamp window or ID can be reserved from then on. */
+  get isRetired(): boolean {
+    return this.kv.get(PD_KEYS.pdRetired) !== undefined;
+  }
+
   #run(command: Command): ApplyResult {
+    if (command.kind !== 'put-member' && this.isRetired) return REFUSALS.retired;
     switch (command.kind) {
       case 'txn': {
         const response = applyTxn(this, command.request as etcd.TxnRequest);

@@ -27,6 +27,7 @@ export const REFUSALS = {
   leaseNotFound: refusal(Status.NOT_FOUND, 'requested lease not found'),
   leaseExists: refusal(Status.FAILED_PRECONDITION, 'lease already exists'),
   leaseTtlTooLarge: refusal(Status.OUT_OF_RANGE, 'too large lease TTL'),
+  retired: refusal(Status.FAILED_PRECONDITION, "this PD has handed the cluster to TiKV's PD"),
   stopped: refusal(Status.UNAVAILABLE, 'server stopped'),
   notLeader: refusal(Status.UNAVAILABLE, 'not leader'),
   noLeader: refusal(Status.UNAVAILABLE, 'no leader'),

@@ -616,6 +616,231 @@ export class NoticesResponse {
   }
 }
 
+export const TakeoverPhase = {
+  STANDBY: 0,
+  COPYING: 1,
+  COPIED: 2,
+  LISTENING: 3,
+  SERVING: 4,
+} as const;
+/** Unknown values are kept. */
+export type TakeoverPhase = number;
+
+export interface TakeoverRequestInit {
+}
+
+export class TakeoverRequest {
+  static readonly typeName = 'pdpeer.TakeoverRequest';
+
+  static merge(m: TakeoverRequest, r: Reader): TakeoverRequest {
+    while (r.position < r.limit) {
+      const tag = r.tag();
+      r.skip(tag);
+    }
+    return m;
+  }
+
+  static write(_m: TakeoverRequestInit, _w: Writer): void {
+  }
+
+  static shapeOf(): FieldShape { return undefined; }
+
+  static read(r: Reader): TakeoverRequest {
+    return TakeoverRequest.merge(new TakeoverRequest(), r);
+  }
+
+  static decode(bytes: Uint8Array): TakeoverRequest {
+    return TakeoverRequest.merge(new TakeoverRequest(), new Reader(bytes));
+  }
+
+  static encode(m: TakeoverRequestInit): Uint8Array {
+    return encodeWith(TakeoverRequest.write, m);
+  }
+}
+
+export interface TakeoverStatusInit {
+  readonly name?: string | undefined;
+  readonly phase?: TakeoverPhase | undefined;
+  readonly clientUrls?: readonly string[] | undefined;
+  readonly peerUrls?: readonly string[] | undefined;
+  readonly release?: string | undefined;
+  readonly checksum?: number | undefined;
+  readonly problem?: string | undefined;
+}
+
+export class TakeoverStatus {
+  static readonly typeName = 'pdpeer.TakeoverStatus';
+  declare name: string;
+  declare phase: TakeoverPhase;
+  declare clientUrls: readonly string[];
+  declare peerUrls: readonly string[];
+  declare release: string;
+  declare checksum: number;
+  declare problem: string;
+
+  constructor() {
+    this.name = '';
+    this.phase = 0;
+    this.clientUrls = EMPTY_LIST;
+    this.peerUrls = EMPTY_LIST;
+    this.release = '';
+    this.checksum = 0;
+    this.problem = '';
+  }
+
+  static merge(m: TakeoverStatus, r: Reader): TakeoverStatus {
+    while (r.position < r.limit) {
+      const tag = r.tag();
+      switch (tag >>> 3) {
+        case 1: { if (tag !== 10) break; m.name = r.string(); continue; }
+        case 2: { if (tag !== 16) break; m.phase = r.int32(); continue; }
+        case 3: { if (tag !== 26) break; if (m.clientUrls === EMPTY_LIST) m.clientUrls = []; (m.clientUrls as string[]).push(r.string()); continue; }
+        case 4: { if (tag !== 34) break; if (m.peerUrls === EMPTY_LIST) m.peerUrls = []; (m.peerUrls as string[]).push(r.string()); continue; }
+        case 5: { if (tag !== 42) break; m.release = r.string(); continue; }
+        case 6: { if (tag !== 48) break; m.checksum = r.uint32(); continue; }
+        case 7: { if (tag !== 58) break; m.problem = r.string(); continue; }
+      }
+      r.skip(tag);
+    }
+    return m;
+  }
+
+  static write(m: TakeoverStatusInit, w: Writer): void {
+    { const v = m.name; if (v !== undefined && v !== '') { w.tag(10); w.string(v); } }
+    { const v = m.phase; if (v !== undefined && v !== 0) { w.tag(16); w.signed(v); } }
+    { const v = m.clientUrls; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(26); w.string(v[i] as string); } } }
+    { const v = m.peerUrls; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(34); w.string(v[i] as string); } } }
+    { const v = m.release; if (v !== undefined && v !== '') { w.tag(42); w.string(v); } }
+    { const v = m.checksum; if (v !== undefined && v !== 0) { w.tag(48); w.unsigned(v); } }
+    { const v = m.problem; if (v !== undefined && v !== '') { w.tag(58); w.string(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 3: return 'list';
+      case 4: return 'list';
+      default: return undefined;
+    }
+  }
+
+  static read(r: Reader): TakeoverStatus {
+    return TakeoverStatus.merge(new TakeoverStatus(), r);
+  }
+
+  static decode(bytes: Uint8Array): TakeoverStatus {
+    return TakeoverStatus.merge(new TakeoverStatus(), new Reader(bytes));
+  }
+
+  static encode(m: TakeoverStatusInit): Uint8Array {
+    return encodeWith(TakeoverStatus.write, m);
+  }
+}
+
+export interface TakeoverFindingInit {
+  readonly check?: string | undefined;
+  readonly isError?: boolean | undefined;
+  readonly message?: string | undefined;
+}
+
+export class TakeoverFinding {
+  static readonly typeName = 'pdpeer.TakeoverFinding';
+  declare check: string;
+  declare isError: boolean;
+  declare message: string;
+
+  constructor() {
+    this.check = '';
+    this.isError = false;
+    this.message = '';
+  }
+
+  static merge(m: TakeoverFinding, r: Reader): TakeoverFinding {
+    while (r.position < r.limit) {
+      const tag = r.tag();
+      switch (tag >>> 3) {
+        case 1: { if (tag !== 10) break; m.check = r.string(); continue; }
+        case 2: { if (tag !== 16) break; m.isError = r.bool(); continue; }
+        case 3: { if (tag !== 26) break; m.message = r.string(); continue; }
+      }
+      r.skip(tag);
+    }
+    return m;
+  }
+
+  static write(m: TakeoverFindingInit, w: Writer): void {
+    { const v = m.check; if (v !== undefined && v !== '') { w.tag(10); w.string(v); } }
+    { const v = m.isError; if (v !== undefined && v) { w.tag(16); w.bool(v); } }
+    { const v = m.message; if (v !== undefined && v !== '') { w.tag(26); w.string(v); } }
+  }
+
+  static shapeOf(): FieldShape { return undefined; }
+
+  static read(r: Reader): TakeoverFinding {
+    return TakeoverFinding.merge(new TakeoverFinding(), r);
+  }
+
+  static decode(bytes: Uint8Array): TakeoverFinding {
+    return TakeoverFinding.merge(new TakeoverFinding(), new Reader(bytes));
+  }
+
+  static encode(m: TakeoverFindingInit): Uint8Array {
+    return encodeWith(TakeoverFinding.write, m);
+  }
+}
+
+export interface TakeoverRehearsalInit {
+  readonly findings?: readonly TakeoverFindingInit[] | undefined;
+  readonly predecessors?: readonly pdpb.MemberInit[] | undefined;
+}
+
+export class TakeoverRehearsal {
+  static readonly typeName = 'pdpeer.TakeoverRehearsal';
+  declare findings: readonly TakeoverFinding[];
+  declare predecessors: readonly pdpb.Member[];
+
+  constructor() {
+    this.findings = EMPTY_LIST;
+    this.predecessors = EMPTY_LIST;
+  }
+
+  static merge(m: TakeoverRehearsal, r: Reader): TakeoverRehearsal {
+    while (r.position < r.limit) {
+      const tag = r.tag();
+      switch (tag >>> 3) {
+        case 1: { if (tag !== 10) break; const outer = r.enter(); if (m.findings === EMPTY_LIST) m.findings = []; (m.findings as TakeoverFinding[]).push(TakeoverFinding.merge(new TakeoverFinding(), r)); r.leave(outer); continue; }
+        case 2: { if (tag !== 18) break; const outer = r.enter(); if (m.predecessors === EMPTY_LIST) m.predecessors = []; (m.predecessors as pdpb.Member[]).push(pdpb.Member.merge(new pdpb.Member(), r)); r.leave(outer); continue; }
+      }
+      r.skip(tag);
+    }
+    return m;
+  }
+
+  static write(m: TakeoverRehearsalInit, w: Writer): void {
+    { const v = m.findings; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); TakeoverFinding.write(v[i] as TakeoverFindingInit, w); w.end(at); } } }
+    { const v = m.predecessors; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); pdpb.Member.write(v[i] as pdpb.MemberInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return TakeoverFinding;
+      case 2: return pdpb.Member;
+      default: return undefined;
+    }
+  }
+
+  static read(r: Reader): TakeoverRehearsal {
+    return TakeoverRehearsal.merge(new TakeoverRehearsal(), r);
+  }
+
+  static decode(bytes: Uint8Array): TakeoverRehearsal {
+    return TakeoverRehearsal.merge(new TakeoverRehearsal(), new Reader(bytes));
+  }
+
+  static encode(m: TakeoverRehearsalInit): Uint8Array {
+    return encodeWith(TakeoverRehearsal.write, m);
+  }
+}
+
 export const Peer = {
   Raft: {
     path: '/pdpeer.Peer/Raft',
@@ -644,5 +869,29 @@ export const Peer = {
     serverStreaming: false,
     request: NoticesRequest,
     response: NoticesResponse,
+  },
+} as const satisfies Service;
+
+export const Takeover = {
+  Status: {
+    path: '/pdpeer.Takeover/Status',
+    clientStreaming: false,
+    serverStreaming: false,
+    request: TakeoverRequest,
+    response: TakeoverStatus,
+  },
+  Rehearse: {
+    path: '/pdpeer.Takeover/Rehearse',
+    clientStreaming: false,
+    serverStreaming: false,
+    request: TakeoverRequest,
+    response: TakeoverRehearsal,
+  },
+  Commit: {
+    path: '/pdpeer.Takeover/Commit',
+    clientStreaming: false,
+    serverStreaming: false,
+    request: TakeoverRequest,
+    response: TakeoverStatus,
   },
 } as const satisfies Service;

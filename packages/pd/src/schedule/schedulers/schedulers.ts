@@ -127,13 +127,6 @@ export class Schedulers {
     });
   }
 
-  /** Returns the complete config that {@link put} would produce, without applying it. Throws like {@link put}. */
-  validate(name: string, config: SchedulerConfig): SchedulerConfig {
-    const scheduler = make(name);
-    scheduler.configure?.(config);
-    return scheduler.config;
-  }
-
   remove(name: string): boolean {
     return this.#entries.delete(name);
   }
@@ -265,6 +258,13 @@ const NO_STORES: ReadonlySet<number> = new Set();
 /** Returns the type of a scheduler. Scatter-range schedulers are named after their range. */
 function typeOf(name: string): string {
   return name.startsWith(SCATTER_RANGE_PREFIX) ? SCATTER_RANGE : name;
+}
+
+/** Returns `config` with the defaults of the scheduler. Throws like {@link Schedulers.put}. */
+export function completeConfig(name: string, config: SchedulerConfig): SchedulerConfig {
+  const scheduler = make(name);
+  scheduler.configure?.(config);
+  return scheduler.config;
 }
 
 function make(name: string): Scheduler {

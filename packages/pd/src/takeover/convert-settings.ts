@@ -1,0 +1,166 @@
+/**
+ * Converts PD's online settings. TiKV's PD stores all of them in one JSON document, together with the store limits, the
+ * label properties and the list of schedulers. Tessera's PD stores only the changed settings there.
+ */
+import { describeError, fromUtf8 } from '@tessera/base';
+import { CONFIG, checkPdConfig, configJson, defaultPdConfig, readValues } from '../config/config.ts';
+import { CONFIG_KEYS } from '../config/items.ts';
+import { HOT_REGION } from '../schedule/schedulers/hot-region.ts';
+import { BALANCE_RANGE, SCATTER_RANGE, SCATTER_RANGE_PREFIX } from '../schedule/schedulers/range-balance.ts';
+import type { SchedulerConfig } from '../schedule/schedulers/scheduler.ts';
+import { completeConfig, DEFAULT_SCHEDULERS } from '../schedule/schedulers/schedulers.ts';
+import type { Keys } from '../state/keys.ts';
+import type { PdState } from '../state/pd-state.ts';
+import { blocker, type Finding, leftBehind } from './common.ts';
+import { liveKeys } from './etcd-copy.ts';
+
+type Json = Readonly<Record<string, unknown>>;
+type Written = [key: string, value: string];
+
+/** The sections that TiKV's PD persists. The others are in the document too, but with empty values. */
+const SECTIONS = ['schedule', 'replication', 'pd-server', 'replication-mode', 'keyspace'];
+/** TiKV's PD chooses these values itself, so a difference from the default is not worth a finding. */
+const DERIVED = ['pd-server.dashboard-address', 'pd-server.enable-gogc-tuner', 'schedule.store-balance-rate'];
+
+interface TikvConfig extends Json {
+  readonly schedule?: Json & {
+    readonly 'store-limit'?: Json | null;
+    readonly 'schedulers-v2'?: readonly { readonly type: string; readonly disable?: boolean }[] | null;
+  };
+  readonly 'label-property'?: Json | null;
+}
+
+function readJson<T = Json>({ kv }: PdState, key: string): T | undefined {
+  const stored = kv.get(key);
+  return stored && (JSON.parse(fromUtf8(stored.value)) as T);
+}
+
+const isSame = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b);
+
+/** Returns Tessera's keys for the settings of TiKV's PD, and adds to `findings` what has no equivalent. */
+export function settingsFromTikv(state: PdState, keys: Keys, findings: Finding[]): Written[] {
+  const config = readJson<TikvConfig>(state, keys.config) ?? {};
+  const { 'store-limit': limits, 'schedulers-v2': schedulers, ...schedule } = config.schedule ?? {};
+  const sections = Object.fromEntries(
+    SECTIONS.map((name) => [name, name === 'schedule' ? schedule : (config[name] ?? {})]),
+  );
+  return [
+    [keys.config, JSON.stringify(changedSettings(sections, findings))],
+    [keys.storeLimits, JSON.stringify(limits ?? {})],
+    [keys.labelProperties, JSON.stringify(config['label-property'] ?? {})],
+    ...callLimits(state, keys),
+    ...schedulersOf(state, keys, schedulers ?? [], findings),
+  ];
+}
+
+/** The replication settings are always saved, because a config file must not contradict the default placement rule. */
+function changedSettings(sections: Json, findings: Finding[]): Json {
+  const changed: Record<string, unknown> = {};
+  const unused: string[] = [];
+  for (const [key, stored] of CONFIG.leaves(sections)) {
+    if (stored === null || DERIVED.includes(key)) continue;
+    if (!CONFIG.has(key)) {
+      if (![false, 'false', 0, ''].includes(stored as string)) unused.push(key);
+      continue;
+    }
+    try {
+      const value = readValues([[key, stored]])[key];
+      const { default: usual, online, inert } = CONFIG.item(key);
+      const isUsual = isSame(value, usual);
+      if (online === true && (!isUsual || key.startsWith('replication.'))) changed[key] = CONFIG.shown(key, value);
+      if (!isUsual && (online !== true || inert === true)) unused.push(key);
+    } catch (error) {
+      findings.push(blocker('settings', `${describeError(error)}: change it in TiKV's PD`));
+    }
+  }
+  try {
+    checkPdConfig(defaultPdConfig(readValues(Object.entries(changed))));
+  } catch (error) {
+    findings.push(blocker('settings', `${describeError(error)}: change it in TiKV's PD`));
+  }
+  if (unused.length > 0) findings.push(leftBehind(`the effect of the settings ${unused.join(', ')}`));
+  return changed;
+}
+
+function callLimits(state: PdState, keys: Keys): Written[] {
+  type Limits = Readonly<Record<string, { readonly QPS: number; readonly ConcurrencyLimit: number }>>;
+  const stored = readJson<Readonly<Record<string, Json | undefined>>>(state, `${keys.root}/service_middleware`);
+  if (stored === undefined) return [];
+  const { audit, 'rate-limit': http, 'grpc-rate-limit': grpc } = stored;
+  const limitsOf = (kind: string, limits: unknown) =>
+    Object.entries((limits ?? {}) as Limits)
+      .filter(([, limit]) => limit.QPS > 0 || limit.ConcurrencyLimit > 0)
+      .map(([label, limit]) => [`${kind}:${label}`, { qps: limit.QPS, concurrency: limit.ConcurrencyLimit }]);
+  const limits = [...limitsOf('http', http?.['limiter-config']), ...limitsOf('grpc', grpc?.['grpc-limiter-config'])];
+  const enabled = {
+    http: http?.['enable-rate-limit'] !== 'false',
+    grpc: grpc?.['enable-grpc-rate-limit'] !== 'false',
+    audit: audit?.['enable-audit'] !== 'false',
+  };
+  return [[keys.callLimits, JSON.stringify({ limits: Object.fromEntries(limits), enabled })]];
+}
+
+/** TiKV's PD runs a scheduler if the list has its type and neither the list nor its own config disables it. */
+function* schedulersOf(
+  state: PdState,
+  keys: Keys,
+  listed: readonly { readonly type: string; readonly disable?: boolean }[],
+  findings: Finding[],
+): Generator<Written> {
+  const nameOf = (type: string): string => (type === 'hot-region' ? HOT_REGION : `${type}-scheduler`);
+  const stored = liveKeys(state, keys.schedulerPrefix).map(({ key }) => key.slice(keys.schedulerPrefix.length));
+  for (const tikvName of new Set([...listed.map(({ type }) => nameOf(type)), ...stored])) {
+    const rangeName = /^scatter-range-(?:scheduler-)?(.+)/s.exec(tikvName)?.[1];
+    if (tikvName === SCATTER_RANGE) continue;
+    const name = rangeName === undefined ? tikvName : SCATTER_RANGE_PREFIX + rangeName;
+    const entry = listed.find(({ type }) => nameOf(type) === (rangeName === undefined ? name : SCATTER_RANGE));
+    const config = readJson(state, keys.scheduler(tikvName)) ?? {};
+    if (entry === undefined && DEFAULT_SCHEDULERS.includes(name)) continue;
+    if (entry === undefined || entry.disable === true || config['disabled'] === true) {
+      if (DEFAULT_SCHEDULERS.includes(name)) yield [keys.scheduler(name), JSON.stringify({ removed: true })];
+      continue;
+    }
+    try {
+      yield [keys.scheduler(name), JSON.stringify({ config: schedulerConfig(name, config), pausedUntilWallMs: 0 })];
+    } catch (error) {
+      const what = DEFAULT_SCHEDULERS.includes(name) ? `the settings of ${tikvName}` : tikvName;
+      findings.push(leftBehind(`${what}: ${describeError(error)}`));
+    }
+  }
+}
+
+function schedulerConfig(name: string, config: Json): SchedulerConfig {
+  type Ranges = readonly Json[] | null | undefined;
+  if (name === BALANCE_RANGE) throw new Error('its jobs must be added again');
+  const byStore = (config['store-id-ranges'] ?? {}) as Readonly<Record<string, Ranges>>;
+  const ranges = [config['ranges'] as Ranges, ...Object.values(byStore)].flatMap((list) => list ?? []);
+  if (ranges.some((range) => range['start-key'] || range['end-key'])) throw new Error('it is limited to key ranges');
+  if (name !== HOT_REGION) return completeConfig(name, { ...config, stores: Object.keys(byStore).map(Number) });
+  // This scheduler rejects the settings that it does not know.
+  const known = completeConfig(name, {});
+  return completeConfig(name, Object.fromEntries(Object.entries(config).filter(([key]) => key in known)));
+}
+
+/** Returns the document for TiKV's PD, which uses its own defaults for the settings that it lacks. */
+export function settingsForTikv(state: PdState, keys: Keys): string {
+  const changed = readValues(CONFIG.leaves(readJson(state, keys.config) ?? {}));
+  const config = defaultPdConfig(changed);
+  const shown = new Map(CONFIG.leaves(configJson(config)));
+  const document: Record<string, unknown> = {};
+  for (const key of CONFIG_KEYS.filter((one) => one in changed && SECTIONS.includes(one.split('.')[0] ?? ''))) {
+    const path = key.split('.');
+    const table = path.slice(0, -1).reduce((outer, name) => (outer[name] ??= {}) as Record<string, unknown>, document);
+    table[path.at(-1) ?? ''] = shown.get(key);
+  }
+  const usual = {
+    'add-peer': config['schedule.default-store-limit.add-peer'],
+    'remove-peer': config['schedule.default-store-limit.remove-peer'],
+  };
+  const limits = Object.entries(readJson(state, keys.storeLimits) ?? {});
+  const storeLimits = Object.fromEntries(limits.map(([id, own]) => [id, { ...usual, ...(own as Json) }]));
+  return JSON.stringify({
+    ...document,
+    schedule: { ...(document['schedule'] as Json), 'store-limit': storeLimits },
+    'label-property': readJson(state, keys.labelProperties) ?? {},
+  });
+}

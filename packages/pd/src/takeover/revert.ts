@@ -1,0 +1,110 @@
+/**
+ * `tessera migrate pd revert`: hands the cluster from Tessera's PD to a new, empty PD of TiKV.
+ *
+ *   check both -> retire Tessera's PD (the commit point) -> write the keys -> write the cluster ID
+ *
+ * A retired PD never changes its state again, so it reserves no more timestamps or IDs (`state/pd-state.ts`). The key that
+ * retires it names the target, so a repeated command cannot create a second successor. TiKV's PD reads the cluster ID only
+ * when it starts, and ignores the other keys until then.
+ */
+import { describeError, fromUtf8, must, utf8 } from '@tessera/base';
+import { PD_KEYS } from '@tessera/codec';
+import type { GrpcClient } from '@tessera/grpc';
+import * as etcd from '@tessera/proto/etcdserverpb';
+import { readClusterId } from '../cluster/identity.ts';
+import { CLUSTER_ID_KEY, Keys } from '../state/keys.ts';
+import type { PdState } from '../state/pd-state.ts';
+import { readU64, u64Bytes } from '../state/stored-values.ts';
+import { blocker, type Connect, type Finding, requireNoErrors, TakeoverError } from './common.ts';
+import { convertForTikv } from './convert.ts';
+import { CALL, copyEtcd, isAtRevision, isTesseraPd, liveKeys, putOf, readHeader, readKey } from './etcd-copy.ts';
+
+/** etcd accepts 128 operations and, by default, 1.5 MiB in a transaction. */
+const BATCH_KEYS = 100;
+const BATCH_BYTES = 512 << 10;
+
+/** `endpoints` are members of Tessera's PD, and `into` is one of TiKV's. May be repeated. */
+export async function revertPd(
+  connect: Connect,
+  endpoints: readonly string[],
+  into: string,
+  onStep: (text: string) => void,
+): Promise<void> {
+  const source = await reach(connect, endpoints, true);
+  const target = await reach(connect, [into], false);
+  const targetName = `${(await readHeader(target)).clusterId}`;
+  const targetId = readU64((await readKey(target, CLUSTER_ID_KEY))?.value);
+  const before = (await copyEtcd(source, 0)).state;
+  const clusterId = must(readClusterId(before.kv), 'a PD that responds has a cluster ID');
+  if (before.kv.get(PD_KEYS.pdRetired) === undefined) {
+    const isUsed = targetId === undefined || (await readKey(target, new Keys(targetId).cluster)) !== undefined;
+    if (isUsed)
+      throw new TakeoverError(
+        'the PD at --into has a cluster, or is not ready: start one with an empty data directory',
+      );
+    requireNoErrors(checkSource(before));
+    // A state that cannot be converted must fail before the commit point.
+    convertForTikv(before);
+    const retire = {
+      compare: [isAtRevision(PD_KEYS.pdRetired, 0)],
+      success: [putOf(PD_KEYS.pdRetired, utf8(targetName))],
+    };
+    await source.unary(etcd.KV.Txn, retire, CALL);
+  }
+  const { state } = await copyEtcd(source, 0);
+  if (fromUtf8(must(state.kv.get(PD_KEYS.pdRetired), 'the PD was retired').value) !== targetName)
+    throw new TakeoverError('the cluster has been handed to another PD than the one at --into: continue with that one');
+  onStep("Tessera's PD is retired: it issues no more timestamps");
+  // Once the target has the cluster ID, it may have moved on, and the keys would take it back in time.
+  if (targetId !== clusterId) {
+    const compare = [isAtRevision(new Keys(clusterId).leader, 0)];
+    const keys = [...convertForTikv(state), [CLUSTER_ID_KEY, u64Bytes(clusterId)] as const];
+    for (const success of batchesOf(keys)) {
+      if (!(await target.unary(etcd.KV.Txn, { compare, success }, CALL)).succeeded)
+        throw new TakeoverError('the PD at --into already serves the cluster');
+    }
+  }
+  onStep("TiKV's PD has the state: stop Tessera's PD, and then restart TiKV's PD and the stores");
+}
+
+async function reach(connect: Connect, endpoints: readonly string[], isTessera: boolean): Promise<GrpcClient> {
+  const reasons: string[] = [];
+  for (const endpoint of endpoints) {
+    const channel = connect(endpoint);
+    const reason = await isTesseraPd(channel).then(
+      (is) => (is === isTessera ? undefined : 'it is the other kind'),
+      describeError,
+    );
+    if (reason === undefined) return channel;
+    reasons.push(`${endpoint}: ${reason}`);
+  }
+  throw new TakeoverError(`cannot reach ${isTessera ? "Tessera's" : "TiKV's"} PD at ${reasons.join('; ')}`);
+}
+
+function checkSource(state: PdState): Finding[] {
+  const findings: Finding[] = [];
+  const leased = liveKeys(state).find(({ lease }) => lease !== 0n);
+  if (leased !== undefined) {
+    const advice = 'stop TiDB, TiCDC and BR, and wait until their leases have expired';
+    findings.push(
+      blocker('clients', `a client holds the key ${leased.key}, and revisions cannot carry over: ${advice}`),
+    );
+  }
+  if (liveKeys(state, PD_KEYS.logBackupTasks).length > 0)
+    findings.push(blocker('log-backup', 'PD does not reveal the credentials of a log backup: stop the task first'));
+  return findings;
+}
+
+function* batchesOf(keys: readonly (readonly [string, Uint8Array])[]): Generator<etcd.RequestOpInit[]> {
+  let batch: etcd.RequestOpInit[] = [];
+  let sizeBytes = 0;
+  for (const [key, value] of keys) {
+    if (batch.length === BATCH_KEYS || (batch.length > 0 && sizeBytes + value.length > BATCH_BYTES)) {
+      yield batch;
+      [batch, sizeBytes] = [[], 0];
+    }
+    batch.push(putOf(key, value));
+    sizeBytes += key.length + value.length;
+  }
+  yield batch;
+}
