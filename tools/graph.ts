@@ -15,7 +15,7 @@ export const LAYERS: readonly (readonly string[])[] = [
   ['env', 'proto', 'codec'],
   ['grpc', 'encryption', 'engine', 'raft', 'raft-log', 'external-storage', 'datum'],
   ['storage', 'pd-client', 'access', 'profiling'],
-  ['raftstore', 'coprocessor', 'dashboard'],
+  ['raftstore', 'coprocessor', 'dashboard', 'history'],
   ['client', 'pd', 'store'],
   ['backup', 'kv-format'],
   ['pd-services'],

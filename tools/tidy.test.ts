@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describe, test } from 'node:test';
 import { ROOT, readText } from './house.ts';
-import { fileProblems, lockFileProblems, tidyProblems } from './tidy.ts';
+import { compatibilityProblems, fileProblems, lockFileProblems, tidyProblems } from './tidy.ts';
 
 const OPENING = '/** What it is. */\n';
 
@@ -82,4 +82,17 @@ export const all = [Date.now(), performance.now(), process.pid, setTimeout, read
 
 test('the house: is tidy', () => {
   assert.deepEqual(tidyProblems(), []);
+});
+
+test('tidy: release numbers appear only in the list of changes, whose entries are all in use', () => {
+  const problemsOf = (line: string) => fileProblems('packages/pd/src/a.ts', `// A file.\n${line}`).length;
+  assert.deepEqual(
+    ['// Release 0.3.0 did.', '// Since 0.10.0.', "listen('0.0.0.0', '127.0.0.1')"].map(problemsOf),
+    [1, 1, 0],
+  );
+  const sources = [{ path: 'packages/pd/src/a.ts', text: '`SINCE.used` and `SINCE.unknown`' }];
+  assert.deepEqual(compatibilityProblems(sources, ['used', 'stale']), [
+    'packages/pd/src/a.ts: SINCE has no entry unknown',
+    'packages/base/src/compatibility.ts: stale is unused',
+  ]);
 });

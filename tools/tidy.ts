@@ -3,6 +3,7 @@
  * names. `node tools/tidy.ts` lists the violations.
  */
 import { basename } from 'node:path';
+import { SINCE } from '@tessera/base';
 import { exists, filesMatching, isTest, readPackages, readText, sourceFiles } from './house.ts';
 
 /** Assembled from fragments, so that this file does not violate its own rule. */
@@ -65,8 +66,13 @@ const FORBIDDEN: readonly { readonly pattern: RegExp; readonly why: string; read
   },
   {
     pattern: /\b[cC]lient\.(context|world)\b/,
-    why: 'use contextOf of @tessera/client/extension',
+    why: 'use @tessera/client/extension',
     except: /^(?!packages\/)|^packages\/client\/|\.test\.ts$/,
+  },
+  {
+    pattern: /(?<![\d.])0\.\d+\.0(?![\d.]\d)\b/,
+    why: 'refer to an entry of SINCE in base/src/compatibility.ts instead of a release number',
+    except: /^(?!packages\/)|\/compatibility\.ts$|\/testing\/|\.(test\.ts|md)$/,
   },
   { pattern: /@ts-(ignore|nocheck)/, why: 'fix the type, or say @ts-expect-error with the reason' },
   {
@@ -74,6 +80,8 @@ const FORBIDDEN: readonly { readonly pattern: RegExp; readonly why: string; read
     why: 'say the fact, or name a public source: readers do not have this section',
   },
 ];
+
+const COMPATIBILITY = 'packages/base/src/compatibility.ts';
 
 /** Build output, which is absent from a fresh checkout but may still be referenced by pages. */
 const isBuilt = (path: string): boolean => path.startsWith('dist');
@@ -110,6 +118,22 @@ export function fileProblems(path: string, text: string): string[] {
   return problems;
 }
 
+/** Every entry of `SINCE` must be referred to, and every reference must have an entry. */
+export function compatibilityProblems(
+  sources: readonly { readonly path: string; readonly text: string }[],
+  names: readonly string[] = Object.keys(SINCE),
+): string[] {
+  const uses = sources
+    .filter(({ path }) => path.startsWith('packages/') && path !== COMPATIBILITY)
+    .flatMap(({ path, text }) => Array.from(text.matchAll(/\bSINCE\.(\w+)/g), ([, name = '']) => ({ path, name })));
+  return [
+    ...uses.filter(({ name }) => !names.includes(name)).map(({ path, name }) => `${path}: SINCE has no entry ${name}`),
+    ...names
+      .filter((name) => !uses.some((use) => use.name === name))
+      .map((name) => `${COMPATIBILITY}: ${name} is unused`),
+  ];
+}
+
 export function packageProblems(): string[] {
   return readPackages()
     .flatMap(({ name }) => [`packages/${name}/DESIGN.md`, `packages/${name}/src/index.ts`])
@@ -130,6 +154,7 @@ export function tidyProblems(): string[] {
   return [
     ...sources.flatMap(({ path, text }) => fileProblems(path, text)),
     ...others.flatMap((path) => fileProblems(path, `// ${readText(path)}`)),
+    ...compatibilityProblems(sources),
     ...packageProblems(),
     ...lockFileProblems(readText('package-lock.json')),
   ];

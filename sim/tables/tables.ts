@@ -7,7 +7,7 @@
 
 import { Prng } from '@tessera/base';
 import { type Client, DuplicateRowError, type KvPair } from '@tessera/client';
-import { coreOf } from '@tessera/client/extension';
+import { coreOf } from '@tessera/client/testing/internals';
 import { indexPrefix, rangeOfPrefix } from '@tessera/client/testing/tables';
 import { encodeBytes } from '@tessera/codec';
 import { sleep } from '@tessera/env';

@@ -9,7 +9,7 @@
 
 import { fromUtf8, type Prng } from '@tessera/base';
 import type { AnyTable, Client, Transaction } from '@tessera/client';
-import { coreOf } from '@tessera/client/extension';
+import { coreOf } from '@tessera/client/testing/internals';
 import '@tessera/client/testing/tables';
 import { sleep } from '@tessera/env';
 import { loadPushDown } from '@tessera/store';

@@ -9,7 +9,8 @@ import { compactStore, type Place } from '@tessera/backup';
 import { requestPd } from '@tessera/backup/inventory';
 import { EMPTY_BYTES, fromUtf8, must, Prng, utf8 } from '@tessera/base';
 import { type Client, type ConnectOptions, connect } from '@tessera/client';
-import { contextOf } from '@tessera/client/extension';
+import { portsOf } from '@tessera/client/extension';
+
 import { openEmbedded } from '@tessera/embedded';
 import { type Disk, DiskError, type Env, sleep } from '@tessera/env';
 import { createMemoryEnv, ManualClock, MemoryDisk } from '@tessera/env/memory';
@@ -240,7 +241,7 @@ export class ModelCluster {
 
   /** Returns another client, which is closed with the cluster. */
   async connect(keys: Pick<ConnectOptions, 'apiVersion' | 'keyspace'>): Promise<Client> {
-    const client = await connect({ pdEndpoints: [PD], env: contextOf(this.client()).env, ...keys });
+    const client = await connect({ pdEndpoints: [PD], env: portsOf(this.client()), ...keys });
     this.#clients.push(client);
     return client;
   }
@@ -308,7 +309,7 @@ export class ModelCluster {
   /** Posts to PD's HTTP API, and returns whether PD accepted the request. */
   async post(path: string, body: object): Promise<boolean> {
     const request = { method: 'POST', body: utf8(JSON.stringify(body)), timeoutMs: 60_000 };
-    const response = await contextOf(this.client()).env.network.request(`http://${PD}/pd/api/v1/${path}`, request);
+    const response = await portsOf(this.client()).network.request(`http://${PD}/pd/api/v1/${path}`, request);
     return response.status === 200;
   }
 

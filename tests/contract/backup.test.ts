@@ -8,7 +8,8 @@ import { after, test } from 'node:test';
 import { backup, checkFiles, cipherOfKey, flashback, holdRegions, readMeta, restore } from '@tessera/backup';
 import { EMPTY_BYTES, fromUtf8, Prng, silentLogger, toHex, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { contextOf } from '@tessera/client/extension';
+import { portsOf } from '@tessera/client/extension';
+
 import { encodeBytes } from '@tessera/codec';
 import { openEmbedded } from '@tessera/embedded';
 import { sleep } from '@tessera/env';
@@ -304,7 +305,7 @@ test('backup: a future timestamp is rejected and does not push commit timestamps
     /is after its backup timestamp/,
   );
 
-  const store = new GrpcClient({ ...contextOf(db).env, host: '127.0.0.1', port: 20160 });
+  const store = new GrpcClient({ ...portsOf(db), host: '127.0.0.1', port: 20160 });
   const answers: BackupResponse[] = [];
   await new Promise<void>((resolve) => {
     const message = (answer: BackupResponse): void => void answers.push(answer);
@@ -346,7 +347,7 @@ test('backup: a rate limit that makes files take minutes causes no timeout, and 
   const { checked } = await inTime(restore(target, slow));
   assert.equal(checked, true);
   // Recreate the state that a killed restore leaves.
-  const store = new GrpcClient({ ...contextOf(target).env, host: '127.0.0.1', port: 20160 });
+  const store = new GrpcClient({ ...portsOf(target), host: '127.0.0.1', port: 20160 });
   await inTime(store.unary(ImportSST.SetDownloadSpeedLimit, { speedLimit: 1 }));
   store.close();
   const startedMs = clock.monotonicMs();

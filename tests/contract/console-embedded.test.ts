@@ -6,7 +6,8 @@ import { setImmediate } from 'node:timers/promises';
 import { fromUtf8, toHex, utf8 } from '@tessera/base';
 import { VERSION } from '@tessera/base/version';
 import type { Client } from '@tessera/client';
-import { contextOf } from '@tessera/client/extension';
+import { portsOf } from '@tessera/client/extension';
+
 import type {
   KeyDetail,
   KeyPage,
@@ -177,7 +178,7 @@ consoleTest('shows an expired lock on every page, and neither resolves it nor wr
     assert.equal((await browser.post('keys', { mode: 'txn', key: hex(key), value: hex('old') })).status, 200);
   }
   const { region, leader } = (await db.pd.getRegion(utf8('b'))) ?? assert.fail();
-  const store = new GrpcClient({ ...contextOf(db).env, host: '127.0.0.1', port: 20160 });
+  const store = new GrpcClient({ ...portsOf(db), host: '127.0.0.1', port: 20160 });
   const startVersion = await db.pd.getTimestamp();
   await store.unary(Tikv.KvPrewrite, {
     context: { regionId: region.id, regionEpoch: region.regionEpoch, peer: leader },
@@ -215,7 +216,7 @@ for (const [api, options, place] of [
     assert.equal((await browser.post('keys', { mode: 'raw', ...place, key: hex('k'), value: hex('new') })).status, 200);
     const detail = await browser.get<KeyDetail>(`keys/${hex('k')}?mode=raw${api === 'V2' ? '&keyspace=0' : ''}`);
     assert.deepEqual([detail.value, (detail.ttlSeconds ?? 0) > 900], [hex('new'), api !== 'V1']);
-    const { body } = await contextOf(db).env.network.request('http://127.0.0.1:20180/metrics');
+    const { body } = await portsOf(db).network.request('http://127.0.0.1:20180/metrics');
     assert.equal(fromUtf8(body).includes('type="raw_get_key_ttl"'), api !== 'V1');
   });
 }
@@ -247,6 +248,6 @@ consoleTest('a database without the option opens no port and reports no load', a
   await using db = await browser.open({ console: false });
   await browser.sleep(21_000);
   await assert.rejects(browser.request('/'), /ECONNREFUSED/);
-  const { body } = await contextOf(db).env.network.request('http://127.0.0.1:2379/dashboard/api/load');
+  const { body } = await portsOf(db).network.request('http://127.0.0.1:2379/dashboard/api/load');
   assert.doesNotMatch(fromUtf8(body), /requests/);
 });

@@ -6,7 +6,7 @@ import { type CopyMode, copy, copyStatus, promote, reopen } from '@tessera/backu
 import { requestPd } from '@tessera/backup/inventory';
 import { fromUtf8, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { contextOf, inKeyspace } from '@tessera/client/extension';
+import { inKeyspace, keyLayoutOf } from '@tessera/client/extension';
 import { encodeBytes, physicalMsOf } from '@tessera/codec';
 import { PD } from '@tessera/proto/pdpb';
 import { withoutJournal } from '../support/irregular-history.ts';
@@ -59,7 +59,7 @@ test('copy: a snapshot has every keyspace, raw keys with their TTLs, and the key
     await shop.raw.put('lasting', '1');
     await shop.raw.put('expiring', '2', { ttlSeconds: 1000 });
     assert.partialDeepStrictEqual(await run(source, target, 'snapshot'), { outcome: 'snapshot', pairs: 3 });
-    const copied = inKeyspace(target, contextOf(shop).keyspaceId);
+    const copied = inKeyspace(target, keyLayoutOf(shop).keyspaceId);
     assert.deepEqual([await contents(target), await contents(copied)], [['k=default'], ['k=shop']]);
     assert.equal(fromUtf8((await (await inKeyspace(target, undefined).snapshot()).get('myjfs')) as Uint8Array), 'v1');
     assert.equal(await copied.raw.getTtl('lasting'), 0);

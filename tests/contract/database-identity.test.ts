@@ -3,7 +3,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { backup, restoreChain, startLog, stopLog } from '@tessera/backup';
-import { contextOf } from '@tessera/client/extension';
+import { portsOf } from '@tessera/client/extension';
+
 import { createMemoryEnv } from '@tessera/env/memory';
 import { open as openKv } from '@tessera/kv';
 import { nextChanges } from '../support/virtual-database.ts';
@@ -39,7 +40,7 @@ test('tables are separated by tableNamespace, and cursors of another database ar
   simulate(async ({ clock }, open) => {
     const connect = async (cluster: Awaited<ReturnType<typeof open>>, tableNamespace?: string) =>
       await openKv('tessera://127.0.0.1:2379', {
-        env: { ...createMemoryEnv({ clock }), ...contextOf(cluster.client()).env },
+        env: { ...createMemoryEnv({ clock }), ...portsOf(cluster.client()) },
         tableNamespace,
       });
     const cluster = await open('V1', {}, 1);
@@ -68,7 +69,7 @@ test('tables are separated by tableNamespace, and cursors of another database ar
 test('cursors from before a restore into the same database are rejected, and later ones work', () =>
   simulate(async (simulation, open) => {
     const cluster = await open('V1', {}, 1);
-    const env = { ...createMemoryEnv({ clock: simulation.clock }), ...contextOf(cluster.client()).env };
+    const env = { ...createMemoryEnv({ clock: simulation.clock }), ...portsOf(cluster.client()) };
     await using db = await openKv('tessera://127.0.0.1:2379', { env });
     const [users, queue] = [await db.table(USERS), db.queue('q')];
     for (const id of [1, 2, 3]) await Promise.all([users.insert({ id }), db.set(['n', id], id), queue.enqueue(id)]);

@@ -7,7 +7,8 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { fromUtf8, must, utf8 } from '@tessera/base';
 import { type Client, connect } from '@tessera/client';
-import { contextOf } from '@tessera/client/extension';
+import { portsOf } from '@tessera/client/extension';
+
 import { encodeBytes } from '@tessera/codec';
 import { openEmbedded } from '@tessera/embedded';
 import { sleep } from '@tessera/env';
@@ -63,7 +64,7 @@ async function halfCommitted(
 
 test('garbage: transactions of other keyspaces stay atomic after garbage collection', async () => {
   await using db = await openEmbedded(join(ROOT, 'keyspaces'), { apiVersion: 2 });
-  const { env } = contextOf(db);
+  const env = portsOf(db);
   const body = utf8(JSON.stringify({ name: 'other' }));
   const made = await env.network.request(`http://${PD}/pd/api/v2/keyspaces`, {
     method: 'POST',

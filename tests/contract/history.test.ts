@@ -28,7 +28,7 @@ import {
   WRITE_DEFAULTS,
 } from '@tessera/codec';
 import { GrpcClient } from '@tessera/grpc';
-import { HistoryJournal, OUTCOME_WINDOW } from '@tessera/pd-client/history';
+import { HistoryJournal, OUTCOME_WINDOW } from '@tessera/history';
 import { LogBackup } from '@tessera/proto/logbackup';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import { Tikv } from '@tessera/proto/tikvpb';

@@ -5,9 +5,9 @@ import { test } from 'node:test';
 import { backup, flashback, flushLog, pauseLog, restoreChain, resumeLog, startLog, truncateLog } from '@tessera/backup';
 import { fromUtf8, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { contextOf } from '@tessera/client/extension';
+import { keyLayoutOf } from '@tessera/client/extension';
 import { encodeBytes } from '@tessera/codec';
-import { HistoryJournal } from '@tessera/pd-client/history';
+import { HistoryJournal } from '@tessera/history';
 import { PD } from '@tessera/proto/pdpb';
 import { pairsAt } from '../support/history.ts';
 import { makeKeyspace } from '../support/keyspaces.ts';
@@ -21,7 +21,7 @@ function put(db: Client, ...keys: string[]): Promise<unknown> {
 
 async function split(db: Client, key: string): Promise<void> {
   await db.pd.call(PD.SplitRegions, {
-    splitKeys: [encodeBytes(contextOf(db).withPrefix(utf8(key), false))],
+    splitKeys: [encodeBytes(keyLayoutOf(db).withPrefix(utf8(key), false))],
     retryLimit: 3,
   });
 }

@@ -14,7 +14,7 @@ import {
 import { requestPd } from '@tessera/backup/inventory';
 import { must, prefixRange, utf8 } from '@tessera/base';
 import { composeTimestamp, encodeBytes, physicalMsOf } from '@tessera/codec';
-import { HistoryJournal } from '@tessera/pd-client/history';
+import { HistoryJournal } from '@tessera/history';
 import { Keyspace } from '@tessera/proto/keyspacepb';
 import { PD } from '@tessera/proto/pdpb';
 import { nextChanges } from '../support/virtual-database.ts';

@@ -24,7 +24,7 @@ import {
 import { copy, copyStatus } from '@tessera/backup/copy';
 import { concatBytes, ignoreFault, type Prng, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { contextOf } from '@tessera/client/extension';
+import { keyLayoutOf, portsOf } from '@tessera/client/extension';
 import { composeTimestamp, encodeBytes, physicalMsOf, tablePrefix } from '@tessera/codec';
 import type { Env } from '@tessera/env';
 import { PD } from '@tessera/proto/pdpb';
@@ -210,7 +210,7 @@ export class VerificationModel {
         await this.#backUp();
       },
       split: () => {
-        const key = contextOf(client).withPrefix(utf8(this.#key()), this.#hasRawKeys && prng.chance(0.3));
+        const key = keyLayoutOf(client).withPrefix(utf8(this.#key()), this.#hasRawKeys && prng.chance(0.3));
         return client.pd.call(PD.SplitRegions, { splitKeys: [encodeBytes(key)], retryLimit: 1 });
       },
       crash: async () => {
@@ -261,7 +261,7 @@ export class VerificationModel {
       steps++;
     };
     const options = { signal: new AbortController().signal, bytesMax: 1000 };
-    await verifySchedule(contextOf(client).env as Env, client, schedule, report, options).catch(ignoreFault);
+    await verifySchedule(portsOf(client) as Env, client, schedule, report, options).catch(ignoreFault);
     if (steps > 8) this.#record('shortened ranges');
   }
 

@@ -7,7 +7,7 @@ import { readClusterMetadata, requestPd } from '@tessera/backup/inventory';
 import { Migration } from '@tessera/backup/migrate';
 import { fromUtf8, toHex, utf8 } from '@tessera/base';
 import { type Client, SnapshotTooOldError } from '@tessera/client';
-import { contextOf } from '@tessera/client/extension';
+import { keyLayoutOf, portsOf } from '@tessera/client/extension';
 import { encodeBytes } from '@tessera/codec';
 import { GrpcClient } from '@tessera/grpc';
 import { ImportSST } from '@tessera/proto/import_sstpb';
@@ -75,7 +75,7 @@ for (const hasFilter of [true, false]) {
       for (const client of all) await put(client, 'k', 'new');
       const versions = (): Promise<unknown> =>
         cluster.compact().then(() => Promise.all(all.map((one) => countVersions(one, 'k'))));
-      await collect(fast, contextOf(fast).keyspaceId);
+      await collect(fast, keyLayoutOf(fast).keyspaceId);
       assert.deepEqual(await versions(), [2, 1, 2]);
       await assert.rejects(get(fast, 'k', ts), SnapshotTooOldError);
       await assert.rejects(backup(cluster.plainClient, { ...simulation.newLocation('b'), ts }), /too old/);
@@ -88,7 +88,7 @@ for (const hasFilter of [true, false]) {
       await requestPd(shared, 'PATCH', '/pd/api/v2/keyspaces/shop/config', { config: OWN_GC });
       await assert.rejects(get(shared, 'k', ts), SnapshotTooOldError);
       const { startTs } = await startLog(cluster.plainClient, { ...simulation.newLocation('log'), name: 'log' });
-      assert.equal(await collect(fast, contextOf(fast).keyspaceId), startTs);
+      assert.equal(await collect(fast, keyLayoutOf(fast).keyspaceId), startTs);
     }));
 }
 
@@ -111,7 +111,7 @@ test('gc: a PD without GC states rejects the GC of one keyspace, and its safe po
   simulate(async (_, open) => {
     using _methods = withoutMethods(MISSING_METHODS['8.5']);
     const own = await createKeyspace(await open('V2'), 'own', OWN_GC);
-    await assert.rejects(collect(own, contextOf(own).keyspaceId), /PD lacks the method GetGCState/);
+    await assert.rejects(collect(own, keyLayoutOf(own).keyspaceId), /PD lacks the method GetGCState/);
     assert.equal(await own.pd.getGcSafePoint(), 0n);
   }));
 
@@ -120,7 +120,7 @@ test('UnsafeDestroyRange: a deletion that cannot be recorded fails in the field 
     const client = (await open('V1')).client();
     await put(client, 'k', 'stays');
     using _methods = withoutMethods('/Put');
-    const store = new GrpcClient({ ...contextOf(client).env, host: '127.0.0.1', port: 20160 });
+    const store = new GrpcClient({ ...portsOf(client), host: '127.0.0.1', port: 20160 });
     const { error } = await store
       .unary(Tikv.UnsafeDestroyRange, { startKey: utf8('a'), endKey: utf8('z') })
       .finally(() => store.close());

@@ -96,7 +96,7 @@ test('migration upgrade: a step in front of one that failed does not make it run
   };
   await assert.rejects(db.migrate(listOf(inline)), /pass \{ id: '#step1' \}/);
   const hidden: KvMigration['up'] = (m) => m.updateRows('items', () => undefined).then(() => toCents(m));
-  await assert.rejects(db.migrate(listOf(hidden)), /failed under Tessera 0\.5\.0/);
+  await assert.rejects(db.migrate(listOf(hidden)), /failed before Tessera 0\.6\.0/);
   assert.deepEqual(await valuesOf(db, 'price'), before);
 });
 

@@ -115,7 +115,7 @@ test('lock: release 0.3.0 and this version exclude each other', {
   await db.close();
   old.child.stdin?.write('go');
   assert.equal(await old.line(), '2');
-  await assert.rejects(open(directory), { code: 'Embedded:Locked', message: /0\.3\.0 or older/ });
+  await assert.rejects(open(directory), { code: 'Embedded:Locked', message: /release before 0\.4\.0/ });
 });
 
 test('owner: a paused one is named in errors, and is replaced only when it dies', async () => {

@@ -4,7 +4,7 @@ import { type LoadOptions, PairLoader } from '@tessera/backup';
 import { utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { GrpcClient } from '@tessera/grpc';
-import { HistoryJournal } from '@tessera/pd-client/history';
+import { HistoryJournal } from '@tessera/history';
 import { Tikv } from '@tessera/proto/tikvpb';
 
 /** Ingests pairs with a commit timestamp of the past, as IMPORT INTO and ADD INDEX do. */

@@ -3,13 +3,13 @@
 import assert from 'node:assert/strict';
 import { fromUtf8, utf8 } from '@tessera/base';
 import { type Client, connect } from '@tessera/client';
-import { contextOf } from '@tessera/client/extension';
+import { portsOf } from '@tessera/client/extension';
 
 /** The PD address of every embedded database, on its private in-memory network. */
 const PD = '127.0.0.1:2379';
 
 export async function makeKeyspace(db: Client, name: string): Promise<Client> {
-  const { env } = contextOf(db);
+  const env = portsOf(db);
   const body = utf8(JSON.stringify({ name }));
   const url = `http://${PD}/pd/api/v2/keyspaces`;
   const made = await env.network.request(url, { method: 'POST', body, timeoutMs: 60_000 });

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { contextOf } from '@tessera/client/extension';
+import { keyLayoutOf } from '@tessera/client/extension';
 import { encodeBytes } from '@tessera/codec';
 import { sleep } from '@tessera/env';
 import { GrpcClient } from '@tessera/grpc';
@@ -46,7 +46,7 @@ export async function prewrite(
   value: string,
   lockTtl: number,
 ): Promise<boolean> {
-  const primaryLock = contextOf(client).withPrefix(utf8(primary), false);
+  const primaryLock = keyLayoutOf(client).withPrefix(utf8(primary), false);
   const { errors } = await atLeader(client, userKey, (store, context, key) =>
     store.unary(Tikv.KvPrewrite, {
       context,

@@ -6,7 +6,7 @@
 
 import { prefixEnd, utf8 } from '@tessera/base';
 import { type Client, ClosedError, InvalidArgumentError } from '@tessera/client';
-import { contextOf } from '@tessera/client/extension';
+import { keyLayoutOf } from '@tessera/client/extension';
 import {
   advise,
   CALL_RULES,
@@ -233,7 +233,7 @@ export async function flashback(
   }
   const version = timestampOf(to);
   return await withClient(db, (client) => {
-    const startKey = contextOf(client).withPrefix(typeof prefix === 'string' ? utf8(prefix) : prefix, false);
+    const startKey = keyLayoutOf(client).withPrefix(typeof prefix === 'string' ? utf8(prefix) : prefix, false);
     const range = prefix.length === 0 ? undefined : { startKey, endKey: prefixEnd(startKey) };
     return runFlashback(client, { version, range, signal, progress }).catch(rethrow);
   });

@@ -1,6 +1,7 @@
 /** Basic utilities for all packages. This package depends on no other Tessera package. */
 export * from './assert.ts';
 export * from './bytes.ts';
+export { SINCE } from './compatibility.ts';
 export * from './crc32.ts';
 export * from './crc32c.ts';
 export * from './errors.ts';
@@ -15,6 +16,7 @@ export * from './nearest.ts';
 export { OnDemand } from './on-demand.ts';
 export { PieceMemory } from './pieces.ts';
 export * from './prng.ts';
+export * from './range-lists.ts';
 export { redactingLogger } from './redacting-log.ts';
 export * from './request-json.ts';
 export * from './search.ts';

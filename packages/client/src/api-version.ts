@@ -6,7 +6,7 @@
 import { DEFAULT_KEYSPACE_ID, type RawApi, TIDB_KEY_BYTES } from '@tessera/codec';
 import type { Client } from './client.ts';
 import { RequestRejectedError } from './common/errors.ts';
-import { contextOf, inKeyspace } from './extension.ts';
+import { inKeyspace, keyLayoutOf } from './extension.ts';
 import type { CallOptions } from './routing/router.ts';
 import { hasCatalog } from './table/catalog.ts';
 import { WRONG_KEY_MODE } from './txn/key-errors.ts';
@@ -19,7 +19,7 @@ const STORE_VERSION = /storage(?:_api_version)?: (V1ttl|V1)\b/;
 /** Returns the format of the stores' data, whichever version the client was opened with. */
 export async function detectStorageApi(client: Client): Promise<RawApi> {
   try {
-    await inKeyspace(client, contextOf(client).keyspaceId ?? DEFAULT_KEYSPACE_ID).raw.get('api-version');
+    await inKeyspace(client, keyLayoutOf(client).keyspaceId ?? DEFAULT_KEYSPACE_ID).raw.get('api-version');
     return 'V2';
   } catch (error) {
     const api = isWrongApiVersion(error) ? STORE_VERSION.exec(error.message)?.[1] : undefined;
@@ -44,8 +44,9 @@ export type KeyChoice = 'V1' | 'DEFAULT' | 'V1 in V2';
  * Chooses the keys of a cluster for a handle of the key-value API that names no keyspace.
  *
  * On stores of API V2 it uses the keyspace DEFAULT, as a directory does. Those stores also accept keys of API V1 that
- * begin with "m" or "t", where versions up to 0.4.0 put the tables of such a handle. Data that exists decides, in this
- * order, so that a TiDB server that joins later does not move an application away from its data:
+ * begin with "m" or "t", where releases before `SINCE.defaultKeyspace` put the tables of such a handle. Data that
+ * exists decides, in this order, so that a TiDB server that joins later does not move an application away from its
+ * data:
  *
  *   1. tables in API V1: API V1    2. keys in DEFAULT: DEFAULT    3. other keys in API V1: API V1    4. none: DEFAULT
  *

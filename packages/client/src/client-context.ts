@@ -1,8 +1,13 @@
-/** The client's environment and key layout, for packages that work on whole ranges: backup, restore and bulk load. */
+/** The client's environment, credentials and key layout. Other packages reach them through `extension.ts` and `channels.ts`. */
 import { concatBytes, EMPTY_BYTES, type KeyRange, prefixRange } from '@tessera/base';
 import { keyAtBoundary, keyspacePrefix } from '@tessera/codec';
 import type { Env } from '@tessera/env';
 import type { Credentials } from '@tessera/grpc';
+
+export type KeyLayout = Pick<
+  ClientContext,
+  'keyspaceId' | 'apiVersion' | 'prefix' | 'range' | 'withPrefix' | 'withoutPrefix' | 'keyOfBoundary'
+>;
 
 export class ClientContext {
   readonly env: Pick<Env, 'clock' | 'random' | 'network' | 'tasks' | 'log'>;

@@ -170,7 +170,8 @@ export async function connect(given: Partial<ConnectOptions> = {}): Promise<Clie
   const env = options.env ?? createNodeEnv({ log: silentLogger });
   const { apiVersion = 1, keyspace = DEFAULT_KEYSPACE } = options;
   if (apiVersion === 1 && keyspace !== DEFAULT_KEYSPACE) {
-    // This is only a warning, because version 0.1.0 ignored the option too and applications have data stored that way.
+    // This is only a warning, because releases before `SINCE.keyspaceWarning` ignored the option silently and
+    // applications have data stored that way.
     const reason = 'in API version 1 all clients share the same keys';
     warnProgram(`keyspace "${keyspace}" needs apiVersion: 2 and is ignored; ${reason}`);
   }
@@ -298,12 +299,12 @@ export class Client {
     if (options.aloneSince > 0n && this.#ownsPd) void this.#txn.background.run('resolve leftover locks', end);
   }
 
-  /** @internal @deprecated Tessera's packages use `contextOf` of `extension.ts`. */
+  /** @internal @deprecated Tessera's packages use `extension.ts`. */
   get context(): ClientContext {
     return this[PARTS].context;
   }
 
-  /** @internal @deprecated The name of `context` up to 0.3.0. */
+  /** @internal @deprecated The name of `context` before `SINCE.clientContext`. */
   get world(): ClientContext {
     return this[PARTS].context;
   }

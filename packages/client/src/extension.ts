@@ -1,10 +1,11 @@
 /**
  * What a client offers to Tessera's other packages beyond the API for applications. It is not published, so it may change
- * with any release.
+ * with any release. `channels.ts` has the connections to servers.
  */
 
-import type { Client } from './client.ts';
-import type { ClientContext } from './client-context.ts';
+import type { Clock } from '@tessera/env';
+import type { Client, ClientEnv } from './client.ts';
+import type { KeyLayout } from './client-context.ts';
 import { PARTS } from './client-parts.ts';
 import type { ClientCore } from './common/client-core.ts';
 import type { DatabaseStamp } from './common/database-stamp.ts';
@@ -17,23 +18,58 @@ import type { TxnContext } from './txn/txn-context.ts';
 
 export { isInCallbackOf, runCallback } from './common/callback-context.ts';
 export type { EntryWalk } from './table/entry-batches.ts';
-export { type ClientCore, PARTS };
+export { type KeyLayout, PARTS };
 
 const txnOf = (client: Client): TxnContext => client[PARTS].watching.txn;
 
-/** Returns the environment and the key layout. */
-export function contextOf(client: Client): ClientContext {
+/** Returns how the stores keep the keys of the client. */
+export function keyLayoutOf(client: Client): KeyLayout {
   return client[PARTS].context;
 }
 
-/** Returns the services that the key-value API shares with tables. */
-export function coreOf(client: Client): ClientCore {
+export function clockOf(client: Client): Clock {
+  return client[PARTS].context.env.clock;
+}
+
+export function randomBytes(client: Client, length: number): Uint8Array {
+  return client[PARTS].context.env.random.fill(new Uint8Array(length));
+}
+
+/** Returns the `request_source` of the client's requests to stores. */
+export function requestSourceOf(client: Client): string {
+  return client[PARTS].context.requestSource;
+}
+
+/** Returns the client's ports. With them, another client reaches an embedded database on its private network. */
+export function portsOf(client: Client): ClientEnv {
+  return client[PARTS].context.env;
+}
+
+/** What the key-value API shares with the tables of its client. */
+export interface SharedServices
+  extends Pick<ClientCore, 'closed' | 'newUuid' | 'batchSize' | 'onStandaloneWrite' | 'noteStandaloneWrite'> {
+  /** Converts timestamps to the times by which keys expire. */
+  readonly clock: Pick<ClientCore['clock'], 'steadyMs' | 'estimateSteadyMs' | 'calendarMs' | 'toCalendarMs'>;
+  /** Runs periodic cleanups. */
+  readonly sweeper: Pick<ClientCore['sweeper'], 'schedule' | 'reportTo' | 'finishFirstRun' | 'finishAll'>;
+  /** Orders overlapping calls on one key. */
+  readonly order: Pick<ClientCore['order'], 'run'>;
+}
+
+export function sharedServicesOf(client: Client): SharedServices {
   return txnOf(client).core;
 }
 
-/** Returns what marks cursors as belonging to this database. */
-export function stampOf(client: Client): DatabaseStamp {
+/** Marks cursors as belonging to one database, and checks that mark. */
+export type CursorStamp = Pick<DatabaseStamp, 'add' | 'remove' | 'checkNotRestored'>;
+
+export function cursorStampOf(client: Client): CursorStamp {
   return txnOf(client).stamp;
+}
+
+/** Lets schema changes skip their waits while `isOnlyClient` holds. See `schema-leases.ts`. */
+export function skipLeasesWhen(client: Client, isOnlyClient: () => boolean): void {
+  txnOf(client).core.schemaLeases.isOnlyClient = isOnlyClient;
 }
 
 /**
@@ -41,12 +77,17 @@ export function stampOf(client: Client): DatabaseStamp {
  * locks of all keys in either API version. It shares the connections of `client`: do not close it.
  */
 export function inKeyspace(client: Client, keyspaceId: number | undefined): Client {
-  return keyspaceId === contextOf(client).keyspaceId ? client : client[PARTS].derive(keyspaceId);
+  return keyspaceId === keyLayoutOf(client).keyspaceId ? client : client[PARTS].derive(keyspaceId);
 }
 
 /** Returns a client with another `request_source` and its own connections. Closing it leaves `client` open. */
 export function withRequestSource(client: Client, name: string, timeoutMs: number): Client {
-  return client[PARTS].derive(contextOf(client).keyspaceId, { name, timeoutMs });
+  return client[PARTS].derive(keyLayoutOf(client).keyspaceId, { name, timeoutMs });
+}
+
+/** Makes the client read the definitions of its tables again, because it may have missed a schema change. */
+export function revokeLeases(client: Client): void {
+  void txnOf(client).core.schemaLeases.revoke();
 }
 
 /** Makes the next read of an old snapshot fetch the GC safe point from PD. */

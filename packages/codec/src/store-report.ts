@@ -13,7 +13,7 @@ export interface StoreReport {
   readonly logLosses: number;
   readonly diskFault: DiskFault | undefined;
   readonly notices: Notices;
-  /** Undefined for a store that does not report its load, such as TiKV or a release before 0.3.0. */
+  /** Undefined for a store that does not report its load, such as TiKV or a release before `SINCE.storeReports`. */
   readonly load: LoadReport | undefined;
 }
 

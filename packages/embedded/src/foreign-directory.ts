@@ -14,7 +14,7 @@ const KINDS = [
 
 export async function checkNotForeign(disk: Disk, directory: string): Promise<void> {
   const names = await disk.list(directory);
-  // Earlier versions created databases in such directories.
+  // Releases before `SINCE.ownDirectories` created databases in such directories.
   if (names.includes('store')) return;
   const kind = KINDS.find(({ patterns }) => patterns.every((pattern) => names.some((name) => pattern.test(name))));
   if (kind !== undefined) throw new Error(`it contains ${kind.what}, not an embedded database; ${kind.advice}`);

@@ -14,8 +14,9 @@
  * The client sees one cluster at fixed addresses. To the client, a change of the owner is a restart of that cluster.
  * New connections wait for the election instead of failing, so the client's backoff does not add to the outage.
  */
+
 import { join } from 'node:path';
-import { assert, describeError } from '@tessera/base';
+import { assert, describeError, SINCE } from '@tessera/base';
 import { VERSION } from '@tessera/base/version';
 import { EmbeddedError } from '@tessera/client/embedded-error';
 import { type Claim, type Env, type Network, NetworkError, type Ownership, orAborted, sleep } from '@tessera/env';
@@ -144,7 +145,7 @@ export class Membership {
       else await sleep(this.#env.clock, POLL_MS, signal);
     }
     throw this.#locked(
-      'in another process that accepts no connections: it runs Tessera 0.3.0 or older, or on another machine, or the ' +
+      `in another process that accepts no connections: it runs a Tessera release before ${SINCE.sharedDirectories}, or runs on another machine, or the ` +
         'file system does not support sockets; close it there first',
     );
   }

@@ -12,7 +12,8 @@
 import { describeError, silentLogger, TesseraError } from '@tessera/base';
 import { type Client, type ConnectOptions, connect, InvalidArgumentError } from '@tessera/client';
 import { EmbeddedError } from '@tessera/client/embedded-error';
-import { coreOf, forgetSafePoint } from '@tessera/client/extension';
+import { forgetSafePoint, revokeLeases, skipLeasesWhen } from '@tessera/client/extension';
+
 import { OptionCheck } from '@tessera/client/option-check';
 import { makeDurableDirectory, type Network } from '@tessera/env';
 import { createNodeEnv, nodeVariables, warnProgram } from '@tessera/env/node';
@@ -98,10 +99,10 @@ export async function openEmbedded(directory: string, options: EmbeddedOptions =
       onClose: () => parts.disposeAsync(),
       ...given({ timeoutMs, maxInFlight, apiVersion, keyspace, signal }),
     });
-    coreOf(client).schemaLeases.isOnlyClient = () => membership.isAlone;
+    skipLeasesWhen(client, () => membership.isAlone);
     onOwnerGone = () => {
       forgetSafePoint(client);
-      void coreOf(client).schemaLeases.revoke();
+      revokeLeases(client);
     };
     if (servers !== undefined) void collector.run(client, isFirst ? 0 : REATTACH_MS);
     connected.resolve({ client, collector });

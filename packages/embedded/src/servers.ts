@@ -65,7 +65,8 @@ export async function startServers(outer: Env, directory: string, options: Embed
     return startStore(env, directory, { ...options, apiVersion, enableTtl });
   };
   let { store, config, hasHiddenV1Data } = await start();
-  // Version 0.2.0 switched this directory to API V2. An application that does not request V2 expects its V1 data.
+  // A release before `SINCE.apiVersionCheck` switched this directory to API V2. An application that does not request V2
+  // expects its V1 data.
   if (hasHiddenV1Data && options.apiVersion === undefined && options.keyspace === undefined) {
     await store.close();
     apiVersion = 1;

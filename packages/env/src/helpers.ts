@@ -6,14 +6,23 @@
  * On Node a thread pool runs the jobs (`node/helpers.ts`). {@link InlineHelpers} runs the same code on the event loop
  * in time slices, for simulation, tests and disks that other threads cannot open.
  */
-import { TesseraError } from '@tessera/base';
-import type { Env } from './env.ts';
-import type { Disk, RemoteDisk, Tasks } from './ports.ts';
+import { type Logger, TesseraError } from '@tessera/base';
+import type { Network } from './network.ts';
+import type { Clock, Disk, Random, RemoteDisk, Tasks } from './ports.ts';
+
+export interface ServiceEnv {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly disk: Disk;
+  readonly network: Network;
+  readonly tasks: Tasks;
+  readonly log: Logger;
+}
 
 /** What a job needs that calls other servers and mostly waits for them, for minutes or hours. */
 export interface JobService {
   /** On a helper thread, this has the ports of that thread and writes to the caller's log. */
-  readonly env: Env;
+  readonly env: ServiceEnv;
   /** Aborts when the job must end. */
   readonly signal: AbortSignal;
 }

@@ -2,7 +2,7 @@
 /** Counts and lists the jobs of one queue. A stored counter would make all transactions of the queue conflict. */
 import { compareBytes, type KeySpan, successor } from '@tessera/base';
 import { InvalidArgumentError } from '@tessera/client/errors';
-import type { ClientCore } from '@tessera/client/extension';
+import type { SharedServices } from '@tessera/client/extension';
 import { show } from '@tessera/client/option-check';
 import { cursorOf, parseCursor } from './key-codec.ts';
 import type { DeadRecord, JobRecord, QueueRecords, Reader, RepeatRecord } from './queue-records.ts';
@@ -80,12 +80,12 @@ const BATCH = 256;
 export class QueueReader {
   readonly #records: QueueRecords;
   readonly #reader: Reader;
-  readonly #clock: ClientCore['clock'];
+  readonly #clock: SharedServices['clock'];
   readonly #batchSize: number;
   readonly #keysMax: number;
 
   /** No scan reads more than `keysMax` keys. Counts are then too low, and a page may be short but has a cursor. */
-  constructor(records: QueueRecords, reader: Reader, core: ClientCore, keysMax = Infinity) {
+  constructor(records: QueueRecords, reader: Reader, core: SharedServices, keysMax = Infinity) {
     this.#records = records;
     this.#reader = reader;
     this.#clock = core.clock;

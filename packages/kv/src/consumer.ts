@@ -8,7 +8,7 @@
  */
 
 import { AbortedError, WriteConflictError } from '@tessera/client';
-import { coreOf } from '@tessera/client/extension';
+
 import { warnOnce } from '@tessera/client/option-check';
 import { type Clock, endsWithin } from '@tessera/env';
 import { holdProcess } from '@tessera/env/application';
@@ -135,11 +135,11 @@ export class Consumer<T> implements AsyncDisposable {
   }
 
   async #run({ concurrency = 1, pollMs = 250, timeoutMs }: ConsumeOptions): Promise<void> {
-    const { client, clock, consumers, report } = this.#scope.context;
+    const { services, clock, consumers, report } = this.#scope.context;
     let fromMs = 0;
     let fullScanMs = clock.monotonicMs();
     while (!this.#isStopping) {
-      const limit = Math.min(concurrency - this.#running.size, coreOf(client).batchSize(CLAIM_MAX));
+      const limit = Math.min(concurrency - this.#running.size, services.batchSize(CLAIM_MAX));
       if (limit === 0) {
         await this.#pause(pollMs);
         continue;

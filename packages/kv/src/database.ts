@@ -19,7 +19,7 @@ import {
   type TableInfo,
   type Transaction,
 } from '@tessera/client';
-import { coreOf, isInCallbackOf, migrateIn, migrationsIn, runCallback } from '@tessera/client/extension';
+import { isInCallbackOf, migrateIn, migrationsIn, runCallback } from '@tessera/client/extension';
 import { holdProcess } from '@tessera/env/application';
 import { warnProgram } from '@tessera/env/node';
 import { type Key, type KeyPart, partsOf } from '@tessera/kv-format';
@@ -186,7 +186,7 @@ export class Database extends Entries implements AsyncDisposable {
     this.#scope = scope;
     this.#closing = closing;
     scopes.set(this, scope);
-    coreOf(scope.context.client).onStandaloneWrite((operation) => this.#warnInTransaction(operation));
+    scope.context.services.onStandaloneWrite((operation) => this.#warnInTransaction(operation));
   }
 
   #warnInTransaction(operation: string): void {
@@ -217,7 +217,7 @@ export class Database extends Entries implements AsyncDisposable {
   /** Returns a new UUID of version 7. IDs sort by their time of creation, so they make good key parts. */
   newId(): string {
     warnOfArguments('newId', arguments);
-    return coreOf(this.#scope.context.client).newUuid();
+    return this.#scope.context.services.newUuid();
   }
 
   /**
@@ -364,12 +364,12 @@ export class Database extends Entries implements AsyncDisposable {
   }
 
   async #close(timeoutMs: number): Promise<void> {
-    const { client, clock, consumers, lockLines } = this.#scope.context;
+    const { client, services, clock, consumers, lockLines } = this.#scope.context;
     const stopped = Array.from(consumers, (consumer) => consumer.stop({ timeoutMs }));
     this.#closing.abort(new ClosedError());
     const finish = async (): Promise<void> => {
       await Promise.all([...stopped, lockLines.ended()]);
-      await coreOf(client).sweeper.finishAll(Math.min(timeoutMs, SWEEP_MS_MAX));
+      await services.sweeper.finishAll(Math.min(timeoutMs, SWEEP_MS_MAX));
       await client.drain();
     };
     try {

@@ -1,5 +1,5 @@
 /** Renews the lease of a lock or job in the background, and reports its loss through an AbortSignal. */
-import { coreOf } from '@tessera/client/extension';
+
 import type { Timer } from '@tessera/env';
 import { JobCancelledError, LeaseLostError } from './errors.ts';
 import type { Context } from './scope.ts';
@@ -16,7 +16,7 @@ export class Lease {
   #isEnded = false;
   #cancellation: JobCancelledError | undefined;
   readonly #onClosing = (): void => this.interrupt(this.#context.closing.reason);
-  readonly #onClosed = (): void => this.#lose(coreOf(this.#context.client).closed.reason);
+  readonly #onClosed = (): void => this.#lose(this.#context.services.closed.reason);
 
   constructor(context: Context, subject: string, leaseMs: number) {
     this.#context = context;
@@ -31,12 +31,12 @@ export class Lease {
 
   /** Starts the timers once the acquisition is committed. With `renew`, the lease is renewed after each third. */
   start(renew: (() => Promise<void>) | undefined): void {
-    const { closing, client } = this.#context;
+    const { closing, services } = this.#context;
     if (closing.aborted) this.#onClosing();
-    if (coreOf(client).closed.aborted) this.#onClosed();
+    if (services.closed.aborted) this.#onClosed();
     if (this.#isEnded) return;
     closing.addEventListener('abort', this.#onClosing);
-    coreOf(client).closed.addEventListener('abort', this.#onClosed);
+    services.closed.addEventListener('abort', this.#onClosed);
     this.renewed(this.#sinceMs);
     if (renew !== undefined) this.#schedule(renew);
   }
@@ -86,7 +86,7 @@ export class Lease {
     this.#isEnded = true;
     this.#deadline?.cancel();
     this.#renewal?.cancel();
-    coreOf(this.#context.client).closed.removeEventListener('abort', this.#onClosed);
+    this.#context.services.closed.removeEventListener('abort', this.#onClosed);
     this.#context.closing.removeEventListener('abort', this.#onClosing);
   }
 }

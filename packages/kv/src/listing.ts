@@ -3,7 +3,7 @@
 
 import { compareBytes, type KeySpan, laterStart, successor } from '@tessera/base';
 import { InvalidArgumentError } from '@tessera/client';
-import { coreOf, frozenView, stampOf } from '@tessera/client/extension';
+import { frozenView } from '@tessera/client/extension';
 import {
   cursorOf,
   decodeValue,
@@ -55,11 +55,11 @@ const LIST: Rules<ListOptions> = { prefix: PREFIX, start: ANY, end: ANY, reverse
 /** The client's default page size for scans. */
 const BATCH = 256;
 
-export function entryOf<T>({ client }: Context, key: KeyPart[], storedKey: Uint8Array, record: Uint8Array): Entry<T> {
+export function entryOf<T>({ services }: Context, key: KeyPart[], storedKey: Uint8Array, record: Uint8Array): Entry<T> {
   const value = decodeValue<T>(storedKey, record);
   const expiresMs = expiryOf(record);
   if (expiresMs === undefined) return { key, value };
-  return { key, value, expiresAt: new Date(coreOf(client).clock.toCalendarMs(expiresMs)) };
+  return { key, value, expiresAt: new Date(services.clock.toCalendarMs(expiresMs)) };
 }
 
 /** The entries of a range, returned by `list`. Each iteration or call reads them from one consistent snapshot. */
@@ -90,7 +90,7 @@ export class Listing<T> implements AsyncIterable<Entry<T>> {
     if (options.end !== undefined) end = bound('end', options.end);
     // `URLSearchParams.get` returns null or an empty string for the first page.
     if (cursor !== undefined && cursor !== null && cursor !== '') {
-      const last = data.key([...this.#prefix, ...parseCursor(stampOf(scope.context.client).remove('cursor', cursor))]);
+      const last = data.key([...this.#prefix, ...parseCursor(scope.context.stamp.remove('cursor', cursor))]);
       if (!reverse) start = laterStart(start, successor(last));
       else if (compareBytes(last, end) < 0) end = last;
     }
@@ -120,7 +120,7 @@ export class Listing<T> implements AsyncIterable<Entry<T>> {
     if (entries.length <= this.#limit) return { entries, cursor: undefined };
     entries.pop();
     const rest = (entries.at(-1) as Entry<T>).key.slice(this.#prefix.length - this.#base.length);
-    return { entries, cursor: stampOf(this.#scope.context.client).add(cursorOf(rest), readTs) };
+    return { entries, cursor: this.#scope.context.stamp.add(cursorOf(rest), readTs) };
   }
 
   async #collect(limit: number, onBegin?: (readTs: bigint) => void): Promise<Entry<T>[]> {
@@ -136,7 +136,7 @@ export class Listing<T> implements AsyncIterable<Entry<T>> {
     let { start, end } = this.#range;
     let first: Reader | undefined;
     let frozen: ReturnType<typeof frozenView> | undefined;
-    const sizeMax = coreOf(this.#scope.context.client).batchSize(BATCH);
+    const sizeMax = this.#scope.context.services.batchSize(BATCH);
     try {
       for (
         let left = limit, size = Math.min(limit, sizeMax);
@@ -150,7 +150,7 @@ export class Listing<T> implements AsyncIterable<Entry<T>> {
           if (first === undefined) {
             first = reader;
             onBegin?.(readTsOf(reader));
-            if (this.#cursor !== '') await stampOf(this.#scope.context.client).checkNotRestored(this.#cursor);
+            if (this.#cursor !== '') await this.#scope.context.stamp.checkNotRestored(this.#cursor);
           }
           for await (const { key, value } of (frozen ?? first.source).scan({ start, end, reverse, limit: size })) {
             scanned++;

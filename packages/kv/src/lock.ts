@@ -9,7 +9,7 @@
  */
 
 import { InvalidArgumentError } from '@tessera/client';
-import { coreOf } from '@tessera/client/extension';
+
 import { decodeValue, encodeValue, isLive, type Key, type KeyPart, leaseEndMs, partsOf } from '@tessera/kv-format';
 import { Lease } from './lease.ts';
 import { LockWaiters } from './lock-waiters.ts';
@@ -113,7 +113,7 @@ export class Lock implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    if (coreOf(this.#scope.context.client).closed.aborted) return;
+    if (this.#scope.context.services.closed.aborted) return;
     // If the database closes first, the lock expires with its lease.
     await this.release().catch((error: unknown) => {
       if (!this.#scope.context.closing.aborted) throw error;

@@ -4,7 +4,7 @@ import { setMaxListeners } from 'node:events';
 import { describeError } from '@tessera/base';
 import { type Client, type ConnectOptions, connect, InvalidArgumentError } from '@tessera/client';
 import { chooseKeys } from '@tessera/client/api-version';
-import { contextOf, coreOf } from '@tessera/client/extension';
+import { cursorStampOf, keyLayoutOf, sharedServicesOf } from '@tessera/client/extension';
 import type { ConsoleOptions } from '@tessera/embedded';
 import { type Env, InlineHelpers } from '@tessera/env';
 import { beforeExit, createApplicationEnv, holdProcess } from '@tessera/env/application';
@@ -134,6 +134,8 @@ export async function open(...args: readonly unknown[]): Promise<Database> {
   const { clock } = env;
   const scope = new AutoScope({
     client,
+    services: sharedServicesOf(client),
+    stamp: cursorStampOf(client),
     layout,
     clock,
     closing: closing.signal,
@@ -141,7 +143,7 @@ export async function open(...args: readonly unknown[]): Promise<Database> {
     consumers: new Set(),
     lockLines: new LockLines(),
   });
-  const { sweeper } = coreOf(client);
+  const { sweeper } = scope.context.services;
   sweeper.reportTo(report);
   if (hasEntries) sweeper.schedule('entries', { run: () => sweep(scope) });
   await holdProcess(sweeper.finishFirstRun('entries'));
@@ -180,7 +182,7 @@ async function openCluster(
   const pdEndpoints = target.endpoints;
   const connection = { env, ...commonOptions(target, options), ...given({ pdEndpoints, profile, tls, token }) };
   const client = await connect(connection);
-  if (contextOf(client).apiVersion === 2 || options.staysWithV1 === true) return { client, hasEntries: true };
+  if (keyLayoutOf(client).apiVersion === 2 || options.staysWithV1 === true) return { client, hasEntries: true };
   const choice = await chooseKeys(client, namespacePrefix(namespace), given({ signal })).catch(async (error) => {
     await client.close();
     throw error;

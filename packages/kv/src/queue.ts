@@ -1,7 +1,7 @@
 /** The public interface of a durable queue with at-least-once delivery. `JobStore` describes the mechanism. */
 
 import { InvalidArgumentError } from '@tessera/client';
-import { coreOf, stampOf } from '@tessera/client/extension';
+
 import {
   JOB_STATES,
   type JobCounts,
@@ -218,7 +218,7 @@ export class Queue<Value = unknown, Input = Value> {
   async list(options: JobListOptions = {}): Promise<JobPage<Value>> {
     checkArity('list', arguments, 1);
     checkOptions('list', options, LIST);
-    const stamp = stampOf(this.#scope.context.client);
+    const stamp = this.#scope.context.stamp;
     const given = options.cursor ?? '';
     const copy = { ...options, cursor: stamp.remove('cursor', given) };
     return await this.#read('list', async (reader, readTs) => {
@@ -280,7 +280,7 @@ export class Queue<Value = unknown, Input = Value> {
     keys?: readonly Uint8Array[],
   ): Promise<T> {
     const { name, records } = this.#store;
-    const core = coreOf(this.#scope.context.client);
+    const core = this.#scope.context.services;
     return this.#scope.read(
       { operation: `queue.${method}`, key: [name] },
       (reader) => read(new QueueReader(records, reader, core), readTsOf(reader)),

@@ -15,7 +15,7 @@ import {
   type Transaction,
   TransactionEndedError,
 } from '@tessera/client';
-import { coreOf } from '@tessera/client/extension';
+import type { CursorStamp, SharedServices } from '@tessera/client/extension';
 import type { Clock } from '@tessera/env';
 import { holdProcess } from '@tessera/env/application';
 import { expiryOf, type JobTransaction, type KeyPart, type Layout, type Reader, withExpiry } from '@tessera/kv-format';
@@ -50,6 +50,8 @@ export interface FailedJob {
 /** What all objects of one open database share. */
 export interface Context {
   readonly client: Client;
+  readonly services: SharedServices;
+  readonly stamp: CursorStamp;
   readonly layout: Layout;
   readonly clock: Clock;
   /** Aborted with ClosedError when the database starts to close. */
@@ -106,13 +108,13 @@ export class AutoScope implements Scope {
   ): Promise<T> {
     // A schema that reads the database must not wait for the write that is waiting for the schema.
     if (keys === undefined || isValidating()) return holdProcess(traced(span, call));
-    return holdProcess(traced(span, () => coreOf(this.context.client).order.run(kind, () => keys, call)));
+    return holdProcess(traced(span, () => this.context.services.order.run(kind, () => keys, call)));
   }
 
   async reader(): Promise<Reader> {
-    const { client } = this.context;
+    const { client, services } = this.context;
     const source = await client.snapshot();
-    return { source, nowMs: coreOf(client).clock.steadyMs(source.ts) };
+    return { source, nowMs: services.clock.steadyMs(source.ts) };
   }
 
   write<T>(
@@ -121,7 +123,7 @@ export class AutoScope implements Scope {
     keys?: readonly Uint8Array[],
     options?: RunOptions,
   ): Promise<T> {
-    if (DATA_WRITES.test(span.operation)) coreOf(this.context.client).noteStandaloneWrite(`${span.operation}()`);
+    if (DATA_WRITES.test(span.operation)) this.context.services.noteStandaloneWrite(`${span.operation}()`);
     return this.#run('write', span, keys, () => this.#commit(work, keys?.[0], options));
   }
 
@@ -162,7 +164,7 @@ export class Attempt implements Scope, JobTransaction {
   constructor(context: Context, txn: Transaction) {
     this.context = context;
     this.source = txn;
-    this.nowMs = coreOf(context.client).clock.steadyMs(txn.startTs);
+    this.nowMs = context.services.clock.steadyMs(txn.startTs);
   }
 
   read<T>(span: Span, work: (reader: Reader) => Promise<T>): Promise<T> {
@@ -198,7 +200,7 @@ export class Attempt implements Scope, JobTransaction {
   }
 
   get calendarMs(): number {
-    return coreOf(this.context.client).clock.toCalendarMs(this.nowMs);
+    return this.context.services.clock.toCalendarMs(this.nowMs);
   }
 
   onJobDue(queue: string, dueMs: number): void {

@@ -6,7 +6,7 @@
  */
 
 import { compareBytes, successor } from '@tessera/base';
-import { coreOf } from '@tessera/client/extension';
+
 import { isLive } from '@tessera/kv-format';
 import type { Attempt, AutoScope } from './scope.ts';
 
@@ -15,8 +15,8 @@ const BATCH = 256;
 
 /** Returns the number of records that it deleted. */
 export async function sweep(scope: AutoScope): Promise<number> {
-  const { layout, client } = scope.context;
-  const limit = coreOf(client).batchSize(BATCH);
+  const { layout, services } = scope.context;
+  const limit = services.batchSize(BATCH);
   const { source, nowMs } = await scope.reader();
   let { start, end } = layout.expiredRange(nowMs);
   let removed = 0;

@@ -2,7 +2,7 @@
 
 import { successor } from '@tessera/base';
 import { type Change, InvalidArgumentError, type Watch } from '@tessera/client';
-import { coreOf } from '@tessera/client/extension';
+
 import { holdProcess } from '@tessera/env/application';
 import { decodeValue, isLive, type Key, type KeyPart, partsOf, type Section } from '@tessera/kv-format';
 import { type Entry, entryOf } from './listing.ts';
@@ -102,7 +102,7 @@ export class KvWatch<T> implements AsyncIterableIterator<KvChange<T>, undefined>
     if (change.kind === 'gap') return { kind: 'gap' };
     const key = this.#data.parts(change.key).slice(this.#baseLength);
     const old = change.previous;
-    const committedMs = coreOf(this.#context.client).clock.estimateSteadyMs(change.commitTs);
+    const committedMs = this.#context.services.clock.estimateSteadyMs(change.commitTs);
     const previous = isLive(old, committedMs) ? decodeValue<T>(change.key, old) : undefined;
     if (change.kind === 'put')
       return { kind: 'set', ...entryOf<T>(this.#context, key, change.key, change.value), previous };

@@ -7,7 +7,7 @@ import { describeError, must, OnDemand } from '@tessera/base';
 import { composeTimestamp } from '@tessera/codec/timestamp';
 import type { Env, HttpResponse } from '@tessera/env';
 import { GrpcError, MethodTable, Status } from '@tessera/grpc';
-import { recordOfRestart } from '@tessera/pd-client/history';
+import { recordOfRestart } from '@tessera/history';
 import type { ProfilePages } from '@tessera/profiling';
 import type { DiagnosticsParts } from '@tessera/profiling/diagnostics';
 import * as pdpb from '@tessera/proto/pdpb';

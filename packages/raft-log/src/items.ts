@@ -8,7 +8,7 @@
  *   rewrite  5, as entries                            live entries moved here from an old segment; replaces nothing
  *
  * A batch that was written while n earlier ones were not synced yet ends with a `remove` of the region 2^51 + n. No such
- * region exists, so releases up to 0.3.0 ignore it.
+ * region exists, so releases before `SINCE.unsyncedBatches` ignore it.
  *
  * An entry's bytes are opaque to the log, which knows only its index and term.
  */

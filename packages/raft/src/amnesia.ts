@@ -13,9 +13,9 @@
  * This is safe if each committed entry is still readable on one voter, because a log that is at least as up to date as
  * that voter's contains the entry. It needs no leader, so it also works if all voters have amnesia.
  *
- * A poll is a pre-vote request for a term that is long past, which raft-rs and earlier releases reject with their term.
- * They do not report their log, and as leaders they do not forget what the node had acknowledged. The node then forces
- * an election, and its floor is the first entry of the new leader.
+ * A poll is a pre-vote request for a term that is long past, which raft-rs and releases before `SINCE.amnesia` reject
+ * with their term. They do not report their log, and as leaders they do not forget what the node had acknowledged. The
+ * node then forces an election, and its floor is the first entry of the new leader.
  */
 import { equalBytes, utf8 } from '@tessera/base';
 import { toConfState } from './confchange.ts';

@@ -139,7 +139,7 @@ export function handleVoteRequest(core: RaftCore, request: Message): void {
 export function attachCommitInfo(core: RaftCore, refusal: Message): void {
   refusal.commit = core.log.committed;
   refusal.commitTerm = core.log.term(core.log.committed) ?? 0;
-  // Release 0.1.0 reads the commit term from this field.
+  // A release before `SINCE.tikvReplication` reads the commit term from this field.
   refusal.logTerm = refusal.commitTerm;
 }
 

@@ -5,7 +5,7 @@
  *
  * Reads share one engine snapshot until the next write or the end of the event-loop iteration.
  */
-import { assert, must } from '@tessera/base';
+import { assert, must, SINCE } from '@tessera/base';
 import type { WriteBatch } from '@tessera/engine';
 import type { SSTMeta } from '@tessera/proto/import_sstpb';
 import { type Context, DiskFullOpt } from '@tessera/proto/kvrpcpb';
@@ -313,7 +313,7 @@ export class RegionKv implements RaftKv {
         if (!sameEpoch(sent, region.regionEpoch)) return epochNotMatch(sent, region, [region]);
         return refusal(
           this.#store.remoteStores.has(region, 'release1')
-            ? 'a peer of the region is on a store running release 0.1.0, which does not support flashback; upgrade that store'
+            ? `a peer of the region is on a store running a release before ${SINCE.tikvReplication}, which does not support flashback; upgrade that store`
             : undefined,
         );
       default:

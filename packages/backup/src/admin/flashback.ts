@@ -11,8 +11,8 @@
 
 import { earlierEnd, endsNoLater, type KeyRange, laterStart, overlapOf } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { contextOf } from '@tessera/client/extension';
-import { HistoryJournal, isBreak } from '@tessera/pd-client/history';
+import { keyLayoutOf } from '@tessera/client/extension';
+import { HistoryJournal, isBreak } from '@tessera/history';
 import {
   FlashbackToVersionRequest,
   type FlashbackToVersionResponse,
@@ -22,10 +22,10 @@ import {
 import { Tikv } from '@tessera/proto/tikvpb';
 import { BackupError } from '../common/backup-error.ts';
 import { BulkCluster, type LedRegion, Retry } from '../common/bulk-cluster.ts';
+import { checkPastState, SnapshotLostError, warnOfDowntime } from '../common/history-errors.ts';
 import { type DataSet, readInventory } from '../common/inventory.ts';
 import { findOmittedKeys, warnOfOmitted } from '../common/omitted-keys.ts';
 import { SafePoint } from '../common/safe-point.ts';
-import { checkPastState, SnapshotLostError, warnOfDowntime } from '../history/history-checks.ts';
 import type { Progress } from '../snapshot/backup.ts';
 
 const REGIONS_AT_ONCE = 8;
@@ -62,7 +62,7 @@ export async function flashback(client: Client, options: FlashbackOptions): Prom
     if (options.range === undefined) {
       // The regions of an interrupted flashback reject reads, so the other keys can be listed only now.
       const isCovered = (set: DataSet): boolean =>
-        !set.isRaw && overlapOf(set, contextOf(client).range(false)) !== undefined;
+        !set.isRaw && overlapOf(set, keyLayoutOf(client).range(false)) !== undefined;
       const omitted = await findOmittedKeys(client, await readInventory(client), isCovered);
       warnings.push(...warnOfOmitted('were not reverted', omitted));
     }
@@ -103,7 +103,7 @@ class Flashback {
   constructor(cluster: BulkCluster, options: FlashbackOptions) {
     this.#cluster = cluster;
     this.#options = options;
-    this.#range = options.range ?? contextOf(cluster.client).range(false);
+    this.#range = options.range ?? keyLayoutOf(cluster.client).range(false);
   }
 
   async run(): Promise<FlashbackResult> {
@@ -182,7 +182,7 @@ class Flashback {
         async () => {
           const found = await this.#cluster.regionOf(from, false);
           if (found === undefined) throw new Retry('PD reports no leader for the region');
-          const keyOf = (border: Uint8Array): Uint8Array => contextOf(client).keyOfBoundary(border, false);
+          const keyOf = (border: Uint8Array): Uint8Array => keyLayoutOf(client).keyOfBoundary(border, false);
           const end = earlierEnd(keyOf(found.region.endKey), this.#range.endKey);
           const start = laterStart(keyOf(found.region.startKey), this.#range.startKey);
           const { regionError, error } = await step(found, { startKey: start, endKey: end });
@@ -209,7 +209,7 @@ class Flashback {
   }
 
   #context({ region, leader }: LedRegion) {
-    const { apiVersion } = contextOf(this.#cluster.client);
+    const { apiVersion } = keyLayoutOf(this.#cluster.client);
     return { regionId: region.id, regionEpoch: region.regionEpoch, peer: leader, apiVersion };
   }
 

@@ -13,10 +13,11 @@ import {
   TesseraError,
 } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { contextOf } from '@tessera/client/extension';
+import { openChannel } from '@tessera/client/channels';
+import { clockOf, keyLayoutOf } from '@tessera/client/extension';
 import { encodeBytes, findEncodedEnd } from '@tessera/codec';
 import { backoffMs, type Clock, sleep } from '@tessera/env';
-import { GrpcClient, GrpcError, Status } from '@tessera/grpc';
+import { type GrpcClient, GrpcError, Status } from '@tessera/grpc';
 import { parseEndpoint } from '@tessera/pd-client';
 import type { Peer, Region } from '@tessera/proto/metapb';
 import { BackupError } from './backup-error.ts';
@@ -44,13 +45,13 @@ export class BulkCluster implements Disposable {
 
   constructor(client: Client, waitLimitMs = WAIT_LIMIT_MS) {
     this.client = client;
-    this.clock = contextOf(client).env.clock;
+    this.clock = clockOf(client);
     this.#waitLimitMs = waitLimitMs;
   }
 
   /** Converts a key to the form of a region boundary. Boundaries are encoded keys, except for raw keys in API V1. */
   border(key: Uint8Array, isRaw: boolean): Uint8Array {
-    return key.length === 0 || (isRaw && contextOf(this.client).apiVersion !== 2) ? key : encodeBytes(key);
+    return key.length === 0 || (isRaw && keyLayoutOf(this.client).apiVersion !== 2) ? key : encodeBytes(key);
   }
 
   store(storeId: number): Promise<GrpcClient> {
@@ -63,26 +64,17 @@ export class BulkCluster implements Disposable {
   }
 
   async #open(storeId: number): Promise<GrpcClient> {
-    const { env, credentials } = contextOf(this.client);
     const { store } = await this.client.pd.getStore(storeId);
     const endpoint = parseEndpoint(store.address);
     if (endpoint === undefined)
       throw new BackupError('Backup:Failed', `store ${storeId} has an invalid address: ${store.address}`);
-    const { host, port } = endpoint;
     // A frozen store is detected by a keepalive ping, which must not take much longer than the caller waits.
     const keepalive = this.#waitLimitMs < KEEPALIVE_MS && {
       keepaliveMs: 0.6 * this.#waitLimitMs,
       keepaliveTimeoutMs: 0.5 * this.#waitLimitMs,
     };
     // The small buffer keeps an upload close to the store's flow-control window, because queued data is copied twice.
-    return new GrpcClient({
-      ...env,
-      host,
-      port,
-      ...credentials,
-      ...keepalive,
-      limits: { streamBufferBytes: 192 * 1024 },
-    });
+    return openChannel(this.client, endpoint, { ...keepalive, limits: { streamBufferBytes: 192 * 1024 } });
   }
 
   /** Drops the connection to a store that did not respond, because its address may have changed. */
@@ -94,7 +86,7 @@ export class BulkCluster implements Disposable {
 
   /** Runs a request on a connection to the PD leader, with retries. It serves methods that lack PD's header. */
   callPd<T>(what: string, request: (pd: GrpcClient) => Promise<T>, signal?: AbortSignal): Promise<T> {
-    const [{ pd }, context] = [this.client, contextOf(this.client)];
+    const { pd } = this.client;
     const attempt = async (): Promise<T> => {
       try {
         if (this.#pd === undefined) {
@@ -102,12 +94,7 @@ export class BulkCluster implements Disposable {
           const endpoint = parseEndpoint(pd.leaderAddress ?? '');
           if (endpoint === undefined) throw new BackupError('Backup:Failed', 'PD has no leader');
           signal?.throwIfAborted();
-          this.#pd ??= new GrpcClient({
-            ...context.env,
-            host: endpoint.host,
-            port: endpoint.port,
-            ...context.credentials,
-          });
+          this.#pd ??= openChannel(this.client, endpoint);
         }
         return await request(this.#pd);
       } catch (error) {
@@ -163,7 +150,7 @@ export class BulkCluster implements Disposable {
     const parts: KeyRange[] = [];
     let { startKey } = range;
     for (const region of await this.regions(this.border(startKey, isRaw), this.border(range.endKey, isRaw))) {
-      const endKey = contextOf(this.client).keyOfBoundary(region.endKey, isRaw);
+      const endKey = keyLayoutOf(this.client).keyOfBoundary(region.endKey, isRaw);
       if (!isBeforeEnd(endKey, range.endKey)) break;
       // This is the last region, or a region of raw keys that has no room for a transactional key.
       if (compareBytes(endKey, startKey) <= 0) continue;

@@ -11,10 +11,10 @@
  */
 
 import { ALL_KEYS, concatBytes, equalBytes, fromUtf8, type KeyRange, prefixEnd, prefixRange } from '@tessera/base';
-import type { Client } from '@tessera/client';
-import { RequestRejectedError } from '@tessera/client';
+import { type Client, RequestRejectedError } from '@tessera/client';
 import { detectApiVersion } from '@tessera/client/api-version';
-import { contextOf, inKeyspace } from '@tessera/client/extension';
+import { callHttp } from '@tessera/client/channels';
+import { inKeyspace } from '@tessera/client/extension';
 import { findEncodedEnd, keyspacePrefix, RAW_KEY_BYTE, TIDB_KEY_BYTES, TIMESTAMP_BYTES } from '@tessera/codec';
 import { type KeyspaceInfo, listKeyspaces } from '@tessera/pd-client';
 import {
@@ -23,7 +23,7 @@ import {
   readGroupsAndLabels,
   scanPrefix,
 } from '@tessera/pd-client/application-keys';
-import { type HttpResult, requestHttp } from '@tessera/pd-client/http';
+import type { HttpResult } from '@tessera/pd-client/http';
 import { OTHER_KEYS_BYTES_MAX, readOtherKeys } from './other-keys.ts';
 
 /** The keys that one kind of client reaches. `client.inKeyspace(keyspace?.id)` is such a client. */
@@ -42,7 +42,9 @@ export interface Inventory {
 export interface ClusterMetadata {
   readonly users: readonly { readonly name: string; readonly grants: unknown; readonly common_names: unknown }[];
   readonly placementGroups: readonly PlacementGroup[];
-  /** Resource groups, label rules and the keys of applications. Backups before 0.5.0 do not have them. */
+  /**
+   * Resource groups, label rules and the keys of applications. Backups before `SINCE.applicationKeys` do not have them.
+   */
   readonly keys?: ApplicationKeys | undefined;
   /** Names what else PD holds for applications, which cannot be carried to another cluster. */
   readonly omitted?: readonly string[] | undefined;
@@ -204,13 +206,8 @@ export async function requestPd(
   body?: unknown,
   timeoutMs = HTTP_TIMEOUT_MS,
 ): Promise<HttpResult> {
-  const [{ pd }, context] = [client, contextOf(client)];
+  const { pd } = client;
   // This call waits for a leader.
   await pd.getMembers();
-  return requestHttp(context.env.network, pd.leaderAddress ?? '', path, {
-    ...context.credentials,
-    method,
-    body,
-    timeoutMs,
-  });
+  return callHttp(client, pd.leaderAddress ?? '', path, { method, body, timeoutMs });
 }

@@ -5,7 +5,7 @@
 
 import { type Client, DeadlineExceededError, RegionUnavailableError, RequestRejectedError } from '@tessera/client';
 import { detectStorageApi } from '@tessera/client/api-version';
-import { contextOf } from '@tessera/client/extension';
+import { keyLayoutOf } from '@tessera/client/extension';
 import type { RawApi } from '@tessera/codec';
 import { BackupError } from './backup-error.ts';
 import { BulkCluster, Retry } from './bulk-cluster.ts';
@@ -24,7 +24,7 @@ async function awaitStorageApi(cluster: BulkCluster): Promise<RawApi> {
 
 /** Returns the encoding of the raw values that the cluster's client writes. */
 export async function readRawApi(cluster: BulkCluster): Promise<RawApi> {
-  if (contextOf(cluster.client).apiVersion === 2) return 'V2';
+  if (keyLayoutOf(cluster.client).apiVersion === 2) return 'V2';
   return await awaitStorageApi(cluster).catch((error: unknown) => {
     // A user whose role is limited to a prefix may not read the key of the probe.
     if (!(error instanceof RequestRejectedError)) throw error;
@@ -53,7 +53,7 @@ export async function checkRawApi(client: Client, apiVersion: number): Promise<v
 /** Returns the API version of the stores. Rejects if the client names a keyspace and the cluster has none. */
 export async function checkApiVersion(client: Client): Promise<1 | 2> {
   const apiVersion = (await awaitStorageApi(new BulkCluster(client))) === 'V2' ? 2 : 1;
-  if (apiVersion === 2 || contextOf(client).apiVersion !== 2) return apiVersion;
+  if (apiVersion === 2 || keyLayoutOf(client).apiVersion !== 2) return apiVersion;
   throw new BackupError(
     'Backup:Refused',
     'the stores use API V1, which has no keyspaces: omit the API version and the keyspace',

@@ -3,10 +3,9 @@
  * cluster, and a GC barrier for each keyspace in the range that has its own safe point.
  */
 
-import type { KeyRange } from '@tessera/base';
-import { fromUtf8, overlapOf, prefixEnd, utf8 } from '@tessera/base';
+import { fromUtf8, type KeyRange, overlapOf, prefixEnd, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { contextOf } from '@tessera/client/extension';
+import { clockOf, keyLayoutOf } from '@tessera/client/extension';
 import { keyspacePrefix, laterTs } from '@tessera/codec';
 import type { Timer } from '@tessera/env';
 import { keyspaceGcStates } from '@tessera/pd-client';
@@ -68,12 +67,12 @@ export class SafePoint implements AsyncDisposable {
     // PD ignores a service safe point below the current minimum. If that is exactly `ts`, hold it there.
     if (announced === ts) announced = await update(ts);
     const collected = await pd.getGcSafePoint();
-    const context = contextOf(this.#client);
+    const keys = keyLayoutOf(this.#client);
     const states = await keyspaceGcStates(pd);
-    let safePoint = states.has(context.keyspaceId ?? -1) ? 0n : laterTs(announced, collected);
+    let safePoint = states.has(keys.keyspaceId ?? -1) ? 0n : laterTs(announced, collected);
     for (const [id, { txnSafePoint }] of states) {
       const startKey = keyspacePrefix('txn', id);
-      if (!overlapOf({ startKey, endKey: prefixEnd(startKey) }, this.#options.range ?? context.range(false))) continue;
+      if (!overlapOf({ startKey, endKey: prefixEnd(startKey) }, this.#options.range ?? keys.range(false))) continue;
       safePoint = laterTs(safePoint, txnSafePoint);
       if (safePoint > ts) break;
       this.#keyspaces.add(id);
@@ -94,7 +93,7 @@ export class SafePoint implements AsyncDisposable {
 
   #arm(): void {
     if (this.#isOver) return;
-    this.#timer = contextOf(this.#client).env.clock.setTimer(RENEW_MS, () => {
+    this.#timer = clockOf(this.#client).setTimer(RENEW_MS, () => {
       this.renew().then(
         () => this.#arm(),
         (error) => {

@@ -1,7 +1,7 @@
 /** Compares the transactional keys of the two databases by the checksums that their stores compute. */
 import { type KeyRange, must, overlapOf } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { contextOf } from '@tessera/client/extension';
+import { keyLayoutOf } from '@tessera/client/extension';
 import type { DataSet } from '../common/inventory.ts';
 import { runConcurrently } from '../common/run-concurrently.ts';
 import { SafePoint } from '../common/safe-point.ts';
@@ -119,7 +119,7 @@ async function firstDifferingKey(
     return scanPages((options) => snapshot.scan(options), bounds, lease.signal);
   };
   for await (const [write] of differences(await pagesOf(source, sourceTs), await pagesOf(target, targetTs)))
-    if (write !== undefined) return contextOf(source).withPrefix(write.key, false);
+    if (write !== undefined) return keyLayoutOf(source).withPrefix(write.key, false);
   return undefined;
 }
 

@@ -15,19 +15,17 @@
  * after a crash.
  */
 
-import { ALL_KEYS, describeError, EMPTY_BYTES, type KeyRange, must } from '@tessera/base';
+import { ALL_KEYS, assert, describeError, EMPTY_BYTES, gapsOf, type KeyRange, must } from '@tessera/base';
 import { replicationOf } from '@tessera/client/extension';
 import { physicalMsOf, TXN_KEY_BYTE } from '@tessera/codec';
 import { endsWithin, orAborted } from '@tessera/env';
+import { HistoryJournal, historyStart, type Mark } from '@tessera/history';
 import type { IncomingCopy } from '@tessera/pd-client/copy-records';
-import { HistoryJournal, type Mark } from '@tessera/pd-client/history';
 import { BackupError } from '../common/backup-error.ts';
 import { describeKey, describeRange, rangesText } from '../common/describe.ts';
 import { describeDataSet } from '../common/inventory.ts';
-import { gapsOf } from '../common/ranges.ts';
 import { SafePoint } from '../common/safe-point.ts';
 import type { Progress } from '../format/files.ts';
-import { historyStart } from '../history/history-checks.ts';
 import { readChecksum } from '../verify/checksums.ts';
 import {
   type Comparison,
@@ -136,6 +134,7 @@ export class CopyAttempt implements AsyncDisposable {
     if (lease.record.phase === 'checking') await this.#begin();
     await this.#resume();
     if (lease.record.nextKey !== undefined) {
+      assert(lease.phase === 'loading', 'a snapshot is loaded only before the target has had a state of the source');
       await loadSnapshot(this.#context, this.#appliedTs, (progress) => report({ kind: 'loading', progress }));
       await this.#warnOfStrayKeys();
       await lease.update({ nextKey: undefined });
@@ -175,7 +174,7 @@ export class CopyAttempt implements AsyncDisposable {
     lease.setAge(physicalMsOf(now) - physicalMsOf(this.#appliedTs));
     const isLoading = lease.record.phase === 'loading';
     const isReadable =
-      !isLoading || (isSameTimeline && (await historyStart(source.client, ALL_KEYS)) <= this.#appliedTs);
+      !isLoading || (isSameTimeline && (await historyStart(this.#timeline.journal, ALL_KEYS)) <= this.#appliedTs);
     const isUsable = isReadable && !this.#options.comparesAllKeys && (isLoading || lease.lagMs < GC_HOLD_MS_MAX);
     const isHeld = isUsable && (await this.#tryHoldGc(this.#oldestNeededTs(lease.record)));
     if (!isHeld) {
@@ -233,7 +232,11 @@ export class CopyAttempt implements AsyncDisposable {
 
   async #applyBatch(minTs = 0n): Promise<void> {
     const { source, lease } = this.#context;
+    assert(this.#hold !== undefined, "changes are read only while the source's GC is held");
+    assert(lease.record.nextKey === undefined, 'changes are applied only to a complete snapshot');
     const ts = await this.#resumedFollower.applyBatch(minTs);
+    assert(ts >= minTs, 'a batch reaches its minimum timestamp');
+    assert(this.#appliedTs === ts, 'the record has the timestamp of the batch');
     const now = await source.client.pd.getTimestamp();
     lease.setAge(physicalMsOf(now) - physicalMsOf(ts));
     lease.note({ error: undefined });
@@ -429,6 +432,7 @@ export class CopyAttempt implements AsyncDisposable {
   /** Returns a timestamp at which the target has the final state of the source. */
   async #openTarget(): Promise<bigint> {
     const { lease } = this.#context;
+    assert(lease.phase === 'following', 'only a verified target is opened');
     try {
       const ts = await lease.cluster.client.pd.getTimestamp();
       await lease.release({ outcome: 'cutover' });

@@ -13,7 +13,7 @@ import {
   RequestRejectedError,
   WatchTooFarBehindError,
 } from '@tessera/client';
-import { contextOf, inKeyspace } from '@tessera/client/extension';
+import { clockOf, inKeyspace } from '@tessera/client/extension';
 import { backoffMs, orAborted, sleep } from '@tessera/env';
 import { PdError } from '@tessera/pd-client';
 import { FENCED_TEXT, type IncomingCopy } from '@tessera/pd-client/copy-records';
@@ -91,7 +91,7 @@ class CopyCommand {
   }
 
   async run(): Promise<CopyResult> {
-    const { clock } = contextOf(this.#target).env;
+    const clock = clockOf(this.#target);
     const { mode, signal } = this.#options;
     for (let attempt = 1; ; attempt++) {
       try {

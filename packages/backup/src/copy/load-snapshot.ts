@@ -2,7 +2,7 @@
 
 import { compareBytes, fromHex, type KeyRange, must, overlapOf, successor, toHex } from '@tessera/base';
 import type { KvPair } from '@tessera/client';
-import { contextOf } from '@tessera/client/extension';
+import { keyLayoutOf } from '@tessera/client/extension';
 import type { Progress } from '../format/files.ts';
 import { PairLoader } from '../load/load-pairs.ts';
 import { scanBoundsOf } from '../restore/check-empty.ts';
@@ -37,7 +37,7 @@ export async function loadSnapshot(
     const load = async ({ pairs, sizeBytes }: Batch): Promise<void> => {
       await loader.load(pairs);
       const last = must(pairs.at(-1), 'a batch is not empty');
-      const nextKey = successor(contextOf(client).withPrefix(last.key, false));
+      const nextKey = successor(keyLayoutOf(client).withPrefix(last.key, false));
       await lease.update({ nextKey: toHex(nextKey), error: undefined });
       bytes += sizeBytes;
       const done = parts.filter(({ endKey }) => endKey.length > 0 && compareBytes(endKey, nextKey) <= 0).length;

@@ -16,7 +16,10 @@ import { type CopyStatus, copyStatusOf } from './copy-status.ts';
 import { refreshFences } from './fence.ts';
 import { newCommandId, TargetLease } from './target-lease.ts';
 
-/** Stands for the timestamp window of a source in a record that does not have it, such as one of release 0.5.0. */
+/**
+ * Stands for the timestamp window of a source in a record that does not have it, such as one of a release before
+ * `SINCE.timestampWindows`.
+ */
 const UNKNOWN_WINDOW_MS = 5000;
 /** No table generates IDs faster than this. */
 const IDS_PER_MS = 1000;

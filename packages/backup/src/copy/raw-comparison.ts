@@ -3,12 +3,11 @@
  * one of the source, so a key that differs is only a suspect. It is a difference if the change feed reports no change
  * of it up to a later timestamp, and if it is not about to expire.
  */
-import { equalBytes, type KeyRange, rangesOverlap, successor } from '@tessera/base';
+import { equalBytes, type KeyRange, overlapping, rangesOverlap, successor, unionOf } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { contextOf } from '@tessera/client/extension';
+import { keyLayoutOf } from '@tessera/client/extension';
 import { BulkCluster } from '../common/bulk-cluster.ts';
 import type { DataSet } from '../common/inventory.ts';
-import { overlapping, unionOf } from '../common/ranges.ts';
 import { scanBoundsOf } from '../restore/check-empty.ts';
 import { isSameChecksum, readChecksum, readFirstChecksum } from '../verify/checksums.ts';
 import { unstableRanges } from '../verify/difference.ts';
@@ -58,7 +57,7 @@ export class RawComparison {
     for await (const writes of differences(pagesOf(source), pagesOf(target))) {
       for (const { key } of writes) {
         if (suspects.push(key.slice()) < SUSPECTS_MAX) continue;
-        return { endKey: successor(contextOf(source).withPrefix(key, true)), bytes, suspects };
+        return { endKey: successor(keyLayoutOf(source).withPrefix(key, true)), bytes, suspects };
       }
     }
     return { endKey, bytes, suspects };
@@ -101,7 +100,7 @@ export class RawComparison {
     });
     const explained = unionOf([...changed, ...(await unstableRanges(source, beganTs, true))]);
     for (const { key, holder } of differing) {
-      const firstKey = contextOf(source).withPrefix(key, true);
+      const firstKey = keyLayoutOf(source).withPrefix(key, true);
       if (overlapping(explained, { startKey: firstKey, endKey: successor(firstKey) }).length > 0) continue;
       const ttlSeconds = holder === undefined ? 0 : await holder.raw.getTtl(key, { signal });
       if (ttlSeconds === 0 || (ttlSeconds ?? 0) > TTL_SLACK_SECONDS) return { set, range: set, firstKey };

@@ -5,7 +5,7 @@
 
 import { ALL_KEYS, type KeyRange, latin1, overlapOf, successor } from '@tessera/base';
 import type { Client, KvPair } from '@tessera/client';
-import { contextOf, replicationOf } from '@tessera/client/extension';
+import { keyLayoutOf, replicationOf } from '@tessera/client/extension';
 import type { ChangeReader } from '@tessera/client/replication';
 import { keyspaceIdAt } from '@tessera/codec';
 import { isVersionedKey } from '../common/inventory.ts';
@@ -100,10 +100,10 @@ export class RawFollower implements Disposable {
         for (const gap of gaps) onChange(gap);
       }
       for (const [id, writes] of Map.groupBy(latest.values(), ({ key }) => keyspaceIdAt(key, 0))) {
-        const context = contextOf(lease.clientOf(id));
+        const keys = keyLayoutOf(lease.clientOf(id));
         await this.#write(
           id,
-          writes.map(({ key, value }) => ({ key: context.withoutPrefix(key), value })),
+          writes.map(({ key, value }) => ({ key: keys.withoutPrefix(key), value })),
         );
       }
       if (gaps.length > 0) await scope.copyKeyspaces();

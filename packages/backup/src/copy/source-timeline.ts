@@ -6,10 +6,10 @@
 import { ignoreFault, must, parseDurationMs } from '@tessera/base';
 import { earlierTs } from '@tessera/codec';
 import { endsWithin } from '@tessera/env';
-import { HistoryJournal, hasLostJournal, type Mark, provenForkOf, type Restart } from '@tessera/pd-client/history';
+import { HistoryJournal, hasLostJournal, type Mark, provenForkOf, type Restart } from '@tessera/history';
 import { BackupError } from '../common/backup-error.ts';
+import { describeFork } from '../common/history-errors.ts';
 import { requestPd } from '../common/inventory.ts';
-import { describeFork } from '../history/history-checks.ts';
 import type { CopyContext } from './copy-context.ts';
 
 /** A feed that advances needs no poll, because each batch confirms the timeline. */

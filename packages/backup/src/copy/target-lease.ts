@@ -10,7 +10,7 @@
 
 import { must, toHex } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { contextOf, inKeyspace, replicationOf, withRequestSource } from '@tessera/client/extension';
+import { inKeyspace, randomBytes, replicationOf, withRequestSource } from '@tessera/client/extension';
 import { physicalMsOf } from '@tessera/codec';
 import { sleep } from '@tessera/env';
 import { COPY_WRITER_PREFIX, type IncomingCopy, WRITER_LEASE_MS } from '@tessera/pd-client/copy-records';
@@ -32,7 +32,7 @@ const TIMEOUT_MS = 20_000;
 
 /** Returns the prefix that all writer names of one command share. */
 export function newCommandId(client: Client): string {
-  return `${COPY_WRITER_PREFIX}${toHex(contextOf(client).env.random.fill(new Uint8Array(8)))}/`;
+  return `${COPY_WRITER_PREFIX}${toHex(randomBytes(client, 8))}/`;
 }
 
 export class TargetLease implements Disposable {

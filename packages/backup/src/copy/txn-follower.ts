@@ -14,13 +14,12 @@
  * therefore extended until it ends after every deletion that the journal lists once all reads are done.
  */
 
-import { assert, type KeyRange, overlapOf } from '@tessera/base';
+import { assert, type KeyRange, overlapOf, unionOf } from '@tessera/base';
 import type { DeleteChange, PutChange } from '@tessera/client';
-import { contextOf, replicationOf } from '@tessera/client/extension';
+import { keyLayoutOf, replicationOf } from '@tessera/client/extension';
 import type { ChangeReader, PipelinedTransaction } from '@tessera/client/replication';
 import { keyspaceIdAt, laterTs } from '@tessera/codec';
-import { recordId, supersededAt } from '@tessera/pd-client/history';
-import { unionOf } from '../common/ranges.ts';
+import { recordId, supersededAt } from '@tessera/history';
 import { SafePoint } from '../common/safe-point.ts';
 import { scanBoundsOf } from '../restore/check-empty.ts';
 import type { CopyContext } from './copy-context.ts';
@@ -126,7 +125,7 @@ export class TxnFollower implements Disposable {
       const keyspaceId = id < 0 ? undefined : id;
       const txn = this.#batch.get(keyspaceId) ?? (await this.#begin(keyspaceId));
       txn.write(
-        contextOf(lease.clientOf(keyspaceId)).withoutPrefix(change.key),
+        keyLayoutOf(lease.clientOf(keyspaceId)).withoutPrefix(change.key),
         change.kind === 'put' ? change.value : undefined,
       );
       this.#waitingBytes -= sizeOf(change);

@@ -6,20 +6,17 @@
  *   full (0, T1]    incremental (≤T1, T2]    incremental (≤T2, T3]    log (≤T3, ≥to]
  */
 
-import type { KeyRange } from '@tessera/base';
-import { overlapOf, prefixEnd } from '@tessera/base';
+import { clip, gapsOf, type KeyRange, overlapOf, prefixEnd } from '@tessera/base';
 import { encodeBytes, KEYSPACE_PREFIX_BYTES, RAW_KEY_BYTE, TXN_KEY_BYTE } from '@tessera/codec';
 import type { ExternalStorage } from '@tessera/external-storage';
 import type { CipherInfoInit, StorageBackend } from '@tessera/proto/backup';
 import { BackupError } from '../common/backup-error.ts';
 import { coverageText, rangesText, timestampText } from '../common/describe.ts';
-import { clip, gapsOf } from '../common/ranges.ts';
-import { checkSameTimeline, positionOf } from '../history/history-checks.ts';
-import { planLogDeletions } from '../history/range-deletions.ts';
+import { checkSameTimeline, planLogDeletions } from '../common/history-errors.ts';
 import { checkLogParts } from '../log/check-log.ts';
 import { isLog, type LogManifest, type LogSpan, partsWithin, spanWithin } from '../log/log-manifest.ts';
 import { checkFiles, type FileFlaw, findMissingFiles, type Progress } from './files.ts';
-import { isLogManifest, type Manifest, readMeta } from './manifest.ts';
+import { isLogManifest, type Manifest, positionOf, readMeta } from './manifest.ts';
 
 export interface Location {
   /** The location as the stores address it. */
@@ -176,8 +173,8 @@ function checkLogMatches(backup: ChainBackup, url: string, log: LogManifest): vo
 }
 
 /**
- * A log from before 0.3.0 covers one keyspace without recording which. The only evidence is a logged region that
- * overlaps the raw or the transactional keys of the keyspace.
+ * A log from before `SINCE.backupDescriptions` covers one keyspace without recording which. The only evidence is a
+ * logged region that overlaps the raw or the transactional keys of the keyspace.
  */
 function hasRegionInKeyspace({ flushes }: LogManifest, { startKey }: KeyRange): boolean {
   if (startKey.length < KEYSPACE_PREFIX_BYTES) return true;

@@ -4,18 +4,17 @@
  *
  *   [IV, 16 bytes, if encrypted] tesserapb.ManifestChecksum | tesserapb.ManifestExtras | backup.BackupMeta
  *
- * BR skips the first two messages as unknown fields. Manifests of BR and of Tessera before 0.3.0 do not have them.
- * Large manifests of BR refer to further files (version 2). While a backup runs, `checkpoint/N` has the same format and
- * lists the completed parts.
+ * BR skips the first two messages as unknown fields. Manifests of BR and of Tessera before `SINCE.backupDescriptions`
+ * do not have them. Large manifests of BR refer to further files (version 2). While a backup runs, `checkpoint/N` has
+ * the same format and lists the completed parts.
  */
 
 import { createCipheriv, createDecipheriv, createHash } from 'node:crypto';
-import type { KeyRange } from '@tessera/base';
-import { concatBytes, equalBytes, utf8 } from '@tessera/base';
+import { concatBytes, equalBytes, type KeyRange, utf8 } from '@tessera/base';
 import type { Random } from '@tessera/env';
 import { type ExternalStorage, StorageError, type StoredFile } from '@tessera/external-storage';
+import type { Position, Restart } from '@tessera/history';
 import type { KeyspaceInfo } from '@tessera/pd-client';
-import type { Restart } from '@tessera/pd-client/history';
 import { DecodeError } from '@tessera/proto';
 import { BackupMeta, type BackupMetaInit, type CipherInfoInit, type File, MetaFile } from '@tessera/proto/backup';
 import { EncryptionMethod } from '@tessera/proto/encryptionpb';
@@ -33,7 +32,10 @@ const CHECKSUM_FIELD_BYTES = ManifestChecksum.encode({ sha256: new Uint8Array(32
 /** The folder in which a backup of a whole cluster has its raw keys, as a backup of their own. */
 export const RAW_FOLDER = 'raw';
 
-/** What a backup contains, beyond its key ranges. Manifests of BR and of Tessera before 0.4.0 do not say. */
+/**
+ * What a backup contains, beyond its key ranges. Manifests of BR and of Tessera before `SINCE.backupInventory` do not
+ * say.
+ */
 export interface Contents {
   /** The keyspaces that the backup covers. */
   readonly keyspaces: readonly KeyspaceInfo[];
@@ -67,7 +69,7 @@ interface Extras {
 }
 
 export type ManifestInit = BackupMetaInit & Partial<Extras>;
-/** `finishedTs` is 0 in manifests of BR and of Tessera before 0.3.0. */
+/** `finishedTs` is 0 in manifests of BR and of Tessera before `SINCE.backupDescriptions`. */
 export type Manifest = BackupMeta & Extras;
 
 const METHODS: Readonly<Record<number, string>> = {
@@ -206,3 +208,11 @@ export async function removeCheckpoints(storage: ExternalStorage): Promise<void>
 }
 
 export const LOCK_TEXT: Uint8Array = utf8('This location belongs to a backup. Do not write another backup to it.\n');
+
+export function positionOf({
+  endVersion,
+  markTs,
+  startId,
+}: Pick<Manifest, 'endVersion' | 'markTs' | 'startId'>): Position {
+  return { ts: endVersion, markTs, startId };
+}

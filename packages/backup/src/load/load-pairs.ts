@@ -6,8 +6,8 @@
 
 import { compareBytes, latin1, PieceMemory, successor } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { contextOf } from '@tessera/client/extension';
-import type { RawApi } from '@tessera/codec';
+import { keyLayoutOf, portsOf, randomBytes } from '@tessera/client/extension';
+import { physicalMsOf, type RawApi } from '@tessera/codec';
 import type { ClientStream, GrpcClient } from '@tessera/grpc';
 import { ImportSST, type SSTMeta } from '@tessera/proto/import_sstpb';
 import type { Region } from '@tessera/proto/metapb';
@@ -21,8 +21,6 @@ export type { Pair };
 
 /** A message of this size fits in one HTTP/2 frame with its header. The store would have to reassemble a longer one. */
 const MESSAGE_BYTES = 16 * 1024 - 64;
-/** The physical part of a timestamp, in milliseconds, is stored above this many bits. */
-const LOGICAL_BITS = 18n;
 const API_VERSIONS: Readonly<Record<RawApi, number>> = { V1: 0, V1ttl: 1, V2: 2 };
 
 export interface LoadOptions {
@@ -55,9 +53,9 @@ export class PairLoader {
     const { client } = this.#cluster;
     const isRaw = this.#options.raw === true;
     const own = sortedPairs(pairs);
-    const isPrefixed = contextOf(client).prefix(isRaw).length > 0;
+    const isPrefixed = keyLayoutOf(client).prefix(isRaw).length > 0;
     const sorted = isPrefixed
-      ? own.map(({ key, value }) => ({ key: contextOf(client).withPrefix(key, isRaw), value }))
+      ? own.map(({ key, value }) => ({ key: keyLayoutOf(client).withPrefix(key, isRaw), value }))
       : own;
     const [first, last] = [sorted[0], sorted.at(-1)];
     if (first === undefined || last === undefined) return;
@@ -89,26 +87,26 @@ export class PairLoader {
     if (ttlSeconds > 0 && this.#api === 'V1')
       throw new BackupError('Backup:Refused', 'ttl is not enabled: the stores run without storage.enable-ttl');
     // The expiry is based on PD's time, so it does not depend on the clock of any store.
-    const expirySeconds = ttlSeconds === 0 ? 0 : Math.floor(Number(ts >> LOGICAL_BITS) / 1000) + ttlSeconds;
+    const expirySeconds = ttlSeconds === 0 ? 0 : Math.floor(physicalMsOf(ts) / 1000) + ttlSeconds;
     return { kind: 'raw', api: this.#api, ts, expirySeconds };
   }
 
   /** Builds the SST files for the part of `sorted` that belongs to the region. */
   async #build(region: Region, uuid: Uint8Array, sorted: readonly Pair[], form: PairForm): Promise<BuiltTable[]> {
     const isRaw = form.kind === 'raw';
-    const context = contextOf(this.#cluster.client);
-    const from = lowerBound(sorted, context.keyOfBoundary(region.startKey, isRaw));
+    const keys = keyLayoutOf(this.#cluster.client);
+    const from = lowerBound(sorted, keys.keyOfBoundary(region.startKey, isRaw));
     const to =
-      region.endKey.length === 0 ? sorted.length : lowerBound(sorted, context.keyOfBoundary(region.endKey, isRaw));
+      region.endKey.length === 0 ? sorted.length : lowerBound(sorted, keys.keyOfBoundary(region.endKey, isRaw));
     if (from >= to) return [];
     const bound = (at: number): Uint8Array => this.#cluster.border((sorted[at] as Pair).key, isRaw);
     const range = { start: bound(from), end: bound(to - 1) };
-    const apiVersion = isRaw ? API_VERSIONS[form.api] : context.apiVersion;
+    const apiVersion = isRaw ? API_VERSIONS[form.api] : keys.apiVersion;
     this.#memory.free(this.#pieces);
-    const tables = await tablesOf(sorted, from, to, form, this.#memory, context.env.tasks);
+    const tables = await tablesOf(sorted, from, to, form, this.#memory, portsOf(this.#cluster.client).tasks);
     this.#pieces = tables.flatMap(({ pieces }) => pieces);
     return tables.map(({ pieces, cfName, crc32, sizeBytes, pairs, pairBytes }, i) => {
-      const own = i === 0 ? uuid : context.env.random.fill(new Uint8Array(uuid.length));
+      const own = i === 0 ? uuid : randomBytes(this.#cluster.client, uuid.length);
       const sums = { cfName, crc32, length: sizeBytes, totalKvs: pairs, totalBytes: pairBytes };
       return { pieces, meta: metaOf(region, own, { range, apiVersion, ...sums }) };
     });

@@ -4,7 +4,8 @@
  */
 
 import { endsNoLater, ignoreFault, type KeyRange } from '@tessera/base';
-import { contextOf } from '@tessera/client/extension';
+import { randomBytes, requestSourceOf } from '@tessera/client/extension';
+
 import type { GrpcClient } from '@tessera/grpc';
 import { FENCED_TEXT } from '@tessera/pd-client/copy-records';
 import { ImportSST, type IngestResponse, SSTMeta, type SSTMetaInit, SwitchMode } from '@tessera/proto/import_sstpb';
@@ -104,7 +105,7 @@ export class SstLoader {
       const { region, leader } = found;
       if (delivery === undefined || !isSameRegion(delivery.region, region)) {
         delivery = undefined;
-        const uuid = contextOf(this.#cluster.client).env.random.fill(new Uint8Array(UUID_BYTES));
+        const uuid = randomBytes(this.#cluster.client, UUID_BYTES);
         delivery = { region, prepared: await source.prepare(region, uuid), received: new Map() };
       }
       const { prepared, received } = delivery;
@@ -134,7 +135,7 @@ export class SstLoader {
     metas: readonly SSTMetaInit[],
     signal: AbortSignal | undefined,
   ): Promise<void> {
-    const { requestSource } = contextOf(this.#cluster.client);
+    const requestSource = requestSourceOf(this.#cluster.client);
     let isFirst = true;
     const refusal = await this.#cluster.retrying(
       NOT_INGESTED,

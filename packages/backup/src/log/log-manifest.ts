@@ -4,8 +4,7 @@
  */
 
 import { createHash } from 'node:crypto';
-import type { KeyRange } from '@tessera/base';
-import { equalBytes } from '@tessera/base';
+import { equalBytes, type KeyRange } from '@tessera/base';
 import { composeTimestamp, encodeBytes, laterTs } from '@tessera/codec';
 import {
   flushTsOf,
@@ -24,8 +23,8 @@ import {
   StorageError,
   type StoredFile,
 } from '@tessera/external-storage';
+import { type RangeDeletion, type Restart, restartsOfNames } from '@tessera/history';
 import type { KeyspaceInfo } from '@tessera/pd-client';
-import { type RangeDeletion, type Restart, restartsOfNames } from '@tessera/pd-client/history';
 import { DecodeError } from '@tessera/proto';
 import { type DataFileInfo, FileType, Metadata } from '@tessera/proto/backup';
 import { LogChain, LogRangeDeletions, LogTables } from '@tessera/proto/tesserapb';
@@ -63,7 +62,10 @@ export interface LogFlush {
 export interface LogManifest {
   readonly clusterId: bigint;
   readonly apiVersion: number;
-  /** The keys that the log covers. Logs of BR and of Tessera before 0.3.0 record neither these nor the API version. */
+  /**
+   * The keys that the log covers. Logs of BR and of Tessera before `SINCE.backupDescriptions` record neither these nor
+   * the API version.
+   */
   readonly ranges: readonly KeyRange[];
   /** The log has every change after `startTs`, up to and including `checkpoint`. */
   readonly startTs: bigint;

@@ -5,12 +5,12 @@
 
 import { ALL_KEYS, EMPTY_BYTES, fromUtf8, ignoreFault, latin1, prefixEnd, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { contextOf } from '@tessera/client/extension';
+import { keyLayoutOf, portsOf } from '@tessera/client/extension';
 import { composeTimestamp, encodeBytes, highestSafePoint, PD_KEYS, physicalMsOf } from '@tessera/codec';
 import { sleep } from '@tessera/env';
 import { type ExternalStorage, secretsOf } from '@tessera/external-storage';
+import { HistoryJournal } from '@tessera/history';
 import { gcSafePoints, holdAllKeyspaces } from '@tessera/pd-client';
-import { HistoryJournal } from '@tessera/pd-client/history';
 import { changeIf, changeLogTask, type LogTaskIdentity, logKey, putLogKey } from '@tessera/pd-client/log-task-keys';
 import { type CipherInfoInit, CompressionType, type StorageBackend, StreamBackupTaskInfo } from '@tessera/proto/backup';
 import { Compare_CompareTarget, type CompareInit, type RequestOpInit } from '@tessera/proto/etcdserverpb';
@@ -174,21 +174,21 @@ async function prepareLog(
   if ((await storage.exists(META_FILE)) || (await storage.exists(LOCK_FILE))) {
     throw new BackupError('Backup:Refused', `${storage.url} already contains a backup: choose another destination`);
   }
-  const context = contextOf(client);
+  const layout = keyLayoutOf(client);
   const isV2 = (await checkApiVersion(client)) === 2;
-  const isWhole = options.allKeyspaces === true || context.keyspaceId === undefined;
+  const isWhole = options.allKeyspaces === true || layout.keyspaceId === undefined;
   // Raw keys have versions only in API V2.
   const isCovered = ({ isRaw, keyspace }: DataSet): boolean =>
-    isV2 ? isWhole || keyspace?.id === context.keyspaceId : !isRaw;
+    isV2 ? isWhole || keyspace?.id === layout.keyspaceId : !isRaw;
   const omitted = await findOmittedKeys(client, await readInventory(client), isCovered);
   await client.pd.updateServiceGcSafePoint(utf8(safePointId(name)), SAFE_POINT_SECONDS, startTs - 1n);
   const apiVersion = isV2 ? 2 : 0;
   if (isV2) await holdAllKeyspaces(client.pd, safePointId(name), SAFE_POINT_SECONDS, startTs);
-  const ranges = isWhole ? [ALL_KEYS] : [context.range(true), context.range(false)];
+  const ranges = isWhole ? [ALL_KEYS] : [layout.range(true), layout.range(false)];
   const meta = { clusterId: client.clusterId, clusterVersion: '"8.5.0"', apiVersion, startVersion: startTs };
   await storage.write(LOCK_FILE, LOCK_TEXT);
   // As in BR, the manifest of a log is never encrypted. It describes the log and contains no user data.
-  await writeMeta(storage, META_FILE, { ...meta, rawRanges: ranges }, undefined, context.env.random);
+  await writeMeta(storage, META_FILE, { ...meta, rawRanges: ranges }, undefined, portsOf(client).random);
   const ofRanges = ranges.map(({ startKey, endKey }) => {
     const start = startKey.length === 0 ? startKey : encodeBytes(startKey);
     return putLogKey(`ranges/${name}/${latin1(start)}`, endKey.length === 0 ? LAST_KEY : encodeBytes(endKey));

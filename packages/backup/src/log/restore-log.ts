@@ -8,20 +8,22 @@
  * when every value is there.
  */
 
-import { earlierEnd, isBeforeEnd, type KeyRange, laterStart, successor } from '@tessera/base';
+import { earlierEnd, isBeforeEnd, type KeyRange, laterStart, SINCE, successor } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { contextOf } from '@tessera/client/extension';
+import { keyLayoutOf } from '@tessera/client/extension';
 import { storageOf } from '@tessera/external-storage';
 import { Status } from '@tessera/grpc';
+import { type DeletedRange, splitByDeletions } from '@tessera/history';
 import { ApplyRequest, type ApplyResponse, ImportSST, type KVMetaInit } from '@tessera/proto/import_sstpb';
 import { LogRestore } from '@tessera/proto/tesseraimport';
 import { BackupError } from '../common/backup-error.ts';
 import { BulkCluster, type LedRegion, Retry } from '../common/bulk-cluster.ts';
+import { deleteRanges } from '../common/delete-ranges.ts';
+import { planLogDeletions } from '../common/history-errors.ts';
 import { runConcurrently } from '../common/run-concurrently.ts';
 import { SafePoint } from '../common/safe-point.ts';
 import type { Location } from '../format/chain.ts';
 import type { Progress } from '../format/files.ts';
-import { type DestroyedChanges, deleteRanges, planLogDeletions, splitByDeletions } from '../history/range-deletions.ts';
 import { awaitClock } from '../restore/await-clock.ts';
 import { importErrorOf } from '../restore/import-error.ts';
 import type { PrefixMove, Slice } from '../restore/prefix-move.ts';
@@ -60,7 +62,7 @@ export async function checkNoLogRunning(client: Client): Promise<void> {
  */
 export async function holdGcForLog(client: Client, from: bigint): Promise<SafePoint | undefined> {
   try {
-    return await SafePoint.hold(client, from, { id: `restore-${from}-${contextOf(client).keyspaceId ?? 'v1'}` });
+    return await SafePoint.hold(client, from, { id: `restore-${from}-${keyLayoutOf(client).keyspaceId ?? 'v1'}` });
   } catch (error) {
     if (!(error instanceof BackupError)) throw error;
   }
@@ -78,7 +80,7 @@ export async function holdGcForLog(client: Client, from: bigint): Promise<SafePo
     const text = `the target's GC safe point has passed the backup, and store ${old.id} cannot restore a log below it`;
     throw new BackupError(
       'Backup:Refused',
-      `${text}: upgrade it to Tessera 0.4.0, or use a cluster in which GC has not run yet`,
+      `${text}: upgrade it to Tessera ${SINCE.restoresAfterGc}, or use a cluster in which GC has not run yet`,
     );
   } finally {
     cluster.close();
@@ -109,7 +111,7 @@ export async function restoreLog(client: Client, options: RestoreLogOptions): Pr
  */
 export function firstAppliedTs(
   { info, ingestedTs }: LogFilePart,
-  piece: DestroyedChanges,
+  piece: DeletedRange,
   { from, valuesFrom, isRaw }: { readonly from: bigint; readonly valuesFrom: bigint; readonly isRaw: boolean },
 ): bigint | undefined {
   if (ingestedTs !== 0n) return ingestedTs <= piece.ts ? undefined : 0n;
@@ -131,7 +133,7 @@ class RestoreLog {
   readonly #start: Uint8Array;
   readonly #end: Uint8Array;
   /** The ranges of the target in which older changes are skipped, encoded like region boundaries. */
-  #destroyed: readonly DestroyedChanges[] = [];
+  #destroyed: readonly DeletedRange[] = [];
   #done = 0;
   #bytes = 0;
 
@@ -140,7 +142,7 @@ class RestoreLog {
     this.#options = options;
     this.#span = span;
     const isRaw = options.raw === true;
-    const slice = options.slice ?? { ...contextOf(cluster.client).range(isRaw), move: undefined };
+    const slice = options.slice ?? { ...keyLayoutOf(cluster.client).range(isRaw), move: undefined };
     this.#slice = slice;
     this.#move = slice.move?.encoded();
     const { startKey, endKey } = slice.move?.range(slice) ?? slice;
@@ -210,7 +212,7 @@ class RestoreLog {
   async #send(
     { region, leader }: LedRegion,
     part: LogFilePart,
-    piece: DestroyedChanges,
+    piece: DeletedRange,
     method: ApplyMethod,
   ): Promise<void> {
     const { place, cipher, from, to, raw = false } = this.#options;

@@ -4,7 +4,7 @@ import { utf8 } from '@tessera/base';
 import { RAW_KEY_BYTE } from '@tessera/codec';
 import { headName, TRUNCATED_FILE } from '@tessera/codec/log-layout';
 import { type ExternalStorage, removeLogRestart } from '@tessera/external-storage';
-import { OUTCOME_WINDOW, restartName } from '@tessera/pd-client/history';
+import { OUTCOME_WINDOW, restartName } from '@tessera/history';
 import { BackupError } from '../common/backup-error.ts';
 import { timestampText } from '../common/describe.ts';
 import { checkMetadata, type LogFilePart, type LogFlush, readLog, spanOf } from './log-manifest.ts';

@@ -1,8 +1,8 @@
 /** The part of PD's HTTP API that a migration uses. TiKV's PD and Tessera's PD both serve it. */
 
 import { parseSize } from '@tessera/base';
-import { contextOf } from '@tessera/client/extension';
-import { requestHttp } from '@tessera/pd-client/http';
+import { callHttp } from '@tessera/client/channels';
+
 import { type BulkCluster, Retry } from '../common/bulk-cluster.ts';
 import { requestPd } from '../common/inventory.ts';
 import { MigrationError } from './migration-error.ts';
@@ -135,9 +135,8 @@ export class PdAdmin {
   /** Reads the configuration from the status port of a store. Rejects if that is not possible. */
   async settingsOf({ address, statusAddress }: StoreInfo): Promise<Settings> {
     if (statusAddress === '') throw new Error('it has no status port');
-    const { env, credentials } = contextOf(this.#cluster.client);
-    const options = { ...credentials, timeoutMs: TIMEOUT_MS };
-    const { status, text } = await requestHttp(env.network, statusAddress, '/config?full=true', options);
+    const options = { timeoutMs: TIMEOUT_MS };
+    const { status, text } = await callHttp(this.#cluster.client, statusAddress, '/config?full=true', options);
     if (status !== 200) throw new Error(`${statusAddress} returned HTTP ${status}`);
     const settings = new Map(flatten(JSON.parse(text)));
     // The default status address is a loopback address, at which another store may be listening on this machine.

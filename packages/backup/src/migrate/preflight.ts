@@ -1,5 +1,5 @@
 /** Checks, without changing anything, whether a cluster can be migrated safely. */
-import { describeError, formatSize, parseDurationMs, parseSize, prefixEnd, utf8 } from '@tessera/base';
+import { describeError, formatSize, parseDurationMs, parseSize, prefixEnd, SINCE, utf8 } from '@tessera/base';
 import { PD_KEYS } from '@tessera/codec';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import type { BulkCluster } from '../common/bulk-cluster.ts';
@@ -61,7 +61,8 @@ const TIKV_VERSIONS_TESTED = ['8.5.6', '9.0.0-beta.2'];
 const TIKV_LEASE_MS_MAX = 9000;
 const TIKV_ELECTION_MS_MIN = 10_000;
 /**
- * Stores do not report their Tessera release. This key was added in 0.3.0, the first that can share regions with TiKV.
+ * Stores do not report their Tessera release. This key was added in the first one that can share regions with TiKV
+ * (`SINCE.sharedRegions`).
  */
 const KEY_OF_FIRST_SAFE_RELEASE = 'gc.ratio-threshold';
 /** The keys that show a client of the stores' change feeds. */
@@ -141,7 +142,12 @@ function checkStoreSettings(store: StoreInfo, config: Settings | undefined): Fin
   const name = storeText(store);
   if (store.implementation === 'tessera') {
     if (config.has(KEY_OF_FIRST_SAFE_RELEASE)) return checkNameMatching(name, config);
-    return [error('feature', `${name} is older than 0.3.0 and can lose data under a TiKV leader: upgrade it`)];
+    return [
+      error(
+        'feature',
+        `${name} is older than ${SINCE.sharedRegions} and can lose data under a TiKV leader: upgrade it`,
+      ),
+    ];
   }
   const findings: Finding[] = [];
   const engine = config.get('storage.engine') ?? 'raft-kv';
@@ -168,7 +174,12 @@ function checkNameMatching(name: string, config: Settings): Finding[] {
   const isRestricted = String(config.get('security.cert-allowed-cn') ?? '') !== '';
   if (!isRestricted || config.get('security.cert-allowed-match') === 'exact') return [];
   const text = `${name} admits every common name that contains an entry of security.cert-allowed-cn, unlike TiKV`;
-  return [error('authentication', `${text}: set security.cert-allowed-match = "exact", which needs Tessera 0.4.0`)];
+  return [
+    error(
+      'authentication',
+      `${text}: set security.cert-allowed-match = "exact", which needs Tessera ${SINCE.exactCertificateNames}`,
+    ),
+  ];
 }
 
 function compareSettings(configs: ReadonlyMap<StoreInfo, Settings>, to: Implementation): Finding[] {

@@ -4,7 +4,8 @@
  */
 
 import type { Client } from '@tessera/client';
-import { contextOf } from '@tessera/client/extension';
+import { clockOf } from '@tessera/client/extension';
+
 import { physicalMsOf } from '@tessera/codec';
 import { sleep } from '@tessera/env';
 import { BackupError } from '../common/backup-error.ts';
@@ -19,6 +20,6 @@ export async function awaitClock(client: Client, ts: bigint): Promise<void> {
       const text = `the cluster's clock is ${Math.round(behindMs / 1000)} s behind the backup: advance it with "tessera ctl reset-ts ${ts}"`;
       throw new BackupError('Backup:Refused', text);
     }
-    await sleep(contextOf(client).env.clock, behindMs + 1);
+    await sleep(clockOf(client), behindMs + 1);
   }
 }

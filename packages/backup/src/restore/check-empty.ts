@@ -2,11 +2,11 @@
 
 import { equalBytes, type KeyRange } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { contextOf } from '@tessera/client/extension';
+import { keyLayoutOf } from '@tessera/client/extension';
 import { BackupError } from '../common/backup-error.ts';
 import { BulkCluster } from '../common/bulk-cluster.ts';
+import { deleteRanges } from '../common/delete-ranges.ts';
 import { isVersionedKey, scanEndOf } from '../common/inventory.ts';
-import { deleteRanges } from '../history/range-deletions.ts';
 import { dryRun } from '../snapshot/range-backup.ts';
 
 /** Rejects with the reason if any of the ranges is not empty. */
@@ -36,7 +36,7 @@ export async function isPristine(client: Client, isRaw: boolean, ranges: readonl
 /** The range must have no live keys, so that everything an incremental backup finds in it is a deletion. */
 async function hasDeletions(client: Client, range: KeyRange, raw: boolean): Promise<boolean> {
   // Deleting a raw key in API V1 leaves no record.
-  if (raw && contextOf(client).apiVersion !== 2) return false;
+  if (raw && keyLayoutOf(client).apiVersion !== 2) return false;
   return (await dryRun(client, range, { raw, since: 1n, ts: await client.pd.getTimestamp() })).length > 0;
 }
 
@@ -44,7 +44,7 @@ async function hasKeys(client: Client, range: KeyRange, isRaw: boolean): Promise
   const bounds = { ...scanBoundsOf(client, range, isRaw), keyOnly: true };
   if (isRaw) {
     for await (const { key } of client.raw.scan(bounds))
-      if (contextOf(client).apiVersion === 2 || !isVersionedKey(key)) return true;
+      if (keyLayoutOf(client).apiVersion === 2 || !isVersionedKey(key)) return true;
     return false;
   }
   for await (const _ of (await client.snapshot()).scan({ ...bounds, limit: 1 })) return true;
@@ -57,9 +57,9 @@ export function scanBoundsOf(
   { startKey, endKey }: KeyRange,
   isRaw: boolean,
 ): { readonly start: Uint8Array; readonly end?: Uint8Array } {
-  const prefixBytes = contextOf(client).prefix(isRaw).length;
+  const prefixBytes = keyLayoutOf(client).prefix(isRaw).length;
   const start = startKey.subarray(prefixBytes);
-  const isOpen = endKey.length === 0 || equalBytes(endKey, contextOf(client).range(isRaw).endKey);
+  const isOpen = endKey.length === 0 || equalBytes(endKey, keyLayoutOf(client).range(isRaw).endKey);
   return isOpen ? { start } : { start, end: scanEndOf({ startKey, endKey }).subarray(prefixBytes) };
 }
 
@@ -70,7 +70,7 @@ export async function clearRanges(
   ranges: readonly KeyRange[],
   signal: AbortSignal | undefined,
 ): Promise<void> {
-  if (!isRaw || contextOf(client).apiVersion === 2) {
+  if (!isRaw || keyLayoutOf(client).apiVersion === 2) {
     const cluster = new BulkCluster(client);
     return await deleteRanges(cluster, ranges, isRaw, signal).finally(() => cluster.close());
   }

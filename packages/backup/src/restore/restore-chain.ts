@@ -6,18 +6,17 @@
  * later call can add an incremental backup.
  */
 
-import { must, prefixEnd } from '@tessera/base';
+import { clip, must, prefixEnd } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { contextOf } from '@tessera/client/extension';
+import { keyLayoutOf } from '@tessera/client/extension';
 import { laterTs } from '@tessera/codec/timestamp';
-import type { Mark } from '@tessera/pd-client/history';
+import type { Mark } from '@tessera/history';
 import type { File } from '@tessera/proto/backup';
 import { BackupError } from '../common/backup-error.ts';
 import { rangesText, timestampText } from '../common/describe.ts';
-import { clip } from '../common/ranges.ts';
+import { checkSameTimeline } from '../common/history-errors.ts';
 import { checkRawApi } from '../common/raw-api.ts';
 import { type Chain, type ChainBackup, checkOrder, contentsText } from '../format/chain.ts';
-import { checkSameTimeline } from '../history/history-checks.ts';
 import { checkNoLogRunning, holdGcForLog, restoreLog } from '../log/restore-log.ts';
 import { dryRun } from '../snapshot/range-backup.ts';
 import { checkRestoredState } from '../verify/state-checksums.ts';
@@ -67,10 +66,10 @@ export class ChainRestore {
   /** `client` belongs to the data set in the target. */
   constructor(client: Client, { chain, set, isEmpty }: PlanPart, options: RestoreOptions, role: ChainRole) {
     const { isRawKv, rawRanges } = chain.first.meta;
-    const prefix = contextOf(client).prefix(isRawKv);
+    const prefix = keyLayoutOf(client).prefix(isRawKv);
     const move = PrefixMove.of(chain.last.meta, prefix);
     const { startKey, endKey } =
-      set ?? (move ? { startKey: move.from, endKey: prefixEnd(move.from) } : contextOf(client).range(isRawKv));
+      set ?? (move ? { startKey: move.from, endKey: prefixEnd(move.from) } : keyLayoutOf(client).range(isRawKv));
     this.#client = client;
     this.#chain = chain;
     this.#options = options;
@@ -241,9 +240,9 @@ export class ChainRestore {
     if (this.#role.hasBase) return true;
     if (!this.#isPartial || !record.isFinished || this.#options.allowNonEmpty === true) return false;
     if (this.#chain.first.meta.isRawKv) return record.rawChecksum === (await this.#rawChecksum());
-    if (contextOf(this.#client).apiVersion !== 2) return false;
+    if (keyLayoutOf(this.#client).apiVersion !== 2) return false;
     const changes = { raw: false, since: record.newestTs, ts: await this.#client.pd.getTimestamp() };
-    return (await dryRun(this.#client, contextOf(this.#client).range(false), changes)).length === 0;
+    return (await dryRun(this.#client, keyLayoutOf(this.#client).range(false), changes)).length === 0;
   }
 
   #isSameSource(record: RestoreRecord): boolean {
@@ -315,7 +314,8 @@ export class ChainRestore {
     const { url } = first.storage;
     let text: string;
     if (record === undefined || record.completeTs === 0n) {
-      // Releases before 0.3.0 kept no record. For their backups, a target that has ever had data must be trusted.
+      // Releases before `SINCE.restoreRecords` kept no record. For their backups, a target that has ever had data must
+      // be trusted.
       const mayBeUnrecorded = record === undefined && meta.finishedTs === 0n;
       if (mayBeUnrecorded && !(await isPristine(this.#client, meta.isRawKv, this.#restoreOf(first).ranges))) return;
       text = `${url} is an incremental backup of the changes since ${timestampText(meta.startVersion)}, and no restore`;

@@ -1,16 +1,15 @@
 /** Compares the contents of a cluster with the full backup that has just been restored into it. */
 
-import type { KeyRange } from '@tessera/base';
-import { equalBytes, toHex } from '@tessera/base';
+import { equalBytes, type KeyRange, toHex } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { contextOf } from '@tessera/client/extension';
+import { keyLayoutOf } from '@tessera/client/extension';
 import { decodeBytes, decodeRawValue, laterTs, physicalMsOf } from '@tessera/codec';
+import { HistoryJournal, historyStart } from '@tessera/history';
 import type { File } from '@tessera/proto/backup';
 import { BackupError } from '../common/backup-error.ts';
 import { SafePoint } from '../common/safe-point.ts';
 import type { ChainBackup } from '../format/chain.ts';
 import { readSst } from '../format/read-sst.ts';
-import { historyStart } from '../history/history-checks.ts';
 import { dryRun } from '../snapshot/range-backup.ts';
 import { scanBoundsOf } from './check-empty.ts';
 
@@ -62,7 +61,7 @@ export async function withRestoredSnapshot<T>(
   read: (ts: bigint) => Promise<T>,
 ): Promise<T> {
   let ts = backupTs;
-  for (const range of ranges) ts = laterTs(ts, await historyStart(client, range));
+  for (const range of ranges) ts = laterTs(ts, await historyStart(new HistoryJournal(client.pd), range));
   const hold = (): Promise<SafePoint> => SafePoint.hold(client, ts, { id: `checksum-${ts}` });
   const safePoint = await hold().catch(async (error: unknown) => {
     if (!(error instanceof BackupError)) throw error;
@@ -86,7 +85,7 @@ function sumsOf(files: readonly File[]): Sums {
 async function compareRawKeys(client: Client, backup: ChainBackup, ranges: readonly KeyRange[]): Promise<void> {
   const { meta } = backup;
   const api = meta.apiVersion === 2 ? 'V2' : 'V1ttl';
-  const prefixBytes = contextOf(client).prefix(true).length;
+  const prefixBytes = keyLayoutOf(client).prefix(true).length;
   const mismatch = (key: Uint8Array, how: string): BackupError =>
     new BackupError('Backup:Failed', `checksum mismatch after the restore: key ${toHex(key)} (hex) ${how}. ${ADVICE}`);
   const scan = (async function* () {

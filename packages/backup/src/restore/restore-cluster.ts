@@ -7,7 +7,7 @@
 
 import { ignoreFault } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { contextOf, inKeyspace } from '@tessera/client/extension';
+import { inKeyspace, keyLayoutOf } from '@tessera/client/extension';
 import { DEFAULT_KEYSPACE_ID } from '@tessera/codec';
 import type { KeyspaceInfo } from '@tessera/pd-client';
 import { BackupError } from '../common/backup-error.ts';
@@ -63,7 +63,7 @@ export async function restoreChain(client: Client, options: ClusterRestoreOption
 
 async function planRestore(client: Client, options: ClusterRestoreOptions): Promise<ClusterRestore> {
   const target = await readInventory(client);
-  const own = target.keyspaces.find(({ id }) => id === contextOf(client).keyspaceId);
+  const own = target.keyspaces.find(({ id }) => id === keyLayoutOf(client).keyspaceId);
   const into = options.intoKeyspace === true || own?.id !== DEFAULT_KEYSPACE_ID ? own : undefined;
   const plan = await readPlan(options, into?.name);
   const { chain, set } = plan.parts[0];
@@ -180,9 +180,9 @@ class ClusterRestore {
       const id = this.#keyspaceIds.get(keyspace.id);
       return id === undefined ? undefined : inKeyspace(client, id);
     }
-    // A backup from before 0.4.0 does not name its keyspace.
+    // A backup from before `SINCE.backupInventory` does not name its keyspace.
     const isUnnamed = set === undefined && this.#plan.apiVersion === 2;
-    return inKeyspace(client, isUnnamed ? (contextOf(client).keyspaceId ?? DEFAULT_KEYSPACE_ID) : undefined);
+    return inKeyspace(client, isUnnamed ? (keyLayoutOf(client).keyspaceId ?? DEFAULT_KEYSPACE_ID) : undefined);
   }
 
   async #check(part: PlanPart): Promise<void> {

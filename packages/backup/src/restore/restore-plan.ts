@@ -3,6 +3,7 @@
  * set. A backup of a whole cluster has those of its keyspaces, and those of keyspaces that appear later in the chain.
  */
 
+import { clip, gapsOf } from '@tessera/base';
 import { keyspaceIdAt, laterTs } from '@tessera/codec';
 import { subfolder } from '@tessera/external-storage';
 import type { KeyspaceInfo } from '@tessera/pd-client';
@@ -17,7 +18,6 @@ import {
   type Inventory,
 } from '../common/inventory.ts';
 import { listContents } from '../common/omitted-keys.ts';
-import { clip, gapsOf } from '../common/ranges.ts';
 import {
   type Chain,
   type ChainBackup,
@@ -171,7 +171,7 @@ async function keyspacesOf(last: ChainBackup, log: ChainLog | undefined): Promis
       const existed = ts <= log.to || sets.some((set) => partsWithin(parts, set).length > 0);
       if (existed && !byId.has(keyspace.id)) byId.set(keyspace.id, { ...keyspace, state });
     }
-    // Stores before 0.4.0 did not record the names.
+    // Stores before `SINCE.backupInventory` did not record the names.
     for (const id of parts.flatMap(({ info }) => [keyspaceIdAt(info.startKey, 0), keyspaceIdAt(info.endKey, 0)])) {
       if (id >= 0 && !byId.has(id)) byId.set(id, { id, name: `keyspace-${id}`, state, config: {} });
     }

@@ -5,7 +5,7 @@
  */
 import { utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { decodeRestoreRecord, encodeRestoreRecord, type RestoreRecord, restoreKey } from '@tessera/pd-client/history';
+import { decodeRestoreRecord, encodeRestoreRecord, type RestoreRecord, restoreKey } from '@tessera/history';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 
 export type { RestoreRecord };

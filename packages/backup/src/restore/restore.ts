@@ -6,7 +6,7 @@
 
 import { EMPTY_BYTES, equalBytes, fromUtf8, ignoreFault, type KeyRange, overlapOf, toHex, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { contextOf } from '@tessera/client/extension';
+import { keyLayoutOf } from '@tessera/client/extension';
 import { keyAtBoundary } from '@tessera/codec';
 import { ifDenied } from '@tessera/external-storage';
 import type { GrpcClient } from '@tessera/grpc';
@@ -20,10 +20,10 @@ import {
 } from '@tessera/proto/import_sstpb';
 import type { Region } from '@tessera/proto/metapb';
 import { BulkCluster } from '../common/bulk-cluster.ts';
+import { deleteRanges } from '../common/delete-ranges.ts';
 import { runConcurrently } from '../common/run-concurrently.ts';
 import { type ChainBackup, type CheckOptions, narrowed } from '../format/chain.ts';
 import { totalsOf } from '../format/files.ts';
-import { deleteRanges } from '../history/range-deletions.ts';
 import { metaOf, SstLoader } from '../load/sst-loader.ts';
 import { importErrorOf } from './import-error.ts';
 import { PrefixMove, type Slice } from './prefix-move.ts';
@@ -69,14 +69,14 @@ export class BackupRestore {
   constructor(client: Client, whole: ChainBackup, options: RestoreOptions, slice?: Slice) {
     const backup = slice === undefined ? whole : narrowed(whole, slice);
     const { meta } = backup;
-    const prefixes = [contextOf(client).prefix(meta.isRawKv), slice?.startKey ?? EMPTY_BYTES].filter(
+    const prefixes = [keyLayoutOf(client).prefix(meta.isRawKv), slice?.startKey ?? EMPTY_BYTES].filter(
       ({ length }) => length > 0,
     );
     this.#checkpointName = [`restore/${client.clusterId}`, ...prefixes.map((prefix) => toHex(prefix))].join('-');
     this.#cluster = new BulkCluster(client);
     this.#backup = backup;
     this.#options = options;
-    this.#move = slice ? slice.move : PrefixMove.of(meta, contextOf(client).prefix(meta.isRawKv));
+    this.#move = slice ? slice.move : PrefixMove.of(meta, keyLayoutOf(client).prefix(meta.isRawKv));
     this.#loader = new SstLoader(this.#cluster, meta.isRawKv);
     this.#groups = this.#groupFiles();
   }
@@ -93,7 +93,7 @@ export class BackupRestore {
     let ranges = rawRanges.map((range) => this.#inTarget(range));
     // BR records no ranges for transactional keys.
     if (ranges.length === 0) {
-      const whole = contextOf(this.#cluster.client).range(isRawKv);
+      const whole = keyLayoutOf(this.#cluster.client).range(isRawKv);
       ranges = [first && last ? { startKey: first.startKey, endKey: last.endKey } : whole];
     }
     return wanted === undefined ? ranges : ranges.flatMap((range) => overlapOf(range, wanted) ?? []);

@@ -3,7 +3,7 @@
  * the restored tables get new IDs, and their definitions are added to the target's catalog after their rows.
  */
 
-import { concatBytes, copyBytes, fromUtf8, overlapOf, prefixEnd, startsWith } from '@tessera/base';
+import { clip, concatBytes, copyBytes, fromUtf8, gapsOf, overlapOf, prefixEnd, startsWith } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import {
   allocateTableIds,
@@ -15,11 +15,10 @@ import {
   storedTables,
   TABLE_KEYS,
 } from '@tessera/client/catalog';
-import { contextOf } from '@tessera/client/extension';
+import { keyLayoutOf } from '@tessera/client/extension';
 import { decodeBytes, decodeWriteRecord, LogEventCursor, tablePrefix, timestampOfKey } from '@tessera/codec';
 import { readLogPart } from '@tessera/external-storage';
 import { BackupError } from '../common/backup-error.ts';
-import { clip, gapsOf } from '../common/ranges.ts';
 import type { Chain } from '../format/chain.ts';
 import { readSst } from '../format/read-sst.ts';
 import { partsWithin } from '../log/log-manifest.ts';
@@ -54,7 +53,7 @@ export class TableMerge {
     ids: TableIds | undefined,
     isRelated: boolean,
   ): Promise<TableMerge | undefined> {
-    const prefix = source.move?.from ?? contextOf(client).prefix(false);
+    const prefix = source.move?.from ?? keyLayoutOf(client).prefix(false);
     if (!overlapOf(source, tableKeysAfter(prefix)) || !(await hasCatalog(await client.snapshot()))) return undefined;
     const definitions = await readDefinitions(chain, concatBytes(prefix, DEFINITION_PREFIX));
     const existing = await storedTables(client, {});
@@ -90,7 +89,7 @@ export class TableMerge {
   /** The keys outside of tables, and the keys of each table. The catalog itself is not among them. */
   get slices(): Slice[] {
     const { move } = this.#source;
-    const to = contextOf(this.#client).prefix(false);
+    const to = keyLayoutOf(this.#client).prefix(false);
     const from = move?.from ?? to;
     const tables = Object.entries(this.#ids).map(([sourceId, targetId]) => {
       const startKey = concatBytes(from, tablePrefix(Number(sourceId)));

@@ -3,7 +3,7 @@
  * that cannot be read is recorded as a flaw, so that it affects only the restores that need it.
  */
 import { ifDenied, StorageError, subfolder } from '@tessera/external-storage';
-import { startOf } from '@tessera/pd-client/history';
+import { startOf } from '@tessera/history';
 import { BackupError } from '../common/backup-error.ts';
 import { timestampText } from '../common/describe.ts';
 import type { ChainOptions, Location } from '../format/chain.ts';
@@ -57,7 +57,8 @@ export async function readCatalog(root: Location): Promise<Catalog> {
       if (!isExpired) unreadable.push({ name, flaw: error.message });
     }
   }
-  // Release 0.5.0 named a folder after the clock alone, so a backup of an undone timeline can have the latest name.
+  // A release before `SINCE.timelineOrder` named a folder after the clock alone, so a backup of an undone timeline can
+  // have the latest name.
   const timelines = new Map(fulls.map((full) => [full, logs.indexOf(logOf(logs, full) as ScheduledLog)]));
   fulls.sort((a, b) => (timelines.get(a) ?? 0) - (timelines.get(b) ?? 0));
   return { fulls, logs, unreadable };

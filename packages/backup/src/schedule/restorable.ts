@@ -9,10 +9,9 @@
 
 import { laterTs, physicalMsOf } from '@tessera/codec';
 import type { Tasks } from '@tessera/env';
-import { forkOf } from '@tessera/pd-client/history';
+import { forkOf, uncertainTimes } from '@tessera/history';
 import { allRawKeys } from '../common/inventory.ts';
-import { positionOf } from '../history/history-checks.ts';
-import { uncertainTimes } from '../history/range-deletions.ts';
+import { positionOf } from '../format/manifest.ts';
 import { flawsWithin, partsWithin, spanOf } from '../log/log-manifest.ts';
 import { NEVER } from '../log/lost-flushes.ts';
 import { type Catalog, type FullBackup, logAfter, type ScheduledLog } from './catalog.ts';

@@ -9,7 +9,8 @@
 
 import { fromUtf8, ignoreFault, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { contextOf } from '@tessera/client/extension';
+import { clockOf } from '@tessera/client/extension';
+
 import type { Timer } from '@tessera/env';
 import type { ExternalStorage } from '@tessera/external-storage';
 import { BackupError } from '../common/backup-error.ts';
@@ -42,7 +43,7 @@ export async function withLease<T>(
   work: (keep: () => void) => Promise<T>,
 ): Promise<T> {
   if (storage === undefined || !isFullFolder(storage.url)) return await work(() => {});
-  const { clock } = contextOf(client).env;
+  const clock = clockOf(client);
   const name = `${PREFIX}${client.clusterId}`;
   const renew = (): Promise<boolean | undefined> =>
     storage.write(name, utf8(`${Math.floor(clock.wallMs())}`)).then(() => true, ignoreFault);

@@ -12,7 +12,7 @@ import { utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { physicalMsOf } from '@tessera/codec';
 import { TRUNCATED_FILE } from '@tessera/codec/log-layout';
-import type { Env } from '@tessera/env';
+import type { ServiceEnv } from '@tessera/env';
 import {
   ifDenied,
   openStorage,
@@ -22,12 +22,13 @@ import {
   subfolder,
   writeLogCheckpoint,
 } from '@tessera/external-storage';
-import { forkOf, HistoryJournal, logForkOf } from '@tessera/pd-client/history';
+import { forkOf, HistoryJournal, logForkOf } from '@tessera/history';
 import { SCHEDULE_TASK } from '@tessera/pd-client/log-task-keys';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import { BackupError } from '../common/backup-error.ts';
+import { SnapshotLostError } from '../common/history-errors.ts';
 import type { Place } from '../format/backup-storage.ts';
-import { positionOf, SnapshotLostError } from '../history/history-checks.ts';
+import { positionOf } from '../format/manifest.ts';
 import { readTruncation } from '../log/log-manifest.ts';
 import { flushLog, pauseLog, readBackupKeys, readLogTask, startLog, stopLog } from '../log/log-tasks.ts';
 import { truncateLog } from '../log/truncate-log.ts';
@@ -52,7 +53,7 @@ export type Report = (progress: Partial<ScheduleProgress>) => Promise<void>;
 
 /** The definition of the schedule's log backup has the storage, its credentials and the encryption key. */
 export async function openSchedule(
-  env: Env,
+  env: ServiceEnv,
   client: Client,
 ): Promise<{ readonly task: { readonly startTs: bigint }; readonly root: Place; readonly logFolder: string }> {
   const task = await readLogTask(client, SCHEDULE_TASK);
@@ -65,7 +66,7 @@ export async function openSchedule(
 
 /** Calls `report` whenever the restorable range changes. Returns the time at which the next run is due. */
 export async function runSchedule(
-  env: Env,
+  env: ServiceEnv,
   client: Client,
   schedule: BackupSchedule,
   report: Report,
@@ -162,7 +163,7 @@ async function startNewTimeline(client: Client, root: Place, nowMs: number): Pro
 
 /** Returns what the status shows of a catalog. A corrupt file that no restore needs is not a failure. */
 async function assess(
-  { tasks }: Env,
+  { tasks }: ServiceEnv,
   catalog: Catalog,
   corrupt: ReadonlySet<string>,
   runningLog: string,

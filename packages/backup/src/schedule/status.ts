@@ -66,7 +66,10 @@ export interface ScheduleProgress {
   readonly nextRunMs: number;
   /** The restorable times, from oldest to newest. */
   readonly restorable?: readonly RestorableInterval[] | undefined;
-  /** The start of the interval that grows with the log. Release 0.4.0 reads and writes only this field. */
+  /**
+   * The start of the interval that grows with the log. A release before `SINCE.restorableIntervals` reads and writes
+   * only this field.
+   */
   readonly restorableFromMs?: number | undefined;
   /** The timestamp of the newest full backup. */
   readonly lastFullMs?: number | undefined;
@@ -180,7 +183,10 @@ export function backupStatusOf(keys: BackupKeys, nowMs: number): BackupStatus {
   };
 }
 
-/** A PD leader of 0.4.0 updates only `restorableFromMs`, and leaves the list of a newer leader as it was. */
+/**
+ * A PD leader of a release before `SINCE.restorableIntervals` updates only `restorableFromMs`, and leaves the list of a
+ * newer leader as it was.
+ */
 function intervalsOf({
   restorable = [],
   restorableFromMs: fromMs,

@@ -15,7 +15,7 @@ import type { Client } from '@tessera/client';
 import { inKeyspace } from '@tessera/client/extension';
 import { DEFAULT_KEYSPACE_ID, PD_KEYS, physicalMsOf } from '@tessera/codec';
 import { isCorruption } from '@tessera/engine';
-import { type Env, sleep } from '@tessera/env';
+import { type ServiceEnv, sleep } from '@tessera/env';
 import { StorageError } from '@tessera/external-storage';
 import type { Verification } from '@tessera/pd-client/copy-records';
 import { SCHEDULE_TASK } from '@tessera/pd-client/log-task-keys';
@@ -56,7 +56,7 @@ export interface VerifyOptions {
 
 /** Continues the comparison for one round, which uses one checkpoint. Returns the time to rest before the next round. */
 export async function verifySchedule(
-  env: Env,
+  env: ServiceEnv,
   client: Client,
   schedule: BackupSchedule,
   report: Report,
@@ -82,7 +82,7 @@ export async function verifySchedule(
 }
 
 interface RoundContext extends VerifyOptions {
-  readonly env: Env;
+  readonly env: ServiceEnv;
   readonly client: Client;
   readonly schedule: BackupSchedule;
   readonly report: Report;

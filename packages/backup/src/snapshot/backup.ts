@@ -7,21 +7,39 @@
  * second backup with all raw keys in a folder. Any other backup has one kind of keys of one keyspace.
  */
 
-import { ALL_KEYS, assert, type KeyRange, overlapOf, utf8 } from '@tessera/base';
+import {
+  ALL_KEYS,
+  assert,
+  clip,
+  gapsOf,
+  type KeyRange,
+  overlapOf,
+  splitAt,
+  unionOf,
+  utf8,
+  widened,
+} from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { contextOf, inKeyspace } from '@tessera/client/extension';
+import { inKeyspace, keyLayoutOf } from '@tessera/client/extension';
 import { DEFAULT_KEYSPACE_ID, PD_KEYS, physicalMsOf } from '@tessera/codec';
 import type { Random } from '@tessera/env';
 import { type ExternalStorage, subfolder } from '@tessera/external-storage';
-import { forkOf, HistoryJournal, type Mark, type Restart } from '@tessera/pd-client/history';
+import { forkOf, HistoryJournal, lateIngestion, type Mark, type Restart, rangesRewrittenSince } from '@tessera/history';
 import type { BackupMeta, CipherInfoInit, File, StorageBackend } from '@tessera/proto/backup';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import { BackupError } from '../common/backup-error.ts';
 import { BulkCluster, Retry } from '../common/bulk-cluster.ts';
 import { rangesText } from '../common/describe.ts';
-import type { ClusterMetadata } from '../common/inventory.ts';
+import {
+  checkPastState,
+  checkSnapshot,
+  describeFork,
+  SnapshotLostError,
+  warnOfDowntime,
+} from '../common/history-errors.ts';
 import {
   allRawKeys,
+  type ClusterMetadata,
   type DataSet,
   dataSetsOf,
   hasKeys,
@@ -36,7 +54,6 @@ import {
   warnOfOmitted,
   warnOfPdContents,
 } from '../common/omitted-keys.ts';
-import { clip, gapsOf, splitAt, unionOf, widened } from '../common/ranges.ts';
 import { checkApiVersion } from '../common/raw-api.ts';
 import { SafePoint } from '../common/safe-point.ts';
 import { findMissingFiles, type Progress, summarizeFlaws, type Totals, totalsOf } from '../format/files.ts';
@@ -53,15 +70,6 @@ import {
   removeCheckpoints,
   writeMeta,
 } from '../format/manifest.ts';
-import {
-  checkPastState,
-  checkSnapshot,
-  describeFork,
-  lateIngestion,
-  rangesRewrittenSince,
-  SnapshotLostError,
-  warnOfDowntime,
-} from '../history/history-checks.ts';
 import { readStateChecksums } from '../verify/state-checksums.ts';
 import { Checkpoints } from './checkpoints.ts';
 import { RangeBackup, type RangeListener } from './range-backup.ts';
@@ -118,7 +126,7 @@ type Scope = 'cluster' | 'nested' | 'partial';
 
 export async function backup(client: Client, options: BackupOptions): Promise<BackupResult> {
   const apiVersion = await checkApiVersion(client);
-  const { keyspaceId = DEFAULT_KEYSPACE_ID } = contextOf(client);
+  const { keyspaceId = DEFAULT_KEYSPACE_ID } = keyLayoutOf(client);
   if (options.raw === undefined && options.range === undefined && keyspaceId === DEFAULT_KEYSPACE_ID) {
     return await run(inKeyspace(client, undefined), { ...options, apiVersion: apiVersion === 2 ? 2 : 0 }, 'cluster');
   }
@@ -184,7 +192,7 @@ class Backup {
     this.#cluster = cluster;
     this.#journal = new HistoryJournal(cluster.client.pd);
     this.#options = options;
-    this.#apiVersion = options.apiVersion ?? contextOf(cluster.client).apiVersion;
+    this.#apiVersion = options.apiVersion ?? keyLayoutOf(cluster.client).apiVersion;
     this.#done = new Checkpoints(options, cluster.clock, () => this.#meta());
   }
 
@@ -200,7 +208,12 @@ class Backup {
     await this.#checkSnapshot(safePoint, advice, check);
     const { since = 0n } = this.#options;
     if (since > 0n) {
-      const { deleted, ingested } = await rangesRewrittenSince(client, this.#range(), raw, since);
+      const { deleted, ingested } = await rangesRewrittenSince(
+        new HistoryJournal(client.pd),
+        this.#range(),
+        raw,
+        since,
+      );
       // The finished parts of a resumed backup have only the deleted ranges of its first attempt in full.
       if (!resumed) this.#deletedRanges = deleted;
       this.#ingestedRanges = ingested;
@@ -284,7 +297,7 @@ class Backup {
     const { metadata, failure } = await readMetadata(client, signal);
     const ofColumnFamilies = await warnOfColumnFamilies(client, inventory, signal);
     if (this.#scope === 'partial') {
-      const { keyspaceId } = contextOf(client);
+      const { keyspaceId } = keyLayoutOf(client);
       const isOwn = (set: DataSet): boolean => set.keyspace?.id === keyspaceId;
       const sets = await findOmittedKeys(client, inventory, (set) => isOwn(set) && set.isRaw === raw, signal);
       return {
@@ -323,7 +336,7 @@ class Backup {
 
   #range(): KeyRange {
     const { range, raw = false } = this.#options;
-    return range ?? contextOf(this.#cluster.client).range(raw);
+    return range ?? keyLayoutOf(this.#cluster.client).range(raw);
   }
 
   /** Chooses the timestamp. Returns true if the destination holds an interrupted backup that is resumed. */
@@ -409,7 +422,10 @@ class Backup {
     const { since = 0n, raw = false } = this.#options;
     const spots = since === 0n ? [] : await this.#journal.blindSpots(since);
     const warnings = spots.map(({ text }) => `a full backup is safer than this incremental one, because ${text}`);
-    if (!raw && (await lateIngestion(this.#cluster.client, this.#range(), this.#ts)) !== undefined)
+    if (
+      !raw &&
+      (await lateIngestion(new HistoryJournal(this.#cluster.client.pd), this.#range(), this.#ts)) !== undefined
+    )
       warnings.push(
         'an import or a restore ran after the backup timestamp, so this backup may have a part of its keys',
       );

@@ -4,9 +4,9 @@
  * again from the end of its last file.
  */
 
-import { describeError, earlierEnd, equalBytes, ignoreFault, type KeyRange } from '@tessera/base';
+import { describeError, earlierEnd, equalBytes, ignoreFault, type KeyRange, overlapping, splitAt } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { contextOf, inKeyspace } from '@tessera/client/extension';
+import { inKeyspace, keyLayoutOf } from '@tessera/client/extension';
 import { keyspaceIdAt } from '@tessera/codec';
 import { storageOf } from '@tessera/external-storage';
 import {
@@ -20,7 +20,6 @@ import {
 import type { LockInfo } from '@tessera/proto/kvrpcpb';
 import { BackupError } from '../common/backup-error.ts';
 import { BulkCluster, Retry } from '../common/bulk-cluster.ts';
-import { overlapping, splitAt } from '../common/ranges.ts';
 import { runConcurrently } from '../common/run-concurrently.ts';
 import type { Part } from './checkpoints.ts';
 
@@ -117,7 +116,7 @@ export class RangeBackup {
     const attempt = async (): Promise<Uint8Array | undefined> => {
       const found = await this.#cluster.regionOf(from, raw);
       if (found === undefined) throw new Retry('PD reports no leader for the region');
-      const regionEnd = contextOf(this.#cluster.client).keyOfBoundary(found.region.endKey, raw);
+      const regionEnd = keyLayoutOf(this.#cluster.client).keyOfBoundary(found.region.endKey, raw);
       const range = { startKey: from, endKey: earlierEnd(regionEnd, task.endKey) };
       return await this.#accept(await this.#send(found.leader.storeId, range, concurrency), range, task);
     };
@@ -155,7 +154,7 @@ export class RangeBackup {
         cipherInfo: cipher,
         compressionType: compress ? CompressionType.ZSTD : CompressionType.UNKNOWN,
         rateLimit: bytesPerSec === 0 ? 0 : Math.max(1, Math.floor(bytesPerSec / concurrency)),
-        dstApiVersion: apiVersion ?? contextOf(client).apiVersion,
+        dstApiVersion: apiVersion ?? keyLayoutOf(client).apiVersion,
         checksumOnly: isChecksumOnly,
         rawTs: rawSnapshot?.ts,
         rawExpirySeconds: rawSnapshot?.expirySeconds,
@@ -173,7 +172,7 @@ export class RangeBackup {
     let at = range.startKey;
     for (const { startKey, endKey, files, error, apiVersion } of responses) {
       if (error !== undefined) {
-        await this.#handle(error, this.#request.apiVersion ?? contextOf(this.#cluster.client).apiVersion);
+        await this.#handle(error, this.#request.apiVersion ?? keyLayoutOf(this.#cluster.client).apiVersion);
         break;
       }
       // The store may have continued after a part that failed.
@@ -204,7 +203,7 @@ export class RangeBackup {
     const keyspaceId = apiVersion === 2 ? keyspaceIdAt(key, 0) : -1;
     const client = inKeyspace(this.#cluster.client, keyspaceId < 0 ? undefined : keyspaceId);
     const snapshot = await client.snapshot(this.#request.ts);
-    await snapshot.get(contextOf(client).withoutPrefix(key)).catch((error) => {
+    await snapshot.get(keyLayoutOf(client).withoutPrefix(key)).catch((error) => {
       ignoreFault(error);
       throw new Retry(`a lock blocks the backup: ${describeError(error)}`);
     });

@@ -5,14 +5,13 @@
  *
  * The journal can only excuse a difference, and only one that is recent. An event that it lacks is therefore reported.
  */
-import type { KeyRange } from '@tessera/base';
+import { type KeyRange, without } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { highestSafePoint, laterTs } from '@tessera/codec';
+import { HistoryJournal, OUTCOME_WINDOW } from '@tessera/history';
 import { gcSafePoints } from '@tessera/pd-client';
-import { HistoryJournal, OUTCOME_WINDOW } from '@tessera/pd-client/history';
 import { BackupError } from '../common/backup-error.ts';
 import { rangesText } from '../common/describe.ts';
-import { without } from '../common/ranges.ts';
 import { type Checksum, isSameChecksum } from './checksums.ts';
 
 /** TiDB destroys a dropped table on each store separately, and retries a store every ten minutes. This is an hour. */

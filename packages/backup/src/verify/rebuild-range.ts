@@ -7,7 +7,17 @@
  *
  * Keys are encoded and have no timestamp here, and they are held as latin1 strings, which sort like their bytes.
  */
-import { assert, copyBytes, earlierEnd, fromLatin1, type KeyRange, latin1, must, rangesOverlap } from '@tessera/base';
+import {
+  assert,
+  copyBytes,
+  earlierEnd,
+  fromLatin1,
+  type KeyRange,
+  latin1,
+  must,
+  rangesOverlap,
+  without,
+} from '@tessera/base';
 import {
   Crc64Xor,
   decodeBytes,
@@ -21,10 +31,10 @@ import {
   timestampOfKey,
 } from '@tessera/codec';
 import { readLogPart } from '@tessera/external-storage';
-import { without } from '../common/ranges.ts';
+import { type DeletedRange, splitByDeletions } from '@tessera/history';
+import { planLogDeletions } from '../common/history-errors.ts';
 import type { Chain } from '../format/chain.ts';
 import { readSst } from '../format/read-sst.ts';
-import { type DestroyedChanges, planLogDeletions, splitByDeletions } from '../history/range-deletions.ts';
 import { type LogFilePart, partsWithin } from '../log/log-manifest.ts';
 import { firstAppliedTs } from '../log/restore-log.ts';
 import type { RangeChecksum } from './checksums.ts';
@@ -94,7 +104,7 @@ class RangeRebuild {
   readonly #isRaw: boolean;
   /** The ranges in which the keys of the backup remain. */
   readonly #kept: RangeLookup<KeyRange>;
-  readonly #logged: RangeLookup<DestroyedChanges>;
+  readonly #logged: RangeLookup<DeletedRange>;
   readonly #versions = new Map<string, Version>();
   readonly #crc = new Crc64Xor();
   readonly #fingerprint: Fingerprint;

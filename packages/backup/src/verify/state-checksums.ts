@@ -2,13 +2,12 @@
  * An incremental backup records the checksums of the whole state of its source, and a restore compares the target with
  * them. That detects a chain that lacks a change, whatever the cause.
  */
-import { compareBytes, endsNoLater, type KeyRange, rangesOverlap } from '@tessera/base';
+import { compareBytes, endsNoLater, type KeyRange, rangesOverlap, without } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { sleep } from '@tessera/env';
 import { BackupError } from '../common/backup-error.ts';
 import { BulkCluster } from '../common/bulk-cluster.ts';
 import { describeRange } from '../common/describe.ts';
-import { without } from '../common/ranges.ts';
 import { runConcurrently } from '../common/run-concurrently.ts';
 import type { ChainBackup } from '../format/chain.ts';
 import type { PrefixMove } from '../restore/prefix-move.ts';

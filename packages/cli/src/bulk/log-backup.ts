@@ -1,6 +1,8 @@
 /** `tessera backup log`: continuous backup for point-in-time recovery. The subcommands are named as in BR. */
+
 import { formatSize } from '@tessera/base';
 import type { Client } from '@tessera/client';
+import { physicalMsOf } from '@tessera/codec/timestamp';
 import { secretsOf, storageText } from '@tessera/external-storage';
 import { Command } from 'commander';
 import { UsageError } from '../common/failure.ts';
@@ -164,7 +166,7 @@ function statusCommand(): Command {
       if (options.json === true) print(json(shown));
       else if (shown.length === 0) print('no log backup is running');
       for (const { name, place, state, checkpoint, errors } of options.json === true ? [] : shown) {
-        const lagSeconds = Math.max(0, Math.round((Date.now() - Number(checkpoint >> 18n)) / 1000));
+        const lagSeconds = Math.max(0, Math.round((Date.now() - physicalMsOf(checkpoint)) / 1000));
         print(`${name}  ${state}  ${place}`);
         print(`  complete up to ${timeText(checkpoint)}, ${lagSeconds} s ago`);
         for (const { storeId, message, atMs } of errors) {

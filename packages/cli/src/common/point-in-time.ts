@@ -1,7 +1,7 @@
 /** Parses a point in time: a TSO timestamp, a date and time, or a duration before now. */
+import { composeTimestamp, physicalMsOf } from '@tessera/codec/timestamp';
 import { UsageError } from './failure.ts';
 
-const LOGICAL_BITS = 18n;
 const DAY_MS = 24 * 3600 * 1000;
 const UNIT_MS: Readonly<Record<string, number>> = { s: 1000, m: 60_000, h: 3600_000, d: DAY_MS };
 
@@ -13,7 +13,7 @@ export function parsePointInTime(name: string, text: string, nowMs: number): big
   if (/^\d{5,20}$/.test(word)) return BigInt(word);
   const ms = ago(word, nowMs) ?? clockTime(word, nowMs) ?? Date.parse(text);
   if (Number.isNaN(ms)) throw new UsageError(`${name} must be ${POINT_IN_TIME}, got "${text}"`);
-  return BigInt(ms) << LOGICAL_BITS;
+  return composeTimestamp(ms, 0);
 }
 
 function ago(word: string, nowMs: number): number | undefined {
@@ -34,5 +34,5 @@ function clockTime(word: string, nowMs: number): number | undefined {
 
 /** Formats the physical part of a TSO timestamp as an ISO 8601 time. */
 export function timeText(ts: bigint): string {
-  return ts === 0n ? '-' : new Date(Number(ts >> LOGICAL_BITS)).toISOString();
+  return ts === 0n ? '-' : new Date(physicalMsOf(ts)).toISOString();
 }

@@ -5,7 +5,7 @@
 
 import { createInterface } from 'node:readline/promises';
 import { EMPTY_BYTES, prefixEnd } from '@tessera/base';
-import { contextOf } from '@tessera/client/extension';
+import { keyLayoutOf } from '@tessera/client/extension';
 import { Command } from 'commander';
 import { progressBar } from '../bulk/progress.ts';
 import { UsageError } from '../common/failure.ts';
@@ -55,7 +55,7 @@ export function flashbackCommand(): Command {
           void stopSignal().then(() => stop.abort(new UsageError(text)));
           const bar = progressBar('flashback');
           await checkKeysExist(client, prefix, false, version);
-          const startKey = contextOf(client).withPrefix(prefix, false);
+          const startKey = keyLayoutOf(client).withPrefix(prefix, false);
           const { regions, commitTs, warnings } = await flashback(client, {
             version,
             signal: stop.signal,

@@ -122,9 +122,9 @@ export async function openTarget(command: Command): Promise<Target> {
     advice,
     storeConfigFile: options.storeConfig,
   });
-  const context = (await extension()).contextOf(client);
-  const apiVersion = context.apiVersion === 2 ? '2' : '1';
-  return { options: { ...options, apiVersion }, env: context.env, [Symbol.asyncDispose]: () => client.close() };
+  const { keyLayoutOf, portsOf } = await extension();
+  const apiVersion = keyLayoutOf(client).apiVersion === 2 ? '2' : '1';
+  return { options: { ...options, apiVersion }, env: portsOf(client), [Symbol.asyncDispose]: () => client.close() };
 }
 
 /** Commands that only call PD's HTTP API load nothing of the client. */
@@ -166,7 +166,7 @@ export function detectionFor(prefix: Uint8Array, isRaw: boolean): KeyKind | unde
  * whereas the point read issued here is rejected. `prefix` may also be a complete V2 key, which is not checked.
  */
 export async function checkKeysExist(client: Client, prefix: Uint8Array, isRaw: boolean, ts?: bigint): Promise<void> {
-  if ((await extension()).contextOf(client).apiVersion === 2 || detectionFor(prefix, isRaw) === undefined) return;
+  if ((await extension()).keyLayoutOf(client).apiVersion === 2 || detectionFor(prefix, isRaw) === undefined) return;
   if (isRaw) await client.raw.get(prefix);
   else await (await client.snapshot(ts)).get(prefix);
 }
@@ -197,9 +197,9 @@ export function withRawClient(command: Command, action: Parameters<typeof withCl
       await action(client, options);
     } catch (error) {
       const { isWrongApiVersion } = await import('@tessera/client/api-version');
-      const { contextOf, inKeyspace } = await extension();
+      const { keyLayoutOf, inKeyspace } = await extension();
       const isGiven =
-        command.getOptionValueSourceWithGlobals('apiVersion') === 'cli' || contextOf(client).apiVersion === 2;
+        command.getOptionValueSourceWithGlobals('apiVersion') === 'cli' || keyLayoutOf(client).apiVersion === 2;
       if (isGiven || !isWrongApiVersion(error)) throw error;
       await action(inKeyspace(client, DEFAULT_KEYSPACE_ID), options);
     }

@@ -1,5 +1,5 @@
 /** `ctl store scrub` and `ctl store accept-loss`, which use the `/repair` routes of a store's status port. */
-import { describeError, formatSize, silentLogger, TesseraError } from '@tessera/base';
+import { describeError, formatSize, SINCE, silentLogger, TesseraError } from '@tessera/base';
 import { sleep } from '@tessera/env';
 import { createNodeEnv } from '@tessera/env/node';
 import { Command } from 'commander';
@@ -17,7 +17,7 @@ const STALLED_MS = 30_000;
 interface RepairJson {
   readonly fetchedBytes: number;
   readonly lostRanges: number;
-  /** Stores of release 0.3.0 report neither list. */
+  /** Stores of a release before `SINCE.fileRepairs` report neither list. */
   readonly lostFiles?: readonly { readonly path: string; readonly entriesMax: number }[];
   readonly lostAndFound?: readonly { readonly path: string; readonly sizeBytes: number }[];
   readonly scrub?: {
@@ -69,7 +69,8 @@ function withStores(
         const { status, text } = await api
           .requestStore(address, method, path)
           .catch((error: unknown) => fail(describeError(error)));
-        if (status === 404) fail('it does not support this command, which requires Tessera 0.3.0 or later');
+        if (status === 404)
+          fail(`it does not support this command, which requires Tessera ${SINCE.replicaChecks} or later`);
         if (status !== 200) fail(text || `status ${status}`);
         return JSON.parse(text) as T;
       },

@@ -1,10 +1,8 @@
 /** `ctl tso`: gets a new timestamp from PD. */
+import { logicalOf, physicalMsOf } from '@tessera/codec/timestamp';
 import { Command } from 'commander';
 import { json, print } from '../common/terminal.ts';
 import { isJson, withPdClient } from './session.ts';
-
-/** The width of the logical counter, which orders the timestamps within one millisecond. */
-const LOGICAL_BITS = 18n;
 
 export function tsoCommand(): Command {
   return new Command('tso')
@@ -12,8 +10,8 @@ export function tsoCommand(): Command {
     .action((_, command: Command) =>
       withPdClient(command, async (pd, options) => {
         const timestamp = await pd.getTimestamp();
-        const physicalMs = Number(timestamp >> LOGICAL_BITS);
-        const logical = Number(timestamp & ((1n << LOGICAL_BITS) - 1n));
+        const physicalMs = physicalMsOf(timestamp);
+        const logical = logicalOf(timestamp);
         const time = new Date(physicalMs).toISOString();
         if (isJson(options)) return print(json({ timestamp, physicalMs, logical, time }));
         print(`${timestamp}  physical ${physicalMs} (${time})  logical ${logical}`);

@@ -1,6 +1,8 @@
 /** `ctl watch`: streams changes, one per line. */
+
 import { EMPTY_BYTES } from '@tessera/base';
 import type { RawChange, Watch, WatchOptions } from '@tessera/client';
+import { physicalMsOf } from '@tessera/codec/timestamp';
 import { Command, Option } from 'commander';
 import { parsePositive } from '../common/options.ts';
 import { POINT_IN_TIME, parsePointInTime } from '../common/point-in-time.ts';
@@ -16,8 +18,6 @@ interface WatchFlags extends KeyForm {
   readonly previous?: boolean;
   readonly count?: number;
 }
-
-const LOGICAL_BITS = 18n;
 
 export function watchCommand(): Command {
   return withKeyForm(
@@ -68,7 +68,7 @@ function line(change: RawChange, form: KeyForm): string {
     return `${change.kind}  ${shownKey(change.start, form)} .. ${shownKey(change.end, form)}`;
   }
   const { commitTs, previous } = change;
-  const time = commitTs === 0n ? '' : `${new Date(Number(commitTs >> LOGICAL_BITS)).toISOString()}  `;
+  const time = commitTs === 0n ? '' : `${new Date(physicalMsOf(commitTs)).toISOString()}  `;
   const value = change.kind === 'put' ? `  ${shownKey(change.value, form)}` : '';
   const before = previous === undefined ? '' : `  (was ${shownKey(previous, form)})`;
   return `${time}${change.kind.padEnd(6)}  ${shownKey(change.key, form)}${value}${before}`;

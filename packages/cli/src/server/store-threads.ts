@@ -96,7 +96,8 @@ export function storeLayout(
   const fitting = Math.min(cores / CORES_PER_STORE, memoryBytes / MEMORY_BYTES_PER_STORE, AUTOMATIC_THREADS_MAX);
   const count = wanted === 'auto' ? Math.max(existing, Math.floor(fitting)) : (wanted ?? existing);
   const isInSubdirectory = hasStore('store-1');
-  // Earlier releases ignored a store in the directory itself when they ran several, so a directory can have both.
+  // Releases before `SINCE.rootStore` ignored a store in the directory itself when they ran several, so a directory can
+  // have both.
   if (isInSubdirectory && hasStore('.') && (wanted ?? 1) === 1) return { count: 1, isFirstInRoot: true };
   return { count, isFirstInRoot: !isInSubdirectory && (count === 1 || hasStore('.')) };
 }

@@ -6,8 +6,8 @@
  * timestamp of its page in hex, which is compared with PD's records of restores. A watch reports a gap instead.
  */
 import { crc32, isBeforeEnd, utf8 } from '@tessera/base';
+import { HistoryJournal } from '@tessera/history';
 import { type PdCallOptions, type PdClient, PdError } from '@tessera/pd-client';
-import { HistoryJournal } from '@tessera/pd-client/history';
 import { type ClientError, InvalidArgumentError } from './errors.ts';
 import type { KeySpace } from './key-space.ts';
 
@@ -33,7 +33,9 @@ export class DatabaseStamp {
     return position + this.#suffix + (readTs === undefined ? '' : `t${readTs.toString(16).padStart(16, '0')}`);
   }
 
-  /** Returns the position without its stamp. Positions from before 0.4.0 have none, and are accepted. */
+  /**
+   * Returns the position without its stamp. Positions from before `SINCE.stampedPositions` have none, and are accepted.
+   */
   remove(what: 'cursor' | 'watch token', position: string): string {
     const stamp = typeof position === 'string' ? STAMP.exec(position) : null;
     if (stamp === null) return position;

@@ -104,7 +104,8 @@ export function withoutColumn(table: StoredTable, { id, name }: StoredColumn): S
 
 /**
  * Whether the column `name` may have taken the name of a dropped column, so that dropping it may be the repetition of
- * an earlier call. Versions up to 0.4.0 did not record the names, so after their drops every renamed column may have.
+ * an earlier call. Releases before `SINCE.migrations` did not record the names, so after their drops every renamed
+ * column may have.
  */
 export function mayReplaceDropped(table: StoredTable, name: string): boolean {
   const { columns, droppedColumns = [] } = table;

@@ -4,7 +4,7 @@
  *
  * Every program loads this module at its start, so it must not import the codecs of rows.
  */
-import { concatBytes, fromUtf8, utf8 } from '@tessera/base';
+import { concatBytes, fromUtf8, SINCE, utf8 } from '@tessera/base';
 import { tablePrefix } from '@tessera/codec';
 import type { StoreRange } from '../routing/fan-out.ts';
 import type { CallOptions } from '../routing/router.ts';
@@ -39,10 +39,10 @@ export async function createStored(txn: Transaction, wanted: StoredTable): Promi
 }
 
 /**
- * Versions up to 0.4.0 neither track their writes during a rewrite nor fill a column that a migration has made required.
- * They reject a table whose primary key names an unknown column, and their error shows this name.
+ * Releases before `SINCE.migrations` neither track their writes during a rewrite nor fill a column that a migration has
+ * made required. They reject a table whose primary key names an unknown column, and their error shows this name.
  */
-const OLD_CLIENT_FENCE = '(a migration of this table needs Tessera 0.5.0 or later: upgrade this client)';
+const OLD_CLIENT_FENCE = `(a migration of this table needs Tessera ${SINCE.migrations} or later: upgrade this client)`;
 
 export function writeStored(txn: Transaction, table: StoredTable): Promise<void> {
   const isFenced =

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { sleep } from '@tessera/env';
 import type { Client } from '../client.ts';
-import { coreOf } from '../extension.ts';
+import { coreOf } from '../testing/internals.ts';
 import { TestCluster } from '../testing/test-cluster.ts';
 import { TxnTooLargeError } from '../txn/txn-errors.ts';
 import { DuplicateRowError, TableChangedError } from './table-errors.ts';

@@ -23,7 +23,7 @@ export async function readWriter(
   return marker && fromUtf8(marker);
 }
 
-/** Bulk loads and versions up to 0.5.0 write rows without deleting the marker. */
+/** Bulk loads and releases before `SINCE.writerMarkers` write rows without deleting the marker. */
 export async function hasRows(snapshot: Pick<Snapshot | Transaction, 'scan'>, tableId: number): Promise<boolean> {
   for await (const _ of snapshot.scan({ ...rangeOfPrefix(rowPrefix(tableId)), limit: 1, keyOnly: true })) return true;
   return false;

@@ -10,7 +10,7 @@ import { tablePrefix } from '@tessera/codec';
 import { sleep } from '@tessera/env';
 import type { Client } from '../client.ts';
 import { ClosedError } from '../common/errors.ts';
-import { coreOf } from '../extension.ts';
+import { coreOf } from '../testing/internals.ts';
 import { TestCluster } from '../testing/test-cluster.ts';
 import { TransactionError } from '../txn/txn-errors.ts';
 import { readExisting } from './catalog.ts';

@@ -5,7 +5,7 @@ import { type TestContext, test } from 'node:test';
 import { tablePrefix } from '@tessera/codec';
 import { sleep } from '@tessera/env';
 import type { Client } from '../client.ts';
-import { coreOf } from '../extension.ts';
+import { coreOf } from '../testing/internals.ts';
 import { TestCluster } from '../testing/test-cluster.ts';
 import { changeTable } from './catalog.ts';
 import type { Migration, Migrator } from './migration-types.ts';

@@ -20,7 +20,7 @@ import { metadataKey } from './table-keys.ts';
 /** How far a step of several transactions has come. See `row-rewrite.ts` for the phases. */
 export interface Progress {
   readonly step: string;
-  /** The id of the step (`step-identity.ts`). Version 0.5.0 recorded none. */
+  /** The id of the step (`step-identity.ts`). A release before `SINCE.stepIds` recorded none. */
   readonly id?: string;
   /** The hash of the source code of `up` when the step began. */
   readonly code?: string;
@@ -63,7 +63,10 @@ export interface RecordedIdentity {
   readonly mayRepeat?: true;
   /** The step has a chosen id, but every run of `up` calls it, so it keeps its place among the others. */
   readonly isFixed?: true;
-  /** The step has continued one that failed under version 0.5.0, with which it may have shared only the name. */
+  /**
+   * The step has continued one that failed under a release before `SINCE.stepIds`, with which it may have shared only
+   * the name.
+   */
   readonly isAssumed?: true;
 }
 
@@ -83,7 +86,10 @@ const COLUMNS = {
   steps: jsonColumn<readonly string[]>(),
   progress: jsonColumn<Progress>({ nullable: true }),
   error: 'text?',
-  /** One element for each of `steps`. It is null or missing for a step that version 0.5.0 has completed. */
+  /**
+   * One element for each of `steps`. It is null or missing for a step that a release before `SINCE.stepIds` has
+   * completed.
+   */
   identities: jsonColumn<readonly (RecordedIdentity | null)[]>({ nullable: true }),
 } as const;
 

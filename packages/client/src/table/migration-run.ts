@@ -234,7 +234,8 @@ export class MigrationRun<Tx> {
       const progress: Progress = { ...left, ...(isLegacy && isPartial && error !== null && { isAssumed: true }) };
       if (step !== undefined && this.#replay.mayContinue(progress, step.identity)) {
         if (!isLegacy) return true;
-        // Version 0.5.0 converted text to json differently, and lost the default, so the hidden column is filled again.
+        // A release before `SINCE.stepIds` converted text to json differently, and lost the default, so the hidden
+        // column is filled again.
         if (!left.step.startsWith('changeColumn(') || left.phase === 'cleanup') {
           const { isAssumed: _, ...confirmed } = progress;
           const { id, origin } = step.identity;
@@ -492,7 +493,7 @@ export class MigrationRun<Tx> {
   }
 }
 
-/** Version 0.5.0 recorded no id. */
+/** A release before `SINCE.stepIds` recorded no id. */
 function idOf({ id }: Progress): RecordedIdentity | null {
   return id === undefined ? null : { id };
 }

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { concatBytes, latin1 } from '@tessera/base';
 import { encodeBytes } from '@tessera/codec';
 import fc from 'fast-check';
-import { coreOf } from '../extension.ts';
+import { coreOf } from '../testing/internals.ts';
 import { TestCluster } from '../testing/test-cluster.ts';
 import { orderedInt, rowPrefix } from './table-keys.ts';
 

@@ -10,9 +10,10 @@
  * Source code does not show the variables that a callback has captured. A derived id is therefore not trusted if one
  * callback can serve several steps, as in a loop (`step-placement.ts`), or if `up` was edited while a step had changed only part of its data.
  */
+
 import { createHash } from 'node:crypto';
 import { inspect } from 'node:util';
-import { assert } from '@tessera/base';
+import { assert, SINCE } from '@tessera/base';
 import { InvalidArgumentError } from '../common/errors.ts';
 import type { MigrationRecord, Progress, RecordedIdentity } from './migration-log.ts';
 import { placementOf } from './step-placement.ts';
@@ -126,7 +127,7 @@ export class Replay {
     if (!isSame(recorded, step)) return false;
     if (step.origin === 'derived' && progress.isInPlace && progress.rows > 0) {
       if (progress.id !== undefined && progress.code !== this.code) return false;
-      // After a failure under 0.5.0, a second `updateRows` may be the one that failed.
+      // After a failure under a release before `SINCE.stepIds`, a second `updateRows` may be the one that failed.
       const known = this.#recorded.filter(({ name }) => name.startsWith('updateRows(')).length;
       if (progress.isAssumed && this.#source.split('updateRows(').length - 1 > known + 1) return false;
     }
@@ -176,7 +177,10 @@ export class Replay {
   }
 }
 
-/** The steps that version 0.5.0 has recorded are known by their numbers, as in `#step2` or `#step2-40`. */
+/**
+ * The steps that a release before `SINCE.stepIds` has recorded are known by their numbers, as in `#step2` or
+ * `#step2-40`.
+ */
 function hasId({ id, number }: RecordedStep, wanted: string): boolean {
   if (id !== undefined) return id === wanted;
   const [, first, last = first] = /^#step(\d+)(?:-(\d+))?$/.exec(wanted) ?? [];
@@ -188,7 +192,10 @@ function isOptional({ name, id, isFixed }: RecordedStep): boolean {
   return name === TRANSACTION && id?.startsWith('#') === false && isFixed !== true;
 }
 
-/** Version 0.5.0 recorded only names, which say nothing about the transactions of a loop that has ids by now. */
+/**
+ * A release before `SINCE.stepIds` recorded only names, which say nothing about the transactions of a loop that has ids
+ * by now.
+ */
 function isSame({ name, id }: RecordedStep, step: StepIdentity): boolean {
   if (name !== step.name) return false;
   return id === undefined ? !(name === TRANSACTION && step.origin === 'chosen') : id === step.id;
@@ -213,11 +220,14 @@ function mismatch(recorded: RecordedStep, state: string, step: StepIdentity | un
   );
 }
 
-/** A step has continued the failed `updateRows` of 0.5.0, and a second one now has the same claim to it. */
+/**
+ * A step has continued the failed `updateRows` of a release before `SINCE.stepIds`, and a second one now has the same
+ * claim to it.
+ */
 export function assumedError(number: number, name: string): StepMismatch {
   return new StepMismatch(
-    `step ${number} has continued the ${name} that failed under Tessera 0.5.0, but a later step has the same name. ` +
-      'If the later one is the step that failed, it has already changed the first rows, so make it skip those. ' +
+    `step ${number} has continued the ${name} that failed before Tessera ${SINCE.stepIds}, but a later step has ` +
+      'the same name. If the later one is the step that failed, it has already changed the first rows, so make it skip those. ' +
       'Then pass any { id } to it, which runs it from the start',
   );
 }

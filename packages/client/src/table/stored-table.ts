@@ -74,7 +74,7 @@ export interface StoredTable {
   readonly lastDroppedIndexId?: number;
   /** The largest id of a column that was dropped. Ids are not reused, because rows may still hold its values. */
   readonly lastDroppedColumnId?: number;
-  /** One name for each dropped column, except for those that versions up to 0.4.0 dropped. */
+  /** One name for each dropped column, except for those that releases before `SINCE.migrations` dropped. */
   readonly droppedColumns?: readonly string[];
   /** The names of the indexes that were dropped. */
   readonly droppedIndexes?: readonly string[];

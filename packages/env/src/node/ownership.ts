@@ -6,14 +6,15 @@
  *   no live socket? -> lock `LOCK` -> publish our socket -> still no other live socket? -> owner
  *
  * Each candidate publishes its socket before it checks for others, so at least one of two candidates sees the other,
- * whatever happened to `LOCK`. The lock breaks ties, and it excludes versions up to 0.3.0, which know nothing else. For
- * their sake the owner renews it periodically and before it writes, and stops writing if one of them has taken the
- * directory meanwhile. That version then reads files that no longer change.
+ * whatever happened to `LOCK`. The lock breaks ties, and it excludes releases before `SINCE.sharedDirectories`, which
+ * know nothing else. For their sake the owner renews it periodically and before it writes, and stops writing if one of
+ * them has taken the directory meanwhile. That version then reads files that no longer change.
  */
+
 import fs from 'node:fs';
 import type { Server } from 'node:net';
 import { join } from 'node:path';
-import { must } from '@tessera/base';
+import { must, SINCE } from '@tessera/base';
 import { DiskError, errnoOf, NetworkError } from '../faults.ts';
 import type { Claim, ClaimEvents, Owner, Ownership } from '../ownership.ts';
 import type { Disk, DiskFile, OpenMode, RemoteDisk } from '../ports.ts';
@@ -35,8 +36,7 @@ const COMMIT_TRUST_MS = 5;
 /** The interval at which a missing socket is created again. Some file systems never support one. */
 const REPUBLISH_MS = 1000;
 
-const INTRUDED =
-  'was opened by another process, probably Tessera 0.3.0 or older, after this one had read its LOCK files';
+const INTRUDED = `was opened by another process, probably of a Tessera release before ${SINCE.sharedDirectories}, after this one had read its LOCK files`;
 
 /** The paths of this thread's sockets. Tools such as `fs.cp` reject sockets, so an exit without `close` removes them. */
 const published = new Set<string>();

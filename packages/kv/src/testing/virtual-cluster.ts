@@ -2,7 +2,7 @@
 /** A placement driver and a store on an in-memory network, with a clock that only the test advances. */
 
 import { setImmediate } from 'node:timers/promises';
-import { coreOf } from '@tessera/client/extension';
+import { coreOf } from '@tessera/client/testing/internals';
 import { createMemoryEnv, type MemoryEnv } from '@tessera/env/memory';
 import { InProcessCluster } from '../../../../tests/support/in-process-cluster.ts';
 import { type Database, scopeOf } from '../database.ts';

@@ -15,10 +15,9 @@ import {
   TransactionError,
 } from '@tessera/client';
 import { detectStorageApi } from '@tessera/client/api-version';
-import { contextOf } from '@tessera/client/extension';
+import { keyLayoutOf } from '@tessera/client/extension';
 import type { RawApi } from '@tessera/codec';
-import type { PdServiceHost } from '@tessera/pd/service-host';
-import { HttpError } from '@tessera/pd/service-host';
+import { HttpError, type PdServiceHost } from '@tessera/pd/service-host';
 
 /** The timeout is short because a user is waiting for the response. */
 const TIMEOUT_MS = 5000;
@@ -90,7 +89,7 @@ export class ConsoleClients {
   /** Returns the seconds until a raw key expires, or 0 if it never does. */
   async rawTtlSeconds(client: Client, key: Uint8Array): Promise<number> {
     // `RawGetKeyTTL` crashes a TiKV store that runs without TTL.
-    const hasTtl = contextOf(client).keyspaceId !== undefined || (await this.storageApi()) === 'V1ttl';
+    const hasTtl = keyLayoutOf(client).keyspaceId !== undefined || (await this.storageApi()) === 'V1ttl';
     return hasTtl ? ((await client.raw.getTtl(key)) ?? 0) : 0;
   }
 }

@@ -13,7 +13,7 @@ import {
   toHex,
 } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { contextOf, inspectorOf } from '@tessera/client/extension';
+import { inspectorOf, keyLayoutOf } from '@tessera/client/extension';
 import type { InspectedEntry } from '@tessera/client/inspector';
 import { encodeBytes, physicalMsOf } from '@tessera/codec';
 import {
@@ -26,7 +26,6 @@ import {
   type KeyStart,
   type Pair,
 } from '@tessera/dashboard/api';
-import type { PdServiceHost } from '@tessera/pd/service-host';
 import {
   API,
   bytesOf,
@@ -35,6 +34,7 @@ import {
   keyspaceIdOf,
   keyspaceParam,
   numberParam,
+  type PdServiceHost,
   type RouteRequest,
   type Router,
 } from '@tessera/pd/service-host';
@@ -138,7 +138,7 @@ async function scan(client: Client, user: HttpUser | undefined, wanted: Scan): P
   const { mode, signal } = wanted;
   const options = signal === undefined ? {} : { signal };
   const entries: InspectedEntry[] = [];
-  for (const range of readableParts(user, contextOf(client).prefix(mode === 'raw'), wanted)) {
+  for (const range of readableParts(user, keyLayoutOf(client).prefix(mode === 'raw'), wanted)) {
     const limit = wanted.limit - entries.length;
     if (limit === 0) break;
     if (mode === 'txn') entries.push(...(await (await inspectorOf(client)).scan(range, limit, options)));
@@ -184,7 +184,7 @@ function pairOf({ key, value, lock }: InspectedEntry): Pair {
 
 /** Returns 0 if the region has not sent a heartbeat since it was split or merged. */
 function regionIdOf(pd: PdServiceHost, client: Client, mode: KeyMode, key: Uint8Array): number {
-  const context = contextOf(client);
+  const context = keyLayoutOf(client);
   const storeKey = context.withPrefix(key, mode === 'raw');
   const isEncoded = mode === 'txn' || context.keyspaceId !== undefined;
   return pd.cluster.regions.tree.byKey(latin1(isEncoded ? encodeBytes(storeKey) : storeKey))?.meta.id ?? 0;

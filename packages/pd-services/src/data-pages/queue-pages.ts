@@ -2,11 +2,18 @@
 
 import { inspect } from 'node:util';
 import type { Client } from '@tessera/client';
-import { coreOf } from '@tessera/client/extension';
+import { sharedServicesOf } from '@tessera/client/extension';
+
 import type { JobChange, QueueJobs, QueueSummary, Queues } from '@tessera/dashboard/api';
 import { JOB_STATES, JobStore, Layout, namespaces, QueueReader, QueueRecords, type Reader } from '@tessera/kv-format';
-import type { PdServiceHost } from '@tessera/pd/service-host';
-import { API, HttpError, keyspaceParam, type RouteRequest, type Router } from '@tessera/pd/service-host';
+import {
+  API,
+  HttpError,
+  keyspaceParam,
+  type PdServiceHost,
+  type RouteRequest,
+  type Router,
+} from '@tessera/pd/service-host';
 import type { ConsoleClients } from './clients.ts';
 
 /** These limits bound the work of one request, which the page repeats every few seconds. */
@@ -41,7 +48,7 @@ async function listQueues(client: Client): Promise<Queues> {
     for await (const name of section.names(reader.source)) {
       if (queues.length === QUEUES_MAX) return { queues, isPartial: true };
       const records = new QueueRecords(section, name);
-      const counts = await new QueueReader(records, reader, coreOf(client), KEYS_MAX).counts();
+      const counts = await new QueueReader(records, reader, sharedServicesOf(client), KEYS_MAX).counts();
       // Delayed and active jobs are counted by one scan.
       const scanned = { ...counts, delayed: counts.delayed + counts.active, active: counts.delayed + counts.active };
       const capped = JOB_STATES.filter((state) => scanned[state] >= KEYS_MAX);
@@ -56,7 +63,7 @@ async function listJobs(client: Client, request: RouteRequest): Promise<QueueJob
   const state = JOB_STATES.find((one) => one === wanted);
   if (state !== wanted)
     throw new HttpError(400, `state must be one of ${JOB_STATES.join(', ')}, got ${JSON.stringify(wanted)}`);
-  const reader = new QueueReader(queueParam(request), await readerOf(client), coreOf(client), KEYS_MAX);
+  const reader = new QueueReader(queueParam(request), await readerOf(client), sharedServicesOf(client), KEYS_MAX);
   const { jobs, cursor } = await reader.list({ state, limit: PAGE_JOBS, cursor: request.query.get('cursor') });
   return {
     jobs: jobs.map(({ id, state, value, attempts, dueAt, error, failedAt }) => ({
@@ -86,7 +93,11 @@ async function changeJob(client: Client, request: RouteRequest): Promise<void> {
   const isFound = await client.transaction((source) => {
     const { startTs } = source;
     return store[action](
-      { source, nowMs: coreOf(client).clock.steadyMs(startTs), calendarMs: coreOf(client).clock.calendarMs(startTs) },
+      {
+        source,
+        nowMs: sharedServicesOf(client).clock.steadyMs(startTs),
+        calendarMs: sharedServicesOf(client).clock.calendarMs(startTs),
+      },
       id,
     );
   });
@@ -103,7 +114,7 @@ function queueParam({ query }: RouteRequest): QueueRecords {
 
 async function readerOf(client: Client): Promise<Reader> {
   const source = await client.snapshot();
-  return { source, nowMs: coreOf(client).clock.steadyMs(source.ts) };
+  return { source, nowMs: sharedServicesOf(client).clock.steadyMs(source.ts) };
 }
 
 function textOf(value: unknown): string {

@@ -17,8 +17,8 @@ export interface RegionCacheOptions {
   readonly log: Logger;
   readonly directory: string;
   /**
-   * Encoded `metapb.Region` records from the replicated state of an earlier release. A member without a region file
-   * imports them.
+   * Encoded `metapb.Region` records from the replicated state of a release before `SINCE.regionFile`. A member without
+   * a region file imports them.
    */
   readonly old: Map<number, Uint8Array>;
 }

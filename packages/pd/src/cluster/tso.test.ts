@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { LOGICAL_BITS } from '@tessera/codec/timestamp';
 import { ManualClock } from '@tessera/env/memory';
 import fc from 'fast-check';
-import { LOGICAL_BITS, Tso, type TsoConsumer, type TsoError, type TsoEvent } from './tso.ts';
+import { Tso, type TsoConsumer, type TsoError, type TsoEvent } from './tso.ts';
 
 const START_MS = 1_767_225_600_000;
 const MAX_COUNT = (1 << LOGICAL_BITS) - 1;

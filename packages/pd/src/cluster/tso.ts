@@ -16,11 +16,11 @@
  * Requests that cannot be served wait in FIFO order for the window to be saved or for the next millisecond.
  * HOT: a granted request allocates nothing.
  */
+
 import { assert } from '@tessera/base';
-import { composeTimestamp } from '@tessera/codec/timestamp';
+import { composeTimestamp, LOGICAL_BITS } from '@tessera/codec/timestamp';
 import type { Clock, Timer } from '@tessera/env';
 
-export const LOGICAL_BITS = 18;
 const LOGICAL_LIMIT = 1 << LOGICAL_BITS;
 /** Maximum number of waiting requests. Each holds an object or two, and client-go sends one at a time per stream. */
 const MAX_WAITING = 65_536;

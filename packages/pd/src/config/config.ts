@@ -111,7 +111,7 @@ function withCurrentSwitches(leaves: readonly [string, unknown][]): [string, unk
     const setting = DEPRECATED_SWITCHES.get(path);
     return setting !== undefined && String(value) === 'true' ? [setting] : [];
   });
-  // Release 0.3.0 accepted any value for them, including a table.
+  // A release before `SINCE.deprecatedSwitches` accepted any value for them, including a table.
   const isDeprecated = (path: string): boolean =>
     [...DEPRECATED_SWITCHES.keys()].some((name) => `${path}.`.startsWith(`${name}.`));
   return [...implied, ...leaves.filter(([path]) => !isDeprecated(path))];

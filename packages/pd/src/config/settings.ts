@@ -46,7 +46,8 @@ export class Settings {
     if (saved === undefined) return;
     try {
       this.#changed = Object.fromEntries(CONFIG.leaves(JSON.parse(fromUtf8(saved))));
-      // Release 0.2.0 saved any isolation level. An invalid one had no effect, and must not void the other settings.
+      // A release before `SINCE.isolationLevelCheck` saved any isolation level. An invalid one had no effect, and must
+      // not void the other settings.
       const merged = withChanges(config, readValues(Object.entries(this.#changed)));
       const problem = isolationLevelProblem(merged[ISOLATION_LEVEL], merged['replication.location-labels']);
       if (problem !== undefined) {

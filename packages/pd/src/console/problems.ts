@@ -1,8 +1,8 @@
 /** Describes the cluster's current problems and their remedies. Each problem is listed once, most severe first. */
 
 import { decodeStoreReport, type Notices, type StoreReport } from '@tessera/codec/store-report';
-import type { Problem, StoreRow } from '@tessera/dashboard/api';
-import { REGIONS_NOT_CHECKED } from '@tessera/dashboard/api';
+import { physicalMsOf } from '@tessera/codec/timestamp';
+import { type Problem, REGIONS_NOT_CHECKED, type StoreRow } from '@tessera/dashboard/api';
 import { isVoter } from '../cluster/region-peers.ts';
 import { scanRegions } from '../cluster/region-scan.ts';
 import type { Pacer } from '../common/pacer.ts';
@@ -417,7 +417,7 @@ function quotaProblems({ storage, settings }: PdContext): Problem[] {
 function barrierProblems(pd: PdContext): Problem[] {
   const nowMs = pd.clock.wallMs();
   return pd.gc.state(undefined).barriers.flatMap(({ id, ts }): Problem[] => {
-    const ageMs = nowMs - Number(ts >> 18n);
+    const ageMs = nowMs - physicalMsOf(ts);
     if (ageMs < OLD_BARRIER_MS) return [];
     return [
       {

@@ -1,5 +1,5 @@
 /** HTTP routes for restore tools: advancing the timestamp oracle and marking the cluster as being restored. */
-import { LOGICAL_BITS } from '../cluster/tso.ts';
+import { LOGICAL_BITS } from '@tessera/codec/timestamp';
 import type { PdContext } from '../context.ts';
 import { HttpError, type Router } from '../port/router.ts';
 import { oneTimestamp } from '../services/tso-service.ts';

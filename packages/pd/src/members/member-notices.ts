@@ -48,7 +48,8 @@ export class MemberNotices {
         .unary(Peer.Notices, {}, { timeoutMs: NOTICES_POLL_MS })
         .then(
           ({ values }) => this.#received.set(memberId, decodeNotices(values)),
-          // The console reports an unreachable member separately, and releases before 0.4.0 have no notices.
+          // The console reports an unreachable member separately, and releases before `SINCE.memberNotices` have no
+          // notices.
           () => undefined,
         );
     }

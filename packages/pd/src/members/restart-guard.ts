@@ -275,7 +275,7 @@ export class RestartGuard {
     return false;
   }
 
-  /** The member list is the only evidence that members of release 0.2.0 have. */
+  /** The member list is the only evidence that members of a release before `SINCE.amnesia` have. */
   #checkMembership(url: string, { clusterId, members, removedMemberId }: MembersResponse): void {
     const { durable, identity } = this.#options;
     if (removedMemberId.includes(durable.memberId)) this.reject(removedError(identity));

@@ -3,6 +3,7 @@
  * histograms are updated as events occur. Gauges are computed on each scrape.
  */
 
+import { physicalMsOf } from '@tessera/codec/timestamp';
 import type { Clock } from '@tessera/env';
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';
 import type { Gc } from '../cluster/gc.ts';
@@ -258,8 +259,8 @@ export class Metrics {
     this.#tso.set({ type: 'tso', dc: 'global' }, pd.tso.physicalMs);
     this.#tso.set({ type: 'save', dc: 'global' }, pd.tso.limitMs);
     const gc = pd.gc.state(undefined);
-    this.#safePoint.set({ type: 'gc_safepoint' }, Number(gc.gcSafePoint >> 18n));
-    this.#safePoint.set({ type: 'txn_safepoint' }, Number(gc.txnSafePoint >> 18n));
+    this.#safePoint.set({ type: 'gc_safepoint' }, physicalMsOf(gc.gcSafePoint));
+    this.#safePoint.set({ type: 'txn_safepoint' }, physicalMsOf(gc.txnSafePoint));
   }
 
   #renderCluster(pd: MeasuredParts): void {

@@ -105,7 +105,8 @@ export interface RuleContext {
   /** The group to which the rule must belong. Undefined allows any group. */
   readonly groupId?: string | undefined;
   /**
-   * Called instead of rejecting an invalid `isolation_level`, which is then dropped. Release 0.2.0 saved such rules.
+   * Called instead of rejecting an invalid `isolation_level`, which is then dropped. A release before
+   * `SINCE.isolationLevelCheck` saved such rules.
    */
   readonly onInvalidIsolation?: (problem: string) => void;
 }

@@ -5,7 +5,7 @@
  */
 import { fromUtf8 } from '@tessera/base';
 import { PD_KEYS } from '@tessera/codec';
-import type { BreakCause } from '@tessera/pd-client/history';
+import type { BreakCause } from '@tessera/history';
 import type { Regions } from '../cluster/regions.ts';
 import type { PdStorage } from '../state/pd-storage.ts';
 

@@ -3,7 +3,7 @@
 import { type Logger, latin1 } from '@tessera/base';
 import { composeTimestamp } from '@tessera/codec/timestamp';
 import type { Clock, Random } from '@tessera/env';
-import { recordOfBreak } from '@tessera/pd-client/history';
+import { recordOfBreak } from '@tessera/history';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { IdAllocator } from '../cluster/id-allocator.ts';
 import { overlap } from '../cluster/region-info.ts';

@@ -4,10 +4,12 @@
  *
  * HOT: the decoded message is the only allocation per request.
  */
+
+import { LOGICAL_BITS } from '@tessera/codec/timestamp';
 import { GrpcError, type ServerCall, Status, type StreamReceiver } from '@tessera/grpc';
 import * as pdpb from '@tessera/proto/pdpb';
 import { unknown } from '../cluster/failure.ts';
-import { LOGICAL_BITS, type TsoConsumer, type TsoError } from '../cluster/tso.ts';
+import type { TsoConsumer, TsoError } from '../cluster/tso.ts';
 import type { LeaderContext } from '../context.ts';
 import { readHex } from '../state/pd-storage.ts';
 import { CLUSTER_MISMATCH_STATUS, type Rpc } from './rpc.ts';

@@ -27,7 +27,7 @@ export interface Recovered {
   readonly entries: readonly Entry[];
   /** Undefined for a new directory, and for version 1, where every stored entry is committed. */
   readonly hardState: HardState | undefined;
-  /** Whether release 0.1.0 wrote the journal. */
+  /** Whether a release before `SINCE.pdMembers` wrote the journal. */
   readonly isV1: boolean;
   /** Whether there is a log file to append to. */
   readonly isOpen: boolean;

@@ -1,6 +1,6 @@
 /**
- * Reads the journal of release 0.1.0, in which PD had a single member. Commands were numbered from 1 and were committed
- * as soon as they were durable. They are read as entries of the first Raft term. See
+ * Reads the journal of a release before `SINCE.pdMembers`, in which PD had a single member. Commands were numbered from
+ * 1 and were committed as soon as they were durable. They are read as entries of the first Raft term. See
  * docs/internals/formats/pd-journal.md.
  *
  *      frame   "FRM1", length u32, first u64, count u32, crc u32, count x (size u32, command)

@@ -4,7 +4,8 @@
  *
  * - In a new cluster, every member creates the same initial snapshot.
  * - A joining member starts empty and receives everything from the leader.
- * - The state in a directory of release 0.1.0 becomes the initial snapshot of a single-member cluster.
+ * - The state in a directory of a release before `SINCE.pdMembers` becomes the initial snapshot of a single-member
+ *   cluster.
  * - With `forceNewCluster`, the same happens to the state of a member whose cluster has lost its quorum.
  * - With `rebuild`, the initial snapshot has the state that the stores report.
  * - With `takeOver`, every member creates the same initial snapshot from the state of TiKV's PD.

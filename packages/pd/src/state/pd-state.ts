@@ -154,7 +154,7 @@ export class PdState {
     }
   }
 
-  /** Snapshots of release 0.1.0 have no member list. */
+  /** Snapshots of a release before `SINCE.pdMembers` have no member list. */
   #readMembers(reader: Reader): void {
     const members: MemberRecord[] = [];
     const removed: bigint[] = [];

@@ -23,8 +23,8 @@ export interface RaftStoreOptions {
   /** The directory for snapshots in transit, exclusive to this store. It is created if it is missing. */
   readonly snapshotDirectory: string;
   /**
-   * The stores that PD reports as running TiKV or release 0.1.0. More can be added later through
-   * `RaftStore.remoteStores`.
+   * The stores that PD reports as running TiKV or a release before `SINCE.tikvReplication`. More can be added later
+   * through `RaftStore.remoteStores`.
    */
   readonly otherStores?: ReadonlyMap<number, StoreKind>;
   /** Pass it if other files are monitored too. By default, the store judges its disk by the raft log's syncs alone. */

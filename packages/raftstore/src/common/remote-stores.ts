@@ -1,7 +1,7 @@
 /**
  * Tracks the protocol and the timeouts of the stores that share regions with this one. A store sends a liveness
- * heartbeat (a message with region id 0) before any other message and then every few ticks. TiKV and release 0.1.0 do
- * not announce this information, so PD reports which stores run them.
+ * heartbeat (a message with region id 0) before any other message and then every few ticks. TiKV and a release before
+ * `SINCE.tikvReplication` do not announce this information, so PD reports which stores run them.
  *
  * A leader may serve reads locally only while the voters that confirmed it reject other candidates. So, for every
  * region:
@@ -13,15 +13,17 @@
  * assumes that followers wait for 10 s. It also keeps followers with short ticks from campaigning between two
  * heartbeats of a slower leader.
  */
-import type { Region } from '@tessera/proto/metapb';
-import { PeerRole } from '@tessera/proto/metapb';
+import { PeerRole, type Region } from '@tessera/proto/metapb';
 import { GRACE_MS_MAX } from './event-loop-lag.ts';
 import { type StoreStatus, UNANNOUNCED } from './store-status.ts';
 
-/** `release1` is Tessera 0.1.0. */
+/** `release1` is a release before `SINCE.tikvReplication`. */
 export type StoreKind = 'current' | 'release1' | 'tikv';
 
-/** Whether a store has been able to reach PD for the last few seconds. Stores before 0.3.0 do not announce it. */
+/**
+ * Whether a store has been able to reach PD for the last few seconds. Stores before `SINCE.storeReports` do not
+ * announce it.
+ */
 export type PdLink = 'unknown' | 'connected' | 'isolated';
 
 /** In the order of their codes in a liveness heartbeat. */
@@ -45,7 +47,7 @@ interface OtherStore {
   readonly times: StoreTimes | undefined;
 }
 
-/** The defaults of TiKV and of release 0.1.0, which do not announce their timeouts. */
+/** The defaults of TiKV and of a release before `SINCE.tikvReplication`, which do not announce their timeouts. */
 const TIKV: OtherStore = { kind: 'tikv', times: { electionMs: 10_000, tickMs: 1000 } };
 const RELEASE1: OtherStore = { kind: 'release1', times: { electionMs: 1000, tickMs: 100 } };
 const SILENT: OtherStore = { kind: 'current', times: undefined };

@@ -102,7 +102,10 @@ function findMissingRegion(log: RaftLog, stored: readonly StoredRegion[]): strin
   return undefined;
 }
 
-/** Earlier releases did not store the term of the applied entry, without which a lost log cannot be restarted. */
+/**
+ * Releases before `SINCE.appliedTerms` did not store the term of the applied entry, without which a lost log cannot be
+ * restarted.
+ */
 function recordAppliedTerms({ raftLog, engine }: StoreCore, stored: readonly StoredRegion[]): StoredRegion[] {
   const batch = new WriteBatch();
   const regions = stored.map((one) => {

@@ -47,7 +47,7 @@ const ROUNDS_MAX = 8;
 const READ_RETRY_TICKS = 4;
 
 export class PeerReads {
-  /** Whether the leader runs release 0.1.0, which uses a different context layout. */
+  /** Whether the leader runs a release before `SINCE.tikvReplication`, which uses a different context layout. */
   asksRelease1 = false;
   readonly #asker: Requester;
   readonly #raft: Raft;

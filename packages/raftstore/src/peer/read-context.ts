@@ -10,7 +10,8 @@
  *
  * The UUID has the marker bits of version 4, but holds (store incarnation, peer id, counter) instead of random bits.
  *
- * Release 0.1.0 sends and expects a different layout, in which one context holds the checks of many reads:
+ * A release before `SINCE.tikvReplication` sends and expects a different layout, in which one context holds the checks
+ * of many reads:
  *
  *   +---------------+----------------------------------------------------+
  *   | peer, number  | 'r' | u32 length | raft_cmdpb.ReadIndexRequest     |  user keys
@@ -110,7 +111,7 @@ export function locksIn(context: Uint8Array): Map<number, LockInfo> {
   return locks;
 }
 
-// ---- release 0.1.0
+// ---- the layout before `SINCE.tikvReplication`
 
 export function encodeRelease1(peerId: number, number: number, checks: readonly Uint8Array[]): Uint8Array {
   const head = new Uint8Array(ID_BYTES);

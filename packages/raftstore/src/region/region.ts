@@ -142,11 +142,13 @@ export function toConfChange(changes: readonly ChangePeerRequest[], context: Uin
  * peer ids in the order of `Region.peers`.
  *
  *   tikv      A peer keeps its position when its role changes. A removal must match the peer exactly.
- *   release1  A peer whose role changes moves to the end, as in release 0.1.0.
+ *   release1  A peer whose role changes moves to the end, as in a release before `SINCE.tikvReplication`.
  */
 export type MemberRules = 'tikv' | 'release1';
 
-/** TiKV includes the proposing peer in the header of admin commands. Release 0.1.0 did not. */
+/**
+ * TiKV includes the proposing peer in the header of admin commands. A release before `SINCE.tikvReplication` did not.
+ */
 export function rulesOf(header: RaftRequestHeader | undefined): MemberRules {
   return header?.peer === undefined ? 'release1' : 'tikv';
 }

@@ -30,7 +30,8 @@ const FILES_MAX = 4096;
 
 /**
  * `tikv`: checksums are CRC32, locks are a plain list (`plain-rows.ts`), and empty column families have size 0.
- * `release1` (release 0.1.0): checksums are CRC32C, locks are an SST file, and empty column families are omitted.
+ * `release1` (a release before `SINCE.tikvReplication`): checksums are CRC32C, locks are an SST file, and empty column
+ * families are omitted.
  */
 export type SnapshotFormat = 'tikv' | 'release1';
 

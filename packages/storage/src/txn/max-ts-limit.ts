@@ -7,8 +7,9 @@
  * still exceeds the limit, because clients treat the rejection as their own error and do not retry. If the TSO does not
  * respond, the request passes, so that a PD outage does not stop reads.
  */
+
 import { describeError, type Logger } from '@tessera/base';
-import { TS_MAX } from '@tessera/codec';
+import { composeTimestamp, TS_MAX } from '@tessera/codec';
 import { type Clock, sleep } from '@tessera/env';
 import type { RegionError } from '../common/raft-kv.ts';
 
@@ -28,7 +29,6 @@ export interface MaxTsLimitOptions {
   readonly config: MaxTsConfig;
 }
 
-const LOGICAL_BITS = 18n;
 const LOG_INTERVAL_MS = 1000;
 
 export class MaxTsLimit {
@@ -55,7 +55,7 @@ export class MaxTsLimit {
     if (this.#known === 0n) return 0n;
     const { clock, config } = this.#options;
     const aheadMs = Math.max(0, clock.monotonicMs() - this.#atMs) + config.maxDriftMs;
-    return this.#known + (BigInt(Math.ceil(aheadMs)) << LOGICAL_BITS);
+    return this.#known + composeTimestamp(Math.ceil(aheadMs), 0);
   }
 
   /** Polls the TSO until {@link close}. */

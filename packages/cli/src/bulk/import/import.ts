@@ -4,7 +4,7 @@
 
 import { formatSize, parseSize } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { contextOf, inKeyspace } from '@tessera/client/extension';
+import { inKeyspace, keyLayoutOf } from '@tessera/client/extension';
 import { Command, Option } from 'commander';
 import { isV1KeyInV2, needsKeyspace } from '../../common/connect-detecting.ts';
 import { UsageError } from '../../common/failure.ts';
@@ -161,7 +161,7 @@ async function load(source: ImportSource, options: ImportFlags, ttlSeconds: numb
 
 /** In API V2, transactional keys go to the default keyspace, unless the first ones are all valid keys of API V1. */
 async function clientFor(client: Client, flags: ImportFlags, first: readonly { key: Uint8Array }[]): Promise<Client> {
-  if (flags.raw === true || flags.apiVersion !== undefined || contextOf(client).apiVersion === 2) return client;
+  if (flags.raw === true || flags.apiVersion !== undefined || keyLayoutOf(client).apiVersion === 2) return client;
   if (flags.embedded !== undefined || !(await needsKeyspace(client, 'raw'))) return client;
   if (!first.every(({ key }) => isV1KeyInV2(key))) return inKeyspace(client, 0);
   terminal.err('The keys begin with "m" or "t" and are imported as API V1 keys. To use a keyspace, add --keyspace.\n');

@@ -3,7 +3,8 @@
 import type { LoadOptions, Pair, PairLoader } from '@tessera/backup';
 import { latin1, TesseraError } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { contextOf } from '@tessera/client/extension';
+import { clockOf } from '@tessera/client/extension';
+
 import type { Clock } from '@tessera/env';
 
 /** The size of a batch. Below it, ordinary writes are as fast as SST ingestion. */
@@ -40,7 +41,7 @@ export class PairWriter {
     this.#client = client;
     this.#options = options;
     this.#loader = loader;
-    this.#clock = contextOf(client).env.clock;
+    this.#clock = clockOf(client);
   }
 
   static async open(client: Client, options: PairWriterOptions): Promise<PairWriter> {

@@ -38,7 +38,10 @@ export function numberOfName(
   return { kind: kind === 'sst' ? 'table' : kind, number: Number(match[1]) };
 }
 
-/** Returns the name of the file of which `path` is a copy, or its own name. Release 0.3.0 wrote `*.corrupt`. */
+/**
+ * Returns the name of the file of which `path` is a copy, or its own name. A release before `SINCE.fileRepairs` wrote
+ * `*.corrupt`.
+ */
 export function originalName(path: string): string {
   return path.slice(path.lastIndexOf('/') + 1).replace(/(\.(copy|corrupt|accepted|\d+))+$/, '');
 }

@@ -11,8 +11,8 @@
  *             "TSRBLOBE"
  *    index  = 1, file number, record offset, record size (varints), compression (1 byte)
  *
- * The place reveals a misdirected write. It counts as part of the key, which reads ignore, so releases up to 0.3.0 can
- * read these records. Their own records have no place.
+ * The place reveals a misdirected write. It counts as part of the key, which reads ignore, so releases before
+ * `SINCE.blobPlaces` can read these records. Their own records have no place.
  *
  * Records are in key order. A blob index uses RocksDB's encoding and entry kind (17), so that sst_dump can list it.
  */

@@ -87,7 +87,8 @@ function encodeLost(out: ByteWriter, lost: readonly RecordedLoss[]): void {
   }
   const all = sourcesOf(lost);
   if (all.length === 0) return;
-  // Release 0.3.0 rejects the rest. Its compactions would drop the tombstones that a restoration depends on.
+  // A release before `SINCE.fileRepairs` rejects the rest. Its compactions would drop the tombstones that a restoration
+  // depends on.
   out.varint(all.length);
   for (const { file, blobs, corruptPath } of all) {
     encodeFile(out, { ...file, samples: [] });

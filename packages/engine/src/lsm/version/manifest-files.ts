@@ -44,7 +44,7 @@ interface ManifestCopy {
 export async function readManifest(disk: Disk, directory: string, number: number): Promise<ManifestCopy> {
   const [path, copyPath] = manifestPaths(directory, number);
   const copies = [await readCopy(disk, path, number)];
-  // Releases up to 0.3.0 wrote only one file.
+  // Releases before `SINCE.secondManifest` wrote only one file.
   if ((await disk.stat(copyPath)) !== undefined) copies.push(await readCopy(disk, copyPath, number));
   const [best, other] = copies.sort((a, b) => b.records.length - a.records.length) as [ManifestCopy, ManifestCopy?];
   if (best.damage !== undefined) throw best.damage;

@@ -38,7 +38,10 @@ export interface LostSource {
 }
 
 export interface RecordedLoss extends LostRange {
-  /** The range is complete again when all of these are restored. Release 0.3.0 did not record any. */
+  /**
+   * The range is complete again when all of these are restored. A release before `SINCE.fileRepairs` did not record
+   * any.
+   */
   readonly sources: readonly LostSource[];
 }
 

@@ -192,7 +192,10 @@ interface Job {
   readonly timeoutMs: number;
   readonly ranges: readonly KeyRange<string>[];
   readonly status: 'pending' | 'running' | 'finished' | 'cancelled';
-  /** Unix milliseconds; 0 until it happens. Release 0.2.0 saved no creation time, and monotonic times for the rest. */
+  /**
+   * Unix milliseconds; 0 until it happens. A release before `SINCE.schedulerTimes` saved no creation time, and
+   * monotonic times for the rest.
+   */
   readonly createdMs?: number;
   readonly startedMs: number;
   readonly finishedMs: number;
@@ -248,7 +251,8 @@ export class BalanceRange implements Scheduler {
     const job = this.#jobs.find(isOpen);
     if (job === undefined) return 'all jobs are done';
     const { wallMs } = run.view;
-    // A member of release 0.2.0 replaces the start with a monotonic time, which is before the creation.
+    // A member of a release before `SINCE.schedulerTimes` replaces the start with a monotonic time, which is before the
+    // creation.
     const hasStarted = job.status === 'running' && job.startedMs > 0 && job.startedMs >= (job.createdMs ?? 0);
     const started: Job = hasStarted
       ? job

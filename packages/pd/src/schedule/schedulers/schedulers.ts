@@ -69,7 +69,7 @@ export interface SchedulerRecord {
   readonly config: SchedulerConfig;
   /** Unix milliseconds, or 0 if the scheduler is not paused. */
   readonly pausedUntilWallMs: number;
-  /** When the pause began, in Unix milliseconds. Release 0.2.0 did not record it. */
+  /** When the pause began, in Unix milliseconds. A release before `SINCE.schedulerTimes` did not record it. */
   readonly pausedAtWallMs?: number | undefined;
 }
 

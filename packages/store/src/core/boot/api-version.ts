@@ -3,8 +3,9 @@
  *
  * As in TiKV, a store may switch between V1 and V2 if it contains only TiDB's keys (those that start with `m` or `t`),
  * which TiDB reads in both versions. The keys of `client.table()` and those of an embedded database only look like
- * TiDB's: a V2 client cannot see them, so they prevent the switch. Version 0.2.0 allowed it. A directory that has
- * such hidden V1 keys in addition to V2 keys may therefore switch in both directions, and no key is modified.
+ * TiDB's: a V2 client cannot see them, so they prevent the switch. A release before `SINCE.apiVersionCheck` allowed it.
+ * A directory that has such hidden V1 keys in addition to V2 keys may therefore switch in both directions, and no key
+ * is modified.
  *
  * Values with and without a TTL cannot be distinguished, so `enable-ttl` can change only in an empty store.
  */

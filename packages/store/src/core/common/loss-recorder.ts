@@ -7,8 +7,8 @@
  */
 import type { Logger } from '@tessera/base';
 import type { Random } from '@tessera/env';
+import { type BreakCause, HistoryJournal } from '@tessera/history';
 import { ifUnimplemented, type PdClient } from '@tessera/pd-client';
-import { type BreakCause, HistoryJournal } from '@tessera/pd-client/history';
 import type { Observer } from '@tessera/raftstore';
 import type { ClusterState } from './cluster-state.ts';
 import { StoreError } from './store-ident.ts';

@@ -20,8 +20,8 @@ import {
   laterTs,
   timestampOfKey,
 } from '@tessera/codec';
+import { type Ingestion, OUTCOME_WINDOW } from '@tessera/history';
 import type { PdClient } from '@tessera/pd-client';
-import { type Ingestion, OUTCOME_WINDOW } from '@tessera/pd-client/history';
 import type { RawBatchPutRequest, RawBatchPutResponseInit } from '@tessera/proto/kvrpcpb';
 import { isSchemaRecord, type MissingHistory, type RegionError, type Reply } from '@tessera/storage';
 import { rangeOfVersions, type VersionSummary } from './arriving-versions.ts';

@@ -17,10 +17,9 @@
  */
 import { assert, compareBytes, describeError, Hook, isBeforeEnd, type Logger } from '@tessera/base';
 import { DATA_END_KEY, dataEndKey, dataKey, isTidbTableKey, keyModeOf, laterTs, txnDataKey } from '@tessera/codec';
-import type { DataRange, KvEngine } from '@tessera/engine';
-import { BATCH_PUT, compareRanges, type WriteBatch } from '@tessera/engine';
+import { BATCH_PUT, compareRanges, type DataRange, type KvEngine, type WriteBatch } from '@tessera/engine';
 import type { Tasks } from '@tessera/env';
-import { OUTCOME_WINDOW, type RangeDeletion } from '@tessera/pd-client/history';
+import { OUTCOME_WINDOW, type RangeDeletion } from '@tessera/history';
 import type { ErrorInit } from '@tessera/proto/errorpb';
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import type { Region } from '@tessera/proto/metapb';

@@ -4,7 +4,6 @@
  */
 import { describeError, EMPTY_BYTES, fromHex, type Logger, latin1, must, prefixRange, toHex } from '@tessera/base';
 import { composeTimestamp, laterTs, lowestSafePoint } from '@tessera/codec';
-import { gcSafePoints, ifUnimplemented, type PdClient } from '@tessera/pd-client';
 import {
   HistoryJournal,
   type RangeRecord,
@@ -12,7 +11,8 @@ import {
   type Restore,
   restoreKey,
   restoresOf,
-} from '@tessera/pd-client/history';
+} from '@tessera/history';
+import { gcSafePoints, ifUnimplemented, type PdClient } from '@tessera/pd-client';
 import type { MissingHistory, RegionError } from '@tessera/storage';
 import type { ClusterState } from '../common/cluster-state.ts';
 

@@ -8,7 +8,7 @@
  *
  * Unlike TiKV's check and the periodic one, this check never proposes VerifyHash, so it cannot stop a store.
  */
-import { describeError, equalBytes, type Logger, must, utf8 } from '@tessera/base';
+import { describeError, equalBytes, type Logger, must, SINCE, utf8 } from '@tessera/base';
 import { dataEndKey, dataKey, highestSafePoint, type RawApi } from '@tessera/codec';
 import { CF, CF_NAMES, runRead } from '@tessera/engine';
 import { sleep } from '@tessera/env';
@@ -20,7 +20,10 @@ import { checksumRetained, type GarbageHorizon, type RetainedChecksum } from '@t
 
 type Checksums = NonNullable<GetChecksumsResponseInit['families']>;
 
-/** The context is MARK | safe point (u64) | expiry horizon (u64), big-endian. Release 0.2.0 skips such entries. */
+/**
+ * The context is MARK | safe point (u64) | expiry horizon (u64), big-endian. A release before `SINCE.replicaChecks`
+ * skips such entries.
+ */
 const MARK = utf8('tessera1');
 const CONTEXT_BYTES = MARK.length + 16;
 const FAMILIES = [CF.default, CF.lock, CF.write] as const;
@@ -237,6 +240,6 @@ export class RegionConsistency {
 }
 
 function unsupported(regionId: number, storeId: number): GrpcError {
-  const why = `store ${storeId} runs TiKV or a Tessera release before 0.3.0; upgrade it or move the replica`;
+  const why = `store ${storeId} runs TiKV or a Tessera release before ${SINCE.replicaChecks}; upgrade it or move the replica`;
   return notChecked(Status.FAILED_PRECONDITION, regionId, why);
 }

@@ -20,7 +20,7 @@ import {
   isInGap,
   type RangeRecord,
   type Restart,
-} from '@tessera/pd-client/history';
+} from '@tessera/history';
 import * as cdcpb from '@tessera/proto/cdcpb';
 import type { SSTMeta } from '@tessera/proto/import_sstpb';
 import { ExtraOp } from '@tessera/proto/kvrpcpb';

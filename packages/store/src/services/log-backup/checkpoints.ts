@@ -32,8 +32,6 @@ import {
   writeLogRestart,
 } from '@tessera/external-storage';
 import type { GrpcClient } from '@tessera/grpc';
-import { holdAllKeyspaces, listKeyspaces, type PdClient } from '@tessera/pd-client';
-import { readGroupsAndLabels } from '@tessera/pd-client/application-keys';
 import {
   type HistoryJournal,
   isBreak,
@@ -43,7 +41,9 @@ import {
   restartName,
   supersededAt,
   uncertainAfter,
-} from '@tessera/pd-client/history';
+} from '@tessera/history';
+import { holdAllKeyspaces, listKeyspaces, type PdClient } from '@tessera/pd-client';
+import { readGroupsAndLabels } from '@tessera/pd-client/application-keys';
 import { SCHEDULE_TASK, uncertainTimesRecord } from '@tessera/pd-client/log-task-keys';
 import { LogBackup as Rpc } from '@tessera/proto/logbackup';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';

@@ -15,8 +15,8 @@ import { assert, describeError, ignoreFault, type KeyRange, type Logger, overlap
 import { earlierTs, keyAtBoundary } from '@tessera/codec';
 import type { DataRange } from '@tessera/engine';
 import { type Clock, type Disk, type Random, sleep, type Tasks, type Timer } from '@tessera/env';
+import { forkText, type HistoryJournal, type RangeDeletion, type Restart } from '@tessera/history';
 import type { PdClient } from '@tessera/pd-client';
-import { forkText, type HistoryJournal, type RangeDeletion, type Restart } from '@tessera/pd-client/history';
 import { LOG_FORKED } from '@tessera/pd-client/log-task-keys';
 import { Context } from '@tessera/proto/kvrpcpb';
 import type { Region } from '@tessera/proto/metapb';

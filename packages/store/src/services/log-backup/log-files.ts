@@ -30,7 +30,7 @@ import {
   readLogTimeline,
   writeLogMark,
 } from '@tessera/external-storage';
-import { type HistoryJournal, logForkOf, type RangeDeletion, type Restart } from '@tessera/pd-client/history';
+import { type HistoryJournal, logForkOf, type RangeDeletion, type Restart } from '@tessera/history';
 import {
   type CipherInfoInit,
   type CompressionType,

@@ -10,7 +10,7 @@
  */
 
 import { createHash } from 'node:crypto';
-import { compareBytes, type KeyRange, laterEnd } from '@tessera/base';
+import { assert, compareBytes, type KeyRange, laterEnd, must } from '@tessera/base';
 import { PD_KEYS } from '@tessera/codec';
 import { composeTimestamp, earlierTs, laterTs } from '@tessera/codec/timestamp';
 import * as tesserapb from '@tessera/proto/tesserapb';
@@ -86,6 +86,7 @@ export class RangeRecords<T extends RangeRecord> {
   }
 
   put(record: T): Promise<void> {
+    assert(record.ts <= record.endTs, 'a request does not end before it begins');
     return this.#keys.put(this.#kind.prefix + recordId(record), this.#kind.codec.encode(record));
   }
 
@@ -129,7 +130,12 @@ export class RangeRecords<T extends RangeRecord> {
       endTs,
       completed: false,
     });
-    return group.reduce(both, group[0] as T);
+    const merged = group.reduce(both, must(group[0], 'a group is not empty'));
+    assert(
+      group.every((one) => one.endTs < endTs && compareBytes(merged.startKey, one.startKey) <= 0),
+      'a merged record covers the keys of its group, and outlives it',
+    );
+    return merged;
   }
 }
 

@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { fromUtf8, type KeyRange, Prng, rangeCovers, rangesOverlap, utf8 } from '@tessera/base';
-import { overlapping, unionOf, widened } from './ranges.ts';
+import { fromUtf8, utf8 } from './bytes.ts';
+import { type KeyRange, rangeCovers, rangesOverlap } from './key-range.ts';
+import { Prng } from './prng.ts';
+import { overlapping, unionOf, widened } from './range-lists.ts';
 
 const rangeOf = (start: string, end: string): KeyRange => ({ startKey: utf8(start), endKey: utf8(end) });
 

@@ -7,7 +7,7 @@ export interface LogTimeline {
   readonly marks: readonly Mark[];
   /** The restarts that the checkpoint has passed. */
   readonly restartNames: readonly string[];
-  /** The timestamp of each store's last flush. Stores of release 0.4.0 left no marks. */
+  /** The timestamp of each store's last flush. Stores of a release before `SINCE.historyJournal` left no marks. */
   readonly lastFlushes: readonly bigint[];
 }
 

@@ -1,9 +1,8 @@
 /** The operations on PD's meta storage that the parts of the history journal share. */
-import { fromLatin1, latin1, prefixEnd } from '@tessera/base';
+import { assert, fromLatin1, latin1, prefixEnd } from '@tessera/base';
+import type { PdCallOptions, PdClient } from '@tessera/pd-client';
 import { Compare_CompareTarget, KV } from '@tessera/proto/etcdserverpb';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
-import type { PdCallOptions } from '../options.ts';
-import type { PdClient } from '../pd-client.ts';
 
 type Pd = Pick<PdClient, 'call' | 'callWithoutHeader'>;
 
@@ -17,6 +16,7 @@ export interface StoredPair {
 
 /** Timestamps in keys have a fixed width, so that the keys sort by time. */
 export function digits(ts: bigint): string {
+  assert(ts >= 0n && ts <= 2n ** 64n, 'a timestamp has at most twenty digits');
   return ts.toString().padStart(20, '0');
 }
 

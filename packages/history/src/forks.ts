@@ -19,7 +19,8 @@
  *    draws an ID, and a mark names the start in which it was made.
  *
  * A recovery that can lose writes or records is a *break*: a restart whose gap covers the whole past, because the loss
- * can be of any age. Every earlier position then breaks rule 1, also for the readers of release 0.5.0.
+ * can be of any age. Every earlier position then breaks rule 1, also for the readers of a release before
+ * `SINCE.breaks`.
  *
  *   /tessera/history/start                              since when PD records restarts, as a decimal timestamp
  *   /tessera/history/id                                 the decimal ID of the last restart
@@ -77,6 +78,10 @@ export interface Position {
  */
 export function forkOf(restarts: readonly Restart[], position: Position, knownTs?: bigint): Restart | undefined {
   const { ts, markTs = 0n, startId } = position;
+  assert(
+    restarts.every(({ gapEndTs }, i) => (restarts[i - 1]?.gapEndTs ?? 0n) <= gapEndTs),
+    'the restarts are sorted',
+  );
   // A timestamp without a logical part stands for a time, which may be one at which the cluster was only stopped.
   const isFromOracle = logicalOf(ts) !== 0;
   const skipped = restarts.find(
@@ -141,6 +146,7 @@ export function forkText(restart: Restart): string {
 /** Returns the name of a restart's key or file. Names sort by `gapEndTs`. */
 export function restartName({ lastMarkTs, gapStartTs, gapEndTs, startId }: Restart): string {
   assert(gapStartTs <= gapEndTs, 'the gap of a restart does not end before it starts');
+  assert(Number.isSafeInteger(startId) && startId >= 0, 'the ID of a start can be parsed from its name');
   return [...[gapEndTs, gapStartTs, lastMarkTs].map(digits), startId].join('-');
 }
 
@@ -167,6 +173,7 @@ export interface KeyWrite {
  * has a later timestamp, and before the cluster serves the state that results from the loss.
  */
 export function recordOfBreak(cause: BreakCause, ts: bigint, startId: number): StoredPair[] {
+  assert(ts > FIRST_TS, 'a break has a past to leave behind');
   return [
     {
       key: RESTARTS + restartName({ lastMarkTs: 0n, gapStartTs: FIRST_TS, gapEndTs: ts, startId }),

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { compareBytes, latin1, utf8 } from '@tessera/base';
+import type { PdClient } from '@tessera/pd-client';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
-import type { PdClient } from '../pd-client.ts';
 import { HistoryJournal } from './journal.ts';
 import { OUTCOME_WINDOW, type RangeDeletion, type RangeRecords } from './range-records.ts';
 

@@ -1,6 +1,6 @@
 /** The journal in which a cluster records where its history is irregular. `journal.ts` has the overview. */
 
-export { type DeletedRange, lastDeletions, supersededAt } from './deletion-order.ts';
+export { type DeletedRange, supersededAt } from './deletion-order.ts';
 export {
   type BreakCause,
   forkOf,
@@ -19,7 +19,16 @@ export {
   startOf,
 } from './forks.ts';
 export { HistoryJournal } from './journal.ts';
+export { type LogDeletionPlan, planDeletions, splitByDeletions, uncertainTimes } from './log-deletions.ts';
 export { logForkOf } from './log-fork.ts';
+export {
+  historyStart,
+  lateIngestion,
+  type Obstacle,
+  obstacleToPastState,
+  obstacleToSnapshot,
+  rangesRewrittenSince,
+} from './past-states.ts';
 export {
   type Ingestion,
   OUTCOME_WINDOW,

@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { EMPTY_BYTES, fromUtf8, must, utf8 } from '@tessera/base';
+import { EMPTY_BYTES, fromUtf8, must, Prng, utf8 } from '@tessera/base';
 import { PD_KEYS } from '@tessera/codec';
 import {
   forkOf,
   isInGap,
   MARKS,
+  type Position,
   provenForkOf,
   RESTARTS,
   recordOfBreak,
@@ -101,6 +102,43 @@ test('forks: a PD that has lost marks and starts proves no fork with them, and k
     [undone, ofLostStart, later].map((position) => find(pd.restarts(), position) !== undefined);
   assert.deepEqual(forks(forkOf), [true, true, false]);
   assert.deepEqual(forks(provenForkOf), [true, false, false]);
+});
+
+test('forks: on drawn timelines, exactly the marks that were made after the copy are reported', () => {
+  for (let seed = 1; seed <= 300; seed++) {
+    const prng = new Prng(seed);
+    const step = (): bigint => BigInt(prng.pick([1, 1, 2, 5, 40]));
+    let lastId = 0;
+    let now = { stored: new Map<string, Uint8Array>(), ts: 0n, limitTs: 0n, startId: 0, marks: [] as Position[] };
+    const copies: (typeof now)[] = [];
+    const all: Position[] = [];
+    const restart = (): void => {
+      // The clock may be anywhere, so PD continues at the end of its window or later.
+      const ts = now.limitTs + step();
+      openPd(now.stored).start(now.limitTs, ts, ++lastId);
+      now = { ...now, ts, limitTs: ts + 8n, startId: lastId };
+    };
+    restart();
+    for (let event = 0; event < 30; event++) {
+      const kind = prng.pick(['mark', 'mark', 'mark', 'restart', 'copy', 'put back']);
+      if (kind === 'mark') {
+        now.ts += step();
+        if (now.ts >= now.limitTs) now.limitTs = now.ts + 8n;
+        now.stored.set(MARKS + digits(now.ts), EMPTY_BYTES);
+        const position = { ts: now.ts, markTs: now.ts, startId: now.startId };
+        now.marks = [...now.marks, position];
+        all.push(position);
+      } else if (kind === 'copy') copies.push({ ...now, stored: new Map(now.stored) });
+      else {
+        const copy = kind === 'put back' && copies.length > 0 ? prng.pick(copies) : now;
+        now = { ...copy, stored: new Map(copy.stored) };
+        restart();
+      }
+      const restarts = openPd(now.stored).restarts();
+      for (const position of all)
+        assert.equal(forkOf(restarts, position) === undefined, now.marks.includes(position), `seed ${seed}`);
+    }
+  }
 });
 
 test('forks: only the newest restarts are kept', () => {

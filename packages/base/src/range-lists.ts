@@ -1,7 +1,7 @@
 /** Operations on lists of key ranges. */
 
-import type { KeyRange } from '@tessera/base';
-import { ALL_KEYS, compareBytes, earlierEnd, isBeforeEnd, overlapOf } from '@tessera/base';
+import { compareBytes } from './bytes.ts';
+import { ALL_KEYS, earlierEnd, isBeforeEnd, type KeyRange, overlapOf } from './key-range.ts';
 
 /** The parts of `range` that no range of `done` covers. */
 export function gapsOf(range: KeyRange, done: readonly KeyRange[]): KeyRange[] {

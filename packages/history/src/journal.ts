@@ -12,10 +12,9 @@
  * The journal is in PD's meta storage, where it is independent of leaders, splits, merges and snapshots. Servers of TiKV
  * write nothing to it, so a reader calls {@link HistoryJournal.blindSpots} to learn what it cannot know.
  */
-import { EMPTY_BYTES, fromUtf8 } from '@tessera/base';
+import { assert, EMPTY_BYTES, fromUtf8 } from '@tessera/base';
 import { composeTimestamp, laterTs } from '@tessera/codec/timestamp';
-import type { PdCallOptions } from '../options.ts';
-import type { PdClient } from '../pd-client.ts';
+import type { PdCallOptions, PdClient } from '@tessera/pd-client';
 import {
   type BreakCause,
   MARKS,
@@ -119,8 +118,9 @@ export class HistoryJournal {
       const markTs = await this.#pd.getTimestamp(this.#options);
       await this.#keys.put(MARKS + digits(markTs), EMPTY_BYTES);
       // A PD that has just started may not have counted the mark. It records its start before it issues a timestamp.
-      await this.#pd.getTimestamp(this.#options);
+      const laterThanMark = await this.#pd.getTimestamp(this.#options);
       if ((await this.startId()) !== startId) continue;
+      assert(laterThanMark > markTs, 'the timestamps of one start only grow');
       if (markTs - this.#marksRemovedTs > MARKS_INTERVAL) {
         await this.#keys.remove(MARKS, MARKS + digits(markTs));
         this.#marksRemovedTs = markTs;

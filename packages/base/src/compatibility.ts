@@ -1,0 +1,109 @@
+/**
+ * Compatibility with earlier releases. Programs and data of every release keep working, and servers of adjacent releases
+ * run side by side during a rolling upgrade.
+ *
+ * This is the list of the changes for which the code still handles the earlier behavior, each with the release that
+ * introduced it. That code refers to its entry, as in `SINCE.pdMembers`, so a search for the name finds all of it.
+ * `npm run check` rejects release numbers in other source files, and entries to which nothing refers.
+ */
+export const SINCE = {
+  /**
+   * Stores replicate as TiKV does: the layout of read contexts, the order of peers, the headers of admin commands,
+   * the commit term in votes and the files of snapshots. They also exchange liveness heartbeats, and support
+   * flashback. The code calls the earlier behavior `release1`.
+   */
+  tikvReplication: '0.2.0',
+  /** PD has several members, and its journal is a raft log. */
+  pdMembers: '0.2.0',
+  /** PD keeps regions in a file of each member, and not in its replicated state. */
+  regionFile: '0.2.0',
+  /** The client warns of the option `keyspace` in API V1, where it has no effect. */
+  keyspaceWarning: '0.2.0',
+
+  /** Backups and logs record their key ranges, their API version and the time at which they were finished. */
+  backupDescriptions: '0.3.0',
+  /** A restore records its progress in the target's PD. */
+  restoreRecords: '0.3.0',
+  /** A store can share regions with TiKV's stores. */
+  sharedRegions: '0.3.0',
+  /** Stores report their release and load, and announce whether they reach PD. */
+  storeReports: '0.3.0',
+  /** Stores scrub their files and compare their replicas on request. */
+  replicaChecks: '0.3.0',
+  /** A directory with keys of API V1 is not switched to API V2. */
+  apiVersionCheck: '0.3.0',
+  /** PD validates isolation levels before it saves them. */
+  isolationLevelCheck: '0.3.0',
+  /** Schedulers save their times by the wall clock. */
+  schedulerTimes: '0.3.0',
+  /** Replicas and PD members notice that they may have forgotten a promise, and poll the others before they vote. */
+  amnesia: '0.3.0',
+  /** A store saves the term of each region's applied entry. */
+  appliedTerms: '0.3.0',
+
+  /** A backup lists what it contains, including its keyspace, and a log records the names of keyspaces. */
+  backupInventory: '0.4.0',
+  /** PD runs a backup schedule. */
+  backupSchedules: '0.4.0',
+  /** Stores can reject all writes for a copy. */
+  writeFences: '0.4.0',
+  /** A log can be restored into a cluster in which GC has run. */
+  restoresAfterGc: '0.4.0',
+  /** `security.cert-allowed-match` can be `exact`. */
+  exactCertificateNames: '0.4.0',
+  /** Cursors and watch tokens name their database. */
+  stampedPositions: '0.4.0',
+  /** The client's internal member `world` is called `context`. */
+  clientContext: '0.4.0',
+  /** Processes attach to the owner of an embedded database, which holds a socket in addition to its lock. */
+  sharedDirectories: '0.4.0',
+  /** An embedded database is not created in a directory that has other files. */
+  ownDirectories: '0.4.0',
+  /**
+   * The engine records which ranges a repair restores, keeps the damaged files under new names, and reports them
+   * after a scrub.
+   */
+  fileRepairs: '0.4.0',
+  /** The engine keeps two copies of its manifest. */
+  secondManifest: '0.4.0',
+  /** A blob record states its own position. */
+  blobPlaces: '0.4.0',
+  /** A batch of the raft log states how many earlier ones were not synced yet. */
+  unsyncedBatches: '0.4.0',
+  /** Liveness heartbeats carry the status of their store. */
+  storeStatus: '0.4.0',
+  /** PD members report notices to the leader. */
+  memberNotices: '0.4.0',
+  /** PD applies its deprecated `disable-*` switches. */
+  deprecatedSwitches: '0.4.0',
+
+  /**
+   * PD keeps the history journal. Logs leave marks in it, and restores and copies record where their history begins.
+   */
+  historyJournal: '0.5.0',
+  /** A backup has the resource groups, the label rules and the keys that applications keep in PD. */
+  applicationKeys: '0.5.0',
+  /** The progress of a schedule lists several restorable intervals. */
+  restorableIntervals: '0.5.0',
+  /**
+   * Tables have migrations. Writers track their rows during a rewrite, and the names of dropped columns are recorded.
+   */
+  migrations: '0.5.0',
+  /** A handle without a keyspace uses the default one in a cluster of API V2. */
+  defaultKeyspace: '0.5.0',
+  /** With `--threads`, a store in the data directory itself remains the first one. */
+  rootStore: '0.5.0',
+
+  /** A recovery that can lose writes begins a new timeline. */
+  breaks: '0.6.0',
+  /** Stores report what a lost PD needs to be rebuilt. */
+  pdRebuild: '0.6.0',
+  /** A schedule names its folders in the order of their timelines. */
+  timelineOrder: '0.6.0',
+  /** The record of a copy has the timestamp window of its source. */
+  timestampWindows: '0.6.0',
+  /** The steps of a migration are recorded with their ids, and `changeColumn` converts defaults and parses JSON. */
+  stepIds: '0.6.0',
+  /** A client announces itself before it first writes to a table. */
+  writerMarkers: '0.6.0',
+} as const;
