@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { BlockMiss } from '@tessera/engine';
+import { ManualClock } from '@tessera/env/memory';
 import { LongTasks } from './long-tasks.ts';
 
 /** Runs tasks whose steps all end in a miss, and returns the most loads that one of them had pinned at a time. */
@@ -40,4 +41,40 @@ test('long tasks: a scan that misses in every step does not keep all of its bloc
 
 test('long tasks: blocks stay pinned until the task has made progress', async () => {
   assert.equal(await mostPinned(1, (step) => Math.floor(step / 10)), 10);
+});
+
+test('long tasks: streams whose clients do not read leave their permits to other tasks, and end at their deadline', () => {
+  const clock = new ManualClock(0);
+  const deferred: (() => void)[] = [];
+  const runner = new LongTasks({ clock, tasks: { defer: (task: () => void) => deferred.push(task) } } as never);
+  const drain = (): void => {
+    while (deferred.length > 0) deferred.shift()?.();
+  };
+  const outcomes: string[] = [];
+  let snapshots = 0;
+  const region = { data: { unpin() {} }, retain: () => snapshots++, release: () => snapshots-- };
+  const start = (stallsAtStep: number): void => {
+    let steps = 0;
+    const task = {
+      limits: { durationMs: 60_000, lateText: 'late' },
+      step() {
+        clock.advance(6);
+        return ++steps === 5;
+      },
+      get waitsFor() {
+        return steps === stallsAtStep ? new Promise<void>(() => {}) : undefined;
+      },
+      answer: () => outcomes.push('answered'),
+    };
+    const reply = { receivedMs: clock.monotonicMs(), done: () => outcomes.push('late') };
+    runner.start(task, { region, startTs: 0n, reply } as never);
+    drain();
+  };
+  const stalled = runner.pool.config.heavyMax;
+  for (let i = 0; i < stalled; i++) start(3);
+  start(0);
+  assert.deepEqual([outcomes.splice(0), snapshots], [['answered'], stalled]);
+  clock.advance(60_000);
+  drain();
+  assert.deepEqual([outcomes, snapshots, runner.pool.running], [Array(stalled).fill('late'), 0, 0]);
 });

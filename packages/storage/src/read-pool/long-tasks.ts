@@ -8,7 +8,7 @@ import type { RegionSnapshot } from '../common/raft-kv.ts';
 import { markReads } from '../common/read-mark.ts';
 import { corruptReplica, deadlineExceeded } from '../common/region-errors.ts';
 import { continueRequest, type Reply, type RequestWork, WorkTimes } from '../common/reply.ts';
-import { type DriverOptions, isLate, type RegionErrorResponse } from './driver.ts';
+import type { DriverOptions, RegionErrorResponse } from './driver.ts';
 import { type PooledRead, ReadPool } from './read-pool.ts';
 
 export interface LongTask<Response> {
@@ -95,7 +95,7 @@ export class LongTasks {
   #step<Response>(task: LongTask<Response>, start: TaskStart<Response>, read: PooledRead, pins: Pins): boolean {
     const { region, reply, fail } = start;
     this.#loading.delete(read);
-    if (this.#isLate(task, start)) {
+    if (this.#leftMs(task, start) <= 0) {
       reply.done({ regionError: deadlineExceeded(task.limits?.lateText) });
       return true;
     }
@@ -110,7 +110,7 @@ export class LongTasks {
       }
       const { waitsFor } = task;
       if (waitsFor === undefined) this.pool.again(read);
-      else void waitsFor.then(() => this.pool.again(read));
+      else this.#awaitClient(waitsFor, read, this.#leftMs(task, start));
     } catch (thrown) {
       if (!(thrown instanceof BlockMiss)) {
         const regionError = corruptReplica(thrown, region.region.id);
@@ -145,12 +145,28 @@ export class LongTasks {
     region.data.unpin();
   }
 
-  #isLate<Response>({ limits }: LongTask<Response>, { context, reply }: TaskStart<Response>): boolean {
-    const { clock } = this.#options;
-    if (limits === undefined || (context?.maxExecutionDurationMs ?? 0) > 0) {
-      return isLate(context, reply.receivedMs, clock);
-    }
-    return clock.monotonicMs() - reply.receivedMs >= limits.durationMs;
+  /** A client that stops reading holds the snapshot and the memory of its task only until the deadline. */
+  #awaitClient(drained: Promise<void>, read: PooledRead, leftMs: number): void {
+    this.pool.releasePermit(read);
+    let isLate = false;
+    const expire = (): void => {
+      isLate = true;
+      this.pool.resume(read);
+    };
+    const timer = Number.isFinite(leftMs)
+      ? this.#options.clock.setTimer(Math.max(1, Math.ceil(leftMs)), expire)
+      : undefined;
+    void drained.then(() => {
+      timer?.cancel();
+      if (!isLate) this.pool.again(read);
+    });
+  }
+
+  /** Returns the time until the task's deadline, which is infinite if it has none. */
+  #leftMs<Response>({ limits }: LongTask<Response>, { context, reply }: TaskStart<Response>): number {
+    const limitMs = context?.maxExecutionDurationMs || limits?.durationMs;
+    if (limitMs === undefined) return Number.POSITIVE_INFINITY;
+    return limitMs - (this.#options.clock.monotonicMs() - reply.receivedMs);
   }
 }
 

@@ -155,7 +155,13 @@ export class ReadPool {
 
   end(read: PooledRead): void {
     this.#running--;
+    this.releasePermit(read);
+  }
+
+  /** A read that waits for its client does not keep other heavy reads waiting. {@link again} takes a new permit. */
+  releasePermit(read: PooledRead): void {
     if (!read.hasPermit) return;
+    read.hasPermit = false;
     this.#permits--;
     while (this.#permits < this.config.heavyMax) {
       const next = this.#waiting.shift();
