@@ -35,7 +35,7 @@ export const FEED_ITEMS = {
   }),
   'cdc.sink-memory-quota': size(
     128 * MIB,
-    'Maximum memory for changes that subscribers have not received yet. The default in TiKV is 512MB.',
+    'Maximum memory of all change feeds, for unread changes and tracked locks. The default in TiKV is 512MB.',
     {
       min: MIB,
       ...ONLINE,

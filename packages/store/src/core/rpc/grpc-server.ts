@@ -15,13 +15,16 @@ export function newGrpcServer(
   allowedNames: AllowedNames | undefined,
 ): GrpcServer {
   const streamWindowBytes = config['server.grpc-stream-initial-window-size'];
+  const totalBufferBytes = Math.min(config['server.grpc-memory-pool-quota'], DEFAULT_LIMITS.totalBufferBytes);
   return new GrpcServer({
     clock,
     tasks,
     log: log.child({ name: 'grpc' }),
     limits: {
       concurrentStreams: config['server.grpc-concurrent-stream'],
-      totalBufferBytes: Math.min(config['server.grpc-memory-pool-quota'], DEFAULT_LIMITS.totalBufferBytes),
+      totalBufferBytes,
+      // One client that stops reading must not use up the pool.
+      connectionBufferBytes: Math.min(totalBufferBytes / 2, DEFAULT_LIMITS.connectionBufferBytes),
       streamWindowBytes,
       connectionWindowBytes: Math.max(streamWindowBytes, DEFAULT_LIMITS.connectionWindowBytes),
     },

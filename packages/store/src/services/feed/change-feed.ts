@@ -10,7 +10,7 @@
  * TiKV's (`endpoint.rs` of its cdc component).
  */
 import { EMPTY_BYTES, type KeyRange, type Logger, rangeCovers } from '@tessera/base';
-import { dataEndKey, dataKey, logicalOf, type RawApi } from '@tessera/codec';
+import { logicalOf, type RawApi } from '@tessera/codec';
 import type { Clock } from '@tessera/env';
 import { type GrpcServerApi, type ServerCall, Status, type StreamReceiver } from '@tessera/grpc';
 import {
@@ -30,8 +30,8 @@ import { epochNotMatch, notLeader, type RegionSnapshot, type TxnStorage } from '
 import { FailureLog, type Isolated, isolate } from '../../core/common/isolation.ts';
 import { overlapsRegion, type RangeDeleter } from '../../core/history/range-deleter.ts';
 import type { ResolvedTs } from '../resolved-ts/resolved-ts.ts';
+import { FeedQuota } from './feed-quota.ts';
 import { FeedStream, featuresOf } from './feed-stream.ts';
-import { scanLocks } from './incremental-scan.ts';
 import { feedError, scanError } from './region-error.ts';
 import { RegionFeed } from './region-feed.ts';
 import { ResolveRounds } from './resolve-rounds.ts';
@@ -43,7 +43,7 @@ export interface ChangeFeedConfig extends ScanConfig {
   minTsIntervalMs: number;
   /** The maximum number of subscriptions whose initial scan is waiting or running. */
   pendingScansMax: number;
-  /** The maximum size of unsent events, for all streams together. */
+  /** `cdc.sink-memory-quota` */
   bufferBytesMax: number;
 }
 
@@ -77,6 +77,11 @@ export class ChangeFeed implements Observer, Isolated {
   readonly #options: ChangeFeedOptions;
   readonly #feeds = new Map<number, RegionFeed>();
   readonly #streams = new Set<FeedStream>();
+  readonly #quota = new FeedQuota({
+    quotaBytes: () => this.#options.config.bufferBytesMax,
+    regions: () => this.#feeds.values(),
+    streams: () => this.#streams,
+  });
   readonly #scans: ScanQueue;
   readonly #rounds: ResolveRounds;
   readonly #failures: FailureLog;
@@ -107,8 +112,6 @@ export class ChangeFeed implements Observer, Isolated {
   }
 
   get stats() {
-    let pendingBytes = 0;
-    for (const feed of this.#feeds.values()) pendingBytes += feed.pendingBytes;
     let bufferedBytes = 0;
     for (const stream of this.#streams) bufferedBytes += stream.bufferedBytes;
     const { running: scans, waiting: waitingScans } = this.#scans;
@@ -117,7 +120,7 @@ export class ChangeFeed implements Observer, Isolated {
       streams: this.#streams.size,
       scans,
       waitingScans,
-      pendingBytes,
+      pendingBytes: this.#quota.regionBytes,
       bufferedBytes,
     };
   }
@@ -159,7 +162,7 @@ export class ChangeFeed implements Observer, Isolated {
       this.#streams.delete(stream);
       this.#options.streams.delete(stream);
     },
-    bufferBytesMax: (): number => this.#options.config.bufferBytesMax / Math.max(1, this.#streams.size),
+    quota: this.#quota,
     defer: (task: () => void): void => this.#options.defer(() => isolate(this, task)),
   };
 
@@ -253,12 +256,12 @@ export class ChangeFeed implements Observer, Isolated {
   }
 
   #newFeed(region: Region): RegionFeed {
-    const { store, kv, api, config } = this.#options;
+    const { store, kv, api } = this.#options;
     const regionId = region.id;
     return new RegionFeed({
       region,
       api,
-      queueBytesMax: config.bufferBytesMax / 4,
+      quota: this.#quota,
       defer: this.#requests.defer,
       changesDelivered: this.#rounds.changesDelivered,
       failed: (error) => this.#failures.report(regionId, 'the change feed of a region failed', error),
@@ -271,16 +274,11 @@ export class ChangeFeed implements Observer, Isolated {
   }
 
   async #learnLocks(feed: RegionFeed, snapshot: RegionSnapshot): Promise<void> {
-    const { region } = snapshot;
-    snapshot.retain();
     try {
-      const range = { lower: dataKey(region.startKey), upper: dataEndKey(region.endKey) };
-      feed.begin(await scanLocks(snapshot, range, () => this.#feeds.get(region.id) === feed));
+      await feed.begin(snapshot);
     } catch (error) {
-      this.#failures.report(region.id, 'the initial scan of a change feed failed', error);
-      feed.end(scanError(region.id, error));
-    } finally {
-      snapshot.release();
+      this.#failures.report(feed.regionId, 'the initial scan of a change feed failed', error);
+      feed.end(scanError(feed.regionId, error));
     }
   }
 
@@ -336,7 +334,7 @@ export class ChangeFeed implements Observer, Isolated {
         return;
       }
       const feed = this.#newFeed(region);
-      feed.begin(undefined);
+      feed.beginWithoutLocks();
       for (const subscription of parent.subscriptions) {
         // The new region has its own raft log, with unrelated indexes.
         subscription.fromIndex = 0;

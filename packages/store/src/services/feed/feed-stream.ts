@@ -8,10 +8,11 @@
  * `EventFeed` derives the client's capabilities from its version, and `EventFeedV2` from the `features` header
  * (`service.rs` of TiKV's cdc component).
  */
-import { type ServerCall, Status, type StreamReceiver } from '@tessera/grpc';
+import { GrpcError, type ServerCall, Status, type StreamReceiver } from '@tessera/grpc';
 import { Writer } from '@tessera/proto';
 import * as cdcpb from '@tessera/proto/cdcpb';
 import { type ChangeRow, INITIALIZED } from './change-row.ts';
+import type { FeedQuota, StreamHolder } from './feed-quota.ts';
 import type { FeedOutput, Subscription } from './subscription.ts';
 
 const EVENTS_TAG = (1 << 3) | 2;
@@ -30,8 +31,7 @@ export interface FeedRequests {
   register(stream: FeedStream, request: cdcpb.ChangeDataRequest): void;
   deregister(stream: FeedStream, requestId: number, regionId: number): void;
   closed(stream: FeedStream): void;
-  /** Returns the maximum number of bytes that this stream may buffer. */
-  bufferBytesMax(): number;
+  readonly quota: FeedQuota;
   defer(task: () => void): void;
 }
 
@@ -41,7 +41,7 @@ interface Resolved {
 }
 
 // HOT: every change passes here for each subscriber.
-export class FeedStream implements StreamReceiver, FeedOutput {
+export class FeedStream implements StreamReceiver, FeedOutput, StreamHolder {
   readonly subscriptions = new Map<string, Subscription>();
   readonly #call: ServerCall;
   readonly #requests: FeedRequests;
@@ -85,6 +85,8 @@ export class FeedStream implements StreamReceiver, FeedOutput {
     const kind = request.request?.kind ?? 'register';
     if (kind === 'register') this.#requests.register(this, request);
     else if (kind === 'deregister') this.#requests.deregister(this, request.requestId, request.regionId);
+    // The response to a request is never dropped, so a client that does not read must not send more.
+    if (!this.#hasRoom()) this.#call.pause();
   }
 
   halfClosed(): void {
@@ -96,6 +98,11 @@ export class FeedStream implements StreamReceiver, FeedOutput {
   }
 
   drained(): void {
+    if (!this.#closed) this.#call.resume();
+    this.#wakeScans();
+  }
+
+  #wakeScans(): void {
     const waiting = this.#waiting;
     this.#waiting = [];
     for (const go of waiting) go();
@@ -104,6 +111,13 @@ export class FeedStream implements StreamReceiver, FeedOutput {
   /** Called when the store is stopping. */
   stop(): void {
     this.close(Status.UNAVAILABLE, 'the store is stopping');
+  }
+
+  evict(): void {
+    this.#writer = new Writer(1024);
+    const reason = 'the subscriber has the largest backlog, and the change feeds exceed cdc.sink-memory-quota';
+    this.#call.fail(new GrpcError(Status.RESOURCE_EXHAUSTED, reason));
+    this.close();
   }
 
   close(status?: Status, message = ''): void {
@@ -115,13 +129,24 @@ export class FeedStream implements StreamReceiver, FeedOutput {
       this.#send();
       this.#call.finish(status, message);
     }
-    this.drained();
+    this.#wakeScans();
   }
 
   // ---- output
 
+  /** The buffer that the transport grants to every call is always available. */
+  #hasRoom(): boolean {
+    return this.#call.writable || this.#requests.quota.admits(this);
+  }
+
   rows(subscription: Subscription, index: number, rows: readonly ChangeRow[]): boolean {
-    if (this.bufferedBytes > this.#requests.bufferBytesMax()) return false;
+    if (!this.#hasRoom()) return false;
+    this.scanned(subscription, rows, index);
+    return true;
+  }
+
+  /** Adds rows whatever the backlog is. A scan limits itself by waiting for {@link room} before each page. */
+  scanned(subscription: Subscription, rows: readonly ChangeRow[], index = 0): void {
     const { regionId, requestId, kind } = subscription.options;
     for (let from = 0; from < rows.length; ) {
       let to = from;
@@ -137,7 +162,6 @@ export class FeedStream implements StreamReceiver, FeedOutput {
       });
       from = to;
     }
-    return true;
   }
 
   initialized({ options: { regionId, requestId } }: Subscription): void {
@@ -150,6 +174,8 @@ export class FeedStream implements StreamReceiver, FeedOutput {
   }
 
   resolved({ options: { regionId, requestId } }: Subscription, ts: bigint): void {
+    // The next resolved timestamp supersedes this one.
+    if (!this.#hasRoom()) return;
     const key = this.#features.has(MULTIPLEXING) ? requestId : 0;
     if (!this.#features.has(MULTIPLEXING) && (this.#version ?? 0) < VERSION_4_0_8) {
       this.#event({ regionId, requestId, event: { kind: 'resolvedTs', value: ts } });
@@ -163,9 +189,11 @@ export class FeedStream implements StreamReceiver, FeedOutput {
 
   forget({ options: { regionId, requestId } }: Subscription): void {
     this.subscriptions.delete(FeedStream.key(requestId, regionId));
+    // Its scan may be waiting with a snapshot.
+    this.#wakeScans();
   }
 
-  /** Resolves when the stream is writable again. Returns undefined if it is writable now. */
+  /** Returns undefined if the stream is writable. Otherwise resolves when it is, or when a subscription has ended. */
   room(): Promise<void> | undefined {
     this.#send();
     if (this.#closed || this.#call.writable) return undefined;

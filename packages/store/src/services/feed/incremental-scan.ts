@@ -5,8 +5,10 @@
  * A page is restarted when it has to read from disk, so the position advances only when a page is complete.
  */
 
-import { compareBytes, copyBytes, must } from '@tessera/base';
+import { compareBytes, copyBytes, latin1, must } from '@tessera/base';
 import {
+  dataEndKey,
+  dataKey,
   decodeLock,
   decodeWriteRecord,
   isTxnKey,
@@ -21,7 +23,7 @@ import { CF, runRead } from '@tessera/engine';
 import { mvcc, type RegionSnapshot } from '@tessera/storage';
 import { ChangeRow, COMMITTED, DELETE, PREWRITE, PUT } from './change-row.ts';
 import { rawVersion } from './raw-changes.ts';
-import { LockTable, lockedSince } from './txn-changes.ts';
+import { lockedSince } from './txn-changes.ts';
 
 /** A page ends at this size or after this many versions, which takes about a millisecond. */
 const PAGE_BYTES = 128 * 1024;
@@ -33,33 +35,35 @@ interface Page {
   readonly next: Uint8Array | undefined;
 }
 
-/** Returns the locks in the range that will write data. Stops early once they are no longer wanted. */
-export async function scanLocks(
-  region: RegionSnapshot,
-  { lower, upper }: DataRange,
-  isWanted: () => boolean,
-): Promise<LockTable> {
-  const table = new LockTable();
-  for (let from: Uint8Array | undefined = lower; from !== undefined && isWanted(); ) {
-    const start: Uint8Array = from;
+export interface LockPage {
+  /** The data key and the start timestamp of each lock. */
+  readonly locks: readonly (readonly [string, bigint])[];
+  readonly isLast: boolean;
+}
+
+/** Yields the locks of the region that will write data. */
+export async function* scanLocks({ engine, data, region }: RegionSnapshot): AsyncGenerator<LockPage, void> {
+  const upper = dataEndKey(region.endKey);
+  for (let from: Uint8Array | undefined = dataKey(region.startKey); from !== undefined; ) {
+    const lower: Uint8Array = from;
     const found: [string, bigint][] = [];
-    from = await runRead(region.engine, region.data, () => {
+    from = await runRead(engine, data, () => {
       found.length = 0;
-      using cursor = region.data.iterator(CF.lock, { lower: start, upper });
+      using cursor = data.iterator(CF.lock, { lower, upper });
+      let bytes = 0;
       let seen = 0;
       for (cursor.seekToFirst(); cursor.valid; cursor.next()) {
-        if (seen++ >= PAGE_VERSIONS) return copyBytes(cursor.key());
-        if (!isTxnKey(cursor.key(), 0, cursor.key().length)) continue;
+        const key = cursor.key();
+        if (bytes >= PAGE_BYTES || seen++ >= PAGE_VERSIONS) return copyBytes(key);
+        bytes += key.length;
+        if (!isTxnKey(key, 0, key.length)) continue;
         const lock = decodeLock(cursor.value());
-        if (lock.kind === 'put' || lock.kind === 'delete') {
-          found.push([Buffer.from(cursor.key()).toString('latin1'), lock.startTs]);
-        }
+        if (lock.kind === 'put' || lock.kind === 'delete') found.push([latin1(key), lock.startTs]);
       }
       return undefined;
     });
-    for (const [key, startTs] of found) table.set(key, startTs);
+    yield { locks: found, isLast: from === undefined };
   }
-  return table;
 }
 
 export interface ScanOptions extends DataRange {
@@ -116,14 +120,14 @@ export class IncrementalScan {
       if (!isTxnKey(cursor.key(), 0, cursor.key().length)) continue;
       const lock = decodeLock(cursor.value());
       if (lock.kind !== 'put' && lock.kind !== 'delete') continue;
-      const dataKey = copyBytes(cursor.key());
+      const lockKey = copyBytes(cursor.key());
       const { startTs, txnSource, generation } = lock;
       const isPut = lock.kind === 'put';
-      const value = isPut ? (lock.shortValue ?? reader.loadLongValue(dataKey, startTs)) : undefined;
-      const key = userKeyOfDataKey(dataKey);
+      const value = isPut ? (lock.shortValue ?? reader.loadLongValue(lockKey, startTs)) : undefined;
+      const key = userKeyOfDataKey(lockKey);
       const row = new ChangeRow(PREWRITE, isPut ? PUT : DELETE, key, startTs, 0n, value, txnSource, generation);
       const ts = lockedSince(lock);
-      if (oldValues) row.oldValue = reader.get(dataKey, ts, ts);
+      if (oldValues) row.oldValue = reader.get(lockKey, ts, ts);
       rows.push(row);
       bytes += row.sizeBytes;
     }

@@ -13,8 +13,7 @@
  * only then.
  *
  * Entries are queued while data must be read first: the region's existing locks (once), and previous values. The queue
- * preserves the order of entries and resolved timestamps. If it exceeds `queueBytesMax`, the feed ends as congested and
- * the subscribers register again.
+ * preserves the order of entries and resolved timestamps. It counts against the quota (feed-quota.ts), as the locks do.
  */
 import { assert, must } from '@tessera/base';
 import type { RawApi } from '@tessera/codec';
@@ -27,14 +26,17 @@ import { mvcc, type RegionRejection, type RegionSnapshot } from '@tessera/storag
 import { isolate } from '../../core/common/isolation.ts';
 import type { DeletedRange } from '../../core/history/range-deleter.ts';
 import { type ChangeRow, gapRow } from './change-row.ts';
+import type { FeedQuota, RegionHolder } from './feed-quota.ts';
+import { type LockPage, scanLocks } from './incremental-scan.ts';
+import { LockTable } from './lock-table.ts';
 import { readRawChanges } from './raw-changes.ts';
 import type { Subscription } from './subscription.ts';
-import { LockTable, type Lookup, TxnChanges } from './txn-changes.ts';
+import { type Lookup, TxnChanges } from './txn-changes.ts';
 
 export interface RegionFeedOptions {
   readonly region: Region;
   readonly api: RawApi;
-  readonly queueBytesMax: number;
+  readonly quota: FeedQuota;
   /** Runs the task later, outside the event-loop iteration that applies entries. */
   defer(task: () => void): void;
   /** Returns a snapshot of the region's current data. */
@@ -51,13 +53,15 @@ type Item =
   | { readonly kind: 'entry'; readonly index: number; readonly operations: Uint8Array }
   | { readonly kind: 'gap'; readonly start: Uint8Array; readonly end: Uint8Array }
   | { readonly kind: 'destroyed'; readonly range: DataRange }
+  | { readonly kind: 'checked' }
   | { readonly kind: 'settled'; readonly ts: bigint; readonly rawTs: bigint | undefined };
 
-/** The number of previous values that are read without yielding. */
+/** A page of previous values ends after this many lookups or at this size. */
 const LOOKUPS_A_PAGE = 64;
+const LOOKUP_PAGE_BYTES = 128 * 1024;
 const ITEM_BYTES = 64;
 
-export class RegionFeed implements ChangeListener {
+export class RegionFeed implements ChangeListener, RegionHolder {
   readonly options: RegionFeedOptions;
   readonly regionId: number;
   /** The region that the feed currently covers. */
@@ -65,9 +69,15 @@ export class RegionFeed implements ChangeListener {
   readonly subscriptions = new Set<Subscription>();
   /** Whether the feed tracks locks, which transactional subscriptions require. */
   knowsLocks = true;
+  readonly #locks = new LockTable();
   #changes: TxnChanges | undefined;
   #queue: Item[] = [];
+  /** The size of the entries that have not been delivered. */
   #queueBytes = 0;
+  /** The size of the values that have been read for the current entry. */
+  #lookupBytes = 0;
+  /** The size that the quota knows. */
+  #reportedBytes = 0;
   #lastIndex = 0;
   #due = false;
   #reading = false;
@@ -80,9 +90,24 @@ export class RegionFeed implements ChangeListener {
     this.regionId = options.region.id;
   }
 
-  /** The size of the queued entries and the tracked locks. */
   get pendingBytes(): number {
-    return this.#queueBytes + (this.#changes?.locks.sizeBytes ?? 0);
+    return this.#ended ? 0 : this.#queueBytes + this.#lookupBytes + this.#locks.sizeBytes;
+  }
+
+  dropLockKeys(): void {
+    this.#locks.dropKeys();
+    this.#report();
+  }
+
+  congested(): void {
+    this.end({ congested: { regionId: this.regionId } });
+  }
+
+  /** The quota may end the feed during this call. */
+  #report(): void {
+    const deltaBytes = this.pendingBytes - this.#reportedBytes;
+    this.#reportedBytes += deltaBytes;
+    if (deltaBytes !== 0) this.options.quota.regionChanged(deltaBytes);
   }
 
   /** Whether the region's locks have been loaded, so that timestamps can be resolved. */
@@ -106,11 +131,8 @@ export class RegionFeed implements ChangeListener {
     assert(index > this.#lastIndex, 'a feed receives entries in log order, each once');
     this.#lastIndex = index;
     this.#queueBytes += operations.length + ITEM_BYTES;
-    if (this.#queueBytes > this.options.queueBytesMax) {
-      this.end({ congested: { regionId: this.regionId } });
-      return;
-    }
-    this.#add({ kind: 'entry', index, operations: operations.slice() });
+    this.#report();
+    if (!this.#ended) this.#add({ kind: 'entry', index, operations: operations.slice() });
   }
 
   /**
@@ -148,23 +170,52 @@ export class RegionFeed implements ChangeListener {
     this.end({ regionNotFound: { regionId: this.regionId } });
   }
 
-  /**
-   * Starts with the locks of the first subscription's snapshot, or with undefined if there are only raw subscriptions.
-   */
-  begin(locks: LockTable | undefined): void {
-    if (this.#ended) return;
-    this.knowsLocks = locks !== undefined;
-    this.#changes = new TxnChanges(locks ?? new LockTable());
+  /** Starts with the locks of the first subscription's snapshot. */
+  async begin(snapshot: RegionSnapshot): Promise<void> {
+    await this.#scanLocks(snapshot, (locks) => {
+      for (const [key, startTs] of locks) this.#locks.set(key, startTs);
+      this.#report();
+      return true;
+    });
+    this.#changes = new TxnChanges(this.#locks);
     this.#run();
+  }
+
+  /** Starts a feed that has only raw subscriptions. */
+  beginWithoutLocks(): void {
+    this.knowsLocks = false;
+    this.#changes = new TxnChanges(this.#locks);
+  }
+
+  /** Finds the keyless transactions that have released their last lock (lock-table.ts). */
+  async #checkLocks(): Promise<void> {
+    const snapshot = this.options.snapshot();
+    if (snapshot.kind === 'refused') throw new Error(snapshot.error.message);
+    this.#locks.beginCheck();
+    await this.#scanLocks(snapshot, (locks) => {
+      for (const [, startTs] of locks) this.#locks.confirm(startTs);
+      return this.#locks.hasUnconfirmed;
+    });
+    if (!this.#ended) this.#add({ kind: 'checked' });
+  }
+
+  /** Passes pages of locks to `visit` until it returns false or the feed ends. Other requests run between the pages. */
+  async #scanLocks(snapshot: RegionSnapshot, visit: (locks: LockPage['locks']) => boolean): Promise<void> {
+    snapshot.retain();
+    try {
+      for await (const { locks, isLast } of scanLocks(snapshot)) {
+        if (this.#ended || !visit(locks) || isLast) return;
+        await new Promise<void>((resolve) => this.options.defer(resolve));
+      }
+    } finally {
+      snapshot.release();
+    }
   }
 
   /** Ends all subscriptions with `error`. This is deferred, because raftstore may be in the middle of an event. */
   end(error: ErrorInit | (() => ErrorInit)): void {
     if (this.#ended) return;
-    this.#ended = true;
-    this.#queue = [];
-    this.#queueBytes = 0;
-    this.options.ended(this);
+    this.#release();
     this.options.defer(() => {
       const ownError = typeof error === 'function' ? error() : error;
       // Subscriptions that were inherited in a split know the region by another id.
@@ -175,9 +226,14 @@ export class RegionFeed implements ChangeListener {
 
   remove(subscription: Subscription): void {
     this.subscriptions.delete(subscription);
-    if (this.subscriptions.size > 0 || this.#ended) return;
+    if (this.subscriptions.size === 0 && !this.#ended) this.#release();
+  }
+
+  #release(): void {
     this.#ended = true;
     this.#queue = [];
+    this.#locks.clear();
+    this.#report();
     this.options.ended(this);
   }
 
@@ -202,15 +258,14 @@ export class RegionFeed implements ChangeListener {
     while (done < queue.length && !this.#ended) {
       const item = queue[done++] as Item;
       if (item.kind === 'settled') this.#settled(item.ts, item.rawTs ?? this.#newestRaw);
-      else if (item.kind === 'destroyed') this.#changes.locks.deleteRange(item.range.lower, item.range.upper);
-      else if (item.kind === 'gap') {
+      else if (item.kind === 'destroyed') this.#locks.deleteRange(item.range.lower, item.range.upper);
+      else if (item.kind === 'checked') {
+        if (this.#locks.endCheck()) this.options.changesDelivered();
+      } else if (item.kind === 'gap') {
         const rows = [gapRow(item.start, item.end)];
         this.#deliver(Number.POSITIVE_INFINITY, rows, rows);
-      } else {
-        this.#queueBytes -= item.operations.length + ITEM_BYTES;
-        assert(this.#queueBytes >= 0, 'a queued entry is released once');
-        if (!this.#entry(item.index, item.operations, this.#changes)) break;
-      }
+      } else if (!this.#entry(item.index, item.operations, this.#changes)) break;
+      this.#report();
     }
     if (!this.#ended) queue.splice(0, done);
   }
@@ -226,7 +281,12 @@ export class RegionFeed implements ChangeListener {
       if (newest > this.#newestRaw) this.#newestRaw = newest;
     }
     const wanted = this.#has('txn') ? this.#wantedLookups(lookups) : [];
-    const deliver = (): void => this.#deliver(index, txnRows, rawRows);
+    const deliver = (): void => {
+      this.#queueBytes -= operations.length + ITEM_BYTES;
+      assert(this.#queueBytes >= 0, 'a queued entry is released once');
+      this.#lookupBytes = 0;
+      if (!this.#ended) this.#deliver(index, txnRows, rawRows);
+    };
     if (wanted.length === 0) {
       deliver();
       return true;
@@ -237,6 +297,7 @@ export class RegionFeed implements ChangeListener {
     reading.then(
       () => {
         this.#reading = false;
+        this.#report();
         this.#run();
       },
       (error: unknown) => this.abort(error),
@@ -265,10 +326,12 @@ export class RegionFeed implements ChangeListener {
     /** Continues at the same lookup if it is restarted. Returns true if lookups remain. */
     const page = (): boolean => {
       using reader = new mvcc.MvccReader(view.data);
-      for (const end = Math.min(lookups.length, at + LOOKUPS_A_PAGE); at < end; at++) {
-        look(reader, must(lookups[at], 'a lookup'));
+      const end = Math.min(lookups.length, at + LOOKUPS_A_PAGE);
+      for (const endBytes = this.#lookupBytes + LOOKUP_PAGE_BYTES; at < end && this.#lookupBytes < endBytes; at++) {
+        this.#lookupBytes += look(reader, must(lookups[at], 'a lookup'));
       }
-      return at < lookups.length;
+      this.#report();
+      return at < lookups.length && !this.#ended;
     };
     let more = runRead(view.engine, view.data, page);
     while (more === true) more = runRead(view.engine, view.data, page);
@@ -288,7 +351,7 @@ export class RegionFeed implements ChangeListener {
   ): Promise<void> {
     try {
       for (let more = await first; more; ) more = await runRead(view.engine, view.data, page);
-      if (!this.#ended) deliver();
+      deliver();
     } finally {
       view.release();
     }
@@ -310,7 +373,8 @@ export class RegionFeed implements ChangeListener {
 
   #settled(ts: bigint, rawTs: bigint): void {
     assert(this.#changes !== undefined && !this.#reading, 'a resolved timestamp waits for all earlier changes');
-    const oldest = this.#changes.locks.oldest();
+    if (this.#locks.needsCheck) this.#checkLocks().catch((error: unknown) => this.abort(error));
+    const oldest = this.#locks.oldest();
     const txnTs = oldest !== undefined && oldest < ts ? oldest : ts;
     for (const subscription of this.subscriptions) {
       if (subscription.state === 'ended') this.remove(subscription);
@@ -320,7 +384,9 @@ export class RegionFeed implements ChangeListener {
   }
 }
 
-function look(reader: mvcc.MvccReader, { row, dataKey, oldValueTs, needsValue }: Lookup): void {
+/** Returns the number of bytes that the row has gained. */
+function look(reader: mvcc.MvccReader, { row, dataKey, oldValueTs, needsValue }: Lookup): number {
   if (needsValue) row.value = reader.loadLongValue(dataKey, row.startTs);
   row.oldValue = reader.get(dataKey, oldValueTs, oldValueTs);
+  return (row.oldValue?.length ?? 0) + (needsValue ? (row.value?.length ?? 0) : 0);
 }

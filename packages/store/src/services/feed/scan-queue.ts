@@ -40,6 +40,8 @@ export interface ScanQueueOptions {
 
 /** Scans yield to other requests after running this long. */
 const SLICE_MS = 2;
+/** A scan waits this long for its subscriber, because its snapshot keeps memtables and SST files from being freed. */
+const BLOCKED_MS_MAX = 60_000;
 /** The range of raw keys in API V2. */
 const RAW_FROM = Uint8Array.of(RAW_KEY_BYTE);
 const RAW_TO = Uint8Array.of(0x73);
@@ -117,14 +119,18 @@ export class ScanQueue {
     }
   }
 
-  async #awaitRoom(stream: FeedStream): Promise<void> {
-    const room = stream.room();
+  async #awaitRoom(stream: FeedStream, subscription: Subscription): Promise<void> {
+    let room = stream.room();
     if (room === undefined) return;
     const lane = must(this.#lanes.get(stream), 'a stream with a started scan has a lane');
     this.running--;
     lane.blocked++;
     this.#next();
-    await room;
+    const { clock, leave } = this.#options;
+    const congested = { regionId: subscription.options.regionId };
+    const timer = clock.setTimer(BLOCKED_MS_MAX, () => leave(subscription, { congested }));
+    for (; room !== undefined && !subscription.ended; room = stream.room()) await room;
+    timer.cancel();
     lane.blocked--;
     this.running++;
   }
@@ -186,16 +192,11 @@ export class ScanQueue {
       if (subscription.ended) return;
       const scan = new IncrementalScan(region, { ...rangeOf(subscription, region), since, oldValues, raw });
       while (!scan.done) {
-        const rows = (await scan.next()).filter((row) => subscription.wants(row));
+        await this.#awaitRoom(stream, subscription);
         if (subscription.ended) return;
-        if (rows.length > 0 && !stream.rows(subscription, 0, rows)) {
-          this.#options.leave(subscription, { congested: { regionId: options.regionId } });
-          return;
-        }
-        await this.#pace(rows.reduce((sum, row) => sum + row.sizeBytes, 0));
-        await this.#awaitRoom(stream);
-        if (subscription.ended) return;
+        await this.#pace(await sendPage(scan, subscription, stream));
       }
+      if (subscription.ended) return;
     }
     stream.initialized(subscription);
     subscription.state = 'live';
@@ -218,6 +219,13 @@ export class ScanQueue {
     await new Promise<void>((resolve) => defer(resolve));
     this.#restedMs = clock.monotonicMs();
   }
+}
+
+/** Returns the size of the rows. They are not retained while the scan waits. */
+async function sendPage(scan: IncrementalScan, subscription: Subscription, stream: FeedStream): Promise<number> {
+  const rows = (await scan.next()).filter((row) => subscription.wants(row));
+  if (!subscription.ended) stream.scanned(subscription, rows);
+  return rows.reduce((sum, row) => sum + row.sizeBytes, 0);
 }
 
 /** Returns the intersection of the region and the subscribed range. */

@@ -7,7 +7,7 @@
  *                rollback                  ROLLBACK
  *   default CF   long values               attached to a lock or a write record of the same entry
  *
- * All locks of the region are tracked, so a lock that is missing here can no longer commit.
+ * The lock table covers all locks of the region, so a transaction that is missing there can no longer commit.
  */
 import { EMPTY_BYTES, latin1 } from '@tessera/base';
 import {
@@ -21,8 +21,9 @@ import {
   userKeyOfDataKey,
   versionedKey,
 } from '@tessera/codec';
-import { BATCH_DELETE_RANGE, BATCH_PUT, BatchCursor, CF } from '@tessera/engine';
+import { BATCH_DELETE, BATCH_DELETE_RANGE, BATCH_PUT, BatchCursor, CF } from '@tessera/engine';
 import { ChangeRow, COMMIT, COMMITTED, DELETE, PREWRITE, PUT, ROLLBACK } from './change-row.ts';
+import type { LockTable } from './lock-table.ts';
 
 /** Returns the timestamp from which no other transaction can commit to the locked key. */
 export function lockedSince({ startTs, forUpdateTs }: LockRecord): bigint {
@@ -39,48 +40,14 @@ export interface Lookup {
   readonly needsValue: boolean;
 }
 
-/** The memory that a lock needs in addition to its key: a map entry, a string and a bigint. */
-const LOCK_BYTES = 120;
-
-/** The locks of a region that will write data, by data key. */
-export class LockTable {
-  readonly #locks = new Map<string, bigint>();
-  sizeBytes = 0;
-
-  /** Returns the start timestamp of the lock. */
-  get(key: string): bigint | undefined {
-    return this.#locks.get(key);
-  }
-
-  set(key: string, startTs: bigint): void {
-    if (!this.#locks.has(key)) this.sizeBytes += key.length + LOCK_BYTES;
-    this.#locks.set(key, startTs);
-  }
-
-  delete(key: string): void {
-    if (this.#locks.delete(key)) this.sizeBytes -= key.length + LOCK_BYTES;
-  }
-
-  /** Removes the locks in a half-open range of data keys. */
-  deleteRange(lower: Uint8Array, upper: Uint8Array): void {
-    const [start, end] = [latin1(lower), latin1(upper)];
-    for (const key of this.#locks.keys()) if (key >= start && key < end) this.delete(key);
-  }
-
-  /** Returns the oldest start timestamp, or undefined if there are no locks. */
-  oldest(): bigint | undefined {
-    let oldest: bigint | undefined;
-    for (const startTs of this.#locks.values()) if (oldest === undefined || startTs < oldest) oldest = startTs;
-    return oldest;
-  }
-}
-
 // HOT: every write to a subscribed region passes here.
 export class TxnChanges {
   readonly locks: LockTable;
   /** The long values of the current entry by versioned key, and the locks that it has released. */
   #values = new Map<string, Uint8Array>();
   #released = new Map<string, bigint>();
+  /** The keys whose locks the current entry deletes. It is filled only for the commit of a keyless transaction. */
+  #unlocked: Set<string> | undefined;
 
   constructor(locks: LockTable) {
     this.locks = locks;
@@ -100,6 +67,7 @@ export class TxnChanges {
     // `clear` would keep the contents reachable: see `TransientMap`.
     if (this.#values.size > 0) this.#values = new Map();
     if (this.#released.size > 0) this.#released = new Map();
+    this.#unlocked = undefined;
   }
 
   #operation(cursor: BatchCursor, rows: ChangeRow[], lookups: Lookup[]): void {
@@ -121,8 +89,7 @@ export class TxnChanges {
 
   #release(key: string): void {
     const startTs = this.locks.get(key);
-    if (startTs === undefined) return;
-    this.#released.set(key, startTs);
+    if (startTs !== undefined) this.#released.set(key, startTs);
     this.locks.delete(key);
   }
 
@@ -164,7 +131,7 @@ export class TxnChanges {
     }
     const op = write.kind === 'put' ? PUT : DELETE;
     const key = latin1(bytes, keyStart, keyEnd - TIMESTAMP_BYTES);
-    if (this.locks.get(key) === startTs || this.#released.get(key) === startTs) {
+    if (this.#wasPrewritten(key, startTs, bytes)) {
       rows.push(new ChangeRow(COMMIT, op, userKey, startTs, commitTs, write.shortValue, txnSource));
       return;
     }
@@ -174,7 +141,24 @@ export class TxnChanges {
     lookups.push({ row, dataKey, oldValueTs: commitTs - 1n, needsValue: value === undefined });
   }
 
+  #wasPrewritten(key: string, startTs: bigint, operations: Uint8Array): boolean {
+    if (this.locks.get(key) === startTs || this.#released.get(key) === startTs) return true;
+    if (!this.locks.isKeyless(startTs)) return false;
+    // A flashback locks one key, and writes all others without a lock.
+    this.#unlocked ??= unlockedKeys(operations);
+    return this.#unlocked.has(key);
+  }
+
   #longValue(dataKey: Uint8Array, startTs: bigint): Uint8Array | undefined {
     return this.#values.size === 0 ? undefined : this.#values.get(latin1(versionedKey(dataKey, startTs)));
   }
+}
+
+function unlockedKeys(operations: Uint8Array): Set<string> {
+  const keys = new Set<string>();
+  for (const cursor = new BatchCursor(operations); cursor.next(); ) {
+    const { bytes, kind, cf, keyStart, keyEnd } = cursor;
+    if (kind === BATCH_DELETE && cf === CF.lock) keys.add(latin1(bytes, keyStart, keyEnd));
+  }
+  return keys;
 }

@@ -78,7 +78,8 @@ export class LogBackupService {
   async flushed(task: LogTask, regions: readonly FlushedRegion[]): Promise<void> {
     if (regions.length === 0 || this.#subscribers.size === 0 || !(await this.#confirm(task))) return;
     const events = regions.map(({ region: { startKey, endKey }, checkpoint }) => ({ startKey, endKey, checkpoint }));
-    for (const call of this.#subscribers) call.send(SubscribeFlushEventResponse, { events });
+    // The next flush supersedes these checkpoints, so a subscriber that does not read misses them.
+    for (const call of this.#subscribers) if (call.writable) call.send(SubscribeFlushEventResponse, { events });
   }
 
   async #confirm(task: LogTask): Promise<boolean> {
