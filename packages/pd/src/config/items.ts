@@ -87,7 +87,7 @@ export const ITEMS = {
   // TiKV PD allows 8GiB on disk. Here the keys are in memory, and a snapshot encodes all of them in one pass.
   'quota-backend-bytes': size(256 * MIB, {
     about:
-      'Maximum size of the key-value store behind the etcd API. At this quota, the oldest history is compacted early. Puts are rejected if live keys fill it.',
+      'Maximum size of the key-value store behind the etcd API. History is compacted early at this quota, or if it exceeds both a quarter of it and 16MiB. Puts are rejected if live keys fill it.',
     min: MIB,
   }),
   'auto-compaction-mode': text('periodic', {

@@ -100,6 +100,16 @@ test('etcd: the oldest history gives way at the quota, and a watch that keeps up
   await f.close();
 });
 
+test('etcd: history takes a quarter of a large quota, whatever the live keys take', async () => {
+  const quota = 80 << 20;
+  const f = await Fixture.start({ 'quota-backend-bytes': quota });
+  const value = 'x'.repeat(1 << 20);
+  for (let i = 0; i < 35; i++) await put(f, `key/${i % 5}`, value);
+  const historyBytes = (await f.raw(etcd.Maintenance.Status, {})).dbSize - 5 * value.length;
+  assert.ok(historyBytes > quota / 5 && historyBytes < quota / 4 + 2 * value.length, `${historyBytes} bytes`);
+  await f.close();
+});
+
 test('etcd: the keys of a lease are deleted on revocation or expiry, but not while it is kept alive', async () => {
   const f = await Fixture.start();
   const granted = await f.raw(Lease.LeaseGrant, { ttl: 10 });

@@ -11,6 +11,13 @@ export type Retention = { readonly kind: 'periodic' | 'revision'; readonly amoun
 const REVISION_INTERVAL_MS = 300_000;
 /** A compaction removes about one of this many parts of the history. */
 const STEPS = 10;
+/**
+ * History consists of many small versions, and every snapshot encodes all of them without yielding. If they filled the
+ * default quota, that would take longer than an election timeout. A quarter is five minutes of 200 changefeeds.
+ */
+const HISTORY_SHARE = 1 / 4;
+/** A small quota is not divided, because this much history is cheap. */
+const HISTORY_BYTES_MIN = 16 << 20;
 
 export class AutoCompactor {
   readonly #log: LeaderLog;
@@ -39,9 +46,13 @@ export class AutoCompactor {
     this.#log.propose({ kind: 'compact', revision }, () => undefined);
   }
 
-  /** Compacts the oldest history if the store exceeds `bytesMax`. Proposals after this call are applied after it. */
-  makeRoom(bytesMax: number): void {
+  /**
+   * Compacts the oldest history if the store exceeds `quotaBytes`, or if history exceeds its share of that. Proposals after
+   * this call are applied after it.
+   */
+  makeRoom(quotaBytes: number): void {
     const { kv } = this.#log.state;
+    const bytesMax = Math.min(quotaBytes, kv.liveBytes + Math.max(HISTORY_BYTES_MIN, quotaBytes * HISTORY_SHARE));
     if (kv.sizeBytes <= bytesMax || this.#isMakingRoom) return;
     const historyBytes = kv.sizeBytes - kv.liveBytes;
     const revision = kv.revisionThatFrees(kv.sizeBytes - bytesMax + historyBytes / STEPS);

@@ -144,7 +144,8 @@ export class MvccKv {
   put(key: string, value: Uint8Array, lease: bigint): KeyVersion | undefined {
     const previous = this.get(key);
     this.#append({
-      key,
+      // All versions of a key share one string.
+      key: previous?.key ?? key,
       value,
       createRevision: previous?.createRevision ?? this.#writing,
       modRevision: this.#writing,

@@ -5,7 +5,7 @@
  * The state consists of keys with their history (PD's own and those of etcd clients), leases, region metadata and
  * members.
  */
-import { fromLatin1, latin1, TesseraError } from '@tessera/base';
+import { latin1, TesseraError, writeLatin1 } from '@tessera/base';
 import { PD_KEYS } from '@tessera/codec';
 import { Reader, Writer } from '@tessera/proto';
 import type * as etcd from '@tessera/proto/etcdserverpb';
@@ -91,7 +91,7 @@ export class PdState {
    * synchronous pass, which takes about 10 ms per 10 MiB.
    */
   encode(): Uint8Array {
-    const writer = new Writer(1 << 16);
+    const writer = new Writer(this.kv.sizeBytes + (1 << 16));
     writer.unsigned(this.kv.revision);
     writer.unsigned(this.kv.compactRevision);
     const leases = this.leases.all();
@@ -111,7 +111,7 @@ export class PdState {
     const removed = this.members.removed();
     writer.unsigned(removed.length);
     for (const memberId of removed) writer.fixed64(memberId);
-    return writer.finish();
+    return writer.view();
   }
 
   /** The inverse of {@link encode}; `bytes` are borrowed. Throws TesseraError when they are malformed. */
@@ -166,13 +166,16 @@ export class PdState {
   }
 }
 
+// HOT: a snapshot passes every version through here without yielding.
 function writeVersion(version: KeyVersion, writer: Writer): void {
-  writer.bytes(fromLatin1(version.key));
+  writer.unsigned(version.key.length);
+  writer.ensure(version.key.length);
+  writer.position += writeLatin1(writer.buffer, version.key, writer.position);
   writer.bytes(version.value);
   writer.unsigned(version.createRevision);
   writer.unsigned(version.modRevision);
   writer.unsigned(version.version);
-  writer.fixed64(BigInt.asUintN(64, version.lease));
+  writer.fixed64(version.lease === 0n ? 0n : BigInt.asUintN(64, version.lease));
 }
 
 function readVersion(reader: Reader): KeyVersion {
