@@ -11,6 +11,7 @@ import { join } from 'node:path';
 import { TestAuthority } from '../support/certificates.ts';
 import { ControlPlane, eventually, KUBERNETES_TOOLS } from './kubernetes.ts';
 import { PODS, type Pod, PodProcesses } from './pod-processes.ts';
+import { checkRollouts } from './rollouts.ts';
 import type { CaseResult, ScenarioSuite } from './suite.ts';
 
 const ETC = join(import.meta.dirname, '../../etc');
@@ -25,7 +26,11 @@ interface Release {
   exec(...command: readonly string[]): Promise<string>;
 }
 
-const CASES: Readonly<Record<string, (release: Release) => Promise<void>>> = { plain, secured };
+const CASES: Readonly<Record<string, (release: Release) => Promise<void>>> = {
+  plain,
+  secured,
+  rollouts: ({ plane }) => checkRollouts(plane, CHART, join(ETC, 'kubernetes/tessera.yaml')),
+};
 
 export const HELM: ScenarioSuite = {
   name: 'helm',

@@ -38,6 +38,8 @@ pd:
     limits: { memory: 2Gi }
   # How long a restarted pod must be ready before a rolling upgrade continues with the next one.
   minReadySeconds: 10
+  # The name of a pod that is not ready. An upgrade then proceeds although PD loses its quorum during each restart.
+  ignoreDown: ""
   nodeSelector: {}
   tolerations: []
   # Additions to the container and the pod, in the syntax of Kubernetes.

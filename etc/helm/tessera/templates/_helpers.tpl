@@ -150,3 +150,36 @@ startupProbe: { httpGet: {{ $status }}, periodSeconds: 2, failureThreshold: 300 
 livenessProbe: { tcpSocket: { port: grpc }, periodSeconds: 10, failureThreshold: 12 }
 readinessProbe: { httpGet: {{ $status }}, periodSeconds: 5 }
 {{- end }}
+
+{{/* Changes with everything that can restart the PD members. */}}
+{{- define "tessera.pd.checksum" -}}
+{{- list .Chart.Version (omit .Values "store" "pd") (omit .Values.pd "ignoreDown" "minReadySeconds") | toJson | sha256sum }}
+{{- end }}
+
+{{/*
+Rejects an upgrade that would cost PD its quorum. Under the parallel policy, the controller replaces the members from the
+last to the first, and does not wait for those that it has not reached yet.
+*/}}
+{{- define "tessera.pd.checkQuorum" -}}
+{{- $name := printf "%s-pd" .Release.Name }}
+{{- $set := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+{{- if and $set (ne (dig "metadata" "annotations" "checksum/values" "" $set) (include "tessera.pd.checksum" .)) }}
+{{- $replicas := int $set.spec.replicas }}
+{{- $down := list }}
+{{- $ready := 0 }}
+{{- range $ordinal := until $replicas }}
+{{- $pod := printf "%s-%d" $name $ordinal }}
+{{- $isReady := false }}
+{{- range dig "status" "conditions" list (lookup "v1" "Pod" $.Release.Namespace $pod) }}
+{{- if and (eq .type "Ready") (eq .status "True") }}{{ $isReady = true }}{{ end }}
+{{- end }}
+{{- if $isReady }}{{ $ready = add1 $ready }}
+{{- else if lt (add1 $ordinal) $replicas }}{{ $down = append $down $pod }}
+{{- end }}
+{{- end }}
+{{- $isIgnored := has ($.Values.pd.ignoreDown | default "") $down }}
+{{- if and $down (not $isIgnored) (eq $ready (add1 (div $replicas 2))) }}
+{{- fail (printf "the PD member %s is not ready, so PD would lose its quorum while the upgrade restarts another one. Repair it first, or accept the outage with --set pd.ignoreDown=%s" (first $down) (first $down)) }}
+{{- end }}
+{{- end }}
+{{- end }}

@@ -42,6 +42,10 @@ kind: StatefulSet
 metadata:
   name: {{ $name }}
   labels: {{- $labels | nindent 4 }}
+  {{- if eq $component "pd" }}
+  {{- include "tessera.pd.checkQuorum" $ }}
+  annotations: { checksum/values: {{ include "tessera.pd.checksum" $ | quote }} }
+  {{- end }}
 spec:
   serviceName: {{ $name }}-peer
   replicas: {{ $server.replicas }}
