@@ -60,6 +60,8 @@ test('deployment: five commands give a secure cluster, which init then extends a
   assert.equal(await shop('shop'), '1\n');
   await assert.rejects(shop('other'), /user shop/);
 
+  // The hosts of a client can be added afterwards.
+  await machines.run('tessera init add-client ticdc --admin');
   await machines.run(mentioned('tessera init add-client ticdc --admin --serves 10.0.0.1,10.0.0.2'));
 
   const install = (host: string): Promise<string> =>

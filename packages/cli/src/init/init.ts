@@ -87,12 +87,12 @@ export function initCommand(): Command {
     .argument('<host>', 'name or address of the host')
     .action(removeHost);
   withGrantOptions(init.command('add-client'))
-    .description('write the certificate, token and profile of a user, and create the user if it does not exist')
+    .description('write the credentials of an application or of TiCDC, and create its user if it does not exist')
     .argument('<name>', 'user name, which is also the common name of the certificate')
     .option('--keyspace <name>', 'keyspace of the grants and of the profile, in API V2')
     .option(
       '--serves <hosts>',
-      'comma-separated hosts on which the client also serves TLS with its certificate, as TiCDC does',
+      'comma-separated hosts on which the client also serves TLS; replaces those of an existing client. TiCDC needs this and --admin',
     )
     .action(addClient);
   init
@@ -197,15 +197,18 @@ async function addClient(
   command: Command,
 ): Promise<void> {
   const { directory, inventory, days } = await load(command);
-  const { keyspace } = flags;
+  const existing = inventory.clients.find((client) => client.name === name);
+  const { keyspace = existing?.keyspace } = flags;
   const serves = flags.serves?.split(',').map((host) => parseHost(host.trim()).name);
   if (!/^[A-Za-z\d][\w-]{0,63}$/.test(name)) {
     throw new UsageError(
       `invalid user name "${name}": use up to 64 letters, digits, - and _, starting with a letter or digit`,
     );
   }
-  if (inventory.clients.some((client) => client.name === name)) {
-    throw new UsageError(`${directory.path(`clients/${name}`)} already exists: change the user with ctl user change`);
+  if (existing !== undefined && (serves === undefined || keyspace !== existing.keyspace)) {
+    throw new UsageError(
+      `${directory.path(`clients/${name}`)} already exists: change the user with ctl user change, or its hosts with --serves`,
+    );
   }
   if (name === TIDB_USER) {
     throw new UsageError(`the name ${name} is reserved for TiDB servers: use init add-tidb, or choose another name`);
@@ -227,11 +230,13 @@ async function addClient(
   }
   const client = { name, ...(keyspace !== undefined && { keyspace }), ...(serves && { serves }) };
   await setup.addClient(client);
-  publish(directory, { ...inventory, clients: [...inventory.clients, client] });
+  publish(directory, { ...inventory, clients: [...inventory.clients.filter((one) => one !== existing), client] });
   print(
     created ? `Created the user ${name}.` : `The user ${name} already exists, and keeps its permissions and tokens.`,
   );
-  print(`Copy ${directory.path(`clients/${name}`)} to the application, and set TESSERA_PROFILE to its profile.toml.`);
+  const folder = directory.path(`clients/${name}`);
+  if (serves === undefined) print(`Copy ${folder} to the application, and set TESSERA_PROFILE to its profile.toml.`);
+  else print(`Copy ${folder} to ${serves.join(', ')}. The server uses ca.pem, client.pem and client.key.`);
 }
 
 interface NewToken {

@@ -30,7 +30,7 @@ Wants=network-online.target
 [Service]
 Type=exec
 User=tessera
-ExecStart=/usr/local/bin/tessera pd --config /etc/tessera/pd.toml --data-dir /var/lib/tessera/pd
+ExecStart=tessera pd --config /etc/tessera/pd.toml --data-dir /var/lib/tessera/pd
 StateDirectory=tessera/pd
 StateDirectoryMode=0700
 LogsDirectory=tessera
@@ -55,7 +55,7 @@ Wants=network-online.target
 [Service]
 Type=exec
 User=tessera
-ExecStart=/usr/local/bin/tessera store --config /etc/tessera/store.toml --data-dir /var/lib/tessera/store${threads === undefined ? '' : ` --threads ${threads}`}
+ExecStart=tessera store --config /etc/tessera/store.toml --data-dir /var/lib/tessera/store${threads === undefined ? '' : ` --threads ${threads}`}
 StateDirectory=tessera/store
 StateDirectoryMode=0700
 LogsDirectory=tessera
@@ -172,7 +172,7 @@ fi
 units=
 for server in $servers; do
   as_service "$program" $server --config $etc/$server.toml --config-check
-  sed "s|^ExecStart=/usr/local/bin/tessera|ExecStart=$program|" "$bundle/tessera-$server.service" \
+  sed "s|^ExecStart=tessera|ExecStart=$program|" "$bundle/tessera-$server.service" \
     >/etc/systemd/system/tessera-$server.service
   units="$units tessera-$server"
 done
