@@ -1,4 +1,5 @@
 /** Tessera's own scenarios for TiDB and its tools. Each gets a new cluster. */
+import { changefeed, SMALL_QUOTA } from './scenarios/changefeed.ts';
 import { dumpling } from './scenarios/dumpling.ts';
 import { KEYSPACES, keyspaceBackup } from './scenarios/keyspace-backup.ts';
 import { logBackup } from './scenarios/log-backup.ts';
@@ -13,6 +14,7 @@ interface Scenario extends Omit<TidbOptions, 'directory'> {
 }
 
 export const SCENARIOS: Readonly<Record<string, Scenario>> = {
+  changefeed: { stores: 3, pds: 3, storeConfig: SMALL_QUOTA, needs: 'CDC_BIN', run: changefeed },
   dumpling: { stores: 1, needs: 'DUMPLING_BIN', run: dumpling },
   'keyspace-backup': { stores: 1, ...KEYSPACES, needs: 'BR_BIN', run: keyspaceBackup },
   'log-backup': {

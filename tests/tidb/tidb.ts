@@ -39,7 +39,7 @@ export interface Tidb extends AsyncDisposable {
 }
 
 /** The suites expect this time zone. No program may ask a cloud's metadata service for credentials. */
-const env = { ...process.env, TZ: 'Asia/Shanghai', AWS_EC2_METADATA_DISABLED: 'true' };
+export const PROGRAM_ENV = { ...process.env, TZ: 'Asia/Shanghai', AWS_EC2_METADATA_DISABLED: 'true' };
 
 export async function startTidb(options: TidbOptions): Promise<Tidb> {
   const { directory, stores, pds = 1, storeConfig = '', pdConfig = '', config = '' } = options;
@@ -56,7 +56,7 @@ export async function startTidb(options: TidbOptions): Promise<Tidb> {
     ...['-status-host', '127.0.0.1', '-status', `${status}`, '-store', 'tikv', '-path', cluster.pdEndpoints.join(',')],
     ...['-config', configFile, '-log-file', logFile],
   ];
-  const child = spawn(process.env['TIDB_BIN'] ?? '', args, { cwd: directory, env, stdio: 'ignore' });
+  const child = spawn(process.env['TIDB_BIN'] ?? '', args, { cwd: directory, env: PROGRAM_ENV, stdio: 'ignore' });
   await once(child, 'spawn');
   const exited = once(child, 'exit');
   process.once('exit', () => child.kill('SIGKILL'));
@@ -76,13 +76,16 @@ export async function startTidb(options: TidbOptions): Promise<Tidb> {
   };
   const br = async (...words: readonly string[]): Promise<string> => {
     const all = [...words, '--pd', cluster.pd.address, '--log-file', join(directory, 'br.log')];
-    const { stdout, stderr } = await promisify(execFile)(process.env['BR_BIN'] ?? '', all, { cwd: directory, env });
+    const { stdout, stderr } = await promisify(execFile)(process.env['BR_BIN'] ?? '', all, {
+      cwd: directory,
+      env: PROGRAM_ENV,
+    });
     return stdout + stderr;
   };
   const dumpling = async (...words: readonly string[]): Promise<void> => {
     const server = ['--host', '127.0.0.1', '--port', `${port}`, '--status-addr', `127.0.0.1:${await unusedPort()}`];
     const all = [...words, ...server, '--logfile', join(directory, 'dumpling.log')];
-    await promisify(execFile)(process.env['DUMPLING_BIN'] ?? '', all, { cwd: directory, env });
+    await promisify(execFile)(process.env['DUMPLING_BIN'] ?? '', all, { cwd: directory, env: PROGRAM_ENV });
   };
   const shutDown = async (): Promise<void> => void (child.kill('SIGTERM') && (await exited));
   const endMs = performance.now() + START_MS;
