@@ -30,7 +30,7 @@ const DIVISION_DIGITS = 4;
 /** Each operation throws {@link EvaluationError} if it loses digits or overflows. */
 export const DECIMALS: Arithmetic<Decimal> = {
   zero: Decimal.zero,
-  of: (count) => decimalOfInt(BigInt(count)),
+  of: (count) => decimalOfInt(count),
   add: (a, b) => exactly(addDecimals(a, b)),
   subtract: (a, b) => exactly(subtractDecimals(a, b)),
   multiply: (a, b) => exactly(multiplyDecimals(a, b)),

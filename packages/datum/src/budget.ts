@@ -151,8 +151,34 @@ export function sliced<T>(budget: Budget, batch: () => Work<T | undefined>): () 
   };
 }
 
+/**
+ * Runs a task whose `advance` returns undefined when the slice is used up. Unlike a generator, this allocates nothing
+ * for a task that finishes at once.
+ */
+export function resumable<T>(task: { advance(): T | undefined }): T | Work<T> {
+  return task.advance() ?? resume(task);
+}
+
+function* resume<T>(task: { advance(): T | undefined }): Work<T> {
+  for (;;) {
+    yield;
+    const result = task.advance();
+    if (result !== undefined) return result;
+  }
+}
+
+export function isWork<T>(result: T | Work<T>): result is Work<T> {
+  return typeof result === 'object' && result !== null && 'next' in result;
+}
+
+/** Waits for a result that may be resumable work. */
+export function* finished<T>(result: T | Work<T>): Work<T> {
+  return isWork(result) ? yield* result : result;
+}
+
 /** Runs a computation to its end without pausing. This is for callers outside a store. */
-export function complete<T>(work: Work<T>): T {
+export function complete<T>(work: T | Work<T>): T {
+  if (!isWork(work)) return work;
   for (;;) {
     const { done, value } = work.next();
     if (done === true) return value;

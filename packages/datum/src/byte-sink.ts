@@ -1,9 +1,12 @@
 /** A growable buffer for encoding rows and columns, with methods for each byte order that the formats use. */
+import { fromUtf8 } from '@tessera/base';
+import type { Span } from './span.ts';
 
 /** V8 keeps a typed array of this size on its heap, where it is much cheaper to allocate than a larger one. */
 const FIRST_BYTES = 64;
 /** Up to this size, a loop copies bytes faster than a call that needs a view. */
 const SHORT_COPY_BYTES = 48;
+const ENCODER = new TextEncoder();
 const SCRATCH = new DataView(new ArrayBuffer(8));
 const SCRATCH_BYTES = new Uint8Array(SCRATCH.buffer);
 
@@ -16,9 +19,12 @@ export function copyRange(source: Uint8Array, start: number, end: number, target
 export class ByteSink {
   bytes: Uint8Array;
   length = 0;
+  readonly #beforeGrowth: ((neededBytes: number) => void) | undefined;
 
-  constructor(capacity = FIRST_BYTES) {
+  /** `beforeGrowth` may throw to limit the size. */
+  constructor(capacity = FIRST_BYTES, beforeGrowth?: (neededBytes: number) => void) {
     this.bytes = new Uint8Array(capacity);
+    this.#beforeGrowth = beforeGrowth;
   }
 
   /** Ensures capacity for `count` more bytes. */
@@ -27,6 +33,7 @@ export class ByteSink {
   }
 
   #grow(needed: number): void {
+    this.#beforeGrowth?.(needed);
     const grown = new Uint8Array(Math.max(needed, this.bytes.length * 2, 1024));
     copyRange(this.bytes, 0, this.length, grown, 0);
     this.bytes = grown;
@@ -127,12 +134,54 @@ export class ByteSink {
     this.length += end - start;
   }
 
+  span({ bytes, start, end }: Span): this {
+    this.raw(bytes, start, end);
+    return this;
+  }
+
+  /** Writes a string as UTF-8. */
+  text(text: string): this {
+    this.reserve(text.length);
+    const { bytes, length } = this;
+    let all = text.length > SHORT_COPY_BYTES ? 0x80 : 0;
+    for (let i = 0; i < text.length && all < 0x80; i++) all |= bytes[length + i] = text.charCodeAt(i);
+    if (all < 0x80) this.length += text.length;
+    else {
+      this.reserve(Buffer.byteLength(text));
+      this.length += ENCODER.encodeInto(text, this.bytes.subarray(length)).written;
+    }
+    return this;
+  }
+
+  /** Writes the decimal digits of an integer from 0 to 2^53, with leading zeros up to `width` digits. */
+  digits(value: number, width = 1): this {
+    if (value >= 1e9) {
+      const upper = Math.floor(value / 1e9);
+      return this.digits(upper, width - 9).digits(value - upper * 1e9, 9);
+    }
+    let count = 1;
+    for (let limit = 10; value >= limit; limit *= 10) count++;
+    count = Math.max(count, width);
+    this.reserve(count);
+    const { bytes, length } = this;
+    for (let at = length + count - 1, rest = value | 0; at >= length; at--, rest = (rest / 10) | 0)
+      bytes[at] = 0x30 + (rest % 10);
+    this.length += count;
+    return this;
+  }
+
+  /** Decodes the contents as UTF-8. */
+  toString(): string {
+    return fromUtf8(this.bytes.subarray(0, this.length));
+  }
+
   /** Returns a copy of the contents. */
   take(): Uint8Array {
     return this.bytes.slice(0, this.length);
   }
 
-  clear(): void {
+  clear(): this {
     this.length = 0;
+    return this;
   }
 }

@@ -37,51 +37,50 @@ export interface ClockParts {
 }
 
 /** Returns the days since 1970-01-01. */
-function epochDay({ year, month, day }: DateParts): number {
+function epochDay(year: number, month: number, day: number): number {
   const from = month <= 2 ? year - 1 : year;
-  const dayOfYear = Math.floor((153 * ((month + 9) % 12) + 2) / 5) + day - 1;
+  const dayOfYear = (((153 * ((month + 9) % 12) + 2) / 5) | 0) + day - 1;
   return 365 * from + Math.floor(from / 4) - Math.floor(from / 100) + Math.floor(from / 400) + dayOfYear - DAYS_TO_1970;
 }
 
 export function dateOfEpochDay(epoch: number): DateParts {
   const days = epoch + DAYS_TO_1970;
   const era = Math.floor(days / DAYS_OF_400_YEARS);
-  const rest = days - era * DAYS_OF_400_YEARS;
-  const years = Math.floor(
-    (rest - Math.floor(rest / 1460) + Math.floor(rest / 36_524) - Math.floor(rest / (DAYS_OF_400_YEARS - 1))) / 365,
-  );
-  const dayOfYear = rest - (365 * years + Math.floor(years / 4) - Math.floor(years / 100));
-  const place = Math.floor((5 * dayOfYear + 2) / 153);
+  // The remaining numbers are small and not negative, so they use the faster integer division.
+  const rest = (days - era * DAYS_OF_400_YEARS) | 0;
+  const leapDays = ((rest / 1460) | 0) - ((rest / 36_524) | 0) + ((rest / (DAYS_OF_400_YEARS - 1)) | 0);
+  const years = ((rest - leapDays) / 365) | 0;
+  const dayOfYear = rest - (365 * years + (years >> 2) - ((years / 100) | 0));
+  const place = ((5 * dayOfYear + 2) / 153) | 0;
   const month = place < 10 ? place + 3 : place - 9;
   return {
-    year: years + era * 400 + (month <= 2 ? 1 : 0),
+    year: (years + era * 400 + (month <= 2 ? 1 : 0)) | 0,
     month,
-    day: dayOfYear - Math.floor((153 * place + 2) / 5) + 1,
+    day: dayOfYear - (((153 * place + 2) / 5) | 0) + 1,
   };
 }
 
 /** Returns the seconds since 1970-01-01 00:00:00 in the same time zone. */
 export function secondsOf(date: DateParts, { hour, minute, second }: ClockParts): number {
-  return epochDay(date) * DAY_SECONDS + hour * 3600 + minute * 60 + second;
+  return epochDay(date.year, date.month, date.day) * DAY_SECONDS + hour * 3600 + minute * 60 + second;
 }
 
 export function partsOfSeconds(seconds: number): DateParts & ClockParts {
   const day = Math.floor(seconds / DAY_SECONDS);
-  const rest = seconds - day * DAY_SECONDS;
+  const rest = (seconds - day * DAY_SECONDS) | 0;
   const date = dateOfEpochDay(day);
   return {
     year: date.year,
     month: date.month,
     day: date.day,
-    hour: Math.trunc(rest / 3600),
-    minute: Math.trunc(rest / 60) % 60,
+    hour: (rest / 3600) | 0,
+    minute: ((rest / 60) | 0) % 60,
     second: rest % 60,
   };
 }
 
 /** Returns 0 for Monday. Day 0 is the last day of the previous month, and month 0 is the previous December. */
 export function weekdayOf({ year, month, day }: DateParts): number {
-  const first = month === 0 ? { year: year - 1, month: 12, day: 1 } : { year, month, day: 1 };
-  const days = epochDay(first) + day - 1;
+  const days = (month === 0 ? epochDay(year - 1, 12, day) : epochDay(year, month, day)) | 0;
   return (((days + 3) % 7) + 7) % 7;
 }

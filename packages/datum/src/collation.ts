@@ -1,5 +1,6 @@
 /** Collations, which define the order and equality of strings. */
 
+import { compareSpans } from './byte-source.ts';
 import { QueryError } from './eval-error.ts';
 import type { FieldType } from './field-type.ts';
 import { gb18030Code, placeOfFourBytes } from './gb18030.ts';
@@ -11,13 +12,14 @@ import { Weights } from './weights.ts';
 import { GBK, GBK_CHINESE_CI, GENERAL_CI, UNICODE_4, UNICODE_9 } from './weights-data.ts';
 
 export interface Collation {
-  compare(a: Uint8Array, b: Uint8Array): number;
+  /** Returns a negative number if `a[aStart, aEnd)` sorts before `b[bStart, bEnd)`. */
+  compare(a: Uint8Array, aStart: number, aEnd: number, b: Uint8Array, bStart: number, bEnd: number): number;
   /** Returns a key that is identical for strings that compare as equal. */
   sortKey(text: Uint8Array): Uint8Array;
-  /** Returns bytes whose binary order is the order of {@link compare}. They are never stored or sent. */
-  orderKey(text: Uint8Array): Uint8Array;
-
-  /** Sets `key` to the order key of `text[start, end)` without allocating, or with `isStored` to its sort key. */
+  /**
+   * Sets `key` to bytes whose binary order is the order of {@link compare}, without allocating. With `isStored`, it is
+   * the sort key instead.
+   */
   buildKey(text: Uint8Array, start: number, end: number, key: CollationKey, isStored: boolean): void;
   /** Whether the collation is case-insensitive. This also applies to substring searches. */
   readonly ignoresCase: boolean;
@@ -44,9 +46,8 @@ function withoutEndingSpaces(text: Uint8Array): Uint8Array {
 }
 
 const binary: Collation = {
-  compare: (a, b) => Buffer.compare(a, b),
+  compare: compareSpans,
   sortKey: itself,
-  orderKey: itself,
   buildKey: (text, start, end, key) => key.view(text, start, end),
   ignoresCase: false,
   like: 'bytes',
@@ -59,9 +60,9 @@ const utf8Binary: Collation = { ...binary, like: 'characters', hasBytes: false }
 /** The PAD SPACE binary collation, which ignores trailing spaces. */
 const padded: Collation = {
   ...utf8Binary,
-  compare: (a, b) => Buffer.compare(withoutEndingSpaces(a), withoutEndingSpaces(b)),
+  compare: (a, aStart, aEnd, b, bStart, bEnd) =>
+    compareSpans(a, aStart, endBeforeSpaces(a, aStart, aEnd), b, bStart, endBeforeSpaces(b, bStart, bEnd)),
   sortKey: withoutEndingSpaces,
-  orderKey: withoutEndingSpaces,
   buildKey: (text, start, end, key) => key.view(text, start, endBeforeSpaces(text, start, end)),
 };
 
@@ -122,42 +123,38 @@ export class CollationKey {
   }
 }
 
-/** A key is built without yielding, so all callers share this one. */
-const sharedKey = new CollationKey();
+/** Keys are built without yielding, so all callers share these. */
+const [FIRST, SECOND] = [new CollationKey(), new CollationKey()];
+const FIRST_PREFIX_BYTES = 64;
 
 /** A collation whose keys consist of weights. */
 abstract class KeyedCollation {
   abstract buildKey(text: Uint8Array, start: number, end: number, key: CollationKey, isStored: boolean): void;
 
-  #keyOf(text: Uint8Array, isStored: boolean): Uint8Array {
-    this.buildKey(text, 0, text.length, sharedKey, isStored);
-    const key = sharedKey.bytes.slice(0, sharedKey.end);
-    sharedKey.begin(0);
+  sortKey(text: Uint8Array): Uint8Array {
+    this.buildKey(text, 0, text.length, FIRST, true);
+    const key = FIRST.bytes.slice(0, FIRST.end);
+    FIRST.begin(0);
     return key;
   }
 
-  sortKey(text: Uint8Array): Uint8Array {
-    return this.#keyOf(text, true);
+  /** Compares by the keys of growing prefixes, so that the cost depends on where the strings differ. */
+  compare(a: Uint8Array, aStart: number, aEnd: number, b: Uint8Array, bStart: number, bEnd: number): number {
+    if (aEnd - aStart === bEnd - bStart && compareSpans(a, aStart, aEnd, b, bStart, bEnd) === 0) return 0;
+    for (let size = FIRST_PREFIX_BYTES; ; size *= 8) {
+      const isWhole = 8 * size >= Math.max(aEnd - aStart, bEnd - bStart);
+      const aStop = isWhole || aStart + size >= aEnd ? aEnd : characterStart(a, aStart + size);
+      const bStop = isWhole || bStart + size >= bEnd ? bEnd : characterStart(b, bStart + size);
+      this.buildKey(a, aStart, aStop, FIRST, false);
+      this.buildKey(b, bStart, bStop, SECOND, false);
+      const common = Math.min(FIRST.end, SECOND.end);
+      const order =
+        compareSpans(FIRST.bytes, 0, common, SECOND.bytes, 0, common) || (isWhole ? FIRST.end - SECOND.end : 0);
+      FIRST.begin(0);
+      SECOND.begin(0);
+      if (order !== 0 || isWhole) return order;
+    }
   }
-
-  readonly orderKey = (text: Uint8Array): Uint8Array => this.#keyOf(text, false);
-
-  readonly compare = (a: Uint8Array, b: Uint8Array): number => compareByKeys(a, b, this.orderKey);
-}
-
-const FIRST_PREFIX_BYTES = 64;
-
-/** Compares by the keys of growing prefixes, so that the cost depends on where the strings differ. */
-function compareByKeys(a: Uint8Array, b: Uint8Array, keyOf: (text: Uint8Array) => Uint8Array): number {
-  if (Buffer.compare(a, b) === 0) return 0;
-  for (let bytes = FIRST_PREFIX_BYTES; 8 * bytes < Math.max(a.length, b.length); bytes *= 8) {
-    const first = keyOf(a.subarray(0, characterStart(a, bytes)));
-    const second = keyOf(b.subarray(0, characterStart(b, bytes)));
-    const common = Math.min(first.length, second.length);
-    const order = Buffer.compare(first.subarray(0, common), second.subarray(0, common));
-    if (order !== 0) return order;
-  }
-  return Buffer.compare(keyOf(a), keyOf(b));
 }
 
 /** Caches a function of a character. The function's results must be below 2^32 - 1. */
@@ -174,13 +171,16 @@ class WeightCollation extends KeyedCollation implements Collation {
   readonly ignoresCase: boolean;
   readonly like = 'characters';
   readonly #options: WeightOptions;
+  readonly #isPadded: boolean;
   #table: Weights | undefined;
+  #simple: Int32Array | undefined;
   /** Maps a sequence of weights to the first character seen that has it. */
   readonly #classes = new Map<string, number>();
 
   constructor(options: WeightOptions) {
     super();
     this.#options = options;
+    this.#isPadded = options.isPadded ?? true;
     this.ignoresCase = options.ignoresCase ?? true;
   }
 
@@ -188,12 +188,49 @@ class WeightCollation extends KeyedCollation implements Collation {
     return (this.#table ??= new Weights(this.#options.packed, this.#options.characters ?? BMP));
   }
 
+  /** The weight of each ASCII character that has exactly one, of two bytes in a key. Any other byte has -1. */
+  get #simpleWeights(): Int32Array {
+    return (this.#simple ??= Int32Array.from({ length: 256 }, (_, byte) => {
+      const weights = byte < 0x80 && this.#options.isNarrow !== true ? this.#weights.of(byte) : [];
+      return weights.length === 1 ? (weights[0] as number) : -1;
+    }));
+  }
+
+  /** Most strings differ within a prefix of simple characters, which needs no keys. */
+  override compare(a: Uint8Array, aStart: number, aEnd: number, b: Uint8Array, bStart: number, bEnd: number): number {
+    const simple = this.#simpleWeights;
+    const aLast = this.#isPadded ? endBeforeSpaces(a, aStart, aEnd) : aEnd;
+    const bLast = this.#isPadded ? endBeforeSpaces(b, bStart, bEnd) : bEnd;
+    let i = 0;
+    for (const count = Math.min(aLast - aStart, bLast - bStart, FIRST_PREFIX_BYTES); i < count; i++) {
+      const x = simple[a[aStart + i] as number] as number;
+      const y = simple[b[bStart + i] as number] as number;
+      if ((x | y) < 0) break;
+      if (x !== y) return x - y;
+    }
+    return super.compare(a, aStart + i, aLast, b, bStart + i, bLast);
+  }
+
   buildKey(text: Uint8Array, start: number, end: number, key: CollationKey): void {
-    const { isPadded = true, isNarrow = false, invalid, beyond } = this.#options;
-    const { all, starts, characters } = this.#weights;
-    const last = isPadded ? endBeforeSpaces(text, start, end) : end;
-    const narrowMax = isNarrow ? 0xff : -1;
+    const simple = this.#simpleWeights;
+    const last = this.#isPadded ? endBeforeSpaces(text, start, end) : end;
     key.begin(last - start);
+    const { bytes } = key;
+    let at = start;
+    for (const stop = Math.min(last, start + (bytes.length >> 1)); at < stop; at++) {
+      const weight = simple[text[at] as number] as number;
+      if (weight < 0) break;
+      bytes[2 * (at - start)] = weight >> 8;
+      bytes[2 * (at - start) + 1] = weight;
+    }
+    key.end = 2 * (at - start);
+    if (at < last) this.#pushWeights(text, at, last, key);
+  }
+
+  #pushWeights(text: Uint8Array, start: number, last: number, key: CollationKey): void {
+    const { isNarrow = false, invalid, beyond } = this.#options;
+    const { all, starts, characters } = this.#weights;
+    const narrowMax = isNarrow ? 0xff : -1;
     for (let at = start; at < last; ) {
       const character = characterAt(text, at, last);
       at += widthOf(character);

@@ -2,8 +2,10 @@
 
 import type * as tipb from '@tessera/proto/tipb';
 import { Budget, type Reserve } from './budget.ts';
+import type { ByteSink } from './byte-sink.ts';
 import { dataTruncated, divisionByZero, EvaluationError, type QueryError } from './eval-error.ts';
 import { TimeZone } from './time-zone.ts';
+import { valueSink } from './value-writer.ts';
 
 /** `DAGRequest.flags`. */
 export const Flag = {
@@ -77,10 +79,16 @@ export class EvalContext {
   /** The first `warningsMax` warnings. {@link warningCount} counts all of them. */
   readonly warnings: QueryError[] = [];
   warningCount = 0;
+  #sink: ByteSink | undefined;
 
   constructor(config: EvalConfig) {
     this.config = config;
     this.budget = config.budget;
+  }
+
+  /** Returns an empty sink for the result of a function. Every call returns the same one. */
+  newValue(): ByteSink {
+    return (this.#sink ??= valueSink(this.budget)).clear();
   }
 
   has(flag: number): boolean {

@@ -256,7 +256,7 @@ export function encodeDatum(
       break;
     case 'Duration':
       sink.u8(DatumFlag.duration);
-      sink.u64be((value as Duration).nanos ^ SIGN);
+      sink.u64be(BigInt((value as Duration).nanos) ^ SIGN);
       break;
     case 'Json':
       sink.u8(DatumFlag.json);

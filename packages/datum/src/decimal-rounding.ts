@@ -1,16 +1,16 @@
 /** Rounds decimals and shifts their decimal point. */
 import {
   Decimal,
-  type DecimalResult,
+  DecimalResult,
   DIGITS_MAX,
   FRAC_DIGITS_MAX,
-  power,
   WORD_BASE,
   WORD_DIGITS,
   WORDS,
   wordsOf,
 } from './decimal.ts';
-import type { Loss } from './lossy.ts';
+import { power } from './digits.ts';
+import type { Loss, Lossy } from './lossy.ts';
 
 /** Rounds half away from zero, toward zero, or away from zero. The last mode supports only rounding to an integer. */
 type Rounding = 'half' | 'truncate' | 'up';
@@ -18,90 +18,71 @@ type Rounding = 'half' | 'truncate' | 'up';
 const FIRST_DIGIT = WORD_BASE / 10;
 
 /** Rounds to `digits` fractional digits. A negative count rounds to a multiple of a power of ten. */
-export function roundDecimal(value: Decimal, digits: number, rounding: Rounding): DecimalResult {
-  const { intWords, fracWords } = value;
+export function roundDecimal(
+  value: Decimal,
+  digits: number,
+  rounding: Rounding,
+  out: DecimalResult = new DecimalResult(),
+): DecimalResult {
+  const { isNegative, intWords, fracWords, fracDigits } = value;
   let frac = Math.min(digits, FRAC_DIGITS_MAX);
-  let wantedFracWords = frac > 0 ? wordsOf(frac) : Math.trunc((frac + 1) / WORD_DIGITS);
+  let keptWords = frac > 0 ? wordsOf(frac) : ((frac + 1) / WORD_DIGITS) | 0;
   let loss: Loss = 'none';
-  if (intWords + wantedFracWords > WORDS) {
-    wantedFracWords = WORDS - intWords;
-    frac = wantedFracWords * WORD_DIGITS;
+  if (intWords + keptWords > WORDS) {
+    keptWords = WORDS - intWords;
+    frac = keptWords * WORD_DIGITS;
     loss = 'truncated';
-  } else if (value.intDigits + frac < 0) {
-    return { value: Decimal.zero, loss };
-  }
-  const intDigits = intWords * WORD_DIGITS;
-  const words = value.words.slice();
-  if (wantedFracWords > fracWords) words.fill(0, intWords + fracWords, intWords + wantedFracWords);
-  if (frac >= value.fracDigits) return { value: new Decimal(value.isNegative, intDigits, frac, frac, words), loss };
+  } else if (value.intDigits + frac < 0) return out.set(Decimal.zero, loss);
+  let intDigits = intWords * WORD_DIGITS;
+  const { words } = out.value.copy(value);
+  for (let i = fracWords; i < keptWords; i++) words[intWords + i] = 0;
+  if (frac >= fracDigits) return out.finish(isNegative, intDigits, frac, frac, loss);
 
   // Truncate after the word `last`, and increment that word if the remainder rounds up.
-  let last = intWords + wantedFracWords - 1;
-  const dropped = wantedFracWords * WORD_DIGITS - frac;
-  if (dropped === 0) {
-    if (roundsUp(words, last + 1, intWords + fracWords, rounding)) {
-      if (last >= 0) words[last] = (words[last] as number) + 1;
-      else words[++last] = WORD_BASE;
-    } else if (last < 0) {
-      return { value: Decimal.zero, loss: 'none' };
-    }
-  } else {
+  let last = intWords + keptWords - 1;
+  const dropped = keptWords * WORD_DIGITS - frac;
+  if (dropped !== 0) {
     const unit = power(dropped - 1);
-    const kept = Math.trunc((words[last] as number) / unit);
+    const kept = ((words[last] as number) / unit) | 0;
     const digit = kept % 10;
     const isUp = rounding === 'half' ? digit >= 5 : rounding === 'up' && digit > 0;
     words[last] = unit * (kept - digit + (isUp ? 10 : 0));
-  }
-  if (wantedFracWords < fracWords) words.fill(0, last + 1);
-  return carried(words, last, { isNegative: value.isNegative, intWords, fracWords: wantedFracWords, frac, loss });
-}
+  } else if (!roundsUp(words, last + 1, intWords + fracWords, rounding)) {
+    if (last < 0) return out.set(Decimal.zero, 'none');
+  } else if (last >= 0) words[last] = (words[last] as number) + 1;
+  else words[++last] = WORD_BASE;
+  if (keptWords < fracWords) out.value.clearWords(last + 1);
 
-function roundsUp(words: Uint32Array, first: number, end: number, rounding: Rounding): boolean {
-  if (rounding === 'half') return (words[first] as number) >= 5 * FIRST_DIGIT;
-  return rounding === 'up' && words.subarray(first, end).some((word) => word !== 0);
-}
-
-interface Rounded {
-  readonly isNegative: boolean;
-  readonly intWords: number;
-  readonly fracWords: number;
-  readonly frac: number;
-  readonly loss: Loss;
-}
-
-/** Propagates the carry of a word that overflowed, and prepends a word if necessary. */
-function carried(words: Uint32Array, last: number, rounded: Rounded): DecimalResult {
-  const { isNegative, intWords, fracWords } = rounded;
-  let { frac, loss } = rounded;
-  let intDigits = intWords * WORD_DIGITS;
+  // Propagate the carry of a word that overflowed, and prepend a word if necessary.
   let at = last;
   while (at >= 0 && (words[at] as number) >= WORD_BASE) {
     words[at] = (words[at] as number) - WORD_BASE;
     if (--at >= 0) words[at] = (words[at] as number) + 1;
   }
   if (at < 0) {
-    let kept = intWords + Math.max(0, fracWords);
-    if (intWords + fracWords >= WORDS) {
-      frac = (fracWords - 1) * WORD_DIGITS;
-      kept--;
+    let moved = intWords + Math.max(0, keptWords);
+    if (intWords + keptWords >= WORDS) {
+      frac = (keptWords - 1) * WORD_DIGITS;
+      moved--;
       loss = 'truncated';
     }
     if (intDigits === DIGITS_MAX) loss = 'overflow';
     else intDigits++;
-    words.copyWithin(1, 0, Math.min(kept, WORDS - 1));
-    words[0] = 1;
+    words.copyWithin(1, 0, Math.min(moved, WORDS - 1))[0] = 1;
   }
   const shown = Math.max(0, frac);
-  let first = 0;
-  while (first <= last && words[first] === 0) first++;
-  if (first > last) {
-    return { value: new Decimal(false, 1, shown, shown, new Uint32Array(WORDS)), loss: 'none' };
-  }
-  return { value: new Decimal(isNegative, intDigits, shown, shown, words), loss };
+  for (let i = 0; i <= last; i++) if (words[i] !== 0) return out.finish(isNegative, intDigits, shown, shown, loss);
+  return out.set(Decimal.zero, 'none').finish(false, 1, shown, shown, 'none');
+}
+
+function roundsUp(words: Int32Array, first: number, end: number, rounding: Rounding): boolean {
+  if (rounding === 'half') return (words[first] as number) >= 5 * FIRST_DIGIT;
+  for (let i = first; rounding === 'up' && i < end; i++) if (words[i] !== 0) return true;
+  return false;
 }
 
 /** Multiplies by 10^shift by moving the decimal point. */
-export function shiftDecimal(value: Decimal, shift: number): DecimalResult {
+export function shiftDecimal(value: Decimal, shift: number): Lossy<Decimal> {
   if (shift === 0) return { value, loss: 'none' };
   if (value.isZero) return { value: Decimal.zero, loss: 'none' };
   const limit = 2 * DIGITS_MAX;
@@ -133,7 +114,7 @@ function placed(isNegative: boolean, digits: string, point: number, frac: number
   const int = Math.max(0, point);
   const front = wordsOf(int) * WORD_DIGITS - point;
   const text = ('0'.repeat(front) + digits).padEnd(DIGITS_MAX, '0');
-  const words = new Uint32Array(WORDS);
-  for (let i = 0; i < WORDS; i++) words[i] = Number(text.slice(i * WORD_DIGITS, (i + 1) * WORD_DIGITS));
-  return new Decimal(isNegative, int, frac, frac, words);
+  const value = new Decimal().setLayout(isNegative, int, frac, frac);
+  for (let i = 0; i < WORDS; i++) value.words[i] = Number(text.slice(i * WORD_DIGITS, (i + 1) * WORD_DIGITS));
+  return value;
 }

@@ -14,6 +14,7 @@ import {
 import { decimalOfInt, intOfDecimal, parseDecimal } from './decimal-conversion.ts';
 import { roundDecimal, shiftDecimal } from './decimal-rounding.ts';
 import { QueryError } from './eval-error.ts';
+import { intOf } from './int.ts';
 
 /** An integer and its scale, which is the number of fractional digits. */
 interface Model {
@@ -89,7 +90,7 @@ test('decimal: arbitrary bytes either decode to a usable number or are rejected'
       const sink = new ByteSink();
       value.write(sink);
       assert.equal(Decimal.read(new ByteSource(sink.take())).compare(value), 0);
-      assert.equal(addDecimals(value, value.negated).value.isZero, true);
+      assert.equal(addDecimals(value, subtractDecimals(Decimal.zero, value).value).value.isZero, true);
     }),
     { numRuns: 1000 },
   );
@@ -176,7 +177,7 @@ test('decimal: shifting the point is equivalent to parsing an exponent', () => {
 test('decimal: integers round-trip', () => {
   fc.assert(
     fc.property(fc.bigInt(-(2n ** 63n), 2n ** 63n - 1n), (value) => {
-      assert.deepEqual(intOfDecimal(decimalOfInt(value)), { value, loss: 'none' });
+      assert.deepEqual(intOfDecimal(decimalOfInt(value)), { value: intOf(value), loss: 'none' });
     }),
   );
   assert.deepEqual(intOfDecimal(decimalOfInt(2n ** 63n)), { value: 2n ** 63n - 1n, loss: 'overflow' });

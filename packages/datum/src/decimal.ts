@@ -4,14 +4,16 @@
  *
  *   12345678901.5   words 12, 345678901, 500000000; 11 integer digits and 1 fractional digit
  *
- * See decimal-arithmetic.ts, decimal-rounding.ts and decimal-conversion.ts for the operations.
+ * See decimal-arithmetic.ts, decimal-rounding.ts and decimal-conversion.ts for the operations. They write to a last
+ * argument `out`, which a caller can reuse so that nothing is allocated. Only its owner may change a decimal.
  */
 
-import type { ByteSink } from './byte-sink.ts';
-import type { ByteSource } from './byte-source.ts';
+import { ByteSink } from './byte-sink.ts';
+import { type ByteSource, SIGN_BIT } from './byte-source.ts';
+import { power } from './digits.ts';
 import { invalidData } from './eval-error.ts';
 import type { FieldType } from './field-type.ts';
-import type { Lossy } from './lossy.ts';
+import type { Loss, Lossy } from './lossy.ts';
 
 export const DECIMAL_CHUNK_BYTES = 40;
 export const WORDS = 9;
@@ -23,47 +25,64 @@ export const DIGITS_MAX: number = WORDS * WORD_DIGITS;
 export const FRAC_DIGITS_MAX = 30;
 /** The encoded size in bytes, indexed by the number of digits. */
 const DIGIT_BYTES: readonly number[] = [0, 1, 1, 2, 2, 3, 3, 4, 4, 4];
-const POWERS = [1, 10, 100, 1000, 10_000, 100_000, 1_000_000, 10_000_000, 100_000_000, 1_000_000_000] as const;
-
-/** Returns 10 to the given power, which must be at most 9. */
-export function power(digits: number): number {
-  return POWERS[digits] as number;
-}
 
 /** Returns the number of words that hold the given number of digits. */
 export function wordsOf(digits: number): number {
-  return Math.trunc((digits + WORD_DIGITS - 1) / WORD_DIGITS);
+  return ((digits + WORD_DIGITS - 1) / WORD_DIGITS) | 0;
 }
 
 /** Returns the encoded size of the digits on one side of the point. */
 export function storedBytes(digits: number): number {
-  return Math.trunc(digits / WORD_DIGITS) * 4 + (DIGIT_BYTES[digits % WORD_DIGITS] as number);
+  return ((digits / WORD_DIGITS) | 0) * 4 + (DIGIT_BYTES[digits % WORD_DIGITS] as number);
 }
 
-export class Decimal {
-  readonly isNegative: boolean;
-  /** The number of integer and fractional digits that the words provide for. */
-  readonly intDigits: number;
-  readonly fracDigits: number;
-  /** The number of fractional digits that are displayed. */
-  readonly shownFracDigits: number;
-  /** Always nine words. The integer words come first. */
-  readonly words: Uint32Array;
-  /** The number of words on each side of the decimal point. */
-  readonly intWords: number;
-  readonly fracWords: number;
+/** Returns the group of `size` encoded bytes at `at`. `mask` has the bits to invert, from the first byte on. */
+export function groupAt(bytes: Uint8Array, at: number, size: number, mask: number): number {
+  let word = (bytes[at] as number) << 24;
+  if (size > 1) word |= (bytes[at + 1] as number) << 16;
+  if (size > 2) word |= (bytes[at + 2] as number) << 8;
+  if (size > 3) word |= bytes[at + 3] as number;
+  return ((word ^ mask) >>> (32 - 8 * size)) | 0;
+}
 
-  constructor(isNegative: boolean, intDigits: number, fracDigits: number, shownFracDigits: number, words: Uint32Array) {
+// HOT
+export class Decimal {
+  isNegative = false;
+  /** The number of integer and fractional digits that the words provide for. */
+  intDigits = 1;
+  fracDigits = 0;
+  /** The number of fractional digits that are displayed. */
+  shownFracDigits = 0;
+  /** Always nine words. The integer words come first. */
+  readonly words: Int32Array = new Int32Array(WORDS);
+  /** The number of words on each side of the decimal point. */
+  intWords = 1;
+  fracWords = 0;
+
+  static readonly zero: Decimal = new Decimal();
+
+  /** Sets everything except the words. */
+  setLayout(isNegative: boolean, intDigits: number, fracDigits: number, shownFracDigits: number): this {
     this.isNegative = isNegative;
     this.intDigits = intDigits;
     this.fracDigits = fracDigits;
     this.shownFracDigits = shownFracDigits;
-    this.words = words;
     this.intWords = wordsOf(intDigits);
     this.fracWords = wordsOf(fracDigits);
+    return this;
   }
 
-  static readonly zero: Decimal = new Decimal(false, 1, 0, 0, new Uint32Array(WORDS));
+  /** Sets the words from index `from` on to 0, and returns all words. */
+  clearWords(from = 0): Int32Array {
+    const { words } = this;
+    for (let i = from; i < WORDS; i++) words[i] = 0;
+    return words;
+  }
+
+  copy(other: Decimal): this {
+    for (let i = 0; i < WORDS; i++) this.words[i] = other.words[i] as number;
+    return this.setLayout(other.isNegative, other.intDigits, other.fracDigits, other.shownFracDigits);
+  }
 
   get isZero(): boolean {
     const { words } = this;
@@ -86,22 +105,8 @@ export class Decimal {
     while (first < intWords && words[first] === 0) first++;
     if (first === intWords) return 0;
     let digits = 1;
-    while (digits <= WORD_DIGITS && (words[first] as number) >= power(digits)) digits++;
+    while (digits < WORD_DIGITS && (words[first] as number) >= power(digits)) digits++;
     return digits + (intWords - first - 1) * WORD_DIGITS;
-  }
-
-  withSign(isNegative: boolean): Decimal {
-    if (isNegative === this.isNegative) return this;
-    return new Decimal(isNegative, this.intDigits, this.fracDigits, this.shownFracDigits, this.words);
-  }
-
-  withShownFracDigits(shown: number): Decimal {
-    if (shown === this.shownFracDigits) return this;
-    return new Decimal(this.isNegative, this.intDigits, this.fracDigits, shown, this.words);
-  }
-
-  get negated(): Decimal {
-    return this.isZero ? this : this.withSign(!this.isNegative);
   }
 
   /** Returns a negative number if this value is less than `other`. */
@@ -121,18 +126,20 @@ export class Decimal {
   }
 
   /** Formats all fractional digits, including those that are not displayed. */
-  toString(): string {
+  writeText(out: ByteSink): ByteSink {
     const { intWords, fracWords, fracDigits, words } = this;
-    let int = '';
-    for (let i = 0; i < intWords; i++) {
-      if (int !== '') int += String(words[i]).padStart(WORD_DIGITS, '0');
-      else if (words[i] !== 0) int = String(words[i]);
-    }
-    let text = `${this.isNegative ? '-' : ''}${int || '0'}`;
-    if (fracDigits === 0) return text;
-    text += '.';
-    for (let i = intWords; i < intWords + fracWords; i++) text += String(words[i]).padStart(WORD_DIGITS, '0');
-    return text.slice(0, text.length - (fracWords * WORD_DIGITS - fracDigits));
+    if (this.isNegative) out.text('-');
+    let i = 0;
+    while (i < intWords - 1 && words[i] === 0) i++;
+    out.digits(intWords === 0 ? 0 : (words[i++] as number));
+    for (; i < intWords + fracWords; i++)
+      (i === intWords ? out.text('.') : out).digits(words[i] as number, WORD_DIGITS);
+    out.length -= fracWords * WORD_DIGITS - fracDigits;
+    return out;
+  }
+
+  toString(): string {
+    return this.writeText(new ByteSink()).toString();
   }
 
   /** Advances `source` past an encoded decimal. */
@@ -140,40 +147,35 @@ export class Decimal {
     const precision = source.u8();
     const frac = source.u8();
     if (precision < frac) throw invalidData(`invalid decimal, precision ${precision} < frac_cnt ${frac}`);
-    source.raw(storedBytes(precision - frac) + storedBytes(frac));
+    source.skip(storedBytes(precision - frac) + storedBytes(frac));
   }
 
   /**
    * Reads the precision, the scale and the digits. All bits of a negative number are inverted, and then the first bit
    * of every number is flipped.
    */
-  static read(source: ByteSource): Decimal {
-    const precision = source.u8();
-    const frac = source.u8();
-    if (precision < frac) throw invalidData(`invalid decimal, precision ${precision} < frac_cnt ${frac}`);
-    let int = precision - frac;
+  static read(source: ByteSource, out: Decimal = new Decimal()): Decimal {
     const { bytes } = source;
-    let { at } = source;
-    source.skip(storedBytes(int) + storedBytes(frac));
-    const isNegative = at < source.at && (bytes[at] as number) < 0x80;
-    const mask = isNegative ? 0xff : 0;
-    const words = new Uint32Array(WORDS);
-    let flip = 0x80;
-    let index = 0;
-    for (let left = precision; left > 0; ) {
+    let at = source.at + 2;
+    Decimal.skip(source);
+    const frac = bytes[at - 1] as number;
+    let int = (bytes[at - 2] as number) - frac;
+    const sign = at < source.at && (bytes[at] as number) < 0x80 ? -1 : 0;
+    const words = out.clearWords();
+    for (let left = int + frac, index = 0, mask = sign ^ SIGN_BIT; left > 0; mask = sign) {
       const isInt = left > frac;
       const digits = isInt ? (left - frac) % WORD_DIGITS || WORD_DIGITS : Math.min(left, WORD_DIGITS);
-      let word = 0;
-      for (const end = at + (DIGIT_BYTES[digits] as number); at < end; at++, flip = 0)
-        word = word * 256 + ((bytes[at] as number) ^ mask ^ flip);
-      if (word >= power(digits)) throw invalidData(`a decimal contains the invalid digit group ${word}`);
+      const size = DIGIT_BYTES[digits] as number;
+      const word = groupAt(bytes, at, size, mask);
+      if (word < 0 || word >= power(digits))
+        throw invalidData(`a decimal contains the invalid digit group ${word >>> 0}`);
+      at += size;
       left -= digits;
       if (isInt && index === 0 && word === 0) int -= digits;
       else if (index === WORDS) throw invalidData(`a decimal has more than ${DIGITS_MAX} digits`);
       else words[index++] = isInt ? word : word * power(WORD_DIGITS - digits);
     }
-    if (int === 0 && frac === 0) return Decimal.zero;
-    return new Decimal(isNegative, int, frac, frac, words);
+    return int === 0 && frac === 0 ? out.setLayout(false, 1, 0, 0) : out.setLayout(sign !== 0, int, frac, frac);
   }
 
   write(sink: ByteSink): void {
@@ -206,14 +208,23 @@ export class Decimal {
     if (isNegative) for (let i = start; i < sink.length; i++) sink.bytes[i] = ~(sink.bytes[i] as number);
     sink.bytes[start] = (sink.bytes[start] as number) ^ 0x80;
   }
-
-  writeChunk(sink: ByteSink): void {
-    sink.u8(this.intDigits);
-    sink.u8(this.fracDigits);
-    sink.u8(this.shownFracDigits);
-    sink.u8(this.isNegative ? 1 : 0);
-    for (let i = 0; i < WORDS; i++) sink.u32le(this.words[i] as number);
-  }
 }
 
-export type DecimalResult = Lossy<Decimal>;
+/** The destination of an operation that may lose digits. */
+export class DecimalResult implements Lossy<Decimal> {
+  readonly value: Decimal = new Decimal();
+  loss: Loss = 'none';
+
+  /** Sets everything except the words of the value. */
+  finish(isNegative: boolean, intDigits: number, fracDigits: number, shownFracDigits: number, loss: Loss): this {
+    this.value.setLayout(isNegative, intDigits, fracDigits, shownFracDigits);
+    this.loss = loss;
+    return this;
+  }
+
+  set(value: Decimal, loss: Loss): this {
+    this.value.copy(value);
+    this.loss = loss;
+    return this;
+  }
+}

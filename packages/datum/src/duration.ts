@@ -1,40 +1,39 @@
 /** MySQL's TIME type: a time of day or a duration of up to 838:59:59, with a fractional seconds precision. */
+import { ByteSink } from './byte-sink.ts';
+import { power } from './digits.ts';
 import { truncatedWrongValue } from './eval-error.ts';
 import { checkedFsp } from './fsp.ts';
-import { pad } from './time.ts';
+import type { Int } from './int.ts';
+import { writeClock } from './time.ts';
 
-const SECOND = 1_000_000_000n;
 export const HOURS_MAX = 838;
-export const SECONDS_MAX = HOURS_MAX * 3600 + 59 * 60 + 59;
-export const NANOS_MAX = BigInt(SECONDS_MAX) * SECOND;
+export const SECONDS_MAX: number = HOURS_MAX * 3600 + 59 * 60 + 59;
+/** This is below 2^53, so a duration is exact in a double. */
+export const NANOS_MAX: number = SECONDS_MAX * 1e9;
 
-function checkedNanos(nanos: bigint): bigint {
+function checkedNanos(nanos: Int): number {
   if (nanos > NANOS_MAX || nanos < -NANOS_MAX) throw truncatedWrongValue('NANOS', String(nanos));
-  return nanos;
-}
-
-function magnitude(nanos: bigint): bigint {
-  return nanos < 0n ? -nanos : nanos;
+  return Number(nanos);
 }
 
 export class Duration {
-  static readonly zero = new Duration(0n, 0);
-  readonly nanos: bigint;
+  static readonly zero: Duration = new Duration(0, 0);
+  readonly nanos: number;
   readonly fsp: number;
 
-  private constructor(nanos: bigint, fsp: number) {
-    this.nanos = nanos;
+  /** Neither checks nor rounds the value. See {@link fromNanos}. */
+  constructor(nanos: number, fsp: number) {
+    // The addition turns -0 into 0.
+    this.nanos = nanos + 0;
     this.fsp = fsp;
   }
 
   /** Rounds half away from zero to `fsp` digits, where -1 means 0. Throws {@link EvaluationError} if out of range. */
-  static fromNanos(nanos: bigint, fsp: number): Duration {
+  static fromNanos(nanos: Int, fsp: number): Duration {
     const digits = checkedFsp(fsp);
-    checkedNanos(nanos);
-    const step = 10n ** BigInt(9 - digits);
-    const rest = nanos % step;
-    const up = magnitude(rest) * 2n < step ? 0n : nanos < 0n ? -step : step;
-    return new Duration(checkedNanos(nanos - rest + up), digits);
+    const step = power(9 - digits);
+    const exact = checkedNanos(nanos);
+    return new Duration(checkedNanos(Math.trunc((exact + (Math.sign(exact) * step) / 2) / step) * step), digits);
   }
 
   /** Returns the maximum duration with the given sign. */
@@ -55,7 +54,7 @@ export class Duration {
   /** Returns undefined if the sum is out of range. */
   plus(other: Duration): Duration | undefined {
     const sum = this.nanos + other.nanos;
-    return magnitude(sum) > NANOS_MAX ? undefined : new Duration(sum, Math.max(this.fsp, other.fsp));
+    return Math.abs(sum) > NANOS_MAX ? undefined : new Duration(sum, Math.max(this.fsp, other.fsp));
   }
 
   negated(): Duration {
@@ -63,41 +62,45 @@ export class Duration {
   }
 
   get isNegative(): boolean {
-    return this.nanos < 0n;
+    return this.nanos < 0;
   }
 
   get isZero(): boolean {
-    return this.nanos === 0n;
+    return this.nanos === 0;
   }
 
-  /** The signed number of whole seconds. */
+  /** The unsigned number of whole seconds. */
   get seconds(): number {
-    return Number(this.nanos / SECOND);
+    return (Math.abs(this.nanos) / 1e9) | 0;
+  }
+
+  get hour(): number {
+    return (this.seconds / 3600) | 0;
+  }
+
+  get minute(): number {
+    return ((this.seconds / 60) | 0) % 60;
+  }
+
+  get second(): number {
+    return this.seconds % 60;
   }
 
   /** The unsigned fractional part in microseconds. */
-  get micros(): number {
-    return Number((magnitude(this.nanos) % SECOND) / 1000n);
+  get micro(): number {
+    return ((Math.abs(this.nanos) - this.seconds * 1e9) / 1000) | 0;
   }
 
-  /** The unsigned hours, minutes and seconds. */
-  get clock(): readonly [number, number, number] {
-    const seconds = Math.abs(this.seconds);
-    return [Math.trunc(seconds / 3600), Math.trunc(seconds / 60) % 60, seconds % 60];
+  /** The unsigned whole seconds in the numeric representation, such as 183000. */
+  get number(): number {
+    return this.hour * 10_000 + this.minute * 100 + this.second;
   }
 
-  #format(separator: string): string {
-    const clock = this.clock.map((part) => pad(part, 2)).join(separator);
-    const fraction = this.fsp === 0 ? '' : `.${pad(this.micros, 6).slice(0, this.fsp)}`;
-    return `${this.isNegative ? '-' : ''}${clock}${fraction}`;
+  writeText(out: ByteSink): ByteSink {
+    return writeClock(this.isNegative ? out.text('-') : out, this.hour, this.minute, this.second, this.micro, this.fsp);
   }
 
   toString(): string {
-    return this.#format(':');
-  }
-
-  /** The numeric representation, such as 183000.5. */
-  get digits(): string {
-    return this.#format('');
+    return this.writeText(new ByteSink()).toString();
   }
 }

@@ -45,7 +45,11 @@ export class EvaluationError extends QueryError {
   readonly reason: string;
 
   constructor(number: number, reason: string) {
+    // A query may warn about every row, and a stack trace would cost ten times as much as the rest of the error.
+    const { stackTraceLimit } = Error;
+    Reflect.set(Error, 'stackTraceLimit', 0);
     super(`evaluation failed: ${reason}`, 'KV:Coprocessor:Eval');
+    Reflect.set(Error, 'stackTraceLimit', stackTraceLimit);
     this.number = number;
     this.reason = shortened(reason);
   }

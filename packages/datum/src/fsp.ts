@@ -1,4 +1,5 @@
 /** Fractional seconds precision (fsp): the number of digits after the decimal point of the seconds. */
+import { power } from './digits.ts';
 import { invalidData } from './eval-error.ts';
 
 /** The maximum precision is microseconds. */
@@ -23,13 +24,13 @@ function fractionOf(micro: number): Fraction {
 
 /** Rounds half up. */
 export function roundMicros(micro: number, fsp: number): Fraction {
-  const unit = 10 ** (FSP_MAX - fsp);
-  return fractionOf(Math.trunc((micro + unit / 2) / unit) * unit);
+  const unit = power(FSP_MAX - fsp);
+  return fractionOf((((micro + unit / 2) / unit) | 0) * unit);
 }
 
 /** Parses the digits after a decimal point. */
 export function parseFraction(digits: string, fsp: number, isRounded: boolean): Fraction {
   const kept = digits.slice(0, fsp + (isRounded ? 1 : 0));
-  const value = kept.length > fsp ? Math.trunc((Number(kept) + 5) / 10) : Number(kept) * 10 ** (fsp - kept.length);
-  return fractionOf(value * 10 ** (FSP_MAX - fsp));
+  const value = kept.length > fsp ? Math.trunc((Number(kept) + 5) / 10) : Number(kept) * power(fsp - kept.length);
+  return fractionOf(value * power(FSP_MAX - fsp));
 }

@@ -6,6 +6,7 @@ import { collationOf } from './collation.ts';
 import { ColumnType, FieldType } from './field-type.ts';
 import { decodeGb18030, encodeGb18030, gb18030Code } from './gb18030.ts';
 import { lowerGb18030, upperGb18030 } from './gb18030-case.ts';
+import { orderOf } from './order.ts';
 
 test('gb18030: characters have their standard codes, except where TiKV differs', () => {
   const codes = { 中: 0xd6d0, '€': 0xa2e3, ḿ: 0xa8bc, ǹ: 0xa8bf, 䦃: 0xfe89, a: 0x61, '\ue7c7': 0x8135f437 };
@@ -31,7 +32,7 @@ test('gb18030: every string round-trips, and invalid bytes are rejected', () => 
 });
 
 test('gb18030_bin: orders by numeric code and ignores trailing spaces', () => {
-  const { compare } = collationOf(new FieldType({ type: ColumnType.VarChar, collate: -249 }));
+  const compare = orderOf(new FieldType({ type: ColumnType.VarChar, collate: -249 }));
   const sorted = ['', 'a', 'b', 'ḿ', '中', '中a', '\ue7c7', '😀'];
   for (const [i, text] of sorted.entries()) {
     assert.equal(compare(utf8(text), utf8(`${text}  `)), 0);
@@ -52,11 +53,11 @@ test('gb18030_chinese_ci: Chinese characters sort last by pinyin, and letter cas
   };
   for (const [text, key] of Object.entries(keys))
     assert.equal(Buffer.from(chinese.sortKey(utf8(text))).toString('hex'), key);
+  const compare = orderOf(new FieldType({ type: ColumnType.VarChar, collate: -248 }));
   const sorted = ['', 'A', 'b', '€', 'ǹ', '啊', '北京', '上海', '重庆', '蓙'];
   for (const [i, text] of sorted.entries()) {
-    assert.equal(chinese.compare(utf8(text), utf8(`${text.toLowerCase()} `)), 0);
-    for (const other of sorted.slice(i + 1))
-      assert.ok(chinese.compare(utf8(text), utf8(other)) < 0, `${text} ${other}`);
+    assert.equal(compare(utf8(text), utf8(`${text.toLowerCase()} `)), 0);
+    for (const other of sorted.slice(i + 1)) assert.ok(compare(utf8(text), utf8(other)) < 0, `${text} ${other}`);
   }
   assert.ok(chinese.likeClass(0x61) === chinese.likeClass(0x41) && chinese.likeClass(0x61) !== chinese.likeClass(0x62));
 });

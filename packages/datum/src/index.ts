@@ -3,7 +3,6 @@
  * are in UTC.
  */
 
-import { fromUtf8 } from '@tessera/base';
 import { encodeBytes } from '@tessera/codec';
 import { Budget, complete } from './budget.ts';
 import type { ByteSink } from './byte-sink.ts';
@@ -113,5 +112,5 @@ export function parseJson(text: string): Json {
 
 /** Formats a JSON value as MySQL does. */
 export function textOfJson(json: Json): string {
-  return fromUtf8(complete(jsonToText(json, new Budget())));
+  return complete(jsonToText(json, new Sink(), new Budget())).toString();
 }

@@ -1,10 +1,13 @@
 /** Builds JSON values in the binary format. */
 import { Heap, utf8 } from '@tessera/base';
 import { type Budget, ITEM_UNITS, OBJECT_BYTES, type Work } from './budget.ts';
-import { ByteSink } from './byte-sink.ts';
+import { ByteSink, copyRange } from './byte-sink.ts';
+import { i32leAt } from './byte-source.ts';
 import type { Duration } from './duration.ts';
-import { Json, JsonType, LITERAL_FALSE, LITERAL_NULL, LITERAL_TRUE } from './json.ts';
+import type { Int } from './int.ts';
+import { Json, JsonType, LITERAL_FALSE, LITERAL_TRUE } from './json.ts';
 import { checkLimit } from './limits.ts';
+import { Span } from './span.ts';
 import type { Time } from './time.ts';
 
 const HEADER_BYTES = 8;
@@ -13,48 +16,40 @@ const ENTRY_BYTES = 5;
 /** The initial capacity of buffers. Most values are short. */
 const SMALL_BYTES = 64;
 
+/** The payload of a scalar is built without yielding, so all callers share this sink. */
+const SCALAR = new ByteSink();
+
 function built(type: number, write: (sink: ByteSink) => void): Json {
-  const sink = new ByteSink(SMALL_BYTES);
-  write(sink);
-  return new Json(type, sink.take());
+  write(SCALAR.clear());
+  return new Json(type, SCALAR.take());
 }
 
-export const JSON_NULL: Json = new Json(JsonType.literal, new Uint8Array([LITERAL_NULL]));
+export const JSON_NULL: Json = new Json();
+const JSON_TRUE = new Json(JsonType.literal, Uint8Array.of(LITERAL_TRUE));
+const JSON_FALSE = new Json(JsonType.literal, Uint8Array.of(LITERAL_FALSE));
 
-export function jsonOfBoolean(value: boolean): Json {
-  return new Json(JsonType.literal, new Uint8Array([value ? LITERAL_TRUE : LITERAL_FALSE]));
-}
+export const jsonOfBoolean = (value: boolean): Json => (value ? JSON_TRUE : JSON_FALSE);
 
-export function jsonOfInt(value: bigint): Json {
-  return built(JsonType.int, (sink) => sink.u64le(value));
-}
-
-export function jsonOfUint(value: bigint): Json {
-  return built(JsonType.uint, (sink) => sink.u64le(value));
+export function jsonOfInt(value: Int, isUnsigned = false): Json {
+  return built(isUnsigned ? JsonType.uint : JsonType.int, (sink) => sink.u64le(BigInt(value)));
 }
 
 export function jsonOfReal(value: number): Json {
   return built(JsonType.double, (sink) => sink.f64le(value));
 }
 
-export function jsonOfText(text: string): Json {
-  return jsonOfTextBytes(utf8(text));
+/** With a `columnType`, the result is an opaque value instead of a string. */
+export function jsonOfBytes({ bytes, start, end }: Span, columnType?: number): Json {
+  SCALAR.clear();
+  if (columnType !== undefined) SCALAR.u8(columnType);
+  SCALAR.varU32(end - start);
+  const payload = new Uint8Array(SCALAR.length + end - start);
+  copyRange(SCALAR.bytes, 0, SCALAR.length, payload, 0);
+  copyRange(bytes, start, end, payload, SCALAR.length);
+  return new Json(columnType === undefined ? JsonType.string : JsonType.opaque, payload);
 }
 
-export function jsonOfTextBytes(bytes: Uint8Array): Json {
-  return built(JsonType.string, (sink) => {
-    sink.varU64(BigInt(bytes.length));
-    sink.raw(bytes);
-  });
-}
-
-export function jsonOfOpaque(columnType: number, bytes: Uint8Array): Json {
-  return built(JsonType.opaque, (sink) => {
-    sink.u8(columnType);
-    sink.varU64(BigInt(bytes.length));
-    sink.raw(bytes);
-  });
-}
+export const jsonOfText = (text: string): Json => jsonOfBytes(new Span(utf8(text)));
 
 export function jsonOfTime(time: Time): Json {
   return built(JsonType[time.type], (sink) => sink.u64le(time.coreBits));
@@ -62,7 +57,7 @@ export function jsonOfTime(time: Time): Json {
 
 export function jsonOfDuration({ nanos, fsp }: Duration): Json {
   return built(JsonType.time, (sink) => {
-    sink.u64le(nanos);
+    sink.u64le(BigInt(nanos));
     sink.u32le(fsp);
   });
 }
@@ -82,36 +77,35 @@ class Values {
     return this.#entries.length + this.#values.length;
   }
 
-  add({ type, value }: Json): void {
+  add({ type, bytes: source, start, end }: Json): void {
     const isInline = type === JsonType.literal;
-    const bytes = ENTRY_BYTES + (isInline ? 0 : value.length);
+    const bytes = ENTRY_BYTES + (isInline ? 0 : end - start);
     checkLimit('valueBytes', this.bytes + bytes);
     this.#budget.allocate(2 * bytes);
     this.#budget.spend(ITEM_UNITS + bytes);
     this.count++;
     this.#entries.u8(type);
-    this.#entries.u32le(isInline ? (value[0] as number) : this.#values.length);
-    if (!isInline) this.#values.raw(value);
+    this.#entries.u32le(isInline ? (source[start] as number) : this.#values.length);
+    if (!isInline) this.#values.raw(source, start, end);
   }
 
   /** Builds the container. `keyEntries` and `keys` are empty for an array. */
   container(type: number, keyEntries: Uint8Array, keys: Uint8Array): Json {
-    const entriesAt = HEADER_BYTES + keyEntries.length;
-    const keysAt = entriesAt + this.#entries.length;
-    const valuesAt = keysAt + keys.length;
+    const valuesAt = HEADER_BYTES + keyEntries.length + this.#entries.length + keys.length;
     checkLimit('valueBytes', valuesAt + this.#values.length);
-    const bytes = new Uint8Array(valuesAt + this.#values.length);
-    const view = new DataView(bytes.buffer);
-    view.setUint32(0, this.count, true);
-    view.setUint32(4, bytes.length, true);
-    bytes.set(keyEntries, HEADER_BYTES);
-    bytes.set(this.#entries.bytes.subarray(0, this.#entries.length), entriesAt);
-    bytes.set(keys, keysAt);
-    bytes.set(this.#values.bytes.subarray(0, this.#values.length), valuesAt);
-    // In the container, offsets count from its first byte.
-    for (let at = entriesAt; at < keysAt; at += ENTRY_BYTES) {
-      if (bytes[at] !== JsonType.literal) view.setUint32(at + 1, view.getUint32(at + 1, true) + valuesAt, true);
+    const out = new ByteSink(valuesAt + this.#values.length);
+    const entries = this.#entries.bytes;
+    out.u32le(this.count);
+    out.u32le(out.bytes.length);
+    out.raw(keyEntries);
+    for (let at = 0; at < this.#entries.length; at += ENTRY_BYTES) {
+      out.u8(entries[at] as number);
+      // In the container, offsets count from its first byte.
+      out.u32le(i32leAt(entries, at + 1) + (entries[at] === JsonType.literal ? 0 : valuesAt));
     }
+    out.raw(keys);
+    out.raw(this.#values.bytes, 0, this.#values.length);
+    const { bytes } = out;
     this.#budget.allocate(-2 * this.bytes);
     this.#budget.spend(ITEM_UNITS + bytes.length);
     return new Json(type, bytes);
@@ -140,7 +134,7 @@ export class JsonArrayBuilder {
 
   /** Adds the elements of `array` with the indexes `[from, to)`. */
   *addItems(array: Json, from = 0, to: number = array.count): Work<void> {
-    for (let i = from; i < to; i++) yield* this.add(array.item(i));
+    for (let i = from; i < to; i++) yield* this.add(array.child(i));
   }
 
   finish(): Json {
@@ -170,7 +164,7 @@ export class JsonObjectBuilder {
   static *of(json: Json, budget: Budget): Work<JsonObjectBuilder> {
     const builder = new JsonObjectBuilder(budget);
     const count = json.type === JsonType.object ? json.count : 0;
-    for (let i = 0; i < count; i++) yield* builder.set(json.key(i), json.member(i));
+    for (let i = 0; i < count; i++) yield* builder.set(json.key(i), json.child(i));
     return builder;
   }
 
@@ -180,7 +174,7 @@ export class JsonObjectBuilder {
 
   *set(key: string, value: Json): Work<void> {
     const old = this.#members.get(key);
-    const bytes = value.value.length + (old === undefined ? MEMBER_BYTES + 2 * key.length : -old.value.length);
+    const bytes = value.length + (old === undefined ? MEMBER_BYTES + 2 * key.length : -old.length);
     this.#allocatedBytes += bytes;
     this.#budget.allocate(bytes);
     this.#members.set(key, value);

@@ -1,34 +1,37 @@
 /** Compares JSON values, first by type and then by value. */
 
+import { compareSpans } from './byte-source.ts';
 import { invalidData } from './eval-error.ts';
-import { type Json, JsonType, LITERAL_TRUE } from './json.ts';
+import { isExact } from './int.ts';
+import { type Json, JsonType } from './json.ts';
 import { checkLimit } from './limits.ts';
 
-const RANKS = new Map<number, number>([
-  [JsonType.int, 1],
-  [JsonType.uint, 1],
-  [JsonType.double, 1],
-  [JsonType.string, 2],
-  [JsonType.object, 3],
-  [JsonType.array, 4],
-  [JsonType.literal, 5],
-  [JsonType.date, 6],
-  [JsonType.time, 7],
-  [JsonType.datetime, 8],
-  [JsonType.timestamp, 8],
-  [JsonType.opaque, 9],
-]);
+const RANKS = new Uint8Array(256);
+for (const [rank, types] of [
+  [JsonType.int, JsonType.uint, JsonType.double],
+  [JsonType.string],
+  [JsonType.object],
+  [JsonType.array],
+  [JsonType.literal],
+  [JsonType.date],
+  [JsonType.time],
+  [JsonType.datetime, JsonType.timestamp],
+  [JsonType.opaque],
+].entries())
+  for (const type of types) RANKS[type] = 1 + rank;
 
-function rankOf(value: Json): number {
-  return value.isNull ? 0 : (RANKS.get(value.type) ?? 0);
-}
+const rankOf = (value: Json): number => (value.isNull ? 0 : (RANKS[value.type] as number));
+const comparePayloads = (a: Json, b: Json): number => compareSpans(a.bytes, a.start, a.end, b.bytes, b.start, b.end);
 
 const plain = <T extends bigint | number>(a: T, b: T): number => (a < b ? -1 : a > b ? 1 : 0);
 
 function compareNumbers(a: Json, b: Json): number {
-  if (a.type !== JsonType.double && b.type !== JsonType.double) return plain(a.integer, b.integer);
-  const [x, y] = [a.number, b.number];
-  return Math.abs(x - y) < Number.EPSILON ? 0 : plain(x, y);
+  const difference = a.number - b.number;
+  if (Math.abs(difference) >= Number.EPSILON) return difference < 0 ? -1 : 1;
+  // Different integers may have the same nearest double.
+  return a.type === JsonType.double || b.type === JsonType.double || isExact(a.number)
+    ? 0
+    : plain(a.integer, b.integer);
 }
 
 interface OpenArrays {
@@ -42,10 +45,10 @@ const ENTRY_BYTES = 5;
 
 /** Compares element by element, with an explicit stack so that deep arrays cannot overflow the call stack. */
 function compareArrays(a: Json, b: Json): number {
-  if (Buffer.compare(a.value, b.value) === 0) return 0;
+  if (comparePayloads(a, b) === 0) return 0;
   const stack: OpenArrays[] = [{ a, b, next: 0 }];
   // Elements of a corrupt array can share bytes, which would make the comparison exponential.
-  let unvisitedBytes = a.value.length;
+  let unvisitedBytes = a.length;
   let compared = 0;
   for (let top = stack.at(-1); top !== undefined; top = stack.at(-1)) {
     if (top.next >= Math.min(top.a.count, top.b.count)) {
@@ -53,10 +56,10 @@ function compareArrays(a: Json, b: Json): number {
       stack.pop();
       continue;
     }
-    const first = top.a.item(top.next);
-    const second = top.b.item(top.next++);
+    const first = top.a.child(top.next);
+    const second = top.b.child(top.next++);
     const areArrays = first.type === JsonType.array && second.type === JsonType.array;
-    unvisitedBytes -= ENTRY_BYTES + (areArrays || first.type === JsonType.literal ? 0 : first.value.length);
+    unvisitedBytes -= ENTRY_BYTES + (areArrays || first.type === JsonType.literal ? 0 : first.length);
     if (unvisitedBytes < 0) throw invalidData('the elements of a JSON array overlap');
     checkLimit('jsonCompareElements', ++compared);
     if (areArrays) stack.push({ a: first, b: second, next: 0 });
@@ -77,18 +80,17 @@ export function compareJson(a: Json, b: Json): number {
     case JsonType.double:
       return compareNumbers(a, b);
     case JsonType.string:
-      return Buffer.compare(a.textBytes, b.textBytes);
+    case JsonType.opaque:
+      return compareSpans(a.bytes, a.textStart, a.end, b.bytes, b.textStart, b.end);
     case JsonType.literal:
-      return Number(a.value[0] === LITERAL_TRUE) - Number(b.value[0] === LITERAL_TRUE);
+      return Number(a.isTrue) - Number(b.isTrue);
     case JsonType.array:
       return compareArrays(a, b);
-    case JsonType.opaque:
-      return Buffer.compare(a.opaqueBytes, b.opaqueBytes);
     case JsonType.time:
       return plain(a.duration.nanos, b.duration.nanos);
     case JsonType.object:
       // Objects have no defined order. Comparing their bytes is consistent with equality.
-      return Buffer.compare(a.value, b.value);
+      return comparePayloads(a, b);
     default:
       return plain(a.time.coreBits >> 4n, b.time.coreBits >> 4n);
   }

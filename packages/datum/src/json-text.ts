@@ -1,12 +1,13 @@
 /** Formats JSON as MySQL does, and parses JSON text. */
 
-import { fromUtf8 } from '@tessera/base';
 import { base64 } from './base64.ts';
-import { Budget, complete, type Work } from './budget.ts';
+import { Budget, complete, ITEM_UNITS, type Work } from './budget.ts';
+import { ByteSink } from './byte-sink.ts';
 import { boundedInteger } from './digits.ts';
 import { QueryError } from './eval-error.ts';
 import { FSP_MAX } from './fsp.ts';
-import { type Json, JsonType, LITERAL_TRUE } from './json.ts';
+import { I64_MAX, I64_MIN, U64_MAX } from './int.ts';
+import { Json, JsonType } from './json.ts';
 import {
   JSON_NULL,
   JsonArrayBuilder,
@@ -15,12 +16,11 @@ import {
   jsonOfInt,
   jsonOfReal,
   jsonOfText,
-  jsonOfUint,
 } from './json-build.ts';
 import { nested, type Recursion, recurse } from './json-recursion.ts';
 import { checkLimit } from './limits.ts';
-import { characterStart } from './utf8.ts';
-import { ValueWriter } from './value-writer.ts';
+import { Span } from './span.ts';
+import { characterAt, characterStart, widthOf } from './utf8.ts';
 
 /** Always includes a decimal point or an exponent, so that the text is parsed as a double again. */
 function textOfReal(value: number): string {
@@ -34,70 +34,86 @@ function textOfReal(value: number): string {
   return text.includes('.') ? text : `${text}.0`;
 }
 
-/** Formats a value as UTF-8 text. */
-export function* jsonToText(json: Json, budget: Budget): Work<Uint8Array> {
-  const out = new ValueWriter(budget);
-  const write = (text: string): boolean => {
-    out.text(text);
-    return true;
-  };
-  yield* recurse(writeJson(json, write), budget);
-  return out.take();
+/** Returns whether `bytes[start, end)` is valid UTF-8 that JSON text contains without any escape sequence. */
+export function isPlainText(bytes: Uint8Array, start: number, end: number): boolean {
+  for (let at = start; at < end; ) {
+    const character = characterAt(bytes, at, end);
+    if (character < 0x20 || character === QUOTE || character === BACKSLASH) return false;
+    at += widthOf(character);
+  }
+  return true;
 }
 
-/** The length after which {@link excerptOfJson} stops. An error message would be truncated there anyway. */
-const EXCERPT_LENGTH = 2048;
-
-/** Formats the beginning of a value for an error message. */
-export function excerptOfJson(json: Json): string {
-  let excerpt = '';
-  const write = (text: string): boolean => {
-    if (excerpt.length < EXCERPT_LENGTH) excerpt += text;
-    return excerpt.length < EXCERPT_LENGTH;
-  };
-  complete(recurse(writeJson(json, write), new Budget()));
-  return excerpt;
-}
-
+export const QUOTE = 0x22;
+const BACKSLASH = 0x5c;
 /** Strings are escaped in chunks of this length, because escaping can make a string six times as long. */
 const STRING_CHUNK_LENGTH = 16 * 1024;
 
-/** Passes the text of a value to `write` in pieces. It stops early when `write` returns false. */
-function* writeJson(json: Json, write: (text: string) => boolean): Recursion<void> {
-  if (json.type === JsonType.string && json.value.length > STRING_CHUNK_LENGTH) {
-    const bytes = json.textBytes;
-    write('"');
-    for (let start = 0; start < bytes.length; ) {
-      const end = characterStart(bytes, start + STRING_CHUNK_LENGTH);
-      if (!write(quoted(fromUtf8(bytes.subarray(start, end))).slice(1, -1))) return;
+/** Formats a value as UTF-8 text, and returns `out`. It stops early once `out` has `lengthMax` bytes. */
+export function jsonToText(json: Json, out: ByteSink, budget: Budget, lengthMax = Infinity): ByteSink | Work<ByteSink> {
+  return writeShort(json, out) ? out : recurse(writeLong(json, out, budget, lengthMax), budget);
+}
+
+/** The size after which {@link excerptOfJson} stops. An error message would be truncated before that. */
+const EXCERPT_BYTES = 3 * 2048;
+
+/** Formats the beginning of a value for an error message. */
+export function excerptOfJson(json: Json): string {
+  return complete(jsonToText(json, new ByteSink(), new Budget(), EXCERPT_BYTES)).toString();
+}
+
+/** Writes a string without its quotes. */
+function writeEscaped(text: Span, out: ByteSink): ByteSink {
+  if (isPlainText(text.bytes, text.start, text.end)) out.span(text);
+  else out.text(quoted(text.toString()).slice(1, -1));
+  return out;
+}
+
+/** Returns false for a container or a long string, and writes any other value. */
+function writeShort(json: Json, out: ByteSink): boolean {
+  if (json.isContainer || (json.type === JsonType.string && json.length > STRING_CHUNK_LENGTH)) return false;
+  if (json.type === JsonType.string) writeEscaped(json.textSpan, out.text('"')).text('"');
+  else out.text(textOfScalar(json));
+  return true;
+}
+
+function* writeLong(json: Json, out: ByteSink, budget: Budget, lengthMax: number): Recursion<ByteSink> {
+  if (json.type === JsonType.string) {
+    out.text('"');
+    for (let start = json.textStart; start < json.end && out.length < lengthMax; ) {
+      const near = start + STRING_CHUNK_LENGTH;
+      const end = near < json.end ? characterStart(json.bytes, near) : json.end;
+      writeEscaped(new Span(json.bytes, start, end), out);
+      if (budget.spend(end - start)) yield;
       start = end;
-      yield;
     }
-    write('"');
-  } else if (json.isContainer) {
-    const isObject = json.type === JsonType.object;
-    write(isObject ? '{' : '[');
-    for (let i = 0; i < json.count; i++) {
-      if (!write((i === 0 ? '' : ', ') + (isObject ? `${quoted(json.key(i))}: ` : ''))) return;
-      yield* nested(writeJson(json.child(i), write));
-    }
-    write(isObject ? '}' : ']');
-  } else write(textOfScalar(json));
+    return out.text('"');
+  }
+  const isObject = json.type === JsonType.object;
+  const child = new Json();
+  out.text(isObject ? '{' : '[');
+  for (let i = 0; i < json.count && out.length < lengthMax; i++) {
+    const before = out.length;
+    if (i > 0) out.text(', ');
+    if (isObject) writeEscaped(json.keySpan(i), out.text('"')).text('": ');
+    const isWritten = writeShort(json.child(i, child), out);
+    if (budget.spend(ITEM_UNITS + out.length - before)) yield;
+    if (!isWritten) yield* nested(writeLong(child, out, budget, lengthMax));
+  }
+  return out.text(isObject ? '}' : ']');
 }
 
 function textOfScalar(json: Json): string {
   switch (json.type) {
     case JsonType.literal:
-      return json.isNull ? 'null' : String(json.value[0] === LITERAL_TRUE);
+      return json.isNull ? 'null' : String(json.isTrue);
     case JsonType.int:
     case JsonType.uint:
       return String(json.integer);
     case JsonType.double:
       return textOfReal(json.number);
-    case JsonType.string:
-      return quoted(json.text);
     case JsonType.opaque:
-      return quoted(`base64:type${json.opaqueType}:${base64(json.opaqueBytes)}`);
+      return quoted(`base64:type${json.opaqueType}:${base64(json.textSpan.view())}`);
     case JsonType.time:
       return quoted(json.duration.withFsp(FSP_MAX).toString());
     default:
@@ -110,7 +126,6 @@ function quoted(text: string): string {
 }
 
 const NUMBER = /^-?(?:0|[1-9]\d*)(\.\d+)?([eE][+-]?\d+)?/;
-const [INT_MIN, INT_MAX, UINT_MAX] = [-(2n ** 63n), 2n ** 63n - 1n, 2n ** 64n - 1n];
 
 /** Unlike `JSON.parse`, this parser preserves all digits of 64-bit integers. */
 class Parser {
@@ -209,8 +224,7 @@ class Parser {
     this.#at += text.length;
     if (point === undefined && exponent === undefined && text !== '-0') {
       const value = boundedInteger(text);
-      if (value >= INT_MIN && value < INT_MAX) return jsonOfInt(value);
-      if (value >= INT_MAX && value <= UINT_MAX) return jsonOfUint(value);
+      if (value >= I64_MIN && value <= U64_MAX) return jsonOfInt(value, value >= I64_MAX);
     }
     const value = Number(text);
     if (!Number.isFinite(value)) throw this.#fail('number out of range');

@@ -8,11 +8,12 @@
  *   string    varint length | UTF-8
  *   opaque    column type u8 | varint length | bytes
  */
-import { fromUtf8 } from '@tessera/base';
 import type { ByteSink } from './byte-sink.ts';
-import { ByteSource, compareSpans, i32leAt, u16leAt } from './byte-source.ts';
+import { ByteSource, compareSpans, f64leAt, i32leAt, u16leAt } from './byte-source.ts';
 import { Duration } from './duration.ts';
 import { invalidData } from './eval-error.ts';
+import { type Int, isExact } from './int.ts';
+import { Span } from './span.ts';
 import { Time } from './time.ts';
 
 export const JsonType = {
@@ -39,152 +40,89 @@ const TIME_BYTES = 12;
 const HEADER_BYTES = 8;
 const KEY_BYTES = 6;
 const ENTRY_BYTES = 5;
+const NULL_PAYLOAD = Uint8Array.of(LITERAL_NULL);
 
 /** Returns the size of a container's header, including its key and value entries. */
 function headerBytes(type: number, count: number): number {
   return HEADER_BYTES + count * (type === JsonType.object ? KEY_BYTES + ENTRY_BYTES : ENTRY_BYTES);
 }
 
-/**
- * Returns the end of the payload that starts at `start`. It returns -1 if the payload is malformed, extends beyond
- * `limit`, or is of a rare kind that only {@link Json.read} handles.
- */
+const u32leAt = (bytes: Uint8Array, at: number): number => i32leAt(bytes, at) >>> 0;
+
+/** Returns the end of the payload that starts at `start`, or -1 if it is malformed or extends beyond `limit`. */
 export function jsonEnd(type: number, bytes: Uint8Array, start: number, limit: number): number {
-  if (start >= limit) return -1;
-  let size = NUMBER_BYTES;
+  let end = start + NUMBER_BYTES;
   if (type === JsonType.object || type === JsonType.array) {
     if (start + HEADER_BYTES > limit) return -1;
-    const count = i32leAt(bytes, start);
-    size = i32leAt(bytes, start + 4);
-    if (count < 0 || headerBytes(type, count) > size) return -1;
-  } else if (type === JsonType.string) {
-    const first = bytes[start] as number;
-    if (first < 0x80) size = 1 + first;
-    else if ((bytes[start + 1] as number) < 0x80) size = 2 + (first & 0x7f) + ((bytes[start + 1] as number) << 7);
-    else return -1;
-  } else if (type === JsonType.literal) size = 1;
-  else if (type < JsonType.int || type > JsonType.double) return -1;
-  return start + size <= limit ? start + size : -1;
-}
-
-/** Returns the offset of the text in the string payload at `start`. */
-export function jsonTextStart(bytes: Uint8Array, start: number): number {
-  let at = start;
-  while ((bytes[at] as number) >= 0x80) at++;
-  return at + 1;
-}
-
-/**
- * Descends into a document without allocating. A move returns false if the document is malformed or has a rare kind of
- * value. The position is then undefined, and the caller must use {@link Json}.
- */
-// HOT
-export class JsonCursor {
-  /** The type of the current value, or 0 after a move to a child that does not exist. */
-  type = 0;
-  bytes: Uint8Array = new Uint8Array(0);
-  /** The offsets of the current value's payload. */
-  start = 0;
-  end = 0;
-
-  /** The number of elements or members. */
-  get count(): number {
-    return i32leAt(this.bytes, this.start);
-  }
-
-  /** Moves from an object to the value of a member. */
-  toMember(key: Uint8Array): boolean {
-    const { bytes, start, count } = this;
-    let low = 0;
-    let high = count;
-    let found = -1;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      const entry = start + HEADER_BYTES + middle * KEY_BYTES;
-      const keyStart = start + i32leAt(bytes, entry);
-      const keyEnd = keyStart + u16leAt(bytes, entry + 4);
-      if (keyStart < start || keyEnd > this.end) return false;
-      const order = compareSpans(bytes, keyStart, keyEnd, key, 0, key.length);
-      if (order < 0) low = middle + 1;
-      else {
-        high = middle;
-        found = order === 0 ? middle : -1;
-      }
+    end = start + u32leAt(bytes, start + 4);
+    if (start + headerBytes(type, u32leAt(bytes, start)) > end) return -1;
+  } else if (type === JsonType.string || type === JsonType.opaque) {
+    let length = 0;
+    end = type === JsonType.opaque ? start + 1 : start;
+    for (let unit = 1, byte = 0x80; byte >= 0x80; unit *= 0x80) {
+      if (end >= limit || unit > 2 ** 63) return -1;
+      byte = bytes[end++] as number;
+      length += (byte & 0x7f) * unit;
     }
-    if (found >= 0) return this.#toEntry(start + HEADER_BYTES + count * KEY_BYTES + found * ENTRY_BYTES);
-    this.type = 0;
-    return true;
-  }
-
-  /** Moves from an array to an element. */
-  toItem(index: number): boolean {
-    if (index >= 0 && index < this.count) return this.#toEntry(this.start + HEADER_BYTES + index * ENTRY_BYTES);
-    this.type = 0;
-    return true;
-  }
-
-  #toEntry(at: number): boolean {
-    const { bytes } = this;
-    const type = bytes[at] as number;
-    const offset = i32leAt(bytes, at + 1);
-    if (type !== JsonType.literal && offset < headerBytes(this.type, this.count)) return false;
-    this.type = type;
-    this.start = type === JsonType.literal ? at + 1 : this.start + offset;
-    this.end = jsonEnd(type, bytes, this.start, this.end);
-    return this.end >= 0;
-  }
+    end += length;
+  } else if (type === JsonType.literal) end = start + 1;
+  else if (type === JsonType.time) end = start + TIME_BYTES;
+  else if (type < JsonType.int || type > JsonType.timestamp) return -1;
+  return end <= limit ? end : -1;
 }
 
-export class Json {
-  readonly type: number;
-  /** The payload, without the type byte. */
-  readonly value: Uint8Array;
+function checkedEnd(type: number, bytes: Uint8Array, start: number, limit: number): number {
+  const end = jsonEnd(type, bytes, start, limit);
+  if (end >= 0) return end;
+  if (!Object.values<number>(JsonType).includes(type)) throw invalidData('unexpected JSON type');
+  if (type <= JsonType.array && start + HEADER_BYTES <= limit) {
+    const [count, size] = [u32leAt(bytes, start), u32leAt(bytes, start + 4)];
+    if (headerBytes(type, count) > size)
+      throw invalidData(`a JSON container of ${size} bytes cannot hold ${count} entries`);
+  }
+  throw invalidData('unexpected end of data');
+}
 
-  constructor(type: number, value: Uint8Array) {
+/** The payload is `bytes[start, end)`, and has passed {@link jsonEnd}. Only the owner of a value may move it. */
+// HOT
+export class Json {
+  type: number;
+  bytes: Uint8Array;
+  start = 0;
+  end: number;
+
+  constructor(type: number = JsonType.literal, payload: Uint8Array = NULL_PAYLOAD) {
     this.type = type;
-    this.value = value;
+    this.bytes = payload;
+    this.end = payload.length;
+  }
+
+  set(type: number, bytes: Uint8Array, start: number, end: number): this {
+    this.type = type;
+    this.bytes = bytes;
+    this.start = start;
+    this.end = end;
+    return this;
   }
 
   static read(source: ByteSource): Json {
-    return Json.#take(source.u8(), source);
-  }
-
-  static #take(type: number, source: ByteSource): Json {
-    const start = source.at;
-    switch (type) {
-      case JsonType.object:
-      case JsonType.array: {
-        const count = source.u32le();
-        const size = source.u32le();
-        if (headerBytes(type, count) > size)
-          throw invalidData(`a JSON container of ${size} bytes cannot hold ${count} entries`);
-        source.at = start;
-        source.raw(size);
-        break;
-      }
-      case JsonType.string:
-        source.raw(Number(source.varU64()));
-        break;
-      case JsonType.opaque:
-        source.u8();
-        source.raw(Number(source.varU64()));
-        break;
-      case JsonType.literal:
-        source.u8();
-        break;
-      case JsonType.time:
-        source.raw(TIME_BYTES);
-        break;
-      default:
-        if (type < JsonType.int || type > JsonType.timestamp) throw invalidData('unexpected JSON type');
-        source.raw(NUMBER_BYTES);
-    }
-    return new Json(type, source.bytes.subarray(start, source.at));
+    const type = source.u8();
+    return new Json(type, source.raw(checkedEnd(type, source.bytes, source.at, source.end) - source.at));
   }
 
   write(sink: ByteSink): void {
     sink.u8(this.type);
-    sink.raw(this.value);
+    sink.raw(this.bytes, this.start, this.end);
+  }
+
+  /** A view of the payload, without the type byte. */
+  get value(): Uint8Array {
+    return this.bytes.subarray(this.start, this.end);
+  }
+
+  /** The size of the payload. */
+  get length(): number {
+    return this.end - this.start;
   }
 
   /** Only the number 0 is false in a condition. */
@@ -201,40 +139,51 @@ export class Json {
   }
 
   get isNull(): boolean {
-    return this.type === JsonType.literal && this.value[0] === LITERAL_NULL;
+    return this.type === JsonType.literal && this.bytes[this.start] === LITERAL_NULL;
   }
 
-  #source(at = 0): ByteSource {
-    return new ByteSource(this.value, at);
+  get isTrue(): boolean {
+    return this.type === JsonType.literal && this.bytes[this.start] === LITERAL_TRUE;
+  }
+
+  #source(): ByteSource {
+    return new ByteSource(this.bytes, this.start, this.end);
   }
 
   /** The value of an int or a uint. */
-  get integer(): bigint {
+  get integer(): Int {
+    const { number } = this;
+    if (isExact(number)) return number;
     const bits = this.#source().u64le();
     return this.type === JsonType.int ? BigInt.asIntN(64, bits) : bits;
   }
 
+  /** The nearest double of any number. */
   get number(): number {
-    return this.type === JsonType.double ? this.#source().f64le() : Number(this.integer);
+    const { type, bytes, start } = this;
+    if (type === JsonType.double) return f64leAt(bytes, start);
+    const high = i32leAt(bytes, start + 4);
+    return (type === JsonType.int ? high : high >>> 0) * 2 ** 32 + u32leAt(bytes, start);
+  }
+
+  /** The offset of the contents of a string or an opaque value, which end with the payload. */
+  get textStart(): number {
+    let at = this.type === JsonType.opaque ? this.start + 1 : this.start;
+    while ((this.bytes[at] as number) >= 0x80) at++;
+    return at + 1;
+  }
+
+  get textSpan(): Span {
+    return new Span(this.bytes, this.textStart, this.end);
   }
 
   get text(): string {
-    return fromUtf8(this.textBytes);
-  }
-
-  get textBytes(): Uint8Array {
-    const source = this.#source();
-    return source.raw(Number(source.varU64()));
+    return this.textSpan.toString();
   }
 
   /** The column type from which an opaque value was cast. */
   get opaqueType(): number {
-    return this.value[0] as number;
-  }
-
-  get opaqueBytes(): Uint8Array {
-    const source = this.#source(1);
-    return source.raw(Number(source.varU64()));
+    return this.bytes[this.start] as number;
   }
 
   get time(): Time {
@@ -248,53 +197,53 @@ export class Json {
 
   /** The number of elements or members. */
   get count(): number {
-    return this.#source().u32le();
+    return i32leAt(this.bytes, this.start);
   }
 
-  item(index: number): Json {
-    return this.#entry(HEADER_BYTES + index * ENTRY_BYTES);
+  /** A corrupt key ends with its object. */
+  #keyStart(index: number): number {
+    const offset = i32leAt(this.bytes, this.start + HEADER_BYTES + index * KEY_BYTES);
+    return offset < 0 || offset > this.length ? this.end : this.start + offset;
   }
 
-  keyBytes(index: number): Uint8Array {
-    const source = this.#source(HEADER_BYTES + index * KEY_BYTES);
-    const offset = source.u32le();
-    return this.value.subarray(offset, offset + source.u16le());
+  #keyEnd(index: number, start: number): number {
+    return Math.min(this.end, start + u16leAt(this.bytes, this.start + HEADER_BYTES + index * KEY_BYTES + 4));
+  }
+
+  keySpan(index: number): Span {
+    return new Span(this.bytes, this.#keyStart(index), this.#keyEnd(index, this.#keyStart(index)));
   }
 
   key(index: number): string {
-    return fromUtf8(this.keyBytes(index));
-  }
-
-  /** Returns the value of the member with the given index. */
-  member(index: number): Json {
-    return this.#entry(HEADER_BYTES + this.count * KEY_BYTES + index * ENTRY_BYTES);
+    return this.keySpan(index).toString();
   }
 
   /** Returns the index of the member with this key, or -1. Keys are sorted bytewise. */
-  find(key: Uint8Array): number {
-    let low = 0;
-    let high = this.count;
-    while (low < high) {
+  find(key: Span): number {
+    let found = -1;
+    for (let low = 0, high = this.count; low < high; ) {
       const middle = (low + high) >>> 1;
-      if (Buffer.compare(this.keyBytes(middle), key) < 0) low = middle + 1;
-      else high = middle;
+      const at = this.#keyStart(middle);
+      const order = compareSpans(this.bytes, at, this.#keyEnd(middle, at), key.bytes, key.start, key.end);
+      if (order < 0) low = middle + 1;
+      else {
+        high = middle;
+        found = order === 0 ? middle : -1;
+      }
     }
-    return low < this.count && Buffer.compare(this.keyBytes(low), key) === 0 ? low : -1;
+    return found;
   }
 
-  /** Returns an element of an array, or the value of a member of an object. */
-  child(index: number): Json {
-    return this.type === JsonType.array ? this.item(index) : this.member(index);
-  }
-
-  #entry(at: number): Json {
-    const source = this.#source(at);
-    const type = source.u8();
-    if (type === JsonType.literal) return new Json(type, this.value.subarray(at + 1, at + 2));
-    const offset = source.u32le();
+  /** Returns an element of an array, or the value of a member of an object. `out` may be this value. */
+  child(index: number, out: Json = new Json()): Json {
+    const { bytes, start, count } = this;
+    const at = start + HEADER_BYTES + (this.type === JsonType.object ? count * KEY_BYTES : 0) + index * ENTRY_BYTES;
+    const type = bytes[at] as number;
+    if (type === JsonType.literal) return out.set(type, bytes, at + 1, at + 2);
+    const offset = u32leAt(bytes, at + 1);
     // This makes every child smaller than its parent, so that a value cannot contain itself.
-    if (offset < headerBytes(this.type, this.count))
+    if (offset < headerBytes(this.type, count))
       throw invalidData(`a JSON value at offset ${offset} overlaps the header of its container`);
-    return Json.#take(type, this.#source(offset));
+    return out.set(type, bytes, (start + offset) | 0, checkedEnd(type, bytes, start + offset, this.end) | 0);
   }
 }

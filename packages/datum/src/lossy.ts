@@ -18,11 +18,13 @@ export function exactly<T>({ value, loss }: Lossy<T>): T {
   return value;
 }
 
+const decimalOverflow = (): EvaluationError => overflow('DECIMAL', '');
+
 /** Throws, warns or ignores a loss, depending on the statement's flags. `error` creates the overflow error. */
 export function settled<T>(
   { value, loss }: Lossy<T>,
   context: EvalContext,
-  error: () => EvaluationError = () => overflow('DECIMAL', ''),
+  error: () => EvaluationError = decimalOverflow,
 ): T {
   if (loss === 'truncated') context.truncated();
   else if (loss === 'overflow') context.overflowed(error());

@@ -19,7 +19,8 @@ export function orderOf(type: FieldType): Order {
 function plainOrderOf(type: FieldType): (a: Value, b: Value) => number {
   if (type.evalType === 'Bytes') {
     const collation = collationOf(type);
-    return (a, b) => collation.compare(a as Uint8Array, b as Uint8Array);
+    const compare = (a: Uint8Array, b: Uint8Array): number => collation.compare(a, 0, a.length, b, 0, b.length);
+    return (a, b) => compare(a as Uint8Array, b as Uint8Array);
   }
   if (type.evalType === 'Int' && type.isUnsigned) {
     return (a, b) => compareValues(BigInt.asUintN(64, a as bigint), BigInt.asUintN(64, b as bigint));

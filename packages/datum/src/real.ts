@@ -28,7 +28,7 @@ export function plainTextOfFloat(value: number): string {
 export function roundTiesToEven(value: number): number {
   const whole = Math.trunc(value);
   const rest = Math.abs(value - whole);
-  const isUp = rest > 0.5 || (rest === 0.5 && whole % 2 !== 0);
+  const isUp = rest > 0.5 || (rest === 0.5 && (whole & 1) !== 0);
   return isUp ? whole + Math.sign(value) : whole === 0 ? value * 0 : whole;
 }
 
@@ -42,8 +42,8 @@ export function roundHalfAway(value: number): number {
 export function powerOfTen(exponent: number): number {
   let result = 1;
   let factor = 10;
-  for (let left = Math.abs(exponent); left > 0; left = Math.trunc(left / 2), factor *= factor) {
-    if (left % 2 === 1) result *= factor;
+  for (let left = Math.min(Math.abs(exponent), 1000); left > 0; left = left >>> 1, factor *= factor) {
+    if ((left & 1) === 1) result *= factor;
   }
   return exponent < 0 ? 1 / result : result;
 }

@@ -79,7 +79,7 @@ function writeValue(value: Value, type: FieldType, context: EvalContext, out: By
       writeUint(packTime(context, value as Time), out);
       break;
     case 'Duration':
-      writeInt((value as Duration).nanos, out);
+      writeInt(BigInt((value as Duration).nanos), out);
       break;
     case 'Json':
       (value as Json).write(out);

@@ -8,7 +8,7 @@ import type { EvalContext } from './context.ts';
 import { dataTruncated, invalidData } from './eval-error.ts';
 import type { FieldType } from './field-type.ts';
 import { checkedFsp } from './fsp.ts';
-import { Time, type TimeParts, timeTypeOf } from './time.ts';
+import { Time, timeTypeOf } from './time.ts';
 import { checkedTime, localSecondsOf, unixSecondsOf } from './time-check.ts';
 import { attempt } from './time-text.ts';
 
@@ -25,21 +25,12 @@ function unpack(context: EvalContext, packed: bigint, fieldType: FieldType): Tim
   const seconds = Number((packed >> 24n) & 0x1_ffffn);
   const date = Number(packed >> 41n);
   const month = date >>> 5;
-  const parts: TimeParts = {
-    type,
-    year: Math.trunc(month / 13),
-    month: month % 13,
-    day: date & 31,
-    hour: seconds >>> 12,
-    minute: (seconds >>> 6) & 63,
-    second: seconds & 63,
-    micro: Number(packed & 0xff_ffffn),
-    fsp: type === 'date' ? 0 : fsp,
-  };
-  if (type !== 'timestamp') return new Time(parts);
-  const unix = localSecondsOf(parts);
+  const clock = [seconds >>> 12, (seconds >>> 6) & 63, seconds & 63, Number(packed & 0xff_ffffn)] as const;
+  const time = new Time(type, type === 'date' ? 0 : fsp, Math.trunc(month / 13), month % 13, date & 31, ...clock);
+  if (type !== 'timestamp') return time;
+  const unix = localSecondsOf(time);
   if (unix === undefined) throw dataTruncated();
-  return checkedTime(context, { ...parts, ...partsOfSeconds(context.config.timeZone.toLocal(unix)) });
+  return checkedTime(context, Time.ofSeconds(type, fsp, context.config.timeZone.toLocal(unix), time.micro));
 }
 
 export function packTime(context: EvalContext, time: Time): bigint {

@@ -3,11 +3,11 @@
  * all. A `T` may precede the time of day, and a time zone may follow it.
  */
 
-import { partsOfSeconds } from './calendar.ts';
 import type { EvalContext } from './context.ts';
+import { digitsEnd, valueOfDigits } from './digits.ts';
 import { EvaluationError, incorrectDatetime } from './eval-error.ts';
 import { parseFraction } from './fsp.ts';
-import type { Time, TimeType } from './time.ts';
+import { Time, type TimeType } from './time.ts';
 import { checkedTime, localSecondsOf } from './time-check.ts';
 
 const U32_MAX = 2 ** 32 - 1;
@@ -48,7 +48,8 @@ function parseTime(text: string, wanted: WantedTime, context: EvalContext): Time
   const numbers = parts.length <= 2 ? numbersOfWhole(parts) : numbersOf(parts);
   if (numbers === undefined) return undefined;
   const { micro, carries } = parseFraction(hasFraction ? (parts.at(-1) as string) : '', wanted.fsp, wanted.isRounded);
-  const time = timeOfNumbers(context, { numbers, carries, micro, type, fsp: wanted.fsp });
+  const [year, month, day, hour, minute, second] = numbers;
+  const time = carried(context, new Time(type, wanted.fsp, year, month, day, hour, minute, second, micro), carries);
   return time && zoned.offset !== undefined ? moved(context, time, zoned.offset) : time;
 }
 
@@ -63,29 +64,28 @@ interface Split {
   readonly separators: readonly string[];
 }
 
-const TOKEN = /(\d+)([ \t\n\f\r]+|T|Z|[!-/:-@[-`{-~]+)?/y;
+const isSpace = (code: number): boolean => code === 0x20 || (code >= 0x09 && code <= 0x0d && code !== 0x0b);
+const isPunctuation = (code: number): boolean =>
+  code > 0x20 && code < 0x7f && (code - 0x30) >>> 0 > 9 && ((code | 0x20) - 0x61) >>> 0 > 25;
 
 function splitParts(text: string): Split | undefined {
   const parts: string[] = [];
   const separators: string[] = [];
-  if (text === '') return undefined;
-  TOKEN.lastIndex = 0;
-  for (let at = 0; at < text.length; at = TOKEN.lastIndex) {
-    const found = TOKEN.exec(text);
-    if (found === null) return undefined;
-    const [, digits = '', separator] = found;
+  for (let at = 0; at < text.length || at === 0; ) {
+    const end = digitsEnd(text, at);
     // The longest valid form also has a fraction and the two parts of a time zone.
-    if (parts.push(digits) > PARTS + 3) return undefined;
-    if (separator === undefined) {
-      if (TOKEN.lastIndex < text.length) return undefined;
-      break;
-    }
-    const isClock = separator === 'T' || /\s/.test(separator);
-    if (isClock && parts.length !== 3) return undefined;
-    if (separator === 'Z' && parts.length !== PARTS && parts.length !== PARTS + 1) return undefined;
+    if (end === at || parts.push(text.slice(at, end)) > PARTS + 3) return undefined;
+    if (end === text.length) break;
+    const first = text[end] as string;
+    const isLetter = first === 'T' || first === 'Z';
+    const isBlank = isSpace(text.charCodeAt(end));
+    at = isLetter ? end + 1 : end;
+    while (!isLetter && at < text.length && (isBlank ? isSpace : isPunctuation)(text.charCodeAt(at))) at++;
+    if (at === end || ((first === 'T' || isBlank) && parts.length !== 3)) return undefined;
+    if (first === 'Z' && parts.length !== PARTS && parts.length !== PARTS + 1) return undefined;
     // Only `T` or `Z` may be the last separator.
-    if (TOKEN.lastIndex === text.length && !/[TZ]/.test(separator)) return undefined;
-    separators.push(separator);
+    if (at === text.length && !isLetter) return undefined;
+    separators.push(text.slice(end, at));
   }
   return { parts, separators };
 }
@@ -126,10 +126,13 @@ export function fullYear(year: number): number {
 }
 
 function numbersOf(parts: readonly string[]): number[] | undefined {
-  const numbers = parts.slice(0, PARTS).map(Number);
-  if (numbers.some((number) => number > U32_MAX)) return undefined;
-  const isZero = numbers.every((number) => number === 0) && !/[1-9]/.test(parts[PARTS] ?? '');
-  if (parts[0]?.length === 2 && !isZero) numbers[0] = fullYear(numbers[0] as number);
+  const numbers: number[] = [];
+  for (let i = 0; i < Math.min(PARTS, parts.length); i++) {
+    const number = valueOfDigits(parts[i] as string, 0, (parts[i] as string).length);
+    if (number > U32_MAX) return undefined;
+    numbers.push(number);
+  }
+  if (parts[0]?.length === 2 && parts.some((part) => /[1-9]/.test(part))) numbers[0] = fullYear(numbers[0] as number);
   return numbers;
 }
 
@@ -144,37 +147,27 @@ function numbersOfWhole([digits = '', fraction]: readonly string[]): number[] | 
   return [yearDigits === 2 ? fullYear(year) : year, ...rest.map(Number)];
 }
 
-export interface TimeNumbers {
-  /** The fields from the year to the second. Missing fields are 0. */
-  readonly numbers: readonly number[];
-  readonly micro: number;
-  /** Whether the fraction was rounded up to the next second. */
-  readonly carries: boolean;
-  readonly type: TimeType;
-  readonly fsp: number;
-}
-
 /**
- * Returns undefined if a carry reaches a date with a zero month or day. Throws {@link EvaluationError} if the time is
- * invalid.
+ * Adds a second if the fraction was rounded up, and checks the time. Returns undefined if the carry reaches a date with a
+ * zero month or day. Throws {@link EvaluationError} if the time is invalid.
  */
-export function timeOfNumbers(context: EvalContext, found: TimeNumbers): Time | undefined {
-  const { micro, carries, type, fsp } = found;
-  const [year = 0, month = 0, day = 0, hour = 0, minute = 0, second = 0] = found.numbers;
-  const parts = { type, year, month, day, hour, minute, second, micro, fsp };
-  if (!carries) return checkedTime(context, parts);
-  if (second < 59) return checkedTime(context, { ...parts, second: second + 1 });
-  if (second === 59 && minute < 59) return checkedTime(context, { ...parts, second: 0, minute: minute + 1 });
-  if (second === 59 && minute === 59 && hour < 23) {
-    return checkedTime(context, { ...parts, second: 0, minute: 0, hour: hour + 1 });
-  }
-  const local = localSecondsOf(parts);
-  return local === undefined ? undefined : checkedTime(context, { ...parts, ...partsOfSeconds(local + 1) });
+export function carried(context: EvalContext, time: Time, carries: boolean): Time | undefined {
+  const { type, fsp, hour, minute, second, micro } = time;
+  if (!carries) return checkedTime(context, time);
+  if (second < 59) return checkedTime(context, time.with({ second: second + 1 }));
+  if (second === 59 && minute < 59) return checkedTime(context, time.with({ second: 0, minute: minute + 1 }));
+  if (second === 59 && minute === 59 && hour < 23)
+    return checkedTime(context, time.with({ second: 0, minute: 0, hour: hour + 1 }));
+  const local = localSecondsOf(time);
+  return local === undefined ? undefined : checkedTime(context, Time.ofSeconds(type, fsp, local + 1, micro));
 }
 
 /** Converts from the time zone in the string to that of the request. */
 function moved(context: EvalContext, time: Time, offset: number): Time | undefined {
   const local = localSecondsOf(time);
   if (local === undefined) return undefined;
-  return checkedTime(context, { ...time, ...partsOfSeconds(context.config.timeZone.toLocal(local - offset)) });
+  return checkedTime(
+    context,
+    Time.ofSeconds(time.type, time.fsp, context.config.timeZone.toLocal(local - offset), time.micro),
+  );
 }

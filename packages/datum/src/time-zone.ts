@@ -45,11 +45,12 @@ export class TimeZone {
 
   /** Converts local time to Unix time. An ambiguous time gives the earlier one, and a skipped time gives undefined. */
   toUnix(localSeconds: number): number | undefined {
-    const offsets = [this.offsetAt(localSeconds - DAY_SECONDS), this.offsetAt(localSeconds + DAY_SECONDS)];
-    const found = offsets
-      .map((offset) => localSeconds - offset)
-      .filter((unixSeconds) => this.toLocal(unixSeconds) === localSeconds);
-    return found.length === 0 ? undefined : Math.min(...found);
+    const before = localSeconds - this.offsetAt(localSeconds - DAY_SECONDS);
+    const after = localSeconds - this.offsetAt(localSeconds + DAY_SECONDS);
+    const earlier = Math.min(before, after);
+    const later = Math.max(before, after);
+    if (this.toLocal(earlier) === localSeconds) return earlier;
+    return this.toLocal(later) === localSeconds ? later : undefined;
   }
 
   /** Returns the Unix time of the transition that skips this local time. */

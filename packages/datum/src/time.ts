@@ -1,6 +1,7 @@
 /** A date, datetime or timestamp, in the time zone of the request. */
 
-import type { ClockParts, DateParts } from './calendar.ts';
+import { ByteSink } from './byte-sink.ts';
+import { type ClockParts, type DateParts, partsOfSeconds } from './calendar.ts';
 import { QueryError } from './eval-error.ts';
 import { ColumnType, type FieldType } from './field-type.ts';
 import { FSP_MAX } from './fsp.ts';
@@ -42,20 +43,26 @@ export class Time implements TimeParts {
   readonly fsp: number;
 
   /** Does not validate the fields. See `checkedTime`. */
-  constructor(parts: TimeParts) {
-    this.type = parts.type;
-    this.year = parts.year;
-    this.month = parts.month;
-    this.day = parts.day;
-    this.hour = parts.hour;
-    this.minute = parts.minute;
-    this.second = parts.second;
-    this.micro = parts.micro;
-    this.fsp = parts.fsp;
+  constructor(type: TimeType, fsp: number, year = 0, month = 0, day = 0, hour = 0, minute = 0, second = 0, micro = 0) {
+    this.type = type;
+    this.year = year;
+    this.month = month;
+    this.day = day;
+    this.hour = hour;
+    this.minute = minute;
+    this.second = second;
+    this.micro = micro;
+    this.fsp = fsp;
   }
 
   static zero(type: TimeType, fsp: number): Time {
-    return new Time({ type, year: 0, month: 0, day: 0, hour: 0, minute: 0, second: 0, micro: 0, fsp });
+    return new Time(type, fsp);
+  }
+
+  /** `seconds` counts from 1970-01-01 00:00:00 in the same time zone. */
+  static ofSeconds(type: TimeType, fsp: number, seconds: number, micro: number): Time {
+    const { year, month, day, hour, minute, second } = partsOfSeconds(seconds);
+    return new Time(type, fsp, year, month, day, hour, minute, second, micro);
   }
 
   /**
@@ -73,51 +80,53 @@ export class Time implements TimeParts {
     const date = Number(bits >> 41n);
     const seconds = Number((bits >> 24n) & 0x1_ffffn);
     const kind = Number(bits & 15n);
-    return new Time({
-      type: kind === DATE_KIND ? 'date' : (kind & 1) === 1 ? 'timestamp' : 'datetime',
-      year: date >>> 9,
-      month: (date >>> 5) & 15,
-      day: date & 31,
-      hour: seconds >>> 12,
-      minute: (seconds >>> 6) & 63,
-      second: seconds & 63,
-      micro: Number((bits >> 4n) & 0xf_ffffn),
-      fsp: kind === DATE_KIND ? 0 : kind >>> 1,
-    });
+    const type = kind === DATE_KIND ? 'date' : (kind & 1) === 1 ? 'timestamp' : 'datetime';
+    const fsp = kind === DATE_KIND ? 0 : kind >>> 1;
+    const [hour, minute, micro] = [seconds >>> 12, (seconds >>> 6) & 63, Number((bits >> 4n) & 0xf_ffffn)];
+    return new Time(type, fsp, date >>> 9, (date >>> 5) & 15, date & 31, hour, minute, seconds & 63, micro);
   }
 
   with(parts: Partial<TimeParts>): Time {
-    return new Time({ ...this, ...parts });
+    const { type = this.type, fsp = this.fsp, year = this.year, month = this.month, day = this.day } = parts;
+    const { hour = this.hour, minute = this.minute, second = this.second, micro = this.micro } = parts;
+    return new Time(type, fsp, year, month, day, hour, minute, second, micro);
+  }
+
+  /** Returns the same fields with another type and precision, without adjusting either. */
+  as(type: TimeType, fsp: number): Time {
+    if (type === this.type && fsp === this.fsp) return this;
+    return new Time(type, fsp, this.year, this.month, this.day, this.hour, this.minute, this.second, this.micro);
+  }
+
+  withDate(year: number, month: number, day: number): Time {
+    return new Time(this.type, this.fsp, year, month, day, this.hour, this.minute, this.second, this.micro);
   }
 
   /** Returns the same time with another display precision. A date has no fractional seconds. */
   withFsp(fsp: number): Time {
-    return this.type === 'date' ? this : this.with({ fsp: Math.min(fsp, FSP_MAX) });
+    return this.type === 'date' ? this : this.as(this.type, Math.min(fsp, FSP_MAX));
   }
 
   withType(type: TimeType): Time {
     if (type === this.type) return this;
     if (type === 'timestamp') throw new QueryError('can not convert datetime/date to timestamp');
-    if (type === 'datetime') return this.with({ type });
-    return this.with({ type, hour: 0, minute: 0, second: 0, micro: 0, fsp: 0 });
+    return type === 'datetime' ? this.as(type, this.fsp) : new Time(type, 0, this.year, this.month, this.day);
+  }
+
+  writeText(out: ByteSink): ByteSink {
+    out.digits(this.year, 4).text('-').digits(this.month, 2).text('-').digits(this.day, 2);
+    if (this.type === 'date') return out;
+    return writeClock(out.text(' '), this.hour, this.minute, this.second, this.micro, this.fsp);
   }
 
   toString(): string {
-    const date = `${pad(this.year, 4)}-${pad(this.month, 2)}-${pad(this.day, 2)}`;
-    if (this.type === 'date') return date;
-    return `${date} ${pad(this.hour, 2)}:${pad(this.minute, 2)}:${pad(this.second, 2)}${this.#fraction}`;
+    return this.writeText(new ByteSink()).toString();
   }
 
-  /** The numeric representation, such as 20221224180000.5. */
-  get digits(): string {
-    if (this.isZero) return '0';
-    const date = pad(this.year, 4) + pad(this.month, 2) + pad(this.day, 2);
-    if (this.type === 'date') return date;
-    return date + pad(this.hour, 2) + pad(this.minute, 2) + pad(this.second, 2) + this.#fraction;
-  }
-
-  get #fraction(): string {
-    return this.fsp === 0 ? '' : `.${pad(this.micro, FSP_MAX).slice(0, this.fsp)}`;
+  /** The whole seconds in the numeric representation, such as 20221224180000. */
+  get number(): number {
+    const date = this.year * 10_000 + this.month * 100 + this.day;
+    return this.type === 'date' ? date : date * 1e6 + this.hour * 10_000 + this.minute * 100 + this.second;
   }
 
   get isZero(): boolean {
@@ -130,6 +139,11 @@ export class Time implements TimeParts {
   }
 }
 
-export function pad(value: number, digits: number): string {
-  return String(value).padStart(digits, '0');
+/** Writes hh:mm:ss, and the first `fsp` digits of the microseconds. */
+export function writeClock(out: ByteSink, hour: number, minute: number, second: number, micro = 0, fsp = 0): ByteSink {
+  out.digits(hour, 2).text(':').digits(minute, 2).text(':').digits(second, 2);
+  if (fsp <= 0) return out;
+  const start = out.text('.').length;
+  out.digits(micro, FSP_MAX).length = Math.min(out.length, start + fsp);
+  return out;
 }

@@ -3,25 +3,29 @@ import { isUtf8 } from 'node:buffer';
 import { QueryError } from './eval-error.ts';
 
 /** For shorter strings, the call to the native validator costs more than it saves. */
-const NATIVE_CHECK_BYTES_MIN = 64;
+const NATIVE_CHECK_BYTES_MIN = 512;
 
-/** Returns the offset of the first invalid byte, or the length if the whole string is valid. */
-export function validUtf8End(bytes: Uint8Array): number {
-  if (bytes.length > NATIVE_CHECK_BYTES_MIN && isUtf8(bytes)) return bytes.length;
-  let at = 0;
-  while (at < bytes.length) {
-    const character = characterAt(bytes, at);
+/** Returns the offset of the first byte that is not ASCII, or `end`. */
+export function asciiEnd(bytes: Uint8Array, start: number, end: number): number {
+  let at = start;
+  for (; at + 4 <= end; at += 4) {
+    const first = (bytes[at] as number) | (bytes[at + 1] as number);
+    if ((first | (bytes[at + 2] as number) | (bytes[at + 3] as number)) >= 0x80) break;
+  }
+  while (at < end && (bytes[at] as number) < 0x80) at++;
+  return at;
+}
+
+/** Returns the offset of the first invalid byte, or `end` if the whole string is valid. */
+export function validUtf8End(bytes: Uint8Array, start = 0, end: number = bytes.length): number {
+  if (end - start > NATIVE_CHECK_BYTES_MIN && isUtf8(bytes.subarray(start, end))) return end;
+  let at = asciiEnd(bytes, start, end);
+  while (at < end) {
+    const character = characterAt(bytes, at, end);
     if (character === INVALID) return at;
     at += widthOf(character);
   }
   return at;
-}
-
-const DECODER = new TextDecoder('utf-8', { ignoreBOM: true });
-
-/** Decodes UTF-8, and replaces invalid sequences with U+FFFD. */
-export function decodeUtf8(bytes: Uint8Array): string {
-  return DECODER.decode(bytes);
 }
 
 /** Represents a byte that is not part of a valid character. */
@@ -57,36 +61,21 @@ export function characterStart(bytes: Uint8Array, at: number): number {
   return at;
 }
 
-export function isAscii(bytes: Uint8Array, start: number, end: number): boolean {
-  for (let at = start; at < end; at++) if ((bytes[at] as number) >= 0x80) return false;
-  return true;
-}
-
 /** Counts the characters of valid UTF-8. */
-export function countCharacters(bytes: Uint8Array): number {
+export function countCharacters(bytes: Uint8Array, start: number, end: number): number {
   let count = 0;
-  for (let at = 0; at < bytes.length; at++) if (((bytes[at] as number) & 0xc0) !== 0x80) count++;
+  for (let at = start; at < end; at++) if (((bytes[at] as number) & 0xc0) !== 0x80) count++;
   return count;
 }
 
-/** Returns the byte offset of the character with the given index in valid UTF-8, or the length if there are fewer. */
-export function offsetOfCharacter(bytes: Uint8Array, index: number): number {
-  let count = 0;
-  for (let at = 0; at < bytes.length; at++) if (((bytes[at] as number) & 0xc0) !== 0x80 && count++ === index) return at;
-  return bytes.length;
-}
-
-/** Returns `bytes` if it is valid UTF-8, and otherwise throws {@link QueryError}. */
-export function checkedUtf8(bytes: Uint8Array): Uint8Array {
-  const end = validUtf8End(bytes);
-  if (end === bytes.length) return bytes;
-  const length = wrongLength(bytes.subarray(end));
-  throw new QueryError(`invalid input value: Utf8Error { valid_up_to: ${end}, error_len: ${length} }`);
-}
-
-/** Decodes UTF-8. Throws {@link QueryError} if it is invalid. */
-export function strictText(bytes: Uint8Array): string {
-  return decodeUtf8(checkedUtf8(bytes));
+/** Returns the number of characters. Throws {@link QueryError} if the string is not valid UTF-8. */
+export function checkUtf8(bytes: Uint8Array, start: number, end: number): number {
+  const rest = asciiEnd(bytes, start, end);
+  if (rest === end) return end - start;
+  const valid = validUtf8End(bytes, rest, end);
+  if (valid === end) return rest - start + countCharacters(bytes, rest, end);
+  const length = wrongLength(bytes.subarray(valid, end));
+  throw new QueryError(`invalid input value: Utf8Error { valid_up_to: ${valid - start}, error_len: ${length} }`);
 }
 
 /** Formats the length of an invalid sequence as Rust does. `None` means that the string ends within a character. */

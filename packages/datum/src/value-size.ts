@@ -8,7 +8,7 @@ import type { Value } from './value.ts';
 export function payloadBytes(value: Value | null): number {
   if (typeof value !== 'object' || value === null) return 0;
   if (value instanceof Uint8Array) return value.length;
-  if (value instanceof Json) return value.value.length;
+  if (value instanceof Json) return value.length;
   if (value instanceof Float32Array) return value.byteLength;
   return value instanceof EnumValue ? value.name.length : 0;
 }
@@ -16,11 +16,4 @@ export function payloadBytes(value: Value | null): number {
 /** Returns the approximate memory that a value occupies in a column. */
 export function memoryBytes(value: Value | null): number {
   return typeof value !== 'object' || value === null ? 8 : OBJECT_BYTES + payloadBytes(value);
-}
-
-/** Copies a value that is a view of a larger buffer, so that the value does not keep that buffer alive. */
-export function detached(value: Value | null): Value | null {
-  const isView = (bytes: Uint8Array): boolean => bytes.buffer.byteLength > bytes.length;
-  if (value instanceof Uint8Array) return isView(value) ? new Uint8Array(value) : value;
-  return value instanceof Json && isView(value.value) ? new Json(value.type, new Uint8Array(value.value)) : value;
 }

@@ -12,7 +12,7 @@
  *   Set            SetValue
  *   VectorFloat32  Float32Array
  *
- * SQL NULL is `null`. Values are immutable.
+ * SQL NULL is `null`. Only the code that created a value may change it.
  */
 import type { Decimal } from './decimal.ts';
 import type { Duration } from './duration.ts';

@@ -86,7 +86,7 @@ const KINDS: Readonly<Record<string, Kind>> = {
   duration: {
     type: new FieldType({ type: ColumnType.Duration, length: 14, decimal: MILLIS }),
     toStored: durationOfMs,
-    fromStored: (value) => Number((value as Duration).nanos) / NANOS_PER_MS,
+    fromStored: (value) => (value as Duration).nanos / NANOS_PER_MS,
   },
   json: {
     type: new FieldType({ type: ColumnType.Json, length: -1 }),

@@ -13,7 +13,7 @@ export function dateOfText(value: unknown): Time | undefined {
   const date = new Date(0);
   date.setUTCFullYear(year, month - 1, day);
   if (year === 0 || date.getUTCMonth() !== month - 1 || date.getUTCDate() !== day) return undefined;
-  return new Time({ type: 'date', year, month, day, hour: 0, minute: 0, second: 0, micro: 0, fsp: 0 });
+  return new Time('date', 0, year, month, day);
 }
 
 /** Returns undefined unless `value` is a Date in the years 1 to 9999. */
@@ -21,17 +21,8 @@ export function timeOfDate(value: unknown): Time | undefined {
   if (!(value instanceof Date)) return undefined;
   const year = value.getUTCFullYear();
   if (!(year >= 1 && year <= 9999)) return undefined;
-  return new Time({
-    type: 'datetime',
-    year,
-    month: value.getUTCMonth() + 1,
-    day: value.getUTCDate(),
-    hour: value.getUTCHours(),
-    minute: value.getUTCMinutes(),
-    second: value.getUTCSeconds(),
-    micro: value.getUTCMilliseconds() * 1000,
-    fsp: MILLIS,
-  });
+  const clock = [value.getUTCHours(), value.getUTCMinutes(), value.getUTCSeconds(), value.getUTCMilliseconds() * 1000];
+  return new Time('datetime', MILLIS, year, value.getUTCMonth() + 1, value.getUTCDate(), ...clock);
 }
 
 /** Converts Unix milliseconds, clamped to the years 1 to 9999. */

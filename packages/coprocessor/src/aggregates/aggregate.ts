@@ -1,9 +1,10 @@
 /** The interface of an aggregate function: its result columns, its argument, and one state for each group. */
+import { assert } from '@tessera/base';
 import { OBJECT_BYTES } from '@tessera/datum/budget';
 import type { EvalContext } from '@tessera/datum/context';
-import type { FieldType } from '@tessera/datum/field-type';
+import type { EvalType, FieldType } from '@tessera/datum/field-type';
 import { leaveBuffer, takeBuffer } from '../columns/spare-buffers.ts';
-import { ROW_BYTES, type Vector } from '../columns/vector.ts';
+import { ROW_BYTES, Vector } from '../columns/vector.ts';
 import type { Expression } from '../expression/expression.ts';
 
 /** The states of all open groups of one function. Groups are numbered from 0. */
@@ -69,10 +70,40 @@ export abstract class NumberStates implements GroupStates {
   }
 }
 
+/** States that are one value each, as the rows of a vector. A new state is NULL. */
+export abstract class VectorStates implements GroupStates {
+  readonly groupBytes: number = 2 * ROW_BYTES;
+  protected kept: Vector;
+  #count = 0;
+
+  constructor(kind: EvalType) {
+    this.kept = new Vector(kind, FIRST_NUMBERS);
+  }
+
+  abstract add(group: number, values: Vector, at: number, context: EvalContext): void;
+
+  begin(): void {
+    this.kept = this.kept.withSpaceFor(this.#count);
+    this.kept.setNull(this.#count++);
+  }
+
+  write(group: number, columns: readonly Vector[], offset: number): number {
+    (columns[offset] as Vector).copy(group, this.kept, group);
+    return 0;
+  }
+
+  remove(count: number): void {
+    const { kept } = this;
+    this.#count -= count;
+    assert(this.#count === 0 || this.#count === 1, 'at most one group remains open');
+    this.kept = new Vector(kept.kind, FIRST_NUMBERS);
+    if (this.#count > 0) this.kept.copy(0, kept, count);
+    if (kept.size > FIRST_NUMBERS) kept.release();
+  }
+}
+
 /** The state of one group, for a function whose states are objects. */
 export interface AggregateState {
-  /** The memory that the state holds in the budget for an input value that it keeps. */
-  readonly heldBytes?: number;
   add(values: Vector, at: number, context: EvalContext): void;
   write(columns: readonly Vector[], offset: number, row: number): void;
 }
@@ -95,9 +126,8 @@ export class ObjectStates implements GroupStates {
   }
 
   write(group: number, columns: readonly Vector[], offset: number): number {
-    const state = this.#states[group] as AggregateState;
-    state.write(columns, offset, group);
-    return state.heldBytes ?? 0;
+    (this.#states[group] as AggregateState).write(columns, offset, group);
+    return 0;
   }
 
   remove(count: number): void {

@@ -7,13 +7,12 @@ import type { EnumValue } from '@tessera/datum/enum';
 import { QueryError } from '@tessera/datum/eval-error';
 import { ColumnType, FieldType, TypeFlag } from '@tessera/datum/field-type';
 import * as tipb from '@tessera/proto/tipb';
-import { type RowOrder, rowOrderOf } from '../columns/row-order.ts';
-import { Vector } from '../columns/vector.ts';
+import { type RowOrder, valueOrderOf } from '../columns/row-order.ts';
 import { castTo } from '../expression/cast.ts';
 import { buildExpression, type Expression } from '../expression/expression.ts';
 import { type Aggregate, ObjectStates } from './aggregate.ts';
 import { DecimalSums } from './decimal-sum.ts';
-import { BitFold, Counts, Extremum, First, IntSum, RealSums, Variance } from './states.ts';
+import { BitFolds, Counts, Extrema, Firsts, IntSums, RealSums, Variance } from './states.ts';
 
 const { ExprType } = tipb;
 const NAMES = new Map(Object.entries(ExprType).map(([name, type]) => [type as number, name.replace('_', '')]));
@@ -75,10 +74,11 @@ const variance =
   };
 
 const bits =
-  (first: number, fold: (a: number, b: number) => number): Build =>
+  (start: number, fold: (a: number, b: number) => number): Build =>
   (returns, given, budget) => {
+    if (returns.evalType !== 'Int') throw unexpected(returns);
     const argument = given.type.evalType === 'Int' ? given : castTo(given, INTEGER, budget);
-    return { columns: [returns], argument, states: new ObjectStates(() => new BitFold(first, fold)) };
+    return { columns: [returns], argument, states: new BitFolds(start, fold) };
   };
 
 const extremum =
@@ -88,10 +88,14 @@ const extremum =
     const type = returns.evalType === 'Bytes' ? returns : argument.type;
     // MIN and MAX compare enums by name, whereas ORDER BY compares them by number.
     const byName: RowOrder = (a, i, b, j) => Buffer.compare((a.get(i) as EnumValue).name, (b.get(j) as EnumValue).name);
-    const order = type.evalType === 'Enum' ? byName : rowOrderOf(type);
-    const ranking = { order, sign, known: new Vector(type.evalType, 1) };
-    return { columns: [returns], argument, states: new ObjectStates(() => new Extremum(ranking)) };
+    const order = type.evalType === 'Enum' ? byName : valueOrderOf(type.evalType, type);
+    return { columns: [returns], argument, states: new Extrema(type.evalType, order, sign) };
   };
+
+const first: Build = (returns, argument) => {
+  if (returns.evalType !== argument.type.evalType) throw unexpected(returns);
+  return { columns: [returns], argument, states: new Firsts(returns.evalType) };
+};
 
 const sumInt: Build = (returns, argument) => {
   const { type, isUnsigned, typeName } = argument.type;
@@ -103,15 +107,12 @@ const sumInt: Build = (returns, argument) => {
     const flags = `return_is_unsigned=${returns.isUnsigned}, arg_is_unsigned=${isUnsigned}`;
     throw new QueryError(`Unexpected unsigned flag for SUM_INT: ${flags}`);
   }
-  return { columns: [returns], argument, states: new ObjectStates(() => new IntSum(isUnsigned)) };
+  return { columns: [returns], argument, states: new IntSums(isUnsigned) };
 };
 
 const BUILDERS = new Map<number | undefined, Build>([
   [ExprType.Count, (_, argument) => ({ columns: [COUNT], argument, states: new Counts() })],
-  [
-    ExprType.First,
-    (returns, argument) => ({ columns: [returns], argument, states: new ObjectStates(() => new First()) }),
-  ],
+  [ExprType.First, first],
   [ExprType.Sum, sum(false)],
   [ExprType.Avg, sum(true)],
   [ExprType.SumInt, sumInt],

@@ -1,14 +1,16 @@
 /** The per-group states of the aggregate functions. */
 
 import type { Arithmetic } from '@tessera/datum/arithmetic';
-import { ITEM_UNITS } from '@tessera/datum/budget';
+import { ITEM_UNITS, OBJECT_BYTES } from '@tessera/datum/budget';
+import { copyRange } from '@tessera/datum/byte-sink';
 import type { EvalContext } from '@tessera/datum/context';
 import { overflow } from '@tessera/datum/eval-error';
+import type { EvalType } from '@tessera/datum/field-type';
+import { addInts, asUnsigned, I64_MAX, I64_MIN, type Int, U64_MAX } from '@tessera/datum/int';
 import type { Value } from '@tessera/datum/value';
 import type { RowOrder } from '../columns/row-order.ts';
-import { EXACT_LIMIT } from '../columns/scaled-decimal.ts';
-import { NULL, TYPED, Vector } from '../columns/vector.ts';
-import { type AggregateState, NumberStates } from './aggregate.ts';
+import { NULL, type Vector } from '../columns/vector.ts';
+import { type AggregateState, NumberStates, VectorStates } from './aggregate.ts';
 
 // HOT
 export class Counts extends NumberStates {
@@ -37,79 +39,68 @@ export class Counts extends NumberStates {
   }
 }
 
-/** A state that keeps one of its input values. A typed number needs no object. */
-abstract class KeptValue implements AggregateState {
-  heldBytes = 0;
-  /** The type of the kept value, or undefined if there is none yet. */
-  protected kind: Vector['kind'] | undefined;
-  #number = 0;
-  #extra = 0;
-  #value: Value | null | undefined = null;
-
-  abstract add(values: Vector, at: number, context: EvalContext): void;
-
-  protected keep(values: Vector, at: number, { budget }: EvalContext): void {
-    const isNumber = values.states[at] === TYPED && !values.hasBytes && values.kind !== 'Enum';
-    this.kind = values.kind;
-    this.#number = values.numbers[at] as number;
-    this.#extra = values.extras[at] as number;
-    this.#value = isNumber ? undefined : values.owned(at);
-    if (isNumber && this.heldBytes === 0) return;
-    const bytes = values.keptBytes(at);
-    budget.hold(bytes - this.heldBytes);
-    budget.spend(bytes);
-    this.heldBytes = bytes;
+/** States that keep one of their input values. */
+abstract class KeptValues extends VectorStates {
+  /** Returns the memory that is held for a value, in addition to its row. */
+  #heldBytes(group: number): number {
+    const { kept } = this;
+    if (kept.isNull(group)) return 0;
+    return kept.hasBytes ? OBJECT_BYTES + (kept.sources[group] as Uint8Array).length : kept.keptBytes(group);
   }
 
-  protected copyTo(out: Vector, row: number): void {
-    if (this.#value !== undefined) out.set(row, this.#value);
-    else if (out.kind === this.kind) {
-      out.setNumber(row, this.#number);
-      out.extras[row] = this.#extra;
-    } else {
-      const typed = new Vector(this.kind as Vector['kind'], 1);
-      this.copyTo(typed, 0);
-      out.copy(row, typed, 0);
+  protected keep(group: number, values: Vector, at: number, { budget }: EvalContext): void {
+    const { kept } = this;
+    const before = this.#heldBytes(group);
+    const size = values.payloadBytes(at);
+    if (!kept.hasBytes || values.isNull(at)) kept.copy(group, values, at);
+    else {
+      // Each group has a buffer of its own, which a later value reuses.
+      const old = kept.isNull(group) ? undefined : kept.sources[group];
+      const buffer = old !== undefined && old.length >= size ? old : new Uint8Array(size);
+      copyRange(values.sources[at] as Uint8Array, values.starts[at] as number, values.ends[at] as number, buffer, 0);
+      kept.setBytes(group, buffer, 0, size);
+      kept.extras[group] = values.extras[at] as number;
     }
+    budget.hold(this.#heldBytes(group) - before);
+    budget.spend(size);
   }
 
-  write(columns: readonly Vector[], offset: number, row: number): void {
-    this.copyTo(columns[offset] as Vector, row);
-  }
-}
-
-export class First extends KeptValue {
-  override add(values: Vector, at: number, context: EvalContext): void {
-    if (this.kind === undefined) this.keep(values, at, context);
+  override write(group: number, columns: readonly Vector[], offset: number): number {
+    return super.write(group, columns, offset) + this.#heldBytes(group);
   }
 }
 
-/** What all groups of one MIN or MAX share. */
-export interface Ranking {
-  readonly order: RowOrder;
-  /** 1 for MAX, and -1 for MIN. */
-  readonly sign: number;
-  /** A vector of one row, into which a state loads its value to compare it. */
-  readonly known: Vector;
-}
+export class Firsts extends KeptValues {
+  /** Groups get their first rows in the order of their numbers, so this many have a value. */
+  #seen = 0;
 
-export class Extremum extends KeptValue {
-  readonly #ranking: Ranking;
-
-  constructor(ranking: Ranking) {
-    super();
-    this.#ranking = ranking;
+  override add(group: number, values: Vector, at: number, context: EvalContext): void {
+    if (group === this.#seen) this.keep(this.#seen++, values, at, context);
   }
 
-  override add(values: Vector, at: number, context: EvalContext): void {
-    if (values.states[at] === NULL) return;
-    if (this.kind !== undefined) {
-      const { order, sign, known } = this.#ranking;
-      if (this.heldBytes > 0) context.budget.spend(this.heldBytes + values.payloadBytes(at));
-      this.copyTo(known, 0);
-      if (order(values, at, known, 0) * sign <= 0) return;
-    }
-    this.keep(values, at, context);
+  override remove(count: number): void {
+    super.remove(count);
+    this.#seen -= count;
+  }
+}
+
+export class Extrema extends KeptValues {
+  readonly #order: RowOrder;
+  readonly #sign: number;
+
+  /** `sign` is 1 for MAX, and -1 for MIN. */
+  constructor(kind: EvalType, order: RowOrder, sign: number) {
+    super(kind);
+    this.#order = order;
+    this.#sign = sign;
+  }
+
+  override add(group: number, values: Vector, at: number, context: EvalContext): void {
+    const { kept } = this;
+    if (values.isNull(at)) return;
+    context.budget.spend(kept.payloadBytes(group) + values.payloadBytes(at));
+    if (kept.isNull(group) || this.#order(values, at, kept, group) * this.#sign > 0)
+      this.keep(group, values, at, context);
   }
 }
 
@@ -123,80 +114,61 @@ export class RealSums extends NumberStates {
   }
 
   override add(group: number, values: Vector, at: number): void {
-    const state = values.states[at];
-    if (state === NULL) return;
+    if (values.isNull(at)) return;
     const { numbers } = this;
-    const value = state === TYPED ? (values.numbers[at] as number) : (values.get(at) as number);
     numbers[2 * group] = (numbers[2 * group] as number) + 1;
-    numbers[2 * group + 1] = (numbers[2 * group + 1] as number) + value;
+    numbers[2 * group + 1] = (numbers[2 * group + 1] as number) + (values.numbers[at] as number);
   }
 
   override write(group: number, columns: readonly Vector[], offset: number): number {
     const count = this.numbers[2 * group] as number;
     if (this.#withCount) (columns[offset] as Vector).setNumber(group, count);
     const out = columns[this.#withCount ? offset + 1 : offset] as Vector;
-    out.set(group, count === 0 ? null : (this.numbers[2 * group + 1] as number));
+    if (count === 0) out.setNull(group);
+    else out.setNumber(group, this.numbers[2 * group + 1] as number);
     return 0;
   }
 }
 
-const INT_MAX = 2n ** 63n;
-
 /** SUM_INT, which returns the sum of integers as an integer. */
-export class IntSum implements AggregateState {
+export class IntSums extends VectorStates {
   readonly #isUnsigned: boolean;
-  #isEmpty = true;
-  /** The sum while it is exact in a double, and afterward. */
-  #small = 0;
-  #large: bigint | undefined;
 
   constructor(isUnsigned: boolean) {
+    super('Int');
     this.#isUnsigned = isUnsigned;
   }
 
-  add(values: Vector, at: number): void {
-    if (values.states[at] === NULL) return;
-    this.#isEmpty = false;
-    const number = values.numbers[at] as number;
-    const isSmall = values.states[at] === TYPED && Math.abs(number) + Math.abs(this.#small) < EXACT_LIMIT;
-    if (isSmall && this.#large === undefined && (number >= 0 || !this.#isUnsigned)) {
-      this.#small += number;
-      return;
-    }
-    const value = values.get(at) as bigint;
-    const added = this.#isUnsigned ? BigInt.asUintN(64, value) : value;
-    const before = this.#large ?? BigInt(this.#small);
-    const sum = before + added;
-    const fits = this.#isUnsigned ? sum < 2n * INT_MAX : sum < INT_MAX && sum >= -INT_MAX;
-    if (!fits) throw overflow(this.#isUnsigned ? 'BIGINT UNSIGNED' : 'BIGINT', `(${before} + ${added})`);
-    this.#large = sum;
+  #valueAt(vector: Vector, at: number): Int {
+    return this.#isUnsigned ? asUnsigned(vector.int(at)) : vector.int(at);
   }
 
-  write(columns: readonly Vector[], offset: number, row: number): void {
-    (columns[offset] as Vector).set(row, this.#isEmpty ? null : BigInt.asIntN(64, this.#large ?? BigInt(this.#small)));
+  override add(group: number, values: Vector, at: number): void {
+    if (values.isNull(at)) return;
+    const before = this.kept.isNull(group) ? 0 : this.#valueAt(this.kept, group);
+    const sum = addInts(before, this.#valueAt(values, at));
+    if (typeof sum === 'bigint' && (sum < I64_MIN || sum > (this.#isUnsigned ? U64_MAX : I64_MAX)))
+      throw overflow(this.#isUnsigned ? 'BIGINT UNSIGNED' : 'BIGINT', `(${before} + ${this.#valueAt(values, at)})`);
+    this.kept.setInt(group, sum);
   }
 }
 
 /** Folds the two halves of the integers separately. */
-export class BitFold implements AggregateState {
+export class BitFolds extends VectorStates {
+  readonly #first: number;
   readonly #fold: (a: number, b: number) => number;
-  #high: number;
-  #low: number;
 
   constructor(first: number, fold: (a: number, b: number) => number) {
-    this.#high = this.#low = first;
+    super('Int');
+    this.#first = first;
     this.#fold = fold;
   }
 
-  add(values: Vector, at: number): void {
-    if (values.states[at] === NULL) return;
-    const boxed = values.states[at] === TYPED ? undefined : (values.get(at) as bigint);
-    this.#high = this.#fold(this.#high, boxed === undefined ? values.high(at) : Number(boxed >> 32n));
-    this.#low = this.#fold(this.#low, boxed === undefined ? values.low(at) : Number(BigInt.asIntN(32, boxed)));
-  }
-
-  write(columns: readonly Vector[], offset: number, row: number): void {
-    (columns[offset] as Vector).set(row, (BigInt(this.#high) << 32n) | BigInt(this.#low >>> 0));
+  override add(group: number, values: Vector, at: number): void {
+    const { kept } = this;
+    if (kept.isNull(group)) kept.setNumber(group, this.#first);
+    if (values.isNull(at)) return;
+    kept.setHalves(group, this.#fold(kept.high(group), values.high(at)), this.#fold(kept.low(group), values.low(at)));
   }
 }
 

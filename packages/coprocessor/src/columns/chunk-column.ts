@@ -5,18 +5,15 @@
  *
  * Only variable-length types have offsets.
  */
+import { assert } from '@tessera/base';
 import type { Budget, Work } from '@tessera/datum/budget';
 import { ByteSink } from '@tessera/datum/byte-sink';
 import type { ByteSource } from '@tessera/datum/byte-source';
 import { writeVector } from '@tessera/datum/datum';
-import { DECIMAL_CHUNK_BYTES, type Decimal, WORD_BASE, WORD_DIGITS, WORDS, wordsOf } from '@tessera/datum/decimal';
-import type { Duration } from '@tessera/datum/duration';
-import type { EnumValue } from '@tessera/datum/enum';
+import { DECIMAL_CHUNK_BYTES, Decimal, WORDS } from '@tessera/datum/decimal';
+import { EnumValue } from '@tessera/datum/enum';
 import { ColumnType, type FieldType } from '@tessera/datum/field-type';
-import type { Json } from '@tessera/datum/json';
-import type { Time } from '@tessera/datum/time';
 import type { Value } from '@tessera/datum/value';
-import { fillScaledWords, intDigitsOf, scaleOf, shownOf, TENS } from './scaled-decimal.ts';
 import { NULL, TYPED, type Vector } from './vector.ts';
 
 /** Returns the size of one value, or 0 for a variable-length type. */
@@ -51,6 +48,7 @@ export function* writeChunkColumn(
   out: ByteSink,
   budget: Budget,
 ): Work<void> {
+  assert(column.kind === type.evalType, 'a column has the type that the schema declares');
   const fixed = fixedBytes(type.type);
   const offsetsAt = writeHeader(column, rows, fixed, out, budget);
   for (let i = 0; i < rows.length; ) {
@@ -87,28 +85,11 @@ function writeHeader(column: Vector, rows: Int32Array, fixed: number, out: ByteS
   return at + bitmapBytes;
 }
 
-const DECIMAL_WORDS = new Uint32Array(WORDS);
-
-function writeWords(view: DataView, at: number, scaled: number, layout: number): void {
-  const scale = scaleOf(layout);
-  const point = wordsOf(intDigitsOf(layout));
-  const unit = TENS[scale] as number;
-  const whole = Math.floor(Math.abs(scaled) / unit);
-  // Most values have one word on each side of the point.
-  if (scale <= WORD_DIGITS && whole < WORD_BASE && layout >> 24 === 0) {
-    for (let i = 0; i < 4 * WORDS - 4; i += 8) view.setFloat64(at + i, 0, true);
-    view.setInt32(at + 4 * WORDS - 4, 0, true);
-    if (point > 0) view.setInt32(at + 4 * point - 4, whole, true);
-    view.setInt32(at + 4 * point, (Math.abs(scaled) - whole * unit) * (TENS[WORD_DIGITS - scale] as number), true);
-    return;
-  }
-  fillScaledWords(DECIMAL_WORDS, scaled, layout);
-  for (let word = 0; word < WORDS; word++) view.setUint32(at + 4 * word, DECIMAL_WORDS[word] as number, true);
-}
+const DECIMAL = new Decimal();
 
 /** Writes a run of values from index `from` on, and returns its end. */
 function writeFixed(column: Vector, rows: Int32Array, from: number, type: FieldType, out: ByteSink): number {
-  const { states, numbers, extras, mask, kind } = column;
+  const { numbers, extras, mask, kind } = column;
   const to = Math.min(rows.length, from + RUN_ROWS);
   const size = fixedBytes(type.type);
   // The header has reserved the space of all values.
@@ -118,8 +99,7 @@ function writeFixed(column: Vector, rows: Int32Array, from: number, type: FieldT
     const number = numbers[at] as number;
     const extra = extras[at] as number;
     const next = out.length;
-    if (states[at] === NULL) out.zeros(size);
-    else if (states[at] !== TYPED) writeValue(column.get(at) as Value, type, out);
+    if (column.isNull(at)) out.zeros(size);
     else if (kind === 'Int' || kind === 'Duration') {
       view.setInt32(next, column.low(at), true);
       view.setInt32(next + 4, column.high(at), true);
@@ -128,12 +108,9 @@ function writeFixed(column: Vector, rows: Int32Array, from: number, type: FieldT
       view.setInt32(next, ((number - 256 * high) << 24) | extra, true);
       view.setInt32(next + 4, high, true);
     } else if (kind === 'Decimal') {
-      view.setInt32(
-        next,
-        intDigitsOf(extra) | (scaleOf(extra) << 8) | (shownOf(extra) << 16) | (number < 0 ? 1 << 24 : 0),
-        true,
-      );
-      writeWords(view, next + 4, number, extra);
+      const { intDigits, fracDigits, shownFracDigits, isNegative, words } = column.decimal(at, DECIMAL);
+      view.setInt32(next, intDigits | (fracDigits << 8) | (shownFracDigits << 16) | (Number(isNegative) << 24), true);
+      for (let word = 0; word < WORDS; word++) view.setInt32(next + 4 + 4 * word, words[word] as number, true);
     } else if (type.type === ColumnType.Float) view.setFloat32(next, number, true);
     else view.setFloat64(next, number, true);
     out.length = next + size;
@@ -174,36 +151,12 @@ function writeVariable(
 }
 
 function writeValue(value: Value, type: FieldType, out: ByteSink): void {
-  switch (type.evalType) {
-    case 'Int':
-      if (type.type === ColumnType.Bit) writeBits(value as bigint, type, out);
-      else out.u64le(value as bigint);
-      break;
-    case 'Real':
-      if (type.type === ColumnType.Float) out.f32le(value as number);
-      else out.f64le(value as number);
-      break;
-    case 'Decimal':
-      (value as Decimal).writeChunk(out);
-      break;
-    case 'Bytes':
-      out.raw(value as Uint8Array);
-      break;
-    case 'DateTime':
-      out.u64le((value as Time).coreBits);
-      break;
-    case 'Duration':
-      out.u64le((value as Duration).nanos);
-      break;
-    case 'Json':
-      (value as Json).write(out);
-      break;
-    case 'VectorFloat32':
-      writeVector(value as Float32Array, out);
-      break;
-    default:
-      out.u64le((value as EnumValue).value);
-      out.raw((value as EnumValue).name);
+  if (typeof value === 'bigint') writeBits(value, type, out);
+  else if (value instanceof Float32Array) writeVector(value, out);
+  else {
+    assert(value instanceof EnumValue, 'every other type has a fixed size or bytes');
+    out.u64le(value.value);
+    out.raw(value.name);
   }
 }
 

@@ -3,21 +3,23 @@
  * warns. For anything else it returns false, and `decodeDatum` decides what the bytes mean.
  */
 import { decodedBytesLength } from '@tessera/codec';
-import { i32beAt, i32leAt, orderedF64At, SIGN_BIT } from '@tessera/datum/byte-source';
-import { daysInMonth, partsOfSeconds, secondsOf } from '@tessera/datum/calendar';
+import { ByteSource, i32beAt, i32leAt, orderedF64At, SIGN_BIT } from '@tessera/datum/byte-source';
 import type { EvalContext } from '@tessera/datum/context';
 import { DatumFlag } from '@tessera/datum/datum';
-import { storedBytes, WORD_BASE, WORD_DIGITS } from '@tessera/datum/decimal';
+import { Decimal, groupAt, storedBytes, WORD_BASE, WORD_DIGITS } from '@tessera/datum/decimal';
+import { power } from '@tessera/datum/digits';
 import { SECONDS_MAX } from '@tessera/datum/duration';
 import { EnumValue } from '@tessera/datum/enum';
 import { ColumnType, type FieldType } from '@tessera/datum/field-type';
 import { FSP_MAX } from '@tessera/datum/fsp';
+import { EXACT_LIMIT } from '@tessera/datum/int';
 import { jsonEnd } from '@tessera/datum/json';
 import { datumFlagOf, highHalfOf, isIntSize, lowHalfOf } from '@tessera/datum/row-v2';
-import { timeTypeOf } from '@tessera/datum/time';
+import { Time, timeTypeOf } from '@tessera/datum/time';
+import { localSecondsOf } from '@tessera/datum/time-check';
 import { TimeZone } from '@tessera/datum/time-zone';
-import { borrowTime, DATE_UNIT, kindBitsOf, upperBitsOf } from './packed-time.ts';
-import { EXACT_LIMIT, layoutOf, SCALE_MAX, TENS, ZERO_LAYOUT } from './scaled-decimal.ts';
+import { DATE_UNIT, kindBitsOf, packTime, unpackTime } from './packed-time.ts';
+import { layoutOf, setScaled, ZERO_LAYOUT } from './scaled-decimal.ts';
 import { slab } from './slab.ts';
 import { TYPED, type Vector } from './vector.ts';
 
@@ -101,93 +103,55 @@ function realDecoder(isFloat: boolean): Decoder {
   };
 }
 
-/** The encoded size of the digits on one side of the point, and the digits in their first group, by their number. */
-const STORED_BYTES = Uint8Array.from({ length: 256 }, (_, digits) => storedBytes(digits));
-const FIRST_DIGITS = Uint8Array.from({ length: 256 }, (_, digits) => digits % WORD_DIGITS || WORD_DIGITS);
-const GROUP_LIMITS = Int32Array.from(TENS.subarray(0, WORD_DIGITS + 1));
+const DECIMAL = new Decimal();
 
-/** Returns the group of `size` bytes at `at`. `mask` has the bits to invert, from the first byte on. */
-function groupAt(bytes: Uint8Array, at: number, size: number, mask: number): number {
-  let word = (bytes[at] as number) << 24;
-  if (size > 1) word |= (bytes[at + 1] as number) << 16;
-  if (size > 2) word |= (bytes[at + 2] as number) << 8;
-  if (size > 3) word |= bytes[at + 3] as number;
-  return ((word ^ mask) >>> (32 - 8 * size)) | 0;
-}
-
-/** Follows `Decimal.read`. */
-function readDecimal(out: Vector, row: number, bytes: Uint8Array, start: number, end: number): boolean {
-  if (end - start < 3) return false;
-  const precision = bytes[start] as number;
-  const scale = bytes[start + 1] as number;
-  let intDigits = precision - scale;
-  let at = start + 2;
-  if (intDigits < 0 || scale > SCALE_MAX) return false;
-  if (at + (STORED_BYTES[intDigits] as number) + (STORED_BYTES[scale] as number) > end) return false;
-  const sign = (bytes[at] as number) < 0x80 ? -1 : 0;
-  let mask = sign ^ SIGN_BIT;
-  let scaled = 0;
-  let digits = intDigits === 0 ? Math.min(scale, WORD_DIGITS) : (FIRST_DIGITS[intDigits] as number);
-  for (let left = precision; left > 0; digits = Math.min(left, WORD_DIGITS)) {
-    const size = STORED_BYTES[digits] as number;
-    const word = groupAt(bytes, at, size, mask);
-    const unit = GROUP_LIMITS[digits] as number;
-    if (word < 0 || word >= unit) return false;
-    at += size;
-    mask = sign;
-    scaled = scaled * unit + word;
-    if (scaled === 0 && left > scale) intDigits -= digits;
-    left -= digits;
+const decodeDecimal: Decoder = (out, row, flag, bytes, start, end) => {
+  if (flag !== IN_ROW && flag !== DatumFlag.decimal) return false;
+  try {
+    return out.setDecimal(row, Decimal.read(new ByteSource(bytes, start, end), DECIMAL));
+  } catch {
+    return false;
   }
-  if (scaled >= EXACT_LIMIT || (scaled === 0 && sign !== 0)) return false;
-  out.states[row] = TYPED;
-  out.numbers[row] = sign === 0 ? scaled : -scaled;
-  out.extras[row] = intDigits + scale === 0 ? ZERO_LAYOUT : layoutOf(scale, scale, intDigits);
-  return true;
-}
+};
 
-/** The values of a column have one precision and scale. If those give at most three groups, the loop is unrolled. */
+/** The values of a column have one precision and scale. If those give at most three groups, this scales them directly. */
 const decodeDecimals: RunDecoder = (out, sources, rows, from, to) => {
-  const { states, numbers, extras, starts, ends } = out;
+  const { starts, ends } = out;
   const sample = sources[rows[from] as number] as Uint8Array;
   const sampleStart = starts[rows[from] as number] as number;
   const precision = sample[sampleStart] ?? 0;
   const scale = sample[sampleStart + 1] ?? 0;
   const intDigits = Math.max(0, precision - scale);
   const isShort = intDigits > 0 && intDigits <= 2 * WORD_DIGITS && scale <= WORD_DIGITS;
-  const topDigits = FIRST_DIGITS[intDigits] as number;
-  const topSize = STORED_BYTES[topDigits] as number;
-  const topLimit = GROUP_LIMITS[topDigits] as number;
+  const topDigits = intDigits % WORD_DIGITS || WORD_DIGITS;
+  const topSize = storedBytes(topDigits);
+  const topLimit = power(topDigits);
   const hasMiddle = intDigits > WORD_DIGITS;
-  const fractionSize = STORED_BYTES[scale] as number;
-  const size = isShort ? 2 + (STORED_BYTES[intDigits] as number) + fractionSize : -1;
-  const unit = isShort ? (GROUP_LIMITS[scale] as number) : 1;
+  const fractionSize = storedBytes(scale);
+  const size = isShort ? 2 + storedBytes(intDigits) + fractionSize : -1;
+  const unit = isShort ? power(scale) : 1;
   for (let n = from; n < to; n++) {
     const row = rows[n] as number;
     const bytes = sources[row] as Uint8Array;
     const start = starts[row] as number;
     const end = ends[row] as number;
-    if (end - start !== size || bytes[start] !== precision || bytes[start + 1] !== scale) {
-      if (readDecimal(out, row, bytes, start, end)) continue;
-      return n;
+    if (end - start === size && bytes[start] === precision && bytes[start + 1] === scale) {
+      const sign = ((bytes[start + 2] as number) >> 7) - 1;
+      const top = groupAt(bytes, start + 2, topSize, sign ^ SIGN_BIT);
+      const middle = hasMiddle ? i32beAt(bytes, start + 2 + topSize) ^ sign : 0;
+      const fraction = scale === 0 ? 0 : groupAt(bytes, end - fractionSize, fractionSize, sign);
+      if ((top | middle | fraction) < 0 || top >= topLimit || middle >= WORD_BASE || fraction >= unit) return n;
+      const scaled = (hasMiddle ? top * WORD_BASE + middle : top) * unit + fraction;
+      if (scaled < EXACT_LIMIT && (sign === 0 || scaled > 0)) {
+        const digits = top !== 0 ? intDigits : middle !== 0 ? WORD_DIGITS : 0;
+        setScaled(out, row, scaled * (sign | 1), digits + scale === 0 ? ZERO_LAYOUT : layoutOf(scale, scale, digits));
+        continue;
+      }
     }
-    const sign = ((bytes[start + 2] as number) >> 7) - 1;
-    const top = groupAt(bytes, start + 2, topSize, sign ^ SIGN_BIT);
-    const middle = hasMiddle ? i32beAt(bytes, start + 2 + topSize) ^ sign : 0;
-    const fraction = scale === 0 ? 0 : groupAt(bytes, end - fractionSize, fractionSize, sign);
-    if ((top | middle | fraction) < 0 || top >= topLimit || middle >= WORD_BASE || fraction >= unit) return n;
-    const scaled = (hasMiddle ? top * WORD_BASE + middle : top) * unit + fraction;
-    if (scaled >= EXACT_LIMIT || (sign !== 0 && scaled === 0)) return n;
-    const digits = top !== 0 ? intDigits : middle !== 0 ? WORD_DIGITS : 0;
-    states[row] = TYPED;
-    numbers[row] = scaled * (sign | 1);
-    extras[row] = digits + scale === 0 ? ZERO_LAYOUT : layoutOf(scale, scale, digits);
+    if (!decodeDecimal(out, row, IN_ROW, bytes, start, end)) return n;
   }
   return to;
 };
-
-const decodeDecimal: Decoder = (out, row, flag, bytes, start, end) =>
-  (flag === IN_ROW || flag === DatumFlag.decimal) && readDecimal(out, row, bytes, start, end);
 
 const GROUP = 8;
 
@@ -217,13 +181,13 @@ const decodeJson: Decoder = (out, row, flag, bytes, start, end) => {
   return payloadEnd >= 0 && out.setBytes(row, bytes, start + 1, payloadEnd);
 };
 
+const TIME = new Time('date', 0);
 const DAY_SECONDS = 86_400;
 const TIMESTAMP_MAX = 2 ** 31 - 1;
 
-const kindBitsOfType = (type: FieldType): number =>
-  kindBitsOf({ type: timeTypeOf(type), fsp: Math.max(0, type.decimal) });
+const kindBitsOfType = (type: FieldType): number => kindBitsOf(new Time(timeTypeOf(type), Math.max(0, type.decimal)));
 
-/** Follows `unpackTime`. The zero time depends on the SQL mode, so it takes the general path. */
+/** Follows `unpackTime`. The zero time depends on the SQL mode, so `decodeDatum` decides. */
 function timeDecoder(type: FieldType, zone: TimeZone): Decoder {
   const kindBits = kindBitsOfType(type);
   const isTimestamp = type.type === ColumnType.Timestamp;
@@ -248,21 +212,18 @@ function setTime(out: Vector, row: number, high: number, low: number, kindBits: 
 
 /** Converts a timestamp from UTC, unless it is invalid or close to the limits of the type. */
 function toLocalTime(out: Vector, row: number, zone: TimeZone): boolean {
-  const time = borrowTime(out.numbers[row] as number, 0);
-  const { year, month, day, hour, minute, second } = time;
-  if (month === 0 || day === 0 || day > daysInMonth(year, month) || hour > 23 || minute > 59 || second > 59)
-    return false;
-  const unix = secondsOf(time, time);
+  const time = unpackTime(out, row, TIME);
+  const unix = localSecondsOf(time) ?? 0;
   if (unix < DAY_SECONDS || unix > TIMESTAMP_MAX) return false;
   if (zone === TimeZone.utc) return true;
   const offset = zone.offsetAt(unix);
-  out.numbers[row] = upperBitsOf(partsOfSeconds(unix + offset));
+  if (offset !== 0) packTime(out, row, Time.ofSeconds(time.type, time.fsp, unix + offset, time.micro));
   return zone.offsetAt(unix + offset - DAY_SECONDS) === offset;
 }
 
-/** A duration that its type would round takes the general path. */
+/** A duration that its type would round is left to `decodeDatum`. */
 function durationDecoder(fsp: number): Decoder {
-  const step = TENS[9 - fsp] as number;
+  const step = power(9 - fsp);
   return (out, row, flag, bytes, start, end) => {
     if (flag !== IN_ROW && flag !== DatumFlag.duration && flag !== DatumFlag.varInt) return false;
     if (!readInteger(flag, bytes, start, end, true)) return false;
@@ -275,15 +236,14 @@ function durationDecoder(fsp: number): Decoder {
 }
 
 function enumDecoder({ elements }: FieldType): Decoder {
-  const values = new Map<number, EnumValue>();
+  const values: EnumValue[] = [];
   return (out, row, flag, bytes, start, end) => {
     if (!isUnsignedFlag(flag) || !readInteger(flag, bytes, start, end, false)) return false;
     const number = halves[LOW] as number;
     if (halves[HIGH] !== 0 || number < 0 || number > elements.length) return false;
-    let value = values.get(number);
-    if (value === undefined) values.set(number, (value = new EnumValue(BigInt(number), elements)));
-    out.set(row, value);
-    return true;
+    return (
+      out.setNumber(row, number) && out.setObject(row, (values[number] ??= new EnumValue(BigInt(number), elements)))
+    );
   };
 }
 

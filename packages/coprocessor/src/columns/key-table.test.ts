@@ -1,11 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { utf8 } from '@tessera/base';
 import { configOf, EvalContext } from '@tessera/datum/context';
+import { parseDecimal } from '@tessera/datum/decimal-conversion';
 import { FieldType } from '@tessera/datum/field-type';
 import * as tipb from '@tessera/proto/tipb';
 import fc from 'fast-check';
-import { decimalOfText } from '../data/text-to-number.ts';
 import { KeyTable, keyWriterOf } from './key-table.ts';
 import { Vector } from './vector.ts';
 
@@ -14,14 +13,14 @@ const DECIMAL = new FieldType({ type: 246 });
 test('key table: decimals have the same key exactly if they have the same value', () => {
   const context = new EvalContext(configOf(new tipb.DAGRequest(), { nowMs: () => 0, randomU32: () => 0 }, () => {}));
   const values = ['0.', '5.', '-5.', '50.', '0.5', '-0.05', '900719925474.099', '9007199254740993.', '1.000000000001'];
-  // Enough trailing zeros turn a typed value into a boxed one.
+  // Enough trailing zeros turn a scaled value into a wide one.
   const padded = fc.tuple(fc.constantFrom(...values), fc.nat(18));
   const write = keyWriterOf('Decimal', DECIMAL);
   fc.assert(
     fc.property(fc.array(padded, { minLength: 2, maxLength: 30 }), (items) => {
       const table = new KeyTable(context.budget);
       const keys = items.map(([text, zeros]) => {
-        write(table, Vector.constant('Decimal', decimalOfText(utf8(text + '0'.repeat(zeros)), context)), 0);
+        write(table, Vector.constant('Decimal', parseDecimal(text + '0'.repeat(zeros))?.value ?? null), 0);
         return table.finish(true);
       });
       const distinct = [...new Set(items.map(([text]) => text))];

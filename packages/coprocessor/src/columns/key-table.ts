@@ -5,16 +5,10 @@
 import { type Budget, ITEM_UNITS } from '@tessera/datum/budget';
 import { i32leAt } from '@tessera/datum/byte-source';
 import { CollationKey, collationOf } from '@tessera/datum/collation';
-import { Decimal, WORD_DIGITS } from '@tessera/datum/decimal';
-import type { Duration } from '@tessera/datum/duration';
-import { EnumValue } from '@tessera/datum/enum';
+import { Decimal, WORDS } from '@tessera/datum/decimal';
 import type { EvalType, FieldType } from '@tessera/datum/field-type';
-import { Json } from '@tessera/datum/json';
-import { Time } from '@tessera/datum/time';
-import type { Value } from '@tessera/datum/value';
-import { EXACT_LIMIT, scaleOf } from './scaled-decimal.ts';
 import { leaveBuffer, takeBuffer } from './spare-buffers.ts';
-import { NULL, TYPED, type Vector } from './vector.ts';
+import type { Vector } from './vector.ts';
 
 const DOUBLE = new Float64Array(1);
 const DOUBLE_WORDS = new Int32Array(DOUBLE.buffer);
@@ -150,87 +144,59 @@ export class KeyTable {
 /** Appends the value of a row to the new key of a table. The index is already masked. */
 export type KeyWriter = (table: KeyTable, vector: Vector, at: number) => void;
 
-/** The first word of a value. For a typed value, it is not negative. */
+/** The first word of a value is otherwise not negative. */
 const NULL_TAG = -1;
-const BOXED_TAG = -2;
 const HIGH_UNSIGNED_TAG = 1 << 30;
-
-const sharedKey = new CollationKey();
-
 /** The lowest bits of a time are its type and precision, which do not affect comparisons. */
 const TIME_VALUE_MASK = ~15;
 
-/** Values have the same key if they compare as equal, whatever their scale or precision. */
-export function keyWriterOf(evalType: EvalType, type: FieldType): KeyWriter {
-  const { isUnsigned } = type;
-  const collation = evalType === 'Bytes' ? collationOf(type) : undefined;
+const KEY = new CollationKey();
+const DECIMAL = new Decimal();
 
-  function writeString(table: KeyTable, bytes: Uint8Array, start: number, end: number): void {
-    collation?.buildKey(bytes, start, end, sharedKey, false);
-    table.pushWord(0);
-    table.pushBytes(sharedKey.bytes, sharedKey.start, sharedKey.end);
+/** A key has the words from the first nonzero one to the last, so it is the same for every layout. */
+const writeDecimal: KeyWriter = (table, vector, at) => {
+  const { isNegative, intWords, fracWords, words } = vector.decimal(at, DECIMAL);
+  let first = 0;
+  let end = intWords + fracWords;
+  while (end > 0 && words[end - 1] === 0) end--;
+  while (first < end && words[first] === 0) first++;
+  table.pushWord(Number(isNegative) | ((end - first) << 1) | ((end === 0 ? 0 : WORDS + intWords - first) << 8));
+  while (first < end) table.pushWord(words[first++] as number);
+};
+
+function valueWriterOf(kind: EvalType, type: FieldType): KeyWriter {
+  if (kind === 'Decimal') return writeDecimal;
+  if (kind === 'VectorFloat32') {
+    return (table, { objects }, at) => {
+      table.pushWord((objects[at] as Float32Array).length);
+      for (const element of objects[at] as Float32Array) table.pushNumber(element);
+    };
   }
-
-  /** A value that is equal to a typed one must get the same key. */
-  function writeBoxed(table: KeyTable, value: Value): void {
-    if (value instanceof Uint8Array) writeString(table, value, 0, value.length);
-    else if (value instanceof Decimal) writeDecimal(table, value);
-    else if (value instanceof Json) {
-      table.pushWord(value.type);
-      table.pushBytes(value.value, 0, value.value.length);
-    } else if (value instanceof Time) {
-      table.pushWord(Number(value.coreBits & 0xff_ffffn) & TIME_VALUE_MASK);
-      table.pushNumber(Number(value.coreBits >> 24n));
-    } else if (typeof value === 'bigint') writeText(table, String(isUnsigned ? BigInt.asUintN(64, value) : value));
-    else if (value instanceof EnumValue) writeText(table, String(value.value));
-    else if (evalType !== 'Duration') writeText(table, String(value));
-    else {
-      table.pushWord(0);
-      table.pushNumber(Number((value as Duration).nanos));
-    }
+  if (kind === 'Json') {
+    return (table, { extras, sources, starts, ends }, at) => {
+      table.pushWord(extras[at] as number);
+      table.pushBytes(sources[at] as Uint8Array, starts[at] as number, ends[at] as number);
+    };
   }
-
-  return (table, vector, at) => {
-    const state = vector.states[at];
-    const extra = vector.extras[at] as number;
-    if (state === NULL) table.pushWord(NULL_TAG);
-    else if (state !== TYPED) writeBoxed(table, vector.get(at) as Value);
-    else if (vector.hasBytes) {
-      const bytes = vector.sources[at] as Uint8Array;
-      if (collation !== undefined) writeString(table, bytes, vector.starts[at] as number, vector.ends[at] as number);
-      else {
-        table.pushWord(extra);
-        table.pushBytes(bytes, vector.starts[at] as number, vector.ends[at] as number);
-      }
-    } else {
-      let number = vector.numbers[at] as number;
-      let tag = extra & TIME_VALUE_MASK;
-      if (evalType === 'Decimal') {
-        for (tag = scaleOf(extra); tag > 0 && Math.trunc(number / 10) * 10 === number; tag--) number /= 10;
-      } else if (isUnsigned && number < 0 && evalType === 'Int') tag |= HIGH_UNSIGNED_TAG;
-      table.pushWord(tag);
-      table.pushNumber(number);
-    }
+  if (kind === 'Bytes') {
+    const collation = collationOf(type);
+    return (table, { sources, starts, ends }, at) => {
+      collation.buildKey(sources[at] as Uint8Array, starts[at] as number, ends[at] as number, KEY, false);
+      table.pushBytes(KEY.bytes, KEY.start, KEY.end);
+    };
+  }
+  const highTag = kind === 'Int' && type.isUnsigned ? HIGH_UNSIGNED_TAG : 0;
+  return (table, { numbers, extras }, at) => {
+    table.pushWord(((extras[at] as number) & TIME_VALUE_MASK) | ((numbers[at] as number) < 0 ? highTag : 0));
+    table.pushNumber(numbers[at] as number);
   };
 }
 
-function writeText(table: KeyTable, text: string): void {
-  const bytes = Buffer.from(text, 'latin1');
-  table.pushWord(BOXED_TAG);
-  table.pushBytes(bytes, 0, bytes.length);
-}
-
-function writeDecimal(table: KeyTable, value: Decimal): void {
-  const { isNegative, intDigits, fracWords, words } = value;
-  const padded = new Decimal(isNegative, intDigits, fracWords * WORD_DIGITS, 0, words);
-  const [whole = '', digits = ''] = padded.toString().split('.');
-  const fraction = digits.replace(/0+$/, '');
-  const scaled = Number(whole + fraction);
-  // A negative zero is less than zero.
-  const isNegativeZero = isNegative && scaled === 0;
-  if (Math.abs(scaled) >= EXACT_LIMIT || isNegativeZero) writeText(table, `${whole}.${fraction}`);
-  else {
-    table.pushWord(fraction.length);
-    table.pushNumber(scaled);
-  }
+/**
+ * Values have the same key if they compare as equal, whatever their scale or precision. As in TiKV's groups, JSON values
+ * must have the same encoding.
+ */
+export function keyWriterOf(kind: EvalType, type: FieldType): KeyWriter {
+  const write = valueWriterOf(kind, type);
+  return (table, vector, at) => (vector.isNull(at) ? table.pushWord(NULL_TAG) : write(table, vector, at));
 }

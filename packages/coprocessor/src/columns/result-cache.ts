@@ -1,9 +1,9 @@
 /**
- * Remembers an integer, such as a group or the result of a function, for the values of some columns. Columns such as a
+ * Remembers the group of a row by the raw values of its keys. Columns such as a
  * status or a month have few distinct values, and finding one here costs less than building its key for a collation.
  */
 import type { Budget } from '@tessera/datum/budget';
-import { NULL, TYPED, type Vector } from './vector.ts';
+import { NULL, TYPED, type Vector, WIDE } from './vector.ts';
 
 /** A smaller batch does not justify allocating a cache. */
 export const CACHED_ROWS_MIN = 128;
@@ -95,10 +95,10 @@ export class ResultCache {
 }
 
 function loadNumbers(keys: Int32Array, first: number, width: number, column: Vector, rows: Int32Array): void {
-  const { states, numbers, extras, mask } = column;
+  const { states, numbers, extras, mask, kind } = column;
   for (let n = 0, key = first; n < rows.length; n++, key += width) {
     const at = (rows[n] as number) & mask;
-    const state = states[at];
+    const state = kind === 'VectorFloat32' ? WIDE : states[at];
     DOUBLE[0] = numbers[at] as number;
     keys[key] = state === TYPED ? (extras[at] as number) : 0;
     keys[key + 1] = state === TYPED ? (DOUBLE_WORDS[0] as number) : 0;

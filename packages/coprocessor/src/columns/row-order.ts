@@ -1,24 +1,22 @@
-/** Compares rows of vectors without boxing them. The order is that of `orderOf` in the `datum` package. */
-import { compareSpans, f64leAt, i32leAt } from '@tessera/datum/byte-source';
-import { type Collation, CollationKey, collationOf } from '@tessera/datum/collation';
+/** Compares rows of vectors in place. The order is that of `orderOf` in the `datum` package. */
+import { collationOf } from '@tessera/datum/collation';
+import { compareValues } from '@tessera/datum/compare-values';
+import { Decimal } from '@tessera/datum/decimal';
 import type { EvalType, FieldType } from '@tessera/datum/field-type';
-import { type Json, JsonType, jsonTextStart } from '@tessera/datum/json';
+import { Json } from '@tessera/datum/json';
 import { compareJson } from '@tessera/datum/json-order';
-import { orderOf } from '@tessera/datum/order';
-import { compareScaled, EXACT_LIMIT } from './scaled-decimal.ts';
+import type { Value } from '@tessera/datum/value';
+import { compareScaled } from './scaled-decimal.ts';
 import { TYPED, type Vector } from './vector.ts';
 
 /** Returns a negative number if `a[i]` sorts before `b[j]`. The indexes are already masked. */
 export type RowOrder = (a: Vector, i: number, b: Vector, j: number) => number;
 
-/** Longer strings take the general path, which compares their prefixes first and can yield in between. */
-export const SHORT_BYTES_MAX = 4096;
-
 // HOT
-export const comparePairs: RowOrder = (a, i, b, j) => {
+const comparePairs: RowOrder = (a, i, b, j) => {
   const x = a.numbers[i] as number;
   const y = b.numbers[j] as number;
-  return x < y ? -1 : x > y ? 1 : ((a.extras[i] as number) >> 4) - ((b.extras[j] as number) >> 4);
+  return x === y ? ((a.extras[i] as number) >> 4) - ((b.extras[j] as number) >> 4) : Number(x > y) - Number(x < y);
 };
 
 /** An unsigned integer that is stored as a negative one is larger than any signed integer. */
@@ -31,76 +29,43 @@ function intOrder(isFirstUnsigned: boolean, isSecondUnsigned: boolean): RowOrder
   };
 }
 
-/** The collation key of one operand. The key of a constant is built only once. */
-class OperandKey extends CollationKey {
-  #constant: Vector | undefined;
+const [FIRST, SECOND] = [new Decimal(), new Decimal()];
 
-  build(collation: Collation, vector: Vector, at: number): void {
-    if (vector === this.#constant) return;
-    const { sources, starts, ends } = vector;
-    collation.buildKey(sources[at] as Uint8Array, starts[at] as number, ends[at] as number, this, false);
-    this.#constant = vector.mask === 0 ? vector : undefined;
-  }
-}
+const compareDecimals: RowOrder = (a, i, b, j) =>
+  ((a.states[i] as number) | (b.states[j] as number)) === TYPED
+    ? compareScaled(a, i, b, j)
+    : a.decimal(i, FIRST).compare(b.decimal(j, SECOND));
 
-function stringOrder(collation: Collation): RowOrder {
-  const first = new OperandKey();
-  const second = new OperandKey();
-  return (a, i, b, j) => {
-    first.build(collation, a, i);
-    second.build(collation, b, j);
-    return compareSpans(first.bytes, first.start, first.end, second.bytes, second.start, second.end);
-  };
-}
-
-/** Returns a typed JSON number as a double, or NaN if it is another value or an integer beyond 2^53. */
-export function jsonNumberAt({ extras, sources, starts }: Vector, at: number): number {
-  const type = extras[at] as number;
-  const bytes = sources[at] as Uint8Array;
-  const start = starts[at] as number;
-  if (type === JsonType.double) return f64leAt(bytes, start);
-  if (type !== JsonType.int && type !== JsonType.uint) return Number.NaN;
-  const high = i32leAt(bytes, start + 4);
-  const value = (type === JsonType.int ? high : high >>> 0) * 2 ** 32 + (i32leAt(bytes, start) >>> 0);
-  return Math.abs(value) < EXACT_LIMIT ? value : Number.NaN;
-}
-
-const compareJsonRows: RowOrder = (a, i, b, j) => {
-  if (a.extras[i] === JsonType.string && b.extras[j] === JsonType.string) {
-    const x = a.sources[i] as Uint8Array;
-    const y = b.sources[j] as Uint8Array;
-    const xStart = jsonTextStart(x, a.starts[i] as number);
-    return compareSpans(
-      x,
-      xStart,
-      a.ends[i] as number,
-      y,
-      jsonTextStart(y, b.starts[j] as number),
-      b.ends[j] as number,
-    );
-  }
-  const difference = jsonNumberAt(a, i) - jsonNumberAt(b, j);
-  if (Number.isNaN(difference)) return compareJson(a.get(i) as Json, b.get(j) as Json);
-  return Math.abs(difference) < Number.EPSILON ? 0 : difference < 0 ? -1 : 1;
-};
-
-/**
- * Returns the order of typed rows. Strings use the collation of `first`. It returns undefined for a type that is always
- * boxed.
- */
-export function typedOrderOf(kind: EvalType, first: FieldType, second: FieldType): RowOrder | undefined {
+/** Returns the order of rows that are not NULL. Strings use the collation of `first`. */
+export function valueOrderOf(kind: EvalType, first: FieldType, second: FieldType = first): RowOrder {
   switch (kind) {
     case 'Int':
       return intOrder(first.isUnsigned, second.isUnsigned);
+    case 'Enum':
+      return intOrder(true, true);
     case 'Decimal':
-      return compareScaled;
-    case 'Bytes':
-      return stringOrder(collationOf(first));
-    case 'Json':
-      return compareJsonRows;
-    case 'Set':
+      return compareDecimals;
+    case 'Bytes': {
+      const collation = collationOf(first);
+      return (a, i, b, j) => {
+        const x = a.sources[i] as Uint8Array;
+        const y = b.sources[j] as Uint8Array;
+        return collation.compare(
+          x,
+          a.starts[i] as number,
+          a.ends[i] as number,
+          y,
+          b.starts[j] as number,
+          b.ends[j] as number,
+        );
+      };
+    }
+    case 'Json': {
+      const [x, y] = [new Json(), new Json()];
+      return (a, i, b, j) => compareJson(a.json(i, x), b.json(j, y));
+    }
     case 'VectorFloat32':
-      return undefined;
+      return (a, i, b, j) => compareValues(a.objects[i] as Value, b.objects[j] as Value);
     default:
       return comparePairs;
   }
@@ -108,13 +73,6 @@ export function typedOrderOf(kind: EvalType, first: FieldType, second: FieldType
 
 /** Returns the order of rows in any state. NULL sorts first. */
 export function rowOrderOf(type: FieldType): RowOrder {
-  const { evalType } = type;
-  const typed = typedOrderOf(evalType, type, type);
-  const general = orderOf(type);
-  return (a, i, b, j) => {
-    const areTyped = a.states[i] === TYPED && b.states[j] === TYPED && a.kind === evalType && b.kind === evalType;
-    if (!areTyped || typed === undefined || (a.hasBytes && a.payloadBytes(i) + b.payloadBytes(j) > SHORT_BYTES_MAX))
-      return general(a.get(i), b.get(j));
-    return typed(a, i, b, j);
-  };
+  const order = valueOrderOf(type.evalType, type);
+  return (a, i, b, j) => (a.isNull(i) || b.isNull(j) ? Number(b.isNull(j)) - Number(a.isNull(i)) : order(a, i, b, j));
 }

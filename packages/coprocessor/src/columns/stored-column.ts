@@ -16,7 +16,7 @@ import { memoryBytes } from '@tessera/datum/value-size';
 import { handleStart, PREFIX_BYTES, setOrderedInt } from '../executors/table-keys.ts';
 import { type Decoder, decoderOf, IN_ROW, type RunDecoder, runDecoderOf } from './decode.ts';
 import type { Slab } from './slab.ts';
-import { ROW_BYTES, Vector } from './vector.ts';
+import { ROW_BYTES, type Vector } from './vector.ts';
 
 /** The work of locating and decoding a value, and of skipping one in a row of format 1. */
 const VALUE_UNITS = 6;
@@ -119,11 +119,10 @@ export abstract class StoredColumn {
   /** Returns the index at which the slice was used up. The loop runs faster outside the generator. */
   #decodeFrom(from: number, out: Vector, rows: Int32Array, decoder: Decoder, context: EvalContext): number {
     const { budget } = context;
-    const isGeneral = Vector.boxesAll;
     const runDecoder = this.field.runDecoder(context);
     let located = from;
     for (let i = from; i < rows.length; i++) {
-      if (!isGeneral && this.rowSources.length > 0) {
+      if (this.rowSources.length > 0) {
         const first = i;
         i = this.decodeKeyRun(out, rows, i, Math.min(rows.length, i + RUN_ROWS));
         if (i >= located) located = this.locateRun(out, rows, i, Math.min(rows.length, i + RUN_ROWS));
@@ -134,7 +133,7 @@ export abstract class StoredColumn {
       this.locate(row);
       const { flag, bytes, start, end } = cell;
       if (flag === DatumFlag.nil) out.setNull(row);
-      else if (isGeneral || !decoder(out, row, flag, bytes, start, end)) this.#decodeAny(out, row, context);
+      else if (!decoder(out, row, flag, bytes, start, end)) this.#decodeAny(out, row, context);
       if (budget.spend(flag === DatumFlag.bytes ? VALUE_UNITS + end - start : VALUE_UNITS)) return i + 1;
     }
     return rows.length;

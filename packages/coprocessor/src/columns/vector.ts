@@ -1,45 +1,56 @@
 /**
  * The values of one column or expression for a batch, in typed arrays that are indexed by the row's position in the
- * batch. Only the selected rows have a value. A row is NULL, typed, or boxed if its value does not fit:
+ * batch. Only the selected rows have a value:
  *
- *   type       numbers                           extras
- *   Int        the signed value                  0, or beyond 2^53 the lowest 11 bits << 4, which `numbers` then lacks
- *   Real       the value                         0
- *   Decimal    the digits as an integer          the layout (`scaled-decimal.ts`)
- *   DateTime   the upper 40 core bits            the lower 24 core bits: microseconds << 4 | precision and type
- *   Duration   nanoseconds                       the precision
- *   Enum       the number (`boxed` has the name) 0
+ *   type       numbers                             extras
+ *   Int        the signed value                    0, or beyond 2^53 the lowest 11 bits << 4, which `numbers` then lacks
+ *   Real       the value                           0
+ *   Decimal    the digits as an integer            the layout (`scaled-decimal.ts`)
+ *    if wide   -1, 0 or 1 (`#words` has the rest)  the layout, with the sign as bit 24
+ *   DateTime   the upper 40 core bits              the lower 24 core bits: microseconds << 4 | precision and type
+ *   Duration   nanoseconds                         the precision
+ *   Enum       like Int (`objects` has the name)
  *   Bytes      sources[row] from starts[row] to ends[row]
- *   Json       like Bytes, for the payload       the type
+ *   Json       like Bytes, for the payload         the type
  *
- * Except for decimals, `numbers` and then `extras >> 4` give the order of the first six types. Strings are views of
- * engine blocks, so whatever outlives the batch must be copied.
+ * Vectors of floats are in `objects`. Except for decimals, `numbers` and then `extras >> 4` give the order of the numeric
+ * types. Strings are views of engine blocks, so whatever outlives the batch must be copied.
+ *
+ * A parameter `at` is an index that is already masked.
  */
-import { EMPTY_BYTES } from '@tessera/base';
+import { assert, EMPTY_BYTES } from '@tessera/base';
 import { OBJECT_BYTES } from '@tessera/datum/budget';
-import { Decimal } from '@tessera/datum/decimal';
+import { Decimal, WORDS } from '@tessera/datum/decimal';
 import { Duration } from '@tessera/datum/duration';
 import { EnumValue } from '@tessera/datum/enum';
 import type { EvalType } from '@tessera/datum/field-type';
 import { FSP_MAX } from '@tessera/datum/fsp';
+import { type Int, isExact } from '@tessera/datum/int';
 import { Json } from '@tessera/datum/json';
+import { Span } from '@tessera/datum/span';
 import { Time } from '@tessera/datum/time';
 import type { Value } from '@tessera/datum/value';
 import { payloadBytes } from '@tessera/datum/value-size';
-import { packTime, timeOfPacked } from './packed-time.ts';
-import { decimalOfScaled, EXACT_LIMIT, setScaled } from './scaled-decimal.ts';
+import { packTime, unpackTime } from './packed-time.ts';
+import { intDigitsOf, layoutOf, packScaled, scaleOf, shownOf, unpackScaled } from './scaled-decimal.ts';
 import type { Slab } from './slab.ts';
 import { leaveBuffer, takeBuffer } from './spare-buffers.ts';
 
-/** The states of a row. A sum of states is 0 only if all of them are typed. */
+/** The states of a row are bits, so that several can be tested at once. */
 export const TYPED = 0;
 export const NULL = 1;
-export const BOXED = 2;
+/** A decimal whose digits are not exact in a double. */
+export const WIDE = 2;
+/** The row has not been written since the vector was created or released. Reading it is a bug. */
+const UNSET = 4;
 
 /** The memory of one row of a vector. */
 export const ROW_BYTES = 32;
+/** Values up to this size are handled without checking limits, and may keep the buffer that they are a view of. */
+export const SHORT_BYTES_MAX = 4096;
 const HALF = 2 ** 32;
 const REST_MASK = 0x7ff;
+const NEGATIVE_BIT = 1 << 24;
 const POOLED_ROWS_MAX = 1024;
 const SPARE_MAX = 64;
 
@@ -48,12 +59,11 @@ const spare: Vector[] = [];
 
 // HOT
 export class Vector {
-  /** Tests set this to box every value, so that every step takes its general path. */
-  static boxesAll = false;
-
   kind: EvalType = 'Int';
-  /** Whether typed values are in `sources`. */
+  /** Whether the values are in `sources`. */
   hasBytes = false;
+  /** Whether the values are in `objects`. */
+  hasObjects = false;
   /** The row of a batch is at index `row & mask`. The mask of a constant is 0. */
   mask = -1;
   readonly states: Uint8Array;
@@ -62,9 +72,10 @@ export class Vector {
   readonly starts: Int32Array;
   readonly ends: Int32Array;
   readonly sources: Uint8Array[];
-  /** A constant also keeps its typed value here, so that the general path does not box it for each row. */
-  readonly boxed: (Value | null)[] = [];
-  /** The number of rows that the vector was taken for. */
+  readonly objects: (Value | null)[] = [];
+  /** Nine words for each row, once the vector has held a wide decimal. */
+  #words: Int32Array | undefined;
+  /** The number of rows that the vector was taken for, or -1 while it is released. */
   size = 0;
 
   constructor(kind: EvalType, capacity: number) {
@@ -83,12 +94,13 @@ export class Vector {
       this.ends = new Int32Array(buffer, 16 * capacity, capacity);
       this.states = new Uint8Array(buffer, 20 * capacity, capacity);
     }
+    this.states.fill(UNSET);
     this.#reset(kind, capacity);
     // A pooled vector may later hold any type.
     this.sources = new Array<Uint8Array>(this.hasBytes || capacity <= POOLED_ROWS_MAX ? capacity : 0).fill(EMPTY_BYTES);
   }
 
-  /** Returns a vector for `size` rows, whose contents are undefined. */
+  /** Returns a vector for `size` rows, which are all unset. */
   static take(kind: EvalType, size: number): Vector {
     const vector = size <= POOLED_ROWS_MAX ? spare.pop() : new Vector(kind, 2 ** (32 - Math.clz32(size - 1)));
     if (vector === undefined || vector.states.length < size) return new Vector(kind, size);
@@ -99,7 +111,6 @@ export class Vector {
   static constant(kind: EvalType, value: Value | null): Vector {
     const vector = new Vector(kind, 1);
     vector.set(0, value);
-    vector.boxed[0] = value;
     vector.mask = 0;
     return vector;
   }
@@ -107,52 +118,86 @@ export class Vector {
   #reset(kind: EvalType, size: number): void {
     this.kind = kind;
     this.hasBytes = kind === 'Bytes' || kind === 'Json';
+    this.hasObjects = kind === 'Enum' || kind === 'VectorFloat32';
     this.size = size;
   }
 
   /** Allows the vector to be reused. A vector that is never released is simply collected. */
   release(): void {
+    const { size } = this;
+    assert(size >= 0 && this.mask !== 0, 'a vector is released once, and a constant never');
+    this.size = -1;
+    this.states.fill(UNSET, 0, size);
     if (this.states.length > POOLED_ROWS_MAX) leaveBuffer(this.numbers);
     if (spare.length >= SPARE_MAX || this.states.length > POOLED_ROWS_MAX) return;
     // A spare vector must not keep engine blocks alive.
-    if (this.hasBytes) this.sources.fill(EMPTY_BYTES, 0, this.size);
-    if (this.boxed.length > 0) this.boxed.length = 0;
+    if (this.hasBytes) this.sources.fill(EMPTY_BYTES, 0, size);
+    if (this.hasObjects) this.objects.length = 0;
     spare.push(this);
   }
 
-  /** Returns the value of a row for the general path, or `null` for SQL NULL. */
-  get(row: number): Value | null {
-    if (this.mask === 0) return this.boxed[0] as Value | null;
-    const state = this.states[row];
-    if (state === NULL) return null;
-    if (state === BOXED) return this.boxed[row] as Value;
-    const number = this.numbers[row] as number;
-    const extra = this.extras[row] as number;
-    switch (this.kind) {
-      case 'Int':
-        return extra === 0 ? BigInt(number) : BigInt(number) + BigInt(extra >> 4);
-      case 'Real':
-        return number;
-      case 'Decimal':
-        return decimalOfScaled(number, extra);
-      case 'DateTime':
-        return timeOfPacked(number, extra);
-      case 'Duration':
-        return Duration.fromNanos(BigInt(number), FSP_MAX).withFsp(extra);
-      case 'Bytes':
-        return this.#bytes(row);
-      case 'Json':
-        return new Json(extra, this.#bytes(row));
-      default:
-        return this.boxed[row] as Value;
-    }
+  /** Returns a vector that has the rows before `row`, and space for that row. If it is another one, this one is released. */
+  withSpaceFor(row: number): Vector {
+    assert(row <= this.size, 'a vector grows one row at a time');
+    if (row < this.size) return this;
+    const larger = Vector.take(this.kind, Math.max(256, 2 * row));
+    for (let i = 0; i < row; i++) larger.copy(i, this, i);
+    this.release();
+    return larger;
   }
 
-  #bytes(row: number): Uint8Array {
-    const source = this.sources[row] as Uint8Array;
-    const start = this.starts[row] as number;
-    const end = this.ends[row] as number;
-    return end - start === source.length ? source : source.subarray(start, end);
+  isNull(row: number): boolean {
+    const state = this.states[row & this.mask] as number;
+    assert(state < UNSET, 'a row is read after it was written, and before its vector is released');
+    return state === NULL;
+  }
+
+  int(at: number): Int {
+    const number = this.numbers[at] as number;
+    return isExact(number) ? number : BigInt(number) + BigInt((this.extras[at] as number) >> 4);
+  }
+
+  /** Like the following methods, this loads a value that is not NULL into `out`, and returns that. */
+  decimal(at: number, out: Decimal): Decimal {
+    const layout = this.extras[at] as number;
+    if (this.states[at] === TYPED) return unpackScaled(this, at, out);
+    assert(this.states[at] === WIDE, 'the row has a decimal');
+    const words = this.#words as Int32Array;
+    for (let i = 0; i < WORDS; i++) out.words[i] = words[WORDS * at + i] as number;
+    return out.setLayout(layout >= NEGATIVE_BIT, intDigitsOf(layout), scaleOf(layout), shownOf(layout));
+  }
+
+  span(at: number, out: Span): Span {
+    return out.set(this.sources[at] as Uint8Array, this.starts[at] as number, this.ends[at] as number);
+  }
+
+  json(at: number, out: Json): Json {
+    const type = this.extras[at] as number;
+    return out.set(type, this.sources[at] as Uint8Array, this.starts[at] as number, this.ends[at] as number);
+  }
+
+  /** Returns the value of a row as an object, or `null` for SQL NULL. */
+  get(row: number): Value | null {
+    if (this.isNull(row)) return null;
+    const at = row & this.mask;
+    switch (this.kind) {
+      case 'Int':
+        return BigInt(this.int(at));
+      case 'Real':
+        return this.numbers[at] as number;
+      case 'Decimal':
+        return this.decimal(at, new Decimal());
+      case 'DateTime':
+        return unpackTime(this, at, new Time('date', 0));
+      case 'Duration':
+        return new Duration(this.numbers[at] as number, this.extras[at] as number);
+      case 'Bytes':
+        return this.span(at, new Span()).view();
+      case 'Json':
+        return new Json(this.extras[at], this.span(at, new Span()).view());
+      default:
+        return this.objects[at] as Value;
+    }
   }
 
   /** Like {@link get}, but the value does not keep an engine block alive. */
@@ -163,56 +208,30 @@ export class Vector {
   }
 
   set(row: number, value: Value | null): void {
-    if (value === null) this.states[row] = NULL;
-    else if (!Vector.boxesAll && this.#setTyped(row, value)) this.states[row] = TYPED;
+    const { kind } = this;
+    if (value === null) this.setNull(row);
+    else if (kind === 'Int' && typeof value === 'bigint') this.setInt(row, value);
+    else if (kind === 'Real' && typeof value === 'number') this.setNumber(row, value);
+    else if (kind === 'Decimal' && value instanceof Decimal) this.setDecimal(row, value);
+    else if (kind === 'DateTime' && value instanceof Time) packTime(this, row, value);
+    else if (kind === 'Duration' && value instanceof Duration) this.setDuration(row, value);
+    else if (kind === 'Bytes' && value instanceof Uint8Array) this.setBytes(row, value, 0, value.length);
+    else if (kind === 'Json' && value instanceof Json) this.setJson(row, value);
     else {
-      this.states[row] = BOXED;
-      this.#setBoxed(row, value);
+      assert(this.hasObjects, 'a value has the type of its vector');
+      this.setInt(row, value instanceof EnumValue ? value.value : 0);
+      this.setObject(row, value);
     }
   }
 
-  #setBoxed(row: number, value: Value): void {
+  setObject(row: number, value: Value): true {
     // Filling the gap keeps the array dense.
-    while (this.boxed.length < row) this.boxed.push(null);
-    this.boxed[row] = value;
+    while (this.objects.length < row) this.objects.push(null);
+    this.objects[row] = value;
+    return true;
   }
 
-  #setTyped(row: number, value: Value): boolean {
-    switch (this.kind) {
-      case 'Int': {
-        if (typeof value !== 'bigint') return false;
-        const number = Number(value);
-        if (Math.abs(number) < EXACT_LIMIT) this.setNumber(row, number);
-        else this.setHalves(row, Number(BigInt.asIntN(32, value >> 32n)), Number(BigInt.asIntN(32, value)));
-        return true;
-      }
-      case 'Real':
-        return typeof value === 'number' && this.setNumber(row, value);
-      case 'Decimal':
-        return value instanceof Decimal && setScaled(this, row, value);
-      case 'DateTime':
-        return value instanceof Time && packTime(this, row, value);
-      case 'Duration':
-        if (!(value instanceof Duration) || value.fsp < 0 || value.fsp > FSP_MAX) return false;
-        this.numbers[row] = Number(value.nanos);
-        this.extras[row] = value.fsp;
-        return true;
-      case 'Bytes':
-        return value instanceof Uint8Array && this.setBytes(row, value, 0, value.length);
-      case 'Json':
-        if (!(value instanceof Json)) return false;
-        this.extras[row] = value.type;
-        return this.setBytes(row, value.value, 0, value.value.length);
-      case 'Enum':
-        if (!(value instanceof EnumValue) || value.value >= 0x1_0000n) return false;
-        this.#setBoxed(row, value);
-        return this.setNumber(row, Number(value.value));
-      default:
-        return false;
-    }
-  }
-
-  /** Stores a double, or an integer below 2^53. Like the following methods, it returns true for the use in kernels. */
+  /** Stores a double, or an integer below 2^53. Like the following methods, it returns true for the use in conditions. */
   setNumber(row: number, value: number): true {
     this.states[row] = TYPED;
     this.numbers[row] = value;
@@ -220,21 +239,46 @@ export class Vector {
     return true;
   }
 
-  setTruth(row: number, isTrue: boolean): true {
-    return this.setNumber(row, isTrue ? 1 : 0);
-  }
-
   setNull(row: number): true {
     this.states[row] = NULL;
     return true;
   }
 
+  /** Stores the lowest 64 bits of an integer. */
+  setInt(row: number, value: Int): true {
+    // The addition turns -0 into 0.
+    return typeof value === 'number' && isExact(value) ? this.setNumber(row, value + 0) : this.#setLarge(row, value);
+  }
+
+  #setLarge(row: number, value: Int): true {
+    BITS[0] = BigInt(value);
+    return this.setHalves(row, HALVES[1] as number, HALVES[0] as number);
+  }
+
   /** Stores a 64-bit integer that is given as two signed halves. */
   setHalves(row: number, high: number, low: number): true {
     const number = high * HALF + (low >>> 0);
-    if (Math.abs(number) < EXACT_LIMIT) return this.setNumber(row, number);
+    if (isExact(number)) return this.setNumber(row, number);
     this.setNumber(row, high * HALF + ((low & ~REST_MASK) >>> 0));
     this.extras[row] = (low & REST_MASK) << 4;
+    return true;
+  }
+
+  setDecimal(row: number, value: Decimal): true {
+    if (packScaled(this, row, value)) return true;
+    const { isNegative, intDigits, fracDigits, shownFracDigits } = value;
+    assert((intDigits | fracDigits | shownFracDigits) >>> 8 === 0, 'the digit counts of a decimal fit into bytes');
+    const words = (this.#words ??= new Int32Array(WORDS * this.states.length));
+    for (let i = 0; i < WORDS; i++) words[WORDS * row + i] = value.words[i] as number;
+    this.states[row] = WIDE;
+    this.numbers[row] = value.isZero ? 0 : isNegative ? -1 : 1;
+    this.extras[row] = layoutOf(fracDigits, shownFracDigits, intDigits) | (isNegative ? NEGATIVE_BIT : 0);
+    return true;
+  }
+
+  setDuration(row: number, { nanos, fsp }: Duration): true {
+    this.setNumber(row, nanos);
+    this.extras[row] = Math.max(0, Math.min(fsp, FSP_MAX));
     return true;
   }
 
@@ -246,31 +290,40 @@ export class Vector {
     return true;
   }
 
-  /** Copies a row of another vector in any state. A string remains a view of the same bytes. */
-  copy(row: number, from: Vector, fromRow: number): true {
-    const at = fromRow & from.mask;
-    if (from.states[at] !== TYPED || from.kind !== this.kind || from.kind === 'Enum') this.set(row, from.get(at));
-    else {
-      this.states[row] = TYPED;
-      this.extras[row] = from.extras[at] as number;
-      if (!this.hasBytes) this.numbers[row] = from.numbers[at] as number;
-      else this.setBytes(row, from.sources[at] as Uint8Array, from.starts[at] as number, from.ends[at] as number);
-    }
-    return true;
+  setJson(row: number, { type, bytes, start, end }: Json): true {
+    this.extras[row] = type;
+    return this.setBytes(row, bytes, start, end);
   }
 
-  /** Like {@link copy}, but the bytes of a string are copied to a slab, so that the row may outlive its batch. */
-  keep(row: number, from: Vector, fromRow: number, slab: Slab): void {
+  /** Copies a row of a vector of the same type. A string remains a view of the same bytes. */
+  copy(row: number, from: Vector, fromRow: number): true {
+    assert(from.kind === this.kind, 'a row is copied between vectors of one type');
     const at = fromRow & from.mask;
-    if (from.states[at] === BOXED) this.set(row, from.owned(at));
-    else this.copy(row, from, at);
-    if (!this.hasBytes || this.states[row] !== TYPED) return;
-    const size = (this.ends[row] as number) - (this.starts[row] as number);
+    if (from.isNull(at)) return this.setNull(row);
+    if (from.states[at] === WIDE) return this.setDecimal(row, from.decimal(at, COPIED));
+    this.states[row] = TYPED;
+    this.extras[row] = from.extras[at] as number;
+    if (this.hasBytes)
+      return this.setBytes(row, from.sources[at] as Uint8Array, from.starts[at] as number, from.ends[at] as number);
+    this.numbers[row] = from.numbers[at] as number;
+    return this.hasObjects ? this.setObject(row, from.objects[at] as Value) : true;
+  }
+
+  /** Moves the bytes of a string to a slab, so that the row does not keep their buffer alive. */
+  detach(row: number, slab: Slab): void {
+    if (!this.hasBytes || this.states[row] === NULL) return;
+    const size = this.payloadBytes(row);
     const start = slab.copy(this.sources[row] as Uint8Array, this.starts[row] as number, this.ends[row] as number);
     this.setBytes(row, slab.bytes, start, start + size);
   }
 
-  /** Returns the upper half of a typed integer or duration. */
+  /** Like {@link copy}, but the row may outlive the batch of `from`. */
+  keep(row: number, from: Vector, fromRow: number, slab: Slab): void {
+    this.copy(row, from, fromRow);
+    this.detach(row, slab);
+  }
+
+  /** Returns the upper half of an integer or duration. */
   high(at: number): number {
     return Math.floor((this.numbers[at] as number) / HALF) | 0;
   }
@@ -283,15 +336,21 @@ export class Vector {
   /** Returns the size of the variable-length part of a value. */
   payloadBytes(row: number): number {
     const at = row & this.mask;
-    if (this.states[at] === BOXED) return payloadBytes(this.boxed[at] as Value);
-    return this.hasBytes && this.states[at] === TYPED ? (this.ends[at] as number) - (this.starts[at] as number) : 0;
+    if (this.states[at] !== TYPED) return 0;
+    if (this.hasBytes) return (this.ends[at] as number) - (this.starts[at] as number);
+    return this.hasObjects ? payloadBytes(this.objects[at] as Value) : 0;
   }
 
   /** Returns the memory that a value needs in addition to its row, if it is kept beyond the batch. */
   keptBytes(row: number): number {
-    return this.hasBytes || this.states[row & this.mask] === BOXED ? OBJECT_BYTES + this.payloadBytes(row) : 0;
+    if (this.hasBytes || this.hasObjects) return OBJECT_BYTES + this.payloadBytes(row);
+    return this.states[row & this.mask] === WIDE ? 8 * WORDS : 0;
   }
 }
+
+const BITS = new BigInt64Array(1);
+const HALVES = new Int32Array(BITS.buffer);
+const COPIED = new Decimal();
 
 /** Returns the size of the variable-length values in one row, which is the work of comparing or copying them. */
 export function rowBytes(vectors: readonly Vector[], row: number): number {

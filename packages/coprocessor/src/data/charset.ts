@@ -1,12 +1,14 @@
 /** Character set conversion. Strings are stored as UTF-8, whatever their declared character set. */
 
-import { isAscii } from 'node:buffer';
-import { utf8 } from '@tessera/base';
-import type { Budget, Work } from '@tessera/datum/budget';
+import { fromUtf8, utf8 } from '@tessera/base';
+import type { Work } from '@tessera/datum/budget';
+import type { ByteSink } from '@tessera/datum/byte-sink';
+import type { EvalContext } from '@tessera/datum/context';
 import { ErrorNumber, EvaluationError, QueryError } from '@tessera/datum/eval-error';
 import type { FieldType } from '@tessera/datum/field-type';
 import { decodeGb18030, encodeGb18030, gb18030LengthAt } from '@tessera/datum/gb18030';
-import { decodeUtf8, validUtf8End } from '@tessera/datum/utf8';
+import type { Span } from '@tessera/datum/span';
+import { validUtf8End } from '@tessera/datum/utf8';
 import { mapChunks } from '@tessera/datum/value-writer';
 import { Weights } from '@tessera/datum/weights';
 import { GBK } from '@tessera/datum/weights-data';
@@ -29,34 +31,35 @@ function codeInGbk(character: string): readonly number[] {
 
 const encodeGbk = (text: string): Uint8Array => Uint8Array.from(Array.from(text).flatMap(codeInGbk));
 
+const isUtf8 = ({ bytes, start, end }: Span): boolean => validUtf8End(bytes, start, end) === end;
+
 /** Converts from UTF-8. Throws {@link QueryError} if the input is not valid UTF-8. */
-export function* encodeCharset(bytes: Uint8Array, charset: string, budget: Budget): Work<Uint8Array> {
-  if (charset === 'gbk' || charset === 'gb18030') {
-    const encode = charset === 'gbk' ? encodeGbk : encodeGb18030;
-    if (validUtf8End(bytes) < bytes.length) throw new QueryError('encoding failed');
-    return yield* mapChunks(bytes, budget, (chunk) => encode(decodeUtf8(chunk)));
-  }
-  return bytes;
+export function encodeCharset(text: Span, charset: string, context: EvalContext): Span | Work<ByteSink> {
+  if ((charset !== 'gbk' && charset !== 'gb18030') || text.isAscii) return text;
+  const encode = charset === 'gbk' ? encodeGbk : encodeGb18030;
+  if (!isUtf8(text)) throw new QueryError('encoding failed');
+  return mapChunks(text.view(), context.newValue(), context.budget, (chunk) => encode(fromUtf8(chunk)));
 }
 
 /** Converts to UTF-8. Throws {@link EvaluationError} if the input is not valid in the character set. */
-export function* decodeCharset(bytes: Uint8Array, charset: string, budget: Budget): Work<Uint8Array> {
-  if (charset === 'gbk' || charset === 'gb18030') {
-    const convert = (chunk: Uint8Array): Uint8Array => {
-      const text = charset === 'gbk' ? decodeGbk(chunk) : decodeGb18030(chunk);
-      if (text === undefined) throw cannotConvert(bytes, charset);
-      return utf8(text);
-    };
-    // A GBK character is also a GB18030 character, so the boundaries are the same.
-    return yield* mapChunks(bytes, budget, convert, (start, near) => {
-      let end = start;
-      while (end < near) end += gb18030LengthAt(bytes, end) || 1;
-      return end;
-    });
+export function decodeCharset(text: Span, charset: string, context: EvalContext): Span | Work<ByteSink> {
+  if (charset === 'binary' || text.isAscii) return text;
+  const bytes = text.view();
+  if (charset !== 'gbk' && charset !== 'gb18030') {
+    if (charset === 'ascii' || !isUtf8(text)) throw cannotConvert(bytes, charset);
+    return text;
   }
-  const isText = charset === 'ascii' ? isAscii(bytes) : validUtf8End(bytes) === bytes.length;
-  if (charset !== 'binary' && !isText) throw cannotConvert(bytes, charset);
-  return bytes;
+  const convert = (chunk: Uint8Array): string => {
+    const decoded = charset === 'gbk' ? decodeGbk(chunk) : decodeGb18030(chunk);
+    if (decoded === undefined) throw cannotConvert(bytes, charset);
+    return decoded;
+  };
+  // A GBK character is also a GB18030 character, so the boundaries are the same.
+  return mapChunks(bytes, context.newValue(), context.budget, convert, (start, near) => {
+    let end = start;
+    while (end < near) end += gb18030LengthAt(bytes, end) || 1;
+    return end;
+  });
 }
 
 function decodeGbk(bytes: Uint8Array): string | undefined {

@@ -3,14 +3,15 @@ import type { EvalContext } from '@tessera/datum/context';
 import { Duration, HOURS_MAX } from '@tessera/datum/duration';
 import { ErrorNumber, EvaluationError, overflow, truncatedWrongValue } from '@tessera/datum/eval-error';
 import { checkedFsp } from '@tessera/datum/fsp';
+import type { Int } from '@tessera/datum/int';
 import type { Time } from '@tessera/datum/time';
 import { attempt, timeOfText } from '@tessera/datum/time-text';
 import { timeOfInt } from './time-number.ts';
 
 const U32_MAX = 2 ** 32 - 1;
-const INT_MAX = BigInt(HOURS_MAX * 10_000 + 5959);
+const INT_MAX = HOURS_MAX * 10_000 + 5959;
 /** The smallest number that is interpreted as a datetime. */
-const DATETIME_MIN = 10_000_000_000n;
+const DATETIME_MIN = 10_000_000_000;
 /** A string of at least this length that has trailing characters is not a duration. */
 const CUT_LENGTH = 12;
 
@@ -25,12 +26,12 @@ export interface WantedDuration {
 export function durationOfTime(time: Time): Duration {
   if (time.isZero) return Duration.zero;
   const seconds = time.hour * 3600 + time.minute * 60 + time.second;
-  return Duration.fromNanos((BigInt(seconds) * 1_000_000n + BigInt(time.micro)) * 1000n, time.fsp);
+  return Duration.fromNanos(seconds * 1e9 + time.micro * 1000, time.fsp);
 }
 
 /** Throws {@link EvaluationError} if the string is not a duration. */
 export function durationOfText(text: string, wanted: WantedDuration, context: EvalContext): Duration {
-  const found = parseDuration(text.trim(), { ...wanted, fsp: checkedFsp(wanted.fsp) }, context);
+  const found = parseDuration(text.trim(), wanted, context);
   if (found === undefined) throw truncatedWrongValue('TIME', text);
   return found;
 }
@@ -48,12 +49,12 @@ interface Clock {
 function readClock(text: string): Clock | undefined {
   for (const pattern of [DAYS, CLOCK]) {
     const found = pattern.exec(text);
-    const [days, hours, minutes, seconds] = (found ?? []).slice(1).map((part) => Number(part ?? 0));
-    const all = (days ?? 0) * 24 + (hours ?? 0);
-    const rest = text.slice(found?.[0].length ?? 0);
+    if (found === null) continue;
+    const hours = Number(found[1]) * 24 + Number(found[2]);
+    const rest = text.slice(found[0].length);
     // A colon must be followed by a number.
-    if (found === null || all > U32_MAX || (/^[ \t]*:/.test(rest) && found[4] === undefined)) continue;
-    return { hours: all, minutes: minutes ?? 0, seconds: seconds ?? 0, rest };
+    if (hours > U32_MAX || (found[4] === undefined && /^[ \t]*:/.test(rest))) continue;
+    return { hours, minutes: Number(found[3] ?? 0), seconds: Number(found[4] ?? 0), rest };
   }
   const digits = /^\d+/.exec(text)?.[0];
   const value = Number(digits);
@@ -66,7 +67,7 @@ function readClock(text: string): Clock | undefined {
 const DATETIME = /^(?:(?:\d{12}|\d{14})(?!\d)|\d+[!-/:-@[-`{-~]\d+[!-/:-@[-`{-~]\d+[T ])/;
 
 function parseDuration(trimmed: string, wanted: WantedDuration, context: EvalContext): Duration | undefined {
-  const { fsp } = wanted;
+  const fsp = checkedFsp(wanted.fsp);
   const isNegative = trimmed.startsWith('-');
   const text = trimmed.slice(isNegative ? 1 : 0).replace(/^[ \t]+/, '');
   const datetime = (): Duration | undefined => {
@@ -86,7 +87,7 @@ function parseDuration(trimmed: string, wanted: WantedDuration, context: EvalCon
   }
   const digits = (fraction ?? '').slice(0, fsp + 1).padEnd(9, '0');
   const seconds = clock.hours * 3600 + clock.minutes * 60 + clock.seconds;
-  const nanos = BigInt(seconds) * 1_000_000_000n + BigInt(digits);
+  const nanos = seconds * 1e9 + Number(digits);
   const found = attempt(() => Duration.fromNanos(isNegative ? -nanos : nanos, fsp));
   if (isCut && found !== undefined) attempt(() => context.truncated());
   return found;
@@ -101,7 +102,7 @@ function longest(isNegative: boolean, fsp: number, context: EvalContext): Durati
  * Converts the number hhmmss. A larger number is a datetime, whose time of day is used. Throws {@link EvaluationError}
  * if it is invalid.
  */
-export function durationOfInt(value: bigint, fsp: number, context: EvalContext): Duration {
+export function durationOfInt(value: Int, fsp: number, context: EvalContext): Duration {
   if (value > INT_MAX || value < -INT_MAX) {
     const time = value >= DATETIME_MIN ? attempt(() => timeOfInt(value, 'datetime', fsp, context)) : undefined;
     if (time === undefined) throw overflow('Duration', String(value));
@@ -112,6 +113,6 @@ export function durationOfInt(value: bigint, fsp: number, context: EvalContext):
   if (minutes > 59 || seconds > 59) {
     throw new EvaluationError(ErrorNumber.truncatedWrongValue, `Truncated incorrect time value: '${value}'`);
   }
-  const nanos = BigInt(hours * 3600 + minutes * 60 + seconds) * 1_000_000_000n;
-  return Duration.fromNanos(value < 0n ? -nanos : nanos, fsp);
+  const nanos = (hours * 3600 + minutes * 60 + seconds) * 1e9;
+  return Duration.fromNanos(value < 0 ? -nanos : nanos, fsp);
 }

@@ -5,38 +5,38 @@ import { boundedInteger } from '@tessera/datum/digits';
 import { Duration, HOURS_MAX, NANOS_MAX, SECONDS_MAX } from '@tessera/datum/duration';
 import { datetimeFunctionOverflow, incorrectDatetime, QueryError } from '@tessera/datum/eval-error';
 import { FSP_MAX } from '@tessera/datum/fsp';
+import { addInts, I64_MAX, I64_MIN, type Int, multiplyInts } from '@tessera/datum/int';
 
-const I64_MAX = 2n ** 63n - 1n;
-const SECOND = 1_000_000_000n;
-const DAY_SECONDS = 86_400n;
+const SECOND = 1_000_000_000;
+const DAY_SECONDS = 86_400;
 
 export interface Interval {
-  readonly months: bigint;
-  readonly seconds: bigint;
-  readonly nanos: bigint;
+  readonly months: Int;
+  readonly seconds: Int;
+  readonly nanos: Int;
   readonly fsp: number;
 }
 
-const NONE: Interval = { months: 0n, seconds: 0n, nanos: 0n, fsp: 0 };
+const NONE: Interval = { months: 0, seconds: 0, nanos: 0, fsp: 0 };
 const DAYS_MAX = Math.trunc(HOURS_MAX / 24);
 
 interface Unit {
-  readonly months?: bigint;
-  readonly seconds?: bigint;
+  readonly months?: number;
+  readonly seconds?: number;
   /** The maximum count of this unit that fits into a duration. */
   readonly most: number;
 }
 
 const SINGLE: ReadonlyMap<string, Unit> = new Map([
   ['MICROSECOND', { most: SECONDS_MAX * 1000 }],
-  ['SECOND', { seconds: 1n, most: SECONDS_MAX }],
-  ['MINUTE', { seconds: 60n, most: HOURS_MAX * 60 + 59 }],
-  ['HOUR', { seconds: 3600n, most: HOURS_MAX }],
+  ['SECOND', { seconds: 1, most: SECONDS_MAX }],
+  ['MINUTE', { seconds: 60, most: HOURS_MAX * 60 + 59 }],
+  ['HOUR', { seconds: 3600, most: HOURS_MAX }],
   ['DAY', { seconds: DAY_SECONDS, most: DAYS_MAX }],
-  ['WEEK', { seconds: 7n * DAY_SECONDS, most: Math.trunc(DAYS_MAX / 7) }],
-  ['MONTH', { months: 1n, most: 1 }],
-  ['QUARTER', { months: 3n, most: -1 }],
-  ['YEAR', { months: 12n, most: -1 }],
+  ['WEEK', { seconds: 7 * DAY_SECONDS, most: Math.trunc(DAYS_MAX / 7) }],
+  ['MONTH', { months: 1, most: 1 }],
+  ['QUARTER', { months: 3, most: -1 }],
+  ['YEAR', { months: 12, most: -1 }],
 ]);
 
 /** The index of each field in an interval that has all fields. */
@@ -72,61 +72,70 @@ function refuse(error: QueryError): never {
   throw error;
 }
 
+/** An integer needs no parsing if its unit has only one field. */
+function parse(
+  value: string | number,
+  unit: IntervalUnit,
+  complain: Complain,
+  isDuration: boolean,
+): Interval | undefined {
+  if (!unit.isSingle) return parseCombined(String(value), unit.name, complain);
+  return typeof value === 'number'
+    ? singleOf(value, unit.name, isDuration)
+    : parseSingle(value, unit.name, complain, isDuration);
+}
+
 /** Returns NULL on overflow, if the statement allows that. */
-export function parseInterval(text: string, unit: IntervalUnit, context: EvalContext): Interval | null {
-  const complain: Complain = (error) => context.invalidTime(error);
-  const found = unit.isSingle ? parseSingle(text, unit.name, complain) : parseCombined(text, unit.name, complain);
-  if (found !== undefined) return found;
-  complain(datetimeFunctionOverflow());
-  return null;
+export function parseInterval(value: string | number, unit: IntervalUnit, context: EvalContext): Interval | null {
+  const found = parse(value, unit, (error) => context.invalidTime(error), false);
+  if (found === undefined) context.invalidTime(datetimeFunctionOverflow());
+  return found ?? null;
 }
 
 /** Parses an interval that is added to a duration. Throws {@link EvaluationError} if it is invalid or too long. */
-export function parseIntervalDuration(text: string, { name, isSingle }: IntervalUnit): Duration {
-  const found = isSingle ? parseSingle(text, name, refuse, true) : parseCombined(text, name, refuse);
+export function parseIntervalDuration(value: string | number, unit: IntervalUnit): Duration {
+  const found = parse(value, unit, refuse, true);
   if (found === undefined) throw datetimeFunctionOverflow();
   const { months, seconds, nanos, fsp } = found;
-  if (isSingle) return Duration.fromNanos((months * 30n * DAY_SECONDS + seconds) * SECOND + nanos, fsp);
-  const isLong = (value: bigint, most: bigint): boolean => value > most || value < -most;
-  if (months !== 0n || isLong(seconds, BigInt(SECONDS_MAX)) || isLong(nanos, NANOS_MAX)) {
-    throw datetimeFunctionOverflow();
-  }
-  return Duration.fromNanos(seconds * SECOND + nanos, fsp);
+  const isLong = months !== 0 || Math.abs(Number(seconds)) > SECONDS_MAX || Math.abs(Number(nanos)) > NANOS_MAX;
+  if (isLong && !unit.isSingle) throw datetimeFunctionOverflow();
+  return Duration.fromNanos((Number(months) * 30 * DAY_SECONDS + Number(seconds)) * SECOND + Number(nanos), fsp);
 }
 
 /** Parses a 64-bit integer. If it is invalid, this reports an error and returns 0. */
-function integer(digits: string, complain: () => void): bigint {
+function integer(digits: string, complain: () => void): Int {
   const value = /^\+?\d+$/.test(digits) ? boundedInteger(digits) : undefined;
   if (value !== undefined && value <= I64_MAX) return value;
   complain();
-  return 0n;
+  return 0;
 }
 
-function parseSingle(text: string, name: string, complain: Complain, isDuration = false): Interval | undefined {
+const fits = (value: Int): boolean => typeof value === 'number' || (value >= I64_MIN && value <= I64_MAX);
+
+function singleOf(count: Int, name: string, isDuration: boolean): Interval | undefined {
+  const unit = SINGLE.get(name) as Unit;
+  if (isDuration && (count > unit.most || count < -unit.most)) return undefined;
+  const months = multiplyInts(count, unit.months ?? 0);
+  const seconds = multiplyInts(count, unit.seconds ?? 0);
+  const nanos = multiplyInts(count, name === 'MICROSECOND' ? 1000 : 0);
+  if (!fits(months) || !fits(seconds) || !fits(nanos)) return undefined;
+  return { months, seconds, nanos, fsp: name === 'MICROSECOND' ? FSP_MAX : 0 };
+}
+
+function parseSingle(text: string, name: string, complain: Complain, isDuration: boolean): Interval | undefined {
   const wrong = (): void => complain(incorrectDatetime(text));
-  const [int = '', fraction] = /^([^.]*)(?:\.(.+))?/s.exec(text)?.slice(1) ?? [];
-  const sign = text.startsWith('-') ? -1n : 1n;
-  const whole = integer(int.replace(/^-/, ''), wrong) * sign;
-  const digits = /^\d{0,6}/.exec(fraction ?? '')?.[0] ?? '';
-  const micros = BigInt(digits.padEnd(FSP_MAX, '0')) * sign;
-  const isSecond = name === 'SECOND';
-  if (fraction !== undefined && !isSecond) wrong();
-  const rounded = micros * sign >= 500_000n ? whole + sign : whole;
-  const { months = 0n, seconds = 0n, most } = SINGLE.get(name) as Unit;
-  const count = isSecond ? whole : rounded;
-  if (isDuration && (most < 0 || count > BigInt(most) || count < -BigInt(most))) return undefined;
-  if (isSecond) return { months: 0n, seconds: whole, nanos: micros * 1000n, fsp: digits.length };
-  const nanos = name === 'MICROSECOND' ? count * 1000n : 0n;
-  const found = {
-    months: count * months,
-    seconds: count * seconds,
-    nanos,
-    fsp: nanos === 0n && seconds + months > 0n ? 0 : FSP_MAX,
-  };
-  const isWithin = [found.months, found.seconds, found.nanos].every(
-    (value) => value <= I64_MAX && value >= -I64_MAX - 1n,
-  );
-  return isWithin ? found : undefined;
+  const [, int = '', fraction] = /^([^.]*)(?:\.(.+))?/s.exec(text) ?? [];
+  const sign = text.startsWith('-') ? -1 : 1;
+  const whole = multiplyInts(integer(sign < 0 ? int.slice(1) : int, wrong), sign);
+  if (fraction === undefined) return singleOf(whole, name, isDuration);
+  const digits = /^\d{0,6}/.exec(fraction)?.[0] ?? '';
+  const micros = Number(digits.padEnd(FSP_MAX, '0'));
+  if (name === 'SECOND') {
+    const found = singleOf(whole, name, isDuration);
+    return found && { months: 0, seconds: found.seconds, nanos: micros * 1000 * sign + 0, fsp: digits.length };
+  }
+  wrong();
+  return singleOf(addInts(whole, micros >= 500_000 ? sign : 0), name, isDuration);
 }
 
 function parseCombined(text: string, name: string, complain: Complain): Interval | undefined {
@@ -142,18 +151,16 @@ function parseCombined(text: string, name: string, complain: Complain): Interval
   for (const [i, number] of numbers.entries()) fields[PLACES[last] - numbers.length + 1 + i] = number;
   fields[PLACES.MICROSECOND] = (fields[PLACES.MICROSECOND] as string).padEnd(FSP_MAX, '0');
   const values = fields.map((field) => integer(field, wrong));
-  const [years = 0n, months = 0n, days = 0n, hours = 0n, minutes = 0n, seconds = 0n, micros = 0n] = values;
-  const all = [
-    years * 12n + months,
-    days * DAY_SECONDS + hours * 3600n + minutes * 60n + seconds,
-    micros * 1000n,
-  ] as const;
-  if (all.some((value) => value > I64_MAX)) return undefined;
-  const sign = trimmed.startsWith('-') ? -1n : 1n;
-  return {
-    months: all[0] * sign,
-    seconds: all[1] * sign,
-    nanos: all[2] * sign,
-    fsp: last === 'MICROSECOND' ? FSP_MAX : 0,
-  };
+  const [years = 0, months = 0, days = 0, hours = 0, minutes = 0, seconds = 0, micros = 0] = values;
+  const allMonths = addInts(multiplyInts(years, 12), months);
+  const allMinutes = addInts(multiplyInts(addInts(multiplyInts(days, 24), hours), 60), minutes);
+  const allSeconds = addInts(multiplyInts(allMinutes, 60), seconds);
+  const nanos = multiplyInts(micros, 1000);
+  if (!fits(allMonths) || !fits(allSeconds) || !fits(nanos)) return undefined;
+  const found = { months: allMonths, seconds: allSeconds, nanos, fsp: last === 'MICROSECOND' ? FSP_MAX : 0 };
+  return trimmed.startsWith('-') ? negated(found) : found;
+}
+
+export function negated({ months, seconds, nanos, fsp }: Interval): Interval {
+  return { months: multiplyInts(months, -1), seconds: multiplyInts(seconds, -1), nanos: multiplyInts(nanos, -1), fsp };
 }

@@ -1,12 +1,12 @@
 /** Extracts, modifies, merges and searches parts of JSON documents. */
 
-import { utf8 } from '@tessera/base';
 import { type Budget, ITEM_UNITS, OBJECT_BYTES, type Work } from '@tessera/datum/budget';
 import { QueryError } from '@tessera/datum/eval-error';
 import { type Json, JsonType } from '@tessera/datum/json';
 import { JSON_NULL, JsonArrayBuilder, JsonObjectBuilder, jsonOfArray } from '@tessera/datum/json-build';
 import { compareJson } from '@tessera/datum/json-order';
 import { nested, type Recursion, recurse } from '@tessera/datum/json-recursion';
+import type { Span } from '@tessera/datum/span';
 import type { ArrayPosition, JsonPath, PathLeg } from './json-path.ts';
 
 /** The result is negative if the position is before the first element. */
@@ -21,20 +21,21 @@ function isFirst(leg: PathLeg): boolean {
   return !leg.to.fromEnd || leg.to.index === 0;
 }
 
-/** Returns the indexes `[from, to)` of the children that a leg selects, or 'self' if it selects the value itself. */
-function selected(json: Json, leg: PathLeg): readonly [from: number, to: number] | 'self' {
-  if (json.type === JsonType.object) {
-    if (leg.kind === 'keys') return [0, json.count];
-    const index = leg.kind === 'key' ? json.find(utf8(leg.key)) : -1;
-    if (index >= 0) return [index, index + 1];
-  }
-  if (json.type !== JsonType.array) return isFirst(leg) ? 'self' : [0, 0];
-  const { count } = json;
-  if (leg.kind === 'items') return [0, count];
-  if (leg.kind !== 'item' && leg.kind !== 'range') return [0, 0];
-  const from = indexOf(leg.kind === 'item' ? leg.place : leg.from, count);
-  const to = indexOf(leg.kind === 'item' ? leg.place : leg.to, count);
-  return from < 0 || to < 0 ? [0, 0] : [from, Math.min(count, to + 1)];
+const [NONE, SELF] = [-1, -2];
+
+/** Returns the index of the first child that a leg selects, or {@link SELF} if it selects the value itself. */
+function firstSelected(json: Json, leg: PathLeg): number {
+  if (json.type === JsonType.object && leg.kind === 'key') return json.find(leg.bytes);
+  if (json.type !== JsonType.array) return leg.kind === 'keys' && json.isContainer ? 0 : isFirst(leg) ? SELF : NONE;
+  if (leg.kind !== 'item' && leg.kind !== 'range') return leg.kind === 'items' ? 0 : NONE;
+  const index = indexOf(leg.kind === 'item' ? leg.place : leg.from, json.count);
+  return index >= 0 && index < json.count ? index : NONE;
+}
+
+/** Returns the index after the last child that a leg selects. */
+function selectedEnd({ count }: Json, leg: PathLeg, first: number): number {
+  if (leg.kind === 'range') return Math.min(count, indexOf(leg.to, count) + 1);
+  return leg.kind === 'key' || leg.kind === 'item' ? first + 1 : count;
 }
 
 interface Search {
@@ -42,7 +43,7 @@ interface Search {
   readonly budget: Budget;
   /** The pairs of a value and a leg that were visited. Only a path with `**` can reach a pair twice. */
   readonly visited: Set<number> | undefined;
-  readonly found: (value: Json) => Work<void>;
+  readonly found: JsonArrayBuilder;
 }
 
 /** Reports each value that the legs from index `start` on select in `json`, once and in document order. */
@@ -51,12 +52,12 @@ function* search(json: Json, start: number, state: Search): Recursion<void> {
   for (let at = start; ; at++) {
     const leg = legs[at];
     if (visited !== undefined && (leg === undefined || leg.kind === 'below')) {
-      const pair = json.value.byteOffset * (legs.length + 1) + at;
+      const pair = json.start * (legs.length + 1) + at;
       if (visited.has(pair)) return;
       budget.allocate(OBJECT_BYTES);
       visited.add(pair);
     }
-    if (leg === undefined) return yield* state.found(json);
+    if (leg === undefined) return yield* state.found.add(json);
     if (budget.spend(ITEM_UNITS + (leg.kind === 'key' ? leg.key.length : 0))) yield;
     if (leg.kind === 'below') {
       yield* nested(search(json, at + 1, state));
@@ -64,28 +65,43 @@ function* search(json: Json, start: number, state: Search): Recursion<void> {
       for (let i = 0; i < count; i++) yield* nested(search(json.child(i), at, state));
       return;
     }
-    const children = selected(json, leg);
-    if (children === 'self') continue;
-    for (let i = children[0]; i < children[1]; i++) yield* nested(search(json.child(i), at + 1, state));
+    const first = firstSelected(json, leg);
+    if (first === SELF) continue;
+    const end = first === NONE ? NONE : selectedEnd(json, leg, first);
+    for (let i = first; i < end; i++) yield* nested(search(json.child(i), at + 1, state));
     return;
   }
 }
 
-/** Returns what the paths select, wrapped in an array if they could select several values. */
-export function* extractJson(json: Json, paths: readonly JsonPath[], budget: Budget): Work<Json | undefined> {
-  const mayBeMany = paths.length > 1 || paths.some(({ hasAsterisk, hasRange }) => hasAsterisk || hasRange);
-  const array = mayBeMany ? new JsonArrayBuilder(budget) : undefined;
-  let last: Json | undefined;
-  function* found(value: Json): Work<void> {
-    last = value;
-    if (array !== undefined) yield* array.add(value);
+/**
+ * Returns what the paths select, wrapped in an array if they could select several values, or null if there is none. A
+ * single value is loaded into `out`, which may be `json`.
+ */
+export function extractJson(
+  json: Json,
+  paths: readonly JsonPath[],
+  budget: Budget,
+  out: Json,
+): Json | null | Work<Json | null> {
+  const path = paths[0] as JsonPath;
+  if (paths.length > 1 || path.hasAsterisk || path.hasRange) return extractAll(json, paths, budget);
+  let found = json;
+  for (let i = 0; i < path.legs.length; i++) {
+    const index = firstSelected(found, path.legs[i] as PathLeg);
+    if (index === NONE) return null;
+    if (index !== SELF) found = found.child(index, out);
   }
+  return found;
+}
+
+function* extractAll(json: Json, paths: readonly JsonPath[], budget: Budget): Work<Json | null> {
+  const array = new JsonArrayBuilder(budget);
   for (const { legs } of paths) {
     const visited = legs.some(({ kind }) => kind === 'below') ? new Set<number>() : undefined;
-    yield* recurse(search(json, 0, { legs, budget, visited, found }), budget);
+    yield* recurse(search(json, 0, { legs, budget, visited, found: array }), budget);
     budget.allocate(-OBJECT_BYTES * (visited?.size ?? 0));
   }
-  return last === undefined ? undefined : (array?.finish() ?? last);
+  return array.count === 0 ? null : array.finish();
 }
 
 /** `insert` only adds a missing value, `replace` only changes an existing one, and `set` does both. */
@@ -108,9 +124,9 @@ function* withItem(array: Json, index: number, value: Json | undefined, budget: 
   return items.finish();
 }
 
-function memberNamed(object: Json, key: string): Json | undefined {
-  const index = object.find(utf8(key));
-  return index < 0 ? undefined : object.member(index);
+function memberNamed(object: Json, key: Span): Json | undefined {
+  const index = object.find(key);
+  return index < 0 ? undefined : object.child(index);
 }
 
 export function changeJson(
@@ -127,7 +143,7 @@ export function changeJson(
     const mayAdd = at === legs.length - 1 && change !== 'replace';
     if (leg.kind === 'key') {
       if (json.type !== JsonType.object) return json;
-      const old = memberNamed(json, leg.key);
+      const old = memberNamed(json, leg.bytes);
       if (old === undefined && !mayAdd) return json;
       return yield* withMember(json, leg.key, old === undefined ? value : yield* nested(changed(old, at + 1)), budget);
     }
@@ -142,7 +158,7 @@ export function changeJson(
     return yield* withItem(
       json,
       index,
-      index < json.count ? yield* nested(changed(json.item(index), at + 1)) : value,
+      index < json.count ? yield* nested(changed(json.child(index), at + 1)) : value,
       budget,
     );
   }
@@ -153,7 +169,7 @@ function* without(json: Json, legs: readonly PathLeg[], at: number, budget: Budg
   const leg = legs[at];
   const isLast = at === legs.length - 1;
   if (leg?.kind === 'key' && json.type === JsonType.object) {
-    const old = memberNamed(json, leg.key);
+    const old = memberNamed(json, leg.bytes);
     if (old === undefined) return json;
     return yield* withMember(
       json,
@@ -168,7 +184,7 @@ function* without(json: Json, legs: readonly PathLeg[], at: number, budget: Budg
   return yield* withItem(
     json,
     index,
-    isLast ? undefined : yield* nested(without(json.item(index), legs, at + 1, budget)),
+    isLast ? undefined : yield* nested(without(json.child(index), legs, at + 1, budget)),
     budget,
   );
 }
@@ -200,7 +216,7 @@ function* merged(values: readonly Json[], budget: Budget): Recursion<Json> {
           const old = members.get(key);
           yield* members.set(
             key,
-            old === undefined ? next.member(i) : yield* nested(merged([old, next.member(i)], budget)),
+            old === undefined ? next.child(i) : yield* nested(merged([old, next.child(i)], budget)),
           );
         }
       }
@@ -223,7 +239,7 @@ function* patched(target: Json, patch: Json, budget: Budget): Recursion<Json> {
   const members = yield* JsonObjectBuilder.of(target, budget);
   for (let i = 0; i < patch.count; i++) {
     const key = patch.key(i);
-    const value = patch.member(i);
+    const value = patch.child(i);
     if (budget.spend(ITEM_UNITS + key.length)) yield;
     if (value.isNull) members.delete(key);
     else yield* members.set(key, yield* nested(patched(members.get(key) ?? JSON_NULL, value, budget)));
@@ -231,41 +247,60 @@ function* patched(target: Json, patch: Json, budget: Budget): Recursion<Json> {
   return yield* members.finish();
 }
 
+/** An array of up to this many elements is searched for a scalar in one step. */
+const SHORT_ARRAY_MAX = 64;
+
 /** JSON_CONTAINS. For two arrays the cost is the product of their lengths. */
-export function containsJson(json: Json, target: Json, budget: Budget): Work<boolean> {
-  return recurse(contains(json, target, budget), budget);
+export function containsJson(json: Json, target: Json, budget: Budget): boolean | Work<boolean> {
+  return containsAtOnce(json, target, budget) ?? recurse(contains(json, target, budget), budget);
 }
 
-function* contains(json: Json, target: Json, budget: Budget): Recursion<boolean> {
-  if (json.type === JsonType.object) {
-    if (target.type !== JsonType.object) return false;
-    for (let i = 0; i < target.count; i++) {
-      const key = target.keyBytes(i);
-      budget.spend(key.length);
-      const index = json.find(key);
-      if (index < 0 || !(yield* nested(contains(json.member(index), target.member(i), budget)))) return false;
-    }
-    return true;
-  }
+/** Decides the cases that need no recursion, and otherwise returns undefined. */
+function containsAtOnce(json: Json, target: Json, budget: Budget): boolean | undefined {
+  if (json.type === JsonType.object) return target.type === JsonType.object ? undefined : false;
   if (json.type !== JsonType.array) {
-    budget.spend(Math.min(json.value.length, target.value.length));
+    budget.spend(ITEM_UNITS + Math.min(json.length, target.length));
     return compareJson(json, target) === 0;
   }
-  if (target.type === JsonType.array) {
-    for (let i = 0; i < target.count; i++) if (!(yield* nested(contains(json, target.item(i), budget)))) return false;
-    return true;
+  if (target.type === JsonType.array || json.count > SHORT_ARRAY_MAX) return undefined;
+  for (let i = 0; i < json.count; i++) {
+    const item = json.child(i);
+    if (item.isContainer) return undefined;
+    if (containsAtOnce(item, target, budget) === true) return true;
   }
-  for (let i = 0; i < json.count; i++) if (yield* nested(contains(json.item(i), target, budget))) return true;
   return false;
 }
 
-export function depthOfJson(json: Json, budget: Budget): Work<number> {
-  return recurse(depthOf(json), budget);
+function* contains(json: Json, target: Json, budget: Budget): Recursion<boolean> {
+  // Either the document must contain every child of the target, or any element must contain the whole target.
+  const needsAll = json.type === target.type;
+  for (let i = 0; i < (needsAll ? target : json).count; i++) {
+    const wanted = needsAll ? target.child(i) : target;
+    let part = needsAll ? json : json.child(i);
+    if (json.type === JsonType.object) {
+      const key = target.keySpan(i);
+      budget.spend(key.length);
+      const member = memberNamed(json, key);
+      if (member === undefined) return false;
+      part = member;
+    }
+    if ((containsAtOnce(part, wanted, budget) ?? (yield* nested(contains(part, wanted, budget)))) !== needsAll)
+      return !needsAll;
+    if (budget.spend(1)) yield;
+  }
+  return needsAll;
 }
 
-function* depthOf(json: Json): Recursion<number> {
+export function depthOfJson(json: Json, budget: Budget): Work<number> {
+  return recurse(depthOf(json, budget), budget);
+}
+
+function* depthOf(json: Json, budget: Budget): Recursion<number> {
   let deepest = 0;
-  const count = json.isContainer ? json.count : 0;
-  for (let i = 0; i < count; i++) deepest = Math.max(deepest, yield* nested(depthOf(json.child(i))));
+  for (let i = 0; json.isContainer && i < json.count; i++) {
+    const child = json.child(i);
+    deepest = Math.max(deepest, child.isContainer ? yield* nested(depthOf(child, budget)) : 1);
+    if (budget.spend(ITEM_UNITS)) yield;
+  }
   return 1 + deepest;
 }

@@ -6,7 +6,9 @@
  *   [1 to last]              a range of array elements
  *   **                       all descendants
  */
+import { utf8 } from '@tessera/base';
 import { QueryError } from '@tessera/datum/eval-error';
+import { Span } from '@tessera/datum/span';
 import { unescapeJson } from './json-unquote.ts';
 
 /** An array index, counted from the start or from the end. */
@@ -16,7 +18,7 @@ export interface ArrayPosition {
 }
 
 export type PathLeg =
-  | { readonly kind: 'key'; readonly key: string }
+  | { readonly kind: 'key'; readonly key: string; readonly bytes: Span }
   | { readonly kind: 'keys' }
   | { readonly kind: 'item'; readonly place: ArrayPosition }
   | { readonly kind: 'items' }
@@ -35,6 +37,8 @@ const INDEX_MAX = 0xffff_ffff;
 /** An unquoted key consists of letters, digits, `_`, `$` and non-ASCII characters. It cannot start with a digit. */
 const PLAIN_KEY = /^[^\s.[*]+/;
 const PLAIN_KEY_CHARACTERS = /^(?!\d)[A-Za-z0-9_$\u0080-\u{10ffff}]+$/u;
+
+const keyLeg = (key: string): PathLeg => ({ kind: 'key', key, bytes: new Span(utf8(key)) });
 
 class PathParser {
   readonly #text: string;
@@ -100,13 +104,13 @@ class PathParser {
       const key = unescapeJson(quoted[1] as string);
       if (key !== undefined && !/\p{Cc}/u.test(key)) {
         this.#at += quoted[0].length;
-        return { kind: 'key', key };
+        return keyLeg(key);
       }
     }
     const plain = PLAIN_KEY.exec(this.#rest)?.[0];
     if (plain !== undefined && PLAIN_KEY_CHARACTERS.test(plain)) {
       this.#at += plain.length;
-      return { kind: 'key', key: plain };
+      return keyLeg(plain);
     }
     if (this.#accept('*')) return { kind: 'keys' };
     throw this.#fail();

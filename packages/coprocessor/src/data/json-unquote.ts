@@ -1,8 +1,7 @@
 /** Resolves the escape sequences in the contents of a JSON string. */
-import type { Budget, Work } from '@tessera/datum/budget';
+import { type Budget, ITEM_UNITS, type Work } from '@tessera/datum/budget';
+import type { ByteSink } from '@tessera/datum/byte-sink';
 import { QueryError } from '@tessera/datum/eval-error';
-import { characterAt, widthOf } from '@tessera/datum/utf8';
-import { replaceMatches } from '@tessera/datum/value-writer';
 
 const ESCAPES: Readonly<Record<string, string>> = { b: '\b', f: '\f', n: '\n', r: '\r', t: '\t' };
 const ESCAPE = /\\(u[0-9a-fA-F]{4}|.?)/gsu;
@@ -26,26 +25,15 @@ export function unescapeJson(text: string): string | undefined {
 }
 
 /** Unescapes a string of any length to UTF-8. Throws {@link QueryError} if an escape sequence is invalid. */
-export function unescapedText(text: string, budget: Budget): Work<Uint8Array> {
-  return replaceMatches(text, ESCAPE, budget, ([, sequence = '']) => {
+export function* unescapedText(text: string, out: ByteSink, budget: Budget): Work<ByteSink> {
+  let last = 0;
+  for (const { 0: all, 1: sequence = '', index } of text.matchAll(ESCAPE)) {
     const character = resolved(sequence);
-    if (character !== undefined) return character;
-    throw new QueryError(text.endsWith('\\') ? 'Incomplete escaped sequence' : 'Invalid unicode');
-  });
-}
-
-export const QUOTE = 0x22;
-const BACKSLASH = 0x5c;
-const BYTE_ORDER_MARK = 0xfeff;
-
-/** Returns whether `bytes[start, end)` is valid UTF-8 that JSON text contains without any escape sequence. */
-export function isPlainText(bytes: Uint8Array, start: number, end: number): boolean {
-  for (let at = start; at < end; ) {
-    const character = characterAt(bytes, at, end);
-    if (character < 0x20 || character === QUOTE || character === BACKSLASH) return false;
-    if (character === 0x7f || character === 0x2028 || character === 0x2029 || character === BYTE_ORDER_MARK)
-      return false;
-    at += widthOf(character);
+    if (character === undefined)
+      throw new QueryError(text.endsWith('\\') ? 'Incomplete escaped sequence' : 'Invalid unicode');
+    out.text(text.slice(last, index)).text(character);
+    last = index + all.length;
+    if (budget.spend(2 * ITEM_UNITS)) yield;
   }
-  return true;
+  return out.text(text.slice(last));
 }

@@ -1,61 +1,73 @@
 /** Substring search in linear time. `Buffer.indexOf` alone is quadratic for a long, repetitive needle. */
-import type { Budget, Work } from '@tessera/datum/budget';
+import type { Span } from '@tessera/datum/span';
 
-/** The worst case of the native search is the product of both lengths, so it only handles short needles. */
-const NATIVE_NEEDLE_BYTES_MAX = 16;
-const STRIDE = 16 * 1024;
+/** A longer needle uses the Knuth-Morris-Pratt algorithm. A shorter one is tried at every position. */
+const SHORT_NEEDLE = 16;
+/** The native search is faster, but a call costs as much as trying this many positions. */
+const NATIVE_DISTANCE = 256;
 
 type Units = Uint8Array | Int32Array;
 
-/** Finds one needle with the Knuth-Morris-Pratt algorithm. */
-export class SubstringSearch {
-  readonly #needle: Units;
-  readonly #budget: Budget;
-  /** Entry `i` is the length of the longest proper prefix of `needle[0..i]` that is also its suffix. */
-  #fallbacks: Int32Array | undefined;
-
-  constructor(needle: Units, budget: Budget) {
-    this.#needle = needle;
-    this.#budget = budget;
-  }
-
-  /** Returns the offset of the first occurrence at or after `from`, or -1. `from` is at most the length of `text`. */
-  *find(text: Units, from = 0): Work<number> {
-    const needle = this.#needle;
-    if (needle.length === 0) return from;
-    if (needle.length > text.length - from) return -1;
-    if (text instanceof Uint8Array && needle instanceof Uint8Array && needle.length <= NATIVE_NEEDLE_BYTES_MAX) {
-      const at = Buffer.prototype.indexOf.call(text, needle, from) as number;
-      if (this.#budget.spend((at === -1 ? text.length : at) - from)) yield;
-      return at;
-    }
-    const fallbacks = (this.#fallbacks ??= yield* this.#buildFallbacks());
-    let matched = 0;
-    for (let start = from; start < text.length; start += STRIDE) {
-      const end = Math.min(text.length, start + STRIDE);
-      for (let at = start; at < end; at++) {
-        const unit = text[at];
-        while (matched > 0 && unit !== needle[matched]) matched = fallbacks[matched - 1] as number;
-        if (unit === needle[matched] && ++matched === needle.length) {
-          this.#budget.spend(at - start);
-          return at + 1 - matched;
-        }
-      }
-      if (this.#budget.spend(end - start)) yield;
-    }
-    return -1;
-  }
-
-  *#buildFallbacks(): Work<Int32Array> {
-    const needle = this.#needle;
-    this.#budget.allocate(4 * needle.length);
-    const fallbacks = new Int32Array(needle.length);
-    for (let at = 1, matched = 0; at < needle.length; at++) {
-      while (matched > 0 && needle[at] !== needle[matched]) matched = fallbacks[matched - 1] as number;
-      if (needle[at] === needle[matched]) matched++;
-      fallbacks[at] = matched;
-      if (at % STRIDE === 0 && this.#budget.spend(STRIDE)) yield;
-    }
-    return fallbacks;
-  }
+/** Returns the offset of the first occurrence of `needle[start, end)` in `text[from, to)`, or -1. */
+// HOT
+export function indexOfUnits(text: Units, from: number, to: number, needle: Units, start: number, end: number): number {
+  const length = end - start;
+  if (length > to - from) return -1;
+  if (length > SHORT_NEEDLE) return searchLong(text, from, to - from, needle, start, length, 1);
+  if (length === 0) return from;
+  const first = needle[start];
+  const last = text instanceof Uint8Array ? Math.min(to - length, from + NATIVE_DISTANCE) : to - length;
+  for (let at = from; at <= last; at++) if (text[at] === first && matchesAt(text, at, needle, start, end)) return at;
+  return last === to - length ? -1 : searchNatively(text.subarray(last, to), needle.subarray(start, end), last);
 }
+
+function searchNatively(text: Units, needle: Units, offset: number): number {
+  const found = Buffer.prototype.indexOf.call(text, new Uint8Array(needle));
+  return found < 0 ? -1 : offset + found;
+}
+
+export function matchesAt(text: Units, at: number, needle: Units, start: number, end: number): boolean {
+  for (let i = start; i < end; i++) if (text[at + i - start] !== needle[i]) return false;
+  return true;
+}
+
+/** Returns the offset in `text.bytes` of the first occurrence at or after the offset `from`, or -1. */
+export const indexOf = (text: Span, needle: Span, from: number): number =>
+  indexOfUnits(text.bytes, from, text.end, needle.bytes, needle.start, needle.end);
+
+/** Returns the offset in `text.bytes` of the last occurrence that ends at or before the offset `to`, or -1. */
+export function lastIndexOf(text: Span, { bytes, start, end, length }: Span, to: number): number {
+  if (length > to - text.start) return -1;
+  if (length > SHORT_NEEDLE) return searchLong(text.bytes, to - 1, to - text.start, bytes, end - 1, length, -1);
+  for (let at = to - length; at >= text.start; at--) if (matchesAt(text.bytes, at, bytes, start, end)) return at;
+  return -1;
+}
+
+/** Reads `count` units of the text and `length` of the needle in the direction `step`. Returns the lowest offset of a match. */
+function searchLong(
+  text: Units,
+  from: number,
+  count: number,
+  needle: Units,
+  start: number,
+  length: number,
+  step: number,
+): number {
+  // Entry `i` is the length of the longest proper prefix of the first `i + 1` units that is also their suffix.
+  const fallbacks = length <= FALLBACKS.length ? FALLBACKS : new Int32Array(length);
+  for (let i = 1, matched = 0; i < length; i++) {
+    const unit = needle[start + step * i];
+    while (matched > 0 && unit !== needle[start + step * matched]) matched = fallbacks[matched - 1] as number;
+    if (unit === needle[start + step * matched]) matched++;
+    fallbacks[i] = matched;
+  }
+  for (let i = 0, matched = 0; i < count; i++) {
+    const unit = text[from + step * i];
+    while (matched > 0 && unit !== needle[start + step * matched]) matched = fallbacks[matched - 1] as number;
+    if (unit === needle[start + step * matched] && ++matched === length)
+      return step > 0 ? from + i + 1 - length : from - i;
+  }
+  return -1;
+}
+
+const FALLBACKS = new Int32Array(1024);

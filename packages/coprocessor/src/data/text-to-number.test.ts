@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '@tessera/base';
 import { configOf, EvalContext, Flag } from '@tessera/datum/context';
+import { Span } from '@tessera/datum/span';
 import * as tipb from '@tessera/proto/tipb';
 import fc from 'fast-check';
 import { decimalOfText, intOfText, realOfText, unsignedOfText } from './text-to-number.ts';
@@ -10,6 +11,8 @@ function contextWith(flags: number): EvalContext {
   const request = tipb.DAGRequest.decode(tipb.DAGRequest.encode({ flags }));
   return new EvalContext(configOf(request, { nowMs: () => 0, randomU32: () => 0 }));
 }
+
+const spanOf = (text: string): Span => new Span(utf8(text));
 
 const WARN = Flag.truncateAsWarning | Flag.overflowAsWarning;
 const I64_MAX = 2n ** 63n - 1n;
@@ -29,8 +32,8 @@ test('text to number: integers are rounded half away from zero', () => {
       const [scaled, unit] = [units * 10n ** BigInt(Math.max(0, -places)), 10n ** BigInt(Math.max(0, places))];
       const half = scaled < 0n ? -(unit / 2n) : unit / 2n;
       const context = contextWith(0);
-      const text = utf8(isWritten ? `${plain}e${exponent}` : plain);
-      assert.equal(intOfText(text, context), (scaled + half) / unit);
+      const text = spanOf(isWritten ? `${plain}e${exponent}` : plain);
+      assert.equal(BigInt(intOfText(text, context)), (scaled + half) / unit);
       assert.equal(realOfText(text, context), Number(`${plain}e${isWritten ? exponent : 0}`));
       assert.equal(context.warningCount, 0);
     }),
@@ -47,25 +50,25 @@ test('text to number: trailing characters count as truncation', () => {
     ['', 0],
   ] as const) {
     const context = contextWith(WARN);
-    assert.equal(realOfText(utf8(text), context), real, text);
+    assert.equal(realOfText(spanOf(text), context), real, text);
     assert.equal(context.warningCount, 1, text);
-    assert.throws(() => realOfText(utf8(text), contextWith(0)), { message: /Truncated incorrect INTEGER value/ });
-    assert.equal(realOfText(utf8(text), contextWith(Flag.ignoreTruncate)), real);
+    assert.throws(() => realOfText(spanOf(text), contextWith(0)), { message: /Truncated incorrect INTEGER value/ });
+    assert.equal(realOfText(spanOf(text), contextWith(Flag.ignoreTruncate)), real);
   }
 });
 
 test('text to number: invalid UTF-8 ends the string', () => {
   const context = contextWith(WARN);
-  assert.equal(intOfText(new Uint8Array([0x31, 0x32, 0xff, 0x33]), context), 12n);
+  assert.equal(intOfText(new Span(Uint8Array.of(0x31, 0x32, 0xff, 0x33)), context), 12);
   assert.equal(context.warningCount, 1);
 });
 
 test('text to number: an integer that is out of range saturates', () => {
   const context = contextWith(WARN);
-  assert.equal(intOfText(utf8('9223372036854775807.5'), context), I64_MAX);
-  assert.equal(intOfText(utf8('-1e19'), context), -I64_MAX - 1n);
-  assert.equal(unsignedOfText(utf8('18446744073709551616'), context), 2n ** 64n - 1n);
-  assert.equal(unsignedOfText(utf8('-1'), context), 0n);
+  assert.equal(intOfText(spanOf('9223372036854775807.5'), context), I64_MAX);
+  assert.equal(intOfText(spanOf('-1e19'), context), -I64_MAX - 1n);
+  assert.equal(unsignedOfText(spanOf('18446744073709551616'), context), 2n ** 64n - 1n);
+  assert.equal(unsignedOfText(spanOf('-1'), context), 0);
   assert.equal(context.warningCount, 4);
-  assert.equal(String(decimalOfText(utf8('12.50 apples'), context)), '12.50');
+  assert.equal(String(decimalOfText(spanOf('12.50 apples'), context)), '12.50');
 });

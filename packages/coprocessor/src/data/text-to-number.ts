@@ -4,22 +4,20 @@
  */
 
 import type { EvalContext } from '@tessera/datum/context';
-import { Decimal } from '@tessera/datum/decimal';
+import { Decimal, type DecimalResult } from '@tessera/datum/decimal';
 import { parseDecimal } from '@tessera/datum/decimal-conversion';
-import { boundedInteger } from '@tessera/datum/digits';
+import { boundedInteger, digitsEnd } from '@tessera/datum/digits';
 import { overflow, truncatedWrongValue } from '@tessera/datum/eval-error';
+import { I64_MAX, I64_MIN, type Int, U64_MAX } from '@tessera/datum/int';
 import { settled } from '@tessera/datum/lossy';
-import { decodeUtf8, validUtf8End } from '@tessera/datum/utf8';
-
-const I64_MIN = -(2n ** 63n);
-const I64_MAX = 2n ** 63n - 1n;
-const U64_MAX = 2n ** 64n - 1n;
+import { Span } from '@tessera/datum/span';
+import { validUtf8End } from '@tessera/datum/utf8';
 
 /** Returns the string up to its first invalid UTF-8 byte, without surrounding white space. */
-export function trimmedText(bytes: Uint8Array, context: EvalContext): string {
-  const end = validUtf8End(bytes);
-  if (end < bytes.length) context.truncated();
-  const text = decodeUtf8(bytes.subarray(0, end));
+export function trimmedText({ bytes, start, end }: Span, context: EvalContext): string {
+  const valid = validUtf8End(bytes, start, end);
+  if (valid < end) context.truncated();
+  const text = new Span(bytes, start, valid).toString();
   // A pattern that is anchored only at the end would take quadratic time on a long run of inner spaces.
   let from = 0;
   let to = text.length;
@@ -36,23 +34,27 @@ function isWhiteSpace(code: number): boolean {
   );
 }
 
-/** Returns the part of `text` that the pattern matches, or '0' if it does not match. */
-function validPart(text: string, pattern: RegExp, context: EvalContext): string {
-  const found = pattern.exec(text)?.[0] ?? '';
-  if (found === '' || found.length < text.length) context.truncated(truncatedWrongValue('INTEGER', text));
-  return found === '' ? '0' : found;
+/** Returns the first `length` characters of a number, or '0' if there are none. */
+function validPart(text: string, length: number, context: EvalContext): string {
+  if (length === 0 || length < text.length) context.truncated(truncatedWrongValue('INTEGER', text));
+  return length === 0 ? '0' : text.slice(0, length);
 }
 
+const REAL = /[-+]?(?:\d+\.?\d*|\.\d+)(?:[eE][-+]?\d+)?/y;
+
 function realPart(text: string, context: EvalContext): string {
-  return validPart(text, /^[-+]?(?:\d+\.?\d*|\.\d+)(?:[eE][-+]?\d+)?/, context);
+  REAL.lastIndex = 0;
+  return validPart(text, REAL.test(text) ? REAL.lastIndex : 0, context);
 }
 
 /** Returns the digits that CAST(... AS SIGNED) uses. They end at a decimal point. */
 export function intPart(text: string, context: EvalContext): string {
-  return validPart(text, /^[-+]?\d+/, context);
+  const start = text.startsWith('-') || text.startsWith('+') ? 1 : 0;
+  const end = digitsEnd(text, start);
+  return validPart(text, end === start ? 0 : end, context);
 }
 
-export function realOfText(bytes: Uint8Array, context: EvalContext): number {
+export function realOfText(bytes: Span, context: EvalContext): number {
   const text = realPart(trimmedText(bytes, context), context);
   const value = Number(text);
   if (Number.isFinite(value)) return value;
@@ -60,14 +62,13 @@ export function realOfText(bytes: Uint8Array, context: EvalContext): number {
   return value < 0 ? -Number.MAX_VALUE : Number.MAX_VALUE;
 }
 
-export function decimalOfText(bytes: Uint8Array, context: EvalContext): Decimal {
-  const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1');
-  const parsed = parseDecimal(text);
+export function decimalOfText(text: Span, context: EvalContext, out?: DecimalResult): Decimal {
+  const parsed = parseDecimal(text.toLatin1(), out);
   return parsed === undefined ? Decimal.zero : settled(parsed, context);
 }
 
 /** Parses a signed 64-bit integer, and rounds any fraction. */
-export function intOfText(bytes: Uint8Array, context: EvalContext): bigint {
+export function intOfText(bytes: Span, context: EvalContext): Int {
   const text = wholeText(realPart(trimmedText(bytes, context), context), context);
   const value = integerOf(text);
   if (value !== undefined && value >= I64_MIN && value <= I64_MAX) return value;
@@ -76,15 +77,15 @@ export function intOfText(bytes: Uint8Array, context: EvalContext): bigint {
 }
 
 /** Parses an unsigned 64-bit integer. */
-export function unsignedOfText(bytes: Uint8Array, context: EvalContext): bigint {
+export function unsignedOfText(bytes: Span, context: EvalContext): Int {
   const text = wholeText(realPart(trimmedText(bytes, context), context), context);
   const value = integerOf(text);
   if (value !== undefined && !text.startsWith('-') && value <= U64_MAX) return value;
   context.overflowed(overflow('BIGINT UNSIGNED', text));
-  return text.startsWith('-') ? 0n : U64_MAX;
+  return text.startsWith('-') ? 0 : U64_MAX;
 }
 
-function integerOf(text: string): bigint | undefined {
+function integerOf(text: string): Int | undefined {
   return /^[-+]?\d+$/.test(text) ? boundedInteger(text) : undefined;
 }
 

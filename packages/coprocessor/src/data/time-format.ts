@@ -1,9 +1,11 @@
 /** Implements DATE_FORMAT. */
-import type { Budget, Work } from '@tessera/datum/budget';
+import { utf8 } from '@tessera/base';
+import { type Budget, ITEM_UNITS, resumable, type Work } from '@tessera/datum/budget';
+import type { ByteSink } from '@tessera/datum/byte-sink';
 import { daysInMonth, weekdayOf } from '@tessera/datum/calendar';
 import { QueryError } from '@tessera/datum/eval-error';
-import { pad, type Time } from '@tessera/datum/time';
-import { replaceMatches } from '@tessera/datum/value-writer';
+import { Span } from '@tessera/datum/span';
+import { Time, writeClock } from '@tessera/datum/time';
 import { weekOf, yearWeekOf } from './week.ts';
 
 export const MONTHS = [
@@ -46,46 +48,79 @@ function weekdayName(time: Time): string {
   return WEEKDAYS[weekdayOf(time)] as string;
 }
 
-const two = (value: number): string => pad(value, 2);
 const hour12 = ({ hour }: Time): number => hour % 12 || 12;
 const half = ({ hour }: Time): string => (hour < 12 ? 'AM' : 'PM');
 /** A negative year is printed as the maximum unsigned 32-bit integer. */
-const weekYear = (year: number): string => (year < 0 ? '4294967295' : pad(year, 4));
+const weekYear = (time: Time, mode: number): number => yearWeekOf(time, mode).year >>> 0;
 
-const PARTS: Readonly<Record<string, (time: Time) => string>> = {
-  a: (time) => weekdayName(time).slice(0, 3),
-  b: (time) => monthName(time).slice(0, 3),
-  c: ({ month }) => String(month),
-  D: ({ day }) => `${day}${ORDINALS.get(day) ?? 'th'}`,
-  d: ({ day }) => two(day),
-  e: ({ day }) => String(day),
-  f: ({ micro }) => pad(micro, 6),
-  H: ({ hour }) => two(hour),
-  h: (time) => two(hour12(time)),
-  I: (time) => two(hour12(time)),
-  i: ({ minute }) => two(minute),
-  j: (time) => pad(dayOfYear(time), 3),
-  k: ({ hour }) => String(hour),
-  l: (time) => String(hour12(time)),
-  M: monthName,
-  m: ({ month }) => two(month),
-  p: half,
-  r: (time) => `${two(hour12(time))}:${two(time.minute)}:${two(time.second)} ${half(time)}`,
-  S: ({ second }) => two(second),
-  s: ({ second }) => two(second),
-  T: ({ hour, minute, second }) => `${two(hour)}:${two(minute)}:${two(second)}`,
-  U: (time) => two(weekOf(time, 0)),
-  u: (time) => two(weekOf(time, 1)),
-  V: (time) => two(weekOf(time, 2)),
-  v: (time) => two(yearWeekOf(time, 3).week),
-  W: weekdayName,
-  w: (time) => String((weekdayOf(time) + 1) % 7),
-  X: (time) => weekYear(yearWeekOf(time, 2).year),
-  x: (time) => weekYear(yearWeekOf(time, 3).year),
-  Y: ({ year }) => pad(year, 4),
-  y: ({ year }) => two(year % 100),
+const PARTS: Readonly<Record<string, (time: Time, out: ByteSink) => unknown>> = {
+  a: (time, out) => (out.text(weekdayName(time)).length -= weekdayName(time).length - 3),
+  b: (time, out) => (out.text(monthName(time)).length -= monthName(time).length - 3),
+  c: ({ month }, out) => out.digits(month),
+  D: ({ day }, out) => out.digits(day).text(ORDINALS.get(day) ?? 'th'),
+  d: ({ day }, out) => out.digits(day, 2),
+  e: ({ day }, out) => out.digits(day),
+  f: ({ micro }, out) => out.digits(micro, 6),
+  H: ({ hour }, out) => out.digits(hour, 2),
+  h: (time, out) => out.digits(hour12(time), 2),
+  I: (time, out) => out.digits(hour12(time), 2),
+  i: ({ minute }, out) => out.digits(minute, 2),
+  j: (time, out) => out.digits(dayOfYear(time), 3),
+  k: ({ hour }, out) => out.digits(hour),
+  l: (time, out) => out.digits(hour12(time)),
+  M: (time, out) => out.text(monthName(time)),
+  m: ({ month }, out) => out.digits(month, 2),
+  p: (time, out) => out.text(half(time)),
+  r: (time, out) => writeClock(out, hour12(time), time.minute, time.second).text(' ').text(half(time)),
+  S: ({ second }, out) => out.digits(second, 2),
+  s: ({ second }, out) => out.digits(second, 2),
+  T: ({ hour, minute, second }, out) => writeClock(out, hour, minute, second),
+  U: (time, out) => out.digits(weekOf(time, 0), 2),
+  u: (time, out) => out.digits(weekOf(time, 1), 2),
+  V: (time, out) => out.digits(weekOf(time, 2), 2),
+  v: (time, out) => out.digits(yearWeekOf(time, 3).week, 2),
+  W: (time, out) => out.text(weekdayName(time)),
+  w: (time, out) => out.digits((weekdayOf(time) + 1) % 7),
+  X: (time, out) => out.digits(weekYear(time, 2), 4),
+  x: (time, out) => out.digits(weekYear(time, 3), 4),
+  Y: ({ year }, out) => out.digits(year, 4),
+  y: ({ year }, out) => out.digits(year % 100, 2),
 };
+const PART_OF_BYTE = Array.from({ length: 256 }, (_, byte) => PARTS[String.fromCharCode(byte)]);
+const PERCENT = 0x25;
 
-export function formatTime(time: Time, layout: string, budget: Budget): Work<Uint8Array> {
-  return replaceMatches(layout, /%(.?)/gsu, budget, ([, part = '']) => PARTS[part]?.(time) ?? part);
+/** Formats times. `advance` writes the rest of the layout, unless the slice is used up first. */
+export class TimeFormatter {
+  readonly #budget: Budget;
+  #time = Time.zero('date', 0);
+  #layout = new Span();
+  #out: ByteSink | undefined;
+
+  constructor(budget: Budget) {
+    this.#budget = budget;
+  }
+
+  /** This consumes `layout`. The month and the day must not be zero. */
+  format(time: Time, layout: Span, out: ByteSink): ByteSink | Work<ByteSink> {
+    this.#time = time;
+    this.#layout = layout.isAscii ? layout : new Span(utf8(layout.toString()));
+    this.#out = out;
+    return resumable(this);
+  }
+
+  // HOT
+  advance(): ByteSink | undefined {
+    const layout = this.#layout;
+    const out = this.#out as ByteSink;
+    while (layout.start < layout.end) {
+      const byte = layout.bytes[layout.start++] as number;
+      if (byte !== PERCENT) out.u8(byte);
+      else if (layout.start < layout.end) {
+        const letter = layout.bytes[layout.start++] as number;
+        if (PART_OF_BYTE[letter]?.(this.#time, out) === undefined) out.u8(letter);
+        if (this.#budget.spend(ITEM_UNITS / 2)) return undefined;
+      }
+    }
+    return out;
+  }
 }

@@ -6,48 +6,45 @@ import type { Decimal } from '@tessera/datum/decimal';
 import { intOfDecimal, shownText } from '@tessera/datum/decimal-conversion';
 import { incorrectDatetime } from '@tessera/datum/eval-error';
 import { FSP_MAX, parseFraction } from '@tessera/datum/fsp';
+import { divideInts, type Int, intOfWhole, remainderOfInts } from '@tessera/datum/int';
 import { plainTextOfReal } from '@tessera/datum/real';
+import { Span } from '@tessera/datum/span';
 import { Time, type TimeType } from '@tessera/datum/time';
 import { checkedTime } from '@tessera/datum/time-check';
-import { attempt, timeOfNumbers, type WantedTime } from '@tessera/datum/time-text';
+import { attempt, carried, type WantedTime } from '@tessera/datum/time-text';
 import { intOfText } from './text-to-number.ts';
 
 /** Expands a number to YYYYMMDDhhmmss. Returns undefined if it has too few digits. */
-function aligned(value: bigint): bigint | undefined {
-  const clock = 1_000_000n;
-  if (value < 101n) return undefined;
-  if (value <= 691_231n) return (value + 20_000_000n) * clock;
-  if (value < 700_101n) return undefined;
-  if (value <= 991_231n) return (value + 19_000_000n) * clock;
-  if (value <= 99_991_231n) return value * clock;
-  if (value < 101_000_000n) return undefined;
-  if (value <= 691_231_235_959n) return value + 20_000_000_000_000n;
-  if (value < 700_101_000_000n) return undefined;
-  if (value <= 991_231_235_959n) return value + 19_000_000_000_000n;
-  return value < 1_000_000_000_000n ? undefined : value;
+function aligned(value: Int): Int | undefined {
+  const clock = 1_000_000;
+  if (value < 101) return undefined;
+  if (typeof value === 'bigint') return value;
+  if (value <= 691_231) return (value + 20_000_000) * clock;
+  if (value < 700_101) return undefined;
+  if (value <= 991_231) return (value + 19_000_000) * clock;
+  if (value <= 99_991_231) return value * clock;
+  if (value < 101_000_000) return undefined;
+  if (value <= 691_231_235_959) return value + 20_000_000_000_000;
+  if (value < 700_101_000_000) return undefined;
+  if (value <= 991_231_235_959) return value + 19_000_000_000_000;
+  return value < 1_000_000_000_000 ? undefined : value;
 }
 
-function parseNumber(value: bigint, type: TimeType, fsp: number, context: EvalContext): Time | undefined {
-  if (value === 0n) return checkedTime(context, Time.zero(type, fsp));
+function parseNumber(value: Int, type: TimeType, fsp: number, context: EvalContext): Time | undefined {
+  if (value === 0) return checkedTime(context, Time.zero(type, fsp));
   const digits = aligned(value);
   if (digits === undefined) return undefined;
-  const date = Number(digits / 1_000_000n) >>> 0;
-  const clock = Number(digits % 1_000_000n);
-  return checkedTime(context, {
-    type,
-    fsp,
-    micro: 0,
-    year: Math.trunc(date / 10_000),
-    month: Math.trunc(date / 100) % 100,
-    day: date % 100,
-    hour: Math.trunc(clock / 10_000),
-    minute: Math.trunc(clock / 100) % 100,
-    second: clock % 100,
-  });
+  const date = Number(divideInts(digits, 1_000_000)) >>> 0;
+  const clock = Number(remainderOfInts(digits, 1_000_000)) | 0;
+  const [year, month, day] = [(date / 10_000) | 0, ((date / 100) | 0) % 100, (date % 100) | 0];
+  return checkedTime(
+    context,
+    new Time(type, fsp, year, month, day, (clock / 10_000) | 0, ((clock / 100) | 0) % 100, clock % 100),
+  );
 }
 
 /** Throws {@link EvaluationError} if the number is not a valid time. */
-export function timeOfInt(value: bigint, type: TimeType, fsp: number, context: EvalContext): Time {
+export function timeOfInt(value: Int, type: TimeType, fsp: number, context: EvalContext): Time {
   const found = attempt(() => parseNumber(value, type, fsp, context));
   if (found === undefined) throw incorrectDatetime(String(value));
   return found;
@@ -58,28 +55,27 @@ export function timeOfDigits(text: string, { type = 'datetime', fsp }: WantedTim
   const found = attempt(() => {
     const [, int, fraction] = /^(\d+)(?:\.(\d+))?$/.exec(text) ?? [];
     if (int === undefined) return undefined;
-    const whole = parseNumber(intOfText(utf8(int), context), type, fsp, context);
+    const whole = parseNumber(intOfText(new Span(utf8(int)), context), type, fsp, context);
     if (whole === undefined || whole.isZero) return whole;
     const hasClock = int.length >= 9 && int.length <= 14;
     const { micro, carries } = parseFraction(hasClock ? (fraction ?? '') : '', fsp, true);
-    const { year, month, day, hour, minute, second } = whole;
-    return timeOfNumbers(context, { numbers: [year, month, day, hour, minute, second], micro, carries, type, fsp });
+    return carried(context, whole.with({ micro, type, fsp }), carries);
   });
   if (found === undefined) throw incorrectDatetime(text);
   return found;
 }
 
 /** The smallest number that includes a time of day. */
-const CLOCK_MIN = 101_000_000n;
+const CLOCK_MIN = 101_000_000;
 
 /** Returns a date or a datetime, depending on the number of digits. Throws {@link EvaluationError} if it is invalid. */
-export function anyTimeOfInt(value: bigint, context: EvalContext): Time {
+export function anyTimeOfInt(value: Int, context: EvalContext): Time {
   return timeOfInt(value, value >= CLOCK_MIN ? 'datetime' : 'date', 0, context);
 }
 
 export function anyTimeOfReal(value: number, context: EvalContext): Time {
   if (!Number.isFinite(value)) throw incorrectDatetime(plainTextOfReal(value));
-  const int = BigInt(Math.trunc(value));
+  const int = intOfWhole(Math.trunc(value));
   const time = attempt(() => anyTimeOfInt(int, context));
   if (time === undefined) throw incorrectDatetime(plainTextOfReal(value));
   if (time.type === 'date') return time;

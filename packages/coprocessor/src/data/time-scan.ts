@@ -1,6 +1,7 @@
 /** Implements STR_TO_DATE. */
 import { type Budget, ITEM_UNITS, type Work } from '@tessera/datum/budget';
 import type { EvalContext } from '@tessera/datum/context';
+import { digitsEnd, valueOfDigits } from '@tessera/datum/digits';
 import { dataTruncated } from '@tessera/datum/eval-error';
 import { Time, type TimeParts } from '@tessera/datum/time';
 import { checkedTime } from '@tessera/datum/time-check';
@@ -23,12 +24,11 @@ function number(
   isRight: (value: number) => boolean,
   take: (scan: Scan, value: number) => void,
 ): Reader {
-  const pattern = new RegExp(`^\\d{1,${digits}}`);
   return (scan, text) => {
-    const found = pattern.exec(text)?.[0];
-    if (found === undefined || !isRight(Number(found))) return undefined;
-    take(scan, Number(found));
-    return text.slice(found.length);
+    const end = digitsEnd(text.slice(0, digits), 0);
+    if (end === 0 || !isRight(valueOfDigits(text, 0, end))) return undefined;
+    take(scan, valueOfDigits(text, 0, end));
+    return text.slice(end);
   };
 }
 
@@ -44,10 +44,10 @@ function set(part: 'month' | 'day' | 'minute' | 'second', most: number): Reader 
 
 function year(digits: number): Reader {
   return ({ parts }, text) => {
-    const found = new RegExp(`^\\d{1,${digits}}`).exec(text)?.[0];
-    if (found === undefined) return undefined;
-    parts.year = found.length <= 2 ? fullYear(Number(found)) : Number(found);
-    return text.slice(found.length);
+    const end = digitsEnd(text.slice(0, digits), 0);
+    if (end === 0) return undefined;
+    parts.year = end <= 2 ? fullYear(valueOfDigits(text, 0, end)) : valueOfDigits(text, 0, end);
+    return text.slice(end);
   };
 }
 
@@ -155,7 +155,7 @@ const READERS: Readonly<Record<string, Reader>> = {
 };
 
 class Scan {
-  readonly parts: Parts = { ...Time.zero('datetime', 0) };
+  readonly parts: Parts = Time.zero('datetime', 0);
   hour12: number | undefined;
   hasHour24 = false;
   /** 'none' means that the string ended before AM or PM. */
@@ -166,8 +166,10 @@ class Scan {
     let rest = text.trim();
     let wanted = layout.trim();
     for (; wanted !== ''; wanted = wanted.trim()) {
-      const [token = '', part] = /^%(.)|^[^%]/su.exec(wanted) ?? [];
-      if (token === '') return false;
+      const start = wanted.startsWith('%') ? 1 : 0;
+      if (start === wanted.length) return false;
+      const token = wanted.slice(0, start + ((wanted.codePointAt(start) as number) > 0xffff ? 2 : 1));
+      const part = start === 0 ? undefined : token.slice(1);
       if (rest === '') {
         if (part === 'p') this.half = 'none';
         if (part === 'H') this.hasHour24 = true;
@@ -205,7 +207,7 @@ function literal(token: string, text: string): string | undefined {
 export function* scanTime(text: string, layout: string, context: EvalContext): Work<Scanned> {
   const scan = new Scan();
   const isRead = (yield* scan.read(text, layout, context.budget)) && scan.settleHour();
-  const time = new Time(scan.parts);
+  const time = scan.parts as Time;
   const isTime = isRead && attempt(() => checkedTime(context, time)) !== undefined;
   if (isTime && scan.hasRest) context.warn(dataTruncated());
   return { isTime, time };

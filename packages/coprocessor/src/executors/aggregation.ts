@@ -12,10 +12,9 @@ import type { Aggregate, GroupStates } from '../aggregates/aggregate.ts';
 import { buildAggregate } from '../aggregates/index.ts';
 import { KeyTable, type KeyWriter, keyWriterOf } from '../columns/key-table.ts';
 import { CACHED_ROWS_MIN, ResultCache } from '../columns/result-cache.ts';
-import { SHORT_BYTES_MAX } from '../columns/row-order.ts';
 import { RunDetector } from '../columns/run-detector.ts';
 import { Slab } from '../columns/slab.ts';
-import { ROW_BYTES, rowBytes, Vector } from '../columns/vector.ts';
+import { ROW_BYTES, rowBytes, SHORT_BYTES_MAX, Vector } from '../columns/vector.ts';
 import { Batch, emptyBatch, firstRows } from '../expression/batch.ts';
 import { buildExpression, type Expression, evaluateAll } from '../expression/expression.ts';
 import type { Executor } from './executor.ts';
@@ -182,14 +181,7 @@ export class Aggregation implements Executor {
     const group = this.#groups++;
     for (let k = 0; k < keys.length; k++) {
       const key = keys[k] as Vector;
-      let values = this.#keyValues[k];
-      if (values === undefined || group === values.size) {
-        const larger = Vector.take(key.kind, group === 0 ? 8 : Math.max(256, 2 * group));
-        for (let i = 0; i < group; i++) larger.copy(i, values as Vector, i);
-        budget.spend(4 * group);
-        values?.release();
-        this.#keyValues[k] = values = larger;
-      }
+      const values = (this.#keyValues[k] = this.#keyValues[k]?.withSpaceFor(group) ?? Vector.take(key.kind, 8));
       values.keep(group, key, row, this.#slab);
     }
     for (const states of this.#states) states.begin();

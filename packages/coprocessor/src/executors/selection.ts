@@ -5,7 +5,7 @@ import { EvalContext } from '@tessera/datum/context';
 import type { FieldType } from '@tessera/datum/field-type';
 import type { Value } from '@tessera/datum/value';
 import type * as tipb from '@tessera/proto/tipb';
-import { NULL, TYPED, type Vector } from '../columns/vector.ts';
+import { NULL, TYPED, type Vector, WIDE } from '../columns/vector.ts';
 import { isTrue } from '../data/truth.ts';
 import type { Batch } from '../expression/batch.ts';
 import { buildExpression, type Expression } from '../expression/expression.ts';
@@ -66,7 +66,7 @@ export class Selection implements Executor {
       const row = rows[i++] as number;
       const state = states[row & mask];
       kept[count] = row;
-      if (state === TYPED && isNumber) count += Number(numbers[row & mask] !== 0);
+      if ((state === TYPED || state === WIDE) && isNumber) count += Number(numbers[row & mask] !== 0);
       else if (state !== NULL) {
         if (isTrue(truths.get(row) as Value, this.#context)) count++;
         if (this.#context.budget.spend(ITEM_UNITS + truths.payloadBytes(row))) break;

@@ -6,12 +6,11 @@ import { EvalContext } from '@tessera/datum/context';
 import type { FieldType } from '@tessera/datum/field-type';
 import { checkLimit } from '@tessera/datum/limits';
 import type * as tipb from '@tessera/proto/tipb';
-import { comparePairs, type RowOrder, rowOrderOf, SHORT_BYTES_MAX } from '../columns/row-order.ts';
+import { type RowOrder, rowOrderOf } from '../columns/row-order.ts';
 import { RunDetector } from '../columns/run-detector.ts';
-import { compareScaled } from '../columns/scaled-decimal.ts';
 import { Slab } from '../columns/slab.ts';
 import { CellColumn, cell, type StoredColumn } from '../columns/stored-column.ts';
-import { ROW_BYTES, rowBytes, TYPED, Vector } from '../columns/vector.ts';
+import { ROW_BYTES, rowBytes, SHORT_BYTES_MAX, Vector } from '../columns/vector.ts';
 import { Batch, type Column, emptyBatch, firstRows, UNUSED } from '../expression/batch.ts';
 import { buildExpression, type Expression, evaluateAll } from '../expression/expression.ts';
 import type { Executor } from './executor.ts';
@@ -38,29 +37,6 @@ interface Row {
   row: number;
 }
 
-const NUMBERS: ReadonlySet<string> = new Set(['Int', 'Real', 'Decimal', 'DateTime', 'Duration']);
-
-/** Skips the rows whose first key alone sorts after `last[lastRow]`. Once the heap is full, most rows do. */
-// HOT
-function firstCandidate(
-  keys: Vector,
-  rows: Int32Array,
-  from: number,
-  last: Vector,
-  lastRow: number,
-  sign: number,
-): number {
-  const j = lastRow & last.mask;
-  if (last.states[j] !== TYPED) return from;
-  const isDecimal = keys.kind === 'Decimal';
-  for (let n = from; n < rows.length; n++) {
-    const i = (rows[n] as number) & keys.mask;
-    if (keys.states[i] !== TYPED) return n;
-    if ((isDecimal ? compareScaled(keys, i, last, j) : comparePairs(keys, i, last, j)) * sign <= 0) return n;
-  }
-  return rows.length;
-}
-
 export interface TopNPlan {
   readonly orderBy: readonly tipb.ByItem[];
   readonly partitionBy: readonly tipb.ByItem[];
@@ -82,8 +58,6 @@ export class TopN implements Executor {
   readonly #orders: readonly RowOrder[];
   /** -1 for each descending key, and otherwise 1. */
   readonly #signs: readonly number[];
-  /** Whether the first key is a signed number or a time. */
-  readonly #hasNumberFirst: boolean;
   /** The number of rows of finished partitions after which a page ends. 0 disables paging. */
   readonly #pageRows: number;
   #rows = 0;
@@ -109,8 +83,6 @@ export class TopN implements Executor {
     this.#pageRows = partitionBy.length > 0 ? pagingSize : 0;
     this.#orders = this.#sorts.map(({ type }) => rowOrderOf(type));
     this.#signs = this.#sorts.map((_, i) => (orderBy[i]?.desc === true ? -1 : 1));
-    const first = this.#sorts[0]?.type;
-    this.#hasNumberFirst = first !== undefined && NUMBERS.has(first.evalType) && !first.isUnsigned;
   }
 
   // HOT
@@ -177,11 +149,8 @@ export class TopN implements Executor {
     const { rows } = part.batch;
     const heap = this.#heap;
     for (let i = from; i < rows.length; i++) {
-      if (heap.size === this.#limit && partitions.length === 0 && this.#hasNumberFirst) {
-        const { part: last, row: lastRow } = heap.peek() as Row;
-        const first = i;
-        i = firstCandidate(part.keys[0] as Vector, rows, i, last.keys[0] as Vector, lastRow, this.#signs[0] as number);
-        budget.spend(2 * (i - first));
+      if (heap.size === this.#limit && partitions.length === 0 && part.keys.length > 0) {
+        i = this.#firstCandidate(part.keys[0] as Vector, rows, i);
         if (i === rows.length) break;
       }
       const row = rows[i] as number;
@@ -204,6 +173,22 @@ export class TopN implements Executor {
         heap.push(entry);
       }
       if (budget.spend(COMPARE_UNITS + bytes)) return i + 1;
+    }
+    return rows.length;
+  }
+
+  /** Skips the rows whose first key alone sorts after the last retained row. Once the heap is full, most rows do. */
+  // HOT
+  #firstCandidate(keys: Vector, rows: Int32Array, from: number): number {
+    const { budget } = this.#context;
+    const { part, row } = this.#heap.peek() as Row;
+    const last = part.keys[0] as Vector;
+    const units = COMPARE_UNITS + last.payloadBytes(row);
+    const order = this.#orders[0] as RowOrder;
+    const sign = this.#signs[0] as number;
+    for (let n = from; n < rows.length; n++) {
+      const at = (rows[n] as number) & keys.mask;
+      if (budget.spend(units + keys.payloadBytes(at)) || order(keys, at, last, row & last.mask) * sign <= 0) return n;
     }
     return rows.length;
   }

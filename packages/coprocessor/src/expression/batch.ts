@@ -69,7 +69,10 @@ export class Batch {
   *column(offset: number, context: EvalContext): Work<Vector> {
     const column = this.columns[offset];
     assert(column !== undefined, 'the column offset is within the schema');
-    if (column instanceof Vector) return column;
+    if (column instanceof Vector) {
+      assert(column.size >= 0, 'a batch is not read after its release');
+      return column;
+    }
     const decoded = this.newVector(column.field.type.evalType);
     this.#owned.push(decoded);
     yield* column.decode(decoded, this.rows, context);

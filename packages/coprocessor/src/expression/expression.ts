@@ -9,18 +9,15 @@ import { type Budget, ITEM_UNITS, type Work } from '@tessera/datum/budget';
 import type { EvalContext } from '@tessera/datum/context';
 import type { EnumValue } from '@tessera/datum/enum';
 import { QueryError } from '@tessera/datum/eval-error';
-import { type EvalType, FieldType } from '@tessera/datum/field-type';
-import { checkLimit } from '@tessera/datum/limits';
+import { ColumnType, type EvalType, FieldType } from '@tessera/datum/field-type';
 import type { Value } from '@tessera/datum/value';
-import { detached, memoryBytes, payloadBytes } from '@tessera/datum/value-size';
 import * as tipb from '@tessera/proto/tipb';
-import { CACHED_ROWS_MIN, ResultCache } from '../columns/result-cache.ts';
-import { SHORT_BYTES_MAX } from '../columns/row-order.ts';
-import { BOXED, NULL, ROW_BYTES, TYPED, Vector } from '../columns/vector.ts';
+import { ROW_BYTES, SHORT_BYTES_MAX, Vector } from '../columns/vector.ts';
 import { functionNamed, functionOf } from '../functions/index.ts';
 import type { Batch } from './batch.ts';
 import { readColumnOffset, readConstant } from './constant.ts';
-import type { FunctionCall, FunctionDefinition, Kernel, LoopKernel, Result, RowFunction } from './function.ts';
+import type { FunctionDefinition } from './function.ts';
+import { RowLoop } from './row-loop.ts';
 
 export interface Expression {
   readonly type: FieldType;
@@ -33,24 +30,22 @@ export interface Expression {
 }
 
 const NO_METADATA = new Uint8Array(0);
-const NO_RESULTS = new Int32Array(0);
 
 export class Constant implements Expression {
   readonly type: FieldType;
   readonly constant: Value | null;
   readonly columnOffset = undefined;
-  readonly #value: Value | null;
   /** Most constants of a long IN list never need a vector. */
   #vector: Vector | undefined;
 
   constructor(type: FieldType, value: Value | null) {
     this.type = type;
-    this.constant = this.#value = value;
+    this.constant = value;
   }
 
   *evaluate({ budget }: EvalContext): Work<Vector> {
     if (budget.spend(ITEM_UNITS)) yield;
-    return (this.#vector ??= Vector.constant(this.type.evalType, this.#value));
+    return (this.#vector ??= Vector.constant(this.type.evalType, this.constant));
   }
 }
 
@@ -75,18 +70,12 @@ class Call implements Expression {
   readonly constant = undefined;
   readonly columnOffset = undefined;
   /** The arguments that are evaluated for each batch, and the types in which the function takes them. */
-  readonly #args: readonly { readonly arg: Expression; readonly wanted: EvalType }[];
-  readonly #definition: FunctionDefinition;
-  readonly #run: RowFunction;
-  /** The call, until its kernel has been prepared. */
-  #unprepared: FunctionCall | undefined;
-  #kernel: Kernel | LoopKernel | undefined;
+  readonly #args: readonly Expression[];
+  readonly #types: readonly EvalType[];
+  readonly #loop: RowLoop;
   /** Whether the result is the same for all rows if the arguments are, and that result once it is known. */
   readonly #isFoldable: boolean;
   #folded: Vector | undefined;
-  /** The results of a kernel that maps one string to an integer, and those that were found for the current batch. */
-  #cache: ResultCache | undefined;
-  #cached = NO_RESULTS;
 
   constructor(
     type: FieldType,
@@ -96,10 +85,11 @@ class Call implements Expression {
     metadata: Uint8Array,
     budget: Budget,
   ) {
-    this.type = type;
-    this.#definition = definition;
+    // A plan may declare an enum where the function returns a number or a string.
+    const actual = definition.returns === 'Int' ? ColumnType.LongLong : ColumnType.VarString;
+    this.type = type.evalType === 'Enum' ? new FieldType({ ...type, type: actual }) : type;
     // TiDB evaluates other functions of constants itself.
-    this.#isFoldable = name.startsWith('Cast') && !Vector.boxesAll;
+    this.#isFoldable = name.startsWith('Cast');
     const call = {
       returns: type,
       metadata,
@@ -107,13 +97,12 @@ class Call implements Expression {
       args: args.map((one) => one.type),
       constant: (index: number) => args[index]?.constant,
     };
-    this.#args = args.flatMap((arg, i) =>
-      definition.prepares?.(call, i) === true ? [] : [{ arg, wanted: wantedType(definition, i, args.length) }],
+    const evaluated = [...args.keys()].filter((i) => definition.prepares?.(call, i) !== true);
+    this.#args = evaluated.map((i) => args[i] as Expression);
+    this.#types = evaluated.map((i) =>
+      definition.takesAll === true ? (args[i] as Expression).type.evalType : wantedType(definition, i, args.length),
     );
-    this.#run = definition.bind(call);
-    // The declared type of a column reference may differ from the column's, which only the general path tolerates.
-    const isTyped = this.#args.every(({ arg, wanted }) => typeFlaw(wanted, arg.type.evalType) === undefined);
-    if (isTyped && type.evalType === definition.returns && !Vector.boxesAll) this.#unprepared = call;
+    this.#loop = new RowLoop(definition, definition.bind(call), this.#types);
   }
 
   /** On return, the arguments and their scratch memory are released, and the result remains allocated. */
@@ -125,163 +114,26 @@ class Call implements Expression {
     const scratchBefore = budget.scratchBytes;
     const resultsBefore = results.length;
     const vectors: Vector[] = [];
-    for (const { arg, wanted } of this.#args) {
+    for (const arg of this.#args) {
       const vector = yield* arg.evaluate(context, batch);
-      vectors.push(vector.kind === 'Enum' && wanted !== 'Enum' ? enumsAs(wanted, vector, batch, budget) : vector);
+      const wanted = this.#types[vectors.length] as EvalType;
+      vectors.push(vector.kind === wanted ? vector : converted(vector, wanted, batch, budget));
     }
-    if (this.#unprepared !== undefined) {
-      const kernel = this.#definition.kernel?.(this.#unprepared);
-      this.#kernel = typeof kernel === 'object' && 'next' in kernel ? yield* kernel : kernel;
-      this.#unprepared = undefined;
-    }
-    let argumentBytes = budget.scratchBytes - scratchBefore;
+    const argumentBytes = budget.scratchBytes - scratchBefore;
     budget.allocate(ROW_BYTES * (1 + (rows[rows.length - 1] as number)));
     const out = batch.newVector(this.type.evalType);
-    const kernel = vectors.length > 0 ? this.#kernel : undefined;
+    const first = rows[0] as number;
     const isConstant = this.#isFoldable && vectors[0]?.mask === 0;
-    // The result of a kernel may be a view of an argument.
-    if (kernel !== undefined && out.hasBytes) argumentBytes = 0;
-    const cache = typeof kernel === 'function' ? this.#cacheFor(out, vectors, rows, budget) : undefined;
-    const values: (Value | null)[] = vectors.map(() => null);
-    for (let i = 0; i < rows.length; ) {
-      if (kernel !== undefined) {
-        i =
-          typeof kernel === 'function'
-            ? this.#runKernel(kernel, out, vectors, rows, i, budget, cache)
-            : runLoop(kernel, out, vectors, rows, i, budget);
-        if (i < 0) {
-          i = ~i;
-          yield;
-          continue;
-        }
-        if (i === rows.length) break;
-      }
-      const row = rows[i++] as number;
-      const scratchOfRow = budget.scratchBytes;
-      const inputBytes = loadValues(values, vectors, row);
-      let result = this.#runRow(context, values);
-      if (isWork(result)) result = yield* result;
-      if (inputBytes > LARGE_INPUT_BYTES) result = detached(result);
-      out.set(row, result);
-      const outputBytes = memoryBytes(result);
-      if (outputBytes > LARGE_INPUT_BYTES) checkLimit('valueBytes', payloadBytes(result));
-      budget.scratchBytes = scratchOfRow;
-      budget.allocate(outputBytes);
-      if (budget.spend(ITEM_UNITS + 4 * values.length + inputBytes + outputBytes)) yield;
-      if (isConstant && context.warningCount === warningCount && outputBytes <= SHORT_BYTES_MAX) break;
-    }
+    if (isConstant) yield* this.#loop.evaluate(context, vectors, out, rows.subarray(0, 1), 0);
+    if (isConstant && context.warningCount === warningCount && out.payloadBytes(first) <= SHORT_BYTES_MAX) {
+      budget.hold(out.keptBytes(first));
+      this.#folded = Vector.constant(out.kind, out.owned(first));
+    } else yield* this.#loop.evaluate(context, vectors, out, rows, Number(isConstant));
     budget.scratchBytes -= argumentBytes;
     batch.releaseResults(resultsBefore);
     results.push(out);
-    const first = rows[0] as number;
-    if (!isConstant || context.warningCount > warningCount || out.payloadBytes(first) > SHORT_BYTES_MAX) return out;
-    budget.hold(out.keptBytes(first));
-    return (this.#folded = Vector.constant(out.kind, out.owned(first)));
+    return this.#folded ?? out;
   }
-
-  /** Returns the cache, loaded with a batch, if the result is an integer and only the first argument, a string, varies. */
-  #cacheFor(out: Vector, args: readonly Vector[], rows: Int32Array, budget: Budget): ResultCache | undefined {
-    const [first] = args;
-    if (rows.length < CACHED_ROWS_MIN || out.kind !== 'Int' || first?.kind !== 'Bytes') return undefined;
-    if (args.some(({ mask }, i) => i > 0 && mask !== 0)) return undefined;
-    this.#cache ??= new ResultCache(1, budget);
-    if (this.#cached.length < rows.length) this.#cached = new Int32Array(rows.length);
-    return this.#cache.load([first], rows) ? this.#cache : undefined;
-  }
-
-  /**
-   * Returns the index of the first row that needs the general path. If the slice is used up first, it returns the
-   * complement of the next index.
-   */
-  // HOT
-  #runKernel(
-    kernel: Kernel,
-    out: Vector,
-    args: readonly Vector[],
-    rows: Int32Array,
-    from: number,
-    budget: Budget,
-    cache: ResultCache | undefined,
-  ): number {
-    const a = args[0] as Vector;
-    const b = args.length > 1 ? (args[1] as Vector) : a;
-    const { states: aStates, starts: aStarts, ends: aEnds, mask: aMask, hasBytes: aHasBytes } = a;
-    const { states: bStates, starts: bStarts, ends: bEnds, mask: bMask, hasBytes: bHasBytes } = b;
-    const { takesNulls } = this.#definition;
-    const units = args.length + (aHasBytes || bHasBytes ? ITEM_UNITS : 2);
-    const { states: outStates } = out;
-    const cached = this.#cached;
-    for (let n = from; n < rows.length; n++) {
-      if (cache !== undefined) {
-        for (const end = cache.fill(cached, n); n < end; n++) out.setNumber(rows[n] as number, cached[n] as number);
-        if (n === rows.length) break;
-      }
-      const row = rows[n] as number;
-      const i = row & aMask;
-      const j = row & bMask;
-      const states = (aStates[i] as number) | (bStates[j] as number);
-      if (states >= BOXED) return n;
-      if (states === NULL && !takesNulls) {
-        out.setNull(row);
-        continue;
-      }
-      let bytes = aHasBytes && aStates[i] === TYPED ? (aEnds[i] as number) - (aStarts[i] as number) : 0;
-      if (bHasBytes && bStates[j] === TYPED) bytes = Math.max(bytes, (bEnds[j] as number) - (bStarts[j] as number));
-      outStates[row] = TYPED;
-      if (bytes > SHORT_BYTES_MAX || !kernel(out, row, a, i, b, j, args)) return n;
-      if (cache !== undefined && outStates[row] === TYPED) cache.learn(n, out.numbers[row] as number);
-      if (budget.spend(units + bytes)) return ~(n + 1);
-    }
-    return rows.length;
-  }
-
-  #runRow(context: EvalContext, values: readonly (Value | null)[]): Result<Value> {
-    const { takesNulls, takesList } = this.#definition;
-    // The function tables check the argument types of each definition. Here all functions are called the same way.
-    const run = this.#run as unknown as (context: EvalContext, ...values: unknown[]) => Result<Value>;
-    if (takesList) return run(context, values);
-    if (!takesNulls && values.includes(null)) return null;
-    return values.length <= 2 ? run(context, values[0], values[1]) : run(context, ...values);
-  }
-}
-
-/** Returns the same as `Call.#runKernel`. */
-function runLoop(
-  { loop }: LoopKernel,
-  out: Vector,
-  args: readonly Vector[],
-  rows: Int32Array,
-  from: number,
-  budget: Budget,
-): number {
-  const a = args[0] as Vector;
-  const b = args[1] as Vector;
-  let i = loop(out, a, b, rows, from);
-  for (; i < rows.length; i = loop(out, a, b, rows, i + 1)) {
-    const row = rows[i] as number;
-    if (((a.states[row & a.mask] as number) | (b.states[row & b.mask] as number)) !== NULL) break;
-    out.setNull(row);
-  }
-  return budget.spend(3 * (i - from)) && i > from ? ~i : i;
-}
-
-/** Boxes the arguments of one row and returns their size. */
-function loadValues(values: (Value | null)[], vectors: readonly Vector[], row: number): number {
-  let bytes = 0;
-  for (let i = 0; i < vectors.length; i++) {
-    const vector = vectors[i] as Vector;
-    values[i] = vector.get(row);
-    bytes += vector.payloadBytes(row);
-  }
-  if (bytes > LARGE_INPUT_BYTES) checkLimit('argumentBytes', bytes);
-  return bytes;
-}
-
-/** A result may be a view of an argument. If the arguments exceed this size, such a result is copied. */
-const LARGE_INPUT_BYTES = 1024;
-
-function isWork(result: Result<Value>): result is Work<Value | null> {
-  return typeof result === 'object' && result !== null && 'next' in result;
 }
 
 export function wantedType({ args, rest, last }: FunctionDefinition, index: number, count: number): EvalType {
@@ -292,16 +144,24 @@ export function wantedType({ args, rest, last }: FunctionDefinition, index: numb
   return found;
 }
 
-/** Presents enums as numbers or as strings, whichever a function expects. */
-function enumsAs(wanted: EvalType, enums: Vector, batch: Batch, budget: Budget): Vector {
-  const out = batch.newVector(wanted === 'Int' ? 'Int' : 'Bytes');
+/** Presents enums as numbers or as strings. Any other value differs from the type that its column reference declares. */
+function converted(vector: Vector, wanted: EvalType, batch: Batch, budget: Budget): Vector {
+  const out = batch.newVector(wanted);
+  const flaw = typeFlaw(wanted, vector.kind);
   batch.results.push(out);
   budget.allocate(ROW_BYTES * batch.rows.length);
   budget.spend(4 * batch.rows.length);
   for (let i = 0; i < batch.rows.length; i++) {
     const row = batch.rows[i] as number;
-    const found = enums.get(row) as EnumValue | null;
-    out.set(row, found && (wanted === 'Int' ? BigInt.asIntN(64, found.value) : found.name));
+    const at = row & vector.mask;
+    if (vector.isNull(at)) out.setNull(row);
+    else if (flaw !== undefined)
+      throw new QueryError(`a column does not have the type that the plan declares: ${flaw}`);
+    else if (wanted === 'Int') out.setInt(row, vector.int(at));
+    else {
+      const { name } = vector.objects[at] as EnumValue;
+      out.setBytes(row, name, 0, name.length);
+    }
   }
   return out;
 }

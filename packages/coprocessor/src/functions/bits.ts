@@ -1,50 +1,51 @@
-/** Bitwise operators, unary minus and NOT. */
-import type { Decimal } from '@tessera/datum/decimal';
+/** Bitwise operators and unary minus. */
 import { overflow } from '@tessera/datum/eval-error';
-import { bound, define, type FunctionDefinition, type FunctionTable, withKernel } from '../expression/function.ts';
+import { asUnsigned, I64_MAX, I64_MIN, type Int, lowBits, multiplyInts, subtractInts } from '@tessera/datum/int';
+import { bound, define, type FunctionTable } from '../expression/function.ts';
 
-const I64_MIN = -(2n ** 63n);
+const HALF = 2 ** 32;
+const INTS = ['Int', 'Int'] as const;
+const POWERS = Float64Array.from({ length: 64 }, (_, bits) => 2 ** bits);
 
-/** Kernels apply a bitwise operator to the two halves separately. */
-function bitwise(run: <T extends bigint | number>(a: T, b: T) => bigint | number): FunctionDefinition {
-  return withKernel(
-    define(['Int', 'Int'], 'Int', (_, a, b) => run(a, b) as bigint),
-    () => (out, row, a, i, b, j) =>
-      out.setHalves(row, run(a.high(i), b.high(j)) as number, run(a.low(i), b.low(j)) as number),
-  );
+/** Bitwise operators treat the two signed halves of an integer separately. */
+const high = (value: Int): number => (typeof value === 'number' ? Math.floor(value / HALF) : Number(value >> 32n));
+const low = (value: Int): number => lowBits(value, 32);
+const joined = (upper: number, lower: number): Int =>
+  Math.abs(upper) < 2 ** 20 ? upper * HALF + (lower >>> 0) : (BigInt(upper) << 32n) | BigInt(lower >>> 0);
+
+function countBits(half: number): number {
+  let count = 0;
+  for (let rest = half; rest !== 0; rest &= rest - 1) count++;
+  return count;
 }
 
-const not = (definition: FunctionDefinition): FunctionDefinition =>
-  withKernel(definition, () => (out, row, a, i) => out.setTruth(row, a.numbers[i] === 0));
-
 export const bitFunctions: FunctionTable = {
-  BitAndSig: bitwise((a, b) => a & b),
-  BitOrSig: bitwise((a, b) => a | b),
-  BitXorSig: bitwise((a, b) => a ^ b),
-  BitNegSig: define(['Int'], 'Int', (_, value) => ~value),
-  BitCount: define(['Int'], 'Int', (_, value) => {
-    let count = 0n;
-    for (let rest = BigInt.asUintN(64, value); rest > 0n; rest >>= 1n) count += rest & 1n;
-    return count;
+  BitAndSig: define(INTS, 'Int', (_, a, b) => joined(high(a) & high(b), low(a) & low(b))),
+  BitOrSig: define(INTS, 'Int', (_, a, b) => joined(high(a) | high(b), low(a) | low(b))),
+  BitXorSig: define(INTS, 'Int', (_, a, b) => joined(high(a) ^ high(b), low(a) ^ low(b))),
+  BitNegSig: define(['Int'], 'Int', (_, value) => subtractInts(-1, value)),
+  BitCount: define(['Int'], 'Int', (_, value) => countBits(high(value)) + countBits(low(value))),
+  LeftShift: define(INTS, 'Int', (_, value, count) => {
+    return count < 0 || count >= 64 ? 0 : multiplyInts(value, POWERS[Number(count)] as number);
   }),
-  LeftShift: define(['Int', 'Int'], 'Int', (_, value, count) => {
-    return count < 0n || count >= 64n ? 0n : BigInt.asIntN(64, value << count);
-  }),
-  RightShift: define(['Int', 'Int'], 'Int', (_, value, count) => {
-    return count < 0n || count >= 64n ? 0n : BigInt.asIntN(64, BigInt.asUintN(64, value) >> count);
+  RightShift: define(INTS, 'Int', (_, value, count) => {
+    if (count < 0 || count >= 64) return 0;
+    const bits = asUnsigned(value);
+    return typeof bits === 'number' ? Math.floor(bits / (POWERS[Number(count)] as number)) : bits >> BigInt(count);
   }),
 
   UnaryMinusInt: bound(['Int'], 'Int', ({ args }) => {
     const isUnsigned = args[0]?.isUnsigned === true;
     return (_, value) => {
-      const negated = isUnsigned ? -BigInt.asUintN(64, value) : -value;
-      if (negated < I64_MIN || negated === -I64_MIN) throw overflow('BIGINT', isUnsigned ? `${negated}` : `-${value}`);
+      const negated = subtractInts(0, isUnsigned ? asUnsigned(value) : value);
+      if (typeof negated === 'bigint' && (negated < I64_MIN || negated > I64_MAX))
+        throw overflow('BIGINT', isUnsigned ? `${negated}` : `-${value}`);
       return negated;
     };
   }),
   UnaryMinusReal: define(['Real'], 'Real', (_, value) => -value),
-  UnaryMinusDecimal: define(['Decimal'], 'Decimal', (_, value: Decimal) => value.negated),
-  UnaryNotInt: not(define(['Int'], 'Int', (_, value) => (value === 0n ? 1n : 0n))),
-  UnaryNotReal: not(define(['Real'], 'Int', (_, value) => (value === 0 ? 1n : 0n))),
-  UnaryNotDecimal: not(define(['Decimal'], 'Int', (_, value) => (value.isZero ? 1n : 0n))),
+  UnaryMinusDecimal: define(['Decimal'], 'Decimal', (_, value) => {
+    if (!value.isZero) value.isNegative = !value.isNegative;
+    return value;
+  }),
 };

@@ -2,15 +2,16 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { inflateSync } from 'node:zlib';
 import { fromUtf8, utf8 } from '@tessera/base';
-import { Budget, complete, SLICE_UNITS } from '@tessera/datum/budget';
+import { SLICE_UNITS } from '@tessera/datum/budget';
 import { QueryError } from '@tessera/datum/eval-error';
 import { parseJson, textOfJson } from '@tessera/datum/index';
 import { Json, JsonType } from '@tessera/datum/json';
 import { LimitError } from '@tessera/datum/limits';
+import { Span } from '@tessera/datum/span';
 import type { Value } from '@tessera/datum/value';
 import { payloadBytes } from '@tessera/datum/value-size';
 import fc from 'fast-check';
-import { SubstringSearch } from '../data/substring-search.ts';
+import { indexOf, lastIndexOf } from '../data/substring-search.ts';
 import {
   adversarialArguments,
   type MeasureOptions,
@@ -63,7 +64,7 @@ test('functions: ten times the input costs about ten times the work', () => {
     SubstringIndex: (n) => [a(n), almost(n), -1n],
     Replace: (n) => [a(n), 'a', 'bb'],
     FindInSet: (n) => [a(n), 'a,'.repeat(n / 2)],
-    RegexpLikeSig: (n) => [a(n), '^(a+)+b'],
+    RegexpLikeSig: (n) => [a(10 * n), '^(a+)+b'],
     RegexpReplaceSig: (n) => [a(n), 'a', 'bb'],
     StrToDateDate: (n) => ['May'.repeat(n / 10), '%M'.repeat(n / 10)],
     JsonMergeSig: (n) => Array.from({ length: n / 100 }, (_, i) => parseJson(`{"k${i}":1}`)),
@@ -82,7 +83,8 @@ test('functions: a call with a quadratic worst case yields after every slice', (
   const numbers = Array.from({ length: 2000 }, (_, i) => i);
   const calls: Readonly<Record<string, Argument[]>> = {
     LikeSig: [a(20_000), `%${'a_'.repeat(1000)}b%`, 92n],
-    RegexpLikeSig: [a(20_000), '(a|aa){1,200}[bc]'],
+    RegexpLikeSig: [a(20_000), '(a|aa){1,2000}[bc]'],
+    RegexpInStrSig: [a(20_000), '(a|aa){1,200}[bc]'],
     RegexpReplaceSig: [a(20_000), 'a.*b|a', ''],
     JsonContainsSig: [parseJson(`[${numbers}]`), parseJson(`[${numbers}]`)],
     JsonDepthSig: [nestedArrays(64, 2)],
@@ -134,7 +136,7 @@ test('functions: an argument beyond a limit fails with an error that names the l
     ['GreatestString', Array.from({ length: 11 }, () => large), /size of the arguments/],
     ['Strcmp', [large, large.with(-1, 1)], /size of a string in bytes for this collation/],
     ['CastStringAsJson', ['['.repeat(N)], /nesting depth of JSON text/],
-    ['JsonDepthSig', [nestedArrays(100_001)], /nesting depth of a JSON value/],
+    ['JsonDepthSig', [nestedArrays(100_002)], /nesting depth of a JSON value/],
     ['RegexpLikeSig', ['a', `(${a(1000)}){1000}`], /expanded size of a regular expression/],
     ['RegexpLikeSig', ['a', a(N)], /regular expression size/],
   ] as const) {
@@ -158,14 +160,25 @@ const strings = (maxLength: number, ...units: string[]): fc.Arbitrary<string> =>
 
 test('substring search: it agrees with indexOf for short and long needles', () => {
   fc.assert(
-    fc.property(strings(60, 'aaaa', 'a', 'b'), fc.nat(20), fc.nat(40), fc.nat(10), (text, start, length, skip) => {
-      const needle = text.slice(start, start + length);
-      const from = Math.min(skip, text.length);
-      assert.equal(
-        complete(new SubstringSearch(utf8(needle), new Budget()).find(utf8(text), from)),
-        text.indexOf(needle, from),
-      );
-    }),
+    fc.property(
+      strings(200, 'aaaa', 'aaaa', 'a', 'b'),
+      fc.nat(500),
+      fc.nat(40),
+      fc.nat(10),
+      (text, start, length, skip) => {
+        const needle = text.slice(start, start + length);
+        const from = Math.min(skip, text.length);
+        const [haystack, wanted] = [text, needle].map((one) => new Span(utf8(`${one}a`), 0, one.length)) as [
+          Span,
+          Span,
+        ];
+        assert.equal(indexOf(haystack, wanted, from), text.indexOf(needle, from));
+        assert.equal(
+          lastIndexOf(haystack, wanted, text.length - from),
+          text.slice(0, text.length - from).lastIndexOf(needle),
+        );
+      },
+    ),
     { numRuns: 500 },
   );
 });

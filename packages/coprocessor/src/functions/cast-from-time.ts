@@ -1,60 +1,41 @@
 /** Casts of dates, times and durations to numbers and strings. */
-import { utf8 } from '@tessera/base';
-import type { EvalContext } from '@tessera/datum/context';
-import type { Decimal } from '@tessera/datum/decimal';
-import { intOfDecimal, parseDecimal } from '@tessera/datum/decimal-conversion';
-import type { Duration } from '@tessera/datum/duration';
-import { settled } from '@tessera/datum/lossy';
+import { DecimalResult } from '@tessera/datum/decimal';
+import { parseDecimal } from '@tessera/datum/decimal-conversion';
+import { Duration } from '@tessera/datum/duration';
+import { FSP_MAX } from '@tessera/datum/fsp';
 import type { Time } from '@tessera/datum/time';
-import { fitDecimal, fitText } from '../data/fit-type.ts';
-import { bound, define, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
+import { fitDecimal, fitWritten } from '../data/fit-type.ts';
+import { bound, define, type FunctionTable } from '../expression/function.ts';
 import { roundTime } from './cast-to-time.ts';
+import { forTypes } from './value-types.ts';
 
-function decimalOf({ digits }: Time | Duration): Decimal {
-  return (parseDecimal(digits) as { value: Decimal }).value;
-}
+const PARSED = new DecimalResult();
 
-/** Rounds the value to whole seconds and returns its digits as an integer. */
-function asInt<T extends Time | Duration>(
-  type: 'DateTime' | 'Duration',
-  round: (value: T, context: EvalContext) => T,
-): FunctionDefinition {
-  return define([type], 'Int', (context, value) =>
-    settled(intOfDecimal(decimalOf(round(value as T, context))), context),
-  );
-}
-
-function asReal(type: 'DateTime' | 'Duration'): FunctionDefinition {
-  return define([type], 'Real', (_, value) => Number((value as Time | Duration).digits));
-}
-
-function asDecimal(type: 'DateTime' | 'Duration'): FunctionDefinition {
-  return bound(
-    [type],
-    'Decimal',
-    ({ returns }) =>
-      (context, value) =>
-        fitDecimal(decimalOf(value as Time | Duration), returns, context),
-  );
-}
-
-function asText(type: 'DateTime' | 'Duration'): FunctionDefinition {
-  return bound(
-    [type],
-    'Bytes',
-    ({ returns }) =>
-      (context, value) =>
-        fitText(utf8(String(value)), returns, context),
-  );
+/** Returns the numeric representation with its leading zeros, such as 20221224180000.5. */
+function digitsOf(value: Time | Duration): string {
+  const isDuration = value instanceof Duration;
+  if (!isDuration && value.isZero) return '0';
+  const whole = String(value.number).padStart(isDuration ? 6 : value.type === 'date' ? 8 : 14, '0');
+  const fraction = value.fsp === 0 ? '' : `.${String(value.micro).padStart(FSP_MAX, '0').slice(0, value.fsp)}`;
+  return `${isDuration && value.isNegative ? '-' : ''}${whole}${fraction}`;
 }
 
 export const castFromTimeFunctions: FunctionTable = {
-  CastTimeAsInt: asInt<Time>('DateTime', (value, context) => roundTime(value, 0, context)),
-  CastTimeAsReal: asReal('DateTime'),
-  CastTimeAsDecimal: asDecimal('DateTime'),
-  CastTimeAsString: asText('DateTime'),
-  CastDurationAsInt: asInt<Duration>('Duration', (value) => value.rounded(0)),
-  CastDurationAsReal: asReal('Duration'),
-  CastDurationAsDecimal: asDecimal('Duration'),
-  CastDurationAsString: asText('Duration'),
+  CastTimeAsInt: define(['DateTime'], 'Int', (context, time) => roundTime(time, 0, context).number),
+  CastDurationAsInt: define(['Duration'], 'Int', (_, value) => value.rounded(0).number * Math.sign(value.nanos)),
+  ...forTypes(
+    (type, name) => {
+      const args = [type as 'DateTime' | 'Duration'] as const;
+      return {
+        [`Cast${name}AsReal`]: define(args, 'Real', (_, value) => Number(digitsOf(value))),
+        [`Cast${name}AsDecimal`]: bound(args, 'Decimal', ({ returns }) => (context, value) => {
+          return fitDecimal((parseDecimal(digitsOf(value), PARSED) as DecimalResult).value, returns, context);
+        }),
+        [`Cast${name}AsString`]: bound(args, 'Bytes', ({ returns }) => (context, value) => {
+          return fitWritten(value.writeText(context.newValue()), returns, context);
+        }),
+      };
+    },
+    ['Time', 'Duration'],
+  ),
 };

@@ -3,12 +3,11 @@
 import { type EvalContext, Flag } from '@tessera/datum/context';
 import { boundedInteger } from '@tessera/datum/digits';
 import { negativeAsUnsigned, overflow, signedOverflow, truncatedWrongValue } from '@tessera/datum/eval-error';
+import { I64_MAX, I64_MIN, type Int, U64_MAX } from '@tessera/datum/int';
+import type { Span } from '@tessera/datum/span';
 import { intPart, trimmedText } from '../data/text-to-number.ts';
 import type { FunctionCall } from '../expression/function.ts';
 
-const I64_MIN = -(2n ** 63n);
-const I64_MAX = 2n ** 63n - 1n;
-const U64_MAX = 2n ** 64n - 1n;
 const LITERAL_BYTES_MAX = 8;
 /** An error message shows at most this much of a literal. */
 const SHOWN_BYTES_MAX = 1024;
@@ -19,7 +18,8 @@ export function isBinaryLiteral({ args, constant }: FunctionCall): boolean {
 }
 
 /** Returns the unsigned value of a binary literal, which saturates if it has more than eight bytes. */
-export function intOfLiteral(bytes: Uint8Array, context: EvalContext): bigint {
+export function intOfLiteral(literal: Span, context: EvalContext): bigint {
+  const bytes = literal.view();
   let first = 0;
   while (first < bytes.length - 1 && bytes[first] === 0) first++;
   const digits = Buffer.from(bytes.subarray(first, first + SHOWN_BYTES_MAX)).toString('hex');
@@ -34,18 +34,18 @@ interface Wanted {
   readonly isZeroed: boolean;
 }
 
-export function intOfDigits(bytes: Uint8Array, { isUnsigned, isZeroed }: Wanted, context: EvalContext): bigint {
+export function intOfDigits(bytes: Span, { isUnsigned, isZeroed }: Wanted, context: EvalContext): Int {
   const text = trimmedText(bytes, context);
   const isNegative = text.startsWith('-');
-  if (isZeroed && isNegative) return 0n;
+  if (isZeroed && isNegative) return 0;
   const digits = intPart(text, context);
   const value = boundedInteger(digits);
-  if (isNegative ? value < I64_MIN : value > U64_MAX) {
+  if (typeof value === 'bigint' && (value < I64_MIN || value > U64_MAX)) {
     if (!context.has(Flag.overflowAsWarning)) throw overflow(isNegative ? 'BIGINT UNSIGNED' : 'BIGINT', digits);
     context.warn(truncatedWrongValue('INTEGER', text));
     return isNegative ? I64_MIN : -1n;
   }
   if (isNegative && isUnsigned) context.warn(negativeAsUnsigned());
-  else if (!isUnsigned && value > I64_MAX) context.warn(signedOverflow());
-  return BigInt.asIntN(64, value);
+  else if (!isUnsigned && typeof value === 'bigint' && value > I64_MAX) context.warn(signedOverflow());
+  return value;
 }

@@ -1,38 +1,23 @@
 /** Casts of all types to JSON. */
 
-import { fromUtf8 } from '@tessera/base';
-import type { Budget } from '@tessera/datum/budget';
 import { realOfDecimal } from '@tessera/datum/decimal-conversion';
 import { ColumnType, type FieldType, TypeFlag } from '@tessera/datum/field-type';
 import {
   jsonOfBoolean,
+  jsonOfBytes,
   jsonOfDuration,
   jsonOfInt,
-  jsonOfOpaque,
   jsonOfReal,
-  jsonOfTextBytes,
   jsonOfTime,
-  jsonOfUint,
 } from '@tessera/datum/json-build';
 import { parseJsonText } from '@tessera/datum/json-text';
+import { Span } from '@tessera/datum/span';
 import { bound, define, type FunctionTable } from '../expression/function.ts';
-
-/** The collations that compare bytes. */
-const BINARY: ReadonlySet<number> = new Set([-63, 63, 47]);
-
-/** Pads a BINARY(n) value to the length of its column. */
-function padded(bytes: Uint8Array, { type, length }: FieldType, budget: Budget): Uint8Array {
-  if (type !== ColumnType.String || length <= 0) return bytes;
-  budget.allocateValue(length);
-  const whole = new Uint8Array(length);
-  whole.set(bytes.subarray(0, length));
-  return whole;
-}
 
 export const castToJsonFunctions: FunctionTable = {
   CastIntAsJson: bound(['Int'], 'Json', ({ args: [type] }) => {
-    if (type?.isBoolean === true) return (_, value) => jsonOfBoolean(value !== 0n);
-    return type?.isUnsigned === true ? (_, value) => jsonOfUint(value) : (_, value) => jsonOfInt(value);
+    if (type?.isBoolean === true) return (_, value) => jsonOfBoolean(value !== 0);
+    return (_, value) => jsonOfInt(value, type?.isUnsigned);
   }),
   CastRealAsJson: define(['Real'], 'Json', (_, value) => jsonOfReal(value)),
   CastDecimalAsJson: define(['Decimal'], 'Json', (_, value) => jsonOfReal(realOfDecimal(value))),
@@ -41,10 +26,18 @@ export const castToJsonFunctions: FunctionTable = {
   CastJsonAsJson: define(['Json'], 'Json', (_, value) => value),
   CastStringAsJson: bound(['Bytes'], 'Json', ({ args, returns }) => {
     const type = args[0] as FieldType;
-    if (type.isString && BINARY.has(type.collate))
-      return ({ budget }, value) => jsonOfOpaque(type.type, padded(value, type, budget));
+    if (type.isBinaryString) {
+      return ({ budget }, value) => {
+        if (type.type !== ColumnType.String || type.length <= 0) return jsonOfBytes(value, type.type);
+        // A BINARY(n) value is padded to the length of its column.
+        budget.allocateValue(type.length);
+        const padded = new Uint8Array(type.length);
+        padded.set(value.view().subarray(0, type.length));
+        return jsonOfBytes(new Span(padded), type.type);
+      };
+    }
     if ((returns.flag & TypeFlag.parseToJson) !== 0)
-      return ({ budget }, value) => parseJsonText(fromUtf8(value), budget);
-    return (_, value) => jsonOfTextBytes(value);
+      return ({ budget }, value) => parseJsonText(value.toString(), budget);
+    return (_, value) => jsonOfBytes(value);
   }),
 };

@@ -1,34 +1,32 @@
 /** Casts of all types to dates and times, and to durations. */
-import { fromUtf8 } from '@tessera/base';
-import { dateOfEpochDay, partsOfSeconds, secondsOf } from '@tessera/datum/calendar';
 import type { EvalContext } from '@tessera/datum/context';
 import { shownText } from '@tessera/datum/decimal-conversion';
 import type { Duration } from '@tessera/datum/duration';
 import { EvaluationError, incorrectDatetime, truncatedWrongValue } from '@tessera/datum/eval-error';
 import { ColumnType } from '@tessera/datum/field-type';
 import { checkedFsp, roundMicros } from '@tessera/datum/fsp';
+import type { Int } from '@tessera/datum/int';
 import { type Json, JsonType } from '@tessera/datum/json';
 import { excerptOfJson } from '@tessera/datum/json-text';
 import { plainTextOfReal } from '@tessera/datum/real';
 import { Time, type TimeType, timeTypeOf } from '@tessera/datum/time';
 import { checkedTime } from '@tessera/datum/time-check';
-import { attempt, timeOfNumbers, timeOfText, type WantedTime } from '@tessera/datum/time-text';
+import { attempt, carried, timeOfText, type WantedTime } from '@tessera/datum/time-text';
 import { durationOfInt, durationOfText, durationOfTime } from '../data/duration-text.ts';
 import { timeOfDigits, timeOfInt } from '../data/time-number.ts';
 import { bound, type FunctionCall, type FunctionTable } from '../expression/function.ts';
 import { orNull } from './time-null.ts';
 
 const DAY_MS = 86_400_000;
-const YEAR_MIN = 1901n;
-const YEAR_MAX = 2155n;
+const YEAR_MIN = 1901;
+const YEAR_MAX = 2155;
 
 /** Adds a duration to the start of the current day in UTC. */
 export function timeOfDuration({ nanos, fsp }: Duration, type: TimeType, context: EvalContext): Time {
-  const today = dateOfEpochDay(Math.floor(context.config.nowMs() / DAY_MS));
-  const micros = Number(nanos / 1000n);
+  const today = (Math.floor(context.config.nowMs() / DAY_MS) * DAY_MS) / 1000;
+  const micros = Math.trunc(nanos / 1000);
   const seconds = Math.floor(micros / 1e6);
-  const parts = partsOfSeconds(secondsOf(today, { hour: 0, minute: 0, second: 0 }) + seconds);
-  return checkedTime(context, { type, fsp, ...parts, micro: micros - seconds * 1e6 });
+  return checkedTime(context, Time.ofSeconds(type, fsp, today + seconds, (micros - seconds * 1e6) | 0));
 }
 
 /** Rounds to the given precision. Throws {@link EvaluationError} if the result is invalid. */
@@ -37,8 +35,9 @@ export function roundTime(time: Time, wanted: number, context: EvalContext): Tim
   if (time.type === 'date' || time.isZero) return time;
   if (fsp > time.fsp) return time.withFsp(fsp);
   const { year, month, day, hour, minute, second, type } = time;
-  const rounded = { numbers: [year, month, day, hour, minute, second], ...roundMicros(time.micro, fsp), type, fsp };
-  const found = attempt(() => timeOfNumbers(context, rounded) ?? checkedTime(context, Time.zero(type, fsp)));
+  const { micro, carries } = roundMicros(time.micro, fsp);
+  const rounded = new Time(type, fsp, year, month, day, hour, minute, second, micro);
+  const found = attempt(() => carried(context, rounded, carries) ?? checkedTime(context, Time.zero(type, fsp)));
   if (found === undefined) throw incorrectDatetime(String(time));
   return found;
 }
@@ -52,12 +51,12 @@ function targetOf({ returns }: FunctionCall): Target {
   return { type: timeTypeOf(returns), fsp: checkedFsp(returns.decimal), decimal: returns.decimal, isRounded: true };
 }
 
-function timeOfYear(year: bigint, { type, fsp }: Target, context: EvalContext): Time | null {
-  if (year !== 0n && (year < YEAR_MIN || year > YEAR_MAX)) {
+function timeOfYear(year: Int, { type, fsp }: Target, context: EvalContext): Time | null {
+  if (year !== 0 && (year < YEAR_MIN || year > YEAR_MAX)) {
     context.truncated(truncatedWrongValue('YEAR', String(year)));
     return null;
   }
-  return checkedTime(context, { ...Time.zero(type, fsp), year: Number(year) });
+  return checkedTime(context, new Time(type, fsp, Number(year)));
 }
 
 /** Returns NULL for an overflow or a truncation, if the statement tolerates it. */
@@ -119,7 +118,7 @@ export const castToTimeFunctions: FunctionTable = {
   }),
   CastStringAsTime: bound(['Bytes'], 'DateTime', (call) => {
     const target = targetOf(call);
-    return (context, value) => orNull(context, () => timeOfText(fromUtf8(value), target, context));
+    return (context, value) => orNull(context, () => timeOfText(value.toString(), target, context));
   }),
   CastTimeAsTime: bound(['DateTime'], 'DateTime', (call) => {
     const target = targetOf(call);
@@ -148,7 +147,7 @@ export const castToTimeFunctions: FunctionTable = {
     return (context, value) => textAsDuration(shownText(value), decimal, context, true);
   }),
   CastStringAsDuration: bound(['Bytes'], 'Duration', ({ returns: { decimal } }) => {
-    return (context, value) => textAsDuration(fromUtf8(value), decimal, context);
+    return (context, value) => textAsDuration(value.toString(), decimal, context);
   }),
   CastTimeAsDuration: bound(['DateTime'], 'Duration', ({ returns: { decimal } }) => {
     return (_, value) => durationOfTime(value).rounded(decimal);

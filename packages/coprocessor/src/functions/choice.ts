@@ -1,48 +1,42 @@
 /** INTERVAL, GREATEST and LEAST. */
 
-import { ITEM_UNITS } from '@tessera/datum/budget';
-import { compareValues } from '@tessera/datum/compare-values';
-import type { EvalType } from '@tessera/datum/field-type';
-import type { Value } from '@tessera/datum/value';
-import { payloadBytes } from '@tessera/datum/value-size';
-import { defineList, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
+import { type EvalType, FieldType } from '@tessera/datum/field-type';
+import type { Int } from '@tessera/datum/int';
+import { valueOrderOf } from '../columns/row-order.ts';
+import type { Vector } from '../columns/vector.ts';
+import { defineList, defineOnRows, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
 import { forTypes } from './value-types.ts';
 
+/** As in TiKV, these functions compare integers as signed and strings as bytes. */
+const PLAIN = new FieldType({ collate: 63 });
+
+const isAtMost = (bound: unknown, value: Int): boolean => bound === null || (bound as Int) <= value;
+
 /** Returns the number of sorted bounds that are less than or equal to the value, or -1 for NULL. */
-function interval(type: EvalType): FunctionDefinition {
-  return defineList({ rest: [type], least: 2 }, 'Int', () => (_, [value, ...bounds]) => {
-    if (value === null || value === undefined) return -1n;
-    const order = (bound: Value | null): number => (bound === null ? -1 : compareValues(bound, value));
-    let low = 0;
-    let size = bounds.length;
+function interval(type: 'Int' | 'Real'): FunctionDefinition {
+  return defineList({ rest: [type], least: 2 }, 'Int', () => (_, values) => {
+    const value = values[0] as Int | null;
+    if (value === null) return -1;
+    let low = 1;
     // The exact steps of this binary search determine the result if bounds are equal or unsorted.
-    while (size > 1) {
-      const half = size >>> 1;
-      if (order(bounds[low + half] as Value | null) <= 0) low += half;
-      size -= half;
-    }
-    const last = bounds.length === 0 ? 1 : order(bounds[low] as Value | null);
-    return BigInt(low + (last <= 0 ? 1 : 0));
+    for (let size = values.length - 1; size > 1; size -= size >>> 1)
+      if (isAtMost(values[low + (size >>> 1)], value)) low += size >>> 1;
+    return isAtMost(values[low], value) ? low : low - 1;
   });
 }
 
 /** If `sign` is 1, returns the last of the largest values. If it is -1, returns the first of the smallest. */
 function extremum(type: EvalType, sign: 1 | -1): FunctionDefinition {
-  return defineList(
-    { rest: [type], least: 2 },
-    type,
-    () =>
-      function* ({ budget }, values) {
-        let found = values[0] ?? null;
-        for (const value of values) {
-          if (value === null || found === null) return null;
-          const order = compareValues(value, found) * sign;
-          if (order > 0 || (order === 0 && sign === 1)) found = value;
-          if (budget.spend(ITEM_UNITS + payloadBytes(value))) yield;
-        }
-        return found as never;
-      },
-  );
+  const order = valueOrderOf(type, PLAIN);
+  return defineOnRows({ rest: [type], least: 2 }, type, () => (_, args, row) => {
+    let found = args[0] as Vector;
+    for (let i = 1; i < args.length; i++) {
+      const next = args[i] as Vector;
+      if (found.isNull(row) || next.isNull(row)) return null;
+      if (order(next, row & next.mask, found, row & found.mask) >= 0 === sign > 0) found = next;
+    }
+    return found;
+  });
 }
 
 export const choiceFunctions: FunctionTable = {

@@ -1,30 +1,38 @@
 /** DATE_ADD and DATE_SUB. There is one signature for each combination of date type, interval type and result type. */
-import { fromUtf8, utf8 } from '@tessera/base';
+import { fromUtf8 } from '@tessera/base';
 import type { EvalContext } from '@tessera/datum/context';
 import { Decimal } from '@tessera/datum/decimal';
 import { intOfDecimal, parseDecimal } from '@tessera/datum/decimal-conversion';
 import { roundDecimal } from '@tessera/datum/decimal-rounding';
 import type { Duration } from '@tessera/datum/duration';
 import { overflow, QueryError } from '@tessera/datum/eval-error';
-import type { EvalType, FieldType } from '@tessera/datum/field-type';
+import type { FieldType } from '@tessera/datum/field-type';
 import { FSP_MAX } from '@tessera/datum/fsp';
+import { asUnsigned, type Int } from '@tessera/datum/int';
 import { settled } from '@tessera/datum/lossy';
 import { plainTextOfReal } from '@tessera/datum/real';
+import { Span } from '@tessera/datum/span';
 import type { Time } from '@tessera/datum/time';
 import { timeOfText } from '@tessera/datum/time-text';
-import type { Value } from '@tessera/datum/value';
 import {
   type Interval,
   type IntervalUnit,
   intervalUnit,
+  negated,
   parseInterval,
   parseIntervalDuration,
 } from '../data/interval.ts';
 import { addInterval } from '../data/time-arithmetic.ts';
 import { anyTimeOfDecimal, anyTimeOfInt, anyTimeOfReal } from '../data/time-number.ts';
-import { bound, type FunctionCall, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
+import {
+  type Argument,
+  bound,
+  type FunctionCall,
+  type FunctionDefinition,
+  type FunctionTable,
+} from '../expression/function.ts';
 import { timeOfDuration } from './cast-to-time.ts';
-import { orNull } from './time-null.ts';
+import { nullFor, orNull } from './time-null.ts';
 
 /** The integer and fractional parts of a decimal are separate fields: 1.30 HOUR_MINUTE is 1:30. */
 const DECIMAL_FORMS: Readonly<Record<string, (digits: string) => string>> = {
@@ -50,11 +58,11 @@ function textOfDecimal(value: Decimal, name: string, context: EvalContext): stri
   return digits.startsWith('-') ? `-${form(digits.slice(1))}` : form(digits);
 }
 
-function textOfBytes(bytes: Uint8Array, { name, isSingle }: IntervalUnit, context: EvalContext): string {
-  const text = fromUtf8(bytes);
+function textOfBytes(bytes: Span, { name, isSingle }: IntervalUnit, context: EvalContext): string {
+  const text = bytes.toString();
   if (!isSingle) return text;
   if (name === 'SECOND') {
-    const parsed = parseDecimal(Buffer.from(bytes).toString('latin1'));
+    const parsed = parseDecimal(bytes.toLatin1());
     if (parsed === undefined) context.truncated();
     return String(parsed === undefined ? Decimal.zero : settled(parsed, context));
   }
@@ -66,103 +74,114 @@ function textOfBytes(bytes: Uint8Array, { name, isSingle }: IntervalUnit, contex
 /** The largest argument that `toFixed` accepts. */
 const FIXED_DIGITS_MAX = 100;
 
-function textOfInterval(value: Value, type: FieldType, unit: IntervalUnit, context: EvalContext): string {
-  if (typeof value === 'bigint') return String(type.isUnsigned ? BigInt.asUintN(64, value) : value);
-  if (typeof value === 'number')
-    return type.decimal < 0 ? plainTextOfReal(value) : value.toFixed(Math.min(type.decimal, FIXED_DIGITS_MAX));
-  if (value instanceof Decimal) return textOfDecimal(value, unit.name, context);
-  return textOfBytes(value as Uint8Array, unit, context);
-}
-
+type IntervalType = 'Bytes' | 'Int' | 'Real' | 'Decimal';
 type Sign = 1 | -1;
 
-function negated({ months, seconds, nanos, fsp }: Interval): Interval {
-  return { months: -months, seconds: -seconds, nanos: -nanos, fsp };
-}
-
-interface Call {
-  readonly unit: IntervalUnit;
-  readonly type: FieldType;
-  readonly sign: Sign;
+/** The arguments of a call are a date, an interval and a constant unit. */
+class DateAdder {
+  readonly #unit: IntervalUnit;
+  readonly #kind: IntervalType;
+  readonly #type: FieldType;
+  readonly #sign: Sign;
   /** The fractional seconds precision of the result, or -1 if it is unspecified. */
-  readonly fsp: number;
+  readonly #fsp: number;
+  readonly #isConstant: boolean;
+  /** A constant interval, once it has been parsed without a warning. */
+  #known: Interval | null = null;
+
+  constructor({ args, returns, constant }: FunctionCall, kind: IntervalType, sign: Sign) {
+    const unit = constant(2);
+    if (!(unit instanceof Uint8Array)) throw new QueryError('unknown unit type ColumnRef');
+    this.#unit = intervalUnit(fromUtf8(unit));
+    this.#kind = kind;
+    this.#type = args[1] as FieldType;
+    this.#sign = sign;
+    this.#fsp = returns.decimal;
+    this.#isConstant = constant(1) !== undefined;
+  }
+
+  /** Returns the interval as text, or as a number if it is a small integer. */
+  #sourceOf(value: Argument, context: EvalContext): string | number {
+    if (value instanceof Span) return textOfBytes(value, this.#unit, context);
+    if (value instanceof Decimal) return textOfDecimal(value, this.#unit.name, context);
+    const { decimal, isUnsigned } = this.#type;
+    if (this.#kind === 'Real')
+      return decimal < 0
+        ? plainTextOfReal(value as number)
+        : (value as number).toFixed(Math.min(decimal, FIXED_DIGITS_MAX));
+    const count = isUnsigned ? asUnsigned(value as Int) : (value as Int);
+    return typeof count === 'number' ? count : String(count);
+  }
+
+  #intervalOf(value: Argument, context: EvalContext): Interval | null {
+    const { warningCount } = context;
+    const parsed = parseInterval(this.#sourceOf(value, context), this.#unit, context);
+    const interval = parsed !== null && this.#sign < 0 ? negated(parsed) : parsed;
+    if (this.#isConstant && context.warningCount === warningCount) this.#known = interval;
+    return interval;
+  }
+
+  addToTime(context: EvalContext, time: Time, by: Argument): Time | null {
+    const interval = this.#known ?? this.#intervalOf(by, context);
+    if (interval === null) return null;
+    const from = this.#unit.isClock || time.type === 'timestamp' ? time.withType('datetime') : time;
+    try {
+      const found = addInterval(from, interval, context);
+      return this.#fsp > FSP_MAX ? found : found.withFsp(Math.max(0, this.#fsp));
+    } catch (error) {
+      return nullFor(error, context);
+    }
+  }
+
+  addToDuration(context: EvalContext, value: Duration, by: Argument): Duration | null {
+    const source = this.#sourceOf(by, context);
+    const added = orNull(context, () => parseIntervalDuration(source, this.#unit));
+    if (added === null) return null;
+    const sum = value.plus(this.#sign > 0 ? added : added.negated());
+    if (sum === undefined) context.invalidTime(overflow('Duration', `(${value} - ${added})`));
+    return sum ?? null;
+  }
 }
 
-function callOf({ args, returns, constant }: FunctionCall, sign: Sign): Call {
-  const unit = constant(2);
-  if (!(unit instanceof Uint8Array)) throw new QueryError('unknown unit type ColumnRef');
-  return { unit: intervalUnit(fromUtf8(unit)), type: args[1] as FieldType, sign, fsp: returns.decimal };
-}
-
-function moved(context: EvalContext, call: Call, time: Time, value: Value): Time | null {
-  const interval = parseInterval(textOfInterval(value, call.type, call.unit, context), call.unit, context);
-  if (interval === null) return null;
-  return orNull(context, () => {
-    const found = addInterval(time, call.sign === 1 ? interval : negated(interval), context);
-    return call.fsp > FSP_MAX ? found : found.withFsp(Math.max(0, call.fsp));
-  });
-}
-
-type ToTime = (value: never, context: EvalContext) => Time;
-
-const TIMES: Readonly<Partial<Record<EvalType, ToTime>>> = {
-  Bytes: (value: Uint8Array, context) =>
-    timeOfText(fromUtf8(value), { type: undefined, fsp: FSP_MAX, isRounded: true }, context),
+const ANY_TIME = { type: undefined, fsp: FSP_MAX, isRounded: true };
+const TIMES: Readonly<Record<IntervalType, (value: never, context: EvalContext) => Time>> = {
+  Bytes: (value: Span, context) => timeOfText(value.toString(), ANY_TIME, context),
   Int: anyTimeOfInt,
   Real: anyTimeOfReal,
   Decimal: anyTimeOfDecimal,
-  DateTime: (value: Time) => (value.type === 'timestamp' ? value.withType('datetime') : value),
 };
-
-type IntervalType = 'Bytes' | 'Int' | 'Real' | 'Decimal';
-
-function timeOf(context: EvalContext, { unit }: Call, type: EvalType, value: Value): Time | null {
-  const time = orNull(context, () => (TIMES[type] as ToTime)(value as never, context));
-  return time !== null && unit.isClock ? time.withType('datetime') : time;
-}
 
 /** If the date is a string or a number, the result is a string. */
 function ofText(from: IntervalType, interval: IntervalType, sign: Sign): FunctionDefinition {
-  return bound([from, interval, 'Bytes'], 'Bytes', (definition) => {
-    const call = callOf(definition, sign);
-    return (context: EvalContext, value: Value, by: Value) => {
-      const time = timeOf(context, call, from, value);
-      const found = time && moved(context, call, time, by);
-      return found && utf8(String(found.withFsp(found.micro === 0 ? 0 : FSP_MAX)));
+  return bound([from, interval, 'Bytes'], 'Bytes', (call) => {
+    const adder = new DateAdder(call, interval, sign);
+    return (context, value, by) => {
+      const time = orNull(context, () => TIMES[from](value as never, context));
+      const found = time && adder.addToTime(context, time, by);
+      return found?.withFsp(found.micro === 0 ? 0 : FSP_MAX).writeText(context.newValue()) ?? null;
     };
   });
 }
 
 function ofTime(interval: IntervalType, sign: Sign): FunctionDefinition {
-  return bound(['DateTime', interval, 'Bytes'], 'DateTime', (definition) => {
-    const call = callOf(definition, sign);
-    return (context: EvalContext, value: Time, by: Value) => {
-      const time = timeOf(context, call, 'DateTime', value);
-      return time && moved(context, call, time, by);
-    };
+  return bound(['DateTime', interval, 'Bytes'], 'DateTime', (call) => {
+    const adder = new DateAdder(call, interval, sign);
+    return (context, time, by) => adder.addToTime(context, time, by);
   });
 }
 
 /** The duration is added to the start of the current day. */
 function ofDurationToTime(interval: IntervalType, sign: Sign): FunctionDefinition {
-  return bound(['Duration', interval, 'Bytes'], 'DateTime', (definition) => {
-    const call = callOf(definition, sign);
-    return (context: EvalContext, value: Duration, by: Value) =>
-      moved(context, call, timeOfDuration(value, 'datetime', context), by);
+  return bound(['Duration', interval, 'Bytes'], 'DateTime', (call) => {
+    const adder = new DateAdder(call, interval, sign);
+    return (context, value, by) => adder.addToTime(context, timeOfDuration(value, 'datetime', context), by);
   });
 }
 
 function ofDuration(interval: IntervalType, sign: Sign): FunctionDefinition {
-  return bound(['Duration', interval, 'Bytes'], 'Duration', (definition) => {
-    const { unit, type } = callOf(definition, sign);
-    return (context: EvalContext, value: Duration, by: Value) => {
-      const text = textOfInterval(by, type, unit, context);
-      const added = orNull(context, () => parseIntervalDuration(text, unit));
-      if (added === null) return null;
-      const sum = value.plus(sign === 1 ? added : added.negated());
-      if (sum === undefined) context.invalidTime(overflow('Duration', `(${value} - ${added})`));
-      return sum ?? null;
-    };
+  return bound(['Duration', interval, 'Bytes'], 'Duration', (call) => {
+    const adder = new DateAdder(call, interval, sign);
+    return (context, value, by) => adder.addToDuration(context, value, by);
   });
 }
 

@@ -1,190 +1,114 @@
 /** Functions that extract parts of dates and times, such as YEAR, WEEK and HOUR, or that build dates from numbers. */
-import { utf8 } from '@tessera/base';
 import { dayNumber, daysInMonth, weekdayOf } from '@tessera/datum/calendar';
 import { type EvalContext, SqlMode } from '@tessera/datum/context';
-import { Duration, HOURS_MAX } from '@tessera/datum/duration';
-import { incorrectDatetime } from '@tessera/datum/eval-error';
-import { DATE_KIND, type Time } from '@tessera/datum/time';
-import { borrowTime, DATE_UNIT } from '../columns/packed-time.ts';
+import { Duration, HOURS_MAX, NANOS_MAX } from '@tessera/datum/duration';
+import type { EvalType } from '@tessera/datum/field-type';
+import {
+  addInts,
+  asUnsigned,
+  divideInts,
+  type Int,
+  lowBits,
+  multiplyInts,
+  remainderOfInts,
+  subtractInts,
+} from '@tessera/datum/int';
+import { Time } from '@tessera/datum/time';
+import { fullYear } from '@tessera/datum/time-text';
 import { addDuration, dateOfDays } from '../data/time-arithmetic.ts';
 import { dayOfYear, MONTHS, WEEKDAYS } from '../data/time-format.ts';
 import { weekOf, yearWeekOf } from '../data/week.ts';
-import {
-  bound,
-  define,
-  type FunctionDefinition,
-  type FunctionTable,
-  type Kernel,
-  withKernel,
-} from '../expression/function.ts';
-import { complete } from './time-null.ts';
+import { bound, define, type FunctionDefinition, type FunctionTable, type Result } from '../expression/function.ts';
+import { incorrect } from './time-null.ts';
 
-/** Defines a numeric part of a time. `otherwise` handles a date with a zero month or day. */
-function part(
-  run: (time: Time) => number,
-  otherwise: (context: EvalContext, time: Time) => bigint | null,
-): FunctionDefinition {
-  return withKernel(
-    define(['DateTime'], 'Int', (context, time) => (time.isIncomplete ? otherwise(context, time) : BigInt(run(time)))),
-    () => (out, row, a, i) => {
-      const time = borrowTime(a.numbers[i] as number, a.extras[i] as number);
-      return !time.isIncomplete && out.setNumber(row, run(time) + 0);
-    },
-  );
-}
+/** Defines a function that requires a nonzero month and day. */
+const ofDate = <R extends EvalType>(returns: R, run: (time: Time) => Result<R>): FunctionDefinition =>
+  define(['DateTime'], returns, (context, time) => (time.isIncomplete ? incorrect(time, context) : run(time)));
 
-const int = (run: (time: Time) => number): FunctionDefinition =>
-  part(
-    run,
-    complete((time) => BigInt(run(time))),
+const withMode = (run: (time: Time, mode: number) => number): FunctionDefinition =>
+  define(['DateTime', 'Int'], 'Int', (context, time, mode) =>
+    time.isIncomplete ? incorrect(time, context) : run(time, lowBits(mode, 32) & 7),
   );
-const ofAnyDate = (run: (time: Time) => number): FunctionDefinition => part(run, (_, time) => BigInt(run(time)));
-const text = (run: (time: Time) => string | undefined): FunctionDefinition =>
-  define(['DateTime'], 'Bytes', (context, time) => complete((one) => utf8(run(one) ?? ''))(context, time));
-
-/** `run` receives the signed whole seconds and the unsigned microseconds of a duration. */
-function ofDuration(run: (seconds: number, micros: number) => number): FunctionDefinition {
-  return withKernel(
-    define(['Duration'], 'Int', (_, { seconds, micros }) => BigInt(run(seconds, micros))),
-    () => (out, row, a, i) => {
-      const nanos = a.numbers[i] as number;
-      const seconds = Math.trunc(nanos / 1e9) | 0;
-      return out.setNumber(row, run(seconds, (Math.abs(nanos - seconds * 1e9) / 1000) | 0));
-    },
-  );
-}
 
 /** YEAR and DAYOFMONTH also accept incomplete dates. */
-const orZero = (run: (time: Time) => number): FunctionDefinition =>
-  part(run, (context, time) => {
-    if (!time.isZero || !context.hasMode(SqlMode.noZeroDate)) return BigInt(run(time));
-    context.invalidTime(incorrectDatetime(String(time)));
-    return null;
-  });
+const unlessZero = (part: number, time: Time, context: EvalContext): number | null =>
+  time.isZero && context.hasMode(SqlMode.noZeroDate) ? incorrect(time, context) : part;
 
-const dateOf: Kernel = (out, row, a, i) => {
-  const time = borrowTime(a.numbers[i] as number, a.extras[i] as number);
-  if (time.isIncomplete) return false;
-  out.copy(row, a, i);
-  if (time.type === 'date') return true;
-  out.numbers[row] = Math.floor((a.numbers[i] as number) / DATE_UNIT) * DATE_UNIT;
-  out.extras[row] = DATE_KIND;
-  return true;
-};
-
-/** The result for a week in a negative year, which is the maximum unsigned 32-bit integer. */
-const YEAR_WEEK_NONE = 4_294_967_295n;
-
-function yearWeek(time: Time, mode: number): bigint {
+/** The result for a week in a negative year is the maximum unsigned 32-bit integer. */
+function yearWeek(time: Time, mode: number): number {
   const { year, week } = yearWeekOf(time, mode);
-  const found = year * 100 + week;
-  return found < 0 ? YEAR_WEEK_NONE : BigInt(found);
+  return Math.max(-1, year * 100 + week) >>> 0;
 }
 
-const modeOf = (mode: bigint): number => Number(mode & 7n);
-
-const DAY_NANOS = 86_400_000_000_000n;
+const DAY = new Duration(86_400e9, 0);
 
 function lastDay(context: EvalContext, time: Time): Time | null {
-  if (time.month === 0) {
-    context.invalidTime(incorrectDatetime(String(time)));
-    return null;
-  }
+  if (time.month === 0) return incorrect(time, context);
   // Day 0 is the last day of the previous month, so the following day is in this month.
-  const day = time.day > 0 ? time : addDuration(time, Duration.fromNanos(DAY_NANOS, 0), context);
-  const { year, month } = day ?? time;
-  return (day ?? time).with({ day: daysInMonth(year, month), hour: 0, minute: 0, second: 0, micro: 0 });
+  const { type, fsp, year, month } = time.day > 0 ? time : (addDuration(time, DAY, context) ?? time);
+  return new Time(type, fsp, year, month, daysInMonth(year, month));
 }
 
-function makeDate(context: EvalContext, year: bigint, day: bigint): Time | null {
-  if (day < 1n || day > 366n * 9999n || year < 0n || year > 9999n) return null;
-  const full = Number(year) + (year < 70n ? 2000 : year < 100n ? 1900 : 0);
-  const date = dateOfDays(dayNumber(full, 1, 1) + Number(day) - 1, context);
+function makeDate(context: EvalContext, year: Int, day: Int): Time | null {
+  if (day < 1 || day > 366 * 9999 || year < 0 || year > 9999) return null;
+  const date = dateOfDays(dayNumber(fullYear(Number(year)), 1, 1) + Number(day) - 1, context);
   return date.isZero ? null : date;
 }
 
-const MONTHS_U64 = 12n;
-
 /** Converts a period YYYYMM or YYMM to the months since year 0. */
-function monthsOf(period: bigint): bigint {
-  const value = BigInt.asUintN(64, period);
-  if (value === 0n) return 0n;
-  const year = value / 100n;
-  const full = year + (year < 70n ? 2000n : year < 100n ? 1900n : 0n);
-  return BigInt.asUintN(64, full * MONTHS_U64 + (value % 100n) - 1n);
+function monthsOf(period: Int): Int {
+  if (period === 0) return 0;
+  const year = divideInts(asUnsigned(period), 100);
+  const month = Number(remainderOfInts(asUnsigned(period), 100));
+  return addInts(multiplyInts(typeof year === 'number' ? fullYear(year) : year, 12), month - 1);
 }
 
-function periodOf(months: bigint): bigint {
-  if (months === 0n) return 0n;
-  const year = months / MONTHS_U64;
-  const full = year + (year < 70n ? 2000n : year < 100n ? 1900n : 0n);
-  return full * 100n + (months % MONTHS_U64) + 1n;
-}
+const periodOf = (months: number): number =>
+  months === 0 ? 0 : fullYear(Math.trunc(months / 12)) * 100 + (months % 12) + 1;
 
 const makeTime = bound(['Int', 'Int', 'Real'], 'Duration', ({ args, returns }) => (_, hour, minute, second) => {
   const whole = Math.trunc(second);
-  if (minute < 0n || minute > 59n || whole < 0 || whole > 59) return null;
-  const isUnsigned = args[0]?.isUnsigned === true;
-  const isNegative = !isUnsigned && hour < 0n;
-  const hours = isUnsigned ? BigInt.asUintN(64, hour) : isNegative ? -hour : hour;
-  if (hours > BigInt(HOURS_MAX)) return Duration.longest(isNegative, Math.max(0, returns.decimal));
-  const nanos = BigInt(Math.trunc(Math.abs(second % 1) * 1e9));
-  const all = (hours * 3600n + minute * 60n + BigInt(whole)) * 1_000_000_000n + nanos;
-  const longest = Duration.longest(isNegative, 0).nanos;
-  const signed = isNegative ? -all : all;
-  const isTooLong = isNegative ? signed < longest : signed > longest;
-  return Duration.fromNanos(isTooLong ? longest : signed, returns.decimal);
+  if (minute < 0 || minute > 59 || whole < 0 || whole > 59) return null;
+  const isNegative = hour < 0 && args[0]?.isUnsigned !== true;
+  const hours = hour < 0 && !isNegative ? Number.POSITIVE_INFINITY : Math.abs(Number(hour));
+  if (hours > HOURS_MAX) return Duration.longest(isNegative, Math.max(0, returns.decimal));
+  const nanos = (hours * 3600 + Number(minute) * 60 + whole) * 1e9 + Math.trunc(Math.abs(second - whole) * 1e9);
+  return Duration.fromNanos(Math.min(nanos, NANOS_MAX) * (isNegative ? -1 : 1), returns.decimal);
 });
 
 export const datePartFunctions: FunctionTable = {
-  Date: withKernel(
-    define(
-      ['DateTime'],
-      'DateTime',
-      complete((time) => time.withType('date')),
-    ),
-    () => dateOf,
-  ),
-  Year: orZero(({ year }) => year),
-  DayOfMonth: orZero(({ day }) => day),
-  Month: ofAnyDate(({ month }) => month),
-  Quarter: ofAnyDate(({ month }) => Math.trunc((month + 2) / 3)),
-  MonthName: text(({ month }) => MONTHS[month - 1]),
-  DayName: text((time) => WEEKDAYS[weekdayOf(time)]),
-  DayOfWeek: int((time) => ((weekdayOf(time) + 1) % 7) + 1),
-  DayOfYear: int(dayOfYear),
-  WeekDay: int(weekdayOf),
-  WeekOfYear: int((time) => weekOf(time, 3)),
-  WeekWithoutMode: int((time) => weekOf(time, 0)),
-  WeekWithMode: define(['DateTime', 'Int'], 'Int', (context, time, mode) =>
-    complete((one) => BigInt(weekOf(one, modeOf(mode))))(context, time),
-  ),
-  YearWeekWithoutMode: define(
-    ['DateTime'],
-    'Int',
-    complete((time) => yearWeek(time, 0)),
-  ),
-  YearWeekWithMode: define(['DateTime', 'Int'], 'Int', (context, time, mode) =>
-    complete((one) => yearWeek(one, modeOf(mode)))(context, time),
-  ),
-  ToDays: int(({ year, month, day }) => dayNumber(year, month, day)),
-  ToSeconds: int(({ year, month, day, hour, minute, second }) => {
+  Date: ofDate('DateTime', (time) => time.withType('date')),
+  Year: define(['DateTime'], 'Int', (context, time) => unlessZero(time.year, time, context)),
+  DayOfMonth: define(['DateTime'], 'Int', (context, time) => unlessZero(time.day, time, context)),
+  Month: define(['DateTime'], 'Int', (_, { month }) => month),
+  Quarter: define(['DateTime'], 'Int', (_, { month }) => ((month + 2) / 3) | 0),
+  MonthName: ofDate('Bytes', ({ month }) => MONTHS[month - 1] ?? ''),
+  DayName: ofDate('Bytes', (time) => WEEKDAYS[weekdayOf(time)] ?? ''),
+  DayOfWeek: ofDate('Int', (time) => ((weekdayOf(time) + 1) % 7) + 1),
+  DayOfYear: ofDate('Int', dayOfYear),
+  WeekDay: ofDate('Int', weekdayOf),
+  WeekOfYear: ofDate('Int', (time) => weekOf(time, 3)),
+  WeekWithoutMode: ofDate('Int', (time) => weekOf(time, 0)),
+  WeekWithMode: withMode(weekOf),
+  YearWeekWithoutMode: ofDate('Int', (time) => yearWeek(time, 0)),
+  YearWeekWithMode: withMode(yearWeek),
+  ToDays: ofDate('Int', ({ year, month, day }) => dayNumber(year, month, day)),
+  ToSeconds: ofDate('Int', ({ year, month, day, hour, minute, second }) => {
     return dayNumber(year, month, day) * 86_400 + hour * 3600 + minute * 60 + second;
   }),
   LastDay: define(['DateTime'], 'DateTime', lastDay),
-  FromDays: define(['Int'], 'DateTime', (context, days) => dateOfDays(Number(BigInt.asUintN(32, days)), context)),
+  FromDays: define(['Int'], 'DateTime', (context, days) => dateOfDays(lowBits(days, 32) >>> 0, context)),
   MakeDate: define(['Int', 'Int'], 'DateTime', makeDate),
   MakeTime: makeTime,
 
-  Hour: ofDuration((seconds) => Math.trunc(Math.abs(seconds) / 3600)),
-  Minute: ofDuration((seconds) => Math.trunc(Math.abs(seconds) / 60) % 60),
-  Second: ofDuration((seconds) => Math.abs(seconds) % 60),
-  MicroSecond: ofDuration((_, micros) => micros),
-  TimeToSec: ofDuration((seconds) => seconds),
+  Hour: define(['Duration'], 'Int', (_, { hour }) => hour),
+  Minute: define(['Duration'], 'Int', (_, { minute }) => minute),
+  Second: define(['Duration'], 'Int', (_, { second }) => second),
+  MicroSecond: define(['Duration'], 'Int', (_, { micro }) => micro),
+  TimeToSec: define(['Duration'], 'Int', (_, { seconds, nanos }) => seconds * Math.sign(nanos)),
 
   PeriodAdd: define(['Int', 'Int'], 'Int', (_, period, months) => {
-    if (period === 0n) return 0n;
-    return BigInt.asIntN(64, periodOf(BigInt.asUintN(32, BigInt.asIntN(32, monthsOf(period)) + months)));
+    return period === 0 ? 0 : periodOf((lowBits(monthsOf(period), 32) + lowBits(months, 32)) >>> 0);
   }),
-  PeriodDiff: define(['Int', 'Int'], 'Int', (_, a, b) => BigInt.asIntN(64, monthsOf(a) - monthsOf(b))),
+  PeriodDiff: define(['Int', 'Int'], 'Int', (_, a, b) => subtractInts(monthsOf(a), monthsOf(b))),
 };

@@ -1,34 +1,31 @@
 /** MD5, SHA1, SHA2, PASSWORD, COMPRESS, UNCOMPRESS and RANDOM_BYTES. */
 
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { constants, deflateRawSync, deflateSync, inflateSync } from 'node:zlib';
-import { concatBytes, utf8 } from '@tessera/base';
+import { concatBytes } from '@tessera/base';
 import type { Budget, Work } from '@tessera/datum/budget';
 import type { EvalContext } from '@tessera/datum/context';
 import { ErrorNumber, EvaluationError, incorrectParameters, overflow, QueryError } from '@tessera/datum/eval-error';
+import type { Int } from '@tessera/datum/int';
 import { checkLimit, Limits } from '@tessera/datum/limits';
-import { ValueWriter } from '@tessera/datum/value-writer';
+import { valueSink } from '@tessera/datum/value-writer';
 import { define, defineWithNulls, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
 
-const SHA2 = new Map([
-  [0n, 'sha256'],
-  [224n, 'sha224'],
-  [256n, 'sha256'],
-  [384n, 'sha384'],
-  [512n, 'sha512'],
+const SHA2 = new Map<Int, string>([
+  [0, 'sha256'],
+  [224, 'sha224'],
+  [256, 'sha256'],
+  [384, 'sha384'],
+  [512, 'sha512'],
 ]);
-const RANDOM_BYTES_MAX = 1024n;
+const RANDOM_BYTES_MAX = 1024;
 /** The compressed data is preceded by the original length as a little-endian u32. */
 const HEADER_BYTES = 4;
 const SPACE = 0x20;
 const DOT = 0x2e;
 
-function hash(algorithm: string, bytes: Uint8Array): Uint8Array {
-  return utf8(createHash(algorithm).update(bytes).digest('hex'));
-}
-
 const hashed = (algorithm: string): FunctionDefinition =>
-  define(['Bytes'], 'Bytes', (_, bytes) => hash(algorithm, bytes));
+  define(['Bytes'], 'Bytes', (_, text) => hash(algorithm, text.view()));
 
 /** Deflating this much takes at most a few milliseconds. */
 const DEFLATE_BYTES = 128 * 1024;
@@ -38,20 +35,20 @@ const ADLER_MODULUS = 65_521;
 function* deflate(bytes: Uint8Array, budget: Budget): Work<Uint8Array> {
   budget.spend(DEFLATE_BYTES / 32);
   if (bytes.length <= DEFLATE_BYTES) return deflateSync(bytes);
-  const out = new ValueWriter(budget);
-  out.bytes(Uint8Array.of(0x78, 0x9c));
+  const out = valueSink(budget);
+  out.raw(Uint8Array.of(0x78, 0x9c));
   let low = 1;
   let high = 0;
   for (let at = 0; at < bytes.length; at += DEFLATE_BYTES) {
     const chunk = bytes.subarray(at, at + DEFLATE_BYTES);
     const isLast = at + DEFLATE_BYTES >= bytes.length;
-    out.bytes(deflateRawSync(chunk, { finishFlush: isLast ? constants.Z_FINISH : constants.Z_SYNC_FLUSH }));
+    out.raw(deflateRawSync(chunk, { finishFlush: isLast ? constants.Z_FINISH : constants.Z_SYNC_FLUSH }));
     for (let i = 0; i < chunk.length; i++) high += low += chunk[i] as number;
     low %= ADLER_MODULUS;
     high %= ADLER_MODULUS;
     if (budget.spend(chunk.length)) yield;
   }
-  out.bytes(Uint8Array.of(high >>> 8, high, low >>> 8, low));
+  out.raw(Uint8Array.of(high >>> 8, high, low >>> 8, low));
   return out.take();
 }
 
@@ -98,26 +95,25 @@ function uncompress(context: EvalContext, bytes: Uint8Array): Uint8Array | null 
 export const digestFunctions: FunctionTable = {
   MD5: hashed('md5'),
   SHA1: hashed('sha1'),
-  SHA2: define(['Bytes', 'Int'], 'Bytes', (context, bytes, length) => {
+  SHA2: define(['Bytes', 'Int'], 'Bytes', (context, text, length) => {
     const algorithm = SHA2.get(length);
-    if (algorithm !== undefined) return hash(algorithm, bytes);
+    if (algorithm !== undefined) return hash(algorithm, text.view());
     context.warn(incorrectParameters('sha2'));
     return null;
   }),
-  Password: defineWithNulls(['Bytes'], 'Bytes', (context, bytes) => {
+  Password: defineWithNulls(['Bytes'], 'Bytes', () => (context, text) => {
     context.warn(new QueryError('Warning: Deprecated syntax PASSWORD'));
-    if (bytes === null || bytes.length === 0) return bytes;
-    return concatBytes(utf8('*'), hash('sha1', hash('sha1', bytes)));
+    return text === null || text.length === 0 ? text : `*${hash('sha1', hash('sha1', text.view()))}`;
   }),
-  Compress: define(['Bytes'], 'Bytes', ({ budget }, bytes) => compress(bytes, budget)),
-  Uncompress: define(['Bytes'], 'Bytes', uncompress),
+  Compress: define(['Bytes'], 'Bytes', ({ budget }, text) => compress(text.view(), budget)),
+  Uncompress: define(['Bytes'], 'Bytes', (context, text) => uncompress(context, text.view())),
   UncompressedLength: define(['Bytes'], 'Int', (context, bytes) => {
-    if (bytes.length > HEADER_BYTES) return BigInt(lengthOf(bytes));
+    if (bytes.length > HEADER_BYTES) return lengthOf(bytes.view());
     if (bytes.length > 0) corrupted(context);
-    return 0n;
+    return 0;
   }),
   RandomBytes: define(['Int'], 'Bytes', ({ config: { randomU32 } }, count) => {
-    if (count < 1n || count > RANDOM_BYTES_MAX) throw overflow('length', 'random_bytes');
+    if (count < 1 || count > RANDOM_BYTES_MAX) throw overflow('length', 'random_bytes');
     return Uint8Array.from({ length: Number(count) }, () => randomU32() & 0xff);
   }),
 };

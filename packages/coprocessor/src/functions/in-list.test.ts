@@ -3,13 +3,13 @@ import { test } from 'node:test';
 import { utf8 } from '@tessera/base';
 import { complete } from '@tessera/datum/budget';
 import { configOf, EvalContext } from '@tessera/datum/context';
+import { parseDecimal } from '@tessera/datum/decimal-conversion';
 import { FieldType, TypeFlag } from '@tessera/datum/field-type';
 import type { Value } from '@tessera/datum/value';
 import * as tipb from '@tessera/proto/tipb';
 import fc from 'fast-check';
-import { decimalOfText } from '../data/text-to-number.ts';
 import { Batch, firstRows } from '../expression/batch.ts';
-import { Constant, callFunction } from '../expression/expression.ts';
+import { Constant, callFunction, type Expression } from '../expression/expression.ts';
 
 type Item = readonly [type: { type: number; flag?: number }, value: Value | null];
 
@@ -19,8 +19,10 @@ const newContext = () =>
 
 function evaluate(name: string, items: readonly Item[], { collate = -46, rows = 1, hidesConstants = false } = {}) {
   const context = newContext();
-  const args = items.map(([type, value]) => new Constant(new FieldType(type), value));
-  if (hidesConstants) for (const arg of args) Object.assign(arg, { constant: undefined });
+  const args = items.map(([type, value]): Expression => {
+    const arg = new Constant(new FieldType(type), value);
+    return hidesConstants ? { ...arg, constant: undefined, evaluate: (one) => arg.evaluate(one) } : arg;
+  });
   const call = callFunction(name, new FieldType({ type: LONG_LONG, collate }), args, context.budget);
   const result = complete(call.evaluate(context, new Batch([], [], firstRows(rows), true))).get(0);
   return { result, units: context.budget.spentUnits };
@@ -35,7 +37,7 @@ const TYPES: Record<string, fc.Arbitrary<Item>> = {
   InReal: fc.tuple(fc.constant({ type: 5 }), fc.constantFrom(null, 0, -0, 0.1, -0.1, 1e300)),
   InDecimal: fc.tuple(
     fc.constant({ type: 246 }),
-    fc.constantFrom(null, ...decimals.map((text) => decimalOfText(utf8(text), newContext()))),
+    fc.constantFrom(null, ...decimals.map((text) => parseDecimal(text)?.value ?? null)),
   ),
   InString: fc.tuple(
     fc.constant({ type: 15 }),
@@ -47,7 +49,7 @@ test('IN: hashed constants give the result of comparing each item', () => {
   for (const [name, item] of Object.entries(TYPES)) {
     const collations = fc.constantFrom(63, -46, -45, -224, -255, -28, -249);
     fc.assert(
-      fc.property(fc.array(item, { minLength: 1, maxLength: 5 }), collations, (items, collate) => {
+      fc.property(fc.array(item, { minLength: 1, maxLength: 9, size: 'max' }), collations, (items, collate) => {
         assert.equal(
           evaluate(name, items, { collate }).result,
           evaluate(name, items, { collate, hidesConstants: true }).result,
@@ -63,5 +65,5 @@ test('IN: the work for a row does not depend on the number of constants', () => 
     const items = Array.from({ length: count }, (_, i): Item => [{ type: LONG_LONG }, BigInt(i)]);
     return evaluate('InInt', items, { rows: 1000 }).units - evaluate('InInt', items).units;
   };
-  assert.equal(workOfRows(5000), workOfRows(3));
+  assert.equal(workOfRows(5000), workOfRows(10));
 });

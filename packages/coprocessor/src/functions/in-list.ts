@@ -1,141 +1,135 @@
 /** IN. Its constants go into a hash set once for each request, so a row costs the same however long the list is. */
 
-import { ITEM_UNITS, type Work } from '@tessera/datum/budget';
+import { type Budget, ITEM_UNITS, type Work } from '@tessera/datum/budget';
 import { type EvalType, FieldType, TypeFlag } from '@tessera/datum/field-type';
-import { type Json, JsonType, jsonTextStart } from '@tessera/datum/json';
+import { isExact } from '@tessera/datum/int';
+import { Json, JsonType } from '@tessera/datum/json';
 import type { Value } from '@tessera/datum/value';
-import { payloadBytes } from '@tessera/datum/value-size';
 import { KeyTable, type KeyWriter, keyWriterOf } from '../columns/key-table.ts';
-import { jsonNumberAt } from '../columns/row-order.ts';
-import { EXACT_LIMIT } from '../columns/scaled-decimal.ts';
-import { NULL, TYPED, Vector } from '../columns/vector.ts';
+import { type RowOrder, valueOrderOf } from '../columns/row-order.ts';
+import { Vector } from '../columns/vector.ts';
 import {
-  defineList,
+  defineOnRows,
   type FunctionCall,
   type FunctionDefinition,
   type FunctionTable,
-  type Kernel,
 } from '../expression/function.ts';
-import { comparatorOf } from './comparator.ts';
 import { forTypes } from './value-types.ts';
 
 const BY_SIGN = [0, TypeFlag.unsigned].map((flag) => new FieldType({ flag }));
 
 /** JSON numbers are equal within a tolerance, which matters only below 2. Other kinds have no simple key. */
-function hasKey(json: Json): boolean {
-  if (json.type === JsonType.string) return true;
-  return json.isNumber && Math.abs(json.number) >= 2 && Math.abs(json.number) < EXACT_LIMIT;
-}
+const hasKey = (json: Json): boolean =>
+  json.type === JsonType.string || (json.isNumber && Math.abs(json.number) >= 2 && isExact(json.number));
 
 const writeJsonKey: KeyWriter = (table, vector, at) => {
-  if (vector.states[at] !== TYPED) {
-    const json = vector.get(at) as Json;
-    if (json.type === JsonType.string) table.pushBytes(json.textBytes, 0, json.textBytes.length);
-    else if (json.isNumber) table.pushNumber(json.number);
-    table.pushWord(Number(json.type === JsonType.string));
-    return;
-  }
-  const bytes = vector.sources[at] as Uint8Array;
-  const isString = vector.extras[at] === JsonType.string;
-  if (isString) table.pushBytes(bytes, jsonTextStart(bytes, vector.starts[at] as number), vector.ends[at] as number);
-  else table.pushNumber(jsonNumberAt(vector, at));
-  table.pushWord(Number(isString));
+  const json = vector.json(at, new Json());
+  if (json.type === JsonType.string) table.pushBytes(json.bytes, json.textStart, json.end);
+  else if (json.isNumber) table.pushNumber(json.number);
+  table.pushWord(Number(json.type === JsonType.string));
 };
+
+/** This many items are compared without yielding, which is also faster than a lookup in the hash set. */
+const FEW_ITEMS = 3;
 
 function isPrepared(type: EvalType, call: FunctionCall, index: number): boolean {
   const value = call.constant(index);
-  if (index === 0 || value === undefined || call.args[index]?.evalType !== type) return false;
+  if (index === 0 || call.args.length <= 1 + FEW_ITEMS || value === undefined || call.args[index]?.evalType !== type)
+    return false;
   return type !== 'Json' || value === null || hasKey(value as Json);
 }
 
-class Constants {
-  hasNull = false;
+/** The result is NULL if the value is not found and the list contains a NULL. */
+class InList {
+  readonly #type: EvalType;
+  readonly #call: FunctionCall;
+  readonly #budget: Budget;
   readonly #table: KeyTable;
-  /** The writers for signed and for unsigned values. */
+  /** Each item may be signed or unsigned. These are indexed by that. */
   readonly #writers: readonly KeyWriter[];
-  readonly #searched: KeyWriter;
-  readonly #one: Vector;
+  readonly #writeSearched: KeyWriter;
+  /** The order for each argument that is not prepared. */
+  readonly #orders: readonly RowOrder[];
+  /** The result for a value that is not among the constants, once they are in the table. */
+  #absent: false | null | undefined;
 
-  private constructor(type: EvalType, { args, returns, budget }: FunctionCall) {
+  constructor(type: EvalType, call: FunctionCall) {
+    const { args, returns, budget } = call;
+    const first = args[0] as FieldType;
+    const orders = BY_SIGN.map((sign) => valueOrderOf(type, type === 'Bytes' ? returns : first, sign));
+    this.#type = type;
+    this.#call = call;
+    this.#budget = budget;
     this.#table = new KeyTable(budget);
-    this.#one = new Vector(type, 1);
     this.#writers = BY_SIGN.map((sign) =>
       type === 'Json' ? writeJsonKey : keyWriterOf(type, type === 'Bytes' ? returns : sign),
     );
-    this.#searched = this.#writers[Number(args[0]?.isUnsigned === true)] as KeyWriter;
+    this.#writeSearched = this.#writers[Number(first.isUnsigned)] as KeyWriter;
+    this.#orders = args.flatMap(({ isUnsigned }, i) =>
+      isPrepared(type, call, i) ? [] : [orders[Number(isUnsigned)] as RowOrder],
+    );
   }
 
-  static readonly #ofCall = new WeakMap<FunctionCall, Constants>();
-
-  static *of(type: EvalType, call: FunctionCall): Work<Constants> {
-    const known = Constants.#ofCall.get(call);
-    if (known !== undefined) return known;
-    const constants = new Constants(type, call);
-    const table = constants.#table;
-    for (const [index, { isUnsigned }] of call.args.entries()) {
-      if (!isPrepared(type, call, index)) continue;
-      const value = call.constant(index) as Value | null;
-      if (value === null) constants.hasNull = true;
-      else {
-        constants.#one.set(0, value);
-        (constants.#writers[Number(isUnsigned)] as KeyWriter)(table, constants.#one, 0);
-        call.budget.hold(table.bytesOf(table.finish(true)));
-      }
-      if (call.budget.spend(2 * ITEM_UNITS + payloadBytes(value))) yield;
-    }
-    Constants.#ofCall.set(call, constants);
-    return constants;
+  // HOT
+  has(args: readonly Vector[], row: number): boolean | null | Work<boolean | null> {
+    const searched = args[0] as Vector;
+    if (searched.isNull(row)) return null;
+    if (this.#absent === undefined || args.length > 1 + FEW_ITEMS) return this.#search(args, row);
+    return this.#isConstant(searched, row) || this.#compare(args, row, 1, args.length, this.#absent);
   }
 
-  hasRow(vector: Vector, at: number): boolean {
+  #isConstant(searched: Vector, row: number): boolean {
     if (this.#table.size === 0) return false;
-    this.#searched(this.#table, vector, at);
+    this.#writeSearched(this.#table, searched, row & searched.mask);
     return this.#table.finish(false) >= 0;
   }
 
-  has(value: Value): boolean {
-    this.#one.set(0, value);
-    return this.hasRow(this.#one, 0);
+  /** Compares the items `args[from, to)`. `absent` is the result of the previous ones. */
+  #compare(args: readonly Vector[], row: number, from: number, to: number, absent: false | null): boolean | null {
+    const searched = args[0] as Vector;
+    let result = absent;
+    for (let i = from; i < to; i++) {
+      const item = args[i] as Vector;
+      if (item.isNull(row)) result = null;
+      else if ((this.#orders[i] as RowOrder)(searched, row & searched.mask, item, row & item.mask) === 0) return true;
+    }
+    return result;
   }
-}
 
-/** The result is NULL if the value is not found and the list contains a NULL. */
-function isIn(type: EvalType): FunctionDefinition {
-  const definition = defineList({ rest: [type], least: 1 }, 'Int', (call: FunctionCall) => {
-    // Each item may be signed or unsigned.
-    const [first = call.returns] = call.args;
-    const bySign = BY_SIGN.map((sign) => comparatorOf(type, { ...call, args: [first, sign] }));
-    const comparators = call.args
-      .filter((_, i) => !isPrepared(type, call, i))
-      .map(({ isUnsigned }) => bySign[isUnsigned ? 1 : 0]);
-    let constants: Constants | undefined;
-    return function* ({ budget }, values) {
-      const searched = values[0] ?? null;
-      if (searched === null) return null;
-      constants ??= yield* Constants.of(type, call);
-      if (constants.has(searched)) return 1n;
-      const units = ITEM_UNITS + payloadBytes(searched);
-      let absent = constants.hasNull ? null : 0n;
-      for (let i = 1; i < values.length; i++) {
-        const item = values[i] as Value | null;
-        if (item === null) absent = null;
-        else if (comparators[i]?.(searched, item) === 0) return 1n;
-        if (budget.spend(units + payloadBytes(item))) yield;
+  *#search(args: readonly Vector[], row: number): Work<boolean | null> {
+    if (this.#absent === undefined) this.#absent = yield* this.#addConstants();
+    const searched = args[0] as Vector;
+    let result = this.#isConstant(searched, row) || this.#absent;
+    for (let i = 1; i < args.length && result !== true; i++) {
+      result = this.#compare(args, row, i, i + 1, result);
+      if (this.#budget.spend(ITEM_UNITS + searched.payloadBytes(row) + (args[i] as Vector).payloadBytes(row))) yield;
+    }
+    return result;
+  }
+
+  *#addConstants(): Work<false | null> {
+    const one = new Vector(this.#type, 1);
+    let absent: false | null = false;
+    for (const [index, { isUnsigned }] of this.#call.args.entries()) {
+      if (!isPrepared(this.#type, this.#call, index)) continue;
+      one.set(0, this.#call.constant(index) as Value | null);
+      if (one.isNull(0)) absent = null;
+      else {
+        (this.#writers[Number(isUnsigned)] as KeyWriter)(this.#table, one, 0);
+        this.#budget.hold(this.#table.bytesOf(this.#table.finish(true)));
       }
-      return absent;
-    };
-  });
-
-  function* kernel(call: FunctionCall): Work<Kernel> {
-    const constants = yield* Constants.of(type, call);
-    return (out, row, a, i, _b, _j, args) => {
-      if (a.states[i] === NULL) return out.setNull(row);
-      if (constants.hasRow(a, i)) return out.setTruth(row, true);
-      return args.length === 1 && (constants.hasNull ? out.setNull(row) : out.setTruth(row, false));
-    };
+      if (this.#budget.spend(2 * ITEM_UNITS + one.payloadBytes(0))) yield;
+    }
+    return absent;
   }
-
-  return { ...definition, prepares: (call, index) => isPrepared(type, call, index), kernel };
 }
+
+const isIn = (type: EvalType): FunctionDefinition => ({
+  ...defineOnRows({ rest: [type], least: 1 }, 'Int', (call) => {
+    const list = new InList(type, call);
+    return (_, args, row) => list.has(args, row);
+  }),
+  prepares: (call, index) => isPrepared(type, call, index),
+});
 
 export const inListFunctions: FunctionTable = forTypes((type, name) => ({ [`In${name}`]: isIn(type) }));

@@ -21,7 +21,6 @@ import { digestFunctions } from './digest.ts';
 import { inListFunctions } from './in-list.ts';
 import { intArithmeticFunctions } from './int-arithmetic.ts';
 import { jsonFunctions } from './json.ts';
-import { logicFunctions } from './logic.ts';
 import { mathFunctions } from './math.ts';
 import { networkFunctions } from './network.ts';
 import { regexpFunctions } from './regexp.ts';
@@ -46,7 +45,6 @@ const TABLES: readonly FunctionTable[] = [
   inListFunctions,
   intArithmeticFunctions,
   jsonFunctions,
-  logicFunctions,
   mathFunctions,
   numberCastFunctions,
   roundingFunctions,

@@ -1,4 +1,6 @@
 /** Case mapping that maps each character to exactly one character. For example, `ß` is unchanged. */
+import type { ByteSink } from '@tessera/datum/byte-sink';
+import type { Span } from '@tessera/datum/span';
 
 function each(text: string, change: (character: string) => string): string {
   let changed = '';
@@ -9,14 +11,21 @@ function each(text: string, change: (character: string) => string): string {
   return changed;
 }
 
-const isAscii = (text: string): boolean => Buffer.byteLength(text) === text.length;
+export const lowerCase = (text: string): string =>
+  each(text, (character) => (character === '\u0130' ? 'i' : character.toLowerCase()));
 
-export function lowerCase(text: string): string {
-  if (isAscii(text)) return text.toLowerCase();
-  return each(text, (character) => (character === '\u0130' ? 'i' : character.toLowerCase()));
-}
+export const upperCase = (text: string): string => each(text, (character) => character.toUpperCase());
 
-export function upperCase(text: string): string {
-  if (isAscii(text)) return text.toUpperCase();
-  return each(text, (character) => character.toUpperCase());
+/** Writes an ASCII string, whose case is the same in every character set and mapping. */
+// HOT
+export function writeAsciiCase({ bytes, start, end }: Span, isUpper: boolean, out: ByteSink): ByteSink {
+  const first = isUpper ? 0x61 : 0x41;
+  out.reserve(end - start);
+  const target = out.bytes;
+  for (let at = start, to = out.length; at < end; at++, to++) {
+    const byte = bytes[at] as number;
+    target[to] = byte ^ (Number((byte - first) >>> 0 < 26) << 5);
+  }
+  out.length += end - start;
+  return out;
 }

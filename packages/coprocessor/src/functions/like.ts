@@ -4,197 +4,187 @@
  *
  * The cost is linear unless a middle segment contains `_`. Such a segment is tried at every position, with yields.
  */
-import type { Budget, Work } from '@tessera/datum/budget';
-import { collationOf } from '@tessera/datum/collation';
+import { type Budget, finished, resumable, type Work } from '@tessera/datum/budget';
+import { type Collation, collationOf } from '@tessera/datum/collation';
 import type { FieldType } from '@tessera/datum/field-type';
+import { lowBits } from '@tessera/datum/int';
+import { Span } from '@tessera/datum/span';
 import { characterAt, INVALID, widthOf } from '@tessera/datum/utf8';
-import { SHORT_BYTES_MAX } from '../columns/row-order.ts';
-import { SubstringSearch } from '../data/substring-search.ts';
-import { bound, type FunctionCall, type FunctionDefinition, type Kernel, withKernel } from '../expression/function.ts';
+import { indexOfUnits } from '../data/substring-search.ts';
+import { bound, type FunctionDefinition } from '../expression/function.ts';
 
 const UNDERSCORE = 0x5f;
 const PERCENT = 0x25;
 const REPLACEMENT_CHARACTER = 0xfffd;
-/** The wildcards in a compiled pattern. All other units are non-negative. */
+/** The wildcard `_` in a compiled pattern. All other units are non-negative. */
 const ANY_ONE = -1;
-const ANY_RUN = -2;
-const END = -3;
 const UNIT_WORK = 4;
+const RUN_UNITS = 1024;
 
-interface Matching {
-  readonly isBytewise: boolean;
-  readonly classOf: (character: number) => number;
-}
+class Matcher {
+  readonly #budget: Budget;
+  readonly #collation: Collation;
+  /** Whether a unit of a string is a byte by definition, and whether it matches only itself. */
+  readonly #hasBytes: boolean;
+  readonly #isExact: boolean;
 
-function matchingOf(returns: FieldType): Matching {
-  const collation = collationOf(returns);
-  // Clusters that use the old collation framework compare code points, whatever the collation.
-  if (returns.collate >= 0) return { isBytewise: false, classOf: (character) => character };
-  return { isBytewise: collation.like === 'bytes', classOf: (character) => collation.likeClass(character) };
-}
+  /** The units of all segments, and the end of each one. */
+  #pattern: Int32Array = new Int32Array(16);
+  readonly #ends: number[] = [];
+  /** Whether the units are bytes, so that a string needs no conversion. */
+  #isBytewise = false;
+  #hasAnyOne = false;
 
-/** Converts a string to character classes. With an `escapeCode`, the string is a pattern and may contain wildcards. */
-function* unitsOf(
-  bytes: Uint8Array,
-  { isBytewise, classOf }: Matching,
-  budget: Budget,
-  escapeCode?: number,
-): Work<Int32Array> {
-  budget.allocate(4 * bytes.length);
-  const units = new Int32Array(bytes.length);
-  let count = 0;
-  let isLiteral = escapeCode === undefined;
-  for (let at = 0; at < bytes.length; ) {
-    const decoded = isBytewise ? (bytes[at] as number) : characterAt(bytes, at);
-    at += isBytewise ? 1 : widthOf(decoded);
-    const character = decoded === INVALID ? REPLACEMENT_CHARACTER : decoded;
-    if (isLiteral) {
-      units[count++] = classOf(character);
-      isLiteral = escapeCode === undefined;
-    } else if (character === escapeCode) {
-      // An escape character at the end of the pattern stands for itself.
-      if (at < bytes.length) isLiteral = true;
-      else units[count++] = classOf(character);
-    } else units[count++] = character === PERCENT ? ANY_RUN : character === UNDERSCORE ? ANY_ONE : classOf(character);
-    if (budget.spend(UNIT_WORK)) yield;
+  /** The part of the current string that has yet to be converted to character classes in `#classes`. */
+  #unconverted = new Span();
+  #classes: Int32Array = new Int32Array(16);
+  /** The units `#text[#at, #end)` remain for the segments from this index on. */
+  #text: Uint8Array | Int32Array = this.#classes;
+  #at = 0;
+  #end = 0;
+  #segment = 0;
+
+  constructor(type: FieldType, budget: Budget) {
+    this.#budget = budget;
+    this.#collation = collationOf(type);
+    // Clusters that use the old collation framework compare code points, whatever the collation.
+    this.#hasBytes = type.collate < 0 && this.#collation.like === 'bytes';
+    this.#isExact = type.collate >= 0 || !this.#collation.ignoresCase;
   }
-  return count === units.length ? units : units.subarray(0, count);
-}
 
-/** The most steps that {@link isShortLike} may take for one string. */
-const SHORT_STEPS_MAX = 128 * 1024;
-const SHORT_UNITS = new Int32Array(SHORT_BYTES_MAX);
-
-const isShort = (textBytes: number, pattern: Int32Array): boolean =>
-  textBytes <= SHORT_BYTES_MAX && textBytes * pattern.length <= SHORT_STEPS_MAX;
-
-/** Converts a short string to character classes in {@link SHORT_UNITS}, and returns their number. */
-// HOT
-function loadShortUnits(bytes: Uint8Array, start: number, end: number, { isBytewise, classOf }: Matching): number {
-  let count = 0;
-  for (let at = start; at < end; ) {
-    const character = isBytewise ? (bytes[at] as number) : characterAt(bytes, at, end);
-    at += isBytewise ? 1 : widthOf(character);
-    SHORT_UNITS[count++] = classOf(character === INVALID ? REPLACEMENT_CHARACTER : character);
+  #classOf(character: number): number {
+    const valid = character === INVALID ? REPLACEMENT_CHARACTER : character;
+    return this.#isExact ? valid : this.#collation.likeClass(valid);
   }
-  return count;
-}
 
-/** Matches without yielding. After a mismatch, the latest `%` takes one more unit. */
-function isShortLike(
-  text: Uint8Array | Int32Array,
-  start: number,
-  end: number,
-  pattern: Int32Array,
-  budget: Budget,
-): boolean {
-  let next = 0;
-  let segment = -1;
-  let segmentAt = 0;
-  let steps = 0;
-  for (let at = start; at < end; steps++) {
-    const unit = next < pattern.length ? (pattern[next] as number) : END;
-    if (unit === text[at] || unit === ANY_ONE) {
-      next++;
-      at++;
-      continue;
-    }
-    if (unit === ANY_RUN) {
-      segment = next + 1;
-      if (segment === pattern.length) at = end;
-    } else if (segment < 0) return false;
-    else at = segmentAt + 1;
-    next = segment;
-    const first = next < pattern.length ? (pattern[next] as number) : END;
-    if (first >= 0) while (at < end && text[at] !== first) at++;
-    segmentAt = at;
+  /** Returns an array with space for `count` units. */
+  #grown(units: Int32Array, count: number): Int32Array {
+    if (count <= units.length) return units;
+    this.#budget.hold(4 * (count + 64 - units.length));
+    return new Int32Array(count + 64);
   }
-  budget.spend(steps);
-  while (next < pattern.length && pattern[next] === ANY_RUN) next++;
-  return next === pattern.length;
-}
 
-/** Returns how many units of `pattern[start, end)` match the string from `at` on. */
-function matchedLength(text: Int32Array, at: number, pattern: Int32Array, start: number, end: number): number {
-  let i = start;
-  while (i < end && (pattern[i] === ANY_ONE || pattern[i] === text[at + i - start])) i++;
-  return i - start;
-}
-
-/** Segments up to this length are tried at every position, which is faster than preparing a search. */
-const SHORT_SEGMENT = 8;
-
-function* isLike(text: Int32Array, pattern: Int32Array, budget: Budget): Work<boolean> {
-  const firstRun = pattern.indexOf(ANY_RUN);
-  if (firstRun === -1)
-    return text.length === pattern.length && matchedLength(text, 0, pattern, 0, text.length) === text.length;
-  const lastRun = pattern.lastIndexOf(ANY_RUN);
-  const tail = pattern.length - lastRun - 1;
-  const textEnd = text.length - tail;
-  if (textEnd < firstRun || matchedLength(text, 0, pattern, 0, firstRun) < firstRun) return false;
-  if (matchedLength(text, textEnd, pattern, lastRun + 1, pattern.length) < tail) return false;
-  let at = firstRun;
-  for (let start = firstRun + 1; start < lastRun; ) {
-    const end = pattern.indexOf(ANY_RUN, start);
-    const length = end - start;
-    if (length > SHORT_SEGMENT && !pattern.subarray(start, end).includes(ANY_ONE)) {
-      at = yield* new SubstringSearch(pattern.subarray(start, end), budget).find(text, at);
-    } else {
-      for (; at + length <= textEnd; at++) {
-        if (pattern[start] !== ANY_ONE && length > 0 && pattern[start] !== text[at]) continue;
-        const matched = matchedLength(text, at, pattern, start, end);
-        if (budget.spend(UNIT_WORK + matched)) yield;
-        if (matched === length) break;
+  /** Compiles a pattern, and then matches a string. */
+  *compile(source: Span, escapeCode: number, text: Span): Work<boolean> {
+    const { bytes, start, end } = source;
+    this.#pattern = this.#grown(this.#pattern, end - start);
+    // UTF-8 can be searched bytewise if characters match only themselves and no wildcard counts them.
+    const mayBeBytewise = this.#hasBytes || (this.#isExact && escapeCode < 0x80);
+    for (this.#isBytewise = mayBeBytewise; ; this.#isBytewise = false) {
+      let count = (this.#ends.length = 0);
+      let needsCharacters = (this.#hasAnyOne = false);
+      for (let at = start, isEscaped = false; at < end; ) {
+        const decoded = this.#hasBytes ? (bytes[at] as number) : characterAt(bytes, at, end);
+        const character = decoded === INVALID ? REPLACEMENT_CHARACTER : decoded;
+        const next = at + (this.#hasBytes ? 1 : widthOf(decoded));
+        const isWildcard = !isEscaped && character !== escapeCode;
+        // An escape character at the end of the pattern stands for itself.
+        isEscaped = !isEscaped && character === escapeCode && next < end;
+        needsCharacters ||= character === REPLACEMENT_CHARACTER;
+        if (isWildcard && character === PERCENT) this.#ends.push(count);
+        else if (isWildcard && character === UNDERSCORE) {
+          needsCharacters = this.#hasAnyOne = true;
+          this.#pattern[count++] = ANY_ONE;
+        } else if (!isEscaped && !this.#isBytewise) this.#pattern[count++] = this.#classOf(character);
+        else if (!isEscaped) while (at < next) this.#pattern[count++] = bytes[at++] as number;
+        at = next;
+        if (this.#budget.spend(UNIT_WORK)) yield;
       }
+      this.#ends.push(count);
+      if (this.#hasBytes || !this.#isBytewise || !needsCharacters) return yield* finished(this.match(text));
     }
-    if (at === -1 || at + length > textEnd) return false;
-    at += length;
-    start = end + 1;
-    if (budget.spend(UNIT_WORK)) yield;
   }
-  return true;
+
+  /** This consumes `text`. */
+  // HOT
+  match(text: Span): boolean | Work<boolean> {
+    this.#unconverted = text;
+    this.#segment = 0;
+    if (this.#isBytewise) {
+      this.#text = text.bytes;
+      this.#at = text.start;
+      this.#end = text.start = text.end;
+    } else {
+      this.#text = this.#classes = this.#grown(this.#classes, text.length);
+      this.#at = this.#end = 0;
+    }
+    return resumable(this);
+  }
+
+  advance(): boolean | undefined {
+    while (this.#unconverted.length > 0) if (this.#budget.spend(UNIT_WORK * this.#convert())) return undefined;
+    const ends = this.#ends;
+    const last = ends.length - 1;
+    if (this.#segment === 0) {
+      const head = ends[0] as number;
+      const count = ends[last] as number;
+      if (last === 0 ? this.#end - this.#at !== count : this.#end - this.#at < count) return false;
+      const tail = last === 0 ? 0 : count - (ends[last - 1] as number);
+      if (this.#matched(this.#at, 0, head) < head || this.#matched(this.#end - tail, count - tail, count) < tail)
+        return false;
+      this.#at += head;
+      this.#end -= tail;
+      this.#segment = 1;
+    }
+    for (; this.#segment < last; this.#segment++) {
+      const start = ends[this.#segment - 1] as number;
+      const end = ends[this.#segment] as number;
+      const found = this.#find(start, end);
+      if (found === undefined) return undefined;
+      if (found < 0) return false;
+      this.#at = found + end - start;
+    }
+    return true;
+  }
+
+  /** Converts a run of characters, and returns their number. */
+  #convert(): number {
+    const { bytes, start, end } = this.#unconverted;
+    const classes = this.#classes;
+    let at = start;
+    let count = 0;
+    for (; at < end && count < RUN_UNITS; count++) {
+      const character = characterAt(bytes, at, end);
+      at += widthOf(character);
+      classes[this.#end + count] = this.#classOf(character);
+    }
+    this.#unconverted.start = at;
+    this.#end += count;
+    return count;
+  }
+
+  /** Returns how many units of the pattern from `start` to `end` match the string from `at` on. */
+  #matched(at: number, start: number, end: number): number {
+    const pattern = this.#pattern;
+    const text = this.#text;
+    let i = start;
+    while (i < end && (pattern[i] === text[at + i - start] || pattern[i] === ANY_ONE)) i++;
+    return i - start;
+  }
+
+  /** Returns the leftmost position of a segment, -1 if there is none, or undefined if the slice is used up. */
+  #find(start: number, end: number): number | undefined {
+    let anyOne = this.#hasAnyOne ? start : end;
+    while (anyOne < end && this.#pattern[anyOne] !== ANY_ONE) anyOne++;
+    if (anyOne === end) return indexOfUnits(this.#text, this.#at, this.#end, this.#pattern, start, end);
+    for (; this.#at + end - start <= this.#end; this.#at++) {
+      const matched = this.#matched(this.#at, start, end);
+      if (matched === end - start) return this.#at;
+      if (!this.#budget.spend(UNIT_WORK + matched)) continue;
+      this.#at++;
+      return undefined;
+    }
+    return -1;
+  }
 }
 
-const escapeCodeOf = (value: bigint): number => Number(BigInt.asUintN(32, value));
-
-const definition = bound(['Bytes', 'Bytes', 'Int'], 'Int', ({ returns, constant }) => {
-  const matching = matchingOf(returns);
+export const like: FunctionDefinition = bound(['Bytes', 'Bytes', 'Int'], 'Int', ({ returns, constant, budget }) => {
+  const matcher = new Matcher(returns, budget);
   const isConstant = constant(1) !== undefined && constant(2) !== undefined;
-  let compiled: Int32Array | undefined;
-  return function* ({ budget }, text, pattern, escapeCode) {
-    const units = compiled ?? (yield* unitsOf(pattern, matching, budget, escapeCodeOf(escapeCode)));
-    if (isConstant && compiled === undefined) {
-      budget.hold(4 * pattern.length);
-      compiled = units;
-    }
-    return (yield* isLike(yield* unitsOf(text, matching, budget), units, budget)) ? 1n : 0n;
+  let isCompiled = false;
+  return (_, text, pattern, escapeCode) => {
+    if (isCompiled) return matcher.match(text);
+    isCompiled = isConstant;
+    return matcher.compile(pattern, lowBits(escapeCode, 32) >>> 0, text);
   };
 });
-
-const BYTEWISE: Matching = { isBytewise: true, classOf: (byte) => byte };
-
-function* kernelOf({ returns, constant, budget }: FunctionCall): Work<Kernel | undefined> {
-  const [pattern, escapeValue] = [constant(1), constant(2)];
-  if (!(pattern instanceof Uint8Array) || typeof escapeValue !== 'bigint' || pattern.length > SHORT_BYTES_MAX)
-    return undefined;
-  const matching = matchingOf(returns);
-  const escapeCode = escapeCodeOf(escapeValue);
-  let units = yield* unitsOf(pattern, matching, budget, escapeCode);
-  // UTF-8 can be searched bytewise if characters match only themselves and no wildcard counts them.
-  const isExact = returns.collate >= 0 || !collationOf(returns).ignoresCase;
-  const isBytewise =
-    matching.isBytewise ||
-    (isExact && escapeCode < 0x80 && !units.includes(ANY_ONE) && !units.includes(REPLACEMENT_CHARACTER));
-  if (isBytewise) units = yield* unitsOf(pattern, BYTEWISE, budget, escapeCode);
-  budget.hold(4 * pattern.length);
-  return (out, row, a, i) => {
-    const text = a.sources[i] as Uint8Array;
-    const start = a.starts[i] as number;
-    const end = a.ends[i] as number;
-    if (!isShort(end - start, units)) return false;
-    if (isBytewise) return out.setTruth(row, isShortLike(text, start, end, units, budget));
-    return out.setTruth(row, isShortLike(SHORT_UNITS, 0, loadShortUnits(text, start, end, matching), units, budget));
-  };
-}
-
-export const like: FunctionDefinition = withKernel(definition, kernelOf);

@@ -1,6 +1,6 @@
 /** Logarithms, powers, trigonometry, random numbers, CRC32 and CONV. */
 import { crc32 } from 'node:zlib';
-import { fromUtf8, utf8 } from '@tessera/base';
+import { ITEM_UNITS } from '@tessera/datum/budget';
 import { overflow } from '@tessera/datum/eval-error';
 import { plainTextOfReal } from '@tessera/datum/real';
 import { MysqlRandom } from '../data/mysql-random.ts';
@@ -13,15 +13,12 @@ function orNull(value: number): number | null {
   return Number.isFinite(value) ? value : null;
 }
 
-function realFunction(run: (value: number) => number): FunctionDefinition {
-  return define(['Real'], 'Real', (_, value) => orNull(run(value)));
-}
-
-/** Defines a function whose overflow is an error that names the function. */
-function boundedFunction(name: string, run: (value: number) => number): FunctionDefinition {
-  return define(['Real'], 'Real', (_, value) => {
+/** With a `name`, an overflow is an error that names the function. */
+function realFunction(run: (value: number) => number, name?: string): FunctionDefinition {
+  return define(['Real'], 'Real', ({ budget }, value) => {
     const result = run(value);
-    if (result === Number.POSITIVE_INFINITY || result === Number.NEGATIVE_INFINITY) {
+    budget.spend(ITEM_UNITS);
+    if (name !== undefined && Math.abs(result) === Number.POSITIVE_INFINITY) {
       throw overflow('DOUBLE', `${name}(${plainTextOfReal(value)})`);
     }
     return orNull(result);
@@ -30,11 +27,12 @@ function boundedFunction(name: string, run: (value: number) => number): Function
 
 export const mathFunctions: FunctionTable = {
   PI: define([], 'Real', () => Math.PI),
-  Exp: boundedFunction('exp', precise.exp),
+  Exp: realFunction(precise.exp, 'exp'),
   Log1Arg: realFunction(precise.log),
   Log2: realFunction(precise.log2),
   Log10: realFunction(Math.log10),
-  Log2Args: define(['Real', 'Real'], 'Real', (_, base, value) => {
+  Log2Args: define(['Real', 'Real'], 'Real', ({ budget }, base, value) => {
+    budget.spend(2 * ITEM_UNITS);
     return base <= 0 || base === 1 || value <= 0 ? null : orNull(precise.log(value) / precise.log(base));
   }),
   Pow: define(['Real', 'Real'], 'Real', (_, base, exponent) => {
@@ -47,19 +45,21 @@ export const mathFunctions: FunctionTable = {
   Sin: realFunction(precise.sin),
   Cos: realFunction(precise.cos),
   Tan: realFunction(precise.tan),
-  Cot: boundedFunction('cot', (value) => 1 / precise.tan(value)),
+  Cot: realFunction((value) => 1 / precise.tan(value), 'cot'),
   Asin: realFunction(precise.asin),
   Acos: realFunction(precise.acos),
   Atan1Arg: realFunction(precise.atan),
-  Atan2Args: define(['Real', 'Real'], 'Real', (_, y, x) => precise.atan2(y, x)),
+  Atan2Args: define(['Real', 'Real'], 'Real', ({ budget }, y, x) => {
+    budget.spend(ITEM_UNITS);
+    return precise.atan2(y, x);
+  }),
   Radians: realFunction((value) => value * (Math.PI / 180)),
-  Degrees: boundedFunction('degrees', (value) => value * (180 / Math.PI)),
+  Degrees: realFunction((value) => value * (180 / Math.PI), 'degrees'),
 
   Rand: define([], 'Real', ({ config }) => config.randomU32() / 2 ** 32),
-  RandWithSeedFirstGen: defineWithNulls(['Int'], 'Real', (_, seed) => new MysqlRandom(seed ?? 0n).next()),
-  CRC32: define(['Bytes'], 'Int', (_, bytes) => BigInt(crc32(bytes))),
-  Conv: define(['Bytes', 'Int', 'Int'], 'Bytes', (_, text, from, to) => {
-    const converted = convertBase(fromUtf8(text), from, to);
-    return converted === null ? null : utf8(converted);
-  }),
+  RandWithSeedFirstGen: defineWithNulls(['Int'], 'Real', () => (_, seed) => new MysqlRandom(BigInt(seed ?? 0)).next()),
+  CRC32: define(['Bytes'], 'Int', (_, text) => crc32(text.view())),
+  Conv: define(['Bytes', 'Int', 'Int'], 'Bytes', (_, text, from, to) =>
+    convertBase(text.toString(), Number(from), Number(to)),
+  ),
 };

@@ -1,25 +1,31 @@
 /** Functions for IP addresses and UUIDs. */
 // biome-ignore lint/style/noRestrictedImports: these functions only parse strings and open no sockets
 import { isIPv4, isIPv6 } from 'node:net';
-import { fromUtf8, utf8 } from '@tessera/base';
 import type { EvalContext } from '@tessera/datum/context';
 import type { Decimal } from '@tessera/datum/decimal';
 import { decimalOfInt } from '@tessera/datum/decimal-conversion';
 import { roundDecimal, shiftDecimal } from '@tessera/datum/decimal-rounding';
+import type { Span } from '@tessera/datum/span';
 import { define, defineWithNulls, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
 
 const V4_BYTES = 4;
 const V6_BYTES = 16;
 const V6_GROUPS = 8;
+const DOT = 0x2e;
 
 /** An address with fewer than four parts is a class A, B or C network and a host. Returns NULL if it is invalid. */
-function inetAton(text: string): bigint | null {
-  if (!/^(\d*\.){0,3}\d+$/.test(text)) return null;
-  const parts = text.split('.').map(Number);
-  if (parts.some((part) => part > 255)) return null;
-  const host = parts.pop() as number;
-  const network = [...parts, 0, 0, 0].slice(0, parts.length === 0 ? 0 : 3);
-  return BigInt([...network, host].reduce((all, part) => all * 256 + part, 0));
+function inetAton({ bytes, start, end }: Span): number | null {
+  let network = 0;
+  let part = 0;
+  for (let at = start, unit = 2 ** 24; at < end; at++) {
+    const digit = (bytes[at] as number) - 0x30;
+    if (bytes[at] === DOT && unit > 1 && at < end - 1) {
+      network += part * unit;
+      unit /= 256;
+      part = 0;
+    } else if (digit < 0 || digit > 9 || (part = 10 * part + digit) > 255) return null;
+  }
+  return start === end ? null : network + part;
 }
 
 function bytesOfV4(text: string): number[] {
@@ -71,12 +77,12 @@ function inet6Ntoa(bytes: Uint8Array): string | null {
 }
 
 /** Defines a predicate that is false for NULL. */
-function test(isRight: (bytes: Uint8Array) => boolean): FunctionDefinition {
-  return defineWithNulls(['Bytes'], 'Int', (_, bytes) => (bytes !== null && isRight(bytes) ? 1n : 0n));
+function test(isRight: (text: Span) => boolean): FunctionDefinition {
+  return defineWithNulls(['Bytes'], 'Int', () => (_, text) => text !== null && isRight(text));
 }
 
-function hasPrefix(bytes: Uint8Array, last: number): boolean {
-  return bytes.length === V6_BYTES && bytes.subarray(0, 12).every((byte, i) => byte === (i < 10 ? 0 : last));
+function hasPrefix(text: Span, last: number): boolean {
+  return text.length === V6_BYTES && text.view().every((byte, i) => i >= 12 || byte === (i < 10 ? 0 : last));
 }
 
 /** The time from the UUID epoch, 1582-10-15, to 1970 in units of 100 ns. */
@@ -130,24 +136,23 @@ function uuidTime(text: string): Decimal | null {
 }
 
 export const networkFunctions: FunctionTable = {
-  InetAton: define(['Bytes'], 'Int', (_, bytes) => inetAton(fromUtf8(bytes))),
-  InetNtoa: define(['Int'], 'Bytes', (_, value) => {
-    if (value < 0n || value >= 2n ** 32n) return null;
-    return utf8([24n, 16n, 8n, 0n].map((shift) => (value >> shift) & 0xffn).join('.'));
+  InetAton: define(['Bytes'], 'Int', (_, text) => inetAton(text)),
+  InetNtoa: define(['Int'], 'Bytes', (context, value) => {
+    if (typeof value === 'bigint' || value >>> 0 !== value) return null;
+    const out = context.newValue().digits(value >>> 24);
+    for (let shift = 16; shift >= 0; shift -= 8) out.text('.').digits((value >>> shift) & 0xff);
+    return out;
   }),
-  Inet6Aton: define(['Bytes'], 'Bytes', (_, bytes) => inet6Aton(fromUtf8(bytes))),
-  Inet6Ntoa: define(['Bytes'], 'Bytes', (_, bytes) => {
-    const text = inet6Ntoa(bytes);
-    return text === null ? null : utf8(text);
+  Inet6Aton: define(['Bytes'], 'Bytes', (_, text) => inet6Aton(text.toString())),
+  Inet6Ntoa: define(['Bytes'], 'Bytes', (_, text) => inet6Ntoa(text.view())),
+  IsIPv4: test((text) => isIPv4(text.toString())),
+  IsIPv6: test((text) => isIPv6(text.toString()) && !text.view().includes(0x25)),
+  IsIPv4Compat: test((text) => hasPrefix(text, 0)),
+  IsIPv4Mapped: test((text) => hasPrefix(text, 0xff)),
+  UUID: define([], 'Bytes', uuid),
+  UUIDVersion: define(['Bytes'], 'Int', (_, text) => {
+    const digits = digitsOfUuid(text.toString());
+    return digits === undefined ? null : versionOf(digits);
   }),
-  IsIPv4: test((bytes) => isIPv4(fromUtf8(bytes))),
-  IsIPv6: test((bytes) => isIPv6(fromUtf8(bytes)) && !bytes.includes(0x25)),
-  IsIPv4Compat: test((bytes) => hasPrefix(bytes, 0)),
-  IsIPv4Mapped: test((bytes) => hasPrefix(bytes, 0xff)),
-  UUID: define([], 'Bytes', (context) => utf8(uuid(context))),
-  UUIDVersion: define(['Bytes'], 'Int', (_, bytes) => {
-    const digits = digitsOfUuid(fromUtf8(bytes));
-    return digits === undefined ? null : BigInt(versionOf(digits));
-  }),
-  UUIDTimestamp: define(['Bytes'], 'Decimal', (_, bytes) => uuidTime(fromUtf8(bytes))),
+  UUIDTimestamp: define(['Bytes'], 'Decimal', (_, text) => uuidTime(text.toString())),
 };

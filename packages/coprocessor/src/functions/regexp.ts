@@ -1,14 +1,24 @@
 /** The regular expression functions. `../regexp/` runs a pattern without backtracking, so none takes exponential time. */
 
-import { type Budget, ITEM_UNITS, type Work } from '@tessera/datum/budget';
+import { ITEM_UNITS, type Work } from '@tessera/datum/budget';
+import type { ByteSink } from '@tessera/datum/byte-sink';
+import { compareSpans } from '@tessera/datum/byte-source';
 import { collationOf } from '@tessera/datum/collation';
+import type { EvalContext } from '@tessera/datum/context';
 import { ErrorNumber, EvaluationError, QueryError } from '@tessera/datum/eval-error';
 import type { EvalType } from '@tessera/datum/field-type';
+import type { Int } from '@tessera/datum/int';
 import { checkLimit } from '@tessera/datum/limits';
-import { checkedUtf8, countCharacters, offsetOfCharacter, strictText } from '@tessera/datum/utf8';
-import type { Value } from '@tessera/datum/value';
-import { ValueWriter } from '@tessera/datum/value-writer';
-import { defineList, type FunctionCall, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
+import { Span } from '@tessera/datum/span';
+import { countCharacters } from '@tessera/datum/utf8';
+import {
+  type Arguments,
+  defineList,
+  type FunctionCall,
+  type FunctionDefinition,
+  type FunctionTable,
+  type Result,
+} from '../expression/function.ts';
 import { type Captures, RegexpMachine } from '../regexp/machine.ts';
 import { type Pattern, parsePattern } from '../regexp/parser.ts';
 import { compile, sizeOf } from '../regexp/program.ts';
@@ -28,12 +38,14 @@ function flagsOf(letters: string, ignoresCase: boolean): string {
   return [...flags].join('');
 }
 
-function parse(pattern: Uint8Array, letters: Uint8Array, ignoresCase: boolean): Pattern {
+function parse(pattern: Span, letters: Span, ignoresCase: boolean): Pattern {
   if (pattern.length === 0) throw wrong('Empty pattern is invalid in regexp');
   checkLimit('regexpBytes', Math.max(pattern.length, letters.length));
-  const flags = flagsOf(strictText(letters), ignoresCase);
+  letters.checkUtf8();
+  const flags = flagsOf(letters.toString(), ignoresCase);
   try {
-    return parsePattern(strictText(pattern), flags);
+    pattern.checkUtf8();
+    return parsePattern(pattern.toString(), flags);
   } catch (error) {
     if (!(error instanceof PatternError || error instanceof QueryError)) throw error;
     throw wrong(`Invalid regexp pattern: ${error.message}`);
@@ -45,143 +57,138 @@ const COMPILE_UNITS = 256;
 /** The memory of one instruction and of its thread in a search. */
 const INSTRUCTION_BYTES = 256;
 
-type Compiled = (values: readonly (Value | null)[]) => RegexpMachine | null;
+const NO_LETTERS = new Span();
 
-/** Compiles a constant pattern once for each request. `flagsAt` is the index of the `match_type` argument. */
-function patternOf({ args, returns, constant, budget }: FunctionCall, flagsAt: number): Compiled {
+const areEqual = (a: Span, b: Span): boolean => compareSpans(a.bytes, a.start, a.end, b.bytes, b.start, b.end) === 0;
+const copyOf = (text: Span): Span => new Span(new Uint8Array(text.view()));
+
+/** Returns a compiler that keeps its latest pattern. `flagsAt` is the index of the `match_type` argument. */
+function compilerOf(
+  { args, returns, constant, budget }: FunctionCall,
+  flagsAt: number,
+): (pattern: Span, letters: Span) => RegexpMachine {
   const { ignoresCase } = collationOf(returns);
-  const constants = args.map((_, i) => constant(i) ?? null);
-  const isConstant = constants[1] !== null && (args.length <= flagsAt || constants[flagsAt] !== null);
-  let cached: RegexpMachine | undefined;
-  const build: Compiled = (values) => {
-    if (cached !== undefined) return cached;
-    const pattern = values[1];
-    const letters = args.length > flagsAt ? values[flagsAt] : new Uint8Array(0);
-    if (!(pattern instanceof Uint8Array) || !(letters instanceof Uint8Array)) return null;
+  const constants = [constant(1), args.length > flagsAt ? constant(flagsAt) : NO_LETTERS.bytes];
+  const isConstant = constants.every((value) => value instanceof Uint8Array);
+  let latest: { pattern: Span; letters: Span; machine: RegexpMachine } | undefined;
+  let heldBytes = 0;
+  const hold = (bytes: number): void => {
+    heldBytes += bytes;
+    budget.hold(bytes);
+  };
+  const machineOf = (pattern: Span, letters: Span): RegexpMachine => {
+    if (
+      latest !== undefined &&
+      (isConstant || (areEqual(pattern, latest.pattern) && areEqual(letters, latest.letters)))
+    )
+      return latest.machine;
     const parsed = parse(pattern, letters, ignoresCase);
     const size = sizeOf(parsed);
     checkLimit('regexpSize', size);
     budget.spend(COMPILE_UNITS * (8 + size));
-    if (isConstant) budget.hold(size * INSTRUCTION_BYTES);
-    else budget.allocate(size * INSTRUCTION_BYTES);
-    const machine = new RegexpMachine(compile(parsed));
-    if (isConstant) cached = machine;
-    return machine;
+    hold(size * INSTRUCTION_BYTES - heldBytes);
+    latest = {
+      pattern: copyOf(pattern),
+      letters: copyOf(letters),
+      machine: new RegexpMachine(compile(parsed), budget, hold),
+    };
+    return latest.machine;
   };
   // TiKV rejects an invalid constant pattern with the plan. Once the slice is used up, compilation waits for a row.
-  if (isConstant && !budget.spend(0)) build(constants);
-  return build;
+  if (isConstant && !budget.spend(0)) machineOf(new Span(constants[0]), new Span(constants[1]));
+  return machineOf;
 }
 
-function* nth(
-  machine: RegexpMachine,
-  text: Uint8Array,
-  occurrence: bigint,
-  budget: Budget,
-): Work<Captures | undefined> {
-  let match = yield* machine.next(text, undefined, budget);
-  for (let left = Number(occurrence); left > 1 && match !== undefined; left--)
-    match = yield* machine.next(text, match, budget);
+function* nth(machine: RegexpMachine, text: Span, occurrence: Int): Work<Captures | undefined> {
+  let match = yield* machine.next(text, undefined);
+  for (let left = Number(occurrence); left > 1 && match !== undefined; left--) match = yield* machine.next(text, match);
   return match;
 }
 
-/** Returns the byte offset of the 1-based character position `from`. */
-function offsetOf(text: Uint8Array, from: bigint): number {
-  if (from === 1n) return 0;
-  const count = countCharacters(text);
-  if (from < 1n || from > BigInt(count)) throw wrong(`Invalid pos: ${from} in regexp, count: ${count}`);
-  return offsetOfCharacter(text, Number(from) - 1);
+/** Drops the characters before the 1-based position `from`. */
+function skipTo(text: Span, from: Int): Span {
+  if (from === 1) return text;
+  const count = countCharacters(text.bytes, text.start, text.end);
+  if (from < 1 || from > count) throw wrong(`Invalid pos: ${from} in regexp, count: ${count}`);
+  return text.narrow(text.skipCharacters(text.start, Number(from) - 1), text.end);
 }
 
-type Run = (machine: RegexpMachine, text: Uint8Array, rest: readonly Value[], budget: Budget) => Work<Value | null>;
+const intAt = (values: Arguments, index: number, absent: number): Int => (values[index] ?? absent) as Int;
 
-interface Shape {
-  /** The types of the arguments after the string and the pattern. */
-  readonly more: readonly EvalType[];
-  readonly least?: number;
-  readonly returns: EvalType;
-}
-
-/** The last argument is the `match_type`. Any NULL argument makes the result NULL. */
-function regexpFunction({ more, least = 2, returns }: Shape, run: Run): FunctionDefinition {
+/**
+ * `more` has the types of the arguments after the string and the pattern. The last one is the `match_type`. Any NULL
+ * argument makes the result NULL.
+ */
+function regexpFunction<R extends EvalType>(
+  more: readonly EvalType[],
+  returns: R,
+  run: (machine: RegexpMachine, text: Span, values: Arguments, context: EvalContext) => Result<R>,
+  least = 2,
+): FunctionDefinition {
   const args: readonly EvalType[] = ['Bytes', 'Bytes', ...more];
-  return defineList({ args, rest: ['Bytes'], least, most: args.length }, returns, (call) => {
-    const pattern = patternOf(call, args.length - 1);
-    return ({ budget }, values) => {
-      if (values[0] === null) return null;
-      const regexp = pattern(values);
-      if (regexp === null || values.includes(null)) return null;
-      return run(regexp, checkedUtf8(values[0] as Uint8Array), values.slice(2) as Value[], budget) as never;
+  return defineList({ args, least }, returns, (call) => {
+    const machineOf = compilerOf(call, args.length - 1);
+    return (context, values) => {
+      const letters = values.length === args.length ? values[args.length - 1] : NO_LETTERS;
+      if (values[0] === null || values[1] === null || letters === null) return null;
+      const machine = machineOf(values[1] as Span, letters as Span);
+      if (values.includes(null)) return null;
+      (values[0] as Span).checkUtf8();
+      return run(machine, values[0] as Span, values, context);
     };
   });
 }
 
-const isLike = regexpFunction({ more: ['Bytes'], returns: 'Int' }, function* (machine, text, _, budget) {
-  return (yield* machine.find(text, 0, false, budget)) === undefined ? 0n : 1n;
-});
+function* substr(machine: RegexpMachine, text: Span, values: Arguments): Work<Span | null> {
+  const match = yield* nth(machine, skipTo(text, intAt(values, 2, 1)), intAt(values, 3, 1));
+  return match === undefined ? null : text.narrow(match[0] as number, match[1] as number);
+}
 
-const substr: Run = function* (machine, text, [from = 1n, occurrence = 1n], budget) {
-  const rest = text.subarray(offsetOf(text, from as bigint));
-  const match = yield* nth(machine, rest, occurrence as bigint, budget);
-  return match === undefined ? null : rest.subarray(match[0], match[1]);
-};
-
-const instr: Run = function* (machine, text, [from = 1n, occurrence = 1n, option = 0n], budget) {
-  const rest = text.subarray(offsetOf(text, from as bigint));
-  if (option !== 0n && option !== 1n) throw wrong(`Invalid regexp return option: ${option}`);
-  const match = yield* nth(machine, rest, occurrence as bigint, budget);
-  return match === undefined ? 0n : BigInt(countCharacters(rest.subarray(0, match[Number(option)]))) + (from as bigint);
-};
+function* instr(machine: RegexpMachine, text: Span, values: Arguments): Work<number> {
+  const { bytes, start } = text;
+  skipTo(text, intAt(values, 2, 1));
+  const option = intAt(values, 4, 0);
+  if (option !== 0 && option !== 1) throw wrong(`Invalid regexp return option: ${option}`);
+  const match = yield* nth(machine, text, intAt(values, 3, 1));
+  return match === undefined ? 0 : 1 + countCharacters(bytes, start, match[option] as number);
+}
 
 const BACKSLASH = 0x5c;
 
-/** Writes the replacement for one match. `\0` to `\9` refer to groups, and a final backslash is dropped. */
-function* expand(
-  replacement: Uint8Array,
-  text: Uint8Array,
-  match: Captures,
-  out: ValueWriter,
-  budget: Budget,
-): Work<void> {
-  let last = 0;
-  for (let at = replacement.indexOf(BACKSLASH); at !== -1; at = replacement.indexOf(BACKSLASH, at + 2)) {
-    out.bytes(replacement, last, at);
-    last = at + 1;
-    const group = (replacement[last] ?? 0) - 0x30;
-    if (group >= 0 && group <= 9) {
-      const start = match[2 * group] ?? -1;
-      if (start === -1) throw wrong(`Substitution number is out of range: ${group}`);
-      out.bytes(text, start, match[2 * group + 1]);
-      last++;
+/**
+ * An occurrence of 0 replaces all matches. In the replacement, `\0` to `\9` refer to groups, and any other backslash
+ * is dropped.
+ */
+function* replace(machine: RegexpMachine, text: Span, values: Arguments, context: EvalContext): Work<ByteSink> {
+  const { bytes, start, end } = values[2] as Span;
+  const occurrence = intAt(values, 4, 0);
+  const out = context.newValue();
+  let last = text.start;
+  let match = yield* nth(machine, skipTo(text, intAt(values, 3, 1)), occurrence);
+  for (; match !== undefined; match = occurrence === 0 ? yield* machine.next(text, match) : undefined) {
+    out.raw(text.bytes, last, match[0]);
+    last = match[1] as number;
+    for (let at = start; at < end; at++) {
+      const before = out.length;
+      const isEscaped = bytes[at] === BACKSLASH;
+      if (isEscaped && ++at === end) break;
+      const group = (bytes[at] as number) - 0x30;
+      if (!isEscaped || group < 0 || group > 9) out.u8(bytes[at] as number);
+      else if ((match[2 * group] ?? -1) === -1) throw wrong(`Substitution number is out of range: ${group}`);
+      else out.raw(text.bytes, match[2 * group], match[2 * group + 1]);
+      if (context.budget.spend((isEscaped ? ITEM_UNITS : 1) + out.length - before)) yield;
     }
-    if (budget.spend(ITEM_UNITS)) yield;
   }
-  out.bytes(replacement, last);
+  return out.span(text.narrow(last, text.end));
 }
 
-/** An occurrence of 0 replaces all matches. */
-const replace: Run = function* (machine, text, [replacement, from = 1n, occurrence = 0n], budget) {
-  const offset = offsetOf(text, from as bigint);
-  const rest = text.subarray(offset);
-  const out = new ValueWriter(budget);
-  out.bytes(text, 0, offset);
-  let last = 0;
-  let match = yield* nth(machine, rest, occurrence as bigint, budget);
-  while (match !== undefined) {
-    out.bytes(rest, last, match[0]);
-    yield* expand(replacement as Uint8Array, rest, match, out, budget);
-    last = match[1] as number;
-    match = occurrence === 0n ? yield* machine.next(rest, match, budget) : undefined;
-  }
-  out.bytes(rest, last);
-  return out.take();
-};
+const isLike = regexpFunction(['Bytes'], 'Int', (machine, text) => machine.test(text));
 
 export const regexpFunctions: FunctionTable = {
   RegexpSig: isLike,
   RegexpUTF8Sig: isLike,
   RegexpLikeSig: isLike,
-  RegexpSubstrSig: regexpFunction({ more: ['Int', 'Int', 'Bytes'], returns: 'Bytes' }, substr),
-  RegexpInStrSig: regexpFunction({ more: ['Int', 'Int', 'Int', 'Bytes'], returns: 'Int' }, instr),
-  RegexpReplaceSig: regexpFunction({ more: ['Bytes', 'Int', 'Int', 'Bytes'], least: 3, returns: 'Bytes' }, replace),
+  RegexpSubstrSig: regexpFunction(['Int', 'Int', 'Bytes'], 'Bytes', substr),
+  RegexpInStrSig: regexpFunction(['Int', 'Int', 'Int', 'Bytes'], 'Int', instr),
+  RegexpReplaceSig: regexpFunction(['Bytes', 'Int', 'Int', 'Bytes'], 'Bytes', replace, 3),
 };

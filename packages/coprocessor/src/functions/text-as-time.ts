@@ -1,13 +1,12 @@
 /** GREATEST and LEAST for strings that are compared as times. */
 
-import { utf8 } from '@tessera/base';
 import { ITEM_UNITS } from '@tessera/datum/budget';
 import { compareValues } from '@tessera/datum/compare-values';
 import { invalidTimeFormat } from '@tessera/datum/eval-error';
 import { FSP_MAX } from '@tessera/datum/fsp';
+import type { Span } from '@tessera/datum/span';
 import type { Time, TimeType } from '@tessera/datum/time';
 import { attempt, timeOfText } from '@tessera/datum/time-text';
-import { strictText } from '@tessera/datum/utf8';
 import { defineList, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
 
 function fspOf(text: string): number {
@@ -28,7 +27,8 @@ function extremum(type: TimeType, sign: 1 | -1): FunctionDefinition {
         }
         for (const value of values) {
           if (value === null) return null;
-          const text = strictText(value as Uint8Array);
+          (value as Span).checkUtf8();
+          const text = value.toString();
           if (context.budget.spend(8 * ITEM_UNITS + text.length)) yield;
           const isDate = type === 'date';
           const wanted = { type, fsp: isDate ? 0 : fspOf(text), isRounded: !isDate };
@@ -40,7 +40,7 @@ function extremum(type: TimeType, sign: 1 | -1): FunctionDefinition {
           const order = found === undefined ? 1 : compareValues(time, found) * sign;
           if (order > 0 || (order === 0 && sign === 1)) found = time;
         }
-        return utf8(String(found));
+        return found?.writeText(context.newValue()) ?? null;
       },
   );
 }

@@ -1,153 +1,153 @@
 /** String lengths and encodings: hexadecimal, base64, quoting, character sets and letter case. */
 
-import { toHex, utf8 } from '@tessera/base';
+import { fromUtf8 } from '@tessera/base';
 import { base64 } from '@tessera/datum/base64';
 import type { Budget, Work } from '@tessera/datum/budget';
+import type { ByteSink } from '@tessera/datum/byte-sink';
 import { collationOf } from '@tessera/datum/collation';
 import { boundedInteger } from '@tessera/datum/digits';
 import { lowerGb18030, upperGb18030 } from '@tessera/datum/gb18030-case';
-import { characterAt, checkedUtf8, countCharacters, decodeUtf8, isAscii, widthOf } from '@tessera/datum/utf8';
-import { mapChunks, quoteBytes, ValueWriter } from '@tessera/datum/value-writer';
+import { asUnsigned, U64_MAX } from '@tessera/datum/int';
+import type { Span } from '@tessera/datum/span';
+import { characterAt, widthOf } from '@tessera/datum/utf8';
+import { escapesOf, mapChunks, quoteBytes } from '@tessera/datum/value-writer';
 import { charsetOf, decodeCharset, encodeCharset } from '../data/charset.ts';
+import { bound, define, defineWithNulls, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
+import { lowerCase, upperCase, writeAsciiCase } from './letter-case.ts';
 
-import {
-  bound,
-  boundWithNulls,
-  define,
-  type FunctionDefinition,
-  type FunctionTable,
-  withKernel,
-} from '../expression/function.ts';
-import { lowerCase, upperCase } from './letter-case.ts';
-
-const U64_MAX = 2n ** 64n - 1n;
 /** The bytes that make one line of 76 base64 characters. */
 const BASE64_LINE_BYTES = 57;
 
-const asIs = define(['Bytes'], 'Bytes', (_, bytes) => bytes);
+const asIs = define(['Bytes'], 'Bytes', (_, text) => text);
 
 /** Some letters in GBK exist in only one case. */
 const GBK_LOWER_ONLY = /[àáèéêìíòóùúüāēěīńňōūǎǐǒǔǖǘǚǜ]/;
 const GBK_UPPER_ONLY = /[\u216a\u216b]/;
 
-function letterCase(
-  change: (text: string) => string,
-  alone: RegExp,
-  inGb18030: (character: number) => number,
-): FunctionDefinition {
+function letterCase(isUpper: boolean): FunctionDefinition {
+  const [change, alone, inGb18030] = isUpper
+    ? [upperCase, GBK_LOWER_ONLY, upperGb18030]
+    : [lowerCase, GBK_UPPER_ONLY, lowerGb18030];
   return bound(['Bytes'], 'Bytes', ({ args: [type] }) => {
     const charset = charsetOf(type);
-    const convert = (text: string): string => {
-      if (charset === 'gb18030') return Array.from(text, (one) => changed(one, inGb18030)).join('');
+    const convert = (chunk: Uint8Array): string => {
+      const text = fromUtf8(chunk);
+      if (charset === 'gb18030')
+        return Array.from(text, (one) => String.fromCodePoint(inGb18030(one.codePointAt(0) as number))).join('');
       return charset === 'gbk'
         ? Array.from(text, (one) => (alone.test(one) ? one : change(one))).join('')
         : change(text);
     };
-    return ({ budget }, bytes) => mapChunks(checkedUtf8(bytes), budget, (chunk) => utf8(convert(decodeUtf8(chunk))));
+    return (context, text) =>
+      text.checkUtf8() === text.length
+        ? writeAsciiCase(text, isUpper, context.newValue())
+        : mapChunks(text.view(), context.newValue(), context.budget, convert);
   });
 }
 
-const changed = (text: string, change: (character: number) => number): string =>
-  String.fromCodePoint(change(text.codePointAt(0) as number));
-
-const integer = (write: (value: bigint) => string): FunctionDefinition =>
-  define(['Int'], 'Bytes', (_, value) => utf8(write(BigInt.asUintN(64, value))));
+const integer = (base: number): FunctionDefinition =>
+  define(['Int'], 'Bytes', (_, value) => asUnsigned(value).toString(base).toUpperCase());
 
 /** Formats the number at the start of a string in octal. */
-function octalOf(bytes: Uint8Array): Uint8Array | null {
-  if (bytes.length === 0) return null;
-  const [, sign, digits = ''] = /^[ \t\n\f\r]*([-+]?)(\d*)/.exec(Buffer.from(bytes).toString('latin1')) ?? [];
+function octalOf(text: Span): string | null {
+  if (text.length === 0) return null;
+  const [, sign, digits = ''] = /^[ \t\n\f\r]*([-+]?)(\d*)/.exec(text.toLatin1()) ?? [];
   const value = boundedInteger(digits);
-  const limited = value > U64_MAX ? U64_MAX : sign === '-' ? BigInt.asUintN(64, -value) : value;
-  return utf8(limited.toString(8));
+  return (value > U64_MAX ? U64_MAX : asUnsigned(sign === '-' ? -value : value)).toString(8);
 }
 
-function unhex(bytes: Uint8Array): Uint8Array | null {
-  const text = Buffer.from(bytes).toString('latin1');
-  if (!/^[\da-f]*$/i.test(text)) return null;
-  return new Uint8Array(Buffer.from(text.length % 2 === 0 ? text : `0${text}`, 'hex'));
-}
+const HEX_DIGITS = Buffer.from('0123456789ABCDEF');
+const HEX_VALUES = Int8Array.from({ length: 256 }, (_, byte) =>
+  byte < 0x80 ? HEX_DIGITS.indexOf(String.fromCharCode(byte).toUpperCase()) : -1,
+);
 
-function* toBase64(bytes: Uint8Array, budget: Budget): Work<Uint8Array> {
-  const out = new ValueWriter(budget);
-  for (let at = 0; at < bytes.length; at += BASE64_LINE_BYTES) {
-    out.text((at === 0 ? '' : '\n') + base64(bytes.subarray(at, at + BASE64_LINE_BYTES)));
-    if (budget.spend(BASE64_LINE_BYTES)) yield;
+function hex({ bytes, start, end }: Span, out: ByteSink): ByteSink {
+  out.reserve(2 * (end - start));
+  const target = out.bytes;
+  for (let at = start, to = 0; at < end; at++) {
+    target[to++] = HEX_DIGITS[(bytes[at] as number) >> 4] as number;
+    target[to++] = HEX_DIGITS[(bytes[at] as number) & 15] as number;
   }
-  return out.take();
+  out.length = 2 * (end - start);
+  return out;
 }
 
-const BASE64_SPACES: ReadonlySet<number> = new Set(utf8(' \n\t\r\v\f'));
+/** An odd number of digits has an implicit leading zero. */
+function unhex({ bytes, start, end }: Span, out: ByteSink): ByteSink | null {
+  for (let at = start - ((end - start) & 1); at < end; at += 2) {
+    const byte =
+      (at < start ? 0 : (HEX_VALUES[bytes[at] as number] as number) << 4) |
+      (HEX_VALUES[bytes[at + 1] as number] as number);
+    if (byte < 0) return null;
+    out.u8(byte);
+  }
+  return out;
+}
 
-function* fromBase64(bytes: Uint8Array, budget: Budget): Work<Uint8Array | null> {
-  const compact = yield* mapChunks(bytes, budget, (chunk) => chunk.filter((byte) => !BASE64_SPACES.has(byte)));
-  const text = Buffer.from(compact).toString('latin1');
-  if (text.length % 4 !== 0) return new Uint8Array(0);
+function* toBase64({ bytes, start, end }: Span, out: ByteSink, budget: Budget): Work<ByteSink> {
+  for (let at = start; at < end; at += BASE64_LINE_BYTES) {
+    out.text(at === start ? '' : '\n').text(base64(bytes.subarray(at, Math.min(end, at + BASE64_LINE_BYTES))));
+    if (budget.spend(4 * BASE64_LINE_BYTES)) yield;
+  }
+  return out;
+}
 
+function fromBase64({ bytes, start, end }: Span, out: ByteSink): Uint8Array | string | null {
+  for (let at = start; at < end; at++) {
+    const byte = bytes[at] as number;
+    if (byte !== 0x20 && (byte < 0x09 || byte > 0x0d)) out.u8(byte);
+  }
+  if (out.length % 4 !== 0) return '';
+  const text = out.toString();
   const decoded = new Uint8Array(Buffer.from(text, 'base64'));
   // Encoding the result again rejects invalid characters, invalid padding, and unused bits that are not 0.
   return base64(decoded) === text ? decoded : null;
 }
 
-const QUOTED = new Map([
-  [0x27, "\\'"],
-  [0x5c, '\\\\'],
-  [0x00, '\\0'],
-  [0x1a, '\\Z'],
-]);
+const APOSTROPHE = 0x27;
+const QUOTED = escapesOf("'\\\0\x1a", "'\\0Z");
 
 /** Returns the bytes of the first character as a big-endian number. */
-function ord(bytes: Uint8Array, isBinary: boolean): bigint {
-  if (bytes.length === 0) return 0n;
-  const length = isBinary ? 1 : widthOf(characterAt(bytes, 0));
-  return BigInt(`0x${Buffer.from(bytes.subarray(0, length)).toString('hex')}`);
+function ord({ bytes, start, end }: Span, isBinary: boolean): number {
+  const stop = Math.min(end, start + (isBinary || start === end ? 1 : widthOf(characterAt(bytes, start, end))));
+  let value = 0;
+  for (let at = start; at < stop; at++) value = 256 * value + (bytes[at] as number);
+  return value;
 }
 
-const length = withKernel(
-  define(['Bytes'], 'Int', (_, bytes) => BigInt(bytes.length)),
-  () => (out, row, a, i) => out.setNumber(row, a.payloadBytes(i)),
-);
+const length = define(['Bytes'], 'Int', (_, text) => text.length);
 
 export const textCodingFunctions: FunctionTable = {
   Length: length,
-  BitLength: define(['Bytes'], 'Int', (_, bytes) => BigInt(bytes.length * 8)),
+  BitLength: define(['Bytes'], 'Int', (_, text) => 8 * text.length),
   CharLength: length,
-  CharLengthUTF8: withKernel(
-    define(['Bytes'], 'Int', (_, bytes) => BigInt(countCharacters(checkedUtf8(bytes)))),
-    () => (out, row, a, i) =>
-      isAscii(a.sources[i] as Uint8Array, a.starts[i] as number, a.ends[i] as number) &&
-      out.setNumber(row, a.payloadBytes(i)),
-  ),
-  ASCII: define(['Bytes'], 'Int', (_, bytes) => BigInt(bytes[0] ?? 0)),
-  Ord: boundWithNulls(['Bytes'], 'Int', ({ returns }) => {
+  CharLengthUTF8: define(['Bytes'], 'Int', (_, text) => text.checkUtf8()),
+  ASCII: define(['Bytes'], 'Int', (_, text) => ord(text, true)),
+  Ord: defineWithNulls(['Bytes'], 'Int', ({ returns }) => {
     const isBinary = collationOf(returns).hasBytes === true;
-    return (_, bytes) => (bytes === null ? 0n : ord(bytes, isBinary));
+    return (_, text) => (text === null ? 0 : ord(text, isBinary));
   }),
-  Bin: integer((value) => value.toString(2)),
-  OctInt: integer((value) => value.toString(8)),
-  HexIntArg: integer((value) => value.toString(16).toUpperCase()),
-  OctString: define(['Bytes'], 'Bytes', (_, bytes) => octalOf(bytes)),
-  HexStrArg: define(['Bytes'], 'Bytes', ({ budget }, bytes) => mapChunks(bytes, budget, (chunk) => utf8(toHex(chunk)))),
-  UnHex: define(['Bytes'], 'Bytes', (_, bytes) => unhex(bytes)),
-  ToBase64: define(['Bytes'], 'Bytes', ({ budget }, bytes) => toBase64(bytes, budget)),
-  FromBase64: define(['Bytes'], 'Bytes', ({ budget }, bytes) => fromBase64(bytes, budget)),
-  Quote: boundWithNulls(
-    ['Bytes'],
-    'Bytes',
-    () =>
-      ({ budget }, bytes) =>
-        bytes === null ? utf8('NULL') : quoteBytes(bytes, "'", QUOTED, budget),
-  ),
+  Bin: integer(2),
+  OctInt: integer(8),
+  HexIntArg: integer(16),
+  OctString: define(['Bytes'], 'Bytes', (_, text) => octalOf(text)),
+  HexStrArg: define(['Bytes'], 'Bytes', (context, text) => hex(text, context.newValue())),
+  UnHex: define(['Bytes'], 'Bytes', (context, text) => unhex(text, context.newValue())),
+  ToBase64: define(['Bytes'], 'Bytes', (context, text) => toBase64(text, context.newValue(), context.budget)),
+  FromBase64: define(['Bytes'], 'Bytes', (context, text) => fromBase64(text, context.newValue())),
+  Quote: defineWithNulls(['Bytes'], 'Bytes', () => (context, text) => {
+    return text === null ? 'NULL' : quoteBytes(text, APOSTROPHE, QUOTED, context.newValue());
+  }),
   Lower: asIs,
   Upper: asIs,
-  LowerUTF8: letterCase(lowerCase, GBK_UPPER_ONLY, lowerGb18030),
-  UpperUTF8: letterCase(upperCase, GBK_LOWER_ONLY, upperGb18030),
+  LowerUTF8: letterCase(false),
+  UpperUTF8: letterCase(true),
   ToBinary: bound(['Bytes'], 'Bytes', ({ args: [type] }) => {
     const charset = charsetOf(type);
-    return ({ budget }, bytes) => encodeCharset(bytes, charset, budget);
+    return (context, text) => encodeCharset(text, charset, context);
   }),
   FromBinary: bound(['Bytes'], 'Bytes', ({ returns }) => {
     const charset = charsetOf(returns);
-    return ({ budget }, bytes) => decodeCharset(bytes, charset, budget);
+    return (context, text) => decodeCharset(text, charset, context);
   }),
 };

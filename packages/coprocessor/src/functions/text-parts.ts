@@ -3,300 +3,194 @@
  * (`...UTF8`) counts characters.
  */
 
-import { concatBytes, utf8 } from '@tessera/base';
 import { type Budget, ITEM_UNITS, type Work } from '@tessera/datum/budget';
+import type { ByteSink } from '@tessera/datum/byte-sink';
 import { QueryError } from '@tessera/datum/eval-error';
+import type { Int } from '@tessera/datum/int';
 import { LimitError } from '@tessera/datum/limits';
-import { characterAt, checkedUtf8, countCharacters, isAscii, offsetOfCharacter, widthOf } from '@tessera/datum/utf8';
-import { joinBytes, ValueWriter } from '@tessera/datum/value-writer';
-import { TYPED, type Vector } from '../columns/vector.ts';
-import { SubstringSearch } from '../data/substring-search.ts';
-import { define, defineList, type FunctionDefinition, type FunctionTable, withKernel } from '../expression/function.ts';
+import { Span } from '@tessera/datum/span';
+import { characterAt, widthOf } from '@tessera/datum/utf8';
+import { indexOf, lastIndexOf, matchesAt } from '../data/substring-search.ts';
+import {
+  type Arguments,
+  define,
+  defineList,
+  type FunctionDefinition,
+  type FunctionTable,
+} from '../expression/function.ts';
 
-const EMPTY = new Uint8Array(0);
-const SPACE = 0x20;
+const EMPTY = new Span();
+const SPACE = new Span(Uint8Array.of(0x20));
+const COMMA = new Span(Uint8Array.of(0x2c));
 /** Above this size, SPACE, LPAD and RPAD return NULL, and REPEAT fails. */
 const BYTES_MAX = 16_777_216;
-const REPEAT_MAX = 2n ** 31n - 1n;
+const REPEAT_MAX = 2 ** 31 - 1;
 
-/** What a signature counts in a string: bytes or characters. */
-interface Units {
-  /** Returns the string, or throws if it does not consist of such units. */
-  of(bytes: Uint8Array): Uint8Array;
-  length(text: Uint8Array): number;
-  slice(text: Uint8Array, from: number, to: number): Uint8Array;
-  /** The maximum size of one unit in bytes. */
-  readonly size: number;
+/** Appends `size` bytes that repeat `pattern`. */
+function repeat(pattern: Span, size: number, out: ByteSink): ByteSink {
+  const start = out.length;
+  out.reserve(size);
+  out.raw(pattern.bytes, pattern.start, Math.min(pattern.end, pattern.start + size));
+  while (out.length < start + size)
+    out.raw(out.bytes, start, start + Math.min(out.length - start, start + size - out.length));
+  return out;
 }
 
-const bytesUnits: Units = {
-  of: (bytes) => bytes,
-  length: (text) => text.length,
-  slice: (text, from, to) => text.subarray(from, to),
-  size: 1,
-};
-
-const characterUnits: Units = {
-  of: checkedUtf8,
-  length: countCharacters,
-  slice: (text, from, to) => {
-    const rest = text.subarray(offsetOfCharacter(text, from));
-    return rest.subarray(0, offsetOfCharacter(rest, to - from));
-  },
-  size: 4,
-};
-
-/** Returns `length` bytes that repeat `pattern`. */
-function repeated(pattern: Uint8Array, length: number, budget: Budget): Uint8Array {
-  budget.allocateValue(length);
-  const bytes = new Uint8Array(length);
-  bytes.set(pattern.subarray(0, length));
-  for (let filled = pattern.length; filled < length; filled *= 2) bytes.copyWithin(filled, 0, filled);
-  return bytes;
+/** Returns the offset of the unit with an index, or the end. `length` is the number of units in the string. */
+function offsetOf(text: Span, length: number, index: number): number {
+  if (index >= length) return text.end;
+  return length === text.length ? text.start + index : text.skipCharacters(text.start, index);
 }
 
-/** Converts a position to a number, and clamps it to the largest safe integer. */
-function place(value: bigint): number {
-  return Number(value > BigInt(Number.MAX_SAFE_INTEGER) ? BigInt(Number.MAX_SAFE_INTEGER) : value);
-}
+const slice = (text: Span, length: number, from: number, to: number): Span =>
+  text.narrow(offsetOf(text, length, from), offsetOf(text, length, to));
 
-/** The kernel of SUBSTRING, LEFT and RIGHT, for strings in which every unit is one byte. */
-function setSubstring(
-  out: Vector,
-  row: number,
-  a: Vector,
-  i: number,
-  from: number,
-  count: number,
-  units: Units,
-): boolean {
-  const bytes = a.sources[i] as Uint8Array;
-  const start = a.starts[i] as number;
-  const end = a.ends[i] as number;
-  if (units.size > 1 && !isAscii(bytes, start, end)) return false;
-  const first = from > 0 ? start + from - 1 : end + from;
-  if (count <= 0 || first < start || first >= end) return out.setBytes(row, EMPTY, 0, 0);
-  return out.setBytes(row, bytes, first, Math.min(end, first + count));
-}
-
-function partsOf(units: Units) {
-  const left = define(['Bytes', 'Int'], 'Bytes', (_, bytes, count) => {
-    return count <= 0n ? EMPTY : units.slice(units.of(bytes), 0, place(count));
-  });
-
-  const right = define(['Bytes', 'Int'], 'Bytes', (_, bytes, count) => {
-    if (count <= 0n) return EMPTY;
-    const text = units.of(bytes);
-    const length = units.length(text);
-    return units.slice(text, Math.max(0, length - place(count)), length);
-  });
+function partsOf(suffix: '' | 'UTF8'): FunctionTable {
+  const isUtf8 = suffix === 'UTF8';
+  /** Returns the number of units, or throws if the string does not consist of such units. */
+  const lengthOf = (text: Span): number => (isUtf8 ? text.checkUtf8() : text.length);
 
   /** `from` is 1-based. A negative position counts from the end. */
-  function substring(bytes: Uint8Array, from: bigint, count: bigint): Uint8Array {
-    if (from === 0n || count <= 0n) return EMPTY;
-    const text = units.of(bytes);
-    const length = units.length(text);
-    const start = from > 0n ? place(from) - 1 : length - place(-from);
-    return start < 0 || start >= length ? EMPTY : units.slice(text, start, start + place(count));
+  function substring(text: Span, from: Int, count: Int): Span {
+    if (from === 0 || count <= 0) return EMPTY;
+    const length = lengthOf(text);
+    const start = from > 0 ? Number(from) - 1 : length + Number(from);
+    return start < 0 ? EMPTY : slice(text, length, start, start + Number(count));
   }
 
-  function pad(side: 'left' | 'right'): FunctionDefinition {
-    return define(['Bytes', 'Int', 'Bytes'], 'Bytes', ({ budget }, bytes, wanted, padding) => {
-      if (wanted === 0n) return EMPTY;
-      const text = units.of(bytes);
-      const missing = place(wanted) - units.length(text);
-      if (wanted < 0n || place(wanted) * units.size > BYTES_MAX || (padding.length === 0 && missing > 0)) return null;
-      if (missing <= 0) return units.slice(text, 0, place(wanted));
-      const one = units.of(padding);
-      const rounds = Math.trunc(missing / units.length(one));
-      const last = units.slice(one, 0, missing - rounds * units.length(one));
-      const filled = repeated(padding, rounds * padding.length + last.length, budget);
-      return joinBytes(side === 'left' ? [filled, bytes] : [bytes, filled], budget);
+  const pad = (isLeft: boolean): FunctionDefinition =>
+    define(['Bytes', 'Int', 'Bytes'], 'Bytes', (context, text, wanted, padding) => {
+      if (wanted === 0) return EMPTY;
+      const length = lengthOf(text);
+      const missing = Number(wanted) - length;
+      if (wanted < 0 || wanted > BYTES_MAX / (isUtf8 ? 4 : 1) || (padding.length === 0 && missing > 0)) return null;
+      if (missing <= 0) return slice(text, length, 0, Number(wanted));
+      const round = lengthOf(padding);
+      const size =
+        Math.trunc(missing / round) * padding.length + offsetOf(padding, round, missing % round) - padding.start;
+      return isLeft
+        ? repeat(padding, size, context.newValue()).span(text)
+        : repeat(padding, size, context.newValue().span(text));
     });
-  }
-
-  const insert = define(['Bytes', 'Int', 'Int', 'Bytes'], 'Bytes', (_, bytes, from, count, added) => {
-    const text = units.of(bytes);
-    const length = units.length(text);
-    units.of(added);
-    if (from < 1n || from > BigInt(length)) return bytes;
-    const start = place(from) - 1;
-    const end = count < 0n ? length : Math.min(length, start + place(count));
-    return concatBytes(units.slice(text, 0, start), added, units.slice(text, end, length));
-  });
 
   return {
-    left: withKernel(
-      left,
-      () => (out, row, a, i, b, j) => setSubstring(out, row, a, i, 1, b.numbers[j] as number, units),
-    ),
-    right: withKernel(right, () => (out, row, a, i, b, j) => {
-      const count = Math.min(b.numbers[j] as number, a.payloadBytes(i));
-      return setSubstring(out, row, a, i, -count, count, units);
+    [`Left${suffix}`]: define(['Bytes', 'Int'], 'Bytes', (_, text, count) => substring(text, 1, count)),
+    [`Right${suffix}`]: define(['Bytes', 'Int'], 'Bytes', (_, text, count) => {
+      if (count <= 0) return EMPTY;
+      const length = lengthOf(text);
+      return slice(text, length, Math.max(0, length - Number(count)), length);
     }),
-    insert,
-    padLeft: pad('left'),
-    padRight: pad('right'),
-    substring2: withKernel(
-      define(['Bytes', 'Int'], 'Bytes', (_, bytes, from) => substring(bytes, from, BigInt(bytes.length))),
-      () => (out, row, a, i, b, j) => setSubstring(out, row, a, i, b.numbers[j] as number, a.payloadBytes(i), units),
+    [`Substring2Args${suffix}`]: define(['Bytes', 'Int'], 'Bytes', (_, text, from) =>
+      substring(text, from, text.length),
     ),
-    substring3: withKernel(
-      define(['Bytes', 'Int', 'Int'], 'Bytes', (_, bytes, from, count) => substring(bytes, from, count)),
-      () => (out, row, a, i, b, j, args) => {
-        const { states, numbers, mask } = args[2] as Vector;
-        return (
-          states[row & mask] === TYPED &&
-          setSubstring(out, row, a, i, b.numbers[j] as number, numbers[row & mask] as number, units)
-        );
-      },
+    [`Substring3Args${suffix}`]: define(['Bytes', 'Int', 'Int'], 'Bytes', (_, text, from, count) =>
+      substring(text, from, count),
     ),
+    [`Insert${suffix}`]: define(['Bytes', 'Int', 'Int', 'Bytes'], 'Bytes', (context, text, from, count, added) => {
+      const length = lengthOf(text);
+      lengthOf(added);
+      if (from < 1 || from > length) return text;
+      const end = offsetOf(text, length, count < 0 ? length : Number(from) - 1 + Number(count));
+      const out = context.newValue();
+      out.raw(text.bytes, text.start, offsetOf(text, length, Number(from) - 1));
+      return out.span(added).span(text.narrow(end, text.end));
+    }),
+    [`Lpad${suffix}`]: pad(true),
+    [`Rpad${suffix}`]: pad(false),
+    [`Reverse${suffix}`]: define(['Bytes'], 'Bytes', (context, text) => {
+      const isBytewise = lengthOf(text) === text.length;
+      const out = context.newValue().span(text);
+      for (let at = text.start; at < text.end; ) {
+        const end = at + (isBytewise ? 1 : widthOf(characterAt(text.bytes, at)));
+        for (let to = text.end - end; at < end; ) out.bytes[to++] = text.bytes[at++] as number;
+      }
+      return out;
+    }),
   };
 }
 
-const ofBytes = partsOf(bytesUnits);
-const ofCharacters = partsOf(characterUnits);
+const Side = { both: 1, left: 2, right: 3 } as const;
 
-const Side = { both: 1n, left: 2n, right: 3n } as const;
-
-function startsWithAt(bytes: Uint8Array, at: number, pattern: Uint8Array): boolean {
-  for (let i = 0; i < pattern.length; i++) if (bytes[at + i] !== pattern[i]) return false;
-  return true;
-}
-
-function trim(bytes: Uint8Array, pattern: Uint8Array, side: bigint): Uint8Array {
+function trim(text: Span, { bytes, start, end, length }: Span, side: Int): Span {
   if (side < Side.both || side > Side.right) throw new QueryError(`invalid direction value: ${side}`);
-  const { length } = pattern;
-  if (length === 0) return bytes;
-  let start = 0;
-  let end = bytes.length;
-  if (side !== Side.right) while (start + length <= end && startsWithAt(bytes, start, pattern)) start += length;
-  if (side !== Side.left) while (end - length >= start && startsWithAt(bytes, end - length, pattern)) end -= length;
-  return bytes.subarray(start, end);
+  if (length === 0) return text;
+  while (side !== Side.right && length <= text.length && matchesAt(text.bytes, text.start, bytes, start, end))
+    text.start += length;
+  while (side !== Side.left && length <= text.length && matchesAt(text.bytes, text.end - length, bytes, start, end))
+    text.end -= length;
+  return text;
 }
 
-const SPACES = new Uint8Array([SPACE]);
-const trimSpaces = (side: bigint): FunctionDefinition =>
-  define(['Bytes'], 'Bytes', (_, bytes) => trim(bytes, SPACES, side));
-
-function* replace(bytes: Uint8Array, from: Uint8Array, to: Uint8Array, budget: Budget): Work<Uint8Array> {
-  if (from.length === 0) return bytes;
-  const search = new SubstringSearch(from, budget);
-  let at = yield* search.find(bytes);
-  if (at === -1) return bytes;
-  const out = new ValueWriter(budget);
-  let last = 0;
-  for (; at !== -1; at = yield* search.find(bytes, last)) {
-    out.bytes(bytes, last, at);
-    out.bytes(to);
-    last = at + from.length;
-    if (budget.spend(2 * ITEM_UNITS)) yield;
+/** `first` is the offset of the first occurrence. */
+function* replace(text: Span, first: number, from: Span, to: Span, out: ByteSink, budget: Budget): Work<ByteSink> {
+  for (let at = first; at !== -1; at = indexOf(text, from, text.start)) {
+    out.raw(text.bytes, text.start, at);
+    out.span(to);
+    text.start = at + from.length;
+    if (budget.spend(ITEM_UNITS + to.length)) yield;
   }
-  out.bytes(bytes, last);
-  return out.take();
-}
-
-const reversed = (bytes: Uint8Array): Uint8Array => new Uint8Array(bytes).reverse();
-
-function reverseCharacters(bytes: Uint8Array): Uint8Array {
-  const out = new Uint8Array(bytes.length);
-  for (let at = 0; at < bytes.length; ) {
-    const width = widthOf(characterAt(bytes, at));
-    for (let to = bytes.length - at - width, end = at + width; at < end; ) out[to++] = bytes[at++] as number;
-  }
-  return out;
+  return out.span(text);
 }
 
 /**
  * Returns the part before the nth delimiter. A negative count returns the part after the nth delimiter from the end.
  */
-function* substringIndex(bytes: Uint8Array, delimiter: Uint8Array, count: bigint, budget: Budget): Work<Uint8Array> {
-  if (count === 0n || delimiter.length === 0) return EMPTY;
-  const isForward = count > 0n;
-  const text = isForward ? bytes : reversed(bytes);
-  const search = new SubstringSearch(isForward ? delimiter : reversed(delimiter), budget);
-  let at = -delimiter.length;
+function substringIndex(text: Span, delimiter: Span, count: Int): Span {
+  const { length } = delimiter;
+  if (count === 0 || length === 0) return EMPTY;
+  let at = count > 0 ? text.start - length : text.end;
   for (let left = Math.abs(Number(count)); left > 0; left--) {
-    at = yield* search.find(text, at + delimiter.length);
-    if (at === -1) return bytes;
-    if (budget.spend(ITEM_UNITS)) yield;
+    at = count > 0 ? indexOf(text, delimiter, at + length) : lastIndexOf(text, delimiter, at);
+    if (at === -1) return text;
   }
-  return isForward ? bytes.subarray(0, at) : bytes.subarray(bytes.length - at);
+  return count > 0 ? text.narrow(text.start, at) : text.narrow(at + length, text.end);
 }
 
-const isText = (value: unknown): value is Uint8Array => value instanceof Uint8Array;
-
-function joined(separator: Uint8Array, texts: readonly Uint8Array[], budget: Budget): Uint8Array {
-  return joinBytes(
-    texts.flatMap((text, i) => (i === 0 ? [text] : [separator, text])),
-    budget,
-  );
+/** Joins the strings after the first argument. It skips NULLs, and those whose bit in `mask` is not set. */
+function join(values: Arguments, separator: Span, mask: Int, out: ByteSink): ByteSink {
+  for (let i = 1, bits = mask, count = 0; i < values.length; i++) {
+    const isSet = typeof bits === 'number' ? (bits & 1) === 1 : (bits & 1n) === 1n;
+    if (isSet && values[i] !== null) (count++ === 0 ? out : out.span(separator)).span(values[i] as Span);
+    bits = typeof bits === 'number' ? Math.floor(bits / 2) : bits >> 1n;
+  }
+  return out;
 }
 
 export const textPartFunctions: FunctionTable = {
-  Left: ofBytes.left,
-  LeftUTF8: ofCharacters.left,
-  Right: ofBytes.right,
-  RightUTF8: ofCharacters.right,
-  Substring2Args: ofBytes.substring2,
-  Substring2ArgsUTF8: ofCharacters.substring2,
-  Substring3Args: ofBytes.substring3,
-  Substring3ArgsUTF8: ofCharacters.substring3,
-  Insert: ofBytes.insert,
-  InsertUTF8: ofCharacters.insert,
-  Lpad: ofBytes.padLeft,
-  LpadUTF8: ofCharacters.padLeft,
-  Rpad: ofBytes.padRight,
-  RpadUTF8: ofCharacters.padRight,
-  LTrim: trimSpaces(Side.left),
-  RTrim: trimSpaces(Side.right),
-  Trim1Arg: trimSpaces(Side.both),
-  Trim2Args: define(['Bytes', 'Bytes'], 'Bytes', (_, bytes, pattern) => trim(bytes, pattern, Side.both)),
-  Trim3Args: define(['Bytes', 'Bytes', 'Int'], 'Bytes', (_, bytes, pattern, side) => trim(bytes, pattern, side)),
-  Reverse: define(['Bytes'], 'Bytes', (_, bytes) => reversed(bytes)),
-  ReverseUTF8: define(['Bytes'], 'Bytes', (_, bytes) => reverseCharacters(checkedUtf8(bytes))),
-  Replace: define(['Bytes', 'Bytes', 'Bytes'], 'Bytes', ({ budget }, bytes, from, to) =>
-    replace(bytes, from, to, budget),
-  ),
-  SubstringIndex: define(['Bytes', 'Bytes', 'Int'], 'Bytes', ({ budget }, bytes, by, count) =>
-    substringIndex(bytes, by, count, budget),
-  ),
-  Repeat: define(['Bytes', 'Int'], 'Bytes', ({ budget }, bytes, count) => {
-    if (count <= 0n || bytes.length === 0) return EMPTY;
-    const times = Number(count > REPEAT_MAX ? REPEAT_MAX : count);
-    if (times * bytes.length > BYTES_MAX)
+  ...partsOf(''),
+  ...partsOf('UTF8'),
+  LTrim: define(['Bytes'], 'Bytes', (_, text) => trim(text, SPACE, Side.left)),
+  RTrim: define(['Bytes'], 'Bytes', (_, text) => trim(text, SPACE, Side.right)),
+  Trim1Arg: define(['Bytes'], 'Bytes', (_, text) => trim(text, SPACE, Side.both)),
+  Trim2Args: define(['Bytes', 'Bytes'], 'Bytes', (_, text, pattern) => trim(text, pattern, Side.both)),
+  Trim3Args: define(['Bytes', 'Bytes', 'Int'], 'Bytes', (_, text, pattern, side) => trim(text, pattern, side)),
+  Replace: define(['Bytes', 'Bytes', 'Bytes'], 'Bytes', (context, text, from, to) => {
+    const first = from.length === 0 ? -1 : indexOf(text, from, text.start);
+    return first === -1 ? text : replace(text, first, from, to, context.newValue(), context.budget);
+  }),
+  SubstringIndex: define(['Bytes', 'Bytes', 'Int'], 'Bytes', (_, text, by, count) => substringIndex(text, by, count)),
+  Repeat: define(['Bytes', 'Int'], 'Bytes', (context, text, count) => {
+    const size = Math.max(0, Math.min(Number(count), REPEAT_MAX)) * text.length;
+    if (size > BYTES_MAX)
       throw new LimitError(
-        `the result of REPEAT() would have ${times * bytes.length} bytes, and the maximum is ${BYTES_MAX}; use a smaller count`,
+        `the result of REPEAT() would have ${size} bytes, and the maximum is ${BYTES_MAX}; use a smaller count`,
       );
-    return repeated(bytes, times * bytes.length, budget);
+    return repeat(text, size, context.newValue());
   }),
-  Space: define(['Int'], 'Bytes', ({ budget }, count) => {
-    return count > BigInt(BYTES_MAX) ? null : repeated(SPACES, Math.max(0, Number(count)), budget);
+  Space: define(['Int'], 'Bytes', (context, count) => {
+    return count > BYTES_MAX ? null : repeat(SPACE, Math.max(0, Number(count)), context.newValue());
   }),
-  Concat: defineList(
-    { rest: ['Bytes'], least: 1 },
-    'Bytes',
-    () =>
-      ({ budget }, values) =>
-        values.every(isText) ? joinBytes(values, budget) : null,
-  ),
-  ConcatWS: defineList(
-    { rest: ['Bytes'], least: 2 },
-    'Bytes',
-    () =>
-      ({ budget }, [separator, ...texts]) =>
-        isText(separator) ? joined(separator, texts.filter(isText), budget) : null,
-  ),
-  MakeSet: defineList({ args: ['Int'], rest: ['Bytes'], least: 2 }, 'Bytes', () => ({ budget }, [mask, ...texts]) => {
-    if (typeof mask !== 'bigint') return null;
-    return joined(
-      utf8(','),
-      texts.filter((text, i) => isText(text) && ((mask >> BigInt(i)) & 1n) === 1n) as Uint8Array[],
-      budget,
-    );
+  Concat: defineList({ rest: ['Bytes'], least: 1 }, 'Bytes', () => (context, values) => {
+    return values.includes(null) ? null : join(values, EMPTY, -1, context.newValue().span(values[0] as Span));
   }),
-  Elt: defineList({ args: ['Int'], rest: ['Bytes'], least: 2 }, 'Bytes', () => (_, [index, ...texts]) => {
-    const found = typeof index === 'bigint' && index > 0n ? texts[Number(index) - 1] : undefined;
-    return isText(found) ? found : null;
+  ConcatWS: defineList({ rest: ['Bytes'], least: 2 }, 'Bytes', () => (context, values) => {
+    return values[0] === null ? null : join(values, values[0] as Span, -1, context.newValue());
+  }),
+  MakeSet: defineList({ args: ['Int'], rest: ['Bytes'], least: 2 }, 'Bytes', () => (context, values) => {
+    return values[0] === null ? null : join(values, COMMA, values[0] as Int, context.newValue());
+  }),
+  Elt: defineList({ args: ['Int'], rest: ['Bytes'], least: 2 }, 'Bytes', () => (_, values) => {
+    const index = Number(values[0]);
+    return index > 0 && index < values.length ? (values[index] as Span | null) : null;
   }),
 };

@@ -1,10 +1,12 @@
 /** ADDTIME, SUBTIME, TIMEDIFF, DATEDIFF, TIMESTAMPDIFF. */
-import { fromUtf8, utf8 } from '@tessera/base';
+import { fromUtf8 } from '@tessera/base';
 import { dayNumber } from '@tessera/datum/calendar';
 import type { EvalContext } from '@tessera/datum/context';
 import { Duration } from '@tessera/datum/duration';
 import { incorrectDatetime, overflow, QueryError } from '@tessera/datum/eval-error';
 import { FSP_MAX } from '@tessera/datum/fsp';
+import { addInts, divideInts, type Int, multiplyInts } from '@tessera/datum/int';
+import type { Span } from '@tessera/datum/span';
 import type { Time } from '@tessera/datum/time';
 import { localSecondsOf } from '@tessera/datum/time-check';
 import { attempt, timeOfText } from '@tessera/datum/time-text';
@@ -12,12 +14,13 @@ import { durationOfText } from '../data/duration-text.ts';
 import { intervalUnit } from '../data/interval.ts';
 import { addDuration } from '../data/time-arithmetic.ts';
 import { bound, define, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
+import { incorrect } from './time-null.ts';
 
 type Sign = '+' | '-';
 
 /** Returns undefined if the string is not a duration. */
-function parse(text: Uint8Array, context: EvalContext): Duration | undefined {
-  return attempt(() => durationOfText(fromUtf8(text), { fsp: FSP_MAX, takesDatetime: true }, context));
+function parse(text: Span, context: EvalContext): Duration | undefined {
+  return attempt(() => durationOfText(text.toString(), { fsp: FSP_MAX, takesDatetime: true }, context));
 }
 
 function tooLong(context: EvalContext, type: string, a: Time | Duration, sign: Sign, b: Duration): null {
@@ -41,7 +44,7 @@ function moveDuration(sign: Sign, type: string) {
 
 /** Adapts a function so that it accepts the duration as a string. */
 function withText<T extends Time | Duration>(run: (context: EvalContext, value: T, duration: Duration) => T | null) {
-  return (context: EvalContext, value: T, text: Uint8Array): T | null => {
+  return (context: EvalContext, value: T, text: Span): T | null => {
     const duration = parse(text, context);
     return duration === undefined ? null : run(context, value, duration);
   };
@@ -50,7 +53,7 @@ function withText<T extends Time | Duration>(run: (context: EvalContext, value: 
 /** The first argument is a string that holds a duration or a datetime. The result is also a string. */
 function moveText(sign: Sign): FunctionDefinition {
   return define(['Bytes', 'Duration'], 'Bytes', (context, bytes, duration) => {
-    const text = fromUtf8(bytes);
+    const text = bytes.toString();
     const by = signed(duration, sign);
     const left = attempt(() => durationOfText(text, { fsp: FSP_MAX, takesDatetime: false }, context));
     const time =
@@ -67,8 +70,7 @@ function moveText(sign: Sign): FunctionDefinition {
       context.overflowed(overflow(type, `${left ?? time} ${sign} ${duration}`));
       return null;
     }
-    const micros = moved instanceof Duration ? moved.micros : moved.micro;
-    return utf8(String(moved.withFsp(micros === 0 ? 0 : FSP_MAX)));
+    return moved.withFsp(moved.micro === 0 ? 0 : FSP_MAX).writeText(context.newValue());
   });
 }
 
@@ -86,10 +88,10 @@ const none = (returns: 'DateTime' | 'Duration' | 'Bytes'): FunctionDefinition =>
 
 const DAY_SECONDS = 86_400;
 
-function dateDiff(a: Time, b: Time): bigint | null {
-  const days = [a, b].map((time) => localSecondsOf(time.withType('date')));
-  if (days[0] === undefined || days[1] === undefined) return null;
-  return BigInt((days[0] - days[1]) / DAY_SECONDS);
+function dateDiff(a: Time, b: Time): number | null {
+  const first = localSecondsOf(a.withType('date'));
+  const second = localSecondsOf(b.withType('date'));
+  return first === undefined || second === undefined ? null : (first - second) / DAY_SECONDS;
 }
 
 const MONTHS = new Map([
@@ -110,9 +112,9 @@ function microsOfDay({ hour, minute, second, micro }: Time): number {
   return (hour * 3600 + minute * 60 + second) * 1e6 + micro;
 }
 
-function microsBetween(from: Time, to: Time): bigint {
+function microsBetween(from: Time, to: Time): Int {
   const days = dayNumber(to.year, to.month, to.day) - dayNumber(from.year, from.month, from.day);
-  return BigInt(days) * BigInt(DAY_SECONDS * 1e6) + BigInt(microsOfDay(to) - microsOfDay(from));
+  return addInts(multiplyInts(days, DAY_SECONDS * 1e6), microsOfDay(to) - microsOfDay(from));
 }
 
 /** Counts whole months. The last month counts only if it is complete to the microsecond. */
@@ -127,18 +129,13 @@ const timestampDiff = bound(['Bytes', 'DateTime', 'DateTime'], 'Int', ({ constan
   if (!(unit instanceof Uint8Array)) throw new QueryError('the unit of TIMESTAMPDIFF must be a constant');
   const { name, isSingle } = intervalUnit(fromUtf8(unit));
   if (!isSingle) throw new QueryError(`wrong unit ${name} for timestamp_diff`);
+  const months = MONTHS.get(name);
+  const unitMicros = MICROS.get(name) as number;
   return (context, _, from, to) => {
-    const incomplete = [from, to].find(({ isIncomplete }) => isIncomplete);
-    if (incomplete !== undefined) {
-      context.invalidTime(incorrectDatetime(String(incomplete)));
-      return null;
-    }
+    if (from.isIncomplete || to.isIncomplete) return incorrect(from.isIncomplete ? from : to, context);
     const micros = microsBetween(from, to);
-    const months = MONTHS.get(name);
-    if (months === undefined) return micros / BigInt(MICROS.get(name) as number);
-    return micros < 0n
-      ? BigInt(-Math.trunc(monthsBetween(to, from) / months))
-      : BigInt(Math.trunc(monthsBetween(from, to) / months));
+    if (months === undefined) return divideInts(micros, unitMicros);
+    return Math.trunc((micros < 0 ? -monthsBetween(to, from) : monthsBetween(from, to)) / months);
   };
 });
 

@@ -1,31 +1,46 @@
-/** IS TRUE and IS FALSE, and their variants that preserve NULL. */
-
-import type { Value } from '@tessera/datum/value';
-import { NULL } from '../columns/vector.ts';
-import { isTrue } from '../data/truth.ts';
-import { define, defineWithNulls, type FunctionTable, type Kernel, withKernel } from '../expression/function.ts';
+/** AND, OR, XOR and NOT in three-valued logic, and the tests IS TRUE and IS FALSE with their variants that preserve NULL. */
+import type { EvalType } from '@tessera/datum/field-type';
+import type { Vector } from '../columns/vector.ts';
+import { define, defineOnRows, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
 import { forTypes } from './value-types.ts';
 
-export const truthFunctions: FunctionTable = forTypes(
-  (type, name) => {
-    const test = (wanted: boolean) => {
-      const kernel: Kernel = (out, row, a, i) =>
-        out.setTruth(row, a.states[i] !== NULL && (a.numbers[i] !== 0) === wanted);
-      const keepsNull = define([type], 'Int', (context, value) =>
-        isTrue(value as Value, context) === wanted ? 1n : 0n,
-      );
-      const plain = defineWithNulls([type], 'Int', (context, value) =>
-        value !== null && isTrue(value as Value, context) === wanted ? 1n : 0n,
-      );
-      return { keepsNull: withKernel(keepsNull, () => kernel), plain: withKernel(plain, () => kernel) };
-    };
-    const [whenTrue, whenFalse] = [test(true), test(false)];
-    return {
-      [`${name}IsTrue`]: whenTrue.plain,
-      [`${name}IsTrueWithNull`]: whenTrue.keepsNull,
-      [`${name}IsFalse`]: whenFalse.plain,
-      [`${name}IsFalseWithNull`]: whenFalse.keepsNull,
-    };
-  },
-  ['Int', 'Real', 'Decimal'],
-);
+type Truth = boolean | null;
+
+/** Tests a row of any numeric type. */
+export function truthOf(args: readonly Vector[], index: number, row: number): Truth {
+  const vector = args[index] as Vector;
+  return vector.isNull(row) ? null : vector.numbers[row & vector.mask] !== 0;
+}
+
+/** One operand with the value `decisive` gives that result, even if the other is NULL. */
+function connective(decisive: boolean): FunctionDefinition {
+  return defineOnRows({ args: ['Int', 'Int'] }, 'Int', () => (_, args, row) => {
+    const a = truthOf(args, 0, row);
+    const b = truthOf(args, 1, row);
+    return a === decisive || b === decisive ? decisive : a === null ? null : b;
+  });
+}
+
+function test(type: EvalType, wanted: boolean, ofNull: false | null): FunctionDefinition {
+  return defineOnRows({ args: [type] }, 'Int', () => (_, args, row) => {
+    const truth = truthOf(args, 0, row);
+    return truth === null ? ofNull : truth === wanted;
+  });
+}
+
+export const truthFunctions: FunctionTable = {
+  LogicalAnd: connective(false),
+  LogicalOr: connective(true),
+  LogicalXor: define(['Int', 'Int'], 'Int', (_, a, b) => (a === 0) !== (b === 0)),
+  UnaryNotJSON: define(['Json'], 'Int', (_, value) => value.isZero),
+  ...forTypes(
+    (type, name) => ({
+      [`UnaryNot${name}`]: test(type, false, null),
+      [`${name}IsTrue`]: test(type, true, false),
+      [`${name}IsTrueWithNull`]: test(type, true, null),
+      [`${name}IsFalse`]: test(type, false, false),
+      [`${name}IsFalseWithNull`]: test(type, false, null),
+    }),
+    ['Int', 'Real', 'Decimal'],
+  ),
+};

@@ -1,68 +1,64 @@
 /** UNIX_TIMESTAMP, FROM_UNIXTIME, SYSDATE, DATE_FORMAT and STR_TO_DATE. */
 
-import { fromUtf8 } from '@tessera/base';
 import type { Work } from '@tessera/datum/budget';
-import { partsOfSeconds } from '@tessera/datum/calendar';
 import { type EvalContext, SqlMode } from '@tessera/datum/context';
-import { Decimal } from '@tessera/datum/decimal';
+import { Decimal, DecimalResult } from '@tessera/datum/decimal';
 import { decimalOfInt, intOfDecimal } from '@tessera/datum/decimal-conversion';
-import { roundDecimal, shiftDecimal } from '@tessera/datum/decimal-rounding';
-import { dataTruncated, incorrectDatetime, truncatedWrongValue } from '@tessera/datum/eval-error';
+import { roundDecimal } from '@tessera/datum/decimal-rounding';
+import { dataTruncated, truncatedWrongValue } from '@tessera/datum/eval-error';
 import { checkedFsp, FSP_MAX, roundMicros } from '@tessera/datum/fsp';
-import type { Time } from '@tessera/datum/time';
+import { lowBits } from '@tessera/datum/int';
+import type { Span } from '@tessera/datum/span';
+import { Time } from '@tessera/datum/time';
 import { checkedTime, localSecondsOf } from '@tessera/datum/time-check';
 import { durationOfTime } from '../data/duration-text.ts';
-import { formatTime } from '../data/time-format.ts';
+import { TimeFormatter } from '../data/time-format.ts';
 import { scanTime } from '../data/time-scan.ts';
 import { bound, define, type FunctionTable } from '../expression/function.ts';
-import { orNull } from './time-null.ts';
+import { incorrect, orNull } from './time-null.ts';
 
 /** This is 3001-01-18 23:59:59. */
 const UNIX_SECONDS_MAX = 32_536_771_199;
-const MICROS = 1_000_000n;
+const RESULT = new DecimalResult();
 
-/** Converts from the request's time zone. A skipped local time maps to the transition that skips it. */
-function unixMicros(context: EvalContext, time: Time): bigint {
-  const { timeZone } = context.config;
+/**
+ * Converts from the request's time zone. A skipped local time maps to the transition that skips it, and a time outside
+ * MySQL's range to 0.
+ */
+function unixTime({ config: { timeZone } }: EvalContext, time: Time): { seconds: number; micro: number } {
   const local = localSecondsOf(time);
-  if (local === undefined) return 0n;
-  const unix = timeZone.toUnix(local);
-  return unix === undefined ? BigInt(timeZone.skippedAt(local)) * MICROS : BigInt(unix) * MICROS + BigInt(time.micro);
-}
-
-/** Returns 0 for a time outside MySQL's range. */
-function unixTimestamp(context: EvalContext, time: Time): bigint {
-  const micros = unixMicros(context, time);
-  return micros < MICROS || micros >= BigInt(UNIX_SECONDS_MAX + 1) * MICROS ? 0n : micros;
+  const unix = local === undefined ? 0 : timeZone.toUnix(local);
+  const seconds = unix ?? timeZone.skippedAt(local as number);
+  const isInRange = seconds >= 1 && seconds <= UNIX_SECONDS_MAX;
+  return { seconds: isInRange ? seconds : 0, micro: isInRange && unix !== undefined ? time.micro : 0 };
 }
 
 function fromUnix(context: EvalContext, value: Decimal, decimal: number): Time | null {
   const seconds = Number(intOfDecimal(value).value);
   if (value.isNegative || seconds > UNIX_SECONDS_MAX) return null;
   const fsp = decimal < 0 ? FSP_MAX : checkedFsp(decimal);
-  const fraction = String(value).split('.')[1] ?? '';
-  return timeAt(context, seconds, Number(fraction.slice(0, 9).padEnd(9, '0')) / 1000, fsp);
-}
-
-function timeAt(context: EvalContext, seconds: number, micros: number, fsp: number): Time {
-  const { micro, carries } = roundMicros(micros, fsp);
-  const local = context.config.timeZone.toLocal(seconds) + (carries ? 1 : 0);
-  return checkedTime(context, { type: 'datetime', fsp, micro, ...partsOfSeconds(local) });
+  const { micro, carries } = roundMicros(value.wordAt(0) / 1000, fsp);
+  return checkedTime(
+    context,
+    Time.ofSeconds('datetime', fsp, context.config.timeZone.toLocal(seconds) + Number(carries), micro),
+  );
 }
 
 function now(context: EvalContext, fsp: number): Time | null {
   return orNull(context, () => {
     const ms = context.config.nowMs();
     const seconds = Math.floor(ms / 1000);
-    const local = partsOfSeconds(context.config.timeZone.toLocal(seconds));
-    const micro = Math.trunc((ms - seconds * 1000) * 1000);
-    return checkedTime(context, { type: 'datetime', fsp: checkedFsp(fsp), micro, ...local });
+    const micro = ((ms - seconds * 1000) * 1000) | 0;
+    return checkedTime(
+      context,
+      Time.ofSeconds('datetime', checkedFsp(fsp), context.config.timeZone.toLocal(seconds), micro),
+    );
   });
 }
 
 /** Returns NULL with a warning if the string does not match the format. */
-function* scan(context: EvalContext, text: Uint8Array, layout: Uint8Array, isDuration = false): Work<Time | null> {
-  const { isTime, time } = yield* scanTime(fromUtf8(text), fromUtf8(layout), context);
+function* scan(context: EvalContext, text: Span, layout: Span, isDuration = false): Work<Time | null> {
+  const { isTime, time } = yield* scanTime(text.toString(), layout.toString(), context);
   const isRefused = !isDuration && context.hasMode(SqlMode.noZeroDate) && (time.year === 0 || time.isIncomplete);
   if (isTime && !isRefused) return time;
   context.invalidTime(truncatedWrongValue('DATETIME', String(time)));
@@ -74,28 +70,33 @@ const shownDigits = (decimal: number): number => (decimal < 0 ? FSP_MAX : Math.m
 
 export const unixTimeFunctions: FunctionTable = {
   UnixTimestampInt: define(['DateTime'], 'Int', (context, time) => {
-    const micros = unixTimestamp(context, time);
-    if (micros % MICROS >= MICROS / 10n) throw dataTruncated();
-    return micros / MICROS;
+    const { seconds, micro } = unixTime(context, time);
+    if (micro >= 100_000) throw dataTruncated();
+    return seconds;
   }),
   UnixTimestampDec: bound(['DateTime'], 'Decimal', ({ returns: { decimal } }) => (context, time) => {
-    const value = unixTimestamp(context, time);
-    if (value === 0n) return Decimal.zero;
-    return roundDecimal(shiftDecimal(decimalOfInt(value), -FSP_MAX).value, decimal, 'truncate').value;
+    const { seconds, micro } = unixTime(context, time);
+    if (seconds === 0) return Decimal.zero;
+    const value = decimalOfInt(seconds, RESULT.value);
+    value.words[value.intWords] = micro * 1000;
+    return roundDecimal(value.setLayout(false, value.intDigits, FSP_MAX, FSP_MAX), decimal, 'truncate', RESULT).value;
   }),
   FromUnixTime1Arg: bound(['Decimal'], 'DateTime', ({ returns: { decimal } }) => {
     return (context, value) => fromUnix(context, value, decimal);
   }),
-  FromUnixTime2Arg: bound(['Decimal', 'Bytes'], 'Bytes', ({ returns: { decimal } }) => (context, value, layout) => {
-    const time = fromUnix(context, value, decimal);
-    return time && formatTime(time, fromUtf8(layout), context.budget);
+  FromUnixTime2Arg: bound(['Decimal', 'Bytes'], 'Bytes', ({ returns: { decimal }, budget }) => {
+    const formatter = new TimeFormatter(budget);
+    return (context, value, layout) => {
+      const time = fromUnix(context, value, decimal);
+      return time && formatter.format(time, layout, context.newValue());
+    };
   }),
-  SysDateWithFsp: define(['Int'], 'DateTime', (context, fsp) => now(context, Number(BigInt.asIntN(8, fsp)))),
+  SysDateWithFsp: define(['Int'], 'DateTime', (context, fsp) => now(context, lowBits(fsp, 8))),
   SysDateWithoutFsp: define([], 'DateTime', (context) => now(context, 0)),
-  DateFormatSig: define(['DateTime', 'Bytes'], 'Bytes', (context, time, layout) => {
-    if (!time.isIncomplete) return formatTime(time, fromUtf8(layout), context.budget);
-    context.invalidTime(incorrectDatetime(String(time)));
-    return null;
+  DateFormatSig: bound(['DateTime', 'Bytes'], 'Bytes', ({ budget }) => {
+    const formatter = new TimeFormatter(budget);
+    return (context, time, layout) =>
+      time.isIncomplete ? incorrect(time, context) : formatter.format(time, layout, context.newValue());
   }),
   StrToDateDate: define(['Bytes', 'Bytes'], 'DateTime', function* (context, text, layout) {
     return (yield* scan(context, text, layout))?.withType('date') ?? null;

@@ -1,5 +1,6 @@
 /** Evaluates anchors and word boundaries at a position in valid UTF-8. */
-import { characterAt } from '@tessera/datum/utf8';
+import type { Span } from '@tessera/datum/span';
+import { characterAt, characterStart } from '@tessera/datum/utf8';
 import { WORD } from './classes.ts';
 import type { Assertion, WordEdge } from './parser.ts';
 import { CharacterSet } from './program.ts';
@@ -18,21 +19,30 @@ const EDGES: Readonly<Record<WordEdge, (isAfterWord: boolean, isBeforeWord: bool
 };
 
 /** Tests the character that contains the byte at an offset. */
-function isWordAt(text: Uint8Array, at: number, isUnicode: boolean): boolean {
-  if (at < 0 || at >= text.length || (!isUnicode && (text[at] as number) >= 0x80)) return false;
-  let start = at;
-  while (((text[start] as number) & 0xc0) === 0x80) start--;
-  return WORD_CHARACTERS.has(characterAt(text, start));
+function isWordAt({ bytes, start, end }: Span, at: number, isUnicode: boolean): boolean {
+  if (at < start || at >= end || (!isUnicode && (bytes[at] as number) >= 0x80)) return false;
+  return WORD_CHARACTERS.has(characterAt(bytes, characterStart(bytes, at), end));
 }
 
-export function holdsAt(assertion: Assertion, text: Uint8Array, at: number): boolean {
+export const NEIGHBOR_KINDS = 6;
+
+/** Returns a number below {@link NEIGHBOR_KINDS} for everything that an assertion can see before an offset. */
+export function neighborBefore(text: Span, at: number): number {
+  if (at === text.start) return 0;
+  const byte = text.bytes[at - 1] as number;
+  return byte === LF ? 1 : byte === CR ? 2 : !isWordAt(text, at - 1, true) ? 3 : byte < 0x80 ? 4 : 5;
+}
+
+export function holdsAt(assertion: Assertion, text: Span, at: number): boolean {
   if (assertion.of === 'word') {
     const { edge, isUnicode } = assertion;
     return EDGES[edge](isWordAt(text, at - 1, isUnicode), isWordAt(text, at, isUnicode));
   }
-  if (at === (assertion.isStart ? 0 : text.length)) return true;
+  if (at === (assertion.isStart ? text.start : text.end)) return true;
   if (assertion.of === 'text') return false;
-  const neighbor = text[assertion.isStart ? at - 1 : at];
+  const before = at > text.start ? text.bytes[at - 1] : undefined;
+  const after = at < text.end ? text.bytes[at] : undefined;
+  const neighbor = assertion.isStart ? before : after;
   if (!assertion.allowsCrLf) return neighbor === LF;
-  return (neighbor === LF || neighbor === CR) && !(text[at - 1] === CR && text[at] === LF);
+  return (neighbor === LF || neighbor === CR) && !(before === CR && after === LF);
 }

@@ -5,24 +5,30 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { utf8 } from '@tessera/base';
+import { Prng, utf8 } from '@tessera/base';
 import { Budget, complete } from '@tessera/datum/budget';
+import { Span } from '@tessera/datum/span';
 import { type Captures, RegexpMachine } from './machine.ts';
 import { parsePattern } from './parser.ts';
 import { compile, sizeOf } from './program.ts';
 import { PatternError } from './scanner.ts';
 
+const machineOf = (pattern: string, reserve: (bytes: number) => void = () => {}): RegexpMachine =>
+  new RegexpMachine(compile(parsePattern(pattern, '')), new Budget(), reserve);
+
 /** Lists the byte ranges of the groups that took part in each match. */
 function matchesOf(machine: RegexpMachine, text: string): string {
   const matches: string[] = [];
-  const next = (previous?: Captures) => complete(machine.next(utf8(text), previous, new Budget()));
+  // The bytes around the text must not affect anchors.
+  const span = new Span(utf8(`\ra${text}\n`), 2, 2 + utf8(text).length);
+  const next = (previous?: Captures) => complete(machine.next(span, previous));
   for (let match = next(); match !== undefined; match = next(match)) {
     const groups = match.flatMap((start, i) =>
-      i % 2 === 0 && start >= 0 ? [`${i / 2}:${start}-${match[i + 1]}`] : [],
+      i % 2 === 0 && start >= 0 ? [`${i / 2}:${start - 2}-${(match[i + 1] as number) - 2}`] : [],
     );
     matches.push(groups.join());
   }
-  assert.equal(complete(machine.find(utf8(text), 0, false, new Budget())) !== undefined, matches.length > 0);
+  assert.equal(complete(machine.test(span)), matches.length > 0);
   return matches.join(' ');
 }
 
@@ -35,10 +41,22 @@ test('regexp: syntax, classes, groups and the iteration over matches agree with 
       assert.throws(() => parsePattern(pattern, ''), PatternError, pattern);
       continue;
     }
-    const machine = new RegexpMachine(compile(parsePattern(pattern, '')));
+    const machine = machineOf(pattern);
     for (let i = 0; i < answers.length; i += 2)
       assert.equal(matchesOf(machine, answers[i] ?? ''), answers[i + 1], JSON.stringify([pattern, answers[i]]));
   }
+});
+
+test('regexp: a pattern with more states than the cache holds still matches, in bounded memory', () => {
+  const pattern = 'a[ab\u00e4]{14}c';
+  let reservedBytes = 0;
+  const machine = machineOf(pattern, (bytes) => (reservedBytes += bytes));
+  const prng = new Prng(1);
+  for (let i = 0; i < 200; i++) {
+    const text = `${Array.from({ length: 100 }, () => prng.pick(['a', 'b', '\u00e4'])).join('')}c`;
+    assert.equal(complete(machine.test(new Span(utf8(text)))), new RegExp(pattern).test(text), text);
+  }
+  assert.ok(reservedBytes > 200_000 && reservedBytes < 300_000, `${reservedBytes} bytes`);
 });
 
 test('regexp: the estimated size is at least the number of instructions', () => {

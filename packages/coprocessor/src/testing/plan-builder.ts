@@ -33,6 +33,7 @@ const CONSTANT_TYPES: Readonly<Record<string, tipb.ExprType>> = {
   Duration: ExprType.MysqlDuration,
   Json: ExprType.MysqlJson,
   Enum: ExprType.MysqlEnum,
+  VectorFloat32: ExprType.TiDBVectorFloat32,
 };
 
 export function constant(type: FieldType, value: Value | null): Term {
