@@ -1,18 +1,18 @@
 /** A growable buffer for encoding rows and columns, with methods for each byte order that the formats use. */
-import { fromUtf8 } from '@tessera/base';
+import { copyPart, fromUtf8 } from '@tessera/base';
 import type { Span } from './span.ts';
 
 /** V8 keeps a typed array of this size on its heap, where it is much cheaper to allocate than a larger one. */
 const FIRST_BYTES = 64;
-/** Up to this size, a loop copies bytes faster than a call that needs a view. */
-const SHORT_COPY_BYTES = 48;
+/** Up to this size, a loop copies bytes faster than a native call. */
+const SHORT_COPY_BYTES = 40;
 const ENCODER = new TextEncoder();
 const SCRATCH = new DataView(new ArrayBuffer(8));
 const SCRATCH_BYTES = new Uint8Array(SCRATCH.buffer);
 
 /** Copies `source[start, end)` to `target` at offset `at`. */
 export function copyRange(source: Uint8Array, start: number, end: number, target: Uint8Array, at: number): void {
-  if (end - start > SHORT_COPY_BYTES) target.set(source.subarray(start, end), at);
+  if (end - start > SHORT_COPY_BYTES) copyPart(target, at, source, start, end);
   else for (let from = start, to = at; from < end; ) target[to++] = source[from++] as number;
 }
 

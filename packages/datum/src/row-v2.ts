@@ -23,8 +23,6 @@ export class RowV2 {
   /** The offsets of the value that was found last. */
   start = 0;
   end = 0;
-  /** The index of the value that was found last. */
-  index = 0;
   #bytes: Uint8Array = new Uint8Array(0);
   #isBig = false;
   #valued = 0;
@@ -80,7 +78,6 @@ export class RowV2 {
     const start = this.#valuesAt + this.#endOf(index - 1);
     const end = this.#valuesAt + this.#endOf(index);
     if (start > end || end > this.#rowEnd) throw invalidData('the offset of a column value is outside its row');
-    this.index = index;
     this.start = start;
     this.end = end;
     return 'value';

@@ -22,6 +22,8 @@ import { ROW_BYTES, type Vector } from './vector.ts';
 const VALUE_UNITS = 6;
 const SKIP_UNITS = 4;
 const RUN_ROWS = 1024;
+const LONG_ROW_BYTES = 128;
+const SMALL_ID_MAX = 255;
 const INT_DATUM_BYTES = 9;
 const NO_SOURCES: readonly Uint8Array[] = [];
 
@@ -57,6 +59,9 @@ class Cell {
 }
 
 export const cell: Cell = new Cell();
+
+/** The rows that were located last and are not NULL, and their indexes among the selected rows. */
+const run = { rows: new Int32Array(RUN_ROWS), indexes: new Int32Array(RUN_ROWS), count: 0, touched: 0 };
 
 /** A column of a scan. It holds what is prepared once for each request. */
 export class ScannedField {
@@ -100,13 +105,16 @@ export abstract class StoredColumn {
     const { budget } = context;
     const decoder = this.field.decoder(context);
     budget.holdForBatch(ROW_BYTES * rows.length);
+    this.prefetch(rows);
     for (let i = 0; i < rows.length; ) {
       i = this.#decodeFrom(i, out, rows, decoder, context);
       if (budget.spend(0)) yield;
     }
   }
 
-  /** Locates `rows[from, to)` in {@link rowSources} for a {@link RunDecoder}, and returns the first index that it cannot. */
+  protected prefetch(_rows: Int32Array): void {}
+
+  /** Adds `rows[from, to)` to {@link run} or sets them to NULL, and returns the first index that it cannot locate. */
   protected locateRun(_out: Vector, _rows: Int32Array, from: number, _to: number): number {
     return from;
   }
@@ -120,13 +128,16 @@ export abstract class StoredColumn {
   #decodeFrom(from: number, out: Vector, rows: Int32Array, decoder: Decoder, context: EvalContext): number {
     const { budget } = context;
     const runDecoder = this.field.runDecoder(context);
-    let located = from;
-    for (let i = from; i < rows.length; i++) {
+    for (let i = from, located = from, n = 0; i < rows.length; i++) {
       if (this.rowSources.length > 0) {
         const first = i;
-        i = this.decodeKeyRun(out, rows, i, Math.min(rows.length, i + RUN_ROWS));
-        if (i >= located) located = this.locateRun(out, rows, i, Math.min(rows.length, i + RUN_ROWS));
-        if (i < located) i = runDecoder(out, this.rowSources, rows, i, located);
+        if (i >= located) {
+          i = this.decodeKeyRun(out, rows, i, Math.min(rows.length, i + RUN_ROWS));
+          n = run.count = 0;
+          located = this.locateRun(out, rows, i, Math.min(rows.length, i + RUN_ROWS));
+        }
+        if (n < run.count) n = runDecoder(out, this.rowSources, run.rows, n, run.count);
+        i = n < run.count ? (run.indexes[n++] as number) : located;
         if (budget.spend(VALUE_UNITS * (i - first)) || i === rows.length) return i;
       }
       const row = rows[i] as number;
@@ -233,29 +244,57 @@ export class RowColumn extends StoredColumn {
     return to;
   }
 
-  /** Locates small rows of format 2 that have the column at the same index as the last one. */
+  /** Long rows have left the CPU's cache since the scan. The loads of this short loop overlap. */
+  protected override prefetch(rows: Int32Array): void {
+    const { sources, starts, ends } = this.#values;
+    const first = rows[0] ?? 0;
+    if ((ends[first] as number) - (starts[first] as number) < LONG_ROW_BYTES) return;
+    let sum = 0;
+    for (let i = 0; i < rows.length; i++) {
+      const row = rows[i] as number;
+      sum |= (sources[row] as Uint8Array)[(starts[row] as number) + ROW_HEADER_BYTES] ?? 0;
+    }
+    run.touched = sum;
+  }
+
+  /** Locates the column in small rows of format 2, which list the IDs of their values and then those of their NULLs. */
   protected override locateRun(out: Vector, rows: Int32Array, from: number, to: number): number {
     const { sources, starts, ends } = this.#values;
-    const { guess, id } = this.#field;
-    for (let i = from; i < to; i++) {
+    const { id } = this.#field;
+    let { guess } = this.#field;
+    let found = 0;
+    let i = from;
+    for (; i < to; i++) {
       const row = rows[i] as number;
       const bytes = sources[row] as Uint8Array;
       const start = starts[row] as number;
       const end = ends[row] as number;
       const ids = start + ROW_HEADER_BYTES;
-      if (ids + guess >= end || bytes[start] !== ROW_V2 || bytes[start + 1] !== 0 || bytes[ids + guess] !== id)
-        return i;
+      if (ids >= end || bytes[start] !== ROW_V2 || bytes[start + 1] !== 0) break;
       const count = u16leAt(bytes, start + 2);
       const offsets = ids + count + u16leAt(bytes, start + 4);
       const first = offsets + 2 * count;
-      if (guess >= count || first > end) return i;
+      if (first > end || offsets - ids > SMALL_ID_MAX) break;
+      if (guess >= count || bytes[ids + guess] !== id) {
+        const at = placeOfId(bytes, ids, ids + count, ids + guess, id);
+        if (at < 0) {
+          if (placeOfId(bytes, ids + count, offsets, ids + count, id) < 0) break;
+          out.setNull(row);
+          continue;
+        }
+        guess = at - ids;
+      }
       const valueStart = guess === 0 ? first : first + u16leAt(bytes, offsets + 2 * guess - 2);
       const valueEnd = first + u16leAt(bytes, offsets + 2 * guess);
-      if (valueStart > valueEnd || valueEnd > end) return i;
+      if (valueStart > valueEnd || valueEnd > end) break;
       out.starts[row] = valueStart;
       out.ends[row] = valueEnd;
+      run.rows[found] = row;
+      run.indexes[found++] = i;
     }
-    return to;
+    run.count = found;
+    this.#field.guess = guess;
+    return i;
   }
 
   override locate(row: number): void {
@@ -272,10 +311,7 @@ export class RowColumn extends StoredColumn {
     const found = rowV2.find(this.#field.id);
     if (found === 'absent') return false;
     if (found === 'null') cell.setDatum(NULL_DATUM, 0, 1);
-    else {
-      this.#field.guess = rowV2.index;
-      cell.set(IN_ROW, bytes, rowV2.start, rowV2.end);
-    }
+    else cell.set(IN_ROW, bytes, rowV2.start, rowV2.end);
     return true;
   }
 
@@ -324,6 +360,14 @@ export class RowColumn extends StoredColumn {
     else if (!type.isNotNull) cell.setDatum(NULL_DATUM, 0, 1);
     else throw new QueryError(`Data is corrupted, missing data for NOT NULL column (offset = ${offset})`);
   }
+}
+
+/** Searches the sorted IDs `bytes[start, end)` from offset `near` on. Returns -1 if `id` is not among them. */
+function placeOfId(bytes: Uint8Array, start: number, end: number, near: number, id: number): number {
+  let at = Math.min(near, end);
+  while (at > start && (bytes[at - 1] as number) >= id) at--;
+  while (at < end && (bytes[at] as number) < id) at++;
+  return at < end && bytes[at] === id && id > 0 ? at : -1;
 }
 
 function longId(bytes: Uint8Array, start: number, end: number): number {

@@ -13,6 +13,7 @@ import { characterAt, INVALID, widthOf } from '@tessera/datum/utf8';
 import { indexOfUnits } from '../data/substring-search.ts';
 import { bound, type FunctionDefinition } from '../expression/function.ts';
 
+const ASCII_END = 0x80;
 const UNDERSCORE = 0x5f;
 const PERCENT = 0x25;
 const REPLACEMENT_CHARACTER = 0xfffd;
@@ -38,6 +39,7 @@ class Matcher {
   /** The part of the current string that has yet to be converted to character classes in `#classes`. */
   #unconverted = new Span();
   #classes: Int32Array = new Int32Array(16);
+  #asciiClasses: readonly number[] | undefined;
   /** The units `#text[#at, #end)` remain for the segments from this index on. */
   #text: Uint8Array | Int32Array = this.#classes;
   #at = 0;
@@ -141,12 +143,15 @@ class Matcher {
   #convert(): number {
     const { bytes, start, end } = this.#unconverted;
     const classes = this.#classes;
+    const ascii = (this.#asciiClasses ??= Array.from({ length: ASCII_END }, (_, code) => this.#classOf(code)));
+    const first = this.#end;
     let at = start;
     let count = 0;
     for (; at < end && count < RUN_UNITS; count++) {
-      const character = characterAt(bytes, at, end);
-      at += widthOf(character);
-      classes[this.#end + count] = this.#classOf(character);
+      const byte = bytes[at] as number;
+      const character = byte < ASCII_END ? byte : characterAt(bytes, at, end);
+      classes[first + count] = byte < ASCII_END ? (ascii[byte] as number) : this.#classOf(character);
+      at += byte < ASCII_END ? 1 : widthOf(character);
     }
     this.#unconverted.start = at;
     this.#end += count;

@@ -28,7 +28,7 @@ import { LongValues } from './long-values.ts';
 import type { MvccFailure } from './mvcc-error.ts';
 import type { MvccReader, Version } from './mvcc-reader.ts';
 import { newerThanRead } from './point-get.ts';
-import { firstRowFrom, lastDifference, type RowBlock } from './row-block.ts';
+import { copyKey, firstRowFrom, lastDifference, type RowBlock } from './row-block.ts';
 import { RowScanner } from './row-scanner.ts';
 import { txnIterator } from './txn-iterator.ts';
 
@@ -356,7 +356,7 @@ export class MvccScan implements Disposable {
     if (valid) {
       const userEnd = keyEnd - TIMESTAMP_BYTES;
       assert(userEnd > keyStart, 'a versioned key has a timestamp');
-      const key = keyBytes.slice(keyStart, userEnd);
+      const key = copyKey(keyBytes, keyStart, userEnd);
       order = hasLock ? compareBytes(key, (locks as EngineIterator).key()) : -1;
       if (this.#reverse && hasLock) order = -order;
       if (order <= 0) this.key = key;
@@ -505,7 +505,7 @@ export class MvccScan implements Disposable {
 }
 
 function keyOfRow({ keyBytes, places }: RowBatch, row: number): Uint8Array {
-  return keyBytes.slice(places[4 * row], (places[4 * row + 1] as number) - TIMESTAMP_BYTES);
+  return copyKey(keyBytes, places[4 * row] as number, (places[4 * row + 1] as number) - TIMESTAMP_BYTES);
 }
 
 const END = Symbol('end of range');

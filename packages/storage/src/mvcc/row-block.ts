@@ -1,5 +1,5 @@
 /** A batch of scan results, stored as offsets into buffers, so that rows need no object or view of their own. */
-import { compareBytes, EMPTY_BYTES } from '@tessera/base';
+import { compareBytes, copyPart, EMPTY_BYTES } from '@tessera/base';
 import type { RowBatch } from '@tessera/engine';
 
 const GROUP = 8;
@@ -49,13 +49,13 @@ export class RowBlock {
 
   /** Returns a copy of the first key. */
   firstKey(): Uint8Array {
-    return this.keyBytes.slice(this.places[0], this.places[1]);
+    return copyKey(this.keyBytes, this.places[0] as number, this.places[1] as number);
   }
 
   /** Returns a copy of the last key. */
   lastKey(): Uint8Array {
     const at = 4 * (this.count - 1);
-    return this.keyBytes.slice(this.places[at], this.places[at + 1]);
+    return copyKey(this.keyBytes, this.places[at] as number, this.places[at + 1] as number);
   }
 
   /** Decodes the data keys to user keys, in a separate buffer. */
@@ -85,6 +85,25 @@ export class RowBlock {
     this.keyBytes = this.#userKeys = grown;
     this.#userView = new DataView(grown.buffer);
   }
+}
+
+/** V8 keeps an array of up to this size on its heap. A larger one costs ten times as much, so those share a buffer. */
+const HEAP_BYTES_MAX = 64;
+const POOL_BYTES = 4096;
+let pool = new ArrayBuffer(0);
+let poolUsed = 0;
+
+export function copyKey(bytes: Uint8Array, start: number, end: number): Uint8Array {
+  const length = end - start;
+  if (length <= HEAP_BYTES_MAX || length > POOL_BYTES / 4) return bytes.slice(start, end);
+  if (poolUsed + length > pool.byteLength) {
+    pool = new ArrayBuffer(POOL_BYTES);
+    poolUsed = 0;
+  }
+  const key = new Uint8Array(pool, poolUsed, length);
+  poolUsed += length;
+  copyPart(key, 0, bytes, start, end);
+  return key;
 }
 
 /**

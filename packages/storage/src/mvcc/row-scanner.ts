@@ -6,6 +6,7 @@
  */
 import { EMPTY_BYTES } from '@tessera/base';
 import type { EngineIterator, RowBatch, RowTaker } from '@tessera/engine';
+import { copyKey } from './row-block.ts';
 
 /** The size of the first batch after a seek. Most seeks need only a row or two. */
 const ROWS_AT_FIRST = 4;
@@ -112,7 +113,7 @@ export class RowScanner implements Disposable {
   /** Returns a copy of the last key in the current batch. Requires `valid`. */
   lastKey(): Uint8Array {
     const { keyBytes, places, end } = this.rows as RowBatch;
-    return keyBytes.slice(places[4 * end - 4], places[4 * end - 3]);
+    return copyKey(keyBytes, places[4 * end - 4] as number, places[4 * end - 3] as number);
   }
 
   #load(): void {

@@ -18,7 +18,7 @@ import type { MissingBlob } from '../blob/blob-file.ts';
 import { KIND_BLOB, KIND_DELETE, KIND_PUT } from '../common/coding.ts';
 import type { Gaps } from '../common/gaps.ts';
 import type { Health } from '../common/health.ts';
-import type { InternalIterator } from '../common/internal-iterator.ts';
+import type { MergeInput } from '../common/internal-iterator.ts';
 import { MemtableIterator } from '../memtable/memtable-iterator.ts';
 import { decodeBlobIndex } from '../table/blob-format.ts';
 import type { BlockCache, CacheEntry } from '../table/block-cache.ts';
@@ -170,7 +170,7 @@ export class LsmSnapshot implements EngineSnapshot, BlockSource {
   }
 
   #iterator(cf: ColumnFamily, options: IteratorOptions): EngineIterator {
-    const children: InternalIterator[] = [];
+    const children: MergeInput[] = [];
     for (const memtable of this.view.memtables) {
       // A memtable that is empty now can only receive entries that this snapshot does not see.
       if ((memtable.entries[cf] as number) > 0) children.push(new MemtableIterator(memtable, cf));

@@ -6,15 +6,14 @@
  */
 import { copyRange } from '@tessera/base';
 import { KIND_DELETE, KIND_PUT } from '../common/coding.ts';
-import type { InternalIterator } from '../common/internal-iterator.ts';
+import type { InternalIterator, MergeInput } from '../common/internal-iterator.ts';
 import type { Rows } from '../common/rows.ts';
 import type { FoundVersion } from './found-version.ts';
 import type { MergingIterator } from './merging-iterator.ts';
-import type { SavedKey } from './saved-key.ts';
+import { commonPrefix, type SavedKey } from './saved-key.ts';
 
 /** A batch ends after this many entries without a row, so that the iterator can skip a longer run of them as a gap. */
 const IDLE_STEPS_MAX = 64;
-const SAME_KEY = -1;
 
 // HOT
 class MergedRows {
@@ -29,19 +28,20 @@ class MergedRows {
 
   /** The merge must be on a put that is before the limit. See `InternalIterator.fillRows` for the result. */
   forward(rows: Rows, merge: MergingIterator, snapshot: number): boolean {
-    let top = merge.top as InternalIterator;
+    merge.rank();
+    let top = merge.top as MergeInput;
     this.#begin(rows, top.keyView, top.keyStart, top.keyEnd);
     this.#push(rows, top);
     let isDecided = true;
     let switches = 0;
     for (let idle = 0; rows.end < rows.max && idle < IDLE_STEPS_MAX && top.stepsWithoutLoad; idle++) {
-      merge.next();
+      top.next();
+      const common = merge.rerank(top.valid ? top.common : 0);
       const next = merge.top;
       if (next === undefined) return false;
       if (next !== top) switches++;
       top = next;
-      const common = this.#commonWith(rows, top);
-      if (common !== SAME_KEY) {
+      if (!this.#isCurrent(top, common)) {
         isDecided = false;
         if (!this.#enter(rows, top, common, false)) break;
       }
@@ -63,11 +63,13 @@ class MergedRows {
   backward(rows: Rows, merge: MergingIterator, snapshot: number, key: SavedKey, version: FoundVersion): boolean {
     this.#begin(rows, key.view, 0, key.length);
     this.#push(rows, version);
+    merge.rank();
+    let common = merge.top === undefined ? 0 : this.#commonWith(rows, merge.top);
     let isFound = false;
     for (let idle = 0; rows.end < rows.max && idle < IDLE_STEPS_MAX; idle++) {
       const { top } = merge;
-      const common = top === undefined ? 0 : this.#commonWith(rows, top);
-      if (common !== SAME_KEY && isFound) {
+      const isCurrent = top !== undefined && this.#isCurrent(top, common);
+      if (!isCurrent && isFound) {
         if (version.sequence < rows.deletedBelow || (version.kind !== KIND_PUT && version.kind !== KIND_DELETE)) break;
         isFound = false;
         if (version.kind === KIND_PUT) {
@@ -75,13 +77,14 @@ class MergedRows {
           idle = 0;
         }
       }
-      if (top === undefined || (common !== SAME_KEY && !this.#enter(rows, top, common, true))) break;
+      if (top === undefined || (!isCurrent && !this.#enter(rows, top, common, true))) break;
       if (top.sequence <= snapshot) {
         version.take(top);
         isFound = true;
       }
       if (!top.stepsBackWithoutLoad) break;
-      merge.prev();
+      top.prev();
+      common = merge.rerank(top.valid ? this.#commonWith(rows, top) : 0);
     }
     if (isFound) key.saveRange(rows.scratchView, this.#start, this.#start + this.#length);
     return isFound;
@@ -101,17 +104,13 @@ class MergedRows {
     this.#hasRow = true;
   }
 
-  /** Returns the length of the prefix that the run's key shares with the current key, or {@link SAME_KEY}. */
-  #commonWith({ scratchView: keys }: Rows, { keyView, keyStart, keyEnd }: InternalIterator): number {
-    const start = this.#start;
-    const length = Math.min(keyEnd - keyStart, this.#length);
-    let i = 0;
-    for (; i + 4 <= length; i += 4) {
-      const difference = keys.getInt32(start + i) ^ keyView.getInt32(keyStart + i);
-      if (difference !== 0) return i + (Math.clz32(difference) >> 3);
-    }
-    while (i < length && keys.getUint8(start + i) === keyView.getUint8(keyStart + i)) i++;
-    return i === this.#length && i === keyEnd - keyStart ? SAME_KEY : i;
+  /** Returns the length of the prefix that the run's key shares with the current key. */
+  #commonWith({ scratchView }: Rows, { keyView, keyStart, keyEnd }: InternalIterator): number {
+    return commonPrefix(scratchView, this.#start, keyView, keyStart, 0, Math.min(keyEnd - keyStart, this.#length));
+  }
+
+  #isCurrent({ keyStart, keyEnd }: InternalIterator, common: number): boolean {
+    return common === this.#length && common === keyEnd - keyStart;
   }
 
   /** Makes the run's key the current one. Returns false if it is beyond the limit, or if the batch has no room for it. */

@@ -6,9 +6,9 @@
  */
 import { BlockMiss } from '../../kv-engine.ts';
 import { compareRanges, KIND_DELETE, SEQUENCE_MAX } from '../common/coding.ts';
-import type { InternalIterator } from '../common/internal-iterator.ts';
+import type { MergeInput } from '../common/internal-iterator.ts';
 import type { Rows } from '../common/rows.ts';
-import { orderOf, type SavedKey } from './saved-key.ts';
+import { commonOf, orderAt, orderOf, type SavedKey } from './saved-key.ts';
 
 /** A skip that was interrupted by a miss. */
 interface Leap {
@@ -19,17 +19,19 @@ interface Leap {
 
 // HOT
 export class MergingIterator {
-  readonly #children: readonly InternalIterator[];
-  #heap: InternalIterator[] = [];
+  readonly #children: readonly MergeInput[];
+  #heap: MergeInput[] = [];
   #backward = false;
   #leap: Leap | undefined;
+  /** After {@link rank}, the length of the prefix that each run's key shares with that of the run before it. */
+  readonly #common: number[] = [];
 
-  constructor(children: readonly InternalIterator[]) {
+  constructor(children: readonly MergeInput[]) {
     this.#children = children;
   }
 
   /** The current entry; undefined past the end. */
-  get top(): InternalIterator | undefined {
+  get top(): MergeInput | undefined {
     return this.#heap[0];
   }
 
@@ -42,7 +44,7 @@ export class MergingIterator {
   get isTopKeyShared(): boolean {
     const heap = this.#heap;
     for (let i = 1; i < heap.length && i < 3; i++)
-      if (orderOf(heap[0] as InternalIterator, heap[i] as InternalIterator) === 0) return true;
+      if (orderOf(heap[0] as MergeInput, heap[i] as MergeInput) === 0) return true;
     return false;
   }
 
@@ -79,14 +81,14 @@ export class MergingIterator {
   limitRows(rows: Rows): void {
     const heap = this.#heap;
     for (let i = 1; i < heap.length && i < 3; i++) {
-      const { keyBytes, keyStart, keyEnd } = heap[i] as InternalIterator;
+      const { keyBytes, keyStart, keyEnd } = heap[i] as MergeInput;
       rows.limit(keyBytes, keyStart, keyEnd);
     }
   }
 
   /** Fills `rows` from the top run, which must be before the limit. See `InternalIterator.fillRows` for the result. */
   fillRows(rows: Rows, snapshot: number): boolean {
-    const decided = (this.#heap[0] as InternalIterator).fillRows(rows, snapshot);
+    const decided = (this.#heap[0] as MergeInput).fillRows(rows, snapshot);
     // The run can only have passed the limit if its current key is unfinished.
     if (!decided && this.#heap.length > 1) this.#siftDown(0);
     return decided;
@@ -94,9 +96,56 @@ export class MergingIterator {
 
   /** Requires a preceding forward seek. */
   next(): void {
-    const top = this.#heap[0] as InternalIterator;
+    const top = this.#heap[0] as MergeInput;
     top.next();
     this.#settle(top);
+  }
+
+  /** Sorts the runs for {@link rerank}. A sorted array is also a heap, so any other move may follow. */
+  rank(): void {
+    const heap = this.#heap;
+    for (let i = 2; i < heap.length; i++) {
+      const run = heap[i] as MergeInput;
+      let at = i;
+      for (; at > 1 && this.#before(run, heap[at - 1] as MergeInput); at--) heap[at] = heap[at - 1] as MergeInput;
+      heap[at] = run;
+    }
+    for (let i = 0; i < heap.length; i++)
+      this.#common[i] = i === 0 ? 0 : commonOf(heap[i - 1] as MergeInput, heap[i] as MergeInput, 0);
+  }
+
+  /**
+   * Restores the order of {@link rank} after the caller has moved the top run by one entry. `shared` is the length of the
+   * prefix that its key shares with the key that it has left. Returns that length for the new top.
+   *
+   * Of two keys, the one that shares more with the last key comes first, so most steps compare no bytes.
+   */
+  rerank(shared: number): number {
+    const heap = this.#heap;
+    const common = this.#common;
+    const moved = heap[0] as MergeInput;
+    let known = moved.valid ? shared : -1;
+    let at = 0;
+    for (; at + 1 < heap.length; at++) {
+      const next = heap[at + 1] as MergeInput;
+      const nextKnown = common[at + 1] as number;
+      if (known > nextKnown) break;
+      if (known === nextKnown) {
+        const between = commonOf(moved, next, known);
+        if (this.#isFirst(moved, next, orderAt(moved, next, between))) {
+          common[at + 1] = between;
+          break;
+        }
+        known = between;
+      }
+      heap[at] = next;
+      common[at] = nextKnown;
+    }
+    if (moved.valid) {
+      heap[at] = moved;
+      common[at] = known;
+    } else heap.pop();
+    return common[0] as number;
   }
 
   /**
@@ -107,7 +156,7 @@ export class MergingIterator {
    */
   passDeleted(snapshot: number, most: number, saved: SavedKey): number {
     const heap = this.#heap;
-    const top = heap[0] as InternalIterator;
+    const top = heap[0] as MergeInput;
     const under = this.#firstBut(top, top);
     const others = under && this.#firstBut(top, under);
     let passed = 0;
@@ -135,8 +184,8 @@ export class MergingIterator {
   }
 
   /** Returns the first run in merge order, excluding the two given runs. */
-  #firstBut(one: InternalIterator, other: InternalIterator): InternalIterator | undefined {
-    let first: InternalIterator | undefined;
+  #firstBut(one: MergeInput, other: MergeInput): MergeInput | undefined {
+    let first: MergeInput | undefined;
     for (const child of this.#heap) {
       if (child !== one && child !== other && (first === undefined || this.#before(child, first))) first = child;
     }
@@ -145,7 +194,7 @@ export class MergingIterator {
 
   /** Requires a preceding backward seek. */
   prev(): void {
-    const top = this.#heap[0] as InternalIterator;
+    const top = this.#heap[0] as MergeInput;
     top.prev();
     this.#settle(top);
   }
@@ -167,7 +216,7 @@ export class MergingIterator {
     const { key, sequence, alone } = leap;
     try {
       if (alone) {
-        const top = this.#heap[0] as InternalIterator;
+        const top = this.#heap[0] as MergeInput;
         this.#skipWith(top, key, sequence);
         this.#settle(top);
       } else if (sequence < SEQUENCE_MAX) this.#skipAll(key, sequence);
@@ -180,7 +229,7 @@ export class MergingIterator {
     this.#leap = undefined;
   }
 
-  #skipWith(child: InternalIterator, key: Uint8Array, sequence: number): void {
+  #skipWith(child: MergeInput, key: Uint8Array, sequence: number): void {
     if (this.#backward) child.skipBack(key, sequence);
     else child.leap(key, sequence);
   }
@@ -202,12 +251,12 @@ export class MergingIterator {
   }
 
   /** Whether a run has reached `key`: it is at or after the key, or before it when moving backward. */
-  #isAt({ keyBytes, keyStart, keyEnd }: InternalIterator, key: Uint8Array): boolean {
+  #isAt({ keyBytes, keyStart, keyEnd }: MergeInput, key: Uint8Array): boolean {
     return compareRanges(keyBytes, keyStart, keyEnd, key, 0, key.length) >= 0 !== this.#backward;
   }
 
   /** Seeks in every run, so that one miss lists the missing blocks of all of them. */
-  #seekAll(seek: (child: InternalIterator) => void, backward: boolean): void {
+  #seekAll(seek: (child: MergeInput) => void, backward: boolean): void {
     let miss: BlockMiss | undefined;
     this.#heap = [];
     this.#leap = undefined;
@@ -224,16 +273,16 @@ export class MergingIterator {
   }
 
   /** Rebuilds the heap from the runs that have entries left. */
-  #heapify(children: readonly InternalIterator[]): void {
+  #heapify(children: readonly MergeInput[]): void {
     this.#heap = children.filter((child) => child.valid);
     for (let i = (this.#heap.length >>> 1) - 1; i >= 0; i--) this.#siftDown(i);
   }
 
   /** Restores the heap order after the top has moved. */
-  #settle(top: InternalIterator): void {
+  #settle(top: MergeInput): void {
     const heap = this.#heap;
     if (!top.valid) {
-      const last = heap.pop() as InternalIterator;
+      const last = heap.pop() as MergeInput;
       if (heap.length === 0) return;
       heap[0] = last;
     }
@@ -243,22 +292,24 @@ export class MergingIterator {
   #siftDown(from: number): void {
     const heap = this.#heap;
     const size = heap.length;
-    const item = heap[from] as InternalIterator;
+    const item = heap[from] as MergeInput;
     let at = from;
     for (;;) {
       let child = at * 2 + 1;
       if (child >= size) break;
-      if (child + 1 < size && this.#before(heap[child + 1] as InternalIterator, heap[child] as InternalIterator))
-        child++;
-      if (!this.#before(heap[child] as InternalIterator, item)) break;
-      heap[at] = heap[child] as InternalIterator;
+      if (child + 1 < size && this.#before(heap[child + 1] as MergeInput, heap[child] as MergeInput)) child++;
+      if (!this.#before(heap[child] as MergeInput, item)) break;
+      heap[at] = heap[child] as MergeInput;
       at = child;
     }
     heap[at] = item;
   }
 
-  #before(a: InternalIterator, b: InternalIterator): boolean {
-    const order = orderOf(a, b);
+  #before(a: MergeInput, b: MergeInput): boolean {
+    return this.#isFirst(a, b, orderOf(a, b));
+  }
+
+  #isFirst(a: MergeInput, b: MergeInput, order: number): boolean {
     if (order !== 0) return this.#backward ? order > 0 : order < 0;
     return this.#backward ? a.sequence < b.sequence : a.sequence > b.sequence;
   }

@@ -162,7 +162,7 @@ export class RunIterator extends BlockCursor implements MergeInput {
       this.#source.meta(table);
       for (; ordinal < table.blockCount; ordinal++) {
         this.#enterBlock(i, ordinal);
-        this.#inRow++;
+        if (this.#inRow++ > 0) this.prefetchFrom(0);
         this.valid = this.firstInBlock();
         if (this.valid) return;
       }
@@ -178,6 +178,7 @@ export class RunIterator extends BlockCursor implements MergeInput {
       this.#source.meta(table);
       for (ordinal = Math.min(ordinal, table.blockCount - 1); ordinal >= 0; ordinal--) {
         this.#enterBlock(i, ordinal);
+        if (this.valid) this.prefetchFrom(0);
         this.valid = this.lastInBlock();
         if (this.valid) return;
       }

@@ -70,21 +70,40 @@ export class KeyView {
   }
 }
 
-/** Compares the current user keys of two runs word by word, because adjacent keys share long prefixes. */
+/** Compares the current user keys of two runs. */
 export function orderOf(a: InternalIterator, b: InternalIterator): number {
-  const [aView, aStart, bView, bStart] = [a.keyView, a.keyStart, b.keyView, b.keyStart];
-  const [aLength, bLength] = [a.keyEnd - aStart, b.keyEnd - bStart];
-  const length = Math.min(aLength, bLength);
-  let i = 0;
+  return orderAt(a, b, commonOf(a, b, 0));
+}
+
+/** Compares two keys whose common prefix has `common` bytes. */
+export function orderAt(a: InternalIterator, b: InternalIterator, common: number): number {
+  const aAt = a.keyStart + common;
+  const bAt = b.keyStart + common;
+  return (aAt < a.keyEnd ? a.keyView.getUint8(aAt) : -1) - (bAt < b.keyEnd ? b.keyView.getUint8(bAt) : -1);
+}
+
+/** Returns the length of the common prefix of two keys, which is at least `known`. */
+export function commonOf(a: InternalIterator, b: InternalIterator, known: number): number {
+  const length = Math.min(a.keyEnd - a.keyStart, b.keyEnd - b.keyStart);
+  return commonPrefix(a.keyView, a.keyStart, b.keyView, b.keyStart, known, length);
+}
+
+/** Returns the first offset in `[known, length)` at which two keys differ, or else `length`. It compares whole words. */
+export function commonPrefix(
+  a: DataView,
+  aStart: number,
+  b: DataView,
+  bStart: number,
+  known: number,
+  length: number,
+): number {
+  let i = known;
   for (; i + 4 <= length; i += 4) {
-    const [x, y] = [aView.getUint32(aStart + i), bView.getUint32(bStart + i)];
-    if (x !== y) return x - y;
+    const difference = a.getInt32(aStart + i) ^ b.getInt32(bStart + i);
+    if (difference !== 0) return i + (Math.clz32(difference) >> 3);
   }
-  for (; i < length; i++) {
-    const difference = aView.getUint8(aStart + i) - bView.getUint8(bStart + i);
-    if (difference !== 0) return difference;
-  }
-  return aLength - bLength;
+  while (i < length && a.getUint8(aStart + i) === b.getUint8(bStart + i)) i++;
+  return i;
 }
 
 export function isBefore(a: Uint8Array, b: Uint8Array): boolean {

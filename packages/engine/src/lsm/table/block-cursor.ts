@@ -192,10 +192,7 @@ export class BlockCursor {
     // more than this with its predecessor is also before the limit.
     let common = rows.commonWithLimit(keys, 0, this.keyEnd, 0);
     let at = this.nextAt;
-    if (max >= PREFETCH_ROWS_MIN && at >= this.#prefetchedTo) {
-      this.#prefetchedTo = Math.min(end, at + PREFETCH_BYTES_MAX);
-      this.#prefetch(bytes, at, this.#prefetchedTo);
-    }
+    if (max >= PREFETCH_ROWS_MIN) this.prefetchFrom(at);
     let { at: entry, valueStart, valueEnd, keyLength: length } = this;
     let start = 0;
     let low = 0;
@@ -269,6 +266,12 @@ export class BlockCursor {
       this.#setCurrent(rows, start, length, low, high);
     }
     return decided;
+  }
+
+  protected prefetchFrom(at: number): void {
+    if (at < this.#prefetchedTo) return;
+    this.#prefetchedTo = Math.min(this.end, at + PREFETCH_BYTES_MAX);
+    this.#prefetch(this.valueBytes, at, this.#prefetchedTo);
   }
 
   /**
