@@ -21,6 +21,7 @@ import { PUSH_DOWN } from './push-down.ts';
 import { RAFT_RS } from './raft-rs.ts';
 import { READ_ONLY_USERS } from './read-only-users.ts';
 import type { CaseResult, Mode, ScenarioSuite, Suite } from './suite.ts';
+import { TIKV_COPROCESSOR } from './tikv/coprocessor.ts';
 import { TIKV_MIGRATION } from './tikv/migration.ts';
 import { UNDER_FAULTS } from './under-faults.ts';
 
@@ -33,6 +34,7 @@ const SCENARIOS: readonly ScenarioSuite[] = [
   HELM,
   ...READ_ONLY_USERS,
   ...UNDER_FAULTS,
+  TIKV_COPROCESSOR,
   ...TIKV_MIGRATION,
 ];
 /** The number of kills that a suite must survive. */

@@ -109,7 +109,9 @@ export function sameBytes(a: Uint8Array, start: number, end: number, b: Uint8Arr
  * comes first.
  */
 export function copyWords(target: DataView, to: number, source: DataView, from: number, length: number): void {
-  for (let i = 0; i < length; i += 4) target.setInt32(to + i, source.getInt32(from + i, true), true);
+  let i = 0;
+  for (; i + 4 < length; i += 8) target.setBigInt64(to + i, source.getBigInt64(from + i, true), true);
+  if (i < length) target.setInt32(to + i, source.getInt32(from + i, true), true);
 }
 
 /** A growing buffer. */

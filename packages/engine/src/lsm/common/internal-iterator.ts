@@ -71,7 +71,7 @@ export interface InternalIterator {
 
 /** One sorted input of a merge. */
 export interface MergeInput extends InternalIterator {
-  /** After `next`, the length of the prefix that the user key shares with the previous entry's. */
+  /** After `next`, the length of the prefix that the user key shares with the one that it left. After `prev`, a lower bound. */
   readonly common: number;
   /** A view of `valueBytes`. */
   readonly valueView: DataView;

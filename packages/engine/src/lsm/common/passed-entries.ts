@@ -5,9 +5,10 @@
 
 import { copyWords } from './coding.ts';
 
-/** Fields per entry: offset in the block, key start, key end, value start, value end, and kind. */
-const FIELDS = 6;
+/** Fields per entry: offset in the block, key start, key end, value start, value end, kind, and prefix shared with the next. */
+const FIELDS = 7;
 const KIND = 5;
+const COMMON = 6;
 
 /** The current entry of a cursor over a block. */
 interface CurrentEntry {
@@ -18,6 +19,7 @@ interface CurrentEntry {
   valueStart: number;
   valueEnd: number;
   kind: number;
+  common: number;
   sequence: number;
 }
 
@@ -50,6 +52,8 @@ export class PassedEntries {
     places[base + 3] = cursor.valueStart;
     places[base + 4] = cursor.valueEnd;
     places[base + KIND] = cursor.kind;
+    places[base + COMMON] = 0;
+    if (base > 0) places[base - FIELDS + COMMON] = cursor.common;
     this.#sequences[this.count++] = cursor.sequence;
   }
 
@@ -73,6 +77,7 @@ export class PassedEntries {
     cursor.valueStart = places[base + 3] as number;
     cursor.valueEnd = places[base + 4] as number;
     cursor.kind = places[base + KIND] as number;
+    cursor.common = places[base + COMMON] as number;
     cursor.sequence = this.#sequences[this.count] as number;
     return places[base] as number;
   }

@@ -39,7 +39,7 @@ export class MemtableIterator implements MergeInput {
   #entry = 0;
   #leaf = 0;
   #index = 0;
-  /** The key entry that was current before the last call of {@link next}. */
+  /** The key entry that was current before the last step. */
   #previousKey = 0;
 
   constructor(memtable: Memtable, cf: ColumnFamily) {
@@ -130,6 +130,7 @@ export class MemtableIterator implements MergeInput {
   }
 
   prev(): void {
+    this.#previousKey = this.keyStart;
     const newer = this.#memtable.words[headerOf(this.#entry) + NEWER] as number;
     if (newer > 0) {
       this.#setVersion(newer);

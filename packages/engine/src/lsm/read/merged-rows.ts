@@ -64,7 +64,7 @@ class MergedRows {
     this.#begin(rows, key.view, 0, key.length);
     this.#push(rows, version);
     merge.rank();
-    let common = merge.top === undefined ? 0 : this.#commonWith(rows, merge.top);
+    let common = merge.top === undefined ? 0 : this.#commonWith(rows, merge.top, 0);
     let isFound = false;
     for (let idle = 0; rows.end < rows.max && idle < IDLE_STEPS_MAX; idle++) {
       const { top } = merge;
@@ -84,7 +84,7 @@ class MergedRows {
       }
       if (!top.stepsBackWithoutLoad) break;
       top.prev();
-      common = merge.rerank(top.valid ? this.#commonWith(rows, top) : 0);
+      common = merge.rerank(top.valid ? this.#commonWith(rows, top, top.common) : 0);
     }
     if (isFound) key.saveRange(rows.scratchView, this.#start, this.#start + this.#length);
     return isFound;
@@ -105,8 +105,8 @@ class MergedRows {
   }
 
   /** Returns the length of the prefix that the run's key shares with the current key. */
-  #commonWith({ scratchView }: Rows, { keyView, keyStart, keyEnd }: InternalIterator): number {
-    return commonPrefix(scratchView, this.#start, keyView, keyStart, 0, Math.min(keyEnd - keyStart, this.#length));
+  #commonWith({ scratchView }: Rows, { keyView, keyStart, keyEnd }: InternalIterator, known: number): number {
+    return commonPrefix(scratchView, this.#start, keyView, keyStart, known, Math.min(keyEnd - keyStart, this.#length));
   }
 
   #isCurrent({ keyStart, keyEnd }: InternalIterator, common: number): boolean {

@@ -180,6 +180,7 @@ export class RunIterator extends BlockCursor implements MergeInput {
         this.#enterBlock(i, ordinal);
         if (this.valid) this.prefetchFrom(0);
         this.valid = this.lastInBlock();
+        this.common = 0;
         if (this.valid) return;
       }
       ordinal = Number.MAX_SAFE_INTEGER;
